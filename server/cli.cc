@@ -17,6 +17,7 @@
 #include "runtime/real/signals.h"
 #include "runtime/real/tls.h"
 #include "server/admin_client.h"
+#include "server/assess/assess.h"
 #include "server/auth_files.h"
 #include "server/cert_command.h"
 #include "server/client/commands.h"
@@ -496,6 +497,22 @@ CLI::App* add_inspect_command(CLI::App& app, InspectFlags& flags) {
   return sub->require_option();
 }
 
+CLI::App* add_assess_command(CLI::App& app, std::string& source) {
+  CLI::App* sub = app.add_subcommand(
+      "assess", "tell what in a PostgreSQL schema is refused or behaves differently");
+  sub->add_option(
+         "source", source,
+         "URL of a database, or a dump in any format; - for standard input. It is only read")
+      ->required();
+  return sub->footer("Exit status: 0 if nothing is refused, 3 if something is, 1 after a failure.");
+}
+
+int run_assess(const std::string& source) {
+  const Result<size_t> refusals = assess(source);
+  if (!refusals.ok()) return fail(refusals.status());
+  return *refusals == 0 ? 0 : kExitRefused;
+}
+
 Result<std::string> inspection(const InspectFlags& flags) {
   if (flags.list) return list_contract();
   if (flags.type.empty()) return inspect_directory(flags.data);
@@ -623,6 +640,7 @@ int run_command_line(int argc, char** argv) {
   init_command->add_option("--rpc", target, "RPC address of any node")->required()->check(address);
 
   ClientCommands client_commands(app, address);
+  CLI::App* assess_command = add_assess_command(app, target);
 
   DemoFlags demo_flags;
   CLI::App* demo_command = app.add_subcommand("demo", "run a cluster in one process and open psql");
@@ -675,6 +693,7 @@ int run_command_line(int argc, char** argv) {
   }
   if (start_command->parsed()) return start(flags);
   if (admin_flags.command) return administer(admin_flags, flags.certs);
+  if (assess_command->parsed()) return run_assess(target);
   if (inspect_command->parsed()) return inspect(inspect_flags);
   if (cert_command->parsed()) {
     const Status made = run_cert_command(cert_request);

@@ -2,72 +2,13 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <cctype>
 #include <iostream>
 
 #include "server/client/connection.h"
+#include "sql/parse/script_splitter.h"
 
 namespace quorate::server {
 namespace {
-
-// Follows quotes, comments and parentheses over lines, to tell whether the input ends a statement.
-class StatementEnd {
- public:
-  void read(std::string_view line) {
-    while (!line.empty()) line.remove_prefix(std::min(step(line), line.size()));
-  }
-  bool quoted() const { return !quote_.empty() || comments_ > 0; }
-  bool reached() const { return !quoted() && parentheses_ <= 0 && last_ == ';'; }
-
- private:
-  static size_t word_end(std::string_view text, bool with_dollar) {
-    size_t end = 0;
-    for (const unsigned char c : text) {
-      if (!std::isalnum(c) && c != '_' && c < 0x80 && (c != '$' || !with_dollar)) break;
-      ++end;
-    }
-    return end;
-  }
-
-  // These return the number of bytes that they have read.
-  size_t step(std::string_view text) {
-    if (!quote_.empty()) return step_in_quote(text);
-    if (text.starts_with("/*") || (comments_ > 0 && text.starts_with("*/"))) {
-      comments_ += text[0] == '/' ? 1 : -1;
-      return 2;
-    }
-    if (comments_ > 0 || std::isspace(static_cast<unsigned char>(text[0]))) return 1;
-    if (text.starts_with("--")) return text.size();
-    last_ = text[0];
-    escapes_ = text.starts_with("E'") || text.starts_with("e'");
-    if (escapes_) {
-      quote_ = text.substr(1, 1);
-      return 2;
-    }
-    if (last_ == '(') ++parentheses_;
-    if (last_ == ')') --parentheses_;
-    if (last_ == '\'' || last_ == '"') quote_ = last_;
-    if (last_ == '$') {
-      const size_t end = 1 + word_end(text.substr(1), false);
-      if (text.substr(end).starts_with('$')) quote_ = text.substr(0, end + 1);
-    }
-    return quote_.empty() ? std::max<size_t>(1, word_end(text, true)) : quote_.size();
-  }
-
-  size_t step_in_quote(std::string_view text) {
-    if (escapes_ && (text[0] == '\\' || text.starts_with("''"))) return 2;
-    if (!text.starts_with(quote_)) return 1;
-    const size_t size = quote_.size();
-    quote_.clear();
-    return size;
-  }
-
-  std::string quote_;  // what closes the open quote
-  bool escapes_ = false;
-  int comments_ = 0, parentheses_ = 0;
-  char last_ = ';';
-};
 
 void print_copy(PGconn* connection) {
   char* row = nullptr;
@@ -109,23 +50,22 @@ bool run_input(PGconn* connection) {
   const bool terminal = ::isatty(STDIN_FILENO) != 0;
   if (terminal) fmt::print("psql is not installed. End statements with a semicolon; \\q quits.\n");
   std::string sql, line;
-  StatementEnd end;
+  sql::ScriptSplitter splitter;
   while (true) {
     if (terminal) std::cout << PQdb(connection) << (sql.empty() ? "=> " : "-> ");
     if (!std::getline(std::cin, line)) return terminal || run_and_print(connection, sql);
-    if (!end.quoted() && line.starts_with('\\')) {
+    if (!splitter.quoted() && line.starts_with('\\')) {
       if (line == "\\q" || line == "\\q\r") return true;
       std::cerr << "backslash commands other than \\q need psql\n";
       if (!terminal) return false;
       continue;
     }
     sql += line + "\n";
-    end.read(line);
-    if (!end.reached()) continue;
+    splitter.read(line);
+    if (splitter.quoted() || !splitter.pending().text.empty()) continue;
     const bool ok = run_and_print(connection, sql);
     if (!ok && (!terminal || PQstatus(connection) != CONNECTION_OK)) return false;
     sql.clear();
-    end = {};
   }
 }
 

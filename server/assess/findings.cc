@@ -1,0 +1,110 @@
+#include "server/assess/findings.h"
+
+#include <fmt/format.h>
+
+#include <cstring>
+
+namespace quorate::server {
+namespace {
+
+struct Remedy {
+  std::vector<const char*> words;  // in the error, or at the start of the statement
+  std::string_view text;
+};
+
+const Remedy kRemedies[] = {
+    {{"inherit"}, "Use a partitioned table, or separate tables and a view with UNION ALL."},
+    {{"CREATE RULE"}, "Use a trigger; on a view, an INSTEAD OF trigger."},
+    {{"event trigger"}, "Run its work from the migrations. --audit logs all DDL."},
+    {{"foreign table", "foreign data", "_fdw", "dblink", "CREATE SERVER", "user mapping"},
+     "Copy the rows into a table, or let the application read the other server."},
+    {{"publication", "subscription"}, "Dump with --no-publications --no-subscriptions."},
+    {{"security label"}, "Dump with --no-security-labels."},
+    {{"tablespace"}, "Restore with --no-tablespaces. Here a tablespace places replicas."},
+    {{"language"}, "Write the routine in SQL or PL/pgSQL, or move it into the application."},
+    {{"extension"}, "Remove it and what uses it. pg_available_extensions lists those that work."},
+    {{"large object", " lo_"}, "Keep the bytes in a bytea column, up to 64 MiB a value."},
+    {{"xml", "xpath"}, "An xml column keeps its text. Process it in the application."},
+    {{"CREATE STATISTICS"}, "Leave it out: it changes plans, never results."},
+    {{"CREATE DATABASE", "encoding"},
+     "Create the database without options, and dump with --encoding=UTF8."},
+    {{"collation"}, "Use a collation of pg_collation, or citext to ignore case."},
+    {{"text search"}, "Use a configuration of pg_ts_config."},
+    {{"operator class", "operator family", "access method", "CREATE INDEX"},
+     "Use a B-tree or GIN index with a built-in class, or leave the index out."},
+    {{"configuration parameter"}, "Leave the setting out."},
+    {{"syntax error"}, "Write it in the SQL of PostgreSQL 15."},
+    {{"does not exist"}, "If a refused extension brings it, replace it by a built-in one."},
+};
+
+constexpr Difference kDifferences[] = {
+    {"SELECT 'database ' || quote_ident(current_database()) WHERE EXISTS (TABLE rel) "
+     "AND current_setting('default_transaction_isolation') = 'serializable'",
+     "The default isolation level is serializable, so a block can fail with 40001.",
+     "Repeat such blocks, or ALTER DATABASE ... SET default_transaction_isolation = 'read "
+     "committed'."},
+    {"SELECT 'table ' || name FROM rel WHERE relkind = 'r' AND relpersistence = 'u'",
+     "An unlogged table is replicated like any other: no faster, and not emptied by a crash.",
+     "None is needed, unless the application counts on either."},
+    {"SELECT 'table ' || name FROM rel JOIN pg_index ON indrelid = rel.oid "
+     "WHERE indisclustered AND NOT indisprimary",
+     "Rows are stored in the order of the primary key, whatever CLUSTER ON names.",
+     "Add the columns that its queries read to that index with INCLUDE."},
+    {"SELECT 'index ' || name FROM rel JOIN pg_am a ON a.oid = relam "
+     "WHERE amname IN ('gist', 'spgist', 'brin')",
+     "The index is stored in another form. It may be larger or serve fewer conditions, and does "
+     "not order by distance.",
+     "Check its queries with EXPLAIN."},
+    {"SELECT 'index ' || name FROM rel JOIN pg_index ON indexrelid = rel.oid "
+     "JOIN pg_am a ON a.oid = relam WHERE amname = 'btree' AND indexprs IS NOT NULL",
+     "An index on an expression finds rows, but does not order them.",
+     "For ORDER BY, index a stored generated column."},
+    {"SELECT 'column ' || name FROM col JOIN pg_collation c ON c.oid = attcollation "
+     "JOIN pg_index ON indrelid = attrelid WHERE collprovider = 'i' AND attnum = ANY (indkey)",
+     "Its indexes have the order of bytes. Ranges and ORDER BY read and sort the rows.",
+     "Use COLLATE \"C\" where the language's order is not needed."},
+    {"SELECT 'column ' || name FROM col WHERE atttypid = 'oid'::regtype",
+     "If it names large objects: these are not supported.",
+     "Move them into a bytea column with lo_get() before the dump."},
+    {"SELECT 'sequence ' || name FROM rel WHERE relkind = 'S' AND rel.oid NOT IN (SELECT objid "
+     "FROM pg_depend WHERE classid = 'pg_class'::regclass AND deptype IN ('a', 'i'))",
+     "As for serial columns, several nodes leave gaps, and numbers drawn within 250 ms may be out "
+     "of order.",
+     "Where the order matters, count in a row of a table."},
+    {"SELECT 'routine ' || oid::regprocedure FROM pg_proc WHERE oid >= 16384 "
+     "AND prosrc ~* '\\m(serialization_failure|deadlock_detected)\\M'",
+     "No exception handler catches a conflict between transactions.",
+     "Repeat the transaction in the application."},
+    {"SELECT 'routine ' || oid::regprocedure FROM pg_proc WHERE oid >= 16384 "
+     "AND prosrc ~* '\\m(ctid|xmin|xmax|cmin|cmax)\\M'",
+     "System columns tell neither where a row lies nor the order of transactions.",
+     "Compare its use with docs/sql/differences.md."},
+};
+
+}  // namespace
+
+std::string remedy_for(const Status& error, std::string_view statement) {
+  const std::string text = fmt::format(" {} {}", error.message(), statement.substr(0, 22));
+  for (const Remedy& remedy : kRemedies) {
+    for (const char* word : remedy.words) {
+      if (::strcasestr(text.c_str(), word) != nullptr) return std::string(remedy.text);
+    }
+  }
+  const std::string& hint = error.fields().hint;
+  return hint.empty() ? "Write it without this part. docs/sql/README.md lists what works." : hint;
+}
+
+std::span<const Difference> known_differences() { return kDifferences; }
+
+std::string objects_query(const Difference& difference) {
+  return fmt::format(
+      "WITH rel AS (SELECT c.*, format('%I.%I', nspname, relname) AS name FROM pg_class c "
+      "JOIN pg_namespace n ON n.oid = relnamespace "
+      "WHERE nspname NOT IN ('pg_catalog', 'information_schema', 'quorate') AND c.oid >= 16384), "
+      "col AS (SELECT a.*, format('%s.%I', name, attname) AS name FROM rel JOIN pg_attribute a "
+      "ON attrelid = rel.oid WHERE relkind IN ('r', 'p') AND attnum > 0 AND NOT attisdropped) "
+      "SELECT DISTINCT * FROM ({}) objects ORDER BY 1",
+      difference.objects);
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,43 @@
+// Makes a schema on a scratch node, statement by statement, and prints what it finds.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "server/assess/dump_reader.h"
+#include "server/assess/findings.h"
+#include "server/client/connection.h"
+
+namespace quorate::server {
+
+class SchemaTrial {
+ public:
+  explicit SchemaTrial(const std::string& address)
+      : port_(address.substr(address.rfind(':') + 1)) {}
+
+  // These fail only if the trial can't go on.
+  Status use_database(const std::string& name);
+  Status run(const DumpStatement& statement);
+  // Returns the number of refusals.
+  Result<size_t> finish();
+
+ private:
+  Status connect(const std::string& database);
+  PqResult ask(const std::string& sql);
+  // Makes the roles that the statement lacks: a dump of one database has none.
+  Status try_statement(const std::string& sql);
+  void report(const std::string& object, const Status& error, std::string_view sql);
+  void report(const Difference& difference, const std::vector<std::string>& objects);
+  Status check_routines();
+  Status refused_call(std::string_view body);
+  Status list_differences();
+
+  const std::string port_;
+  PqConnection connection_{nullptr, PQfinish};
+  std::set<std::string> databases_;
+  std::set<std::string> missing_;        // the names in the titles of failed CREATE statements
+  std::map<std::string, Status> calls_;  // by the function's name
+  size_t definitions_ = 0, refused_ = 0, blocked_ = 0, different_ = 0;
+};
+
+}  // namespace quorate::server
