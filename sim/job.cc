@@ -191,7 +191,7 @@ constexpr PlantedName kPlanted[] = {
     {"doubt_gives_version_back", &PlantedBugs::doubt_gives_version_back},
     {"commit_below_catalog", &PlantedBugs::commit_below_catalog},
     {"changed_row_untested", &PlantedBugs::changed_row_untested},
-    {"xmin_of_node", &PlantedBugs::xmin_of_node},
+    {"xmin_repeated", &PlantedBugs::xmin_repeated},
     {"moved_row_skipped", &PlantedBugs::moved_row_skipped},
     {"older_locks_released", &PlantedBugs::older_locks_released},
     {"taken_key_unchecked", &PlantedBugs::taken_key_unchecked},

@@ -21,6 +21,7 @@
 #include "check/workloads/sql_tables.h"
 #include "check/workloads/sql_ternary.h"
 #include "check/workloads/sql_tpcc.h"
+#include "check/workloads/sql_xmin.h"
 
 namespace quorate::check {
 
@@ -47,6 +48,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-catalog", make_workload<SqlCatalog>},
       {"sql-tables", make_workload<SqlTables>},
       {"sql-snapshots", make_workload<SqlSnapshots>},
+      {"sql-xmin", make_workload<SqlXmin>},
   };
   return kKinds;
 }

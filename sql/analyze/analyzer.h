@@ -13,7 +13,7 @@
 //   analyzer_select.cc    SELECT, VALUES, set operations
 //   analyzer_with.cc      WITH
 //   analyzer_search_cycle.cc    SEARCH and CYCLE
-//   analyzer_system_columns.cc  ctid, tableoid, TABLESAMPLE
+//   analyzer_system_columns.cc  ctid, xmin, tableoid, TABLESAMPLE
 //   analyzer_window.cc    OVER, WINDOW
 //   analyzer_group.cc     ORDER BY, GROUP BY, DISTINCT and their rules
 //   analyzer_repeats.cc   expressions that repeat a key
@@ -402,6 +402,7 @@ class Analyzer {
                                 int32_t location);
   Result<ExprPtr> find_system_column(const Scope& s, uint32_t levels, const std::string& name,
                                      int32_t location);
+  Result<ExprPtr> with_ctid_search(Result<ExprPtr> comparison);
   Result<std::unique_ptr<FromNode>> table_sample(const PgQuery__RangeTableSample& s,
                                                  std::vector<ScopeItem>* items);
 
@@ -603,8 +604,6 @@ int32_t rows_from_key(const PgQuery__RangeFunction& f);
 // The name that PostgreSQL gives a column without alias; "?column?" where there is none.
 std::string figure_column_name(const Node* n);
 bool is_window_function_name(std::string_view name);
-// Makes ctid IN (SELECT ctid ...) a comparison of keys, which an index can serve.
-void compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q);
 // Whether the node is a bare DEFAULT.
 bool is_set_to_default(const Node* n);
 bool is_star(const Node& n);

@@ -6,6 +6,7 @@ extern "C" {
 #include <charconv>
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/ctid.h"
 #include "sql/analyze/depth.h"
 #include "values/types/array.h"
 
@@ -134,6 +135,13 @@ Result<ExprPtr> Analyzer::operation(const std::string& name, ExprPtr left, ExprP
                                     int32_t location, const std::string& schema) {
   auto op = registry(schema, location)
                 .operation(name, left ? left->type.oid : oid::kInvalid, right->type.oid);
+  if (!op.ok() && left &&
+      (is_read_as_tid(left->type.oid, right->type.oid) ||
+       is_read_as_tid(right->type.oid, left->type.oid))) {
+    ExprPtr& text = left->type.oid == oid::kTid ? right : left;
+    ASSIGN_OR_RETURN(text, explicit_cast(std::move(text), Type{oid::kTid, -1}, location));
+    return operation(name, std::move(left), std::move(right), location, schema);
+  }
   if (!op.ok()) return at(op.status(), location);
   ExprPtr e = node(ExprKind::kCall, Type{op->result, -1}, location);
   e->op = op->op;
@@ -325,6 +333,11 @@ Result<ExprPtr> Analyzer::any_all(const std::string& name, ExprPtr left, ExprPtr
                                   int32_t location, const std::string& schema) {
   array = as_base_type(std::move(array));
   Oid element = array->type.oid == oid::kUnknown ? oid::kUnknown : element_type(array->type.oid);
+  if (is_read_as_tid(element, left->type.oid)) {
+    element = oid::kTid;
+    ASSIGN_OR_RETURN(array,
+                     explicit_cast(std::move(array), Type{array_type(element), -1}, location));
+  }
   if (element == 0)
     return fail(sqlstate::kWrongObjectType, "op ANY/ALL (array) requires array on right side",
                 location);
@@ -680,7 +693,7 @@ Result<ExprPtr> Analyzer::expr(const Node* n) {
     case PG_QUERY__NODE__NODE_PARAM_REF:
       return param(n->param_ref->number, n->param_ref->location);
     case PG_QUERY__NODE__NODE_A_EXPR:
-      return a_expr(*n->a_expr);
+      return with_ctid_search(a_expr(*n->a_expr));
     case PG_QUERY__NODE__NODE_BOOL_EXPR: {
       const PgQuery__BoolExpr& b = *n->bool_expr;
       bool is_not = b.boolop == PG_QUERY__BOOL_EXPR_TYPE__NOT_EXPR;

@@ -207,7 +207,9 @@ Status Analyzer::distinct_clause(Node* const* nodes, size_t n) {
 
 std::string Analyzer::column_name(uint32_t relation, uint32_t column, bool qualified) const {
   const Relation& r = scope_->query->relations[relation];
-  const std::string name = column < r.columns.size() ? r.columns[column].name : "ctid";
+  const std::string name = column < r.columns.size()    ? r.columns[column].name
+                           : column == r.columns.size() ? "ctid"
+                                                        : "xmin";
   return qualified && !r.alias.empty() ? r.alias + "." + name : name;
 }
 

@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/ctid.h"
 #include "sql/analyze/query_walk.h"
 
 namespace quorate::sql {
@@ -211,6 +212,7 @@ Result<ExprPtr> Analyzer::in_subquery(std::vector<ExprPtr> left, std::unique_ptr
   const OperatorInfo* op = nullptr;
   for (size_t i = 0; i < left.size(); ++i) {
     Oid right = columns[i]->expr->type.oid;
+    if (is_read_as_tid(right, left[i]->type.oid)) right = oid::kTid;
     auto resolved = registry(schema, location).operation("=", left[i]->type.oid, right);
     if (!resolved.ok()) return at(resolved.status(), location);
     op = resolved->op;
@@ -226,6 +228,7 @@ Result<ExprPtr> Analyzer::in_subquery(std::vector<ExprPtr> left, std::unique_ptr
     if (const OperatorInfo* same = comparison_operator(ComparisonKind::kEqual, common)) op = same;
   }
   auto cast = [&](size_t column, ExprPtr e) {
+    if (types[column].oid == oid::kTid) return explicit_cast(std::move(e), types[column], location);
     return coerce_argument(std::move(e), types[column]);
   };
   auto needed = [&](size_t column, const Expr& e) { return e.type.oid != types[column].oid; };

@@ -1,12 +1,13 @@
-// ctid, tableoid and TABLESAMPLE. A row has no address but its key, so all are computed from that.
+// System columns and TABLESAMPLE. A row has no address but its key, so all but xmin are computed
+// from that.
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
-#include <algorithm>
-
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/ctid.h"
 #include "sql/analyze/query_walk.h"
+#include "sql/catalog/row_codec.h"
 
 namespace quorate::sql {
 namespace {
@@ -28,10 +29,6 @@ ExprPtr hidden_column(const TableDescriptor& table, uint32_t relation) {
       make_column(relation, static_cast<uint32_t>(table.columns.size()), Type{type, -1}));
 }
 
-bool is_row_address(const Expr& e) {
-  return e.kind == ExprKind::kCall && e.function == find_function(kRowAddress);
-}
-
 }  // namespace
 
 std::vector<ExprPtr> key_columns(const TableDescriptor& table, uint32_t relation) {
@@ -46,22 +43,6 @@ std::vector<ExprPtr> key_columns(const TableDescriptor& table, uint32_t relation
     out.push_back(make_column(relation, static_cast<uint32_t>(c - table.columns.data()), c->type));
   }
   return out;
-}
-
-void compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q) {
-  if (left->size() != 1 || !is_row_address(*left->front()) ||
-      !is_row_address(*q->targets[0].expr) || q->has_aggregates || q->distinct)
-    return;
-  const auto type = [](const ExprPtr& e) { return e->type; };
-  const Expr& right = *q->targets[0].expr;
-  if (!std::ranges::equal(left->front()->args, right.args, {}, type, type)) return;
-  *left = std::exchange(left->front()->args, {});
-  q->targets[0].hidden = true;
-  const auto added = static_cast<uint32_t>(right.args.size());
-  for (uint32_t i = added; i-- > 0;)
-    q->targets.insert(q->targets.begin(), Target{clone(*right.args[i]), "ctid"});
-  for (SortItem& item : q->order_by) item.target += added;
-  for (uint32_t& target : q->distinct_on) target += added;
 }
 
 Result<ExprPtr> Analyzer::system_column(const ScopeItem& item, uint32_t levels,
@@ -81,16 +62,21 @@ Result<ExprPtr> Analyzer::system_column(const ScopeItem& item, uint32_t levels,
   if (s->place == Place::kPartitionKey)
     return fail(sqlstate::kInvalidObjectDefinition,
                 "partition key expressions cannot contain system column references");
-  if (versions) return unsupported("the system column " + name, location);
+  if (versions && name != "xmin") return unsupported("the system column " + name, location);
+  if (versions && (s->place == Place::kTriggerWhen || s->place == Place::kCopyWhere))
+    return unsupported("xmin in this place", location);
   for (Place stored : {Place::kCheck, Place::kDefault, Place::kGenerated, Place::kIndexExpression,
                        Place::kIndexPredicate, Place::kTransform})
     if (s->place == stored) return unsupported("a system column in a table's definition", location);
   access.need(q.relations[*item.relation].access, privilege::kSelect, kRowidColumn);
   ExprPtr e = make_const(Type{oid::kOid, -1}, Datum::of_int(table->oid));
-  if (name == "ctid") {
+  if (name == "xmin") {
+    e = make_expr(ExprKind::kCast, oid::kXid,
+                  make_column(*item.relation, xmin_position(*table), Type{oid::kXid, -1}));
+  } else if (name == "ctid") {
     if (inserts && !table->indexes[0].primary)
       return unsupported("ctid in an INSERT into a table without a primary key", location);
-    e = row_address(*table, *item.relation);
+    e = make_ctid(*table, *item.relation);
   } else if (table->partition_key) {
     if (inserts && s->place != Place::kReturning)
       return unsupported("tableoid of a partitioned table in this place", location);
@@ -121,6 +107,16 @@ Result<ExprPtr> Analyzer::find_system_column(const Scope& s, uint32_t levels,
     if (e) found = std::move(e);
   }
   return found;
+}
+
+Result<ExprPtr> Analyzer::with_ctid_search(Result<ExprPtr> comparison) {
+  // A definition stays as it was written.
+  if (!comparison.ok() || new_view_ != nullptr || !open_views_.empty() ||
+      (scope_ != nullptr && scope_->place != Place::kWhere && scope_->place != Place::kJoin))
+    return comparison;
+  return search_by_ctid(std::move(*comparison), [this](ExprPtr column, ExprPtr value) {
+    return operation("=", std::move(column), std::move(value), -1);
+  });
 }
 
 // VALUES (percentage, seed) JOIN table ON quorate.sampled(percentage, seed, ctid).

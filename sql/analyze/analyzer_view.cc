@@ -67,7 +67,16 @@ Result<std::unique_ptr<Query>> Analyzer::view_query(const TablePtr& view) {
   auto q = view_text_query(view->view->sql);
   open_views_.pop_back();
   new_view_ = binding;
-  return q;
+  if (!q.ok()) return q;
+  // In a view of release 0.2, ctid is a text.
+  const auto declared = [&](size_t column, ExprPtr e) {
+    return explicit_cast(std::move(e), view->columns[column].type, -1);
+  };
+  const auto was_text = [&](size_t column, const Expr& e) {
+    return (e.type.oid == oid::kTid || e.type.oid == array_type(oid::kTid)) &&
+           column < view->columns.size() && view->columns[column].type.oid != e.type.oid;
+  };
+  return coerce_columns(std::move(*q), declared, was_text);
 }
 
 Result<std::unique_ptr<FromNode>> Analyzer::view_source(const PgQuery__RangeVar& v,

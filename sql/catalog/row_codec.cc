@@ -8,6 +8,7 @@
 //   n bits   null bitmap in whole bytes, lowest bit first; 1 is null
 //   n × w    where each slot's bytes end, little-endian, counted from the end of this list
 //   ...      the values (values/types/value_encoding.h)
+//   4 bytes  of the writer's id, which give xmin (xmin.h); may be missing
 //
 // A slot at or beyond n belongs to a column that was added after the row was written: its value is
 // ColumnDescriptor::missing_sql.
@@ -35,6 +36,7 @@
 #include "sql/catalog/key_limit.h"
 #include "sql/catalog/missing_value.h"
 #include "sql/catalog/stored_names.h"
+#include "sql/catalog/xmin.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 #include "values/types/user_type.h"
@@ -48,6 +50,7 @@ using range::RowView;
 
 constexpr char kIndexFormat = 0x01;
 constexpr uint32_t kNowhere = UINT32_MAX;
+constexpr uint32_t kXminSlot = kNowhere - 1;
 
 struct KeyColumn {
   uint32_t position = 0;  // in the row
@@ -160,7 +163,7 @@ class RowCodecImpl final : public RowCodec {
         key_columns |= 1u << indexes_[0].ordinal[position];
       } else if (s.slot >= view.count) {
         if (s.missing_unknown) return unknown_missing_value(table_->columns[position]);
-        row[position] = s.missing;
+        row[position] = s.slot == kXminSlot ? Datum::of_int(xmin_of(value)) : s.missing;
       } else if (view.is_null(s.slot)) {
         row[position] = Datum::null();
       } else {
@@ -202,6 +205,7 @@ class RowCodecImpl final : public RowCodec {
   bool index_covers(size_t index, std::span<const uint32_t> wanted) const override {
     if (index == 0) return true;
     for (uint32_t position : wanted) {
+      if (position == xmin_position(*table_)) return false;
       if (indexes_[index].ordinal[position] != kNowhere || indexes_[index].in_value[position])
         continue;
       uint32_t p = indexes_[0].ordinal[position];
@@ -287,7 +291,8 @@ class RowCodecImpl final : public RowCodec {
   }
 
   void lay_out_slots() {
-    slots_.resize(row_width());
+    slots_.resize(read_width());
+    slots_.back().slot = kXminSlot;
     for (size_t i = 0; i < table_->columns.size(); ++i) {
       const ColumnDescriptor& c = table_->columns[i];
       uint32_t k = indexes_[0].ordinal[i];
@@ -340,7 +345,7 @@ class RowCodecImpl final : public RowCodec {
       return;
     }
     Bytes wider;
-    wider.reserve(out.size() + count);
+    wider.reserve(out.size() + count + kXminBytes);
     wider.append(out, 0, at).append(count, '\0');
     append_counted(BytesView(out).substr(at), &wider);
     out.swap(wider);

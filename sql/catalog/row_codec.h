@@ -25,6 +25,15 @@
 
 namespace quorate::sql {
 
+// Where xmin stands in a row that is read: behind the hidden row id, and RETURNING's xmax.
+inline uint32_t xmin_position(const TableDescriptor& table) {
+  return static_cast<uint32_t>(table.columns.size()) + 2;
+}
+// What a read of that position depends on. Any write changes xmin.
+inline range::ColumnSet columns_behind(const TableDescriptor& table, uint32_t position) {
+  return position == xmin_position(table) ? range::kAllColumns : range::column_bit(position);
+}
+
 class RowCodec {
  public:
   virtual ~RowCodec() = default;
@@ -34,6 +43,8 @@ class RowCodec {
   // A row has one Datum for each entry of table().columns (dropped ones null), in that order, then
   // the rowid where there is a hidden one.
   size_t row_width() const { return table().columns.size() + (table().hidden_rowid ? 1 : 0); }
+  // With room for xmin, which only decode_primary() gives.
+  size_t read_width() const { return xmin_position(table()) + 1; }
 
   // The columns that stand in a primary entry's value: what tells its slots apart for a proof that
   // a row has not changed (range/row_view.h).

@@ -5,6 +5,8 @@
 #include "range/row_view.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/xmin.h"
+#include "values/types/extended/tid.h"
 
 namespace quorate::sql {
 namespace {
@@ -70,6 +72,22 @@ TEST(RowCodec, bytes_of_a_row_are_frozen) {
   ASSERT_TRUE(codec->encode_index(1, sample_row(), &key, &value).ok());
   EXPECT_EQ(to_hex(key), "10000040000002017ffffffffffffffd018000000000000007");
   EXPECT_EQ(to_hex(value), "01");
+}
+
+TEST(RowCodec, bytes_of_xmin_and_ctid_are_frozen) {
+  Bytes key, value;
+  ASSERT_TRUE(RowCodec::create(sample_table())->encode_primary(sample_row(), &key, &value).ok());
+  append_xmin(TxnId{1, 0x0102}, &value);
+  EXPECT_EQ(to_hex(value), "1003040106060568656c6c6f02010000");
+  EXPECT_EQ(xmin_of(value), 0x0105u);
+  const auto tid = [](int64_t id) {
+    const Type type{oid::kInt8, -1};
+    const Datum column = Datum::of_int(id);
+    return to_hex(tid_of_key({&type, 1}, {&column, 1}).as_bytes());
+  };
+  EXPECT_EQ(tid(0), "000000000000018000000000000000");
+  EXPECT_EQ(tid(32769), "000000010001");
+  EXPECT_EQ(tid(INT64_MAX), "40000000000101ffffffffffffffff");
 }
 
 TEST(RowCodec, bytes_of_gin_entries_are_frozen) {

@@ -9,6 +9,7 @@
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/stored_values.h"
 #include "values/functions/quote.h"
+#include "values/types/extended/tid.h"
 #include "values/types/key_encoding.h"
 #include "values/types/scalar_io.h"
 #include "values/types/text_io.h"
@@ -98,9 +99,9 @@ std::string StoredTable::key_text(size_t index, BytesView key) const {
     if (!decode_key(type, rest, c.descending, c.nulls_first, &v).ok() ||
         !is_value_of(type.oid, v) || (rowid && v.is_null()))
       return in_hex(key);
-    if (rowid)  // as quorate.row_address() gives it
-      return fmt::format("(ctid)=(({:016x}))",
-                         static_cast<uint64_t>(v.as_int()) ^ (uint64_t{1} << 63));
+    if (rowid)
+      return "(ctid)=(" +
+             to_text(Type{oid::kTid, -1}, tid_of_key({&type, 1}, {&v, 1}), IoContext()) + ")";
     const char* comma = names.empty() ? "" : ", ";
     names += comma + index_key_text(*table, c, true);
     values += comma + (v.is_null() ? std::string("null") : to_text(type, v, io_));

@@ -134,6 +134,7 @@ bool is_valid(Oid type, const Datum& value, int depth) {
   if (info->category == 'A') return is_array_of(info->element, bytes, depth);
   if (info->category == 'S') return check_utf8(bytes).ok();
   if (const Oid subtype = range_subtype(type)) return is_range_of(subtype, bytes, depth);
+  if (type == oid::kTid) return bytes.size() >= static_cast<size_t>(info->len);
   if (type == oid::kNumeric) return is_numeric(bytes);
   if (type == oid::kJson || type == oid::kJsonb) return is_json(bytes);
   if (type == oid::kInet || type == oid::kCidr)

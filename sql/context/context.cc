@@ -20,6 +20,7 @@ CatalogFacts catalog_facts(const NodeContext& node, Oid role) {
 SessionContext::SessionContext(NodeContext& node, SessionState state)
     : node(node), state(std::move(state)) {
   eval.io.catalog = this;
+  eval.io.tid_aliases = &this->state.tid_aliases;
   eval.io.types = &types;
 }
 
@@ -43,6 +44,7 @@ void SessionContext::follow_settings() {
   eval.io = settings.typed().io;
   eval.io.memory_limit = node.memory.value_limit(settings.typed().statement_memory);
   eval.io.catalog = this;
+  eval.io.tid_aliases = &this->state.tid_aliases;
   eval.io.types = &types;
   eval.io.transaction_micros = transaction_micros;
 }

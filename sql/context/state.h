@@ -28,6 +28,7 @@
 #include "sql/schema/taken_tables.h"
 #include "sql/settings/settings.h"
 #include "sql/system/session_lists.h"
+#include "values/types/extended/tid.h"
 
 namespace quorate::sql {
 
@@ -61,6 +62,7 @@ struct SessionState {
   bool temporary_schema_published = false;
   std::optional<runtime::Random> seeded;  // by setseed()
   uint64_t unnamed_cursors = 0;
+  TidAliases tid_aliases;
   std::string query;  // the running or last one
   int64_t query_start = 0, state_change = 0;
 };

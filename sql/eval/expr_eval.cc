@@ -747,6 +747,9 @@ bool Compiler::choose(const Expr& e, Node& n) {
       return true;
     }
     case ExprKind::kColumn:
+      // A row gets it when it is written, after its checks.
+      if (e.type.oid == oid::kXid)
+        return refuse(*this, unimplemented("xmin in a condition on a new row"));
       return refuse(*this, internal_error("a column is not available where it is used"));
     case ExprKind::kScalarSubquery:
     case ExprKind::kExists:

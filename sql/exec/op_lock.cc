@@ -140,7 +140,7 @@ class LockRows : public Operator {
     *rows = std::move(*locked);
     batch_.pin(rows, rows->bytes());
     CO_ASSIGN_OR_RETURN(const Followed followed, co_await follow_moved(&target, rows.get()));
-    std::vector<Datum> scratch(target.codec->row_width());
+    std::vector<Datum> scratch(target.codec->read_width());
     for (size_t i = 0; i < places.size(); ++i) {
       const auto moved = followed.find(i);
       const range::RowSet& from = moved != followed.end() ? *moved->second : *rows;

@@ -95,7 +95,7 @@ class PointGet : public Operator {
     auto rows = co_await fetch_rows(node_, context_, std::move(keys));
     if (!rows.ok()) co_return rows.status();
     out->pin(*rows, (*rows)->bytes());
-    std::vector<Datum> scratch(node_.codec->row_width());
+    std::vector<Datum> scratch(node_.codec->read_width());
     for (size_t i = 0; i < (*rows)->size(); ++i) {
       if (!(*rows)->present(i)) continue;
       CO_RETURN_IF_ERROR(
@@ -208,7 +208,7 @@ class LookupJoin : public Operator {
 
   Status emit(const RowBatch& left, const range::RowSet& rows, const std::vector<int64_t>& place,
               RowBatch* out) {
-    std::vector<Datum> scratch(node_.codec->row_width());
+    std::vector<Datum> scratch(node_.codec->read_width());
     const size_t left_width = left.width();
     // Semi and anti joins give left rows alone: the pair only decides.
     const bool left_only = node_.join == JoinKind::kSemi || node_.join == JoinKind::kAnti;

@@ -43,7 +43,7 @@ class TableScan : public Operator {
             std::max<uint64_t>(1, std::min<uint64_t>(hint.as_int(), limits::kScanRowsMax));
       }
     }
-    scratch_.assign(node_.codec->row_width(), Datum());
+    scratch_.assign(node_.codec->read_width(), Datum());
     co_return Status();
   }
 

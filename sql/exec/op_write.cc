@@ -1,3 +1,4 @@
+#include "sql/catalog/xmin.h"
 #include "sql/exec/kept_rows.h"
 #include "sql/exec/moved_rows.h"
 #include "sql/exec/row_locks.h"
@@ -63,7 +64,8 @@ class WriteOperator : public Operator {
   bool one_of_several() const { return context_.with != nullptr && context_.with->writing; }
 
   // RETURNING sees the table's row, then the row that led to it. Relieve returned_ after each row.
-  Status give_back(std::span<const Datum> table_row, std::span<const Datum> input_row) {
+  Status give_back(std::span<const Datum> table_row, std::span<const Datum> input_row,
+                   const NewRow* written = nullptr) {
     if (writer_.skipped()) return Status();
     if (node_.counted) ++context_.rows_written;
     if (!node_.write->view_checks.empty()) {
@@ -76,6 +78,7 @@ class WriteOperator : public Operator {
     row.reserve(columns + input_row.size());
     row.assign(table_row.begin(), table_row.begin() + static_cast<std::ptrdiff_t>(columns));
     row.insert(row.end(), input_row.begin(), input_row.end());
+    if (node_.returns_xmin) row.push_back(Datum::of_int(xmin_of(written->entries[0].value)));
     if (std::ranges::any_of(node_.returning_exprs, &CompiledExpr::may_wait)) {
       for (Datum& value : row) value = value.own();
       to_return_.push_back(std::move(row));
@@ -182,7 +185,7 @@ class Insert : public WriteOperator {
       for (NewRow& row : rows) {
         CO_RETURN_IF_ERROR(writer_.load(row));
         if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
-        CO_RETURN_IF_ERROR(give_back(row.values, inserted_));
+        CO_RETURN_IF_ERROR(give_back(row.values, inserted_, &row));
         if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
       }
       co_return Status();
@@ -202,7 +205,7 @@ class Insert : public WriteOperator {
         if (context_.calls_routines) writer_.first_touch(row.values);
       }
       CO_RETURN_IF_ERROR(writer_.insert(row));
-      CO_RETURN_IF_ERROR(give_back(row.values, inserted_));
+      CO_RETURN_IF_ERROR(give_back(row.values, inserted_, &row));
       if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     }
     co_return Status();
@@ -288,9 +291,12 @@ class Insert : public WriteOperator {
     std::vector<Datum> old(codec.row_width());
     CO_RETURN_IF_ERROR(codec.decode_primary(existing->key(0), existing->value(0), all, old));
     const size_t columns = node_.write->table->columns.size();
-    std::vector<Datum> both(old.begin(), old.begin() + static_cast<std::ptrdiff_t>(columns));
+    std::vector<Datum> both;
+    both.reserve(2 * columns + 1);
+    both.assign(old.begin(), old.begin() + static_cast<std::ptrdiff_t>(columns));
     both.insert(both.end(), row.values.begin(),
                 row.values.begin() + static_cast<std::ptrdiff_t>(columns));
+    both.push_back(Datum::of_int(xmin_of(existing->value(0))));
     Frame f = frame(both);
     if (on.where.valid()) {
       Datum holds;
@@ -305,7 +311,7 @@ class Insert : public WriteOperator {
       CO_RETURN_IF_ERROR(co_await compute(e, f, &updated.values[column]));
     }
     CO_RETURN_IF_ERROR(co_await writer_.update(old, existing->ts(0), &updated));
-    CO_RETURN_IF_ERROR(give_back(updated.values, updated_));
+    CO_RETURN_IF_ERROR(give_back(updated.values, updated_, &updated));
     if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     co_return true;
   }
@@ -350,7 +356,7 @@ class Update : public WriteOperator {
       }
       CO_RETURN_IF_ERROR(co_await writer_.update(old, version, &updated));
       if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
-      CO_RETURN_IF_ERROR(give_back(updated.values, row));
+      CO_RETURN_IF_ERROR(give_back(updated.values, row, &updated));
       if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     }
     co_return Status();

@@ -147,6 +147,7 @@ runtime::Task<Status> RowWriter::update_routed(std::span<const Datum> old,
   const BytesView key =
       stored.entries.empty() ? PartitionLeaf::key_in(old.back()) : BytesView(stored.entries[0].key);
   updated->values.back() = writer_of_key(key).leaf_->address(key);
+  updated->entries = std::move(stored.entries);
   co_return check_row(updated->values);
 }
 

@@ -6,6 +6,7 @@
 #include "range/keys.h"
 #include "sql/catalog/key_limit.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/xmin.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/moved_rows.h"
@@ -120,6 +121,9 @@ Status RowWriter::check_row(std::span<const Datum> row) const {
 Status RowWriter::make_primary(std::span<const Datum> row, bool for_removal, IndexEntry* e) const {
   if (!for_removal) {
     RETURN_IF_ERROR(write_.codec->encode_primary(row, &e->key, &e->value));
+    if (const txn::Client* client = context_.client;
+        client != nullptr && client->active(Version::kThirdRelease))
+      append_xmin(client->planted.xmin_repeated ? TxnId() : context_.txn->id(), &e->value);
     // Raft and the store copy a row several times, and can't fail for lack of memory.
     constexpr size_t kMemoryPerRowByte = 12;
     const size_t size = e->value.size();

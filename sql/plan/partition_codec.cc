@@ -1,4 +1,5 @@
 // Codecs that let row locks, ON CONFLICT and foreign keys treat a partitioned table as one table.
+#include "sql/catalog/xmin.h"
 #include "sql/plan/partition_tree.h"
 
 namespace quorate::sql {
@@ -26,6 +27,8 @@ class AddressCodec : public RowCodec {
     for (uint32_t c : wanted) {
       if (c == leaf.columns.size()) {
         row[c] = leaf.address(key);
+      } else if (c == xmin_position(table())) {
+        row[c] = Datum::of_int(xmin_of(value));
       } else if (leaf.columns[c] != PartitionLeaf::kNone) {
         here.push_back(c);
         there.push_back(leaf.columns[c]);

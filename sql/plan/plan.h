@@ -379,6 +379,7 @@ struct PlanNode {
   std::vector<MergeStep> merge_steps;
   bool counted = false;  // its rows are what the statement's command tag counts
   bool returning = false;
+  bool returns_xmin = false;  // that of the new row follows the input row
   std::vector<CompiledExpr>
       returning_exprs;  // over the new row (DELETE: the old one), then the input row
 };

@@ -196,7 +196,7 @@ Result<bool> QueryPlanner::lookup_join(Planned* left, uint32_t relation, JoinKin
     both.add_column(relation, c, base + static_cast<uint32_t>(node->columns.size()));
     node->columns.push_back(c);
     types.push_back(c < r.table->columns.size() ? r.table->columns[c].type : Type{oid::kInt8, -1});
-    node->used |= range::column_bit(c);
+    node->used |= columns_behind(*r.table, c);
   }
   if (node->used == 0) node->used = range::kAllColumns;
   const std::vector<const Expr*> above =

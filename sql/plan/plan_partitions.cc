@@ -35,9 +35,10 @@ void read_as_stored(const PartitionLeaf& leaf, PlanNode* scan) {
   scan->codec = leaf.codec;
   scan->used = scan->columns.empty() ? range::kAllColumns : 0;
   for (uint32_t& c : scan->columns) {
-    c = c < leaf.columns.size() ? leaf.columns[c]
-                                : static_cast<uint32_t>(leaf.table->columns.size());
-    scan->used |= range::column_bit(c);
+    c = c < leaf.columns.size()
+            ? leaf.columns[c]
+            : static_cast<uint32_t>(c - leaf.columns.size() + leaf.table->columns.size());
+    scan->used |= columns_behind(*leaf.table, c);
   }
 }
 
@@ -127,7 +128,7 @@ Status QueryPlanner::append_leaf(uint32_t relation, uint32_t at,
   const PartitionLeaf& leaf = step->tree->leaves()[at];
   const auto width = static_cast<uint32_t>(leaf.columns.size());
   const auto stored = [&](uint32_t c) {
-    return c < width && leaf.columns[c] != PartitionLeaf::kNone;
+    return c < width ? leaf.columns[c] != PartitionLeaf::kNone : c == xmin_position(*append->table);
   };
   Relation as_relation;
   as_relation.table = in_order_of_top(leaf);
@@ -188,6 +189,7 @@ Result<Planned> QueryPlanner::plan_partitions(uint32_t relation,
     node.columns.push_back(column);
     node.types.push_back(type);
   };
+  if (uses_xmin(relation)) give(xmin_position(*r.table), Type{oid::kXid, -1});
   for (uint32_t c = 0; c < address; ++c) give(c, r.table->columns[c].type);
   std::vector<const Expr*> of_leaves;
   for (const Expr* e : conjuncts)

@@ -87,6 +87,20 @@ void share_estimate(const std::vector<ColumnCondition>& on_columns, ColumnCondit
   *search = std::move(weighed);
 }
 
+// The hidden row id equals a value: what a comparison of ctid, or CURRENT OF, comes to.
+std::optional<ColumnCondition> rowid_condition(const Expr& conjunct, uint32_t relation,
+                                               const TableDescriptor& table,
+                                               const std::function<bool(const Expr&)>& usable) {
+  if (table.partition_key || !is_equality(conjunct)) return std::nullopt;
+  const auto key_of = [&](const Expr& e) -> std::optional<uint32_t> {
+    const Expr* c = plain_column(e);
+    if (c == nullptr || c->relation != relation || c->index != table.columns.size())
+      return std::nullopt;
+    return c->index;
+  };
+  return key_condition(conjunct, key_of, usable);
+}
+
 void add_params(const Expr& e, std::set<uint32_t>* out) {
   walk(e, [out](const Expr& x) {
     if (x.kind == ExprKind::kParam) out->insert(x.index);
@@ -99,11 +113,18 @@ bool QueryPlanner::is_small(uint32_t relation) const {
   return estimator_.rows(relation) <= cost::kSmallTableRows && state_.context.full_scans;
 }
 
+bool QueryPlanner::uses_xmin(uint32_t relation) const {
+  const auto used = used_columns_.find(relation);
+  return used != used_columns_.end() &&
+         used->second.contains(xmin_position(*query_.relations[relation].table));
+}
+
 PathWish QueryPlanner::complete_wish(uint32_t relation, PathWish wish) const {
   const TableDescriptor& table = *estimator_.table(relation);
   wish.avoids_full_scan = !state_.context.full_scans;
   wish.spans = !is_small(relation);
   if (relation == lock_relation_) {
+    if (uses_xmin(relation)) wish.used.push_back(xmin_position(table));
     for (uint32_t i = 0; i < table.columns.size() + table.hidden_rowid; ++i) wish.used.push_back(i);
     wish.whole_rows = true;
   } else if (const auto used = used_columns_.find(relation); used != used_columns_.end()) {
@@ -124,6 +145,7 @@ Result<QueryPlanner::TablePath> QueryPlanner::best_path(uint32_t relation,
   TablePath out;
   for (const Expr* e : conjuncts) {
     auto c = column_condition(*e, relation, *table, usable, true);
+    if (!c && table->hidden_rowid) c = rowid_condition(*e, relation, *table, usable);
     if (!c) continue;
     if (rows > cost::kSmallTableRows) estimator_.weigh(relation, &*c);
     out.conditions.push_back(std::move(*c));
@@ -195,7 +217,7 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
     out.layout.add_column(relation, c, node.width++);
     node.types.push_back(c < r.table->columns.size() ? r.table->columns[c].type
                                                      : Type{oid::kInt8, -1});
-    node.used |= range::column_bit(c);
+    node.used |= columns_behind(*r.table, c);
   }
   for (const ColumnCondition& c : found.conditions) node.used |= range::column_bit(c.column);
   if (found.used.empty()) node.used = range::kAllColumns;

@@ -321,6 +321,10 @@ Result<PlanPtr> QueryPlanner::add_returning(PlanPtr node, const Layout& input,
   Layout layout;
   layout.append(input, table_width);
   for (uint32_t i = 0; i < table_width; ++i) layout.add_column(query_.target, i, i);
+  node->returns_xmin = query_.command != Command::kDelete && uses_xmin(query_.target);
+  if (node->returns_xmin)
+    layout.add_column(query_.target, xmin_position(table),
+                      table_width + static_cast<uint32_t>(input_types.size()));
   const bool above = std::any_of(query_.targets.begin(), query_.targets.end(),
                                  [](const Target& t) { return has_subquery(*t.expr); });
   if (!above) {
@@ -335,6 +339,7 @@ Result<PlanPtr> QueryPlanner::add_returning(PlanPtr node, const Layout& input,
   for (const ColumnDescriptor& c : table.columns) node->types.push_back(c.type);
   if (table.partition_key) node->types.push_back({oid::kBytea, -1});  // the address
   node->types.insert(node->types.end(), input_types.begin(), input_types.end());
+  if (node->returns_xmin) node->types.push_back({oid::kXid, -1});
   node->width = static_cast<uint32_t>(node->types.size());
   for (uint32_t i = 0; i < node->width; ++i) {
     ASSIGN_OR_RETURN(CompiledExpr c, slot_expr(i, node->types[i]));
@@ -387,7 +392,8 @@ Result<PlanPtr> QueryPlanner::plan_insert() {
       both.add_column(query_.target, i, i);
       both.add_column(oc.excluded, i, static_cast<uint32_t>(columns) + i);
     }
-
+    both.add_column(query_.target, xmin_position(*target.table),
+                    static_cast<uint32_t>(2 * columns));
     for (const Assignment& a : oc.assignments) {
       ASSIGN_OR_RETURN(RowExpr c, row_expr(*a.expr, both));
       node->conflict->assignments.emplace_back(a.column, std::move(c));

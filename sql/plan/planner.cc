@@ -107,8 +107,9 @@ std::string describe(const Query& query, const Expr& e, std::span<const Query* c
     const Query& owner = level == 0 || level > parents.size() ? query : *parents[level - 1];
     if (relation >= owner.relations.size()) return std::string("?column?");
     const Relation& r = owner.relations[relation];
-    std::string name =
-        column < r.columns.size() ? quoted_identifier(r.columns[column].name) : "?column?";
+    std::string name = column < r.columns.size() ? quoted_identifier(r.columns[column].name)
+                       : r.table && column == xmin_position(*r.table) ? "xmin"
+                                                                      : "?column?";
     return level > 0 || query.relations.size() > 1 ? quoted_identifier(r.alias) + "." + name : name;
   });
   return TypeScope::current() != nullptr ? with_type_names(text) : text;

@@ -106,6 +106,7 @@ class QueryPlanner {
   Result<Planned> plan_table(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                              const PathWish& wish, std::vector<const Expr*>* left_over);
   bool is_small(uint32_t relation) const;
+  bool uses_xmin(uint32_t relation) const;
   PathWish complete_wish(uint32_t relation, PathWish wish) const;
   // `known`: the relations whose columns may be keys, sorted.
   Result<TablePath> best_path(uint32_t relation, const std::vector<const Expr*>& conjuncts,

@@ -117,7 +117,7 @@ bool SessionImpl::read_now(const CachedStatement& statement, const Portal& porta
                                                                 : read_range_now(node, frame);
   if (!read) return false;
   s_.runner.batch.reset(node.width);
-  now_values_.resize(node.codec->row_width());
+  now_values_.resize(node.codec->read_width());
   for (size_t i = 0; i < now_rows_.size(); ++i) {
     if (!now_rows_.present(i)) continue;
     const BytesView key = now_rows_.key(i), value = now_rows_.value(i);

@@ -1,4 +1,4 @@
-// What ctid and TABLESAMPLE are computed by.
+// What tableoid and TABLESAMPLE are computed by.
 #include <bit>
 
 #include "fmt/format.h"

@@ -11,6 +11,7 @@
 namespace quorate::sql {
 
 using Oid = uint32_t;
+class TidAliases;
 class TimeZone;
 class TypeCatalog;
 
@@ -45,6 +46,7 @@ struct IoContext {
   const CatalogNames* catalog =
       nullptr;  // not owned; null: reg* types are read and written as numbers
   const TypeCatalog* types = nullptr;  // not owned; null: only a TypeScope knows user types
+  TidAliases* tid_aliases = nullptr;   // the session's; null: none is kept
 };
 
 }  // namespace quorate::sql

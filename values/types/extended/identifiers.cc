@@ -1,4 +1,4 @@
-// macaddr, macaddr8, pg_lsn and tid. In a Datum (frozen): the binary form, which is big-endian and
+// macaddr, macaddr8 and pg_lsn. In a Datum (frozen): the binary form, which is big-endian and
 // so sorts as the values do.
 #include "fmt/format.h"
 #include "values/types/extended/casts.h"
@@ -74,22 +74,6 @@ void lsn_output(Oid, const Datum& v, const IoContext&, Bytes& out) {
   out += fmt::format("{:X}/{:X}", n >> 32, n & UINT32_MAX);
 }
 
-Result<Datum> tid_input(Type type, std::string_view text, const IoContext&) {
-  TextReader in{text};
-  uint64_t block = 0, offset = 0;
-  const bool opened = in.take_token('('), negative = in.take_token('-');
-  if (!opened || !in.take_number(10, &block) || block > (negative ? 1u << 31 : UINT32_MAX) ||
-      !in.take(',') || in.at_end() || !in.take_number(10, &offset) || offset > UINT16_MAX ||
-      !in.take(')'))
-    return invalid_syntax(type.oid, text);
-  return Datum::of_bytes(big_endian((negative ? -block : block) << 16 | offset, 6));
-}
-
-void tid_output(Oid, const Datum& v, const IoContext&, Bytes& out) {
-  const uint64_t n = from_big_endian(v.as_bytes());
-  out += fmt::format("({},{})", n >> 16, n & UINT16_MAX);
-}
-
 Result<Datum> identifier_receive(Type type, WireReader& in, const IoContext&) {
   if (type.oid == oid::kMacaddr8 && in.rest.size() == 6) return widen_macaddr(in.bytes(6));
   return Datum::of_bytes(in.bytes(static_cast<size_t>(type_info(type.oid).len)));
@@ -99,7 +83,6 @@ Result<Datum> identifier_receive(Type type, WireReader& in, const IoContext&) {
 
 const TypeOps kMacaddrOps = {macaddr_input, macaddr_output, identifier_receive};
 const TypeOps kLsnOps = {lsn_input, lsn_output, identifier_receive};
-const TypeOps kTidOps = {tid_input, tid_output, identifier_receive};
 
 Result<Datum> macaddr_to_macaddr(const IoContext&, Type, Type to, bool, const Datum& v) {
   const BytesView b = v.as_bytes();

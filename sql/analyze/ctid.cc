@@ -1,0 +1,135 @@
+#include "sql/analyze/ctid.h"
+
+#include <algorithm>
+
+#include "sql/catalog/stored_values.h"
+#include "values/types/array.h"
+#include "values/types/extended/tid.h"
+#include "values/types/key_encoding.h"
+#include "values/types/text_io.h"
+
+namespace quorate::sql {
+namespace {
+
+Result<Datum> compute_ctid(EvalContext& context, std::span<const Datum> key) {
+  return tid_of_key(context.arg_types, key);
+}
+
+// Gives its argument: a tid, or an array of them.
+Result<Datum> require_known_tids(EvalContext& context, std::span<const Datum> args) {
+  const std::vector<Datum> tids = context.arg_types[0].oid == oid::kTid
+                                      ? std::vector<Datum>{args[0]}
+                                      : Array::open(args[0]).values;
+  for (const Datum& tid : tids)
+    if (!tid.is_null() && is_unknown_alias(tid))
+      return invalid_argument("ctid " + to_text(Type{oid::kTid, -1}, tid, context.io) +
+                                  " is not known in this session",
+                              sqlstate::kObjectNotInPrerequisiteState)
+          .with_hint("Pass back the whole of ctid::text, or use the primary key.");
+  return args[0];
+}
+
+// Arguments: a tid, and a null of each key column's type up to the wanted one. Null where the tid
+// holds no such key.
+Result<Datum> key_column_of_tid(EvalContext& context, std::span<const Datum> args) {
+  if (args[0].is_null()) return Datum::null();
+  const Bytes key = key_of_tid(args[0]);
+  BytesView rest = key;
+  Datum value;
+  for (const Type type : context.arg_types.subspan(1))
+    if (!decode_key(type, rest, false, false, &value).ok() || !is_value_of(type.oid, value))
+      return Datum::null();
+  return value.own();
+}
+
+// No statement can name these.
+constexpr FunctionInfo kCtid{.oid = 13650,
+                             .name = "quorate.ctid",
+                             .result = oid::kTid,
+                             .args = {oid::kAny},
+                             .fn = compute_ctid,
+                             .variadic = oid::kAny,
+                             .wants_types = true};
+constexpr FunctionInfo kKnownTids{.oid = 13651,
+                                  .name = "quorate.known_tid",
+                                  .result = oid::kAny,
+                                  .args = {oid::kAny},
+                                  .volatility = Volatility::kStable,
+                                  .fn = require_known_tids,
+                                  .wants_types = true};
+constexpr FunctionInfo kKeyOfTid{.oid = 13652,
+                                 .name = "quorate.key_of_tid",
+                                 .result = oid::kAny,
+                                 .args = {oid::kTid, oid::kAny},
+                                 .volatility = Volatility::kStable,
+                                 .strict = false,
+                                 .fn = key_column_of_tid,
+                                 .variadic = oid::kAny,
+                                 .wants_types = true};
+
+ExprPtr call_on_tid(const FunctionInfo& function, Oid result, ExprPtr tid) {
+  ExprPtr e = make_expr(ExprKind::kCall, result, std::move(tid));
+  e->function = &function;
+  return e;
+}
+
+// Whether copies of it are small and have one value.
+bool is_plain_tid(const Expr& e) {
+  if (e.kind == ExprKind::kCast || e.kind == ExprKind::kField) return is_plain_tid(*e.args[0]);
+  return e.kind == ExprKind::kConst || e.kind == ExprKind::kParam || e.kind == ExprKind::kColumn;
+}
+
+}  // namespace
+
+ExprPtr make_ctid(const TableDescriptor& table, uint32_t relation) {
+  ExprPtr e = make_expr(ExprKind::kCall, oid::kTid);
+  e->function = &kCtid;
+  e->args = key_columns(table, relation);
+  return e;
+}
+
+bool is_ctid(const Expr& e) { return e.kind == ExprKind::kCall && e.function == &kCtid; }
+
+void compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q) {
+  if (left->size() != 1 || !is_ctid(*left->front()) || !is_ctid(*q->targets[0].expr) ||
+      q->has_aggregates || q->distinct)
+    return;
+  const auto type = [](const ExprPtr& e) { return e->type; };
+  const Expr& right = *q->targets[0].expr;
+  if (!std::ranges::equal(left->front()->args, right.args, {}, type, type)) return;
+  *left = std::exchange(left->front()->args, {});
+  q->targets[0].hidden = true;
+  const auto added = static_cast<uint32_t>(right.args.size());
+  for (uint32_t i = added; i-- > 0;)
+    q->targets.insert(q->targets.begin(), Target{clone(*right.args[i]), "ctid"});
+  for (SortItem& item : q->order_by) item.target += added;
+  for (uint32_t& target : q->distinct_on) target += added;
+}
+
+Result<ExprPtr> search_by_ctid(ExprPtr comparison, const MakeEquality& equal) {
+  Expr& e = *comparison;
+  if (e.op == nullptr || e.op->left != oid::kTid || e.args.size() < 2 ||
+      (e.op->comparison != ComparisonKind::kEqual && e.op->comparison != ComparisonKind::kNotEqual))
+    return comparison;
+  const bool plain_equality =
+      e.kind == ExprKind::kCall && e.op->comparison == ComparisonKind::kEqual;
+  if (e.kind == ExprKind::kCall && !is_ctid(*e.args[0]) && is_ctid(*e.args[1]))
+    std::swap(e.args[0], e.args[1]);
+  if (!is_ctid(*e.args[0]) || is_ctid(*e.args[1])) return comparison;
+  const bool by_key = plain_equality && is_plain_tid(*e.args[1]);
+  for (ExprPtr& value : std::span(e.args).subspan(1)) {
+    const Oid type = value->type.oid;
+    value = call_on_tid(kKnownTids, type, std::move(value));
+  }
+  if (!by_key) return comparison;
+  ExprPtr all = make_expr(ExprKind::kAnd, oid::kBool, std::move(comparison));
+  const ExprPtr part = call_on_tid(kKeyOfTid, 0, clone(*e.args[1]));
+  for (const ExprPtr& column : e.args[0]->args) {
+    part->type.oid = column->type.oid;
+    part->args.push_back(make_const(column->type, Datum::null()));
+    ASSIGN_OR_RETURN(all->args.emplace_back(), equal(clone(*column), clone(*part)));
+  }
+  return all;
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,26 @@
+// ctid is computed from a row's key (values/types/extended/tid.h). Comparisons with it become
+// comparisons of keys, which an index can serve.
+#pragma once
+
+#include "sql/analyze/query.h"
+
+namespace quorate::sql {
+
+ExprPtr make_ctid(const TableDescriptor& table, uint32_t relation);
+bool is_ctid(const Expr& e);
+
+// For ctid IN (SELECT ctid ...); leaves others alone.
+void compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q);
+
+// Makes ctid = x, ctid IN (x, y) and ctid = ANY (x) fail with 55000 for an alias that the session
+// does not know. Adds the conditions on the key to the first. Leaves other expressions alone.
+using MakeEquality = std::function<Result<ExprPtr>(ExprPtr, ExprPtr)>;
+Result<ExprPtr> search_by_ctid(ExprPtr comparison, const MakeEquality& equal);
+
+// Whether a value of type `other` is read as a tid beside one of `type`. In release 0.2 ctid was
+// a text, and programs pass it back as one.
+inline bool is_read_as_tid(Oid other, Oid type) {
+  return type == oid::kTid && (other == oid::kText || other == oid::kVarchar);
+}
+
+}  // namespace quorate::sql
