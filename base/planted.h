@@ -178,24 +178,25 @@ struct PlantedBugs {
   QUORATE_PLANTED(undo_keeps_index);      // jobs-end: a cancelled build leaves its index unfinished
   QUORATE_PLANTED(deferred_unique_unchecked);  // COMMIT does not check a deferred UNIQUE
   QUORATE_PLANTED(gin_entry_missing);          // an update leaves out a new GIN entry
-  QUORATE_PLANTED(anti_join_ignores_null);     // NOT IN is planned as NOT EXISTS
-  QUORATE_PLANTED(program_past_own_writes);    // a leaseholder aggregates overwritten rows
-  QUORATE_PLANTED(handler_keeps_writes);       // a caught exception keeps its block's writes
-  QUORATE_PLANTED(storage_id_reused);          // own-storage: a rewrite takes an id that is in use
-  QUORATE_PLANTED(scan_before_wait);           // scan-after-wait: a block keeps its old snapshot
-  QUORATE_PLANTED(locked_table_not_taken);     // ddl-in-blocks: DROP and LOCK leave writers in
-  QUORATE_PLANTED(reached_table_unlisted);     // ddl-in-blocks: a cascade writes a taken table
-  QUORATE_PLANTED(used_version_given_back);    // version-kept: an error gives back a used version
-  QUORATE_PLANTED(row_locks_forgotten);        // version-kept: only writes rest on a used version
-  QUORATE_PLANTED(snapshot_past_lease);        // read-within-lease: a snapshot moves past a rewrite
-  QUORATE_PLANTED(expired_version_renewed);    // lease-fence: an old version outlives its expiry
-  QUORATE_PLANTED(doubt_gives_version_back);   // version-kept: so does a commit of unknown outcome
-  QUORATE_PLANTED(commit_below_catalog);       // commit-above-catalog: rows older than their table
-  QUORATE_PLANTED(changed_row_untested);       // changed-row: a sub-query is not tested again
-  QUORATE_PLANTED(policy_not_rechecked);       // row-security: a changed row escapes its policy
-  QUORATE_PLANTED(plans_of_any_role);          // row-security: roles share their plans
-  QUORATE_PLANTED(xmin_repeated);              // row-version: all transactions write the same xmin
-  QUORATE_PLANTED(moved_row_skipped);          // changed-row: a row whose key changed is skipped
+  QUORATE_PLANTED(gin_range_unsorted);  // the rows of a range of terms stay in the order of terms
+  QUORATE_PLANTED(anti_join_ignores_null);    // NOT IN is planned as NOT EXISTS
+  QUORATE_PLANTED(program_past_own_writes);   // a leaseholder aggregates overwritten rows
+  QUORATE_PLANTED(handler_keeps_writes);      // a caught exception keeps its block's writes
+  QUORATE_PLANTED(storage_id_reused);         // own-storage: a rewrite takes an id that is in use
+  QUORATE_PLANTED(scan_before_wait);          // scan-after-wait: a block keeps its old snapshot
+  QUORATE_PLANTED(locked_table_not_taken);    // ddl-in-blocks: DROP and LOCK leave writers in
+  QUORATE_PLANTED(reached_table_unlisted);    // ddl-in-blocks: a cascade writes a taken table
+  QUORATE_PLANTED(used_version_given_back);   // version-kept: an error gives back a used version
+  QUORATE_PLANTED(row_locks_forgotten);       // version-kept: only writes rest on a used version
+  QUORATE_PLANTED(snapshot_past_lease);       // read-within-lease: a snapshot moves past a rewrite
+  QUORATE_PLANTED(expired_version_renewed);   // lease-fence: an old version outlives its expiry
+  QUORATE_PLANTED(doubt_gives_version_back);  // version-kept: so does a commit of unknown outcome
+  QUORATE_PLANTED(commit_below_catalog);      // commit-above-catalog: rows older than their table
+  QUORATE_PLANTED(changed_row_untested);      // changed-row: a sub-query is not tested again
+  QUORATE_PLANTED(policy_not_rechecked);      // row-security: a changed row escapes its policy
+  QUORATE_PLANTED(plans_of_any_role);         // row-security: roles share their plans
+  QUORATE_PLANTED(xmin_repeated);             // row-version: all transactions write the same xmin
+  QUORATE_PLANTED(moved_row_skipped);         // changed-row: a row whose key changed is skipped
   QUORATE_PLANTED(older_locks_released);  // savepoint-locks: a rollback releases earlier locks too
   QUORATE_PLANTED(taken_key_unchecked);   // taken-key: DO NOTHING does not remember the row it met
   QUORATE_PLANTED(changed_key_passed);  // key-share: a row whose key has changed is given as it was

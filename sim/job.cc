@@ -177,6 +177,7 @@ constexpr PlantedName kPlanted[] = {
     {"undo_keeps_index", &PlantedBugs::undo_keeps_index},
     {"deferred_unique_unchecked", &PlantedBugs::deferred_unique_unchecked},
     {"gin_entry_missing", &PlantedBugs::gin_entry_missing},
+    {"gin_range_unsorted", &PlantedBugs::gin_range_unsorted},
     {"program_past_own_writes", &PlantedBugs::program_past_own_writes},
     {"anti_join_ignores_null", &PlantedBugs::anti_join_ignores_null},
     {"handler_keeps_writes", &PlantedBugs::handler_keeps_writes},

@@ -8,7 +8,6 @@ namespace quorate::sql {
 namespace {
 
 constexpr Oid kArrayOps = 10064, kJsonbOps = 10090, kJsonbPathOps = 10091;
-constexpr Oid kBuiltinClassSchema = 11;  // pg_catalog
 
 }  // namespace
 
@@ -31,12 +30,6 @@ const IndexClass* class_of(const TableDescriptor& table, const IndexColumn& key)
                                                                              : kArrayOps);
 }
 
-Oid schema_of_class(const CatalogSnapshot& catalog, Oid database, const IndexClass& c) {
-  if (c.extension.empty()) return kBuiltinClassSchema;
-  const ObjectPtr extension = installed_extension(catalog, database, c.extension);
-  return extension != nullptr ? extension->parent : 0;
-}
-
 const IndexClass* default_class(const CatalogSnapshot& catalog, Oid database, IndexMethod method,
                                 Oid type) {
   const IndexClass* best = nullptr;
@@ -44,7 +37,7 @@ const IndexClass* default_class(const CatalogSnapshot& catalog, Oid database, In
   for (const IndexClass& c : index_classes()) {
     if (c.method != method || !c.is_default) continue;
     const ClassFit fit = class_fit(c, type);
-    if (fit <= best_fit || schema_of_class(catalog, database, c) == 0) continue;
+    if (fit <= best_fit || member_schema(catalog, database, c.oid) == 0) continue;
     best = &c;
     best_fit = fit;
   }

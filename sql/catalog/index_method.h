@@ -19,8 +19,6 @@ Oid indexed_type(const TableDescriptor& table, const IndexColumn& key);
 // Of a bound index. Null with btree.
 const IndexClass* class_of(const TableDescriptor& table, const IndexColumn& key);
 
-// 0: the class's extension is not installed in the database.
-Oid schema_of_class(const CatalogSnapshot& catalog, Oid database, const IndexClass& c);
 // Null if there is none.
 const IndexClass* default_class(const CatalogSnapshot& catalog, Oid database, IndexMethod method,
                                 Oid type);

@@ -1,6 +1,7 @@
 // Keeps the expressions of a table's descriptor in step with its columns.
 #include "sql/analyze/routines.h"
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/gin.h"
 #include "sql/schema/changes.h"
 #include "values/types/btree_classes.h"
@@ -55,7 +56,7 @@ Status settle_index_class(const CatalogSnapshot& catalog, const TableDescriptor&
   const IndexClass* c = find_index_class(key->operator_class);
   if (c == nullptr) c = default_class(catalog, database, method, type);
   if (c == nullptr) return no_default_class(type, method_name);
-  if (schema_of_class(catalog, database, *c) == 0) return no_such_class(c->name, method);
+  if (member_schema(catalog, database, c->oid) == 0) return no_such_class(c->name, method);
   if (class_fit(*c, type) == ClassFit::kNone) return wrong_class(c->name, type);
   const bool served = c->terms != nullptr ? !c->terms->needs_key || can_be_key(type) : c->keyed;
   if (!served)

@@ -22,9 +22,9 @@ const FunctionRegistration kServiceFunctions{
     notify::functions(),  other_session_functions(), consensus_functions(),
     demo_functions(),     server_functions(),        size_functions()};
 const FunctionRegistration kCatalogFunctions{
-    system::comment_functions(),   system::definition_functions(), system::lookup_functions(),
-    system::partition_functions(), system::privilege_functions(),  system::routine_functions(),
-    system::visibility_functions()};
+    system::comment_functions(), system::definition_functions(), system::index_functions(),
+    system::lookup_functions(),  system::partition_functions(),  system::privilege_functions(),
+    system::routine_functions(), system::visibility_functions()};
 
 }  // namespace
 

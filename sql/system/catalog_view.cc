@@ -1,5 +1,6 @@
 #include "sql/system/catalog_view.h"
 
+#include "sql/catalog/extension.h"
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
@@ -189,17 +190,15 @@ std::string index_column_definition(const CatalogView& view, const TableDescript
 
 std::string class_clause(const CatalogView& view, const TableDescriptor& table,
                          const IndexColumn& key) {
+  const ExtensionPath path{view.catalog(), view.database(), view.path()};
   if (const BtreeClass* named = find_btree_class(key.operator_class))
-    return " " + std::string(named->name);
+    return " " + path.qualifier(named->oid) + std::string(named->name);
   const IndexClass* c = class_of(table, key);
   if (c == nullptr) return "";
   if (key.class_options.empty() &&
       c == default_class(view.catalog(), view.database(), c->method, indexed_type(table, key)))
     return "";
-  const std::string_view schema =
-      view.schema_name(schema_of_class(view.catalog(), view.database(), *c));
-  const bool visible = c->extension.empty() || std::ranges::count(view.path(), schema) > 0;
-  std::string out = " " + (visible ? "" : quoted_identifier(schema) + ".") + std::string(c->name);
+  const std::string out = " " + path.qualifier(c->oid) + std::string(c->name);
   const std::string options = parameter_clause(key.class_options);
   return options.empty() ? out : out + options.substr(options.find(" ("));
 }

@@ -1,5 +1,6 @@
 // pg_type, pg_proc, pg_operator and the other tables about types and functions: rows of the
 // registry that the analyzer itself goes by.
+#include "sql/catalog/extension.h"
 #include "sql/catalog/index_method.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
@@ -239,10 +240,11 @@ void fill_am(const Source&, Rows* out) {
 
 void fill_opclass(const Source& s, Rows* out) {
   for (const BtreeClass& c : btree_classes())
-    out->add({num(c.oid), num(kBtreeAm), text(c.name), num(kPgCatalog), num(kSuperuser),
-              num(c.family), num(c.type), flag(c.is_default), num(0)});
+    if (const Oid schema = member_schema(s.catalog, s.database, c.oid))
+      out->add({num(c.oid), num(kBtreeAm), text(c.name), num(schema), num(kSuperuser),
+                num(c.family), num(c.type), flag(c.is_default), num(0)});
   for (const IndexClass& c : index_classes())
-    if (const Oid schema = schema_of_class(s.catalog, s.database, c))
+    if (const Oid schema = member_schema(s.catalog, s.database, c.oid))
       out->add({num(c.oid), num(method_oid(c.method)), text(c.name), num(schema), num(kSuperuser),
                 num(c.family), num(c.type), flag(c.is_default), num(c.key_type)});
 }
@@ -250,11 +252,11 @@ void fill_opclass(const Source& s, Rows* out) {
 void fill_opfamily(const Source& s, Rows* out) {
   std::set<Oid> done;
   for (const BtreeClass& c : btree_classes())
-    if (done.insert(c.family).second)
-      out->add(
-          {num(c.family), num(kBtreeAm), text(c.family_name), num(kPgCatalog), num(kSuperuser)});
+    if (const Oid schema = member_schema(s.catalog, s.database, c.oid);
+        schema != 0 && done.insert(c.family).second)
+      out->add({num(c.family), num(kBtreeAm), text(c.family_name), num(schema), num(kSuperuser)});
   for (const IndexClass& c : index_classes()) {
-    const Oid schema = schema_of_class(s.catalog, s.database, c);
+    const Oid schema = member_schema(s.catalog, s.database, c.oid);
     if (schema != 0 && done.insert(c.family).second)
       out->add({num(c.family), num(method_oid(c.method)),
                 text(c.family_name.empty() ? c.name : c.family_name), num(schema),

@@ -1,5 +1,4 @@
 // to_regclass() and its like: objects by their names, and single facts about them.
-#include "sql/catalog/gin.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/types.h"
 #include "sql/system/catalog_functions.h"
@@ -39,26 +38,6 @@ Result<Datum> replica_identity_index(const CatalogReader& r, Args a) {
   if (!relation || !relation->table) return null();
   const IndexDescriptor& primary = relation->table->indexes.front();
   return primary.oid != 0 ? num(primary.oid) : null();
-}
-
-Result<Datum> index_column_property(const CatalogReader& r, Args a) {
-  const std::optional<Relation> relation = r.view().relation(oid_of(a[0]));
-  if (!relation || relation->index == nullptr) return null();
-  const IndexDescriptor& index = *relation->index;
-  const auto at = static_cast<size_t>(a[1].as_int() - 1);
-  if (at >= index.columns.size() + index.included.size()) return null();
-  std::string property(a[2].as_bytes());
-  for (char& c : property) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
-  const bool key = at < index.columns.size(), btree = !is_gin(index);
-  if (property == "returnable") return flag(btree);
-  if (property == "orderable") return flag(btree && key);
-  if (property == "distance_orderable") return flag(false);
-  if (!key) return null();
-  if (property == "asc") return flag(btree && !index.columns[at].descending);
-  if (property == "desc") return flag(index.columns[at].descending);
-  if (property == "nulls_first") return flag(index.columns[at].nulls_first);
-  if (property == "nulls_last") return flag(btree && !index.columns[at].nulls_first);
-  return property == "search_array" || property == "search_nulls" ? flag(btree) : null();
 }
 
 // For the kinds of objects that extensions have.
@@ -122,7 +101,6 @@ constexpr FunctionInfo kLookupFunctions[] = {
     catalog_function<replica_identity_index>(6120, "pg_get_replica_identity_index", oid::kRegclass, {oid::kRegclass}),
     catalog_function<serial_sequence>(1665, "pg_get_serial_sequence", oid::kText, {oid::kText, oid::kText}),
     catalog_function<user_by_id>(1642, "pg_get_userbyid", oid::kName, {oid::kOid}),
-    catalog_function<index_column_property>(638, "pg_index_column_has_property", oid::kBool, {oid::kRegclass, oid::kInt4, oid::kText}),
     catalog_function<always_false>(3810, "pg_is_in_recovery", oid::kBool, {}, Volatility::kVolatile),
     catalog_function<start_time>(2560, "pg_postmaster_start_time", oid::kTimestamptz, {}),
     catalog_function<filenode>(2999, "pg_relation_filenode", oid::kOid, {oid::kRegclass}),

@@ -1,4 +1,5 @@
 // pg_table_is_visible() and its like: what the search path finds.
+#include "sql/catalog/extension.h"
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
@@ -41,22 +42,20 @@ Result<Datum> operator_is_visible(const CatalogReader& r, Args a) {
     return flag(r.view().routines().is_visible(*routine));
   return find_operator(oid_of(a[0])) != nullptr ? flag(true) : null();
 }
-Datum class_is_visible(const CatalogView& view, const IndexClass& c) {
-  const Oid schema = schema_of_class(view.catalog(), view.database(), c);
-  if (schema == 0) return null();
-  return flag(c.extension.empty() || std::ranges::count(view.path(), view.schema_name(schema)) > 0);
+Datum class_is_visible(const CatalogView& view, Oid number) {
+  if (member_schema(view.catalog(), view.database(), number) == 0) return null();
+  return flag(ExtensionPath{view.catalog(), view.database(), view.path()}.finds("", number));
 }
 Result<Datum> opclass_is_visible(const CatalogReader& r, Args a) {
-  if (const IndexClass* c = find_index_class(oid_of(a[0]))) return class_is_visible(r.view(), *c);
-  for (const BtreeClass& c : btree_classes())
-    if (c.oid == oid_of(a[0])) return flag(true);
-  return null();
+  const Oid number = oid_of(a[0]);
+  const bool known = find_index_class(number) != nullptr || find_btree_class(number) != nullptr;
+  return known ? class_is_visible(r.view(), number) : null();
 }
 Result<Datum> opfamily_is_visible(const CatalogReader& r, Args a) {
   for (const IndexClass& c : index_classes())
-    if (c.family == oid_of(a[0])) return class_is_visible(r.view(), c);
+    if (c.family == oid_of(a[0])) return class_is_visible(r.view(), c.oid);
   for (const BtreeClass& c : btree_classes())
-    if (c.family == oid_of(a[0])) return flag(true);
+    if (c.family == oid_of(a[0])) return class_is_visible(r.view(), c.oid);
   return null();
 }
 Result<Datum> collation_is_visible(const CatalogReader&, Args a) {

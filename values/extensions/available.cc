@@ -4,7 +4,9 @@ namespace quorate::sql {
 
 std::span<const ExtensionInfo> available_extensions() {
   static const std::array all = {
+      btree_gin_extension(),
       pg_stat_statements_extension(),
+      pg_trgm_extension(),
       pgcrypto_extension(),
       ExtensionInfo{"plpgsql", "1.0", "PL/pgSQL procedural language"},
       uuid_ossp_extension(),

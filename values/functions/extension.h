@@ -3,6 +3,7 @@
 // for a caller that asks for the extension.
 #pragma once
 
+#include "values/functions/index/index_class.h"
 #include "values/functions/registry.h"
 #include "values/types/extension_type.h"
 
@@ -17,6 +18,7 @@ struct ExtensionInfo {
   std::span<const FunctionInfo> functions = {};
   std::span<const OperatorInfo> operators = {};
   std::span<const AggregateInfo> aggregates = {};
+  std::span<const IndexClass> classes = {};
 
   bool always_installed() const { return first_oid == 0; }
   // Release 0.2 has it.

@@ -26,6 +26,16 @@ bool LetterSet::contains(char32_t c, Alphabet alphabet) const {
   return found != negated_;
 }
 
+std::u32string LetterSet::members(size_t most) const {
+  if (negated_ || !classes_.empty()) return {};
+  std::u32string out;
+  for (const Range& r : ranges_) {
+    if (out.size() + (r.last - r.first) >= most) return {};
+    for (char32_t c = r.first; c <= r.last; ++c) out += c;
+  }
+  return out;
+}
+
 Status invalid_regex(std::string_view reason) {
   return invalid_argument("invalid regular expression: " + std::string(reason),
                           sqlstate::kInvalidRegularExpression);

@@ -33,6 +33,8 @@ class LetterSet {
   void add_all_but(LetterClass k) { classes_.push_back({k, false}); }
   void negate() { negated_ = !negated_; }
   bool contains(char32_t c, Alphabet alphabet) const;
+  // Empty if there may be more than `most`.
+  std::u32string members(size_t most) const;
   friend bool operator==(const LetterSet&, const LetterSet&) = default;
 
  private:

@@ -16,17 +16,11 @@ namespace {
 // 0 if there is none. An empty schema means the search path.
 Oid find_class(const AnalyzeContext& context, IndexMethod method, const std::string& schema,
                const std::string& name) {
-  const auto reaches = [&](std::string_view extension) {
-    if (extension.empty()) return schema.empty() || schema == "pg_catalog";
-    const ObjectPtr installed = installed_extension(*context.catalog, context.database, extension);
-    if (installed == nullptr) return false;
-    const std::string& home = context.catalog->schema(installed->parent)->name;
-    return schema.empty() ? std::ranges::count(context.search_path, home) > 0 : schema == home;
-  };
+  const ExtensionPath path{*context.catalog, context.database, context.search_path};
   for (const BtreeClass& c : btree_classes())
-    if (method == IndexMethod::kBtree && c.name == name && reaches("")) return c.oid;
+    if (method == IndexMethod::kBtree && c.name == name && path.finds(schema, c.oid)) return c.oid;
   for (const IndexClass& c : index_classes())
-    if (c.method == method && c.name == name && reaches(c.extension)) return c.oid;
+    if (c.method == method && c.name == name && path.finds(schema, c.oid)) return c.oid;
   return 0;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "values/functions/extension.h"
 #include "values/types/btree_classes.h"
 #include "values/types/cast.h"
 
@@ -19,6 +20,8 @@ constexpr IndexMethodInfo kIndexMethods[] = {
 
 std::vector<IndexClass> gather_index_classes() {
   std::vector<IndexClass> out(builtin_index_classes().begin(), builtin_index_classes().end());
+  for (const ExtensionInfo& e : available_extensions())
+    out.insert(out.end(), e.classes.begin(), e.classes.end());
   std::ranges::sort(out, {}, &IndexClass::oid);
   return out;
 }

@@ -53,7 +53,6 @@ struct IndexClass {
   bool keyed = false;  // a B-tree of the values serves it
   ClassOptions options = ClassOptions::kNone;
   std::string_view family_name = {};  // empty: `name`
-  std::string_view extension = {};    // set by the registry; empty: built in
 };
 
 std::span<const IndexClass> builtin_index_classes();

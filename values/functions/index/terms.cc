@@ -7,7 +7,7 @@
 namespace quorate::sql {
 namespace {
 
-constexpr size_t kNeededPartsMax = 32, kQueryDepthMax = 32;
+constexpr size_t kNeededPartsMax = 32;
 
 // Two bounds on the one term of a row become one range.
 void intersect_sole_ranges(std::vector<TermQuery>* parts) {

@@ -16,7 +16,7 @@ namespace quorate::sql {
 
 using Terms = std::vector<uint64_t>;
 
-inline constexpr size_t kQueryLeavesMax = 16384;
+inline constexpr size_t kQueryLeavesMax = 16384, kQueryDepthMax = 32;
 inline constexpr int kRankBits = 58;
 inline constexpr uint64_t kRankMax = (uint64_t{1} << kRankBits) - 1;
 
