@@ -198,6 +198,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(xmin_repeated);             // row-version: all transactions write the same xmin
   QUORATE_PLANTED(moved_row_skipped);         // changed-row: a row whose key changed is skipped
   QUORATE_PLANTED(older_locks_released);  // savepoint-locks: a rollback releases earlier locks too
+  QUORATE_PLANTED(exclusion_unproved);    // exclusion: only the lock keeps two bookings apart
   QUORATE_PLANTED(taken_key_unchecked);   // taken-key: DO NOTHING does not remember the row it met
   QUORATE_PLANTED(changed_key_passed);  // key-share: a row whose key has changed is given as it was
   QUORATE_PLANTED(lock_gap_unchecked);  // locks-save-work: a lock counts that was lost for a while

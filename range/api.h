@@ -85,6 +85,7 @@ enum class LockScope : uint8_t {
   kAll = 0,
   kPresent = 1,  // a key without a row is neither locked nor waited for
   kAbsent = 2,   // a key with a row is read as by a kPeek in mode kShared
+  kExtent = 3,   // the keys are of no rows: see range/extent_lock.h
 };
 
 // Which of its own sorted runs a transaction's read sees: those that were sent up to a number of

@@ -195,6 +195,7 @@ constexpr PlantedName kPlanted[] = {
     {"xmin_repeated", &PlantedBugs::xmin_repeated},
     {"moved_row_skipped", &PlantedBugs::moved_row_skipped},
     {"older_locks_released", &PlantedBugs::older_locks_released},
+    {"exclusion_unproved", &PlantedBugs::exclusion_unproved},
     {"taken_key_unchecked", &PlantedBugs::taken_key_unchecked},
     {"row_waits_unseen", &PlantedBugs::row_waits_unseen},
     {"answer_before_known", &PlantedBugs::answer_before_known},

@@ -124,8 +124,11 @@ class Transaction {
   // what it read before. With `own_writes`, reads in between see all that was written so far.
   virtual void suspend_statement(bool own_writes) = 0;
   virtual void resume_statement() = 0;  // does nothing where none is suspended
-  // Moves the read timestamp to now. Above READ COMMITTED only before the first read or write.
+  // Moves the read timestamp to now. Above READ COMMITTED only before the first read or write,
+  // or for reads inside a suspended statement, which are forgotten when that resumes.
   virtual void renew_snapshot() = 0;
+  // What was read since such a renewal must still hold at commit, at every level (safety: exclusion).
+  virtual void keep_reads_as_checks() {}
   virtual void set_cancel(runtime::CancelToken token) = 0;  // for what follows
   virtual void set_lock_timeout_ms(uint64_t ms) = 0;
   virtual void set_trace(std::shared_ptr<Trace>) {}  // null: tracing ends

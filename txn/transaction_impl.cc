@@ -154,7 +154,7 @@ void TransactionImpl::begin_statement() {
 
 void TransactionImpl::renew_snapshot() {
   if (options_.as_of) return;
-  CHECK(options_.isolation == Isolation::kReadCommitted ||
+  CHECK(options_.isolation == Isolation::kReadCommitted || !suspended_.empty() ||
         (stats().requests == 0 && !has_writes()));
   if (!suspended_.empty() && !suspended_.back())
     suspended_.back() =
@@ -167,6 +167,13 @@ void TransactionImpl::renew_snapshot() {
   channel_.header.uncertainty = channel_.header.read_ts.add_micros(clock.max_offset_micros());
   channel_.forget_observed();
   reads_.clear();
+}
+
+void TransactionImpl::keep_reads_as_checks() {
+  CHECK(!suspended_.empty() && suspended_.back());
+  for (ReadSpan& read : reads_.reads([](const Bytes&) { return false; }))
+    note_check(std::move(read));
+  checked_at_.forward(channel_.header.read_ts);
 }
 
 void TransactionImpl::move_as_of(Timestamp to) {
@@ -274,7 +281,7 @@ Task<Status> TransactionImpl::restart() {
   reads_.clear();
   checks_.clear();
   locked_keys_.clear();
-  locked_bytes_ = 0;
+  locked_bytes_ = extent_locks_ = 0;
   lock_lost_ = false;
   floor_ = Timestamp();
   commit_tried_ = false;
@@ -422,6 +429,7 @@ CommitWork TransactionImpl::commit_work() {
   if (std::ranges::all_of(work.reads_locked_at, std::logical_not<>())) work.reads_locked_at.clear();
   work.floor = floor_;
   work.deadline = deadline_;
+  work.deadline.after.forward(checked_at_);
   return work;
 }
 
@@ -458,6 +466,9 @@ Task<Status> TransactionImpl::commit() {
   // The commit must come after all that any statement has read.
   if (inner_read_ts_ > channel_.header.read_ts) begin_statement();
   savepoint_log_.flush();
+  if (checked_at_ && options_.isolation == Isolation::kSerializable)
+    for (ReadSpan& read : checks_.reads([](const Bytes&) { return false; }))
+      reads_.add(std::move(read));
   NodeParts& node = channel_.node();
   bool bulk = runs_.active() || !runs_.empty() || buffer_.bytes() > node.options.spill_bytes;
   if (!bulk && buffer_.rows() > node.options.commit_rows_max) bulk = co_await commits_as_runs();

@@ -49,6 +49,7 @@ class TransactionImpl : public Transaction {
   void begin_statement() override;
   void suspend_statement(bool own_writes) override;
   void resume_statement() override;
+  void keep_reads_as_checks() override;
   void renew_snapshot() override;
   void set_cancel(runtime::CancelToken token) override { channel_.token = std::move(token); }
   void set_lock_timeout_ms(uint64_t ms) override { channel_.lock_timeout_ms = ms; }
@@ -201,7 +202,9 @@ class TransactionImpl : public Transaction {
   std::map<Bytes, Locked, std::less<>> locked_keys_;
   bool lock_lost_ = false;  // a statement that is run again would not bring it back
   size_t locked_bytes_ = 0;
-  Timestamp floor_;  // a commit must be above it: the locked rows have been read there
+  size_t extent_locks_ = 0;  // that were asked for
+  Timestamp checked_at_;     // the last snapshot of keep_reads_as_checks()
+  Timestamp floor_;          // a commit must be above it: the locked rows have been read there
   CommitDeadline deadline_;
   Timestamp commit_ts_;
   State state_ = State::kOpen;

@@ -25,13 +25,16 @@ using runtime::Task;
 
 namespace {
 
+// A range compares each lock of an extent with all of its group. Further ones only wait.
+constexpr size_t kExtentLocksMax = 1024;
+
 bool takes_lock(const ReadOptions& options) {
   return options.lock != LockMode::kNone && options.wait != WaitPolicy::kPass &&
          options.wait != WaitPolicy::kPeek;
 }
 
 bool is_locked(const ReadOptions& options, const RowSet& rows, size_t row) {
-  return takes_lock(options) &&
+  return takes_lock(options) && options.scope != LockScope::kExtent &&
          options.scope != (rows.present(row) ? LockScope::kAbsent : LockScope::kPresent);
 }
 
@@ -143,7 +146,7 @@ bool TransactionImpl::refreshes_check(const ReadOptions& options) {
 
 void TransactionImpl::note_point(const RowSet& rows, size_t row, const ReadOptions& options,
                                  Timestamp at) {
-  if (only_looks(options)) return;
+  if (only_looks(options) || options.scope == LockScope::kExtent) return;
   const BytesView key = rows.key(row);
   if (is_peeked(options, rows, row)) {
     if (options.check && rows.present(row) && options_.isolation != Isolation::kReadCommitted)
@@ -294,6 +297,10 @@ Task<Result<RowSet>> TransactionImpl::get(std::vector<Bytes> keys, ReadOptions o
   if (any_attached(keys))
     return read_attached({std::move(keys), options.caller_splits}, options.lock, nullptr);
   if (any_in_index_form(keys)) return get_interleaved(this, std::move(keys), options);
+  if (options.scope == LockScope::kExtent) {
+    if (extent_locks_ >= kExtentLocksMax) options.wait = WaitPolicy::kPass;
+    extent_locks_ += keys.size();
+  }
   return get_stored(std::move(keys), options);
 }
 

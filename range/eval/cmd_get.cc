@@ -10,6 +10,7 @@
 #include "range/eval/commit_checks.h"
 #include "range/eval/give_row.h"
 #include "range/eval/runs.h"
+#include "range/extent_lock.h"
 #include "range/large_gets.h"
 #include "range/row_view.h"
 
@@ -226,6 +227,26 @@ Verdict passing_get(Evaluation& e, BytesView key, const GetView& request, RowSet
   return plain_get(e, key, request, rows);
 }
 
+Verdict lock_extent(Evaluation& e, BytesView key, const GetView& request, RowSet& rows) {
+  const BytesView group = key.substr(0, key.size() - ExtentLock::kBytes);
+  const std::optional<ExtentLock> own = ExtentLock::parse(key.substr(group.size()));
+  if (!own) return e.fail(internal_error("the lock of an extent has no extent"));
+  const Bytes last = Bytes(group).append(ExtentLock::kBytes, '\xff');
+  const auto held = e.state.locks.held_by_others(group, last, e.txn.id, [&](BytesView other) {
+    const std::optional<ExtentLock> lock = ExtentLock::parse(other.substr(group.size()));
+    // Who holds it exclusively has only waited for it, and is about to wake.
+    return lock && lock->meets(*own) && !e.state.locks.blocked(other, e.txn.id, LockMode::kShared);
+  });
+  if (held && !e.state.locks.holds(key, e.txn.id, request.lock)) {
+    MARK("range: a lock waits for an extent that meets it");
+    return e.block_on_lock(*held, LockMode::kExclusive, true);
+  }
+  rows.add_absent(key, Timestamp());
+  if (request.wait == WaitPolicy::kPass) return Verdict::kDone;
+  bool skipped = false;
+  return e.lock(key, request.lock, request.wait, &skipped);
+}
+
 // Rows that are asked for together are often of one size. Large answers grow as they go.
 void reserve_like_first(RowSet& rows, size_t count) {
   constexpr size_t kReservedBytesMax = 16u << 10;
@@ -242,9 +263,10 @@ Verdict eval_get(Evaluation& e, const GetView& request, GetResponse& out) {
     if (at > 0 && out.rows.bytes() > e.context.get_bytes_max()) return e.fail(get_too_large());
     if (at == 1) reserve_like_first(out.rows, request.keys.size());
     const Bytes& key = request.keys[at];
-    Verdict v = request.lock == LockMode::kNone     ? plain_get(e, key, request, out.rows)
-                : request.wait == WaitPolicy::kPass ? passing_get(e, key, request, out.rows)
-                                                    : locking_get(e, request, at, out);
+    Verdict v = request.lock == LockMode::kNone       ? plain_get(e, key, request, out.rows)
+                : request.scope == LockScope::kExtent ? lock_extent(e, key, request, out.rows)
+                : request.wait == WaitPolicy::kPass   ? passing_get(e, key, request, out.rows)
+                                                      : locking_get(e, request, at, out);
     if (v != Verdict::kDone) return v;
   }
   return Verdict::kDone;

@@ -158,7 +158,7 @@ constexpr ReplicaRole last_value(ReplicaRole) { return ReplicaRole::kNonVoter; }
 constexpr Isolation last_value(Isolation) { return Isolation::kReadCommitted; }
 constexpr LockMode last_value(LockMode) { return LockMode::kExclusive; }
 constexpr WaitPolicy last_value(WaitPolicy) { return WaitPolicy::kPeek; }
-constexpr LockScope last_value(LockScope) { return LockScope::kAbsent; }
+constexpr LockScope last_value(LockScope) { return LockScope::kExtent; }
 constexpr ValueForm last_value(ValueForm) { return ValueForm::kDecimal; }
 constexpr PartialFunction last_value(PartialFunction) { return PartialFunction::kMax; }
 constexpr TxnStatus last_value(TxnStatus) { return TxnStatus::kAborted; }
