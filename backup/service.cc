@@ -6,6 +6,7 @@
 #include "backup/continuous/continuous_job.h"
 #include "backup/listing.h"
 #include "backup/probe.h"
+#include "backup/restore/database_copy.h"
 #include "backup/restore/restore.h"
 #include "runtime/contain.h"
 
@@ -65,6 +66,12 @@ runtime::Task<Result<sql::AttachOutcome>> Service::attach(sql::AttachRequest req
                                                           runtime::CancelToken cancel) {
   return runtime::contained(&context_.env, "ATTACH BACKUP",
                             attach_backup(&context_, std::move(request), std::move(cancel)));
+}
+
+runtime::Task<Result<std::vector<std::string>>> Service::copy_database(
+    sql::CopyDatabaseRequest request, runtime::CancelToken cancel) {
+  return runtime::contained(&context_.env, "CREATE DATABASE",
+                            copy_live_database(&context_, std::move(request), std::move(cancel)));
 }
 
 runtime::Task<Result<ListedBackups>> Service::list(std::optional<sql::BackupLocation> location,

@@ -25,6 +25,8 @@ class Service final : public sql::Backups {
                                                 runtime::CancelToken cancel) override;
   runtime::Task<Result<sql::AttachOutcome>> attach(sql::AttachRequest request,
                                                    runtime::CancelToken cancel) override;
+  runtime::Task<Result<std::vector<std::string>>> copy_database(
+      sql::CopyDatabaseRequest request, runtime::CancelToken cancel) override;
   runtime::Task<Result<std::vector<sql::ListedBackup>>> list(
       std::optional<sql::BackupLocation> location, runtime::CancelToken cancel) override;
 

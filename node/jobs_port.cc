@@ -26,6 +26,11 @@ Task<Result<sql::AttachOutcome>> JobsPort::attach(sql::AttachRequest request, To
   return on_store(token, std::bind_front(&Backups::attach, &backups_, std::move(request)));
 }
 
+Task<Result<std::vector<std::string>>> JobsPort::copy_database(sql::CopyDatabaseRequest request,
+                                                               Token token) {
+  return on_store(token, std::bind_front(&Backups::copy_database, &backups_, std::move(request)));
+}
+
 Task<Result<std::vector<sql::ListedBackup>>> JobsPort::list(
     std::optional<sql::BackupLocation> location, Token token) {
   return on_store(token, std::bind_front(&Backups::list, &backups_, std::move(location)));

@@ -22,6 +22,8 @@ class JobsPort final : public sql::Backups {
   runtime::Task<Result<uint64_t>> start_restore(sql::RestoreRequest request, Token token) override;
   runtime::Task<Result<sql::AttachOutcome>> attach(sql::AttachRequest request,
                                                    Token token) override;
+  runtime::Task<Result<std::vector<std::string>>> copy_database(sql::CopyDatabaseRequest request,
+                                                                Token token) override;
   runtime::Task<Result<std::vector<sql::ListedBackup>>> list(
       std::optional<sql::BackupLocation> location, Token token) override;
   runtime::Task<Result<sql::StoredJob>> await_job(uint64_t id, runtime::Duration limit,

@@ -126,7 +126,7 @@ class RestoreRun {
       CO_RETURN_IF_ERROR(co_await copy());
       CO_RETURN_IF_ERROR(co_await commit(&RestoreRun::publish));
     }
-    CO_RETURN_IF_ERROR(co_await make_known());
+    CO_RETURN_IF_ERROR(co_await make_restored_known(&context_, run_.cancel));
     co_return co_await commit(&RestoreRun::end);
   }
 
@@ -155,14 +155,8 @@ class RestoreRun {
     const std::vector<sql::TablePtr> tables =
         plan() ? plan()->tables(saved_.data) : saved_.tables();
     keys_.emplace(tables, TableId(specification_.storage.first));
-    RenumberedTables renumbered;
-    for (const sql::TablePtr& table : tables) {
-      if (!sql::has_storage(*table) || sql::is_temporary_schema(saved_.data, table->schema))
-        continue;
-      keys_->include(*table);
-      if (plan() && RenumberedRows::needed(saved_.data, *table, plan()->numbers))
-        renumbered.try_emplace(table->storage, saved_.data, table, plan()->numbers);
-    }
+    const RenumberedTables renumbered =
+        include_tables(saved_.data, tables, plan() ? &plan()->numbers : nullptr, &*keys_);
     CO_ASSIGN_OR_RETURN(
         copied_, co_await copy_image_rows(&context_, &run_, &*source_, &*keys_, &renumbered));
     co_return Status();
@@ -195,18 +189,6 @@ class RestoreRun {
     RestoreTarget target(context_.catalog, txn);
     CO_RETURN_IF_ERROR(co_await target.begin());
     co_return co_await target.publish(&saved_, &*keys_);
-  }
-
-  // safety: known-before-answer
-  Task<Status> make_known() {
-    sql::CatalogManager& catalog = context_.catalog;
-    CO_RETURN_IF_ERROR(co_await catalog.catch_up(run_.cancel));
-    Task<Status> dropping = runtime::contained(&context_.env, "dropping temporary schemas",
-                                               sql::drop_orphaned_schemas(&catalog));
-    (void)co_await dropping;  // else the background work does
-    const uint64_t version = catalog.newest()->version();
-    CO_RETURN_IF_ERROR(co_await catalog.announce(version));
-    co_return co_await catalog.wait_until_known(version, run_.cancel);
   }
 
   Task<Status> discard(txn::Transaction* txn) {
@@ -247,6 +229,17 @@ class RestoreWorker final : public sql::JobWorker {
 };
 
 }  // namespace
+
+Task<Status> make_restored_known(const Context* context, runtime::CancelToken cancel) {
+  sql::CatalogManager& catalog = context->catalog;
+  CO_RETURN_IF_ERROR(co_await catalog.catch_up(cancel));
+  Task<Status> dropping = runtime::contained(&context->env, "dropping temporary schemas",
+                                             sql::drop_orphaned_schemas(&catalog));
+  (void)co_await dropping;  // else the background work does
+  const uint64_t version = catalog.newest()->version();
+  CO_RETURN_IF_ERROR(co_await catalog.announce(version));
+  co_return co_await catalog.wait_until_known(version, cancel);
+}
 
 Task<Result<uint64_t>> unfinished_restore(txn::Transaction* txn) {
   CO_ASSIGN_OR_RETURN(const std::vector<sql::JobRecord> jobs, co_await sql::unfinished_jobs(txn));

@@ -38,6 +38,9 @@ runtime::Task<Result<uint64_t>> start_restore_job(const Context* context,
                                                   runtime::CancelToken cancel,
                                                   bool only_first = false);
 
+// After the catalog is published: waits until all nodes know it (safety: known-before-answer).
+runtime::Task<Status> make_restored_known(const Context* context, runtime::CancelToken cancel);
+
 // For sql::JobType::kRestore. The context outlives it.
 std::unique_ptr<sql::JobWorker> make_restore_worker(const Context& context);
 

@@ -6,6 +6,8 @@
 #include "base/ordered_encoding.h"
 #include "range/interleaving.h"
 #include "runtime/contain.h"
+#include "sql/catalog/storage_use.h"
+#include "sql/catalog/temporary_schema.h"
 
 namespace quorate::backup {
 
@@ -180,13 +182,8 @@ class ImageCopy {
                                const RowChunk* rows, size_t at) {
     Bytes key = range::keys::index_form(rows->key(at));
     const BytesView value = rows->value(at);
-    std::vector<RenumberedRows::Entry> entries;
-    if (value.size() <= kRenumberedInStepMax) {
-      CO_ASSIGN_OR_RETURN(entries, table->translate(key, value));
-    } else {
-      const auto work = [&] { return table->for_another_thread().translate(key, value); };
-      CO_ASSIGN_OR_RETURN(entries, co_await format::blocking(context_.env, work));
-    }
+    CO_ASSIGN_OR_RETURN(const auto entries,
+                        co_await renumbered_entries(&context_, table, key, value));
     for (const RenumberedRows::Entry& entry : entries)
       if (keys_.translate(range::keys::stored_key(entry.key), &key))
         CO_RETURN_IF_ERROR(txn->load(key, entry.value, /*must_be_absent=*/false));
@@ -212,6 +209,28 @@ class ImageCopy {
 };
 
 }  // namespace
+
+RenumberedTables include_tables(const sql::CatalogData& saved,
+                                std::span<const sql::TablePtr> tables, const Renumbering* numbers,
+                                RestoredKeys* keys) {
+  RenumberedTables renumbered;
+  for (const sql::TablePtr& table : tables) {
+    if (!sql::has_storage(*table) || sql::is_temporary_schema(saved, table->schema)) continue;
+    keys->include(*table);
+    if (numbers != nullptr && RenumberedRows::needed(saved, *table, *numbers))
+      renumbered.try_emplace(table->storage, saved, table, *numbers);
+  }
+  return renumbered;
+}
+
+Task<Result<std::vector<RenumberedRows::Entry>>> renumbered_entries(const Context* context,
+                                                                    const RenumberedRows* table,
+                                                                    BytesView key,
+                                                                    BytesView value) {
+  if (value.size() <= kRenumberedInStepMax) co_return table->translate(key, value);
+  const auto work = [&] { return table->for_another_thread().translate(key, value); };
+  co_return co_await format::blocking(context->env, work);
+}
 
 Task<Result<CopiedRows>> copy_image_rows(const Context* context, const sql::JobRun* run,
                                          const OpenImage* source, const RestoredKeys* keys,

@@ -30,6 +30,13 @@ struct CopiedRows {
 
 // By the storage ids in the image. The rows of other tables are copied as they are.
 using RenumberedTables = std::map<TableId, RenumberedRows>;
+// Includes those in `keys` whose rows are copied. `numbers` is null where OIDs stay.
+RenumberedTables include_tables(const sql::CatalogData& saved,
+                                std::span<const sql::TablePtr> tables, const Renumbering* numbers,
+                                RestoredKeys* keys);
+// RenumberedRows::translate(), on a helper thread if the row is large.
+runtime::Task<Result<std::vector<RenumberedRows::Entry>>> renumbered_entries(
+    const Context* context, const RenumberedRows* table, BytesView key, BytesView value);
 
 runtime::Task<Result<CopiedRows>> copy_image_rows(const Context* context, const sql::JobRun* run,
                                                   const OpenImage* source, const RestoredKeys* keys,

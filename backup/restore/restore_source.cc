@@ -44,20 +44,6 @@ Status check_restorable(const Manifest& manifest, Timestamp time, uint64_t job) 
                           : fmt::format("Job {} has not got further. See quorate.jobs.", job));
 }
 
-// An index of a partitioned table may be incomplete for good, and has no entries.
-void leave_out_unfinished(sql::TableDescriptor table, ImageCatalog* into) {
-  const size_t erased = std::erase_if(table.indexes, [&](const sql::IndexDescriptor& index) {
-    if (table.partition_key || index.state == sql::SchemaState::kPublic) return false;
-    into->unfinished_indexes.emplace(
-        table.oid, "index \"" + index.name + "\" was still being built, and is not restored");
-    return true;
-  });
-  if (erased == 0 && !table.offline_until) return;
-  table.offline_until = Timestamp();
-  table.offline_by = NodeId();
-  into->data.put(std::move(table));
-}
-
 // A reservation reads the head, so it lies before the schema change that publishes its ids.
 Status note_next_oid(BytesView key, BytesView value, ImageCatalog* into) {
   sql::CatalogHead head;
@@ -88,6 +74,20 @@ Status add_catalog_row(BytesView key, BytesView value, ImageCatalog* into) {
 }
 
 }  // namespace
+
+// An index of a partitioned table may be incomplete for good, and has no entries.
+void leave_out_unfinished(sql::TableDescriptor table, ImageCatalog* into) {
+  const size_t erased = std::erase_if(table.indexes, [&](const sql::IndexDescriptor& index) {
+    if (table.partition_key || index.state == sql::SchemaState::kPublic) return false;
+    into->unfinished_indexes.emplace(
+        table.oid, "index \"" + index.name + "\" was still being built, and is not restored");
+    return true;
+  });
+  if (erased == 0 && !table.offline_until) return;
+  table.offline_until = Timestamp();
+  table.offline_by = NodeId();
+  into->data.put(std::move(table));
+}
 
 std::string image_time_text(Timestamp time) {
   Bytes text;

@@ -46,6 +46,8 @@ struct ImageCatalog {
 
   std::vector<sql::TablePtr> tables() const;  // of all databases
 };
+// Puts the table without the indexes that are still being built.
+void leave_out_unfinished(sql::TableDescriptor table, ImageCatalog* into);
 runtime::Task<Result<ImageCatalog>> read_image_catalog(const OpenImage* source,
                                                        runtime::CancelToken cancel);
 

@@ -3,6 +3,7 @@
 // schema change's own transaction.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <variant>
@@ -46,6 +47,8 @@ struct ColumnDefinition {
   int32_t position = 0;
 };
 
+struct CreateIndex;
+
 struct KeyDefinition {
   bool primary = false;  // else UNIQUE
   std::string name;      // empty: to be chosen
@@ -56,7 +59,8 @@ struct KeyDefinition {
   bool nulls_not_distinct = false;
   Deferrable deferrable = Deferrable::kNo;
   Parameters parameters;
-  std::string tablespace;  // empty: none is named
+  std::string tablespace;                        // empty: none is named
+  std::shared_ptr<const CreateIndex> exclusion;  // EXCLUDE: it has all but `deferrable`
 };
 
 struct CheckDefinition {
@@ -162,6 +166,8 @@ struct CreateDatabase {
   Oid owner = kPostgresRole;
   int32_t connection_limit = -1;
   std::string tablespace;
+  std::string source = "template1";
+  bool allow_connections = true, is_template = false;
 };
 struct DropDatabase {
   std::string name;
@@ -262,6 +268,12 @@ struct SetTablespace {
 struct RebuildTable {
   bool of_index = false;
   bool partitioned = false;
+  bool verbose = false;
+  std::string tablespace;
+  std::vector<Oid> indexes;  // the named one and those of its partitions; empty: all
+  bool concerns(const IndexDescriptor& index) const {
+    return index.oid != 0 && (indexes.empty() || std::ranges::count(indexes, index.oid) > 0);
+  }
 };
 // SET WITHOUT OIDS and the like: checked, nothing to do.
 struct AlterNothing {};

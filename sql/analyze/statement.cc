@@ -11,6 +11,8 @@ extern "C" {
 #include "sql/analyze/access/access_analyzer.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/analyze/ddl/reindex.h"
+#include "sql/analyze/options.h"
 #include "sql/analyze/own_statements.h"
 #include "sql/catalog/privileges.h"
 #include "sql/parse/command_tag.h"
@@ -72,15 +74,6 @@ std::string lower(std::string s) {
 Status without_position(Status s) { return std::move(s).with_position(0); }
 
 // PostgreSQL's defGetBoolean; a missing value means true.
-Result<bool> bool_option(const PgQuery__DefElem& d) {
-  if (d.arg == nullptr) return true;
-  std::string v = lower(value_text(d.arg));
-  if (v == "true" || v == "on" || v == "1") return true;
-  if (v == "false" || v == "off" || v == "0") return false;
-  return Status(StatusCode::kInvalidArgument, sqlstate::kSyntaxError,
-                text_of(d.defname) + " requires a Boolean value");
-}
-
 Status transaction_modes(Node* const* options, size_t n, TransactionModes* out) {
   for (size_t i = 0; i < n; ++i) {
     const PgQuery__DefElem& d = *options[i]->def_elem;
@@ -636,6 +629,8 @@ Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& contex
       return fetch(*n.fetch_stmt);
     case PG_QUERY__NODE__NODE_CLOSE_PORTAL_STMT:
       return StatementBody(CloseStatement{text_of(n.close_portal_stmt->portalname)});
+    case PG_QUERY__NODE__NODE_REINDEX_STMT:
+      return analyze_reindex(a, *n.reindex_stmt);
     case PG_QUERY__NODE__NODE_VACUUM_STMT:
       return vacuum(a, *n.vacuum_stmt);
     case PG_QUERY__NODE__NODE_LOCK_STMT:
@@ -672,6 +667,15 @@ Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& contex
 }
 
 }  // namespace
+
+Result<bool> bool_option(const PgQuery__DefElem& d) {
+  if (d.arg == nullptr) return true;
+  std::string v = lower(value_text(d.arg));
+  if (v == "true" || v == "on" || v == "1") return true;
+  if (v == "false" || v == "off" || v == "0") return false;
+  return Status(StatusCode::kInvalidArgument, sqlstate::kSyntaxError,
+                text_of(d.defname) + " requires a Boolean value");
+}
 
 Result<Statement> analyze_statement(const ParsedStatement& statement, AnalyzeContext& context) {
   Statement out;

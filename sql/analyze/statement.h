@@ -137,6 +137,14 @@ struct VacuumStatement {
   bool vacuum = true, analyze = false;
   std::vector<TablePtr> tables;  // empty: all
 };
+// The forms that take several transactions. The others are an AlterTable.
+struct ReindexStatement {
+  std::string_view form;  // such as "REINDEX SCHEMA"
+  Oid object = 0;         // the table, schema or database, which the role must own
+  std::vector<Oid> tables;
+  RebuildTable rebuild;
+  bool concurrently = false;
+};
 struct LockTableStatement {
   std::vector<TablePtr> tables;
   int mode = 8;  // PostgreSQL's lock level: 1 ACCESS SHARE to 8 ACCESS EXCLUSIVE
@@ -168,7 +176,8 @@ using StatementBody =
                  ShowStatement, PrepareStatement, ExecuteStatement, DeallocateStatement,
                  ExplainStatement, CopyStatement, DeclareStatement, FetchStatement, CloseStatement,
                  VacuumStatement, LockTableStatement, DiscardStatement, NothingStatement,
-                 CreateTableAsStatement, SplitAtStatement, JobStatement, BackupStatement>;
+                 CreateTableAsStatement, SplitAtStatement, JobStatement, BackupStatement,
+                 ReindexStatement>;
 
 struct Statement {
   std::string_view tag;  // PostgreSQL's command tag, static

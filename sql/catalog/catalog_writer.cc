@@ -2,6 +2,7 @@
 
 #include "base/mark.h"
 #include "base/sqlstate.h"
+#include "base/version_refusal.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/key_conversion.h"
@@ -311,6 +312,11 @@ Status CatalogWriter::write(D d) {
         return needs_version(Version::kThirdRelease, d.name);
       d.format = D::kNewestFormat;
     }
+  }
+  if constexpr (std::is_same_v<D, DatabaseDescriptor>) {
+    if (d.template_flag && !client_.active(Version::kThirdRelease))
+      return refused_before(Version::kThirdRelease, "IS_TEMPLATE");
+    if (d.template_flag) d.format = D::kFormatWithTemplate;
   }
   if constexpr (std::is_same_v<D, SchemaDescriptor>) {
     if (!d.attachment.empty()) d.format = D::kFormatWithAttachment;

@@ -456,6 +456,7 @@ struct SchemaDescriptor {
 struct DatabaseDescriptor {
   static constexpr uint8_t kFormat = 3;
   static constexpr uint8_t kFormatWithTablespace = 4;  // written only where there is one
+  static constexpr uint8_t kFormatWithTemplate = 5;    // written only with `template_flag`
   uint8_t format = kFormat;
   Oid oid = 0;
   std::string name;
@@ -464,7 +465,14 @@ struct DatabaseDescriptor {
   StoredSettings settings;
   int32_t connection_limit = -1;
   bool allow_connections = true;
-  Oid tablespace = 0;  // 0: pg_default
+  Oid tablespace = 0;                 // 0: pg_default
+  std::optional<bool> template_flag;  // none: by its name
+  bool is_template() const {
+    return template_flag.value_or(name == "template1" || name == "template0");
+  }
+  void set_template(bool wanted) {
+    if (wanted != is_template()) template_flag = wanted;
+  }
   bool has_tablespace() const { return tablespace != 0; }
   template <class A>
   void serialize(A& a) {
@@ -472,6 +480,7 @@ struct DatabaseDescriptor {
     if (format >= 2) a(comment);
     if (format >= 3) a(ownership, settings, connection_limit, allow_connections);
     if (format >= 4) a(tablespace);
+    if (format >= 5) a(template_flag);
   }
 };
 

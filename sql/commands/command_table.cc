@@ -106,6 +106,7 @@ constexpr CommandRow kCommands[] = {
     row<ChannelStatement, channel_statement>({.stays_in_session = true}),
     row<VacuumStatement, vacuum, is_vacuum>({.in_block = InBlock::kRefused}),
     row<VacuumStatement, vacuum>(),
+    row<ReindexStatement, reindex>({.writes = true, .audited = true, .evaluates = true}),
     row<NothingStatement, checkpoint>(),
     row<SplitAtStatement, split_at>({.writes = true, .audited = true}),
     backup_command<BackupStatement::Verb::kBackup>("BACKUP"),

@@ -4,8 +4,10 @@
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/commands/schema_change.h"
+#include "sql/context/backups.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/database.h"
 #include "sql/schema/offline_change.h"
 
 namespace quorate::sql::commands {
@@ -83,9 +85,34 @@ Task<Status> change_and_commit(CommandContext call, const Ddl* d, DdlContext* c)
   co_return s;
 }
 
+// False: the template has nothing to copy.
+Task<Result<bool>> copy_template(CommandContext call, const Ddl* d, DdlContext* c) {
+  SessionContext& session = call.session;
+  const auto& data = static_cast<const CatalogData&>(*session.transaction.catalog);
+  CO_RETURN_IF_ERROR(authorize_ddl(data, *c, *d));
+  CO_ASSIGN_OR_RETURN(const NewDatabase made,
+                      describe_database(data, *c, std::get<CreateDatabase>(*d)));
+  if (made.source == 0) co_return false;
+  Backups* const backups = session.node.server->backups();
+  if (backups == nullptr) co_return unimplemented("CREATE DATABASE ... TEMPLATE on this server");
+  const std::vector<SequencePtr> sequences = data.sequences(made.source);
+  for (const SequencePtr& sequence : sequences)
+    co_await call.services.sequences.give_back(sequence);
+  session.versions.drop_catalog();
+  const CopyDatabaseRequest request{made.source, made.descriptor};
+  CO_ASSIGN_OR_RETURN(const auto notices, co_await backups->copy_database(request, session.cancel));
+  for (const std::string& text : notices) notice(c, text, sqlstate::kWarning);
+  (void)co_await session.node.catalog.catch_up(session.cancel);  // it exists in any case
+  co_return true;
+}
+
 Task<Status> alone_once(CommandContext call, const Ddl* d, DdlContext* c) {
   SessionContext& session = call.session;
   if (!session.transaction.by_locks) co_return co_await fenced(call, c, execute_ddl(d, c));
+  if (std::holds_alternative<CreateDatabase>(*d)) {
+    CO_ASSIGN_OR_RETURN(const bool copied, co_await copy_template(call, d, c));
+    if (copied) co_return Status();
+  }
   bool online = is_online(static_cast<const CatalogData&>(*session.transaction.catalog), *c, *d);
   if (online) {
     CO_ASSIGN_OR_RETURN(const bool locked, co_await lock_for_index(&session, d, c));

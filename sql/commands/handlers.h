@@ -82,6 +82,7 @@ runtime::Task<Status> split_at(CommandContext call, const SplitAtStatement* s);
 runtime::Task<Status> transaction_control(CommandContext call, const TransactionStatement* t);
 
 // vacuum.cc
+runtime::Task<Status> reindex(CommandContext call, const ReindexStatement* s);
 runtime::Task<Status> vacuum(CommandContext call, const VacuumStatement* s);
 
 }  // namespace quorate::sql::commands

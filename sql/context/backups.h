@@ -11,6 +11,7 @@
 #include "base/timestamp.h"
 #include "runtime/cancel.h"
 #include "runtime/task.h"
+#include "sql/catalog/descriptor.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {
@@ -73,6 +74,11 @@ struct AttachOutcome {
   std::vector<std::string> notices;
 };
 
+struct CopyDatabaseRequest {
+  Oid source = 0;
+  DatabaseDescriptor database;  // the new one, without its OID
+};
+
 // A row of SHOW BACKUPS.
 struct ListedBackup {
   std::string url, folder;
@@ -112,6 +118,9 @@ class Backups {
   // No job: it commits a transaction of its own.
   virtual runtime::Task<Result<AttachOutcome>> attach(AttachRequest request,
                                                       runtime::CancelToken cancel) = 0;
+  // CREATE DATABASE ... TEMPLATE, likewise. Gives warnings. After kAborted it may be tried again.
+  virtual runtime::Task<Result<std::vector<std::string>>> copy_database(
+      CopyDatabaseRequest request, runtime::CancelToken cancel) = 0;
   // In the order to be shown. Without a location: those that this cluster has made.
   virtual runtime::Task<Result<std::vector<ListedBackup>>> list(
       std::optional<BackupLocation> location, runtime::CancelToken cancel) = 0;

@@ -8,6 +8,7 @@
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
+#include "sql/schema/reindex.h"
 #include "sql/schema/routines.h"
 #include "sql/schema/tablespaces.h"
 #include "sql/schema/types.h"
@@ -190,14 +191,12 @@ class Alteration {
     return set_hint(w_, c_, a, &t_);
   }
   Status run(const SetTablespace& a) { return set_tablespace(w_.data(), c_, a, &t_); }
-  Status run(const RebuildTable&) {
-    if (t_.partition_key) return {};
-    if (t_.hidden_rowid && t_.indexes.size() == 1) {
-      notice(&c_, "table \"" + t_.name + "\" has no indexes to reindex");
-      return {};
-    }
+  Status run(const RebuildTable& a) {
+    if (t_.partition_key || !has_indexes_to_rebuild(t_, &c_)) return {};
     for (IndexDescriptor& index : t_.indexes) index.state = SchemaState::kPublic;
     rewrite();
+    for (const SetTablespace& move : moves_of_rebuild(a, t_)) RETURN_IF_ERROR(run(move));
+    tell_rebuilt(a, t_, &c_);
     return {};
   }
   Status run(const SetTriggerMode& a) { return set_trigger_mode(w_.data(), c_, a, &t_); }

@@ -74,6 +74,15 @@ class Backfiller {
     if (loads) co_return co_await load(txn, std::move(entries));
     co_return co_await write(txn, std::move(entries));
   }
+  Result<std::map<Bytes, Bytes>> entries_of(BytesView key, BytesView value) const {
+    std::vector<Datum> row(from_->row_width());
+    std::vector<Entry> entries;
+    RETURN_IF_ERROR(from_->decode_primary(key, value, wanted_, row));
+    RETURN_IF_ERROR(collect_as_owner(row, &entries));
+    std::map<Bytes, Bytes> out;
+    for (Entry& e : entries) out.emplace(std::move(e.key), std::move(e.value));
+    return out;
+  }
   // The end of a job within one transaction.
   Task<Status> settle(txn::Transaction* txn) {
     Status s = co_await txn->settle();
@@ -355,6 +364,10 @@ Task<void> load_while_undisturbed(Backfiller* work, txn::Client* client,
 }
 
 }  // namespace
+
+RowEntries row_entries(std::shared_ptr<const BackfillJob> job) {
+  return std::bind_front(&Backfiller::entries_of, std::make_shared<Backfiller>(std::move(job)));
+}
 
 Result<int64_t> numbered_value(const SequenceDescriptor& s, uint64_t at) {
   const bool up = s.increment > 0;

@@ -56,6 +56,10 @@ runtime::Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> 
                                              txn::Transaction* txn, txn::Client* client,
                                              runtime::CancelToken cancel);
 
+// Computes the entries, by key, that a stored row has in the job's indexes.
+using RowEntries = std::function<Result<std::map<Bytes, Bytes>>(BytesView key, BytesView value)>;
+RowEntries row_entries(std::shared_ptr<const BackfillJob> job);
+
 // The value that row `at` (from 0) gets of a sequence which nobody has used. 2200H.
 Result<int64_t> numbered_value(const SequenceDescriptor& sequence, uint64_t at);
 

@@ -1,4 +1,4 @@
-// CREATE TABLE, SEQUENCE, SCHEMA, DATABASE, and the parts that ALTER TABLE adds.
+// CREATE TABLE, SEQUENCE, SCHEMA, and the parts that ALTER TABLE adds.
 #include "base/limits.h"
 #include "sql/catalog/key_conversion.h"
 #include "sql/catalog/privileges.h"
@@ -516,25 +516,6 @@ Status create_schema(CatalogWriter& w, DdlContext& c, const CreateSchema& s) {
   d.name = s.name;
   ASSIGN_OR_RETURN(d.oid, w.allocate_oid());
   return w.put(std::move(d));
-}
-
-Status create_database(CatalogWriter& w, DdlContext& c, const CreateDatabase& s) {
-  if (w.data().database(s.name) != nullptr)
-    return ddl_error(sqlstate::kDuplicateDatabase, "database \"" + s.name + "\" already exists");
-  DatabaseDescriptor d;
-  d.ownership.owner = s.owner;
-  d.connection_limit = s.connection_limit;
-  RETURN_IF_ERROR(set_tablespace(w.data(), c, s.tablespace, &d));
-  d.name = s.name;
-  ASSIGN_OR_RETURN(d.oid, w.allocate_oid());
-  SchemaDescriptor schema;
-  schema.database = d.oid;
-  schema.name = "public";
-  schema.ownership = public_schema_ownership();
-  schema.comment = "standard public schema";
-  ASSIGN_OR_RETURN(schema.oid, w.allocate_oid());
-  RETURN_IF_ERROR(w.put(std::move(d)));
-  return w.put(std::move(schema));
 }
 
 }  // namespace quorate::sql

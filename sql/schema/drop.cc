@@ -169,7 +169,7 @@ Status drop_database(CatalogWriter& w, DdlContext& c, const DropDatabase& s) {
   }
   if (d->oid == c.database)
     return ddl_error(sqlstate::kObjectInUse, "cannot drop the currently open database");
-  if (d->oid == kTemplate1Database)
+  if (d->template_flag.value_or(d->oid == kTemplate1Database))
     return ddl_error(sqlstate::kWrongObjectType, "cannot drop a template database");
   Oid oid = d->oid;
   for (const auto& t : w.data().tables(oid)) {

@@ -144,9 +144,12 @@ Task<Result<SequenceState>> SessionSequences::sequence_state(SequencePtr s) {
   co_return co_await node_.state(s, as_of, s_.cancel);
 }
 
-Task<Result<int64_t>> SessionSequences::settle_sequence(SequencePtr s) {
-  // A failure leaves a gap.
+Task<void> SessionSequences::give_back(SequencePtr s) {
   if (own_sequence(s->oid) == nullptr) (void)co_await node_.give_back(s, s_.cancel);
+}
+
+Task<Result<int64_t>> SessionSequences::settle_sequence(SequencePtr s) {
+  co_await give_back(s);
   CO_ASSIGN_OR_RETURN(const SequenceState state, co_await sequence_state(s));
   co_return state.last_value;
 }

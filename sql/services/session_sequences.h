@@ -29,6 +29,8 @@ class SessionSequences {
 
   Result<SequencePtr> sequence(Oid oid) const;
   runtime::Task<Result<SequenceState>> sequence_state(SequencePtr s);
+  // The values that this node has reserved and not used. A failure leaves a gap.
+  runtime::Task<void> give_back(SequencePtr s);
   // Before ALTER SEQUENCE: gives unused values back, and tells the last one.
   runtime::Task<Result<int64_t>> settle_sequence(SequencePtr s);
   // These forget currval() and lastval().

@@ -28,9 +28,8 @@ void fill_namespace(const Source& s, Rows* out) {
 
 void fill_database(const Source& s, Rows* out) {
   for (const DatabaseDescriptor* d : s.catalog.databases()) {
-    const bool is_template = d->name == "template1" || d->name == "template0";
     out->add({num(d->oid), text(d->name), num(d->ownership.owner), num(6), letter('c'),
-              flag(is_template), flag(d->allow_connections), num(d->connection_limit), num(0),
+              flag(d->is_template()), flag(d->allow_connections), num(d->connection_limit), num(0),
               num(0), num(tablespace_of_database(s.catalog, d->oid)), text("C"), text("C"), null(),
               null(), acl_datum(s.catalog, d->ownership.acl)});
   }

@@ -5,6 +5,7 @@ extern "C" {
 }
 
 #include "sql/analyze/access/access_statement.h"
+#include "sql/analyze/options.h"
 #include "sql/analyze/routine/statement.h"
 #include "sql/catalog/language.h"
 #include "sql/catalog/tablespace.h"
@@ -334,9 +335,9 @@ class AccessAnalyzer {
       if (name == "connection_limit") {
         ASSIGN_OR_RETURN(out.connection_limit, connection_limit_of(n->def_elem->arg));
       } else if (name == "allow_connections") {
-        ASSIGN_OR_RETURN(const Datum allow, input_text(Type{oid::kBool, -1},
-                                                       string_of(n->def_elem->arg), IoContext()));
-        out.allow_connections = allow.as_bool();
+        ASSIGN_OR_RETURN(out.allow_connections, bool_option(*n->def_elem));
+      } else if (name == "is_template") {
+        ASSIGN_OR_RETURN(out.is_template, bool_option(*n->def_elem));
       } else if (name == "tablespace" && !string_of(n->def_elem->arg).empty()) {
         out.tablespace = string_of(n->def_elem->arg);
       } else {

@@ -45,7 +45,7 @@ struct StoreSetting {
 struct AlterDatabase {
   Oid database = 0;
   std::optional<int32_t> connection_limit;
-  std::optional<bool> allow_connections;
+  std::optional<bool> allow_connections, is_template;
   std::string tablespace;  // empty: it stays
 };
 struct GrantPrivileges {

@@ -1,4 +1,4 @@
-// ALTER of storage hints and view options, ALTER INDEX, and REINDEX.
+// ALTER of storage hints and view options, and ALTER INDEX.
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
@@ -217,31 +217,6 @@ Result<Ddl> DdlAnalyzer::alter_relation(const PgQuery__AlterTableStmt& s) {
   }
   ASSIGN_OR_RETURN(AlterTable out, alter_table(s));
   return Ddl(std::move(out));
-}
-
-Result<AlterTable> DdlAnalyzer::reindex(const PgQuery__ReindexStmt& s) {
-  for (const Node* n : std::span(s.params, s.n_params)) {
-    const std::string option = n->def_elem->defname;
-    if (option == "concurrently") return a_.unsupported("REINDEX CONCURRENTLY");
-    if (option == "tablespace") return a_.unsupported("REINDEX (TABLESPACE)");
-    if (option != "verbose")
-      return a_.fail(sqlstate::kSyntaxError, "unrecognized REINDEX option \"" + option + "\"",
-                     n->def_elem->location);
-  }
-  if (s.relation == nullptr) return a_.unsupported("REINDEX of a schema or database");
-  const bool of_index = s.kind == PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_INDEX;
-  size_t at = 0;
-  const Result<TablePtr> table = a_.table_of(*s.relation),
-                         owner = a_.table_of_index(*s.relation, &at);
-  if (!table.ok() && !owner.ok()) return Status(table.status()).with_position(0);
-  const Result<TablePtr>& found = of_index ? owner : table;
-  if (!found.ok() || (*found)->view)
-    return a_.fail(sqlstate::kWrongObjectType,
-                   "\"" + text_of(s.relation->relname) + "\" is not " +
-                       (of_index ? "an index" : "a table or materialized view"));
-  AlterTable out = alteration_of(*a_.context().catalog, **found);
-  out.actions.emplace_back(RebuildTable{of_index, (*found)->partition_key.has_value()});
-  return out;
 }
 
 }  // namespace quorate::sql

@@ -2,9 +2,11 @@
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
+#include <strings.h>
 
 #include "sql/analyze/access/access_analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/analyze/options.h"
 #include "sql/catalog/role.h"
 
 namespace quorate::sql {
@@ -19,6 +21,14 @@ Result<CreateSchema> DdlAnalyzer::create_schema(const PgQuery__CreateSchemaStmt&
   return out;
 }
 
+// Both give the same database.
+static Status check_copy_strategy(const std::string& name) {
+  if (strcasecmp(name.c_str(), "wal_log") == 0 || strcasecmp(name.c_str(), "file_copy") == 0)
+    return {};
+  return invalid_argument("invalid create database strategy \"" + name + "\"")
+      .with_hint(R"(Valid strategies are "wal_log", and "file_copy".)");
+}
+
 Result<CreateDatabase> DdlAnalyzer::create_database(const PgQuery__CreatedbStmt& s) {
   CreateDatabase out{text_of(s.dbname), a_.context().role};
   for (size_t i = 0; i < s.n_options; ++i) {
@@ -28,8 +38,13 @@ Result<CreateDatabase> DdlAnalyzer::create_database(const PgQuery__CreatedbStmt&
       ASSIGN_OR_RETURN(out.owner, role_named(*a_.context().catalog, string_of(d.arg)));
     }
     const std::string value = string_of(d.arg);
-    if (name == "template" && !value.empty() && value != "template0" && value != "template1")
-      return a_.unsupported("CREATE DATABASE ... TEMPLATE " + value);
+    if (name == "template" && d.arg != nullptr) out.source = value;
+    const bool flag = name == "is_template" || name == "allow_connections";
+    if (flag && d.arg != nullptr) {
+      bool& target = name == "is_template" ? out.is_template : out.allow_connections;
+      ASSIGN_OR_RETURN(target, bool_option(d));
+    }
+    if (name == "strategy" && d.arg != nullptr) RETURN_IF_ERROR(check_copy_strategy(value));
     std::string encoding = name == "encoding" ? value : "";
     for (char& c : encoding) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
     if (!encoding.empty() && encoding != "utf8" && encoding != "utf-8" && encoding != "unicode")
@@ -42,9 +57,9 @@ Result<CreateDatabase> DdlAnalyzer::create_database(const PgQuery__CreatedbStmt&
       out.connection_limit = static_cast<int32_t>(limit);
     }
     // What every database here has anyway, or what has no meaning for one.
-    bool known = name == "template" || name == "owner" || name == "encoding" ||
-                 name == "lc_collate" || name == "lc_ctype" || name == "locale" ||
-                 name == "tablespace" || name == "connection_limit" ||
+    bool known = flag || name == "strategy" || name == "template" || name == "owner" ||
+                 name == "encoding" || name == "lc_collate" || name == "lc_ctype" ||
+                 name == "locale" || name == "tablespace" || name == "connection_limit" ||
                  (name == "locale_provider" && value == "libc");
     if (!known) return a_.unsupported("CREATE DATABASE ... " + name);
   }

@@ -39,8 +39,6 @@ Result<std::optional<Ddl>> DdlAnalyzer::run() {
           first != nullptr && first->node_case == PG_QUERY__NODE__NODE_PARTITION_CMD)
         return wrap(partition_command(*n.alter_table_stmt));
       return wrap(alter_relation(*n.alter_table_stmt));
-    case PG_QUERY__NODE__NODE_REINDEX_STMT:
-      return wrap(reindex(*n.reindex_stmt));
     case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
       return wrap(set_schema(*n.alter_object_schema_stmt));
     case PG_QUERY__NODE__NODE_RENAME_STMT:

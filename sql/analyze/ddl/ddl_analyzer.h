@@ -25,7 +25,6 @@ struct PgQuery__PartitionBoundSpec;
 struct PgQuery__PartitionElem;
 struct PgQuery__PartitionSpec;
 struct PgQuery__RangeVar;
-struct PgQuery__ReindexStmt;
 struct PgQuery__RenameStmt;
 struct PgQuery__TableLikeClause;
 struct PgQuery__TruncateStmt;
@@ -147,7 +146,6 @@ class DdlAnalyzer {
   // ALTER TABLE and its like, for a relation of any kind.
   Result<Ddl> alter_relation(const PgQuery__AlterTableStmt& s);
   Result<Ddl> alter_index(const PgQuery__AlterTableStmt& s, const TableDescriptor& table);
-  Result<AlterTable> reindex(const PgQuery__ReindexStmt& s);
   // 42809 for an action that a view can't take.
   static Status check_view_action(const PgQuery__AlterTableCmd& c, const TableDescriptor& view);
 

@@ -268,6 +268,7 @@ Status run(CatalogWriter& w, DdlContext& c, const AlterDatabase& s) {
   DatabaseDescriptor d = *database_by_oid(w.data(), s.database);
   d.connection_limit = s.connection_limit.value_or(d.connection_limit);
   d.allow_connections = s.allow_connections.value_or(d.allow_connections);
+  if (s.is_template) d.set_template(*s.is_template);
   RETURN_IF_ERROR(set_tablespace(w.data(), c, s.tablespace, &d));
   return w.put(std::move(d));
 }

@@ -1,0 +1,80 @@
+#include "sql/schema/database.h"
+
+#include "base/version_refusal.h"
+#include "sql/catalog/privileges.h"
+#include "sql/catalog/role.h"
+#include "sql/schema/access/steps.h"
+#include "sql/schema/changes.h"
+#include "sql/schema/tablespaces.h"
+
+namespace quorate::sql {
+namespace {
+
+constexpr std::string_view kPublicSchemaComment = "standard public schema";
+
+bool is_as_created(const CatalogData& data, Oid database) {
+  const SchemaDescriptor* schema = data.schema(database, "public");
+  if (schema == nullptr || data.schemas(database).size() > 1 || !data.tables(database).empty() ||
+      !data.sequences(database).empty() ||
+      (!schema->comment.empty() && schema->comment != kPublicSchemaComment) ||
+      encode(schema->ownership) != encode(public_schema_ownership()))
+    return false;
+  for (const auto& [oid, object] : data.objects())
+    if (object->parent == database || object->parent == schema->oid) return false;
+  return std::ranges::none_of(all_roles(data), [database](const RolePtr& role) {
+    return std::ranges::count(role->default_acls, database, &DefaultAcl::database) > 0;
+  });
+}
+
+// Null: an empty one. Earlier releases take that for template1 too.
+Result<const DatabaseDescriptor*> template_named(const CatalogData& data, const DdlContext& c,
+                                                 const std::string& name) {
+  const DatabaseDescriptor* const none = nullptr;
+  const DatabaseDescriptor* const source = data.database(name);
+  if (name == "template0") return none;
+  if (name == "template1" && (source == nullptr || !data.uses_table_locks())) return none;
+  if (source == nullptr)
+    return ddl_error(sqlstate::kInvalidCatalogName,
+                     "template database \"" + name + "\" does not exist");
+  if (!source->is_template() && !rights_in(data, c).acts_as(source->ownership.owner))
+    return denied("permission denied to copy database \"" + name + "\"");
+  if (!data.uses_table_locks())
+    return refused_before(Version::kThirdRelease, "CREATE DATABASE ... TEMPLATE");
+  return source;
+}
+
+}  // namespace
+
+Result<NewDatabase> describe_database(const CatalogData& data, const DdlContext& c,
+                                      const CreateDatabase& s) {
+  ASSIGN_OR_RETURN(const DatabaseDescriptor* source, template_named(data, c, s.source));
+  if (data.database(s.name) != nullptr)
+    return ddl_error(sqlstate::kDuplicateDatabase, "database \"" + s.name + "\" already exists");
+  NewDatabase out;
+  DatabaseDescriptor& d = out.descriptor;
+  d.name = s.name;
+  d.ownership.owner = s.owner;
+  d.connection_limit = s.connection_limit;
+  d.allow_connections = s.allow_connections;
+  if (s.is_template) d.set_template(true);
+  if (source != nullptr) d.tablespace = source->tablespace;
+  RETURN_IF_ERROR(set_tablespace(data, c, s.tablespace, &d));
+  if (source != nullptr && !is_as_created(data, source->oid)) out.source = source->oid;
+  return out;
+}
+
+Status create_database(CatalogWriter& w, DdlContext& c, const CreateDatabase& s) {
+  ASSIGN_OR_RETURN(NewDatabase made, describe_database(w.data(), c, s));
+  if (made.source != 0) return changed_since_analysis();
+  ASSIGN_OR_RETURN(made.descriptor.oid, w.allocate_oid());
+  SchemaDescriptor schema;
+  schema.database = made.descriptor.oid;
+  schema.name = "public";
+  schema.ownership = public_schema_ownership();
+  schema.comment = kPublicSchemaComment;
+  ASSIGN_OR_RETURN(schema.oid, w.allocate_oid());
+  RETURN_IF_ERROR(w.put(std::move(made.descriptor)));
+  return w.put(std::move(schema));
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,16 @@
+// CREATE DATABASE. An empty one is a schema change; backup/restore/database_copy.h makes the others.
+#pragma once
+
+#include "sql/schema/schema_change.h"
+
+namespace quorate::sql {
+
+struct NewDatabase {
+  DatabaseDescriptor descriptor;  // without its OID
+  Oid source = 0;                 // 0: there is nothing to copy
+};
+// Checks the names, and that the role may copy the template.
+Result<NewDatabase> describe_database(const CatalogData& data, const DdlContext& c,
+                                      const CreateDatabase& s);
+
+}  // namespace quorate::sql
