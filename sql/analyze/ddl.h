@@ -129,6 +129,7 @@ struct CreateIndex {
     Oid operator_class = 0;
     std::string expression_sql;  // empty: `name` is a column's
     Parameters class_options = {};
+    std::string excluded_by = {};
   };
   std::vector<Column> columns;
   std::vector<std::string> included;

@@ -62,6 +62,7 @@ struct IndexColumn {
   Type type;                      // of the expression
   std::string name;               // of the expression, in pg_attribute
   Parameters class_options = {};  // since format 7
+  std::string excluded_by = {};   // EXCLUDE: the name of its operator. Since format 7
   template <class A>
   void serialize(A& a) {
     a(column, descending, nulls_first);
@@ -75,7 +76,7 @@ struct IndexDescriptor {
   std::string name;
   bool unique = false;
   bool primary = false;     // of a PRIMARY KEY
-  bool constraint = false;  // of a UNIQUE constraint or PRIMARY KEY
+  bool constraint = false;  // of UNIQUE, PRIMARY KEY or EXCLUDE
   std::string comment, constraint_comment;
   SchemaState state = SchemaState::kPublic;
   std::vector<IndexColumn> columns;
@@ -91,7 +92,8 @@ struct IndexDescriptor {
   Oid parent = 0;
   Oid tablespace = 0;  // 0: its table's. Since format 6
 
-  bool declared_unique() const { return unique || deferrable != Deferrable::kNo; }
+  bool excludes() const { return !columns.empty() && !columns[0].excluded_by.empty(); }
+  bool declared_unique() const { return unique || (deferrable != Deferrable::kNo && !excludes()); }
   bool partial() const { return !predicate_sql.empty(); }
   bool has_expressions() const {
     for (const auto& c : columns)
@@ -375,10 +377,14 @@ struct TableDescriptor {
     if (format >= 7) a(row_security);
     if (format >= 7)
       for (auto& i : indexes)
-        for (auto& c : i.columns) a(c.class_options);
+        for (auto& c : i.columns) a(c.class_options, c.excluded_by);
   }
 
-  bool needs_newest_format() const { return row_security.is_set(); }
+  bool needs_newest_format() const {
+    for (const auto& i : indexes)
+      if (i.excludes()) return true;
+    return row_security.is_set();
+  }
   bool has_tablespace() const {
     for (const auto& i : indexes)
       if (i.tablespace != 0) return true;

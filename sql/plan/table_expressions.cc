@@ -86,12 +86,18 @@ Result<bool> TableExpressions::extend(const Index& plan, EvalContext* context,
   return indexed;
 }
 
-Result<GinTerms> TableExpressions::terms(const TableDescriptor& table, size_t index,
-                                         std::span<const Datum> row, EvalContext* context) const {
+Result<std::vector<Datum>> TableExpressions::keys(size_t index, std::span<const Datum> row,
+                                                  EvalContext* context) const {
   std::vector<Datum> extended, values;
   ASSIGN_OR_RETURN(const bool indexed, extend(indexes_[index], context, row, extended));
-  if (!indexed) return GinTerms();
+  if (!indexed) return values;
   for (uint32_t position : indexes_[index].keys) values.push_back(row[position]);
+  return values;
+}
+
+Result<GinTerms> TableExpressions::terms(const TableDescriptor& table, size_t index,
+                                         std::span<const Datum> row, EvalContext* context) const {
+  ASSIGN_OR_RETURN(const std::vector<Datum> values, keys(index, row, context));
   return gin_terms(table, index, values);
 }
 

@@ -28,6 +28,9 @@ class TableExpressions {
   // The row's entry in a secondary index.
   Result<Entry> encode(const RowCodec& codec, size_t index, std::span<const Datum> row,
                        EvalContext* context, Bytes* key, Bytes* value) const;
+  // The values of the index's keys, which may be views of the row. Empty: it has no entry.
+  Result<std::vector<Datum>> keys(size_t index, std::span<const Datum> row,
+                                  EvalContext* context) const;
   // The row's terms in a GIN index.
   Result<GinTerms> terms(const TableDescriptor& table, size_t index, std::span<const Datum> row,
                          EvalContext* context) const;
