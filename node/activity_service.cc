@@ -42,6 +42,15 @@ uint32_t salted_row_number(uint64_t salt, BytesView key) {
   return static_cast<uint32_t>(h >> 32);
 }
 
+sql::UsageRow log_usage(const Metrics& metrics) {
+  sql::UsageRow row;
+  for (const Metrics::Sample& sample : metrics.samples()) {
+    if (sample.name == "quorate_log_bytes_total") row[sql::Use::kLogBytes] = sample.value;
+    if (sample.name == "quorate_log_syncs_total") row[sql::Use::kLogSyncs] = sample.value;
+  }
+  return row;
+}
+
 int64_t whole_micros(runtime::Duration d) {
   return std::chrono::duration_cast<std::chrono::microseconds>(d).count();
 }
@@ -71,10 +80,12 @@ Task<sql::Activity> ActivityService::gather(runtime::Executor& from, sql::Activi
 Task<sql::Activity> ActivityService::of_cluster(sql::ActivityRequest request,
                                                 runtime::CancelToken token) {
   std::vector<Task<sql::Activity>> asks;
+  const Version needed =
+      request.usage_of != 0 || request.usage_reset ? Version::kThirdRelease : Version::kFullCatalog;
   for (const auto& [id, info] : node_.cluster().nodes()) {
     if (id == node_.id())
       asks.push_back(of_this_node(request));
-    else if (node_.cluster().alive(id) && node_.txn().active(Version::kFullCatalog))
+    else if (node_.cluster().alive(id) && node_.txn().active(needed))
       asks.push_back(of_peer(id, proto::encode(request), token));
   }
   std::vector<sql::Activity> answers = co_await runtime::when_all(executor_, std::move(asks));
@@ -94,7 +105,10 @@ Task<sql::Activity> ActivityService::of_peer(NodeId id, Bytes request, runtime::
 }
 
 Task<sql::Activity> ActivityService::of_this_node(sql::ActivityRequest request) {
-  sql::Activity out = services_.statements.answer(request);
+  if (request.settings_at != 0)
+    services_.defaults->learn(Timestamp(request.settings_at), request.settings);
+  sql::Activity out = answer_among(services_, request);
+  if (request.usage_of != 0) sql::merge_usage(&out.usage, {log_usage(*node_.env().metrics)});
   if (reactors_ != nullptr) {
     std::vector<sql::Activity> parts = co_await reactors_->statements(request);
     for (sql::Activity& part : parts) out.merge(std::move(part));

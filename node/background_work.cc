@@ -6,6 +6,7 @@
 #include "sql/schema/temporary.h"
 #include "sql/services/job_kinds.h"
 #include "sql/services/txn_status.h"
+#include "sql/services/usage_functions.h"
 #include "sql/session/slices.h"
 #include "sql/statistics/background.h"
 
@@ -15,6 +16,7 @@ namespace {
 
 constexpr runtime::Duration kGarbageInterval = std::chrono::seconds(5);
 constexpr runtime::Duration kGarbageJitter = std::chrono::seconds(1);
+constexpr runtime::Duration kSettingsInterval = std::chrono::seconds(5);
 constexpr runtime::Duration kOrphanInterval = std::chrono::milliseconds(500);
 
 runtime::Task<Status> remove_all_old_statuses(txn::Client* client) {
@@ -37,7 +39,15 @@ void start_background_work(runtime::TaskScope* scope, sql::NodeServices* service
   const auto table_rows = [server = services->server](const sql::TableDescriptor& table) {
     return server->table_rows(table);
   };
-  scope->spawn(sql::renew_statistics(catalog, services->table_statistics.get(), table_rows));
+  const auto analyzed = [services](sql::TablePtr table) {
+    return sql::count_maintenance(services, {std::move(table)}, sql::Use::kAutoAnalyzes, {});
+  };
+  scope->spawn(
+      sql::renew_statistics(catalog, services->table_statistics.get(), table_rows, analyzed));
+  repeat({.name = "reading the values of ALTER SYSTEM",
+          .interval = kSettingsInterval,
+          .at_once = true,
+          .round = [services, client] { return services->defaults->read(client, {}); }});
   repeat({.name = "looking for shared storage",
           .interval = kGarbageInterval,
           .at_once = true,

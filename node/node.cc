@@ -27,6 +27,14 @@ runtime::Task<void> stop_catalog(runtime::Env* env, sql::CatalogManager* catalog
   done->set();
 }
 
+sql::SettingValues with_address(sql::SettingValues settings, const std::string& address) {
+  const size_t colon = address.rfind(':');
+  if (colon == std::string::npos) return settings;
+  settings["listen_addresses"] = address.substr(0, colon);
+  settings["port"] = address.substr(colon + 1);
+  return settings;
+}
+
 runtime::Task<Result<std::unique_ptr<sql::Session>>> open_session(Status health,
                                                                   sql::NodeServices* services,
                                                                   sql::SessionOptions options) {
@@ -144,6 +152,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   listener->planted = options_.kv.planted;
   CO_RETURN_IF_ERROR(listener->listen(options_.sql_listen));
   listener_ = std::move(listener);
+  services_->defaults->flags = with_address(options_.settings, sql_address());
   cancel_forwarder_ = std::make_unique<CancelForwarder>(kv_, listener_->cancels());
   page_.attach(*services_, *activity_, *listener_, *jobs_);
   if (options_.cores != nullptr)

@@ -50,6 +50,7 @@ struct NodeOptions {
   objects::Stores* stores = nullptr;            // for backups; outlives the node
   std::optional<sql::RestoreRequest> restore_from;  // backup/restore/restore_at_start.h
   sql::AuthConfig auth;
+  sql::SettingValues settings;       // defaults of sessions, below those of ALTER SYSTEM
   runtime::Cores* cores = nullptr;   // null: one reactor
   sql::DemoControl* demo = nullptr;  // null outside `quorate demo`
 };

@@ -50,6 +50,13 @@ class AttachedPort final : public txn::AttachedRows {
 
 }  // namespace
 
+sql::Activity answer_among(sql::NodeServices& services, const sql::ActivityRequest& request) {
+  sql::Activity out = services.statements.answer(request);
+  if (request.usage_reset) services.usage.reset(*request.usage_reset);
+  if (request.usage_of != 0) out.usage = services.usage.rows(request.usage_of);
+  return out;
+}
+
 bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates) {
   for (sql::SessionHandle* s : services.sessions) {
     if (s->activity().pid != pid) continue;
@@ -66,9 +73,9 @@ bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates)
 // which tests/house/session_move_test.cc checks:
 //
 //   the node's, by its constructor: memory own_memory directory sequences system_tables
-//     table_statistics
+//     table_statistics defaults
 //   the reactor's own: core files sessions plans codecs advisory_locks notifications statements
-//     no_server past_catalogs
+//     no_server past_catalogs usage
 struct SessionReactors::Parts {
   Parts(SessionReactors& node, runtime::Env& env, runtime::TemporarySpace* files)
       : port(env, node.kv_.router(), node.store_, node.cores_.store_lock(),
@@ -233,7 +240,7 @@ Task<std::vector<sql::SessionRow>> SessionReactors::sessions() {
 }
 
 Task<std::vector<sql::Activity>> SessionReactors::statements(const sql::ActivityRequest& request) {
-  return ask_all([request](Parts& p) { return p.services.statements.answer(request); });
+  return ask_all([request](Parts& p) { return answer_among(p.services, request); });
 }
 
 Task<void> SessionReactors::stop_session(int32_t pid, bool terminates) {

@@ -17,6 +17,8 @@ namespace quorate::node {
 Counter* finished_counter(runtime::Env& env);
 // Cancels or terminates a session of this reactor. False: it is not here.
 bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates);
+// What one reactor has counted.
+sql::Activity answer_among(sql::NodeServices& services, const sql::ActivityRequest& request);
 
 class SessionReactors {
  public:

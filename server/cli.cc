@@ -83,6 +83,7 @@ struct StartFlags {
   std::string log_format = "text", trace_file;
   ObjectStorageFlags storage;
   RestoreFlags restore;
+  sql::SettingValues settings;
   bool audit = false;
   bool witness = false;
   bool single = false, insecure = false;
@@ -178,6 +179,7 @@ int start(const StartFlags& flags) {
   options.storage = flags.storage;
   options.node.sql_listen = flags.sql;
   options.node.http_listen = flags.http;
+  options.node.settings = flags.settings;
   options.node.insecure = flags.insecure;
   options.node.space.memory = flags.sql_memory;
   large_values::set_limit(flags.sql_memory + runtime::machine_memory() / 4);
@@ -315,6 +317,24 @@ void add_cpu_limit(CLI::App& command, double& cores) {
       ->check([](const std::string& text) {
         return std::isnan(std::strtod(text.c_str(), nullptr)) ? "must be a number" : "";
       });
+}
+
+void add_default_isolation(CLI::App& command, sql::SettingValues& settings) {
+  const auto store = [&settings](std::string level) {
+    std::ranges::replace(level, '-', ' ');
+    settings["default_transaction_isolation"] = std::move(level);
+  };
+  const auto with_dashes = [](std::string level) {
+    std::ranges::replace_if(level, [](char c) { return c == ' ' || c == '_'; }, '-');
+    return level;
+  };
+  command
+      .add_option_function<std::string>(
+          "--default-isolation", store,
+          "level of transactions that name none, unless ALTER SYSTEM sets one")
+      ->transform(CLI::IsMember({"serializable", "repeatable-read", "read-committed"},
+                                CLI::ignore_case, with_dashes))
+      ->default_str("serializable");
 }
 
 void add_storage_flags(CLI::App* start, ObjectStorageFlags& flags) {
@@ -586,6 +606,7 @@ int run_command_line(int argc, char** argv) {
                    "file with the password of postgres, used until ALTER ROLE sets one")
       ->needs(hba);
   add_restore_flags(start_command, flags.restore);
+  add_default_isolation(*start_command, flags.settings);
   start_command->add_flag("--audit", flags.audit, "log logins, DDL and changes of roles");
   start_command->add_flag("--insecure", flags.insecure,
                           "listen beyond loopback without --hba and --certs");
@@ -664,6 +685,7 @@ int run_command_line(int argc, char** argv) {
                    "us, asia, us-west, au")
       ->delimiter(',')
       ->allow_extra_args(false);
+  add_default_isolation(*demo_command, demo_flags.settings);
   add_cpu_limit(*demo_command, demo_flags.cpu_limit);
   std::vector<std::string> demo_words;
   demo_command->add_option("command", demo_words, "for a running demo; see below");

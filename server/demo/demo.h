@@ -7,6 +7,7 @@
 //                                                                            FaultBoard ◄─ faulty_env
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,7 @@ struct DemoFlags {
   int port = 26257;
   std::string data;
   std::vector<std::string> regions;
+  std::map<std::string, std::string> settings;  // defaults of sessions
   double cpu_limit = 0;
   bool no_psql = false, verbose = false, secure = false;
 };

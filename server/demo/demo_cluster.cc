@@ -240,6 +240,7 @@ Status DemoCluster::start(DemoNode& node, const std::string& restore_from) {
     ASSIGN_OR_RETURN(options.node.restore_from, restore.request());
   }
   options.node.demo = control_;
+  options.node.settings = flags_.settings;
   options.node.auth.without_lease = true;
   options.node.space.memory = runtime::machine_memory() / 4 / count;
   node::KvNodeOptions& kv = options.node.kv;

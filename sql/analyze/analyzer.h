@@ -597,6 +597,10 @@ ExprPtr as_base_type(ExprPtr e);
 // Whether the text of such a value is read by the session's settings, the clock or the catalog.
 bool depends_on_session(Oid type);
 
+// Null where the name means no system table.
+const SystemTable* find_system(const AnalyzeContext& context, const std::string& schema,
+                               const std::string& name);
+
 // A type as a cast in a stored expression names it.
 std::string type_text(Type type);
 // Where ViewDefinition::constants has the column names of a ROWS FROM with several functions.

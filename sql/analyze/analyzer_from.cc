@@ -93,8 +93,6 @@ SequencePtr find_sequence(const AnalyzeContext& context, std::string_view schema
                        [&](Oid s) { return context.catalog->sequence(s, name); });
 }
 
-namespace {
-
 const SystemTable* find_system(const AnalyzeContext& context, const std::string& schema,
                                const std::string& name) {
   if (context.system_tables == nullptr) return nullptr;
@@ -118,8 +116,6 @@ const SystemTable* find_system(const AnalyzeContext& context, const std::string&
       if (const auto* t = context.system_tables->find(s, name)) return t;
   return nullptr;
 }
-
-}  // namespace
 
 Cte* Analyzer::find_cte(const std::string& name, uint32_t* levels) {
   *levels = 0;

@@ -255,6 +255,7 @@ Result<StatementBody> vacuum(Analyzer& a, const PgQuery__VacuumStmt& s) {
   VacuumStatement out;
   out.vacuum = s.is_vacuumcmd != 0;
   out.analyze = !out.vacuum;
+  out.named = s.n_rels > 0;
   for (size_t i = 0; i < s.n_options; ++i) {
     const PgQuery__DefElem& d = *s.options[i]->def_elem;
     const std::string name = lower(text_of(d.defname));
@@ -273,6 +274,9 @@ Result<StatementBody> vacuum(Analyzer& a, const PgQuery__VacuumStmt& s) {
   }
   for (size_t i = 0; i < s.n_rels; ++i) {
     const PgQuery__VacuumRelation& r = *s.rels[i]->vacuum_relation;
+    if (find_system(a.context(), text_of(r.relation->schemaname), text_of(r.relation->relname)) !=
+        nullptr)
+      continue;
     Result<TablePtr> t = a.table_of(*r.relation);
     if (!t.ok()) return without_position(t.status());
     for (size_t k = 0; k < r.n_va_cols; ++k) {

@@ -23,6 +23,7 @@ struct TransactionModes {
   std::optional<bool> read_only, deferrable;
   std::optional<Timestamp> as_of;  // reads what was there then; never in a statement's tree
   bool stale = false;              // quorate.max_staleness has chosen `as_of`
+  bool level_named = false;        // by BEGIN or SET TRANSACTION
 };
 
 struct TransactionStatement {
@@ -135,7 +136,8 @@ struct CloseStatement {
 
 struct VacuumStatement {
   bool vacuum = true, analyze = false;
-  std::vector<TablePtr> tables;  // empty: all
+  bool named = false;            // else it is for all tables
+  std::vector<TablePtr> tables;  // without system tables, which need neither
 };
 // The forms that take several transactions. The others are an AlterTable.
 struct ReindexStatement {

@@ -14,14 +14,16 @@ void SessionRoles::log_in(const RoleDescriptor& role, const DatabaseDescriptor& 
   settings_.force("session_authorization", role.name);
   roles_changed();
 
-  StoredSettings stored = database.settings;
+  // One that has become invalid must not lock the role out.
+  const auto apply = [this](const StoredSettings& stored, SettingSource source) {
+    for (const auto& [name, value] : stored)
+      if (settings_.set(name, value, false).ok()) settings_.make_default(name, source);
+  };
+  applying_stored_ = true;
+  apply(database.settings, SettingSource::kDatabase);
   for (Oid where : {Oid{0}, database.oid})
     if (const auto at = role.settings.find(where); at != role.settings.end())
-      stored.insert(stored.end(), at->second.begin(), at->second.end());
-  applying_stored_ = true;
-  // One that has become invalid must not lock the role out.
-  for (const auto& [name, value] : stored)
-    if (settings_.set(name, value, false).ok()) settings_.make_default(name);
+      apply(at->second, where == 0 ? SettingSource::kRole : SettingSource::kRoleInDatabase);
   applying_stored_ = false;
 }
 

@@ -114,11 +114,35 @@ bool is_role_admin(const CatalogSnapshot& catalog, Oid member, Oid role) {
 }
 
 bool is_superuser_setting(std::string_view name) {
-  for (std::string_view prefix :
-       {"log_", "track_", "wal_", "allow_", "quorate.max_", "commit_delay", "compute_query_id",
-        "deadlock_timeout", "debug_discard_caches", "lc_messages", "lo_compat_privileges",
-        "max_stack_depth", "session_preload_libraries", "session_replication_role",
-        "temp_file_limit", "quorate.slow_statement_time"})
+  if (name == "log_parameter_max_length_on_error" || name == "wal_sender_timeout" ||
+      name == "wal_skip_threshold")
+    return false;
+  for (std::string_view prefix : {"log_",
+                                  "track_",
+                                  "wal_",
+                                  "allow_",
+                                  "quorate.max_",
+                                  "commit_delay",
+                                  "compute_query_id",
+                                  "deadlock_timeout",
+                                  "debug_discard_caches",
+                                  "lc_messages",
+                                  "lo_compat_privileges",
+                                  "max_stack_depth",
+                                  "session_preload_libraries",
+                                  "session_replication_role",
+                                  "temp_file_limit",
+                                  "backtrace_functions",
+                                  "composite_type_mismatch",
+                                  "dynamic_library_path",
+                                  "ignore_checksum_failure",
+                                  "jit_debugging_support",
+                                  "jit_dump_bitcode",
+                                  "jit_profiling_support",
+                                  "output_plugin_libraries",
+                                  "update_process_title",
+                                  "zero_damaged_pages",
+                                  "quorate.slow_statement_time"})
     if (name.starts_with(prefix) && name.find('.', prefix.size()) == name.npos) return true;
   return false;
 }

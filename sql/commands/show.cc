@@ -30,10 +30,10 @@ Task<Status> show_variable(CommandContext call, const ShowStatement* s) {
   }
   std::vector<std::vector<Datum>> rows;
   if (s->name == "all") {
-    for (const SettingInfo& info : all_settings()) {
-      rows.push_back({Datum::of_bytes(info.name),
-                      Datum::of_bytes(show_setting(session.settings, client, info.name)->value),
-                      Datum::of_bytes(info.description)});
+    for (const SettingInfo* info : listed_settings()) {
+      rows.push_back({Datum::of_bytes(info->name),
+                      Datum::of_bytes(show_setting(session.settings, client, info->name)->value),
+                      Datum::of_bytes(info->description)});
     }
   } else {
     Result<Settings::Shown> shown = show_setting(session.settings, client, s->name);

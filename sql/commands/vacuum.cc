@@ -4,6 +4,7 @@
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/commands/handlers.h"
+#include "sql/services/usage_functions.h"
 #include "sql/statistics/sample.h"
 #include "sql/statistics/store.h"
 
@@ -44,9 +45,10 @@ void keep_statistics(SessionContext& session, const StatisticsPtr& made) {
   session.transaction.participants.join<OwnStatistics>(session.node).made = analyzed;
 }
 
-Task<Status> analyze_tables(CommandContext call, const VacuumStatement* s) {
+// Warns of those that are skipped.
+std::vector<TablePtr> tables_to_maintain(const CommandContext& call, const VacuumStatement* s) {
   SessionContext& session = call.session;
-  const bool named = !s->tables.empty();
+  const bool named = s->named;
   std::vector<TablePtr> tables;
   if (!named) tables = session.transaction.catalog->tables(session.state.database);
   for (const TablePtr& table : s->tables)
@@ -69,6 +71,11 @@ Task<Status> analyze_tables(CommandContext call, const VacuumStatement* s) {
                            : "only table or database owner can " + verb + " it"));
     return true;
   });
+  return tables;
+}
+
+Task<Status> analyze_tables(CommandContext call, std::vector<TablePtr> tables) {
+  SessionContext& session = call.session;
   if (!session.node.client.active(Version::kFullCatalog)) co_return Status();
   if (call.ends_transaction() && session.transaction.txn == nullptr)
     session.versions.drop_catalog();  // schema changes need not wait
@@ -89,7 +96,9 @@ Task<Status> analyze_tables(CommandContext call, const VacuumStatement* s) {
     }
     CO_RETURN_IF_ERROR(statistics_store::add(options.txn, *made));
     keep_statistics(session, made);
+    session.usage.note_analyzed(*table);
   }
+  co_await count_maintenance(&session.node, tables, Use::kAnalyzes, session.cancel);
   co_return Status();
 }
 
@@ -97,7 +106,10 @@ Task<Status> analyze_tables(CommandContext call, const VacuumStatement* s) {
 
 // Garbage is collected by the ranges themselves.
 Task<Status> vacuum(CommandContext call, const VacuumStatement* s) {
-  if (s->analyze) CO_RETURN_IF_ERROR(co_await analyze_tables(call, s));
+  const std::vector<TablePtr> tables = tables_to_maintain(call, s);
+  if (s->vacuum)
+    co_await count_maintenance(&call.session.node, tables, Use::kVacuums, call.session.cancel);
+  if (s->analyze) CO_RETURN_IF_ERROR(co_await analyze_tables(call, tables));
   co_return co_await call.finish();
 }
 

@@ -49,6 +49,13 @@ void SessionContext::follow_settings() {
   eval.io.transaction_micros = transaction_micros;
 }
 
+void SessionContext::take_server_defaults() {
+  if (transaction.block != Block::kNone || transaction.txn != nullptr || settings.mark() != 0)
+    return;
+  state.reloaded_at = node.defaults->apply_to(&settings);
+  block.show_modes();
+}
+
 void SessionContext::undo_settings(size_t mark) {
   settings.rollback_to(mark);
   follow_settings();
@@ -70,7 +77,7 @@ Result<std::pair<std::string, std::string>> SessionContext::check_stored_setting
   trial.guard = nullptr;
   if (!values.empty())
     RETURN_IF_ERROR(trial.set(name, values, false));
-  else if (!trial.find(name))
+  else if (!trial.show(name).ok())
     RETURN_IF_ERROR(trial.set(name, "", false));
   ASSIGN_OR_RETURN(const Settings::Shown shown, trial.show(name));
   if (shown.name == "session_authorization") return unimplemented("a stored session authorization");

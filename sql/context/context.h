@@ -45,6 +45,7 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   SessionRoles roles{*this, settings, state.roles};
   SessionTypes types{*this};
   EvalContext eval;
+  SessionUsage usage{node.usage, state.database};
 
   TransactionBlock block{*this, transaction};
   CatalogVersions versions{*this, transaction};
@@ -74,6 +75,8 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   // --- settings ---
   // Brings `eval` up to date with them.
   void follow_settings();
+  // Takes the defaults of flags and of ALTER SYSTEM, unless a transaction is open.
+  void take_server_defaults();
   void undo_settings(size_t mark);
   // A SET clause's name and value as SHOW gives them. No values: FROM CURRENT.
   Result<std::pair<std::string, std::string>> setting_value(const std::string& name,

@@ -79,9 +79,7 @@ Status with_reachability(Status error, RangeId range, NodeId self, const Reachab
   return std::move(error).with_detail(std::move(detail)).with_hint(std::move(hint));
 }
 
-}  // namespace
-
-runtime::Task<Status> explain_error(SessionContext* session, Status error) {
+runtime::Task<Status> explain_obstacle(SessionContext* session, Status error) {
   const txn::Obstacle obstacle = session->block.take_obstacle();
   if (session->node.server->consensus() == nullptr) co_return error;
   if (error.code() == StatusCode::kAmbiguous || (error.code() == StatusCode::kUnavailable &&
@@ -112,6 +110,23 @@ runtime::Task<Status> explain_error(SessionContext* session, Status error) {
   if (words->state == sqlstate::kDeadlockDetected) detail = error.fields().detail + "\n" + detail;
   detail += statements_text(std::move(statements), names.table(obstacle.key), rights);
   co_return std::move(error).with_detail(std::move(detail)).with_hint(std::string(words->hint));
+}
+
+}  // namespace
+
+runtime::Task<Status> explain_error(SessionContext* session, Status error) {
+  if (error.sqlstate() == sqlstate::kDeadlockDetected)
+    ++session->usage.of_database()[Use::kDeadlocks];
+  const bool unchosen = session->block.take_unchosen_level();
+  Status explained = co_await explain_obstacle(session, std::move(error));
+  if (!unchosen || explained.sqlstate() != sqlstate::kSerializationFailure) co_return explained;
+  std::string hint = explained.fields().hint;
+  if (!hint.empty()) hint += '\n';
+  hint +=
+      "This transaction named no isolation level. For an application that expects READ COMMITTED, "
+      "as in PostgreSQL, use ALTER SYSTEM SET default_transaction_isolation = 'read committed', "
+      "the same with ALTER DATABASE or ALTER ROLE, or the flag --default-isolation.";
+  co_return std::move(explained).with_hint(std::move(hint));
 }
 
 }  // namespace quorate::sql

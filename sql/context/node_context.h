@@ -19,6 +19,7 @@
 #include "sql/exec/memory_budget.h"
 #include "sql/exec/temporary_rows.h"
 #include "sql/monitor/statement_stats.h"
+#include "sql/settings/server_defaults.h"
 #include "sql/statistics/statistics.h"
 #include "sql/system/system_tables.h"
 #include "txn/transaction.h"
@@ -56,7 +57,8 @@ struct NodeContext {
                                 : own_memory.emplace(space.memory, client.env().metrics)),
         directory(first != nullptr ? first->directory : SessionDirectory()),
         table_statistics(first != nullptr ? first->table_statistics
-                                          : std::make_shared<StatisticsCache>()) {
+                                          : std::make_shared<StatisticsCache>()),
+        defaults(first != nullptr ? first->defaults : std::make_shared<ServerDefaults>()) {
     runtime::Env& env = client.env();
     runtime::TemporarySpace* disk = space.files;
     if (disk == nullptr) disk = runtime::temporary_space(env.disk);
@@ -78,7 +80,9 @@ struct NodeContext {
   uint64_t started_micros = client.env().clock->wall_micros();
   SessionDirectory directory;  // of the whole node
   const std::shared_ptr<StatisticsCache> table_statistics;
+  const std::shared_ptr<ServerDefaults> defaults;
   // Those of this reactor only.
+  ReactorUsage usage;
   std::vector<SessionHandle*> sessions;
   AuthConfig auth;
   PlanCache plans;

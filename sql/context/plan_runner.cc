@@ -63,12 +63,23 @@ void PlanRunner::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   exec->skips_damaged_rows = settings.skip_damaged_rows;
   exec->files = s_.node.files.get();
   temporary_use_.limit = settings.temp_file_limit;
+  exec->usage = temporary_use_.usage = &s_.usage;
   exec->temporary_use = &temporary_use_;
   exec->deferred = &s_.transaction.deferred;
   exec->routines = s_.routines;
   exec->read_only = s_.transaction.is_read_only();
   exec->effects = this;
   exec->await_missing = [this, exec] { return await_missing(exec); };
+}
+
+// restrict_nonsystem_relation_kind, by which pg_dump keeps from running the code of others.
+static Status check_uses_no_view(const Plan& plan, const CatalogSnapshot& catalog) {
+  if (plan.tables == nullptr) return Status();
+  for (const TableUse& use : *plan.tables)
+    if (const TablePtr table = catalog.table(use.table); table != nullptr && table->view)
+      return failed_precondition("access to non-system view \"" + table->name + "\" is restricted",
+                                 SqlState("55000"));
+  return Status();
 }
 
 Result<std::unique_ptr<Execution>> PlanRunner::start(const PlanRef& plan, ExecContext* exec,
@@ -78,6 +89,8 @@ Result<std::unique_ptr<Execution>> PlanRunner::start(const PlanRef& plan, ExecCo
   if (read_only == ReadOnly::kIgnored) exec->read_only = false;
   RETURN_IF_ERROR(check_read_only(*plan, *exec));
   RETURN_IF_ERROR(s_.versions.check_snapshot(*plan));
+  if (s_.settings.typed().restricts_views)
+    RETURN_IF_ERROR(check_uses_no_view(*plan, *s_.present()));
   if (s_.in_routine()) RETURN_IF_ERROR(check_no_view_is_filled(*plan, *s_.routines));
   if (scans_.counted && !plan->avoids_waits && !exec->read_only &&
       exec->txn->isolation() == txn::Isolation::kSerializable) {

@@ -55,6 +55,7 @@ struct SessionState {
   Oid database = 0;
   Oid oid_floor = 0;  // of the last catalog that it used
   Settings settings;
+  int64_t reloaded_at = 0;  // the last pg_reload_conf() that they have followed
   RoleState roles;
   // Their plans are replaced by outlines before a move.
   std::map<std::string, std::shared_ptr<PreparedStatement>, std::less<>> prepared;

@@ -33,12 +33,17 @@ void StatementMeter::note_query(std::string_view text) {
   while (size < text.size() && size > 0 && (static_cast<uint8_t>(text[size]) & 0xc0) == 0x80)
     --size;
   s_.state.query.assign(text.substr(0, size));
+  if (const int64_t idle = s_.eval.statement_micros - s_.state.state_change; idle > 0) {
+    const Use kind = s_.transaction.in_block() ? Use::kIdleInBlockMicros : Use::kIdleMicros;
+    s_.usage.of_database()[kind] += static_cast<uint64_t>(idle);
+  }
   s_.state.query_start = s_.state.state_change = s_.eval.statement_micros;
   query_logged_ = false;
   begin_measuring(text);
 }
 
 void StatementMeter::begin_measuring(std::string_view text) {
+  s_.usage.begin();
   cost = {.began = s_.eval.statement_micros};
   key_ = {};
   trace_ = TraceParent::in_comment(text);
@@ -78,6 +83,7 @@ void StatementMeter::measure_transaction() {
 
 void StatementMeter::measure_next_statement() {
   end_measuring(Status());
+  s_.usage.begin();
   cost = {.began = s_.state.state_change};
   key_ = {};
   if (!traced_by_comment_) trace_ = s_.settings.typed().trace_parent;
@@ -101,6 +107,7 @@ void StatementMeter::record_statement(const CachedStatement* statement, const St
   if (statement == nullptr && outcome.ok()) return;
 
   cost.micros = static_cast<uint64_t>(std::max<int64_t>(0, s_.state.state_change - cost.began));
+  s_.usage.of_database()[Use::kActiveMicros] += cost.micros;
   cost.failed = !outcome.ok();
   StatementRow* row = nullptr;
   if (statement != nullptr) {

@@ -139,6 +139,7 @@ Status TransactionBlock::set_modes(const TransactionModes& modes) {
   }
   if (modes.isolation) {
     t_.modes.isolation = modes.isolation;
+    t_.modes.level_named = true;
     t_.modes.uncommitted = modes.uncommitted;
   }
   if (modes.read_only) t_.modes.read_only = modes.read_only;
@@ -318,6 +319,7 @@ Task<Status> TransactionBlock::commit_txn() {
 
 Task<Status> TransactionBlock::commit_all() {
   Status s = co_await commit_txn();
+  if (!s.ok()) note_failure();
   if (!s.ok() && t_.txn != nullptr && s.code() != StatusCode::kAmbiguous) {
     s_.portals.drop_portals(false);
     co_await t_.txn->rollback();
@@ -394,6 +396,9 @@ TransactionBlock::Ended TransactionBlock::forget_transaction(bool committed) {
     forget_statements_of(ended.how);
     if (!t_.writer->sealed()) t_.writer->give_back_oids();
   }
+  if (s_.node.usage.is_crowded()) s_.node.usage.forget_dropped(*s_.node.catalog.last_known());
+  if (t_.txn != nullptr) s_.usage.begin();
+  s_.usage.end(committed, ended.how.undone);
   if (t_.locks.has_claims()) ended.claims_gone = t_.locks.release_since(0);
   const bool modes_were_shown = t_.block != Block::kNone || t_.has_modes();
   renew(t_, &s_.node.memory, &s_.node.catalog.table_locks());
@@ -425,7 +430,15 @@ void TransactionBlock::forget_statements_of(const TransactionEnd& how) {
   });
 }
 
+void TransactionBlock::note_failure() {
+  if (t_.txn == nullptr) return;
+  unchosen_level_ = t_.block != Block::kNone && !t_.modes.level_named &&
+                    t_.txn->isolation() != txn::Isolation::kReadCommitted &&
+                    s_.settings.source("default_transaction_isolation") < SettingSource::kClient;
+}
+
 Task<void> TransactionBlock::failed() {
+  note_failure();
   s_.preparer.notices.clear();
   if (t_.block == Block::kFailed) co_return;
   if (t_.block != Block::kExplicit) {

@@ -67,6 +67,9 @@ class TransactionBlock {
 
   // Who or what was last in the way of a transaction. Forgets it.
   txn::Obstacle take_obstacle() { return std::exchange(obstacle_, {}); }
+  // Whether the last transaction that failed was a block at a level that its client did not choose,
+  // above READ COMMITTED. Forgets it.
+  bool take_unchosen_level() { return std::exchange(unchosen_level_, false); }
 
  private:
   Status check_modes(const TransactionModes& modes) const;
@@ -85,11 +88,13 @@ class TransactionBlock {
   runtime::Task<Status> seal_leased(txn::CommitDeadline* deadline);
   runtime::Task<void> publish(Ended* ended);
   void pass_on(Participants participants);
+  void note_failure();
   void restore_read_only(const Savepoint& savepoint);
 
   SessionContext& s_;
   TransactionState& t_;
   txn::Obstacle obstacle_;  // outlives the transaction: its error is explained after the rollback
+  bool unchosen_level_ = false;
 };
 
 }  // namespace quorate::sql

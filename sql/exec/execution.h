@@ -97,6 +97,7 @@ class RowBatch {
 
 class DeferredChecks;   // sql/exec/deferred_checks.h
 class Routines;         // sql/exec/routines.h
+class SessionUsage;     // sql/statistics/usage.h
 class SnapshotCatalog;  // sql/catalog/snapshot_catalog.h
 class TemporaryFiles;   // sql/exec/temporary_rows.h
 struct TemporaryUse;
@@ -159,6 +160,7 @@ struct ExecContext {
   size_t sort_share = SIZE_MAX, hash_share = SIZE_MAX;
   TemporaryFiles* files = nullptr;
   TemporaryUse* temporary_use = nullptr;
+  SessionUsage* usage = nullptr;       // null: nothing is counted
   DeferredChecks* deferred = nullptr;  // of the transaction; null: nothing is deferred
   Routines* routines = nullptr;
   bool calls_routines = false;  // as the plan says

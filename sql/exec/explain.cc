@@ -6,6 +6,7 @@
 
 #include "base/stack.h"
 #include "base/work_meter.h"
+#include "sql/exec/count_usage.h"
 #include "values/functions/quote.h"
 #include "values/types/json.h"
 
@@ -38,8 +39,7 @@ std::string on_table(const PlanNode& n) {
 
 std::string scan_title(const PlanNode& n) {
   const IndexDescriptor& index = n.table->indexes[n.range.index];
-  bool whole = n.range.equal.empty() && !n.range.lower && !n.range.upper && n.range.is_plain();
-  if (n.range.index == 0 && whole && !n.reverse) return "Seq Scan" + on_table(n);
+  if (is_sequential(n)) return "Seq Scan" + on_table(n);
   std::string name = n.covered && n.range.index != 0 ? "Index Only Scan" : "Index Scan";
   if (n.reverse) name += " Backward";
   if (!index.name.empty()) name += " using " + quoted_identifier(index.name);

@@ -2,6 +2,7 @@
 
 #include "base/work_meter.h"
 #include "sql/catalog/privileges.h"
+#include "sql/exec/count_usage.h"
 #include "sql/exec/moved_rows.h"
 #include "sql/exec/row_locks.h"
 #include "values/types/compare.h"
@@ -75,6 +76,8 @@ runtime::Task<Status> lock_rows_of_entries(ExecContext* context, const ParentSte
 
 runtime::Task<Result<range::RowSet>> read_parents(ExecContext* context, const ParentStep* step,
                                                   std::vector<Bytes> keys) {
+  count_read(*context, *step->parent, step->parent->indexes[step->index].oid, keys.size(),
+             keys.size());
   if (step->index == 0) co_return co_await lock_parents(context, step, std::move(keys));
   const txn::ReadOptions options = parent_read_options(*step, *context);
   // Without free slots, the lock on a row that was merely updated would fail.

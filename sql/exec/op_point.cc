@@ -1,4 +1,5 @@
 #include "base/work_meter.h"
+#include "sql/exec/count_usage.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/row_locks.h"
 #include "values/types/array.h"
@@ -39,6 +40,7 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const PlanNode&
     Status read = co_await read_rows(txn, std::move(keys), options, found.get());
     if (!read.ok()) co_return locks ? row_lock_error(read, *node.table, node.with_version) : read;
   }
+  count_lookups(context, *node.table, node.range.index, *found);
   if (primary) co_return found;
   std::vector<Bytes> row_keys;
   std::vector<size_t> places;

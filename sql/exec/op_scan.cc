@@ -2,6 +2,7 @@
 #include "base/mark.h"
 #include "range/large_gets.h"
 #include "sql/catalog/stored_table.h"
+#include "sql/exec/count_usage.h"
 #include "sql/exec/gin_search.h"
 #include "sql/exec/index_span.h"
 #include "sql/exec/operator.h"
@@ -26,6 +27,7 @@ class TableScan : public Operator {
     position_ = 0;
     Frame f = frame({});
     CO_RETURN_IF_ERROR(find_spans(f));
+    count_use(1, 0);
     if (done_) co_return Status();
     if (search_) {
       CO_RETURN_IF_ERROR(co_await search_->start());
@@ -61,6 +63,7 @@ class TableScan : public Operator {
       }
       CO_RETURN_IF_ERROR(emit(out));
     }
+    count_use(0, out->rows());
     if (tired(out->rows())) CO_RETURN_IF_ERROR(co_await breathe());
     co_return Status();
   }
@@ -97,6 +100,11 @@ class TableScan : public Operator {
     index_ = 0;
     covered_ = true;
     scan_.span = whole_index(*node_.table, 0);
+  }
+
+  void count_use(uint64_t scans, uint64_t rows) const {
+    count_read(context_, *node_.table, index_ == node_.range.index ? index_read_by(node_) : 0,
+               scans, rows);
   }
 
   void next_span() {
@@ -151,6 +159,7 @@ class TableScan : public Operator {
 
   Status take_summary(const range::ScanSummary& summary) {
     count_scanned(context_, summary.rows());
+    count_use(0, summary.rows());
     for (const range::PartialGroup& group : summary.groups)
       RETURN_IF_ERROR(deliver_partial(node_, group, sink_));
     if (!context_.instrument) return Status();

@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include "base/work_meter.h"
+#include "sql/exec/count_usage.h"
 #include "sql/exec/foreign_keys.h"
 #include "sql/exec/index_span.h"
 #include "sql/exec/row_locks.h"
@@ -136,11 +137,14 @@ Task<Status> search_index(ExecContext* context, const ChildStep* step, const Key
   CO_RETURN_IF_ERROR(
       step->codec->encode_search(index, converted.empty() ? *key : converted, &prefix));
   if (prefix.size() > limits::kKeyBytesMax) co_return Status();
+  const Oid counted = step->child->indexes[index].oid;
+  count_read(*context, *step->child, counted, 1, 0);
   for (KeySpan rest = KeySpan::prefix(prefix); !rest.empty() && found->size() < enough;) {
     CO_RETURN_IF_ERROR(context->cancel.status());
     txn::ScanOptions options = child_scan(*step, rest);
     CO_ASSIGN_OR_RETURN(const range::RowSet entries,
                         co_await context->txn->scan(std::move(options), &rest));
+    count_read(*context, *step->child, counted, 0, entries.size());
     for (size_t i = 0; i < entries.size(); ++i) {
       Bytes& primary = found->emplace_back(entries.key(i));
       if (index != 0)
@@ -158,6 +162,7 @@ Task<Status> search_table(ExecContext* context, const ChildStep* step, SoughtKey
   if (has_fine_locks(*context)) tests = sought->tests();
   std::vector<Datum> row(step->codec->row_width());
   KeySpan rest = whole_index(*step->child, 0);
+  count_read(*context, *step->child, 0, 1, 0);
   while (!rest.empty() && sought->rows_of_next() < enough) {
     CO_RETURN_IF_ERROR(context->cancel.status());
     txn::ScanOptions options = child_scan(*step, rest);
@@ -169,6 +174,7 @@ Task<Status> search_table(ExecContext* context, const ChildStep* step, SoughtKey
           step->codec->decode_primary(rows.key(i), rows.value(i), step->columns, row));
       sought->add(rows.key(i), row);
     }
+    count_read(*context, *step->child, 0, 0, rows.size());
     sought->shrink_to(bytes_max);
   }
   if (!rest.empty()) sought->shrink_to(0);

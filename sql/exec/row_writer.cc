@@ -7,6 +7,7 @@
 #include "sql/catalog/key_limit.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/xmin.h"
+#include "sql/exec/count_usage.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/moved_rows.h"
@@ -224,6 +225,7 @@ Status RowWriter::insert(const NewRow& row) {
     const IndexEntry& e = row.entries[i];
     if (e.probed && (e.present || top().written_.contains(e.key))) return duplicate_error(row, i);
   }
+  count_write(context_, *write_.table, Use::kInserted);
   for (const IndexEntry& e : row.entries) {
     std::optional<Timestamp> base;
     if (e.probed) base = e.base;
@@ -239,6 +241,7 @@ Status RowWriter::insert(const NewRow& row) {
 
 Status RowWriter::load(const NewRow& row) {
   if (write_.partitions) return insert_routed(row, true);
+  count_write(context_, *write_.table, Use::kInserted);
   for (const IndexEntry& e : row.entries) {
     const bool must_be_absent = e.probed || (e.index == 0 && write_.table->hidden_rowid);
     RETURN_IF_ERROR(context_.txn->load(e.key, e.value, must_be_absent));
@@ -355,6 +358,7 @@ runtime::Task<Status> RowWriter::update_row(std::span<const Datum> old,
   }
   CO_RETURN_IF_ERROR(check_row(updated->values));
   if (triggers_) CO_RETURN_IF_ERROR(after_row(TriggerEvent::kUpdate, old, updated->values));
+  count_write(context_, *write_.table, Use::kUpdated);
   // Equal values make a new version too: other writers of the row must see that it was updated.
   if (changed == 0) changed = range::column_bit(updated->values.size());
   std::vector<IndexEntry> before;
@@ -424,6 +428,7 @@ runtime::Task<Status> RowWriter::remove_row(std::span<const Datum> old,
     if (skipped_) co_return Status();
     CO_RETURN_IF_ERROR(after_row(TriggerEvent::kDelete, old, {}));
   }
+  count_write(context_, *write_.table, Use::kDeleted);
   std::vector<IndexEntry> entries;
   CO_RETURN_IF_ERROR(make_entries(old, true, nullptr, &entries));
   if (std::ranges::any_of(entries, [this](const IndexEntry& e) { return may_be_shared(e); }))

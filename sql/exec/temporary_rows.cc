@@ -82,6 +82,7 @@ TemporaryFiles::File::File(TemporaryFiles& owner, TemporaryUse& use,
                            std::unique_ptr<runtime::TemporaryFile> file)
     : owner_(owner), use_(use), file_(std::move(file)) {
   owner_.shown_files_.set(++owner_.files_);
+  if (use_.usage != nullptr) ++use_.usage->of_database()[Use::kTemporaryFiles];
 }
 
 TemporaryFiles::File::~File() {
@@ -105,6 +106,7 @@ Task<Result<uint64_t>> TemporaryFiles::File::append(BytesView bytes) {
   const uint64_t offset = end_;
   end_ += size;
   use_.bytes += size;
+  if (use_.usage != nullptr) use_.usage->of_database()[Use::kTemporaryBytes] += size;
   owner_.shown_bytes_.set(owner_.bytes_ += size);
   owner_.written_.add(size);
   // Given back by whoever destroys this frame, too.

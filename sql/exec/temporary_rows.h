@@ -15,6 +15,7 @@
 
 #include "base/metrics.h"
 #include "runtime/temporary_file.h"
+#include "sql/statistics/usage.h"
 #include "values/types/datum.h"
 
 namespace quorate::sql {
@@ -22,6 +23,7 @@ namespace quorate::sql {
 // What a session has on disk, of what temp_file_limit allows it.
 struct TemporaryUse {
   uint64_t bytes = 0, limit = UINT64_MAX;
+  SessionUsage* usage = nullptr;  // null: nothing is counted
 };
 
 class TemporaryFiles {

@@ -21,6 +21,8 @@ std::span<const FunctionInfo> sequence_functions();
 std::span<const FunctionInfo> transaction_functions();
 std::span<const FunctionInfo> other_session_functions();
 std::span<const FunctionInfo> consensus_functions();
+std::span<const FunctionInfo> configuration_functions();
+std::span<const FunctionInfo> usage_functions();
 std::span<const FunctionInfo> demo_functions();
 std::span<const FunctionInfo> server_functions();
 std::span<const FunctionInfo> size_functions();

@@ -94,12 +94,12 @@ Task<bool> blocks_older_transaction(SessionServices* services, Timestamp before)
 
 // --- functions ---
 
-namespace {
-
 Task<Result<Datum>> ask_cluster(SessionServices* services, ActivityRequest request) {
   co_await gather_activity(services, request);
   co_return void_value();
 }
+
+namespace {
 
 // Null: there is none.
 Result<const SessionRow*> find_session(SessionServices& services, int64_t pid) {

@@ -10,6 +10,8 @@ namespace quorate::sql {
 
 // With who blocks whom, where `request` asks for the sessions.
 runtime::Task<ActivityPtr> gather_activity(SessionServices* services, ActivityRequest request);
+// The same as the work of a function of type void.
+runtime::Task<Result<Datum>> ask_cluster(SessionServices* services, ActivityRequest request);
 
 // Whether a transaction that began before that time, and so holds a version of the catalog from
 // before it, waits for a row lock of the session, directly or through other sessions.

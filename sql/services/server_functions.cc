@@ -35,6 +35,12 @@ Result<Datum> pg_sleep_for(SessionServices& services, Args args) {
   return services.session.await({"pg_sleep"}, sleep_seconds(&services.session, seconds));
 }
 
+Result<Datum> pg_sleep_until(SessionServices& services, Args args) {
+  const double micros =
+      static_cast<double>(args[0].as_int()) - static_cast<double>(services.clock_micros());
+  return services.session.await({"pg_sleep"}, sleep_seconds(&services.session, micros / 1e6));
+}
+
 Task<Result<Datum>> move_lease(SessionContext* session, uint64_t range, uint64_t to) {
   ClusterInfo* cluster = session->node.server->cluster();
   CO_RETURN_IF_ERROR(co_await cluster->transfer_lease(range, to, session->cancel));
@@ -72,18 +78,14 @@ Result<Datum> move_replica(SessionServices& services, Args args) {
                                 await_replica_move(&services.session, id(0), id(1), id(2)));
 }
 
-Result<Datum> reload_conf(SessionServices& services, Args) {
-  if (!services.session.rights().superuser())
-    return denied("permission denied for function pg_reload_conf");
-  if (services.node.auth.reload) RETURN_IF_ERROR(services.node.auth.reload());
-  return Datum::of_bool(true);
-}
-
-Result<Datum> client_address(SessionServices& services, Args) {
-  std::string host = services.session.state.about.client_addr;
+Datum host_address(std::string host) {
   std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
   const Result<Datum> address = input_text(Type{oid::kInet}, host, IoContext());
   return address.ok() ? *address : Datum::null();
+}
+
+Result<Datum> client_address(SessionServices& services, Args) {
+  return host_address(services.session.state.about.client_addr);
 }
 
 Result<Datum> client_port(SessionServices& services, Args) {
@@ -91,9 +93,27 @@ Result<Datum> client_port(SessionServices& services, Args) {
   return port == 0 ? Datum::null() : Datum::of_int(port);
 }
 
-Result<Datum> server_port(SessionServices&, Args) { return unimplemented("inet_server_port()"); }
-Result<Datum> conf_load_time(SessionServices&, Args) {
-  return unimplemented("pg_conf_load_time()");
+Result<Datum> server_address(SessionServices& services, Args) {
+  return host_address(*services.session.settings.find("listen_addresses"));
+}
+
+Result<Datum> server_port(SessionServices& services, Args) {
+  return input_text(Type{oid::kInt4}, *services.session.settings.find("port"), IoContext());
+}
+
+// Each range has a log of its own. What orders all commits is the clock.
+Result<Datum> commit_position(SessionServices& services, Args) {
+  const uint64_t micros = services.node.client.now().micros();
+  return input_text(Type{oid::kPgLsn}, fmt::format("{:X}/{:X}", micros >> 32, micros & UINT32_MAX),
+                    IoContext());
+}
+
+// No node is a standby, and the log goes to standard error.
+Result<Datum> not_applicable(SessionServices&, Args) { return Datum::null(); }
+
+Result<Datum> not_recovering(SessionServices&, Args) {
+  return failed_precondition("recovery is not in progress", SqlState("55000"))
+      .with_hint("Recovery control functions can only be executed during recovery.");
 }
 
 Result<Datum> trigger_depth(SessionServices& services, Args) {
@@ -103,19 +123,28 @@ Result<Datum> trigger_depth(SessionServices& services, Args) {
 constexpr FunctionInfo kServerFunctions[] = {
     waiting_function<pg_sleep>(2626, "pg_sleep", oid::kVoid, {oid::kFloat8}),
     waiting_function<pg_sleep_for>(3935, "pg_sleep_for", oid::kVoid, {oid::kInterval}),
+    waiting_function<pg_sleep_until>(3936, "pg_sleep_until", oid::kVoid, {oid::kTimestamptz}),
     waiting_function<transfer_lease>(13950, "quorate.transfer_lease", oid::kBool,
                                      {oid::kInt8, oid::kInt8}),
     waiting_function<move_replica>(13905, "quorate.move_replica", oid::kBool,
                                    {oid::kInt8, oid::kInt8, oid::kInt8}),
-    session_function<reload_conf>(2621, "pg_reload_conf", oid::kBool, {}),
     session_function<client_address>(2196, "inet_client_addr", oid::kInet, {},
                                      {.volatility = Volatility::kStable, .strict = false}),
     session_function<client_port>(2197, "inet_client_port", oid::kInt4, {},
                                   {.volatility = Volatility::kStable, .strict = false}),
     session_function<server_port>(2199, "inet_server_port", oid::kInt4, {},
                                   {.volatility = Volatility::kStable, .strict = false}),
-    session_function<conf_load_time>(2034, "pg_conf_load_time", oid::kTimestamptz, {},
-                                     {.volatility = Volatility::kStable}),
+    session_function<server_address>(2198, "inet_server_addr", oid::kInet, {},
+                                     {.volatility = Volatility::kStable, .strict = false}),
+    session_function<commit_position>(2849, "pg_current_wal_lsn", oid::kPgLsn, {}),
+    session_function<commit_position>(2852, "pg_current_wal_insert_lsn", oid::kPgLsn, {}),
+    session_function<commit_position>(3330, "pg_current_wal_flush_lsn", oid::kPgLsn, {}),
+    session_function<not_applicable>(3820, "pg_last_wal_receive_lsn", oid::kPgLsn, {}),
+    session_function<not_applicable>(3821, "pg_last_wal_replay_lsn", oid::kPgLsn, {}),
+    session_function<not_applicable>(3830, "pg_last_xact_replay_timestamp", oid::kTimestamptz, {}),
+    session_function<not_recovering>(3073, "pg_is_wal_replay_paused", oid::kBool, {}),
+    session_function<not_recovering>(1137, "pg_get_wal_replay_pause_state", oid::kText, {}),
+    session_function<not_applicable>(3800, "pg_current_logfile", oid::kText, {}),
     session_function<trigger_depth>(3163, "pg_trigger_depth", oid::kInt4, {},
                                     {.volatility = Volatility::kStable}),
 };

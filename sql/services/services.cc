@@ -5,6 +5,7 @@
 #include "sql/context/staleness.h"
 #include "sql/jobs/job_table.h"
 #include "sql/services/advisory/session_part.h"
+#include "sql/services/configuration.h"
 #include "sql/services/functions.h"
 #include "sql/services/notify/session_part.h"
 #include "sql/services/other_sessions.h"
@@ -17,6 +18,7 @@ using runtime::Task;
 
 namespace {
 
+const FunctionRegistration kMonitoringFunctions{configuration_functions(), usage_functions()};
 const FunctionRegistration kServiceFunctions{
     sequence_functions(), transaction_functions(),   advisory::functions(),
     notify::functions(),  other_session_functions(), consensus_functions(),
@@ -101,25 +103,10 @@ Result<std::string> SessionServices::set_setting(std::string_view name, std::str
   return std::move(shown.value);
 }
 
-std::vector<SettingRow> SessionServices::all_settings() {
-  static constexpr std::string_view kTypes[] = {"bool", "integer", "real", "enum", "string"};
-  static constexpr std::string_view kUnits[] = {"", "ms", "s", "kB", "8kB"};
-  static constexpr std::string_view kContexts[] = {"user", "postmaster", "internal", "sighup"};
-  std::vector<SettingRow> out;
-  for (const SettingInfo& i : sql::all_settings()) {
-    SettingRow r;
-    r.name = i.name;
-    r.value = show_setting(session.settings, node.client, i.name)->value;
-    r.unit = kUnits[static_cast<size_t>(i.unit)];
-    r.description = i.description;
-    r.context = kContexts[static_cast<size_t>(i.context)];
-    if (r.context == "user" && is_superuser_setting(i.name)) r.context = "superuser";
-    r.type = kTypes[static_cast<size_t>(i.kind)];
-    r.boot_value = r.reset_value = i.initial;
-    if (i.context == SettingContext::kSighup) r.reset_value = r.value;
-    out.push_back(std::move(r));
-  }
-  return out;
+std::vector<SettingRow> SessionServices::settings() const { return list_settings(session); }
+
+std::vector<SystemSettingRow> SessionServices::system_settings() const {
+  return list_system_settings(session);
 }
 
 std::vector<HbaRow> SessionServices::hba_rules() const {

@@ -56,7 +56,6 @@ class SessionServices final : public CatalogSession, public SessionLists {
   Result<std::string> setting(std::string_view name) override;
   Result<std::string> set_setting(std::string_view name, std::string_view value,
                                   bool local) override;
-  std::vector<SettingRow> all_settings() override;
   Result<CatalogReader> catalog_reader() const override;
 
   // --- SessionLists ---
@@ -68,6 +67,9 @@ class SessionServices final : public CatalogSession, public SessionLists {
     return session.table_statistics(table);
   }
   std::vector<HbaRow> hba_rules() const override;
+  std::vector<SettingRow> settings() const override;
+  std::vector<SystemSettingRow> system_settings() const override;
+  const SessionUsage& own_usage() const override { return session.usage; }
   runtime::Task<Result<std::vector<IndexBuild>>> index_builds() const override {
     return list_index_builds(&node.client, session.cancel);
   }

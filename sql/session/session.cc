@@ -23,6 +23,7 @@ SessionImpl::Running::Running(SessionImpl& session) : session_(session) {
   session.running_ = true;
   s.cancel = session.cancel_.token();
   s.eval.statement_micros = s.clock_micros();
+  if (s.state.reloaded_at != s.node.defaults->reloaded_at()) s.take_server_defaults();
   begin_statement();
 }
 
@@ -96,15 +97,21 @@ Task<Status> SessionImpl::start(SessionOptions options, Oid role) {
     s = co_await s_.node.catalog.catch_up();
     if (s.ok()) s = co_await s_.versions.need_catalog();
   }
+  // A node that has just started must not serve by other defaults than the cluster's.
+  if (s.ok() && !s_.node.defaults->known().at &&
+      (!s_.node.auth.without_lease || s_.node.catalog.snapshot() != nullptr))
+    s = co_await s_.node.defaults->read(&s_.node.client, s_.cancel);
+  s_.take_server_defaults();
   if (s.ok()) s = admit();
   s_.audit("login", "", s);
   CO_RETURN_IF_ERROR(s);
   for (const auto& [name, value] : options.settings) {
     CO_RETURN_IF_ERROR(s_.settings.set(name, value, false));
-    s_.settings.make_default(name);
+    s_.settings.make_default(name, SettingSource::kClient);
   }
   if (s_.node.auth.has_tls) s_.settings.force("ssl", "on");
   s_.settings.commit();
+  ++s_.usage.of_database()[Use::kSessions];
   s_.block.show_modes();
   (void)s_.settings.take_reports();
   watch_client();
@@ -258,6 +265,7 @@ runtime::CancelToken SessionImpl::running_token() const {
 
 bool SessionImpl::terminate() {
   if (!s_.terminate) return false;
+  ++s_.usage.of_database()[Use::kSessionsKilled];
   s_.terminate();
   cancel(Status(StatusCode::kUnavailable, sqlstate::kAdminShutdown,
                 "terminating connection due to administrator command"));
@@ -307,6 +315,7 @@ runtime::Duration SessionImpl::idle_limit() const {
 }
 
 Status SessionImpl::idle_error() const {
+  ++s_.usage.of_database()[Use::kSessionsTimedOut];
   if (s_.transaction.in_block())
     return Status(StatusCode::kDeadlineExceeded, sqlstate::kIdleInTransactionSessionTimeout,
                   "terminating connection due to idle-in-transaction timeout");

@@ -2,6 +2,7 @@
 // point read, no allocation. Everything here gives up (false) before it has done anything that the
 // ordinary way would not do again, and that way then tells what is wrong.
 #include "base/limits.h"
+#include "sql/exec/count_usage.h"
 #include "sql/exec/index_span.h"
 #include "sql/session/session_impl.h"
 #include "sql/session/session_running.h"
@@ -49,6 +50,7 @@ bool SessionImpl::execute_now(std::string_view name, uint64_t rows_max, bool com
 bool SessionImpl::query_now(const CachedStatement& statement, const Portal& portal, bool commits,
                             ResultSink* sink) {
   if (statement.plan == nullptr || statement.plan->in_place == InPlace::kNo) return false;
+  if (s_.settings.typed().restricts_views) return false;
   const bool alone = s_.transaction.block == Block::kNone && s_.transaction.txn == nullptr &&
                      commits && !s_.transaction.has_modes();
   // A block's first statement is admitted, which may have to wait.
@@ -67,7 +69,10 @@ bool SessionImpl::query_now(const CachedStatement& statement, const Portal& port
     CHECK(sink->rewind(mark));
     return false;
   }
+  const PlanNode& node = *statement.plan->root;
+  s_.usage.count_read(*node.table, index_read_by(node), 1, rows);
   if (alone) {
+    s_.usage.end(true);
     s_.versions.leave_catalog();
   } else {
     s_.block.end_statement();

@@ -1,81 +1,22 @@
 // The settings that we know. Hints that nothing here depends on (for the planner, memory, files)
 // are kept because clients set and show them; their values are checked and told back. What would
 // change what a client gets, and is not there, can be set to what holds anyway and to nothing else:
-// only().
-#include "sql/settings/settings.h"
+// only(). A setting that does something has a description: see has_effect().
+#include "sql/settings/setting_rows.h"
 
 namespace quorate::sql {
+namespace setting_rows {
 namespace {
-
-constexpr double kIntMax = 2147483647;
-constexpr auto kBool = SettingKind::kBool;
-constexpr auto kInt = SettingKind::kInt;
-constexpr auto kReal = SettingKind::kReal;
-constexpr auto kEnum = SettingKind::kEnum;
-constexpr auto kString = SettingKind::kString;
-constexpr auto kMs = SettingUnit::kMilliseconds;
-constexpr auto kKb = SettingUnit::kKilobytes;
-constexpr auto kBlocks = SettingUnit::kBlocks;
-constexpr auto kInternal = SettingContext::kInternal;
-constexpr auto kPostmaster = SettingContext::kPostmaster;
 
 constexpr std::string_view kLevels = "debug5 debug4 debug3 debug2 debug1 log notice warning error";
 constexpr std::string_view kIsolation =
     "serializable|repeatable read|read committed|read uncommitted";
 
-constexpr SettingInfo boolean(std::string_view name, std::string_view initial,
-                              std::string_view text = "") {
-  return {.name = name, .kind = kBool, .initial = initial, .description = text};
-}
-constexpr SettingInfo integer(std::string_view name, std::string_view initial, double min,
-                              double max, SettingUnit unit = SettingUnit::kNone,
-                              std::string_view text = "") {
-  return {.name = name,
-          .kind = kInt,
-          .initial = initial,
-          .min = min,
-          .max = max,
-          .unit = unit,
-          .description = text};
-}
-constexpr SettingInfo real(std::string_view name, std::string_view initial, double min, double max,
-                           std::string_view text = "") {
-  return {
-      .name = name, .kind = kReal, .initial = initial, .min = min, .max = max, .description = text};
-}
-constexpr SettingInfo choice(std::string_view name, std::string_view initial,
-                             std::string_view choices, std::string_view text = "") {
-  return {.name = name, .kind = kEnum, .initial = initial, .choices = choices, .description = text};
-}
-constexpr SettingInfo text(std::string_view name, std::string_view initial,
-                           std::string_view description = "") {
-  return {.name = name, .kind = kString, .initial = initial, .description = description};
-}
-constexpr SettingInfo fixed(SettingInfo s, SettingContext context) {
-  s.context = context;
-  return s;
-}
 // sql/settings/cluster_settings.h
 constexpr SettingInfo cluster_time(std::string_view name, std::string_view initial,
                                    std::string_view text) {
   return fixed(integer(name, initial, 30, 30 * 86'400, SettingUnit::kSeconds, text),
                SettingContext::kSighup);
-}
-constexpr SettingInfo only(const char* values, SettingInfo s) {
-  s.only = values;
-  return s;
-}
-constexpr SettingInfo bare(SettingInfo s) {
-  s.bare = true;
-  return s;
-}
-constexpr SettingInfo reported(SettingInfo s) {
-  s.reported = true;
-  return s;
-}
-constexpr SettingInfo planned(SettingInfo s) {
-  s.in_plans = true;
-  return s;
 }
 
 // By name, without regard to case.
@@ -86,7 +27,7 @@ constexpr SettingInfo kSettings[] = {
     only("safe_encoding|on", choice("backslash_quote", "safe_encoding", "safe_encoding on off")),
     fixed(integer("block_size", "8192", 8192, 8192), kInternal),
     planned(choice("bytea_output", "hex", "escape hex", "Text form of bytea values.")),
-    boolean("check_function_bodies", "on"),
+    boolean("check_function_bodies", "on", "Whether a new routine's body is checked."),
     integer(
         "client_connection_check_interval", "500ms", 0, kIntMax, kMs,
         "Interval between checks for a disconnected client during a statement; 0 disables them."),
@@ -100,10 +41,11 @@ constexpr SettingInfo kSettings[] = {
     real("cursor_tuple_fraction", "0.1", 0, 1),
     fixed(boolean("data_checksums", "on"), kInternal),
     planned(reported(text("DateStyle", "ISO, MDY", "Input and output format of dates."))),
-    integer("deadlock_timeout", "1s", 1, kIntMax, kMs),
+    integer("deadlock_timeout", "1s", 1, kIntMax, kMs,
+            "How long a wait for a table lasts before deadlocks are looked for."),
     integer("default_statistics_target", "100", 1, 10000),
     only("heap", text("default_table_access_method", "heap")),
-    text("default_tablespace", ""),
+    text("default_tablespace", "", "The tablespace of new tables and indexes."),
     text("default_text_search_config", "pg_catalog.english"),
     choice("default_toast_compression", "pglz", "pglz lz4"),
     boolean("default_transaction_deferrable", "off"),
@@ -139,7 +81,7 @@ constexpr SettingInfo kSettings[] = {
                     "Digits of floating-point values in text.")),
     choice("force_parallel_mode", "off", "off on regress"),
     integer("from_collapse_limit", "8", 1, kIntMax),
-    fixed(boolean("fsync", "on"), kPostmaster),
+    fixed(boolean("fsync", "on"), kSighup),
     boolean("geqo", "on"),
     integer("geqo_threshold", "12", 2, kIntMax),
     integer("gin_fuzzy_search_limit", "0", 0, kIntMax),
@@ -153,7 +95,7 @@ constexpr SettingInfo kSettings[] = {
     planned(reported(choice("IntervalStyle", "postgres",
                             "postgres postgres_verbose sql_standard iso_8601",
                             "Text form of intervals."))),
-    fixed(reported(boolean("is_superuser", "on")), kInternal),
+    unlisted(fixed(reported(boolean("is_superuser", "on")), kInternal)),
     boolean("jit", "off"),
     integer("join_collapse_limit", "8", 1, kIntMax),
     fixed(text("lc_collate", "C"), kInternal),
@@ -216,7 +158,9 @@ constexpr SettingInfo kSettings[] = {
     text("quorate.traceparent", "", "The W3C trace context of the following statements."),
     only("off", boolean("quote_all_identifiers", "off")),
     real("random_page_cost", "4", 0, 1e308),
-    text("role", "none"),
+    text("restrict_nonsystem_relation_kind", "",
+         "With view in this list, queries of users' views fail."),
+    unlisted(text("role", "none")),
     boolean("row_security", "on"),
     planned(text("search_path", "\"$user\", public", "Schemas searched for unqualified names.")),
     fixed(integer("segment_size", "1GB", 1, kIntMax, kBlocks), kInternal),
@@ -224,12 +168,12 @@ constexpr SettingInfo kSettings[] = {
     fixed(reported(text("server_encoding", "UTF8")), kInternal),
     fixed(reported(text("server_version", "15.0 (Quorate)")), kInternal),
     fixed(integer("server_version_num", "150000", 150000, 150000), kInternal),
-    fixed(reported(text("session_authorization", "postgres")), kInternal),
+    unlisted(fixed(reported(text("session_authorization", "postgres")), kInternal)),
     planned(choice("session_replication_role", "origin", "origin replica local",
                    "The value replica disables foreign key checks and actions.")),
     fixed(integer("shared_buffers", "128MB", 16, 1073741823, kBlocks), kPostmaster),
     fixed(text("shared_preload_libraries", ""), kPostmaster),
-    fixed(boolean("ssl", "off"), kPostmaster),
+    fixed(boolean("ssl", "off"), kSighup),
     only("on", reported(boolean("standard_conforming_strings", "on"))),
     integer("statement_timeout", "0", 0, kIntMax, kMs, "How long a statement may run."),
     boolean("synchronize_seqscans", "on"),
@@ -259,11 +203,11 @@ constexpr SettingInfo kSettings[] = {
            "The current transaction's isolation level."),
     boolean("transaction_read_only", "off", "Whether the current transaction may only read."),
     only("off", boolean("transform_null_equals", "off")),
-    integer("vacuum_cost_delay", "0", 0, 100, kMs),
+    in_ms(real("vacuum_cost_delay", "0", 0, 100)),
     integer("vacuum_freeze_min_age", "50000000", 0, 1000000000),
     integer("vacuum_freeze_table_age", "150000000", 0, 2000000000),
     fixed(choice("wal_level", "replica", "minimal replica logical"), kPostmaster),
-    fixed(integer("wal_segment_size", "16MB", 1048576, 1073741824), kInternal),
+    fixed(integer("wal_segment_size", "16MB", 1048576, 1073741824, SettingUnit::kBytes), kInternal),
     integer("work_mem", "64MB", 64, kIntMax, kKb,
             "Memory for a sort or hash table before it spills to temporary files."),
     choice("xmlbinary", "base64", "base64 hex"),
@@ -271,7 +215,8 @@ constexpr SettingInfo kSettings[] = {
 };
 
 }  // namespace
+}  // namespace setting_rows
 
-std::span<const SettingInfo> all_settings() { return kSettings; }
+std::span<const SettingInfo> all_settings() { return setting_rows::kSettings; }
 
 }  // namespace quorate::sql

@@ -1,4 +1,6 @@
 // Values of settings: how they are read, checked and shown (PostgreSQL's guc.c, in words).
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -46,54 +48,28 @@ std::optional<bool> read_bool(std::string_view text) {
 
 struct UnitName {
   std::string_view name;
-  double factor;  // in base units
+  double size;  // in microseconds or bytes
 };
 // From the largest to the smallest; what is shown takes the largest that divides evenly.
-constexpr UnitName kTimeInMs[] = {{"d", 86'400'000}, {"h", 3'600'000}, {"min", 60'000},
-                                  {"s", 1'000},      {"ms", 1},        {"us", 0.001}};
-constexpr UnitName kTimeInS[] = {{"d", 86'400}, {"h", 3'600}, {"min", 60},
-                                 {"s", 1},      {"ms", 1e-3}, {"us", 1e-6}};
-constexpr UnitName kMemoryInKb[] = {
-    {"TB", 1'073'741'824}, {"GB", 1'048'576}, {"MB", 1'024}, {"kB", 1}, {"B", 1.0 / 1'024}};
-constexpr UnitName kMemoryInBlocks[] = {
-    {"TB", 134'217'728}, {"GB", 131'072}, {"MB", 128}, {"kB", 0.125}, {"B", 1.0 / 8'192}};
+constexpr UnitName kTimeUnits[] = {{"d", 864e8}, {"h", 36e8}, {"min", 6e7},
+                                   {"s", 1e6},   {"ms", 1e3}, {"us", 1}};
+constexpr UnitName kMemoryUnits[] = {
+    {"TB", 0x1p40}, {"GB", 0x1p30}, {"MB", 0x1p20}, {"kB", 0x1p10}, {"B", 1}};
+// By SettingUnit.
+constexpr UnitName kBaseUnits[] = {{"", 1},         {"ms", 1e3},  {"s", 1e6}, {"kB", 0x1p10},
+                                   {"8kB", 0x1p13}, {"min", 6e7}, {"B", 1},   {"MB", 0x1p20}};
+
+double unit_size(SettingUnit unit) { return kBaseUnits[static_cast<size_t>(unit)].size; }
+bool is_memory_unit(SettingUnit unit) { return base_unit(unit).ends_with('B'); }
 
 std::span<const UnitName> units_of(SettingUnit unit) {
-  switch (unit) {
-    case SettingUnit::kMilliseconds:
-      return kTimeInMs;
-    case SettingUnit::kSeconds:
-      return kTimeInS;
-    case SettingUnit::kKilobytes:
-      return kMemoryInKb;
-    case SettingUnit::kBlocks:
-      return kMemoryInBlocks;
-    case SettingUnit::kNone:
-      break;
-  }
-  return {};
+  if (unit == SettingUnit::kNone) return {};
+  if (is_memory_unit(unit)) return kMemoryUnits;
+  return kTimeUnits;
 }
 
-std::string_view base_unit(SettingUnit unit) {
-  switch (unit) {
-    case SettingUnit::kMilliseconds:
-      return "ms";
-    case SettingUnit::kSeconds:
-      return "s";
-    case SettingUnit::kKilobytes:
-      return "kB";
-    case SettingUnit::kBlocks:
-      return "8kB";
-    case SettingUnit::kNone:
-      break;
-  }
-  return "";
-}
-
-std::string plain(double v) {
-  char text[64];
-  auto end = std::to_chars(text, text + sizeof text, v).ptr;
-  return std::string(text, end);
+std::string plain(const SettingInfo& info, double v) {
+  return info.kind == SettingKind::kInt ? fmt::format("{}", v + 0.0) : fmt::format("{:g}", v);
 }
 
 Result<std::string> read_number(const SettingInfo& info, std::string_view given) {
@@ -110,13 +86,13 @@ Result<std::string> read_number(const SettingInfo& info, std::string_view given)
     bool known = false;
     for (const UnitName& u : units) {
       if (u.name != unit) continue;
-      v *= u.factor;
+      v = v * u.size / unit_size(info.unit);
       known = true;
       break;
     }
     if (!known) {
       Status s = invalid_value(info, given);
-      if (info.unit == SettingUnit::kMilliseconds || info.unit == SettingUnit::kSeconds)
+      if (!units.empty() && !is_memory_unit(info.unit))
         return std::move(s).with_hint(
             "Valid units for this parameter are \"us\", \"ms\", \"s\", \"min\", \"h\", and \"d\".");
       if (!units.empty())
@@ -128,33 +104,17 @@ Result<std::string> read_number(const SettingInfo& info, std::string_view given)
   if (info.kind == SettingKind::kInt) v = std::rint(v);
   if (v < info.min || v > info.max) {
     std::string_view base = base_unit(info.unit);
-    return invalid_argument(plain(v) + (base.empty() ? "" : " ") + std::string(base) +
+    return invalid_argument(plain(info, v) + (base.empty() ? "" : " ") + std::string(base) +
                             " is outside the valid range for parameter \"" +
-                            std::string(info.name) + "\" (" + plain(info.min) + " .. " +
-                            plain(info.max) + ")");
+                            std::string(info.name) + "\" (" + plain(info, info.min) + " .. " +
+                            plain(info, info.max) + ")");
   }
-  if (info.kind == SettingKind::kReal) return plain(v);
-  auto n = static_cast<int64_t>(v);
-  if (n > 0 && !info.bare) {
-    for (const UnitName& u : units) {
-      if (u.factor >= 1 && n % static_cast<int64_t>(u.factor) == 0)
-        return std::to_string(n / static_cast<int64_t>(u.factor)) + std::string(u.name);
-      if (u.factor < 1) return std::to_string(std::llround(v / u.factor)) + std::string(u.name);
-    }
+  if (v > 0 && !info.bare) {
+    const double amount = v * unit_size(info.unit);
+    for (const UnitName& u : units)
+      if (std::fmod(amount, u.size) == 0) return plain(info, amount / u.size) + std::string(u.name);
   }
-  return std::to_string(n);
-}
-
-std::vector<std::string> choices_of(const SettingInfo& info) {
-  char separator = info.choices.find('|') != std::string_view::npos ? '|' : ' ';
-  std::vector<std::string> out;
-  std::string_view rest = info.choices;
-  while (!rest.empty()) {
-    size_t at = rest.find(separator);
-    out.emplace_back(rest.substr(0, at));
-    rest = at == std::string_view::npos ? std::string_view() : rest.substr(at + 1);
-  }
-  return out;
+  return plain(info, v);
 }
 
 Result<std::string> read_choice(const SettingInfo& info, std::string_view given) {
@@ -239,6 +199,15 @@ Result<std::string> read_time_zone(const SettingInfo& info, std::string_view giv
                                : abbreviation->zone()->name();
 }
 
+Result<std::string> read_relation_kinds(const SettingInfo& info, const std::string& given) {
+  const auto kinds = split_identifiers(given);
+  if (!kinds) return invalid_value(info, given).with_detail("List syntax is invalid.");
+  for (const std::string& kind : *kinds)
+    if (kind != "view" && kind != "foreign-table")
+      return invalid_value(info, given).with_detail("Unrecognized key word: \"" + kind + "\".");
+  return given;
+}
+
 Result<std::string> read_string(const SettingInfo& info, std::span<const std::string> values,
                                 const std::string& before) {
   if (info.name == "search_path") {
@@ -253,6 +222,7 @@ Result<std::string> read_string(const SettingInfo& info, std::span<const std::st
   std::string given;
   for (const std::string& v : values) given += (given.empty() ? "" : ", ") + v;
   if (info.name == "DateStyle") return read_date_style(info, given, before);
+  if (info.name == "restrict_nonsystem_relation_kind") return read_relation_kinds(info, given);
   if (values.size() > 1)
     return invalid_argument("SET " + std::string(info.name) + " takes only one argument");
   if (info.name == "client_encoding") return read_encoding(info, given);
@@ -339,6 +309,28 @@ std::optional<std::vector<std::string>> split_identifiers(std::string_view list)
     if (!rest.starts_with(',')) return std::nullopt;
     rest = trim(rest.substr(1));
   }
+}
+
+std::string_view base_unit(SettingUnit unit) { return kBaseUnits[static_cast<size_t>(unit)].name; }
+
+std::string in_base_unit(const SettingInfo& info, std::string_view canonical) {
+  if (info.unit == SettingUnit::kNone) return std::string(canonical);
+  SettingInfo bare = info;
+  bare.bare = true;
+  const Result<std::string> number = read_number(bare, canonical);
+  return number.ok() ? *number : std::string(canonical);
+}
+
+std::vector<std::string> choices_of(const SettingInfo& info) {
+  char separator = info.choices.find('|') != std::string_view::npos ? '|' : ' ';
+  std::vector<std::string> out;
+  std::string_view rest = info.choices;
+  while (!rest.empty()) {
+    size_t at = rest.find(separator);
+    out.emplace_back(rest.substr(0, at));
+    rest = at == std::string_view::npos ? std::string_view() : rest.substr(at + 1);
+  }
+  return out;
 }
 
 bool is_done_here(const SettingInfo& info, std::string_view canonical) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "values/types/date_time_fields.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -73,6 +75,25 @@ Status unknown(std::string_view name) {
 
 }  // namespace
 
+const SettingInfo* find_setting(std::string_view name) {
+  for (const std::span<const SettingInfo> table : {all_settings(), unused_settings()})
+    for (const SettingInfo& info : table)
+      if (same_name(info.name, name)) return &info;
+  return nullptr;
+}
+
+std::span<const SettingInfo* const> listed_settings() {
+  static const auto kListed = [] {
+    std::vector<const SettingInfo*> out;
+    for (const std::span<const SettingInfo> table : {all_settings(), unused_settings()})
+      for (const SettingInfo& info : table)
+        if (info.listed) out.push_back(&info);
+    std::ranges::sort(out, {}, [](const SettingInfo* info) { return ascii_lower(info->name); });
+    return out;
+  }();
+  return kListed;
+}
+
 Settings::Settings() {
   for (const SettingInfo& info : all_settings()) {
     std::string v(info.initial);
@@ -96,14 +117,30 @@ std::optional<size_t> Settings::index(std::string_view name) const {
   return std::nullopt;
 }
 
+std::optional<size_t> Settings::place(std::string_view name) {
+  if (const std::optional<size_t> at = index(name)) return at;
+  const SettingInfo* info = find_setting(name);
+  if (info == nullptr && !is_custom_name(name)) return std::nullopt;
+  const std::string initial(info != nullptr ? info->initial : "");
+  custom_.emplace_back(info != nullptr ? info->name : name);
+  values_.push_back({initial, initial, initial});
+  changed_.push_back(false);
+  return values_.size() - 1;
+}
+
+const SettingInfo* Settings::info_of(size_t at) const {
+  if (at < all_settings().size()) return &all_settings()[at];
+  return is_custom_name(name_of(at)) ? nullptr : find_setting(name_of(at));
+}
+
 std::string_view Settings::name_of(size_t at) const {
   size_t known = all_settings().size();
   return at < known ? all_settings()[at].name : std::string_view(custom_[at - known]);
 }
 
 Status Settings::check_changeable(size_t at) const {
-  if (at >= all_settings().size()) return Status();
-  const SettingInfo& info = all_settings()[at];
+  if (info_of(at) == nullptr) return Status();
+  const SettingInfo& info = *info_of(at);
   std::string name(info.name);
   if (info.context == SettingContext::kInternal && name != "session_authorization")
     return failed_precondition("parameter \"" + name + "\" cannot be changed",
@@ -111,7 +148,10 @@ Status Settings::check_changeable(size_t at) const {
   if (info.context == SettingContext::kSighup)
     return failed_precondition("parameter \"" + name + "\" cannot be changed now",
                                sqlstate::kCantChangeRuntimeParam)
-        .with_hint("ALTER SYSTEM sets it for the whole cluster.");
+        .with_hint(is_custom_name(name) ? "ALTER SYSTEM sets it for the whole cluster." : "");
+  if (info.context == SettingContext::kBackend)
+    return failed_precondition("parameter \"" + name + "\" cannot be set after connection start",
+                               sqlstate::kCantChangeRuntimeParam);
   if (info.context == SettingContext::kPostmaster)
     return failed_precondition(
         "parameter \"" + name + "\" cannot be changed without restarting the server",
@@ -120,18 +160,12 @@ Status Settings::check_changeable(size_t at) const {
 }
 
 Status Settings::set(std::string_view name, std::span<const std::string> values, bool local) {
-  std::optional<size_t> at = index(name);
-  if (!at) {
-    if (!is_custom_name(name)) return unknown(name);
-    custom_.emplace_back(name);
-    values_.emplace_back();
-    changed_.push_back(false);
-    at = values_.size() - 1;
-  }
+  const std::optional<size_t> at = place(name);
+  if (!at) return unknown(name);
   RETURN_IF_ERROR(check_changeable(*at));
   std::string v;
-  if (*at < all_settings().size()) {
-    const SettingInfo& info = all_settings()[*at];
+  if (const SettingInfo* known = info_of(*at)) {
+    const SettingInfo& info = *known;
     ASSIGN_OR_RETURN(v, canonical_setting(info, values, values_[*at].current));
     if (!is_done_here(info, v)) return unimplemented(std::string(info.name) + " = " + v);
     if (guard != nullptr) RETURN_IF_ERROR(guard->check_setting(info.name, &v));
@@ -144,12 +178,12 @@ Status Settings::set(std::string_view name, std::span<const std::string> values,
 }
 
 Status Settings::reset(std::string_view name, bool local) {
-  std::optional<size_t> at = index(name);
+  const std::optional<size_t> at = place(name);
   if (!at) return unknown(name);
   RETURN_IF_ERROR(check_changeable(*at));
   if (guard != nullptr) RETURN_IF_ERROR(guard->check_setting(name_of(*at), nullptr));
   if (name_of(*at) == "session_authorization") change(*index("role"), "none", local);
-  change(*at, values_[*at].initial, local);
+  change_back(*at, local);
   return Status();
 }
 
@@ -159,13 +193,40 @@ void Settings::reset_all() {
     // As in PostgreSQL: the running transaction keeps its characteristics.
     if (name.starts_with("transaction_") || !check_changeable(i).ok()) continue;
     if (name == "role" || name == "session_authorization") continue;
-    if (values_[i].current != values_[i].initial || values_[i].session != values_[i].initial)
-      change(i, values_[i].initial, false);
+    if (values_[i].current != values_[i].initial || values_[i].is_set) change_back(i, false);
   }
 }
 
-void Settings::make_default(std::string_view name) {
-  if (std::optional<size_t> at = index(name)) values_[*at].initial = values_[*at].session;
+void Settings::make_default(std::string_view name, SettingSource source) {
+  const std::optional<size_t> at = index(name);
+  if (!at) return;
+  Value& v = values_[*at];
+  v.initial = v.session;
+  v.source = source;
+  v.is_set = false;
+}
+
+void Settings::set_server_defaults(const SettingValues& flags, const SettingValues& system) {
+  std::map<size_t, std::pair<std::string_view, SettingSource>> wanted;
+  for (size_t at = 0; at < values_.size(); ++at) {
+    if (values_[at].source != SettingSource::kSystem) continue;
+    const SettingInfo* info = info_of(at);
+    wanted[at] = {info != nullptr ? info->initial : "", SettingSource::kDefault};
+  }
+  for (const auto& [name, value] : flags)
+    if (const auto at = place(name)) wanted[*at] = {value, SettingSource::kFlag};
+  for (const auto& [name, value] : system)
+    if (const auto at = place(name); at && check_changeable(*at).ok())
+      wanted[*at] = {value, SettingSource::kSystem};
+  for (const auto& [at, given] : wanted) {
+    Value& v = values_[at];
+    if (v.source > SettingSource::kSystem) continue;
+    v.initial = given.first;
+    v.source = given.second;
+    if (v.is_set || v.current == v.initial) continue;
+    v.current = v.session = v.initial;
+    apply(at);
+  }
 }
 
 void Settings::force(std::string_view name, std::string value) {
@@ -178,14 +239,28 @@ void Settings::force(std::string_view name, std::string value) {
 
 Result<Settings::Shown> Settings::show(std::string_view name) const {
   std::optional<size_t> at = index(name);
-  if (!at) return unknown(name);
-  return Shown{name_of(*at), values_[*at].current};
+  if (at) return Shown{name_of(*at), values_[*at].current};
+  const SettingInfo* info = find_setting(name);
+  if (info == nullptr) return unknown(name);
+  return Shown{info->name, std::string(info->initial)};
 }
 
 std::optional<std::string> Settings::find(std::string_view name) const {
   std::optional<size_t> at = index(name);
   if (!at) return std::nullopt;
   return values_[*at].current;
+}
+
+SettingSource Settings::source(std::string_view name) const {
+  const std::optional<size_t> at = index(name);
+  if (!at) return SettingSource::kDefault;
+  const Value& v = values_[*at];
+  return v.is_set || v.current != v.session ? SettingSource::kSession : v.source;
+}
+
+std::string Settings::reset_value(const SettingInfo& info) const {
+  const std::optional<size_t> at = index(info.name);
+  return at ? values_[*at].initial : std::string(info.initial);
 }
 
 void Settings::commit() {
@@ -214,6 +289,7 @@ void Settings::rollback_to(size_t mark) {
   while (log_.size() > mark) {
     Change& c = log_.back();
     values_[c.at].session = std::move(c.session);
+    values_[c.at].is_set = c.is_set;
     bool differs = values_[c.at].current != c.current;
     values_[c.at].current = std::move(c.current);
     size_t at = c.at;
@@ -243,11 +319,17 @@ std::vector<std::pair<std::string_view, std::string>> Settings::reported() const
 
 void Settings::change(size_t at, std::string value, bool local) {
   Value& v = values_[at];
-  log_.push_back({at, v.current, v.session});
+  log_.push_back({at, v.current, v.session, v.is_set});
+  v.is_set |= !local;
   if (!local) v.session = value;
   if (v.current == value) return;
   v.current = std::move(value);
   apply(at);
+}
+
+void Settings::change_back(size_t at, bool local) {
+  change(at, values_[at].initial, local);
+  if (!local) values_[at].is_set = false;
 }
 
 void Settings::apply(size_t at) {
@@ -287,6 +369,8 @@ void Settings::apply_typed(std::string_view name, const std::string& v) {
     t.statement_memory = bytes_of(v);
   } else if (name == "quorate.skip_damaged_rows") {
     t.skip_damaged_rows = v == "on";
+  } else if (name == "restrict_nonsystem_relation_kind") {
+    t.restricts_views = ascii_lower(v).find("view") != std::string::npos;
   } else if (name == "quorate.trace_consensus") {
     t.trace_consensus = v == "on";
   } else if (name == "quorate.max_staleness") {

@@ -23,9 +23,31 @@
 namespace quorate::sql {
 
 enum class SettingKind : uint8_t { kBool, kInt, kReal, kEnum, kString };
-enum class SettingUnit : uint8_t { kNone, kMilliseconds, kSeconds, kKilobytes, kBlocks };
+enum class SettingUnit : uint8_t {
+  kNone,
+  kMilliseconds,
+  kSeconds,
+  kKilobytes,
+  kBlocks,
+  kMinutes,
+  kBytes,
+  kMegabytes
+};
 // Who may change it, by PostgreSQL's words.
-enum class SettingContext : uint8_t { kUser, kPostmaster, kInternal, kSighup };
+enum class SettingContext : uint8_t { kUser, kPostmaster, kInternal, kSighup, kBackend };
+// Where a value comes from. A later one overrides an earlier one.
+enum class SettingSource : uint8_t {
+  kDefault,
+  kFlag,
+  kSystem,
+  kDatabase,
+  kRole,
+  kRoleInDatabase,
+  kClient,
+  kSession
+};
+// Canonical names and values.
+using SettingValues = std::map<std::string, std::string>;
 
 // One row of pg_settings.
 struct SettingInfo {
@@ -42,10 +64,18 @@ struct SettingInfo {
   bool bare = false;      // SHOW gives the number without its unit
   bool reported = false;  // ParameterStatus
   bool in_plans = false;  // plans made under different values differ
+  bool listed = true;     // in pg_settings and SHOW ALL
   std::string_view description;
 };
 
+// Every session has a value of these.
 std::span<const SettingInfo> all_settings();
+// Of these only once it has set one.
+std::span<const SettingInfo> unused_settings();
+// Those of both tables that pg_settings shows, by name.
+std::span<const SettingInfo* const> listed_settings();
+// In both tables, without regard to case. Null: unknown, or an application's own.
+const SettingInfo* find_setting(std::string_view name);
 
 // Decides who may change what.
 class SettingGuard {
@@ -72,7 +102,9 @@ class Settings {
   Status reset(std::string_view name, bool local);
   void reset_all();
   // Makes a value the one that RESET goes back to: start-up parameters.
-  void make_default(std::string_view name);
+  void make_default(std::string_view name, SettingSource source);
+  // Replaces the defaults of these two sources. Not while a change may be undone.
+  void set_server_defaults(const SettingValues& flags, const SettingValues& system);
   // For values that only the server changes: is_superuser, session_authorization.
   void force(std::string_view name, std::string value);
 
@@ -83,6 +115,8 @@ class Settings {
   };
   Result<Shown> show(std::string_view name) const;
   std::optional<std::string> find(std::string_view name) const;
+  SettingSource source(std::string_view name) const;
+  std::string reset_value(const SettingInfo& info) const;
 
   // --- transactions ---
   void begin() { log_.clear(); }
@@ -126,6 +160,7 @@ class Settings {
     int64_t lock_queue_timeout_ms = 5000, deadlock_timeout_ms = 1000;
     bool skip_damaged_rows = false;
     bool trace_consensus = false;
+    bool restricts_views = false;
     int64_t max_staleness_ms = 0;
     double hash_mem_multiplier = 1;
     size_t hash_mem() const {
@@ -139,11 +174,18 @@ class Settings {
   struct Change {
     size_t at;
     std::string current, session;
+    bool is_set;
   };
   struct Value {
     std::string current, session, initial;
+    SettingSource source = SettingSource::kDefault;  // of `initial`
+    bool is_set = false;                             // `session` is from SET
   };
   std::optional<size_t> index(std::string_view name) const;
+  // Makes room for an unused or custom one.
+  std::optional<size_t> place(std::string_view name);
+  const SettingInfo* info_of(size_t at) const;  // null: a custom one
+  void change_back(size_t at, bool local);
   std::string_view name_of(size_t at) const;
   void change(size_t at, std::string value, bool local);
   void apply(size_t at);
@@ -151,7 +193,7 @@ class Settings {
   void make_fingerprint();
   Status check_changeable(size_t at) const;
 
-  std::vector<Value> values_;  // of all_settings(), then of custom ones
+  std::vector<Value> values_;  // of all_settings(), then of unused and custom ones
   std::vector<std::string> custom_;
   std::vector<Change> log_;
   std::vector<bool> changed_;
@@ -164,6 +206,10 @@ class Settings {
 // The canonical text of a value, or PostgreSQL's error.
 Result<std::string> canonical_setting(const SettingInfo& info, std::span<const std::string> values,
                                       const std::string& before);
+// A canonical value as pg_settings has it: "1s" is "1000".
+std::string in_base_unit(const SettingInfo& info, std::string_view canonical);
+std::string_view base_unit(SettingUnit unit);
+std::vector<std::string> choices_of(const SettingInfo& info);
 // Whether SettingInfo::only has it.
 bool is_done_here(const SettingInfo& info, std::string_view canonical);
 // A list of identifiers as search_path holds them: quotes are read, the rest is folded to lower

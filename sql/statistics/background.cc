@@ -53,6 +53,7 @@ struct Renewal {
   CatalogManager* catalog;
   StatisticsCache* cache;
   std::function<double(const TableDescriptor&)> stored_rows;
+  OnAnalyzed analyzed;
   // stored_rows at the last analysis. It may stay far from the count: a node need not hold all
   // ranges of a table.
   std::map<TableId, double> analyzed_at = {};
@@ -74,6 +75,8 @@ struct Renewal {
     CO_ASSIGN_OR_RETURN(const StatisticsPtr made, co_await sample_table(client, table, options));
     CO_RETURN_IF_ERROR(co_await statistics_store::publish(client, cache, made, options.cancel));
     analyzed_at[table->storage] = rows;
+    Task<void> telling = analyzed(table);
+    co_await telling;
     co_return Status();
   }
 
@@ -113,8 +116,10 @@ Task<void> follow_statistics(txn::Client* client, StatisticsCache* cache) {
 }
 
 Task<void> renew_statistics(CatalogManager* catalog, StatisticsCache* cache,
-                            std::function<double(const TableDescriptor&)> stored_rows) {
-  const auto renewal = std::make_shared<Renewal>(Renewal{catalog, cache, std::move(stored_rows)});
+                            std::function<double(const TableDescriptor&)> stored_rows,
+                            OnAnalyzed analyzed) {
+  const auto renewal = std::make_shared<Renewal>(
+      Renewal{catalog, cache, std::move(stored_rows), std::move(analyzed)});
   return run_periodically(&catalog->client().env(),
                           {.name = "renewing statistics",
                            .interval = kRenewInterval,

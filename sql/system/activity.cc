@@ -29,6 +29,7 @@ void Activity::merge(Activity other) {
   append(waits, other.waits);
   append(slow, other.slow);
   append(writers, other.writers);
+  merge_usage(&usage, std::move(other.usage));
   evictions += other.evictions;
   reset_at = std::max(reset_at, other.reset_at);
 

@@ -5,6 +5,7 @@
 #include <bit>
 
 #include "runtime/executor.h"
+#include "sql/statistics/usage.h"
 #include "sql/system/cluster_info.h"
 
 namespace quorate::sql {
@@ -87,9 +88,18 @@ struct ActivityRequest {
   std::vector<TxnId> writers = {};  // sorted
   bool reset = false;
   StatementKey reset_key = {};  // a zero matches all
+  Oid usage_of = 0;             // see ReactorUsage::rows()
+  std::optional<UsageReset> usage_reset = {};
+  // The row of ALTER SYSTEM, and its timestamp (sql/settings/server_defaults.h).
+  Bytes settings = {};
+  uint64_t settings_at = 0;
   template <class A>
   void serialize(A& a) {
-    a(sessions, locks, past_waits, statements, slow, writers, reset, reset_key);
+    a(sessions, locks, past_waits, statements, slow, writers, reset, reset_key,
+      proto::since(Version::kThirdRelease, usage_of),
+      proto::since(Version::kThirdRelease, usage_reset),
+      proto::since(Version::kThirdRelease, settings),
+      proto::since(Version::kThirdRelease, settings_at));
   }
 };
 
@@ -101,12 +111,14 @@ struct Activity {
   std::vector<WriterRow> writers;
   uint64_t evictions = 0;
   int64_t reset_at = 0;
+  std::vector<UsageRow> usage;
 
   // Adds that of another reactor or node.
   void merge(Activity other);
   template <class A>
   void serialize(A& a) {
-    a(sessions, locks, waits, statements, slow, writers, evictions, reset_at);
+    a(sessions, locks, waits, statements, slow, writers, evictions, reset_at,
+      proto::since(Version::kThirdRelease, usage));
   }
 };
 

@@ -69,12 +69,12 @@ constexpr SystemRelation kEmptyTables[] = {
      "oid oid!, tmplname name!, tmplnamespace oid!, tmplinit regproc!, tmpllexize regproc!"},
     {kPgCatalog, 6000, "pg_replication_origin", 'r', "roident oid!, roname text!"},
     {kPgCatalog, 6100, "pg_subscription", 'r',
-     "oid oid!, subdbid oid!, subskiplsn text!, subname name!, subowner oid!, "
+     "oid oid!, subdbid oid!, subskiplsn pg_lsn!, subname name!, subowner oid!, "
      "subenabled bool!, subbinary bool!, substream bool!, subtwophasestate char!, "
      "subdisableonerr bool!, subconninfo text!, subslotname name, subsynccommit text!, "
      "subpublications _text!"},
     {kPgCatalog, 6102, "pg_subscription_rel", 'r',
-     "srsubid oid!, srrelid oid!, srsubstate char!, srsublsn text"},
+     "srsubid oid!, srrelid oid!, srsubstate char!, srsublsn pg_lsn"},
     {kPgCatalog, 6104, "pg_publication", 'r',
      "oid oid!, pubname name!, pubowner oid!, puballtables bool!, pubinsert bool!, "
      "pubupdate bool!, pubdelete bool!, pubtruncate bool!, pubviaroot bool!"},
@@ -100,64 +100,16 @@ constexpr SystemRelation kEmptyTables[] = {
     {kPgCatalog, 12020, "pg_seclabels", 'v',
      "objoid oid, classoid oid, objsubid int4, objtype text, objnamespace oid, "
      "objname text, provider text, label text"},
-    {kPgCatalog, 12022, "pg_file_settings", 'v',
-     "sourcefile text, sourceline int4, seqno int4, name text, setting text, applied bool, "
-     "error text"},
     {kPgCatalog, 12134, "pg_shmem_allocations", 'v',
      "name text, off int8, size int8, allocated_size int8"},
     {kPgCatalog, 12138, "pg_backend_memory_contexts", 'v',
      "name text, ident text, parent text, level int4, total_bytes int8, total_nblocks int8, "
      "free_bytes int8, free_chunks int8, used_bytes int8"},
     {kPgCatalog, 12026, "pg_config", 'v', "name text, setting text"},
-    {kPgCatalog, 12027, "pg_stat_all_tables", 'v',
-     "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, "
-     "idx_scan int8, idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, "
-     "n_tup_hot_upd int8, n_live_tup int8, n_dead_tup int8, n_mod_since_analyze int8, "
-     "n_ins_since_vacuum int8, last_vacuum timestamptz, last_autovacuum timestamptz, "
-     "last_analyze timestamptz, last_autoanalyze timestamptz, vacuum_count int8, "
-     "autovacuum_count int8, analyze_count int8, autoanalyze_count int8"},
-    {kPgCatalog, 12028, "pg_stat_sys_tables", 'v',
-     "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, "
-     "idx_scan int8, idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, "
-     "n_tup_hot_upd int8, n_live_tup int8, n_dead_tup int8, n_mod_since_analyze int8, "
-     "n_ins_since_vacuum int8, last_vacuum timestamptz, last_autovacuum timestamptz, "
-     "last_analyze timestamptz, last_autoanalyze timestamptz, vacuum_count int8, "
-     "autovacuum_count int8, analyze_count int8, autoanalyze_count int8"},
-    {kPgCatalog, 12029, "pg_stat_user_tables", 'v',
-     "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, "
-     "idx_scan int8, idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, "
-     "n_tup_hot_upd int8, n_live_tup int8, n_dead_tup int8, n_mod_since_analyze int8, "
-     "n_ins_since_vacuum int8, last_vacuum timestamptz, last_autovacuum timestamptz, "
-     "last_analyze timestamptz, last_autoanalyze timestamptz, vacuum_count int8, "
-     "autovacuum_count int8, analyze_count int8, autoanalyze_count int8"},
-    {kPgCatalog, 12030, "pg_statio_all_tables", 'v',
-     "relid oid, schemaname name, relname name, heap_blks_read int8, heap_blks_hit int8, "
-     "idx_blks_read int8, idx_blks_hit int8, toast_blks_read int8, toast_blks_hit int8, "
-     "tidx_blks_read int8, tidx_blks_hit int8"},
-    {kPgCatalog, 12031, "pg_statio_user_tables", 'v',
-     "relid oid, schemaname name, relname name, heap_blks_read int8, heap_blks_hit int8, "
-     "idx_blks_read int8, idx_blks_hit int8, toast_blks_read int8, toast_blks_hit int8, "
-     "tidx_blks_read int8, tidx_blks_hit int8"},
-    {kPgCatalog, 12032, "pg_stat_all_indexes", 'v',
-     "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, "
-     "idx_scan int8, idx_tup_read int8, idx_tup_fetch int8"},
-    {kPgCatalog, 12033, "pg_stat_user_indexes", 'v',
-     "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, "
-     "idx_scan int8, idx_tup_read int8, idx_tup_fetch int8"},
-    {kPgCatalog, 12034, "pg_statio_all_indexes", 'v',
-     "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, "
-     "idx_blks_read int8, idx_blks_hit int8"},
-    {kPgCatalog, 12035, "pg_statio_user_indexes", 'v',
-     "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, "
-     "idx_blks_read int8, idx_blks_hit int8"},
-    {kPgCatalog, 12036, "pg_statio_all_sequences", 'v',
-     "relid oid, schemaname name, relname name, blks_read int8, blks_hit int8"},
-    {kPgCatalog, 12037, "pg_statio_user_sequences", 'v',
-     "relid oid, schemaname name, relname name, blks_read int8, blks_hit int8"},
     {kPgCatalog, 12039, "pg_stat_replication", 'v',
-     "pid int4, usesysid oid, usename name, application_name text, client_addr text, "
+     "pid int4, usesysid oid, usename name, application_name text, client_addr inet, "
      "client_hostname text, client_port int4, backend_start timestamptz, backend_xmin xid, "
-     "state text, sent_lsn text, write_lsn text, flush_lsn text, replay_lsn text, "
+     "state text, sent_lsn pg_lsn, write_lsn pg_lsn, flush_lsn pg_lsn, replay_lsn pg_lsn, "
      "write_lag interval, flush_lag interval, replay_lag interval, sync_priority int4, "
      "sync_state text, reply_time timestamptz"},
     {kPgCatalog, 12041, "pg_stat_gssapi", 'v',
@@ -165,31 +117,65 @@ constexpr SystemRelation kEmptyTables[] = {
     {kPgCatalog, 12042, "pg_replication_slots", 'v',
      "slot_name name, plugin name, slot_type text, datoid oid, database name, "
      "temporary bool, active bool, active_pid int4, xmin xid, catalog_xmin xid, "
-     "restart_lsn text, confirmed_flush_lsn text, wal_status text, safe_wal_size int8, "
+     "restart_lsn pg_lsn, confirmed_flush_lsn pg_lsn, wal_status text, safe_wal_size int8, "
      "two_phase bool"},
-    {kPgCatalog, 12043, "pg_stat_database", 'v',
-     "datid oid, datname name, numbackends int4, xact_commit int8, xact_rollback int8, "
-     "blks_read int8, blks_hit int8, tup_returned int8, tup_fetched int8, "
-     "tup_inserted int8, tup_updated int8, tup_deleted int8, conflicts int8, "
-     "temp_files int8, temp_bytes int8, deadlocks int8, checksum_failures int8, "
-     "checksum_last_failure timestamptz, blk_read_time float8, blk_write_time float8, "
-     "session_time float8, active_time float8, idle_in_transaction_time float8, "
-     "sessions int8, sessions_abandoned int8, sessions_fatal int8, sessions_killed int8, "
-     "stats_reset timestamptz"},
     {kPgCatalog, 12044, "pg_stat_user_functions", 'v',
      "funcid oid, schemaname name, funcname name, calls int8, total_time float8, "
      "self_time float8"},
-    {kPgCatalog, 12045, "pg_stat_bgwriter", 'v',
-     "checkpoints_timed int8, checkpoints_req int8, checkpoint_write_time float8, "
-     "checkpoint_sync_time float8, buffers_checkpoint int8, buffers_clean int8, "
-     "maxwritten_clean int8, buffers_backend int8, buffers_backend_fsync int8, "
-     "buffers_alloc int8, stats_reset timestamptz"},
     {kPgCatalog, 12046, "pg_stat_progress_vacuum", 'v',
      "pid int4, datid oid, datname name, relid oid, phase text, heap_blks_total int8, "
      "heap_blks_scanned int8, heap_blks_vacuumed int8, index_vacuum_count int8, "
      "max_dead_tuples int8, num_dead_tuples int8"},
     {kPgCatalog, 12048, "pg_user_mappings", 'v',
      "umid oid, srvid oid, srvname name, umuser oid, usename name, umoptions _text"},
+    {kPgCatalog, 12211, "pg_ident_file_mappings", 'v',
+     "line_number int4, map_name text, sys_name text, pg_username text, error text"},
+    {kPgCatalog, 12212, "pg_replication_origin_status", 'v',
+     "local_id oid, external_id text, remote_lsn pg_lsn, local_lsn pg_lsn"},
+    {kPgCatalog, 12213, "pg_stat_progress_analyze", 'v',
+     "pid int4, datid oid, datname name, relid oid, phase text, sample_blks_total int8, "
+     "sample_blks_scanned int8, ext_stats_total int8, ext_stats_computed int8, child_tables_total "
+     "int8, child_tables_done int8, current_child_table_relid oid"},
+    {kPgCatalog, 12214, "pg_stat_progress_basebackup", 'v',
+     "pid int4, phase text, backup_total int8, backup_streamed int8, tablespaces_total int8, "
+     "tablespaces_streamed int8"},
+    {kPgCatalog, 12215, "pg_stat_progress_cluster", 'v',
+     "pid int4, datid oid, datname name, relid oid, command text, phase text, cluster_index_relid "
+     "oid, heap_tuples_scanned int8, heap_tuples_written int8, heap_blks_total int8, "
+     "heap_blks_scanned int8, index_rebuild_count int8"},
+    {kPgCatalog, 12216, "pg_stat_progress_copy", 'v',
+     "pid int4, datid oid, datname name, relid oid, command text, type text, bytes_processed int8, "
+     "bytes_total int8, tuples_processed int8, tuples_excluded int8"},
+    {kPgCatalog, 12217, "pg_stat_recovery_prefetch", 'v',
+     "stats_reset timestamptz, prefetch int8, hit int8, skip_init int8, skip_new int8, skip_fpw "
+     "int8, skip_rep int8, wal_distance int4, block_distance int4, io_depth int4"},
+    {kPgCatalog, 12218, "pg_stat_replication_slots", 'v',
+     "slot_name text, spill_txns int8, spill_count int8, spill_bytes int8, stream_txns int8, "
+     "stream_count int8, stream_bytes int8, total_txns int8, total_bytes int8, stats_reset "
+     "timestamptz"},
+    {kPgCatalog, 12219, "pg_stat_slru", 'v',
+     "name text, blks_zeroed int8, blks_hit int8, blks_read int8, blks_written int8, blks_exists "
+     "int8, flushes int8, truncates int8, stats_reset timestamptz"},
+    {kPgCatalog, 12220, "pg_stat_subscription", 'v',
+     "subid oid, subname name, pid int4, relid oid, received_lsn pg_lsn, last_msg_send_time "
+     "timestamptz, last_msg_receipt_time timestamptz, latest_end_lsn pg_lsn, latest_end_time "
+     "timestamptz"},
+    {kPgCatalog, 12221, "pg_stat_subscription_stats", 'v',
+     "subid oid, subname name, apply_error_count int8, sync_error_count int8, stats_reset "
+     "timestamptz"},
+    {kPgCatalog, 12222, "pg_stat_wal_receiver", 'v',
+     "pid int4, status text, receive_start_lsn pg_lsn, receive_start_tli int4, written_lsn pg_lsn, "
+     "flushed_lsn pg_lsn, received_tli int4, last_msg_send_time timestamptz, last_msg_receipt_time "
+     "timestamptz, latest_end_lsn pg_lsn, latest_end_time timestamptz, slot_name text, sender_host "
+     "text, sender_port int4, conninfo text"},
+    {kPgCatalog, 12223, "pg_stat_xact_user_functions", 'v',
+     "funcid oid, schemaname name, funcname name, calls int8, total_time float8, self_time float8"},
+    {kPgCatalog, 12224, "pg_stats_ext_exprs", 'v',
+     "schemaname name, tablename name, statistics_schemaname name, statistics_name name, "
+     "statistics_owner name, expr text, inherited bool, null_frac float4, avg_width int4, "
+     "n_distinct float4, most_common_vals text, most_common_freqs _float4, histogram_bounds text, "
+     "correlation float4, most_common_elems text, most_common_elem_freqs _float4, "
+     "elem_count_histogram _float4"},
     {kInformationSchema, 13202, "character_sets", 'v',
      "character_set_catalog name, character_set_schema name, character_set_name name, "
      "character_repertoire name, form_of_use name, default_collate_catalog name, "

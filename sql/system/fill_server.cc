@@ -1,5 +1,6 @@
 // Settings and the like: what belongs to the server rather than to a database.
 #include "base/zone_files.h"
+#include "sql/system/cluster_tables.h"
 #include "sql/system/extensions.h"
 #include "sql/system/rows.h"
 #include "sql/system/session_lists.h"
@@ -11,18 +12,25 @@
 namespace quorate::sql::system {
 namespace {
 
-std::string_view setting_source(const SettingRow& r) {
-  if (r.value != r.reset_value) return "session";
-  return r.value == r.boot_value ? "default" : "configuration file";
+void fill_settings(const Source& s, Rows* out) {
+  if (s.session == nullptr) return;
+  for (const SettingRow& r : s.session->settings()) {
+    std::vector<Datum> choices(r.choices.size());
+    std::ranges::transform(r.choices, choices.begin(), text);
+    out->add({text(r.name), text(r.value), text_or_null(r.unit), text(""), text(r.description),
+              null(), text(r.context), text(r.type), text(r.source), text_or_null(r.min),
+              text_or_null(r.max),
+              choices.empty() ? null() : Array::of(oid::kText, choices).to_datum(),
+              text(r.boot_value), text(r.reset_value), null(), null(), flag(false)});
+  }
 }
 
-void fill_settings(const Source& s, Rows* out) {
-  if (s.eval == nullptr || s.eval->session == nullptr) return;
-  for (const SettingRow& r : s.eval->session->all_settings())
-    out->add({text(r.name), text(r.value), r.unit.empty() ? null() : text(r.unit), text(r.category),
-              text(r.description), null(), text(r.context), text(r.type), text(setting_source(r)),
-              null(), null(), null(), text(r.boot_value), text(r.reset_value), null(), null(),
-              flag(false)});
+void fill_file_settings(const Source& s, Rows* out) {
+  if (s.session == nullptr) return;
+  int64_t number = 0;
+  for (const SystemSettingRow& r : s.session->system_settings())
+    out->add({null(), null(), num(++number), text(r.name), text(r.value), flag(r.applied),
+              r.applied ? null() : text("setting could not be applied")});
 }
 
 void fill_prepared_statements(const Source& s, Rows* out) {
@@ -79,6 +87,10 @@ constexpr SystemRelation kServerTables[] = {
      "context text, vartype text, source text, min_val text, max_val text, enumvals _text, "
      "boot_val text, reset_val text, sourcefile text, sourceline int4, pending_restart bool",
      fill_settings, nullptr, kNoCatalog},
+    {kPgCatalog, 12022, "pg_file_settings", 'v',
+     "sourcefile text, sourceline int4, seqno int4, name text, setting text, applied bool, "
+     "error text",
+     fill_file_settings, nullptr, kNoCatalog},
     {kPgCatalog, 12019, "pg_prepared_statements", 'v',
      "name text, statement text, prepare_time timestamptz, parameter_types _regtype, "
      "from_sql bool, generic_plans int8, custom_plans int8",

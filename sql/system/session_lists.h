@@ -45,6 +45,18 @@ struct HbaRow {
   std::vector<std::string> databases, users, options;
 };
 
+// Numbers are in the base unit.
+struct SettingRow {
+  std::string name, value, unit, description, context, type, source, min, max, boot_value,
+      reset_value;
+  std::vector<std::string> choices;
+};
+// A value of ALTER SYSTEM.
+struct SystemSettingRow {
+  std::string name, value;
+  bool applied = false;
+};
+
 using ActivityPtr = std::shared_ptr<const Activity>;
 
 class SessionLists {
@@ -54,6 +66,9 @@ class SessionLists {
   virtual std::vector<CursorRow> cursors() const = 0;
   virtual StatisticsPtr table_statistics(const TableDescriptor& table) const = 0;  // null: none
   virtual std::vector<HbaRow> hba_rules() const = 0;
+  virtual std::vector<SettingRow> settings() const = 0;
+  virtual std::vector<SystemSettingRow> system_settings() const = 0;
+  virtual const SessionUsage& own_usage() const = 0;
   // Of the whole cluster.
   virtual runtime::Task<Result<std::vector<IndexBuild>>> index_builds() const = 0;
   virtual runtime::Task<Result<std::vector<StoredJob>>> stored_jobs() const = 0;

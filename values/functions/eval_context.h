@@ -12,14 +12,6 @@
 
 namespace quorate::sql {
 
-// One row of pg_settings.
-struct SettingRow {
-  std::string name, value, unit, category, description;
-  std::string context = "user";  // who may set it: "user", "internal", "postmaster"
-  std::string type = "string";   // "bool", "integer", "enum", "real", "string"
-  std::string boot_value, reset_value;
-};
-
 struct EvalContext;
 class RowGenerator;
 
@@ -66,9 +58,6 @@ class SessionFunctions {
   virtual Result<std::string> setting(std::string_view name) = 0;  // SHOW
   virtual Result<std::string> set_setting(std::string_view name, std::string_view value,
                                           bool local) = 0;
-
-  // Every setting that SHOW ALL would list, by name.
-  virtual std::vector<SettingRow> all_settings() { return {}; }
 };
 
 // An expression that had to wait is evaluated again from its start. Its volatile calls must not

@@ -151,6 +151,14 @@ Result<Datum> array_to_array(const IoContext& io, Type from, Type to, bool is_ex
   return a.to_datum();
 }
 
+Result<Datum> array_to_vector(const IoContext&, Type, Type to, bool, const Datum& v) {
+  Array a = Array::open(v);
+  if (a.dimensions.size() > 1 || std::ranges::any_of(a.values, &Datum::is_null))
+    return invalid_argument(fmt::format("array is not a valid {}", type_info(to.oid).name),
+                            sqlstate::kDatatypeMismatch);
+  return Array::of(a.element, std::move(a.values), 0).to_datum();
+}
+
 // --- dates and times ---
 
 Datum make_timetz(int64_t micros, int32_t seconds_east) {
@@ -504,7 +512,10 @@ std::optional<CastPath> find_cast(Oid source, Oid target, CastContext context) {
   // int2vector and oidvector are arrays of these already.
   if (to->is_array() && !from->is_array() && from->category == 'A' && from->element == to->element)
     return CastPath{CastInfo{0, source, target, 0, CastContext::kImplicit, 'b', nullptr}};
-  if (from->is_array() && to->is_array()) {
+  if (from->is_array() && !to->is_array() && to->category == 'A' && from->element == to->element &&
+      context == CastContext::kExplicit)
+    return CastPath{CastInfo{0, source, target, 0, CastContext::kExplicit, 'f', array_to_vector}};
+  if (from->category == 'A' && to->is_array()) {
     std::optional<CastPath> element = find_cast(from->element, to->element, context);
     if (!element) return std::nullopt;
     return CastPath{CastInfo{0, source, target, 0, element->cast.context, 'f', array_to_array}};

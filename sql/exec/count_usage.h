@@ -1,0 +1,38 @@
+// How operators count for pg_stat_user_tables and its like (sql/statistics/usage.h).
+#pragma once
+
+#include "sql/exec/execution.h"
+#include "sql/statistics/usage.h"
+
+namespace quorate::sql {
+
+// Whether the node reads its table from the beginning.
+inline bool is_sequential(const PlanNode& node) {
+  const IndexRange& r = node.range;
+  return node.keys.empty() && r.index == 0 && r.equal.empty() && !r.lower && !r.upper &&
+         r.is_plain() && !node.reverse;
+}
+
+// 0: none.
+inline Oid index_read_by(const PlanNode& node) {
+  return is_sequential(node) ? 0 : node.table->indexes[node.range.index].oid;
+}
+
+inline void count_read(const ExecContext& context, const TableDescriptor& table, Oid index,
+                       uint64_t scans, uint64_t rows) {
+  if (context.usage != nullptr) context.usage->count_read(table, index, scans, rows);
+}
+
+// One scan for each key. `index`: its position.
+inline void count_lookups(const ExecContext& context, const TableDescriptor& table, size_t index,
+                          const range::RowSet& found) {
+  uint64_t rows = 0;
+  for (size_t i = 0; i < found.size(); ++i) rows += found.present(i) ? 1 : 0;
+  count_read(context, table, table.indexes[index].oid, found.size(), rows);
+}
+
+inline void count_write(const ExecContext& context, const TableDescriptor& table, Use use) {
+  if (context.usage != nullptr) context.usage->count_write(table, use);
+}
+
+}  // namespace quorate::sql

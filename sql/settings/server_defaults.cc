@@ -1,0 +1,92 @@
+#include "sql/settings/server_defaults.h"
+
+#include "base/archive.h"
+#include "range/keys.h"
+#include "runtime/sync.h"
+#include "txn/retry.h"
+
+namespace quorate::sql {
+
+using runtime::Task;
+
+namespace {
+
+Bytes settings_row_key() { return range::keys::system_key("settings"); }
+
+// One that can't be decoded counts as empty: it must not keep everybody from logging in.
+SystemSettings decode_settings_row(BytesView bytes) {
+  SystemSettings row;
+  if (!decode(bytes, row).ok() || row.format != SystemSettings::kFormat) return {};
+  return row;
+}
+
+Task<Result<Bytes>> read_settings_row(txn::Transaction* txn) {
+  txn->begin_statement();
+  std::vector<Bytes> keys(1, settings_row_key());
+  const txn::ReadOptions options;
+  CO_ASSIGN_OR_RETURN(const range::RowSet found, co_await txn->get(std::move(keys), options));
+  Bytes row;
+  if (found.present(0)) row = found.value(0);
+  co_return row;
+}
+
+}  // namespace
+
+int64_t ServerDefaults::apply_to(Settings* settings) const {
+  SystemSettings row = known().row;
+  // This node may lack a time zone that the writer had.
+  std::erase_if(row.values, [](const auto& entry) {
+    const SettingInfo* info = find_setting(entry.first);
+    return info != nullptr && !canonical_setting(*info, {&entry.second, 1}, "").ok();
+  });
+  settings->set_server_defaults(flags, row.values);
+  return row.reloaded_at;
+}
+
+void ServerDefaults::learn(Timestamp at, BytesView row) {
+  SystemSettings decoded = decode_settings_row(row);
+  const auto known = known_.lock();
+  if (at < known->at) return;
+  *known = {at, std::move(decoded)};
+  reloaded_at_.store(known->row.reloaded_at, std::memory_order_release);
+}
+
+Task<Status> ServerDefaults::read(txn::Client* client, runtime::CancelToken cancel) {
+  if (!client->active(Version::kThirdRelease)) co_return Status();
+  txn::TxnOptions options;
+  options.read_only = true;
+  const auto txn = client->begin(options);
+  txn->set_cancel(cancel);
+  CO_ASSIGN_OR_RETURN(const Bytes row, co_await read_settings_row(txn.get()));
+  learn(txn->read_timestamp(), row);
+  co_return co_await txn->commit();
+}
+
+Task<Status> ServerDefaults::write_once(txn::Transaction* txn, const Change* change) {
+  CO_ASSIGN_OR_RETURN(const Bytes before, co_await read_settings_row(txn));
+  SystemSettings row = decode_settings_row(before);
+  (*change)(&row);
+  if (encode(row.values).size() > SystemSettings::kBytesMax)
+    co_return resource_exhausted("the values of ALTER SYSTEM would exceed 64 kB",
+                                 sqlstate::kProgramLimitExceeded);
+  const Bytes after = encode(row);
+  CO_RETURN_IF_ERROR(txn->put(settings_row_key(), after, range::kAllColumns, std::nullopt));
+  CO_RETURN_IF_ERROR(co_await txn->commit());
+  learn(txn->commit_timestamp(), after);
+  co_return Status();
+}
+
+Task<Status> ServerDefaults::write(txn::Client* client, const Change* change,
+                                   runtime::CancelToken cancel) {
+  runtime::Env& env = client->env();
+  for (uint64_t attempt = 0;; ++attempt) {
+    const auto txn = client->begin({});
+    txn->set_cancel(cancel);
+    const Status done = co_await write_once(txn.get(), change);
+    if (done.code() != StatusCode::kAborted || attempt == txn::kRestartsMax) co_return done;
+    const runtime::Duration pause = txn::backoff(attempt, *env.random);
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env.executor, pause, cancel));
+  }
+}
+
+}  // namespace quorate::sql
