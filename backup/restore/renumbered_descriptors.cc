@@ -41,6 +41,7 @@ class FieldRenumbering {
   void one(sql::TriggerDescriptor& t) const {
     (*this)(t.oid, t.function, t.when_sql, t.referenced_table, t.parent);
   }
+  void one(sql::PolicyDescriptor& p) const { (*this)(p.oid, p.filter, p.check); }
   void one(sql::PartitionColumn& c) const { (*this)(c.expression_sql, c.type); }
   void one(sql::PartitionKey& key) const { one(key.columns); }
   void one(sql::EnumLabel& label) const { one(label.oid); }
@@ -117,6 +118,7 @@ std::vector<Oid> own_numbers(const sql::CatalogSnapshot& saved, Oid object) {
     add(table->checks);
     add(table->foreign_keys);
     add(table->triggers);
+    add(table->row_security.policies);
     if (table->query()) out.push_back(table->query()->rule);
   } else if (const sql::TypePtr type = sql::type_descriptor(saved, object)) {
     out[0] = type->created;
@@ -136,7 +138,7 @@ void renumber(const Renumbering& numbers, const sql::CatalogSnapshot& saved,
   // Copies are numbered in their old order, so the lists of tables stay sorted.
   const FieldRenumbering fields(numbers);
   fields(t.oid, t.columns, t.indexes, t.checks, t.foreign_keys, t.referenced_by, t.partition_key,
-         t.partitions, t.partition_of, t.view, t.materialized, t.triggers);
+         t.partitions, t.partition_of, t.view, t.materialized, t.triggers, t.row_security.policies);
 }
 
 void renumber(const Renumbering& numbers, sql::SequenceDescriptor* sequence) {

@@ -171,6 +171,25 @@ class ObjectMaker {
                  sqlstate::kDuplicateObject);
   }
 
+  // As with DROP OWNED, a policy goes with its last role.
+  void settle_row_security(const sql::TableDescriptor& old, sql::RowSecurity* security) {
+    for (sql::PolicyDescriptor& policy : security->policies) {
+      if (policy.roles[0] == 0) continue;  // PUBLIC
+      for (Oid& role : policy.roles) role = names_.role(role);
+      std::erase(policy.roles, Oid{0});
+      if (policy.roles.empty())
+        out_.notices.push_back(fmt::format(
+            "policy \"{}\" of table \"{}\" is left out, because none of its roles exists",
+            policy.name, old.name));
+    }
+    std::erase_if(security->policies, [](const auto& policy) { return policy.roles.empty(); });
+    // An attached backup may be older than the policies of the live table.
+    const sql::SchemaDescriptor* schema =
+        present_.schema(database_, saved_.schema(old.schema)->name);
+    const sql::TablePtr live = schema != nullptr ? present_.table(schema->oid, old.name) : nullptr;
+    if (plan_.selection.bare && live) security->enabled |= live->row_security.enabled;
+  }
+
   Status add_table(const sql::TableDescriptor& old) {
     if (!plan_.selection.bare) RETURN_IF_ERROR(check_partition_key(saved_, old));
     auto& t = out_.tables.emplace_back(restored_part(saved_, plan_, old, &out_.notices));
@@ -181,6 +200,7 @@ class ObjectMaker {
     t.schema = parent_;
     t.ownership = names_.ownership(old.ownership);
     for (sql::ColumnDescriptor& c : t.columns) c.acl = names_.acl(c.acl, old.ownership.owner);
+    settle_row_security(old, &t.row_security);
     // It shares its ranges with the live tables of its group.
     const auto group = group_tablespaces_.find(sql::interleave_name(t));
     const bool joins = group != group_tablespaces_.end() && !plan_.selection.bare;

@@ -35,6 +35,8 @@ void make_bare(sql::TableDescriptor* table) {
   table->foreign_keys.clear();
   table->referenced_by.clear();
   table->triggers.clear();
+  // Without its policies it shows no rows, except to its owner.
+  table->row_security = {.enabled = table->row_security.enabled};
   table->materialized.reset();
   table->populated = true;
 }

@@ -31,6 +31,7 @@ struct AnalyzeContext {
   Oid role = kPostgresRole, session_role = kPostgresRole;
   CatalogPtr present;          // whose privileges count if `catalog` is of the past; else null
   Oid reader = kPostgresRole;  // of the past: the role outside all SECURITY DEFINER routines
+  bool row_security = true;    // false: it is an error if policies apply
   // The table that CREATE TABLE AS fills: the search path does not find it. If it is a materialized view, it can be written, and reading it runs its query.
   Oid new_table = 0;
   // WHERE CURRENT OF: the values of a table's primary key in the row where a cursor stands; none
@@ -58,6 +59,8 @@ struct AnalyzeContext {
   // Out: a plan of this statement holds only for this very analysis (a constant was read from the
   // clock, e.g. 'now').
   bool uncacheable = false;
+  // Out: a policy may read other rows than the one that it tests. These must not be stale.
+  bool policy_reads_tables = false;
   // Out: notices and warnings in order.
   std::vector<Status> notices;
 };

@@ -143,6 +143,7 @@ enum class Place : uint8_t {
   kExecute,
   kCall,
   kTriggerWhen,
+  kPolicy,
   kAggregateArgument,
   kFilter
 };
@@ -209,6 +210,7 @@ class Analyzer {
   Result<ExprPtr> assign(ExprPtr e, Type type, std::string_view column);
   // PL/pgSQL's: by an assignment cast, or else through text.
   Result<ExprPtr> convert(ExprPtr e, Type target);
+  Result<ExprPtr> coerce_bool(ExprPtr e, std::string_view what);
   Result<ExprPtr> trigger_condition(const Node* n, const TablePtr& table);
   Result<TablePtr> table_of(const PgQuery__RangeVar& name);
   // The table of an index of that name, and which of its indexes it is.
@@ -304,7 +306,6 @@ class Analyzer {
   Result<ExprPtr> explicit_cast(ExprPtr e, Type target, int32_t location);
   bool can_coerce(const Expr& e, Oid target, CastContext how) const;
   Status settle_param(Expr& e, Type type);
-  Result<ExprPtr> coerce_bool(ExprPtr e, std::string_view what);
   Result<ExprPtr> coerce_int8(ExprPtr e, std::string_view what);
   Result<Type> unify(std::string_view what, std::vector<ExprPtr*> list);
   Result<ExprPtr> resolve_unknown(ExprPtr e);

@@ -61,6 +61,8 @@ const char* place_name(Place p) {
       return "EXECUTE parameters";
     case Place::kCall:
       return "CALL arguments";
+    case Place::kPolicy:
+      return "policy expressions";
     case Place::kTriggerWhen:
       return "trigger WHEN conditions";
     case Place::kFilter:

@@ -3,6 +3,7 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "sql/analyze/access/row_security.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/collations.h"
 #include "sql/analyze/depth.h"
@@ -295,6 +296,7 @@ Result<Type> Analyzer::unify(std::string_view what, std::vector<ExprPtr*> list) 
 }
 
 Status Analyzer::finish_params(Query* q) {
+  if (q != nullptr) RETURN_IF_ERROR(apply_policies(*this, *q));
   RETURN_IF_ERROR(access.check(context_));
   Status error;
   auto settle = [&](Expr& e, uint32_t) {

@@ -245,6 +245,11 @@ struct SetTriggerMode {
   TriggerMode mode = TriggerMode::kOrigin;
   bool foreign_keys = false;  // ALL, not USER
 };
+struct SetRowSecurity {
+  bool RowSecurity::* flag = nullptr;
+  bool value = false;
+};
+
 // Changes a storage hint, or the options of a view.
 struct SetHint {
   enum class Kind : uint8_t {
@@ -281,7 +286,8 @@ struct AlterNothing {};
 using AlterAction =
     std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
                  ValidateConstraint, AlterConstraint, SetColumnType, AlterIdentity, DropExpression,
-                 SetTriggerMode, SetOwner, SetHint, SetTablespace, RebuildTable, AlterNothing>;
+                 SetTriggerMode, SetOwner, SetRowSecurity, SetHint, SetTablespace, RebuildTable,
+                 AlterNothing>;
 
 struct PartitionCommand {
   enum class Kind : uint8_t { kAttach, kAttachIndex, kDetach, kDetachConcurrently, kFinalize };
@@ -374,6 +380,15 @@ struct ChangeTablespace {
   bool if_exists = false;
 };
 
+struct ChangePolicy {
+  enum class Kind : uint8_t { kCreate, kAlter, kRename, kComment, kDrop } kind = Kind::kCreate;
+  Oid table = 0;            // 0: DROP ... IF EXISTS has found nothing
+  PolicyDescriptor policy;  // its name, and what the statement sets
+  std::string new_name;
+  bool ignores_roles = false;     // it names others beside PUBLIC
+  std::vector<TablePtr> sources;  // as the analysis saw them
+};
+
 struct CreateView {
   ObjectName name;
   bool replace = false;
@@ -417,9 +432,10 @@ struct RoutineChange {
 // DISCARD TEMP in a transaction.
 struct DropTemporary {};
 
-using Ddl = std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema,
-                         CreateDatabase, DropDatabase, CreateSequence, AlterSequence, AlterTable,
-                         Rename, CreateView, Comment, DropTemporary, AccessChange, CreateType,
-                         AlterType, ChangeExtension, RoutineChange, RefreshView, ChangeTablespace>;
+using Ddl =
+    std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema, CreateDatabase,
+                 DropDatabase, CreateSequence, AlterSequence, AlterTable, Rename, CreateView,
+                 Comment, DropTemporary, AccessChange, CreateType, AlterType, ChangeExtension,
+                 RoutineChange, RefreshView, ChangePolicy, ChangeTablespace>;
 
 }  // namespace quorate::sql

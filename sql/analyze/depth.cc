@@ -44,6 +44,7 @@ class DepthWalk {
     for (const Relation& r : q.relations) {
       enter(r.subquery, depth);
       enter(r.function, depth);
+      enter(r.policy, depth);
       for (const auto& row : r.values)
         for (const ExprPtr& e : row) enter(e, depth);
     }
@@ -57,6 +58,7 @@ class DepthWalk {
     inside(q.defaults, depth);
     for (const auto& check : q.checks) enter(check.second, depth);
     for (const auto& check : q.view_checks) enter(check.second, depth);
+    for (const PolicyCheck& check : q.policy_checks) enter(check.condition, depth);
     for (const MergeAction& m : q.merge_actions) {
       enter(m.condition, depth);
       inside(m.assignments, depth);

@@ -76,6 +76,8 @@ Relation clone_relation(const Relation& r) {
   out.with_ordinality = r.with_ordinality;
   out.rows_from = r.rows_from;
   out.lateral = r.lateral;
+  out.access = r.access;
+  out.policy = clone_or_null(r.policy);
   for (const auto& row : r.values) {
     auto& copy = out.values.emplace_back();
     for (const auto& e : row) copy.push_back(clone(*e));
@@ -129,6 +131,8 @@ std::unique_ptr<Query> clone_query(const Query& q) {
   out->defaults = clone_assignments(q.defaults);
   for (const auto& [name, e] : q.checks) out->checks.emplace_back(name, clone(*e));
   for (const auto& [name, e] : q.view_checks) out->view_checks.emplace_back(name, clone(*e));
+  for (const PolicyCheck& c : q.policy_checks)
+    out->policy_checks.push_back({c.row, c.name, clone(*c.condition)});
   for (const MergeAction& m : q.merge_actions)
     out->merge_actions.push_back({m.matched, m.command, clone_or_null(m.condition),
                                   clone_assignments(m.assignments), clone_assignments(m.defaults)});

@@ -48,6 +48,8 @@ struct Relation {
   bool with_ordinality = false;
   bool lateral = false;                      // may refer to relations before it
   std::vector<std::vector<ExprPtr>> values;  // kValues
+  // kTable: what row-level security asks of its rows. No function may see a row that fails it.
+  ExprPtr policy;
   bool lockable() const { return kind == Kind::kTable || kind == Kind::kSubquery; }
   Relation();
   ~Relation();
@@ -142,6 +144,23 @@ struct MergeAction {
   std::vector<Assignment> assignments, defaults;
 };
 
+// The row of a write that a policy is tested on.
+enum class PolicyRow : uint8_t {
+  kInserted,
+  kUpdated,
+  // The old row:
+  kConflicting,
+  kMergeUpdates,
+  kMergeDeletes
+};
+
+// A row that fails it is an error.
+struct PolicyCheck {
+  PolicyRow row = PolicyRow::kInserted;
+  std::string name;  // of a restrictive policy; empty: the permissive ones together
+  ExprPtr condition;
+};
+
 // WHERE CURRENT OF a row that the cursor has not locked.
 struct CursorPosition {
   std::vector<Bytes> keys;  // under which the row may have been stored; empty: nothing to check
@@ -193,6 +212,7 @@ struct Query {
   std::vector<std::pair<std::string, ExprPtr>> checks;
   // WITH CHECK OPTION: conditions on new rows, by the name of their view, innermost first.
   std::vector<std::pair<std::string, ExprPtr>> view_checks;
+  std::vector<PolicyCheck> policy_checks;
   std::vector<MergeAction> merge_actions;  // `from` joins the source (left) with the target
   std::unique_ptr<OnConflict> on_conflict;
   CursorPosition cursor;

@@ -15,6 +15,7 @@ void visit_from(FromNode& n, const PlaceVisitor& visit, uint32_t depth) {
 void visit_relation(Relation& r, const PlaceVisitor& visit, uint32_t depth) {
   if (r.subquery) visit_places(*r.subquery, visit, depth + 1);
   visit_places(r.function, visit, depth);
+  visit_places(r.policy, visit, depth);
   for (auto& row : r.values)
     for (auto& e : row) visit_places(e, visit, depth);
 }
@@ -61,6 +62,7 @@ void visit_places(Query& q, const PlaceVisitor& visit, uint32_t depth) {
   for (auto& a : q.defaults) visit_places(a.expr, visit, depth);
   for (auto& [name, e] : q.checks) visit_places(e, visit, depth);
   for (auto& [name, e] : q.view_checks) visit_places(e, visit, depth);
+  for (PolicyCheck& c : q.policy_checks) visit_places(c.condition, visit, depth);
   for (MergeAction& m : q.merge_actions) {
     visit_places(m.condition, visit, depth);
     for (auto& a : m.assignments) visit_places(a.expr, visit, depth);

@@ -9,6 +9,7 @@ extern "C" {
 
 #include "base/memory.h"
 #include "sql/analyze/access/access_analyzer.h"
+#include "sql/analyze/access/row_security.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/ddl/reindex.h"
@@ -372,7 +373,11 @@ class CopyBuilder {
       if (!target.ok())
         return s_.where_clause != nullptr ? target.status() : without_position(target.status());
       out_.query = std::move(*target);
+      RETURN_IF_ERROR(apply_policies(analyzer_, *out_.query));
       RETURN_IF_ERROR(analyzer_.access.check(analyzer_.context()));
+      if (!out_.query->policy_checks.empty())
+        return unsupported_option("COPY FROM not supported with row-level security")
+            .with_hint("Use INSERT statements instead.");
     } else {
       ParsedStatement inner = parsed.inner(s_.query);
       if (!inner.is_query()) return unimplemented("COPY of this statement");

@@ -41,9 +41,17 @@ struct DependencyList {
     for (const StoredName& name : scan_stored_names(sql)) add_member(part, name.type);
   }
 
-  void add_extension_calls(Oid object, const ViewDefinition& names) {
+  void add_extension_calls(ObjectPart part, const ViewDefinition& names) {
     for (const auto& [location, constant] : names.constants)
-      add_member({object}, member_named_by(constant));
+      add_member(part, member_named_by(constant));
+  }
+
+  void add_policy(Oid table, const PolicyDescriptor& policy) {
+    const ObjectPart part{table, Kind::kPolicy, policy.oid};
+    for (const ViewDefinition* condition : policy.conditions()) {
+      for (const auto& [on, column] : condition->dependencies) list.push_back({part, on, column});
+      add_extension_calls(part, *condition);
+    }
   }
 
   void add_table(const TableDescriptor& t) {
@@ -51,7 +59,7 @@ struct DependencyList {
     if (t.query()) {
       for (const auto& [on, column] : t.query()->dependencies)
         list.push_back({{t.oid}, on, column});
-      add_extension_calls(t.oid, *t.query());
+      add_extension_calls({t.oid}, *t.query());
     }
     for (auto c = t.columns.rbegin(); c != t.columns.rend(); ++c) {
       if (c->dropped) continue;
@@ -66,6 +74,7 @@ struct DependencyList {
       add_text({t.oid, Kind::kCheck, c.oid}, c.expression_sql);
     for (const ForeignKeyDescriptor& k : t.foreign_keys)
       if (k.parent == 0) list.push_back({{t.oid, Kind::kForeignKey, k.oid}, k.referenced_table});
+    for (const PolicyDescriptor& policy : t.row_security.policies) add_policy(t.oid, policy);
     for (const TriggerDescriptor& trigger : t.triggers) {
       const ObjectPart part{t.oid, Kind::kTrigger, trigger.oid};
       list.push_back({part, trigger.function, 0, trigger.parent != 0});
@@ -107,7 +116,7 @@ struct DependencyList {
     if (const RoutinePtr r = object_as<RoutineDescriptor>(o); r && r->bound) {
       for (const auto& [on, column] : r->bound->names.dependencies)
         if (column != 0) list.push_back({{o->oid}, on, column});
-      add_extension_calls(o->oid, r->bound->names);
+      add_extension_calls({o->oid}, r->bound->names);
     }
     if (const RoutinePtr r = object_as<RoutineDescriptor>(o)) {
       add_member({o->oid}, r->result);

@@ -9,7 +9,16 @@ namespace quorate::sql {
 
 // An object, or a part of one that can be dropped alone.
 struct ObjectPart {
-  enum class Kind : uint8_t { kWhole, kColumn, kDefault, kCheck, kForeignKey, kIndex, kTrigger };
+  enum class Kind : uint8_t {
+    kWhole,
+    kColumn,
+    kDefault,
+    kCheck,
+    kForeignKey,
+    kIndex,
+    kTrigger,
+    kPolicy
+  };
   Oid object = 0;  // a schema, table, view, composite type, sequence or ObjectDescriptor
   Kind kind = Kind::kWhole;
   uint32_t id = 0;  // the column's id, or the OID of the constraint or index

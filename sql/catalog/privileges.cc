@@ -172,6 +172,10 @@ bool Rights::is_under_policies(const TableDescriptor& table) const {
   return table.row_security.forced || !acts_as(table.ownership.owner);
 }
 
+bool Rights::reads_all_of(const TableDescriptor& table, ColumnId column) const {
+  return (held(table, column) & privilege::kSelect) != 0 && !is_under_policies(table);
+}
+
 uint32_t Rights::held(const Acl& acl, bool options) const {
   uint32_t out = 0;
   for (const Grant& g : acl)

@@ -52,6 +52,8 @@ class Rights {
   bool acts_as(Oid role) const;
   // Whether the table's policies decide which rows it sees.
   bool is_under_policies(const TableDescriptor& table) const;
+  // Whether it may read the column in every row.
+  bool reads_all_of(const TableDescriptor& table, ColumnId column) const;
 
   // The privileges that it holds; with `options`, those that it may pass on.
   uint32_t held(const Securable& object, bool options = false) const;

@@ -183,11 +183,11 @@ CatalogPtr SessionContext::present() const {
 }
 
 bool SessionContext::may_read(const TableDescriptor& table, ColumnId column) const {
-  if (!transaction.in_past) return (rights().held(table, column) & privilege::kSelect) != 0;
+  if (!transaction.in_past) return rights().reads_all_of(table, column);
   const TablePtr now = present()->table(table.oid);
   const ColumnDescriptor* c = now ? now->column(column) : nullptr;
   if (c == nullptr || c->dropped) return rights().superuser();
-  return (rights().held(*now, column) & privilege::kSelect) != 0;
+  return rights().reads_all_of(*now, column);
 }
 
 Status SessionContext::require(Oid object, uint32_t privileges) const {

@@ -57,7 +57,8 @@ const std::string& Preparer::cache_prefix() {
     prefix_role_ = s_.roles.current();
     prefix_version_ = version;
     prefix_fingerprint_ = settings;
-    std::string who = settings + std::to_string(prefix_role_);
+    std::string who = settings;
+    if (!s_.node.client.planted.plans_of_any_role) who += std::to_string(prefix_role_);
     who.push_back('\0');
     who += std::to_string(s_.state.database);
     who += s_.state.temporary_schema;
@@ -89,6 +90,7 @@ AnalyzeContext Preparer::analyze_context() {
   c.session_role = s_.roles.session();
   if (s_.transaction.in_past) c.present = s_.present();
   c.reader = s_.roles.outer();
+  c.row_security = s_.settings.find("row_security") != "off";
   c.io = &s_.eval.io;
   c.variables = s_.statement.variables;
   c.setting_value = [this](const std::string& name, const std::vector<std::string>& values) {
@@ -128,6 +130,7 @@ PlanContext Preparer::plan_context(TableUses used) {
   c.full_scans = s_.settings.find("enable_seqscan") != "off";
   c.statistics = [this](const TableDescriptor& t) { return s_.table_statistics(t); };
   c.not_in_ignores_null = s_.node.client.planted.anti_join_ignores_null;
+  c.policy_not_rechecked = s_.node.client.planted.policy_not_rechecked;
   return c;
 }
 
@@ -183,10 +186,10 @@ Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vect
                    within_limits(s_.eval.io.memory_limit, [&] { return plan(*query, planning); }));
   out->only_verifies = compiled_so_far().verify_calls != before.verify_calls &&
                        compiled_so_far().volatile_calls == before.volatile_calls && used->empty();
-  out->only_reads_tables = out->plan->read_only && !out->plan->calls_routines &&
-                           !out->plan->waits &&
-                           compiled_so_far().volatile_calls == before.volatile_calls &&
-                           !used->empty() && are_permanent_tables(*s_.transaction.catalog, *used);
+  out->only_reads_tables =
+      out->plan->read_only && !out->plan->calls_routines && !out->plan->waits &&
+      compiled_so_far().volatile_calls == before.volatile_calls && !context.policy_reads_tables &&
+      !used->empty() && are_permanent_tables(*s_.transaction.catalog, *used);
   out->params = std::move(context.params);
   s_.node.statements.count_planned();
   out->reusable = !context.uncacheable;

@@ -151,6 +151,8 @@ struct ShownNode {
   std::string title, relationship, subplan_name;
   std::vector<std::pair<std::string, std::string>> details;
   bool filtered = false;
+  // Counts would tell of rows that a policy hides: those of its filter, or all.
+  bool tests_policy = false, uncounted = false;
   std::vector<ShownNode> children;
 };
 
@@ -184,6 +186,9 @@ class PlanOutline {
         out.details.emplace_back(name, text);
     }
     for (const SubPlan& sub : n.subplans) out.children.push_back(named(*sub.plan, "SubPlan"));
+    out.tests_policy |= n.tests_policy;
+    for (ShownNode& child : out.children)
+      child.uncounted |= n.tests_policy && child.relationship != "Outer";
     return out;
   }
 
@@ -245,7 +250,7 @@ struct NodeFigures {
     startup_time = milliseconds(s.node != nullptr ? c.startup_time : c.time) / runs;
     time = milliseconds(c.time) / runs;
     rows = static_cast<double>(c.rows) / runs;
-    if (!counters->contains(s.node)) return;
+    if (s.tests_policy || !counters->contains(s.node)) return;
     const NodeCounters& own = counters->at(s.node);
     if (s.filtered) removed = static_cast<double>(own.rows) / runs - rows;
     at_leaseholder = static_cast<double>(own.at_leaseholder) / runs;
@@ -284,7 +289,8 @@ void print_text(const ShownNode& s, const ExplainOptions& options, const PlanCou
   if (f.at_leaseholder > 0)
     lines->push_back(
         fmt::format("{}Rows Handled by Leaseholder: {:.0f}", indent, f.at_leaseholder));
-  for (const ShownNode& child : s.children) print_text(child, options, counters, indent, lines);
+  for (const ShownNode& child : s.children)
+    print_text(child, options, child.uncounted ? nullptr : counters, indent, lines);
 }
 
 // Indented as PostgreSQL's is. A member of an array has no name.
@@ -386,11 +392,13 @@ void print_json(const ShownNode& s, const ExplainOptions& options, const PlanCou
     else
       json->text(name, text);
   }
-  if (counters != nullptr && s.filtered) json->number("Rows Removed by Filter", f.removed);
+  if (counters != nullptr && s.filtered && !s.tests_policy)
+    json->number("Rows Removed by Filter", f.removed);
   if (f.at_leaseholder > 0) json->number("Rows Handled by Leaseholder", f.at_leaseholder);
   if (!s.children.empty()) {
     json->open("Plans", "[");
-    for (const ShownNode& child : s.children) print_json(child, options, counters, json);
+    for (const ShownNode& child : s.children)
+      print_json(child, options, child.uncounted ? nullptr : counters, json);
     json->close(']');
   }
   json->close('}');

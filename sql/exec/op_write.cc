@@ -290,6 +290,7 @@ class Insert : public WriteOperator {
     for (uint32_t i = 0; i < all.size(); ++i) all[i] = i;
     std::vector<Datum> old(codec.row_width());
     CO_RETURN_IF_ERROR(codec.decode_primary(existing->key(0), existing->value(0), all, old));
+    CO_RETURN_IF_ERROR(writer_.check_policies(PolicyRow::kConflicting, old));
     const size_t columns = node_.write->table->columns.size();
     std::vector<Datum> both;
     both.reserve(2 * columns + 1);
@@ -439,6 +440,9 @@ class Merge : public WriteOperator {
     if (step->matched) {
       CO_RETURN_IF_ERROR(co_await insert_gathered());
       for (size_t i = 0; i < node_.target_slots.size(); ++i) old[i] = row[node_.target_slots[i]];
+      const bool deletes = step->command == Command::kDelete;
+      CO_RETURN_IF_ERROR(writer_.check_policies(
+          deletes ? PolicyRow::kMergeDeletes : PolicyRow::kMergeUpdates, old));
       if (!writer_.first_touch(old))
         co_return invalid_argument("MERGE command cannot affect row a second time",
                                    sqlstate::kCardinalityViolation)

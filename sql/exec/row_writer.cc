@@ -204,6 +204,8 @@ Status RowWriter::prepare(NewRow* row) {
         Datum::of_int(static_cast<int64_t>(context_.client->now().packed & INT64_MAX));
   }
   RETURN_IF_ERROR(write_.expressions.generate(row->values, context_.eval));
+  RETURN_IF_ERROR(
+      check_policies(moving() ? PolicyRow::kUpdated : PolicyRow::kInserted, row->values));
   RETURN_IF_ERROR(check_row(row->values));
   if (write_.bound) RETURN_IF_ERROR(check_bound(row->values));
   return make_entries(row->values, false, nullptr, &row->entries);
@@ -356,6 +358,7 @@ runtime::Task<Status> RowWriter::update_row(std::span<const Datum> old,
     differs[i] = true;
     changed |= range::column_bit(i);
   }
+  CO_RETURN_IF_ERROR(check_policies(PolicyRow::kUpdated, updated->values));
   CO_RETURN_IF_ERROR(check_row(updated->values));
   if (triggers_) CO_RETURN_IF_ERROR(after_row(TriggerEvent::kUpdate, old, updated->values));
   count_write(context_, *write_.table, Use::kUpdated);

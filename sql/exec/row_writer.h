@@ -86,6 +86,10 @@ class RowWriter {
   runtime::Task<Status> relieve_entries();
   Status duplicate_error(const NewRow& row, size_t entry) const;
   Status view_violation(const std::string& view, std::span<const Datum> row) const;
+  // 42501 unless row-level security allows it. New rows are tested without being asked.
+  Status check_policies(PolicyRow which, std::span<const Datum> row) const {
+    return top().write_.policies.empty() ? Status() : test_policies(which, row);
+  }
   // The position of the entry's index in this table; past the end for that of a partition alone.
   size_t index_of(const IndexEntry& entry) const;
 
@@ -190,6 +194,9 @@ class RowWriter {
   runtime::Task<Status> act(const PendingChild* pending, PrimaryKeys keys);
   runtime::Task<Status> act_on_row(const PendingChild* pending, RowWriter* writer,
                                    std::vector<Datum> row, Timestamp version);
+
+  // --- policy_checks.cc ---
+  Status test_policies(PolicyRow which, std::span<const Datum> row) const;
 
   // --- gin_writes.cc ---
   static constexpr size_t kGinEntriesPerRelief = 16384;

@@ -78,7 +78,7 @@ std::string RowNames::row(BytesView key) const {
   if (p.values.empty()) return name;
   std::string values;
   for (const IndexColumn& c : p.index->columns) {
-    if ((rights_.held(*p.table, c.column) & privilege::kSelect) == 0) return "a row of " + name;
+    if (!rights_.reads_all_of(*p.table, c.column)) return "a row of " + name;
   }
   if (is_gin(*p.index)) {
     if (p.values.size() <= sizeof(uint64_t)) return name;

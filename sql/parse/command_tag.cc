@@ -67,6 +67,8 @@ std::string_view drop_tag(PgQuery__ObjectType type) {
       return "DROP EXTENSION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER:
       return "DROP TRIGGER";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
+      return "DROP POLICY";
     case PG_QUERY__OBJECT_TYPE__OBJECT_RULE:
       return "DROP RULE";
     default:
@@ -90,6 +92,8 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
       return "ALTER AGGREGATE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER:
       return "ALTER TRIGGER";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
+      return "ALTER POLICY";
     case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
       return "ALTER SEQUENCE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
@@ -287,6 +291,8 @@ std::string_view command_tag(const PgQuery__Node& n) {
       return "CREATE STATISTICS";
     case PG_QUERY__NODE__NODE_CREATE_POLICY_STMT:
       return "CREATE POLICY";
+    case PG_QUERY__NODE__NODE_ALTER_POLICY_STMT:
+      return "ALTER POLICY";
     case PG_QUERY__NODE__NODE_CREATE_PUBLICATION_STMT:
       return "CREATE PUBLICATION";
     case PG_QUERY__NODE__NODE_CREATE_SUBSCRIPTION_STMT:

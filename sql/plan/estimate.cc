@@ -152,6 +152,13 @@ void Estimator::weigh(uint32_t relation, ColumnCondition* c) const {
   const Distribution d{*column, values.value_or(1)};
   if (c->is_null) c->share = column->null_share;
   if (c->is_null || !values) return;
+  // An estimate must not tell which values the hidden rows have.
+  if (query_.relations[relation].policy) {
+    c->basis = ColumnCondition::Basis::kAverage;
+    if (c->kind == ComparisonKind::kEqual)
+      c->share = std::min(1.0, d.equal(type, std::nullopt) * (c->is_list() ? c->list_size() : 1));
+    return;
+  }
   const std::optional<Datum> value = constant_value(*(c->value != nullptr   ? c->value
                                                       : c->array != nullptr ? c->array
                                                                             : c->list[0]));
@@ -230,7 +237,9 @@ double Estimator::other_share(const Expr& e, const std::vector<uint32_t>& given)
     return share(parts, given);
   };
   const Expr* c = table_column(e.args.empty() || !e.args[0] ? e : *e.args[0]);
-  const ColumnStatistics* column = c != nullptr ? statistics_of(c->relation, c->index) : nullptr;
+  const ColumnStatistics* column = c != nullptr && !query_.relations[c->relation].policy
+                                       ? statistics_of(c->relation, c->index)
+                                       : nullptr;
   switch (e.kind) {
     case ExprKind::kOr: {
       double none = 1;

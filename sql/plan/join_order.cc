@@ -36,7 +36,8 @@ Result<QueryPlanner::JoinStep> QueryPlanner::first_step(const Item& item,
   step.cost = item.rows;
   step.rows = std::max(1.0, item.rows * estimator_.share(own, given_));
   if (!item.is_table()) return step;
-  ASSIGN_OR_RETURN(const TablePath found, best_path(*item.relation, own, given_, wish));
+  ASSIGN_OR_RETURN(const TablePath found,
+                   best_path(*item.relation, path_conditions(*item.relation, own), given_, wish));
   step.cost = found.path.cost;
   step.rows = std::min(step.rows, found.path.rows);
   step.ordered = found.path.ordered;
@@ -64,7 +65,8 @@ Result<QueryPlanner::JoinStep> QueryPlanner::next_step(
               (hashed ? (rows + alone.rows - built) * cost::kHashProbe : rows * alone.rows);
   if (!item.is_table() || kind == JoinKind::kFull) return step;
   const uint32_t relation = *item.relation;
-  ASSIGN_OR_RETURN(const TablePath found, best_path(relation, conditions, have));
+  ASSIGN_OR_RETURN(const TablePath found,
+                   best_path(relation, path_conditions(relation, conditions), have));
   const AccessPath& path = found.path;
   const bool keyed = std::ranges::any_of(path.conditions(), [&](const ColumnCondition* c) {
     return std::ranges::find(links, c->conjunct) != links.end();
@@ -72,8 +74,8 @@ Result<QueryPlanner::JoinStep> QueryPlanner::next_step(
   if (!keyed && !path.unique) return step;
   step.linked = true;
   step.rows = std::min(step.rows, rows * path.rows);
-  const bool batched =
-      path.unique && relation != lock_relation_ && !estimator_.table(relation)->partition_key;
+  const bool batched = path.unique && relation != lock_relation_ &&
+                       !estimator_.table(relation)->partition_key && late_policy(relation).empty();
   const double probes =
       rows * (batched ? cost::kLookup * (path.index == 0 ? 1 : 2) : cost::kLoop + path.cost);
   // Lookups read no more than they need, so they meet fewer writers. Only statistics and many

@@ -154,6 +154,13 @@ struct CheckStep {
   bool of_view = false;  // WITH CHECK OPTION; `name` is the view's
 };
 
+// See PolicyCheck.
+struct PolicyStep {
+  PolicyRow row = PolicyRow::kInserted;
+  std::string name;
+  RowExpr condition;
+};
+
 // What is needed to check a foreign key later than at the end of the statement.
 struct Deferral {
   Deferrable deferrable = Deferrable::kNo;
@@ -214,6 +221,7 @@ struct TableWrite {
   std::vector<CheckStep> checks;
   // WITH CHECK OPTION, by the view's name, where a condition has a sub-query: tested after the write.
   std::vector<std::pair<std::string, RowExpr>> view_checks;
+  std::vector<PolicyStep> policies;  // of the statement's own table
   std::vector<ParentStep> parents;
   std::vector<ChildStep> children;
   // Tables that foreign keys' actions may write.
@@ -258,6 +266,7 @@ struct PlanNode {
 
   std::vector<CompiledExpr> exprs;  // kResult, kProject
   CompiledExpr filter;              // applied to what the node itself makes
+  bool tests_policy = false;        // so EXPLAIN does not tell how many rows came to it
 
   // kValues, kFunctionScan, kProjectSet
   std::vector<std::vector<CompiledExpr>> value_rows;

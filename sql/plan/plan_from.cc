@@ -339,6 +339,7 @@ Result<Planned> QueryPlanner::plan_from(std::vector<const Expr*> conjuncts) {
     if (n.right) collect(*n.right);
   };
   collect(*query_.from);
+  for (const Relation& r : query_.relations) split_conjuncts(r.policy.get(), &conditions);
   RETURN_IF_ERROR(plan_closed_subqueries(conditions));
   FromParts parts;
   RETURN_IF_ERROR(flatten(*query_.from, &parts));

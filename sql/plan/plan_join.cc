@@ -169,8 +169,9 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
 Result<bool> QueryPlanner::lookup_join(Planned* left, uint32_t relation, JoinKind kind,
                                        const std::vector<const Expr*>& conditions) {
   const Relation& r = query_.relations[relation];
-  ASSIGN_OR_RETURN(const TablePath found,
-                   best_path(relation, conditions, relations_with(left->layout)));
+  if (!late_policy(relation).empty()) return false;
+  ASSIGN_OR_RETURN(const TablePath found, best_path(relation, path_conditions(relation, conditions),
+                                                    relations_with(left->layout)));
   const AccessPath& path = found.path;
   if (!path.unique || relation == lock_relation_ || r.table->partition_key) return false;
   auto node = make_node(NodeKind::kLookupJoin);
@@ -180,7 +181,10 @@ Result<bool> QueryPlanner::lookup_join(Planned* left, uint32_t relation, JoinKin
   node->label = r.alias;
   node->range.index = path.index;
   node->keys.emplace_back();
-  std::vector<const Expr*> keyed, rest = conditions;
+  node->tests_policy = r.policy != nullptr;
+  std::vector<const Expr*> keyed, rest;
+  split_conjuncts(r.policy.get(), &rest);
+  rest.insert(rest.end(), conditions.begin(), conditions.end());
   for (const ColumnCondition* c : path.equal) {
     ASSIGN_OR_RETURN(CompiledExpr v, compile(*c->value, left->layout));
     node->keys[0].push_back(std::move(v));
@@ -371,7 +375,8 @@ Result<Planned> QueryPlanner::join_whole(Planned left, Item right, JoinKind kind
     // A full join gives the rows too that its condition refuses.
     (kind != JoinKind::kFull && subset(relations_of(*e), known) ? own : rest).push_back(e);
   }
-  ASSIGN_OR_RETURN(const PathWish wish, merge_wish(left, *right.relation, own, rest));
+  ASSIGN_OR_RETURN(const PathWish wish,
+                   merge_wish(left, *right.relation, path_conditions(*right.relation, own), rest));
   ASSIGN_OR_RETURN(Planned inner, plan_table(*right.relation, own, wish, &left_over));
   if (gives_left_only(kind)) {
     ASSIGN_OR_RETURN(inner, add_filter(std::move(inner), left_over));

@@ -286,7 +286,12 @@ Status QueryPlanner::add_lock_rows(const std::vector<RowLock>& locks, Planned* p
       locked = merged(std::move(locked), {relation});
     }
   }
+  std::vector<const Expr*> policies;
+  for (uint32_t relation : locked)
+    if (!state_.context.policy_not_rechecked)
+      split_conjuncts(query_.relations[relation].policy.get(), &policies);
   std::vector<ConditionPart> parts;
+  for (const Expr* e : policies) parts.push_back({e, nullptr, nullptr});
   if (query_.from) split_joins(*query_.from, nullptr, &parts);
   std::vector<const Expr*> conjuncts;
   split_conjuncts(query_.where.get(), &conjuncts);

@@ -148,7 +148,7 @@ Status QueryPlanner::append_leaf(uint32_t relation, uint32_t at,
   const uint32_t locked = std::exchange(lock_relation_, ~0u);
   leaf_ = &as_relation;
   estimator_.use_partition(relation, as_relation.table);
-  Result<Planned> planned = plan_table(relation, conjuncts, wish, &left_over);
+  Result<Planned> planned = plan_scans(relation, conjuncts, wish, &left_over);
   leaf_ = nullptr;
   estimator_.use_partition(relation, nullptr);
   lock_relation_ = locked;

@@ -208,6 +208,7 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
     keyed.push_back(c->conjunct);
     if (c->kind != ComparisonKind::kLike && !c->search) std::erase(rest, c->conjunct);
   }
+  for (const Expr* e : keys_only_) std::erase(rest, e);
   add_note("Index Cond", keyed, &node);
   const double rows = estimator_.rows(relation);
   const bool counted = node.kind == NodeKind::kPointGet || rows > cost::kSmallTableRows;
@@ -228,6 +229,7 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
     node.used = range::kAllColumns;
   }
   ASSIGN_OR_RETURN(out, add_filter(std::move(out), rest));
+  out.node->tests_policy = query_.relations[relation].policy != nullptr;
   if (!rest.empty()) push_down_filter(out.node.get(), relation, rest, scope(nullptr, outer_));
   if (node.kind == NodeKind::kTableScan && !rest.empty())
     out.node->rows = std::clamp(rows * estimator_.share(conjuncts, given_), 1.0, node.rows);
@@ -282,7 +284,7 @@ Result<Planned> QueryPlanner::plan_or(uint32_t relation, const std::vector<const
   return out;
 }
 
-Result<Planned> QueryPlanner::plan_table(uint32_t relation,
+Result<Planned> QueryPlanner::plan_scans(uint32_t relation,
                                          const std::vector<const Expr*>& conjuncts,
                                          const PathWish& wish,
                                          std::vector<const Expr*>* left_over) {

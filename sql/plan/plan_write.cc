@@ -178,6 +178,7 @@ Result<std::unique_ptr<TableWrite>> QueryPlanner::table_write(const Relation& ta
     ASSIGN_OR_RETURN(CompiledExpr c, compile(*check, row));
     write->checks.push_back({view, std::move(c), true});
   }
+  RETURN_IF_ERROR(add_policy_checks(write.get()));
   RETURN_IF_ERROR(add_partitions(write.get(), write.get()));
   RETURN_IF_ERROR(add_foreign_keys(write.get(), write.get()));
   // The list grows meanwhile.

@@ -19,9 +19,10 @@ struct PlanContext {
   bool hash_joins = true;
   // False: avoided where there is another way (enable_mergejoin, enable_nestloop, enable_seqscan).
   bool merge_joins = true, index_joins = true, full_scans = true;
-  bool for_cursor = false;           // rows are locked as they are fetched
-  bool not_in_ignores_null = false;  // a planted bug
-  TableUsesPtr tables;               // for Plan::tables
+  bool for_cursor = false;            // rows are locked as they are fetched
+  bool not_in_ignores_null = false;   // a planted bug
+  bool policy_not_rechecked = false;  // likewise
+  TableUsesPtr tables;                // for Plan::tables
 };
 
 Result<PlanRef> plan(const Query& query, const PlanContext& context);

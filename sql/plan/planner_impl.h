@@ -3,6 +3,7 @@
 //   planner.cc         a query: FROM, WHERE, aggregation, targets, DISTINCT, ORDER BY, LIMIT
 //   plan_from.cc       relations, outer joins
 //   plan_scan.cc       the scans of one table
+//   plan_policies.cc   row-level security
 //   join_order.cc      the order and the methods of joins, by cost
 //   plan_join.cc       joins
 //   plan_subquery.cc   sub-queries in expressions: run once, or for each row
@@ -103,7 +104,7 @@ class QueryPlanner {
     std::vector<uint32_t> used;  // as PathWish's
   };
   // One scan, perhaps under a filter; for an OR, a UNION ALL of several (plan_or).
-  Result<Planned> plan_table(uint32_t relation, const std::vector<const Expr*>& conjuncts,
+  Result<Planned> plan_scans(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                              const PathWish& wish, std::vector<const Expr*>* left_over);
   bool is_small(uint32_t relation) const;
   bool uses_xmin(uint32_t relation) const;
@@ -118,6 +119,18 @@ class QueryPlanner {
                                   bool sorted, double limit) const;
   Result<Planned> plan_or(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                           const Expr* either);
+
+  // plan_policies.cc
+  // The rows of a table that its policy lets through.
+  Result<Planned> plan_table(uint32_t relation, const std::vector<const Expr*>& conjuncts,
+                             const PathWish& wish, std::vector<const Expr*>* left_over);
+  bool scan_can_test(uint32_t relation, const Expr& e) const;
+  // What may choose the table's path: its policy, then those of `conjuncts` that leak nothing.
+  std::vector<const Expr*> path_conditions(uint32_t relation,
+                                           const std::vector<const Expr*>& conjuncts) const;
+  // The parts of its policy that are tested above the scan.
+  std::vector<const Expr*> late_policy(uint32_t relation) const;
+  Status add_policy_checks(TableWrite* write);
 
   // join_order.cc. `have`: the relations joined so far, with given_.
   struct JoinStep {
@@ -284,8 +297,9 @@ class QueryPlanner {
   std::vector<const Expr*> where_;                                     // conjuncts of WHERE
   std::vector<uint32_t> given_;  // relations of this query whose row stands further out, sorted
   bool order_given_ = false;     // the scan gives ORDER BY's order
+  std::vector<const Expr*> keys_only_;  // conditions that the scan at hand must not test as filters
   PathWish wish_;
-  const Relation* leaf_ = nullptr;         // the partition that plan_table() is to read instead
+  const Relation* leaf_ = nullptr;         // the partition that plan_scans() is to read instead
   std::optional<uint32_t> wish_relation_;  // whose path should give it
   uint32_t lock_relation_ = ~0u;           // UPDATE, DELETE: all its columns and version are wanted
 };

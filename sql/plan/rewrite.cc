@@ -375,7 +375,7 @@ bool is_rewritable(const Query& q) {
   }
   const auto in = [](const ExprPtr& e) { return e && has_subquery(*e); };
   for (const Relation& r : q.relations) {
-    if (r.subquery || in(r.function)) return true;
+    if (r.subquery || in(r.function) || in(r.policy)) return true;
   }
   const std::function<bool(const FromNode&)> in_joins = [&](const FromNode& n) {
     if (!n.relation && n.join != JoinKind::kInner && q.where != nullptr) return true;
@@ -384,6 +384,9 @@ bool is_rewritable(const Query& q) {
   if ((q.from && in_joins(*q.from)) || in(q.where) || in(q.having)) return true;
   for (const Target& t : q.targets) {
     if (in(t.expr)) return true;
+  }
+  for (const PolicyCheck& c : q.policy_checks) {
+    if (in(c.condition)) return true;
   }
   for (const Assignment& a : q.assignments) {
     if (in(a.expr)) return true;

@@ -102,6 +102,7 @@ void visit_from(const FromNode& f, uint32_t depth, const Visit& visit) {
 void visit_relation(const Relation& r, uint32_t depth, const Visit& visit) {
   if (r.subquery) visit_query(*r.subquery, depth + 1, visit);
   if (r.function) for_each_column(*r.function, depth, visit);
+  if (r.policy) for_each_column(*r.policy, depth, visit);
   for (const auto& row : r.values) {
     for (const auto& e : row) for_each_column(*e, depth, visit);
   }

@@ -6,6 +6,7 @@
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/access/access.h"
+#include "sql/schema/access/policies.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
 #include "sql/schema/reindex.h"
@@ -62,6 +63,7 @@ class Alteration {
   Result<Change> finish() {
     RETURN_IF_ERROR(add_column_references());
     settle_triggers(w_.data(), &t_);
+    settle_policies(w_.data(), &t_);
     for (const size_t at : retyped_)
       RETURN_IF_ERROR(check_column_may_be_retyped(w_.data(), c_, t_, t_.columns[at]));
     RETURN_IF_ERROR(check_row_type_change(w_.data(), c_.database, t_));
@@ -197,6 +199,10 @@ class Alteration {
     rewrite();
     for (const SetTablespace& move : moves_of_rebuild(a, t_)) RETURN_IF_ERROR(run(move));
     tell_rebuilt(a, t_, &c_);
+    return {};
+  }
+  Status run(const SetRowSecurity& a) {
+    t_.row_security.*a.flag = a.value;
     return {};
   }
   Status run(const SetTriggerMode& a) { return set_trigger_mode(w_.data(), c_, a, &t_); }

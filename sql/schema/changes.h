@@ -30,6 +30,8 @@ Status drop_database(CatalogWriter& w, DdlContext& c, const DropDatabase& s);
 Status drop_objects(CatalogWriter& w, DdlContext& c, const DropObjects& s);
 Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s);
 Status truncate_tables(CatalogWriter& w, DdlContext& c, const Truncate& s);
+// A query is analyzed before its schema change has the catalog for itself.
+bool source_is_unchanged(const CatalogData& data, const TableDescriptor& seen);
 Status create_view(CatalogWriter& w, DdlContext& c, const CreateView& s);
 Status empty_materialized_view(CatalogWriter& w, DdlContext& c, const RefreshView& s);
 Status set_comment(CatalogWriter& w, DdlContext& c, const Comment& s);

@@ -17,15 +17,19 @@ namespace {
 
 constexpr size_t kDependentsShownMax = 100;
 
-// The views and the routines with a bound body.
-std::vector<std::pair<Oid, const ViewDefinition*>> bound_queries(const CatalogData& data,
-                                                                 Oid database) {
-  std::vector<std::pair<Oid, const ViewDefinition*>> out;
-  for (const TablePtr& t : data.tables(database))
-    if (t->query()) out.emplace_back(t->oid, &*t->query());
+// The views, the policies and the routines with a bound body.
+std::vector<std::pair<ObjectPart, const ViewDefinition*>> bound_queries(const CatalogData& data,
+                                                                        Oid database) {
+  std::vector<std::pair<ObjectPart, const ViewDefinition*>> out;
+  for (const TablePtr& t : data.tables(database)) {
+    if (t->query()) out.emplace_back(ObjectPart{t->oid}, &*t->query());
+    for (const PolicyDescriptor& policy : t->row_security.policies)
+      for (const ViewDefinition* condition : policy.conditions())
+        out.emplace_back(ObjectPart{t->oid, ObjectPart::Kind::kPolicy, policy.oid}, condition);
+  }
   for (const auto& [oid, object] : data.objects())
     if (const RoutinePtr r = object_as<RoutineDescriptor>(object); r && r->bound)
-      out.emplace_back(oid, &r->bound->names);
+      out.emplace_back(ObjectPart{oid}, &r->bound->names);
   return out;
 }
 
@@ -61,6 +65,8 @@ std::string describe_part(const CatalogData& data, const DdlContext& c, ObjectPa
       return "constraint " + part_with_oid(t->foreign_keys, part.id).name + " on " + whole;
     case PartKind::kTrigger:
       return "trigger " + part_with_oid(t->triggers, part.id).name + " on " + whole;
+    case PartKind::kPolicy:
+      return "policy " + part_with_oid(t->row_security.policies, part.id).name + " on " + whole;
     case PartKind::kIndex:
       return "index " + quoted_identifier(part_with_oid(t->indexes, part.id).name);
   }
@@ -177,6 +183,7 @@ Status remove_part(CatalogWriter& w, DdlContext& c, ObjectPart part) {
   if (part.kind == PartKind::kForeignKey) return drop_foreign_key(w, t.oid, part.id);
   if (part.kind == PartKind::kIndex) std::erase_if(t.indexes, is_part);
   if (part.kind == PartKind::kTrigger) std::erase_if(t.triggers, is_part);
+  if (part.kind == PartKind::kPolicy) std::erase_if(t.row_security.policies, is_part);
   for (ColumnDescriptor& column : t.columns) {
     if (part.kind != PartKind::kDefault || column.id != part.id) continue;
     column.default_sql.clear();
@@ -327,13 +334,18 @@ Status drop_key_dependents(CatalogWriter& w, DdlContext& c, const TableDescripto
   const std::string object =
       "constraint " + key.name + " on " + describe_object(w.data(), c, table.oid);
   std::vector<Oid> views;
+  std::set<ObjectPart> policies;
   std::vector<Dependent> list;
-  for (const auto& [oid, names] : bound_queries(w.data(), c.database)) {
+  for (const auto& [part, names] : bound_queries(w.data(), c.database)) {
     if (std::ranges::count(names->grouped_keys, key.oid) == 0) continue;
-    views.push_back(oid);
-    list.push_back({describe_object(w.data(), c, oid), object});
+    if (part.kind == PartKind::kWhole)
+      views.push_back(part.object);
+    else if (!policies.insert(part).second)
+      continue;
+    list.push_back({describe_part(w.data(), c, part), object});
   }
   RETURN_IF_ERROR(report_dependents(c, object, list, cascade));
+  for (const ObjectPart& policy : policies) RETURN_IF_ERROR(remove_part(w, c, policy));
   return drop_with_dependents(w, c, views, true);
 }
 
@@ -344,11 +356,13 @@ Status check_column_may_be_retyped(const CatalogData& data, const DdlContext& c,
                      fmt::format("cannot alter type of a column used {}", use))
         .with_detail(fmt::format("{} depends on column \"{}\"", user, column.name));
   };
-  for (const auto& [oid, names] : bound_queries(data, c.database)) {
+  for (const auto& [part, names] : bound_queries(data, c.database)) {
     if (!std::ranges::binary_search(names->dependencies, std::pair(table.oid, column.id))) continue;
-    const std::string user = describe_object(data, c, oid);
-    return data.table(oid) != nullptr ? refuse("by a view or rule", "rule _RETURN on " + user)
-                                      : refuse("by a function or procedure", user);
+    const std::string user = describe_part(data, c, part);
+    if (part.kind == PartKind::kPolicy) return refuse("in a policy definition", user);
+    return data.table(part.object) != nullptr
+               ? refuse("by a view or rule", "rule _RETURN on " + user)
+               : refuse("by a function or procedure", user);
   }
   for (const TriggerDescriptor& trigger : table.triggers)
     if (std::ranges::count(trigger.columns_used(), column.id) > 0)

@@ -120,6 +120,8 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
   };
   if (const auto* s = std::get_if<CreateTable>(&ddl)) {
     add_parents(s->foreign_keys);
+  } else if (const auto* s = std::get_if<ChangePolicy>(&ddl)) {
+    if (s->kind != ChangePolicy::Kind::kComment && data.table(s->table)) out.push_back(s->table);
   } else if (const auto* s = std::get_if<RefreshView>(&ddl)) {
     add(s->name);
   } else if (const auto* s = std::get_if<AlterType>(&ddl)) {

@@ -2,6 +2,7 @@
 
 #include "sql/analyze/access/access_statement.h"
 #include "sql/schema/access/access.h"
+#include "sql/schema/access/policies.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/extension.h"
 #include "sql/schema/partition/partition.h"
@@ -36,6 +37,7 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<CreateSchema>(&ddl)) return create_schema(w, c, *s);
   if (const auto* s = std::get_if<ChangeExtension>(&ddl)) return change_extension(w, c, *s);
   if (const auto* s = std::get_if<ChangeTablespace>(&ddl)) return change_tablespace(w, c, *s);
+  if (const auto* s = std::get_if<ChangePolicy>(&ddl)) return change_policy(w, c, *s);
   if (const auto* s = std::get_if<CreateSequence>(&ddl)) return create_sequence(w, c, *s);
   if (const auto* s = std::get_if<AlterSequence>(&ddl)) return alter_sequence(w, c, *s);
   if (const auto* s = std::get_if<CreateDatabase>(&ddl)) return create_database(w, c, *s);

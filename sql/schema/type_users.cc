@@ -66,18 +66,21 @@ Status type_is_stored(const std::string& name, const StoredColumn& column) {
 // Whether a stored text may select the field by its name.
 bool field_is_named(const CatalogData& data, Oid database, const TableDescriptor& row,
                     const ColumnDescriptor& field) {
+  const auto selects = [&](const ViewDefinition& names) {
+    return std::ranges::binary_search(names.dependencies, std::pair(row.oid, field.id)) &&
+           std::ranges::none_of(names.sources,
+                                [&](const auto& s) { return s.second.oid == row.oid; });
+  };
   bool named = false;
   std::set<Oid> seen;
   for (const Dependency& d : all_dependencies(data, database)) {
     const TablePtr t = data.table(d.dependent.object);
     const RoutinePtr r = find_routine(data, d.dependent.object);
-    if (const ViewDefinition* names = t && t->query() ? &*t->query()
-                                      : r && r->bound ? &r->bound->names
-                                                      : nullptr) {
-      const bool in_from = std::ranges::any_of(
-          names->sources, [&](const auto& s) { return s.second.oid == row.oid; });
-      named |= d.on == row.oid && d.column == field.id && !in_from;
-    }
+    if (t && t->query()) named |= selects(*t->query());
+    if (r && r->bound) named |= selects(r->bound->names);
+    if (d.dependent.kind == ObjectPart::Kind::kPolicy)
+      for (const PolicyDescriptor& policy : t->row_security.policies)
+        for (const ViewDefinition* names : policy.conditions()) named |= selects(*names);
     if (!seen.insert(d.dependent.object).second) continue;
     if (t) named |= selected_fields(data, *t).contains({row.oid, field.id});
     if (const ObjectPtr object = data.object(d.dependent.object))

@@ -5,17 +5,6 @@
 namespace quorate::sql {
 namespace {
 
-// The query was analyzed before this change had the catalog for itself.
-bool source_is_unchanged(const CatalogData& data, const TableDescriptor& seen) {
-  const TablePtr now = data.table(seen.oid);
-  if (!now) return false;
-  for (const ColumnDescriptor& c : seen.columns) {
-    const ColumnDescriptor* d = now->column(c.id);
-    if (d == nullptr || d->dropped != c.dropped || !(d->type == c.type)) return false;
-  }
-  return true;
-}
-
 Status check_replacement(const TableDescriptor& old, const std::vector<ColumnDefinition>& columns) {
   const auto refuse = [](std::string message) {
     return ddl_error(sqlstate::kInvalidTableDefinition, std::move(message));
@@ -40,6 +29,16 @@ Status check_replacement(const TableDescriptor& old, const std::vector<ColumnDef
 }
 
 }  // namespace
+
+bool source_is_unchanged(const CatalogData& data, const TableDescriptor& seen) {
+  const TablePtr now = data.table(seen.oid);
+  if (!now) return false;
+  for (const ColumnDescriptor& c : seen.columns) {
+    const ColumnDescriptor* d = now->column(c.id);
+    if (d == nullptr || d->dropped != c.dropped || !(d->type == c.type)) return false;
+  }
+  return true;
+}
 
 Status create_view(CatalogWriter& w, DdlContext& c, const CreateView& s) {
   for (const TablePtr& source : s.sources)

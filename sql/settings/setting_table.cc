@@ -161,7 +161,7 @@ constexpr SettingInfo kSettings[] = {
     text("restrict_nonsystem_relation_kind", "",
          "With view in this list, queries of users' views fail."),
     unlisted(text("role", "none")),
-    boolean("row_security", "on"),
+    planned(boolean("row_security", "on", "If off, a query fails where policies would apply.")),
     planned(text("search_path", "\"$user\", public", "Schemas searched for unqualified names.")),
     fixed(integer("segment_size", "1GB", 1, kIntMax, kBlocks), kInternal),
     real("seq_page_cost", "1", 0, 1e308),

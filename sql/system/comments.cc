@@ -21,6 +21,7 @@ void visit_comments(const TableDescriptor& t, const CommentVisitor& visit) {
   else
     visit(t.oid, kRelationClass, 0, t.comment);
   for (const auto& g : t.triggers) visit(g.oid, kTriggerClass, 0, g.comment);
+  for (const auto& p : t.row_security.policies) visit(p.oid, kPolicyClass, 0, p.comment);
   for (const auto& c : t.columns)
     if (!c.dropped) visit(t.oid, kRelationClass, c.id, c.comment);
   for (const auto& i : t.indexes) {

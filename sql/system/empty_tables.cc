@@ -35,9 +35,6 @@ constexpr SystemRelation kEmptyTables[] = {
      "stavalues3 text, stavalues4 text, stavalues5 text"},
     {kPgCatalog, 2995, "pg_largeobject_metadata", 'r', "oid oid!, lomowner oid!, lomacl _aclitem"},
     {kPgCatalog, 3118, "pg_foreign_table", 'r', "ftrelid oid!, ftserver oid!, ftoptions _text"},
-    {kPgCatalog, 3256, "pg_policy", 'r',
-     "oid oid!, polname name!, polrelid oid!, polcmd char!, polpermissive bool!, "
-     "polroles _oid!, polqual pg_node_tree, polwithcheck pg_node_tree"},
     {kPgCatalog, 3381, "pg_statistic_ext", 'r',
      "oid oid!, stxrelid oid!, stxname name!, stxnamespace oid!, stxowner oid!, "
      "stxstattarget int4!, stxkeys int2vector!, stxkind _char!, stxexprs pg_node_tree"},
@@ -82,9 +79,6 @@ constexpr SystemRelation kEmptyTables[] = {
      "oid oid!, prpubid oid!, prrelid oid!, prqual pg_node_tree, prattrs int2vector"},
     {kPgCatalog, 6237, "pg_publication_namespace", 'r', "oid oid!, pnpubid oid!, pnnspid oid!"},
     {kPgCatalog, 6243, "pg_parameter_acl", 'r', "oid oid!, parname text!, paracl _aclitem"},
-    {kPgCatalog, 12004, "pg_policies", 'v',
-     "schemaname name, tablename name, policyname name, permissive text, roles _name, "
-     "cmd text, qual text, with_check text"},
     {kPgCatalog, 12005, "pg_rules", 'v',
      "schemaname name, tablename name, rulename name, definition text"},
     {kPgCatalog, 12012, "pg_stats_ext", 'v',

@@ -3,6 +3,7 @@
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/stored_names.h"
+#include "sql/system/access/access.h"
 #include "sql/system/catalog_reader.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
@@ -277,6 +278,7 @@ void fill_depend(const Source& s, Rows* out) {
     add_dependency(table, {kNamespaceClass, t->schema}, 'n', out);
     if (t->partition_of != 0) partition_dependencies(*t, out);
     if (t->query()) add_view_dependencies(s, *t, out);
+    add_policy_dependencies(s, *t, out);
     for (const ColumnDescriptor& c : t->columns) {
       if (!has_default(c)) continue;
       const Object self{kAttrdefClass, default_oid(t->oid, c.id)};

@@ -40,7 +40,7 @@ void fill_database(const Source& s, Rows* out) {
 struct ClassFacts {
   Oid am = 0;
   double tuples = 0;
-  bool has_index = false, triggers = false;
+  bool has_index = false, triggers = false, row_security = false, forces_row_security = false;
   size_t columns = 0, checks = 0;
   char replica_identity = 'n';
 };
@@ -60,6 +60,8 @@ ClassFacts class_facts(const Relation& r) {
     f.checks = r.table->checks.size();
     f.has_index = std::any_of(r.table->indexes.begin(), r.table->indexes.end(),
                               [](const IndexDescriptor& i) { return i.oid != 0; });
+    f.row_security = r.table->row_security.enabled;
+    f.forces_row_security = r.table->row_security.forced;
     f.triggers = !r.table->triggers.empty() || !r.table->foreign_keys.empty() ||
                  !r.table->referenced_by.empty();
     f.replica_identity = static_cast<char>(r.table->hints.replica_identity);
@@ -113,8 +115,8 @@ void fill_class(const Source& s, Rows* out) {
               flag(r.kind == 'v' || r.kind == 'm'),  // a view is a rule
               flag(f.triggers),
               flag(r.table && !r.table->partitions.empty()),
-              flag(false),
-              flag(false),
+              flag(f.row_security),
+              flag(f.forces_row_security),
               flag(r.kind != 'm' || r.table->populated),
               letter(f.replica_identity),
               flag(partition_parent(r) != 0),
@@ -252,7 +254,7 @@ void fill_pg_tables(const Source& s, Rows* out) {
     const ClassFacts f = class_facts(r);
     out->add({text(view.schema_name(r.schema)), text(r.name),
               text(role_name(s.catalog, ownership_of(r).owner)), own_tablespace_name(s, r),
-              flag(f.has_index), flag(false), flag(f.triggers), flag(false)});
+              flag(f.has_index), flag(false), flag(f.triggers), flag(f.row_security)});
   }
 }
 

@@ -4,6 +4,7 @@
 #include "sql/catalog/attachment.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/partition.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 
@@ -48,7 +49,7 @@ bool may_hold(const KeySpan& span, const TableDescriptor& table) {
 
 }  // namespace
 
-KeyText::KeyText(const CatalogSnapshot& catalog, Oid database) {
+KeyText::KeyText(const CatalogSnapshot& catalog, Oid database, const Rights& reader) {
   for (const DatabaseDescriptor* d : catalog.databases()) {
     for (const TablePtr& table : catalog.tables(d->oid)) {
       if (table->view || table->composite || is_attached(*table)) continue;
@@ -57,7 +58,10 @@ KeyText::KeyText(const CatalogSnapshot& catalog, Oid database) {
       const SchemaDescriptor* schema = catalog.schema(table->schema);
       if (schema != nullptr && (d->oid != database || schema->name != "public"))
         name += schema->name + ".";
-      tables_[table->storage] = {name + table->name, table};
+      const bool hidden =
+          std::ranges::any_of(with_ancestors(catalog, table),
+                              [&](const TablePtr& t) { return reader.is_under_policies(*t); });
+      tables_[table->storage] = {name + table->name, table, hidden};
     }
   }
 }
@@ -100,6 +104,7 @@ std::string KeyText::key(BytesView key) const {
   const Bytes seen = keys::index_form(key);
   if (keys::parse_table_key(seen, table, index, rest)) {
     const Named* named = find(key);
+    if (named != nullptr && named->hidden) return "/" + named->name + "/...";
     if (named != nullptr) {
       for (const IndexDescriptor& i : named->table->indexes) {
         if (i.id != index) continue;
@@ -123,6 +128,9 @@ std::string KeyText::key(BytesView key) const {
       return "/tables/" + to_hex(tail);
     }
     case keys::kInterleavedPrefix:
+      for (const auto& [id, named] : tables_)
+        if (named.hidden && key.starts_with(keys::group_span(interleave_group(*named.table)).start))
+          return "/interleave/" + std::string(interleave_name(*named.table)) + "/...";
       for (const auto& [id, named] : tables_) {
         const TableDescriptor& t = *named.table;
         const Bytes group = keys::group_span(interleave_group(t)).start;

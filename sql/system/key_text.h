@@ -6,14 +6,15 @@
 
 #include "base/span.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/privileges.h"
 
 namespace quorate::sql::system {
 
 class KeyText {
  public:
   // Names are those of `catalog`, which must outlive it; tables of other databases than `database`
-  // are qualified with theirs.
-  KeyText(const CatalogSnapshot& catalog, Oid database);
+  // are qualified with theirs. Values are left out where policies hide rows from `reader`.
+  KeyText(const CatalogSnapshot& catalog, Oid database, const Rights& reader = {});
 
   // Table, index, and as many column values as the key holds whole; what has no name or can't be
   // decoded is shown as a number or in hex.
@@ -30,6 +31,7 @@ class KeyText {
   struct Named {
     std::string name;
     TablePtr table;
+    bool hidden = false;
   };
   const Named* find(BytesView key) const;
   std::map<TableId, Named> tables_;

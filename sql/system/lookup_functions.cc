@@ -106,8 +106,6 @@ constexpr FunctionInfo kLookupFunctions[] = {
     catalog_function<filenode>(2999, "pg_relation_filenode", oid::kOid, {oid::kRegclass}),
     catalog_function<is_publishable>(6121, "pg_relation_is_publishable", oid::kBool, {oid::kRegclass}),
     catalog_function<no_location>(3778, "pg_tablespace_location", oid::kText, {oid::kOid}),
-    catalog_function<always_false>(3298, "row_security_active", oid::kBool, {oid::kOid}),
-    catalog_function<always_false>(3299, "row_security_active", oid::kBool, {oid::kText}),
     catalog_function<to_reg<oid::kRegclass>>(3495, "to_regclass", oid::kRegclass, {oid::kText}),
     catalog_function<to_reg<oid::kRegnamespace>>(4086, "to_regnamespace", oid::kRegnamespace, {oid::kText}),
     catalog_function<to_reg<oid::kRegproc>>(3494, "to_regproc", oid::kRegproc, {oid::kText}),

@@ -3,7 +3,7 @@
 //
 // Their rows are computed from a version of the catalog (see SnapshotCatalog), from the registry of
 // types and functions, and (quorate) from the server's ClusterInfo. A relation of PostgreSQL's for
-// which there is nothing here (pg_trigger, pg_policy, ...) is an empty table.
+// which there is nothing here (pg_publication, pg_rules, ...) is an empty table.
 #pragma once
 
 #include "sql/catalog/system_table.h"

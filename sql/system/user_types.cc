@@ -1,6 +1,7 @@
 #include "sql/system/user_types.h"
 
 #include "sql/catalog/dependency_graph.h"
+#include "sql/system/access/access.h"
 #include "sql/system/routines.h"
 #include "sql/system/views.h"
 
@@ -69,6 +70,8 @@ void add_type_dependencies(const Source& s, Rows* depend) {
     if (d.on == s.database || (d.column != 0 && find_routine(s.catalog, object))) continue;
     if (kind == Kind::kTrigger)
       add(kTriggerClass, id, 0, d.on, 'n');
+    else if (kind == Kind::kPolicy)
+      add(kPolicyClass, id, 0, d.on, 'n');
     else if (kind == Kind::kCheck || kind == Kind::kIndex)
       add(kind == Kind::kCheck ? kConstraintClass : kRelationClass, id, 0, d.on, 'n');
     else if (kind == Kind::kDefault)

@@ -8,10 +8,6 @@
 namespace quorate::sql {
 namespace {
 
-const CatalogSnapshot& present_catalog(const AnalyzeContext& context) {
-  return context.present ? *context.present : *context.catalog;
-}
-
 bool is_same_view(const TableDescriptor& then, const TablePtr& now) {
   return now && now->view && encode(*now->view) == encode(*then.view) &&
          now->view->security_barrier == then.view->security_barrier;
@@ -99,6 +95,7 @@ Status AccessList::check_past(const Use& use, const AnalyzeContext& context) {
 
 Status AccessList::check(const AnalyzeContext& context) const {
   for (const Use& use : entries_) {
+    if (use.needs.empty()) continue;
     const CatalogSnapshot& catalog = present_catalog(context);
     if (context.present && use.table) RETURN_IF_ERROR(check_past(use, context));
     const Rights rights(catalog, context.database, role_behind(use.view, context));
@@ -117,6 +114,39 @@ Status AccessList::check(const AnalyzeContext& context) const {
     }
   }
   return {};
+}
+
+bool AccessList::has_row_security(const AnalyzeContext& context) const {
+  return std::ranges::any_of(entries_, [&](const Use& use) {
+    return use.table && present_table(context, use.table)->row_security.enabled;
+  });
+}
+
+AccessList::Entry AccessList::table_below(Entry entry) const {
+  CHECK(entry != 0);
+  while (entries_[entry - 1].table->view) ++entry;
+  return entry;
+}
+
+Oid AccessList::role_of(Entry entry, const AnalyzeContext& context) const {
+  return role_behind(entries_[entry - 1].view, context);
+}
+
+bool AccessList::needs(Entry entry, uint32_t privilege) const {
+  return std::ranges::any_of(entries_[entry - 1].needs,
+                             [=](const auto& need) { return (need.second & privilege) != 0; });
+}
+
+void AccessList::adopt_policy(Entry first, Entry table) {
+  const TablePtr policy = entries_[first - 1].view;
+  entries_[first - 1].needs.clear();
+  for (Use& use : std::span(entries_).subspan(first))
+    if (use.view == policy) use.view = entries_[table - 1].view;
+}
+
+TablePtr present_table(const AnalyzeContext& context, const TablePtr& table) {
+  const TablePtr now = context.present ? context.present->table(table->oid) : nullptr;
+  return now ? now : table;
 }
 
 Status require_privilege(const AnalyzeContext& context, Oid object, uint32_t privileges) {

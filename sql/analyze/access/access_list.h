@@ -24,6 +24,17 @@ class AccessList {
   void clear() { entries_.clear(); }
   Status check(const AnalyzeContext& context) const;
 
+  // --- for row_security.h ---
+  bool has_row_security(const AnalyzeContext& context) const;
+  // Of a view that is written to: the entry of the table below it.
+  Entry table_below(Entry entry) const;
+  // Whose rights count.
+  Oid role_of(Entry entry, const AnalyzeContext& context) const;
+  bool needs(Entry entry, uint32_t privilege) const;
+  // A policy of `table` was analyzed as a view, from entry `first` on. It reads its own row
+  // without privileges, and other tables with the rights that count for `table`.
+  void adopt_policy(Entry first, Entry table);
+
  private:
   struct Use {
     TablePtr table;
@@ -36,6 +47,13 @@ class AccessList {
 
   std::vector<Use> entries_;
 };
+
+// Whose privileges and policies count: today's, also if the past is read.
+inline const CatalogSnapshot& present_catalog(const AnalyzeContext& context) {
+  return context.present ? *context.present : *context.catalog;
+}
+// The table itself if it was dropped since.
+TablePtr present_table(const AnalyzeContext& context, const TablePtr& table);
 
 // 42501 unless the current role holds one of the privileges on the object.
 Status require_privilege(const AnalyzeContext& context, Oid object, uint32_t privileges);

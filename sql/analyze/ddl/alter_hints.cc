@@ -44,6 +44,10 @@ const char* table_action_name(const PgQuery__AlterTableCmd& c) {
       {PG_QUERY__ALTER_TABLE_TYPE__AT_SetLogged, "SET LOGGED"},
       {PG_QUERY__ALTER_TABLE_TYPE__AT_SetUnLogged, "SET UNLOGGED"},
       {PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace, "SET TABLESPACE"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableRowSecurity, "ENABLE ROW SECURITY"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_DisableRowSecurity, "DISABLE ROW SECURITY"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_ForceRowSecurity, "FORCE ROW SECURITY"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_NoForceRowSecurity, "NO FORCE ROW SECURITY"},
   };
   for (const auto& [type, name] : kNames)
     if (type == c.subtype) return name;
@@ -145,12 +149,15 @@ Result<AlterAction> DdlAnalyzer::alter_hint(const PgQuery__AlterTableCmd& c,
       if (name != "heap") return a_.unsupported("SET ACCESS METHOD");
       break;
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropOids:
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_DisableRowSecurity:
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_NoForceRowSecurity:
       break;
     case PG_QUERY__ALTER_TABLE_TYPE__AT_EnableRowSecurity:
+      return AlterAction(SetRowSecurity{&RowSecurity::enabled, true});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DisableRowSecurity:
+      return AlterAction(SetRowSecurity{&RowSecurity::enabled, false});
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ForceRowSecurity:
-      return a_.unsupported("row-level security");
+      return AlterAction(SetRowSecurity{&RowSecurity::forced, true});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_NoForceRowSecurity:
+      return AlterAction(SetRowSecurity{&RowSecurity::forced, false});
     default:
       return a_.unsupported("this form of ALTER TABLE");
   }

@@ -3,6 +3,7 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "sql/analyze/access/row_security.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/routine/statement.h"
 
@@ -81,6 +82,7 @@ Result<std::optional<Ddl>> analyze_ddl(const ParsedStatement& parsed, Analyzer& 
   if (auto space = analyze_tablespace_ddl(*parsed.node(), analyzer.context());
       !space.ok() || *space)
     return space;
+  if (auto policy = analyze_policy_ddl(parsed, analyzer); !policy.ok() || *policy) return policy;
   if (auto routine = analyze_routine_ddl(parsed, analyzer); !routine.ok() || *routine)
     return routine;
   return DdlAnalyzer(parsed, analyzer).run();

@@ -1,6 +1,7 @@
 // What each DDL statement asks of a role that is no superuser.
 #include "sql/catalog/extension.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/schema/access/policies.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/routines.h"
@@ -22,6 +23,7 @@ class Authorizer {
   Status operator()(const AccessChange&) const { return {}; }      // its steps check
   Status operator()(const ChangeTablespace&) const { return {}; }  // likewise
   Status operator()(const DropTemporary&) const { return {}; }
+  Status operator()(const ChangePolicy& s) const { return authorize_policy_change(data_, c_, s); }
   Status operator()(const RoutineChange& s) const {
     return authorize_routine_change(data_, c_, *s.statement);
   }

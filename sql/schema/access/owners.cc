@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "sql/catalog/tablespace.h"
+#include "sql/schema/access/policies.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
@@ -93,6 +94,11 @@ std::multimap<Oid, std::string> dependents_in(const CatalogData& data, const Ddl
     for (const std::string& how : references_to(data, o, role))
       out.emplace(o.oid,
                   how + (o.schema != 0 ? describe_object(data, c, o.oid) : o.noun + " " + o.name));
+    if (const TablePtr t = data.table(o.oid))
+      for (const PolicyDescriptor& p : t->row_security.policies)
+        if (std::ranges::count(p.roles, role) > 0)
+          out.emplace(p.oid,
+                      "target of policy " + p.name + " on " + describe_object(data, c, o.oid));
   }
   for (const RolePtr& r : all_roles(data))
     for (const DefaultAcl& d : r->default_acls)
@@ -203,6 +209,7 @@ Status run(CatalogWriter& w, DdlContext& c, const DropOwned& s) {
 
   for (Oid role : s.roles) {
     RETURN_IF_ERROR(drop_default_acls(w, c, role));
+    RETURN_IF_ERROR(remove_from_policies(w, c, role));
     for (const Securable& o : within_reach(w.data(), c)) {
       if (o.ownership.owner != role && !references_to(w.data(), o, role).empty())
         RETURN_IF_ERROR(revoke_all(w, c, o.oid, role));

@@ -7,7 +7,13 @@
 
 namespace quorate::sql::system {
 
-inline constexpr Oid kRoleClass = 1260;
+inline constexpr Oid kRoleClass = 1260, kPolicyClass = 3256;
+
+// --- fill_policies.cc ---
+std::span<const SystemRelation> policy_tables();
+// The rows of pg_depend, and those of pg_shdepend.
+void add_policy_dependencies(const Source& s, const TableDescriptor& t, Rows* out);
+void add_policy_roles(Oid database, const TableDescriptor& t, Rows* out);
 
 // --- fill_access.cc ---
 std::span<const SystemRelation> access_tables();

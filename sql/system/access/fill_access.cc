@@ -119,6 +119,7 @@ void fill_shared_dependencies(const Source& s, Rows* out) {
       add_role_dependencies(d->oid, catalog, t && t->composite ? row_type_of(o.oid) : o.oid, 0,
                             o.ownership, out);
       if (!t) continue;
+      add_policy_roles(d->oid, *t, out);
       for (const ColumnDescriptor& c : t->columns)
         if (!c.dropped)
           add_role_dependencies(d->oid, catalog, o.oid, c.id, {o.ownership.owner, c.acl}, out);

@@ -72,6 +72,15 @@ Result<Rights> subject(const CatalogReader& r, Args a, size_t others) {
   return Rights(rights_catalog(r), r.view().database(), role);
 }
 
+Result<Datum> row_security_active(const CatalogReader& r, Args a) {
+  ASSIGN_OR_RETURN(const Oid relation, a[0].holds_int()
+                                           ? Result<Oid>(oid_of(a[0]))
+                                           : r.resolve(oid::kRegclass, a[0].as_bytes()));
+  ASSIGN_OR_RETURN(const Rights rights, subject(r, a, 1));
+  const TablePtr table = rights_catalog(r).table(relation);
+  return flag(table && rights.is_under_policies(*table));
+}
+
 Result<Oid> object_named(const CatalogReader& r, AclKind kind, const std::string& name) {
   const std::string plain = name.substr(0, utf8_prefix(name, kNameCharsKept));
   switch (kind) {
@@ -222,6 +231,8 @@ Result<Datum> make_acl_item(const CatalogReader& r, Args a) {
 
 constexpr FunctionInfo kPrivilegeFunctions[] = {
     // clang-format off
+    catalog_function<row_security_active>(3298, "row_security_active", oid::kBool, {oid::kOid}),
+    catalog_function<row_security_active>(3299, "row_security_active", oid::kBool, {oid::kText}),
     catalog_function<acl_default>(3943, "acldefault", oid::kAclItemArray, {oid::kChar, oid::kOid}),
     catalog_function<has_privilege<AclKind::kColumn>>(3024, "has_any_column_privilege", oid::kBool, {oid::kName, oid::kText, oid::kText}),
     catalog_function<has_privilege<AclKind::kColumn>>(3025, "has_any_column_privilege", oid::kBool, {oid::kName, oid::kOid, oid::kText}),

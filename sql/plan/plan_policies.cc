@@ -1,0 +1,134 @@
+// Row-level security (safety: row-security). A policy belongs to its relation and not to a WHERE,
+// so no rewrite can move anything ahead of it. Only plan_table() and lookup_join() read a table.
+#include "sql/analyze/routines.h"
+#include "sql/plan/planner_impl.h"
+#include "values/types/collation.h"
+#include "values/types/user_oid.h"
+
+namespace quorate::sql {
+namespace {
+
+bool compares_silently(const Expr& e) {
+  if (e.op == nullptr || e.op->comparison < ComparisonKind::kEqual ||
+      e.op->comparison > ComparisonKind::kGreaterEqual ||
+      e.input_collation == kConflictingCollation)
+    return false;
+  // An element or a field may lack an order, and a date may not fit a timestamp.
+  const Oid type = e.args[0]->type.oid;
+  return !is_row_type(type) && element_type(type) == 0 &&
+         (e.op->left == e.op->right || type_info(e.op->left).category != 'D');
+}
+
+bool is_silent_node(const Expr& e, const CatalogSnapshot& catalog) {
+  switch (e.kind) {
+    case ExprKind::kConst:
+    case ExprKind::kParam:
+    case ExprKind::kColumn:
+    case ExprKind::kAnd:
+    case ExprKind::kOr:
+    case ExprKind::kNot:
+    case ExprKind::kIsNull:
+    case ExprKind::kIsNotNull:
+    case ExprKind::kIsTrue:
+    case ExprKind::kIsNotTrue:
+    case ExprKind::kIsFalse:
+    case ExprKind::kIsNotFalse:
+      return true;
+    case ExprKind::kCast:
+      return e.cast.fn == nullptr && !e.coerce_length && !is_domain(e.type.oid) &&
+             element_type(e.type.oid) == 0;
+    case ExprKind::kCall:
+      if (const RoutinePtr r = find_routine(catalog, called_routine(e))) return r->leakproof;
+      return compares_silently(e);
+    case ExprKind::kInList:
+    case ExprKind::kAnyOf:
+      return compares_silently(e);
+    default:
+      return false;
+  }
+}
+
+// Whether nothing but its value tells that it was evaluated: no error, no effect.
+bool is_silent(const Expr& e, const CatalogSnapshot& catalog) {
+  bool silent = true;
+  walk(e, [&](const Expr& x) { silent = silent && is_silent_node(x, catalog); });
+  return silent;
+}
+
+// A key's value is computed before any row is read, so it need not be silent.
+bool is_leakproof(const Expr& e, uint32_t relation, const CatalogSnapshot& catalog) {
+  if (!compares_silently(e)) return is_silent(e, catalog);
+  return std::ranges::all_of(e.args, [&](const ExprPtr& arg) {
+    return is_silent(*arg, catalog) || !subset({relation}, relations_of(*arg));
+  });
+}
+
+}  // namespace
+
+bool QueryPlanner::scan_can_test(uint32_t relation, const Expr& e) const {
+  const TableDescriptor& table = *query_.relations[relation].table;
+  bool reads_address = false;
+  for_each_column(e, 0, [&](uint32_t, uint32_t column) {
+    reads_address |= table.partition_key && column >= table.columns.size();
+  });
+  return !reads_address && depends_only_on(e, {relation});
+}
+
+std::vector<const Expr*> QueryPlanner::late_policy(uint32_t relation) const {
+  std::vector<const Expr*> out;
+  split_conjuncts(query_.relations[relation].policy.get(), &out);
+  std::erase_if(out, [&](const Expr* e) { return scan_can_test(relation, *e); });
+  return out;
+}
+
+std::vector<const Expr*> QueryPlanner::path_conditions(
+    uint32_t relation, const std::vector<const Expr*>& conjuncts) const {
+  if (!query_.relations[relation].policy) return conjuncts;
+  std::vector<const Expr*> out;
+  split_conjuncts(query_.relations[relation].policy.get(), &out);
+  std::erase_if(out, [&](const Expr* e) { return !scan_can_test(relation, *e); });
+  for (const Expr* e : conjuncts)
+    if (is_leakproof(*e, relation, *state_.context.catalog)) out.push_back(e);
+  return out;
+}
+
+// A filter tests its conditions in their order.
+Result<Planned> QueryPlanner::plan_table(uint32_t relation,
+                                         const std::vector<const Expr*>& conjuncts,
+                                         const PathWish& wish,
+                                         std::vector<const Expr*>* left_over) {
+  if (!query_.relations[relation].policy) return plan_scans(relation, conjuncts, wish, left_over);
+  const CatalogSnapshot& catalog = *state_.context.catalog;
+  const std::vector<uint32_t> known = merged(given_, {relation});
+  const std::vector<const Expr*> late = late_policy(relation);
+  std::vector<const Expr*> mine, above;
+  for (const Expr* e : conjuncts) (depends_only_on(*e, known) ? mine : *left_over).push_back(e);
+  for (const Expr* e : mine)
+    if (late.empty() ? !is_leakproof(*e, relation, catalog) : !is_silent(*e, catalog))
+      above.push_back(e);
+
+  keys_only_ = above;
+  ASSIGN_OR_RETURN(Planned rows,
+                   plan_scans(relation, path_conditions(relation, mine), wish, &above));
+  keys_only_.clear();
+  ASSIGN_OR_RETURN(rows, add_filter(std::move(rows), late));
+  rows.node->tests_policy |= !late.empty();
+  return add_filter(std::move(rows), above);
+}
+
+Status QueryPlanner::add_policy_checks(TableWrite* write) {
+  if (query_.policy_checks.empty()) return {};
+  const TableDescriptor& table = *write->table;
+  Layout row;
+  for (uint32_t i = 0; i < table.columns.size() + table.hidden_rowid; ++i)
+    row.add_column(query_.target, i, i);
+  for (const PolicyCheck& check : query_.policy_checks) {
+    ASSIGN_OR_RETURN(RowExpr condition, row_expr(*check.condition, row));
+    // RowWriter waits for the sub-query, which takes a fiber.
+    if (!condition.plain.valid()) ++compiled_so_far().waiting_calls;
+    write->policies.push_back({check.row, check.name, std::move(condition)});
+  }
+  return {};
+}
+
+}  // namespace quorate::sql
