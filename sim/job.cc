@@ -192,6 +192,8 @@ constexpr PlantedName kPlanted[] = {
     {"doubt_gives_version_back", &PlantedBugs::doubt_gives_version_back},
     {"commit_below_catalog", &PlantedBugs::commit_below_catalog},
     {"changed_row_untested", &PlantedBugs::changed_row_untested},
+    {"policy_not_rechecked", &PlantedBugs::policy_not_rechecked},
+    {"plans_of_any_role", &PlantedBugs::plans_of_any_role},
     {"xmin_repeated", &PlantedBugs::xmin_repeated},
     {"moved_row_skipped", &PlantedBugs::moved_row_skipped},
     {"older_locks_released", &PlantedBugs::older_locks_released},

@@ -19,6 +19,7 @@
 #include "check/workloads/sql_snapshots.h"
 #include "check/workloads/sql_stale.h"
 #include "check/workloads/sql_tables.h"
+#include "check/workloads/sql_tenants.h"
 #include "check/workloads/sql_ternary.h"
 #include "check/workloads/sql_tpcc.h"
 #include "check/workloads/sql_xmin.h"
@@ -49,6 +50,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-tables", make_workload<SqlTables>},
       {"sql-snapshots", make_workload<SqlSnapshots>},
       {"sql-xmin", make_workload<SqlXmin>},
+      {"sql-tenants", make_workload<SqlTenants>},
   };
   return kKinds;
 }
