@@ -64,7 +64,7 @@ std::vector<Securable> securables_in(const CatalogSnapshot& catalog, Oid databas
 Securable system_securable(std::string_view schema, std::string_view name) {
   Securable out{0, AclKind::kTable, "view", std::string(name), 0, {}, true};
   Oid reader = schema == "quorate" && name != "nodes" ? kMonitorRole : 0;
-  for (std::string_view view : {"pg_shadow", "pg_hba_file_rules", "pg_file_settings", "pg_config"})
+  for (std::string_view view : {"pg_shadow", "pg_hba_file_rules", "pg_ident_file_mappings", "pg_file_settings", "pg_config"})
     if (name == view) reader = kPostgresRole;
   for (std::string_view view : {"pg_shmem_allocations", "pg_backend_memory_contexts"})
     if (name == view) reader = kReadAllStatsRole;

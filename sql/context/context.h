@@ -61,6 +61,7 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   SessionLists* lists = nullptr;
   runtime::CancelToken cancel;      // of the running call
   ResultSink* client = nullptr;     // of the running call; null: it has none
+  std::string_view client_text;  // of the running call; may be empty
   std::function<void()> terminate;  // ends the connection; empty: it can't be ended
 
   bool in_routine() const { return routines->depth > 0; }

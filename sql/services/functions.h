@@ -23,6 +23,7 @@ std::span<const FunctionInfo> other_session_functions();
 std::span<const FunctionInfo> consensus_functions();
 std::span<const FunctionInfo> configuration_functions();
 std::span<const FunctionInfo> usage_functions();
+std::span<const FunctionInfo> view_functions();
 std::span<const FunctionInfo> demo_functions();
 std::span<const FunctionInfo> server_functions();
 std::span<const FunctionInfo> size_functions();

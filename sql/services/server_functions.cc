@@ -116,6 +116,11 @@ Result<Datum> not_recovering(SessionServices&, Args) {
       .with_hint("Recovery control functions can only be executed during recovery.");
 }
 
+Result<Datum> current_query(SessionServices& services, Args) {
+  const std::string_view text = services.session.client_text;
+  return text.empty() ? Datum::null() : Datum::of_bytes(text);
+}
+
 Result<Datum> trigger_depth(SessionServices& services, Args) {
   return Datum::of_int(services.routines->trigger_depth());
 }
@@ -145,6 +150,7 @@ constexpr FunctionInfo kServerFunctions[] = {
     session_function<not_recovering>(3073, "pg_is_wal_replay_paused", oid::kBool, {}),
     session_function<not_recovering>(1137, "pg_get_wal_replay_pause_state", oid::kText, {}),
     session_function<not_applicable>(3800, "pg_current_logfile", oid::kText, {}),
+    session_function<current_query>(817, "current_query", oid::kText, {}),
     session_function<trigger_depth>(3163, "pg_trigger_depth", oid::kInt4, {},
                                     {.volatility = Volatility::kStable}),
 };

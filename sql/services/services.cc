@@ -18,7 +18,7 @@ using runtime::Task;
 
 namespace {
 
-const FunctionRegistration kMonitoringFunctions{configuration_functions(), usage_functions()};
+const FunctionRegistration kMonitoringFunctions{configuration_functions(), usage_functions(), view_functions(), system::precision_functions()};
 const FunctionRegistration kServiceFunctions{
     sequence_functions(), transaction_functions(),   advisory::functions(),
     notify::functions(),  other_session_functions(), consensus_functions(),

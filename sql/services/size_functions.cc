@@ -6,6 +6,7 @@
 #include "sql/catalog/tablespace.h"
 #include "sql/services/functions.h"
 #include "sql/system/catalog_functions.h"
+#include "values/functions/row_list.h"
 
 namespace quorate::sql {
 namespace {
@@ -54,6 +55,28 @@ Result<Prefixes> database_prefixes(const CatalogReader& r, Args a) {
   return Prefixes(std::move(out));
 }
 
+void add_prefixes_in(const CatalogSnapshot& catalog, Oid database, Oid tablespace, std::vector<Bytes>* out) {
+    const Oid of_database = tablespace_of_database(catalog, database);
+    for (const TablePtr& t : catalog.tables(database)) {
+      const Oid of_table = t->tablespace != 0 ? t->tablespace : of_database;
+      for (const IndexDescriptor& index : t->indexes) {
+        if ((index.tablespace != 0 ? index.tablespace : of_table) != tablespace) continue;
+        out->push_back(index_prefix(*t, index));
+      }
+    }
+}
+
+RowsResult tablespace_databases(SessionServices& services, Args a) {
+  const CatalogPtr catalog = services.session.present();
+  std::vector<Datum> out;
+  for (const DatabaseDescriptor* d : catalog->databases()) {
+    std::vector<Bytes> there;
+    add_prefixes_in(*catalog, d->oid, oid_of(a[0]), &there);
+    if (!there.empty() || tablespace_of_database(*catalog, d->oid) == oid_of(a[0])) out.push_back(Datum::of_int(d->oid));
+  }
+  return std::unique_ptr<RowGenerator>(std::make_unique<RowList>(std::move(out)));
+}
+
 Result<Prefixes> tablespace_prefixes(const CatalogReader& r, Args a) {
   const CatalogSnapshot& catalog = r.view().catalog();
   ASSIGN_OR_RETURN(const TablespacePtr space,
@@ -66,14 +89,7 @@ Result<Prefixes> tablespace_prefixes(const CatalogReader& r, Args a) {
     RETURN_IF_ERROR(rights.require(catalog, space->oid, privilege::kCreate));
   std::vector<Bytes> out;
   for (const DatabaseDescriptor* d : catalog.databases()) {
-    const Oid of_database = tablespace_of_database(catalog, d->oid);
-    for (const TablePtr& t : catalog.tables(d->oid)) {
-      const Oid of_table = t->tablespace != 0 ? t->tablespace : of_database;
-      for (const IndexDescriptor& index : t->indexes) {
-        if ((index.tablespace != 0 ? index.tablespace : of_table) != space->oid) continue;
-        out.push_back(index_prefix(*t, index));
-      }
-    }
+    add_prefixes_in(catalog, d->oid, space->oid, &out);
   }
   return Prefixes(std::move(out));
 }
@@ -107,6 +123,7 @@ constexpr FunctionInfo size_function(Oid oid, std::string_view name, TypeList ar
 }
 
 constexpr FunctionInfo kSizeFunctions[] = {
+    session_function<tablespace_databases>(2556, "pg_tablespace_databases", oid::kOid, {oid::kOid}),
     size_function<database_prefixes>(2168, "pg_database_size", {oid::kName}),
     size_function<database_prefixes>(2324, "pg_database_size", {oid::kOid}),
     size_function<relation_prefixes<SizeOf::kIndexes>>(2998, "pg_indexes_size", {oid::kRegclass}),

@@ -49,6 +49,7 @@ void SessionImpl::Running::stop_timer() {
 SessionImpl::Running::~Running() {
   session_.running_ = false;
   session_.s_.client = nullptr;
+  session_.s_.client_text = {};
   stop_timer();
   recover_memory();
 }
@@ -156,6 +157,7 @@ static Task<Status> take_catalog(SessionContext* session, std::string_view text)
 Task<Status> SessionImpl::run_query(std::string_view text, ResultSink* sink) {
   Running running(*this);
   s_.client = sink;
+  s_.client_text = text;
   s_.meter.note_query(text);
   Status s = co_await run_query_inner(text, sink, running);
   if (!s.ok()) co_await s_.block.failed();

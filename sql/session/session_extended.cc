@@ -225,11 +225,15 @@ Task<Status> SessionImpl::execute(std::string_view name, uint64_t rows_max, bool
                                   ResultSink* sink) {
   Running running(*this);
   s_.client = sink;
-  if (auto found = s_.portals.open.find(name);
-      found != s_.portals.open.end() && found->second->prepared)
-    s_.meter.note_query(found->second->prepared->text);
-  else
+  // Its text must outlive the portal, which a commit may close.
+  std::shared_ptr<const PreparedStatement> prepared;
+  if (auto found = s_.portals.open.find(name); found != s_.portals.open.end()) prepared = found->second->prepared;
+  if (prepared != nullptr) {
+    s_.client_text = prepared->text;
+    s_.meter.note_query(prepared->text);
+  } else {
     s_.meter.begin_measuring({});
+  }
   Status s = co_await execute_portal(std::string(name), rows_max, commits, sink);
   if (!s.ok()) co_await s_.block.failed();
   if (!s.ok()) s = co_await explain_error(&s_, std::move(s));

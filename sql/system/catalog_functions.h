@@ -19,6 +19,7 @@ std::span<const FunctionInfo> definition_functions();
 std::span<const FunctionInfo> index_functions();
 std::span<const FunctionInfo> lookup_functions();
 std::span<const FunctionInfo> partition_functions();
+std::span<const FunctionInfo> precision_functions();
 std::span<const FunctionInfo> privilege_functions();
 std::span<const FunctionInfo> routine_functions();
 std::span<const FunctionInfo> visibility_functions();

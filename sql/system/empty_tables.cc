@@ -170,39 +170,23 @@ constexpr SystemRelation kEmptyTables[] = {
      "n_distinct float4, most_common_vals text, most_common_freqs _float4, histogram_bounds text, "
      "correlation float4, most_common_elems text, most_common_elem_freqs _float4, "
      "elem_count_histogram _float4"},
-    {kInformationSchema, 13202, "character_sets", 'v',
-     "character_set_catalog name, character_set_schema name, character_set_name name, "
-     "character_repertoire name, form_of_use name, default_collate_catalog name, "
-     "default_collate_schema name, default_collate_name name"},
-    {kInformationSchema, 13204, "collations", 'v',
-     "collation_catalog name, collation_schema name, collation_name name, "
-     "pad_attribute varchar"},
-    {kInformationSchema, 13205, "column_domain_usage", 'v',
-     "domain_catalog name, domain_schema name, domain_name name, table_catalog name, "
-     "table_schema name, table_name name, column_name name"},
+    {kInformationSchema, 13312, "column_options", 'v', "table_catalog name, table_schema name, table_name name, column_name name, option_name name, option_value varchar"},
+    {kInformationSchema, 13313, "foreign_data_wrapper_options", 'v', "foreign_data_wrapper_catalog name, foreign_data_wrapper_name name, option_name name, option_value varchar"},
+    {kInformationSchema, 13314, "foreign_data_wrappers", 'v', "foreign_data_wrapper_catalog name, foreign_data_wrapper_name name, authorization_identifier name, library_name varchar, foreign_data_wrapper_language varchar"},
+    {kInformationSchema, 13315, "foreign_server_options", 'v', "foreign_server_catalog name, foreign_server_name name, option_name name, option_value varchar"},
+    {kInformationSchema, 13316, "foreign_servers", 'v', "foreign_server_catalog name, foreign_server_name name, foreign_data_wrapper_catalog name, foreign_data_wrapper_name name, foreign_server_type varchar, foreign_server_version varchar, authorization_identifier name"},
+    {kInformationSchema, 13317, "foreign_table_options", 'v', "foreign_table_catalog name, foreign_table_schema name, foreign_table_name name, option_name name, option_value varchar"},
+    {kInformationSchema, 13318, "foreign_tables", 'v', "foreign_table_catalog name, foreign_table_schema name, foreign_table_name name, foreign_server_catalog name, foreign_server_name name"},
+    {kInformationSchema, 13319, "transforms", 'v', "udt_catalog name, udt_schema name, udt_name name, specific_catalog name, specific_schema name, specific_name name, group_name name, transform_type varchar"},
+    {kInformationSchema, 13320, "user_mapping_options", 'v', "authorization_identifier name, foreign_server_catalog name, foreign_server_name name, option_name name, option_value varchar"},
+    {kInformationSchema, 13321, "user_mappings", 'v', "authorization_identifier name, foreign_server_catalog name, foreign_server_name name"},
+    {kInformationSchema, 13322, "sql_implementation_info", 'r', "implementation_info_id varchar, implementation_info_name varchar, integer_value int4, character_value varchar, comments varchar"},
+    {kInformationSchema, 13323, "sql_parts", 'r', "feature_id varchar, feature_name varchar, is_supported yesno, is_verified_by varchar, comments varchar"},
+    {kInformationSchema, 13324, "sql_sizing", 'r', "sizing_id int4, sizing_name varchar, supported_value int4, comments varchar"},
     {kInformationSchema, 13220, "sql_features", 'r',
      "feature_id varchar, feature_name varchar, sub_feature_id varchar, "
      "sub_feature_name varchar, is_supported yesno, is_verified_by varchar, "
      "comments varchar"},
-    {kInformationSchema, 13226, "udt_privileges", 'v',
-     "grantor name, grantee name, udt_catalog name, udt_schema name, udt_name name, "
-     "privilege_type varchar, is_grantable yesno"},
-    {kInformationSchema, 13229, "view_column_usage", 'v',
-     "view_catalog name, view_schema name, view_name name, table_catalog name, "
-     "table_schema name, table_name name, column_name name"},
-    {kInformationSchema, 13230, "view_table_usage", 'v',
-     "view_catalog name, view_schema name, view_name name, table_catalog name, "
-     "table_schema name, table_name name"},
-    {kInformationSchema, 13232, "element_types", 'v',
-     "object_catalog name, object_schema name, object_name name, object_type varchar, "
-     "collection_type_identifier name, data_type varchar, character_maximum_length int4, "
-     "character_octet_length int4, character_set_catalog name, character_set_schema name, "
-     "character_set_name name, collation_catalog name, collation_schema name, "
-     "collation_name name, numeric_precision int4, numeric_precision_radix int4, "
-     "numeric_scale int4, datetime_precision int4, interval_type varchar, "
-     "interval_precision int4, domain_default varchar, udt_catalog name, udt_schema name, "
-     "udt_name name, scope_catalog name, scope_schema name, scope_name name, "
-     "maximum_cardinality int4, dtd_identifier name"},
 };
 
 }  // namespace

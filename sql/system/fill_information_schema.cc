@@ -5,6 +5,7 @@
 #include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
 #include "sql/system/views.h"
+#include "sql/system/type_precision.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -43,64 +44,6 @@ void fill_tables(const Source& s, Rows* out) {
 }
 
 // --- columns ---
-
-// What a type says of its length and precision, as the views compute it.
-struct Precision {
-  Datum length, octets, precision, radix, scale, datetime, interval;
-};
-
-Precision precision_of(Type type) {
-  Precision p;
-  const int64_t mod = type.typmod;
-  switch (type.oid) {
-    case oid::kVarchar:
-    case oid::kBpchar:
-      if (mod >= 4) p.length = num(mod - 4);
-      p.octets = num(mod >= 4 ? (mod - 4) * 4 : 1'073'741'824);
-      break;
-    case oid::kText:
-      p.octets = num(1'073'741'824);
-      break;
-    case oid::kBit:
-    case oid::kVarbit:
-      if (mod > 0) p.length = num(mod);
-      break;
-    case oid::kInt2:
-    case oid::kInt4:
-    case oid::kInt8:
-      p.precision = num(type.oid == oid::kInt2 ? 16 : type.oid == oid::kInt4 ? 32 : 64);
-      p.radix = num(2);
-      p.scale = num(0);
-      break;
-    case oid::kFloat4:
-    case oid::kFloat8:
-      p.precision = num(type.oid == oid::kFloat4 ? 24 : 53);
-      p.radix = num(2);
-      break;
-    case oid::kNumeric:
-      p.radix = num(10);
-      if (mod >= 4) {
-        p.precision = num(((mod - 4) >> 16) & 0xffff);
-        p.scale = num((((mod - 4) & 0x7ff) ^ 1024) - 1024);
-      }
-      break;
-    case oid::kDate:
-      p.datetime = num(0);
-      break;
-    case oid::kTime:
-    case oid::kTimetz:
-    case oid::kTimestamp:
-    case oid::kTimestamptz:
-      p.datetime = num(mod < 0 ? 6 : mod);
-      break;
-    case oid::kInterval:
-      p.datetime = num(mod < 0 || (mod & 0xffff) == 0xffff ? 6 : mod & 0xffff);
-      break;
-    default:
-      break;
-  }
-  return p;
-}
 
 // A type as the views name it.
 struct DataType {

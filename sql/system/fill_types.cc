@@ -278,8 +278,14 @@ void fill_collation(const Source&, Rows* out) {
 void fill_language(const Source& s, Rows* out) {
   for (const BuiltinLanguage& l : kLanguages) {
     const ObjectPtr stored = s.catalog.object(stored_language(s.catalog, s.database, l.name));
+    const auto function = [&](std::string_view role) {
+      const IoFunction* f = find_io_function(
+          fmt::format("{}{}_{}", l.oid == kPlpgsqlLanguage ? "" : "fmgr_", l.name, role));
+      return num(f != nullptr ? f->oid : 0);
+    };
     out->add({num(l.oid), text(l.name), num(kSuperuser), flag(l.oid == kPlpgsqlLanguage),
-              flag(l.trusted), num(0), num(0), num(0),
+              flag(l.trusted), function("call_handler"), function("inline_handler"),
+              function("validator"),
               stored ? acl_datum(s.catalog, stored->ownership.acl) : null()});
   }
 }

@@ -314,6 +314,13 @@ constexpr IoFunction kFunctions[] = {
     {5093, "anycompatiblenonarray_out", 2275, {5079}, 'i'},
     {5094, "anycompatiblerange_in", 5080, {2275, 26, 23}, 's'},
     {5095, "anycompatiblerange_out", 2275, {5080}, 's'},
+    // Those that pg_language names.
+    {2246, "fmgr_internal_validator", 2278, {26}, 's'},
+    {2247, "fmgr_c_validator", 2278, {26}, 's'},
+    {2248, "fmgr_sql_validator", 2278, {26}, 's'},
+    {13380, "plpgsql_call_handler", 2281, {}, 'v'},
+    {13381, "plpgsql_inline_handler", 2278, {2281}, 'v'},
+    {13382, "plpgsql_validator", 2278, {26}, 'v'},
     // clang-format on
 };
 

@@ -3,6 +3,7 @@
 #include "sql/catalog/types.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/names.h"
+#include "sql/system/object_names.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -40,28 +41,10 @@ Result<Datum> replica_identity_index(const CatalogReader& r, Args a) {
   return primary.oid != 0 ? num(primary.oid) : null();
 }
 
-// For the kinds of objects that extensions have.
 Result<Datum> object_in_words(const CatalogReader& r, Args a) {
   const Oid catalog = oid_of(a[0]), object = oid_of(a[1]);
-  if (catalog == kNamespaceClass) {
-    const std::string_view name = r.view().schema_name(object);
-    return name.empty() ? null() : text("schema " + std::string(name));
-  }
-  if (catalog == kProcClass) {
-    const std::string name = r.name_of(oid::kRegprocedure, object);
-    return name.empty() ? null() : text("function " + name);
-  }
-  if (catalog != kRelationClass || a[2].as_int() != 0)
-    return unimplemented("pg_describe_object() of anything but a schema, function or relation");
-  const std::optional<Relation> relation = r.view().relation(object);
-  if (!relation) return null();
-  const char* kind = relation->kind == 'v'   ? "view "
-                     : relation->kind == 'm' ? "materialized view "
-                     : relation->kind == 'i' ? "index "
-                     : relation->kind == 'S' ? "sequence "
-                     : relation->kind == 'c' ? "composite type "
-                                             : "table ";
-  return text(kind + r.view().display_name(*relation));
+  ASSIGN_OR_RETURN(const std::string words, describe_object(r, catalog, object, a[2].as_int()));
+  return words.empty() ? null() : text(words);
 }
 
 template <Oid kType>
@@ -102,12 +85,16 @@ constexpr FunctionInfo kLookupFunctions[] = {
     catalog_function<serial_sequence>(1665, "pg_get_serial_sequence", oid::kText, {oid::kText, oid::kText}),
     catalog_function<user_by_id>(1642, "pg_get_userbyid", oid::kName, {oid::kOid}),
     catalog_function<always_false>(3810, "pg_is_in_recovery", oid::kBool, {}, Volatility::kVolatile),
+    catalog_function<always_false>(315, "pg_jit_available", oid::kBool, {}, Volatility::kVolatile),
+    catalog_function<always_null>(3034, "pg_relation_filepath", oid::kText, {oid::kRegclass}),
     catalog_function<start_time>(2560, "pg_postmaster_start_time", oid::kTimestamptz, {}),
     catalog_function<filenode>(2999, "pg_relation_filenode", oid::kOid, {oid::kRegclass}),
     catalog_function<is_publishable>(6121, "pg_relation_is_publishable", oid::kBool, {oid::kRegclass}),
     catalog_function<no_location>(3778, "pg_tablespace_location", oid::kText, {oid::kOid}),
     catalog_function<to_reg<oid::kRegclass>>(3495, "to_regclass", oid::kRegclass, {oid::kText}),
     catalog_function<to_reg<oid::kRegnamespace>>(4086, "to_regnamespace", oid::kRegnamespace, {oid::kText}),
+    catalog_function<to_reg<oid::kRegoper>>(3492, "to_regoper", oid::kRegoper, {oid::kText}),
+    catalog_function<to_reg<oid::kRegoperator>>(3476, "to_regoperator", oid::kRegoperator, {oid::kText}),
     catalog_function<to_reg<oid::kRegproc>>(3494, "to_regproc", oid::kRegproc, {oid::kText}),
     catalog_function<to_reg<oid::kRegprocedure>>(3479, "to_regprocedure", oid::kRegprocedure, {oid::kText}),
     catalog_function<to_reg<oid::kRegrole>>(4093, "to_regrole", oid::kRegrole, {oid::kText}),

@@ -4,6 +4,7 @@
 #include "sql/catalog/types.h"
 #include "sql/system/catalog_reader.h"
 #include "sql/system/io_functions.h"
+#include "sql/system/object_names.h"
 #include "sql/system/rows.h"
 #include "values/functions/quote.h"
 
@@ -192,7 +193,7 @@ std::string procedure_name(Oid oid) {
 
 Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
   const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path());
-  const bool signature = type == oid::kRegprocedure;
+  const bool signature = type == oid::kRegprocedure || type == oid::kRegoperator;
   ASSIGN_OR_RETURN(std::vector<std::string> parts,
                    system::split_name(signature ? name.substr(0, name.find('(')) : name));
   if (type != oid::kRegnamespace && type != oid::kRegrole)
@@ -203,6 +204,9 @@ Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
   switch (type) {
     case oid::kRegprocedure:
       return system::resolve_signature(view_, name);
+    case oid::kRegoper:
+    case oid::kRegoperator:
+      return system::operator_named(view_, parts, name, signature);
     case oid::kRegclass:
       return system::resolve_relation(view_, parts);
     case oid::kRegproc:
@@ -223,6 +227,9 @@ Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
 std::string CatalogReader::name_of(Oid type, Oid object) const {
   const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path());
   switch (type) {
+    case oid::kRegoper:
+    case oid::kRegoperator:
+      return system::name_of_operator(view_, object, type == oid::kRegoperator);
     case oid::kRegclass: {
       std::optional<system::Relation> r = view_.relation(object);
       return r ? view_.display_name(*r) : std::string();

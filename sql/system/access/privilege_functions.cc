@@ -229,6 +229,13 @@ Result<Datum> make_acl_item(const CatalogReader& r, Args a) {
   return text(Array::open(list).values[0].as_bytes());
 }
 
+// No privilege on a parameter can be granted, so only superusers have one.
+Result<Datum> has_parameter_privilege(const CatalogReader& r, Args a) {
+  ASSIGN_OR_RETURN(const Rights rights, subject(r, a, 2));
+  RETURN_IF_ERROR(asked_for(a.back().as_bytes(), privilege_named("SET") | privilege_named("ALTER SYSTEM")).status());
+  return flag(rights.superuser());
+}
+
 constexpr FunctionInfo kPrivilegeFunctions[] = {
     // clang-format off
     catalog_function<row_security_active>(3298, "row_security_active", oid::kBool, {oid::kOid}),
@@ -270,6 +277,9 @@ constexpr FunctionInfo kPrivilegeFunctions[] = {
     catalog_function<has_privilege<AclKind::kLanguage>>(2265, "has_language_privilege", oid::kBool, {oid::kOid, oid::kOid, oid::kText}),
     catalog_function<has_privilege<AclKind::kLanguage>>(2266, "has_language_privilege", oid::kBool, {oid::kText, oid::kText}),
     catalog_function<has_privilege<AclKind::kLanguage>>(2267, "has_language_privilege", oid::kBool, {oid::kOid, oid::kText}),
+    catalog_function<has_parameter_privilege>(6205, "has_parameter_privilege", oid::kBool, {oid::kName, oid::kText, oid::kText}),
+    catalog_function<has_parameter_privilege>(6206, "has_parameter_privilege", oid::kBool, {oid::kOid, oid::kText, oid::kText}),
+    catalog_function<has_parameter_privilege>(6207, "has_parameter_privilege", oid::kBool, {oid::kText, oid::kText}),
     catalog_function<has_privilege<AclKind::kSchema>>(2268, "has_schema_privilege", oid::kBool, {oid::kName, oid::kText, oid::kText}),
     catalog_function<has_privilege<AclKind::kSchema>>(2269, "has_schema_privilege", oid::kBool, {oid::kName, oid::kOid, oid::kText}),
     catalog_function<has_privilege<AclKind::kSchema>>(2270, "has_schema_privilege", oid::kBool, {oid::kOid, oid::kText, oid::kText}),

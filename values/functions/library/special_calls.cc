@@ -152,7 +152,7 @@ bool is_unsupported_function(std::string_view name) {
       "(table|query|cursor|schema|database)_to_xml.*|"
       "hash(int|float|oid|char|bpchar|name|enum|_array|_numeric|_record).*|bt.*cmp|"
       "(float[48]|int[248]|interval)_(accum|avg|combine|regr|sum|var|stddev).*|"
-      "to_ascii|to_regoper(ator)?|current_query|mxid_age|(en|de)crypt(_iv)?|(de)?armor");
+      "to_ascii|mxid_age|(en|de)crypt(_iv)?|(de)?armor");
   return !is_function_name(name) && RE2::FullMatch(std::string(name), names);
 }
 
