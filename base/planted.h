@@ -166,9 +166,10 @@ struct PlantedBugs {
   QUORATE_PLANTED(commit_after_lost_lock);  // a session commits though its advisory lock is gone
   QUORATE_PLANTED(use_offline_tables);      // ddl-in-blocks: what a change has taken is used
   QUORATE_PLANTED(past_by_present);         // schema-steps: the past is read by today's catalog
-  QUORATE_PLANTED(stale_plans);        // schema-steps: a plan outlives the catalog it was made for
-  QUORATE_PLANTED(use_failed_block);   // sequences: numbers are used whose taking has failed
-  QUORATE_PLANTED(unknown_as_failed);  // commit-once: an unknown outcome is told as a failure
+  QUORATE_PLANTED(stale_plans);         // schema-steps: a plan outlives the catalog it was made for
+  QUORATE_PLANTED(use_failed_block);    // sequences: numbers are used whose taking has failed
+  QUORATE_PLANTED(settings_from_copy);  // ALTER SYSTEM changes the node's copy of the row
+  QUORATE_PLANTED(unknown_as_failed);   // commit-once: an unknown outcome is told as a failure
   QUORATE_PLANTED(autocommit_unchecked);  // a statement alone is answered whatever its commit says
   QUORATE_PLANTED(rows_sent_twice);       // a statement that runs again sends its rows again
   QUORATE_PLANTED(failed_block_commits);  // a failed block says COMMIT

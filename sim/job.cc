@@ -164,6 +164,7 @@ constexpr PlantedName kPlanted[] = {
     {"use_failed_block", &PlantedBugs::use_failed_block},
     {"commit_after_lost_lock", &PlantedBugs::commit_after_lost_lock},
     {"notify_skips_late_commit", &PlantedBugs::notify_skips_late_commit},
+    {"settings_from_copy", &PlantedBugs::settings_from_copy},
     {"unknown_as_failed", &PlantedBugs::unknown_as_failed},
     {"autocommit_unchecked", &PlantedBugs::autocommit_unchecked},
     {"rows_sent_twice", &PlantedBugs::rows_sent_twice},

@@ -15,6 +15,7 @@
 #include "check/workloads/sql_queue.h"
 #include "check/workloads/sql_random.h"
 #include "check/workloads/sql_schema.h"
+#include "check/workloads/sql_settings.h"
 #include "check/workloads/sql_skew.h"
 #include "check/workloads/sql_snapshots.h"
 #include "check/workloads/sql_stale.h"
@@ -49,6 +50,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-catalog", make_workload<SqlCatalog>},
       {"sql-tables", make_workload<SqlTables>},
       {"sql-snapshots", make_workload<SqlSnapshots>},
+      {"sql-settings", make_workload<SqlSettings>},
       {"sql-xmin", make_workload<SqlXmin>},
       {"sql-tenants", make_workload<SqlTenants>},
   };

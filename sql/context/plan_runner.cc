@@ -164,6 +164,7 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
       co_return s;
     if (!s_.node.client.planted.rows_sent_twice && !r.sink->rewind(mark)) co_return s;
     ++s_.meter.cost.retries;
+    if (s_.transaction.statements == 0) s_.usage.forget_attempt();
     s_.meter.measure_transaction();
     if (from_commit) {
       MARK("sql: a commit is refused and its statement run again");

@@ -62,9 +62,11 @@ Task<Status> ServerDefaults::read(txn::Client* client, runtime::CancelToken canc
   co_return co_await txn->commit();
 }
 
-Task<Status> ServerDefaults::write_once(txn::Transaction* txn, const Change* change) {
+Task<Status> ServerDefaults::write_once(txn::Client* client, txn::Transaction* txn,
+                                        const Change* change) {
   CO_ASSIGN_OR_RETURN(const Bytes before, co_await read_settings_row(txn));
   SystemSettings row = decode_settings_row(before);
+  if (client->planted.settings_from_copy) row = known().row;
   (*change)(&row);
   if (encode(row.values).size() > SystemSettings::kBytesMax)
     co_return resource_exhausted("the values of ALTER SYSTEM would exceed 64 kB",
@@ -82,7 +84,7 @@ Task<Status> ServerDefaults::write(txn::Client* client, const Change* change,
   for (uint64_t attempt = 0;; ++attempt) {
     const auto txn = client->begin({});
     txn->set_cancel(cancel);
-    const Status done = co_await write_once(txn.get(), change);
+    const Status done = co_await write_once(client, txn.get(), change);
     if (done.code() != StatusCode::kAborted || attempt == txn::kRestartsMax) co_return done;
     const runtime::Duration pause = txn::backoff(attempt, *env.random);
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env.executor, pause, cancel));

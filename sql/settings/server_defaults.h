@@ -53,7 +53,8 @@ class ServerDefaults {
                               runtime::CancelToken cancel);
 
  private:
-  runtime::Task<Status> write_once(txn::Transaction* txn, const Change* change);
+  runtime::Task<Status> write_once(txn::Client* client, txn::Transaction* txn,
+                                   const Change* change);
 
   Guarded<Known> known_;
   std::atomic<int64_t> reloaded_at_{0};

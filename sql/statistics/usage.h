@@ -124,6 +124,8 @@ class SessionUsage {
   // The transaction has analyzed the table with its own writes.
   void note_analyzed(const TableDescriptor& table);
 
+  // The transaction starts over: its client never hears of this attempt.
+  void forget_attempt() { pending_.clear(); }
   // A transaction is counted once, however often it is ended.
   void begin() { open_ = true; }
   // `undone`: sorted OIDs that will be given out again.
