@@ -38,6 +38,8 @@ bool relation_fits(const sql::TableDescriptor& saved, const sql::TableDescriptor
 bool type_fits(const sql::TypeDescriptor& saved, const sql::TypeDescriptor& here,
                const Renumbering& numbers) {
   const auto key_and_name = [](const sql::EnumLabel& l) { return std::tie(l.key, l.name); };
+  if (sql::is_user_multirange(saved.oid))
+    return (numbers(saved.oid & ~sql::kMultirangeBit) | sql::kMultirangeBit) == here.oid;
   if (sql::is_enum(saved.oid))
     return std::ranges::includes(here.labels, saved.labels, {}, key_and_name, key_and_name);
   std::set<std::string> proved;
@@ -152,9 +154,8 @@ Oid namesake(const sql::CatalogData& saved, const sql::CatalogData& present, Oid
   const sql::RoutinePtr routine = sql::object_as<sql::RoutineDescriptor>(old);
   for (const sql::ObjectPtr& here : present.objects(old->kind(), schema->oid, old->name)) {
     if (routine == nullptr) {
-      const bool alike = sql::is_domain(object)
-                             ? sql::stored_as(object) == sql::stored_as(here->oid)
-                             : !sql::is_domain(here->oid);
+      const bool alike = std::max(object, here->oid) < sql::kDomainBits ||
+                         sql::with_type_number(object, 0) == sql::with_type_number(here->oid, 0);
       return alike ? here->oid : 0;
     }
     if (std::ranges::equal(routine->input_types(),

@@ -44,6 +44,7 @@ class FieldRenumbering {
   void one(sql::PolicyDescriptor& p) const { (*this)(p.oid, p.filter, p.check); }
   void one(sql::PartitionColumn& c) const { (*this)(c.expression_sql, c.type); }
   void one(sql::PartitionKey& key) const { one(key.columns); }
+  void one(sql::StatisticsHint& s) const { one(s.oid); }
   void one(sql::EnumLabel& label) const { one(label.oid); }
   void one(sql::RoutineParameter& p) const { (*this)(p.type, p.default_sql); }
   void one(sql::AggregateDefinition& a) const {
@@ -118,6 +119,7 @@ std::vector<Oid> own_numbers(const sql::CatalogSnapshot& saved, Oid object) {
     add(table->checks);
     add(table->foreign_keys);
     add(table->triggers);
+    add(table->hints.statistics);
     add(table->row_security.policies);
     if (table->query()) out.push_back(table->query()->rule);
   } else if (const sql::TypePtr type = sql::type_descriptor(saved, object)) {
@@ -137,8 +139,9 @@ void renumber(const Renumbering& numbers, const sql::CatalogSnapshot& saved,
       renumber_bound(numbers, *parent->partition_key, values);
   // Copies are numbered in their old order, so the lists of tables stay sorted.
   const FieldRenumbering fields(numbers);
-  fields(t.oid, t.columns, t.indexes, t.checks, t.foreign_keys, t.referenced_by, t.partition_key,
-         t.partitions, t.partition_of, t.view, t.materialized, t.triggers, t.row_security.policies);
+  fields(t.oid, t.of_type, t.hints.statistics, t.columns, t.indexes, t.checks, t.foreign_keys,
+         t.referenced_by, t.partition_key, t.partitions, t.partition_of, t.view, t.materialized,
+         t.triggers, t.row_security.policies);
 }
 
 void renumber(const Renumbering& numbers, sql::SequenceDescriptor* sequence) {
@@ -152,7 +155,7 @@ void renumber(const Renumbering& numbers, sql::ObjectDescriptor* object) {
   switch (object->kind()) {
     case sql::ObjectKind::kType: {
       auto& t = static_cast<sql::TypeDescriptor&>(*object);
-      fields(t.created, t.labels, t.base, t.default_sql, t.checks);
+      fields(t.created, t.labels, t.base, t.default_sql, t.checks, t.difference);
       break;
     }
     case sql::ObjectKind::kRoutine: {

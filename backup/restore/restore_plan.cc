@@ -113,9 +113,10 @@ class RestorePlanner {
     return {};
   }
 
-  // Nothing depends on a cast, but expressions use it.
+  // Nothing depends on a cast or a range's constructor, but expressions use them.
   void take_casts_of_copies() {
     for (const Oid object : objects_) {
+      if (plan_.copied.contains(sql::owning_type(saved_.object(object)))) copy(object);
       const sql::RoutinePtr cast = sql::find_routine(saved_, object);
       if (cast == nullptr || !cast->is_cast()) continue;
       int copies = 0, others = 0;
@@ -151,8 +152,10 @@ class RestorePlanner {
 
   // As CREATE DOMAIN does. No reservation covers it, so restored_objects() looks again.
   Result<Oid> free_domain(const sql::TypeDescriptor& old) const {
+    if (sql::is_user_multirange(old.oid))
+      return numbers_(old.oid & ~sql::kMultirangeBit) | sql::kMultirangeBit;
     for (Oid tried = 0; tried < sql::kDomainNumbers; ++tried) {
-      const Oid type = sql::domain_type_of(numbers_(old.created) + tried, old.base.oid);
+      const Oid type = sql::with_type_number(old.oid, numbers_(old.created) + tried);
       if (present_.object(type) == nullptr && !numbers_.gives(type)) return type;
     }
     return resource_exhausted("too many domains over one type");

@@ -71,6 +71,10 @@ sql::TableDescriptor restored_part(const sql::CatalogData& saved, const RestoreP
     make_independent(&table);
     tell("partition \"" + table.name + "\" is restored as a table of its own");
   }
+  if (is_left_out(sql::defining_object(table.of_type))) {
+    table.of_type = 0;
+    tell("table \"" + table.name + "\" is restored without its OF clause");
+  }
   untie(&table.foreign_keys, "foreign key");
   untie(&table.triggers, "trigger");
   for (const Oid other : table.referenced_by)
@@ -102,6 +106,7 @@ std::unique_ptr<sql::ObjectDescriptor> restored_part(const RestorePlan& plan,
     auto& type = static_cast<sql::TypeDescriptor&>(*out);
     type.default_sql.clear();
     type.checks.clear();
+    std::erase(type.depends_on, std::exchange(type.difference, 0));
   }
   return out;
 }

@@ -86,7 +86,7 @@ struct ForeignKeyDefinition {
 // LIKE: what is copied once the new table has its columns and checks.
 struct LikeSource {
   TablePtr table;
-  bool indexes = false, comments = false;
+  bool indexes = false, comments = false, statistics = false;
 };
 
 // FOR VALUES, checked against the key of `parent`. The schema change computes the values.
@@ -112,6 +112,7 @@ struct CreateTable {
   std::optional<PartitionKey> partition_key;
   std::optional<BoundDefinition> partition_of;
   bool composite = false;  // CREATE TYPE ... AS
+  Oid of_type = 0;
   bool if_not_exists = false;
   std::vector<ColumnDefinition> columns;
   std::vector<KeyDefinition> keys;
@@ -281,13 +282,17 @@ struct RebuildTable {
     return index.oid != 0 && (indexes.empty() || std::ranges::count(indexes, index.oid) > 0);
   }
 };
+// OF and NOT OF.
+struct SetTableType {
+  Oid type = 0;
+};
 // SET WITHOUT OIDS and the like: checked, nothing to do.
 struct AlterNothing {};
 using AlterAction =
     std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
                  ValidateConstraint, AlterConstraint, SetColumnType, AlterIdentity, DropExpression,
                  SetTriggerMode, SetOwner, SetRowSecurity, SetHint, SetTablespace, RebuildTable,
-                 AlterNothing>;
+                 SetTableType, AlterNothing>;
 
 struct PartitionCommand {
   enum class Kind : uint8_t { kAttach, kAttachIndex, kDetach, kDetachConcurrently, kFinalize };
@@ -302,6 +307,7 @@ struct AlterTable {
   std::vector<AlterAction> actions;
   bool only = false;
   std::optional<PartitionCommand> partition = {};  // instead of actions
+  bool cascade = false;                            // ALTER TYPE: also the tables of that type
 };
 
 struct Rename {
@@ -322,12 +328,19 @@ struct Rename {
   bool if_exists = false;
   bool moves = false;  // SET SCHEMA: `new_name` is the schema
   bool only = false;
+  bool cascade = false;  // as that of AlterTable
+};
+
+struct RangeDefinition {
+  Oid subtype = 0, difference = 0, collation = 0;
+  ObjectName multirange;  // empty: to be chosen
 };
 
 struct CreateType {
   ObjectName name;
+  std::optional<RangeDefinition> range;
   std::vector<std::string> labels;
-  std::optional<Type> base;  // of a domain; none: an enum
+  std::optional<Type> base;  // of a domain
   bool not_null = false;
   std::string default_sql;
   std::vector<CheckDefinition> checks;
@@ -389,6 +402,22 @@ struct ChangePolicy {
   std::vector<TablePtr> sources;  // as the analysis saw them
 };
 
+struct ChangeStatistics {
+  enum class Kind : uint8_t {
+    kCreate,
+    kDrop,
+    kRename,
+    kComment,
+    kTarget,
+    kOwner
+  } kind = Kind::kCreate;
+  std::vector<ObjectName> names;
+  bool may_skip = false;  // IF [NOT] EXISTS
+  StatisticsHint values;  // those that it sets
+  TablePtr table;         // kCreate
+  Oid owner = 0;
+};
+
 struct CreateView {
   ObjectName name;
   bool replace = false;
@@ -436,6 +465,6 @@ using Ddl =
     std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema, CreateDatabase,
                  DropDatabase, CreateSequence, AlterSequence, AlterTable, Rename, CreateView,
                  Comment, DropTemporary, AccessChange, CreateType, AlterType, ChangeExtension,
-                 RoutineChange, RefreshView, ChangePolicy, ChangeTablespace>;
+                 RoutineChange, RefreshView, ChangeStatistics, ChangePolicy, ChangeTablespace>;
 
 }  // namespace quorate::sql

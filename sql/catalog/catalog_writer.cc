@@ -377,7 +377,8 @@ Status CatalogWriter::put(DatabaseDescriptor d) { return write(std::move(d)); }
 
 Status CatalogWriter::put(const ObjectDescriptor& d) {
   CHECK(begun_);
-  if (d.kind() == ObjectKind::kTablespace && !client_.active(Version::kThirdRelease))
+  if ((d.kind() == ObjectKind::kTablespace || is_user_range(d.oid)) &&
+      !client_.active(Version::kThirdRelease))
     return needs_version(Version::kThirdRelease, d.name);
   if (keeps_way_back(client_, *base_)) return needs_full_catalog(d.name);
   if (const ObjectPtr old = data_->object(d.oid); !old || old->parent != d.parent)

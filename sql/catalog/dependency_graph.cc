@@ -56,6 +56,7 @@ struct DependencyList {
 
   void add_table(const TableDescriptor& t) {
     list.push_back({{t.oid}, t.schema});
+    if (t.of_type != 0) list.push_back({{t.oid}, defining_object(t.of_type)});
     if (t.query()) {
       for (const auto& [on, column] : t.query()->dependencies)
         list.push_back({{t.oid}, on, column});
@@ -112,6 +113,10 @@ struct DependencyList {
 
   void add_object(const ObjectPtr& o) {
     list.push_back({{o->oid}, o->parent});
+    if (const Oid type = owning_type(o))
+      list.push_back({{o->oid}, type, 0, true});
+    else if (is_user_range(o->oid))
+      list.push_back({{o->oid}, o->oid | kMultirangeBit});
     for (Oid on : o->depends_on) list.push_back({{o->oid}, on});
     if (const RoutinePtr r = object_as<RoutineDescriptor>(o); r && r->bound) {
       for (const auto& [on, column] : r->bound->names.dependencies)

@@ -319,6 +319,7 @@ struct TableDescriptor {
   bool populated = true;
   TableHints hints;
   bool composite = false;                        // CREATE TYPE ... AS: only the row type is used
+  Oid of_type = 0;                               // CREATE TABLE ... OF. Since format 7
   OnCommit on_commit = OnCommit::kPreserveRows;  // of a temporary table
   std::vector<TriggerDescriptor> triggers;       // by name
   bool foreign_keys_disabled = false;            // DISABLE TRIGGER ALL
@@ -378,12 +379,13 @@ struct TableDescriptor {
     if (format >= 7)
       for (auto& i : indexes)
         for (auto& c : i.columns) a(c.class_options, c.excluded_by);
+    if (format >= 7) a(of_type, hints.statistics);
   }
 
   bool needs_newest_format() const {
     for (const auto& i : indexes)
       if (i.excludes()) return true;
-    return row_security.is_set();
+    return of_type != 0 || !hints.statistics.empty() || row_security.is_set();
   }
   bool has_tablespace() const {
     for (const auto& i : indexes)
@@ -410,6 +412,11 @@ struct TableDescriptor {
   }
 };
 inline constexpr ColumnId kRowidColumn = 0x7fff'ffff;
+// A column of such a name hides the system's.
+inline bool is_system_column(std::string_view name) {
+  return name == "ctid" || name == "tableoid" || name == "xmin" || name == "xmax" ||
+         name == "cmin" || name == "cmax";
+}
 using TablePtr = std::shared_ptr<const TableDescriptor>;
 
 struct SequenceDescriptor {

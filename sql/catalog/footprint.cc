@@ -181,6 +181,8 @@ void Outline::add_table(const CatalogData& data) {
   for (const IndexDescriptor& index : table->indexes) add_reference(data, index.tablespace, 0);
   for (const IndexDescriptor& index : table->indexes)
     if (!index.name.empty()) names.insert(name_lock_key(table->schema, index.name));
+  for (const StatisticsHint& s : table->hints.statistics)
+    names.insert(name_lock_key(table->schema, s.name));
   for (const ColumnDescriptor& column : table->columns)
     for (const Grant& grant : column.acl) add_reference(data, grant.grantee, 0);
   for (const PolicyDescriptor& policy : table->row_security.policies)

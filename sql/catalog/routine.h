@@ -105,6 +105,10 @@ struct RoutineDescriptor : ObjectOf<RoutineDescriptor, ObjectKind::kRoutine> {
   bool is_aggregate() const { return routine_kind == RoutineKind::kAggregate; }
   bool is_operator() const { return routine_kind == RoutineKind::kOperator; }
   bool is_cast() const { return routine_kind == RoutineKind::kCast; }
+  // Of a range or multirange type.
+  bool is_constructor() const {
+    return routine_kind == RoutineKind::kFunction && language == Language::kInternal;
+  }
   // The body of an SQL routine as text that can be parsed.
   std::string statements() const { return (form == Form::kReturn ? "SELECT " : "") + body; }
   std::vector<Oid> input_types() const;

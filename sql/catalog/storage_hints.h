@@ -11,10 +11,26 @@ namespace quorate::sql {
 
 using Parameters = std::vector<std::string>;  // each "name=value"
 
+// CREATE STATISTICS. Like an index, it has the schema and the owner of its table.
+struct StatisticsHint {
+  uint32_t oid = 0;
+  std::string name, comment;
+  std::string kinds;  // pg_statistic_ext.stxkind
+  int32_t target = -1;
+  std::vector<uint32_t> columns;         // ids, sorted
+  std::vector<std::string> expressions;  // they name no object of a user
+  std::vector<uint32_t> columns_read;    // by either
+  template <class A>
+  void serialize(A& a) {
+    a(oid, name, comment, kinds, target, columns, expressions, columns_read);
+  }
+};
+
 struct TableHints {
   Parameters parameters;
   bool unlogged = false;
-  uint8_t replica_identity = 'd';  // pg_class.relreplident
+  uint8_t replica_identity = 'd';               // pg_class.relreplident
+  std::vector<StatisticsHint> statistics = {};  // since format 7
   template <class A>
   void serialize(A& a) {
     a(parameters, unlogged, replica_identity);

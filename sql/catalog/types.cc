@@ -18,6 +18,12 @@ std::vector<TypePtr> enums_and_domains(const CatalogSnapshot& catalog, Oid datab
   return out;
 }
 
+Oid owning_type(const ObjectPtr& object) {
+  if (object != nullptr && is_user_multirange(object->oid)) return object->oid & ~kMultirangeBit;
+  const RoutinePtr r = object_as<RoutineDescriptor>(object);
+  return r != nullptr && r->is_constructor() ? r->result : 0;
+}
+
 Oid type_in_schema(const CatalogSnapshot& catalog, Oid schema, std::string_view name) {
   if (const TablePtr t = catalog.table(schema, name)) return row_type_of(t->oid);
   const std::vector<ObjectPtr> found = catalog.objects(ObjectKind::kType, schema, name);

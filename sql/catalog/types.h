@@ -1,5 +1,5 @@
-// User-defined types in the catalog. Enums and domains have a descriptor of their own; a composite
-// type is a TableDescriptor without rows. Array types are implied.
+// User-defined types in the catalog. Enums, domains and ranges have a descriptor of their own; a
+// composite type is a TableDescriptor without rows. Array types are implied.
 #pragma once
 
 #include <functional>
@@ -17,11 +17,14 @@ struct TypeDescriptor : ObjectOf<TypeDescriptor, ObjectKind::kType> {
   bool not_null = false;
   std::string default_sql;
   std::vector<CheckDescriptor> checks;  // over domain_row(); sorted by name
+  // Of a range, which has format 2. They are only shown.
+  Oid difference = 0, collation = 0;
   template <class A>
   void serialize(A& a) {
     serialize_object(a);
     a(created, labels, base, not_null, default_sql, checks);
     for (auto& c : checks) a(c.comment);
+    if (format >= 2) a(difference, collation);
   }
 };
 using TypePtr = std::shared_ptr<const TypeDescriptor>;
@@ -30,6 +33,8 @@ inline TypePtr type_descriptor(const CatalogSnapshot& catalog, Oid type) {
   return object_as<TypeDescriptor>(catalog.object(type));
 }
 std::vector<TypePtr> enums_and_domains(const CatalogSnapshot& catalog, Oid database);
+// The type that a multirange or a constructor was made with, and goes with. 0 for other objects.
+Oid owning_type(const ObjectPtr& object);
 // Array types are not found. 0: there is none.
 Oid type_in_schema(const CatalogSnapshot& catalog, Oid schema, std::string_view name);
 

@@ -47,6 +47,8 @@ std::string_view drop_tag(PgQuery__ObjectType type) {
       return "DROP INDEX";
     case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
       return "DROP SCHEMA";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_STATISTIC_EXT:
+      return "DROP STATISTICS";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
       return "DROP TYPE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN:
@@ -102,6 +104,8 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
       return "ALTER MATERIALIZED VIEW";
     case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
       return "ALTER SCHEMA";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_STATISTIC_EXT:
+      return "ALTER STATISTICS";
     case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
       return "ALTER DATABASE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TABLESPACE:
@@ -289,6 +293,8 @@ std::string_view command_tag(const PgQuery__Node& n) {
       }
     case PG_QUERY__NODE__NODE_CREATE_STATS_STMT:
       return "CREATE STATISTICS";
+    case PG_QUERY__NODE__NODE_ALTER_STATS_STMT:
+      return "ALTER STATISTICS";
     case PG_QUERY__NODE__NODE_CREATE_POLICY_STMT:
       return "CREATE POLICY";
     case PG_QUERY__NODE__NODE_ALTER_POLICY_STMT:

@@ -20,6 +20,7 @@ constexpr size_t kLikePrefixBytesMax = 256;
 // other's.
 int key_class(Oid type) {
   type = is_enum(type) ? enum_type_of(0) : stored_as(type);
+  if (is_user_range(type)) type = with_type_number(type, 0);
   switch (type) {
     case oid::kInt2:
     case oid::kInt4:

@@ -5,6 +5,7 @@
 #include "sql/routine/interpreter.h"
 #include "values/functions/verify_function.h"
 #include "values/types/array.h"
+#include "values/types/extended/ranges.h"
 #include "values/types/record.h"
 #include "values/types/text_io.h"
 
@@ -15,6 +16,12 @@ constexpr size_t kCallDepthMax = 1000;
 // What one statement may need (base/stack.h).
 constexpr size_t kStackReserveBytes = 9u << 20;
 constexpr size_t kCachedMax = 1024;  // programs of a session, and conversions
+
+Result<Datum> construct(const RoutineDescriptor& r, std::span<const Datum> args) {
+  if (!is_user_multirange(r.result)) return construct_range(r.result, args);
+  const bool as_given = !args.empty() && (args[0].is_null() || is_user_range(r.parameters[0].type));
+  return as_given ? args[0].own() : construct_multirange(r.result, args);
+}
 
 Result<bool> changes_row(const TriggerCall& call) {
   const char* needed = call.event != TriggerEvent::kUpdate              ? "on update"
@@ -171,6 +178,7 @@ Result<Datum> Runner::invoke(Oid oid, std::span<const Datum> args, const std::ve
                              RowSet* rows) {
   ASSIGN_OR_RETURN(const RoutinePtr r, routine(oid));
   if (r->is_aggregate()) return aggregate(*r, args[0], std::span(types).subspan(1));
+  if (r->is_constructor()) return construct(*r, args);
   if (r->result == oid::kTrigger)
     return invalid_argument("trigger functions can only be called as triggers",
                             sqlstate::kFeatureNotSupported);

@@ -12,6 +12,7 @@
 #include "sql/schema/reindex.h"
 #include "sql/schema/routines.h"
 #include "sql/schema/tablespaces.h"
+#include "sql/schema/typed_tables.h"
 #include "sql/schema/types.h"
 #include "values/types/text_io.h"
 
@@ -206,6 +207,7 @@ class Alteration {
     return {};
   }
   Status run(const SetTriggerMode& a) { return set_trigger_mode(w_.data(), c_, a, &t_); }
+  Status run(const SetTableType& a) { return set_table_type(w_.data(), c_, a.type, &t_); }
   Status run(const SetOwner& a) { return change_table_owner(w_, c_, a.owner, &t_); }
 
   Status run(const AddColumn& a) {
@@ -571,6 +573,9 @@ class Alteration {
       if (!used) kept.push_back(check);
     }
     t_.checks = std::move(kept);
+    std::erase_if(t_.hints.statistics, [id](const StatisticsHint& s) {
+      return std::ranges::count(s.columns_read, id) > 0;
+    });
     std::vector<Oid> parents;
     std::erase_if(t_.foreign_keys, [&](const ForeignKeyDescriptor& f) {
       bool used = std::find(f.columns.begin(), f.columns.end(), id) != f.columns.end();

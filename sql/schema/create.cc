@@ -7,6 +7,7 @@
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/tablespaces.h"
 #include "sql/schema/temporary.h"
+#include "sql/schema/typed_tables.h"
 #include "sql/schema/types.h"
 
 namespace quorate::sql {
@@ -434,6 +435,7 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
   ASSIGN_OR_RETURN(t.oid, w.allocate_oid());
   t.storage = TableId(t.oid);
   for (const auto& d : s.columns) RETURN_IF_ERROR(add_column(w, c, &t, d));
+  if (s.of_type != 0) RETURN_IF_ERROR(set_table_type(w.data(), c, s.of_type, &t));
   // The primary index comes first: on the key, or on a hidden rowid.
   t.next_index = t.next_index.next();
   t.hidden_rowid = true;

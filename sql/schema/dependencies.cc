@@ -292,6 +292,15 @@ Status drop_with_dependents(CatalogWriter& w, DdlContext& c, const std::vector<O
                             bool cascade) {
   const std::vector<ObjectPart> roots = whole_objects(w.data(), objects);
   if (roots.empty()) return {};
+  for (const ObjectPart& root : roots) {
+    const Oid type = owning_type(w.data().object(root.object));
+    if (type == 0 || std::ranges::count(objects, type) > 0) continue;
+    const std::string owner = describe_object(w.data(), c, type);
+    return ddl_error(sqlstate::kDependentObjectsStillExist,
+                     "cannot drop " + describe_object(w.data(), c, root.object) + " because " +
+                         owner + " requires it")
+        .with_hint("You can drop " + owner + " instead.");
+  }
   RETURN_IF_ERROR(drop_dependents(w, c, roots, cascade));
   for (const ObjectPart& root : roots) RETURN_IF_ERROR(remove_whole(w, root.object));
   return {};

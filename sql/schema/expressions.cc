@@ -144,6 +144,8 @@ Status restate_expressions(CatalogWriter& w, const TablePtr& shape, TableDescrip
   }
   if (t->partition_key)
     for (PartitionColumn& key : t->partition_key->columns) texts.push_back(&key.expression_sql);
+  for (StatisticsHint& s : t->hints.statistics)
+    for (std::string& sql : s.expressions) texts.push_back(&sql);
   for (std::string* sql : texts) {
     if (sql->empty()) continue;
     ASSIGN_OR_RETURN(ExprPtr e, bind_stored(*sql, shape, w.snapshot()));

@@ -4,11 +4,10 @@
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/key_partners.h"
+#include "sql/schema/statistics_objects.h"
 
 namespace quorate::sql {
 namespace {
-
-constexpr int32_t kStatisticsTargetMax = 10000;
 
 Status set_unlogged(CatalogWriter& w, DdlContext& c, bool unlogged, TableDescriptor* t) {
   if (is_temporary_schema(w.data(), t->schema))
@@ -32,12 +31,7 @@ Status set_column_hint(DdlContext& c, const SetHint& s, TableDescriptor* t) {
     return ddl_error(sqlstate::kUndefinedColumn,
                      "column \"" + s.part + "\" of relation \"" + t->name + "\" does not exist");
   if (s.kind == SetHint::Kind::kStatistics) {
-    if (s.value < -1)
-      return invalid_argument("statistics target " + std::to_string(s.value) + " is too low");
-    if (s.value > kStatisticsTargetMax)
-      notice(&c, "lowering statistics target to " + std::to_string(kStatisticsTargetMax),
-             sqlstate::kWarning);
-    column->hints.statistics = std::min(s.value, kStatisticsTargetMax);
+    ASSIGN_OR_RETURN(column->hints.statistics, statistics_target(c, s.value));
   } else if (s.kind == SetHint::Kind::kStorage) {
     if (s.value != 'p' && type_info(column->type.oid).storage == 'p')
       return ddl_error(

@@ -3,6 +3,7 @@
 
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
+#include "sql/schema/statistics_objects.h"
 
 namespace quorate::sql {
 
@@ -54,6 +55,7 @@ Status copy_like(CatalogWriter& w, const LikeSource& like, TableDescriptor* t) {
   for (const IndexDescriptor& i : like.table->indexes)
     if (like.indexes && i.oid != 0 && i.state == SchemaState::kPublic)
       RETURN_IF_ERROR(copy_index(w, like, i, t));
+  if (like.statistics) RETURN_IF_ERROR(copy_statistics(w, like, t));
   if (!like.comments) return {};
   for (ColumnDescriptor& c : t->columns)
     if (const ColumnDescriptor* from = like.table->column(std::string_view(c.name)))

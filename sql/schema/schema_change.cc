@@ -7,8 +7,10 @@
 #include "sql/schema/extension.h"
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/routines.h"
+#include "sql/schema/statistics_objects.h"
 #include "sql/schema/tablespaces.h"
 #include "sql/schema/temporary.h"
+#include "sql/schema/typed_tables.h"
 #include "sql/schema/types.h"
 
 namespace quorate::sql {
@@ -38,6 +40,7 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<ChangeExtension>(&ddl)) return change_extension(w, c, *s);
   if (const auto* s = std::get_if<ChangeTablespace>(&ddl)) return change_tablespace(w, c, *s);
   if (const auto* s = std::get_if<ChangePolicy>(&ddl)) return change_policy(w, c, *s);
+  if (const auto* s = std::get_if<ChangeStatistics>(&ddl)) return change_statistics(w, c, *s);
   if (const auto* s = std::get_if<CreateSequence>(&ddl)) return create_sequence(w, c, *s);
   if (const auto* s = std::get_if<AlterSequence>(&ddl)) return alter_sequence(w, c, *s);
   if (const auto* s = std::get_if<CreateDatabase>(&ddl)) return create_database(w, c, *s);
@@ -121,7 +124,14 @@ Result<Change> begin_change(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
     RETURN_IF_ERROR(authorize_ddl(w, c, ddl));
   }
   const size_t mark = w.mark();
+  ASSIGN_OR_RETURN(const std::vector<Ddl> further, changes_of_typed_tables(w.data(), c, ddl));
   ASSIGN_OR_RETURN(Change change, begin_by_kind(w, c, ddl));
+  for (const Ddl& next : further) {
+    ASSIGN_OR_RETURN(Change more, begin_by_kind(w, c, next));
+    for (TableDescriptor& t : more.tables) RETURN_IF_ERROR(w.put(std::move(t)));
+    change.jobs.insert(change.jobs.end(), more.jobs.begin(), more.jobs.end());
+    change.garbage.insert(change.garbage.end(), more.garbage.begin(), more.garbage.end());
+  }
   RETURN_IF_ERROR(w.check_removals(mark));
   // These are put only after their rows have been read.
   for (const TableDescriptor& t : change.tables)

@@ -1,6 +1,7 @@
 // ALTER ... SET SCHEMA of a relation.
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/statistics_objects.h"
 #include "sql/schema/types.h"
 
 namespace quorate::sql {
@@ -32,6 +33,8 @@ Status set_schema(CatalogWriter& w, DdlContext& c, Oid relation, const std::stri
     RETURN_IF_ERROR(check_free(table->name));
     RETURN_IF_ERROR(check_type_name_free(w.data(), to, table->name));
     for (const IndexDescriptor& index : table->indexes) RETURN_IF_ERROR(check_free(index.name));
+    for (const StatisticsHint& s : table->hints.statistics)
+      RETURN_IF_ERROR(check_statistics_name_free(w.data(), to, s.name));
     TableDescriptor moved = *table;
     moved.schema = to;
     RETURN_IF_ERROR(w.put(std::move(moved)));

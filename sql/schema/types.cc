@@ -182,6 +182,7 @@ Status create_type(CatalogWriter& w, DdlContext& c, const CreateType& s) {
   t.parent = schema->oid;
   t.name = s.name.name;
   ASSIGN_OR_RETURN(t.created, w.allocate_oid());
+  if (s.range) return create_range_type(w, c, *s.range, std::move(t));
   if (s.base) {
     RETURN_IF_ERROR(define_domain(w, c, s, &t));
     return put_type(w, t);

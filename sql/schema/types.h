@@ -8,6 +8,9 @@ namespace quorate::sql {
 
 // --- types.cc ---
 Status create_type(CatalogWriter& w, DdlContext& c, const CreateType& s);
+// With its multirange and the constructors of both (range_types.cc). `t` has its name and `created`.
+Status create_range_type(CatalogWriter& w, DdlContext& c, const RangeDefinition& s,
+                         TypeDescriptor t);
 // The jobs prove that stored values keep a new constraint of a domain.
 Result<Change> alter_type(CatalogWriter& w, DdlContext& c, const AlterType& s);
 // 42710. Tables and views have a type of their name too.

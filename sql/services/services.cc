@@ -11,6 +11,7 @@
 #include "sql/services/other_sessions.h"
 #include "sql/settings/cluster_settings.h"
 #include "sql/system/catalog_functions.h"
+#include "sql/system/statistics_objects.h"
 
 namespace quorate::sql {
 
@@ -18,15 +19,18 @@ using runtime::Task;
 
 namespace {
 
-const FunctionRegistration kMonitoringFunctions{configuration_functions(), usage_functions(), view_functions(), system::precision_functions()};
+const FunctionRegistration kMonitoringFunctions{configuration_functions(), usage_functions(),
+                                                view_functions(), system::precision_functions()};
 const FunctionRegistration kServiceFunctions{
     sequence_functions(), transaction_functions(),   advisory::functions(),
     notify::functions(),  other_session_functions(), consensus_functions(),
     demo_functions(),     server_functions(),        size_functions()};
 const FunctionRegistration kCatalogFunctions{
-    system::comment_functions(), system::definition_functions(), system::index_functions(),
-    system::lookup_functions(),  system::partition_functions(),  system::privilege_functions(),
-    system::routine_functions(), system::visibility_functions()};
+    system::comment_functions(),   system::definition_functions(),
+    system::index_functions(),     system::lookup_functions(),
+    system::partition_functions(), system::privilege_functions(),
+    system::routine_functions(),   system::statistics_object_functions(),
+    system::visibility_functions()};
 
 }  // namespace
 

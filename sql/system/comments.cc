@@ -6,6 +6,7 @@
 #include "sql/system/catalog_functions.h"
 #include "sql/system/extensions.h"
 #include "sql/system/routines.h"
+#include "sql/system/statistics_objects.h"
 #include "sql/system/system_tables.h"
 
 namespace quorate::sql::system {
@@ -42,6 +43,8 @@ void visit_other_comments(const CatalogSnapshot& catalog, Oid database,
     visit(t->oid, kTypeClass, 0, t->comment);
     for (const auto& c : t->checks) visit(c.oid, kConstraintClass, 0, c.comment);
   }
+  for (const TablePtr& t : catalog.tables(database))
+    for (const auto& s : t->hints.statistics) visit(s.oid, kStatisticsClass, 0, s.comment);
   for (const auto& r : routines_in(catalog, database, 0))
     visit(r->oid, catalog_of(r), 0, r->comment);
 }

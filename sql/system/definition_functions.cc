@@ -79,7 +79,6 @@ constexpr FunctionInfo kDefinitionFunctions[] = {
     catalog_function<index_definition_of>(2507, "pg_get_indexdef", oid::kText, {oid::kOid, oid::kInt4, oid::kBool}),
     catalog_function<always_null>(1573, "pg_get_ruledef", oid::kText, {oid::kOid}),
     catalog_function<always_null>(2504, "pg_get_ruledef", oid::kText, {oid::kOid, oid::kBool}),
-    catalog_function<always_null>(6174, "pg_get_statisticsobjdef_columns", oid::kText, {oid::kOid}),
     catalog_function<view_definition_of>(1640, "pg_get_viewdef", oid::kText, {oid::kText}),
     catalog_function<view_definition_of>(1641, "pg_get_viewdef", oid::kText, {oid::kOid}),
     catalog_function<view_definition_of>(2505, "pg_get_viewdef", oid::kText, {oid::kText, oid::kBool}),

@@ -35,9 +35,6 @@ constexpr SystemRelation kEmptyTables[] = {
      "stavalues3 text, stavalues4 text, stavalues5 text"},
     {kPgCatalog, 2995, "pg_largeobject_metadata", 'r', "oid oid!, lomowner oid!, lomacl _aclitem"},
     {kPgCatalog, 3118, "pg_foreign_table", 'r', "ftrelid oid!, ftserver oid!, ftoptions _text"},
-    {kPgCatalog, 3381, "pg_statistic_ext", 'r',
-     "oid oid!, stxrelid oid!, stxname name!, stxnamespace oid!, stxowner oid!, "
-     "stxstattarget int4!, stxkeys int2vector!, stxkind _char!, stxexprs pg_node_tree"},
     {kPgCatalog, 3394, "pg_init_privs", 'r',
      "objoid oid!, classoid oid!, objsubid int4!, privtype char!, initprivs _aclitem!"},
     {kPgCatalog, 3429, "pg_statistic_ext_data", 'r',
@@ -170,19 +167,44 @@ constexpr SystemRelation kEmptyTables[] = {
      "n_distinct float4, most_common_vals text, most_common_freqs _float4, histogram_bounds text, "
      "correlation float4, most_common_elems text, most_common_elem_freqs _float4, "
      "elem_count_histogram _float4"},
-    {kInformationSchema, 13312, "column_options", 'v', "table_catalog name, table_schema name, table_name name, column_name name, option_name name, option_value varchar"},
-    {kInformationSchema, 13313, "foreign_data_wrapper_options", 'v', "foreign_data_wrapper_catalog name, foreign_data_wrapper_name name, option_name name, option_value varchar"},
-    {kInformationSchema, 13314, "foreign_data_wrappers", 'v', "foreign_data_wrapper_catalog name, foreign_data_wrapper_name name, authorization_identifier name, library_name varchar, foreign_data_wrapper_language varchar"},
-    {kInformationSchema, 13315, "foreign_server_options", 'v', "foreign_server_catalog name, foreign_server_name name, option_name name, option_value varchar"},
-    {kInformationSchema, 13316, "foreign_servers", 'v', "foreign_server_catalog name, foreign_server_name name, foreign_data_wrapper_catalog name, foreign_data_wrapper_name name, foreign_server_type varchar, foreign_server_version varchar, authorization_identifier name"},
-    {kInformationSchema, 13317, "foreign_table_options", 'v', "foreign_table_catalog name, foreign_table_schema name, foreign_table_name name, option_name name, option_value varchar"},
-    {kInformationSchema, 13318, "foreign_tables", 'v', "foreign_table_catalog name, foreign_table_schema name, foreign_table_name name, foreign_server_catalog name, foreign_server_name name"},
-    {kInformationSchema, 13319, "transforms", 'v', "udt_catalog name, udt_schema name, udt_name name, specific_catalog name, specific_schema name, specific_name name, group_name name, transform_type varchar"},
-    {kInformationSchema, 13320, "user_mapping_options", 'v', "authorization_identifier name, foreign_server_catalog name, foreign_server_name name, option_name name, option_value varchar"},
-    {kInformationSchema, 13321, "user_mappings", 'v', "authorization_identifier name, foreign_server_catalog name, foreign_server_name name"},
-    {kInformationSchema, 13322, "sql_implementation_info", 'r', "implementation_info_id varchar, implementation_info_name varchar, integer_value int4, character_value varchar, comments varchar"},
-    {kInformationSchema, 13323, "sql_parts", 'r', "feature_id varchar, feature_name varchar, is_supported yesno, is_verified_by varchar, comments varchar"},
-    {kInformationSchema, 13324, "sql_sizing", 'r', "sizing_id int4, sizing_name varchar, supported_value int4, comments varchar"},
+    {kInformationSchema, 13312, "column_options", 'v',
+     "table_catalog name, table_schema name, table_name name, column_name name, option_name name, "
+     "option_value varchar"},
+    {kInformationSchema, 13313, "foreign_data_wrapper_options", 'v',
+     "foreign_data_wrapper_catalog name, foreign_data_wrapper_name name, option_name name, "
+     "option_value varchar"},
+    {kInformationSchema, 13314, "foreign_data_wrappers", 'v',
+     "foreign_data_wrapper_catalog name, foreign_data_wrapper_name name, authorization_identifier "
+     "name, library_name varchar, foreign_data_wrapper_language varchar"},
+    {kInformationSchema, 13315, "foreign_server_options", 'v',
+     "foreign_server_catalog name, foreign_server_name name, option_name name, option_value "
+     "varchar"},
+    {kInformationSchema, 13316, "foreign_servers", 'v',
+     "foreign_server_catalog name, foreign_server_name name, foreign_data_wrapper_catalog name, "
+     "foreign_data_wrapper_name name, foreign_server_type varchar, foreign_server_version varchar, "
+     "authorization_identifier name"},
+    {kInformationSchema, 13317, "foreign_table_options", 'v',
+     "foreign_table_catalog name, foreign_table_schema name, foreign_table_name name, option_name "
+     "name, option_value varchar"},
+    {kInformationSchema, 13318, "foreign_tables", 'v',
+     "foreign_table_catalog name, foreign_table_schema name, foreign_table_name name, "
+     "foreign_server_catalog name, foreign_server_name name"},
+    {kInformationSchema, 13319, "transforms", 'v',
+     "udt_catalog name, udt_schema name, udt_name name, specific_catalog name, specific_schema "
+     "name, specific_name name, group_name name, transform_type varchar"},
+    {kInformationSchema, 13320, "user_mapping_options", 'v',
+     "authorization_identifier name, foreign_server_catalog name, foreign_server_name name, "
+     "option_name name, option_value varchar"},
+    {kInformationSchema, 13321, "user_mappings", 'v',
+     "authorization_identifier name, foreign_server_catalog name, foreign_server_name name"},
+    {kInformationSchema, 13322, "sql_implementation_info", 'r',
+     "implementation_info_id varchar, implementation_info_name varchar, integer_value int4, "
+     "character_value varchar, comments varchar"},
+    {kInformationSchema, 13323, "sql_parts", 'r',
+     "feature_id varchar, feature_name varchar, is_supported yesno, is_verified_by varchar, "
+     "comments varchar"},
+    {kInformationSchema, 13324, "sql_sizing", 'r',
+     "sizing_id int4, sizing_name varchar, supported_value int4, comments varchar"},
     {kInformationSchema, 13220, "sql_features", 'r',
      "feature_id varchar, feature_name varchar, sub_feature_id varchar, "
      "sub_feature_name varchar, is_supported yesno, is_verified_by varchar, "

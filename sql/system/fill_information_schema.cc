@@ -4,8 +4,8 @@
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
-#include "sql/system/views.h"
 #include "sql/system/type_precision.h"
+#include "sql/system/views.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -34,13 +34,16 @@ void fill_tables(const Source& s, Rows* out) {
   const Names names(s);
   for (const Relation& r : names.view.relations())
     if ((r.kind == 'r' || r.kind == 'v') && !names.view.is_other_temporary(r.schema) &&
-        is_listed(s, r.oid))
+        is_listed(s, r.oid)) {
+      const TablePtr type = r.table ? s.catalog.table(defining_object(r.table->of_type)) : nullptr;
       out->add({names.database, names.schema(r.schema), text(r.name),
                 text(is_temporary_schema(s.catalog, r.schema) ? "LOCAL TEMPORARY"
                      : r.kind == 'r'                          ? "BASE TABLE"
                                                               : "VIEW"),
-                null(), null(), null(), null(), null(), yes_no(is_writable(s, r)), yes_no(false),
-                null()});
+                null(), null(), type ? names.database : null(),
+                type ? names.schema(type->schema) : null(), type ? text(type->name) : null(),
+                yes_no(is_writable(s, r)), yes_no(type != nullptr), null()});
+    }
 }
 
 // --- columns ---

@@ -97,7 +97,7 @@ void fill_class(const Source& s, Rows* out) {
               text(r.name),
               num(r.schema),
               num(r.table && r.index == nullptr ? row_type_of(r.oid) : 0),
-              num(0),
+              num(r.table && r.index == nullptr ? r.table->of_type : 0),
               num(ownership_of(r).owner),
               num(f.am),
               num(r.kind == 'v' || r.system != nullptr || relkind(r) != r.kind ? 0 : r.oid),

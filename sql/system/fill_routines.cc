@@ -248,9 +248,9 @@ void add_user_procedures(const Source& s, Rows* out) {
               text(r->name),
               num(r->parent),
               num(r->ownership.owner),
-              num(r->language == Language::kSql ? kSqlLanguage
-                  : r->is_aggregate()           ? kInternalLanguage
-                                                : kPlpgsqlLanguage),
+              num(r->language == Language::kSql        ? kSqlLanguage
+                  : r->language == Language::kInternal ? kInternalLanguage
+                                                       : kPlpgsqlLanguage),
               real(static_cast<float>(std::stod(r->cost))),
               real(r->returns_set ? static_cast<float>(std::stod(r->rows)) : 0),
               num(variadic),

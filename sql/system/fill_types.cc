@@ -89,10 +89,15 @@ void fill_type(const Source& s, Rows* out) {
   for (Oid type : user_types(s)) add_type(s, type_info(type), out);
 }
 
-void fill_range(const Source&, Rows* out) {
-  for (const RangeType& t : range_types())
-    out->add({num(t.range), num(t.subtype), num(t.multirange), num(0),
-              num(btree_class_of(t.subtype)->oid), num(t.canonical), num(t.difference)});
+void fill_range(const Source& s, Rows* out) {
+  const auto add = [out](const RangeType& t, Oid collation, Oid difference) {
+    out->add({num(t.range), num(t.subtype), num(t.multirange), num(collation),
+              num(btree_class_of(t.subtype)->oid), num(t.canonical), num(difference)});
+  };
+  for (const RangeType& t : range_types()) add(t, 0, t.difference);
+  for (const TypePtr& t : enums_and_domains(s.catalog, s.database))
+    if (const RangeType row = range_type_of(t->oid); row.range == t->oid)
+      add(row, t->collation, t->difference);
 }
 
 // --- pg_proc ---

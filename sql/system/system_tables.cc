@@ -7,6 +7,7 @@
 #include "sql/system/access/access.h"
 #include "sql/system/routines.h"
 #include "sql/system/rows.h"
+#include "sql/system/statistics_objects.h"
 #include "sql/system/usage_tables.h"
 
 namespace quorate::sql {
@@ -97,7 +98,8 @@ class AllTables final : public SystemTables {
          {relation_tables(), constraint_tables(), type_tables(), routine_tables(), server_tables(),
           access_tables(), policy_tables(), information_schema_tables(),
           access_information_tables(), routine_information_tables(), activity_tables(),
-          cluster_tables(), job_tables(), tablespace_tables(), usage_tables(), information_usage_tables(), empty_tables()})
+          cluster_tables(), job_tables(), tablespace_tables(), statistics_object_tables(),
+          usage_tables(), information_usage_tables(), empty_tables()})
       relations.insert(relations.end(), list.begin(), list.end());
     std::ranges::sort(relations, {},
                       [](const SystemRelation& r) { return std::pair(r.schema, r.oid); });

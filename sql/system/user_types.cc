@@ -49,6 +49,7 @@ void add_type_dependencies(const Source& s, Rows* depend) {
       add(kTypeClass, type, 0, t->schema, 'n');
     } else {
       add(kTypeClass, type, 0, t->oid, 'i');
+      if (t->of_type != 0) add(kRelationClass, t->oid, 0, t->of_type, 'n');
     }
   }
   for (const RoutinePtr& r : routines_in(s.catalog, s.database)) {
@@ -68,6 +69,7 @@ void add_type_dependencies(const Source& s, Rows* depend) {
         !find_routine(s.catalog, object))
       continue;
     if (d.on == s.database || (d.column != 0 && find_routine(s.catalog, object))) continue;
+    if (is_user_range(object) && d.on == (object | kMultirangeBit)) continue;
     if (kind == Kind::kTrigger)
       add(kTriggerClass, id, 0, d.on, 'n');
     else if (kind == Kind::kPolicy)
@@ -80,7 +82,7 @@ void add_type_dependencies(const Source& s, Rows* depend) {
       add(is_user_type(object)      ? kTypeClass
           : s.catalog.table(object) ? kRelationClass
                                     : catalog_of(find_routine(s.catalog, object)),
-          object, id, d.on, 'n');
+          object, id, d.on, d.on == owning_type(s.catalog.object(object)) ? 'i' : 'n');
   }
 }
 

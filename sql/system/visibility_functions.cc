@@ -81,7 +81,6 @@ constexpr FunctionInfo kVisibilityFunctions[] = {
     catalog_function<opclass_is_visible>(2083, "pg_opclass_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<operator_is_visible>(2082, "pg_operator_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<opfamily_is_visible>(3829, "pg_opfamily_is_visible", oid::kBool, {oid::kOid}),
-    catalog_function<always_null>(3403, "pg_statistics_obj_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<table_is_visible>(2079, "pg_table_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<always_null>(3768, "pg_ts_config_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<always_null>(3757, "pg_ts_dict_is_visible", oid::kBool, {oid::kOid}),

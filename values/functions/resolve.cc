@@ -72,6 +72,12 @@ bool note(Oid* slot, Oid type) {
   return *slot == type;
 }
 
+bool note_range(RangeType* slot, Oid type) {
+  const RangeType row = range_type_of(base_type(type));
+  if (slot->range == 0) *slot = row;
+  return slot->range == row.range;
+}
+
 // nullopt where the arguments contradict each other. Zero members: not determined.
 std::optional<Polymorphic> bind_polymorphic(std::span<const Oid> params,
                                             std::span<const Oid> given) {
@@ -92,14 +98,13 @@ std::optional<Polymorphic> bind_polymorphic(std::span<const Oid> params,
         break;
       case oid::kAnyRange:
       case oid::kAnyMultirange:
-        p.range = range_type_by(&RangeType::subtype, range_subtype(given[i]));
+        if (!note_range(&p.range, given[i])) return std::nullopt;
         if (!note(&p.element, p.range.subtype)) return std::nullopt;
         break;
       case oid::kAnyCompatibleRange:
       case oid::kAnyCompatibleMultirange:
         compatible.push_back(range_subtype(given[i]));
-        if (!note(&p.compatible_range.subtype, compatible.back())) return std::nullopt;
-        p.compatible_range = range_type_by(&RangeType::subtype, compatible.back());
+        if (!note_range(&p.compatible_range, given[i])) return std::nullopt;
         break;
       case oid::kAnyCompatibleArray:
         if (element == 0) return std::nullopt;

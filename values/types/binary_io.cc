@@ -193,7 +193,8 @@ Result<Datum> receive_binary(Type type, BytesView in, const IoContext& io) {
     default:
       break;
   }
-  if (is_user_type(type.oid)) return user_type_receive(type.oid, in, io);
+  if (is_user_type(type.oid) && !is_user_range(type.oid))
+    return user_type_receive(type.oid, in, io);
   if (const TypeOps* ops = find_type_ops(type.oid)) return receive_whole(*ops, type, in, io);
   const TypeInfo* t = find_type(type.oid);
   if (t != nullptr && t->category == 'A' && !t->is_pseudo())
@@ -253,7 +254,8 @@ Status send_binary(Type type, const Datum& v, const IoContext& io, Bytes& out) {
     default:
       break;
   }
-  if (is_user_type(type.oid)) return user_type_send(type.oid, v, io, out);
+  if (is_user_type(type.oid) && !is_user_range(type.oid))
+    return user_type_send(type.oid, v, io, out);
   const TypeInfo& t = type_info(type.oid);
   if (t.category == 'A') return array_send(type.oid, v, io, out);
   if (t.rep == Rep::kInt) {

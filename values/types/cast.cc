@@ -502,6 +502,9 @@ std::optional<CastPath> find_cast(Oid source, Oid target, CastContext context) {
       return own->context <= context ? std::optional(CastPath{*own}) : std::nullopt;
     }
   }
+  if (is_user_range(source) && target == (source | kMultirangeBit) &&
+      context == CastContext::kExplicit)
+    return CastPath{CastInfo{0, source, target, 0, CastContext::kExplicit, 'b', nullptr}};
   if (is_row_type(source) && is_row_type(target)) return find_row_cast(source, target);
   if (const CastInfo* c = listed_cast(source, target)) {
     if (c->context > context) return std::nullopt;

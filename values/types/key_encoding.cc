@@ -267,7 +267,7 @@ bool key_is_exact(Oid type) {
   if (is_row_type(type)) return false;
   const TypeInfo& t = type_info(type);
   if (t.category == 'A') return key_is_exact(t.element);
-  if (range_subtype(type) == oid::kNumeric) return false;
+  if (const Oid subtype = range_subtype(type)) return key_is_exact(subtype);
   return type != oid::kNumeric && type != oid::kBpchar && type != oid::kInterval &&
          type != oid::kJsonb && t.rep != Rep::kDouble;
 }

@@ -138,7 +138,8 @@ Result<Datum> input_text(Type type, std::string_view text, const IoContext& io) 
     default:
       break;
   }
-  if (is_user_type(type.oid)) return user_type_input(type.oid, text, io);
+  if (is_user_type(type.oid) && !is_user_range(type.oid))
+    return user_type_input(type.oid, text, io);
   if (type.oid == oid::kRecord)
     return invalid_argument("input of anonymous composite types is not implemented",
                             sqlstate::kFeatureNotSupported);
@@ -214,7 +215,8 @@ void output_text(Type type, const Datum& v, const IoContext& io, Bytes& out) {
     default:
       break;
   }
-  if (is_user_type(type.oid)) return user_type_output(type.oid, v, io, out);
+  if (is_user_type(type.oid) && !is_user_range(type.oid))
+    return user_type_output(type.oid, v, io, out);
   if (type_info(type.oid).category == 'A') return array_output(type.oid, v, io, out);
   if (const TypeOps* ops = find_type_ops(type.oid)) return ops->output(type.oid, v, io, out);
   append_counted(v.as_bytes(), &out);

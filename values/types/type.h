@@ -127,6 +127,7 @@ bool is_polymorphic(Oid oid);
 // A type that is stored, compared and hashed like this one, and is no domain.
 constexpr Oid stored_as(Oid type) {
   if (!is_domain(type)) return type;
+  if (is_user_range(type | kOwnRangeBit)) return with_type_number(type | kOwnRangeBit, 0);
   const Oid storage = type >> 1 & 0x1fff;
   if (is_extension_type(storage | 0x2000)) return storage | 0x2000;
   if (storage == oid::kRecord) return row_type_of(0);

@@ -4,9 +4,11 @@
 //   010 <27 bits: the table's OID>             0 a    the row type of a table, view or composite type
 //   010 <27 bits: a new OID>                   1 a    an enum
 //   011 <15 bits: a number> <13 bits: storage>   a    a domain
+//   011 <15 bits: a number> 11101 <7 bits>     m a    a range, or with m its multirange
 //
 // Bit a is set for the array type. A domain's storage is the built-in type below it, or anyenum,
 // record or anyarray for a user-defined one. Of an extension's type it is the low 13 bits.
+// The 7 bits tell a range's subtype (extended/ranges.cc). A domain over it has 11100 for 11101.
 #pragma once
 
 #include "values/types/io_context.h"
@@ -27,7 +29,19 @@ constexpr bool is_user_type(Oid type) { return (type & 0xc000'0000) == kUserType
 constexpr bool is_user_array(Oid type) { return is_user_type(type) && (type & 1) != 0; }
 constexpr bool is_composite(Oid type) { return (type & 0xe000'0003) == kUserTypeBits; }
 constexpr bool is_enum(Oid type) { return (type & 0xe000'0003) == (kUserTypeBits | 2); }
-constexpr bool is_domain(Oid type) { return (type & 0xe000'0001) == kDomainBits; }
+inline constexpr Oid kRangeBits = kDomainBits | 0x3a00, kOwnRangeBit = 0x200, kMultirangeBit = 2;
+// Also a multirange.
+constexpr bool is_user_range(Oid type) { return (type & 0xe000'3e01) == kRangeBits; }
+constexpr bool is_user_multirange(Oid type) {
+  return is_user_range(type) && (type & kMultirangeBit) != 0;
+}
+constexpr bool is_domain(Oid type) {
+  return (type & 0xe000'0001) == kDomainBits && !is_user_range(type);
+}
+// Another domain or range that is stored like this one.
+constexpr Oid with_type_number(Oid type, Oid number) {
+  return (type & 0xe000'3fff) | (number % kDomainNumbers) << 14;
+}
 
 constexpr Oid row_type_of(Oid table) { return kUserTypeBits | table << 2; }
 constexpr Oid enum_type_of(Oid number) { return row_type_of(number) | 2; }

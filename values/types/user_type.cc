@@ -6,6 +6,7 @@
 #include "base/defect.h"
 #include "base/stack.h"
 #include "fmt/format.h"
+#include "values/types/extended/ranges.h"
 #include "values/types/record.h"
 
 namespace quorate::sql {
@@ -21,6 +22,11 @@ Status dropped_type(Oid type) {
 // The type whose row of pg_type is most like that of a user type.
 Oid model_type(Oid type) {
   if (is_domain(type)) return stored_as(type);
+  if (is_user_range(type)) {
+    const RangeType like = range_type_of(type);
+    constexpr Oid kInt8Range = 3926, kInt8Multirange = 4536;
+    return like.subtype == 0 ? 0 : type == like.range ? kInt8Range : kInt8Multirange;
+  }
   return is_user_array(type) ? oid::kInt4Array : is_enum(type) ? oid::kAnyEnum : oid::kRecord;
 }
 
@@ -70,6 +76,7 @@ const TypeCatalog* TypeScope::current() { return scoped_types; }
 
 Oid domain_type_of(Oid number, Oid base) {
   Oid storage = stored_as(base);
+  if (is_user_range(storage)) return with_type_number(storage & ~kOwnRangeBit, number);
   if (is_user_type(storage))
     storage = is_user_array(storage) ? oid::kAnyArray : model_type(storage);
   if (is_extension_type(storage)) storage &= 0x1fff;

@@ -145,6 +145,21 @@ Result<AlterAction> DdlAnalyzer::alter_hint(const PgQuery__AlterTableCmd& c,
       break;
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace:
       return AlterAction(SetTablespace{name, ""});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddOf: {
+      ASSIGN_OR_RETURN(const TablePtr type, composite_named(*c.def->type_name));
+      return AlterAction(SetTableType{row_type_of(type->oid)});
+    }
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropOf:
+      return AlterAction(SetTableType{});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddInherit:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropInherit:
+      if (table->of_type == 0 && table->partition_of == 0 && !table->partition_key)
+        return a_.unsupported("inheritance");
+      return a_.fail(sqlstate::kWrongObjectType,
+                     std::string("cannot change inheritance of ") +
+                         (table->of_type != 0        ? "typed table"
+                          : table->partition_of != 0 ? "a partition"
+                                                     : "partitioned table"));
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetAccessMethod:
       if (name != "heap") return a_.unsupported("SET ACCESS METHOD");
       break;
@@ -193,6 +208,36 @@ Result<Ddl> DdlAnalyzer::alter_index(const PgQuery__AlterTableStmt& s,
                                       s.relation->relname));
   }
   return Ddl(std::move(out));
+}
+
+// A table is always in the order of its primary key. Another index is only marked.
+Result<AlterTable> DdlAnalyzer::cluster(const PgQuery__ClusterStmt& s) {
+  for (const Node* n : std::span(s.params, s.n_params))
+    if (const std::string option = n->def_elem->defname; option != "verbose")
+      return a_.fail(sqlstate::kSyntaxError, "unrecognized CLUSTER option \"" + option + "\"",
+                     n->def_elem->location);
+  if (s.relation == nullptr) return a_.unsupported("CLUSTER without a table");
+  const Result<TablePtr> found = a_.table_of(*s.relation);
+  if (!found.ok()) return Status(found.status()).with_position(0);
+  const TableDescriptor& table = **found;
+  if (table.view)
+    return a_.fail(sqlstate::kWrongObjectType,
+                   "\"" + table.name + "\" is not a table or materialized view");
+  if (table.partition_key) return a_.unsupported("CLUSTER of a partitioned table");
+  std::string name = text_of(s.indexname);
+  for (const IndexDescriptor& index : table.indexes) {
+    if (name.empty() && index.hints.clustered) name = index.name;
+    if (name == index.name && &index != table.indexes.data())
+      a_.context().notices.push_back(
+          a_.fail(sqlstate::kSuccess, "the rows of \"" + table.name + "\" keep their order")
+              .with_detail(
+                  "A table is stored in the order of its primary key. The index is only marked."));
+  }
+  if (name.empty())
+    return not_found("there is no previously clustered index for table \"" + table.name + "\"");
+  AlterTable out = alteration_of(*a_.context().catalog, table);
+  out.actions.emplace_back(SetHint{SetHint::Kind::kClustered, name, 0, {}});
+  return out;
 }
 
 Result<Ddl> DdlAnalyzer::alter_relation(const PgQuery__AlterTableStmt& s) {

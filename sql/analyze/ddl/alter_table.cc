@@ -129,6 +129,9 @@ Result<AlterTable> DdlAnalyzer::alter_table(const PgQuery__AlterTableStmt& s) {
                                table->column(std::string_view(text_of(command->name))) == nullptr;
     return pass == AlterPass::kDrop && of_new_column ? AlterPass::kColumn : pass;
   });
+  out.cascade = std::ranges::all_of(commands, [](const PgQuery__AlterTableCmd* command) {
+    return command->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
+  });
   for (const PgQuery__AlterTableCmd* next : commands) {
     const PgQuery__AlterTableCmd& command = *next;
     if (table->query()) RETURN_IF_ERROR(check_view_action(command, *table));

@@ -28,13 +28,61 @@ std::shared_ptr<TableDescriptor> shape_of(const std::vector<ColumnDefinition>& c
 
 }  // namespace
 
+Result<TablePtr> DdlAnalyzer::composite_named(const PgQuery__TypeName& name) {
+  const Result<Type> type = a_.type_name(name);
+  if (!type.ok()) return Status(type.status()).with_position(0);
+  const TablePtr row = a_.context().catalog->table(defining_object(type->oid));
+  if (is_composite(type->oid) && row->composite) return row;
+  return a_.fail(sqlstate::kWrongObjectType,
+                 "type " + format_type(type->oid) + " is not a composite type");
+}
+
+Status DdlAnalyzer::columns_from(const TableDescriptor& source, const PgQuery__CreateStmt& s,
+                                 const Parts& parts, CreateTable* out) {
+  const std::string kinds = source.composite ? "typed tables" : "partitions";
+  for (const ColumnDescriptor& c : source.columns) {
+    if (c.dropped) continue;
+    ColumnDefinition& d = out->columns.emplace_back();
+    d.name = c.name;
+    d.type = c.type;
+    d.collation = c.collation;
+    d.not_null = c.not_null;
+    d.generated_sql = c.generated_sql;
+    if (c.identity == Identity::kNone) d.default_sql = c.default_sql;
+  }
+  std::set<std::string> named;
+  for (const Node* n : std::span(s.table_elts, s.n_table_elts)) {
+    if (n->node_case != PG_QUERY__NODE__NODE_COLUMN_DEF) continue;
+    const PgQuery__ColumnDef& d = *n->column_def;
+    const std::string name = text_of(d.colname);
+    if (!named.insert(name).second)
+      return a_.fail(sqlstate::kDuplicateColumn,
+                     "column \"" + name + "\" specified more than once");
+    const auto column = std::ranges::find(out->columns, name, &ColumnDefinition::name);
+    if (column == out->columns.end())
+      return a_.fail(sqlstate::kUndefinedColumn, "column \"" + name + "\" does not exist");
+    for (size_t i = 0; i < d.n_constraints; ++i) {
+      const PgQuery__Constraint& c = *d.constraints[i]->constraint;
+      if (c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_IDENTITY)
+        return a_.fail(sqlstate::kFeatureNotSupported,
+                       "identity columns are not supported on " + kinds);
+      if (c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_GENERATED)
+        return a_.fail(sqlstate::kFeatureNotSupported,
+                       "generated columns are not supported on " + kinds);
+      RETURN_IF_ERROR(column_constraint(c, static_cast<size_t>(column - out->columns.begin()),
+                                        &*column, parts));
+      RETURN_IF_ERROR(constraint_attributes(d, &i, parts));
+    }
+  }
+  return {};
+}
+
 Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
   CreateTable out;
   if (s.n_inh_relations > 0 && s.partbound == nullptr)
     return s.partspec == nullptr ? a_.unsupported("INHERITS")
                                  : a_.fail(sqlstate::kInvalidObjectDefinition,
                                            "cannot create partitioned table as inheritance child");
-  if (s.of_typename != nullptr) return a_.unsupported("CREATE TABLE ... OF");
   out.tablespace = text_of(s.tablespacename);
   if (!text_of(s.access_method).empty() && text_of(s.access_method) != "heap")
     return a_.unsupported("USING an access method");
@@ -48,10 +96,15 @@ Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
   std::vector<std::pair<const Node*, size_t>> defaults;
   Parts parts{&out.keys, &out.foreign_keys, &checks, &defaults};
   if (s.partbound != nullptr) RETURN_IF_ERROR(partition_of(s, parts, &out));
+  if (s.of_typename != nullptr) {
+    ASSIGN_OR_RETURN(const TablePtr type, composite_named(*s.of_typename));
+    out.of_type = row_type_of(type->oid);
+    RETURN_IF_ERROR(columns_from(*type, s, parts, &out));
+  }
   for (size_t i = 0; i < s.n_table_elts; ++i) {
     const Node& e = *s.table_elts[i];
     if (e.node_case == PG_QUERY__NODE__NODE_COLUMN_DEF) {
-      if (out.partition_of) continue;
+      if (out.partition_of || out.of_type != 0) continue;
       ASSIGN_OR_RETURN(auto c, column(*e.column_def, out.columns.size(), parts));
       for (const auto& other : out.columns)
         if (other.name == c.name)

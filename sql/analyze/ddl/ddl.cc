@@ -12,6 +12,7 @@ namespace quorate::sql {
 Result<std::optional<Ddl>> DdlAnalyzer::run() {
   if (auto of_type = type_statement(); !of_type.ok() || *of_type) return of_type;
   const Node& n = *parsed_.node();
+  if (auto statistics = statistics_statement(n); !statistics.ok() || *statistics) return statistics;
   if (std::optional<Ddl> ddl = extension(n)) return ddl;
   switch (n.node_case) {
     case PG_QUERY__NODE__NODE_CREATE_STMT:
@@ -42,6 +43,8 @@ Result<std::optional<Ddl>> DdlAnalyzer::run() {
       return wrap(alter_relation(*n.alter_table_stmt));
     case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
       return wrap(set_schema(*n.alter_object_schema_stmt));
+    case PG_QUERY__NODE__NODE_CLUSTER_STMT:
+      return wrap(cluster(*n.cluster_stmt));
     case PG_QUERY__NODE__NODE_RENAME_STMT:
       return wrap(rename(*n.rename_stmt));
     case PG_QUERY__NODE__NODE_CREATE_SEQ_STMT:

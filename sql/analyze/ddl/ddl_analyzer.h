@@ -10,11 +10,13 @@ struct PgQuery__AlterObjectSchemaStmt;
 struct PgQuery__AlterSeqStmt;
 struct PgQuery__AlterTableCmd;
 struct PgQuery__AlterTableStmt;
+struct PgQuery__ClusterStmt;
 struct PgQuery__ColumnDef;
 struct PgQuery__CommentStmt;
 struct PgQuery__Constraint;
 struct PgQuery__CreateSchemaStmt;
 struct PgQuery__CreateSeqStmt;
+struct PgQuery__CreateStatsStmt;
 struct PgQuery__CreateStmt;
 struct PgQuery__CreateTableAsStmt;
 struct PgQuery__CreatedbStmt;
@@ -111,6 +113,10 @@ class DdlAnalyzer {
 
   // --- create_table.cc ---
   Result<CreateTable> create_table(const PgQuery__CreateStmt& s);
+  // The columns of a parent or a type, with the options that the statement gives them.
+  Status columns_from(const TableDescriptor& source, const PgQuery__CreateStmt& s,
+                      const Parts& parts, CreateTable* out);
+  Result<TablePtr> composite_named(const PgQuery__TypeName& name);
 
   // --- create_index.cc ---
   Result<CreateIndex> create_index(const PgQuery__IndexStmt& s);
@@ -146,6 +152,7 @@ class DdlAnalyzer {
   // ALTER TABLE and its like, for a relation of any kind.
   Result<Ddl> alter_relation(const PgQuery__AlterTableStmt& s);
   Result<Ddl> alter_index(const PgQuery__AlterTableStmt& s, const TableDescriptor& table);
+  Result<AlterTable> cluster(const PgQuery__ClusterStmt& s);
   // 42809 for an action that a view can't take.
   static Status check_view_action(const PgQuery__AlterTableCmd& c, const TableDescriptor& view);
 
@@ -164,13 +171,18 @@ class DdlAnalyzer {
   Status partition_by(const PgQuery__PartitionSpec& spec, const TablePtr& shape, CreateTable* out);
   Result<ExprPtr> partition_expression(const PgQuery__PartitionElem& elem, size_t at,
                                        const TablePtr& table);
-  // The parent's columns with the options that the statement gives them, and the bound.
+  // The parent's columns, and the bound.
   Status partition_of(const PgQuery__CreateStmt& s, const Parts& parts, CreateTable* out);
   Result<BoundDefinition> partition_bound(const PgQuery__PartitionBoundSpec& spec,
                                           const TablePtr& parent);
   Status bound_values(Node* const* nodes, size_t n, const TablePtr& parent,
                       std::vector<BoundDefinition::Value>* out);
   Result<AlterTable> partition_command(const PgQuery__AlterTableStmt& s);
+
+  // --- statistics.cc ---
+  Result<std::optional<Ddl>> statistics_statement(const Node& n);  // none for others
+  Result<ChangeStatistics> create_statistics(const PgQuery__CreateStatsStmt& s);
+  Status add_statistics_key(const Node& n, ChangeStatistics* out);
 
   // --- like.cc ---
   Status like(const PgQuery__TableLikeClause& clause, CreateTable* out);

@@ -10,7 +10,7 @@ namespace {
 
 // The grammar's bits for INCLUDING.
 constexpr uint32_t kLikeComments = 1, kLikeConstraints = 4, kLikeDefaults = 8, kLikeGenerated = 16,
-                   kLikeIdentity = 32, kLikeIndexes = 64;
+                   kLikeIdentity = 32, kLikeIndexes = 64, kLikeStatistics = 128;
 
 SequenceOptions options_like(const SequenceDescriptor& s) {
   SequenceOptions o;
@@ -79,7 +79,8 @@ Status DdlAnalyzer::like(const PgQuery__TableLikeClause& clause, CreateTable* ou
     }
   }
   if (system == nullptr)
-    out->likes.push_back({source, including(kLikeIndexes), including(kLikeComments)});
+    out->likes.push_back(
+        {source, including(kLikeIndexes), including(kLikeComments), including(kLikeStatistics)});
   return {};
 }
 

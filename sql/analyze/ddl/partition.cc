@@ -9,6 +9,7 @@ extern "C" {
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/partition.h"
 #include "values/functions/partition_hash.h"
+#include "values/functions/quote.h"
 #include "values/types/btree_classes.h"
 #include "values/types/collation.h"
 #include "values/types/key_encoding.h"
@@ -74,10 +75,9 @@ Result<ExprPtr> DdlAnalyzer::partition_expression(const PgQuery__PartitionElem& 
     const std::string name = text_of(elem.name);
     if (table->column(std::string_view(name)) != nullptr)
       return bind_stored(quoted_identifier(name), table, a_.context().catalog);
-    for (const char* system : {"ctid", "tableoid", "xmin", "xmax", "cmin", "cmax"})
-      if (name == system)
-        return invalid("cannot use system column \"" + name + "\" in partition key")
-            .with_position(position(elem.location));
+    if (is_system_column(name))
+      return invalid("cannot use system column \"" + name + "\" in partition key")
+          .with_position(position(elem.location));
     return a_.fail(sqlstate::kUndefinedColumn,
                    "column \"" + name + "\" named in partition key does not exist", elem.location);
   }
@@ -226,40 +226,7 @@ Status DdlAnalyzer::partition_of(const PgQuery__CreateStmt& s, const Parts& part
   if (!parent->partition_key)
     return a_.fail(sqlstate::kInvalidObjectDefinition,
                    "\"" + parent->name + "\" is not partitioned");
-  for (const ColumnDescriptor& c : parent->columns) {
-    if (c.dropped) continue;
-    ColumnDefinition& d = out->columns.emplace_back();
-    d.name = c.name;
-    d.type = c.type;
-    d.collation = c.collation;
-    d.not_null = c.not_null;
-    d.generated_sql = c.generated_sql;
-    if (c.identity == Identity::kNone) d.default_sql = c.default_sql;
-  }
-  std::set<std::string> named;
-  for (const Node* n : std::span(s.table_elts, s.n_table_elts)) {
-    if (n->node_case != PG_QUERY__NODE__NODE_COLUMN_DEF) continue;
-    const PgQuery__ColumnDef& d = *n->column_def;
-    const std::string name = text_of(d.colname);
-    if (!named.insert(name).second)
-      return a_.fail(sqlstate::kDuplicateColumn,
-                     "column \"" + name + "\" specified more than once");
-    const auto column = std::ranges::find(out->columns, name, &ColumnDefinition::name);
-    if (column == out->columns.end())
-      return a_.fail(sqlstate::kUndefinedColumn, "column \"" + name + "\" does not exist");
-    for (size_t i = 0; i < d.n_constraints; ++i) {
-      const PgQuery__Constraint& c = *d.constraints[i]->constraint;
-      if (c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_IDENTITY)
-        return a_.fail(sqlstate::kFeatureNotSupported,
-                       "identity columns are not supported on partitions");
-      if (c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_GENERATED)
-        return a_.fail(sqlstate::kFeatureNotSupported,
-                       "generated columns are not supported on partitions");
-      RETURN_IF_ERROR(column_constraint(c, static_cast<size_t>(column - out->columns.begin()),
-                                        &*column, parts));
-      RETURN_IF_ERROR(constraint_attributes(d, &i, parts));
-    }
-  }
+  RETURN_IF_ERROR(columns_from(*parent, s, parts, out));
   ASSIGN_OR_RETURN(out->partition_of, partition_bound(*s.partbound, parent));
   return {};
 }

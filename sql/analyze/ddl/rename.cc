@@ -10,6 +10,7 @@ namespace quorate::sql {
 Result<Rename> DdlAnalyzer::rename(const PgQuery__RenameStmt& s) {
   Rename out;
   out.new_name = text_of(s.newname);
+  out.cascade = s.behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
   out.if_exists = s.missing_ok != 0;
   if (s.relation != nullptr) out.name = name_of(*s.relation);
   out.only = s.relation != nullptr && !s.relation->inh;

@@ -207,6 +207,8 @@ Result<std::optional<Ddl>> RoutineAnalyzer::run() {
       return as_ddl(create_function(*n.create_function_stmt));
     case PG_QUERY__NODE__NODE_CREATE_TRIG_STMT:
       return as_ddl(create_trigger(*n.create_trig_stmt));
+    case PG_QUERY__NODE__NODE_CREATE_RANGE_STMT:
+      return create_range(*n.create_range_stmt);
     case PG_QUERY__NODE__NODE_CREATE_CAST_STMT:
       return as_ddl(create_cast(*n.create_cast_stmt));
     case PG_QUERY__NODE__NODE_DEFINE_STMT:

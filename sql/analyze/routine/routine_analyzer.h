@@ -6,6 +6,7 @@
 
 struct PgQuery__CreateCastStmt;
 struct PgQuery__CreateFunctionStmt;
+struct PgQuery__CreateRangeStmt;
 struct PgQuery__CreateTrigStmt;
 struct PgQuery__DefElem;
 struct PgQuery__DefineStmt;
@@ -60,6 +61,10 @@ class RoutineAnalyzer {
   Result<CreateRoutine> create_aggregate(const PgQuery__DefineStmt& s);
   Status aggregate_functions(Options& options, RoutineDescriptor* r);
   Result<Support> support_function(const Node* name, const std::vector<Oid>& types);
+
+  // --- create_range.cc ---
+  Result<std::optional<Ddl>> create_range(const PgQuery__CreateRangeStmt& s);
+  Status range_order(Options& options, RangeDefinition* range);
 
   // --- operators.cc ---
   Result<CreateRoutine> create_operator(const PgQuery__DefineStmt& s);

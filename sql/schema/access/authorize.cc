@@ -22,6 +22,7 @@ class Authorizer {
 
   Status operator()(const AccessChange&) const { return {}; }      // its steps check
   Status operator()(const ChangeTablespace&) const { return {}; }  // likewise
+  Status operator()(const ChangeStatistics&) const { return {}; }  // likewise
   Status operator()(const DropTemporary&) const { return {}; }
   Status operator()(const ChangePolicy& s) const { return authorize_policy_change(data_, c_, s); }
   Status operator()(const RoutineChange& s) const {
@@ -99,6 +100,8 @@ class Authorizer {
 
   Status operator()(const CreateType& s) const {
     RETURN_IF_ERROR(create_in(s.name));
+    if (s.range && !s.range->multirange.name.empty())
+      RETURN_IF_ERROR(create_in(s.range->multirange));
     return s.base ? use_type(s.base->oid) : Status();
   }
 

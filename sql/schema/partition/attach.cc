@@ -62,6 +62,8 @@ Status check_same_checks(const TableDescriptor& parent, const TableDescriptor& t
 Status check_attachable(const CatalogData& data, const TablePtr& parent, const TableDescriptor& t) {
   if (t.partition_of != 0)
     return ddl_error(sqlstate::kWrongObjectType, "\"" + t.name + "\" is already a partition");
+  if (t.of_type != 0)
+    return ddl_error(sqlstate::kWrongObjectType, "cannot attach a typed table as partition");
   if (with_ancestors(data, parent).back()->oid == t.oid)
     return ddl_error(sqlstate::kDuplicateTable, "circular inheritance not allowed")
         .with_detail(fmt::format("\"{}\" is already a child of \"{}\".", parent->name, t.name));

@@ -1,7 +1,6 @@
 // Functions of ranges and multiranges. Both have one form, so most functions serve any mixture.
 #include "values/functions/extended/calls.h"
 #include "values/functions/row_list.h"
-#include "values/types/array.h"
 #include "values/types/extended/ranges.h"
 #include "values/types/numeric.h"
 
@@ -11,35 +10,11 @@ namespace {
 
 template <Oid kType>
 Result<Datum> make_range(EvalContext&, Args a) {
-  if (a.size() > 2 && a[2].is_null())
-    return invalid_argument("range constructor flags argument must not be null",
-                            sqlstate::kDataException);
-  const std::string_view flags = a.size() > 2 ? a[2].as_bytes() : "[)";
-  if (flags != "[]" && flags != "[)" && flags != "(]" && flags != "()") {
-    return invalid_argument("invalid range bound flags", sqlstate::kSyntaxError)
-        .with_hint("Valid values are \"[]\", \"[)\", \"(]\", and \"()\".");
-  }
-  RangeSet set{range_subtype(kType), {}};
-  RETURN_IF_ERROR(set.add(Cut::lower(a[0], flags[0] == '['), Cut::upper(a[1], flags[1] == ']')));
-  return set.to_datum();
+  return construct_range(kType, a);
 }
-
 template <Oid kType>
 Result<Datum> make_multirange(EvalContext&, Args a) {
-  const Array ranges = a.empty() ? Array() : Array::open(a[0]);
-  if (ranges.dimensions.size() > 1) {
-    return invalid_argument("multiranges cannot be constructed from multidimensional arrays",
-                            sqlstate::kCardinalityViolation);
-  }
-  RangeSet set{range_subtype(kType), {}};
-  for (const Datum& range : ranges.values) {
-    if (range.is_null())
-      return invalid_argument("multirange values cannot contain null members",
-                              sqlstate::kNullValueNotAllowed);
-    RETURN_IF_ERROR(set.add_all(range));
-  }
-  set.normalize();
-  return set.to_datum();
+  return construct_multirange(kType, a);
 }
 
 Result<Datum> unchanged(EvalContext&, Args a) { return a[0]; }

@@ -60,7 +60,7 @@ Status parse_range(std::string_view text, const IoContext& io, RangeSet* set) {
 }
 
 Result<Datum> range_input(Type type, std::string_view text, const IoContext& io) {
-  RangeSet set{range_subtype(type.oid), {}};
+  RangeSet set = RangeSet::of_type(type.oid);
   RETURN_IF_ERROR(parse_range(text, io, &set));
   return set.to_datum();
 }
@@ -70,7 +70,7 @@ Result<Datum> multirange_input(Type type, std::string_view text, const IoContext
   const auto malformed = [&](const char* detail) {
     return malformed_literal("multirange", text, in.at_end() ? "Unexpected end of input." : detail);
   };
-  RangeSet set{range_subtype(type.oid), {}};
+  RangeSet set = RangeSet::of_type(type.oid);
   if (!in.take_token('{')) return malformed("Missing left brace.");
   if (!in.take_token('}')) {
     do {
@@ -89,11 +89,16 @@ Result<Datum> multirange_input(Type type, std::string_view text, const IoContext
   return set.to_datum();
 }
 
+std::string quoted_bound(std::string text) {
+  if (!text.empty() && text.find_first_of("\"\\()[], \t\n\r\v\f") == text.npos) return text;
+  std::string out = "\"";
+  for (const char c : text) out.append(c == '"' || c == '\\' ? 2 : 1, c);
+  return out + '"';
+}
+
 void write_spans(const RangeSet& set, const IoContext& io, Bytes& out) {
-  // A blank is the only special character in the text of a subtype.
   const auto bound = [&](const Cut& cut) {
-    const std::string text = cut.finite() ? to_text(Type{set.subtype}, cut.value, io) : "";
-    return text.find(' ') == text.npos ? text : fmt::format("\"{}\"", text);
+    return cut.finite() ? quoted_bound(to_text(Type{set.subtype}, cut.value, io)) : "";
   };
   for (const RangeSet::Span& s : set.spans) {
     if (&s != set.spans.data()) out.push_back(',');
@@ -115,7 +120,7 @@ void multirange_output(Oid, const Datum& v, const IoContext& io, Bytes& out) {
 }
 
 Result<Datum> range_receive(Type type, WireReader& in, const IoContext& io) {
-  RangeSet set{range_subtype(type.oid), {}};
+  RangeSet set = RangeSet::of_type(type.oid);
   const uint64_t flags = in.number(1);
   if ((flags & kEmptyRange) != 0) return set.to_datum();
   Datum values[2];
@@ -129,7 +134,7 @@ Result<Datum> range_receive(Type type, WireReader& in, const IoContext& io) {
 }
 
 Result<Datum> multirange_receive(Type type, WireReader& in, const IoContext& io) {
-  RangeSet set{range_subtype(type.oid), {}};
+  RangeSet set = RangeSet::of_type(type.oid);
   for (uint64_t left = in.number(4); left > 0; --left) {
     ASSIGN_OR_RETURN(Datum range, receive_whole(kRangeOps, type, in.bytes(in.number(4)), io));
     RETURN_IF_ERROR(set.add_all(range));

@@ -2,10 +2,10 @@
 
 #include "base/work_meter.h"
 #include "fmt/format.h"
+#include "values/types/array.h"
 #include "values/types/date_time.h"
 #include "values/types/hash.h"
 #include "values/types/key_encoding.h"
-#include "values/types/numeric.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {
@@ -17,10 +17,23 @@ constexpr RangeType kRangeTypes[] = {
     {3912, 4535, oid::kDate, 3915, 3925},   {3926, 4536, oid::kInt8, 3928, 3923},
 };
 
-// Every subtype but numeric is an integer.
-std::weak_ordering order_of_bounds(const Datum& a, const Datum& b) {
-  return a.holds_int() ? a.as_int() <=> b.as_int()
-                       : numeric_compare(a.as_bytes(), b.as_bytes()) <=> 0;
+// The OID of a user's range holds twice the place of its subtype here, and one more for an array.
+// Frozen; there is room for 64.
+constexpr Oid kUserSubtypes[] = {
+    oid::kBool,        oid::kInt2,     oid::kInt4,  oid::kInt8,    oid::kFloat4,  oid::kFloat8,
+    oid::kNumeric,     oid::kMoney,    oid::kText,  oid::kVarchar, oid::kBpchar,  oid::kName,
+    oid::kBytea,       oid::kUuid,     oid::kDate,  oid::kTime,    oid::kTimetz,  oid::kTimestamp,
+    oid::kTimestamptz, oid::kInterval, oid::kInet,  oid::kCidr,    oid::kMacaddr, oid::kMacaddr8,
+    oid::kBit,         oid::kVarbit,   oid::kPgLsn, oid::kOid};
+
+Oid user_subtype(Oid code) {
+  if (code / 2 >= std::size(kUserSubtypes)) return 0;
+  return code % 2 == 0 ? kUserSubtypes[code / 2] : array_type(kUserSubtypes[code / 2]);
+}
+
+std::weak_ordering order_of_bounds(const Cut& a, const Cut& b) {
+  if (a.value.holds_int()) return a.value.as_int() <=> b.value.as_int();
+  return (a.order != nullptr ? a.order : b.order)(a.value, b.value) <=> 0;
 }
 
 // In a discrete type, after a value is before the next.
@@ -44,6 +57,7 @@ Cut take_cut(Oid subtype, WireReader& in) {
   uint64_t size = 0;
   if (cut.finite() && take_varint(in.rest, size))
     cut.value = decode_value(subtype, in.bytes(size))->own();
+  if (!cut.value.holds_int()) cut.order = compare_fn(subtype);
   CHECK(!in.overrun);
   return cut;
 }
@@ -58,23 +72,31 @@ Oid take_subtype(WireReader& in) {
 
 std::span<const RangeType> range_types() { return kRangeTypes; }
 
-RangeType range_type_by(Oid RangeType::* column, Oid type) {
+RangeType range_type_of(Oid type) {
+  if (is_user_range(type))
+    return {type & ~kMultirangeBit, type | kMultirangeBit, user_subtype(type >> 2 & 0x7f), 0, 0};
   for (const RangeType& t : kRangeTypes)
-    if (t.*column == type) return t;
+    if (t.range == type || t.multirange == type) return t;
   return {};
 }
 
-Oid range_subtype(Oid type) {
-  type = stored_as(type);
-  for (const RangeType& t : kRangeTypes)
-    if (t.range == type || t.multirange == type) return t.subtype;
+Oid user_range_over(Oid subtype) {
+  for (Oid code = 0; user_subtype(code) != 0; ++code)
+    if (user_subtype(code) == subtype) return kRangeBits | code << 2;
   return 0;
+}
+
+Oid range_subtype(Oid type) { return range_type_of(stored_as(type)).subtype; }
+
+RangeSet RangeSet::of_type(Oid type) {
+  const RangeType row = range_type_of(stored_as(type));
+  return {row.subtype, {}, row.canonical != 0};
 }
 
 std::weak_ordering Cut::operator<=>(const Cut& o) const {
   count_work(kItemWork);
   if (finite() && o.finite()) {
-    if (const auto c = order_of_bounds(value, o.value); c != 0) return c;
+    if (const auto c = order_of_bounds(*this, o); c != 0) return c;
   }
   return place <=> o.place;
 }
@@ -107,11 +129,12 @@ Datum RangeSet::to_datum() const {
 }
 
 Status RangeSet::add(Cut from, Cut to) {
-  if (from.finite() && to.finite() && order_of_bounds(from.value, to.value) > 0) {
+  from.order = to.order = compare_fn(subtype);
+  if (from.finite() && to.finite() && order_of_bounds(from, to) > 0) {
     return invalid_argument("range lower bound must be less than or equal to range upper bound",
                             sqlstate::kDataException);
   }
-  if (from < to && range_type_by(&RangeType::subtype, subtype).canonical != 0) {
+  if (from < to && discrete) {
     RETURN_IF_ERROR(make_canonical(subtype, &from));
     RETURN_IF_ERROR(make_canonical(subtype, &to));
   }
@@ -141,6 +164,37 @@ void RangeSet::normalize() {
     last = {std::min(s.lower, last.lower), std::max(s.upper, last.upper)};
   }
   spans.resize(kept);
+}
+
+Result<Datum> construct_range(Oid type, std::span<const Datum> a) {
+  if (a.size() > 2 && a[2].is_null())
+    return invalid_argument("range constructor flags argument must not be null",
+                            sqlstate::kDataException);
+  const std::string_view flags = a.size() > 2 ? a[2].as_bytes() : "[)";
+  if (flags != "[]" && flags != "[)" && flags != "(]" && flags != "()") {
+    return invalid_argument("invalid range bound flags", sqlstate::kSyntaxError)
+        .with_hint("Valid values are \"[]\", \"[)\", \"(]\", and \"()\".");
+  }
+  RangeSet set = RangeSet::of_type(type);
+  RETURN_IF_ERROR(set.add(Cut::lower(a[0], flags[0] == '['), Cut::upper(a[1], flags[1] == ']')));
+  return set.to_datum();
+}
+
+Result<Datum> construct_multirange(Oid type, std::span<const Datum> a) {
+  const Array ranges = a.empty() ? Array() : Array::open(a[0]);
+  if (ranges.dimensions.size() > 1) {
+    return invalid_argument("multiranges cannot be constructed from multidimensional arrays",
+                            sqlstate::kCardinalityViolation);
+  }
+  RangeSet set = RangeSet::of_type(type);
+  for (const Datum& range : ranges.values) {
+    if (range.is_null())
+      return invalid_argument("multirange values cannot contain null members",
+                              sqlstate::kNullValueNotAllowed);
+    RETURN_IF_ERROR(set.add_all(range));
+  }
+  set.normalize();
+  return set.to_datum();
 }
 
 int range_compare(const Datum& a, const Datum& b) {

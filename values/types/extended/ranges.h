@@ -18,8 +18,10 @@ struct RangeType {
   Oid difference;
 };
 std::span<const RangeType> range_types();
-// The row that has `type` in the given column, or one of zeros.
-RangeType range_type_by(Oid RangeType::* column, Oid type);
+// Of a range or multirange type; zeros for other types. It lacks the `difference` of a user's type.
+RangeType range_type_of(Oid type);
+// A user's range type with the number 0. 0: there can be none over this subtype.
+Oid user_range_over(Oid subtype);
 // Of a range or multirange type; 0 for other types.
 Oid range_subtype(Oid type);
 
@@ -27,7 +29,8 @@ Oid range_subtype(Oid type);
 struct Cut {
   enum Place : uint8_t { kFirst, kBefore, kAfter, kLast };
   Place place = kFirst;
-  Datum value;  // null for kFirst and kLast
+  Datum value;                // null for kFirst and kLast
+  CompareFn order = nullptr;  // of the subtype. Of two cuts, one must have it or both hold integers
 
   // A null value is no bound.
   static Cut lower(const Datum& v, bool inclusive) {
@@ -51,7 +54,9 @@ struct RangeSet {
 
   Oid subtype = 0;
   std::vector<Span> spans;
+  bool discrete = false;  // for add()
 
+  static RangeSet of_type(Oid type);  // empty
   static RangeSet open(const Datum& v);
   Datum to_datum() const;
   // Checks the bounds and appends their canonical form, unless it is empty.
@@ -65,6 +70,10 @@ struct RangeSet {
   const Cut& lower() const { return spans.front().lower; }
   const Cut& upper() const { return spans.back().upper; }
 };
+
+// The constructors: of two bounds and perhaps their brackets; of an array of ranges, or of nothing.
+Result<Datum> construct_range(Oid type, std::span<const Datum> a);
+Result<Datum> construct_multirange(Oid type, std::span<const Datum> a);
 
 int range_compare(const Datum& a, const Datum& b);
 uint64_t range_hash(const Datum& v);
