@@ -1,9 +1,11 @@
 #include "backup/restore/counterparts.h"
 
+#include "backup/restore/renumbered_descriptors.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
 
 namespace quorate::backup {
@@ -124,6 +126,8 @@ ObjectHeading heading_of(const sql::CatalogData& catalog, Oid object) {
   if (const sql::SequencePtr s = catalog.sequence(object)) return {s->schema, "sequence", s->name};
   const sql::ObjectPtr o = catalog.object(object);
   if (o == nullptr) return {};
+  if (const auto d = sql::object_as<sql::SearchDescriptor>(o))
+    return {o->parent, d->noun(), o->name};
   const sql::RoutinePtr routine = sql::object_as<sql::RoutineDescriptor>(o);
   return {o->parent,
           routine                                    ? routine->noun()
@@ -151,6 +155,9 @@ Oid namesake(const sql::CatalogData& saved, const sql::CatalogData& present, Oid
   if (const auto t = saved.table(object)) return oid_of(present.table(schema->oid, t->name));
   if (const auto s = saved.sequence(object)) return oid_of(present.sequence(schema->oid, s->name));
   const sql::ObjectPtr old = saved.object(object);
+  if (const auto d = sql::object_as<sql::SearchDescriptor>(old))
+    return oid_of(sql::SearchNames{present, schema->database, {}}.in_schema(d->definition.type(),
+                                                                            schema->oid, d->name));
   const sql::RoutinePtr routine = sql::object_as<sql::RoutineDescriptor>(old);
   for (const sql::ObjectPtr& here : present.objects(old->kind(), schema->oid, old->name)) {
     if (routine == nullptr) {
@@ -175,6 +182,12 @@ bool fits(const sql::CatalogData& saved, const sql::CatalogData& present, Oid ob
     return relation_fits(*table, *present.table(here), numbers);
   if (const sql::TypePtr type = sql::type_descriptor(saved, object))
     return type_fits(*type, *sql::type_descriptor(present, here), numbers);
+  if (const auto d = sql::object_as<sql::SearchDescriptor>(saved.object(object))) {
+    sql::SearchDescriptor renumbered = *d;
+    renumber(numbers, &renumbered);
+    return renumbered.definition ==
+           sql::object_as<sql::SearchDescriptor>(present.object(here))->definition;
+  }
   const sql::RoutinePtr routine = sql::find_routine(saved, object);
   return routine == nullptr || routine_fits(*routine, *sql::find_routine(present, here), numbers);
 }

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "sql/catalog/routine.h"
+#include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
 
 namespace quorate::backup {
@@ -164,6 +165,10 @@ void renumber(const Renumbering& numbers, sql::ObjectDescriptor* object) {
       if (r.is_cast()) r.name = sql::cast_name(r.parameters[0].type, r.result);
       break;
     }
+    case sql::ObjectKind::kTextSearch:
+      for (auto& [token, list] : static_cast<sql::SearchDescriptor&>(*object).definition.mapping)
+        fields(list);
+      break;
     case sql::ObjectKind::kExtension:
     case sql::ObjectKind::kLanguage:
     case sql::ObjectKind::kRole:

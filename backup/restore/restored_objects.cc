@@ -9,6 +9,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
 
 namespace quorate::backup {
@@ -230,6 +231,11 @@ class ObjectMaker {
       return failed_precondition("a new domain has taken the OID of \"" + o->name + "\"")
           .with_hint("Restore again.");
     if (o->kind() == sql::ObjectKind::kType) return claim_type(o->name);
+    if (const auto d = sql::object_as<sql::SearchDescriptor>(o)) {
+      const Oid other =
+          namesake(saved_, present_, old.oid, present_.schema(parent_), plan_.numbers);
+      return claim(d->noun(), d->name, d->name, other != 0, sqlstate::kDuplicateObject);
+    }
     if (o->kind() == sql::ObjectKind::kExtension &&
         sql::installed_extension(present_, database_, o->name) != nullptr)
       return invalid_argument("extension \"" + o->name + "\" already exists",
@@ -257,7 +263,7 @@ class ObjectMaker {
   ClusterNames names_{saved_, present_, plan_, &out_.notices};
   std::map<std::string, Oid> schemas_;
   std::map<std::string_view, Oid> group_tablespaces_;
-  std::set<std::tuple<Oid, std::string_view, std::string>> claimed_;
+  std::set<std::tuple<Oid, std::string, std::string>> claimed_;
   // Where the copy at hand goes.
   Oid parent_ = 0;
   std::string schema_name_;

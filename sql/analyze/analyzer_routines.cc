@@ -8,6 +8,7 @@
 #include "sql/analyze/unbound_body.h"
 #include "sql/analyze/view_calls.h"
 #include "sql/catalog/temporary_schema.h"
+#include "values/search/functions.h"
 
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
@@ -117,6 +118,7 @@ void add_match(RoutineMatch m, std::vector<RoutineMatch>* list) {
 
 // A body that was stored without its names bound meant the built-in one.
 bool hides_builtins(const AnalyzeContext& context, const RoutineDescriptor& r, bool unbound_body) {
+  if (search::has_signature(r.name, r.input_types())) return true;  // not built into release 0.2
   const SchemaDescriptor* s = context.catalog->schema(r.parent);
   return s != nullptr && !unbound_body &&
          std::ranges::count(before_pg_catalog(context.search_path), s->name) > 0;

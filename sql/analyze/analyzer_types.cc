@@ -8,8 +8,10 @@ extern "C" {
 #include "sql/analyze/collations.h"
 #include "sql/analyze/depth.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/text_search.h"
 #include "values/types/collation.h"
 #include "values/types/extended/ranges.h"
+#include "values/types/search/ts_vector.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -30,6 +32,8 @@ bool depends_on_session(Oid type) {
     case oid::kRegtype:
     case oid::kRegnamespace:
     case oid::kRegrole:
+    case oid::kRegconfig:
+    case oid::kRegdictionary:
       return true;
     default:
       if (range_subtype(type) != 0 && depends_on_session(range_subtype(type))) return true;
@@ -74,11 +78,11 @@ Result<Type> Analyzer::type_name(const PgQuery__TypeName& t) {
     ASSIGN_OR_RETURN(const Oid user, user_type(t));
     info = find_type(user);
   }
-  for (const char* lacking : {"tsvector", "tsquery", "regconfig", "regdictionary", "regcollation",
-                              "txid_snapshot", "pg_snapshot", "event_trigger"})
+  for (const char* lacking : {"regcollation", "txid_snapshot", "pg_snapshot", "event_trigger"})
     if (info == nullptr && name == lacking) return unsupported("type " + name, t.location);
   if (info == nullptr)
     return fail(sqlstate::kUndefinedObject, "type \"" + full + "\" does not exist", t.location);
+  context_.uses_text_search |= is_search_type(info->oid);
   Type out{info->oid, -1};
   if (t.n_typmods > 0) {
     std::vector<int32_t> args;

@@ -376,6 +376,12 @@ struct AccessChange {
   std::shared_ptr<const AccessStatement> statement;
 };
 
+// Text search configurations and dictionaries: ddl/text_search.h.
+struct SearchStatement;
+struct SearchChange {
+  std::shared_ptr<const SearchStatement> statement;
+};
+
 struct ChangeExtension {
   enum class Kind : uint8_t { kCreate, kDrop, kComment, kUpdate, kSetSchema } kind = Kind::kCreate;
   std::vector<std::string> names;
@@ -461,10 +467,10 @@ struct RoutineChange {
 // DISCARD TEMP in a transaction.
 struct DropTemporary {};
 
-using Ddl =
-    std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema, CreateDatabase,
-                 DropDatabase, CreateSequence, AlterSequence, AlterTable, Rename, CreateView,
-                 Comment, DropTemporary, AccessChange, CreateType, AlterType, ChangeExtension,
-                 RoutineChange, RefreshView, ChangeStatistics, ChangePolicy, ChangeTablespace>;
+using Ddl = std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema,
+                         CreateDatabase, DropDatabase, CreateSequence, AlterSequence, AlterTable,
+                         Rename, CreateView, Comment, DropTemporary, AccessChange, CreateType,
+                         AlterType, ChangeExtension, RoutineChange, RefreshView, ChangeStatistics,
+                         ChangePolicy, ChangeTablespace, SearchChange>;
 
 }  // namespace quorate::sql

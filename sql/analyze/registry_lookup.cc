@@ -3,6 +3,7 @@
 #include "sql/analyze/analyzer.h"
 #include "sql/catalog/extension.h"
 #include "values/functions/quote.h"
+#include "values/search/functions.h"
 
 namespace quorate::sql {
 namespace {
@@ -73,6 +74,7 @@ Result<ResolvedFunction> RegistryLookup::function(std::string_view name, std::sp
                                                   bool variadic_call) const {
   Result<ResolvedFunction> r = resolve_function(name, args, variadic_call, visible(name));
   if (!r.ok()) return with_schema(r.status(), name);
+  context.uses_text_search |= search::is_search_function(r->function);
   RETURN_IF_ERROR(use(r->is_cast ? r->result : r->function->oid, name));
   return r;
 }
@@ -89,6 +91,7 @@ Result<ResolvedOperator> RegistryLookup::operation(std::string_view name, Oid le
                                                    Oid right) const {
   Result<ResolvedOperator> r = resolve_operator(name, left, right, visible(name));
   if (!r.ok()) return with_schema(r.status(), name);
+  context.uses_text_search |= search::is_search_function(r->function);
   RETURN_IF_ERROR(use(r->op->oid, name));
   return r;
 }

@@ -10,7 +10,7 @@ struct AnalyzeContext;
 struct ViewDefinition;
 
 struct RegistryLookup {
-  const AnalyzeContext& context;
+  AnalyzeContext& context;
   bool stored;                  // the text comes from a descriptor
   const ViewDefinition* bound;  // of the text being read, or null
   ViewDefinition* recorded;     // being bound, or null

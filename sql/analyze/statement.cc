@@ -590,6 +590,8 @@ Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& contex
   if (parsed.own() != nullptr) return analyze_own_statement(parsed, a);
   ASSIGN_OR_RETURN(auto access, analyze_access(parsed, a));
   if (access) return StatementBody(std::move(*access));
+  ASSIGN_OR_RETURN(auto of_search, analyze_search_ddl(n, context));
+  if (of_search) return StatementBody(std::move(*of_search));
   switch (n.node_case) {
     case PG_QUERY__NODE__NODE_TRANSACTION_STMT:
       return transaction(*n.transaction_stmt);

@@ -42,9 +42,13 @@ static Status check_default_tablespace(const CatalogSnapshot& catalog, const std
       .with_detail(fmt::format("Tablespace \"{}\" does not exist.", name));
 }
 
-Status SessionRoles::check_setting(std::string_view setting, const std::string* value) {
+Status SessionRoles::check_setting(std::string_view setting, std::string* value) {
   if (setting == "default_tablespace" && value != nullptr)
     return check_default_tablespace(*catalog_.present(), *value);
+  if (setting == "default_text_search_config" && value != nullptr &&
+      !catalog_.qualify_configuration(value) && !applying_stored_)
+    return invalid_argument(
+        fmt::format(R"(invalid value for parameter "{}": "{}")", setting, *value));
   const bool of_role = setting == "role";
   if (!of_role && setting != "session_authorization") {
     if (applying_stored_ || !is_superuser_setting(setting) || rights().superuser()) return {};

@@ -19,6 +19,8 @@ class RoleCatalog {
   // The catalog whose roles and privileges count. Never null.
   virtual CatalogPtr present() const = 0;
   virtual Oid database_oid() const = 0;
+  // Puts its schema before the name of a text search configuration. False: there is none.
+  virtual bool qualify_configuration(std::string* name) const = 0;
 };
 
 // The part of the roles that outlasts a statement.
@@ -82,7 +84,7 @@ class SessionRoles final : public SettingGuard {
   };
   bool restricted() const { return restrictions_ > 0; }
 
-  Status check_setting(std::string_view name, const std::string* value) override;
+  Status check_setting(std::string_view name, std::string* value) override;
   void roles_changed() override;
 
  private:

@@ -10,6 +10,7 @@
 #include "sql/catalog/role.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/tablespace.h"
+#include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
 
 namespace quorate::sql::catalog_store {
@@ -261,6 +262,8 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
       return decode_into<LanguageDescriptor>(value, into);
     case ObjectKind::kTablespace:
       return decode_into<TablespaceDescriptor>(value, into);
+    case ObjectKind::kTextSearch:
+      return decode_into<SearchDescriptor>(value, into);
     case ObjectKind::kExtension:
       return decode_into<ExtensionDescriptor>(value, into);
     default:

@@ -9,6 +9,7 @@
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/released_format.h"
 #include "sql/catalog/tablespace.h"
+#include "sql/catalog/text_search.h"
 
 namespace quorate::sql {
 
@@ -307,7 +308,7 @@ Status CatalogWriter::write(D d) {
     if (d.has_tablespace()) d.format = D::kFormatWithTablespace;
   }
   if constexpr (std::is_same_v<D, TableDescriptor>) {
-    if (d.needs_newest_format() || has_unreleased_class(d)) {
+    if (d.needs_newest_format() || has_unreleased_class(d) || uses_text_search(d)) {
       if (!client_.active(Version::kThirdRelease))
         return needs_version(Version::kThirdRelease, d.name);
       d.format = D::kNewestFormat;
@@ -377,7 +378,8 @@ Status CatalogWriter::put(DatabaseDescriptor d) { return write(std::move(d)); }
 
 Status CatalogWriter::put(const ObjectDescriptor& d) {
   CHECK(begun_);
-  if ((d.kind() == ObjectKind::kTablespace || is_user_range(d.oid)) &&
+  if ((d.kind() == ObjectKind::kTablespace || d.kind() == ObjectKind::kTextSearch ||
+       is_user_range(d.oid)) &&
       !client_.active(Version::kThirdRelease))
     return needs_version(Version::kThirdRelease, d.name);
   if (keeps_way_back(client_, *base_)) return needs_full_catalog(d.name);

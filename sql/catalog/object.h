@@ -54,6 +54,7 @@ enum class ObjectKind : char {
   kExtension = 'x',
   kLanguage = 'l',
   kTablespace = 'b',
+  kTextSearch = 'F',
 };
 
 struct ObjectDescriptor {

@@ -4,6 +4,7 @@
 
 #include "sql/catalog/routine.h"
 #include "sql/catalog/tablespace.h"
+#include "sql/catalog/text_search.h"
 
 namespace quorate::sql {
 namespace {
@@ -35,6 +36,8 @@ std::optional<Securable> find_securable(const CatalogSnapshot& catalog, Oid oid)
                        o->ownership};
     if (o->kind() == ObjectKind::kType)
       return Securable{oid, AclKind::kType, "type", o->name, o->parent, o->ownership};
+    if (const SearchPtr d = object_as<SearchDescriptor>(o))
+      return Securable{oid, AclKind::kOther, d->noun(), o->name, o->parent, o->ownership};
     if (o->kind() == ObjectKind::kLanguage)
       return Securable{oid, AclKind::kLanguage, "language", o->name, 0, o->ownership};
     return Securable{oid, AclKind::kOther, "object", o->name, 0, o->ownership};
@@ -64,7 +67,8 @@ std::vector<Securable> securables_in(const CatalogSnapshot& catalog, Oid databas
 Securable system_securable(std::string_view schema, std::string_view name) {
   Securable out{0, AclKind::kTable, "view", std::string(name), 0, {}, true};
   Oid reader = schema == "quorate" && name != "nodes" ? kMonitorRole : 0;
-  for (std::string_view view : {"pg_shadow", "pg_hba_file_rules", "pg_ident_file_mappings", "pg_file_settings", "pg_config"})
+  for (std::string_view view : {"pg_shadow", "pg_hba_file_rules", "pg_ident_file_mappings",
+                                "pg_file_settings", "pg_config"})
     if (name == view) reader = kPostgresRole;
   for (std::string_view view : {"pg_shmem_allocations", "pg_backend_memory_contexts"})
     if (name == view) reader = kReadAllStatsRole;

@@ -7,6 +7,7 @@
 #include "values/types/extended/ranges.h"
 #include "values/types/json.h"
 #include "values/types/numeric.h"
+#include "values/types/search/ts_vector.h"
 #include "values/types/text_io.h"
 #include "values/types/user_type.h"
 #include "values/types/value_encoding.h"
@@ -142,6 +143,10 @@ bool is_valid(Oid type, const Datum& value, int depth) {
            static_cast<uint8_t>(bytes.front()) <= 8 * (bytes.size() - 1);
   const TypeOps* ops = find_type_ops(type);
   if (ops == nullptr || ops->send != nullptr) return true;
+  if (type == oid::kTsvector || type == oid::kTsquery) {
+    const Result<Datum> read = receive_whole(*ops, Type{type, -1}, bytes, IoContext());
+    return read.ok() && read->as_bytes() == bytes;
+  }
   // Its binary form. Only the length counts: functions can make values that input refuses.
   WireReader in{bytes};
   (void)ops->receive(Type{type, -1}, in, IoContext());

@@ -28,9 +28,19 @@ inline const char* keyword_of(TriggerTiming t) {
                                        : "INSTEAD OF";
 }
 
-// The one built-in trigger function.
-inline constexpr Oid kSuppressRedundantUpdates = 1291;
-inline constexpr const char* kSuppressRedundantUpdatesName = "suppress_redundant_updates_trigger";
+inline constexpr Oid kSuppressRedundantUpdates = 1291, kUpdateVector = 3752,
+                     kUpdateVectorByColumn = 3753;
+inline constexpr std::pair<Oid, std::string_view> kBuiltinTriggerFunctions[] = {
+    {kSuppressRedundantUpdates, "suppress_redundant_updates_trigger"},
+    {kUpdateVector, "tsvector_update_trigger"},
+    {kUpdateVectorByColumn, "tsvector_update_trigger_column"}};
+
+// Empty for a user's function.
+inline std::string_view builtin_trigger_name(Oid function) {
+  for (const auto& [oid, name] : kBuiltinTriggerFunctions)
+    if (oid == function) return name;
+  return {};
+}
 
 struct TriggerDescriptor {
   Oid oid = 0;  // also of its row in pg_constraint

@@ -3,6 +3,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/catalog/text_search.h"
 #include "values/functions/quote.h"
 #include "values/types/scalar_io.h"
 
@@ -100,7 +101,15 @@ Oid CatalogTypes::find(std::string_view schema, std::string_view name) const {
   return 0;
 }
 
+std::shared_ptr<const search::Definition> CatalogTypes::search_definition(Oid object) const {
+  const SearchPtr d = object_as<SearchDescriptor>(catalog()->object(object));
+  return {d, d ? &d->definition : nullptr};
+}
+
 Oid CatalogTypes::find_before_builtin(std::string_view name) const {
+  // Release 0.2 left these names to its users.
+  if (const TypeInfo* builtin = find_type_by_name(name); builtin && is_search_type(builtin->oid))
+    return find("", name);
   const std::vector<std::string> schemas = path();
   for (const std::string& s : before_pg_catalog(schemas))
     if (const Oid type = s.empty() ? 0 : find(s, name)) return type;

@@ -62,6 +62,7 @@ class CatalogTypes : public TypeCatalog {
   std::optional<RowFields> fields(Oid type) const override;
   std::optional<Type> base(Oid domain) const override;
   std::optional<CastInfo> cast(Oid source, Oid target) const override;
+  std::shared_ptr<const search::Definition> search_definition(Oid object) const override;
   std::string with_routine_names(std::string_view stored_sql) const;
 
  protected:

@@ -1,6 +1,7 @@
 #include "sql/commands/dispatch.h"
 
 #include "base/defect.h"
+#include "base/version_refusal.h"
 #include "base/work_meter.h"
 #include "sql/analyze/reached_tables.h"
 #include "sql/auth/restricted.h"
@@ -33,6 +34,9 @@ Task<Result<Statement>> analyze_command(CommandContext call) {
       bound = interruptibly([&] { return analyze_statement(statement.parsed, context); });
       used = std::move(context.used_tables);
       if (bound.ok()) {
+        if (context.uses_text_search && std::holds_alternative<Ddl>(bound->body) &&
+            !session.node.client.active(Version::kThirdRelease))
+          co_return refused_before(Version::kThirdRelease, "a definition with text search");
         for (const Status& s : context.notices) session.notice(call.sink, "NOTICE", s);
       }
     }

@@ -5,6 +5,7 @@
 #include "runtime/fault_points.h"
 #include "sql/catalog/database_catalog.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/system/text_search.h"
 #include "values/types/date_time.h"
 
 namespace quorate::sql {
@@ -137,6 +138,14 @@ Result<Oid> SessionContext::resolve(Oid type, std::string_view name) const {
   return CatalogReader(present(), state.database, search_path(),
                        catalog_facts(node, roles.current()))
       .resolve(type, name);
+}
+
+bool SessionContext::qualify_configuration(std::string* name) const {
+  const CatalogReader reader(present(), state.database, search_path());
+  const Result<Oid> found = reader.resolve(oid::kRegconfig, *name);
+  const SearchNames names = system::search_names(reader.view());
+  if (found.ok()) *name = names.qualified(*names.by_oid(oid::kRegconfig, *found));
+  return found.ok();
 }
 
 std::string SessionContext::name_of(Oid type, Oid object) const {

@@ -61,7 +61,7 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   SessionLists* lists = nullptr;
   runtime::CancelToken cancel;      // of the running call
   ResultSink* client = nullptr;     // of the running call; null: it has none
-  std::string_view client_text;  // of the running call; may be empty
+  std::string_view client_text;     // of the running call; may be empty
   std::function<void()> terminate;  // ends the connection; empty: it can't be ended
 
   bool in_routine() const { return routines->depth > 0; }
@@ -90,6 +90,7 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   CatalogReader reader() const;
   Result<Oid> resolve(Oid type, std::string_view name) const override;
   std::string name_of(Oid type, Oid object) const override;
+  bool qualify_configuration(std::string* name) const override;
   StatisticsPtr table_statistics(const TableDescriptor& table) const;
   DdlContext ddl_context();
 

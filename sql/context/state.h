@@ -160,6 +160,7 @@ struct StatementState {
   std::vector<Status> warnings;  // of functions, told at the end
   ActivityPtr seen_activity;     // the cluster's sessions as it last read them
   std::weak_ptr<const VerifyProgress> verifying;
+  std::vector<std::string> notices_told;  // by built-in functions
   // Set while a function's work is awaited. Who is about to wait for a lock calls it.
   std::function<void()> before_lock_wait;
 

@@ -851,7 +851,7 @@ void CompiledCounts::add(const FunctionInfo& function) {
   if (function.volatility != Volatility::kVolatile) return;
   const bool verifies = function.name == kVerifyName;
   ++(verifies ? verify_calls : volatile_calls);
-  routine_calls += verifies;
+  routine_calls += verifies || function.runs_queries;
 }
 
 CompiledCounts& compiled_so_far() {

@@ -20,6 +20,7 @@ struct TriggerCall {
   TriggerEvent event = TriggerEvent::kInsert;
   std::span<const Datum> old_row = {}, new_row = {};
   const Rows *old_rows = nullptr, *new_rows = nullptr;  // transition tables
+  const std::set<ColumnId>* assigned = nullptr;         // by an UPDATE; for BEFORE triggers
 };
 
 // One a session.

@@ -40,7 +40,8 @@ Result<bool> TableTriggers::applies(const TriggerStep& step, TriggerEvent event,
 }
 
 TriggerCall TableTriggers::call(const TriggerStep& step, TriggerEvent event, Row old, Row row) {
-  return {write_.table.get(), step.trigger, event, old, row, &old_rows_[event], &new_rows_[event]};
+  return {write_.table.get(), step.trigger,      event,     old, row,
+          &old_rows_[event],  &new_rows_[event], &assigned_};
 }
 
 Status TableTriggers::fire_statement(TriggerTiming timing, TriggerEvent event) {

@@ -49,6 +49,10 @@ std::string_view drop_tag(PgQuery__ObjectType type) {
       return "DROP SCHEMA";
     case PG_QUERY__OBJECT_TYPE__OBJECT_STATISTIC_EXT:
       return "DROP STATISTICS";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION:
+      return "DROP TEXT SEARCH CONFIGURATION";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY:
+      return "DROP TEXT SEARCH DICTIONARY";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
       return "DROP TYPE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN:
@@ -106,6 +110,10 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
       return "ALTER SCHEMA";
     case PG_QUERY__OBJECT_TYPE__OBJECT_STATISTIC_EXT:
       return "ALTER STATISTICS";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION:
+      return "ALTER TEXT SEARCH CONFIGURATION";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY:
+      return "ALTER TEXT SEARCH DICTIONARY";
     case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
       return "ALTER DATABASE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TABLESPACE:
@@ -284,6 +292,10 @@ std::string_view command_tag(const PgQuery__Node& n) {
           return "CREATE AGGREGATE";
         case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION:
           return "CREATE COLLATION";
+        case PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION:
+          return "CREATE TEXT SEARCH CONFIGURATION";
+        case PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY:
+          return "CREATE TEXT SEARCH DICTIONARY";
         case PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR:
           return "CREATE OPERATOR";
         case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
@@ -316,6 +328,10 @@ std::string_view command_tag(const PgQuery__Node& n) {
       return "ALTER DATABASE";
     case PG_QUERY__NODE__NODE_ALTER_SYSTEM_STMT:
       return "ALTER SYSTEM";
+    case PG_QUERY__NODE__NODE_ALTER_TSCONFIGURATION_STMT:
+      return alter_tag(PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION);
+    case PG_QUERY__NODE__NODE_ALTER_TSDICTIONARY_STMT:
+      return alter_tag(PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY);
     case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
       return alter_tag(n.alter_owner_stmt->object_type);
     case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:

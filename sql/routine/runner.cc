@@ -3,6 +3,7 @@
 #include "base/memory.h"
 #include "base/work_meter.h"
 #include "sql/routine/interpreter.h"
+#include "sql/routine/vector_trigger.h"
 #include "values/functions/verify_function.h"
 #include "values/types/array.h"
 #include "values/types/extended/ranges.h"
@@ -29,9 +30,9 @@ Result<bool> changes_row(const TriggerCall& call) {
                        : !call.trigger->for_each_row                    ? "for each row"
                                                                         : nullptr;
   if (needed != nullptr)
-    return invalid_argument(
-        fmt::format("{}: must be called {}", kSuppressRedundantUpdatesName, needed),
-        sqlstate::kTriggerProtocolViolated);
+    return invalid_argument(fmt::format("{}: must be called {}",
+                                        builtin_trigger_name(kSuppressRedundantUpdates), needed),
+                            sqlstate::kTriggerProtocolViolated);
   const Datum old = Value::table_row(*call.table, call.old_row, true).datum(),
               row = Value::table_row(*call.table, call.new_row, true).datum();
   return old.as_bytes() != row.as_bytes();
@@ -211,6 +212,10 @@ Result<Datum> Runner::run_block(std::string_view text, int32_t position) {
 
 Result<bool> Runner::fire(const TriggerCall& call, std::span<Datum> result) {
   if (call.trigger->function == kSuppressRedundantUpdates) return changes_row(call);
+  if (call.trigger->function == kUpdateVector || call.trigger->function == kUpdateVectorByColumn) {
+    RETURN_IF_ERROR(interruptibly([&] { return update_vector(host.eval(), call, result); }));
+    return true;
+  }
   bool kept = false;
   RETURN_IF_ERROR(enter([&]() -> Status {
     ASSIGN_OR_RETURN(const RoutinePtr r, routine(call.trigger->function));

@@ -19,6 +19,8 @@ class Runner final : public Routines {
   Result<std::unique_ptr<RowGenerator>> call_set(const EvalContext& caller,
                                                  std::span<const Datum> args) override;
   Result<bool> fire(const TriggerCall& call, std::span<Datum> result) override;
+  Status read_query(std::string_view sql, std::span<const Oid> types, const Status& mismatch,
+                    const RowReader& read) override;
   int32_t trigger_depth() const override;
   Oid switch_role(Oid role) override { return host.switch_role(role); }
   Status restricted(Oid owner, const std::function<Status()>& work) override {

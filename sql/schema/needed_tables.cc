@@ -7,6 +7,7 @@
 #include "sql/schema/names.h"
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/routines.h"
+#include "sql/schema/text_search.h"
 #include "sql/schema/types.h"
 
 namespace quorate::sql {
@@ -132,6 +133,8 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
     for (const std::string& name : s->names)
       if (const ObjectPtr e = installed_extension(data, c.database, name)) out.push_back(e->oid);
     out = tables_of_drop(data, c, out, true);
+  } else if (const auto* s = std::get_if<SearchChange>(&ddl)) {
+    out = tables_of_search_change(data, c, *s->statement);
   } else if (const auto* s = std::get_if<Truncate>(&ddl)) {
     out = truncated_tables(data, c, *s);
   } else if (const auto* s = std::get_if<AlterTable>(&ddl)) {

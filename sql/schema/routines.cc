@@ -153,7 +153,7 @@ Status apply_routine_change(CatalogWriter& w, DdlContext&, const CreateTrigger& 
     return a.name == b.name && a.type == b.type && a.dropped == b.dropped;
   };
   if (!now ||
-      (s.trigger.function != kSuppressRedundantUpdates && !w.data().object(s.trigger.function)) ||
+      (builtin_trigger_name(s.trigger.function).empty() && !w.data().object(s.trigger.function)) ||
       !std::ranges::equal(now->columns, s.table->columns, same))
     return changed_since_analysis();
   TableDescriptor t = *now;

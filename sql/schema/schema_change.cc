@@ -10,6 +10,7 @@
 #include "sql/schema/statistics_objects.h"
 #include "sql/schema/tablespaces.h"
 #include "sql/schema/temporary.h"
+#include "sql/schema/text_search.h"
 #include "sql/schema/typed_tables.h"
 #include "sql/schema/types.h"
 
@@ -38,6 +39,8 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<Truncate>(&ddl)) return truncate_tables(w, c, *s);
   if (const auto* s = std::get_if<CreateSchema>(&ddl)) return create_schema(w, c, *s);
   if (const auto* s = std::get_if<ChangeExtension>(&ddl)) return change_extension(w, c, *s);
+  if (const auto* s = std::get_if<SearchChange>(&ddl))
+    return change_text_search(w, c, *s->statement);
   if (const auto* s = std::get_if<ChangeTablespace>(&ddl)) return change_tablespace(w, c, *s);
   if (const auto* s = std::get_if<ChangePolicy>(&ddl)) return change_policy(w, c, *s);
   if (const auto* s = std::get_if<ChangeStatistics>(&ddl)) return change_statistics(w, c, *s);

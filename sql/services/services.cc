@@ -12,6 +12,8 @@
 #include "sql/settings/cluster_settings.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/statistics_objects.h"
+#include "sql/system/text_search.h"
+#include "values/search/functions.h"
 
 namespace quorate::sql {
 
@@ -31,6 +33,9 @@ const FunctionRegistration kCatalogFunctions{
     system::partition_functions(), system::privilege_functions(),
     system::routine_functions(),   system::statistics_object_functions(),
     system::visibility_functions()};
+const FunctionRegistration kTextSearchFunctions{
+    search::vector_functions(), search::query_functions(), search::document_functions(),
+    system::search_functions()};
 
 }  // namespace
 
@@ -49,6 +54,16 @@ SessionServices::SessionServices(NodeServices& node, SessionContext& session, Se
     self->cancel(advisory::locks_lost());
     self->terminate();
   };
+}
+
+void SessionServices::notice(const Status& notice) {
+  constexpr size_t kNoticesMax = 16;
+  std::vector<std::string>& told = session.statement.notices_told;
+  if (session.client == nullptr || told.size() >= kNoticesMax ||
+      std::ranges::count(told, notice.message()) > 0)
+    return;
+  told.push_back(notice.message());
+  session.notice(session.client, "NOTICE", notice);
 }
 
 bool SessionServices::can_move() const {

@@ -82,7 +82,8 @@ class SettingGuard {
  public:
   virtual ~SettingGuard() = default;
   // `value` is null for RESET.
-  virtual Status check_setting(std::string_view name, const std::string* value) = 0;
+  // It may qualify a name in the value.
+  virtual Status check_setting(std::string_view name, std::string* value) = 0;
   // After "role" or "session_authorization" has changed, also by a rollback.
   virtual void roles_changed() = 0;
 };

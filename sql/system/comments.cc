@@ -8,6 +8,7 @@
 #include "sql/system/routines.h"
 #include "sql/system/statistics_objects.h"
 #include "sql/system/system_tables.h"
+#include "sql/system/text_search.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -47,6 +48,9 @@ void visit_other_comments(const CatalogSnapshot& catalog, Oid database,
     for (const auto& s : t->hints.statistics) visit(s.oid, kStatisticsClass, 0, s.comment);
   for (const auto& r : routines_in(catalog, database, 0))
     visit(r->oid, catalog_of(r), 0, r->comment);
+  visit_search_objects(catalog, database, [&](Oid object, Oid in, const std::string& comment) {
+    visit(object, in, 0, comment);
+  });
 }
 
 void visit_comments(const CatalogSnapshot& catalog, Oid database, const CommentVisitor& visit) {

@@ -49,18 +49,6 @@ constexpr SystemRelation kEmptyTables[] = {
      "objoid oid!, classoid oid!, provider text!, label text!"},
     {kPgCatalog, 3596, "pg_seclabel", 'r',
      "objoid oid!, classoid oid!, objsubid int4!, provider text!, label text!"},
-    {kPgCatalog, 3600, "pg_ts_dict", 'r',
-     "oid oid!, dictname name!, dictnamespace oid!, dictowner oid!, dicttemplate oid!, "
-     "dictinitoption text"},
-    {kPgCatalog, 3601, "pg_ts_parser", 'r',
-     "oid oid!, prsname name!, prsnamespace oid!, prsstart regproc!, prstoken regproc!, "
-     "prsend regproc!, prsheadline regproc!, prslextype regproc!"},
-    {kPgCatalog, 3602, "pg_ts_config", 'r',
-     "oid oid!, cfgname name!, cfgnamespace oid!, cfgowner oid!, cfgparser oid!"},
-    {kPgCatalog, 3603, "pg_ts_config_map", 'r',
-     "mapcfg oid!, maptokentype int4!, mapseqno int4!, mapdict oid!"},
-    {kPgCatalog, 3764, "pg_ts_template", 'r',
-     "oid oid!, tmplname name!, tmplnamespace oid!, tmplinit regproc!, tmpllexize regproc!"},
     {kPgCatalog, 6000, "pg_replication_origin", 'r', "roident oid!, roname text!"},
     {kPgCatalog, 6100, "pg_subscription", 'r',
      "oid oid!, subdbid oid!, subskiplsn pg_lsn!, subname name!, subowner oid!, "

@@ -6,6 +6,7 @@
 #include "sql/system/io_functions.h"
 #include "sql/system/object_names.h"
 #include "sql/system/rows.h"
+#include "sql/system/text_search.h"
 #include "values/functions/quote.h"
 
 namespace quorate::sql {
@@ -211,6 +212,13 @@ Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
       return system::resolve_relation(view_, parts);
     case oid::kRegproc:
       return system::resolve_procedure(view_, parts);
+    case oid::kRegconfig:
+    case oid::kRegdictionary: {
+      const std::string schema = parts.size() > 1 ? parts[parts.size() - 2] : "";
+      ASSIGN_OR_RETURN(const SearchPtr found,
+                       system::search_names(view_).find(type, schema, parts.back()));
+      return found->oid;
+    }
     case oid::kRegnamespace:
       if (parts.size() > 1) return system::syntax_error();
       if (std::optional<system::SchemaName> s = view_.schema(parts[0])) return s->oid;
@@ -250,6 +258,9 @@ std::string CatalogReader::name_of(Oid type, Oid object) const {
       return f ? quoted_identifier(f->name) + "(" + system::argument_list(*f, ",") + ")"
                : std::string();
     }
+    case oid::kRegconfig:
+    case oid::kRegdictionary:
+      return system::search_names(view_).shown(type, object);
     case oid::kRegnamespace:
       if (object == 99) return "pg_toast";
       return quoted_identifier(view_.schema_name(object)) == "\"\""

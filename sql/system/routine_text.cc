@@ -130,8 +130,8 @@ std::string trigger_action(const CatalogView& view, const TriggerDescriptor& t) 
   std::vector<std::string> arguments;
   for (const std::string& a : t.arguments) arguments.push_back(plain_literal(a));
   return fmt::format("EXECUTE FUNCTION {}({})",
-                     t.function == kSuppressRedundantUpdates
-                         ? kSuppressRedundantUpdatesName
+                     !builtin_trigger_name(t.function).empty()
+                         ? std::string(builtin_trigger_name(t.function))
                          : view.routines().name(*find_routine(view.catalog(), t.function)),
                      fmt::join(arguments, ", "));
 }

@@ -8,6 +8,7 @@
 #include "sql/system/routines.h"
 #include "sql/system/rows.h"
 #include "sql/system/statistics_objects.h"
+#include "sql/system/text_search.h"
 #include "sql/system/usage_tables.h"
 
 namespace quorate::sql {
@@ -99,7 +100,7 @@ class AllTables final : public SystemTables {
           access_tables(), policy_tables(), information_schema_tables(),
           access_information_tables(), routine_information_tables(), activity_tables(),
           cluster_tables(), job_tables(), tablespace_tables(), statistics_object_tables(),
-          usage_tables(), information_usage_tables(), empty_tables()})
+          usage_tables(), information_usage_tables(), search_tables(), empty_tables()})
       relations.insert(relations.end(), list.begin(), list.end());
     std::ranges::sort(relations, {},
                       [](const SystemRelation& r) { return std::pair(r.schema, r.oid); });

@@ -82,10 +82,6 @@ constexpr FunctionInfo kVisibilityFunctions[] = {
     catalog_function<operator_is_visible>(2082, "pg_operator_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<opfamily_is_visible>(3829, "pg_opfamily_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<table_is_visible>(2079, "pg_table_is_visible", oid::kBool, {oid::kOid}),
-    catalog_function<always_null>(3768, "pg_ts_config_is_visible", oid::kBool, {oid::kOid}),
-    catalog_function<always_null>(3757, "pg_ts_dict_is_visible", oid::kBool, {oid::kOid}),
-    catalog_function<always_null>(3756, "pg_ts_parser_is_visible", oid::kBool, {oid::kOid}),
-    catalog_function<always_null>(3769, "pg_ts_template_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<type_is_visible>(2080, "pg_type_is_visible", oid::kBool, {oid::kOid}),
     // clang-format on
 };

@@ -48,6 +48,7 @@ const std::vector<Room>& rooms() {
         {"txn/", {"base/", "runtime/", "range/", "storage/run_body"}},
         {"values/types/", {"base/"}},
         {"values/functions/", {"base/", "values/types/"}},
+        {"values/search/", {"base/", "values/"}},
         {"values/extensions/", {"base/", "values/"}},
         {"pgwire/",
          {"base/", "runtime/", "sql/session/", "sql/context/result_sink",

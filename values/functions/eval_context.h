@@ -1,6 +1,7 @@
 // What a function call may look at besides its arguments.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -23,6 +24,11 @@ class RoutineCalls {
   virtual Result<std::unique_ptr<RowGenerator>> call_set(const EvalContext& caller,
                                                          std::span<const Datum> args) = 0;
   virtual int32_t trigger_depth() const = 0;
+  // For a built-in function that is given a query as text. Fails with `mismatch` unless its columns
+  // have these types.
+  using RowReader = std::function<Status(std::span<const Datum>)>;
+  virtual Status read_query(std::string_view sql, std::span<const Oid> types,
+                            const Status& mismatch, const RowReader& read) = 0;
 };
 
 // What only a session can answer. Implemented by SessionServices of sql/services; never
@@ -54,6 +60,8 @@ class SessionFunctions {
 
   // A call that had to wait has its result: what was kept for its repetition may go.
   virtual void settled() {}
+  // Tells the client. A statement tells each message once, and only its first few.
+  virtual void notice(const Status&) {}
 
   virtual Result<std::string> setting(std::string_view name) = 0;  // SHOW
   virtual Result<std::string> set_setting(std::string_view name, std::string_view value,

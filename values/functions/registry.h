@@ -77,6 +77,7 @@ struct FunctionInfo {
   bool waits = false;
   // It does so seldom, and most inserts call it. It needs no fiber where its call can be repeated.
   bool waits_seldom = false;
+  bool runs_queries = false;  // by RoutineCalls::read_query(): a call counts as one of a routine
 
   bool returns_set() const { return set_fn != nullptr; }
 };

@@ -15,6 +15,7 @@
 #include "values/types/numeric.h"
 #include "values/types/record.h"
 #include "values/types/scalar_io.h"
+#include "values/types/search/ts_vector.h"
 #include "values/types/text_io.h"
 #include "values/types/user_type.h"
 
@@ -69,6 +70,8 @@ size_t plain_width(Oid type) {
     case oid::kRegtype:
     case oid::kRegnamespace:
     case oid::kRegrole:
+    case oid::kRegconfig:
+    case oid::kRegdictionary:
       return 4;
     case oid::kInt8:
     case oid::kFloat8:

@@ -44,6 +44,8 @@ constexpr BtreeClass kClasses[] = {
     {10067, "pg_lsn_ops", 3253, 3220, 3222, "pg_lsn_ops"},
     {10076, "range_ops", 3901, 3831, 3882, "range_ops"},
     {10080, "multirange_ops", 4199, 4537, 2860, "multirange_ops"},
+    {10071, "tsvector_ops", 3626, 3614, 3629, "tsvector_ops"},
+    {10074, "tsquery_ops", 3683, 3615, 3676, "tsquery_ops"},
     {10009, "cidr_ops", 1974, 869, 1201, "network_ops", false},
     {10044, "varchar_ops", 1994, 25, 98, "text_ops", false},
     {4217, "text_pattern_ops", 2095, 25, 98, "text_pattern_ops", false},

@@ -271,6 +271,8 @@ constexpr CastInfo kCasts[] = {
     {10069, 20, 2204, 1287, CastContext::kImplicit, 'f', int_to_oid},  // int8>regoperator
     {10076, 20, 2205, 1287, CastContext::kImplicit, 'f', int_to_oid},  // int8>regclass
     {10090, 20, 2206, 1287, CastContext::kImplicit, 'f', int_to_oid},  // int8>regtype
+    {10097, 20, 3734, 1287, CastContext::kImplicit, 'f', int_to_oid},  // int8>regconfig
+    {10104, 20, 3769, 1287, CastContext::kImplicit, 'f', int_to_oid},  // int8>regdictionary
     {10120, 20, 4089, 1287, CastContext::kImplicit, 'f', int_to_oid},  // int8>regnamespace
     {10113, 20, 4096, 1287, CastContext::kImplicit, 'f', int_to_oid},  // int8>regrole
     {10005, 21, 20, 754, CastContext::kImplicit, 'f', int_to_int},  // int2>int8
@@ -285,6 +287,8 @@ constexpr CastInfo kCasts[] = {
     {10070, 21, 2204, 313, CastContext::kImplicit, 'f', int_to_oid},  // int2>regoperator
     {10077, 21, 2205, 313, CastContext::kImplicit, 'f', int_to_oid},  // int2>regclass
     {10091, 21, 2206, 313, CastContext::kImplicit, 'f', int_to_oid},  // int2>regtype
+    {10098, 21, 3734, 313, CastContext::kImplicit, 'f', int_to_oid},  // int2>regconfig
+    {10105, 21, 3769, 313, CastContext::kImplicit, 'f', int_to_oid},  // int2>regdictionary
     {10121, 21, 4089, 313, CastContext::kImplicit, 'f', int_to_oid},  // int2>regnamespace
     {10114, 21, 4096, 313, CastContext::kImplicit, 'f', int_to_oid},  // int2>regrole
     {10034, 23, 16, 2557, CastContext::kExplicit, 'f', int_to_bool},  // int4>bool
@@ -303,6 +307,8 @@ constexpr CastInfo kCasts[] = {
     {10071, 23, 2204, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regoperator
     {10078, 23, 2205, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regclass
     {10092, 23, 2206, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regtype
+    {10099, 23, 3734, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regconfig
+    {10106, 23, 3769, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regdictionary
     {10122, 23, 4089, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regnamespace
     {10115, 23, 4096, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regrole
     {10047, 24, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regproc>int8
@@ -322,6 +328,8 @@ constexpr CastInfo kCasts[] = {
     {10067, 26, 2204, 0, CastContext::kImplicit, 'b', nullptr},  // oid>regoperator
     {10074, 26, 2205, 0, CastContext::kImplicit, 'b', nullptr},  // oid>regclass
     {10088, 26, 2206, 0, CastContext::kImplicit, 'b', nullptr},  // oid>regtype
+    {10095, 26, 3734, 0, CastContext::kImplicit, 'b', nullptr},  // oid>regconfig
+    {10102, 26, 3769, 0, CastContext::kImplicit, 'b', nullptr},  // oid>regdictionary
     {10118, 26, 4089, 0, CastContext::kImplicit, 'b', nullptr},  // oid>regnamespace
     {10111, 26, 4096, 0, CastContext::kImplicit, 'b', nullptr},  // oid>regrole
     {10214, 114, 3802, 0, CastContext::kAssignment, 'i', through_text},  // json>jsonb
@@ -414,6 +422,12 @@ constexpr CastInfo kCasts[] = {
     {10093, 2206, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regtype>int8
     {10094, 2206, 23, 0, CastContext::kAssignment, 'b', oid_to_int},  // regtype>int4
     {10089, 2206, 26, 0, CastContext::kImplicit, 'b', nullptr},  // regtype>oid
+    {10100, 3734, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regconfig>int8
+    {10101, 3734, 23, 0, CastContext::kAssignment, 'b', oid_to_int},  // regconfig>int4
+    {10096, 3734, 26, 0, CastContext::kImplicit, 'b', nullptr},  // regconfig>oid
+    {10107, 3769, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regdictionary>int8
+    {10108, 3769, 23, 0, CastContext::kAssignment, 'b', oid_to_int},  // regdictionary>int4
+    {10103, 3769, 26, 0, CastContext::kImplicit, 'b', nullptr},  // regdictionary>oid
     {10216, 3802, 16, 3556, CastContext::kExplicit, 'f', jsonb_to_scalar},  // jsonb>bool
     {10220, 3802, 20, 3452, CastContext::kExplicit, 'f', jsonb_to_scalar},  // jsonb>int8
     {10218, 3802, 21, 3450, CastContext::kExplicit, 'f', jsonb_to_scalar},  // jsonb>int2

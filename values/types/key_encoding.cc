@@ -12,6 +12,7 @@
 #include "values/types/json_key.h"
 #include "values/types/numeric.h"
 #include "values/types/record.h"
+#include "values/types/search/ts_vector.h"
 #include "values/types/user_type.h"
 #include "values/types/value_encoding.h"
 
@@ -269,7 +270,7 @@ bool key_is_exact(Oid type) {
   if (t.category == 'A') return key_is_exact(t.element);
   if (const Oid subtype = range_subtype(type)) return key_is_exact(subtype);
   return type != oid::kNumeric && type != oid::kBpchar && type != oid::kInterval &&
-         type != oid::kJsonb && t.rep != Rep::kDouble;
+         type != oid::kJsonb && type != oid::kTsquery && t.rep != Rep::kDouble;
 }
 
 void encode_key(Type type, const Datum& v, bool descending, bool nulls_first, Bytes& out) {

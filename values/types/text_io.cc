@@ -13,6 +13,7 @@
 #include "values/types/numeric.h"
 #include "values/types/record.h"
 #include "values/types/scalar_io.h"
+#include "values/types/search/ts_vector.h"
 #include "values/types/user_type.h"
 
 namespace quorate::sql {
@@ -128,6 +129,8 @@ Result<Datum> input_text(Type type, std::string_view text, const IoContext& io) 
     case oid::kRegtype:
     case oid::kRegnamespace:
     case oid::kRegrole:
+    case oid::kRegconfig:
+    case oid::kRegdictionary:
       return reg_input(type.oid, text, io);
     case oid::kAclItem: {
       ASSIGN_OR_RETURN(const AclItem item, parse_acl_item(text, io.catalog));
@@ -211,6 +214,8 @@ void output_text(Type type, const Datum& v, const IoContext& io, Bytes& out) {
     case oid::kRegtype:
     case oid::kRegnamespace:
     case oid::kRegrole:
+    case oid::kRegconfig:
+    case oid::kRegdictionary:
       return reg_output(type.oid, static_cast<Oid>(v.as_int()), io, out);
     default:
       break;

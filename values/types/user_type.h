@@ -32,6 +32,10 @@ struct RowField {
 };
 using RowFields = std::vector<RowField>;
 
+namespace search {
+struct Definition;
+}
+
 // The user types of one version of the catalog. Never blocks.
 class TypeCatalog {
  public:
@@ -48,6 +52,8 @@ class TypeCatalog {
   virtual std::optional<Type> base(Oid domain) const = 0;
   // One made by CREATE CAST, without its `fn`.
   virtual std::optional<CastInfo> cast(Oid, Oid) const { return std::nullopt; }
+  // What a regconfig or regdictionary stands for that is not built in. Null: there is none.
+  virtual std::shared_ptr<const search::Definition> search_definition(Oid) const { return nullptr; }
   // A row may hold a label that is newer than the reader's catalog.
   virtual EnumLabels newest_labels(Oid type) const { return labels(type); }
   // The constraints of the domain and of those below it. Only a session can check them.

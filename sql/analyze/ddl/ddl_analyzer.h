@@ -45,6 +45,8 @@ Result<std::optional<Ddl>> analyze_ddl(const ParsedStatement& parsed, Analyzer& 
 std::string default_creation_schema(const AnalyzeContext& context);
 // Makes "pg_temp" the schema of a new relation's name if the relation is temporary.
 Status place_relation(const AnalyzeContext& context, bool temporary, ObjectName* name);
+// None for a statement that is not about text search.
+Result<std::optional<Ddl>> analyze_search_ddl(const Node& n, const AnalyzeContext& context);
 // The same for a table, with its PgQuery__OnCommitAction.
 Status place_table(const AnalyzeContext& context, const PgQuery__RangeVar& name, int on_commit,
                    CreateTable* table);
@@ -64,6 +66,7 @@ class DdlAnalyzer {
  public:
   DdlAnalyzer(const ParsedStatement& parsed, Analyzer& a) : parsed_(parsed), a_(a) {}
   Result<std::optional<Ddl>> run();
+  static ObjectName name_of_list(Node* const* items, size_t n);
 
  private:
   template <class T>
@@ -82,7 +85,6 @@ class DdlAnalyzer {
 
   // --- ddl.cc ---
   ObjectName name_of(const PgQuery__RangeVar& v) const;
-  static ObjectName name_of_list(Node* const* items, size_t n);
   static std::vector<std::string> strings(Node* const* items, size_t n);
 
   // --- columns.cc ---

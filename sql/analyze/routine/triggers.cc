@@ -143,15 +143,16 @@ Result<CreateTrigger> RoutineAnalyzer::create_trigger(const PgQuery__CreateTrigS
   ASSIGN_OR_RETURN(const auto routines, all_named(function));
   const auto r =
       std::ranges::find_if(routines, [](const RoutinePtr& f) { return f->input_types().empty(); });
-  const bool builtin =
-      r == routines.end() && name_of(function).name == kSuppressRedundantUpdatesName;
+  Oid builtin = 0;
+  for (const auto& [oid, name] : kBuiltinTriggerFunctions)
+    if (r == routines.end() && name_of(function).name == name) builtin = oid;
   if (r == routines.end() && !builtin)
     return a_.fail(sqlstate::kUndefinedFunction,
                    "function " + dotted(function) + "() does not exist");
   if (!builtin && (*r)->result != oid::kTrigger)
     return a_.fail(sqlstate::kInvalidObjectDefinition,
                    "function " + dotted(function) + " must return type trigger");
-  t.function = builtin ? kSuppressRedundantUpdates : (*r)->oid;
+  t.function = builtin ? builtin : (*r)->oid;
   for (const Node* argument : Nodes(s.args, s.n_args)) t.arguments.push_back(string_of(argument));
   for (const Node* n : Nodes(s.columns, s.n_columns)) {
     const std::string name = string_of(n);

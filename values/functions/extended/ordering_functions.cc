@@ -105,6 +105,20 @@ constexpr FunctionInfo kOrderingFunctions[] = {
     pure(3563, "network_smaller", 869, {869, 869}, chosen<869, std::less<>>),
     pure(4188, "pg_lsn_smaller", 3220, {3220, 3220}, chosen<3220, std::less<>>),
     pure(2796, "tidsmaller", 27, {27, 27}, chosen<27, std::less<>>),
+    pure(3616, "tsvector_lt", 16, {3614, 3614}, ordered<3614, std::less<>>),
+    pure(3617, "tsvector_le", 16, {3614, 3614}, ordered<3614, std::less_equal<>>),
+    pure(3618, "tsvector_eq", 16, {3614, 3614}, ordered<3614, std::equal_to<>>),
+    pure(3619, "tsvector_ne", 16, {3614, 3614}, ordered<3614, std::not_equal_to<>>),
+    pure(3620, "tsvector_ge", 16, {3614, 3614}, ordered<3614, std::greater_equal<>>),
+    pure(3621, "tsvector_gt", 16, {3614, 3614}, ordered<3614, std::greater<>>),
+    pure(3622, "tsvector_cmp", 23, {3614, 3614}, three_way<3614>),
+    pure(3662, "tsquery_lt", 16, {3615, 3615}, ordered<3615, std::less<>>),
+    pure(3663, "tsquery_le", 16, {3615, 3615}, ordered<3615, std::less_equal<>>),
+    pure(3664, "tsquery_eq", 16, {3615, 3615}, ordered<3615, std::equal_to<>>),
+    pure(3665, "tsquery_ne", 16, {3615, 3615}, ordered<3615, std::not_equal_to<>>),
+    pure(3666, "tsquery_ge", 16, {3615, 3615}, ordered<3615, std::greater_equal<>>),
+    pure(3667, "tsquery_gt", 16, {3615, 3615}, ordered<3615, std::greater<>>),
+    pure(3668, "tsquery_cmp", 23, {3615, 3615}, three_way<3615>),
     // clang-format on
 };
 

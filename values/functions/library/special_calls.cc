@@ -146,9 +146,7 @@ std::vector<BuiltinParameter> builtin_parameters(std::string_view function) {
 bool is_unsupported_function(std::string_view name) {
   static const RE2 names(
       "(pg|pgp|txid|lo|brin|gin|binary_upgrade)_.*|lo(read|write)|"
-      ".*ts(vector|query).*|ts_(rank|headline|debug|parse|stat|token|lexize|rewrite|delete|filter)."
-      "*|"
-      "setweight|numnode|querytree|get_current_ts_config|xml.*|xpath(_exists)?|"
+      "xml.*|xpath(_exists)?|"
       "(table|query|cursor|schema|database)_to_xml.*|"
       "hash(int|float|oid|char|bpchar|name|enum|_array|_numeric|_record).*|bt.*cmp|"
       "(float[48]|int[248]|interval)_(accum|avg|combine|regr|sum|var|stddev).*|"

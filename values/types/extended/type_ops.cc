@@ -5,6 +5,7 @@
 #include "fmt/format.h"
 #include "values/types/extension_type.h"
 #include "values/types/scan.h"
+#include "values/types/search/ts_vector.h"
 
 namespace quorate::sql {
 
@@ -25,6 +26,10 @@ const TypeOps* find_type_ops(Oid type) {
       return &kLsnOps;
     case oid::kTid:
       return &kTidOps;
+    case oid::kTsvector:
+      return &kTsvectorOps;
+    case oid::kTsquery:
+      return &kTsqueryOps;
     default:
       break;
   }

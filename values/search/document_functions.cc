@@ -1,0 +1,191 @@
+// Functions that read a text with a parser, a dictionary or a configuration.
+#include "fmt/format.h"
+#include "values/search/calls.h"
+#include "values/search/headline.h"
+#include "values/search/json_document.h"
+#include "values/search/match.h"
+
+namespace quorate::sql::search {
+namespace {
+
+using oid::kJson, oid::kJsonb, oid::kRegconfig, oid::kRegdictionary;
+constexpr Volatility kStable = Volatility::kStable;
+
+// Calls `kFn` with the configuration that the first argument names, or else with the session's.
+template <auto kFn>
+auto with_configuration(EvalContext& context, Args a)
+    -> decltype(kFn(context, std::declval<Configuration&>(), a)) {
+  const bool named = a[0].holds_int();
+  ASSIGN_OR_RETURN(const Oid oid, named ? Result<Oid>(static_cast<Oid>(a[0].as_int()))
+                                        : current_configuration(context));
+  ASSIGN_OR_RETURN(Configuration configuration, Configuration::open(oid, context.io));
+  return kFn(context, configuration, a.subspan(named ? 1 : 0));
+}
+
+template <auto kFn>
+constexpr FunctionInfo configured(Oid oid, std::string_view name, Oid result, TypeList args) {
+  return scalar<with_configuration<kFn>>(oid, name, result, args,
+                                         args[0] == kRegconfig ? Volatility::kImmutable : kStable);
+}
+
+Result<Datum> text_to_vector(EvalContext& context, Configuration& configuration, Args a) {
+  VectorBuilder out;
+  Words(context, configuration).add_to(out, a[0].as_bytes());
+  return out.finish();
+}
+
+Result<Datum> json_to_vector(EvalContext& context, Configuration& configuration, Args a) {
+  return vector_of_json({context, configuration}, a[0].as_bytes(),
+                        a.size() > 1 ? a[1].as_bytes() : "\"string\"");
+}
+
+template <QuerySyntax kSyntax>
+Result<Datum> text_to_query(EvalContext& context, Configuration& configuration, Args a) {
+  return query_of_text(context, configuration, a[0].as_bytes(), kSyntax);
+}
+
+Result<Datum> text_matches_query(EvalContext& context, Configuration& configuration, Args a) {
+  ASSIGN_OR_RETURN(const Datum vector, text_to_vector(context, configuration, a));
+  return Datum::of_bool(matches(TsQuery::open(a[1]), lexemes_of(vector)));
+}
+
+Result<Datum> text_matches_text(EvalContext& context, Configuration& configuration, Args a) {
+  ASSIGN_OR_RETURN(const Datum query,
+                   query_of_text(context, configuration, a[1].as_bytes(), QuerySyntax::kPlain));
+  return text_matches_query(context, configuration, std::array{a[0], query});
+}
+
+template <Oid kType>
+Result<Datum> headline_of(EvalContext& context, Configuration& configuration, Args a) {
+  ASSIGN_OR_RETURN(const HeadlineOptions options,
+                   HeadlineOptions::parse(a.size() > 2 ? a[2].as_bytes() : ""));
+  const TsQuery query = TsQuery::open(a[1]);
+  const auto of = [&](std::string_view text) {
+    return headline({context, configuration}, text, query, options);
+  };
+  if (kType == kText) return Datum::of_bytes(of(a[0].as_bytes()));
+  return with_strings_replaced(a[0].as_bytes(), kType == kJsonb, of);
+}
+
+Result<Datum> session_configuration(EvalContext& context, Args) {
+  ASSIGN_OR_RETURN(const Oid oid, current_configuration(context));
+  return Datum::of_int(oid);
+}
+
+Datum lexeme_array(const Dictionary& dictionary, std::string_view word) {
+  const std::optional<std::string> lexeme = dictionary.lexize(word);
+  if (!lexeme) return {};
+  return Array::of(kText, std::vector(lexeme->empty() ? 0 : 1, Datum::view(*lexeme))).to_datum();
+}
+
+Result<Datum> lexize_word(EvalContext& context, Args a) {
+  ASSIGN_OR_RETURN(const Dictionary dictionary,
+                   Dictionary::open(static_cast<Oid>(a[0].as_int()), context.io));
+  return lexeme_array(dictionary, a[1].as_bytes());
+}
+
+Status check_parser(const Datum& parser) {
+  if (parser.holds_bytes()) return check_parser_name(parser.as_bytes());
+  if (parser.as_int() == kDefaultParser) return {};
+  return not_found(fmt::format("text search parser with OID {} does not exist", parser.as_int()));
+}
+
+constexpr OutColumn kTokenTypeColumns[] = {
+    {"tokid", kInt4}, {"alias", kText}, {"description", kText}};
+
+RowsResult list_token_types(EvalContext&, Args a) {
+  RETURN_IF_ERROR(check_parser(a[0]));
+  std::vector<Datum> out;
+  for (const TokenName& t : token_names())
+    out.insert(out.end(), {Datum::of_int(static_cast<int>(t.type)), Datum::view(t.alias),
+                           Datum::view(t.description)});
+  return rows_of(std::move(out), kTokenTypeColumns);
+}
+
+constexpr OutColumn kTokenColumns[] = {{"tokid", kInt4}, {"token", kText}};
+
+RowsResult list_tokens(EvalContext&, Args a) {
+  RETURN_IF_ERROR(check_parser(a[0]));
+  std::vector<Datum> out;
+  for (Tokenizer tokens(a[1].as_bytes()); const std::optional<Token> t = tokens.next();)
+    out.insert(out.end(), {Datum::of_int(static_cast<int>(t->type)), Datum::of_bytes(t->text)});
+  return rows_of(std::move(out), kTokenColumns);
+}
+
+constexpr Oid kRegdictionaryArray = 3770;
+constexpr OutColumn kDebugColumns[] = {{"alias", kText},
+                                       {"description", kText},
+                                       {"token", kText},
+                                       {"dictionaries", kRegdictionaryArray},
+                                       {"dictionary", kRegdictionary},
+                                       {"lexemes", kTextArray}};
+
+RowsResult explain_tokens(EvalContext&, Configuration& configuration, Args a) {
+  std::vector<Datum> out;
+  for (Tokenizer tokens(a[0].as_bytes()); const std::optional<Token> t = tokens.next();) {
+    std::vector<Datum> asked;
+    Datum answering, lexemes;
+    for (const Oid oid : configuration.dictionaries_for(t->type)) {
+      asked.push_back(Datum::of_int(oid));
+      if (!lexemes.is_null()) continue;
+      lexemes = lexeme_array(configuration.dictionary(oid), t->text);
+      if (!lexemes.is_null()) answering = asked.back();
+    }
+    const TokenName& name = token_names()[static_cast<size_t>(t->type) - 1];
+    out.insert(out.end(),
+               {Datum::view(name.alias), Datum::view(name.description), Datum::of_bytes(t->text),
+                Array::of(kRegdictionary, asked).to_datum(), answering, lexemes});
+  }
+  return rows_of(std::move(out), kDebugColumns);
+}
+
+constexpr FunctionInfo kDocumentFunctions[] = {
+    // clang-format off
+    configured<text_matches_query>(3761, "ts_match_tq", kBool, {kText, kTsquery}),
+    configured<text_matches_text>(3760, "ts_match_tt", kBool, {kText, kText}),
+    configured<headline_of<kText>>(3743, "ts_headline", kText, {kRegconfig, kText, kTsquery, kText}),
+    configured<headline_of<kText>>(3744, "ts_headline", kText, {kRegconfig, kText, kTsquery}),
+    configured<headline_of<kText>>(3754, "ts_headline", kText, {kText, kTsquery, kText}),
+    configured<headline_of<kText>>(3755, "ts_headline", kText, {kText, kTsquery}),
+    configured<headline_of<kJson>>(4205, "ts_headline", kJson, {kRegconfig, kJson, kTsquery, kText}),
+    configured<headline_of<kJson>>(4206, "ts_headline", kJson, {kRegconfig, kJson, kTsquery}),
+    configured<headline_of<kJson>>(4207, "ts_headline", kJson, {kJson, kTsquery, kText}),
+    configured<headline_of<kJson>>(4208, "ts_headline", kJson, {kJson, kTsquery}),
+    configured<json_to_vector>(4215, "json_to_tsvector", kTsvector, {kJson, kJsonb}),
+    configured<json_to_vector>(4216, "json_to_tsvector", kTsvector, {kRegconfig, kJson, kJsonb}),
+    configured<json_to_vector>(4213, "jsonb_to_tsvector", kTsvector, {kJsonb, kJsonb}),
+    configured<json_to_vector>(4214, "jsonb_to_tsvector", kTsvector, {kRegconfig, kJsonb, kJsonb}),
+    configured<text_to_vector>(3745, "to_tsvector", kTsvector, {kRegconfig, kText}),
+    configured<text_to_vector>(3749, "to_tsvector", kTsvector, {kText}),
+    configured<json_to_vector>(4209, "to_tsvector", kTsvector, {kJsonb}),
+    configured<json_to_vector>(4210, "to_tsvector", kTsvector, {kJson}),
+    configured<json_to_vector>(4211, "to_tsvector", kTsvector, {kRegconfig, kJsonb}),
+    configured<json_to_vector>(4212, "to_tsvector", kTsvector, {kRegconfig, kJson}),
+    configured<text_to_query<QuerySyntax::kPhrase>>(5001, "phraseto_tsquery", kTsquery, {kText}),
+    configured<text_to_query<QuerySyntax::kPhrase>>(5006, "phraseto_tsquery", kTsquery, {kRegconfig, kText}),
+    configured<text_to_query<QuerySyntax::kPlain>>(3747, "plainto_tsquery", kTsquery, {kRegconfig, kText}),
+    configured<text_to_query<QuerySyntax::kPlain>>(3751, "plainto_tsquery", kTsquery, {kText}),
+    configured<text_to_query<QuerySyntax::kOperators>>(3746, "to_tsquery", kTsquery, {kRegconfig, kText}),
+    configured<text_to_query<QuerySyntax::kOperators>>(3750, "to_tsquery", kTsquery, {kText}),
+    configured<text_to_query<QuerySyntax::kWeb>>(5007, "websearch_to_tsquery", kTsquery, {kRegconfig, kText}),
+    configured<text_to_query<QuerySyntax::kWeb>>(5009, "websearch_to_tsquery", kTsquery, {kText}),
+    configured<headline_of<kJsonb>>(4201, "ts_headline", kJsonb, {kRegconfig, kJsonb, kTsquery, kText}),
+    configured<headline_of<kJsonb>>(4202, "ts_headline", kJsonb, {kRegconfig, kJsonb, kTsquery}),
+    configured<headline_of<kJsonb>>(4203, "ts_headline", kJsonb, {kJsonb, kTsquery, kText}),
+    configured<headline_of<kJsonb>>(4204, "ts_headline", kJsonb, {kJsonb, kTsquery}),
+    scalar<session_configuration>(3759, "get_current_ts_config", kRegconfig, {}, kStable),
+    scalar<lexize_word>(3723, "ts_lexize", kTextArray, {kRegdictionary, kText}),
+    table<list_token_types>(3713, "ts_token_type", kTokenTypeColumns, {oid::kOid}),
+    table<list_token_types>(3714, "ts_token_type", kTokenTypeColumns, {kText}, kStable),
+    table<list_tokens>(3715, "ts_parse", kTokenColumns, {oid::kOid, kText}),
+    table<list_tokens>(3716, "ts_parse", kTokenColumns, {kText, kText}, kStable),
+    table<with_configuration<explain_tokens>>(6183, "ts_debug", kDebugColumns, {kRegconfig, kText}, kStable),
+    table<with_configuration<explain_tokens>>(6184, "ts_debug", kDebugColumns, {kText}, kStable),
+    // clang-format on
+};
+
+}  // namespace
+
+std::span<const FunctionInfo> document_functions() { return kDocumentFunctions; }
+
+}  // namespace quorate::sql::search
