@@ -63,6 +63,12 @@ def real_faults() -> Iterator[Job]:
               RELEASE)
 
 
+def applications() -> Iterator[Job]:
+    for path in sorted(set(glob.glob("tests/apps/*.sh")) - {"tests/apps/run.sh"}):
+        name = path.removeprefix("tests/apps/").removesuffix(".sh")
+        yield Job(f"app/{name}", f"tests/apps/run.sh 3 {name}", (path, *SQL), RELEASE)
+
+
 def upgrades() -> Iterator[Job]:
     released = Job("build/released", "tests/soak/build_released.sh build/released", ("tests/stored/",), RELEASE,
                    alone=True, resumes=True)
@@ -132,6 +138,6 @@ def presets() -> Iterator[Job]:
 
 def all_jobs() -> list[Job]:
     """Needs RELEASE, which knows the workloads and the tests."""
-    families = (comparisons, simulations, real_faults, upgrades, slow_tests, sanitized_tests, planted_bugs, fuzzers,
-                presets)
+    families = (comparisons, simulations, real_faults, applications, upgrades, slow_tests, sanitized_tests,
+                planted_bugs, fuzzers, presets)
     return [job for family in families for job in family()]
