@@ -299,7 +299,7 @@ Task<Result<RowSet>> TransactionImpl::get(std::vector<Bytes> keys, ReadOptions o
   if (any_in_index_form(keys)) return get_interleaved(this, std::move(keys), options);
   if (options.scope == LockScope::kExtent) {
     if (extent_locks_ >= kExtentLocksMax) options.wait = WaitPolicy::kPass;
-    extent_locks_ += keys.size();
+    if (takes_lock(options)) extent_locks_ += keys.size();
   }
   return get_stored(std::move(keys), options);
 }
@@ -691,8 +691,11 @@ Status TransactionImpl::take_scan(const ScanOptions& options, KeySpan covered, T
   }
   std::optional<KeySpan> cut;
   if (buffer_.overlaps(covered)) {
+    const bool few =
+        options.tests != nullptr && options.rows_max != 0;  // it skips ahead afterwards
+    const size_t wanted = few ? options.rows_max : limits::kScanRowsMax;
     rows = buffer_.merge(rows, covered, options.reverse, options.keys_only, buffer_.statement(),
-                         std::max(rows.size(), limits::kScanRowsMax), &cut);
+                         std::max(rows.size(), wanted), &cut);
   }
   // What is left: from the cut, from where the range stopped, or from the next range on.
   if (rest != &options.span) *rest = options.span;

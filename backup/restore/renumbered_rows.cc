@@ -3,6 +3,7 @@
 #include <numeric>
 
 #include "range/keys.h"
+#include "sql/catalog/extent_index.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/stored_names.h"
@@ -153,8 +154,15 @@ Status RenumberedRows::translate_entry(size_t index, BytesView key, BytesView va
   return codec_->encode_index(index, row, &out->key, &out->value);
 }
 
-Status RenumberedRows::translate_term(size_t index, BytesView key, Entry* out) const {
-  *out = {Bytes(key.substr(0, sql::gin_prefix(*table_, index, 0).size())), Bytes(sql::kGinValue)};
+// Of an entry in which only the primary key at its end can change.
+Status RenumberedRows::translate_term(size_t index, BytesView key, BytesView value,
+                                      Entry* out) const {
+  size_t kept = sql::gin_prefix(*table_, index, 0).size();
+  if (const sql::IndexDescriptor& d = table_->indexes[index]; sql::has_extents(d)) {
+    ASSIGN_OR_RETURN(const BytesView tail, sql::ExtentIndex(*table_, d).primary_columns(key));
+    kept = key.size() - tail.size();
+  }
+  *out = {Bytes(key.substr(0, kept)), Bytes(value)};
   std::vector<Datum> row(codec_->row_width());
   RETURN_IF_ERROR(decode_row_key(key.substr(out->key.size()), &row));
   renumber_columns(&row);
@@ -177,10 +185,10 @@ Result<std::vector<RenumberedRows::Entry>> RenumberedRows::translate(BytesView k
   std::vector<Entry> out;
   if (index == 0) {
     RETURN_IF_ERROR(translate_row(key, value, &out));
-  } else if (!sql::is_gin(*found)) {
+  } else if (sql::is_btree(*found)) {
     RETURN_IF_ERROR(translate_entry(index, key, value, &out.emplace_back()));
   } else if (std::ranges::count(derived_, index) == 0) {
-    RETURN_IF_ERROR(translate_term(index, key, &out.emplace_back()));
+    RETURN_IF_ERROR(translate_term(index, key, value, &out.emplace_back()));
   }
   return out;
 }

@@ -30,7 +30,7 @@ void make_bare(sql::TableDescriptor* table) {
     column.identity = sql::Identity::kNone;
   }
   std::erase_if(table->indexes,
-                [](const auto& i) { return i.has_expressions() || sql::is_gin(i); });
+                [](const auto& i) { return i.has_expressions() || !sql::is_btree(i); });
   table->checks.clear();
   table->foreign_keys.clear();
   table->referenced_by.clear();

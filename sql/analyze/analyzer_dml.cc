@@ -431,6 +431,9 @@ Status Analyzer::on_conflict(const PgQuery__OnConflictClause& c) {
   }
   out.refusal = check_arbiters_immediate(*context_.catalog, target_table(), out.arbiters);
   if (out.do_nothing) return {};
+  if (!out.arbiters.empty() && target_table().indexes[out.arbiters[0]].excludes())
+    return fail(sqlstate::kWrongObjectType,
+                "ON CONFLICT DO UPDATE not supported with exclusion constraints");
   TablePtr table = q.relations[q.target].table;
   Relation r;
   r.kind = Relation::Kind::kTable;

@@ -36,6 +36,8 @@ Result<StatementBody> analyze_own(SplitAtSyntax s, const Node& stand_in, Analyze
     return a.unsupported(verb + " of a partitioned table")
         .with_hint(s.unsplit ? "Unsplit its partitions." : "Split its partitions.");
   const IndexDescriptor& index = out.table->indexes[out.index];
+  if (has_extents(index))
+    return a.unsupported(verb + " of a GiST index or an exclusion constraint");
   if (is_gin(index)) return a.unsupported(verb + " of a GIN index");
   Query q;
   ScopeGuard scope(a, &q);

@@ -14,11 +14,17 @@
 namespace quorate::sql {
 
 bool has_inverted_class(const IndexDescriptor& index);
-// Whether the index has this layout, whatever method it declares. Others are B-trees.
+bool has_extent_class(const IndexDescriptor& index);
+// An index has one of three layouts, whatever method it declares. For this one see extent_index.h.
+inline bool has_extents(const IndexDescriptor& index) {
+  return index.excludes() || (!index.columns.empty() && index.columns[0].operator_class != 0 &&
+                              has_extent_class(index));
+}
 inline bool is_gin(const IndexDescriptor& index) {
   return !index.columns.empty() && index.columns[0].operator_class != 0 &&
-         has_inverted_class(index);
+         has_inverted_class(index) && !has_extents(index);
 }
+inline bool is_btree(const IndexDescriptor& index) { return !is_gin(index) && !has_extents(index); }
 
 using GinTerms = Terms;  // sorted, distinct
 

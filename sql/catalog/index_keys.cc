@@ -71,7 +71,7 @@ Bytes in_other_index(BytesView key, IndexId index) {
 
 Bytes index_prefix(const TableDescriptor& table, const IndexDescriptor& index) {
   const uint32_t group = interleave_group(table);
-  if (group == 0 || is_gin(index) || index.columns[0].descending ||
+  if (group == 0 || !is_btree(index) || index.columns[0].descending ||
       index.columns[0].column != prefix_column(table)->id)
     return range::keys::index_prefix(table.storage, index.id);
   return range::keys::interleaved_index_prefix(table.storage, index.id, group);

@@ -32,6 +32,7 @@
 #include "base/work_meter.h"
 #include "range/row_view.h"
 #include "sql/catalog/expression_text.h"
+#include "sql/catalog/extent_index.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/key_limit.h"
 #include "sql/catalog/missing_value.h"
@@ -67,6 +68,7 @@ struct IndexLayout {
   std::vector<bool> in_value;     // by row position: whether `extra` has it
   bool unique = false, nulls_distinct = true;
   std::string name;
+  std::shared_ptr<const ExtentIndex> extents;  // if set, it gives back no column
 
   // With room for columns of integers, so that most keys are allocated once.
   void begin_key(Bytes* key) const {
@@ -120,6 +122,7 @@ class RowCodecImpl final : public RowCodec {
                       Bytes* value) const override {
     DCHECK(index > 0 && row.size() == indexes_[index].ordinal.size());
     const IndexLayout& layout = indexes_[index];
+    if (layout.extents) return encode_extents(layout, row, key, value);
     layout.begin_key(key);
     bool has_null = append_key(layout, row, *key);
     if (!layout.unique || (has_null && layout.nulls_distinct)) append_key(indexes_[0], row, *key);
@@ -180,6 +183,7 @@ class RowCodecImpl final : public RowCodec {
   Status decode_index(size_t index, BytesView key, BytesView value,
                       std::span<const uint32_t> wanted, std::span<Datum> row) const override {
     const IndexLayout& layout = indexes_[index];
+    if (layout.extents) return corrupt_key(layout);
     uint32_t own = 0, of_primary = 0;
     bool extra = false;
     for (uint32_t position : wanted) {
@@ -204,6 +208,7 @@ class RowCodecImpl final : public RowCodec {
 
   bool index_covers(size_t index, std::span<const uint32_t> wanted) const override {
     if (index == 0) return true;
+    if (indexes_[index].extents) return false;
     for (uint32_t position : wanted) {
       if (position == xmin_position(*table_)) return false;
       if (indexes_[index].ordinal[position] != kNowhere || indexes_[index].in_value[position])
@@ -245,8 +250,18 @@ class RowCodecImpl final : public RowCodec {
   }
 
  private:
+  Status encode_extents(const IndexLayout& layout, std::span<const Datum> row, Bytes* key,
+                        Bytes* value) const {
+    absl::InlinedVector<Datum, 4> values;
+    for (const KeyColumn& c : layout.columns) values.push_back(row[c.position]);
+    layout.extents->encode(values, key, value);
+    append_key(indexes_[0], row, *key);
+    return check_key_size(*key);
+  }
+
   IndexLayout layout(const IndexDescriptor& index) const {
     IndexLayout out;
+    if (has_extents(index)) out.extents = std::make_shared<ExtentIndex>(*table_, index);
     out.name = index.name.empty() ? table_->name : index.name;
     out.prefix = index_prefix(*table_, index);
     out.unique = index.unique;
@@ -401,6 +416,10 @@ class RowCodecImpl final : public RowCodec {
   // The primary key's columns within a secondary entry.
   static Status primary_tail(const IndexLayout& layout, BytesView key, BytesView value,
                              BytesView* tail) {
+    if (layout.extents) {
+      ASSIGN_OR_RETURN(*tail, layout.extents->primary_columns(key));
+      return {};
+    }
     if (layout.unique) {
       uint64_t size = 0;
       if (value.empty() || value.front() != kIndexFormat) return corrupt_key(layout);

@@ -3,6 +3,7 @@
 #include "runtime/sync.h"
 #include "sql/catalog/partition.h"
 #include "sql/exec/deferrable_keys.h"
+#include "sql/exec/exclusion_checks.h"
 #include "sql/exec/foreign_keys.h"
 #include "sql/exec/referring_rows.h"
 #include "sql/exec/routines.h"
@@ -190,9 +191,15 @@ runtime::Task<Status> DeferredChecks::run_unique(const std::vector<size_t>* grou
   std::vector<Bytes> prefixes;
   for (size_t i : *group) prefixes.push_back(checks_[i].key);
   const auto codec = tables->codec(table);
-  runtime::Task<Status> check = check_unique_prefixes(
-      context, codec.get(), static_cast<size_t>(index - table->indexes.begin()),
-      tables->catalog->schema(table->schema)->name, std::move(prefixes));
+  const auto at = static_cast<size_t>(index - table->indexes.begin());
+  const std::string schema = tables->catalog->schema(table->schema)->name;
+  if (index->excludes()) {
+    CO_ASSIGN_OR_RETURN(const auto expressions, TableExpressions::compile(table, tables->catalog));
+    const Exclusion exclusion(*codec, expressions, at, context->eval);
+    co_return co_await check_exclusion(context, &exclusion, &schema, std::move(prefixes));
+  }
+  runtime::Task<Status> check =
+      check_unique_prefixes(context, codec.get(), at, schema, std::move(prefixes));
   co_return co_await check;
 }
 

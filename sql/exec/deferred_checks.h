@@ -16,7 +16,7 @@ class DeferredChecks {
     kChild,  // of a foreign key: which was written
     kParent,
     kNulls,   // MATCH FULL: a child has some nulls; the key is its row's
-    kUnique,  // the key is a unique_prefix()
+    kUnique,  // the key is a unique_prefix(), or for an exclusion constraint the row's
     kTrigger
   };
   struct Modes {

@@ -3,6 +3,7 @@
 #include "range/large_gets.h"
 #include "sql/catalog/stored_table.h"
 #include "sql/exec/count_usage.h"
+#include "sql/exec/extent_search.h"
 #include "sql/exec/gin_search.h"
 #include "sql/exec/index_span.h"
 #include "sql/exec/operator.h"
@@ -54,9 +55,9 @@ class TableScan : public Operator {
     while (out->rows() == 0) {
       if (chunk_ == nullptr || position_ >= chunk_->size()) {
         if (done_ && unfetched_.empty()) co_return Status();
-        runtime::Task<Status> read = !unfetched_.empty() ? fetch()
-                                     : search_           ? search_chunk()
-                                                         : read_chunk();
+        runtime::Task<Status> read = !unfetched_.empty()   ? fetch()
+                                     : search_ || extents_ ? search_chunk()
+                                                           : read_chunk();
         CO_RETURN_IF_ERROR(co_await read);
         if (tired(kChunkCost)) CO_RETURN_IF_ERROR(co_await breathe());
         continue;
@@ -90,6 +91,11 @@ class TableScan : public Operator {
   }
 
   Status open_search(const Frame& f) {
+    if (has_extents(node_.table->indexes[index_])) {
+      ASSIGN_OR_RETURN(extents_, ExtentSearch::open(node_, f));
+      done_ = extents_->done();
+      return Status();
+    }
     done_ = false;
     search_ = std::make_unique<GinSearch>(node_, context_);
     return search_->open(f);
@@ -173,9 +179,13 @@ class TableScan : public Operator {
   runtime::Task<Status> search_chunk() {
     CO_RETURN_IF_ERROR(context_.cancel.status());
     std::vector<Bytes> keys;
-    CO_RETURN_IF_ERROR(co_await search_->next(chunk_rows_, &keys));
+    if (extents_) {
+      CO_ASSIGN_OR_RETURN(keys, co_await extents_->next(context_.txn));
+    } else {
+      CO_RETURN_IF_ERROR(co_await search_->next(chunk_rows_, &keys));
+    }
     count_scanned(context_, keys.size());
-    done_ = keys.size() < chunk_rows_;
+    done_ = extents_ ? extents_->done() : keys.size() < chunk_rows_;
     chunk_rows_ = std::min(chunk_rows_ * 4, kFirstChunk);
     position_ = 0;
     if (try_fetch(keys)) co_return Status();
@@ -258,6 +268,7 @@ class TableScan : public Operator {
   txn::ScanOptions scan_;       // of what is still to be read
   std::vector<KeySpan> later_;  // the next one last
   std::unique_ptr<GinSearch> search_;
+  std::unique_ptr<ExtentSearch> extents_;
   std::unique_ptr<StoredTable> stored_;
   PartialSink* sink_ = nullptr;
   size_t index_ = 0;

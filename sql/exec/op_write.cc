@@ -250,6 +250,10 @@ class Insert : public WriteOperator {
   // True when the row met another one and ON CONFLICT has dealt with it.
   runtime::Task<Result<bool>> settle_conflict(NewRow& row) {
     const PlanNode::Conflict& on = *node_.conflict;
+    if (on.do_nothing && writer_.has_exclusions() && taken_arbiter(row) == nullptr) {
+      CO_ASSIGN_OR_RETURN(const bool excluded, co_await writer_.is_excluded(&row, on.arbiters));
+      if (excluded) co_return true;
+    }
     bool waited = on.do_nothing;  // for the writers of the rows that have its keys
     range::RowSet existing;
     for (int n = 0; n < kProbesMax; ++n) {

@@ -238,10 +238,12 @@ Status RowWriter::insert(const NewRow& row) {
   RETURN_IF_ERROR(write_gin({}, {row.entries[0].key, row.values}));
   if (triggers_) RETURN_IF_ERROR(after_row(TriggerEvent::kInsert, {}, row.values));
   RETURN_IF_ERROR(note_deferrable_keys(row.values, {}));
+  if (exclusions_) RETURN_IF_ERROR(exclusions_->note(row.entries[0].key));
   return note_references({}, {row.entries[0].key, row.values});
 }
 
 Status RowWriter::load(const NewRow& row) {
+  has_loaded_ = true;
   if (write_.partitions) return insert_routed(row, true);
   count_write(context_, *write_.table, Use::kInserted);
   for (const IndexEntry& e : row.entries) {
@@ -250,6 +252,7 @@ Status RowWriter::load(const NewRow& row) {
   }
   RETURN_IF_ERROR(write_gin({}, {row.entries[0].key, row.values}, nullptr, true));
   RETURN_IF_ERROR(note_deferrable_keys(row.values, {}));
+  if (exclusions_) RETURN_IF_ERROR(exclusions_->note(row.entries[0].key));
   return note_references({}, {row.entries[0].key, row.values});
 }
 
@@ -274,6 +277,7 @@ runtime::Task<Status> RowWriter::relieve() {
   constexpr size_t kParentsMax = 8192;
   Status s = co_await context_.txn->relieve();
   if (s.code() == StatusCode::kAlreadyExists) co_return taken_error();
+  if (s.ok() && any_exclusions_) s = co_await check_exclusions();
   size_t pending = parents_.size();
   for (const RowWriter* writer : writers_) pending += writer->parents_.size();
   if (!s.ok() || pending < kParentsMax || !may_load()) co_return s;
@@ -419,6 +423,10 @@ runtime::Task<Status> RowWriter::update_row(std::span<const Datum> old,
   CO_RETURN_IF_ERROR(
       write_gin({before[0].key, old}, {updated->entries[0].key, updated->values}, &differs));
   CO_RETURN_IF_ERROR(note_deferrable_keys(updated->values, old));
+  if (exclusions_) {
+    CO_RETURN_IF_ERROR(exclusions_->note(updated->entries[0].key, &differs));
+    CO_RETURN_IF_ERROR(co_await exclusions_->run(false));
+  }
   CO_RETURN_IF_ERROR(
       note_references({before[0].key, old}, {updated->entries[0].key, updated->values}));
   co_return note_children(old, &updated->values);
@@ -457,7 +465,7 @@ Status RowWriter::note_deferrable_keys(std::span<const Datum> row, std::span<con
   const TableDescriptor& table = *write_.table;
   for (size_t i = 1; i < table.indexes.size(); ++i) {
     const IndexDescriptor& index = table.indexes[i];
-    if (index.deferrable == Deferrable::kNo) continue;
+    if (index.deferrable == Deferrable::kNo || index.excludes()) continue;
     const auto stays = [&](uint32_t c) { return same(c, row[c], old[c]); };
     if (!old.empty() && std::ranges::all_of(write_.expressions.columns_read(i), stays)) continue;
     ASSIGN_OR_RETURN(Bytes prefix, unique_prefix(*write_.codec, i, row));
@@ -517,6 +525,7 @@ runtime::Task<Status> RowWriter::finish(std::span<RowWriter* const> later_parts)
       RowWriter& w = part->writer_at(i);
       if (!w.parents_.empty()) CO_RETURN_IF_ERROR(co_await w.check_parents());
       if (!w.unique_prefixes_.empty()) CO_RETURN_IF_ERROR(co_await w.check_deferrable_keys());
+      if (w.exclusions_) CO_RETURN_IF_ERROR(co_await w.exclusions_->run(true));
     }
     part->finishing_ = false;
   }

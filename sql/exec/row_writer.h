@@ -10,6 +10,7 @@
 #include <absl/container/btree_set.h>
 #include <absl/container/flat_hash_set.h>
 
+#include "sql/exec/exclusion_checks.h"
 #include "sql/exec/execution.h"
 #include "sql/exec/foreign_keys.h"
 #include "sql/exec/referring_rows.h"
@@ -71,6 +72,9 @@ class RowWriter {
   // ON CONFLICT DO NOTHING, before probe(): removes the rows whose key in one of these indexes (none:
   // in any) is taken. Waits for the writers of those keys' rows, and locks nothing (taken_keys.cc).
   runtime::Task<Status> skip_taken(std::vector<NewRow>* rows, std::span<const uint32_t> arbiters);
+  // The same for one row and exclusion constraints, right before insert(). True: it is to be skipped.
+  runtime::Task<Result<bool>> is_excluded(const NewRow* row, std::span<const uint32_t> arbiters);
+  bool has_exclusions() const { return top().any_exclusions_; }
   // After probe(); 23505 where a key is taken.
   Status insert(const NewRow& row);
   // The same for a row of a statement that writes many, and reads none of them: neither probed nor
@@ -177,6 +181,7 @@ class RowWriter {
                       const std::vector<bool>* differs, std::vector<IndexEntry>* entries) const;
   Status note_deferrable_keys(std::span<const Datum> row, std::span<const Datum> old);
   runtime::Task<Status> check_deferrable_keys();
+  runtime::Task<Status> check_exclusions();
   bool same(size_t column, const Datum& a, const Datum& b) const;
 
   // --- key_actions.cc ---
@@ -244,6 +249,9 @@ class RowWriter {
   std::unique_ptr<TableTriggers> triggers_;               // where the statement calls routines
   uint64_t writers_seen_ = 0;                             // see Routines::writers
   std::map<size_t, std::vector<Bytes>> unique_prefixes_;  // to be checked, by index
+  const std::unique_ptr<ExclusionChecks> exclusions_ = ExclusionChecks::of(write_, context_);
+  bool any_exclusions_ = false;  // among the statement's writers
+  bool has_loaded_ = false;
   std::vector<PendingParent> parents_;
   CheckedRows own_checked_rows_;
   CheckedRows* checked_rows_ = &own_checked_rows_;

@@ -135,4 +135,27 @@ runtime::Task<Status> RowWriter::skip_taken(std::vector<NewRow>* rows,
   co_return Status();
 }
 
+runtime::Task<Result<bool>> RowWriter::is_excluded(const NewRow* row,
+                                                   std::span<const uint32_t> arbiters) {
+  const Bytes* const key = &row->entries[0].key;
+  if (exclusions_) co_return co_await exclusions_->excludes(key, row->values, arbiters);
+  if (!write_.partitions || !arbiters.empty()) co_return false;
+  const RowWriter* const holder = holder_of(row->values);
+  if (!holder->exclusions_) co_return false;
+  const std::vector<Datum> stored = holder->leaf_->to_leaf(row->values);
+  co_return co_await holder->exclusions_->excludes(key, stored, arbiters);
+}
+
+// Loaded rows can be read only once they are sent, so they are checked many at a time.
+runtime::Task<Status> RowWriter::check_exclusions() {
+  for (size_t i = 0; i <= writers_.size(); ++i) {
+    ExclusionChecks* const checks = writer_at(i).exclusions_.get();
+    if (checks == nullptr || (has_loaded_ && !checks->is_full())) continue;
+    const Status settled = co_await context_.txn->settle();
+    CO_RETURN_IF_ERROR(settled.code() == StatusCode::kAlreadyExists ? taken_error() : settled);
+    CO_RETURN_IF_ERROR(co_await checks->run(false));
+  }
+  co_return Status();
+}
+
 }  // namespace quorate::sql

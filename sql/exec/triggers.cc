@@ -180,6 +180,7 @@ static Oid counted_as(const TableWrite& write) {
 
 RowWriter::RowWriter(const TableWrite& write, ExecContext& context, RowWriter* top)
     : write_(write), context_(context), top_(top) {
+  if (exclusions_) this->top().any_exclusions_ = true;
   Routines* const routines = context.routines;
   if (routines == nullptr) return;
   const bool counted = top != nullptr && counted_as(top->write_) == counted_as(write);

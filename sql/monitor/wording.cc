@@ -75,7 +75,7 @@ std::string RowNames::row(BytesView key) const {
   BytesView rest = p.values;
   const std::string name = relation(key);
   if (p.index == nullptr) return "a row of " + name;
-  if (p.values.empty()) return name;
+  if (p.values.empty() || has_extents(*p.index)) return name;
   std::string values;
   for (const IndexColumn& c : p.index->columns) {
     if (!rights_.reads_all_of(*p.table, c.column)) return "a row of " + name;

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/extent_index.h"
 #include "sql/plan/cost.h"
 #include "values/types/array.h"
 #include "values/types/collation.h"
@@ -239,6 +240,58 @@ AccessPath search_over(const TableDescriptor& table, size_t number, double table
   return path;
 }
 
+// The key's columns narrow what is read up to the first that is not equal to a value. The entries
+// then tell which rows to fetch.
+AccessPath search_extents(const TableDescriptor& table, size_t number, double table_rows,
+                          const std::vector<ColumnCondition>& conditions, const PathWish& wish) {
+  constexpr double kEntryCost = 0.5;
+  AccessPath path;
+  path.index = number;
+  double read = table_rows * (table.indexes[number].partial() ? 0.1 : 1);
+  path.rows = read;
+  for (const ColumnCondition& c : conditions) {
+    if (c.column < expression_column(number, 0) || c.column >= expression_column(number + 1, 0))
+      continue;
+    path.searches.push_back(&c);
+    path.rows = std::max(1.0, path.rows * c.share);
+  }
+  const ExtentIndex layout(table, table.indexes[number]);
+  for (const size_t key : layout.key_columns()) {
+    const auto c =
+        std::ranges::find(conditions, expression_column(number, key), &ColumnCondition::column);
+    if (c != conditions.end()) read *= c->share;
+    if (c == conditions.end() || c->kind != ComparisonKind::kEqual) break;
+  }
+  path.cost = path_cost(path, table_rows, conditions, wish) + kEntryCost * read;
+  return path;
+}
+
+// Reads `conjunct` as a search in one column of an index of extents.
+std::optional<ColumnCondition> extent_condition(
+    const Expr& conjunct, const ExtentIndex& layout, size_t column,
+    const std::function<std::optional<uint32_t>(const Expr&)>& key_of,
+    const std::function<bool(const Expr&)>& usable) {
+  if (layout.kind(column) == ExtentKind::kNone) {
+    std::optional<ColumnCondition> c = key_condition(conjunct, key_of, usable);
+    if (c) c->search = SearchOperator{"", c->kind};
+    return c && layout.answers(column, *c->search) ? c : std::nullopt;
+  }
+  if (conjunct.kind != ExprKind::kCall || conjunct.op == nullptr || conjunct.args.size() != 2)
+    return std::nullopt;
+  for (int side = 0; side < 2; ++side) {
+    const OperatorInfo* op = find_operator(side == 0 ? conjunct.op->oid : conjunct.op->commutator);
+    const std::optional<uint32_t> key = key_of(*conjunct.args[side]);
+    const Expr& operand = *conjunct.args[1 - side];
+    if (op == nullptr || !key || !usable(operand)) continue;
+    const SearchOperator search{op->name, ComparisonKind::kNone,
+                                op->right == oid::kAnyElement ? operand.type.oid : op->right};
+    if (layout.answers(column, search))
+      return ColumnCondition{
+          .conjunct = &conjunct, .column = *key, .value = &operand, .search = search};
+  }
+  return std::nullopt;
+}
+
 // Reads `conjunct` as a search in one column of an inverted index.
 std::optional<ColumnCondition> search_condition(
     const Expr& conjunct, const IndexClass& index_class,
@@ -432,7 +485,7 @@ Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
       ExprPtr key;
       if (column.column == 0) {
         ASSIGN_OR_RETURN(key, bind_stored(column.expression_sql, table, catalog));
-      } else if (is_gin(index)) {
+      } else if (!is_btree(index)) {
         key = make_column(0, position(*table, column.column), table->column(column.column)->type);
       } else {
         continue;
@@ -443,9 +496,10 @@ Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
         return expression_column(i, k);
       };
       for (const Expr* e : conjuncts) {
-        const auto c = is_gin(index)
-                           ? search_condition(*e, *class_of(*table, column), key_of, usable)
-                           : key_condition(*e, key_of, usable, true);
+        const auto c =
+            has_extents(index) ? extent_condition(*e, ExtentIndex(*table, index), k, key_of, usable)
+            : is_gin(index)    ? search_condition(*e, *class_of(*table, column), key_of, usable)
+                               : key_condition(*e, key_of, usable, true);
         if (c) out.conditions.push_back(*c);
       }
     }
@@ -460,10 +514,12 @@ AccessPath choose_path(const TableDescriptor& table, const RowCodec& codec, doub
   for (size_t i = 1; i < table.indexes.size(); ++i) {
     if (table.indexes[i].state != SchemaState::kPublic) continue;
     if (table.indexes[i].partial() && !wish.implied.contains(i)) continue;
-    const bool gin = is_gin(table.indexes[i]);
-    AccessPath path = gin ? search_over(table, i, table_rows, conditions, wish)
-                          : path_over(table, codec, i, table_rows, conditions, wish);
-    if (gin && path.searches.empty()) continue;
+    const bool searched = !is_btree(table.indexes[i]);
+    AccessPath path = has_extents(table.indexes[i])
+                          ? search_extents(table, i, table_rows, conditions, wish)
+                      : searched ? search_over(table, i, table_rows, conditions, wish)
+                                 : path_over(table, codec, i, table_rows, conditions, wish);
+    if (searched && path.searches.empty()) continue;
     // One row for certain is better than one by an estimate.
     if (std::pair(!path.unique, path.cost) < std::pair(!best.unique, best.cost))
       best = std::move(path);

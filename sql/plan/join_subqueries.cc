@@ -232,7 +232,7 @@ bool is_indexed(const Query& q, const Expr& key) {
     return false;
   const TableDescriptor& table = *q.relations[key.relation].table;
   return std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& i) {
-    return i.state == SchemaState::kPublic && !i.partial() && !is_gin(i) &&
+    return i.state == SchemaState::kPublic && !i.partial() && is_btree(i) &&
            key.index < table.columns.size() && i.columns[0].column == table.columns[key.index].id;
   });
 }

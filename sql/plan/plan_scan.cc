@@ -152,7 +152,7 @@ Result<QueryPlanner::TablePath> QueryPlanner::best_path(uint32_t relation,
   }
   out.path = choose_path(*table, *codec, rows, out.conditions, wish);
   const auto needs_match = [](const IndexDescriptor& i) {
-    return i.has_expressions() || is_gin(i);
+    return i.has_expressions() || !is_btree(i);
   };
   if (!out.path.unique && std::ranges::any_of(table->indexes, needs_match)) {
     ASSIGN_OR_RETURN(IndexMatches found,
@@ -173,7 +173,7 @@ void QueryPlanner::note_params(uint32_t relation, const TablePath& found) {
   const TableDescriptor& table = *estimator_.table(relation);
   const auto leads_index = [&](const ColumnCondition& c) {
     const auto leads = [&](const IndexDescriptor& index) {
-      return c.column < table.columns.size() && !is_gin(index) &&
+      return c.column < table.columns.size() && is_btree(index) &&
              index.columns[0].column == table.columns[c.column].id;
     };
     return !leads(table.indexes[0]) && std::ranges::any_of(table.indexes, leads);

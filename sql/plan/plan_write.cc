@@ -115,7 +115,7 @@ ChildStep child_step(const TableDescriptor& parent, TablePtr child, const Foreig
   for (size_t i = 0; i < child->indexes.size() && !step.index; ++i) {
     const IndexDescriptor& index = child->indexes[i];
     if (index.state != SchemaState::kPublic || index.columns.size() < fk.columns.size()) continue;
-    if (index.partial() || is_gin(index)) continue;
+    if (index.partial() || !is_btree(index)) continue;
     std::vector<ColumnId> prefix;
     for (size_t k = 0; k < fk.columns.size(); ++k) prefix.push_back(index.columns[k].column);
     if (std::is_permutation(prefix.begin(), prefix.end(), fk.columns.begin())) {

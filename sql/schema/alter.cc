@@ -402,6 +402,10 @@ class Alteration {
       return ddl_error(sqlstate::kFeatureNotSupported,
                        "cannot alter type of column \"" + a.column + "\" twice");
     ASSIGN_OR_RETURN(CompiledExpr value, set_column_type(w_, c_, old_, a, at, &t_));
+    // The same value may have another entry under another type.
+    if (stored_as(a.type.oid) != stored_as(old_->columns[at].type.oid) &&
+        std::ranges::any_of(t_.indexes, has_extents))
+      rewrite();
     if (!value.valid()) return {};
     converted_.emplace_back(static_cast<uint32_t>(at), std::move(value));
     not_null_.push_back(at);

@@ -7,6 +7,7 @@
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/key_limit.h"
 #include "sql/exec/deferrable_keys.h"
+#include "sql/exec/exclusion.h"
 #include "sql/exec/routines.h"
 #include "sql/schema/reference_proof.h"
 
@@ -91,12 +92,28 @@ class Backfiller {
   // After settle(): the entries of deferrable keys were written unchecked.
   Task<Status> prove_deferrable_keys(txn::Transaction* txn) {
     for (size_t index : job_->indexes) {
-      if (job_->to->indexes[index].deferrable == Deferrable::kNo) continue;
+      const IndexDescriptor& d = job_->to->indexes[index];
+      if (d.deferrable == Deferrable::kNo || d.excludes()) continue;
       txn->begin_statement();
       KeySpan all = KeySpan::prefix(index_prefix(*job_->to, job_->to->indexes[index]));
       CO_ASSIGN_OR_RETURN(const auto twice,
                           co_await find_duplicate(txn, to_.get(), index, std::move(all)));
       if (twice) co_return taken(twice->first, twice->second);
+    }
+    co_return Status();
+  }
+  // Likewise.
+  Task<Status> prove_exclusions(txn::Transaction* txn, runtime::CancelToken cancel) {
+    for (size_t index : job_->indexes) {
+      if (!job_->to->indexes[index].excludes()) continue;
+      txn->begin_statement();
+      const Exclusion exclusion(*to_, job_->expressions, index, context(), routines_);
+      for (ExclusionSweep sweep(exclusion); !sweep.done();) {
+        CO_RETURN_IF_ERROR(cancel.status());
+        CO_ASSIGN_OR_RETURN(const auto found, co_await sweep.next(txn));
+        if (!found.empty())
+          co_return exclusion.violation(job_->schema, found[0].first, found[0].second, true);
+      }
     }
     co_return Status();
   }
@@ -416,6 +433,7 @@ Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> job, txn:
   }
   if (txn != nullptr) CO_RETURN_IF_ERROR(co_await work.settle(txn));
   if (txn != nullptr) CO_RETURN_IF_ERROR(co_await work.prove_deferrable_keys(txn));
+  if (txn != nullptr) CO_RETURN_IF_ERROR(co_await work.prove_exclusions(txn, cancel));
   co_return work.rows();
 } catch (const Refusal& refusal) {
   co_return refusal.status();  // so that the change is undone as after any other error

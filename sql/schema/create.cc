@@ -4,6 +4,7 @@
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/exclusion.h"
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/tablespaces.h"
 #include "sql/schema/temporary.h"
@@ -24,6 +25,23 @@ std::string joined(const std::vector<std::string>& names) {
   std::string out;
   for (const auto& n : names) out += (out.empty() ? "" : "_") + n;
   return out;
+}
+
+// The indexes of a table under construction are not in the catalog yet.
+Result<std::string> name_of_key(const CatalogData& data, const TableDescriptor& t,
+                                const std::string& given, const std::string& columns,
+                                const std::string& label) {
+  for (int pass = 0; given.empty(); ++pass) {
+    std::string name =
+        make_object_name(t.name, columns, pass == 0 ? label : label + std::to_string(pass));
+    if (!index_name_taken(data, t, name) && !constraint_exists(t, name)) return name;
+  }
+  if (index_name_taken(data, t, given))
+    return ddl_error(sqlstate::kDuplicateTable, "relation \"" + given + "\" already exists");
+  if (constraint_exists(t, given))
+    return ddl_error(sqlstate::kDuplicateObject,
+                     "constraint \"" + given + "\" for relation \"" + t.name + "\" already exists");
+  return given;
 }
 
 Result<SequenceDescriptor> describe_sequence(const SequenceOptions& o, Oid type) {
@@ -152,6 +170,7 @@ Status add_column(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const Col
 }
 
 Status add_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const KeyDefinition& key) {
+  if (key.exclusion) return add_exclusion(w, c, t, key);
   bool at_creation = w.data().table(t->oid) == nullptr;
   if (!key.using_index.empty())
     return ddl_error(sqlstate::kFeatureNotSupported, "cannot use an existing index in CREATE TABLE",
@@ -191,24 +210,8 @@ Status add_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const KeyD
     return ddl_error(sqlstate::kInvalidTableDefinition,
                      "multiple primary keys for table \"" + t->name + "\" are not allowed",
                      at_creation ? key.position : 0);
-  if (!key.name.empty()) {
-    if (index_name_taken(w.data(), *t, key.name))
-      return ddl_error(sqlstate::kDuplicateTable, "relation \"" + key.name + "\" already exists");
-    if (constraint_exists(*t, key.name))
-      return ddl_error(
-          sqlstate::kDuplicateObject,
-          "constraint \"" + key.name + "\" for relation \"" + t->name + "\" already exists");
-    index.name = key.name;
-  } else {
-    // The indexes of a table under construction are not in the catalog yet.
-    std::string columns = key.primary ? "" : joined(names);
-    std::string label = key.primary ? "pkey" : "key";
-    for (int pass = 0;; ++pass) {
-      index.name =
-          make_object_name(t->name, columns, pass == 0 ? label : label + std::to_string(pass));
-      if (!index_name_taken(w.data(), *t, index.name) && !constraint_exists(*t, index.name)) break;
-    }
-  }
+  ASSIGN_OR_RETURN(index.name, name_of_key(w.data(), *t, key.name, key.primary ? "" : joined(names),
+                                           key.primary ? "pkey" : "key"));
   ASSIGN_OR_RETURN(index.oid, w.allocate_oid());
   index.id = t->next_index;
   t->next_index = t->next_index.next();
@@ -239,12 +242,14 @@ Status add_plain_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, cons
   std::vector<std::string> names;
   const auto id_of = [&](const std::string& name) -> Result<ColumnId> {
     if (const ColumnDescriptor* d = t->column(std::string_view(name))) return d->id;
+    if (!s.columns[0].excluded_by.empty()) return missing_key_column(name, 0);
     return ddl_error(sqlstate::kUndefinedColumn, "column \"" + name + "\" does not exist");
   };
   for (const auto& column : s.columns) {
     IndexColumn key{0, column.descending, column.nulls_first, column.operator_class,
                     column.expression_sql};
     key.class_options = column.class_options;
+    key.excluded_by = column.excluded_by;
     add_distinct_name(column.name, &names);
     if (column.expression_sql.empty()) {
       ASSIGN_OR_RETURN(key.column, id_of(column.name));
@@ -260,11 +265,15 @@ Status add_plain_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, cons
   index.predicate_sql = s.predicate_sql;
   index.nulls_not_distinct = s.nulls_not_distinct;
   RETURN_IF_ERROR(bind_index(w, *t, &index));
-  index.name = s.name.empty()
-                   ? choose_relation_name(w.data(), t->schema, t->name, joined(names), "idx")
-                   : s.name;
-  if (w.data().relation_exists(t->schema, index.name))
-    return ddl_error(sqlstate::kDuplicateTable, "relation \"" + index.name + "\" already exists");
+  if (index.excludes()) {
+    ASSIGN_OR_RETURN(index.name, name_of_key(w.data(), *t, s.name, joined(names), "excl"));
+  } else {
+    index.name = s.name.empty()
+                     ? choose_relation_name(w.data(), t->schema, t->name, joined(names), "idx")
+                     : s.name;
+    if (w.data().relation_exists(t->schema, index.name))
+      return ddl_error(sqlstate::kDuplicateTable, "relation \"" + index.name + "\" already exists");
+  }
   ASSIGN_OR_RETURN(index.oid, w.allocate_oid());
   index.id = t->next_index;
   t->next_index = t->next_index.next();

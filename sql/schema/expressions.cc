@@ -2,8 +2,10 @@
 #include "sql/analyze/routines.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/extents.h"
 #include "sql/catalog/gin.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/exclusion.h"
 #include "values/types/btree_classes.h"
 #include "values/types/compare.h"
 #include "values/types/key_encoding.h"
@@ -59,7 +61,7 @@ Status settle_index_class(const CatalogSnapshot& catalog, const TableDescriptor&
   if (member_schema(catalog, database, c->oid) == 0) return no_such_class(c->name, method);
   if (class_fit(*c, type) == ClassFit::kNone) return wrong_class(c->name, type);
   const bool served = c->terms != nullptr ? !c->terms->needs_key || can_be_key(type) : c->keyed;
-  if (!served)
+  if (!served && extent_kind(c) == ExtentKind::kNone)
     return unimplemented("an index of method " + method_name + " on type " + format_type(type));
   key->operator_class = c->is_default && is_released_class(*c) ? kDefaultGinClass : c->oid;
   return {};
@@ -106,6 +108,7 @@ Status bind_index(CatalogWriter& w, const TableDescriptor& t, IndexDescriptor* i
     RETURN_IF_ERROR(method == IndexMethod::kBtree
                         ? settle_operator_class(indexed_type(t, key), &key)
                         : settle_index_class(w.data(), t, method, &key));
+    RETURN_IF_ERROR(check_exclusion_operator(t, key));
   }
   return {};
 }

@@ -28,7 +28,10 @@ Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor inde
     add_name(k.name.empty() ? column : k.name);
   }
   for (ColumnId& id : index.included) add_name(renumber(id));
-  const std::string label = index.primary ? "pkey" : index.constraint ? "key" : "idx";
+  const std::string label = index.primary      ? "pkey"
+                            : index.excludes() ? "excl"
+                            : index.constraint ? "key"
+                                               : "idx";
   for (int pass = 0;; ++pass) {
     index.name =
         make_object_name(t->name, columns, pass == 0 ? label : label + std::to_string(pass));

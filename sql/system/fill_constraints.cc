@@ -1,5 +1,6 @@
 // pg_index, pg_constraint, pg_attrdef and pg_depend.
 
+#include "sql/catalog/extent_index.h"
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/stored_names.h"
@@ -53,7 +54,7 @@ void add_index(const TableDescriptor& t, const IndexDescriptor& index, Rows* out
             flag(index.declared_unique()),
             flag(index.nulls_not_distinct),
             flag(index.primary),
-            flag(false),
+            flag(index.excludes()),
             flag(index.deferrable == Deferrable::kNo),
             flag(index.hints.clustered),
             flag(usable),
@@ -109,10 +110,18 @@ Datum equality_operators(const TableDescriptor& table, const ForeignKeyDescripto
   return number_array(oid::kOid, operators);
 }
 
+Datum exclusion_operators(const Constraint& c) {
+  std::vector<Oid> operators;
+  for (const IndexColumn& key :
+       std::ranges::find(c.table->indexes, c.index, &IndexDescriptor::oid)->columns)
+    operators.push_back(exclusion_operator(*c.table, key)->oid);
+  return number_array(oid::kOid, operators);
+}
+
 void add_constraint(const Constraint& c, Rows* out, const TriggerDescriptor* trigger = nullptr) {
   const ForeignKeyDescriptor* k = c.key;
   Deferrable deferrable = k != nullptr ? k->deferrable : Deferrable::kNo;
-  if (c.type == 'p' || c.type == 'u')
+  if (c.type == 'p' || c.type == 'u' || c.type == 'x')
     deferrable = std::ranges::find(c.table->indexes, c.index, &IndexDescriptor::oid)->deferrable;
   const Datum operators = k != nullptr ? equality_operators(*c.table, *k) : null();
   out->add(
@@ -141,7 +150,7 @@ void add_constraint(const Constraint& c, Rows* out, const TriggerDescriptor* tri
        operators,
        k != nullptr && !k->set_on_delete.empty() ? number_array(oid::kInt2, k->set_on_delete)
                                                  : null(),
-       null(),
+       c.type == 'x' ? exclusion_operators(c) : null(),
        c.expression.empty() ? null() : text(c.expression)});
 }
 
@@ -170,7 +179,9 @@ std::vector<Constraint> constraints(const Source& s, const TableDescriptor& t) {
     if (i.constraint && i.oid != 0)
       out.push_back({i.oid,
                      i.name,
-                     i.primary ? 'p' : 'u',
+                     i.primary      ? 'p'
+                     : i.excludes() ? 'x'
+                                    : 'u',
                      true,
                      true,
                      &t,
@@ -251,7 +262,8 @@ void constraint_dependencies(const Constraint& c, Rows* out) {
   if (c.parent != 0) add_dependency(self, {kConstraintClass, c.parent}, 'P', out);
   for (ColumnId column : c.columns)
     add_dependency(self, {kRelationClass, c.table->oid, column}, 'a', out);
-  if (c.type == 'p' || c.type == 'u') add_dependency({kRelationClass, c.index}, self, 'i', out);
+  if (c.type == 'p' || c.type == 'u' || c.type == 'x')
+    add_dependency({kRelationClass, c.index}, self, 'i', out);
   if (c.type == 'f') {
     for (ColumnId column : c.key->referenced_columns)
       add_dependency(self, {kRelationClass, c.key->referenced_table, column}, 'n', out);

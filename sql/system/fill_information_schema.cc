@@ -287,7 +287,7 @@ void fill_table_constraints(const Source& s, Rows* out) {
     };
     for (const CheckDescriptor& c : t->checks) add(c.name, "CHECK", false);
     for (const IndexDescriptor& i : t->indexes)
-      if (i.constraint && i.oid != 0)
+      if (i.constraint && i.oid != 0 && !i.excludes())
         add(i.name, i.primary ? "PRIMARY KEY" : "UNIQUE", !i.nulls_not_distinct, i.deferrable);
     for (const ForeignKeyDescriptor& k : t->foreign_keys)
       add(k.name, "FOREIGN KEY", false, k.deferrable);
@@ -342,7 +342,7 @@ void fill_key_column_usage(const Source& s, Rows* out) {
                 num(static_cast<int64_t>(position) + 1), std::move(unique)});
     };
     for (const IndexDescriptor& i : t->indexes)
-      if (i.constraint && i.oid != 0)
+      if (i.constraint && i.oid != 0 && !i.excludes())
         for (size_t n = 0; n < i.columns.size(); ++n) add(i.name, i.columns[n].column, n, null());
     for (const ForeignKeyDescriptor& k : t->foreign_keys) {
       TablePtr target = s.catalog.table(k.referenced_table);
@@ -392,7 +392,7 @@ using Usage = std::function<void(const TableDescriptor& table, ColumnId column,
 void each_usage(const Source& s, const Usage& use) {
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     for (const IndexDescriptor& i : t->indexes)
-      if (i.constraint && i.oid != 0)
+      if (i.constraint && i.oid != 0 && !i.excludes())
         for (const IndexColumn& c : i.columns) use(*t, c.column, *t, i.name);
     for (const ForeignKeyDescriptor& k : t->foreign_keys)
       if (TablePtr target = s.catalog.table(k.referenced_table))

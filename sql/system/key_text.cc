@@ -18,6 +18,7 @@ std::string hex_tail(BytesView rest) { return rest.empty() ? std::string() : "/"
 // The values of an index's columns, as far as they can be read from `rest`.
 std::string column_values(const TableDescriptor& table, const IndexDescriptor& index,
                           BytesView rest) {
+  if (has_extents(index)) return hex_tail(rest);
   if (is_gin(index)) {
     const BytesView term = rest.substr(0, sizeof(uint64_t));
     return hex_tail(term) + column_values(table, table.indexes[0], rest.substr(term.size()));

@@ -1,6 +1,8 @@
 #include "sql/verify/index_check.h"
 
+#include "runtime/fiber.h"
 #include "sql/exec/deferrable_keys.h"
+#include "sql/exec/exclusion.h"
 
 namespace quorate::sql::verify {
 
@@ -124,6 +126,35 @@ class IndexCheck::DuplicatePass final : public Pass {
   Bytes key_, first_row_;
 };
 
+class IndexCheck::ExclusionPass final : public Pass {
+ public:
+  ExclusionPass(const IndexCheck& check, size_t index)
+      : v_(check.v_),
+        table_(check.table_),
+        exclusion_(*table_.codec, check.expressions_, index, v_.eval()) {}
+  std::string phase() const override {
+    return "checking exclusion constraint " + exclusion_.descriptor().name;
+  }
+
+  // It ends at what can't be decoded or computed, which was reported before.
+  Result<bool> step() override {
+    const auto found = runtime::Fiber::wait(sweep_.next(&v_.host.reader()));
+    if (const Status& s = found.status(); !s.ok())
+      return s.code() == StatusCode::kCorruption || is_fault_of_row(s) ? Result<bool>(false) : s;
+    for (const auto& [row, other] : *found)
+      v_.report(problem::kExclusion, table_, exclusion_.descriptor().name, row.key,
+                "Key " + exclusion_.key_text(row) + " conflicts with the row " +
+                    table_.key_text(0, other.key) + ".");
+    return !sweep_.done();
+  }
+
+ private:
+  Verification& v_;
+  const StoredTable& table_;
+  const Exclusion exclusion_;
+  ExclusionSweep sweep_{exclusion_};
+};
+
 Status IndexCheck::compile() {
   ASSIGN_OR_RETURN(expressions_, TableExpressions::compile(table_.table, v_.catalog));
   return {};
@@ -151,7 +182,7 @@ Status IndexCheck::entries(size_t index, BytesView row_key, std::span<const Datu
 
 // A term is a hash, which tells nothing.
 std::string IndexCheck::entry_text(size_t index, BytesView key) const {
-  return is_gin(descriptor(index)) ? "An entry" : "The entry " + table_.key_text(index, key);
+  return !is_btree(descriptor(index)) ? "An entry" : "The entry " + table_.key_text(index, key);
 }
 
 Status IndexCheck::add_row(BytesView key, std::span<const Datum> row) {
@@ -210,6 +241,7 @@ Status IndexCheck::finish(Passes* later) {
   for (size_t index = 1; index < tallies_.size(); ++index) {
     const IndexDescriptor& d = descriptor(index);
     later->push_back(std::make_unique<ExtraPass>(*this, index));
+    if (d.excludes()) later->push_back(std::make_unique<ExclusionPass>(*this, index));
     const bool proved = d.unique && tallies_[index].last_missing.empty();
     if (d.declared_unique() && d.state == SchemaState::kPublic && !proved)
       later->push_back(std::make_unique<DuplicatePass>(*this, index));

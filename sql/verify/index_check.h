@@ -23,6 +23,7 @@ class IndexCheck {
  private:
   class ExtraPass;
   class DuplicatePass;
+  class ExclusionPass;
   struct Entry {
     Bytes key, value;
     bool unique = false;  // no other row may have its key

@@ -19,6 +19,7 @@ inline constexpr std::string_view kSharedStorage = "shared storage",
                                   kMissingEntry = "missing index entry",
                                   kWrongEntry = "wrong index entry",
                                   kExtraEntry = "extra index entry", kUnique = "unique violation",
+                                  kExclusion = "exclusion violation",
                                   kForeignKey = "foreign key violation",
                                   kNotNull = "not null violation", kCheck = "check violation",
                                   kWrongPartition = "wrong partition";

@@ -5,6 +5,7 @@ namespace quorate::sql {
 std::span<const ExtensionInfo> available_extensions() {
   static const std::array all = {
       btree_gin_extension(),
+      btree_gist_extension(),
       pg_stat_statements_extension(),
       pg_trgm_extension(),
       pgcrypto_extension(),

@@ -286,6 +286,8 @@ Result<AlterAction> DdlAnalyzer::add_constraint(const PgQuery__Constraint& c,
   AddConstraint out;
   if (!keys.empty()) {
     out.constraint = std::move(keys[0]);
+  } else if (c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_EXCLUSION) {
+    ASSIGN_OR_RETURN(out.constraint, exclusion(c, table));
   } else if (!foreign_keys.empty()) {
     out.constraint = std::move(foreign_keys[0]);
   } else {

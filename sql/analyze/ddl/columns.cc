@@ -161,6 +161,7 @@ Status DdlAnalyzer::constraint(const PgQuery__Constraint& c, const std::string& 
                                const Parts& parts) {
   switch (c.contype) {
     case PG_QUERY__CONSTR_TYPE__CONSTR_CHECK:
+    case PG_QUERY__CONSTR_TYPE__CONSTR_EXCLUSION:
       parts.checks->emplace_back(&c, column);
       return {};
     case PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY:
@@ -183,8 +184,6 @@ Status DdlAnalyzer::constraint(const PgQuery__Constraint& c, const std::string& 
     }
     case PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN:
       return foreign_key(c, column, parts);
-    case PG_QUERY__CONSTR_TYPE__CONSTR_EXCLUSION:
-      return a_.unsupported("an exclusion constraint", c.location);
     default:
       return a_.unsupported("this constraint", c.location);
   }

@@ -1,4 +1,4 @@
-// CREATE INDEX.
+// CREATE INDEX, and the index of an exclusion constraint.
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
@@ -78,7 +78,7 @@ Status check_included(const PgQuery__IndexElem& e) {
 
 }  // namespace
 
-Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
+Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s, TablePtr table) {
   CreateIndex out;
   out.name = text_of(s.idxname);
   out.table = name_of(*s.relation);
@@ -92,7 +92,7 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
     return a_.fail(sqlstate::kUndefinedObject,
                    "access method \"" + method_name + "\" does not exist");
   RETURN_IF_ERROR(check_method_options(s, *method));
-  const TablePtr table = find_table(a_.context(), out.table.schema, out.table.name);
+  if (table == nullptr) table = find_table(a_.context(), out.table.schema, out.table.name);
   const auto bind = [&](const Node* n, Place place, Oid literal) -> Result<ExprPtr> {
     if (table) return row_expression(n, table, place, literal);
     const std::string schema = out.table.schema.empty() ? "" : out.table.schema + ".";
@@ -141,6 +141,43 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
     RETURN_IF_ERROR(read_class(a_.context(), e, method->method, &c));
     out.columns.push_back(std::move(c));
   }
+  return out;
+}
+
+Result<KeyDefinition> DdlAnalyzer::exclusion(const PgQuery__Constraint& c, const TablePtr& table) {
+  if (table->partition_key)
+    return a_.fail(sqlstate::kFeatureNotSupported,
+                   "exclusion constraints are not supported on partitioned tables", c.location);
+  std::vector<PgQuery__Node*> keys;
+  for (const Node* pair : std::span(c.exclusions, c.n_exclusions))
+    keys.push_back(pair->list->items[0]);
+  PgQuery__RangeVar relation{};
+  PgQuery__IndexStmt s{};
+  s.relation = &relation;
+  s.idxname = c.conname;
+  s.access_method = c.access_method;
+  s.table_space = c.indexspace;
+  s.where_clause = c.where_clause;
+  std::tie(s.index_params, s.n_index_params) = std::pair(keys.data(), keys.size());
+  std::tie(s.options, s.n_options) = std::pair(c.options, c.n_options);
+  ASSIGN_OR_RETURN(CreateIndex index, create_index(s, table));
+  const IndexMethodInfo& method = *find_index_method(text_of(c.access_method));
+  index.included = strings(c.including, c.n_including);
+  const bool fits = index.included.empty() || method.includes;
+  if (!fits || !method.excludes)
+    return a_.fail(sqlstate::kFeatureNotSupported,
+                   fmt::format("access method \"{}\" does not support {}", method.name,
+                               fits ? "exclusion constraints" : "included columns"));
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const PgQuery__List& name = *c.exclusions[i]->list->items[1]->list;
+    const std::string& op = index.columns[i].excluded_by = string_of(name.items[name.n_items - 1]);
+    // Only a type of an extension has its = in another schema.
+    if (name.n_items > 1 && string_of(name.items[0]) != "pg_catalog" && op != "=")
+      return a_.unsupported("a user's operator in an exclusion constraint", c.location);
+  }
+  KeyDefinition out;
+  out.deferrable = deferrable_of(c);
+  out.exclusion = std::make_shared<const CreateIndex>(std::move(index));
   return out;
 }
 

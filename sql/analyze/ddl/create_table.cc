@@ -126,6 +126,10 @@ Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
   if (s.partspec != nullptr) RETURN_IF_ERROR(partition_by(*s.partspec, shape, &out));
   shape->partition_key = out.partition_key;
   for (const auto& [c, at] : checks) {
+    if (c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_EXCLUSION) {
+      ASSIGN_OR_RETURN(out.keys.emplace_back(), exclusion(*c, shape));
+      continue;
+    }
     ASSIGN_OR_RETURN(auto d, check(*c, shape));
     out.checks.push_back(std::move(d));
   }

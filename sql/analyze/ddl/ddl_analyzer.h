@@ -121,7 +121,8 @@ class DdlAnalyzer {
   Result<TablePtr> composite_named(const PgQuery__TypeName& name);
 
   // --- create_index.cc ---
-  Result<CreateIndex> create_index(const PgQuery__IndexStmt& s);
+  Result<CreateIndex> create_index(const PgQuery__IndexStmt& s, TablePtr table = nullptr);
+  Result<KeyDefinition> exclusion(const PgQuery__Constraint& c, const TablePtr& table);
 
   // --- drop.cc ---
   Result<DropObjects> drop(const PgQuery__DropStmt& s);

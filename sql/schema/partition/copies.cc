@@ -15,6 +15,7 @@ bool same_definition(const TableDescriptor& parent, const IndexDescriptor& a,
                      const TableDescriptor& t, const IndexDescriptor& b) {
   const auto same_key = [&](const IndexColumn& x, const IndexColumn& y) {
     return x.expression_sql == y.expression_sql && x.operator_class == y.operator_class &&
+           x.excluded_by == y.excluded_by &&
            (x.column == 0 || same_columns(parent, {x.column}, t)[0] == y.column);
   };
   return a.unique == b.unique && a.deferrable == b.deferrable &&
@@ -155,6 +156,10 @@ Status settle_partitioned(const CatalogData& data, TableDescriptor* t) {
       return invalid_argument("unrecognized parameter \"" +
                               parameter.substr(0, parameter.find('=')) + "\"");
   for (const IndexDescriptor& index : t->indexes) {
+    if (index.excludes())
+      return ddl_error(
+          sqlstate::kFeatureNotSupported,
+          "cannot create exclusion constraints on partitioned table \"" + t->name + "\"");
     if (!index.declared_unique() || index.oid == 0) continue;
     const char* kind = index.primary ? "PRIMARY KEY" : "UNIQUE";
     for (const PartitionColumn& key : t->partition_key->columns) {

@@ -1,7 +1,7 @@
 // Index methods, and the operator classes of all but btree (values/types/btree_classes.h).
 //
-// An index is one of two things, whatever method it declares: a B-tree, or an inverted index of
-// terms (terms.h). Its classes decide which (sql/catalog/gin.h).
+// An index is one of three things, whatever method it declares: a B-tree, an inverted index of
+// terms (terms.h), or an index of extents. Its classes decide which (sql/catalog/gin.h).
 #pragma once
 
 #include <optional>
@@ -42,7 +42,7 @@ inline const IndexMethodInfo& method_info(IndexMethod m) {
 // Which options a class takes. They size structures of PostgreSQL, and are only shown.
 enum class ClassOptions : uint8_t { kNone, kSignature, kBloom, kManyRanges };
 
-// With neither `terms` nor `keyed`, an index of the class is refused.
+// With neither `terms` nor `keyed`, it has extents (sql/catalog/extents.h) or is refused.
 struct IndexClass {
   Oid oid = 0;  // frozen: on disk
   IndexMethod method = IndexMethod::kGin;
