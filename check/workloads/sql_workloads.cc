@@ -14,6 +14,7 @@
 #include "check/workloads/sql_partition.h"
 #include "check/workloads/sql_queue.h"
 #include "check/workloads/sql_random.h"
+#include "check/workloads/sql_rooms.h"
 #include "check/workloads/sql_schema.h"
 #include "check/workloads/sql_settings.h"
 #include "check/workloads/sql_skew.h"
@@ -53,6 +54,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-settings", make_workload<SqlSettings>},
       {"sql-xmin", make_workload<SqlXmin>},
       {"sql-tenants", make_workload<SqlTenants>},
+      {"sql-rooms", make_workload<SqlRooms>},
   };
   return kKinds;
 }

@@ -13,6 +13,8 @@
 #include "range/extent_lock.h"
 #include "range/large_gets.h"
 #include "range/row_view.h"
+#include "runtime/fault_points.h"
+#include "runtime/store_lock.h"
 
 namespace quorate::range {
 
@@ -237,6 +239,9 @@ Verdict lock_extent(Evaluation& e, BytesView key, const GetView& request, RowSet
     // Who holds it exclusively has only waited for it, and is about to wake.
     return lock && lock->meets(*own) && !e.state.locks.blocked(other, e.txn.id, LockMode::kShared);
   });
+  if (held && runtime::on_store_core() &&
+      runtime::fires(e.context.env().faults, runtime::FaultPoint::kForgetLock))
+    e.state.locks.lose(*held);
   if (held && !e.state.locks.holds(key, e.txn.id, request.lock)) {
     MARK("range: a lock waits for an extent that meets it");
     return e.block_on_lock(*held, LockMode::kExclusive, true);

@@ -456,7 +456,9 @@ Task<Status> PlanRunner::run_deferred_checks(std::vector<Oid> constraints) {
   const DeferredChecks::Mark before = deferred.mark();
   for (;;) {
     std::vector<Oid> named = constraints;
-    const Status done = co_await deferred.run(std::move(named), &tables, &exec);
+    Task<Status> checks = deferred.run(std::move(named), &tables, &exec);
+    if (deferred.evaluates(*tables.catalog)) checks = on_fiber(std::move(checks));
+    const Status done = co_await checks;
     // A child has left while its check waited for it.
     if (!std::exchange(exec.run_again, false) || !exec.txn->can_retry_statement(Status()))
       co_return done;

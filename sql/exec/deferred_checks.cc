@@ -130,6 +130,17 @@ Status DeferredChecks::run_triggers(const std::vector<Oid>& constraints, const C
   return {};
 }
 
+bool DeferredChecks::evaluates(const CatalogSnapshot& catalog) const {
+  Oid last = 0;
+  return std::ranges::any_of(checks_, [&](const Check& c) {
+    if (c.side != Side::kUnique || std::exchange(last, c.child) == c.child) return false;
+    const TablePtr table = catalog.table(c.child);
+    return table != nullptr && std::ranges::any_of(table->indexes, [](const IndexDescriptor& i) {
+             return i.excludes() && i.has_expressions();
+           });
+  });
+}
+
 bool DeferredChecks::pending_on(Oid table) const {
   return std::ranges::any_of(checks_, [&](const Check& c) {
     return c.written == table && c.side != Side::kUnique && c.passed_in == 0;

@@ -47,6 +47,8 @@ class DeferredChecks {
   // Fires those of `constraints` (empty: all), and those that they add. Before run(), on a fiber.
   Status run_triggers(const std::vector<Oid>& constraints, const CatalogPtr& catalog,
                       Routines* routines);
+  // Whether run() evaluates expressions of an index. They may call routines, so it needs a fiber.
+  bool evaluates(const CatalogSnapshot& catalog) const;
   bool empty() const { return checks_.empty(); }
   // Whether a write to the table has left a check.
   bool pending_on(Oid table) const;

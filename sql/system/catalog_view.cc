@@ -1,6 +1,7 @@
 #include "sql/system/catalog_view.h"
 
 #include "sql/catalog/extension.h"
+#include "sql/catalog/extent_index.h"
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
@@ -203,11 +204,18 @@ std::string class_clause(const CatalogView& view, const TableDescriptor& table,
   return options.empty() ? out : out + options.substr(options.find(" ("));
 }
 
-std::string index_definition(const CatalogView& view, const TableDescriptor& table,
-                             const IndexDescriptor& index, std::string_view relation, Style style) {
-  std::string out = index.declared_unique() ? "CREATE UNIQUE INDEX " : "CREATE INDEX ";
-  out += quoted_identifier(index.name) + (table.partition_key ? " ON ONLY " : " ON ");
-  out.append(relation).append(" USING ").append(method_info(index_method(index)).name).append(" (");
+static std::string exclusion_operator_text(const CatalogView& view, const TableDescriptor& table,
+                                           const IndexColumn& key) {
+  const std::string schema = ExtensionPath{view.catalog(), view.database(), view.path()}.qualifier(
+      exclusion_operator(table, key)->oid);
+  return schema.empty() ? key.excluded_by : "OPERATOR(" + schema + key.excluded_by + ")";
+}
+
+// From USING on.
+static std::string index_clauses(const CatalogView& view, const TableDescriptor& table,
+                                 const IndexDescriptor& index, Style style, bool as_constraint) {
+  std::string out = " USING ";
+  out.append(method_info(index_method(index)).name).append(" (");
   for (size_t i = 0; i < index.columns.size(); ++i) {
     const IndexColumn& c = index.columns[i];
     if (i > 0) out += ", ";
@@ -215,14 +223,28 @@ std::string index_definition(const CatalogView& view, const TableDescriptor& tab
     out += class_clause(view, table, c);
     if (c.descending) out += " DESC";
     if (c.nulls_first != c.descending) out += c.nulls_first ? " NULLS FIRST" : " NULLS LAST";
+    if (as_constraint) out += " WITH " + exclusion_operator_text(view, table, c);
   }
   out += ")" + include_clause(table, index);
   if (index.nulls_not_distinct) out += " NULLS NOT DISTINCT";
   out += parameter_clause(index.hints.parameters);
   if (!index.partial()) return out;
-  return out + " WHERE " +
-         view.shown_expression(style == Style::kPretty ? pretty_expression(index.predicate_sql)
-                                                       : index.predicate_sql);
+  const std::string predicate = view.shown_expression(
+      style == Style::kPretty ? pretty_expression(index.predicate_sql) : index.predicate_sql);
+  return out + " WHERE " + (as_constraint ? "(" + predicate + ")" : predicate);
+}
+
+std::string index_definition(const CatalogView& view, const TableDescriptor& table,
+                             const IndexDescriptor& index, std::string_view relation, Style style) {
+  std::string out = index.declared_unique() ? "CREATE UNIQUE INDEX " : "CREATE INDEX ";
+  out += quoted_identifier(index.name) + (table.partition_key ? " ON ONLY " : " ON ");
+  return out.append(relation) + index_clauses(view, table, index, style, false);
+}
+
+std::string exclusion_definition(const CatalogView& view, const TableDescriptor& table,
+                                 const IndexDescriptor& index, Style style) {
+  return "EXCLUDE" + index_clauses(view, table, index, style, true) +
+         deferrable_clause(index.deferrable);
 }
 
 std::string key_definition(const TableDescriptor& table, const IndexDescriptor& index) {

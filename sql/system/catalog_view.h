@@ -75,6 +75,8 @@ std::string index_column_definition(const CatalogView& view, const TableDescript
 // Its operator class behind a blank, with options. Empty for the default one.
 std::string class_clause(const CatalogView& view, const TableDescriptor& table,
                          const IndexColumn& key);
+std::string exclusion_definition(const CatalogView& view, const TableDescriptor& table,
+                                 const IndexDescriptor& index, Style style);
 std::string key_definition(const TableDescriptor& table, const IndexDescriptor& index);
 std::string check_definition(const CatalogView& view, const CheckDescriptor& check, Style style);
 std::string foreign_key_definition(const CatalogView& view, const TableDescriptor& table,

@@ -29,7 +29,9 @@ Datum constraint_definition_in(const CatalogReader& r, Args a) {
     for (const ForeignKeyDescriptor& k : t->foreign_keys)
       if (k.oid == oid) return text(foreign_key_definition(r.view(), *t, k));
     for (const IndexDescriptor& i : t->indexes)
-      if (i.constraint && i.oid == oid) return text(key_definition(*t, i));
+      if (i.constraint && i.oid == oid)
+        return text(i.excludes() ? exclusion_definition(r.view(), *t, i, style)
+                                 : key_definition(*t, i));
   }
   for (const TypePtr& t : enums_and_domains(r.view().catalog(), r.view().database()))
     for (const CheckDescriptor& c : t->checks)
