@@ -10,6 +10,15 @@ namespace quorate::check {
 using runtime::Random;
 using runtime::Task;
 
+namespace {
+
+constexpr std::string_view kDutyLexeme =
+    "array_to_tsvector(ARRAY[on_call::text || (9 - id)::text])";
+constexpr std::string_view kWardWord = "repeat(ward::text, 3)";
+constexpr std::string_view kRoomHour = "(room * 100 + first)";
+
+}  // namespace
+
 SqlSkew::SqlSkew(Random random)
     : SqlWorkload(random),
       wards_(1 + random.below(4)),
@@ -45,6 +54,15 @@ std::vector<std::string> SqlSkew::tables() const {
                   wards_ - 1, doctors_ - 1)};
 }
 
+// Indexes for prefixes of lexemes, for similarity and for bounds.
+std::vector<std::string> SqlSkew::routines() const {
+  if (hours_ % 3 != 1 || interleaves()) return {};
+  return {"CREATE EXTENSION IF NOT EXISTS pg_trgm", "CREATE EXTENSION IF NOT EXISTS btree_gin",
+          fmt::format("CREATE INDEX ON doctors USING gin ({}, {} gin_trgm_ops)", kDutyLexeme,
+                      kWardWord),
+          fmt::format("CREATE INDEX ON bookings USING gin ({})", kRoomHour)};
+}
+
 std::vector<std::string> SqlSkew::splits() const {
   if (!split_) return {};
   return {fmt::format("ALTER TABLE doctors SPLIT AT VALUES ({}, 1)", wards_ / 2),
@@ -52,6 +70,11 @@ std::vector<std::string> SqlSkew::splits() const {
 }
 
 std::string SqlSkew::indexed(std::string_view column, uint64_t value) const {
+  if (has_routines()) {
+    if (column == "on_call") return fmt::format("{} @@ '{}:*'", kDutyLexeme, value);
+    if (column == "ward") return fmt::format("{0} % '{1}{1}{1}x'", kWardWord, value);
+    return fmt::format("{0} BETWEEN {1}00 AND {1}99", kRoomHour, value);
+  }
   return uses_gin() ? fmt::format("ARRAY[{}] @> ARRAY[{}]", column, value)
                     : fmt::format("{} = {}", column, value);
 }
@@ -187,8 +210,9 @@ std::vector<std::string> SqlSkew::questions(uint64_t first_wards) const {
   const std::string doctors = "SELECT ward, id, on_call, version FROM doctors WHERE ward ";
   // Updates sign doctors off, so those are the GIN entries that an update can miss.
   const std::string on_call =
-      uses_gin() ? "EXCEPT SELECT ward, id FROM doctors WHERE " + indexed("on_call", 0)
-                 : "WHERE on_call = 1";
+      uses_gin() || has_routines()
+          ? "EXCEPT SELECT ward, id FROM doctors WHERE " + indexed("on_call", 0)
+          : "WHERE on_call = 1";
   return {doctors + fmt::format("< {} ORDER BY ward, id", first_wards),
           doctors + fmt::format(">= {} ORDER BY ward, id", first_wards),
           "SELECT ward, id FROM doctors " + on_call + " ORDER BY ward, id",

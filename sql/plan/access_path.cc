@@ -46,13 +46,10 @@ int key_class(Oid type) {
   }
 }
 
-bool is_relabelling(const Expr& e) {
-  return e.kind == ExprKind::kCast && e.cast.fn == nullptr && !e.coerce_length;
-}
-
 // A column under relabelling casts (varchar as text).
 const Expr* strip(const Expr* e) {
-  while (is_relabelling(*e) && key_class(e->type.oid) == key_class(e->args[0]->type.oid)) {
+  while (e->kind == ExprKind::kCast && e->cast.fn == nullptr && !e->coerce_length &&
+         key_class(e->type.oid) == key_class(e->args[0]->type.oid)) {
     e = e->args[0].get();
   }
   return e;
@@ -312,7 +309,8 @@ std::optional<ColumnCondition> search_condition(
     const Expr &indexed = *conjunct.args[side], &operand = *conjunct.args[1 - side];
     std::optional<uint32_t> key = key_of(indexed);
     // As citext is read as text.
-    if (!key && is_relabelling(indexed) && indexed.type.oid == index_class.type)
+    if (!key && indexed.kind == ExprKind::kCast && indexed.cast.method == 'b' &&
+        indexed.type.oid == index_class.type)
       key = key_of(*indexed.args[0]);
     ColumnCondition c;
     c.search = SearchOperator{op->name, ComparisonKind::kNone, op->right, conjunct.input_collation};

@@ -178,7 +178,8 @@ void QueryPlanner::note_params(uint32_t relation, const TablePath& found) {
     };
     return !leads(table.indexes[0]) && std::ranges::any_of(table.indexes, leads);
   };
-  if (query_.relations.size() == 1 && std::ranges::none_of(found.conditions, leads_index)) return;
+  const auto indexed = [&](const ColumnCondition& c) { return c.search || leads_index(c); };
+  if (query_.relations.size() == 1 && std::ranges::none_of(found.conditions, indexed)) return;
   for (const ColumnCondition& c : found.conditions) {
     if (c.basis != ColumnCondition::Basis::kAverage) continue;
     // A state or a flag: there are few plans to cache, and rare values need their own.

@@ -428,6 +428,9 @@ class History:
         if column.type in ("jsonb", "integer[]") and self.chance(0.7):
             yield f"CREATE {head} USING gin ({column.name})"
             return
+        if column.type in (*NUMBERS, *TEXTS) and self.chance(0.15):
+            yield f"CREATE {head} USING {self.pick(['hash', 'brin'])} ({column.name})"
+            return
         keys = [column.name] * 3 + [f"{column.name} DESC", f"{column.name} NULLS FIRST, id", f"{column.name}, id DESC"]
         if not column.masked:
             keys += [f"({column.name} + 1)"] * (column.type in NUMBERS)

@@ -138,7 +138,7 @@ def index_query(table: Relation, index: Index) -> str:
         middle = literal(type_name, 3)
         if type_name.startswith("pair"):
             middle = f"(SELECT {key} FROM {table.name} ORDER BY 1 LIMIT 1)"
-        conditions = [f"{key} < {middle}", f"{key} >= {middle}", f"{key} IS NULL"]
+        conditions = [f"{key} < {middle}", f"{key} = {middle}", f"{key} > {middle}", f"{key} IS NULL"]
     predicate = f" AND {index.predicate}" if index.predicate else ""
     return " UNION ALL ".join(f"SELECT {table.row()} FROM {table.name} WHERE {c}{predicate}" for c in conditions)
 

@@ -27,7 +27,7 @@ constexpr IndexClass brin_class(Oid number, std::string_view name, Oid family, O
 
 constexpr IndexClass kBuiltinIndexClasses[] = {
     {10064, IndexMethod::kGin, "array_ops", 2745, 2277, 2283, true, &kArrayTerms},
-    {10073, IndexMethod::kGin, "tsvector_ops", 3659, 3614, 25, true},
+    {10073, IndexMethod::kGin, "tsvector_ops", 3659, 3614, 25, true, &kTsvectorTerms},
     {10090, IndexMethod::kGin, "jsonb_ops", 4036, 3802, 25, true, &kJsonbTerms},
     {10091, IndexMethod::kGin, "jsonb_path_ops", 4037, 3802, 23, false, &kJsonbPathTerms},
     {10017, IndexMethod::kGist, "inet_ops", 3550, 869, 0, false, nullptr, false, {}, "network_ops"},
@@ -35,8 +35,9 @@ constexpr IndexClass kBuiltinIndexClasses[] = {
     {10061, IndexMethod::kGist, "point_ops", 1029, 600, 603, true},
     {10062, IndexMethod::kGist, "poly_ops", 2594, 604, 603, true},
     {10063, IndexMethod::kGist, "circle_ops", 2595, 718, 603, true},
-    {10072, IndexMethod::kGist, "tsvector_ops", 3655, 3614, 0, true},
-    {10075, IndexMethod::kGist, "tsquery_ops", 3702, 3615, 20, true},
+    {10072, IndexMethod::kGist, "tsvector_ops", 3655, 3614, 0, true, &kTsvectorTerms, false,
+     ClassOptions::kSignature},
+    {10075, IndexMethod::kGist, "tsquery_ops", 3702, 3615, 20, true, &kTsqueryTerms},
     {10078, IndexMethod::kGist, "range_ops", 3919, 3831, 0, true},
     {10082, IndexMethod::kGist, "multirange_ops", 6158, 4537, 3831, true},
     {10018,
