@@ -220,7 +220,10 @@ Status Analyzer::locking_clause(const PgQuery__SelectStmt& s) {
       const PgQuery__RangeVar& v = *c.locked_rels[k]->range_var;
       bool found = false;
       for (const auto& item : scope_->items) {
-        if (!item.relation || item.name != v.relname) continue;
+        if (item.name != v.relname) continue;
+        if (!item.relation)
+          return fail(sqlstate::kFeatureNotSupported,
+                      std::string(name) + " cannot be applied to a join", v.location);
         found = true;
         if (!q.relations[*item.relation].lockable())
           return unsupported(std::string(name) + " of a relation that is not a table", v.location);

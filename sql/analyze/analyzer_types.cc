@@ -78,7 +78,7 @@ Result<Type> Analyzer::type_name(const PgQuery__TypeName& t) {
     ASSIGN_OR_RETURN(const Oid user, user_type(t));
     info = find_type(user);
   }
-  for (const char* lacking : {"regcollation", "txid_snapshot", "pg_snapshot", "event_trigger"})
+  for (const char* lacking : {"regcollation", "event_trigger"})
     if (info == nullptr && name == lacking) return unsupported("type " + name, t.location);
   if (info == nullptr)
     return fail(sqlstate::kUndefinedObject, "type \"" + full + "\" does not exist", t.location);

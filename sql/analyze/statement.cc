@@ -223,7 +223,8 @@ Result<StatementBody> explain(const ParsedStatement& parsed, const PgQuery__Expl
   if (timing_asked && out.timing && !out.analyze)
     return invalid_argument("EXPLAIN option TIMING requires ANALYZE");
   if (!summary_asked) out.summary = out.analyze;
-  out.body = parsed.inner(s.query);
+  const bool of_cursor = s.query->node_case == PG_QUERY__NODE__NODE_DECLARE_CURSOR_STMT;
+  out.body = parsed.inner(of_cursor ? s.query->declare_cursor_stmt->query : s.query);
   return StatementBody(std::move(out));
 }
 

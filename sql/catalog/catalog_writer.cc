@@ -10,6 +10,7 @@
 #include "sql/catalog/released_format.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/text_search.h"
+#include "values/types/extended/snapshots.h"
 
 namespace quorate::sql {
 
@@ -344,6 +345,9 @@ Status CatalogWriter::put(TableDescriptor d) {
   const TablePtr old = data_->table(d.oid);
   if (old != nullptr) RETURN_IF_ERROR(check_attached_change(*old, d));
   if (!old || old->schema != d.schema) RETURN_IF_ERROR(check_takes_objects(*base_, d.schema));
+  for (const ColumnDescriptor& c : d.columns)
+    if (is_snapshot_type(c.type.oid) && !client_.active(Version::kThirdRelease))
+      return needs_version(Version::kThirdRelease, d.name);
   RETURN_IF_ERROR(check_interleave(d));
   RETURN_IF_ERROR(settle_index_tablespaces(*data_, &d));
   // Keys have two bytes for the id, and that of a dropped index is never used again.
@@ -379,7 +383,7 @@ Status CatalogWriter::put(DatabaseDescriptor d) { return write(std::move(d)); }
 Status CatalogWriter::put(const ObjectDescriptor& d) {
   CHECK(begun_);
   if ((d.kind() == ObjectKind::kTablespace || d.kind() == ObjectKind::kTextSearch ||
-       is_user_range(d.oid)) &&
+       is_user_range(d.oid) || (is_domain(d.oid) && is_snapshot_type(d.oid))) &&
       !client_.active(Version::kThirdRelease))
     return needs_version(Version::kThirdRelease, d.name);
   if (keeps_way_back(client_, *base_)) return needs_full_catalog(d.name);

@@ -81,9 +81,10 @@ Status wrong_count(size_t got, const CopyTarget& target) {
 Status read_fields(const CopyTarget& target, const CopyReader& reader, bool binary,
                    const std::vector<CopyReader::Field>& fields, const IoContext& io, bool own,
                    std::vector<Datum>* values) {
-  if (fields.size() != target.columns.size())
-    return with_line(wrong_count(fields.size(), target), target, reader, std::nullopt, {}, !binary);
-  for (size_t i = 0; i < fields.size(); ++i) {
+  // In text, a bad value is reported before a missing one.
+  const bool readable =
+      binary ? fields.size() == target.columns.size() : fields.size() <= target.columns.size();
+  for (size_t i = 0; readable && i < fields.size(); ++i) {
     if (!fields[i]) {
       if (Status s = check_domain(target.types[i].oid, Datum::null(), io); !s.ok())
         return with_line(s, target, reader, i, {}, false);
@@ -101,6 +102,8 @@ Status read_fields(const CopyTarget& target, const CopyReader& reader, bool bina
     // Otherwise they are views of what was read, which is written before more is.
     (*values)[target.columns[i]] = own ? std::move(*v).own() : std::move(*v);
   }
+  if (fields.size() != target.columns.size())
+    return with_line(wrong_count(fields.size(), target), target, reader, std::nullopt, {}, !binary);
   return Status();
 }
 

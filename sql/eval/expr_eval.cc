@@ -113,10 +113,11 @@ bool eval_args(const Node& n, const Frame& f, Datum* values, bool* null) {
   return true;
 }
 
-// The two stable ones give the transaction its number at their first call.
+// The stable ones give the transaction its number at their first call.
 bool has_effect(const FunctionInfo& function) {
   return function.volatility == Volatility::kVolatile || function.name == kStoredRoutinePrefix ||
-         function.name == "txid_current" || function.name == "pg_current_xact_id";
+         function.name.starts_with("txid_current") ||
+         function.name.starts_with("pg_current_xact_id");
 }
 
 bool call(const Node& n, const Frame& f, std::span<const Datum> args, Datum* out) {

@@ -32,8 +32,29 @@ extern __thread sigjmp_buf* PG_exception_stack;
 
 namespace quorate::sql {
 namespace {
+
+// The library gives no SQLSTATE. Errors that begin so are no syntax errors in PostgreSQL.
+constexpr std::pair<std::string_view, SqlState> kGrammarStates[] = {
+    {"a column list with SET ", sqlstate::kFeatureNotSupported},
+    {"ALTER CONSTRAINT statement constraints cannot", sqlstate::kFeatureNotSupported},
+    {"CHECK constraints cannot", sqlstate::kFeatureNotSupported},
+    {"EXCLUDE constraints cannot", sqlstate::kFeatureNotSupported},
+    {"FOREIGN KEY constraints cannot", sqlstate::kFeatureNotSupported},
+    {"PRIMARY KEY constraints cannot", sqlstate::kFeatureNotSupported},
+    {"TRIGGER constraints cannot", sqlstate::kFeatureNotSupported},
+    {"UNIQUE constraints cannot", sqlstate::kFeatureNotSupported},
+    {"MATCH PARTIAL not yet", sqlstate::kFeatureNotSupported},
+    {"CREATE SCHEMA IF NOT EXISTS cannot", sqlstate::kFeatureNotSupported},
+    {"WITH CHECK OPTION not supported", sqlstate::kFeatureNotSupported},
+    {"aggregates cannot have output", sqlstate::kFeatureNotSupported},
+    {"column number must be in range", sqlstate::kInvalidParameterValue},
+    {"precision for type float must", sqlstate::kInvalidParameterValue},
+    {"frame start", sqlstate::kWindowingError},
+    {"frame end cannot", sqlstate::kWindowingError},
+    {"role name \"none\" is reserved", sqlstate::kReservedName},
+};
 thread_local PgQuery__ParseResult converted_tree;
-}
+}  // namespace
 }  // namespace quorate::sql
 
 // pg_query_nodes_to_protobuf() builds the structs that we want, and then packs them: in time that
@@ -83,6 +104,9 @@ class GrammarRun {
     if (message.starts_with("memory exhausted")) return too_deep();  // the grammar's own stack
     // Unlike the locations in trees, this one counts characters.
     Status error = parse_error(message, std::max(raw_.error->cursorpos, 0));
+    for (const auto& [start, state] : kGrammarStates)
+      if (message.starts_with(start))
+        return invalid_argument(error.message(), state).with_position(error.fields().position);
     // The library leaves hints out.
     if (message == "subquery in FROM must have an alias")
       return std::move(error).with_hint("For example, FROM (SELECT ...) [AS] foo.");

@@ -288,6 +288,8 @@ Status Interpreter::assign_row(const std::vector<Reference>& targets, Value row)
   if (targets.size() == 1 && targets[0].field.empty() &&
       is_row_type(program_->variables[targets[0].variable].type.oid))
     return assign(targets[0], std::move(row));
+  if (row.shape != nullptr && row.fields.size() != targets.size())
+    RETURN_IF_ERROR(report_unequal_assignment(host_));
   for (size_t i = 0; i < targets.size(); ++i)
     RETURN_IF_ERROR(
         assign(targets[i], i < row.fields.size() ? row.field(i) : Value{Type{oid::kText, -1}}));

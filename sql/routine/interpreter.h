@@ -6,6 +6,7 @@
 #pragma once
 
 #include "sql/routine/activation.h"
+#include "sql/routine/extra_checks.h"
 
 namespace quorate::sql::routine {
 
@@ -78,7 +79,8 @@ class Interpreter final : public Activation {
   Value returned_;
   RowSet* rows_ = nullptr;
   uint64_t row_count_ = 0;
-  Status handled_;  // the error of the innermost running handler
+  Status handled_;                           // the error of the innermost running handler
+  std::optional<CheckLevel> too_many_rows_;  // looked up once a call
   bool may_commit_ = false;
   size_t subtransactions_ = 0;
 };

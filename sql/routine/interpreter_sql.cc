@@ -83,6 +83,8 @@ Status Interpreter::strict_error(const Step& s, Source source, bool too_many) {
 Status Interpreter::sql_statement(const Step& s) {
   RETURN_IF_ERROR(statements_of(s));
   const bool into = !s.targets.empty();
+  if (into && !too_many_rows_) too_many_rows_ = level_of_check(host_, kTooManyRows);
+  const bool counts = into && !s.dynamic && too_many_rows_ != CheckLevel::kOff;
   Outcome outcome;
   std::optional<Value> first;
   for (const Source& source : statements_->list) {
@@ -91,7 +93,7 @@ Status Interpreter::sql_statement(const Step& s) {
                      execute(source, [&](const ShapePtr& shape, std::span<const Datum> row) {
                        const bool second = first.has_value();
                        if (into && !second) first = Value::row(shape, row);
-                       return Result<bool>(!into || s.dynamic || (s.strict && !second));
+                       return Result<bool>(!into || s.dynamic || ((s.strict || counts) && !second));
                      }));
   }
   row_count_ = outcome.rows;
@@ -108,6 +110,9 @@ Status Interpreter::sql_statement(const Step& s) {
                             sqlstate::kSyntaxError);
   if (s.strict ? outcome.rows != 1 : outcome.rows > 1 && changes_rows(*s.sql))
     return strict_error(s, statements_->list.back(), outcome.rows > 1);
+  if (counts && outcome.rows > 1)
+    RETURN_IF_ERROR(
+        report_finding(host_, *too_many_rows_, strict_error(s, statements_->list.back(), true)));
   return assign_row(s.targets, first ? std::move(*first) : Value::row(outcome.shape, {}));
 }
 

@@ -246,9 +246,16 @@ Type Parser::data_type() {
 std::string Parser::new_name() {
   if (p_.names.size() > kVariablesMax)
     fail("function has too many variables", sqlstate::kProgramLimitExceeded);
-  for (int i = scope_; p_.names[i].variable != kNone; i = p_.names[i].previous) {
+  bool outer = false;
+  for (int i = scope_; i != kNone; i = p_.names[i].previous) {
     count_work(kByteWork);
-    if (p_.names[i].name == peek().text) fail_near("duplicate declaration");
+    outer |= p_.names[i].variable == kNone;
+    if (p_.names[i].variable == kNone || p_.names[i].name != peek().text) continue;
+    if (outer)
+      p_.shadowings.emplace_back(peek().text, peek().start);
+    else
+      fail_near("duplicate declaration");
+    break;
   }
   return name();
 }

@@ -122,6 +122,8 @@ struct Program {
   std::vector<Name> names;
   Variables::Conflict conflict = Variables::Conflict::kError;
   bool print_strict_params = false;
+  // Declarations that hide a variable, with their offsets in the body.
+  std::vector<std::pair<std::string, size_t>> shadowings;
 
   std::deque<Sql> sql;  // LANGUAGE sql: its statements
   Step block;

@@ -294,6 +294,8 @@ Result<Value> Runner::convert(Value value, Type to) {
   if (value.shape != nullptr && value.type.oid != to.oid && is_row_type(to.oid)) {
     Value row = Value::of(Type{base_type(to.oid), -1}, Datum::null());
     row.null_row = value.null_row;
+    if (!row.null_row && row.fields.size() != value.fields.size())
+      RETURN_IF_ERROR(report_unequal_assignment(host));
     for (size_t i = 0; !row.null_row && i < row.fields.size(); ++i) {
       ASSIGN_OR_RETURN(
           const Value field,

@@ -1,6 +1,7 @@
 // LANGUAGE sql, and the check of a new routine's body.
 #include "sql/catalog/catalog_data.h"
 #include "sql/routine/activation.h"
+#include "sql/routine/extra_checks.h"
 
 namespace quorate::sql::routine {
 
@@ -123,6 +124,7 @@ Status validate(Runner& runner, RoutineDescriptor* r, const std::string& schema,
   std::vector<Oid> types = checked->input_types();
   std::ranges::replace(types, oid::kAnyElement, oid::kText);
   ASSIGN_OR_RETURN(auto program, compile(checked, types, context));
+  RETURN_IF_ERROR(report_shadowings(runner.host, *program));
   if (r->language != Language::kSql || polymorphic) return {};
 
   // The body may call the routine itself.

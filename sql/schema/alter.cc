@@ -557,6 +557,9 @@ class Alteration {
   }
 
   Status run(const DropColumn& a) {
+    if (t_.column(std::string_view(a.name)) == nullptr && !a.if_exists && is_system_column(a.name))
+      return ddl_error(sqlstate::kFeatureNotSupported,
+                       "cannot drop system column \"" + a.name + "\"");
     if (t_.column(std::string_view(a.name)) == nullptr && a.if_exists) {
       notice(&c_,
              "column \"" + a.name + "\" of relation \"" + t_.name + "\" does not exist, skipping");

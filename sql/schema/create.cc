@@ -324,6 +324,9 @@ Result<std::vector<ColumnId>> foreign_key_columns(const TableDescriptor& t,
   std::vector<ColumnId> out;
   for (const auto& name : names) {
     const ColumnDescriptor* column = t.column(std::string_view(name));
+    if (column == nullptr && is_system_column(name))
+      return ddl_error(sqlstate::kFeatureNotSupported,
+                       "system columns cannot be used in foreign keys");
     if (column == nullptr)
       return ddl_error(
           sqlstate::kUndefinedColumn,
@@ -482,12 +485,12 @@ Status alter_sequence(CatalogWriter& w, DdlContext& c, const AlterSequence& s) {
   SequenceOptions o = s.options;
   if (!o.type) o.type = old->type;
   // A bound that was the old type's follows the type.
-  const int64_t highest = old->type == oid::kInt2   ? INT16_MAX
-                          : old->type == oid::kInt4 ? INT32_MAX
-                                                    : INT64_MAX;
+  const auto highest = [](Oid type) -> int64_t {
+    return type == oid::kInt2 ? INT16_MAX : type == oid::kInt4 ? INT32_MAX : INT64_MAX;
+  };
   if (*o.type != old->type) {
-    o.no_max |= old->increment > 0 && old->max == highest;
-    o.no_min |= old->increment < 0 && old->min == -highest - 1;
+    if (!o.max && old->max == highest(old->type)) o.max = highest(*o.type);
+    if (!o.min && old->min == -highest(old->type) - 1) o.min = -highest(*o.type) - 1;
   }
   if (!o.start) o.start = old->start;
   if (!o.increment) o.increment = old->increment;

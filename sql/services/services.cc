@@ -32,7 +32,7 @@ const FunctionRegistration kCatalogFunctions{
     system::index_functions(),     system::lookup_functions(),
     system::partition_functions(), system::privilege_functions(),
     system::routine_functions(),   system::statistics_object_functions(),
-    system::visibility_functions()};
+    system::updatable_functions(), system::visibility_functions()};
 const FunctionRegistration kTextSearchFunctions{
     search::vector_functions(), search::query_functions(), search::document_functions(),
     system::search_functions()};

@@ -55,6 +55,14 @@ Result<Datum> current_xid(SessionServices& services, Args) {
   return session.await({"txid_current"}, take_xid(&session));
 }
 
+Result<Datum> xid_if_assigned(SessionServices& services, Args args) {
+  const SessionContext& session = services.session;
+  // In PostgreSQL the first write gives a transaction its number.
+  const bool assigned =
+      own_xid(session) || (session.transaction.txn != nullptr && session.transaction.has_writes());
+  return assigned ? current_xid(services, args) : Datum::null();
+}
+
 Task<Result<Datum>> read_xact_status(SessionContext* session, uint64_t xid) {
   CO_ASSIGN_OR_RETURN(const std::string status,
                       co_await txn_status(&session->node.client, xid, session->cancel));
@@ -63,6 +71,8 @@ Task<Result<Datum>> read_xact_status(SessionContext* session, uint64_t xid) {
 
 Result<Datum> xact_status(SessionServices& services, Args args) {
   const auto xid = static_cast<uint64_t>(args[0].as_int());
+  if (xid == 1 || xid == 2)
+    return Datum::of_bytes("committed");  // reserved: "bootstrap" and "frozen"
   if (own_xid(services.session) == xid) return Datum::of_bytes("in progress");
   return services.session.await({"pg_xact_status", xid}, read_xact_status(&services.session, xid));
 }
@@ -83,6 +93,11 @@ constexpr FunctionInfo kTransactionFunctions[] = {
                                   {.volatility = Volatility::kStable}),
     waiting_function<current_xid>(5059, "pg_current_xact_id", oid::kXid8, {},
                                   {.volatility = Volatility::kStable}),
+    waiting_function<xid_if_assigned>(3348, "txid_current_if_assigned", oid::kInt8, {},
+                                      {.volatility = Volatility::kStable}),
+    waiting_function<xid_if_assigned>(5060, "pg_current_xact_id_if_assigned", oid::kXid8, {},
+                                      {.volatility = Volatility::kStable}),
+    waiting_function<xact_status>(3360, "txid_status", oid::kText, {oid::kInt8}),
     waiting_function<xact_status>(5066, "pg_xact_status", oid::kText, {oid::kXid8}),
     session_function<export_snapshot>(3809, "pg_export_snapshot", oid::kText, {}),
 };

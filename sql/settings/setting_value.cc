@@ -208,6 +208,18 @@ Result<std::string> read_relation_kinds(const SettingInfo& info, const std::stri
   return given;
 }
 
+Result<std::string> read_extra_checks(const SettingInfo& info, const std::string& given) {
+  std::string list = lower(given);
+  if (list == "all" || list == "none") return list;
+  const auto checks = split_identifiers(list);
+  if (!checks) return invalid_value(info, given).with_detail("List syntax is invalid.");
+  for (const std::string& check : *checks)
+    if (check != "shadowed_variables" && check != "too_many_rows" &&
+        check != "strict_multi_assignment")
+      return invalid_value(info, given).with_detail("Unrecognized key word: \"" + check + "\".");
+  return list;
+}
+
 Result<std::string> read_string(const SettingInfo& info, std::span<const std::string> values,
                                 const std::string& before) {
   if (info.name == "search_path") {
@@ -221,6 +233,7 @@ Result<std::string> read_string(const SettingInfo& info, std::span<const std::st
   }
   std::string given;
   for (const std::string& v : values) given += (given.empty() ? "" : ", ") + v;
+  if (info.name.starts_with("plpgsql.extra_")) return read_extra_checks(info, given);
   if (info.name == "DateStyle") return read_date_style(info, given, before);
   if (info.name == "restrict_nonsystem_relation_kind") return read_relation_kinds(info, given);
   if (values.size() > 1)

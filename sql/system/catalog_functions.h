@@ -22,6 +22,7 @@ std::span<const FunctionInfo> partition_functions();
 std::span<const FunctionInfo> precision_functions();
 std::span<const FunctionInfo> privilege_functions();
 std::span<const FunctionInfo> routine_functions();
+std::span<const FunctionInfo> updatable_functions();
 std::span<const FunctionInfo> visibility_functions();
 
 using Args = std::span<const Datum>;

@@ -62,7 +62,7 @@ const RegistryIndex& registry_index() {
         enum_functions(),       json_record_functions(), bit_functions(),
         network_functions(),    quantity_functions(),    range_functions(),
         shape_functions(),      ordering_functions(),    acl_functions(),
-        verify_functions()};
+        xid_functions(),        verify_functions()};
     families.insert(families.end(), registered().families.begin(), registered().families.end());
     registered().closed = true;
     for (std::span<const FunctionInfo> family : families) {

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "fmt/format.h"
+#include "values/types/extended/snapshots.h"
 #include "values/types/extension_type.h"
 #include "values/types/scan.h"
 #include "values/types/search/ts_vector.h"
@@ -24,6 +25,9 @@ const TypeOps* find_type_ops(Oid type) {
       return &kMoneyOps;
     case oid::kPgLsn:
       return &kLsnOps;
+    case oid::kTxidSnapshot:
+    case oid::kPgSnapshot:
+      return &kSnapshotOps;
     case oid::kTid:
       return &kTidOps;
     case oid::kTsvector:
