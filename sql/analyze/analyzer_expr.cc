@@ -9,6 +9,7 @@ extern "C" {
 #include "sql/analyze/ctid.h"
 #include "sql/analyze/depth.h"
 #include "values/types/array.h"
+#include "values/types/extension_type.h"
 
 namespace quorate::sql {
 namespace {
@@ -540,6 +541,13 @@ Result<ExprPtr> Analyzer::array_expr(const Node* n, Oid element, int32_t typmod)
 
 // a[1][2] is one access of two dimensions. With a slice in any of them, [n] means [1:n].
 Result<ExprPtr> Analyzer::subscripts(ExprPtr array, Node* const* steps, size_t n) {
+  if (const ExtensionType* own = find_extension_type(array->type.oid); own && own->subscript != 0) {
+    ExprPtr out = node(ExprKind::kSubscript, Type{oid::kText}, array->location);
+    out->function = find_function(own->subscript);
+    out->args.push_back(std::move(array));
+    ASSIGN_OR_RETURN(out->args.emplace_back(), extension_subscript(own->info.oid, {steps, n}));
+    return out;
+  }
   const bool shape = type_info(array->type.oid).category == 'G';
   const Oid element = shape ? type_info(array->type.oid).element : element_type(array->type.oid);
   if (element == 0)

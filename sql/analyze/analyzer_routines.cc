@@ -7,6 +7,7 @@
 #include "sql/analyze/stored_expr.h"
 #include "sql/analyze/unbound_body.h"
 #include "sql/analyze/view_calls.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/temporary_schema.h"
 #include "values/search/functions.h"
 
@@ -404,8 +405,13 @@ Result<ExprPtr> Analyzer::call_implementation(Oid function, ExprPtr left, ExprPt
   std::vector<ExprPtr> args;
   if (left) args.push_back(std::move(left));
   args.push_back(std::move(right));
-  if (const FunctionInfo* builtin = find_function(function))
-    return call(builtin->name, std::move(args), location);
+  if (const FunctionInfo* builtin = find_function(function)) {
+    const CatalogSnapshot& catalog = *context_.catalog;
+    const SchemaDescriptor* home =
+        catalog.schema(member_schema(catalog, context_.database, function));
+    return call(builtin->name, std::move(args), location, false,
+                home != nullptr ? home->name : "pg_catalog");
+  }
   const auto m = match_routine(find_routine(*context_.catalog, function),
                                std::vector<std::string>(args.size()), true, false);
   return bind_routine(*m, std::move(args), location);

@@ -148,7 +148,8 @@ Result<ExprPtr> Analyzer::replace_part(ExprPtr whole, std::span<Node* const> ste
     }
   } else {
     ASSIGN_OR_RETURN(part, subscripts(std::move(whole), steps.data(), n));
-    if (!type_info(out->type.oid).is_array() && type_info(out->type.oid).category != 'G')
+    if (!type_info(out->type.oid).is_array() && type_info(out->type.oid).category != 'G' &&
+        !is_extension_type(out->type.oid))
       return unsupported("assignment to a subscript of this type");
     out->function = array_assignment(part->slice);
     ASSIGN_OR_RETURN(const ExprPtr access, repeat(*part));

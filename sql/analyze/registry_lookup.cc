@@ -26,8 +26,11 @@ bool RegistryLookup::reaches(Oid member) const {
         extension.released() ? location : reach_key(extension, !schema.empty()));
     return found != bound->constants.end() && found->second.type == kExtensionCall;
   }
-  return context.catalog != nullptr &&
-         ExtensionPath{*context.catalog, context.database, context.search_path}.finds(schema,
+  if (context.catalog == nullptr) return false;
+  // Programs of release 0.2 may say public.f() wherever the extension is.
+  if (extension.released() && schema == stored_schema(extension))
+    return member_schema(*context.catalog, context.database, member) != 0;
+  return ExtensionPath{*context.catalog, context.database, context.search_path}.finds(schema,
                                                                                       member);
 }
 

@@ -33,4 +33,10 @@ struct RegistryLookup {
   Status with_schema(const Status& error, std::string_view name) const;
 };
 
+// The same for a name in DDL.
+inline Visibility visible_to(const AnalyzeContext& context, const std::string& schema,
+                             std::string_view name) {
+  return RegistryLookup{context, false, nullptr, nullptr, schema, -1}.visible(name);
+}
+
 }  // namespace quorate::sql

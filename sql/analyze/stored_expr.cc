@@ -18,9 +18,7 @@ bool is_immutable_cast(Oid from, Oid to) {
   if (type_info(from).is_array() && type_info(to).is_array())
     return is_immutable_cast(element_type(from), element_type(to));
   if (from == oid::kTimestamptz || to == oid::kTimestamptz || to == oid::kTimetz) return false;
-  const auto is_string = [](Oid t) {
-    return is_plain_text(t) || t == oid::kBpchar || t == oid::kName;
-  };
+  const auto is_string = [](Oid t) { return type_info(t).category == 'S'; };
   if (is_string(from) == is_string(to)) return true;
   // The text of these types depends on settings, the clock or the catalog.
   const Oid other = is_string(from) ? to : from;

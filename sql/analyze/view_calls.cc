@@ -92,7 +92,10 @@ void CallBrackets::wrap(size_t begin, size_t end, Oid cast) {
   around_[begin].first += casts ? "CAST(" : "(";
   around_[end - 1].second.insert(
       0, !casts ? ")"
-                : " AS " + (is_user_type(cast) ? format_type(cast) : type_text(Type{cast})) + ")");
+                : " AS " +
+                      (is_user_type(cast) || is_extension_type(cast) ? format_type(cast)
+                                                                     : type_text(Type{cast})) +
+                      ")");
 }
 
 }  // namespace quorate::sql

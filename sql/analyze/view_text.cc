@@ -167,8 +167,9 @@ class ViewPrinter {
       for (size_t i = at + 1; i < name_end(at); ++i) words_[i].clear();
       return;
     }
-    if (is_user_type(constant.type)) {
-      if (constant.text.empty()) note_name(at, name_of_type(catalog_, constant.type).name);
+    if (is_user_type(constant.type) || is_extension_type(constant.type)) {
+      if (constant.text.empty() && is_user_type(constant.type))
+        note_name(at, name_of_type(catalog_, constant.type).name);
       words_[at] = constant.text.empty() ? format_type(constant.type)
                                          : shown_literal(constant.type, constant.text, &objects_);
       for (size_t i = at + 1; i < name_end(at); ++i) words_[i].clear();

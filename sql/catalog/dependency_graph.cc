@@ -124,7 +124,9 @@ struct DependencyList {
       add_extension_calls({o->oid}, r->bound->names);
     }
     if (const RoutinePtr r = object_as<RoutineDescriptor>(o)) {
-      add_member({o->oid}, r->result);
+      for (Oid used : {r->result, r->implementation, r->aggregate.state_type,
+                       r->aggregate.transition, r->aggregate.final_function, r->aggregate.combine})
+        add_member({o->oid}, used);
       for (const RoutineParameter& p : r->parameters) {
         add_member({o->oid}, p.type);
         for (Oid member : members_called(p.default_sql)) add_member({o->oid}, member);

@@ -5,6 +5,7 @@
 #include "values/types/array.h"
 #include "values/types/date_time.h"
 #include "values/types/extended/ranges.h"
+#include "values/types/extension_type.h"
 #include "values/types/json.h"
 #include "values/types/numeric.h"
 #include "values/types/search/ts_vector.h"
@@ -134,6 +135,7 @@ bool is_valid(Oid type, const Datum& value, int depth) {
   if (is_row_type(type)) return is_record(bytes, depth);
   if (info->category == 'A') return is_array_of(info->element, bytes, depth);
   if (info->category == 'S') return check_utf8(bytes).ok();
+  if (const ExtensionType* own = find_extension_type(type)) return own->is_valid(bytes);
   if (const Oid subtype = range_subtype(type)) return is_range_of(subtype, bytes, depth);
   if (type == oid::kTid) return bytes.size() >= static_cast<size_t>(info->len);
   if (type == oid::kNumeric) return is_numeric(bytes);

@@ -720,6 +720,7 @@ bool Compiler::choose(const Expr& e, Node& n) {
       n.run = eval_any_all;
       return true;
     case ExprKind::kSubscript:
+      if (e.function != nullptr) return choose_call(e, n);
       n.run = e.slice ? &eval_subscript<array_slice_at> : &eval_subscript<array_element_at>;
       if (type_info(e.args[0]->type.oid).category == 'G') n.run = &eval_subscript<shape_element_at>;
       return true;

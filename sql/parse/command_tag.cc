@@ -114,6 +114,8 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
       return "ALTER TEXT SEARCH CONFIGURATION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY:
       return "ALTER TEXT SEARCH DICTIONARY";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION:
+      return "ALTER EXTENSION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
       return "ALTER DATABASE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TABLESPACE:
@@ -276,6 +278,8 @@ std::string_view command_tag(const PgQuery__Node& n) {
       return alter_tag(n.alter_function_stmt->objtype);
     case PG_QUERY__NODE__NODE_CREATE_EXTENSION_STMT:
       return "CREATE EXTENSION";
+    case PG_QUERY__NODE__NODE_ALTER_EXTENSION_STMT:
+      return "ALTER EXTENSION";
     case PG_QUERY__NODE__NODE_ALTER_ENUM_STMT:
       return "ALTER TYPE";
     case PG_QUERY__NODE__NODE_ALTER_DOMAIN_STMT:

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/extension_members.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
@@ -112,7 +113,8 @@ std::vector<Dependency> find_dependents(const CatalogData& data, const DdlContex
     for (const bool array : {true, false}) {
       for (const Dependency& d : users[used.object]) {
         if (is_user_array(d.on) != array) continue;
-        if (used.kind == PartKind::kWhole) stack.push_back({d.dependent, d.on, 0, d.automatic});
+        if (used.kind == PartKind::kWhole)
+          stack.push_back({d.dependent, d.on, 0, d.automatic, d.member});
         if (used.kind == PartKind::kColumn && d.column == used.id) stack.push_back(d);
       }
     }
@@ -230,8 +232,11 @@ Status drop_dependents(CatalogWriter& w, DdlContext& c, const std::vector<Object
   for (const Dependency& d : found) {
     const TablePtr t = data.table(d.dependent.object);
     if (d.automatic || (t && session_has_ended(c.manager, *data.schema(t->schema)))) continue;
-    const std::string on = describe_part(
-        data, c, {d.on, d.column != 0 ? PartKind::kColumn : PartKind::kWhole, d.column});
+    const std::string on =
+        d.member != 0
+            ? find_member(d.member, {data, c.database, c.search_path}).description
+            : describe_part(data, c,
+                            {d.on, d.column != 0 ? PartKind::kColumn : PartKind::kWhole, d.column});
     if (d.dependent.kind == PartKind::kDefault &&
         t->column(d.dependent.id)->identity != Identity::kNone) {
       const std::string column =

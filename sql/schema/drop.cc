@@ -1,4 +1,5 @@
 // DROP, TRUNCATE, RENAME.
+#include "base/version_refusal.h"
 #include "sql/analyze/analyze.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
@@ -288,8 +289,9 @@ Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
     if (w.data().schema(c.database, s.new_name) != nullptr)
       return ddl_error(sqlstate::kDuplicateSchema, "schema \"" + s.new_name + "\" already exists");
     if (is_temporary_schema(d->name)) return unimplemented("renaming a temporary schema");
-    if (!extensions_in(w.data(), d->oid).empty())
-      return unimplemented("renaming a schema that holds an extension");
+    if (!extensions_in(w.data(), d->oid).empty() &&
+        !c.manager->client().active(Version::kThirdRelease))
+      return refused_before(Version::kThirdRelease, "renaming a schema that holds an extension");
     if (s.new_name.starts_with("pg_"))
       return ddl_error(sqlstate::kReservedName, "unacceptable schema name \"" + s.new_name + "\"")
           .with_detail("The prefix \"pg_\" is reserved for system schemas.");

@@ -1,11 +1,59 @@
 #include "sql/schema/extension.h"
 
+#include "base/version_refusal.h"
 #include "fmt/format.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/routine.h"
+#include "sql/catalog/types.h"
 #include "sql/schema/names.h"
 
 namespace quorate::sql {
 namespace {
+
+// The schema that the statement puts the extension in. Its members' names must be free there.
+Result<Oid> extension_home(const CatalogData& data, DdlContext& c, const ChangeExtension& s,
+                           const ExtensionInfo& info) {
+  ASSIGN_OR_RETURN(const SchemaDescriptor* schema,
+                   creation_schema(data, c, {"", s.schema, s.names[0], 0}));
+  if (schema->temporary_on) return unimplemented("an extension in a temporary schema");
+  for (const ExtensionType& t : info.types)
+    if (is_user_type(type_in_schema(data, schema->oid, t.info.name)))
+      return ddl_error(sqlstate::kDuplicateObject,
+                       fmt::format("type \"{}\" already exists", t.info.name));
+  // Release 0.2 let a user's function stand beside those of its extensions.
+  if (info.released()) return schema->oid;
+  for (const FunctionInfo& f : info.functions)
+    for (const RoutinePtr& r :
+         RoutinePath{data, c.database, c.search_path}.find(schema->name, f.name))
+      if (std::ranges::equal(r->input_types(), f.args))
+        return ddl_error(
+            sqlstate::kDuplicateFunction,
+            fmt::format("function \"{}\" already exists with same argument types", f.name));
+  return schema->oid;
+}
+
+// Each has one version.
+Status update_extension(DdlContext& c, const ExtensionInfo& info, const std::string& version) {
+  if (!version.empty() && version != info.version)
+    return invalid_argument(
+        fmt::format(R"(extension "{}" has no update path from version "{}" to version "{}")",
+                    info.name, info.version, version));
+  notice(&c, fmt::format(R"(version "{}" of extension "{}" is already installed)", info.version,
+                         info.name));
+  return {};
+}
+
+Status alter_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& s,
+                       ExtensionDescriptor d) {
+  if (s.kind == ChangeExtension::Kind::kComment) {
+    d.comment = s.comment;
+  } else {
+    if (!c.manager->client().active(Version::kThirdRelease))
+      return refused_before(Version::kThirdRelease, "ALTER EXTENSION ... SET SCHEMA");
+    ASSIGN_OR_RETURN(d.parent, extension_home(w.data(), c, s, *find_extension(d.name)));
+  }
+  return w.put(d);
+}
 
 Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& s) {
   const std::string& name = s.names[0];
@@ -24,11 +72,10 @@ Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& 
     return invalid_argument(
         fmt::format(R"(extension "{}" has no installation script nor update path for version "{}")",
                     name, s.version));
-  ASSIGN_OR_RETURN(const SchemaDescriptor* schema,
-                   creation_schema(w.data(), c, {"", s.schema, name, 0}));
-  if (schema->temporary_on) return unimplemented("an extension in a temporary schema");
+  if (!info->released() && !c.manager->client().active(Version::kThirdRelease))
+    return refused_before(Version::kThirdRelease, "extension " + name);
   ExtensionDescriptor d;
-  d.parent = schema->oid;
+  ASSIGN_OR_RETURN(d.parent, extension_home(w.data(), c, s, *info));
   d.name = name;
   d.ownership.owner = c.role;
   d.comment = info->comment;
@@ -51,6 +98,9 @@ Status change_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& 
   for (const std::string& name : s.names) {
     const ExtensionInfo* info = find_extension(name);
     const bool built_in = info != nullptr && info->always_installed();
+    if (s.kind == ChangeExtension::Kind::kUpdate &&
+        (built_in || installed_extension(w.data(), c.database, name)))
+      return update_extension(c, *info, s.version);
     if (built_in && s.comment == info->comment) continue;  // old dumps repeat it
     if (built_in || name == "quorate") return unimplemented("changing a built-in extension");
     const auto found =
@@ -62,9 +112,7 @@ Status change_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& 
     } else if (s.kind == ChangeExtension::Kind::kDrop) {
       going.push_back(found->oid);
     } else {
-      ExtensionDescriptor changed = *found;
-      changed.comment = s.comment;
-      RETURN_IF_ERROR(w.put(changed));
+      return alter_extension(w, c, s, *found);
     }
   }
   return going.empty() ? Status() : drop_with_dependents(w, c, going, s.cascade);

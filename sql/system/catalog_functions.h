@@ -16,6 +16,7 @@ namespace quorate::sql::system {
 // One a file; sql/services/services.cc registers them.
 std::span<const FunctionInfo> comment_functions();
 std::span<const FunctionInfo> definition_functions();
+std::span<const FunctionInfo> extension_functions();
 std::span<const FunctionInfo> index_functions();
 std::span<const FunctionInfo> lookup_functions();
 std::span<const FunctionInfo> partition_functions();

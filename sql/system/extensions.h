@@ -2,6 +2,7 @@
 #pragma once
 
 #include "sql/catalog/extension.h"
+#include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
 
 namespace quorate::sql::system {
@@ -14,6 +15,10 @@ struct InstalledExtension {
   std::string comment;
 };
 std::vector<InstalledExtension> installed_extensions(const CatalogSnapshot& catalog, Oid database);
+
+inline ExtensionPath extension_path(const CatalogView& view) {
+  return {view.catalog(), view.database(), view.path()};
+}
 
 void fill_available_extensions(const Source& s, Rows* out);
 void fill_extension_versions(const Source& s, Rows* out);

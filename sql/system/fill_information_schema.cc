@@ -52,12 +52,12 @@ void fill_tables(const Source& s, Rows* out) {
 struct DataType {
   Datum kind, schema, name;
   DataType(const Names& names, Oid type) {
-    const TypeName user = name_of_type(names.view.catalog(), type);
-    kind = text(type_info(type).is_array() ? "ARRAY"
-                : is_user_type(type)       ? "USER-DEFINED"
-                                           : format_type(type));
-    schema = is_user_type(type) ? names.schema(user.schema) : text("pg_catalog");
-    name = is_user_type(type) ? text(user.name) : text(type_info(type).name);
+    const TypeName user = name_of_type(names.view.catalog(), names.view.database(), type);
+    kind = text(type_info(type).is_array()  ? "ARRAY"
+                : user.schema != kPgCatalog ? "USER-DEFINED"
+                                            : format_type(type));
+    schema = user.schema != kPgCatalog ? names.schema(user.schema) : text("pg_catalog");
+    name = text(user.name);
   }
 };
 

@@ -32,8 +32,8 @@ NamedValues about_routine(const Source& s, const RoutineDescriptor& r, Oid type,
                   {"specific_name", text(fmt::format("{}_{}", r.name, r.oid))},
                   {"as_locator", text("NO")}};
   if (of_result && r.is_procedure()) return out;
-  const bool user = is_user_type(type);
-  const TypeName name = name_of_type(s.catalog, type);
+  const bool user = is_user_type(type) || is_extension_type(type);
+  const TypeName name = name_of_type(s.catalog, s.database, type);
   out["data_type"] = text(type_info(type).is_array() ? "ARRAY"
                           : user                     ? "USER-DEFINED"
                                                      : format_type(type));

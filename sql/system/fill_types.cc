@@ -18,10 +18,23 @@
 namespace quorate::sql::system {
 namespace {
 
+// Built-in rows, and then those of the installed extensions.
+template <class Row>
+std::vector<Row> with_members(const Source& s, std::span<const Row> ExtensionInfo::* members,
+                              std::span<const Row> builtin = {}) {
+  std::vector<Row> rows(builtin.begin(), builtin.end());
+  for (const InstalledExtension& e : installed_extensions(s.catalog, s.database))
+    std::ranges::copy(e.info->*members, std::back_inserter(rows));
+  return rows;
+}
+
 // --- pg_type ---
 
 Datum io_function(const TypeInfo& t, std::string_view suffix) {
-  const IoFunction* f = find_io_function(std::string(t.io_stem) + std::string(suffix));
+  const std::string name = std::string(t.io_stem).append(suffix);
+  if (find_extension_type(stored_as(t.oid)) != nullptr)
+    return num(functions_named(name, Visibility::of_all_extensions()).at(0)->oid);
+  const IoFunction* f = find_io_function(name);
   return num(f != nullptr ? f->oid : 0);
 }
 
@@ -42,8 +55,7 @@ Oid subscript_handler(const TypeInfo& t) {
 }
 
 void add_type(const Source& s, const TypeInfo& t, Rows* out) {
-  const TypeName name = is_user_type(t.oid) ? name_of_type(s.catalog, t.oid)
-                                            : TypeName{kPgCatalog, std::string(t.name)};
+  const TypeName name = name_of_type(s.catalog, s.database, t.oid);
   const TypePtr domain = is_domain(t.oid) ? type_descriptor(s.catalog, t.oid) : nullptr;
   const bool has_default = domain && !domain->default_sql.empty();
   constexpr Oid kDomainIn = 2597, kDomainRecv = 2598;
@@ -86,6 +98,10 @@ void add_type(const Source& s, const TypeInfo& t, Rows* out) {
 
 void fill_type(const Source& s, Rows* out) {
   for (const TypeInfo& t : all_types()) add_type(s, t, out);
+  for (const ExtensionType& t : with_members(s, &ExtensionInfo::types)) {
+    add_type(s, t.info, out);
+    add_type(s, t.array, out);
+  }
   for (Oid type : user_types(s)) add_type(s, type_info(type), out);
 }
 
@@ -171,8 +187,9 @@ char volatility_letter(Volatility v) {
 void fill_proc(const Source& s, Rows* out) {
   for (const InstalledExtension& e : installed_extensions(s.catalog, s.database))
     for (const FunctionInfo& f : e.info->functions)
-      add_procedure({f.oid, f.name, f.result, &f.args, 'f', volatility_letter(f.volatility)}, out,
-                    e.schema);
+      add_procedure({f.oid, f.name, f.result, &f.args, 'f', volatility_letter(f.volatility),
+                     f.strict, f.returns_set(), f.variadic, f.defaults},
+                    out, e.schema);
   add_user_procedures(s, out);
   for (const IoFunction& f : io_functions())
     if (find_function(f.oid) == nullptr)
@@ -181,13 +198,14 @@ void fill_proc(const Source& s, Rows* out) {
     add_procedure({f->oid, f->name, f->result, &f->args, 'f', volatility_letter(f->volatility),
                    f->strict, f->returns_set(), f->variadic, f->defaults},
                   out);
-  for (const AggregateInfo& a : all_aggregates())
-    add_procedure({a.oid, a.name, a.result, &a.args, 'a', 'i', false}, out);
+  for (const AggregateInfo& a : with_members(s, &ExtensionInfo::aggregates, all_aggregates()))
+    add_procedure({a.oid, a.name, a.result, &a.args, 'a', 'i', false}, out,
+                  member_schema(s.catalog, s.database, a.oid));
 }
 
 void fill_aggregate(const Source& s, Rows* out) {
   add_user_aggregates(s, out);
-  for (const AggregateInfo& a : all_aggregates())
+  for (const AggregateInfo& a : with_members(s, &ExtensionInfo::aggregates, all_aggregates()))
     out->add({num(a.oid),  letter('n'), num(0),      num(0), num(0),        num(0),
               num(0),      num(0),      num(0),      num(0), num(0),        flag(false),
               flag(false), letter('r'), letter('r'), num(0), num(a.result), num(0),
@@ -206,11 +224,11 @@ void fill_operator(const Source& s, Rows* out) {
               num(prefix ? 0 : r->parameters[0].type), num(r->parameters.back().type),
               num(r->result), num(0), num(0), num(r->implementation), num(0), num(0)});
   }
-  for (const OperatorInfo& o : all_operators())
-    out->add({num(o.oid), text(o.name), num(kPgCatalog), num(kSuperuser),
-              letter(o.left == 0 ? 'l' : 'b'), flag(can_merge(o)), flag(can_merge(o)), num(o.left),
-              num(o.right), num(o.result), num(o.commutator), num(o.negator), num(o.function),
-              num(0), num(0)});
+  for (const OperatorInfo& o : with_members(s, &ExtensionInfo::operators, all_operators()))
+    out->add({num(o.oid), text(o.name), num(member_schema(s.catalog, s.database, o.oid)),
+              num(kSuperuser), letter(o.left == 0 ? 'l' : 'b'), flag(can_merge(o)),
+              flag(can_merge(o)), num(o.left), num(o.right), num(o.result), num(o.commutator),
+              num(o.negator), num(o.function), num(0), num(0)});
 }
 
 char context_letter(CastContext c) {
@@ -229,7 +247,10 @@ void fill_cast(const Source& s, Rows* out) {
   for (const RoutinePtr& r : routines_in(s.catalog, s.database, kUserCastClass))
     out->add({num(r->oid), num(r->parameters[0].type), num(r->result), num(r->implementation),
               letter(context_letter(r->cast_context)), letter(r->implementation != 0 ? 'f' : 'i')});
-  for (const CastInfo& c : all_casts())
+  std::vector<CastInfo> casts(all_casts().begin(), all_casts().end());
+  for (const ExtensionType& t : with_members(s, &ExtensionInfo::types))
+    std::ranges::copy(t.casts, std::back_inserter(casts));
+  for (const CastInfo& c : casts)
     if (c.oid != 0)
       out->add({num(c.oid), num(c.source), num(c.target), num(c.function),
                 letter(context_letter(c.context)), letter(c.method)});

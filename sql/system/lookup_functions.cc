@@ -1,7 +1,9 @@
 // to_regclass() and its like: objects by their names, and single facts about them.
+#include "sql/catalog/extension_members.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/types.h"
 #include "sql/system/catalog_functions.h"
+#include "sql/system/extensions.h"
 #include "sql/system/names.h"
 #include "sql/system/object_names.h"
 
@@ -43,6 +45,9 @@ Result<Datum> replica_identity_index(const CatalogReader& r, Args a) {
 
 Result<Datum> object_in_words(const CatalogReader& r, Args a) {
   const Oid catalog = oid_of(a[0]), object = oid_of(a[1]);
+  if (const ExtensionMember m = find_member(object, extension_path(r.view()));
+      m.oid != 0 && m.catalog == catalog)
+    return text(m.description);
   ASSIGN_OR_RETURN(const std::string words, describe_object(r, catalog, object, a[2].as_int()));
   return words.empty() ? null() : text(words);
 }

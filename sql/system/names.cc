@@ -3,6 +3,7 @@
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/types.h"
 #include "sql/system/catalog_reader.h"
+#include "sql/system/extensions.h"
 #include "sql/system/io_functions.h"
 #include "sql/system/object_names.h"
 #include "sql/system/rows.h"
@@ -136,10 +137,24 @@ std::vector<RoutinePtr> routines_named(const CatalogView& view,
   return view.routines().find(parts.size() > 1 ? parts[parts.size() - 2] : "", parts.back());
 }
 
+// Built in, or of an extension.
+std::vector<ProcedureRef> compiled_procedures(const CatalogView& view,
+                                              const std::vector<std::string>& parts) {
+  std::vector<ProcedureRef> out = find_procedures(parts.back());
+  for (const FunctionInfo* f : functions_named(parts.back(), Visibility::of_all_extensions()))
+    out.push_back(of(*f));
+  for (const AggregateInfo* a : aggregates_named(parts.back(), Visibility::of_all_extensions()))
+    out.push_back(of(*a));
+  const ExtensionPath path = extension_path(view);
+  std::erase_if(out, [&](const ProcedureRef& f) {
+    if (parts.size() > 1) return !path.finds(parts[parts.size() - 2], f.oid);
+    return !path.finds("", f.oid) || !path.qualifier(f.oid).empty();
+  });
+  return out;
+}
+
 Result<Oid> resolve_procedure(const CatalogView& view, const std::vector<std::string>& parts) {
-  const bool elsewhere = parts.size() > 1 && parts[parts.size() - 2] != "pg_catalog";
-  std::vector<ProcedureRef> found;
-  if (!elsewhere) found = find_procedures(parts.back());
+  std::vector<ProcedureRef> found = compiled_procedures(view, parts);
   for (const RoutinePtr& r : routines_named(view, parts))
     if (parts.size() > 1 || view.routines().is_visible(*r)) found.emplace_back().oid = r->oid;
   if (found.empty())
@@ -177,16 +192,19 @@ Result<Oid> resolve_signature(const CatalogView& view, std::string_view text) {
   for (const RoutinePtr& r : routines_named(view, parts))
     if (r->input_types() == types && (parts.size() > 1 || view.routines().is_visible(*r)))
       return r->oid;
-  for (const ProcedureRef& f : find_procedures(parts.back()))
+  for (const ProcedureRef& f : compiled_procedures(view, parts))
     if (std::equal(f.args->begin(), f.args->end(), types.begin(), types.end())) return f.oid;
   return missing;
 }
 
-std::string procedure_name(Oid oid) {
+std::string procedure_name(const CatalogView& view, Oid oid) {
   std::optional<ProcedureRef> f = find_procedure(oid);
   if (!f) return {};
   const std::string name = quoted_identifier(f->name);
-  return find_procedures(f->name).size() == 1 ? name : "pg_catalog." + name;
+  const std::vector<ProcedureRef> found = compiled_procedures(view, {std::string(f->name)});
+  if (found.size() == 1 && found[0].oid == oid) return name;
+  const Oid schema = member_schema(view.catalog(), view.database(), oid);
+  return schema == 0 ? "" : quoted_identifier(view.schema_name(schema)) + "." + name;
 }
 
 }  // namespace
@@ -250,12 +268,13 @@ std::string CatalogReader::name_of(Oid type, Oid object) const {
                     : quoted_identifier(view_.schema_name(r->parent)) + ".") +
                quoted_identifier(r->name);
       }
-      return system::procedure_name(object);
+      return system::procedure_name(view_, object);
     case oid::kRegprocedure: {
       if (const RoutinePtr r = find_routine(view_.catalog(), object))
         return view_.routines().signature(*r);
       std::optional<system::ProcedureRef> f = system::find_procedure(object);
-      return f ? quoted_identifier(f->name) + "(" + system::argument_list(*f, ",") + ")"
+      return f ? system::extension_path(view_).qualifier(object) + quoted_identifier(f->name) +
+                     "(" + system::argument_list(*f, ",") + ")"
                : std::string();
     }
     case oid::kRegconfig:

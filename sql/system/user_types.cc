@@ -1,6 +1,7 @@
 #include "sql/system/user_types.h"
 
 #include "sql/catalog/dependency_graph.h"
+#include "sql/catalog/extension_members.h"
 #include "sql/system/access/access.h"
 #include "sql/system/routines.h"
 #include "sql/system/views.h"
@@ -31,7 +32,9 @@ void fill_enum(const Source& s, Rows* out) {
 
 void add_type_dependencies(const Source& s, Rows* depend) {
   const auto add = [&](Oid cls, Oid object, ColumnId column, Oid on, char kind) {
-    const Oid on_class = is_user_type(on)       ? kTypeClass
+    const Oid on_class = is_user_type(on) ? kTypeClass
+                         : extension_of(on) != nullptr
+                             ? find_member(on, {s.catalog, s.database, s.path()}).catalog
                          : s.catalog.schema(on) ? kNamespaceClass
                          : s.catalog.object(on) ? catalog_of(find_routine(s.catalog, on))
                                                 : kRelationClass;
@@ -63,10 +66,11 @@ void add_type_dependencies(const Source& s, Rows* depend) {
                    letter('n')});
   }
   using Kind = ObjectPart::Kind;
-  for (const Dependency& d : all_dependencies(s.catalog, s.database)) {
+  for (Dependency d : all_dependencies(s.catalog, s.database)) {
+    if (d.member != 0) d.on = d.member;
     const auto& [object, kind, id] = d.dependent;
-    if (!is_user_type(d.on) && !is_user_type(object) && !find_routine(s.catalog, d.on) &&
-        !find_routine(s.catalog, object))
+    if (d.member == 0 && !is_user_type(d.on) && !is_user_type(object) &&
+        !find_routine(s.catalog, d.on) && !find_routine(s.catalog, object))
       continue;
     if (d.on == s.database || (d.column != 0 && find_routine(s.catalog, object))) continue;
     if (is_user_range(object) && d.on == (object | kMultirangeBit)) continue;

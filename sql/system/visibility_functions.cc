@@ -5,6 +5,7 @@
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
 #include "sql/system/catalog_functions.h"
+#include "sql/system/extensions.h"
 #include "sql/system/names.h"
 #include "values/functions/quote.h"
 #include "values/types/btree_classes.h"
@@ -19,8 +20,8 @@ Result<Datum> table_is_visible(const CatalogReader& r, Args a) {
 }
 // Built-in types, functions and operators all stand in pg_catalog, which every search path holds.
 Result<Datum> type_is_visible(const CatalogReader& r, Args a) {
-  if (const Oid type = oid_of(a[0]) & ~Oid{1}; is_user_type(type)) {
-    const TypeName name = name_of_type(r.view().catalog(), type);
+  if (const Oid type = oid_of(a[0]) & ~Oid{1}; is_user_type(type) || is_extension_type(type)) {
+    const TypeName name = name_of_type(r.view().catalog(), r.view().database(), type);
     return name.schema == 0 ? null() : flag(format_type(type) == quoted_identifier(name.name));
   }
   const TypeInfo* builtin = find_type(oid_of(a[0]));
@@ -34,13 +35,16 @@ Result<Datum> function_is_visible(const CatalogReader& r, Args a) {
   if (const RoutinePtr routine = find_routine(r.view().catalog(), oid_of(a[0])))
     return flag(r.view().routines().is_visible(*routine));
   const std::optional<ProcedureRef> f = find_procedure(oid_of(a[0]));
-  return f ? flag(!f->name.starts_with("quorate.") && !f->name.starts_with("information_schema."))
+  return f ? flag(extension_path(r.view()).qualifier(f->oid).empty() &&
+                  !f->name.starts_with("quorate.") && !f->name.starts_with("information_schema."))
            : null();
 }
 Result<Datum> operator_is_visible(const CatalogReader& r, Args a) {
   if (const RoutinePtr routine = find_routine(r.view().catalog(), oid_of(a[0])))
     return flag(r.view().routines().is_visible(*routine));
-  return find_operator(oid_of(a[0])) != nullptr ? flag(true) : null();
+  return find_operator(oid_of(a[0])) != nullptr
+             ? flag(extension_path(r.view()).finds("", oid_of(a[0])))
+             : null();
 }
 Datum class_is_visible(const CatalogView& view, Oid number) {
   if (member_schema(view.catalog(), view.database(), number) == 0) return null();

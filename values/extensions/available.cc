@@ -6,10 +6,13 @@ std::span<const ExtensionInfo> available_extensions() {
   static const std::array all = {
       btree_gin_extension(),
       btree_gist_extension(),
+      citext_extension(),
+      hstore_extension(),
       pg_stat_statements_extension(),
       pg_trgm_extension(),
       pgcrypto_extension(),
       ExtensionInfo{"plpgsql", "1.0", "PL/pgSQL procedural language"},
+      unaccent_extension(),
       uuid_ossp_extension(),
   };
   static_assert(all.size() <= 8 * sizeof(Visibility::extensions));

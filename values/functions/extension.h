@@ -9,6 +9,12 @@
 
 namespace quorate::sql {
 
+// A member that is defined elsewhere, such as a dictionary of text search.
+struct OtherMember {
+  Oid catalog = 0, oid = 0;
+  std::string_view noun, name;
+};
+
 struct ExtensionInfo {
   std::string_view name, version, comment;
   // Whatever has an OID from `first_oid` to `last_oid` is a member, also an operator class or a
@@ -19,6 +25,7 @@ struct ExtensionInfo {
   std::span<const OperatorInfo> operators = {};
   std::span<const AggregateInfo> aggregates = {};
   std::span<const IndexClass> classes = {};
+  std::span<const OtherMember> others = {};
 
   bool always_installed() const { return first_oid == 0; }
   // Release 0.2 has it.

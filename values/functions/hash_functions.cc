@@ -7,6 +7,7 @@
 #include "values/functions/families.h"
 #include "values/functions/partition_hash.h"
 #include "values/types/compare.h"
+#include "values/types/extension_type.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -142,10 +143,14 @@ constexpr FunctionInfo kHashFunctions[] = {
 
 std::span<const FunctionInfo> hash_functions() { return kHashFunctions; }
 
-bool has_partition_hash(Oid type) { return partition_hash_fn(type) != nullptr; }
+bool has_partition_hash(Oid type) {
+  return partition_hash_fn(type) != nullptr || find_collated_extension_type(type) != nullptr;
+}
 
 uint64_t add_partition_hash(uint64_t hash, Oid type, const Datum& v) {
   if (v.is_null()) return hash;
+  if (const ExtensionType* own = find_collated_extension_type(type))
+    return add_partition_hash(hash, oid::kText, Datum::of_bytes(own->collated_text(v)));
   return hash ^ (partition_hash_fn(type)(v) + 0x49a0f4dd15e5a8e3 + (hash << 54) + (hash >> 7));
 }
 

@@ -5,6 +5,7 @@
 #include "fmt/format.h"
 #include "values/functions/families.h"
 #include "values/types/array.h"
+#include "values/types/extension_type.h"
 #include "values/types/json.h"
 #include "values/types/record.h"
 #include "values/types/text_io.h"
@@ -28,6 +29,10 @@ bool is_number(Oid type) {
   }
 }
 bool is_json(Oid type) { return type == oid::kJson || type == oid::kJsonb; }
+bool has_own_json(Oid type) {
+  const ExtensionType* own = find_extension_type(type);
+  return own != nullptr && std::ranges::count(own->casts, oid::kJson, &CastInfo::target) > 0;
+}
 bool is_array(Oid type) {
   const TypeInfo* t = find_type(type);
   return t != nullptr && t->category == 'A';
@@ -89,6 +94,9 @@ void put_json(Type type, const Datum& v, const IoContext& io, Bytes* out) {
     *out += v.as_bool() ? "true" : "false";
   } else if (is_json(type.oid)) {
     append_counted(v.as_bytes(), out);
+  } else if (has_own_json(type.oid)) {
+    const Datum json = cast_value(io, type, Type{oid::kJson}, true, v).value();
+    append_counted(json.as_bytes(), out);
   } else if (is_domain(type.oid)) {
     const TypeScope scope(io);
     put_json(base_type(type), v, io, out);

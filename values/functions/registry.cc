@@ -176,6 +176,9 @@ const OperatorInfo* comparison_operator(ComparisonKind kind, Oid type) {
       return nullptr;
   }
   type = stored_as(type);
+  if (find_extension_type(type) != nullptr)
+    for (const OperatorInfo& o : extension_of(type)->operators)
+      if (o.comparison == kind && o.left == type && o.right == type) return &o;
   if (is_enum(type)) type = oid::kAnyEnum;
   if (is_composite(type)) type = oid::kRecord;
   const TypeInfo* t = find_type(type);

@@ -6,6 +6,7 @@
 #include "values/types/array.h"
 #include "values/types/collation.h"
 #include "values/types/extended/type_ops.h"
+#include "values/types/extension_type.h"
 #include "values/types/hash.h"
 #include "values/types/interval.h"
 #include "values/types/json.h"
@@ -169,6 +170,8 @@ int compare(Oid type, const Collation* order, const Datum& a, const Datum& b) {
         return order->compare(without_trailing_blanks(a.as_bytes()),
                               without_trailing_blanks(b.as_bytes()));
       default:
+        if (const ExtensionType* own = find_collated_extension_type(type))
+          return order->compare(own->collated_text(a), own->collated_text(b));
         if (type_info(type).is_array()) return array_compare(a, b, order);
     }
   }

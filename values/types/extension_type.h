@@ -19,6 +19,8 @@ struct ExtensionType {
   // Any argument but the key may be null.
   Oid subscript = 0;
   Result<Datum> (*assign)(const Datum& value, BytesView key, const Datum& element) = nullptr;
+  // Whether bytes from a backup are such a value. Null for a string type.
+  bool (*is_valid)(BytesView) = nullptr;
 };
 
 // The row of the array type over `element`.
@@ -42,6 +44,12 @@ inline const ExtensionType* find_extension_type(Oid type) {
   for (const ExtensionType* t : extension_types())
     if (t->info.oid == type) return t;
   return nullptr;
+}
+
+// Null also for a type without `collated_text`.
+inline const ExtensionType* find_collated_extension_type(Oid type) {
+  const ExtensionType* own = find_extension_type(stored_as(type));
+  return own != nullptr && own->collated_text != nullptr ? own : nullptr;
 }
 
 }  // namespace quorate::sql

@@ -8,6 +8,7 @@
 #include "values/types/array.h"
 #include "values/types/compare.h"
 #include "values/types/extended/ranges.h"
+#include "values/types/extension_type.h"
 #include "values/types/interval.h"
 #include "values/types/json_key.h"
 #include "values/types/numeric.h"
@@ -269,6 +270,7 @@ bool key_is_exact(Oid type) {
   const TypeInfo& t = type_info(type);
   if (t.category == 'A') return key_is_exact(t.element);
   if (const Oid subtype = range_subtype(type)) return key_is_exact(subtype);
+  if (find_collated_extension_type(type) != nullptr) return false;
   return type != oid::kNumeric && type != oid::kBpchar && type != oid::kInterval &&
          type != oid::kJsonb && type != oid::kTsquery && t.rep != Rep::kDouble;
 }

@@ -1,4 +1,4 @@
-// CREATE EXTENSION, DROP EXTENSION and COMMENT ON EXTENSION.
+// CREATE EXTENSION, ALTER EXTENSION, DROP EXTENSION and COMMENT ON EXTENSION.
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
@@ -30,6 +30,16 @@ std::optional<Ddl> DdlAnalyzer::extension(const Node& n) {
     out.kind = ChangeExtension::Kind::kComment;
     out.names.push_back(string_of(n.comment_stmt->object));
     out.comment = text_of(n.comment_stmt->comment);
+  } else if (n.node_case == PG_QUERY__NODE__NODE_ALTER_EXTENSION_STMT) {
+    const PgQuery__AlterExtensionStmt& s = *n.alter_extension_stmt;
+    out.kind = ChangeExtension::Kind::kUpdate;
+    out.names.emplace_back(s.extname);
+    if (s.n_options > 0) out.version = string_of(s.options[0]->def_elem->arg);
+  } else if (n.node_case == PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT &&
+             n.alter_object_schema_stmt->object_type == kExtension) {
+    out.kind = ChangeExtension::Kind::kSetSchema;
+    out.names.push_back(string_of(n.alter_object_schema_stmt->object));
+    out.schema = n.alter_object_schema_stmt->newschema;
   } else {
     return std::nullopt;
   }

@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/catalog/extension_members.h"
 #include "sql/parse/tokens.h"
 #include "values/types/collation.h"
 
@@ -215,6 +216,8 @@ class TypeDdlAnalyzer {
   }
 
   Status check_droppable(Oid type) const {
+    if (const AnalyzeContext& c = a_.context(); is_extension_type(type))
+      return required_by_extension(type, {*c.catalog, c.database, c.search_path});
     const std::string start = "cannot drop type " + format_type(type) + " because ";
     if (!is_user_type(type))
       return a_.fail(sqlstate::kDependentObjectsStillExist,

@@ -36,10 +36,10 @@ Result<RoutineAnalyzer::Support> RoutineAnalyzer::support_function(const Node* n
     found.push_back(f);
     signatures.push_back(std::move(inputs));
   };
-  if (const ObjectName n = name_of(parts); n.schema.empty() || n.schema == "pg_catalog")
-    for (const FunctionInfo* f : functions_named(n.name))
-      if (f->fn != nullptr && f->volatility != Volatility::kVolatile)
-        add({f->oid, f->result, f->strict}, {f->args.begin(), f->args.end()});
+  const ObjectName n = name_of(parts);
+  for (const FunctionInfo* f : functions_named(n.name, visible_to(context_, n.schema, n.name)))
+    if (f->fn != nullptr && f->volatility != Volatility::kVolatile)
+      add({f->oid, f->result, f->strict}, {f->args.begin(), f->args.end()});
   ASSIGN_OR_RETURN(const auto routines, all_named(parts));
   for (const RoutinePtr& r : routines)
     if (r->routine_kind == RoutineKind::kFunction && !r->returns_set)

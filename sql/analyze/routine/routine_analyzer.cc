@@ -1,6 +1,7 @@
 // Finds the analysis for a statement; ALTER, COMMENT and DROP of routines.
 #include "sql/analyze/routine/routine_analyzer.h"
 
+#include "sql/catalog/extension_members.h"
 #include "sql/catalog/temporary_schema.h"
 
 extern "C" {
@@ -120,10 +121,15 @@ Result<RoutinePtr> RoutineAnalyzer::find(const PgQuery__ObjectWithArgs& o, int o
       is_function_name(name))
     found = nullptr;
   if (found == nullptr) {
-    for (const FunctionInfo* f :
-         functions_named(name.starts_with("pg_catalog.") ? name_of(parts).name : name))
-      if (o.args_unspecified || std::ranges::equal(f->args, types))
+    const ObjectName n = name_of(parts);
+    for (const FunctionInfo* f : functions_named(n.name, visible_to(context_, n.schema, n.name))) {
+      if (!o.args_unspecified && !std::ranges::equal(f->args, types)) continue;
+      if (extension_of(f->oid) == nullptr ||
+          parsed_.node()->node_case != PG_QUERY__NODE__NODE_DROP_STMT)
         return unimplemented("changing a built-in function");
+      return required_by_extension(f->oid,
+                                   {*context_.catalog, context_.database, context_.search_path});
+    }
     return a_.fail(sqlstate::kUndefinedFunction,
                    o.args_unspecified ? "could not find a " + missing + " named \"" + name + "\""
                                       : missing + " " + signature + " does not exist");

@@ -90,6 +90,8 @@ class Authorizer {
       if (s.kind != ChangeExtension::Kind::kCreate) {
         if (installed && !rights_.acts_as(installed->ownership.owner))
           return denied("must be owner of extension " + name);
+        if (installed && s.kind == ChangeExtension::Kind::kSetSchema)
+          return create_in({"", s.schema, name});
       } else if (info != nullptr && !info->always_installed() && !installed &&
                  !need(c_.database, privilege::kCreate).ok()) {
         return denied("permission denied to create extension \"" + name + "\"")

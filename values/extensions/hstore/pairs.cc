@@ -4,6 +4,7 @@
 
 #include "base/work_meter.h"
 #include "values/types/extended/type_ops.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql::hstore {
 namespace {
@@ -73,8 +74,36 @@ Datum make(std::vector<Pair> pairs) {
     out += pair.value.value_or("");
     entries += big_endian(2 * out.size() + (pair.value ? 0 : 1), kWord);
   }
+  CHECK(out.size() <= INT32_MAX);  // a statement has less memory
   const Bytes count = big_endian(pairs.size(), kWord);
   return Datum::of_bytes(out.append(1, '\0').append(count).append(entries).append(count));
+}
+
+Result<Datum> of_alternating(std::span<const Datum> words) {
+  std::vector<Pair> pairs;
+  for (size_t i = 0; i + 1 < words.size(); i += 2) {
+    if (words[i].is_null())
+      return invalid_argument("null value not allowed for hstore key",
+                              sqlstate::kNullValueNotAllowed);
+    pairs.push_back(pair_of(words[i].as_bytes(), words[i + 1]));
+  }
+  return make(std::move(pairs));
+}
+
+bool is_well_formed(BytesView bytes) {
+  if (bytes.size() <= 2 * kWord) return false;
+  const size_t words = 2 * from_big_endian(bytes.substr(bytes.size() - kWord));
+  if (bytes.size() <= (words + 2) * kWord) return false;
+  const size_t texts = bytes.size() - (words + 2) * kWord - 1;
+  WireReader entries{bytes.substr(texts + 1 + kWord)};
+  for (size_t i = 0, begin = 0; i < words; ++i) {
+    const size_t end = entries.number(kWord) / 2;
+    if (end < begin || end > texts || !check_utf8(bytes.substr(begin, end - begin)).ok())
+      return false;
+    begin = end;
+  }
+  const Datum given = Datum::view(bytes), rebuilt = make(Pairs(given).all());
+  return rebuilt.as_bytes() == bytes;
 }
 
 }  // namespace quorate::sql::hstore

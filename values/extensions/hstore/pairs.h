@@ -26,6 +26,10 @@ struct Pair {
   friend bool operator==(const Pair&, const Pair&) = default;
 };
 
+inline Pair pair_of(BytesView key, const Datum& value) {
+  return {key, value.is_null() ? std::nullopt : std::optional(value.as_bytes())};
+}
+
 // A view of a Datum, which must outlive it and its pairs.
 class Pairs {
  public:
@@ -45,5 +49,9 @@ class Pairs {
 
 // Of pairs with one key the first counts.
 Datum make(std::vector<Pair> pairs);
+// From keys and values in turn. 22004 for a null key.
+Result<Datum> of_alternating(std::span<const Datum> words);
+// Whether bytes from outside have the form above.
+bool is_well_formed(BytesView bytes);
 
 }  // namespace quorate::sql::hstore

@@ -6,6 +6,7 @@
 #include "values/functions/library/array_shapes.h"
 #include "values/functions/library/special_calls.h"
 #include "values/types/extended/type_ops.h"
+#include "values/types/extension_type.h"
 #include "values/types/json.h"
 #include "values/types/record.h"
 #include "values/types/text_io.h"
@@ -69,6 +70,12 @@ Result<Datum> assign_in_shape(const Datum& shape, Args subscripts, const Datum& 
 template <bool kSlice>
 Result<Datum> assign_in_array(EvalContext& ctx, Args a) {
   const Args subscripts = a.subspan(1, a.size() - 2);
+  if (const ExtensionType* own = find_extension_type(ctx.result_type.oid)) {
+    if (!a[1].is_null()) return own->assign(a[0], a[1].as_bytes(), a[2]);
+    return invalid_argument(
+        std::string(own->info.name) + " subscript in assignment must not be null",
+        sqlstate::kNullValueNotAllowed);
+  }
   if (std::ranges::any_of(subscripts, &Datum::is_null))
     return invalid_argument("array subscript in assignment must not be null",
                             sqlstate::kNullValueNotAllowed);
