@@ -6,6 +6,7 @@
 #include "check/workloads/sql_catalog.h"
 #include "check/workloads/sql_copy.h"
 #include "check/workloads/sql_counter.h"
+#include "check/workloads/sql_extensions.h"
 #include "check/workloads/sql_guard.h"
 #include "check/workloads/sql_keys.h"
 #include "check/workloads/sql_locks.h"
@@ -55,6 +56,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-xmin", make_workload<SqlXmin>},
       {"sql-tenants", make_workload<SqlTenants>},
       {"sql-rooms", make_workload<SqlRooms>},
+      {"sql-extensions", make_workload<SqlExtensions>},
   };
   return kKinds;
 }

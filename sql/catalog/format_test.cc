@@ -300,6 +300,12 @@ TEST(CatalogFormats, enum_and_domain) {
                     "016b0756414c55453e3000026b63");
 }
 
+TEST(CatalogFormats, members_of_extensions) {
+  EXPECT_EQ(members_called(
+                "(public.uuid_nil() OPERATOR(pg_extension_14000.=) pg_extension_14200.akeys(h))"),
+            (std::vector<Oid>{13750, 14100, 14231}));
+}
+
 TEST(CatalogFormats, extension_and_language) {
   expect_descriptor(object<ExtensionDescriptor>(), 'x', "018680019811016f14010115160301026f630117");
   expect_descriptor(object<LanguageDescriptor>(), 'l', "018680019811016f14010115160301026f630117");

@@ -3,6 +3,8 @@
 // compare or keep in a key.
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/value_generator.h"
+#include "values/extensions/citext/citext.h"
+#include "values/extensions/hstore/pairs.h"
 #include "values/types/binary_io.h"
 #include "values/types/compare.h"
 #include "values/types/key_encoding.h"
@@ -20,6 +22,7 @@ const std::vector<Oid>& input_types() {
         {oid::kJson, oid::kJsonb, oid::kInt2Vector, oid::kOidVector, oid::kRegclass, oid::kXid,
          oid::kJsonbArray, oid::kIntervalArray, oid::kTimestamptzArray, oid::kBpcharArray,
          oid::kTimetzArray, oid::kDateArray, oid::kFloat4Array, oid::kNameArray, oid::kCharArray});
+    types.insert(types.end(), {citext::kType, hstore::kType});
     return types;
   }();
   return all;
@@ -143,6 +146,8 @@ FUZZ_SEEDS(value_input) {
       {oid::kNumericArray, {"{1.50,NaN}"}},
       {oid::kJson, {"{\"a\" : [1, null, \"\\u00e9\"]}"}},
       {oid::kJsonb, {"{\"b\":1,\"a\":[true,1.50,{}],\"b\":2}"}},
+      {citext::kType, {"Émile"}},
+      {hstore::kType, {R"(a=>1, "b \"c" => NULL, a=>\,)"}},
       {oid::kInt2Vector, {"1 2 3"}},
       {oid::kOidVector, {"23 25"}},
       {oid::kIntervalArray, {"{\"1 day\",02:00:00}"}},

@@ -135,6 +135,17 @@ TEST(ValueFormats, nulls_and_descending_keys) {
   EXPECT_EQ(to_hex(key), "0002017ffffffffffffff8");
 }
 
+TEST(ValueFormats, types_of_extensions) {
+  constexpr Oid kCitext = 16200, kHstore = 16202;
+  expect_stored_as(kCitext, Datum::of_bytes("aÉ"), "61c389", "0161c3a90001");
+  expect_stored_as(kHstore, input_text(Type{kHstore}, "c=>NULL, a=>b", IoContext()).value(),
+                   "61626300000000020000000200000004000000060000000700000002",
+                   "0161626300ff00ff00ff00ff0200ff00ff00ff0200ff00ff00ff0400ff00ff00ff0600ff00ff00f"
+                   "f0700ff00ff00ff020001");
+  EXPECT_EQ(domain_type_of(0x4001, kCitext), 0x70007e90u);
+  EXPECT_EQ(stored_as(domain_type_of(0x4001, kHstore + 1)), kHstore + 1);
+}
+
 TEST(ValueFormats, user_types) {
   EXPECT_EQ(row_type_of(0x4001), 0x4001'0004u);
   EXPECT_EQ(enum_type_of(0x4001), 0x4001'0006u);

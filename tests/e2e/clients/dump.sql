@@ -55,6 +55,11 @@ COMMENT ON CONSTRAINT score_check ON DOMAIN score IS 'Percent';
 
 CREATE EXTENSION "uuid-ossp";
 CREATE TABLE label (id uuid DEFAULT uuid_generate_v4(), facts jsonb UNIQUE, path jsonpath);
+CREATE EXTENSION citext;
+CREATE EXTENSION hstore;
+CREATE TABLE buyer (mail citext PRIMARY KEY CHECK (mail LIKE '%@%'), likes hstore DEFAULT 'dry=>t');
+CREATE INDEX ON buyer ((likes -> 'dry'));
+INSERT INTO buyer VALUES ('Ann@Example.org');
 
 CREATE ROLE keeper;
 CREATE USER guest IN ROLE keeper CONNECTION LIMIT 3 VALID UNTIL '2100-01-01' PASSWORD

@@ -209,6 +209,7 @@ def main() -> None:
     node = Node(options.port, options.http)
     setup = node.connect()
     setup.execute('CREATE EXTENSION pgcrypto; CREATE EXTENSION "uuid-ossp"')
+    setup.execute("CREATE EXTENSION citext; CREATE EXTENSION hstore; CREATE EXTENSION unaccent")
     calls = [c for c in signatures(setup) if c[0] >= options.start and re.search(options.only, c[0].format(*c[1]))]
     if not (options.all or options.only or options.start):
         calls = random.Random(options.seed).sample([c for c in calls if set(c[1]) & set(large_values(1))], 150)

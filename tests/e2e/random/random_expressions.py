@@ -21,6 +21,7 @@ GROWING = re.compile(r'"(repeat|[lr]pad|factorial|array_fill|polygon|generate_se
 # Signatures and queries that are left out, with the reason.
 LEFT_OUT = re.compile("|".join([
     r'"generate_series"\(timestamp',  # endless
+    r'"hstore_hash',  # of the stored bytes
     r'"acldefault"',  # XX000 in PostgreSQL
     r"""make_(date|timestamp)"(.*VALUES )?\('-""",  # PostgreSQL's errors show a year BC off by one
     r'"age".*infinity',  # PostgreSQL takes infinity for a date
@@ -52,7 +53,8 @@ DAMAGED = re.compile(r"bit|inet|cidr|money|pg_lsn|(int|num).*range|point|box|cir
 CALLS = """
 SELECT CASE prokind WHEN 'a' THEN 'aggregate ' ELSE '' END || '"' || proname || '"('
        || substr(repeat(', {}', pronargs), 3) || ')', proargtypes::text
-  FROM pg_proc WHERE provolatile = 'i' AND prokind IN ('f', 'a') AND provariadic = 0 AND oid < 10000
+  FROM pg_proc WHERE provolatile = 'i' AND prokind IN ('f', 'a') AND provariadic = 0
+   AND (oid < 10000 OR pronamespace = 'public'::regnamespace)
    AND prorettype <> 'cstring'::regtype AND proname !~ 'send$|^percentile_|^mode$'
 UNION ALL
 SELECT CASE oprleft WHEN 0 THEN '' ELSE '{} ' END || oprname || ' {}', concat_ws(' ', nullif(oprleft, 0), oprright)
@@ -70,6 +72,13 @@ class Server:
         connection.autocommit = True
         self.cursor = connection.cursor()
         self.cursor.execute("SET TimeZone = 'UTC'; SET statement_timeout = '10s'")
+        self.cursor.execute("CREATE EXTENSION IF NOT EXISTS citext; CREATE EXTENSION IF NOT EXISTS hstore")
+        # The types of extensions have other OIDs on each server.
+        self.types = dict(self.rows("SELECT oid, typname FROM pg_type"))
+
+    def calls(self) -> set[tuple[str, ...]]:
+        """Each is a template and the names of its arguments' types."""
+        return {(template, *(self.types.get(oid, oid) for oid in oids.split())) for template, oids in self.rows(CALLS)}
 
     def rows(self, query):
         self.cursor.execute(query)
@@ -77,7 +86,7 @@ class Server:
 
     def answer(self, query):
         try:
-            return self.rows(query), self.cursor.description[0].type_code
+            return self.rows(query), self.types[str(self.cursor.description[0].type_code)]
         except psycopg2.Error as e:
             if e.pgcode is None:
                 sys.exit(f"{query}: {e}")
@@ -94,6 +103,7 @@ class Server:
         seen.append(self.answer("SELECT min(id) FROM stored GROUP BY v ORDER BY 1"))
         if not isinstance(seen[-1], Failure) and name != "jsonb":
             for order, test in ("ASC", ">="), ("DESC", "<"):
+                test = f"#{test}#" if name == "hstore" else test
                 self.cursor.execute(f"CREATE INDEX by_value ON stored (v {order}, id)")
                 for v in VALUES[name][:3]:
                     seen.append(self.rows(f"SELECT * FROM stored WHERE v {test} {literal(v, name)} "
@@ -141,10 +151,8 @@ def draw(template, types, rng):
 
 
 def common_calls(postgres, quorate):
-    names = dict(postgres.rows("SELECT oid, typname FROM pg_type"))
     calls = [("literal {}", [name]) for name in VALUES if DAMAGED.fullmatch(name)]
-    for template, oids in sorted(set(postgres.rows(CALLS)) & set(quorate.rows(CALLS))):
-        types = [names[oid] for oid in oids.split()]
+    for template, *types in sorted(postgres.calls() & quorate.calls()):
         if types and all(t in VALUES for t in bind(types, random)) and not LEFT_OUT.search(template.format(*types)):
             # Only the sign of a comparison function is defined.
             calls.append((f"sign({template})" if 'cmp"' in template else template, types))
@@ -172,10 +180,10 @@ def main():
             print(f"{what}\n  PostgreSQL: {str(expected)[:300]}\n  Quorate:    {str(got)[:300]}")
         return outcome != "different"
 
-    same(INSIDE_BOUNDS, ([("2",)], 23), quorate.answer(INSIDE_BOUNDS))
+    same(INSIDE_BOUNDS, ([("2",)], "int4"), quorate.answer(INSIDE_BOUNDS))
     for text, shown in MALFORMED_IPV6.items():
         refusal = Failure("22P02", f'invalid input syntax for type inet: "{text}"')
-        same(text, ([(shown,)], 869) if shown else refusal, quorate.answer(f"SELECT {literal(text, 'inet')}"))
+        same(text, ([(shown,)], "inet") if shown else refusal, quorate.answer(f"SELECT {literal(text, 'inet')}"))
     for query in (f"SELECT {literal(text, name)}" for text, name in RUN_TOGETHER):
         same(query, postgres.answer(query), quorate.answer(query))
     for name in VALUES:
