@@ -119,7 +119,8 @@ Result<std::unique_ptr<FromNode>> Analyzer::stored_relation(const PgQuery__Range
       ASSIGN_OR_RETURN(r.subquery, view_query(table));
       access.expanded(entry, *r.subquery);
       // OFFSET 0 keeps the outer query's conditions away from the rows that the view hides.
-      if (table->view->security_barrier && !r.subquery->offset)
+      r.subquery->barrier = table->view->security_barrier && !r.subquery->offset;
+      if (r.subquery->barrier)
         r.subquery->offset = make_const(Type{oid::kInt8, -1}, Datum::of_int(0));
       r.view = std::move(table);
     } else {

@@ -117,6 +117,7 @@ std::unique_ptr<Query> clone_query(const Query& q) {
   out->set_operation = q.set_operation;
   out->set_all = q.set_all;
   out->with_ties = q.with_ties;
+  out->barrier = q.barrier;
   out->omitted_keys = q.omitted_keys;
   out->recursive = q.recursive;
   out->shared = q.shared;

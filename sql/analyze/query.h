@@ -187,6 +187,7 @@ struct Query {
   std::vector<SortItem> order_by;
   ExprPtr limit, offset;  // int8
   bool with_ties = false;
+  bool barrier = false;  // its OFFSET 0 stands for a view's security_barrier
   std::vector<RowLock> locks;
 
   // UNION and friends: targets are the columns of relations[0], a kSubquery without query that

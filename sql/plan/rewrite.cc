@@ -2,6 +2,8 @@
 
 #include "base/stack.h"
 #include "sql/analyze/query_walk.h"
+#include "sql/plan/leakproof.h"
+#include "sql/plan/planner.h"
 #include "sql/plan/scope.h"
 
 namespace quorate::sql {
@@ -274,6 +276,42 @@ void pull_up(Query& q) {
   for (uint32_t r = 0; r < count; ++r) pull_up_relation(q, r);
 }
 
+// A condition on plain columns of relation `r` alone, as one of its query; or null.
+ExprPtr moved_inside(const Expr& condition, uint32_t r, const Query& inner) {
+  ExprPtr out = clone(condition);
+  bool fits = true;
+  visit_places(out, [&](ExprPtr& e, uint32_t) {
+    if (e->kind != ExprKind::kColumn) return true;
+    fits = fits && e->levels_up == 0 && e->relation == r &&
+           inner.targets[e->index].expr->kind == ExprKind::kColumn;
+    if (fits) replace_column(e, *inner.targets[e->index].expr, 0);
+    return false;
+  });
+  return fits ? std::move(out) : nullptr;
+}
+
+// Repeats WHERE's silent conditions inside views with a security barrier, where they can use indexes.
+void pass_barriers(Query& q, const PlanContext& context) {
+  for (uint32_t r = 0; r < q.relations.size() && q.from; ++r) {
+    Query* const inner = q.relations[r].subquery.get();
+    if (inner == nullptr || !inner->barrier || !inner->distinct_on.empty()) continue;
+    ExprPtr offset = std::move(inner->offset);
+    const bool plain = chooses_rows(*inner);
+    inner->offset = std::move(offset);
+    std::vector<FromPtr*> path;
+    if (!plain || !find_leaf(q.from, r, &path) || position_of(q, path).nullable) continue;
+    std::vector<const Expr*> conditions;
+    split_conjuncts(q.where.get(), &conditions);
+    std::vector<ExprPtr> passed;
+    for (const Expr* e : conditions)
+      if (ExprPtr moved = is_silent(*e, *context.catalog) ? moved_inside(*e, r, *inner) : nullptr)
+        passed.push_back(std::move(moved));
+    if (passed.empty()) continue;
+    add_conditions(inner->where, nullptr, all_of(std::move(passed)));
+    pass_barriers(*inner, context);
+  }
+}
+
 // A lock on a view or sub-query is one on its tables. Where it can be pulled up, only the rows that
 // the whole query chooses are locked.
 void lock_subqueries(Query& q) {
@@ -363,6 +401,7 @@ void rewrite_in_place(Query& q, const PlanContext& context) {
   strengthen_joins(q);  // what no outer join can null is pulled up whatever it computes
   pull_up(q);
   strengthen_joins(q);
+  pass_barriers(q, context);
   if (q.from) join_subqueries(q, context);
   drop_unused_relations(q);
 }
