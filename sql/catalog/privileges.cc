@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sql/catalog/partition.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/text_search.h"
@@ -174,6 +175,11 @@ bool Rights::acts_as(Oid role) const {
 bool Rights::is_under_policies(const TableDescriptor& table) const {
   if (!table.row_security.enabled || superuser_ || bypasses_policies_) return false;
   return table.row_security.forced || !acts_as(table.ownership.owner);
+}
+
+bool Rights::is_under_policies(const CatalogSnapshot& catalog, const TablePtr& table) const {
+  return std::ranges::any_of(with_ancestors(catalog, table),
+                             [this](const TablePtr& t) { return is_under_policies(*t); });
 }
 
 bool Rights::reads_all_of(const TableDescriptor& table, ColumnId column) const {

@@ -52,6 +52,8 @@ class Rights {
   bool acts_as(Oid role) const;
   // Whether the table's policies decide which rows it sees.
   bool is_under_policies(const TableDescriptor& table) const;
+  // The same for it and the partitioned tables above it.
+  bool is_under_policies(const CatalogSnapshot& catalog, const TablePtr& table) const;
   // Whether it may read the column in every row.
   bool reads_all_of(const TableDescriptor& table, ColumnId column) const;
 

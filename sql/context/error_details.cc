@@ -108,7 +108,9 @@ runtime::Task<Status> explain_obstacle(SessionContext* session, Status error) {
   if (!obstacle.txn && error.message().ends_with("concurrent update"))
     detail += " Or this transaction's lock on the row was lost with its leaseholder.";
   if (words->state == sqlstate::kDeadlockDetected) detail = error.fields().detail + "\n" + detail;
-  detail += statements_text(std::move(statements), names.table(obstacle.key), rights);
+  // Tenants may share a role.
+  if (!names.is_hidden(obstacle.key))
+    detail += statements_text(std::move(statements), names.table(obstacle.key), rights);
   co_return std::move(error).with_detail(std::move(detail)).with_hint(std::string(words->hint));
 }
 

@@ -18,6 +18,10 @@ class RowNames {
   std::string relation(BytesView key) const;
   // "accounts id=7", "a row of accounts". Of a key's prefix, the values that it has.
   std::string row(BytesView key) const;
+  // Whether row-level security may hide the row.
+  bool is_hidden(BytesView key) const {
+    return rights_.is_under_policies(*catalog_, place(key).table);
+  }
   // "balance, owner", for slots of a row's value. Empty for an entry of a secondary index.
   std::string columns(BytesView key, const std::vector<uint64_t>& slots) const;
 

@@ -4,7 +4,6 @@
 #include "sql/catalog/attachment.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
-#include "sql/catalog/partition.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 
@@ -59,10 +58,8 @@ KeyText::KeyText(const CatalogSnapshot& catalog, Oid database, const Rights& rea
       const SchemaDescriptor* schema = catalog.schema(table->schema);
       if (schema != nullptr && (d->oid != database || schema->name != "public"))
         name += schema->name + ".";
-      const bool hidden =
-          std::ranges::any_of(with_ancestors(catalog, table),
-                              [&](const TablePtr& t) { return reader.is_under_policies(*t); });
-      tables_[table->storage] = {name + table->name, table, hidden};
+      tables_[table->storage] = {name + table->name, table,
+                                 reader.is_under_policies(catalog, table)};
     }
   }
 }
