@@ -324,6 +324,22 @@ TEST(CatalogFormats, tablespaces) {
   EXPECT_EQ(encode(in_format(4, d)).substr(1), encode(d).substr(1) + bytes_of_hex("09"));
 }
 
+TEST(CatalogFormats, row_security) {
+  TableDescriptor t;
+  t.row_security.enabled = true;
+  t.row_security.policies.push_back({.oid = 9,
+                                     .name = "p",
+                                     .command = PolicyCommand::kUpdate,
+                                     .roles = {7},
+                                     .filter = query(),
+                                     .comment = "c"});
+  EXPECT_TRUE(t.needs_newest_format());
+  const Bytes stored =
+      bytes_of_hex("0100010901707701010701") + encode(query()) + bytes_of_hex("0001630153");
+  EXPECT_EQ(to_hex(encode(in_format(7, t)).substr(encode(in_format(6, t)).size(), stored.size())),
+            to_hex(stored));
+}
+
 TEST(CatalogFormats, names_in_stored_expressions) {
   EXPECT_EQ(stored_type_name(1073807366), "pg_type.t1073807366");
   EXPECT_EQ(stored_type_oid("t1073807366"), 1073807366u);

@@ -106,8 +106,11 @@ void join_block(const CommandContext& call, DdlContext* c) {
 }
 
 void tell_notices(const CommandContext& call, DdlContext* c) {
-  for (const Status& n : std::exchange(c->notices, {}))
-    call.session.notice(call.sink, n.sqlstate().view().starts_with("01") ? "WARNING" : "NOTICE", n);
+  for (const Status& n : std::exchange(c->notices, {})) {
+    const bool warns =
+        n.sqlstate().view().starts_with("01") || n.sqlstate() == sqlstate::kInvalidParameterValue;
+    call.session.notice(call.sink, warns ? "WARNING" : "NOTICE", n);
+  }
 }
 
 Task<Status> ddl_under_locks(SessionContext* session, const Ddl* d, DdlContext* c) {

@@ -74,7 +74,7 @@ std::string RowNames::row(BytesView key) const {
   const Place p = place(key);
   BytesView rest = p.values;
   const std::string name = relation(key);
-  if (p.index == nullptr) return "a row of " + name;
+  if (p.index == nullptr || is_hidden(key)) return "a row of " + name;
   if (p.values.empty() || has_extents(*p.index)) return name;
   std::string values;
   for (const IndexColumn& c : p.index->columns) {

@@ -44,6 +44,7 @@ def comparisons() -> Iterator[Job]:
     yield job("random_interleavings", "{seed} 1000", "sql/", "txn/", "range/", "tests/e2e/random/interleaving_",
               alone=True)
     yield job("random_queries", "{seed} 20000", "sql/")
+    yield job("random_policies", "{seed} 10000", "sql/")
     yield job("random_windows", "{seed} 20000", "sql/")
     yield job("random_expressions", "{seed}", "values/", "sql/eval/", "sql/analyze/")
     yield job("random_times", "100 $(({seed} % 1000000))", "values/")

@@ -67,8 +67,9 @@ Status change_policy(CatalogWriter& w, DdlContext& c, const ChangePolicy& s) {
   if (s.table == 0) return {};
   if (!policy_names_still_hold(w.data(), s)) return changed_since_analysis();
   if (s.ignores_roles)
-    c.notices.push_back(ddl_error(sqlstate::kWarning, "ignoring specified roles other than PUBLIC")
-                            .with_hint("All roles are members of the PUBLIC role."));
+    c.notices.push_back(
+        ddl_error(sqlstate::kInvalidParameterValue, "ignoring specified roles other than PUBLIC")
+            .with_hint("All roles are members of the PUBLIC role."));
   TableDescriptor t = *w.data().table(s.table);
   RETURN_IF_ERROR(edit_policies(w, s, &t));
   return w.put(std::move(t));

@@ -75,6 +75,10 @@ GRANT SELECT, UPDATE (label) ON parcel TO guest WITH GRANT OPTION;
 ALTER DEFAULT PRIVILEGES FOR ROLE keeper IN SCHEMA cellar GRANT SELECT ON TABLES TO guest;
 
 CREATE FUNCTION cellar.twice(n integer, by integer DEFAULT 2) RETURNS integer LANGUAGE sql IMMUTABLE STRICT RETURN (n * by);
+ALTER TABLE cellar.bottle ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+CREATE POLICY grown ON cellar.bottle USING (EXISTS (SELECT FROM cellar.grower g WHERE g.id = grower_id));
+CREATE POLICY "Not Dear" ON cellar.bottle AS RESTRICTIVE FOR UPDATE TO guest USING (colour = 'red') WITH CHECK (price < cellar.twice(50));
+COMMENT ON POLICY grown ON cellar.bottle IS 'Of known growers';
 CREATE TABLE crate (size integer DEFAULT cellar.twice(3, 2) CHECK (cellar.twice(size, 2) > 0));
 CREATE INDEX ON crate (cellar.twice(size, 2));
 CREATE FUNCTION largest_crate() RETURNS integer RETURN (SELECT max(size) FROM crate);

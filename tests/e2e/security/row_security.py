@@ -1,0 +1,130 @@
+"""See row_security.sh. Arguments: the ports of two nodes."""
+import sys
+from typing import Any
+
+from sessions import Error, Session
+
+OWN = "tenant = current_setting('app.t')::int"
+LISTED = "tenant IN (SELECT tenant FROM member WHERE who = current_user)"
+COUNT = "SELECT count(*) FROM doc"
+
+
+def ok(session: Session, text: str) -> Any:
+    answer = session(text)
+    assert not isinstance(answer, Error), (text, answer)
+    return answer
+
+
+def gives(text: str, wanted: object) -> None:
+    answer = ann(text)
+    assert answer == ([[str(wanted)]] if isinstance(wanted, int) else wanted), (text, answer)
+
+
+def policy(condition: str) -> None:
+    ok(admin, f"ALTER POLICY own ON doc USING ({condition})")
+
+
+def plans() -> None:
+    for condition, query, wanted in [
+        (OWN, "TABLE doc", "using doc_tenant_n_idx"),
+        (OWN, "SELECT * FROM doc WHERE id = 101", "using doc_pkey"),
+        (OWN, "SELECT * FROM member JOIN doc ON n = member.tenant", "using doc_tenant_n_idx"),
+        ("tenant = (SELECT min(tenant) FROM member)", "TABLE doc", "using doc_tenant_n_idx"),
+        (LISTED, "SELECT * FROM doc WHERE id = current_setting('app.t')::int", "using doc_pkey"),
+        (LISTED, "UPDATE doc SET word = word WHERE id IN (1, 2)", "using doc_pkey"),
+        (OWN, "SELECT * FROM barred WHERE id = 101 AND word::int = 1", "using doc_pkey"),
+    ]:
+        policy(condition)
+        plan = str(ok(ann, f"EXPLAIN {query}"))
+        assert wanted in plan, (condition, query, plan)
+
+
+def counts_tell_nothing() -> None:
+    for condition in (LISTED, "tenant + 0 = 1"):
+        policy(condition)
+        common, absent = (str(ok(ann, f"EXPLAIN (ANALYZE, TIMING off, SUMMARY off) SELECT FROM doc WHERE word = '{word}'")).replace(word, "")
+                          for word in ("hidden", "absent"))
+        assert common == absent, (common, absent)
+        # It would fail only if a row came to it.
+        gives(f"{COUNT} WHERE word = 'hidden' AND n = 1 / (current_setting('app.t')::int - 1)", 0)
+    gives("INSERT INTO doc VALUES (2, 1, -1) ON CONFLICT (id) DO UPDATE SET n = 0 WHERE doc.word::int = 1", "42501")
+
+
+def changed_rows() -> None:
+    for condition in (OWN, LISTED):
+        policy(condition)
+        for statement, wanted in [("SELECT word FROM doc WHERE id = 1 AND word::int = 1 FOR UPDATE", []),
+                                  ("DELETE FROM doc WHERE id = 1", "DELETE 0"),
+                                  ("MERGE INTO doc USING member m ON id = m.tenant WHEN MATCHED THEN DELETE", "MERGE 0")]:
+            ok(admin, "BEGIN; UPDATE doc SET tenant = 0, word = 'hidden' WHERE id = 1")
+            ann.send(f"BEGIN ISOLATION LEVEL READ COMMITTED; {statement}")
+            assert ann.waits()
+            ok(admin, "COMMIT")
+            assert ann.result() == wanted, (condition, statement)
+            ok(ann, "ROLLBACK")
+            ok(admin, "UPDATE doc SET tenant = 1, word = '1' WHERE id = 1")
+
+
+def keys_stay_hidden() -> None:
+    policy("tenant + 0 = 1")
+    ok(ann, f"BEGIN; {COUNT}; UPDATE doc SET n = n WHERE id = 1")
+    ok(admin, "SELECT sum(n) FROM doc; UPDATE doc SET tenant = 0 WHERE id = 2777")
+    error = ann("COMMIT")
+    assert error == "40001" and "a row of" in error.detail, error
+    assert "id=" not in str(ok(ann, "EXPLAIN (ANALYZE, CONSENSUS) UPDATE doc SET n = n WHERE id = 1"))
+    ok(admin, "GRANT pg_monitor TO ann")
+    ok(admin, "ALTER TABLE doc SPLIT AT VALUES (2777)")
+    ok(admin, "BEGIN; SELECT FROM doc WHERE id = 2777 FOR UPDATE")
+    for view in ("ranges", "locks"):
+        assert "/2777" in str(ok(admin, f"TABLE quorate.{view}")) and "/2777" not in str(ok(ann, f"TABLE quorate.{view}")), view
+    ok(admin, "ROLLBACK")
+
+
+def the_past() -> None:
+    past = f"{COUNT} AS OF SYSTEM TIME '{before_policies}'"
+    ok(admin, "ALTER TABLE doc ADD later int")
+    for condition, wanted in [(OWN, 30), ("tenant = my_tenant() AND id < 200", 2), (LISTED, "42501"), ("later IS NULL", "42501"),
+                              ("tenant = listed_tenant()", "42501")]:
+        policy(condition)
+        gives(past, wanted)
+    policy(LISTED)
+    ok(ann, "RESET ROLE; SET quorate.max_staleness = '1min'; SET ROLE ann")
+    gives(COUNT, 30)
+    ok(admin, "DELETE FROM member")
+    gives(COUNT, 0)
+    ok(ann, "RESET ROLE; RESET quorate.max_staleness; SET ROLE ann")
+
+
+def backups() -> None:
+    policy("tenant = my_tenant()")
+    ok(admin, "ATTACH BACKUP 'file://open' AS old")
+    ok(admin, "GRANT USAGE ON SCHEMA old TO ann; GRANT SELECT ON old.doc TO ann")
+    gives("SELECT count(*) FROM old.doc", 0)
+    ok(admin, f"CREATE POLICY own ON old.doc USING ({OWN})")
+    gives("SELECT count(*) FROM old.doc", 30)
+    ok(admin, "DETACH BACKUP old")
+    ok(admin, "CREATE ROLE gone; CREATE POLICY everything ON doc TO gone USING (true)")
+    ok(admin, "BACKUP INTO 'file://guarded'")
+    ok(admin, "DROP TABLE doc CASCADE; DROP ROLE gone; DROP FUNCTION my_tenant")
+    ok(admin, "RESTORE TABLE doc FROM 'file://guarded'")
+    gives(COUNT, 30)
+    gives("SELECT count(*) FROM pg_policy", 1)
+
+
+admin, ann = (Session(port) for port in sys.argv[1:])
+ok(admin, """CREATE ROLE ann; CREATE TABLE member AS SELECT 'ann' AS who, 1 AS tenant;
+  CREATE TABLE doc (id int PRIMARY KEY, tenant int, n int, word text); CREATE UNIQUE INDEX ON doc (tenant, n);
+  INSERT INTO doc SELECT i, i % 100, i, CASE i % 100 WHEN 1 THEN '1' ELSE 'hidden' END FROM generate_series(1, 3000) i;
+  CREATE FUNCTION my_tenant() RETURNS int STABLE RETURN current_setting('app.t')::int;
+  CREATE FUNCTION listed_tenant() RETURNS int STABLE LANGUAGE sql AS 'SELECT tenant FROM member';
+  CREATE VIEW barred WITH (security_barrier) AS SELECT word, id FROM doc WHERE tenant = 1;
+  GRANT ALL ON doc, member, barred TO ann""")
+ok(admin, "BACKUP INTO 'file://open'")
+before_policies = ok(admin, "SELECT clock_timestamp()")[0][0]
+ok(ann, "ANALYZE doc")
+ok(ann, "SET ROLE ann; SET app.t = 1")
+gives(COUNT, 3000)
+ok(admin, f"ALTER TABLE doc ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON doc TO ann USING ({OWN})")
+gives(COUNT, 30)
+for case in (plans, counts_tell_nothing, changed_rows, keys_stay_hidden, the_past, backups):
+    case()
