@@ -17,7 +17,6 @@
 #include "check/workloads/sql_random.h"
 #include "check/workloads/sql_rooms.h"
 #include "check/workloads/sql_schema.h"
-#include "check/workloads/sql_settings.h"
 #include "check/workloads/sql_skew.h"
 #include "check/workloads/sql_snapshots.h"
 #include "check/workloads/sql_stale.h"
@@ -52,7 +51,6 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-catalog", make_workload<SqlCatalog>},
       {"sql-tables", make_workload<SqlTables>},
       {"sql-snapshots", make_workload<SqlSnapshots>},
-      {"sql-settings", make_workload<SqlSettings>},
       {"sql-xmin", make_workload<SqlXmin>},
       {"sql-tenants", make_workload<SqlTenants>},
       {"sql-rooms", make_workload<SqlRooms>},

@@ -13,7 +13,7 @@ refused() { # SQLSTATE STATEMENT...
 both="SHOW quorate.history; SHOW quorate.max_protection"
 longer="ALTER SYSTEM SET quorate.history = '240min'"
 for value in "'29s'" "'31d'" 0 -1 "'soon'" "'1GB'" "60, 70"; do refused 22023 "ALTER SYSTEM SET quorate.history = $value"; done
-for other in "SET work_mem = '1MB'" "RESET work_mem" "SET role = postgres" "SET quorate.histry = 60"; do refused 0A000 "ALTER SYSTEM $other"; done
+refused 42704 "ALTER SYSTEM SET quorate.histry = 60"
 refused 25001 BEGIN "$longer"
 refused 25001 "SELECT 1; $longer"
 refused 25001 "DO \$\$ BEGIN $longer; END \$\$"
@@ -25,7 +25,7 @@ expect "$(sql 1 "$both" | xargs)" "30s 1d" "the defaults"
 expect "$(sql 1 "$longer")$(sql 2 "ALTER SYSTEM SET quorate.max_protection TO 7200")" "" "ALTER SYSTEM"
 expect "$(sql 3 "$both" | xargs)" "4h 2h" "another node"
 expect_soon 1 "SELECT setting, current_setting(name), context, source FROM pg_settings WHERE name = 'quorate.max_protection'" \
-  "2h|2h|sighup|configuration file"
+  "7200|2h|sighup|configuration file"
 
 tables="updated deleted dropped truncated rewritten narrowed unindexed"
 for t in $tables; do

@@ -6,9 +6,9 @@
 
 #include "check/sql_workload.h"
 
-namespace quorate::check {
+namespace quorate::sim {
 
-class SqlSettings : public SqlWorkload {
+class SqlSettings : public check::SqlWorkload {
  public:
   explicit SqlSettings(runtime::Random random) : SqlWorkload(random) {}
   std::string_view name() const override { return "sql-settings"; }
@@ -16,14 +16,14 @@ class SqlSettings : public SqlWorkload {
  protected:
   std::vector<std::string> tables() const override;
   std::vector<std::string> table_names() const override { return {"visits"}; }
-  runtime::Task<void> step(SqlClient* client, runtime::Random* random) override;
-  runtime::Task<Result<std::string>> judge(SqlClient* client) override;
+  runtime::Task<void> step(check::SqlClient* client, runtime::Random* random) override;
+  runtime::Task<Result<std::string>> judge(check::SqlClient* client) override;
 
  private:
-  runtime::Task<void> add_setting(SqlClient* client);
+  runtime::Task<void> add_setting(check::SqlClient* client);
 
   int64_t settings_sent_ = 0, rows_sent_ = 0;
   std::vector<std::string> confirmed_;
 };
 
-}  // namespace quorate::check
+}  // namespace quorate::sim
