@@ -47,6 +47,9 @@ struct AnalyzeContext {
   // For constants: settings, time, and the catalog's names for regclass literals.
   const IoContext* io = nullptr;
 
+  // Whether all nodes can read an expression in its normal form (normal/normal_form.h).
+  bool stores_normal_forms = false;
+
   // In: the declared types of parameters (oid kUnknown or 0: to be inferred). Out: all of them.
   std::vector<Type> params;
   // Whether parameters beyond `params` may appear (Parse of the extended protocol, PREPARE). Where

@@ -235,6 +235,8 @@ class Analyzer {
     stored_ = true;
     stored_needs_casts_ = needs_casts;
   }
+  // The text is part of a view or a bound body.
+  void read_bound_names(const ViewDefinition* names) { body_ = names; }
   // Before a query that may stand in a routine: follows Variables::standard_body.
   void enter_body();
   AnalyzeContext& context() { return context_; }
@@ -609,6 +611,13 @@ int32_t rows_from_key(const PgQuery__RangeFunction& f);
 // The name that PostgreSQL gives a column without alias; "?column?" where there is none.
 std::string figure_column_name(const Node* n);
 bool is_window_function_name(std::string_view name);
+// Of the grammar's frame options.
+inline constexpr int32_t kFrameGiven = 0x1, kFrameBetween = 0x10;
+WindowFrame frame_of_options(int32_t options);
+// The type of distances between values of a type; 0: there is none.
+Oid range_offset_type(Oid key);
+// How many of its fields a row at this place of a view had when the view was created.
+size_t bound_field_count(const ViewDefinition& view, int32_t location, size_t count);
 // Whether the node is a bare DEFAULT.
 bool is_set_to_default(const Node* n);
 bool is_star(const Node& n);

@@ -13,6 +13,8 @@ namespace {
 
 constexpr size_t kRowFieldsMax = 1664;
 
+int32_t field_count_key(int32_t location) { return -2 - location; }
+
 ExprPtr row_node(ExprKind kind, Type type, int32_t location, ExprPtr arg = nullptr) {
   auto e = std::make_unique<Expr>();
   e->kind = kind;
@@ -160,12 +162,15 @@ Result<ExprPtr> Analyzer::field(ExprPtr row, const std::string& name) {
 
 // A view keeps the number of fields that a row type had when the view was created.
 size_t Analyzer::fields_in_view(size_t count, int32_t location) {
-  const int32_t key = -2 - location;
-  if (new_view_ != nullptr) new_view_->constants[key] = {oid::kInt4, std::to_string(count)};
-  if (bound_names() == nullptr) return count;
-  const auto& constants = bound_names()->constants;
-  const auto kept = constants.find(key);
-  return kept == constants.end() ? count : std::min<size_t>(count, std::stoul(kept->second.text));
+  if (new_view_ != nullptr)
+    new_view_->constants[field_count_key(location)] = {oid::kInt4, std::to_string(count)};
+  return bound_names() != nullptr ? bound_field_count(*bound_names(), location, count) : count;
+}
+
+size_t bound_field_count(const ViewDefinition& view, int32_t location, size_t count) {
+  const auto kept = view.constants.find(field_count_key(location));
+  if (kept == view.constants.end() || kept->second.type != oid::kInt4) return count;
+  return std::min<size_t>(count, std::stoul(kept->second.text));
 }
 
 Result<bool> Analyzer::expand_fields(const Node* n, Place place, std::vector<Target>* out) {

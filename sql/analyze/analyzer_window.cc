@@ -39,9 +39,11 @@ const WindowBuiltin* window_builtin(std::string_view name) {
 }
 
 // The grammar's frame options. Each bit for the end is twice that for the start.
-constexpr int32_t kFrameGiven = 0x1, kFrameRows = 0x4, kFrameGroups = 0x8, kFrameCurrent = 0x200,
+constexpr int32_t kFrameRows = 0x4, kFrameGroups = 0x8, kFrameCurrent = 0x200,
                   kFramePreceding = 0x800, kFrameFollowing = 0x2000, kFrameNoCurrent = 0x8000,
                   kFrameNoGroup = 0x10000, kFrameNoTies = 0x20000;
+
+}  // namespace
 
 WindowFrame frame_of_options(int32_t options) {
   const auto bound = [](int32_t bits) {
@@ -61,7 +63,6 @@ WindowFrame frame_of_options(int32_t options) {
   return frame;
 }
 
-// The type of distances between values of a type; 0: there is none.
 Oid range_offset_type(Oid key) {
   switch (key) {
     case oid::kInt2:
@@ -84,8 +85,6 @@ Oid range_offset_type(Oid key) {
       return 0;
   }
 }
-
-}  // namespace
 
 bool is_window_function_name(std::string_view name) { return window_builtin(name) != nullptr; }
 

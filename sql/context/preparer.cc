@@ -92,6 +92,7 @@ AnalyzeContext Preparer::analyze_context() {
   c.reader = s_.roles.outer();
   c.row_security = s_.settings.find("row_security") != "off";
   c.io = &s_.eval.io;
+  c.stores_normal_forms = s_.node.client.active(Version::kThirdRelease);
   c.variables = s_.statement.variables;
   c.setting_value = [this](const std::string& name, const std::vector<std::string>& values) {
     return s_.setting_value(name, values);

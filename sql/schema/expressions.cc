@@ -1,4 +1,5 @@
 // Keeps the expressions of a table's descriptor in step with its columns.
+#include "sql/analyze/normal/normal_form.h"
 #include "sql/analyze/routines.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/extension.h"
@@ -136,23 +137,27 @@ Status restate_expressions(CatalogWriter& w, const TablePtr& shape, TableDescrip
   for (TriggerDescriptor& trigger : t->triggers) {
     if (trigger.when_sql.empty()) continue;
     ASSIGN_OR_RETURN(ExprPtr e, bind_trigger_condition(trigger.when_sql, shape, w.snapshot()));
-    trigger.when_sql = trigger_condition_text(std::move(e), *t, &trigger.when_columns);
+    trigger.when_sql =
+        normal::restated_text(trigger.when_sql, w.snapshot(), *shape, normal::trigger_of(*t),
+                              trigger_condition_text(std::move(e), *t, &trigger.when_columns));
   }
-  std::vector<std::string*> texts;
-  for (ColumnDescriptor& c : t->columns) texts.push_back(&c.generated_sql);
-  for (CheckDescriptor& c : t->checks) texts.push_back(&c.expression_sql);
+  std::vector<std::pair<std::string*, normal::Subject>> texts;
+  for (ColumnDescriptor& c : t->columns) texts.push_back({&c.generated_sql, {t}});
+  for (CheckDescriptor& c : t->checks) texts.push_back({&c.expression_sql, {t}});
   for (IndexDescriptor& index : t->indexes) {
-    texts.push_back(&index.predicate_sql);
-    for (IndexColumn& key : index.columns) texts.push_back(&key.expression_sql);
+    texts.emplace_back(&index.predicate_sql, normal::predicate_of(*t));
+    for (IndexColumn& key : index.columns)
+      texts.emplace_back(&key.expression_sql, normal::key_of(*t));
   }
   if (t->partition_key)
-    for (PartitionColumn& key : t->partition_key->columns) texts.push_back(&key.expression_sql);
+    for (PartitionColumn& key : t->partition_key->columns)
+      texts.emplace_back(&key.expression_sql, normal::key_of(*t));
   for (StatisticsHint& s : t->hints.statistics)
-    for (std::string& sql : s.expressions) texts.push_back(&sql);
-  for (std::string* sql : texts) {
+    for (std::string& sql : s.expressions) texts.push_back({&sql, {t}});
+  for (const auto& [sql, subject] : texts) {
     if (sql->empty()) continue;
     ASSIGN_OR_RETURN(ExprPtr e, bind_stored(*sql, shape, w.snapshot()));
-    *sql = stored_text(*e, *t);
+    *sql = normal::restated_text(*sql, w.snapshot(), *shape, subject, stored_text(*e, *t));
   }
   return {};
 }

@@ -29,7 +29,7 @@ std::vector<ColumnId> check_columns(const TableDescriptor& table, std::string_vi
     while (end < sql.size() && (quoted ? sql[end] != '"' : is_word_char(sql[end]))) ++end;
     const std::string_view word = sql.substr(begin, end - begin);
     const bool type_name = begin >= 2 && sql.substr(begin - 2, 2) == "::";
-    const bool call = end < sql.size() && sql[end] == '(';
+    const bool call = sql.substr(end).starts_with('(') || sql.substr(end).starts_with(" => ");
     i = end + 1;
     const ColumnDescriptor* c = type_name || call ? nullptr : table.column(word);
     if (c != nullptr && std::find(out.begin(), out.end(), c->id) == out.end()) out.push_back(c->id);
@@ -58,7 +58,10 @@ CatalogReader::CatalogReader(CatalogPtr catalog, Oid database, std::vector<std::
 Result<CatalogReader> CatalogSession::reader_of(const EvalContext& context) {
   if (context.session == nullptr) return unavailable("a session's function");
   // No other class derives from SessionFunctions.
-  return static_cast<const CatalogSession&>(*context.session).catalog_reader();
+  Result<CatalogReader> reader =
+      static_cast<const CatalogSession&>(*context.session).catalog_reader();
+  if (reader.ok()) reader->set_session(&context);
+  return reader;
 }
 
 }  // namespace quorate::sql

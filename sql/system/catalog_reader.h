@@ -29,6 +29,7 @@ class CatalogReader final : public CatalogNames {
 
   const system::CatalogView& view() const { return view_; }
   const CatalogFacts& facts() const { return facts_; }
+  void set_session(const EvalContext* session) { view_.set_session(session); }
 
  private:
   CatalogPtr catalog_;

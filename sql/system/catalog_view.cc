@@ -176,16 +176,14 @@ std::string CatalogView::display_name(const Relation& r) const {
   return visible(r) ? quoted_identifier(r.name) : qualified_name(r);
 }
 
-std::string CatalogView::shown_expression(std::string_view sql) const {
-  const CatalogReader names(*this);
-  return with_type_names(sql, &names);
-}
-
 std::string index_column_definition(const CatalogView& view, const TableDescriptor& table,
                                     const IndexDescriptor& index, size_t column, Style style) {
-  if (column <= index.columns.size())
-    return view.shown_expression(
-        index_key_text(table, index.columns[column - 1], style == Style::kPretty));
+  if (column <= index.columns.size()) {
+    const IndexColumn& key = index.columns[column - 1];
+    return key.column != 0
+               ? index_key_text(table, key, false)
+               : view.shown_expression(key.expression_sql, normal::key_of(table), style);
+  }
   return quoted_identifier(table.column(index.included[column - 1 - index.columns.size()])->name);
 }
 
@@ -229,8 +227,7 @@ static std::string index_clauses(const CatalogView& view, const TableDescriptor&
   if (index.nulls_not_distinct) out += " NULLS NOT DISTINCT";
   out += parameter_clause(index.hints.parameters);
   if (!index.partial()) return out;
-  const std::string predicate = view.shown_expression(
-      style == Style::kPretty ? pretty_expression(index.predicate_sql) : index.predicate_sql);
+  const std::string predicate = view.shown_expression(index.predicate_sql, {&table}, style);
   return out + " WHERE " + (as_constraint ? "(" + predicate + ")" : predicate);
 }
 
@@ -255,10 +252,10 @@ std::string key_definition(const TableDescriptor& table, const IndexDescriptor& 
          include_clause(table, index) + deferrable_clause(index.deferrable);
 }
 
-std::string check_definition(const CatalogView& view, const CheckDescriptor& check, Style style) {
-  std::string text = style == Style::kPretty ? pretty_expression(check.expression_sql)
-                                             : std::string(check.expression_sql);
-  return "CHECK (" + view.shown_expression(text) + ")" + (check.validated ? "" : " NOT VALID");
+std::string check_definition(const CatalogView& view, const TableDescriptor& table,
+                             const CheckDescriptor& check, Style style) {
+  return "CHECK (" + view.shown_expression(check.expression_sql, {&table}, style) + ")" +
+         (check.validated ? "" : " NOT VALID");
 }
 
 std::string foreign_key_definition(const CatalogView& view, const TableDescriptor& table,

@@ -2,6 +2,7 @@
 // that PostgreSQL prints for them.
 #pragma once
 
+#include "sql/analyze/normal/subject.h"
 #include "sql/catalog/database_catalog.h"
 #include "sql/catalog/expression_text.h"
 #include "sql/catalog/routine.h"
@@ -25,16 +26,26 @@ struct SchemaName {
   std::string_view name;
 };
 
+enum class Style : uint8_t { kPlain, kPretty };
+
 class CatalogView {
  public:
   // `path`: the search path with pg_catalog in its place. The view lives no longer than `catalog`.
-  CatalogView(const CatalogSnapshot& catalog, Oid database, std::vector<std::string> path = {})
-      : catalog_(catalog, database), database_(database), path_(std::move(path)) {}
+  CatalogView(const CatalogSnapshot& catalog, Oid database, std::vector<std::string> path = {},
+              const EvalContext* session = nullptr)
+      : catalog_(catalog, database),
+        database_(database),
+        path_(std::move(path)),
+        session_(session) {}
 
   const CatalogSnapshot& catalog() const { return catalog_; }
   Oid database() const { return database_; }
   RoutinePath routines() const { return {catalog_, database_, path_}; }
   const std::vector<std::string>& path() const { return path_; }
+
+  // Its settings say how constants are written. May be null.
+  const EvalContext* session() const { return session_; }
+  void set_session(const EvalContext* session) { session_ = session; }
 
   std::vector<SchemaName> schemas() const;
   std::optional<SchemaName> schema(std::string_view name) const;
@@ -55,15 +66,15 @@ class CatalogView {
   std::string display_name(const Relation& r) const;
   std::string qualified_name(const Relation& r) const;
   // A descriptor's expression as SQL writes it (sql/catalog/stored_names.h).
-  std::string shown_expression(std::string_view sql) const;
+  std::string shown_expression(std::string_view sql, const normal::Subject& subject = {},
+                               Style style = Style::kPlain) const;
 
  private:
   DatabaseCatalog catalog_;
   Oid database_;
   std::vector<std::string> path_;
+  const EvalContext* session_;
 };
-
-enum class Style : uint8_t { kPlain, kPretty };
 
 // What CREATE INDEX would make it; `relation` is the table's name as it is to appear.
 std::string index_definition(const CatalogView& view, const TableDescriptor& table,
@@ -78,7 +89,8 @@ std::string class_clause(const CatalogView& view, const TableDescriptor& table,
 std::string exclusion_definition(const CatalogView& view, const TableDescriptor& table,
                                  const IndexDescriptor& index, Style style);
 std::string key_definition(const TableDescriptor& table, const IndexDescriptor& index);
-std::string check_definition(const CatalogView& view, const CheckDescriptor& check, Style style);
+std::string check_definition(const CatalogView& view, const TableDescriptor& table,
+                             const CheckDescriptor& check, Style style);
 std::string foreign_key_definition(const CatalogView& view, const TableDescriptor& table,
                                    const ForeignKeyDescriptor& key);
 

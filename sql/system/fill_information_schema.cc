@@ -3,6 +3,7 @@
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
+#include "sql/system/definitions.h"
 #include "sql/system/rows.h"
 #include "sql/system/type_precision.h"
 #include "sql/system/views.h"
@@ -16,7 +17,7 @@ struct Names {
   CatalogView view;
   Datum database;
   explicit Names(const Source& s)
-      : view(s.catalog, s.database, s.path()), database(text(s.database_name())) {}
+      : view(s.catalog, s.database, s.path(), s.eval), database(text(s.database_name())) {}
   Datum schema(Oid oid) const { return text(view.schema_name(oid)); }
 };
 
@@ -239,7 +240,9 @@ void add_column(const Names& names, const Column& c, Rows* out, bool writable = 
             numbered ? of_sequence(c.sequence->min) : null(),
             yes_no(numbered && c.sequence->cycle),
             text(c.generated_sql.empty() ? "NEVER" : "ALWAYS"),
-            c.generated_sql.empty() ? null() : text(names.view.shown_expression(c.generated_sql)),
+            c.generated_sql.empty()
+                ? null()
+                : text(names.view.shown_expression(c.generated_sql, {c.relation->table.get()})),
             yes_no(writable)});
 }
 
@@ -301,14 +304,17 @@ void fill_table_constraints(const Source& s, Rows* out) {
 
 void fill_check_constraints(const Source& s, Rows* out) {
   const Names names(s);
+  const auto clause = [&](const TableDescriptor& t, const CheckDescriptor& c) {
+    return check_definition(names.view, t, c, Style::kPlain)
+        .substr(std::string_view("CHECK ").size());
+  };
   for (const TypePtr& t : enums_and_domains(s.catalog, s.database))
     for (const CheckDescriptor& c : t->checks)
       out->add({names.database, names.schema(t->parent), text(c.name),
-                text(names.view.shown_expression(c.expression_sql))});
+                text(clause(*domain_row(t->base), c))});
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     for (const CheckDescriptor& c : t->checks)
-      out->add({names.database, names.schema(t->schema), text(c.name),
-                text(names.view.shown_expression(c.expression_sql))});
+      out->add({names.database, names.schema(t->schema), text(c.name), text(clause(*t, c))});
     for (const ColumnDescriptor& c : t->columns)
       if (c.not_null && !c.dropped)
         out->add({names.database, names.schema(t->schema),

@@ -6,6 +6,7 @@
 #include "sql/system/catalog_view.h"
 #include "sql/system/column_statistics.h"
 #include "sql/system/comments.h"
+#include "sql/system/definitions.h"
 #include "sql/system/hints.h"
 #include "sql/system/partitions.h"
 #include "sql/system/rows.h"
@@ -259,7 +260,7 @@ void fill_pg_tables(const Source& s, Rows* out) {
 }
 
 void fill_pg_views(const Source& s, Rows* out) {
-  const CatalogView view(s.catalog, s.database, s.path());
+  const CatalogView view(s.catalog, s.database, s.path(), s.eval);
   for (const Relation& r : view.relations())
     if (r.kind == 'v')
       out->add({text(view.schema_name(r.schema)), text(r.name),
@@ -267,7 +268,7 @@ void fill_pg_views(const Source& s, Rows* out) {
 }
 
 void fill_pg_matviews(const Source& s, Rows* out) {
-  const CatalogView view(s.catalog, s.database, s.path());
+  const CatalogView view(s.catalog, s.database, s.path(), s.eval);
   for (const Relation& r : view.own_relations())
     if (r.kind == 'm')
       out->add({text(view.schema_name(r.schema)), text(r.name),
@@ -277,7 +278,7 @@ void fill_pg_matviews(const Source& s, Rows* out) {
 }
 
 void fill_indexes(const Source& s, Rows* out) {
-  const CatalogView view(s.catalog, s.database, s.path());
+  const CatalogView view(s.catalog, s.database, s.path(), s.eval);
   for (const Relation& r : view.own_relations()) {
     if (r.index == nullptr) continue;
     const std::string_view schema = view.schema_name(r.schema);

@@ -82,7 +82,7 @@ void fill_information_routines(const Source& s, Rows* out) {
 
 void fill_information_parameters(const Source& s, Rows* out) {
   const Rights rights = reader_rights(s);
-  const CatalogView view(s.catalog, s.database, s.path());
+  const CatalogView view(s.catalog, s.database, s.path(), s.eval);
   for (const RoutinePtr& r : routines_in(s.catalog, s.database)) {
     if (!rights.require(s.catalog, r->oid, privilege::kExecute).ok()) continue;
     int64_t position = 0;
@@ -104,7 +104,7 @@ void fill_information_parameters(const Source& s, Rows* out) {
 
 void fill_information_triggers(const Source& s, Rows* out) {
   const Rights rights = reader_rights(s);
-  const CatalogView view(s.catalog, s.database, s.path());
+  const CatalogView view(s.catalog, s.database, s.path(), s.eval);
   for (const TablePtr& table : s.catalog.tables(s.database)) {
     if (table->triggers.empty() ||
         !rights.require(s.catalog, table->oid, privilege::kOfTable & ~privilege::kSelect).ok())
@@ -116,9 +116,10 @@ void fill_information_triggers(const Source& s, Rows* out) {
         if (t.fires_on(e) && e != TriggerEvent::kTruncate)
           out->add({database, schema, text(t.name), text(keyword_of(e)), database, schema,
                     text(table->name), num(++order[{e, t.timing, t.for_each_row}]),
-                    text_if_any(view.shown_expression(t.when_sql)), text(trigger_action(view, t)),
-                    text(t.for_each_row ? "ROW" : "STATEMENT"), text(keyword_of(t.timing)),
-                    text_if_any(t.old_table), text_if_any(t.new_table), null(), null(), null()});
+                    text_if_any(view.shown_expression(t.when_sql, normal::trigger_of(*table))),
+                    text(trigger_action(view, t)), text(t.for_each_row ? "ROW" : "STATEMENT"),
+                    text(keyword_of(t.timing)), text_if_any(t.old_table), text_if_any(t.new_table),
+                    null(), null(), null()});
   }
 }
 

@@ -187,8 +187,9 @@ Result<Datum> partition_key_definition(const CatalogReader& r, Args args) {
   if (!t || !t->partition_key) return null();
   std::vector<std::string> columns;
   for (const PartitionColumn& c : t->partition_key->columns) {
-    std::string& column =
-        columns.emplace_back(r.view().shown_expression(partition_column_text(*t, c, false)));
+    std::string& column = columns.emplace_back(
+        c.column != 0 ? partition_column_text(*t, c, false)
+                      : r.view().shown_expression(c.expression_sql, normal::key_of(*t)));
     if (c.collation != 0)
       column += fmt::format(" COLLATE \"{}\"", find_collation(c.collation)->name());
     if (c.operator_class != 0)
@@ -212,7 +213,8 @@ Result<Datum> partition_constraint_definition(const CatalogReader& r, Args args)
     for (std::string& term : BoundConditions(catalog, *path[i], io).of(path[i - 1]->bound))
       all.push_back(std::move(term));
   return all.empty() ? null()
-                     : text(r.view().shown_expression(BoundConditions::joined(all, " AND ")));
+                     : text(r.view().shown_expression(BoundConditions::joined(all, " AND "),
+                                                      {path[0].get()}));
 }
 
 Result<Datum> partition_root(const CatalogReader& r, Args args) {

@@ -1,21 +1,17 @@
 // The definitions of routines and triggers as PostgreSQL prints them.
 #include <fmt/ranges.h>
 
-#include "sql/catalog/expression_text.h"
+#include "sql/analyze/normal/normal_form.h"
 #include "sql/system/catalog_functions.h"
+#include "sql/system/definitions.h"
 #include "sql/system/names.h"
 #include "sql/system/routines.h"
-#include "sql/system/views.h"
 #include "values/functions/quote.h"
 
 namespace quorate::sql::system {
 namespace {
 
-std::string plain_literal(std::string_view value) {
-  std::string out = "'";
-  for (char c : value) out.append(c == '\'' ? 2 : 1, c);
-  return out + "'";
-}
+using normal::plain_literal;
 
 std::string parameters_text(const CatalogView& view, const RoutineDescriptor& r, bool of_table,
                             bool defaults) {
@@ -44,10 +40,7 @@ std::string result_text(const CatalogView& view, const RoutineDescriptor& r) {
 }
 
 std::string body_text(const CatalogView& view, const RoutineDescriptor& r) {
-  if (r.form == RoutineDescriptor::Form::kReturn) return "RETURN " + routine_body(view, r);
-  if (r.form == RoutineDescriptor::Form::kAtomic)
-    return r.body.empty() ? "BEGIN ATOMIC\nEND"
-                          : "BEGIN ATOMIC\n " + routine_body(view, r) + "\nEND";
+  if (r.form != RoutineDescriptor::Form::kQuoted) return standard_body(view, r);
   std::string quote = fmt::format("${}", r.noun());
   while (r.body.find(quote) != std::string::npos) quote += 'x';
   return fmt::format("AS {0}${1}{0}$", quote, r.body);
@@ -119,8 +112,9 @@ std::string trigger_definition(const CatalogView& view, const TableDescriptor& t
   if (!t.new_table.empty()) out += fmt::format("NEW TABLE AS {} ", quoted_identifier(t.new_table));
   out += t.for_each_row ? "FOR EACH ROW " : "FOR EACH STATEMENT ";
   if (!t.when_sql.empty())
-    out += fmt::format("WHEN ({}) ",
-                       view.shown_expression(pretty ? pretty_expression(t.when_sql) : t.when_sql));
+    out +=
+        fmt::format("WHEN ({}) ", view.shown_expression(t.when_sql, normal::trigger_of(table),
+                                                        pretty ? Style::kPretty : Style::kPlain));
   return out + trigger_action(view, t);
 }
 

@@ -25,11 +25,8 @@ void fill_statistic_ext(const Source& s, Rows* out) {
 Datum statistics_keys(const CatalogReader& r, const TableDescriptor& t, const StatisticsHint& h) {
   std::vector<std::string> keys;
   for (const ColumnId id : h.columns) keys.push_back(quoted_identifier(t.column(id)->name));
-  for (const std::string& sql : h.expressions) {
-    IndexColumn key;
-    key.expression_sql = sql;
-    keys.push_back(r.view().shown_expression(index_key_text(t, key, true)));
-  }
+  for (const std::string& sql : h.expressions)
+    keys.push_back(r.view().shown_expression(sql, normal::key_of(t), Style::kPretty));
   return text(fmt::format("{}", fmt::join(keys, ", ")));
 }
 

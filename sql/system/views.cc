@@ -3,8 +3,6 @@
 #include <algorithm>
 
 #include "sql/analyze/analyze.h"
-#include "sql/analyze/view_text.h"
-#include "sql/system/catalog_reader.h"
 #include "sql/system/system_tables.h"
 
 namespace quorate::sql::system {
@@ -14,26 +12,7 @@ CheckOption check_option_of(const Relation& r) {
   return r.table && r.table->view ? r.table->view->check_option : CheckOption::kNone;
 }
 
-RelationNamer relation_namer(const CatalogView& catalog) {
-  return [&catalog](Oid oid, bool qualified) {
-    const std::optional<Relation> named = catalog.relation(oid);
-    if (!named) return std::string();
-    return qualified ? catalog.qualified_name(*named) : catalog.display_name(*named);
-  };
-}
-
 }  // namespace
-
-std::string routine_body(const CatalogView& catalog, const RoutineDescriptor& r) {
-  return shown_routine_body(r, catalog.catalog(), relation_namer(catalog), CatalogReader(catalog));
-}
-
-Datum view_definition(const CatalogView& catalog, const Relation& r) {
-  if (!r.table || !r.table->query() || r.index != nullptr) return null();
-  const std::string query = shown_view_query(*r.table, catalog.catalog(), relation_namer(catalog),
-                                             CatalogReader(catalog));
-  return text(" " + query + ";");
-}
 
 std::string_view check_option_name(const Relation& r) {
   const CheckOption option = check_option_of(r);

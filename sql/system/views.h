@@ -8,10 +8,6 @@ namespace quorate::sql::system {
 
 inline constexpr Oid kRewriteClass = 2618;
 
-// pg_get_viewdef(); null for what is not a view of a user.
-Datum view_definition(const CatalogView& catalog, const Relation& r);
-// What follows RETURN or BEGIN ATOMIC, for the reader's search path.
-std::string routine_body(const CatalogView& catalog, const RoutineDescriptor& r);
 // "NONE", "LOCAL" or "CASCADED"
 std::string_view check_option_name(const Relation& r);
 // By position; empty if no statement can write to the relation.

@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/analyze/normal/normal_form.h"
 #include "values/functions/quote.h"
 #include "values/types/collation.h"
 #include "values/types/key_encoding.h"
@@ -50,10 +51,16 @@ Result<std::string> DdlAnalyzer::bound_text(const Node* n, const TablePtr& table
       const std::string& name = table->columns[x.index].name;
       if (std::find(used->begin(), used->end(), name) == used->end()) used->push_back(name);
     });
-  return deparse(written ? *written : *e, [&](uint32_t, uint32_t index) {
+  std::string text = deparse(written ? *written : *e, [&](uint32_t, uint32_t index) {
     if (table->name.empty()) return std::string("VALUE");  // domain_row()
     return quoted_identifier(table->columns[index].name);
   });
+  text = normal::text_to_store(n, a_.context(), {table.get(), type}, std::move(text));
+  // A null that needs no cast is the same as no default.
+  const bool none = type && !table->name.empty() &&
+                    text == fmt::format("NULL::{}", type_text(*type)) &&
+                    (type->typmod < 0 || type->oid == oid::kInterval);
+  return none ? std::string() : text;
 }
 
 Result<ExprPtr> DdlAnalyzer::default_value(ExprPtr e, Type type, const std::string& column) {

@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/analyze/normal/normal_form.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/index_method.h"
 #include "values/types/btree_classes.h"
@@ -106,6 +107,8 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s, Table
                      "argument of WHERE must be type boolean, not type " + format_type(e->type.oid),
                      e->location);
     ASSIGN_OR_RETURN(out.predicate_sql, storable(*e, table));
+    out.predicate_sql = normal::text_to_store(s.where_clause, a_.context(),
+                                              normal::predicate_of(*table), out.predicate_sql);
   }
   for (size_t i = 0; i < s.n_index_including_params; ++i) {
     const PgQuery__IndexElem& e = *s.index_including_params[i]->index_elem;
@@ -132,6 +135,8 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s, Table
       if (c.name == "?column?") c.name = "expr";
       if (key->kind != ExprKind::kColumn || key->collate != 0) {
         ASSIGN_OR_RETURN(c.expression_sql, storable(*key, table));
+        c.expression_sql =
+            normal::text_to_store(e.expr, a_.context(), normal::key_of(*table), c.expression_sql);
       }
     }
     c.descending = e.ordering == PG_QUERY__SORT_BY_DIR__SORTBY_DESC;

@@ -6,6 +6,7 @@ extern "C" {
 #include <fmt/format.h>
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/analyze/normal/normal_form.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/partition.h"
 #include "values/functions/partition_hash.h"
@@ -126,6 +127,9 @@ Status DdlAnalyzer::partition_by(const PgQuery__PartitionSpec& spec, const Table
     column.collation = std::exchange(e->collate, 0);
     if (e->kind == ExprKind::kColumn) column.column = shape->columns[e->index].id;
     ASSIGN_OR_RETURN(column.expression_sql, storable(*e, shape));
+    if (column.column == 0)
+      column.expression_sql = normal::text_to_store(elem.expr, a_.context(), normal::key_of(*shape),
+                                                    column.expression_sql);
     if (elem.n_collation > 0) {
       PgQuery__CollateClause clause{};
       clause.n_collname = elem.n_collation;

@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/analyze/normal/normal_form.h"
 #include "sql/analyze/stored_expr.h"
 #include "values/functions/quote.h"
 #include "values/types/collation.h"
@@ -57,6 +58,8 @@ Status DdlAnalyzer::column_expression(const Node* n, const TablePtr& table,
   ASSIGN_OR_RETURN(ExprPtr e, row_expression(n->constraint->raw_expr, table, Place::kGenerated,
                                              column->type.oid));
   ASSIGN_OR_RETURN(column->generated_sql, storable(*e, table));
+  column->generated_sql = normal::text_to_store(n->constraint->raw_expr, a_.context(),
+                                                {table.get(), column->type}, column->generated_sql);
   return default_value(std::move(e), column->type, column->name).status();
 }
 

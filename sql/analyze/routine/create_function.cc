@@ -1,4 +1,5 @@
 // CREATE FUNCTION and CREATE PROCEDURE.
+#include "sql/analyze/normal/normal_form.h"
 #include "sql/analyze/routine/routine_analyzer.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/stored_names.h"
@@ -79,7 +80,8 @@ Result<std::string> RoutineAnalyzer::default_text(const Node* n, Oid type) {
     if (!cast.ok()) return cast.status();
     if (given == oid::kUnknown) e = std::move(*cast);
   }
-  return deparse(*e, [](uint32_t, uint32_t) { return std::string(); });
+  return normal::text_to_store(n, context_, {nullptr, Type{type}},
+                               deparse(*e, [](uint32_t, uint32_t) { return std::string(); }));
 }
 
 Status RoutineAnalyzer::parameters(Nodes list, RoutineDescriptor* r) {

@@ -1,6 +1,7 @@
 // CREATE TRIGGER, and the names of triggers.
 #include <bit>
 
+#include "sql/analyze/normal/normal_form.h"
 #include "sql/analyze/routine/routine_analyzer.h"
 
 extern "C" {
@@ -113,7 +114,8 @@ Status RoutineAnalyzer::trigger_condition(const Node* n, CreateTrigger* out) {
     if (error.ok()) error = check(x);
   });
   RETURN_IF_ERROR(error);
-  t.when_sql = trigger_condition_text(std::move(e), table, &t.when_columns);
+  t.when_sql = normal::text_to_store(n, context_, normal::trigger_of(table),
+                                     trigger_condition_text(std::move(e), table, &t.when_columns));
   return bind_trigger_condition(t.when_sql, out->table, context_.catalog).ok()
              ? Status()
              : unimplemented("this WHEN condition");

@@ -2,6 +2,7 @@
 // the whole tree: no node writes a row between its check and the new bound.
 #include <fmt/format.h>
 
+#include "sql/analyze/normal/sameness.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/schema/partition/partition.h"
@@ -15,7 +16,8 @@ Status mismatch(std::string message) {
   return ddl_error(sqlstate::kDatatypeMismatch, std::move(message));
 }
 
-Status check_same_columns(const TableDescriptor& parent, const TableDescriptor& t) {
+Status check_same_columns(CatalogWriter& w, const TableDescriptor& parent,
+                          const TableDescriptor& t) {
   for (const ColumnDescriptor& own : t.columns)
     if (!own.dropped && parent.column(std::string_view(own.name)) == nullptr)
       return mismatch(fmt::format("table \"{}\" contains column \"{}\" not found in parent \"{}\"",
@@ -33,7 +35,8 @@ Status check_same_columns(const TableDescriptor& parent, const TableDescriptor& 
                        child + " has different collation for " + column);
     if (c.not_null && !own->not_null)
       return mismatch(column + " in child table must be marked NOT NULL");
-    if (!c.generated_sql.empty() && own->generated_sql != c.generated_sql)
+    if (!c.generated_sql.empty() &&
+        !normal::same_stored(own->generated_sql, c.generated_sql, t, w.snapshot()))
       return mismatch(column + " in child table " +
                       (own->generated_sql.empty() ? "must be a generated column"
                                                   : "has a conflicting generation expression"));
@@ -41,12 +44,13 @@ Status check_same_columns(const TableDescriptor& parent, const TableDescriptor& 
   return {};
 }
 
-Status check_same_checks(const TableDescriptor& parent, const TableDescriptor& t) {
+Status check_same_checks(CatalogWriter& w, const TableDescriptor& parent,
+                         const TableDescriptor& t) {
   for (const CheckDescriptor& check : parent.checks) {
     const auto own = std::ranges::find(t.checks, check.name, &CheckDescriptor::name);
     if (own == t.checks.end())
       return mismatch("child table is missing constraint \"" + check.name + "\"");
-    if (own->expression_sql != check.expression_sql)
+    if (!normal::same_stored(own->expression_sql, check.expression_sql, t, w.snapshot()))
       return mismatch(
           fmt::format("child table \"{}\" has different definition for check constraint \"{}\"",
                       t.name, check.name));
@@ -119,7 +123,7 @@ Status link_partition(CatalogWriter& w, DdlContext& c, const BoundDefinition& bo
                      fmt::format("cannot {} a {} relation as partition of {} relation \"{}\"", verb,
                                  temporary ? "temporary" : "permanent",
                                  temporary ? "permanent" : "temporary", parent->name));
-  RETURN_IF_ERROR(check_same_columns(*parent, t));
+  RETURN_IF_ERROR(check_same_columns(w, *parent, t));
   ASSIGN_OR_RETURN(t.bound, make_bound(w, c, parent, bound, t.name));
   t.partition_of = parent->oid;
   TableDescriptor above = *parent;
@@ -141,7 +145,7 @@ Status attach_partition(CatalogWriter& w, DdlContext& c, const TablePtr& parent,
   std::map<Oid, TablePtr> before;
   const std::vector<TablePtr> members = with_partitions(w.data(), t);
   RETURN_IF_ERROR(link_partition(w, c, bound, *t, "attach", all));
-  RETURN_IF_ERROR(check_same_checks(*parent, *t));
+  RETURN_IF_ERROR(check_same_checks(w, *parent, *t));
   RETURN_IF_ERROR(prove_bounds(w, c, w.data().table(t->oid), false, all));
   for (const TablePtr& member : members) {
     before[member->oid] = member;

@@ -1,6 +1,7 @@
 // The copies that a partition has of its parent's indexes, checks, foreign keys and row triggers.
 #include <fmt/format.h>
 
+#include "sql/analyze/normal/sameness.h"
 #include "sql/schema/partition/partition.h"
 
 namespace quorate::sql {
@@ -11,15 +12,18 @@ bool has_part(const std::vector<Part>& parts, Oid oid) {
   return std::ranges::count(parts, oid, &Part::oid) > 0;
 }
 
-bool same_definition(const TableDescriptor& parent, const IndexDescriptor& a,
+bool same_definition(CatalogWriter& w, const TableDescriptor& parent, const IndexDescriptor& a,
                      const TableDescriptor& t, const IndexDescriptor& b) {
+  const auto same = [&](const std::string& x, const std::string& y) {
+    return x == y || normal::same_stored(x, y, t, w.snapshot());
+  };
   const auto same_key = [&](const IndexColumn& x, const IndexColumn& y) {
-    return x.expression_sql == y.expression_sql && x.operator_class == y.operator_class &&
+    return same(x.expression_sql, y.expression_sql) && x.operator_class == y.operator_class &&
            x.excluded_by == y.excluded_by &&
            (x.column == 0 || same_columns(parent, {x.column}, t)[0] == y.column);
   };
   return a.unique == b.unique && a.deferrable == b.deferrable &&
-         a.nulls_not_distinct == b.nulls_not_distinct && a.predicate_sql == b.predicate_sql &&
+         a.nulls_not_distinct == b.nulls_not_distinct && same(a.predicate_sql, b.predicate_sql) &&
          std::ranges::equal(a.columns, b.columns, same_key) &&
          same_columns(parent, a.included, t) == b.included;
 }
@@ -32,7 +36,7 @@ Status inherit_index(CatalogWriter& w, const TablePtr& parent, IndexDescriptor i
       column.not_null |= index.primary && column.name == parent->column(key.column)->name;
   for (IndexDescriptor& own : t->indexes) {
     if (own.parent != 0 || own.state != SchemaState::kPublic ||
-        (index.constraint && !own.constraint) || !same_definition(*parent, index, *t, own))
+        (index.constraint && !own.constraint) || !same_definition(w, *parent, index, *t, own))
       continue;
     own.parent = index.oid;
     return {};
@@ -45,7 +49,8 @@ Status inherit_index(CatalogWriter& w, const TablePtr& parent, IndexDescriptor i
 
 Status inherit_check(CatalogWriter& w, const CheckDescriptor& check, TableDescriptor* t) {
   const auto own = std::ranges::find(t->checks, check.name, &CheckDescriptor::name);
-  if (own != t->checks.end() && own->expression_sql == check.expression_sql) {
+  if (own != t->checks.end() &&
+      normal::same_stored(own->expression_sql, check.expression_sql, *t, w.snapshot())) {
     own->validated |= check.validated;
     return {};
   }
@@ -229,7 +234,7 @@ Status attach_index(CatalogWriter& w, DdlContext& c, const ObjectName& parent,
     return refuse(not_ready,
                   fmt::format("Index \"{}\" is not an index on any partition of table \"{}\".",
                               index.name, above->name));
-  if (!same_definition(*above, whole, t, index))
+  if (!same_definition(w, *above, whole, t, index))
     return refuse(invalid, "The index definitions do not match.");
   if (whole.constraint && !index.constraint)
     return refuse(invalid, fmt::format("The index \"{}\" belongs to a constraint in table \"{}\" "

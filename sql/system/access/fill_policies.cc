@@ -1,17 +1,14 @@
 // pg_policy and pg_policies.
+#include "sql/catalog/catalog_store.h"
 #include "sql/catalog/routine.h"
 #include "sql/system/access/access.h"
+#include "sql/system/definitions.h"
 #include "sql/system/routines.h"
 #include "sql/system/views.h"
 #include "values/types/user_oid.h"
 
 namespace quorate::sql::system {
 namespace {
-
-Datum condition_text(const Source&, const std::optional<ViewDefinition>& condition) {
-  if (!condition) return null();
-  return text(condition->sql.substr(condition->sql.find(" WHERE (") + 7));
-}
 
 std::string_view policy_command_name(PolicyCommand command) {
   switch (command) {
@@ -41,17 +38,18 @@ void fill_policy(const Source& s, Rows* out) {
   for (const TablePtr& t : s.catalog.tables(s.database))
     for (const PolicyDescriptor& p : t->row_security.policies)
       out->add({num(p.oid), text(p.name), num(t->oid), letter(static_cast<char>(p.command)),
-                flag(p.permissive), number_array(oid::kOid, p.roles), condition_text(s, p.filter),
-                condition_text(s, p.check)});
+                flag(p.permissive), number_array(oid::kOid, p.roles), condition_handle(p, p.filter),
+                condition_handle(p, p.check)});
 }
 
 void fill_policies(const Source& s, Rows* out) {
+  const CatalogView view(s.catalog, s.database, s.path(), s.eval);
   for (const TablePtr& t : s.catalog.tables(s.database))
     for (const PolicyDescriptor& p : t->row_security.policies)
       out->add({text(s.catalog.schema(t->schema)->name), text(t->name), text(p.name),
                 text(p.permissive ? "PERMISSIVE" : "RESTRICTIVE"), policy_role_names(s.catalog, p),
-                text(policy_command_name(p.command)), condition_text(s, p.filter),
-                condition_text(s, p.check)});
+                text(policy_command_name(p.command)), policy_condition(view, *t, p.filter),
+                policy_condition(view, *t, p.check)});
 }
 
 constexpr SystemRelation kPolicyTables[] = {

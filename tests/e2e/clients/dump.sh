@@ -12,9 +12,8 @@ ours=$(sql_port 1)
 
 load() { psql -X -q -v ON_ERROR_STOP=1 -p "$1" -d "$2" >/dev/null; }
 plain() { pg_dump -p "$1" -d "$2" "${@:3}" | grep -vE '^(-- Dumped|\\(un)?restrict)'; }
-# Quorate prints the query of a view or a body as it was written, so these are compared by their rows.
 contents() {
-  plain "$@" | sed -E '/^CREATE ((MATERIALIZED |OR REPLACE )?VIEW|FUNCTION public.largest_crate)/,/;$/{/^CREATE/!d}' &&
+  plain "$@" &&
     psql -X -p "$1" -d "$2" -c 'TABLE a_stock' -c 'TABLE a_rare' -c 'TABLE a_sold' -c 'SELECT largest_crate()'
 }
 # same PORT DATABASE [OPTION...]

@@ -1,0 +1,92 @@
+#include "sql/analyze/normal/sameness.h"
+
+#include "base/stack.h"
+#include "sql/analyze/routines.h"
+#include "sql/analyze/stored_expr.h"
+
+namespace quorate::sql::normal {
+namespace {
+
+bool is_quantified(const Expr& e) {
+  return e.kind == ExprKind::kAnyOf || e.kind == ExprKind::kAllOf;
+}
+
+// False if it has no opposite.
+bool negate(Expr& e) {
+  if (e.kind == ExprKind::kDistinct) {
+    e.kind = ExprKind::kNotDistinct;
+    return true;
+  }
+  const OperatorInfo* negator = e.op != nullptr ? find_operator(e.op->negator) : nullptr;
+  if (negator == nullptr || !(is_quantified(e) || e.kind == ExprKind::kCall)) return false;
+  if (is_quantified(e)) e.kind = e.kind == ExprKind::kAnyOf ? ExprKind::kAllOf : ExprKind::kAnyOf;
+  e.op = negator;
+  e.function = find_function(negator->function);
+  return true;
+}
+
+// x = ANY (ARRAY[a, b]) becomes x = a OR x = b, where that stays small.
+void spell_out(ExprPtr& e) {
+  constexpr size_t kItemsMax = 16;
+  const Expr &left = *e->args[0], &list = *e->args[1];
+  if (list.kind != ExprKind::kArray || list.args.empty() || list.args.size() > kItemsMax ||
+      element_type(list.args[0]->type.oid) != 0 || calls_volatile(left) ||
+      find_kind(left, ExprKind::kAnd) != nullptr || find_kind(left, ExprKind::kOr) != nullptr)
+    return;
+  ExprPtr all = make_expr(e->kind == ExprKind::kAnyOf ? ExprKind::kOr : ExprKind::kAnd, oid::kBool);
+  for (ExprPtr& item : e->args[1]->args) {
+    Expr& one = *all->args.emplace_back(
+        make_expr(ExprKind::kCall, oid::kBool, clone(left), std::move(item)));
+    one.function = e->function;
+    one.input_collation = e->input_collation;
+  }
+  e = std::move(all->args.size() == 1 ? all->args[0] : all);
+}
+
+// Gives one shape to the ways in which the two forms say the same.
+void level_out(ExprPtr& e) {
+  check_stack();
+  if (e->kind == ExprKind::kNot && negate(*e->args[0])) e = ExprPtr(std::move(e->args[0]));
+  for (ExprPtr& arg : e->args) level_out(arg);
+  if (is_quantified(*e)) spell_out(e);
+  // ExprMatcher knows one relation, and a trigger has two.
+  if (e->kind == ExprKind::kColumn) e->index = 2 * e->index + std::exchange(e->relation, 0);
+  if (e->kind != ExprKind::kAnd && e->kind != ExprKind::kOr) return;
+  for (ExprPtr& arg : std::exchange(e->args, {})) {
+    if (arg->kind == e->kind)
+      std::ranges::move(arg->args, std::back_inserter(e->args));
+    else
+      e->args.push_back(std::move(arg));
+  }
+}
+
+}  // namespace
+
+bool same_stored(const std::string& a, const std::string& b, const TableDescriptor& table,
+                 const CatalogPtr& catalog) {
+  return a.empty() || b.empty() ? a == b : can_replace(a, b, catalog, {&table});
+}
+
+bool can_replace(const std::string& a, const std::string& b, const CatalogPtr& catalog,
+                 const Subject& subject) {
+  if (a == b) return true;
+  const TableDescriptor none;
+  const TablePtr table(TablePtr(), subject.table != nullptr ? subject.table : &none);  // borrowed
+  const auto bind = [&](const std::string& sql) {
+    return subject.use == Subject::Use::kTrigger ? bind_trigger_condition(sql, table, catalog)
+                                                 : bind_stored(sql, table, catalog, subject.type);
+  };
+  Result<ExprPtr> x = bind(a), y = bind(b);
+  if (!x.ok() || !y.ok() || (*x)->type != (*y)->type || (*x)->collate != (*y)->collate)
+    return false;
+  const ExprMatcher matcher(0);
+  if (subject.use == Subject::Use::kPredicate)
+    return matcher.implies({x->get()}, **y) && matcher.implies({y->get()}, **x);
+  if (subject.use != Subject::Use::kKey) {
+    level_out(*x);
+    level_out(*y);
+  }
+  return matcher.same(**x, **y);
+}
+
+}  // namespace quorate::sql::normal
