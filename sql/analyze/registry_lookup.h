@@ -34,7 +34,7 @@ struct RegistryLookup {
 };
 
 // The same for a name in DDL.
-inline Visibility visible_to(const AnalyzeContext& context, const std::string& schema,
+inline Visibility visible_to(AnalyzeContext& context, const std::string& schema,
                              std::string_view name) {
   return RegistryLookup{context, false, nullptr, nullptr, schema, -1}.visible(name);
 }
