@@ -2,16 +2,15 @@
 
 #include "sql/analyze/analyzer.h"
 #include "sql/catalog/extension.h"
-#include "values/functions/quote.h"
 #include "values/search/functions.h"
 
 namespace quorate::sql {
 namespace {
 
 // Where ViewDefinition::constants says that the view names members of this extension with a schema,
-// or without one. Not every operator has a place in the text.
+// or without one. Not every operator has a place in the text. No other key is near these.
 int32_t reach_key(const ExtensionInfo& extension, bool qualified) {
-  return INT32_MIN + static_cast<int32_t>(2 * extension.first_oid) + (qualified ? 1 : 0);
+  return INT32_MIN / 2 + static_cast<int32_t>(2 * extension.first_oid) + (qualified ? 1 : 0);
 }
 
 }  // namespace
@@ -51,14 +50,13 @@ Status RegistryLookup::use(Oid member, std::string_view name) const {
   if (extension == nullptr || stored || bound != nullptr) return {};
   RETURN_IF_ERROR(require_schema_usage(context, schema));
   if (recorded == nullptr) return {};
-  const std::vector<std::string> no_path;
+  ViewConstant constant{kExtensionCall, std::to_string(member)};
   if (extension->released())
-    recorded->constants[location] = {
-        kExtensionCall,
-        ExtensionPath{*context.catalog, context.database, no_path}.qualifier(member).append(name)};
+    constant.text =
+        ExtensionPath{*context.catalog, context.database, {}}.qualifier(member).append(name);
   else
-    recorded->constants[reach_key(*extension, !schema.empty())] = {kExtensionCall,
-                                                                   std::to_string(member)};
+    recorded->constants[reach_key(*extension, !schema.empty())] = constant;
+  if (location >= 0) recorded->constants.emplace(location, std::move(constant));
   return {};
 }
 

@@ -35,8 +35,14 @@ Oid CallBrackets::argument_type(int32_t location, size_t argument, Oid declared)
 
 // OPERATOR(s.*) binds like any other operator, not like *.
 void CallBrackets::add(const PgQuery__AExpr& e, const RoutineDescriptor& r, bool qualified) {
-  const bool casts = is_overloaded(r);
-  if (!casts && !qualified) return;
+  if (is_overloaded(r))
+    enclose(e, argument_type(e.location, 0, r.parameters.front().type),
+            argument_type(e.location, r.parameters.size() - 1, r.parameters.back().type));
+  else if (qualified)
+    enclose(e);
+}
+
+void CallBrackets::enclose(const PgQuery__AExpr& e, Oid left_cast, Oid right_cast) {
   const size_t op = token_at_location(tokens_, e.location);
   const size_t right =
       1 +
@@ -44,10 +50,8 @@ void CallBrackets::add(const PgQuery__AExpr& e, const RoutineDescriptor& r, bool
   const size_t begin = e.lexpr != nullptr ? expression_begin(tokens_, op, e.lexpr) : op,
                end = expression_end(sql_, tokens_, right, e.rexpr);
   wrap(begin, end, 0);
-  if (begin != op)
-    wrap(begin, op, casts ? argument_type(e.location, 0, r.parameters.front().type) : 0);
-  wrap(right, end,
-       casts ? argument_type(e.location, r.parameters.size() - 1, r.parameters.back().type) : 0);
+  if (begin != op) wrap(begin, op, left_cast);
+  wrap(right, end, right_cast);
 }
 
 void CallBrackets::add(const PgQuery__FuncCall& f, const RoutineDescriptor& r) {

@@ -25,6 +25,8 @@ class CallBrackets {
   // Outer calls first. `qualified`: it is shown as OPERATOR(schema.name), and was not written so.
   void add(const PgQuery__AExpr& e, const RoutineDescriptor& r, bool qualified);
   void add(const PgQuery__FuncCall& f, const RoutineDescriptor& r);
+  // Puts an operation and its operands in parentheses, or in casts to these types.
+  void enclose(const PgQuery__AExpr& e, Oid left_cast = 0, Oid right_cast = 0);
   // A token's text with what stands around it.
   std::string around(size_t token, const std::string& text) const;
 

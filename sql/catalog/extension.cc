@@ -39,7 +39,9 @@ MemberName member_name_at(std::string_view sql, size_t at) {
             member_with(qualifier, operators_named(name, kAll))};
   if (rest[end] != '(') return {};
   if (name.starts_with('"')) name = name.substr(1, name.size() - 2);
-  return {at, at + qualifier.size(), member_with(qualifier, functions_named(name, kAll))};
+  const Oid function = member_with(qualifier, functions_named(name, kAll));
+  return {at, at + qualifier.size(),
+          function != 0 ? function : member_with(qualifier, aggregates_named(name, kAll))};
 }
 
 std::vector<MemberName> scan_member_names(std::string_view sql) {
