@@ -14,6 +14,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/tablespace.h"
+#include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
 #include "sql/testing/stored_rows.h"
 #include "values/types/text_io.h"
@@ -309,6 +310,12 @@ TEST(CatalogFormats, members_of_extensions) {
 TEST(CatalogFormats, extension_and_language) {
   expect_descriptor(object<ExtensionDescriptor>(), 'x', "018680019811016f14010115160301026f630117");
   expect_descriptor(object<LanguageDescriptor>(), 'l', "018680019811016f14010115160301026f630117");
+}
+
+TEST(CatalogFormats, text_search) {
+  auto d = object<SearchDescriptor>();
+  d.definition = {5, {{"a", "b"}}, {{search::TokenType::kEmail, {7, 8}}}};
+  expect_descriptor(d, 'F', "018680019811016f14010115160301026f6301170501016101620104020708");
 }
 
 TEST(CatalogFormats, tablespaces) {

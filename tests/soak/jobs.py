@@ -46,6 +46,7 @@ def comparisons() -> Iterator[Job]:
     yield job("random_queries", "{seed} 20000", "sql/")
     yield job("random_policies", "{seed} 10000", "sql/")
     yield job("random_windows", "{seed} 20000", "sql/")
+    yield job("random_search", "{seed} 20000", "values/")
     yield job("random_expressions", "{seed}", "values/", "sql/eval/", "sql/analyze/")
     yield job("random_times", "100 $(({seed} % 1000000))", "values/")
     yield job("sqlsmith", "10000 {seed}", *SQL)

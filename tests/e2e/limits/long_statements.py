@@ -41,6 +41,8 @@ ENDLESS = {
     "a pattern, on another thread": "SELECT regexp_count(repeat(v, 3000000), 'a*b|a') FROM t",
     "crypt() over rows": "UPDATE t SET v = crypt(v, gen_salt('bf', 12))",
     "crypt() at its highest cost": "SELECT crypt(v, gen_salt('bf', 14)) FROM t",
+    "the text search parser": "SELECT to_tsvector(repeat('<!--', 400000) || v) FROM t",
+    "a headline": "SELECT ts_headline(repeat('x ', 99999) || v, 'x <-> y', 'MaxWords=99999') FROM t",
     "LIKE": "SELECT repeat('a', 900000) LIKE '%' || repeat('a_', 100000) || 'b'",
     "jsonb @>": "SELECT j @> j FROM (SELECT jsonb_agg(ARRAY[g]) AS j FROM generate_series(1, 20000) g) s, t",
     "powers": "SELECT sum(length(((1 + id / 1e9) ^ 2e9::int)::text) + length(factorial(30000 + g % 9)::text)) "

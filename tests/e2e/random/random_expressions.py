@@ -22,7 +22,7 @@ GROWING = re.compile(r'"(repeat|[lr]pad|factorial|array_fill|polygon|generate_se
 LEFT_OUT = re.compile("|".join([
     r'"generate_series"\(timestamp',  # endless
     r'"hstore_hash',  # of the stored bytes
-    r'"acldefault"',  # XX000 in PostgreSQL
+    r'"(acldefault|setweight|ts_parse|ts_token_type)"',  # XX000 in PostgreSQL
     r"""make_(date|timestamp)"(.*VALUES )?\('-""",  # PostgreSQL's errors show a year BC off by one
     r'"age".*infinity',  # PostgreSQL takes infinity for a date
     r'"make_interval".*[0-9]{9}',  # PostgreSQL wraps around

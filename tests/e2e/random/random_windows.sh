@@ -4,17 +4,4 @@
 #   random_windows.sh [SEED [COUNT]]
 set -u
 source "$(dirname "$0")/../fixture/script.bash"
-needs python3
-seed=${1:-1} count=${2:-2000}
-answers() { # port
-  python3 random_windows.py "$seed" "$count" |
-    PGTZ=UTC psql -XAat -v ON_ERROR_STOP=1 -h 127.0.0.1 -p "$1" -U postgres -d postgres 2>&1
-}
-expected=$(source "$fixture/postgres.bash" && answers "$pg_port") || { status=$?; tail -3 <<<"$expected"; exit $status; }
-NODES=1 source "$fixture/cluster.bash"
-cluster_start
-if ! diff -U1 -F '^SELECT' <(echo "$expected") <(answers "$(sql_port 1)") >"$cluster_dir/diff"; then
-  head -40 "$cluster_dir/diff"
-  fail "seed $seed"
-fi
-echo "random_windows: $count queries of seed $seed as PostgreSQL"
+source "$fixture/same_answers.bash" random_windows "${1:-1}" "${2:-2000}"
