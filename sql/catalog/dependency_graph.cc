@@ -1,11 +1,14 @@
 #include "sql/catalog/dependency_graph.h"
 
 #include <algorithm>
+#include <set>
 
+#include "sql/catalog/catalog_store.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
+#include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
 
 namespace quorate::sql {
@@ -111,8 +114,19 @@ struct DependencyList {
     }
   }
 
+  void add_search_object(const SearchDescriptor& d) {
+    std::set<Oid> used = {d.definition.basis};
+    for (const auto& [token, dictionaries] : d.definition.mapping)
+      used.insert(dictionaries.begin(), dictionaries.end());
+    for (const Oid on : used) {
+      if (on >= kFirstUserOid) list.push_back({{d.oid}, on});
+      add_member({d.oid}, on);
+    }
+  }
+
   void add_object(const ObjectPtr& o) {
     list.push_back({{o->oid}, o->parent});
+    if (const SearchPtr d = object_as<SearchDescriptor>(o)) add_search_object(*d);
     if (const Oid type = owning_type(o))
       list.push_back({{o->oid}, type, 0, true});
     else if (is_user_range(o->oid))

@@ -7,7 +7,6 @@
 
 namespace quorate::sql {
 
-// It depends on its dictionaries, and on the extension that one of them or its template is of.
 struct SearchDescriptor : ObjectOf<SearchDescriptor, ObjectKind::kTextSearch> {
   search::Definition definition;
 

@@ -3,6 +3,7 @@
 #include "fmt/format.h"
 #include "sql/analyze/ddl/text_search.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/extension_members.h"
 #include "sql/catalog/text_search.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/dependencies.h"
@@ -48,7 +49,7 @@ class SearchChanger {
                                                          : change_mapping(&d));
         if (d.definition == old->definition) return {};
         RETURN_IF_ERROR(check_no_key_depends(d));
-        return store(d);
+        return w_.put(d);
     }
   }
 
@@ -70,6 +71,8 @@ class SearchChanger {
     if (!as_schema_owner && !rights_.acts_as(d.ownership.owner))
       return denied("must be owner of " + d.description(d.name));
     if (w_.data().object(d.oid) != nullptr) return {};
+    if (s_.action == Action::kDrop && extension_of(d.oid) != nullptr)
+      return required_by_extension(d.oid, {w_.data(), c_.database, c_.search_path});
     return unimplemented("changing the built-in " + d.description(d.name))
         .with_hint("Create one of your own.");
   }
@@ -89,20 +92,6 @@ class SearchChanger {
                                  w_.data().schema(d.parent)->name));
   }
 
-  Status store(SearchDescriptor& d) {
-    std::set<Oid> used = {d.definition.basis};
-    for (const auto& [token, dictionaries] : d.definition.mapping)
-      used.insert(dictionaries.begin(), dictionaries.end());
-    d.depends_on.clear();
-    for (const Oid oid : used) {
-      if (const ExtensionInfo* extension = extension_of(oid))
-        d.depends_on.push_back(installed_extension(w_.data(), c_.database, extension->name)->oid);
-      else if (w_.data().object(oid) != nullptr)
-        d.depends_on.push_back(oid);
-    }
-    return w_.put(d);
-  }
-
   Status create() {
     SearchDescriptor d;
     d.name = s_.names[0].name;
@@ -117,7 +106,7 @@ class SearchChanger {
           configuration ? "cfgname, cfgnamespace" : "dictname, dictnamespace",
           fmt::format("{}, {}", d.name, d.parent));
     ASSIGN_OR_RETURN(d.oid, w_.allocate_oid());
-    return store(d);
+    return w_.put(d);
   }
 
   Result<search::Definition> new_configuration() const {

@@ -4,6 +4,7 @@
 #include "sql/catalog/extension_members.h"
 #include "sql/system/access/access.h"
 #include "sql/system/routines.h"
+#include "sql/system/text_search.h"
 #include "sql/system/views.h"
 
 namespace quorate::sql::system {
@@ -31,12 +32,19 @@ void fill_enum(const Source& s, Rows* out) {
 }
 
 void add_type_dependencies(const Source& s, Rows* depend) {
+  // Of a routine, configuration or dictionary; else 0.
+  const auto class_of = [&](Oid object) -> Oid {
+    if (const SearchPtr d = object_as<SearchDescriptor>(s.catalog.object(object)))
+      return search_class(*d);
+    const RoutinePtr routine = find_routine(s.catalog, object);
+    return routine ? catalog_of(routine) : 0;
+  };
   const auto add = [&](Oid cls, Oid object, ColumnId column, Oid on, char kind) {
     const Oid on_class = is_user_type(on) ? kTypeClass
                          : extension_of(on) != nullptr
                              ? find_member(on, {s.catalog, s.database, s.path()}).catalog
                          : s.catalog.schema(on) ? kNamespaceClass
-                         : s.catalog.object(on) ? catalog_of(find_routine(s.catalog, on))
+                         : s.catalog.object(on) ? class_of(on)
                                                 : kRelationClass;
     depend->add({num(cls), num(object), num(column), num(on_class), num(on), num(0), letter(kind)});
   };
@@ -69,8 +77,8 @@ void add_type_dependencies(const Source& s, Rows* depend) {
   for (Dependency d : all_dependencies(s.catalog, s.database)) {
     if (d.member != 0) d.on = d.member;
     const auto& [object, kind, id] = d.dependent;
-    if (d.member == 0 && !is_user_type(d.on) && !is_user_type(object) &&
-        !find_routine(s.catalog, d.on) && !find_routine(s.catalog, object))
+    if (d.member == 0 && !is_user_type(d.on) && !is_user_type(object) && class_of(d.on) == 0 &&
+        class_of(object) == 0)
       continue;
     if (d.on == s.database || (d.column != 0 && find_routine(s.catalog, object))) continue;
     if (is_user_range(object) && d.on == (object | kMultirangeBit)) continue;
@@ -85,7 +93,7 @@ void add_type_dependencies(const Source& s, Rows* depend) {
     else
       add(is_user_type(object)      ? kTypeClass
           : s.catalog.table(object) ? kRelationClass
-                                    : catalog_of(find_routine(s.catalog, object)),
+                                    : class_of(object),
           object, id, d.on, d.on == owning_type(s.catalog.object(object)) ? 'i' : 'n');
   }
 }
