@@ -56,7 +56,7 @@ std::vector<std::string> SqlSkew::tables() const {
 
 // Indexes for prefixes of lexemes, for similarity and for bounds.
 std::vector<std::string> SqlSkew::routines() const {
-  if (hours_ % 3 != 1 || interleaves()) return {};
+  if (hours_ % 3 != 2 || interleaves()) return {};
   return {"CREATE EXTENSION IF NOT EXISTS pg_trgm", "CREATE EXTENSION IF NOT EXISTS btree_gin",
           fmt::format("CREATE INDEX ON doctors USING gin ({}, {} gin_trgm_ops)", kDutyLexeme,
                       kWardWord),

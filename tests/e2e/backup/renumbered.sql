@@ -19,6 +19,7 @@ CREATE UNIQUE INDEX ON keyed (ps DESC) INCLUDE (ms);
 CREATE INDEX ON keyed (g, cs) WHERE g <> '(calm,1,1)'::pair;
 CREATE INDEX ON keyed USING gin (ps, ms);
 CREATE INDEX ON keyed USING gin (j);
+CREATE INDEX ON keyed USING hash (g);
 INSERT INTO keyed (p, ms, ps, g, cs, j, gone)
 SELECT p, ARRAY[m, NULL], CASE WHEN i > 1 THEN ARRAY[p, '(,1,)', NULL] END, p, ARRAY[[i], [1]], jsonb_build_object('i', i), p
 FROM unnest(enum_range(NULL::mood)) m, generate_series(1, 5) i, LATERAL (SELECT ROW(m, i, 1.50)::pair AS p) made;

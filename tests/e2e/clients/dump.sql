@@ -59,6 +59,9 @@ CREATE EXTENSION citext;
 CREATE EXTENSION hstore;
 CREATE TABLE buyer (mail citext PRIMARY KEY CHECK (mail LIKE '%@%'), likes hstore DEFAULT 'dry=>t');
 CREATE INDEX ON buyer ((likes -> 'dry'));
+CREATE EXTENSION pg_trgm;
+CREATE INDEX ON buyer USING gist (mail gist_trgm_ops (siglen = 32), likes);
+CREATE INDEX ON buyer USING hash (mail);
 INSERT INTO buyer VALUES ('Ann@Example.org');
 
 CREATE ROLE keeper;

@@ -12,6 +12,7 @@ for definition in "CREATE VIEW v AS SELECT body @@ 'x' FROM page" "CREATE DOMAIN
   refused 1 "$definition" 0A000 "needs cluster version 4"
 done
 for definition in "CREATE TABLE t AS SELECT to_tsvector('x')" "CREATE TEXT SEARCH CONFIGURATION c (COPY = simple)" \
+  "CREATE INDEX ON page USING hash (body)" "CREATE INDEX CONCURRENTLY ON page USING brin (id)" "CREATE EXTENSION pg_trgm" \
   "CREATE TRIGGER t BEFORE INSERT ON page EXECUTE FUNCTION tsvector_update_trigger()"; do
   refused 1 "$definition" 55000 "needs cluster version 4"
 done

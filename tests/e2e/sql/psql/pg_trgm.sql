@@ -1,4 +1,6 @@
 -- The functions, operators and settings of pg_trgm.
+CREATE DATABASE letters TEMPLATE template0 LC_CTYPE 'C.UTF-8';
+\c letters
 SELECT similarity('a', 'b');
 CREATE EXTENSION pg_trgm;
 SELECT t, show_trgm(t) FROM unnest(ARRAY['', '?!', 'Sea-otter 7', 'aaaa aaaa', 'Größe', 'ВЫДРА', '海獺', NULL]) t;
