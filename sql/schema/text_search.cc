@@ -14,10 +14,13 @@ namespace quorate::sql {
 namespace {
 
 // PostgreSQL leaves these cases to its catalogs' indexes, and applications catch that error.
-Status search_duplicate(std::string_view index, std::string_view columns, std::string_view values) {
+Status search_duplicate(const std::string& table, const std::string& index,
+                        std::string_view columns, std::string_view values) {
   return ddl_error(sqlstate::kUniqueViolation,
                    fmt::format("duplicate key value violates unique constraint \"{}\"", index))
-      .with_detail(fmt::format("Key ({})=({}) already exists.", columns, values));
+      .with_detail(fmt::format("Key ({})=({}) already exists.", columns, values))
+      .with_table("pg_catalog", table)
+      .with_constraint(index);
 }
 
 class SearchChanger {
@@ -102,6 +105,7 @@ class SearchChanger {
     ASSIGN_OR_RETURN(d.definition, configuration ? new_configuration() : new_dictionary());
     if (names().in_schema(s_.type, d.parent, d.name))
       return search_duplicate(
+          configuration ? "pg_ts_config" : "pg_ts_dict",
           configuration ? "pg_ts_config_cfgname_index" : "pg_ts_dict_dictname_index",
           configuration ? "cfgname, cfgnamespace" : "dictname, dictnamespace",
           fmt::format("{}, {}", d.name, d.parent));
@@ -178,7 +182,8 @@ class SearchChanger {
       if (!s_.token_types.empty() && std::ranges::count(s_.token_types, token.alias) == 0) continue;
       std::vector<Oid>& list = d->definition.mapping[token.type];
       if (s_.action == Action::kAddMapping && !list.empty())
-        return search_duplicate("pg_ts_config_map_index", "mapcfg, maptokentype, mapseqno",
+        return search_duplicate("pg_ts_config_map", "pg_ts_config_map_index",
+                                "mapcfg, maptokentype, mapseqno",
                                 fmt::format("{}, {}, 1", d->oid, static_cast<int>(token.type)));
       if (s_.action == Action::kDropMapping && list.empty())
         RETURN_IF_ERROR(may_skip(

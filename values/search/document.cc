@@ -38,7 +38,7 @@ void Words::read(std::string_view text, const std::function<void(Word)>& take) {
     }
     tell(context_, resource_exhausted("word is too long to be indexed")
                        .with_detail(fmt::format("Words longer than {} characters are ignored.",
-                                                kLexemeBytesMax + 1)));
+                                                kLexemeBytesMax)));
   }
 }
 

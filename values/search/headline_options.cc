@@ -7,6 +7,8 @@
 namespace quorate::sql::search {
 namespace {
 
+constexpr size_t kMarkBytesMax = 32767;
+
 // In one of `quotes`, or else up to a space or `end`.
 std::optional<std::string> take_option_word(SearchText& in, std::string_view quotes,
                                             std::string_view end) {
@@ -39,10 +41,12 @@ Status set_headline_option(HeadlineOptions& o, const std::string& name, const st
     *number = read.as_int();
     return {};
   }
-  for (const auto& [known, text] : {std::pair("startsel", &o.start),
-                                    {"stopsel", &o.stop},
-                                    {"fragmentdelimiter", &o.delimiter}}) {
-    if (key != known) continue;
+  for (const auto& [known, text] : {std::pair("StartSel", &o.start),
+                                    {"StopSel", &o.stop},
+                                    {"FragmentDelimiter", &o.delimiter}}) {
+    if (key != lower_text(known)) continue;
+    if (value.size() > kMarkBytesMax)
+      return invalid_argument(fmt::format("value for \"{}\" is too long", known));
     *text = value;
     return {};
   }

@@ -86,7 +86,10 @@ def algebra() -> str:
                  f"array_agg(q ORDER BY q) FROM unnest(ARRAY[{', '.join(query(2, 'abc') for _ in range(12))}]) q"])
 
 
-print("""SET client_min_messages = warning;
+print(r"""CREATE DATABASE letters TEMPLATE template0 LC_CTYPE 'C.UTF-8';
+\set QUIET on
+\connect letters
+SET client_min_messages = warning;
 SET default_text_search_config = english;
 CREATE FUNCTION attempt(form text, argument text, OUT answer text) LANGUAGE plpgsql AS $$
 BEGIN EXECUTE format('SELECT ' || form, argument) INTO answer;

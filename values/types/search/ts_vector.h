@@ -22,7 +22,7 @@ extern const TypeOps kTsvectorOps, kTsqueryOps;
 
 namespace search {
 
-inline constexpr size_t kLexemeBytesMax = 2046;
+inline constexpr size_t kLexemeBytesMax = 2047;
 inline constexpr size_t kValueBytesMax = (1 << 20) - 1;  // all lexemes and positions of a value
 inline constexpr size_t kPositionsMax = 256;             // of a lexeme; more are dropped
 inline constexpr int kLastPosition = 16383;              // later words all stand here

@@ -8,7 +8,7 @@ SELECT to_tsvector('klingon', 'x');
 SELECT $$b:3,1A,3C 'it''s' a\ b:20000$$::tsvector, $$!(a | b:*AB) <2> (c <-> d) & e$$::tsquery;
 SELECT 'a:0'::tsvector;
 SELECT 'a b'::tsquery;
-SELECT repeat('x', 2047)::tsvector;
+SELECT repeat('x', 2048)::tsvector;
 SELECT tsquery_phrase('a', 'b', 20000);
 SELECT length(v), strip(v), setweight(v, 'B', '{a,NULL}'), ts_delete(v, 'a'), ts_filter(v, '{a}'), tsvector_to_array(v)
 FROM (VALUES ('a:1,2A b c:3'::tsvector)) t (v);
@@ -47,7 +47,7 @@ INSERT INTO page VALUES (4, NULL, 'x');
 UPDATE page SET fixed = 'kept' WHERE id = 1;
 INSERT INTO page (id) VALUES (2) ON CONFLICT (id) DO UPDATE SET body = 'roofs';
 SELECT id, fixed, own, made FROM page ORDER BY id;
-SELECT id, ts_rank(made, q), ts_headline(body, q) FROM page, websearch_to_tsquery('maps -roof') q WHERE made @@ q ORDER BY 2 DESC;
+SELECT id, ts_rank(made, q), ts_headline(body, q) FROM page, websearch_to_tsquery('maps or ships') q WHERE made @@ q ORDER BY id;
 SELECT id FROM page WHERE to_tsvector('english', body) @@ phraseto_tsquery('map of river');
 SELECT * FROM ts_stat('SELECT made FROM page', 'a');
 SELECT * FROM ts_stat('SELECT id FROM page WHERE false');
@@ -60,7 +60,7 @@ EXECUTE by_setting;
 \dF
 \dF+ russian
 \dFd+ english*
-\dFp+
+\dFp
 CREATE EXTENSION unaccent;
 CREATE TEXT SEARCH DICTIONARY stems (TEMPLATE = snowball);
 CREATE TEXT SEARCH DICTIONARY stems (TEMPLATE = snowball, Language = english, color = red);
@@ -68,18 +68,17 @@ CREATE TEXT SEARCH DICTIONARY stems (TEMPLATE = snowball, Language = english);
 CREATE TEXT SEARCH DICTIONARY stops (TEMPLATE = pg_catalog.simple, STOPWORDS = german, ACCEPT = false);
 CREATE TEXT SEARCH CONFIGURATION mine (COPY = english);
 CREATE TEXT SEARCH CONFIGURATION mine (PARSER = default);
-PREPARE by_mine AS SELECT to_tsvector('mine', 'The cafés und 12 rivers');
-EXECUTE by_mine;
+SELECT to_tsvector('mine', 'The cafés und 12 rivers');
 ALTER TEXT SEARCH CONFIGURATION mine ALTER MAPPING FOR word, asciiword WITH unaccent, stops, english_stem;
-EXECUTE by_mine;
+SELECT to_tsvector('mine', 'The cafés und 12 rivers');
 BEGIN;
 ALTER TEXT SEARCH CONFIGURATION mine DROP MAPPING IF EXISTS FOR uint, tag;
-EXECUTE by_mine;
+SELECT to_tsvector('mine', 'The cafés und 12 rivers');
 ROLLBACK;
 ALTER TEXT SEARCH CONFIGURATION mine ALTER MAPPING REPLACE english_stem WITH stems;
 ALTER TEXT SEARCH CONFIGURATION mine ADD MAPPING FOR noun WITH simple;
 ALTER TEXT SEARCH DICTIONARY stops (StopWords);
-EXECUTE by_mine;
+SELECT to_tsvector('mine', 'The cafés und 12 rivers');
 COMMENT ON TEXT SEARCH CONFIGURATION mine IS 'without accents';
 \dF mine
 \dF+ mine

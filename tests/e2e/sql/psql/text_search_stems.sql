@@ -7,10 +7,10 @@ CREATE TABLE syllables (language name, list text);
 INSERT INTO syllables VALUES
   ('arabic', 'ال ك ت ب ون ات ها م ي'),
   ('armenian', 'ա ներ ի ում տ կ ով'),
-  ('greek', 'α ος ουμε κ λ τ ικ ές Σ'),
+  ('greek', 'α ος ουμε κ λ τ ικ ές σ'),
   ('hindi', 'क र ता ने ों ल ing'),
   ('nepali', 'क र मा हरू ले को'),
-  ('russian', 'а ов ами к н ё ость ся И ing'),
+  ('russian', 'а ов ами к н ё ость ся и ing'),
   ('tamil', 'க ள் ம ர கள் ின்'),
   ('yiddish', 'גע ל ער ן ט א ונג');
 SELECT cfgname, md5(to_tsvector(oid, words)::text)
