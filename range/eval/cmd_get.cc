@@ -243,6 +243,9 @@ Verdict lock_extent(Evaluation& e, BytesView key, const GetView& request, RowSet
       runtime::fires(e.context.env().faults, runtime::FaultPoint::kForgetLock))
     e.state.locks.lose(*held);
   if (held && !e.state.locks.holds(key, e.txn.id, request.lock)) {
+    if (request.wait == WaitPolicy::kNoWait)
+      return e.fail(
+          failed_precondition("could not obtain lock on extent", sqlstate::kLockNotAvailable));
     MARK("range: a lock waits for an extent that meets it");
     return e.block_on_lock(*held, LockMode::kExclusive, true);
   }

@@ -31,8 +31,10 @@ class PresentRows {
   const NewestRows own_;
 };
 
-runtime::Task<Status> lock_extents(ExecContext* context, const Exclusion* exclusion,
-                                   std::span<const Exclusion::Row> rows, txn::WaitPolicy wait) {
+// False: with kNoWait, one of them is held.
+runtime::Task<Result<bool>> lock_extents(ExecContext* context, const Exclusion* exclusion,
+                                         std::span<const Exclusion::Row> rows,
+                                         txn::WaitPolicy wait) {
   std::vector<Bytes> keys;
   for (const Exclusion::Row& row : rows) {
     if (!row.rivals) continue;
@@ -42,13 +44,16 @@ runtime::Task<Status> lock_extents(ExecContext* context, const Exclusion* exclus
     claim.lock.owner = context->txn->id().high ^ context->txn->id().low;
     keys.push_back(claim.lock.key(claim.group + kExtentLockMarker));
   }
-  if (keys.empty()) co_return Status();
+  if (keys.empty()) co_return true;
   const txn::ReadOptions options{.lock = txn::LockMode::kShared,
                                  .wait = wait,
-                                 .in_order = true,
+
                                  .scope = txn::LockScope::kExtent};
   const Result<range::RowSet> locked = co_await context->txn->get(std::move(keys), options);
-  co_return locked.status();
+  const bool held =
+      wait == txn::WaitPolicy::kNoWait && locked.status().sqlstate() == sqlstate::kLockNotAvailable;
+  if (!locked.ok() && !held) co_return locked.status();
+  co_return !held;
 }
 
 runtime::Task<Status> wait_for_rival(ExecContext* context, Bytes key, txn::ReadOptions options) {
@@ -80,16 +85,26 @@ runtime::Task<Result<Rival>> lasting_rival(ExecContext* context, const Exclusion
   co_return aborted("could not serialize access due to concurrent update");
 }
 
-// A row that is skipped should hold no lock, so the first search goes without.
+// Searches before it waits, and locks only what is free: a row that fails should hold up nobody.
+runtime::Task<Result<Rival>> rival_or_lock(ExecContext* context, const Exclusion* exclusion,
+                                           const Exclusion::Row* row,
+                                           const Exclusion::Ignored* ignored) {
+  const std::span<const Exclusion::Row> one(row, 1);
+  for (bool locked = false;;) {
+    CO_ASSIGN_OR_RETURN(Rival rival,
+                        co_await lasting_rival(context, exclusion, row, ignored, locked));
+    if (rival || locked) co_return std::move(rival);
+    CO_ASSIGN_OR_RETURN(locked,
+                        co_await lock_extents(context, exclusion, one, txn::WaitPolicy::kNoWait));
+    if (locked) continue;
+    CO_RETURN_IF_ERROR(co_await lock_extents(context, exclusion, one, txn::WaitPolicy::kPass));
+    CO_RETURN_IF_ERROR(co_await breathe(*context));
+  }
+}
+
 runtime::Task<Result<bool>> skips_for_rival(ExecContext* context, const Exclusion* exclusion,
                                             const Exclusion::Row* row) {
-  const std::span<const Exclusion::Row> one(row, 1);
-  CO_RETURN_IF_ERROR(co_await lock_extents(context, exclusion, one, txn::WaitPolicy::kPass));
-  CO_ASSIGN_OR_RETURN(Rival rival, co_await lasting_rival(context, exclusion, row, nullptr, false));
-  if (!rival) {
-    CO_RETURN_IF_ERROR(co_await lock_extents(context, exclusion, one, txn::WaitPolicy::kBlock));
-    CO_ASSIGN_OR_RETURN(rival, co_await lasting_rival(context, exclusion, row, nullptr, true));
-  }
+  CO_ASSIGN_OR_RETURN(Rival rival, co_await rival_or_lock(context, exclusion, row, nullptr));
   if (!rival || context->txn->isolation() == txn::Isolation::kReadCommitted)
     co_return rival.has_value();
   // The rival counts as read, so it must be in the snapshot (safety: taken-key).
@@ -124,11 +139,14 @@ runtime::Task<Status> check_exclusion(ExecContext* context, const Exclusion* exc
         std::span<const Bytes>(keys).subspan(at, std::min(keys.size() - at, kExclusionRowsInStep));
     const NewestRows own(context->txn);
     CO_ASSIGN_OR_RETURN(const auto rows, co_await exclusion->read(context->txn, some));
-    CO_RETURN_IF_ERROR(co_await lock_extents(context, exclusion, rows, txn::WaitPolicy::kBlock));
+    CO_ASSIGN_OR_RETURN(const bool locked,
+                        co_await lock_extents(context, exclusion, rows, txn::WaitPolicy::kNoWait));
     for (size_t i = 0; i < rows.size(); ++i, ++at) {
       if (!rows[i].rivals) continue;
-      CO_ASSIGN_OR_RETURN(const Rival rival,
-                          co_await lasting_rival(context, exclusion, &rows[i], &later, true));
+      runtime::Task<Result<Rival>> search =
+          locked ? lasting_rival(context, exclusion, &rows[i], &later, true)
+                 : rival_or_lock(context, exclusion, &rows[i], &later);
+      CO_ASSIGN_OR_RETURN(const Rival rival, co_await search);
       if (rival) co_return exclusion->violation(*schema, rows[i], *rival, false);
     }
   }

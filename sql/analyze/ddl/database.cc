@@ -26,7 +26,7 @@ static Status check_copy_strategy(const std::string& name) {
   if (strcasecmp(name.c_str(), "wal_log") == 0 || strcasecmp(name.c_str(), "file_copy") == 0)
     return {};
   return invalid_argument("invalid create database strategy \"" + name + "\"")
-      .with_hint(R"(Valid strategies are "wal_log", and "file_copy".)");
+      .with_hint(R"(Valid strategies are "wal_log" and "file_copy".)");
 }
 
 Result<CreateDatabase> DdlAnalyzer::create_database(const PgQuery__CreatedbStmt& s) {
