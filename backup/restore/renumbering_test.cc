@@ -70,7 +70,7 @@ TEST(Renumbering, knows_every_stored_field) {
   EXPECT_EQ(stored_fields<sql::TableDescriptor>(), 160);
   EXPECT_EQ(stored_fields<sql::SequenceDescriptor>(), 20);
   EXPECT_EQ(stored_fields<sql::SchemaDescriptor>(), 12);
-  EXPECT_EQ(stored_fields<sql::DatabaseDescriptor>(), 14);
+  EXPECT_EQ(stored_fields<sql::DatabaseDescriptor>(), 15);
   EXPECT_EQ(stored_fields<sql::TypeDescriptor>(), 25);
   EXPECT_EQ(stored_fields<sql::RoutineDescriptor>(), 58);
   EXPECT_EQ(stored_fields<sql::RoleDescriptor>(), 34);

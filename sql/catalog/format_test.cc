@@ -5,6 +5,7 @@
 #include "base/testing/golden.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/extent_index.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_build.h"
 #include "sql/catalog/index_keys.h"
@@ -17,6 +18,7 @@
 #include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
 #include "sql/testing/stored_rows.h"
+#include "values/types/extended/type_ops.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -247,6 +249,12 @@ TEST(CatalogFormats, database) {
   expect_descriptor(d, 'd', "0380800101640264631401011516030101017301760e00");
 }
 
+TEST(CatalogFormats, template_database) {
+  DatabaseDescriptor d;
+  d.set_template(true);
+  EXPECT_EQ(encode(in_format(5, d)).substr(1), encode(d).substr(1) + bytes_of_hex("000101"));
+}
+
 TEST(CatalogFormats, role) {
   auto r = object<RoleDescriptor>();
   r.superuser = r.create_role = r.login = r.bypass_rls = true;
@@ -433,6 +441,27 @@ TEST(CatalogFormats, gin_index_on_an_array) {
   for (const IndexClass& c : index_classes())
     if (is_released_class(c)) classes += std::string(c.name) + "=" + std::to_string(c.oid) + " ";
   EXPECT_EQ(classes, "array_ops=10064 jsonb_ops=10090 jsonb_path_ops=10091 ");
+}
+
+TEST(CatalogFormats, index_of_extents) {
+  constexpr Oid kInt4Range = 3904, kNumRange = 3906, kRangeOps = 10078, kInetOps = 10017;
+  const auto entry = [](Oid type, Oid index_class, std::string_view text) {
+    TableDescriptor t = indexed_table(type);
+    t.indexes[1].columns.resize(1);
+    t.indexes[1].columns[0].operator_class = index_class;
+    t.indexes[1].columns[0].excluded_by = index_class == 0 ? "=" : "&&";
+    const Datum values[] = {input_text(Type{type}, text, IoContext()).value()};
+    Bytes key, value;
+    ExtentIndex(t, t.indexes[1]).encode(values, &key, &value);
+    return to_hex(key.substr(index_prefix(t, t.indexes[1]).size())) + " " + to_hex(value);
+  };
+  EXPECT_EQ(entry(oid::kText, 0, "a"), "016100ff010001 110100040001610001");
+  EXPECT_EQ(entry(kInt4Range, kRangeOps, "[1,10)"),
+            "028000000000000002 1102000800100080000000000000028000000000000013");
+  EXPECT_EQ(entry(kNumRange, kRangeOps, "(1,2]"),
+            "0dbff0000000000001 11020008001000bff0000000000001c000000000000000");
+  EXPECT_EQ(entry(oid::kInet, kInetOps, "10.0.0.1/24"),
+            "02000000000a000000 11020008001000000000000a000000000000000a0000ff");
 }
 
 TEST(CatalogFormats, which_indexes_are_interleaved) {

@@ -89,6 +89,14 @@ TEST_F(VerifyTest, finds_missing_and_extra_entries_in_each_kind_of_index) {
   }
 }
 
+TEST_F(VerifyTest, finds_rows_that_exclude_each_other) {
+  session_.set_up(
+      "CREATE TABLE t (id int PRIMARY KEY, r int4range); CREATE INDEX x ON t USING gist (r);"
+      "INSERT INTO t VALUES (1, '[1,90)'), (2, '[90,95)'), (3, '[7,8)'), (4, NULL), (5, 'empty')");
+  redefine("t", [](TableDescriptor& t) { t.indexes[1].columns[0].excluded_by = "&&"; });
+  EXPECT_THAT(counts(), ElementsAre("exclusion violation|x|2"));
+}
+
 TEST_F(VerifyTest, finds_wrong_and_undecodable_entries) {
   session_.set_up(
       "CREATE TABLE t (id int PRIMARY KEY, a int UNIQUE, n numeric); CREATE INDEX ON t (n);"

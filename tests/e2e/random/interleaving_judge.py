@@ -39,7 +39,7 @@ def lasting(transaction: list[Event]) -> list[Event]:
 def check_ledger(server: Server, trace: Trace) -> None:
     writes = [e for t in trace.transactions() if committed(t) for e in lasting(t) if e.step.writes]
     cascades = any(e.answer and e.step.sql.startswith("DELETE FROM account") for e in writes)
-    for table, names in ("account", {"account", "solvent"}), ("entry", {"entry"}):
+    for table, names in ("account", {"account", "solvent"}), ("entry", {"entry"}), ("stay", {"stay"}):
         versions = Counter(dict.fromkeys(FIRST_TAGS[table], 0))
         deleted = set()
         for event in writes:
@@ -57,6 +57,9 @@ def check_ledger(server: Server, trace: Trace) -> None:
         raise Fault("a balance is below zero", str(trace.tables["account"]))
     if not {row[2] for row in trace.tables["entry"]} <= {row[2] for row in trace.tables["account"]}:
         raise Fault("a foreign key is broken", str(trace.tables))
+    booked = [hour for row in trace.tables["stay"] for hour in range(int(row[2]), int(row[3]))]
+    if len(booked) != len(set(booked)):
+        raise Fault("two stays overlap", str(trace.tables["stay"]))
     must(server.observer, "SET enable_seqscan = off")
     keys = [("account", "team"), ("account", "version"), ("entry", "account"), ("entry", "version")]
     through = [(table, key, must(server.observer, f"SELECT tag, version FROM {table} WHERE {key} >= 0"))

@@ -107,8 +107,8 @@ class Server:
             self.altered.add(schedule.variant)
         must(self.observer, f"SET search_path = {schedule.variant}")
         # PostgreSQL then holds the rows in the order of their keys, as Quorate does.
-        must(self.observer, ("TRUNCATE team, audit, entry, account; " if self.is_postgres else
-                             "".join(f"DELETE FROM {t}; " for t in ("team", "audit", "entry", "account"))) + ROWS)
+        must(self.observer, ("TRUNCATE team, audit, entry, account, stay; " if self.is_postgres else
+                             "".join(f"DELETE FROM {t}; " for t in reversed(TABLES))) + ROWS)
         for number in {step.session for step in schedule.steps}:
             must(self.sessions[number],
                  f"SET search_path = {schedule.variant}; SET default_transaction_isolation = '{schedule.level}'")

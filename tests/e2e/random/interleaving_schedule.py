@@ -13,11 +13,12 @@ SESSIONS = 4
 VARIANTS = ["plain", "restricted", "partitioned", "triggered"]
 ROWS = """INSERT INTO team VALUES (1, true), (2, true), (3, false);
 INSERT INTO account VALUES (1, 1, 100, 1, 0), (2, 2, 100, 1, 0), (3, 3, 100, 2, 0), (4, 4, 100, 3, 0);
+INSERT INTO stay VALUES (15, '[2,4)', 0), (16, '[6,8)', 0);
 INSERT INTO entry VALUES (11, 1, 0), (12, 2, 0)"""
-FIRST_TAGS = {"account": ["1", "2", "3", "4"], "entry": ["11", "12"]}
+FIRST_TAGS = {"account": ["1", "2", "3", "4"], "entry": ["11", "12"], "stay": ["15", "16"]}
 TABLES = {"account": "SELECT tag, version, id, coins, team FROM account",
           "entry": "SELECT tag, version, account FROM entry", "team": "SELECT id, open FROM team",
-          "audit": "SELECT tag FROM audit"}
+          "audit": "SELECT tag FROM audit", "stay": "SELECT tag, version, lower(hours), upper(hours) FROM stay"}
 
 
 def tables(variant: str) -> list[str]:
@@ -34,6 +35,7 @@ def tables(variant: str) -> list[str]:
                        "CREATE TRIGGER note BEFORE UPDATE ON account FOR EACH ROW EXECUTE FUNCTION note()"]
     return statements + [
         f"CREATE TABLE entry (tag int PRIMARY KEY, account int REFERENCES account{action}, version int NOT NULL)",
+        "CREATE TABLE stay (tag int PRIMARY KEY, hours int4range, version int, EXCLUDE USING gist (hours WITH &&))",
         "CREATE INDEX ON account (team)", "CREATE INDEX ON entry (account)",
         "CREATE VIEW solvent AS SELECT * FROM account WHERE coins >= 50"]
 
@@ -74,7 +76,7 @@ class Schedule:
     def spec(self) -> str:
         """As a script for PostgreSQL's isolationtester."""
         lines = ["setup {", *(f"  {s};" for s in tables(self.variant) + ROWS.split(";\n")), "}",
-                 "teardown { DROP TABLE team, audit, account, entry CASCADE; DROP FUNCTION IF EXISTS note; }"]
+                 "teardown { DROP TABLE team, audit, account, entry, stay CASCADE; DROP FUNCTION IF EXISTS note; }"]
         for session in sorted({step.session for step in self.steps}):
             lines += [f"session s{session}", f"setup {{ SET default_transaction_isolation = '{self.level}'; }}"]
             lines += [f"step n{i} {{ {step.sql}; }}" for i, step in enumerate(self.steps) if step.session == session]
@@ -154,6 +156,14 @@ class Drawing:
             f"UPDATE entry SET account = {parent}, version = version + 1 WHERE tag = {tag} RETURNING tag",
             f"DELETE FROM entry WHERE tag = {tag} RETURNING tag"])
 
+    def book(self) -> str:
+        since, tag = self.random.randrange(12), self.pick([15, 16])
+        hours = f"'[{since},{since + self.pick([1, 2, 4])})'"
+        insert = f"INSERT INTO stay VALUES ({self.number()}, {hours}, 0)"
+        return self.pick([insert, insert, insert + " ON CONFLICT DO NOTHING", f"DELETE FROM stay WHERE tag = {tag}",
+                          f"UPDATE stay SET hours = {hours}, version = version + 1 WHERE tag = {tag}"]
+                         ) + " RETURNING tag, version"
+
     def lock_row(self) -> str:
         mode = self.pick(["UPDATE", "UPDATE", "NO KEY UPDATE", "SHARE", "KEY SHARE"])
         source = self.pick(["", "", " LEFT JOIN team t ON t.id = a.team AND a.coins >= 50"])
@@ -204,6 +214,8 @@ def draw(seed: int, ddl: bool) -> Schedule:
     d = Drawing(seed)
     if ddl:
         d.kinds = [k for k in d.kinds if k not in (d.take_job, d.advisory)] + [d.child] * 3
+    elif seed % 11 == 0:
+        d.kinds = [d.book] * 5 + [d.withdraw]
     sessions = [[step for n in range(d.pick([1, 1, 2])) for step in d.transaction(s, ddl and s == n == 0)]
                 for s in range(d.pick([2, 2, 3] if ddl else [2, 2, 3, 3, SESSIONS]))]
     turns = [s for s, steps in enumerate(sessions) for _ in steps]
