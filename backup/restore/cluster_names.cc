@@ -72,6 +72,8 @@ std::vector<sql::ObjectPtr> ClusterNames::roles_in_new_database() {
     const bool has_settings = old->settings.contains(source);
     if ((defaults.empty() && !has_settings) || role(old->oid) == 0) continue;
     auto here = std::make_shared<sql::RoleDescriptor>(*sql::find_role(present_, old->name));
+    // Those of dropped copies would pile up.
+    std::erase_if(here->default_acls, [this](const auto& d) { return !d.applies(present_); });
     if (has_settings) here->settings[database] = old->settings.at(source);
     for (const sql::DefaultAcl& d : defaults) {
       here->default_acls.push_back(

@@ -67,7 +67,7 @@ Task<Status> reindex_table(CommandContext call, const ReindexStatement* s, Table
 Task<Status> reindex(CommandContext call, const ReindexStatement* s) {
   SessionContext& session = call.session;
   const std::string form(s->form);
-  if (!runs_alone(call))
+  if (!form.empty() && !runs_alone(call))
     co_return failed_precondition(
         form + (session.in_routine() ? " cannot be executed from a function"
                                      : " cannot run inside a transaction block"),

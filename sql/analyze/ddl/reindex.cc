@@ -46,6 +46,13 @@ Result<StatementBody> reindex_relation(Analyzer& a, const PgQuery__ReindexStmt& 
   const CatalogSnapshot& catalog = *a.context().catalog;
   RebuildTable& rebuild = out.rebuild;
   rebuild.of_index = s.kind == PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_INDEX;
+  if (!rebuild.of_index &&
+      find_system(a.context(), text_of(s.relation->schemaname), text_of(s.relation->relname))) {
+    if (out.concurrently && text_of(s.relation->schemaname) != "information_schema")
+      return catalogs_not_concurrently(a);
+    out.object = a.context().database;
+    return StatementBody(std::move(out));
+  }
   size_t at = 0;
   const Result<TablePtr> named = a.table_of(*s.relation),
                          owner = a.table_of_index(*s.relation, &at);
@@ -57,9 +64,6 @@ Result<StatementBody> reindex_relation(Analyzer& a, const PgQuery__ReindexStmt& 
                       (rebuild.of_index ? "an index" : "a table or materialized view"));
   const TablePtr& table = *found;
   const SchemaDescriptor* schema = catalog.schema(table->schema);
-  if (schema == nullptr)
-    return out.concurrently ? catalogs_not_concurrently(a)
-                            : a.unsupported("REINDEX of a system catalog");
   if (rebuild.of_index) rebuild.indexes.push_back(table->indexes[at].oid);
   for (const TablePtr& part : with_partitions(catalog, table)) {
     out.tables.push_back(part->oid);

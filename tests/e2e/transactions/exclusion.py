@@ -35,7 +35,8 @@ def after_wait(levels: tuple[str, str], first: str, second: str, end: str) -> ob
     do(a, end)
     answer = b.result(PATIENCE)
     do(b, "COMMIT")
-    do(a, "ROLLBACK")
+    if a.in_block():
+        do(a, "ROLLBACK")
     return answer
 
 
@@ -95,8 +96,9 @@ def crowd(number: int) -> None:
 
 
 def reindexdb(*options: str) -> None:
-    subprocess.run(["reindexdb", "-h", "127.0.0.1", "-p", str(ports[2]), "-U", "postgres", *options], check=True,
-                   timeout=PATIENCE)
+    done = subprocess.run(["reindexdb", "-h", "127.0.0.1", "-p", str(ports[2]), "-U", "postgres", *options],
+                          check=False, timeout=PATIENCE, capture_output=True)
+    assert done.returncode == 0 and b"ERROR" not in done.stderr, done
 
 
 do(c, "CREATE EXTENSION btree_gist", "CREATE TABLE stay (id serial PRIMARY KEY, room int, during int4range, "
