@@ -136,7 +136,7 @@ Result<ExprPtr> Analyzer::operation(const std::string& name, ExprPtr left, ExprP
                                     int32_t location, const std::string& schema) {
   auto op = registry(schema, location)
                 .operation(name, left ? left->type.oid : oid::kInvalid, right->type.oid);
-  if (!op.ok() && left &&
+  if (left && is_comparison_name(name) &&
       (is_read_as_tid(left->type.oid, right->type.oid) ||
        is_read_as_tid(right->type.oid, left->type.oid))) {
     ExprPtr& text = left->type.oid == oid::kTid ? right : left;
@@ -295,6 +295,10 @@ Result<ExprPtr> Analyzer::in_list(const PgQuery__AExpr& e) {
   }
   ASSIGN_OR_RETURN(ExprPtr left, expr(e.lexpr));
   ASSIGN_OR_RETURN(auto items, expr_list(list.items, list.n_items));
+  for (ExprPtr& item : items) {
+    if (!is_read_as_tid(item->type.oid, left->type.oid)) continue;
+    ASSIGN_OR_RETURN(item, explicit_cast(std::move(item), left->type, e.location));
+  }
   std::vector<Oid> types{left->type.oid};
   for (const auto& i : items) types.push_back(i->type.oid);
   auto common = common_type("IN", types);
@@ -334,7 +338,7 @@ Result<ExprPtr> Analyzer::any_all(const std::string& name, ExprPtr left, ExprPtr
                                   int32_t location, const std::string& schema) {
   array = as_base_type(std::move(array));
   Oid element = array->type.oid == oid::kUnknown ? oid::kUnknown : element_type(array->type.oid);
-  if (is_read_as_tid(element, left->type.oid)) {
+  if (is_comparison_name(name) && is_read_as_tid(element, left->type.oid)) {
     element = oid::kTid;
     ASSIGN_OR_RETURN(array,
                      explicit_cast(std::move(array), Type{array_type(element), -1}, location));

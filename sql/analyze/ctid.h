@@ -17,8 +17,11 @@ void compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q);
 using MakeEquality = std::function<Result<ExprPtr>(ExprPtr, ExprPtr)>;
 Result<ExprPtr> search_by_ctid(ExprPtr comparison, const MakeEquality& equal);
 
-// Whether a value of type `other` is read as a tid beside one of `type`. In release 0.2 ctid was
-// a text, and programs pass it back as one.
+inline bool is_comparison_name(std::string_view op) {
+  return op == "=" || op == "<>" || op == "<" || op == "<=" || op == ">" || op == ">=";
+}
+// Whether a value of type `other` is read as a tid when it is compared with one of `type`. In release
+// 0.2 ctid was a text, and programs pass it back as one.
 inline bool is_read_as_tid(Oid other, Oid type) {
   return type == oid::kTid && (other == oid::kText || other == oid::kVarchar);
 }

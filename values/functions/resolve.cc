@@ -531,6 +531,10 @@ Result<Oid> common_type(std::string_view what, std::span<const Oid> types) {
       if (chosen == oid::kRecord) chosen = t;
       continue;
     }
+    if ((t == oid::kTid && implicit(t, chosen)) || (chosen == oid::kTid && implicit(chosen, t))) {
+      chosen = oid::kText;
+      continue;
+    }
     if (category(t) != category(chosen)) {
       return invalid_argument(fmt::format("{} types {} and {} cannot be matched", what,
                                           format_type(chosen), format_type(t)),

@@ -538,6 +538,9 @@ std::optional<CastPath> find_cast(Oid source, Oid target, CastContext context) {
     return CastPath{CastInfo{0, source, target, 0, element->cast.context, 'f', array_to_array}};
   }
   if (to->is_pseudo() && target != oid::kUnknown) return std::nullopt;
+  // In release 0.2 ctid was a text, so it still serves as one.
+  if (source == oid::kTid && is_string(target))
+    return CastPath{CastInfo{0, source, target, 0, CastContext::kImplicit, 'i', through_text}};
   if (is_string(target) && context >= CastContext::kAssignment) {
     return CastPath{CastInfo{0, source, target, 0, CastContext::kAssignment, 'i', through_text}};
   }
