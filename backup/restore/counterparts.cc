@@ -66,6 +66,7 @@ bool routine_fits(const sql::RoutineDescriptor& saved, const sql::RoutineDescrip
     return numbers(a.type) == b.type && a.mode == b.mode && (a.name.empty() || a.name == b.name) &&
            (a.default_sql.empty() || has_default);
   };
+  if (saved.is_class() && numbers(saved.implementation) != here.implementation) return false;
   if (immutable && (here.volatility != 'i' || !same_body(saved, here))) return false;
   // Nor may the routines have changed that a bound body calls.
   const auto is_used_here = [&](Oid on) {

@@ -43,7 +43,7 @@ class FieldRenumbering {
     (*this)(t.oid, t.function, t.when_sql, t.referenced_table, t.parent);
   }
   void one(sql::PolicyDescriptor& p) const { (*this)(p.oid, p.filter, p.check); }
-  void one(sql::PartitionColumn& c) const { (*this)(c.expression_sql, c.type); }
+  void one(sql::PartitionColumn& c) const { (*this)(c.expression_sql, c.type, c.operator_class); }
   void one(sql::PartitionKey& key) const { one(key.columns); }
   void one(sql::StatisticsHint& s) const { one(s.oid); }
   void one(sql::EnumLabel& label) const { one(label.oid); }
@@ -161,7 +161,7 @@ void renumber(const Renumbering& numbers, sql::ObjectDescriptor* object) {
     }
     case sql::ObjectKind::kRoutine: {
       auto& r = static_cast<sql::RoutineDescriptor&>(*object);
-      fields(r.parameters, r.result, r.bound, r.aggregate, r.implementation);
+      fields(r.parameters, r.result, r.bound, r.aggregate, r.implementation, r.equality);
       if (r.is_cast()) r.name = sql::cast_name(r.parameters[0].type, r.result);
       break;
     }

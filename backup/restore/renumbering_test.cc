@@ -71,8 +71,8 @@ TEST(Renumbering, knows_every_stored_field) {
   EXPECT_EQ(stored_fields<sql::SequenceDescriptor>(), 20);
   EXPECT_EQ(stored_fields<sql::SchemaDescriptor>(), 12);
   EXPECT_EQ(stored_fields<sql::DatabaseDescriptor>(), 15);
-  EXPECT_EQ(stored_fields<sql::TypeDescriptor>(), 25);
-  EXPECT_EQ(stored_fields<sql::RoutineDescriptor>(), 58);
+  EXPECT_EQ(stored_fields<sql::TypeDescriptor>(), 27);
+  EXPECT_EQ(stored_fields<sql::RoutineDescriptor>(), 59);
   EXPECT_EQ(stored_fields<sql::RoleDescriptor>(), 34);
   EXPECT_EQ(stored_fields<sql::ExtensionDescriptor>(), 11);
   EXPECT_EQ(stored_fields<sql::LanguageDescriptor>(), 11);

@@ -47,7 +47,10 @@ std::set<Oid> routines_of_keys(const std::vector<sql::TablePtr>& tables) {
       for (const sql::IndexColumn& key : index.columns) add(key.expression_sql);
     }
     if (table->partition_key)
-      for (const sql::PartitionColumn& key : table->partition_key->columns) add(key.expression_sql);
+      for (const sql::PartitionColumn& key : table->partition_key->columns) {
+        add(key.expression_sql);
+        out.insert(key.operator_class);
+      }
   }
   return out;
 }

@@ -101,6 +101,7 @@ struct DependencyList {
     for (size_t i = 0; t.partition_key && i < t.partition_key->columns.size(); ++i) {
       const PartitionColumn& key = t.partition_key->columns[i];
       add_text({t.oid}, key.expression_sql);
+      if (key.operator_class >= kFirstUserOid) list.push_back({{t.oid}, key.operator_class});
       for (ColumnId id : key.columns_read) add_type({t.oid}, t.column(id)->type.oid);
     }
   }

@@ -18,6 +18,8 @@
 #include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
 #include "sql/testing/stored_rows.h"
+#include "values/types/extended/ranges.h"
+#include "values/types/extended/snapshots.h"
 #include "values/types/extended/type_ops.h"
 #include "values/types/text_io.h"
 
@@ -462,6 +464,26 @@ TEST(CatalogFormats, index_of_extents) {
             "0dbff0000000000001 11020008001000bff0000000000001c000000000000000");
   EXPECT_EQ(entry(oid::kInet, kInetOps, "10.0.0.1/24"),
             "02000000000a000000 11020008001000000000000a000000000000000a0000ff");
+}
+
+TEST(CatalogFormats, range_types_snapshots_classes_and_statistics) {
+  EXPECT_EQ(with_type_number(user_range_over(oid::kFloat8), 1), 0x6000'7a28u);
+  EXPECT_EQ(user_range_over(array_type(oid::kOid)), 0x6000'3adcu);
+  EXPECT_EQ(domain_type_of(2, 0x6000'7a28), 0x6000'b828u);
+  TypeDescriptor range;
+  range.format = 2;
+  range.difference = 5;
+  range.collation = 6;
+  EXPECT_TRUE(to_hex(encode(range)).ends_with("0506"));
+  RoutineDescriptor hash_class;
+  hash_class.format = 3;
+  hash_class.equality = 96;
+  EXPECT_TRUE(to_hex(encode(hash_class)).ends_with("0060"));
+  EXPECT_EQ(to_hex(encode(StatisticsHint{7, "s", "c", "d", 0, {1}, {"e"}, {2}})),
+            "070173016301640001010101650102");
+  const Datum snapshot = input_text(Type{oid::kPgSnapshot}, "3:5:4", IoContext()).value();
+  EXPECT_EQ(to_hex(snapshot.as_bytes()),
+            "00000001000000000000000300000000000000050000000000000004");
 }
 
 TEST(CatalogFormats, which_indexes_are_interleaved) {

@@ -29,12 +29,13 @@ std::optional<Securable> find_securable(const CatalogSnapshot& catalog, Oid oid)
     return Securable{oid, AclKind::kSchema, "schema", s->name, 0, s->ownership};
   if (const ObjectPtr o = catalog.object(oid); o && o->parent != 0) {
     if (const RoutinePtr r = object_as<RoutineDescriptor>(o))
-      return Securable{oid,
-                       r->is_operator() || r->is_cast() ? AclKind::kOther : AclKind::kRoutine,
-                       r->is_aggregate() ? "function" : r->noun(),
-                       o->name,
-                       o->parent,
-                       o->ownership};
+      return Securable{
+          oid,
+          r->is_operator() || r->is_cast() || r->is_class() ? AclKind::kOther : AclKind::kRoutine,
+          r->is_aggregate() ? "function" : r->noun(),
+          o->name,
+          o->parent,
+          o->ownership};
     if (o->kind() == ObjectKind::kType)
       return Securable{oid, AclKind::kType, "type", o->name, o->parent, o->ownership};
     if (const SearchPtr d = object_as<SearchDescriptor>(o))

@@ -31,6 +31,7 @@ std::vector<Oid> RoutineDescriptor::input_types() const {
 }
 
 std::string RoutineDescriptor::description(const std::string& shown) const {
+  if (is_class()) return "operator class " + shown + " for access method hash";
   if (is_cast())
     return fmt::format("cast from {} to {}", format_type(parameters[0].type), format_type(result));
   if (is_operator())
@@ -63,7 +64,7 @@ std::vector<RoutinePtr> RoutinePath::find(std::string_view schema, std::string_v
     if (s == nullptr) return;
     for (const ObjectPtr& o : catalog.objects(ObjectKind::kRoutine, s->oid, name))
       if (RoutinePtr r = object_as<RoutineDescriptor>(o);
-          r->is_operator() == operators && std::ranges::count(out, r) == 0)
+          !r->is_class() && r->is_operator() == operators && std::ranges::count(out, r) == 0)
         out.push_back(std::move(r));
   };
   if (!schema.empty()) add(schema);
@@ -72,7 +73,19 @@ std::vector<RoutinePtr> RoutinePath::find(std::string_view schema, std::string_v
   return out;
 }
 
+RoutinePtr RoutinePath::find_class(std::string_view schema, std::string_view name) const {
+  const std::vector<std::string> named{std::string(resolve_schema_name(schemas, schema))};
+  for (const std::string& in : schema.empty() ? schemas : named) {
+    const SchemaDescriptor* s = catalog.schema(database, in);
+    if (s == nullptr) continue;
+    for (const ObjectPtr& o : catalog.objects(ObjectKind::kRoutine, s->oid, name))
+      if (RoutinePtr r = object_as<RoutineDescriptor>(o); r->is_class()) return r;
+  }
+  return nullptr;
+}
+
 bool RoutinePath::is_visible(const RoutineDescriptor& r) const {
+  if (r.is_class()) return find_class("", r.name) == find_routine(catalog, r.oid);
   const std::vector<Oid> types = r.input_types();
   const SchemaDescriptor* s = catalog.schema(r.parent);
   if (s == nullptr || std::ranges::count(before_pg_catalog(schemas), s->name) == 0)

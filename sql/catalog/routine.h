@@ -17,7 +17,8 @@ enum class RoutineKind : char {
   kProcedure = 'p',
   kAggregate = 'a',
   kOperator = 'o',
-  kCast = 'c'
+  kCast = 'c',
+  kHashClass = 'h'  // an operator class for PARTITION BY HASH. Its one parameter is its type
 };
 enum class Language : char { kSql = 's', kPlpgsql = 'p', kInternal = 'i' };
 enum class ParameterMode : char {
@@ -98,13 +99,15 @@ struct RoutineDescriptor : ObjectOf<RoutineDescriptor, ObjectKind::kRoutine> {
   // see sql/analyze/unbound_body.h.
   std::optional<BoundBody> bound;
   AggregateDefinition aggregate;
-  Oid implementation = 0;  // the function of an operator or cast; 0: WITH INOUT
+  Oid implementation = 0;  // the function of an operator, class or cast; 0: WITH INOUT
   CastContext cast_context = CastContext::kExplicit;
+  Oid equality = 0;  // a class's operator. Since format 3
 
   bool is_procedure() const { return routine_kind == RoutineKind::kProcedure; }
   bool is_aggregate() const { return routine_kind == RoutineKind::kAggregate; }
   bool is_operator() const { return routine_kind == RoutineKind::kOperator; }
   bool is_cast() const { return routine_kind == RoutineKind::kCast; }
+  bool is_class() const { return routine_kind == RoutineKind::kHashClass; }
   // Of a range or multirange type.
   bool is_constructor() const {
     return routine_kind == RoutineKind::kFunction && language == Language::kInternal;
@@ -116,6 +119,7 @@ struct RoutineDescriptor : ObjectOf<RoutineDescriptor, ObjectKind::kRoutine> {
     return is_procedure()   ? "procedure"
            : is_aggregate() ? "aggregate"
            : is_operator()  ? "operator"
+           : is_class()     ? "operator class"
            : is_cast()      ? "cast"
                             : "function";
   }
@@ -130,6 +134,7 @@ struct RoutineDescriptor : ObjectOf<RoutineDescriptor, ObjectKind::kRoutine> {
       security_definer, leakproof, cost, rows, settings, body, form, aggregate, implementation,
       cast_context);
     if (format >= 2) a(bound);
+    if (format >= 3) a(equality);
   }
 };
 using RoutinePtr = std::shared_ptr<const RoutineDescriptor>;
@@ -151,6 +156,7 @@ struct RoutinePath {
   // In the order of the path. `schema` empty: all of the path but the temporary one.
   std::vector<RoutinePtr> find(std::string_view schema, std::string_view name,
                                bool operators = false) const;
+  RoutinePtr find_class(std::string_view schema, std::string_view name) const;  // or null
   bool is_visible(const RoutineDescriptor& r) const;
   // Quoted, and qualified where the path does not find it.
   std::string name(const RoutineDescriptor& r) const;

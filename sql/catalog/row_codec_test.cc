@@ -83,7 +83,8 @@ TEST(RowCodec, bytes_of_xmin_and_ctid_are_frozen) {
   const auto tid = [](int64_t id) {
     const Type type{oid::kInt8, -1};
     const Datum column = Datum::of_int(id);
-    return to_hex(tid_of_key({&type, 1}, {&column, 1}).as_bytes());
+    const Datum value = tid_of_key({&type, 1}, {&column, 1});
+    return to_hex(value.as_bytes());
   };
   EXPECT_EQ(tid(0), "000000000000018000000000000000");
   EXPECT_EQ(tid(32769), "000000010001");

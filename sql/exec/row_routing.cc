@@ -19,7 +19,7 @@ Status no_partition(const PartitionLevel& level, std::span<const Datum> row, Exe
   const TypeScope types(io);
   std::string names, values;
   bool shown = true;
-  for (size_t i = 0; i < key.size(); ++i) {
+  for (size_t i = 0; i < table.partition_key->columns.size(); ++i) {
     const PartitionColumn& c = table.partition_key->columns[i];
     shown &= may_show(io, table, c.column);
     std::string text = key[i].is_null() ? "null" : to_text(c.type, key[i], io);

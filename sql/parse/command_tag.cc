@@ -61,6 +61,8 @@ std::string_view drop_tag(PgQuery__ObjectType type) {
       return "DROP FUNCTION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR:
       return "DROP OPERATOR";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_OPCLASS:
+      return "DROP OPERATOR CLASS";
     case PG_QUERY__OBJECT_TYPE__OBJECT_CAST:
       return "DROP CAST";
     case PG_QUERY__OBJECT_TYPE__OBJECT_ROUTINE:
@@ -88,6 +90,8 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
       return "ALTER INDEX";
     case PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR:
       return "ALTER OPERATOR";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_OPCLASS:
+      return "ALTER OPERATOR CLASS";
     case PG_QUERY__OBJECT_TYPE__OBJECT_FUNCTION:
       return "ALTER FUNCTION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_PROCEDURE:
@@ -307,6 +311,8 @@ std::string_view command_tag(const PgQuery__Node& n) {
         default:
           return "CREATE TEXT SEARCH";
       }
+    case PG_QUERY__NODE__NODE_CREATE_OP_CLASS_STMT:
+      return "CREATE OPERATOR CLASS";
     case PG_QUERY__NODE__NODE_CREATE_STATS_STMT:
       return "CREATE STATISTICS";
     case PG_QUERY__NODE__NODE_ALTER_STATS_STMT:

@@ -6,6 +6,7 @@
 #include "base/stack.h"
 #include "range/keys.h"
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/routine.h"
 #include "sql/plan/table_expressions.h"
 #include "values/functions/partition_hash.h"
 #include "values/types/key_encoding.h"
@@ -32,6 +33,15 @@ Result<PartitionLevel> PartitionLevel::build(const CatalogPtr& catalog, TablePtr
     } else {
       ASSIGN_OR_RETURN(e, bind_stored(c.expression_sql, shape, catalog));
     }
+    ASSIGN_OR_RETURN(out.keys_.emplace_back(), compile_over_row(*e));
+  }
+  for (const PartitionColumn& c : parent->partition_key->columns) {
+    if (c.operator_class < kFirstUserOid) continue;
+    const std::string call =
+        fmt::format("CASE WHEN ({0}) IS DISTINCT FROM NULL THEN {1}{2}({0}, {3}) END",
+                    c.expression_sql, kStoredRoutinePrefix,
+                    find_routine(*catalog, c.operator_class)->implementation, kPartitionSeed);
+    ASSIGN_OR_RETURN(const ExprPtr e, bind_stored(call, shape, catalog));
     ASSIGN_OR_RETURN(out.keys_.emplace_back(), compile_over_row(*e));
   }
   for (Oid oid : partitions) {
@@ -86,8 +96,12 @@ Oid PartitionLevel::find(std::span<const Datum> key) const {
   const PartitionKey& by = *table_->partition_key;
   if (by.strategy == PartitionStrategy::kHash) {
     uint64_t hash = 0;
-    for (size_t i = 0; i < key.size(); ++i)
-      hash = add_partition_hash(hash, by.columns[i].type.oid, key[i]);
+    for (size_t i = 0, own = by.columns.size(); i < by.columns.size(); ++i) {
+      if (by.columns[i].operator_class < kFirstUserOid)
+        hash = add_partition_hash(hash, by.columns[i].type.oid, key[i]);
+      else if (const Datum& column = key[own++]; !column.is_null())
+        hash = add_partition_hash(hash, static_cast<uint64_t>(column.as_int()));
+    }
     for (const auto& [modulus, remainders] : hashed_)
       if (const auto found = remainders.find(hash % modulus); found != remainders.end())
         return found->second;
@@ -114,6 +128,8 @@ void PartitionLevel::add_overlapping(Bytes lower, const Bytes& upper, std::vecto
 
 std::vector<Oid> PartitionLevel::matching(const std::vector<KeyRestriction>& restrictions) const {
   constexpr size_t kCombinationsMax = 10'000;
+  if (keys_.size() > table_->partition_key->columns.size())
+    return ordered_;  // pruning calls no routine
   std::vector<std::vector<Datum>> prefixes(1);
   size_t fixed = 0;
   for (; fixed < keys_.size() && restrictions[fixed].one_of; ++fixed) {

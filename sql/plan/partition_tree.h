@@ -25,6 +25,7 @@ class PartitionLevel {
   const TableDescriptor& table() const { return *table_; }
   // In the order of their bounds, the default one last.
   const std::vector<Oid>& partitions() const { return ordered_; }
+  // The key's columns, then the hashes of those that have a user's operator class.
   Result<std::vector<Datum>> key_of(std::span<const Datum> row, EvalContext* context) const;
   // 0: there is none.
   Oid find(std::span<const Datum> key) const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sql/analyze/routine/statement.h"
+#include "sql/catalog/released_format.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
@@ -16,7 +17,9 @@ namespace {
 
 RoutinePtr same_signature(const CatalogData& data, const RoutineDescriptor& r) {
   for (const ObjectPtr& o : data.objects(ObjectKind::kRoutine, r.parent, r.name))
-    if (RoutinePtr other = object_as<RoutineDescriptor>(o); other->input_types() == r.input_types())
+    if (RoutinePtr other = object_as<RoutineDescriptor>(o);
+        other->is_class() == r.is_class() &&
+        (r.is_class() || other->input_types() == r.input_types()))
       return other;
   return nullptr;
 }
@@ -84,6 +87,8 @@ void bind_own_calls(RoutineDescriptor* r) {
 Status apply_routine_change(CatalogWriter& w, DdlContext& c, const CreateRoutine& s) {
   const CatalogData& data = w.data();
   RoutineDescriptor r = s.routine;
+  if (r.is_class() && !c.manager->client().active(Version::kThirdRelease))
+    return needs_version(Version::kThirdRelease, r.name);
   r.parent = c.database;
   if (!r.is_cast()) {
     ASSIGN_OR_RETURN(const SchemaDescriptor* schema, creation_schema(data, c, s.name));
@@ -99,6 +104,9 @@ Status apply_routine_change(CatalogWriter& w, DdlContext& c, const CreateRoutine
     bind_own_calls(&r);
     return w.put(r);
   }
+  if (r.is_class())
+    return ddl_error(sqlstate::kDuplicateObject,
+                     "operator class \"" + r.name + "\" for access method \"hash\" already exists");
   if (r.is_operator())
     return ddl_error(sqlstate::kDuplicateFunction, "operator " + r.name + " already exists");
   if (r.is_cast())
@@ -206,6 +214,7 @@ Status authorize_routine_change(const CatalogData& data, const DdlContext& c,
   const Status leakproof = denied("only superuser can define a leakproof function");
   if (const auto* s = std::get_if<CreateRoutine>(&statement.body)) {
     if (s->routine.leakproof) return leakproof;
+    if (s->routine.is_class()) return denied("must be superuser to create an operator class");
     const auto owns = [&](Oid type) {
       return is_user_type(type) && rights.require_owner(data, defining_object(type)).ok();
     };

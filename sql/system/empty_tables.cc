@@ -14,13 +14,6 @@ constexpr SystemRelation kEmptyTables[] = {
     {kPgCatalog, 2328, "pg_foreign_data_wrapper", 'r',
      "oid oid!, fdwname name!, fdwowner oid!, fdwhandler oid!, fdwvalidator oid!, "
      "fdwacl _aclitem, fdwoptions _text"},
-    {kPgCatalog, 2602, "pg_amop", 'r',
-     "oid oid!, amopfamily oid!, amoplefttype oid!, amoprighttype oid!, "
-     "amopstrategy int2!, amoppurpose char!, amopopr oid!, amopmethod oid!, "
-     "amopsortfamily oid!"},
-    {kPgCatalog, 2603, "pg_amproc", 'r',
-     "oid oid!, amprocfamily oid!, amproclefttype oid!, amprocrighttype oid!, "
-     "amprocnum int2!, amproc regproc!"},
     {kPgCatalog, 2607, "pg_conversion", 'r',
      "oid oid!, conname name!, connamespace oid!, conowner oid!, conforencoding int4!, "
      "contoencoding int4!, conproc regproc!, condefault bool!"},

@@ -7,6 +7,7 @@
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_reader.h"
 #include "sql/system/catalog_view.h"
+#include "sql/system/routines.h"
 #include "sql/system/rows.h"
 #include "sql/system/user_types.h"
 #include "sql/system/views.h"
@@ -285,6 +286,7 @@ void partition_dependencies(const TableDescriptor& t, Rows* out) {
 void fill_depend(const Source& s, Rows* out) {
   add_extension_members(s, out);
   add_type_dependencies(s, out);
+  add_class_members(s, out);
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     const Object table{kRelationClass, t->oid};
     add_dependency(table, {kNamespaceClass, t->schema}, 'n', out);

@@ -210,6 +210,7 @@ std::span<const SystemRelation> routine_information_tables() { return kRoutineIn
 
 Oid catalog_of(const RoutinePtr& r) {
   return r && r->is_operator() ? kUserOperatorClass
+         : r && r->is_class()  ? kUserOpclassClass
          : r && r->is_cast()   ? kUserCastClass
                                : kProcClass;
 }

@@ -273,6 +273,7 @@ void fill_opclass(const Source& s, Rows* out) {
     if (const Oid schema = member_schema(s.catalog, s.database, c.oid))
       out->add({num(c.oid), num(method_oid(c.method)), text(c.name), num(schema), num(kSuperuser),
                 num(c.family), num(c.type), flag(c.is_default), num(c.key_type)});
+  add_user_classes(s, out);
 }
 
 void fill_opfamily(const Source& s, Rows* out) {

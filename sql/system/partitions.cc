@@ -4,6 +4,7 @@
 
 #include "sql/analyze/expr.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/routine.h"
 #include "sql/system/catalog_functions.h"
 #include "values/functions/row_list.h"
 #include "values/types/btree_classes.h"
@@ -192,7 +193,10 @@ Result<Datum> partition_key_definition(const CatalogReader& r, Args args) {
                       : r.view().shown_expression(c.expression_sql, normal::key_of(*t)));
     if (c.collation != 0)
       column += fmt::format(" COLLATE \"{}\"", find_collation(c.collation)->name());
-    if (c.operator_class != 0)
+    if (const RoutinePtr own = find_routine(r.view().catalog(), c.operator_class))
+      column +=
+          " " + RoutinePath{r.view().catalog(), r.view().database(), r.view().path()}.name(*own);
+    else if (c.operator_class != 0)
       column += fmt::format(" {}", find_btree_class(c.operator_class)->name);
   }
   const PartitionStrategy by = t->partition_key->strategy;

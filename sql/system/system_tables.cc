@@ -95,12 +95,26 @@ class AllTables final : public SystemTables {
  public:
   AllTables() {
     std::vector<SystemRelation> relations;
-    for (auto list :
-         {relation_tables(), constraint_tables(), type_tables(), routine_tables(), server_tables(),
-          access_tables(), policy_tables(), information_schema_tables(),
-          access_information_tables(), routine_information_tables(), activity_tables(),
-          cluster_tables(), job_tables(), tablespace_tables(), statistics_object_tables(),
-          usage_tables(), information_usage_tables(), search_tables(), empty_tables()})
+    for (auto list : {relation_tables(),
+                      constraint_tables(),
+                      type_tables(),
+                      routine_tables(),
+                      server_tables(),
+                      access_tables(),
+                      policy_tables(),
+                      information_schema_tables(),
+                      access_information_tables(),
+                      routine_information_tables(),
+                      activity_tables(),
+                      cluster_tables(),
+                      job_tables(),
+                      tablespace_tables(),
+                      class_member_tables(),
+                      statistics_object_tables(),
+                      usage_tables(),
+                      information_usage_tables(),
+                      search_tables(),
+                      empty_tables()})
       relations.insert(relations.end(), list.begin(), list.end());
     std::ranges::sort(relations, {},
                       [](const SystemRelation& r) { return std::pair(r.schema, r.oid); });

@@ -63,8 +63,6 @@ Result<Datum> hashtextextended(EvalContext&, std::span<const Datum> a) {
   return Datum::of_int(static_cast<int64_t>(lookup3(a[0].as_bytes(), seed)));
 }
 
-constexpr uint64_t kPartitionSeed = 0x7a5b22367996dcfd;
-
 uint64_t hash_little_endian(uint64_t number, size_t size) {
   Bytes bytes;
   for (size_t i = 0; i < size; ++i) bytes.push_back(static_cast<char>(number >> (8 * i)));
@@ -151,7 +149,7 @@ uint64_t add_partition_hash(uint64_t hash, Oid type, const Datum& v) {
   if (v.is_null()) return hash;
   if (const ExtensionType* own = find_collated_extension_type(type))
     return add_partition_hash(hash, oid::kText, Datum::of_bytes(own->collated_text(v)));
-  return hash ^ (partition_hash_fn(type)(v) + 0x49a0f4dd15e5a8e3 + (hash << 54) + (hash >> 7));
+  return add_partition_hash(hash, partition_hash_fn(type)(v));
 }
 
 }  // namespace quorate::sql

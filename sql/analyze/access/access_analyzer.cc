@@ -35,6 +35,7 @@ constexpr Grantable kGrantables[] = {
     {PG_QUERY__OBJECT_TYPE__OBJECT_PROCEDURE, AclKind::kRoutine, "procedure"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_ROUTINE, AclKind::kRoutine, "routine"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR, AclKind::kRoutine, "operator"},
+    {PG_QUERY__OBJECT_TYPE__OBJECT_OPCLASS, AclKind::kRoutine, "operator class"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_AGGREGATE, AclKind::kRoutine, "aggregate"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_LANGUAGE, AclKind::kLanguage, "language"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_TABLESPACE, AclKind::kTablespace, "tablespace"},

@@ -32,6 +32,9 @@ Status read_class(const AnalyzeContext& context, const PgQuery__IndexElem& e, In
   const std::string name = string_of(e.opclass[e.n_opclass - 1]);
   const std::string schema = e.n_opclass > 1 ? string_of(e.opclass[e.n_opclass - 2]) : "";
   out->operator_class = find_class(context, method, schema, name);
+  if (out->operator_class == 0 && method == IndexMethod::kHash &&
+      routine_path(context).find_class(schema, name))
+    return unimplemented("an index with a user's operator class");
   if (out->operator_class == 0)
     return no_such_class(schema.empty() ? name : schema + "." + name, method);
   if (e.n_opclassopts == 0) return {};

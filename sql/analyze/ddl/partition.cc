@@ -24,13 +24,23 @@ const char* strategy_word(PartitionStrategy s) {
   return s == PartitionStrategy::kRange ? "range" : s == PartitionStrategy::kList ? "list" : "hash";
 }
 
-Status check_partition_type(const PgQuery__PartitionElem& elem, PartitionStrategy strategy,
-                            PartitionColumn* key) {
+Status check_partition_type(const AnalyzeContext& context, const PgQuery__PartitionElem& elem,
+                            PartitionStrategy strategy, PartitionColumn* key) {
   const Oid type = key->type.oid;
   const bool hashed = strategy == PartitionStrategy::kHash;
   const char* method = hashed ? "hash" : "btree";
   if (elem.n_opclass > 0) {
     const std::string name = string_of(elem.opclass[elem.n_opclass - 1]);
+    const Status unfit = invalid_argument(
+        fmt::format("operator class \"{}\" does not accept data type {}", name, format_type(type)),
+        sqlstate::kDatatypeMismatch);
+    const std::string schema =
+        elem.n_opclass > 1 ? string_of(elem.opclass[elem.n_opclass - 2]) : "";
+    if (const RoutinePtr own = routine_path(context).find_class(schema, name); own && hashed) {
+      key->operator_class = own->oid;
+      const auto cast = find_cast(type, own->parameters[0].type, CastContext::kImplicit);
+      return cast && cast->binary() ? Status() : unfit;
+    }
     const auto named = std::ranges::find(btree_classes(), name, &BtreeClass::name);
     if (named == btree_classes().end())
       return not_found(fmt::format("operator class \"{}\" does not exist for access method \"{}\"",
@@ -39,9 +49,7 @@ Status check_partition_type(const PgQuery__PartitionElem& elem, PartitionStrateg
     if (usual == nullptr || usual->type != named->type) {
       if (can_cast(type, named->type, CastContext::kImplicit))
         return unimplemented("a partition key with the operator class of another type");
-      return invalid_argument(fmt::format("operator class \"{}\" does not accept data type {}",
-                                          name, format_type(type)),
-                              sqlstate::kDatatypeMismatch);
+      return unfit;
     }
     if (named->oid != usual->oid) key->operator_class = named->oid;
   }
@@ -140,7 +148,7 @@ Status DdlAnalyzer::partition_by(const PgQuery__PartitionSpec& spec, const Table
     if (key.strategy == PartitionStrategy::kRange &&
         order_of_collation(column.collation != 0 ? column.collation : e->collation) != nullptr)
       return a_.unsupported("range partitioning in the order of a collation other than \"C\"");
-    RETURN_IF_ERROR(check_partition_type(elem, key.strategy, &column));
+    RETURN_IF_ERROR(check_partition_type(a_.context(), elem, key.strategy, &column));
   }
   return {};
 }

@@ -191,8 +191,8 @@ Status RoutineAnalyzer::check_types(const RoutineDescriptor& r) const {
 
 void RoutineAnalyzer::add_dependencies(RoutineDescriptor* r) {
   const AggregateDefinition& a = r->aggregate;
-  std::set<Oid> used{r->result,    r->implementation, a.state_type,
-                     a.transition, a.final_function,  a.combine};
+  std::set<Oid> used{r->result,        r->implementation, a.state_type, a.transition,
+                     a.final_function, a.combine,         r->equality};
   for (const RoutineParameter& p : r->parameters) {
     used.insert(p.type);
     for (Oid oid : stored_references(p.default_sql))

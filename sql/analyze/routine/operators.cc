@@ -115,6 +115,8 @@ Result<RoutinePtr> RoutineAnalyzer::find_operator(const PgQuery__ObjectWithArgs&
 Result<RoutinePtr> RoutineAnalyzer::find(const Node& name, int object_type) {
   if (object_type == PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR)
     return find_operator(*name.object_with_args);
+  if (object_type == PG_QUERY__OBJECT_TYPE__OBJECT_OPCLASS)
+    return find_class({name.list->items, name.list->n_items});
   if (object_type != PG_QUERY__OBJECT_TYPE__OBJECT_CAST)
     return find(*name.object_with_args, object_type);
   ASSIGN_OR_RETURN(const Oid source, signature_type(*name.list->items[0]->type_name));

@@ -26,6 +26,8 @@ std::string routine_noun(int object_type) {
       return "operator";
     case PG_QUERY__OBJECT_TYPE__OBJECT_CAST:
       return "cast";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_OPCLASS:
+      return "operator class";
     default:
       return "";
   }
@@ -215,6 +217,8 @@ Result<std::optional<Ddl>> RoutineAnalyzer::run() {
       return as_ddl(create_trigger(*n.create_trig_stmt));
     case PG_QUERY__NODE__NODE_CREATE_RANGE_STMT:
       return create_range(*n.create_range_stmt);
+    case PG_QUERY__NODE__NODE_CREATE_OP_CLASS_STMT:
+      return as_ddl(create_class(*n.create_op_class_stmt));
     case PG_QUERY__NODE__NODE_CREATE_CAST_STMT:
       return as_ddl(create_cast(*n.create_cast_stmt));
     case PG_QUERY__NODE__NODE_DEFINE_STMT:

@@ -6,6 +6,8 @@
 
 struct PgQuery__CreateCastStmt;
 struct PgQuery__CreateFunctionStmt;
+struct PgQuery__CreateOpClassItem;
+struct PgQuery__CreateOpClassStmt;
 struct PgQuery__CreateRangeStmt;
 struct PgQuery__CreateTrigStmt;
 struct PgQuery__DefElem;
@@ -70,6 +72,11 @@ class RoutineAnalyzer {
   Result<CreateRoutine> create_operator(const PgQuery__DefineStmt& s);
   Result<CreateRoutine> create_cast(const PgQuery__CreateCastStmt& s);
   Result<RoutinePtr> find_operator(const PgQuery__ObjectWithArgs& name);
+
+  // --- operator_classes.cc ---
+  Result<CreateRoutine> create_class(const PgQuery__CreateOpClassStmt& s);
+  Status add_class_member(const PgQuery__CreateOpClassItem& item, RoutineDescriptor* r);
+  Result<RoutinePtr> find_class(Nodes method_and_name);
 
   // --- triggers.cc ---
   Result<CreateTrigger> create_trigger(const PgQuery__CreateTrigStmt& s);

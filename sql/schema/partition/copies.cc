@@ -156,6 +156,9 @@ Result<TablePtr> require_index(const CatalogData& data, DdlContext& c, const Obj
 Status settle_partitioned(const CatalogData& data, TableDescriptor* t) {
   if (!t->partition_key) return {};
   t->hidden_rowid = true;
+  for (const PartitionColumn& key : t->partition_key->columns)
+    if (key.operator_class >= kFirstUserOid && !data.object(key.operator_class))
+      return changed_since_analysis();
   for (const std::string& parameter : t->hints.parameters)
     if (!parameter.starts_with("toast."))
       return invalid_argument("unrecognized parameter \"" +
@@ -168,6 +171,9 @@ Status settle_partitioned(const CatalogData& data, TableDescriptor* t) {
     if (!index.declared_unique() || index.oid == 0) continue;
     const char* kind = index.primary ? "PRIMARY KEY" : "UNIQUE";
     for (const PartitionColumn& key : t->partition_key->columns) {
+      if (key.operator_class >= kFirstUserOid)
+        return unimplemented(
+            "a unique key of a table that is partitioned by a user's operator class");
       if (key.column == 0)
         return ddl_error(
                    sqlstate::kFeatureNotSupported,

@@ -19,6 +19,7 @@ ALTER TABLE t DROP ctid;
 CREATE SEQUENCE s AS smallint MINVALUE -32768;
 ALTER SEQUENCE s AS int;
 SELECT min_value, max_value FROM pg_sequences;
+DO $$ BEGIN END $$;
 SET plpgsql.extra_errors = typos;
 SET plpgsql.extra_errors = 'all';
 CREATE FUNCTION f(n int) RETURNS int LANGUAGE plpgsql AS $$ DECLARE n int; BEGIN RETURN n; END $$;
