@@ -7,6 +7,9 @@
 #include "values/extensions/hstore/pairs.h"
 #include "values/types/binary_io.h"
 #include "values/types/compare.h"
+#include "values/types/extended/ranges.h"
+#include "values/types/extended/snapshots.h"
+#include "values/types/extended/tid.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 
@@ -23,6 +26,7 @@ const std::vector<Oid>& input_types() {
          oid::kJsonbArray, oid::kIntervalArray, oid::kTimestamptzArray, oid::kBpcharArray,
          oid::kTimetzArray, oid::kDateArray, oid::kFloat4Array, oid::kNameArray, oid::kCharArray});
     types.insert(types.end(), {citext::kType, hstore::kType});
+    types.insert(types.end(), {oid::kTid, oid::kPgSnapshot, user_range_over(oid::kText)});
     return types;
   }();
   return all;
@@ -88,7 +92,9 @@ FUZZ_TARGET(value_input) {
   const auto& types = input_types();
   Type type{types[in.byte() % types.size()], -1};
   const uint8_t settings = in.byte(), modifier = in.byte();
+  TidAliases aliases;
   IoContext io;
+  io.tid_aliases = &aliases;
   io.date_style = static_cast<DateStyle>(settings & 3);
   io.date_order = static_cast<DateOrder>((settings >> 2 & 3) % 3);
   // As in PostgreSQL some pairs are not read as they are written.
@@ -148,6 +154,9 @@ FUZZ_SEEDS(value_input) {
       {oid::kJsonb, {"{\"b\":1,\"a\":[true,1.50,{}],\"b\":2}"}},
       {citext::kType, {"Émile"}},
       {hstore::kType, {R"(a=>1, "b \"c" => NULL, a=>\,)"}},
+      {oid::kTid, {"(0,7)", "(1359944614,14624)0101610001"}},
+      {oid::kPgSnapshot, {"3:9:4,7"}},
+      {user_range_over(oid::kText), {R"(["a ""b",c\,])"}},
       {oid::kInt2Vector, {"1 2 3"}},
       {oid::kOidVector, {"23 25"}},
       {oid::kIntervalArray, {"{\"1 day\",02:00:00}"}},
