@@ -65,7 +65,7 @@ std::vector<std::string> zone_file_names() {
     char magic[4] = {};
     std::ifstream(it->path(), std::ios::binary).read(magic, sizeof magic);
     if (std::string_view(magic, sizeof magic) == "TZif")
-      out.push_back(std::filesystem::relative(it->path(), kFolder, error).string());
+      out.push_back(it->path().lexically_relative(kFolder).string());
   }
   std::sort(out.begin(), out.end());
   return out;

@@ -18,9 +18,7 @@ bool has_effect(const SettingInfo& info) {
 }
 
 Status check_system_setting(const SettingInfo& info) {
-  if (info.context != SettingContext::kInternal && info.name != "role" &&
-      !info.name.starts_with("transaction_"))
-    return Status();
+  if (info.context != SettingContext::kInternal && !outlasts_reset_all(info.name)) return Status();
   return failed_precondition(fmt::format("parameter \"{}\" cannot be changed", info.name),
                              sqlstate::kCantChangeRuntimeParam);
 }

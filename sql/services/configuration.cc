@@ -3,6 +3,7 @@
 #include "sql/services/functions.h"
 #include "sql/services/other_sessions.h"
 #include "sql/settings/cluster_settings.h"
+#include "values/types/array.h"
 #include "values/types/date_time.h"
 
 namespace quorate::sql {
@@ -73,7 +74,18 @@ Result<Datum> conf_load_time(SessionServices& services, Args) {
   return Datum::of_int(std::max(started, services.session.state.reloaded_at));
 }
 
+Result<Datum> setting_flags(SessionServices&, Args args) {
+  const SettingInfo* info = find_setting(args[0].as_bytes());
+  if (info == nullptr) return Datum::null();
+  std::vector<Datum> flags;
+  if (outlasts_reset_all(info->name)) flags.push_back(Datum::of_bytes("NO_RESET_ALL"));
+  if (!info->listed) flags.push_back(Datum::of_bytes("NO_SHOW_ALL"));
+  return Array::of(oid::kText, std::move(flags)).to_datum();
+}
+
 constexpr FunctionInfo kConfigurationFunctions[] = {
+    session_function<setting_flags>(6240, "pg_settings_get_flags", oid::kTextArray, {oid::kText},
+                                    {.volatility = Volatility::kStable}),
     waiting_function<reload_conf>(2621, "pg_reload_conf", oid::kBool, {}),
     session_function<conf_load_time>(2034, "pg_conf_load_time", oid::kTimestamptz, {},
                                      {.volatility = Volatility::kStable}),

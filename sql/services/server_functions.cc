@@ -4,6 +4,7 @@
 
 #include "runtime/sync.h"
 #include "sql/services/functions.h"
+#include "values/functions/row_list.h"
 #include "values/types/extended/type_ops.h"
 #include "values/types/interval.h"
 #include "values/types/text_io.h"
@@ -111,6 +112,13 @@ Result<Datum> commit_position(SessionServices& services, Args) {
 // No node is a standby, and the log goes to standard error.
 Result<Datum> not_applicable(SessionServices&, Args) { return Datum::null(); }
 
+// Monitors sum the sizes of WAL segments and count those not yet archived. There are none.
+RowsResult wal_files(SessionServices&, Args) {
+  return std::unique_ptr<RowGenerator>(std::make_unique<NoRows>());
+}
+constexpr OutColumn kWalFileColumns[] = {
+    {"name", oid::kText}, {"size", oid::kInt8}, {"modification", oid::kTimestamptz}};
+
 Result<Datum> not_recovering(SessionServices&, Args) {
   return failed_precondition("recovery is not in progress", SqlState("55000"))
       .with_hint("Recovery control functions can only be executed during recovery.");
@@ -150,6 +158,10 @@ constexpr FunctionInfo kServerFunctions[] = {
     session_function<not_recovering>(3073, "pg_is_wal_replay_paused", oid::kBool, {}),
     session_function<not_recovering>(1137, "pg_get_wal_replay_pause_state", oid::kText, {}),
     session_function<not_applicable>(3800, "pg_current_logfile", oid::kText, {}),
+    session_function<wal_files>(3354, "pg_ls_waldir", oid::kRecord, {},
+                                {.columns = kWalFileColumns}),
+    session_function<wal_files>(5031, "pg_ls_archive_statusdir", oid::kRecord, {},
+                                {.columns = kWalFileColumns}),
     session_function<current_query>(817, "current_query", oid::kText, {}),
     session_function<trigger_depth>(3163, "pg_trigger_depth", oid::kInt4, {},
                                     {.volatility = Volatility::kStable}),

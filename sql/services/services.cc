@@ -134,6 +134,14 @@ std::vector<SystemSettingRow> SessionServices::system_settings() const {
 }
 
 std::vector<HbaRow> SessionServices::hba_rules() const {
+  if (!node.auth.rules)
+    return {{.type = "host",
+             .address = "all",
+             .netmask = "",
+             .method = "trust",
+             .databases = {"all"},
+             .users = {"all"},
+             .options = {}}};
   std::vector<HbaRow> out;
   if (const auto rules = node.auth.rules ? node.auth.rules() : nullptr)
     for (const HbaRule& rule : *rules) out.push_back(rule.row);

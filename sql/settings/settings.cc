@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "sql/settings/cluster_settings.h"
 #include "values/types/date_time_fields.h"
 
 namespace quorate::sql {
@@ -161,6 +162,11 @@ Status Settings::check_changeable(size_t at) const {
 
 Status Settings::set(std::string_view name, std::span<const std::string> values, bool local) {
   const std::optional<size_t> at = place(name);
+  if (!at && name.find('.') != std::string_view::npos)
+    return invalid_argument("invalid configuration parameter name \"" + std::string(name) + "\"",
+                            sqlstate::kInvalidName)
+        .with_detail(
+            "Custom parameter names must be two or more simple identifiers separated by dots.");
   if (!at) return unknown(name);
   RETURN_IF_ERROR(check_changeable(*at));
   std::string v;
@@ -189,10 +195,7 @@ Status Settings::reset(std::string_view name, bool local) {
 
 void Settings::reset_all() {
   for (size_t i = 0; i < values_.size(); ++i) {
-    std::string_view name = name_of(i);
-    // As in PostgreSQL: the running transaction keeps its characteristics.
-    if (name.starts_with("transaction_") || !check_changeable(i).ok()) continue;
-    if (name == "role" || name == "session_authorization") continue;
+    if (outlasts_reset_all(name_of(i)) || !check_changeable(i).ok()) continue;
     if (values_[i].current != values_[i].initial || values_[i].is_set) change_back(i, false);
   }
 }

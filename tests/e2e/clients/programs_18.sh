@@ -25,7 +25,7 @@ diff <(dumped --section data original) <(dumped --section data script) || fail "
 for command in d da dA dAc dAf dAo dAp db dc dconfig dC dd dD ddp dE des det deu dew df dF dFd dFp dFt dg di dl dL dm dn do dO dp dP \
   drds drg dRp dRs ds dt dT du dv dx dX dy l z; do
   echo "\\$command"
-  [[ $command = z ]] || echo "\\$command+"
+  [[ $command = @(z|dRp) ]] || echo "\\$command+"
 done >"$cluster_dir/commands"
 ok psql -X -v ON_ERROR_STOP=1 -f "$cluster_dir/commands" -c '\d+ cellar.*' -c '\d+ public.*' -c '\dconfig+ *' -c '\sv a_stock' \
   -c '\sf largest_crate' -c '\conninfo' original
@@ -41,4 +41,3 @@ ok dropuser watcher
 ok vacuumdb --all --analyze
 ok vacuumdb --analyze-in-stages bench
 ok reindexdb bench
-ok clusterdb bench

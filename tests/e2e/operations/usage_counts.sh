@@ -18,7 +18,7 @@ BEGIN;
 ROLLBACK;
 SQL
 for n in 1 2 3; do
-  pgbench -n -M prepared -c 2 -t 5 -f "$cluster_dir/load.sql" -h 127.0.0.1 -p "$(sql_port $n)" -U postgres >/dev/null || fail "pgbench"
+  pgbench -n -M prepared -c 2 -t 5 -f "$cluster_dir/load.sql" -h 127.0.0.1 -p "$(sql_port $n)" -U postgres postgres >/dev/null || fail "pgbench"
 done
 table="SELECT seq_scan, seq_tup_read, idx_scan, idx_tup_fetch, n_tup_ins, n_tup_upd FROM pg_stat_user_tables"
 expect_soon 1 "SELECT xact_commit BETWEEN 120 AND 160, xact_rollback, tup_updated, stats_reset < now() FROM pg_stat_database WHERE datname = 'postgres'" "t|30|30|t"
