@@ -14,6 +14,7 @@ class SessionTypes final : public CatalogTypes {
  public:
   explicit SessionTypes(SessionContext& session) : s_(session) {}
 
+  std::string name(Oid type) const override;
   EnumLabels newest_labels(Oid type) const override;
   Status check(Oid domain, const Datum& v) const override;
 

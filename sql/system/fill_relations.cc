@@ -97,7 +97,7 @@ void fill_class(const Source& s, Rows* out) {
     out->add({num(r.oid),
               text(r.name),
               num(r.schema),
-              num(r.table && r.index == nullptr ? row_type_of(r.oid) : 0),
+              num(r.system || (r.table && r.index == nullptr) ? row_type_of(r.oid) : 0),
               num(r.table && r.index == nullptr ? r.table->of_type : 0),
               num(ownership_of(r).owner),
               num(f.am),

@@ -54,8 +54,7 @@ Oid subscript_handler(const TypeInfo& t) {
   return t.oid == oid::kJsonb ? 6098 : 0;
 }
 
-void add_type(const Source& s, const TypeInfo& t, Rows* out) {
-  const TypeName name = name_of_type(s.catalog, s.database, t.oid);
+void add_type(const Source& s, const TypeInfo& t, const TypeName& name, Rows* out) {
   const TypePtr domain = is_domain(t.oid) ? type_descriptor(s.catalog, t.oid) : nullptr;
   const bool has_default = domain && !domain->default_sql.empty();
   constexpr Oid kDomainIn = 2597, kDomainRecv = 2598;
@@ -96,6 +95,10 @@ void add_type(const Source& s, const TypeInfo& t, Rows* out) {
             acl_datum(s.catalog, ownership.acl)});
 }
 
+void add_type(const Source& s, const TypeInfo& t, Rows* out) {
+  add_type(s, t, name_of_type(s.catalog, s.database, t.oid), out);
+}
+
 void fill_type(const Source& s, Rows* out) {
   for (const TypeInfo& t : all_types()) add_type(s, t, out);
   for (const ExtensionType& t : with_members(s, &ExtensionInfo::types)) {
@@ -103,6 +106,12 @@ void fill_type(const Source& s, Rows* out) {
     add_type(s, t.array, out);
   }
   for (Oid type : user_types(s)) add_type(s, type_info(type), out);
+  // No value has these, but tools follow each pg_class.reltype.
+  for (const ShapedTable* table : shaped_tables()) {
+    TypeInfo row = type_info(row_type_of(table->oid()));
+    row.array = 0;
+    add_type(s, row, {system_schema_oid(table->schema()), std::string(table->name())}, out);
+  }
 }
 
 void fill_range(const Source& s, Rows* out) {
