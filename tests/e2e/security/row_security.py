@@ -67,7 +67,7 @@ def changed_rows() -> None:
 
 def keys_stay_hidden() -> None:
     policy("tenant + 0 = 1")
-    ok(ann, f"BEGIN; {COUNT}; UPDATE doc SET n = n WHERE id = 1")
+    ok(ann, f"BEGIN; {COUNT}; UPDATE doc SET n = -1 WHERE id = 1")
     ok(admin, "SELECT sum(n) FROM doc; UPDATE doc SET tenant = 0 WHERE id = 2777")
     error = ann("COMMIT")
     assert error == "40001" and "a row of" in error.detail, error
