@@ -98,7 +98,8 @@ std::string name_among(const Parts& parts, Oid oid) {
 std::string part_in_words(const CatalogView& view, std::string_view noun, Oid oid) {
   if (const TablePtr t = view.table_of_part(oid)) {
     const std::string name = name_among(t->indexes, oid) + name_among(t->checks, oid) +
-                             name_among(t->foreign_keys, oid) + name_among(t->triggers, oid);
+                             name_among(t->foreign_keys, oid) + name_among(t->triggers, oid) +
+                             name_among(t->row_security.policies, oid);
     return fmt::format("{} {} on {}", noun, name, relation_in_words(view, t->oid));
   }
   for (const TypePtr& t : enums_and_domains(view.catalog(), view.database()))
@@ -177,6 +178,8 @@ Result<std::string> describe_object(const CatalogReader& r, Oid catalog, Oid obj
       return part_in_words(view, "constraint", object);
     case kTriggerClass:
       return part_in_words(view, "trigger", object);
+    case kPolicyClass:
+      return part_in_words(view, "policy", object);
     case kAttrdefClass:
     case kRewriteClass:
       return default_or_rule_in_words(view, catalog, object);
