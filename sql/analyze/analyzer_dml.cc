@@ -5,6 +5,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/query_walk.h"
+#include "sql/analyze/stored_expr.h"
 #include "sql/catalog/attachment.h"
 #include "sql/catalog/partition.h"
 
@@ -683,6 +684,13 @@ Result<std::unique_ptr<Query>> Analyzer::copy_target(const PgQuery__RangeVar& na
     if (where != nullptr) {
       ASSIGN_OR_RETURN(ExprPtr e, expr_in(where, Place::kCopyWhere));
       ASSIGN_OR_RETURN(q->where, coerce_bool(std::move(e), "WHERE"));
+      std::set<uint32_t> read;
+      add_columns_read(*q->where, &read);
+      for (uint32_t at : read)
+        if (at < r.columns.size() && generated(at))
+          return fail(sqlstate::kInvalidColumnReference,
+                      "generated columns are not supported in COPY FROM WHERE conditions")
+              .with_detail("Column \"" + r.columns[at].name + "\" is a generated column.");
     }
     return q;
   }

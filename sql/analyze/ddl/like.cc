@@ -47,6 +47,13 @@ Status DdlAnalyzer::like(const PgQuery__TableLikeClause& clause, CreateTable* ou
   const SystemTable* system = source ? nullptr : find_system_table(a_.context(), *clause.relation);
   if (system != nullptr) {
     source = columns_of(*system);
+  } else if (!source && find_sequence(a_.context(), text_of(clause.relation->schemaname),
+                                      clause.relation->relname)) {
+    return a_
+        .fail(sqlstate::kWrongObjectType,
+              fmt::format("relation \"{}\" is invalid in LIKE clause", clause.relation->relname),
+              clause.relation->location)
+        .with_detail("This operation is not supported for sequences.");
   } else if (!source || !source->composite) {
     ASSIGN_OR_RETURN(source, a_.table_of(*clause.relation));
   }

@@ -57,6 +57,11 @@ Status DdlAnalyzer::column_expression(const Node* n, const TablePtr& table,
   }
   ASSIGN_OR_RETURN(ExprPtr e, row_expression(n->constraint->raw_expr, table, Place::kGenerated,
                                              column->type.oid));
+  if (const Expr* row = find_kind(*e, ExprKind::kRow); row != nullptr && row->fields)
+    return a_
+        .fail(sqlstate::kInvalidObjectDefinition,
+              "cannot use whole-row variable in column generation expression", row->location)
+        .with_detail("This would cause the generated column to depend on its own value.");
   ASSIGN_OR_RETURN(column->generated_sql, storable(*e, table));
   column->generated_sql = normal::text_to_store(n->constraint->raw_expr, a_.context(),
                                                 {table.get(), column->type}, column->generated_sql);
