@@ -104,6 +104,12 @@ Result<Datum> array_is(EvalContext& ctx, Args a) {
 }
 
 template <class Test>
+Result<Datum> first_array_if(EvalContext& c, Args a) {
+  ASSIGN_OR_RETURN(const Datum holds, array_is<Test>(c, a));
+  return a[holds.as_bool() ? 0 : 1];
+}
+
+template <class Test>
 Result<Datum> record_is(EvalContext& ctx, Args a) {
   const bool typed = ctx.arg_types.size() == 2 && ctx.arg_types[0] == ctx.arg_types[1] &&
                      is_composite(ctx.arg_types[0].oid);
@@ -281,6 +287,8 @@ constexpr FunctionInfo kComparisonFunctions[] = {
     {1354, "timetz_lt", 16, {1266, 1266}, Volatility::kImmutable, true, is<Of<oid::kTimetz>, Lt>},
     {4039, "jsonb_lt", 16, {3802, 3802}, Volatility::kImmutable, true, is<Of<oid::kJsonb>, Lt>},
     {677, "oidvectorlt", 16, {30, 30}, Volatility::kImmutable, true, is<Of<oid::kOidVector>, Lt>},
+    {515, "array_larger", 2277, {2277, 2277}, Volatility::kImmutable, true, first_array_if<Gt>, nullptr, 0, true},
+    {516, "array_smaller", 2277, {2277, 2277}, Volatility::kImmutable, true, first_array_if<Lt>, nullptr, 0, true},
     {391, "array_lt", 16, {2277, 2277}, Volatility::kImmutable, true, array_is<Lt>, nullptr, 0, true},
     {2983, "record_lt", 16, {2249, 2249}, Volatility::kImmutable, true, record_is<Lt>, nullptr, 0, true},
     {2338, "date_lt_timestamp", 16, {1082, 1114}, Volatility::kImmutable, true, moment_is<Moment::kDate, Moment::kLocal, Lt>},
