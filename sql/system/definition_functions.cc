@@ -22,6 +22,20 @@ Result<Datum> view_definition_of(const CatalogReader& r, Args a) {
   return view_definition(r.view(), *relation, style_of(a, 1));
 }
 
+// The only rules are those that stand for views.
+Result<Datum> rule_definition(const CatalogReader& r, Args a) {
+  for (const TablePtr& t : r.view().catalog().tables(r.view().database())) {
+    if (!t->query() || t->query()->rule != oid_of(a[0])) continue;
+    const Relation view = *r.view().relation(t->oid);
+    const Datum query = view_definition(r.view(), view, style_of(a, 1));
+    return text(
+        fmt::format("CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {} DO INSTEAD {}",
+                    pretty(a, 1) ? r.view().display_name(view) : r.view().qualified_name(view),
+                    query.as_bytes()));
+  }
+  return null();
+}
+
 Datum constraint_definition_in(const CatalogReader& r, Args a) {
   const Oid oid = oid_of(a[0]);
   const Style style = style_of(a, 1);
@@ -102,8 +116,8 @@ constexpr FunctionInfo kDefinitionFunctions[] = {
     catalog_function<expression>(2509, "pg_get_expr", oid::kText, {oid::kPgNodeTree, oid::kOid, oid::kBool}),
     catalog_function<index_definition_of>(1643, "pg_get_indexdef", oid::kText, {oid::kOid}),
     catalog_function<index_definition_of>(2507, "pg_get_indexdef", oid::kText, {oid::kOid, oid::kInt4, oid::kBool}),
-    catalog_function<always_null>(1573, "pg_get_ruledef", oid::kText, {oid::kOid}),
-    catalog_function<always_null>(2504, "pg_get_ruledef", oid::kText, {oid::kOid, oid::kBool}),
+    catalog_function<rule_definition>(1573, "pg_get_ruledef", oid::kText, {oid::kOid}),
+    catalog_function<rule_definition>(2504, "pg_get_ruledef", oid::kText, {oid::kOid, oid::kBool}),
     catalog_function<view_definition_of<false>>(1640, "pg_get_viewdef", oid::kText, {oid::kText}),
     catalog_function<view_definition_of<false>>(1641, "pg_get_viewdef", oid::kText, {oid::kOid}),
     catalog_function<view_definition_of<false>>(2505, "pg_get_viewdef", oid::kText, {oid::kText, oid::kBool}),

@@ -13,6 +13,7 @@ struct DefinitionReader : normal::Reader {
   DefinitionReader(const CatalogView& view, Style style) : names(view) {
     if (view.session() != nullptr) io = view.session()->io;
     io.catalog = &names;
+    io.types = nullptr;  // no check of a domain runs for a reader
     context.catalog = CatalogPtr(CatalogPtr(), &view.catalog());  // borrowed
     context.system_tables = &system_tables();
     context.database = view.database();

@@ -8,6 +8,7 @@
 #include "sql/system/catalog_functions.h"
 #include "values/functions/row_list.h"
 #include "values/types/btree_classes.h"
+#include "values/types/text_io.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql::system {
@@ -53,6 +54,8 @@ class BoundConditions {
   std::string constant(size_t i, const BoundValue& v) const {
     const Result<Datum> value = decode_value(key_[i].type.oid, v.value);
     CHECK(value.ok());
+    if (key_[i].type.oid == oid::kNumeric)
+      return fmt::format("'{}'::{}", to_text(key_[i].type, *value, io_), format_type(key_[i].type));
     return deparse(*make_const(key_[i].type, value->own()), nullptr, io_);
   }
 

@@ -12,6 +12,9 @@ constexpr Type kTruth{oid::kBool};
 
 Term applied(Printer& p, const OperatorUse& use, Terms operands) {
   const Callee op = resolve(p, use, operands);
+  // The grammar would take the sign into the number.
+  if (p.route.to_stored && operands.size() == 1 && operands[0].text == operands[0].value)
+    operands[0].text = p.make.key(operands[0]);
   if (operands.size() == 1)
     return {Shape::kOperation, op.result,
             p.make.grouped(op.name + " " + p.make.operand(operands[0]))};

@@ -57,10 +57,20 @@ void add_group_keys(Printer& p, const Node* n, const Outputs& outputs, Texts* ke
     add_group_keys(p, part, outputs, keys);
 }
 
+bool is_grouping_set(const Node* n) { return n->node_case == PG_QUERY__NODE__NODE_GROUPING_SET; }
+
+// Without GROUPING SETS around a single set.
+const Node* only_set(const Node* n) {
+  while (is_grouping_set(n) && n->grouping_set->n_content == 1 &&
+         n->grouping_set->kind == PG_QUERY__GROUPING_SET_KIND__GROUPING_SET_SETS)
+    n = n->grouping_set->content[0];
+  return n;
+}
+
 std::string grouping_set(Printer& p, const Node* n, const Outputs& outputs, bool within_sets) {
   check_stack();
   Texts parts;
-  if (n->node_case != PG_QUERY__NODE__NODE_GROUPING_SET) {
+  if (!is_grouping_set(n)) {
     add_group_keys(p, n, outputs, &parts);
     parts = without_repeats(parts);
     return parts.size() == 1 && !within_sets ? parts[0] : in_parentheses(joined(parts));
@@ -99,9 +109,12 @@ std::string group_clause(Printer& p, const PgQuery__SelectStmt& s, const Outputs
   if (s.n_group_clause == 0) return "";
   Texts items;
   std::set<std::string> seen;
-  for (const Node* n : NodeSpan(s.group_clause, s.n_group_clause)) {
+  const NodeSpan clause(s.group_clause, s.n_group_clause);
+  const bool one_set = std::ranges::none_of(clause, is_grouping_set, only_set);
+  for (const Node* n : clause) {
     Texts keys;
-    if (n->node_case != PG_QUERY__NODE__NODE_GROUPING_SET)
+    if (one_set) n = only_set(n);
+    if (!is_grouping_set(n))
       add_group_keys(p, n, outputs, &keys);
     else if (n->grouping_set->n_content > 0)
       items.push_back(grouping_set(p, n, outputs, false));

@@ -172,6 +172,13 @@ Callee Meanings::function(const PgQuery__FuncCall& call, const std::vector<Oid>&
   } else if (e->kind == ExprKind::kSetReturning && !e->function->columns.empty()) {
     out.output = e->function->columns[0].name;
   }
+  // PostgreSQL passes these without a cast.
+  for (size_t i = 0; i < types.size() && !routine; ++i) {
+    const bool spread = f.func_variadic && i + 1 == types.size() && is_domain(types[i]);
+    if (spread || ((types[i] == oid::kInt2Vector || types[i] == oid::kOidVector) &&
+                   element_type(types[i]) == element_type(out.arguments[i])))
+      out.arguments[i] = types[i];
+  }
   out.name = quoted_identifier(name.text);
   f.funcname = &name.list;
   f.n_funcname = 1;
@@ -207,6 +214,12 @@ Callee Meanings::operation(const OperatorUse& use, const std::vector<Oid>& types
   ExprPtr e;
   Callee out = callee(n, types, &e);
   out.name = use.name;
+  // PostgreSQL compares a name with a text without a cast.
+  if (e->op != nullptr && e->op->left == oid::kText &&
+      e->op->comparison >= ComparisonKind::kEqual &&
+      e->op->comparison <= ComparisonKind::kGreaterEqual)
+    for (size_t i = 0; i < types.size(); ++i)
+      if (types[i] == oid::kName || types[i] == oid::kNameArray) out.arguments[i] = types[i];
   RoutinePtr routine;
   if (e->op == nullptr) {
     insist(route_.names != nullptr && route_.names->constants.contains(use.location));

@@ -7,6 +7,23 @@
 namespace quorate::sql::normal {
 namespace {
 
+Result<ExprPtr> bind_over(const std::string& sql, const CatalogPtr& catalog,
+                          const Subject& subject) {
+  const TableDescriptor none;
+  const TablePtr table(TablePtr(), subject.table != nullptr ? subject.table : &none);  // borrowed
+  return subject.use == Subject::Use::kTrigger ? bind_trigger_condition(sql, table, catalog)
+                                               : bind_stored(sql, table, catalog, subject.type);
+}
+
+bool same_result(const Expr& a, const Expr& b) {
+  return a.type == b.type && a.collate == b.collate;
+}
+
+std::set<Oid> routines_in(const std::string& sql) {
+  const std::vector<Oid> called = routines_called(sql);
+  return {called.begin(), called.end()};
+}
+
 bool is_quantified(const Expr& e) {
   return e.kind == ExprKind::kAnyOf || e.kind == ExprKind::kAllOf;
 }
@@ -49,8 +66,6 @@ void level_out(ExprPtr& e) {
   if (e->kind == ExprKind::kNot && negate(*e->args[0])) e = ExprPtr(std::move(e->args[0]));
   for (ExprPtr& arg : e->args) level_out(arg);
   if (is_quantified(*e)) spell_out(e);
-  // ExprMatcher knows one relation, and a trigger has two.
-  if (e->kind == ExprKind::kColumn) e->index = 2 * e->index + std::exchange(e->relation, 0);
   if (e->kind != ExprKind::kAnd && e->kind != ExprKind::kOr) return;
   for (ExprPtr& arg : std::exchange(e->args, {})) {
     if (arg->kind == e->kind)
@@ -64,29 +79,25 @@ void level_out(ExprPtr& e) {
 
 bool same_stored(const std::string& a, const std::string& b, const TableDescriptor& table,
                  const CatalogPtr& catalog) {
-  return a.empty() || b.empty() ? a == b : can_replace(a, b, catalog, {&table});
+  if (a == b || a.empty() || b.empty()) return a == b;
+  Result<ExprPtr> x = bind_over(a, catalog, {&table}), y = bind_over(b, catalog, {&table});
+  if (!x.ok() || !y.ok()) return false;
+  level_out(*x);
+  level_out(*y);
+  return same_result(**x, **y) && ExprMatcher(0).same(**x, **y);
 }
 
 bool can_replace(const std::string& a, const std::string& b, const CatalogPtr& catalog,
                  const Subject& subject) {
   if (a == b) return true;
-  const TableDescriptor none;
-  const TablePtr table(TablePtr(), subject.table != nullptr ? subject.table : &none);  // borrowed
-  const auto bind = [&](const std::string& sql) {
-    return subject.use == Subject::Use::kTrigger ? bind_trigger_condition(sql, table, catalog)
-                                                 : bind_stored(sql, table, catalog, subject.type);
-  };
-  Result<ExprPtr> x = bind(a), y = bind(b);
-  if (!x.ok() || !y.ok() || (*x)->type != (*y)->type || (*x)->collate != (*y)->collate)
+  const Result<ExprPtr> x = bind_over(a, catalog, subject), y = bind_over(b, catalog, subject);
+  if (!x.ok() || !y.ok() || (*x)->type.oid != (*y)->type.oid ||
+      is_immutable(**x) != is_immutable(**y) || routines_in(a) != routines_in(b))
     return false;
   const ExprMatcher matcher(0);
-  if (subject.use == Subject::Use::kPredicate)
-    return matcher.implies({x->get()}, **y) && matcher.implies({y->get()}, **x);
-  if (subject.use != Subject::Use::kKey) {
-    level_out(*x);
-    level_out(*y);
-  }
-  return matcher.same(**x, **y);
+  if (subject.use == Subject::Use::kKey) return same_result(**x, **y) && matcher.same(**x, **y);
+  return subject.use != Subject::Use::kPredicate ||
+         (matcher.implies({x->get()}, **y) && matcher.implies({y->get()}, **x));
 }
 
 }  // namespace quorate::sql::normal

@@ -10,7 +10,8 @@ namespace quorate::sql::normal {
 // Either may be empty.
 bool same_stored(const std::string& a, const std::string& b, const TableDescriptor& table,
                  const CatalogPtr& catalog);
-// Besides, an index must serve the same queries with either.
+// Of the two forms of one expression: both can be read and name the same routines, and an index
+// serves the same queries with either.
 bool can_replace(const std::string& a, const std::string& b, const CatalogPtr& catalog,
                  const Subject& subject);
 

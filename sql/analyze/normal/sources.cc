@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/stack.h"
 #include "base/work_meter.h"
 #include "values/functions/quote.h"
 
@@ -48,6 +49,7 @@ NameSet name_merged_columns(std::list<Source>& sources) {
   });
   NameSet reserved;
   const std::function<void(const Source*)> name_below = [&](const Source* parent) {
+    check_stack();
     count_work(kByteWork * sources.size());
     for (Source& join : sources) {
       if (join.join != parent || join.kind != Source::Kind::kJoin) continue;

@@ -10,12 +10,12 @@ namespace quorate::sql::normal {
 namespace {
 
 // Its columns can't be given aliases.
-std::string written_table(Printer& p, const PgQuery__RangeVar& v, const char* before_alias) {
+std::string written_table(Printer& p, const PgQuery__RangeVar& v) {
   const std::string name = add_table(p, v);
-  return name + p.layout.later([&table = p.level->sources.back(), before_alias] {
+  return name + p.layout.later([&table = p.level->sources.back()] {
     insist(!table.lists_columns);
     const std::string alias = table.alias_clause();
-    return alias.empty() ? alias : before_alias + alias;
+    return alias.empty() ? alias : " AS" + alias;
   });
 }
 
@@ -110,7 +110,7 @@ std::string inserted_rows(Printer& p, const PgQuery__SelectStmt& s, std::vector<
 }
 
 std::string write_text(Printer& p, const PgQuery__InsertStmt& s) {
-  std::string text = fmt::format("INSERT INTO {} ", written_table(p, *s.relation, " AS"));
+  std::string text = fmt::format("INSERT INTO {} ", written_table(p, *s.relation));
   std::string rows = "DEFAULT VALUES";
   if (s.select_stmt != nullptr) {
     std::vector<Column> columns;
@@ -133,14 +133,14 @@ std::string write_text(Printer& p, const PgQuery__InsertStmt& s) {
 }
 
 std::string write_text(Printer& p, const PgQuery__UpdateStmt& s) {
-  const std::string table = written_table(p, *s.relation, "");
+  const std::string table = written_table(p, *s.relation);
   const std::string from = from_clause(p, " FROM ", {s.from_clause, s.n_from_clause});
   return fmt::format("UPDATE {} SET {}{}{}", table, set_list(p, {s.target_list, s.n_target_list}),
                      from, where_clause(p, s.where_clause));
 }
 
 std::string write_text(Printer& p, const PgQuery__DeleteStmt& s) {
-  const std::string table = written_table(p, *s.relation, "");
+  const std::string table = written_table(p, *s.relation);
   const std::string from = from_clause(p, " USING ", {s.using_clause, s.n_using_clause});
   return fmt::format("DELETE FROM {}{}{}", table, from, where_clause(p, s.where_clause));
 }

@@ -80,8 +80,10 @@ Result<std::string> RoutineAnalyzer::default_text(const Node* n, Oid type) {
     if (!cast.ok()) return cast.status();
     if (given == oid::kUnknown) e = std::move(*cast);
   }
-  return normal::text_to_store(n, context_, {nullptr, Type{type}},
-                               deparse(*e, [](uint32_t, uint32_t) { return std::string(); }));
+  std::string text = deparse(*e, [](uint32_t, uint32_t) { return std::string(); });
+  // With all their arguments, so that no default depends on another.
+  if (!routines_called(text).empty()) return text;
+  return normal::text_to_store(n, context_, {nullptr, Type{type}}, std::move(text));
 }
 
 Status RoutineAnalyzer::parameters(Nodes list, RoutineDescriptor* r) {
