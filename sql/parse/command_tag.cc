@@ -283,6 +283,7 @@ std::string_view command_tag(const PgQuery__Node& n) {
     case PG_QUERY__NODE__NODE_CREATE_EXTENSION_STMT:
       return "CREATE EXTENSION";
     case PG_QUERY__NODE__NODE_ALTER_EXTENSION_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_EXTENSION_CONTENTS_STMT:
       return "ALTER EXTENSION";
     case PG_QUERY__NODE__NODE_ALTER_ENUM_STMT:
       return "ALTER TYPE";

@@ -423,8 +423,10 @@ Result<ResolvedFunction> resolve_function(std::string_view name, std::span<const
     chosen = {*c};
   } else {
     chosen = applicable(list, args);
-    if (args.size() == 1 && !variadic_call && (chosen.empty() || args[0] == oid::kUnknown)) {
-      if (std::optional<Oid> target = cast_by_name(name, args[0], visible)) {
+    if (args.size() == 1 && !variadic_call) {
+      const std::optional<Oid> target = cast_by_name(name, args[0], visible);
+      // citext(text) is no call of citext(character), which would drop blanks.
+      if (target && (chosen.empty() || args[0] == oid::kUnknown || is_extension_type(*target))) {
         ResolvedFunction r;
         r.args = {args[0]};
         r.result = *target;

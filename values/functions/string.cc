@@ -691,6 +691,7 @@ constexpr FunctionInfo kStringFunctions[] = {
     {2011, "byteacat", 17, {17, 17}, Volatility::kImmutable, true, concatenate},
     {2003, "textanycat", 25, {25, 2776}, Volatility::kStable, true, concatenate_any, nullptr, 0, true},
     {2004, "anytextcat", 25, {2776, 25}, Volatility::kStable, true, concatenate_any, nullptr, 0, true},
+    {1257, "textlen", 23, {25}, Volatility::kImmutable, true, text_length},
     {1317, "length", 23, {25}, Volatility::kImmutable, true, text_length},
     {1381, "char_length", 23, {25}, Volatility::kImmutable, true, text_length},
     {1369, "character_length", 23, {25}, Volatility::kImmutable, true, text_length},

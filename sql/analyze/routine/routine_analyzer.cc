@@ -126,7 +126,7 @@ Result<RoutinePtr> RoutineAnalyzer::find(const PgQuery__ObjectWithArgs& o, int o
     const ObjectName n = name_of(parts);
     for (const FunctionInfo* f : functions_named(n.name, visible_to(context_, n.schema, n.name))) {
       if (!o.args_unspecified && !std::ranges::equal(f->args, types)) continue;
-      if (extension_of(f->oid) == nullptr ||
+      if (extension_of(f->oid) == nullptr || parsed_.node() == nullptr ||
           parsed_.node()->node_case != PG_QUERY__NODE__NODE_DROP_STMT)
         return unimplemented("changing a built-in function");
       return required_by_extension(f->oid,

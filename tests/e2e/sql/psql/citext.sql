@@ -1,7 +1,9 @@
 -- citext: text that is compared without its case.
+CREATE DATABASE cases TEMPLATE template0 LC_CTYPE 'C.UTF-8';
+\c cases
 SELECT 'a'::citext;
 CREATE EXTENSION citext;
-SELECT 'Emil'::citext = 'eMIL', 'a'::citext < 'B', 'a'::citext = 'A'::text, 'a'::citext = 'A'::varchar, 'ab'::citext > 'A';
+SELECT 'Émile'::citext = 'éMILE', 'a'::citext < 'B', 'a'::citext = 'A'::text, 'a'::citext = 'A'::varchar, 'ab'::citext > 'A';
 SELECT citext('Ab'), citext('Ab '::text) || '|', citext('Ab '::char(4)) || '|', true::citext, 12::citext::int, 'Abc'::citext::char(2);
 
 -- Keys.
@@ -11,7 +13,7 @@ INSERT INTO account VALUES ('ANN');
 INSERT INTO account VALUES ('Eve', 'bob@EXAMPLE.org');
 INSERT INTO account VALUES ('Eve'), ('EVE');
 COPY account (name) FROM stdin;
-ANN
+çEM
 \.
 INSERT INTO account VALUES ('BOB') ON CONFLICT (name) DO UPDATE SET visits = 1 RETURNING *;
 MERGE INTO account USING (VALUES ('dORA'::citext)) v(n) ON name = n WHEN MATCHED THEN UPDATE SET visits = 2;
