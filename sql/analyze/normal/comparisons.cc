@@ -94,6 +94,9 @@ Term in_list(Printer& p, const PgQuery__AExpr& e, const OperatorUse& use) {
     (p.level->references == before ? fixed : varying).push_back(all.back());
   }
   const std::optional<Term> array = as_array(p, left.type.oid, std::move(fixed));
+  // Each adds a level to the tree.
+  constexpr size_t kStoredComparisonsMax = 100;
+  insist(!p.route.to_stored || (array ? varying : all).size() <= kStoredComparisonsMax);
   Terms so_far;
   if (array) so_far.push_back(quantified(p, use, negated, {left, *array}));
   for (Term& item : array ? varying : all) {

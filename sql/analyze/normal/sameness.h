@@ -10,8 +10,8 @@ namespace quorate::sql::normal {
 // Either may be empty.
 bool same_stored(const std::string& a, const std::string& b, const TableDescriptor& table,
                  const CatalogPtr& catalog);
-// Of the two forms of one expression: both can be read and name the same routines, and an index
-// serves the same queries with either.
+// Whether the normal form `a` may be stored for `b`: it can be read, names the same routines, and
+// lets an index serve the same queries.
 bool can_replace(const std::string& a, const std::string& b, const CatalogPtr& catalog,
                  const Subject& subject);
 
