@@ -6,6 +6,7 @@
 #include "base/stack.h"
 #include "range/keys.h"
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/catalog_store.h"
 #include "sql/catalog/routine.h"
 #include "sql/plan/table_expressions.h"
 #include "values/functions/partition_hash.h"
