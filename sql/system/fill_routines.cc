@@ -65,9 +65,9 @@ void fill_information_routines(const Source& s, Rows* out) {
                  rights.acts_as(r->ownership.owner)
                      ? text(r->form == RoutineDescriptor::Form::kQuoted ? r->body : "")
                      : null()},
-                {"external_language", text(sql                 ? "SQL"
-                                           : r->is_aggregate() ? "INTERNAL"
-                                                               : "PLPGSQL")},
+                {"external_language", text(sql                                  ? "SQL"
+                                           : r->language == Language::kInternal ? "INTERNAL"
+                                                                                : "PLPGSQL")},
                 {"parameter_style", text("GENERAL")},
                 {"is_deterministic", text(r->volatility == 'i' ? "YES" : "NO")},
                 {"sql_data_access", text("MODIFIES")},

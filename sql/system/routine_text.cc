@@ -74,7 +74,9 @@ Result<Datum> routine_definition(const CatalogView& view, const RoutineDescripto
                   quoted_identifier(view.schema_name(r.parent)), quoted_identifier(r.name),
                   parameters_text(view, r, false, true));
   if (!r.is_procedure()) out += fmt::format(" RETURNS {}\n", result_text(view, r));
-  out += r.language == Language::kSql ? " LANGUAGE sql\n" : " LANGUAGE plpgsql\n";
+  out += r.language == Language::kSql ? " LANGUAGE sql\n"
+         : r.is_constructor()         ? " LANGUAGE internal\n"
+                                      : " LANGUAGE plpgsql\n";
   if (r.volatility != 'v') out += r.volatility == 'i' ? " IMMUTABLE" : " STABLE";
   if (r.parallel != 'u') out += r.parallel == 's' ? " PARALLEL SAFE" : " PARALLEL RESTRICTED";
   if (r.strict) out += " STRICT";
