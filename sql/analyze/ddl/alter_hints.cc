@@ -210,7 +210,7 @@ Result<Ddl> DdlAnalyzer::alter_index(const PgQuery__AlterTableStmt& s,
   return Ddl(std::move(out));
 }
 
-// A table is always in the order of its primary key. Another index is only marked.
+// A table is always in the order of its primary key.
 Result<AlterTable> DdlAnalyzer::cluster(const PgQuery__ClusterStmt& s) {
   for (const Node* n : std::span(s.params, s.n_params))
     if (const std::string option = n->def_elem->defname; option != "verbose")
@@ -228,10 +228,7 @@ Result<AlterTable> DdlAnalyzer::cluster(const PgQuery__ClusterStmt& s) {
   for (const IndexDescriptor& index : table.indexes) {
     if (name.empty() && index.hints.clustered) name = index.name;
     if (name == index.name && &index != table.indexes.data())
-      a_.context().notices.push_back(
-          a_.fail(sqlstate::kSuccess, "the rows of \"" + table.name + "\" keep their order")
-              .with_detail(
-                  "A table is stored in the order of its primary key. The index is only marked."));
+      return a_.unsupported("CLUSTER by another index than the primary key");
   }
   if (name.empty())
     return not_found("there is no previously clustered index for table \"" + table.name + "\"");

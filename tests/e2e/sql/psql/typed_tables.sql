@@ -38,8 +38,8 @@ SELECT stxkeys, stxkind, obj_description(oid, 'pg_statistic_ext'), pg_get_statis
 DROP STATISTICS IF EXISTS walruses_id_age_stat, bad;
 DROP STATISTICS bad;
 CLUSTER seals;
-CREATE INDEX oldest ON seals (age);
-CLUSTER seals USING oldest;
+ALTER TABLE seals ADD PRIMARY KEY (id);
+CLUSTER seals USING seals_pkey;
 CLUSTER seals;
 \d seals
 \dX
