@@ -7,6 +7,7 @@
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/stored_names.h"
+#include "sql/catalog/text_search.h"
 #include "values/functions/quote.h"
 #include "values/types/key_encoding.h"
 
@@ -39,16 +40,32 @@ bool has_word(std::string_view text, std::string_view word) {
   return false;
 }
 
+// Built-in configurations and dictionaries keep their numbers.
+bool numbers_may_change(const sql::CatalogSnapshot& saved, sql::Oid type) {
+  const auto is_of_search = [](const auto& o) {
+    return o.second->kind() == sql::ObjectKind::kTextSearch;
+  };
+  return numbers_held(saved, type).objects &&
+         (!sql::is_search_type(type) || std::ranges::any_of(saved.objects(), is_of_search));
+}
+
+// Whether the constant is the configuration of to_tsvector() or its like, which ignore its number.
+bool configures_call(std::string_view expression, const sql::StoredName& name) {
+  const std::string_view before = expression.substr(0, name.literal);
+  return name.type == sql::oid::kRegconfig &&
+         (before.ends_with("to_tsvector(") || before.ends_with("to_tsquery("));
+}
+
 }  // namespace
 
 bool may_read_object_numbers(const sql::CatalogSnapshot& saved, const sql::TableDescriptor& table,
                              std::string_view expression) {
   if (expression.empty()) return false;
   for (const sql::StoredName& name : sql::scan_stored_names(expression))
-    if (numbers_held(saved, name.type).objects) return true;
+    if (numbers_may_change(saved, name.type) && !configures_call(expression, name)) return true;
   const bool whole_row = expression.find(".*") != expression.npos;
   return std::ranges::any_of(table.columns, [&](const sql::ColumnDescriptor& column) {
-    return !column.dropped && numbers_held(saved, column.type.oid).objects &&
+    return !column.dropped && numbers_may_change(saved, column.type.oid) &&
            (whole_row || has_word(expression, sql::quoted_identifier(column.name)));
   });
 }

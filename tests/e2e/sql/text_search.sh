@@ -8,7 +8,7 @@ works() { out=$(sql 1 "$1") || fail "$1: $out"; }
 node_flags="--newest 3" cluster_start
 works "CREATE TABLE page (id int PRIMARY KEY, body text); INSERT INTO page VALUES (1, 'cafés')"
 for definition in "CREATE VIEW v AS SELECT body @@ 'x' FROM page" "CREATE DOMAIN d AS tsquery[]" \
-  "CREATE INDEX ON page (to_tsvector('simple', body))" "CREATE SCHEMA s CREATE VIEW v AS SELECT ts_parse('default', 'x')"; do
+  "CREATE INDEX ON page (to_tsvector('simple', body))" "CREATE SCHEMA s CREATE VIEW v AS SELECT * FROM ts_parse('default', 'x')"; do
   refused 1 "$definition" 0A000 "needs cluster version 4"
 done
 for definition in "CREATE TABLE t AS SELECT to_tsvector('x')" "CREATE TEXT SEARCH CONFIGURATION c (COPY = simple)" \
@@ -51,6 +51,7 @@ works "DROP TEXT SEARCH DICTIONARY stems CASCADE; DROP TABLE page"
 works "RESTORE TABLE page FROM 'file://b'"
 for database in restored dumped postgres; do
   expect "$(psql -XAt $database -c "SELECT id FROM page WHERE to_tsvector('mine', body) @@ 'cafe'" \
+    -c "SELECT WHERE 'page_to_tsvector_idx'::regclass IS NULL" \
     -c "SELECT * FROM quorate.verify()" 2>&1 | grep -v ^INFO)" 1 "$database"
 done
 echo "text search: passed"
