@@ -83,6 +83,7 @@ def large_values(size: int) -> dict[str, list[str]]:
         "text": texts, "varchar": texts[:4], "bpchar": texts[:4],
         "bytea": [repeated("a"), repeated("a", "", "b", size // 2), repeated("ä")],
         "json": json, "jsonb": json,
+        "citext": texts[:3], "hstore": [joined("g || '=>' || g", 20, "  "), repeated("a", "a=>")],
         "jsonpath": [repeated("1,", "$[", "1]", 50_000), repeated("a", '$."', '"', 900_000)],  # more is refused
         "numeric": [repeated("9", most=131_000), repeated("7", "1.", most=16_000), repeated("3", most=60_000)],
         "bit": [repeated("10")], "varbit": [repeated("10"), repeated("0"), repeated("0", "", "1", size // 2)],
