@@ -28,6 +28,9 @@ struct IdleBackups final : NodeInterface, Backups, JobWorker {
     return runner.wait(id, client.executor().now() + limit, t);
   }
 
+  Task<Result<std::vector<std::string>>> copy_database(CopyDatabaseRequest, Token) override {
+    co_return unimplemented("templates");
+  }
   Task<Result<uint64_t>> start_backup(BackupRequest request, Token) override {
     backup = request;
     return start();
