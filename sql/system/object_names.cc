@@ -6,6 +6,7 @@
 #include "sql/system/extensions.h"
 #include "sql/system/names.h"
 #include "sql/system/routines.h"
+#include "sql/system/text_search.h"
 #include "sql/system/views.h"
 #include "values/functions/quote.h"
 
@@ -166,6 +167,11 @@ Result<std::string> describe_object(const CatalogReader& r, Oid catalog, Oid obj
       return std::string();
     case kNamespaceClass:
       return with_noun("schema", view.schema_name(object));
+    case kConfigurationClass:
+    case kDictionaryClass: {
+      const Oid type = catalog == kConfigurationClass ? oid::kRegconfig : oid::kRegdictionary;
+      return with_noun(search::noun_of(type), r.name_of(type, object));
+    }
     case kProcClass:
       return with_noun("function", r.name_of(oid::kRegprocedure, object));
     case kUserOperatorClass:

@@ -7,12 +7,12 @@ needs pg_dump
 works() { out=$(sql 1 "$1") || fail "$1: $out"; }
 node_flags="--newest 3" cluster_start
 works "CREATE TABLE page (id int PRIMARY KEY, body text); INSERT INTO page VALUES (1, 'cafés')"
-for definition in "CREATE VIEW v AS SELECT body @@ 'x' FROM page" "CREATE DOMAIN d AS tsquery[]" \
+for definition in "CREATE VIEW v AS SELECT body @@ 'x' FROM page" "CREATE DOMAIN d AS tsquery[]" "CREATE EXTENSION pg_trgm" \
   "CREATE INDEX ON page (to_tsvector('simple', body))" "CREATE SCHEMA s CREATE VIEW v AS SELECT * FROM ts_parse('default', 'x')"; do
   refused 1 "$definition" 0A000 "needs cluster version 4"
 done
 for definition in "CREATE TABLE t AS SELECT to_tsvector('x')" "CREATE TEXT SEARCH CONFIGURATION c (COPY = simple)" \
-  "CREATE INDEX ON page USING hash (body)" "CREATE INDEX CONCURRENTLY ON page USING brin (id)" "CREATE EXTENSION pg_trgm" \
+  "CREATE INDEX ON page USING hash (body)" "CREATE INDEX CONCURRENTLY ON page USING brin (id)" \
   "CREATE TRIGGER t BEFORE INSERT ON page EXECUTE FUNCTION tsvector_update_trigger()"; do
   refused 1 "$definition" 55000 "needs cluster version 4"
 done

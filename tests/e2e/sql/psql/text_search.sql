@@ -61,6 +61,7 @@ EXECUTE by_setting;
 \dF+ russian
 \dFd+ english*
 \dFp
+SELECT pg_describe_object('pg_ts_config'::regclass, 'english'::regconfig, 0);
 CREATE EXTENSION unaccent;
 CREATE TEXT SEARCH DICTIONARY stems (TEMPLATE = snowball);
 CREATE TEXT SEARCH DICTIONARY stems (TEMPLATE = snowball, Language = english, color = red);
