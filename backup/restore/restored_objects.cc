@@ -201,6 +201,13 @@ class ObjectMaker {
     RETURN_IF_ERROR(claim_relation(t.name));
     if (!t.composite) RETURN_IF_ERROR(claim_type(t.name));
     renumber(plan_.numbers, saved_, &t);
+    // A type that has gained fields still fits columns of it, but not tables.
+    if (const Oid type = sql::defining_object(old.of_type);
+        t.of_type != 0 && plan_.reused.contains(type) &&
+        present_.table(plan_.numbers(type))->columns.size() != saved_.table(type)->columns.size()) {
+      t.of_type = 0;
+      out_.notices.push_back("table \"" + t.name + "\" is restored without its OF clause");
+    }
     t.schema = parent_;
     t.ownership = names_.ownership(old.ownership);
     for (sql::ColumnDescriptor& c : t.columns) c.acl = names_.acl(c.acl, old.ownership.owner);

@@ -38,6 +38,7 @@ void make_bare(sql::TableDescriptor* table) {
   // Without its policies it shows no rows, except to its owner.
   table->row_security = {.enabled = table->row_security.enabled};
   table->materialized.reset();
+  table->of_type = 0;
   table->populated = true;
 }
 
@@ -70,10 +71,6 @@ sql::TableDescriptor restored_part(const sql::CatalogData& saved, const RestoreP
   if (is_left_out(table.partition_of)) {
     make_independent(&table);
     tell("partition \"" + table.name + "\" is restored as a table of its own");
-  }
-  if (is_left_out(sql::defining_object(table.of_type))) {
-    table.of_type = 0;
-    tell("table \"" + table.name + "\" is restored without its OF clause");
   }
   untie(&table.foreign_keys, "foreign key");
   untie(&table.triggers, "trigger");
