@@ -539,7 +539,7 @@ std::optional<CastPath> find_cast(Oid source, Oid target, CastContext context) {
   }
   if (to->is_pseudo() && target != oid::kUnknown) return std::nullopt;
   // In release 0.2 ctid was a text, so it still serves as one.
-  if (source == oid::kTid && is_string(target))
+  if (source == oid::kTid && (target == oid::kText || target == oid::kVarchar))
     return CastPath{CastInfo{0, source, target, 0, CastContext::kImplicit, 'i', through_text}};
   if (is_string(target) && context >= CastContext::kAssignment) {
     return CastPath{CastInfo{0, source, target, 0, CastContext::kAssignment, 'i', through_text}};
