@@ -184,7 +184,9 @@ bool never_fails(const Expr& e) {
                x.op->comparison <= ComparisonKind::kGreaterEqual;
         break;
       case ExprKind::kCast:
-        safe = safe && x.cast.fn == nullptr && !x.coerce_length;
+        safe = safe && !x.coerce_length &&
+               (x.cast.fn == nullptr ||
+                (x.args[0]->type.oid == oid::kName && x.type.oid == oid::kText));
         break;
       default:
         safe = false;
