@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from typing import Callable, Iterator, Optional
 
 from interleaving_player import HANG_SECONDS, Event, Fault, Server, Trace, committed, must, plain
-from interleaving_schedule import FIRST_TAGS, LEVELS, Schedule, Step
+from interleaving_schedule import FIRST_TAGS, LEVELS, ROWS, Schedule, Step
 
 ABORTS = ("40001", "40P01")
 ATTEMPTS = 150  # of PostgreSQL, to explain one run
@@ -361,6 +361,14 @@ def first_difference(schedule: Schedule, reference: Trace, trace: Trace) -> Opti
     return None
 
 
+def has_two_rivals(schedule: Schedule, step: Step) -> bool:
+    def hours(text: str) -> list[set[int]]:
+        return [set(range(int(since), int(till))) for since, till in re.findall(r"\[(\d+),(\d+)\)", text)]
+
+    others = hours(ROWS + "".join(s.sql for s in schedule.steps if s is not step))
+    return sum(bool(own & other) for own in hours(step.sql) for other in others) > 1
+
+
 Rule = Callable[[Difference], bool]
 
 ALLOWED: dict[str, Rule] = {
@@ -390,6 +398,9 @@ ALLOWED: dict[str, Rule] = {
     "a row that fails its second test may be left unlocked": lambda d: (
         d.only_postgres_waits() or all(p.answer == "55P03" for p, _ in d.pairs)) and any(
         e.waited and e.step.many_rows and e.end < d.now for e in d.open_events()),
+    "which of two overlapping stays is met first": lambda d: d.of_waits() and all(
+        has_two_rivals(d.schedule, q.step) and any(e.end == d.now and (e.failed or not e.answer) for e in (p, q))
+        for p, q in d.pairs),
     "which of two waiters goes first": lambda d: len(d.waiting()) > 1,
     "the order in which a statement locks rows": lambda d: d.of_waits() and any(
         e.step.many_rows and e.end >= d.now and (e.waited or any(e is q for _, q in d.pairs) and bool(d.waiting()))
