@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "fmt/format.h"
 
 namespace quorate::sql::normal {
 

@@ -21,12 +21,13 @@ from random_expressions import GROWING, Failure, Server, bind, common_calls, lit
 SYNTAX = [
     "{} IN ({}, {})", "{} NOT IN ({}, {}, {})", "{} IN ({})", "{} BETWEEN {} AND {}", "{} = ANY (ARRAY[{}, {}])",
     "{} NOT BETWEEN SYMMETRIC {} AND {}", "{} IS DISTINCT FROM {}", "{} IS NOT DISTINCT FROM {}", "{} IS NULL",
-    "coalesce({}, {})", "nullif({}, {})", "greatest({}, {})", "ARRAY[{}, {}]", "ARRAY[{}]::text[]", "({}, {}) < ({}, {})",
+    "coalesce({}, {})", "nullif({}, {})", "greatest({}, {})", "ARRAY[{}, {}]", "ARRAY[{}]::text[]",
     "({}, {}) = ({}, {})", "CASE {} WHEN {} THEN {} END", "CASE WHEN {bool} THEN {} ELSE {} END", "{}::varchar(5)",
-    "{bool} AND {bool}", "{bool} OR {bool}", "NOT {bool}", "{bool} IS NOT TRUE", "{int4} - {int4}", "{int4} * {numeric}",
+    "{bool} AND {bool}", "{bool} OR {bool}", "NOT {bool}", "{bool} IS NOT TRUE", "{int4} - {int4}",
     "- {int4}", "{int4}::numeric(12, 2)", "{text} LIKE {text}", "{text} NOT SIMILAR TO {text}", '{text} COLLATE "C"',
     "trim({text})", "substring({text} FROM {int4})", "position({text} IN {text})", "extract(year FROM {date})",
     "{timestamp} AT TIME ZONE 'UTC'", "({_int4})[{int4}]", "({_text})[:{int4}]", "concat({}, {text})",
+    "({}, {}) < ({}, {})", "{int4} * {numeric}",
 ]
 COMMON = ["int4", "int8", "numeric", "float8", "text", "varchar", "bpchar", "date", "bool"]
 # What is cast implicitly.
