@@ -285,7 +285,8 @@ void choose(std::vector<Candidate>* list, std::span<const Oid> given) {
     int n = 0;
     for (size_t i = 0; i < given.size(); ++i) {
       if (given[i] == oid::kUnknown) continue;
-      n += c.params[i] == given[i] || is_preferred(category(given[i]), c.params[i]);
+      const char kind = category(given[i] == oid::kTid ? oid::kText : given[i]);  // see find_cast()
+      n += c.params[i] == given[i] || is_preferred(kind, c.params[i]);
     }
     return n;
   });

@@ -35,7 +35,7 @@ done
 
 # In another session the whole text finds the row, also as a text. The pair alone is an error.
 place=$(at "$ours" "SELECT ctid FROM t5 WHERE n = 8")
-for condition in "= '$place'::varchar" "= ANY (ARRAY['$place'])" "IN (SELECT '$place'::text)" "LIKE '$place' AND length(ctid) > 0"; do
+for condition in "= '$place'::varchar" "= ANY (ARRAY['$place'])" "IN (SELECT '$place'::text)" "|| 'x' LIKE '${place}x' AND length(ctid) > 0"; do
   gives "$ours" "SELECT n FROM t5 WHERE ctid $condition" 8
 done
 gives "$ours" "DELETE FROM t5 WHERE ctid = '${place%%)*})'" "ERROR:  55000"
