@@ -79,7 +79,7 @@ Result<bool> Exclusion::in_conflict(const Row& a, const Row& b) const {
       continue;
     }
     const FunctionInfo* function = find_function(exclusion_operator(table(), key)->function);
-    ASSIGN_OR_RETURN(const Datum holds, function->fn(*eval_, both));
+    ASSIGN_OR_RETURN(const Datum holds, function->fn(*eval_, std::span(both)));
     if (holds.is_null() || !holds.as_bool()) return false;
   }
   return true;

@@ -60,7 +60,7 @@ Result<Datum> distance(EvalContext& context, std::span<const Datum> args) {
   }
   constexpr Oid kAs = kType == oid::kOid ? oid::kInt8 : kType;
   static const ScalarFn subtract = find_function(find_operator("-", kAs, kAs)->function)->fn;
-  return subtract(context, ordered);
+  return subtract(context, std::span(ordered));
 }
 
 template <Oid kType, Oid kResult = kType>
