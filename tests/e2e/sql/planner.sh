@@ -17,6 +17,10 @@ plans() { # query, pattern
 }
 tuples() { echo "SELECT reltuples FROM pg_class WHERE relname = '$1'"; }
 
+# As asyncpg looks up types. A sub-plan would read pg_attribute once for each table.
+plans "SELECT (SELECT array_agg(attname::text ORDER BY attnum) FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
+  WHERE reltype = t.oid) FROM pg_type t" "Left Join"
+
 run 2 "CREATE TABLE spared (i int) WITH (autovacuum_enabled = off); INSERT INTO spared SELECT generate_series(1, 300)"
 run 2 "CREATE TABLE unasked AS SELECT i FROM generate_series(1, 700) i"
 run 1 "CREATE TABLE a (id int PRIMARY KEY, k int, s text, state int); CREATE TABLE b (id int PRIMARY KEY, a int, v int);
