@@ -27,7 +27,8 @@ const Remedy kRemedies[] = {
     {{"xml", "xpath"}, "An xml column keeps its text. Process it in the application."},
     {{"CREATE STATISTICS"}, "Leave it out: it changes plans, never results."},
     {{"CREATE DATABASE", "encoding"},
-     "Create the database without options, and dump with --encoding=UTF8."},
+     "Create the database yourself, with its owner, settings and grants. Dump with "
+     "--encoding=UTF8, and restore without --create."},
     {{"collation"}, "Use a collation of pg_collation, or citext to ignore case."},
     {{"text search"}, "Use a configuration of pg_ts_config."},
     {{"operator class", "operator family", "access method", "CREATE INDEX"},
@@ -69,6 +70,18 @@ constexpr Difference kDifferences[] = {
     {"SELECT 'column ' || name FROM col WHERE atttypid = 'oid'::regtype",
      "If it names large objects: these are not supported.",
      "Move them into a bytea column with lo_get() before the dump."},
+    {"SELECT 'relation ' || rel.name FROM (SELECT ev_class, refobjid, pg_get_viewdef(ev_class) "
+     "FROM pg_rewrite r JOIN pg_depend ON objid = r.oid AND classid = 'pg_rewrite'::regclass "
+     "UNION SELECT adrelid, adrelid, pg_get_expr(adbin, adrelid) FROM pg_attrdef "
+     "UNION SELECT polrelid, polrelid, pg_get_expr(polqual, polrelid) FROM pg_policy "
+     "UNION SELECT conrelid, conrelid, pg_get_constraintdef(oid) FROM pg_constraint) d (own, read, "
+     "sql) "
+     "JOIN rel ON rel.oid = own JOIN col ON attrelid = read JOIN pg_type t ON t.oid = atttypid "
+     "WHERE typname = 'citext' AND sql ~ 'USING \\(|NULLIF|IS DISTINCT FROM|CASE \\S' "
+     "AND strpos(sql, attname) > 0",
+     "After any restore of a dump, USING, NULLIF, IS DISTINCT FROM and CASE x WHEN compare citext "
+     "with its case.",
+     "If it applies one of them to citext, write that with = before the dump."},
     {"SELECT 'sequence ' || name FROM rel WHERE relkind = 'S' AND rel.oid NOT IN (SELECT objid "
      "FROM pg_depend WHERE classid = 'pg_class'::regclass AND deptype IN ('a', 'i'))",
      "As for serial columns, several nodes leave gaps, and numbers drawn within 250 ms may be out "

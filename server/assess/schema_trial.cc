@@ -36,9 +36,15 @@ std::string title_of(std::string_view text) {
     if (blank && title.size() > kTitleMax) break;
     if (!blank || !title.ends_with(' ')) title += blank ? ' ' : c;
   }
-  title.resize(std::min({title.find(" AS "), title.find(" as "), title.size()}));
+  title.resize(
+      std::min({title.find(" AS "), title.find(" as "), title.find(" WITH "), title.size()}));
   if (title.ends_with(' ')) title.pop_back();
   return title;
+}
+
+bool is_of_large_object(const DumpStatement& s) {
+  return s.text.starts_with("SELECT pg_catalog.lo_create(") ||
+         title_of(s.text).find(" LARGE OBJECT ") != std::string::npos;
 }
 
 // `t` for `relation "s.t" does not exist` and for `function s.t(integer) does not exist`.
@@ -129,6 +135,11 @@ Status SchemaTrial::try_statement(const std::string& sql) {
 }
 
 Status SchemaTrial::run(const DumpStatement& s) {
+  if (is_of_large_object(s)) {
+    if (missing_.insert("large objects").second)
+      report("large objects", unimplemented("a large object"), "");
+    return {};
+  }
   if (!belongs_to_schema(s)) return {};
   const bool creates = s.words[0] == "create";
   definitions_ += creates || s.words[0] == "do";

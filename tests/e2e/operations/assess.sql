@@ -19,3 +19,7 @@ BEGIN
 EXCEPTION WHEN deadlock_detected THEN
 END $$;
 CREATE STATISTICS both_columns ON k, v FROM cache;
+DO $$ BEGIN PERFORM lo_from_bytea(0, 'a'), lo_from_bytea(0, 'b'); END $$;
+CREATE EXTENSION citext;
+CREATE TABLE people (mail citext);
+CREATE VIEW pairs AS SELECT mail FROM people a JOIN people b USING (mail);
