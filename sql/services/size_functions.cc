@@ -55,15 +55,16 @@ Result<Prefixes> database_prefixes(const CatalogReader& r, Args a) {
   return Prefixes(std::move(out));
 }
 
-void add_prefixes_in(const CatalogSnapshot& catalog, Oid database, Oid tablespace, std::vector<Bytes>* out) {
-    const Oid of_database = tablespace_of_database(catalog, database);
-    for (const TablePtr& t : catalog.tables(database)) {
-      const Oid of_table = t->tablespace != 0 ? t->tablespace : of_database;
-      for (const IndexDescriptor& index : t->indexes) {
-        if ((index.tablespace != 0 ? index.tablespace : of_table) != tablespace) continue;
-        out->push_back(index_prefix(*t, index));
-      }
+void add_prefixes_in(const CatalogSnapshot& catalog, Oid database, Oid tablespace,
+                     std::vector<Bytes>* out) {
+  const Oid of_database = tablespace_of_database(catalog, database);
+  for (const TablePtr& t : catalog.tables(database)) {
+    const Oid of_table = t->tablespace != 0 ? t->tablespace : of_database;
+    for (const IndexDescriptor& index : t->indexes) {
+      if ((index.tablespace != 0 ? index.tablespace : of_table) != tablespace) continue;
+      out->push_back(index_prefix(*t, index));
     }
+  }
 }
 
 RowsResult tablespace_databases(SessionServices& services, Args a) {
@@ -72,7 +73,8 @@ RowsResult tablespace_databases(SessionServices& services, Args a) {
   for (const DatabaseDescriptor* d : catalog->databases()) {
     std::vector<Bytes> there;
     add_prefixes_in(*catalog, d->oid, oid_of(a[0]), &there);
-    if (!there.empty() || tablespace_of_database(*catalog, d->oid) == oid_of(a[0])) out.push_back(Datum::of_int(d->oid));
+    if (!there.empty() || tablespace_of_database(*catalog, d->oid) == oid_of(a[0]))
+      out.push_back(Datum::of_int(d->oid));
   }
   return std::unique_ptr<RowGenerator>(std::make_unique<RowList>(std::move(out)));
 }

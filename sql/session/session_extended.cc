@@ -227,7 +227,8 @@ Task<Status> SessionImpl::execute(std::string_view name, uint64_t rows_max, bool
   s_.client = sink;
   // Its text must outlive the portal, which a commit may close.
   std::shared_ptr<const PreparedStatement> prepared;
-  if (auto found = s_.portals.open.find(name); found != s_.portals.open.end()) prepared = found->second->prepared;
+  if (auto found = s_.portals.open.find(name); found != s_.portals.open.end())
+    prepared = found->second->prepared;
   if (prepared != nullptr) {
     s_.client_text = prepared->text;
     s_.meter.note_query(prepared->text);

@@ -39,7 +39,9 @@ class Rows {
     rows_.push_back(std::move(row));
   }
   template <class Predicate>
-  void remove_if(Predicate predicate) { std::erase_if(rows_, predicate); }
+  void remove_if(Predicate predicate) {
+    std::erase_if(rows_, predicate);
+  }
   std::vector<Row> take() { return std::move(rows_); }
 
  private:
@@ -90,7 +92,7 @@ std::span<const SystemRelation> type_tables();                // fill_types.cc
 std::span<const SystemRelation> server_tables();              // fill_server.cc
 std::span<const SystemRelation> tablespace_tables();          // tablespace_tables.cc
 std::span<const SystemRelation> information_schema_tables();  // fill_information_schema.cc
-std::span<const SystemRelation> information_usage_tables();  // fill_information_usage.cc
+std::span<const SystemRelation> information_usage_tables();   // fill_information_usage.cc
 
 // fill_extension.cc: the rows of pg_extension, and those of pg_depend for its members.
 void fill_extension(const Source& source, Rows* out);

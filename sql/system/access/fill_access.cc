@@ -216,9 +216,11 @@ void fill_column_privileges(const Source& s, Rows* out) {
 
 void fill_row_type_privileges(const Source& s, Rows* out) {
   for (const TablePtr& t : s.catalog.tables(s.database)) {
-    const Securable o{t->oid, AclKind::kType, "", t->name, t->schema, type_ownership(s.catalog, row_type_of(t->oid))};
+    const Securable o{t->oid,  AclKind::kType, "",
+                      t->name, t->schema,      type_ownership(s.catalog, row_type_of(t->oid))};
     for (const Granted& g : granted(s, o, o.acl(), privilege::kUsage))
-      out->add({g.grantor, g.grantee, g.database, g.schema, g.name, text("TYPE USAGE"), g.grantable});
+      out->add(
+          {g.grantor, g.grantee, g.database, g.schema, g.name, text("TYPE USAGE"), g.grantable});
   }
 }
 
@@ -276,26 +278,47 @@ constexpr SystemRelation kAccessTables[] = {
      "netmask text, auth_method text, options _text, error text",
      fill_hba_rules},
 };
-constexpr std::string_view kTableGrantColumns = "grantor name, grantee name, table_catalog name, table_schema name, table_name name, privilege_type varchar, is_grantable yesno, with_hierarchy yesno";
-constexpr std::string_view kUsageGrantColumns = "grantor name, grantee name, object_catalog name, object_schema name, object_name name, object_type varchar, privilege_type varchar, is_grantable yesno";
-constexpr std::string_view kRoutineGrantColumns = "grantor name, grantee name, specific_catalog name, specific_schema name, specific_name name, routine_catalog name, routine_schema name, routine_name name, privilege_type varchar, is_grantable yesno";
-constexpr std::string_view kColumnGrantColumns = "grantor name, grantee name, table_catalog name, table_schema name, table_name name, column_name name, privilege_type varchar, is_grantable yesno";
-constexpr std::string_view kUdtGrantColumns = "grantor name, grantee name, udt_catalog name, udt_schema name, udt_name name, privilege_type varchar, is_grantable yesno";
+constexpr std::string_view kTableGrantColumns =
+    "grantor name, grantee name, table_catalog name, table_schema name, table_name name, "
+    "privilege_type varchar, is_grantable yesno, with_hierarchy yesno";
+constexpr std::string_view kUsageGrantColumns =
+    "grantor name, grantee name, object_catalog name, object_schema name, object_name name, "
+    "object_type varchar, privilege_type varchar, is_grantable yesno";
+constexpr std::string_view kRoutineGrantColumns =
+    "grantor name, grantee name, specific_catalog name, specific_schema name, specific_name name, "
+    "routine_catalog name, routine_schema name, routine_name name, privilege_type varchar, "
+    "is_grantable yesno";
+constexpr std::string_view kColumnGrantColumns =
+    "grantor name, grantee name, table_catalog name, table_schema name, table_name name, "
+    "column_name name, privilege_type varchar, is_grantable yesno";
+constexpr std::string_view kUdtGrantColumns =
+    "grantor name, grantee name, udt_catalog name, udt_schema name, udt_name name, privilege_type "
+    "varchar, is_grantable yesno";
 constexpr SystemRelation kAccessInformationTables[] = {
     {kInformationSchema, 13212, "enabled_roles", 'v', "role_name name", fill_enabled_roles},
     {kInformationSchema, 13201, "applicable_roles", 'v',
      "grantee name, role_name name, is_grantable yesno", fill_applicable_roles},
-    {kInformationSchema, 13329, "administrable_role_authorizations", 'v', "grantee name, role_name name, is_grantable yesno", fill_administrable_roles},
-    {kInformationSchema, 13222, "table_privileges", 'v', kTableGrantColumns, fill_privileges<AclKind::kTable>},
-    {kInformationSchema, 13223, "role_table_grants", 'v', kTableGrantColumns, fill_role_grants<fill_privileges<AclKind::kTable>>},
-    {kInformationSchema, 13227, "usage_privileges", 'v', kUsageGrantColumns, fill_privileges<AclKind::kSequence>},
-    {kInformationSchema, 13325, "role_usage_grants", 'v', kUsageGrantColumns, fill_role_grants<fill_privileges<AclKind::kSequence>>},
-    {kInformationSchema, 13216, "routine_privileges", 'v', kRoutineGrantColumns, fill_privileges<AclKind::kRoutine>},
-    {kInformationSchema, 13326, "role_routine_grants", 'v', kRoutineGrantColumns, fill_role_grants<fill_privileges<AclKind::kRoutine>>},
-    {kInformationSchema, 13206, "column_privileges", 'v', kColumnGrantColumns, fill_column_privileges},
-    {kInformationSchema, 13327, "role_column_grants", 'v', kColumnGrantColumns, fill_role_grants<fill_column_privileges>},
+    {kInformationSchema, 13329, "administrable_role_authorizations", 'v',
+     "grantee name, role_name name, is_grantable yesno", fill_administrable_roles},
+    {kInformationSchema, 13222, "table_privileges", 'v', kTableGrantColumns,
+     fill_privileges<AclKind::kTable>},
+    {kInformationSchema, 13223, "role_table_grants", 'v', kTableGrantColumns,
+     fill_role_grants<fill_privileges<AclKind::kTable>>},
+    {kInformationSchema, 13227, "usage_privileges", 'v', kUsageGrantColumns,
+     fill_privileges<AclKind::kSequence>},
+    {kInformationSchema, 13325, "role_usage_grants", 'v', kUsageGrantColumns,
+     fill_role_grants<fill_privileges<AclKind::kSequence>>},
+    {kInformationSchema, 13216, "routine_privileges", 'v', kRoutineGrantColumns,
+     fill_privileges<AclKind::kRoutine>},
+    {kInformationSchema, 13326, "role_routine_grants", 'v', kRoutineGrantColumns,
+     fill_role_grants<fill_privileges<AclKind::kRoutine>>},
+    {kInformationSchema, 13206, "column_privileges", 'v', kColumnGrantColumns,
+     fill_column_privileges},
+    {kInformationSchema, 13327, "role_column_grants", 'v', kColumnGrantColumns,
+     fill_role_grants<fill_column_privileges>},
     {kInformationSchema, 13226, "udt_privileges", 'v', kUdtGrantColumns, fill_row_type_privileges},
-    {kInformationSchema, 13328, "role_udt_grants", 'v', kUdtGrantColumns, fill_role_grants<fill_row_type_privileges>},
+    {kInformationSchema, 13328, "role_udt_grants", 'v', kUdtGrantColumns,
+     fill_role_grants<fill_row_type_privileges>},
 };
 
 }  // namespace

@@ -232,7 +232,9 @@ Result<Datum> make_acl_item(const CatalogReader& r, Args a) {
 // No privilege on a parameter can be granted, so only superusers have one.
 Result<Datum> has_parameter_privilege(const CatalogReader& r, Args a) {
   ASSIGN_OR_RETURN(const Rights rights, subject(r, a, 2));
-  RETURN_IF_ERROR(asked_for(a.back().as_bytes(), privilege_named("SET") | privilege_named("ALTER SYSTEM")).status());
+  RETURN_IF_ERROR(
+      asked_for(a.back().as_bytes(), privilege_named("SET") | privilege_named("ALTER SYSTEM"))
+          .status());
   return flag(rights.superuser());
 }
 
