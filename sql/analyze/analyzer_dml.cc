@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/ctid.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/attachment.h"
@@ -484,6 +485,7 @@ Result<ExprPtr> Analyzer::current_of(const std::string& cursor) {
   ASSIGN_OR_RETURN(auto key,
                    context_.current_row(variables() ? variables()->cursor(cursor) : cursor, *table,
                                         &scope_->query->cursor));
+  const auto guard = comparing_keys(&stored_);
   ExprPtr all;
   for (size_t i = 0; key && i < key->size(); ++i) {
     ExprPtr column = std::move(key_columns(*table, target)[i]);

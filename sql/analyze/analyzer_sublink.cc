@@ -170,12 +170,15 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
   const bool one_row = s.sub_link_type == PG_QUERY__SUB_LINK_TYPE__ROWCOMPARE_SUBLINK;
   if (((name == "=" && !all && !one_row) || (name == "<>" && all)) &&
       !mixes_row_types(left, columns)) {
-    compare_keys_for_ctid(&left, q.get());
+    const bool writes = scope_->query != nullptr && scope_->query->command != Command::kSelect;
+    const bool by_keys = compare_keys_for_ctid(&left, q.get(), writes && !all);
     // The rows for IN are read again at each start of the query around it.
     q = once(has_effects && scope_->parent != nullptr &&
              scope_->query->command == Command::kSelect);
-    ASSIGN_OR_RETURN(ExprPtr in, in_subquery(std::move(left), std::move(q), s.location,
-                                             written_schema(s.oper_name, s.n_oper_name)));
+    const auto guard = comparing_keys(&stored_, by_keys);
+    ASSIGN_OR_RETURN(ExprPtr in,
+                     in_subquery(std::move(left), std::move(q), s.location,
+                                 by_keys ? "" : written_schema(s.oper_name, s.n_oper_name)));
     in->negated = all;
     return in;
   }

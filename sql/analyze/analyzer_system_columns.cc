@@ -115,6 +115,7 @@ Result<ExprPtr> Analyzer::with_ctid_search(Result<ExprPtr> comparison) {
       (scope_ != nullptr && scope_->place != Place::kWhere && scope_->place != Place::kJoin))
     return comparison;
   return search_by_ctid(std::move(*comparison), [this](ExprPtr column, ExprPtr value) {
+    const auto guard = comparing_keys(&stored_);
     return operation("=", std::move(column), std::move(value), -1);
   });
 }

@@ -90,20 +90,23 @@ ExprPtr make_ctid(const TableDescriptor& table, uint32_t relation) {
 
 bool is_ctid(const Expr& e) { return e.kind == ExprKind::kCall && e.function == &kCtid; }
 
-void compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q) {
+bool compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q, bool keeps_ctid) {
   if (left->size() != 1 || !is_ctid(*left->front()) || !is_ctid(*q->targets[0].expr) ||
       q->has_aggregates || q->distinct)
-    return;
+    return false;
   const auto type = [](const ExprPtr& e) { return e->type; };
   const Expr& right = *q->targets[0].expr;
-  if (!std::ranges::equal(left->front()->args, right.args, {}, type, type)) return;
+  if (!std::ranges::equal(left->front()->args, right.args, {}, type, type)) return false;
+  ExprPtr ctid = clone(*left->front());
   *left = std::exchange(left->front()->args, {});
-  q->targets[0].hidden = true;
+  if (keeps_ctid) left->push_back(std::move(ctid));
+  q->targets[0].hidden = !keeps_ctid;
   const auto added = static_cast<uint32_t>(right.args.size());
   for (uint32_t i = added; i-- > 0;)
     q->targets.insert(q->targets.begin(), Target{clone(*right.args[i]), "ctid"});
   for (SortItem& item : q->order_by) item.target += added;
   for (uint32_t& target : q->distinct_on) target += added;
+  return true;
 }
 
 Result<ExprPtr> search_by_ctid(ExprPtr comparison, const MakeEquality& equal) {

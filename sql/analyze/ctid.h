@@ -2,6 +2,7 @@
 // comparisons of keys, which an index can serve.
 #pragma once
 
+#include "absl/cleanup/cleanup.h"
 #include "sql/analyze/query.h"
 
 namespace quorate::sql {
@@ -9,8 +10,16 @@ namespace quorate::sql {
 ExprPtr make_ctid(const TableDescriptor& table, uint32_t relation);
 bool is_ctid(const Expr& e);
 
-// For ctid IN (SELECT ctid ...); leaves others alone.
-void compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q);
+// For ctid IN (SELECT ctid ...); leaves others alone, and returns false. A write keeps the ctids
+// behind the keys, because they tell the planner what to do with a row that has changed.
+bool compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q, bool keeps_ctid);
+
+// A key's = does not depend on the search path, so it is looked up as in a stored expression.
+// Sets that flag of the analyzer for as long as the result lives.
+[[nodiscard]] inline auto comparing_keys(bool* stored, bool are_keys = true) {
+  const bool before = std::exchange(*stored, *stored || are_keys);
+  return absl::Cleanup([stored, before] { *stored = before; });
+}
 
 // Makes ctid = x, ctid IN (x, y) and ctid = ANY (x) fail with 55000 for an alias that the session
 // does not know. Adds the conditions on the key to the first. Leaves other expressions alone.

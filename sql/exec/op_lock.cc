@@ -206,14 +206,17 @@ class LockRows : public Operator {
     const std::span<Datum> row = batch_.row(place);
     std::set<uint32_t>& changed = changed_[place];
     const Frame f = frame(row);
+    const bool read_committed = context_.txn->isolation() == txn::Isolation::kReadCommitted;
     for (const Recheck& step : node_.rechecks) {
       const bool concerned =
           std::ranges::any_of(step.uses, [&](uint32_t slot) { return changed.contains(slot); });
       // No other row would be joined in its place, which only READ COMMITTED allows.
-      if (concerned && step.nulls && context_.txn->isolation() != txn::Isolation::kReadCommitted)
-        co_return false;
+      if (concerned && step.nulls && !read_committed) co_return false;
       bool holds = true;
-      if (step.query == nullptr) {
+      if (step.query == nullptr && !step.condition.valid()) {
+        // It was chosen by its ctid. Higher levels check the read that chose it.
+        holds = !(concerned && read_committed);
+      } else if (step.query == nullptr) {
         Datum value;
         CO_RETURN_IF_ERROR(co_await evaluate(step.condition, f, &value));
         holds = !value.is_null() && value.as_bool();

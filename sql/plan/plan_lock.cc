@@ -6,6 +6,7 @@
 // that it was joined with.
 #include <algorithm>
 
+#include "sql/analyze/ctid.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/planner_impl.h"
 
@@ -77,6 +78,28 @@ range::ColumnSet free_slots(const PlanNode::LockTarget& target) {
 
 bool looks_up_one_key(const PlanNode& node) {
   return node.kind == NodeKind::kPointGet && node.keys.size() == 1 && !node.key_array.valid();
+}
+
+bool reads_rows(const Expr& e) {
+  return e.subquery || e.kind == ExprKind::kColumn ||
+         std::ranges::any_of(e.args, [](const ExprPtr& arg) { return arg && reads_rows(*arg); });
+}
+
+// Whether the condition asks that the target's ctid is one that the statement has read elsewhere.
+bool chooses_by_ctid(const Expr& e, const std::vector<uint32_t>& target) {
+  const auto chooses = [&](const ExprPtr& arg) { return chooses_by_ctid(*arg, target); };
+  const auto is_own = [&](const ExprPtr& arg) {
+    return is_ctid(*arg) && uses_any_of(*arg, target);
+  };
+  const auto is_read = [&](const ExprPtr& arg) {
+    return reads_rows(*arg) && !uses_any_of(*arg, target);
+  };
+  if (e.kind == ExprKind::kAnd) return std::ranges::any_of(e.args, chooses);
+  if (e.negated) return false;
+  if (e.kind == ExprKind::kInSubquery) return std::ranges::any_of(e.args, is_own);
+  return (e.kind == ExprKind::kCall || e.kind == ExprKind::kAnyOf) && e.op != nullptr &&
+         e.op->comparison == ComparisonKind::kEqual && std::ranges::any_of(e.args, is_own) &&
+         std::ranges::any_of(e.args, is_read);
 }
 
 }  // namespace
@@ -307,6 +330,11 @@ Status QueryPlanner::add_lock_rows(const std::vector<RowLock>& locks, Planned* p
   for (const ConditionPart& part : parts) {
     const bool is_volatile = part.nullable == nullptr && calls_volatile(*part.condition);
     if (!is_volatile && !uses_any_of(*part.condition, changing)) continue;
+    // PostgreSQL gives a changed row another ctid. A step without a condition stands for that.
+    if (query_.command != Command::kSelect && part.nullable == nullptr &&
+        (part.subquery == nullptr || part.subquery->join != JoinKind::kAnti) &&
+        chooses_by_ctid(*part.condition, locked))
+      node.rechecks.emplace_back().uses = node.locks[0].row_slots;
     ASSIGN_OR_RETURN(node.rechecks.emplace_back(), plan_recheck(part, row));
     if (part.nullable != nullptr)
       changing = merged(std::move(changing), relations_in(*part.nullable));

@@ -91,7 +91,19 @@ for name, condition in CONDITIONS.items():
     CASES[f"FOR UPDATE, {name}"] = (
         CLOSE, f"SELECT code FROM item WHERE {condition} ORDER BY 1 LIMIT 1 FOR UPDATE", "b")
     CASES[f"still holds, {name}"] = (SELL, f"DELETE FROM item WHERE {condition} RETURNING code, stock", "a|1 b|10")
+CTIDS = "SELECT ctid FROM item WHERE kind = 1"
+for name, choice in {
+    "IN": f"WHERE ctid IN ({CTIDS})",
+    "IN with LIMIT": f"WHERE ctid IN ({CTIDS} LIMIT 5)",
+    "ANY": f"WHERE ctid = ANY (ARRAY({CTIDS}))",
+    "a join": f"USING ({CTIDS} LIMIT 5) chosen WHERE chosen.ctid = item.ctid",
+}.items():
+    CASES[f"ctid, {name}"] = (CLOSE, f"DELETE FROM item {choice} RETURNING code", "b")
+    CASES[f"ctid of a row that was only locked, {name}"] = (
+        "SELECT FROM item FOR UPDATE", f"DELETE FROM item {choice}", "DELETE 2")
 CASES.update({
+    "ctid, one row": (CLOSE, f"UPDATE item SET kind = 3 WHERE ctid = ({CTIDS} ORDER BY code LIMIT 1)", "UPDATE 0"),
+    "ctid, NOT IN": (SELL, "DELETE FROM item WHERE ctid NOT IN (SELECT ctid FROM item WHERE kind = 2)", "DELETE 2"),
     "a guard beside a sub-query": (
         SELL, f"UPDATE item SET stock = stock - 8 WHERE code = 'a' AND stock >= 8 AND {CONDITIONS['a count']}",
         "UPDATE 0"),

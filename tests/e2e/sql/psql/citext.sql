@@ -89,3 +89,17 @@ SELECT count(*) FROM word WHERE extra = 'it''S';
 CREATE UNIQUE INDEX ON word ((v::citext));
 INSERT INTO word VALUES ('Down', 'RIGHT');
 SELECT indexdef FROM pg_indexes WHERE tablename = 'word' ORDER BY 1;
+
+-- A row is found by its address also where the search path lacks the operators of its key.
+CREATE DOMAIN handle AS citext;
+CREATE TABLE seat (who handle, place citext, n int, PRIMARY KEY (who, place));
+INSERT INTO seat VALUES ('Ann', 'Aisle', 0);
+SET search_path = pg_catalog;
+SELECT ctid AS address FROM public.seat \gset
+UPDATE public.seat SET n = n + 1 WHERE ctid = :'address' RETURNING *;
+UPDATE public.seat SET n = n + 1 WHERE ctid IN (SELECT ctid FROM public.seat) RETURNING *;
+BEGIN;
+DECLARE seats CURSOR FOR SELECT n FROM public.seat FOR UPDATE;
+FETCH seats;
+DELETE FROM public.seat WHERE CURRENT OF seats RETURNING *;
+COMMIT;
