@@ -153,7 +153,11 @@ std::string CatalogTypes::with_routine_names(std::string_view stored_sql) const 
 
 std::optional<CastInfo> CatalogTypes::cast(Oid source, Oid target) const {
   const RoutinePtr r = find_user_cast(*catalog(), source, target);
-  if (r == nullptr) return std::nullopt;
+  if (r == nullptr) {
+    const TablePtr t = is_composite(source) ? catalog()->table(defining_object(source)) : nullptr;
+    if (!t || t->of_type != target) return std::nullopt;
+    return CastInfo{0, source, target, 0, CastContext::kImplicit, 'b'};
+  }
   return CastInfo{r->oid,          source,
                   target,          r->implementation,
                   r->cast_context, r->implementation != 0 ? 'f' : 'i'};

@@ -43,3 +43,16 @@ CLUSTER seals USING seals_pkey;
 CLUSTER seals;
 \d seals
 \dX
+-- A typed table's row serves as a value of its type, but not the other way round.
+CREATE TYPE fish AS (gone int, name text);
+CREATE TABLE pond OF fish;
+ALTER TYPE fish DROP ATTRIBUTE gone CASCADE, ADD ATTRIBUTE fins int CASCADE;
+INSERT INTO pond VALUES ('carp', 7);
+CREATE FUNCTION fins_of(fish) RETURNS int LANGUAGE sql AS 'SELECT $1.fins';
+SELECT fins_of(pond), pond.fins_of, pond::fish, pg_typeof(pond::fish), (pond::fish).name, to_json(pond::fish) FROM pond;
+CREATE TABLE catch (f fish PRIMARY KEY);
+INSERT INTO catch SELECT pond FROM pond RETURNING *;
+SELECT f FROM catch, pond WHERE f = pond;
+SELECT f::pond FROM catch;
+ALTER TABLE pond NOT OF;
+SELECT fins_of(pond) FROM pond;
