@@ -48,7 +48,7 @@ Result<const DatabaseDescriptor*> template_named(const CatalogData& data, const 
 Result<NewDatabase> describe_database(const CatalogData& data, const DdlContext& c,
                                       const CreateDatabase& s) {
   ASSIGN_OR_RETURN(const DatabaseDescriptor* source, template_named(data, c, s.source));
-  if (data.database(s.name) != nullptr)
+  if (data.database(s.name) != nullptr || s.name == "template0")
     return ddl_error(sqlstate::kDuplicateDatabase, "database \"" + s.name + "\" already exists");
   NewDatabase out;
   DatabaseDescriptor& d = out.descriptor;

@@ -306,7 +306,7 @@ Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
                        "database \"" + s.name.name + "\" does not exist");
     if (d->oid == c.database)
       return ddl_error(sqlstate::kFeatureNotSupported, "current database cannot be renamed");
-    if (w.data().database(s.new_name) != nullptr)
+    if (w.data().database(s.new_name) != nullptr || s.new_name == "template0")
       return ddl_error(sqlstate::kDuplicateDatabase,
                        "database \"" + s.new_name + "\" already exists");
     DatabaseDescriptor changed = *d;
