@@ -175,11 +175,20 @@ class ObjectMaker {
                  sqlstate::kDuplicateObject);
   }
 
-  // As with DROP OWNED, a policy goes with its last role.
-  void settle_row_security(const sql::TableDescriptor& old, sql::RowSecurity* security) {
+  // As with DROP OWNED, a permissive policy goes with its last role.
+  Status settle_row_security(const sql::TableDescriptor& old, sql::RowSecurity* security) {
     for (sql::PolicyDescriptor& policy : security->policies) {
       if (policy.roles[0] == 0) continue;  // PUBLIC
-      for (Oid& role : policy.roles) role = names_.role(role);
+      for (Oid& role : policy.roles) {
+        if (!policy.permissive && names_.role(role) == 0)
+          return not_found(
+                     fmt::format(
+                         "restrictive policy \"{}\" of table \"{}\" cannot keep its role \"{}\"",
+                         policy.name, old.name, sql::role_name(saved_, role)))
+              .with_hint(
+                  "If the role was renamed, give it that name again. Otherwise create it first.");
+        role = names_.role(role);
+      }
       std::erase(policy.roles, Oid{0});
       if (policy.roles.empty())
         out_.notices.push_back(fmt::format(
@@ -192,6 +201,7 @@ class ObjectMaker {
         present_.schema(database_, saved_.schema(old.schema)->name);
     const sql::TablePtr live = schema != nullptr ? present_.table(schema->oid, old.name) : nullptr;
     if (plan_.selection.bare && live) security->enabled |= live->row_security.enabled;
+    return {};
   }
 
   Status add_table(const sql::TableDescriptor& old) {
@@ -211,7 +221,7 @@ class ObjectMaker {
     t.schema = parent_;
     t.ownership = names_.ownership(old.ownership);
     for (sql::ColumnDescriptor& c : t.columns) c.acl = names_.acl(c.acl, old.ownership.owner);
-    settle_row_security(old, &t.row_security);
+    RETURN_IF_ERROR(settle_row_security(old, &t.row_security));
     // It shares its ranges with the live tables of its group.
     const auto group = group_tablespaces_.find(sql::interleave_name(t));
     const bool joins = group != group_tablespaces_.end() && !plan_.selection.bare;

@@ -6,6 +6,7 @@
 #include "runtime/sync.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/key_limit.h"
+#include "sql/catalog/privileges.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/exclusion.h"
 #include "sql/exec/routines.h"
@@ -295,9 +296,12 @@ class Backfiller {
   Status taken(BytesView key, BytesView value) const {
     const size_t index = index_of(key);
     const std::string& name = job_->to->indexes[index].name;
+    const IoContext& io = context()->io;
     return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation,
                   "could not create unique index \"" + name + "\"")
-        .with_detail(to_->describe_key(index, key, value, context()->io) + " is duplicated.")
+        .with_detail(may_show(io, *job_->to, 0)
+                         ? to_->describe_key(index, key, value, io) + " is duplicated."
+                         : "Duplicate keys exist.")
         .with_table(job_->schema, job_->to->name)
         .with_constraint(name);
   }

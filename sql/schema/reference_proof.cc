@@ -1,5 +1,6 @@
 #include "sql/schema/reference_proof.h"
 
+#include "sql/catalog/privileges.h"
 #include "sql/exec/foreign_keys.h"
 #include "values/types/text_io.h"
 
@@ -151,9 +152,10 @@ Status ReferenceProof::violation(const Reference& r, const std::string& action,
     names += (i > 0 ? ", " : "") + column.name;
     texts += (i > 0 ? ", " : "") + to_text(column.type, r.values[i], io_);
   }
+  const std::string key = may_show(io_, child, 0) ? "Key (" + names + ")=(" + texts + ") " : "Key ";
   return failed_precondition(action + " violates foreign key constraint \"" + c.key->name + "\"",
                              sqlstate::kForeignKeyViolation)
-      .with_detail("Key (" + names + ")=(" + texts + ") " + problem + ".")
+      .with_detail(key + problem + ".")
       .with_table(job_.schema, child.name)
       .with_constraint(c.key->name);
 }

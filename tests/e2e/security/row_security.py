@@ -104,11 +104,15 @@ def backups() -> None:
     gives("SELECT count(*) FROM old.doc", 30)
     ok(admin, "DETACH BACKUP old")
     ok(admin, "CREATE ROLE gone; CREATE POLICY everything ON doc TO gone USING (true)")
+    ok(admin, "CREATE ROLE held; CREATE POLICY little ON doc AS RESTRICTIVE TO held USING (false)")
     ok(admin, "BACKUP INTO 'file://guarded'")
     ok(admin, "DROP TABLE doc CASCADE; DROP ROLE gone; DROP FUNCTION my_tenant")
+    ok(admin, "ALTER ROLE held RENAME TO freed")
+    assert admin("RESTORE TABLE doc FROM 'file://guarded'") == "42704"
+    ok(admin, "ALTER ROLE freed RENAME TO held")
     ok(admin, "RESTORE TABLE doc FROM 'file://guarded'")
     gives(COUNT, 30)
-    gives("SELECT count(*) FROM pg_policy", 1)
+    gives("SELECT count(*) FROM pg_policy", 2)
 
 
 admin, ann = (Session(port) for port in sys.argv[1:])

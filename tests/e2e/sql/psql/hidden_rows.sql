@@ -46,5 +46,17 @@ MERGE INTO mine USING (VALUES (1)) v(id) ON mine.id = v.id WHEN MATCHED THEN DEL
 INSERT INTO mine VALUES (1);
 RESET ROLE;
 SELECT * FROM note ORDER BY id;
+-- Nor does a new constraint, to an owner who is under the policies.
+GRANT CREATE ON SCHEMA public TO clerk;
+SET ROLE clerk;
+CREATE TABLE known (word text PRIMARY KEY);
+CREATE TABLE sealed AS SELECT 'secret' AS word FROM generate_series(1, 2);
+ALTER TABLE sealed ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+CREATE POLICY open ON sealed USING (true);
+CREATE UNIQUE INDEX ON sealed (word);
+ALTER TABLE sealed ADD PRIMARY KEY (word);
+ALTER TABLE sealed ADD EXCLUDE (word WITH =);
+ALTER TABLE sealed ADD FOREIGN KEY (word) REFERENCES known;
+RESET ROLE;
 DROP OWNED BY clerk;
 DROP ROLE clerk;
