@@ -5,6 +5,7 @@ extern "C" {
 }
 
 #include "sql/analyze/access/access_statement.h"
+#include "sql/analyze/access/member_grants.h"
 #include "sql/analyze/options.h"
 #include "sql/analyze/routine/statement.h"
 #include "sql/catalog/language.h"
@@ -389,6 +390,20 @@ class AccessAnalyzer {
     return {};
   }
 
+  Status add_object(const Grantable& what, const Node& n, GrantPrivileges* out) {
+    const Result<Oid> found = object(what, n);
+    const SqlState state = found.status().sqlstate();
+    const bool may_be_member =
+        !found.ok() && out->grant && state != sqlstate::kInsufficientPrivilege &&
+        state != sqlstate::kWrongObjectType && state != sqlstate::kAmbiguousFunction;
+    const auto member = may_be_member ? granted_member(a_, what.kind, n) : std::nullopt;
+    if (!member) return keep(found, &out->objects.emplace_back());
+    if (!member->open_to_all || out->option)
+      notice("no privileges were granted for \"" + member->name + "\"",
+             sqlstate::kPrivilegeNotGranted);
+    return {};
+  }
+
   Status grant(const PgQuery__GrantStmt& s, GrantPrivileges* out) {
     const Grantable* what = grantable(s.objtype);
     if (what == nullptr)
@@ -408,7 +423,7 @@ class AccessAnalyzer {
       else if (what->kind == AclKind::kLanguage)
         out->languages.push_back(string_of(n));
       else
-        RETURN_IF_ERROR(keep(object(*what, *n), &out->objects.emplace_back()));
+        RETURN_IF_ERROR(add_object(*what, *n, out));
     }
     for (const Node* n : Nodes(s.grantees, s.n_grantees)) {
       Oid& grantee = out->grantees.emplace_back();

@@ -1,0 +1,71 @@
+#include "sql/analyze/access/member_grants.h"
+
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include "sql/catalog/extension.h"
+
+namespace quorate::sql {
+namespace {
+
+constexpr std::string_view kStatementViews = "pg_stat_statements";
+
+// Extensions, and how the names of the functions begin that they have only in PostgreSQL.
+constexpr std::pair<std::string_view, std::string_view> kAbsentMembers[] = {
+    {"btree_gin", "gin_"},     {"btree_gist", "gbt"},
+    {"hstore", "ghstore_"},    {"hstore", "gin_"},
+    {"hstore", "hstore_"},     {"pg_trgm", "gin_"},
+    {"pg_trgm", "gtrgm_"},     {"pgcrypto", "armor"},
+    {"pgcrypto", "dearmor"},   {"pgcrypto", "decrypt"},
+    {"pgcrypto", "encrypt"},   {"pgcrypto", "pgp_"},
+    {"unaccent", "unaccent_"}, {kStatementViews, kStatementViews}};
+
+bool finds_extension(const AnalyzeContext& c, std::string_view schema, std::string_view name) {
+  return ExtensionPath{*c.catalog, c.database, c.search_path}.finds(
+      schema, find_extension(name)->first_oid);
+}
+
+std::optional<GrantedMember> granted_function(Analyzer& a, const PgQuery__ObjectWithArgs& o) {
+  const std::string schema = written_schema(o.objname, o.n_objname),
+                    name = string_of(o.objname[o.n_objname - 1]);
+  std::vector<Oid> types;
+  for (const Node* n : std::span(o.objargs, o.n_objargs)) {
+    const Result<Type> type = a.type_name(*n->type_name);
+    types.push_back(type.ok() ? type->oid : oid::kInvalid);
+  }
+  const auto fits = [&](const auto* f) {
+    return o.args_unspecified || std::ranges::equal(f->args, types);
+  };
+  const Visibility members{false, visible_to(a.context(), schema, name).extensions};
+  if (std::ranges::any_of(functions_named(name, members), fits) ||
+      std::ranges::any_of(aggregates_named(name, members), fits))
+    return GrantedMember{name, name != "pg_stat_statements_reset"};
+  for (const auto& [extension, stem] : kAbsentMembers)
+    if (name.starts_with(stem) && finds_extension(a.context(), schema, extension))
+      return GrantedMember{name, false};
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<GrantedMember> granted_member(Analyzer& a, AclKind kind, const Node& object) {
+  if (kind == AclKind::kRoutine) return granted_function(a, *object.object_with_args);
+  if (kind == AclKind::kTable) {
+    const std::string name = object.range_var->relname;
+    if ((name == kStatementViews || name == "pg_stat_statements_info") &&
+        finds_extension(a.context(), text_of(object.range_var->schemaname), kStatementViews))
+      return GrantedMember{name};
+  } else if (kind == AclKind::kType) {
+    const PgQuery__List& parts = *object.list;
+    const std::string name = string_of(parts.items[parts.n_items - 1]);
+    for (const ExtensionType* t : extension_types())
+      if (t->info.name == name &&
+          finds_extension(a.context(), written_schema(parts.items, parts.n_items),
+                          extension_of(t->info.oid)->name))
+        return GrantedMember{name};
+  }
+  return std::nullopt;
+}
+
+}  // namespace quorate::sql
