@@ -153,7 +153,10 @@ std::string Deparser::call(const Expr& e) const {
 }
 
 std::string Deparser::cast(const Expr& e) const {
-  if (!e.is_explicit) return text(*e.args[0]);
+  // Else the text would be read with the extension's operator, which was not on the path.
+  const bool leaves_extension = is_extension_type(stored_as(e.args[0]->type.oid)) &&
+                                (e.type.oid == oid::kText || e.type.oid == oid::kTextArray);
+  if (!e.is_explicit && !leaves_extension) return text(*e.args[0]);
   return "(" + text(*e.args[0]) + ")::" + type_text(e.type);
 }
 

@@ -78,6 +78,12 @@ void CallBrackets::add(const PgQuery__FuncCall& f, const RoutineDescriptor& r) {
   }
 }
 
+void CallBrackets::pass_to(std::string_view function, size_t begin, size_t end) {
+  wrap(begin, end, 0);
+  std::string& before = around_[begin].first;
+  before.insert(before.size() - 1, function);
+}
+
 std::string CallBrackets::around(size_t token, const std::string& text) const {
   const auto found = around_.find(token);
   return found == around_.end() ? text : found->second.first + text + found->second.second;

@@ -27,6 +27,8 @@ class CallBrackets {
   void add(const PgQuery__FuncCall& f, const RoutineDescriptor& r);
   // Puts an operation and its operands in parentheses, or in casts to these types.
   void enclose(const PgQuery__AExpr& e, Oid left_cast = 0, Oid right_cast = 0);
+  // Makes these tokens the arguments of a function, or with no name puts them in parentheses.
+  void pass_to(std::string_view function, size_t begin, size_t end);
   // A token's text with what stands around it.
   std::string around(size_t token, const std::string& text) const;
 

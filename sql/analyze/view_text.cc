@@ -7,6 +7,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/view_calls.h"
+#include "sql/analyze/view_members.h"
 #include "sql/analyze/view_text.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/routine.h"
@@ -352,45 +353,16 @@ class ViewPrinter {
     return find_routine(catalog_, stored_routine(bound->second.text));
   }
 
-  // Empty unless a member of an extension is named there.
-  std::string stored_qualifier_at(int32_t location) const {
-    const auto bound = view_.constants.find(location);
-    return bound != view_.constants.end() && bound->second.type == kExtensionCall
-               ? stored_qualifier(member_named_by(bound->second))
-               : "";
-  }
-
-  void qualify_member(const PgQuery__FuncCall& f) {
-    const std::string qualifier = stored_qualifier_at(f.location);
-    if (qualifier.empty()) return;
-    const size_t at = token_at(f.location);
-    std::string name = with_type_names(qualifier + string_of(f.funcname[f.n_funcname - 1]) + "(");
-    name.pop_back();
-    replace(at, name_end(at), name);
-  }
-
-  // LIKE, IN and their like have no place for a schema.
-  void qualify_member(const PgQuery__AExpr& e) {
-    const std::string qualifier = stored_qualifier_at(e.location);
-    if (qualifier.empty() || e.kind != PG_QUERY__A__EXPR__KIND__AEXPR_OP) return;
-    const size_t at = token_at(e.location);
-    const bool spelled_out = kind(at) == PG_QUERY__TOKEN__OPERATOR;
-    replace(at, 1 + (spelled_out ? closing_parenthesis(tokens_, at + 1) : at),
-            with_type_names(qualified_operator(qualifier, string_of(e.name[e.n_name - 1]))));
-    if (spelled_out != (words_[at].find("OPERATOR(") != std::string::npos)) calls_.enclose(e);
-  }
-
   void keep_call(const ProtobufCMessage* m) {
     if (m->descriptor == &pg_query__func_call__descriptor) {
       const auto& f = *reinterpret_cast<const PgQuery__FuncCall*>(m);
       if (const RoutinePtr r = routine_at(f.location)) calls_.add(f, *r);
-      qualify_member(f);
     } else if (m->descriptor == &pg_query__a__expr__descriptor) {
       const auto& e = *reinterpret_cast<const PgQuery__AExpr*>(m);
       if (const RoutinePtr r = routine_at(e.location))
         calls_.add(e, *r, words_[token_at(e.location)].starts_with("OPERATOR("));
-      qualify_member(e);
     }
+    qualify_member({sql_, tokens_, view_, words_, calls_}, *m);
   }
 
   bool has_renamed(size_t begin, size_t end) const {

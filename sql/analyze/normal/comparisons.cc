@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/normal/printer.h"
+#include "sql/parse/spans.h"
 
 namespace quorate::sql::normal {
 namespace {
@@ -26,19 +27,31 @@ Term applied(Printer& p, const OperatorUse& use, Terms operands) {
                                      p.make.operand(operands[1], shape)))};
 }
 
-// Casts each pair of fields, and gives the operator's name.
+// Casts each pair of fields, and gives the operator's name. Empty if they need different schemas.
 std::string resolve_fields(Printer& p, const OperatorUse& use, Terms& left, Terms& right) {
   insist(left.size() == right.size());
   std::string name;
   for (size_t i = 0; i < left.size(); ++i) {
     Terms pair{std::move(left[i]), std::move(right[i])};
     const std::string own = resolve(p, use, pair).name;
-    insist(i == 0 || own == name);
-    name = own;
+    name = i == 0 || own == name ? own : "";
     left[i] = std::move(pair[0]);
     right[i] = std::move(pair[1]);
   }
   return name;
+}
+
+// (a, b) < (c, d) as a < c OR (a = c AND b < d).
+Term ordered_by_fields(Printer& p, const OperatorUse& use, const Terms& left, const Terms& right) {
+  Term rest = applied(p, use, {left.back(), right.back()});
+  for (size_t i = left.size() - 1; i-- > 0;) {
+    const auto by = [&](std::string name) {
+      return applied(p, {std::move(name), use.location}, {left[i], right[i]});
+    };
+    rest = connected(p, Shape::kOr,
+                     {by(use.name.substr(0, 1)), connected(p, Shape::kAnd, {by("="), rest})});
+  }
+  return rest;
 }
 
 // Two ROW(...) are compared field by field.
@@ -54,6 +67,7 @@ Term compared(Printer& p, const OperatorUse& use, Term left, Term right) {
     return connected(p, use.name == "=" ? Shape::kAnd : Shape::kOr, std::move(each));
   }
   const std::string name = resolve_fields(p, use, left.parts, right.parts);
+  if (name.empty()) return ordered_by_fields(p, use, left.parts, right.parts);
   return {
       Shape::kOpen, kTruth,
       fmt::format("({} {} {})", p.make.row(left.parts).text, name, p.make.row(right.parts).text)};
@@ -146,13 +160,39 @@ Term distinct(Printer& p, const OperatorUse& use, bool negated, const Terms& ope
   return connected(p, negated ? Shape::kNot : Shape::kOr, std::move(so_far));
 }
 
+// Where the fields need operators of different schemas, the comparison moves into a sub-query.
+Term compared_inside(Printer& p, const OperatorUse& use, const Terms& left,
+                     std::string_view quantifier, const Selected& q) {
+  Terms right;
+  for (const Output& o : *q.outputs)
+    right.push_back({Shape::kClosed, o.term.type, fmt::format("pg_compared_{}", right.size() + 1)});
+  const std::string query = fmt::format("( SELECT {} FROM ({}) pg_compared({}))",
+                                        compared(p, use, p.make.row(left), p.make.row(right)).text,
+                                        q.text, listed(right));
+  return {Shape::kOperation, kTruth, fmt::format("(true ={} {})", quantifier, query)};
+}
+
+// An aggregate or a volatile call would mean something else in a sub-query.
+bool calls_function(const Node& n) {
+  bool found = false;
+  visit_messages(&n.base, [&](const ProtobufCMessage* m) {
+    found |= m->descriptor == &pg_query__func_call__descriptor;
+  });
+  return found;
+}
+
 Term compared_with_query(Printer& p, const OperatorUse& use, const Node* tested,
                          std::string_view quantifier, const Node* query) {
   Terms left{expression(p, tested)}, right;
   if (left[0].shape == Shape::kRow) left = Terms(left[0].parts);
   const Selected q = select(p, *query->select_stmt, {.names_matter = false});
   for (const Output& o : *q.outputs) right.push_back({Shape::kClosed, o.term.type, ""});
-  std::string op = resolve_fields(p, use, left, right).append(quantifier);
+  std::string op = resolve_fields(p, use, left, right);
+  if (op.empty()) {
+    insist(!calls_function(*tested));
+    return compared_inside(p, use, left, quantifier, q);
+  }
+  op += quantifier;
   if (op == "= ANY") op = "IN";
   // PostgreSQL leaves these parentheses out even where that changes the meaning.
   const Shape shape = left[0].shape;

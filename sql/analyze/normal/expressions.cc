@@ -28,6 +28,9 @@ Term case_expression(Printer& p, const PgQuery__CaseExpr& c) {
     if (c.arg != nullptr) {
       Terms operands{tested, expression(p, w.expr)};
       resolve(p, {"=", w.location}, operands);
+      // There is no place for the cast that keeps an extension's operator away.
+      insist(!p.route.to_stored || !is_extension_type(base_type(tested.type).oid) ||
+             is_extension_type(operands[0].type.oid));
       text += operands[1].quiet();
     } else {
       text += condition(p, w.expr);

@@ -6,6 +6,7 @@ extern "C" {
 #include "base/work_meter.h"
 #include "sql/analyze/normal/printer.h"
 #include "sql/analyze/normal/sameness.h"
+#include "sql/catalog/extension.h"
 
 namespace quorate::sql::normal {
 namespace {
@@ -25,8 +26,7 @@ std::optional<std::string> if_printable(const std::function<std::string()>& prin
 }
 
 // Whether the reader would make a view of this text that has the same types and uses the same objects.
-bool makes_same_view(const Reader& reader, const std::string& text, const TableDescriptor& view) {
-  AnalyzeContext context = reader.context;
+bool makes_same_view(AnalyzeContext context, const std::string& text, const TableDescriptor& view) {
   Analyzer analyzer(ParsedStatement(), context);
   ViewDefinition again;
   again.sql = text;
@@ -44,6 +44,20 @@ bool makes_same_view(const Reader& reader, const std::string& text, const TableD
   };
   return std::ranges::equal(q->targets, view.columns, same_type) &&
          std::ranges::includes(objects(again), objects(*view.query()));
+}
+
+// NULLIF and its like have no place for a schema, in the written text either.
+AnalyzeContext with_extensions_of(const ViewDefinition& view, AnalyzeContext context) {
+  for (const auto& [location, constant] : view.constants) {
+    const Oid member = member_named_by(constant);
+    const SchemaDescriptor* home =
+        find_operator(member) == nullptr
+            ? nullptr
+            : context.catalog->schema(member_schema(*context.catalog, context.database, member));
+    if (home != nullptr && std::ranges::count(context.search_path, home->name) == 0)
+      context.search_path.push_back(home->name);
+  }
+  return context;
 }
 
 Texts column_names(const TableDescriptor& table) {
@@ -110,7 +124,8 @@ std::optional<std::string> view_query(const Reader& reader, const TableDescripto
     Printer p(reader, {.names = &*view.query()}, false);
     p.enter().shown_names = {"old", "new"};  // as in a rule
     std::string text = p.finish(statement(p, parsed.node(), {.names = &names}).text);
-    insist(makes_same_view(reader, text, view));
+    insist(makes_same_view(reader.context, text, view) ||
+           makes_same_view(with_extensions_of(*view.query(), reader.context), text, view));
     return text;
   });
 }

@@ -24,6 +24,26 @@ std::set<Oid> routines_in(const std::string& sql) {
   return {called.begin(), called.end()};
 }
 
+// The two forms differ in shape, in casts and in the types that IN compares in, but not in these.
+struct Ingredients {
+  explicit Ingredients(const Expr& e) {
+    add_columns_read(e, &columns);
+    walk(e, [&](const Expr& x) {
+      if (x.op != nullptr && x.op->comparison != ComparisonKind::kNone &&
+          !is_extension_type(x.op->left))
+        return;
+      if (x.op != nullptr)
+        operators.insert(std::max(x.op->oid, x.op->negator));
+      else if (x.function != nullptr)
+        functions.insert(x.function->oid);
+    });
+  }
+  bool operator==(const Ingredients&) const = default;
+
+  std::set<uint32_t> columns;
+  std::set<Oid> functions, operators;
+};
+
 bool is_quantified(const Expr& e) {
   return e.kind == ExprKind::kAnyOf || e.kind == ExprKind::kAllOf;
 }
@@ -95,7 +115,8 @@ bool can_replace(const std::string& a, const std::string& b, const CatalogPtr& c
   if (a.size() > kGrowthMax * b.size()) return false;
   const Result<ExprPtr> x = bind_over(a, catalog, subject), y = bind_over(b, catalog, subject);
   if (!x.ok() || !y.ok() || (*x)->type.oid != (*y)->type.oid ||
-      is_immutable(**x) != is_immutable(**y) || routines_in(a) != routines_in(b))
+      is_immutable(**x) != is_immutable(**y) || routines_in(a) != routines_in(b) ||
+      Ingredients(**x) != Ingredients(**y))
     return false;
   const ExprMatcher matcher(0);
   if (subject.use == Subject::Use::kKey) return same_result(**x, **y) && matcher.same(**x, **y);
