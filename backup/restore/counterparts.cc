@@ -1,6 +1,7 @@
 #include "backup/restore/counterparts.h"
 
 #include "backup/restore/renumbered_descriptors.h"
+#include "sql/analyze/normal/sameness.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/routine.h"
@@ -21,6 +22,18 @@ bool same_type(sql::Type saved, sql::Type here, const Renumbering& numbers) {
   return numbers(saved.oid) == here.oid && saved.typmod == here.typmod;
 }
 
+// Release 0.2 spelled expressions otherwise. `row`: what they are written over.
+bool same_expression(const std::string& renumbered, const std::string& here,
+                     const sql::TableDescriptor& row, const sql::CatalogData& present, Oid schema) {
+  if (renumbered == here) return true;
+  const sql::SchemaDescriptor* home = present.schema(schema);
+  if (home == nullptr) return false;
+  const std::vector<std::string> no_path;
+  const sql::CatalogTypeScope types(&present, home->database, no_path);
+  return sql::normal::same_stored(renumbered, here, row,
+                                  sql::CatalogPtr(sql::CatalogPtr(), &present));
+}
+
 bool relation_fits(const sql::TableDescriptor& saved, const sql::TableDescriptor& here,
                    const Renumbering& numbers) {
   const auto same = [&](const sql::ColumnDescriptor& a, const sql::ColumnDescriptor& b) {
@@ -38,7 +51,7 @@ bool relation_fits(const sql::TableDescriptor& saved, const sql::TableDescriptor
 }
 
 bool type_fits(const sql::TypeDescriptor& saved, const sql::TypeDescriptor& here,
-               const Renumbering& numbers) {
+               const sql::CatalogData& present, const Renumbering& numbers) {
   const auto key_and_name = [](const sql::EnumLabel& l) { return std::tie(l.key, l.name); };
   if (sql::is_user_multirange(saved.oid))
     return (numbers(saved.oid & ~sql::kMultirangeBit) | sql::kMultirangeBit) == here.oid;
@@ -49,7 +62,10 @@ bool type_fits(const sql::TypeDescriptor& saved, const sql::TypeDescriptor& here
     if (check.validated) proved.insert(numbers.expression(check.expression_sql));
   return same_type(saved.base, here.base, numbers) && (saved.not_null || !here.not_null) &&
          std::ranges::all_of(here.checks, [&](const sql::CheckDescriptor& check) {
-           return !check.validated || proved.contains(check.expression_sql);
+           return !check.validated || std::ranges::any_of(proved, [&](const std::string& old) {
+             return same_expression(old, check.expression_sql, *sql::domain_row(here.base), present,
+                                    here.parent);
+           });
          });
 }
 
@@ -58,11 +74,12 @@ bool same_body(const sql::RoutineDescriptor& saved, const sql::RoutineDescriptor
 }
 
 bool routine_fits(const sql::RoutineDescriptor& saved, const sql::RoutineDescriptor& here,
-                  const Renumbering& numbers) {
+                  const sql::CatalogData& present, const Renumbering& numbers) {
   const bool immutable = saved.volatility == 'i';
   const auto same = [&](const sql::RoutineParameter& a, const sql::RoutineParameter& b) {
-    const bool has_default =
-        immutable ? numbers.expression(a.default_sql) == b.default_sql : !b.default_sql.empty();
+    const bool has_default = immutable ? same_expression(numbers.expression(a.default_sql),
+                                                         b.default_sql, {}, present, here.parent)
+                                       : !b.default_sql.empty();
     return numbers(a.type) == b.type && a.mode == b.mode && (a.name.empty() || a.name == b.name) &&
            (a.default_sql.empty() || has_default);
   };
@@ -182,7 +199,7 @@ bool fits(const sql::CatalogData& saved, const sql::CatalogData& present, Oid ob
   if (const sql::TablePtr table = saved.table(object))
     return relation_fits(*table, *present.table(here), numbers);
   if (const sql::TypePtr type = sql::type_descriptor(saved, object))
-    return type_fits(*type, *sql::type_descriptor(present, here), numbers);
+    return type_fits(*type, *sql::type_descriptor(present, here), present, numbers);
   if (const auto d = sql::object_as<sql::SearchDescriptor>(saved.object(object))) {
     sql::SearchDescriptor renumbered = *d;
     renumber(numbers, &renumbered);
@@ -190,7 +207,8 @@ bool fits(const sql::CatalogData& saved, const sql::CatalogData& present, Oid ob
            sql::object_as<sql::SearchDescriptor>(present.object(here))->definition;
   }
   const sql::RoutinePtr routine = sql::find_routine(saved, object);
-  return routine == nullptr || routine_fits(*routine, *sql::find_routine(present, here), numbers);
+  return routine == nullptr ||
+         routine_fits(*routine, *sql::find_routine(present, here), present, numbers);
 }
 
 std::map<Oid, Oid> find_counterparts(const sql::CatalogData& saved, const sql::CatalogData& present,
