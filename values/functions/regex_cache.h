@@ -5,10 +5,12 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "base/status.h"
 #include "values/functions/regex_syntax.h"
+#include "values/types/type.h"
 
 namespace quorate::sql {
 
@@ -24,6 +26,9 @@ class RegexCache {
   // 2201B where the pattern is none, 0A000 where it asks for what there isn't. The pointer is good
   // until the next call.
   Result<Regex*> regex(std::string_view pattern, const RegexOptions& options);
+
+  // What to_tsquery() and its like gave, by configuration, syntax and text. The same bound holds.
+  std::map<std::tuple<Oid, int, std::string>, Datum> search_queries;
 
  private:
   struct Entry {

@@ -1,5 +1,6 @@
 // Functions that read a text with a parser, a dictionary or a configuration.
 #include "fmt/format.h"
+#include "values/functions/regex_cache.h"
 #include "values/search/calls.h"
 #include "values/search/headline.h"
 #include "values/search/json_document.h"
@@ -11,13 +12,17 @@ namespace {
 using oid::kJson, oid::kJsonb, oid::kRegconfig, oid::kRegdictionary;
 constexpr Volatility kStable = Volatility::kStable;
 
-// Calls `kFn` with the configuration that the first argument names, or else with the session's.
+// The one that the first argument names, or else the session's.
+Result<Oid> configuration_of_call(EvalContext& context, Args a) {
+  if (a[0].holds_int()) return static_cast<Oid>(a[0].as_int());
+  return current_configuration(context);
+}
+
 template <auto kFn>
 auto with_configuration(EvalContext& context, Args a)
     -> decltype(kFn(context, std::declval<Configuration&>(), a)) {
   const bool named = a[0].holds_int();
-  ASSIGN_OR_RETURN(const Oid oid, named ? Result<Oid>(static_cast<Oid>(a[0].as_int()))
-                                        : current_configuration(context));
+  ASSIGN_OR_RETURN(const Oid oid, configuration_of_call(context, a));
   ASSIGN_OR_RETURN(Configuration configuration, Configuration::open(oid, context.io));
   return kFn(context, configuration, a.subspan(named ? 1 : 0));
 }
@@ -40,8 +45,24 @@ Result<Datum> json_to_vector(EvalContext& context, Configuration& configuration,
 }
 
 template <QuerySyntax kSyntax>
-Result<Datum> text_to_query(EvalContext& context, Configuration& configuration, Args a) {
-  return query_of_text(context, configuration, a[0].as_bytes(), kSyntax);
+Result<Datum> text_to_query(EvalContext& context, Args a) {
+  ASSIGN_OR_RETURN(const Oid oid, configuration_of_call(context, a));
+  const std::string_view text = a.back().as_bytes();
+  // A filter asks the same for each row. Longer texts are not kept, so a cut one is never found.
+  constexpr size_t kKeptBytesMax = 256;
+  auto& kept = context.regexes().search_queries;
+  std::tuple key(oid, static_cast<int>(kSyntax), std::string(text.substr(0, kKeptBytesMax + 1)));
+  if (const auto found = kept.find(key); found != kept.end()) return found->second;
+
+  ASSIGN_OR_RETURN(Configuration configuration, Configuration::open(oid, context.io));
+  ASSIGN_OR_RETURN(Datum query, query_of_text(context, configuration, text, kSyntax));
+  // A user's configuration may change, and an empty query comes with a notice.
+  if (text.size() > kKeptBytesMax || std::ranges::count(builtins(), oid, &Builtin::oid) == 0 ||
+      TsQuery::open(query).empty())
+    return query;
+  if (kept.size() >= RegexCache::kPatternsMax) kept.clear();
+  kept.emplace(std::move(key), query.own());
+  return query;
 }
 
 Result<Datum> text_matches_query(EvalContext& context, Configuration& configuration, Args a) {
@@ -161,14 +182,14 @@ constexpr FunctionInfo kDocumentFunctions[] = {
     configured<json_to_vector>(4210, "to_tsvector", kTsvector, {kJson}),
     configured<json_to_vector>(4211, "to_tsvector", kTsvector, {kRegconfig, kJsonb}),
     configured<json_to_vector>(4212, "to_tsvector", kTsvector, {kRegconfig, kJson}),
-    configured<text_to_query<QuerySyntax::kPhrase>>(5001, "phraseto_tsquery", kTsquery, {kText}),
-    configured<text_to_query<QuerySyntax::kPhrase>>(5006, "phraseto_tsquery", kTsquery, {kRegconfig, kText}),
-    configured<text_to_query<QuerySyntax::kPlain>>(3747, "plainto_tsquery", kTsquery, {kRegconfig, kText}),
-    configured<text_to_query<QuerySyntax::kPlain>>(3751, "plainto_tsquery", kTsquery, {kText}),
-    configured<text_to_query<QuerySyntax::kOperators>>(3746, "to_tsquery", kTsquery, {kRegconfig, kText}),
-    configured<text_to_query<QuerySyntax::kOperators>>(3750, "to_tsquery", kTsquery, {kText}),
-    configured<text_to_query<QuerySyntax::kWeb>>(5007, "websearch_to_tsquery", kTsquery, {kRegconfig, kText}),
-    configured<text_to_query<QuerySyntax::kWeb>>(5009, "websearch_to_tsquery", kTsquery, {kText}),
+    scalar<text_to_query<QuerySyntax::kPhrase>>(5001, "phraseto_tsquery", kTsquery, {kText}, kStable),
+    scalar<text_to_query<QuerySyntax::kPhrase>>(5006, "phraseto_tsquery", kTsquery, {kRegconfig, kText}),
+    scalar<text_to_query<QuerySyntax::kPlain>>(3747, "plainto_tsquery", kTsquery, {kRegconfig, kText}),
+    scalar<text_to_query<QuerySyntax::kPlain>>(3751, "plainto_tsquery", kTsquery, {kText}, kStable),
+    scalar<text_to_query<QuerySyntax::kOperators>>(3746, "to_tsquery", kTsquery, {kRegconfig, kText}),
+    scalar<text_to_query<QuerySyntax::kOperators>>(3750, "to_tsquery", kTsquery, {kText}, kStable),
+    scalar<text_to_query<QuerySyntax::kWeb>>(5007, "websearch_to_tsquery", kTsquery, {kRegconfig, kText}),
+    scalar<text_to_query<QuerySyntax::kWeb>>(5009, "websearch_to_tsquery", kTsquery, {kText}, kStable),
     configured<headline_of<kJsonb>>(4201, "ts_headline", kJsonb, {kRegconfig, kJsonb, kTsquery, kText}),
     configured<headline_of<kJsonb>>(4202, "ts_headline", kJsonb, {kRegconfig, kJsonb, kTsquery}),
     configured<headline_of<kJsonb>>(4203, "ts_headline", kJsonb, {kJsonb, kTsquery, kText}),
