@@ -30,7 +30,7 @@ Result<size_t> argument_column(const TriggerCall& call, size_t argument, Oid typ
                      sqlstate::kUndefinedColumn);
   const Oid has = stored_as(column->type.oid);
   const std::optional<CastPath> cast = find_cast(has, type, CastContext::kImplicit);
-  if (has != type && (!cast || !cast->binary()))
+  if (has != type && (!cast || (!cast->binary() && cast->cast.method != 'b')))
     return invalid_argument(fmt::format("column \"{}\" is not of {} type", name,
                                         type == oid::kText ? "a character" : type_info(type).name),
                             sqlstate::kDatatypeMismatch);

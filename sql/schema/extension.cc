@@ -13,6 +13,9 @@ namespace {
 // The schema that the statement puts the extension in. Its members' names must be free there.
 Result<Oid> extension_home(const CatalogData& data, DdlContext& c, const ChangeExtension& s,
                            const ExtensionInfo& info) {
+  if (s.schema == "pg_catalog")
+    return unimplemented("an extension in pg_catalog")
+        .with_hint("Put it in another schema, and add that to search_path.");
   ASSIGN_OR_RETURN(const SchemaDescriptor* schema,
                    creation_schema(data, c, {"", s.schema, s.names[0], 0}));
   if (schema->temporary_on) return unimplemented("an extension in a temporary schema");
@@ -58,11 +61,12 @@ Status alter_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& s
 Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& s) {
   const std::string& name = s.names[0];
   const ExtensionInfo* info = find_extension(name);
-  if (info == nullptr)
+  if (info == nullptr && name != "quorate")
     return ddl_error(sqlstate::kFeatureNotSupported,
                      fmt::format("extension \"{}\" is not available", name))
         .with_hint("The view pg_available_extensions lists the extensions that can be installed.");
-  if (info->always_installed() || installed_extension(w.data(), c.database, name)) {
+  if (info == nullptr || info->always_installed() ||
+      installed_extension(w.data(), c.database, name)) {
     const std::string message = fmt::format("extension \"{}\" already exists", name);
     if (!s.may_skip) return ddl_error(sqlstate::kDuplicateObject, message);
     notice(&c, message + ", skipping", sqlstate::kDuplicateObject);

@@ -100,7 +100,7 @@ constexpr SettingInfo kSettings[] = {
     boolean("jit", "off"),
     integer("join_collapse_limit", "8", 1, kIntMax),
     fixed(text("lc_collate", "C"), kInternal),
-    fixed(text("lc_ctype", "C"), kInternal),
+    fixed(text("lc_ctype", "C.UTF-8"), kInternal),
     text("lc_messages", "C"),
     only("|C|POSIX|C.*|en_US|en_US.*", text("lc_monetary", "C")),
     only("C|POSIX|C.*|en_*", text("lc_numeric", "C")),

@@ -1,6 +1,7 @@
 #include "sql/system/definitions.h"
 
 #include "sql/analyze/normal/normal_form.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/system/catalog_reader.h"
 #include "sql/system/rows.h"
@@ -8,6 +9,14 @@
 
 namespace quorate::sql::system {
 namespace {
+
+// PostgreSQL has these views only in the schema of their extension. Empty for other relations.
+std::string extension_view_qualifier(const CatalogView& view, const Relation& r) {
+  constexpr std::string_view kExtension = "pg_stat_statements";
+  if (r.schema != kPgCatalog || !r.name.starts_with(kExtension)) return "";
+  return ExtensionPath{view.catalog(), view.database(), view.path()}.qualifier(
+      find_extension(kExtension)->first_oid);
+}
 
 struct DefinitionReader : normal::Reader {
   DefinitionReader(const CatalogView& view, Style style) : names(view) {
@@ -23,6 +32,8 @@ struct DefinitionReader : normal::Reader {
     name_of = [&view](Oid oid, bool qualified) {
       const std::optional<Relation> named = view.relation(oid);
       if (!named) return std::string();
+      if (std::string in = extension_view_qualifier(view, *named); !in.empty())
+        return in += named->name;
       return qualified ? view.qualified_name(*named) : view.display_name(*named);
     };
   }

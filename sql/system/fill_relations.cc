@@ -31,8 +31,8 @@ void fill_database(const Source& s, Rows* out) {
   for (const DatabaseDescriptor* d : s.catalog.databases()) {
     out->add({num(d->oid), text(d->name), num(d->ownership.owner), num(6), letter('c'),
               flag(d->is_template()), flag(d->allow_connections), num(d->connection_limit), num(0),
-              num(0), num(tablespace_of_database(s.catalog, d->oid)), text("C"), text("C"), null(),
-              null(), acl_datum(s.catalog, d->ownership.acl)});
+              num(0), num(tablespace_of_database(s.catalog, d->oid)), text("C"), text("C.UTF-8"),
+              null(), null(), acl_datum(s.catalog, d->ownership.acl)});
   }
 }
 

@@ -347,6 +347,9 @@ constexpr IoFunction kFunctions[] = {
     {5093, "anycompatiblenonarray_out", 2275, {5079}, 'i'},
     {5094, "anycompatiblerange_in", 5080, {2275, 26, 23}, 's'},
     {5095, "anycompatiblerange_out", 2275, {5080}, 's'},
+    {6098, "jsonb_subscript_handler", 2281, {2281}, 'i'},
+    {6179, "array_subscript_handler", 2281, {2281}, 'i'},
+    {6180, "raw_array_subscript_handler", 2281, {2281}, 'i'},
     {13148, "dsnowball_init", 2281, {2281}, 'v'},
     {13149, "dsnowball_lexize", 2281, {2281, 2281, 2281, 2281}, 'v'},
     // Those that pg_language names.

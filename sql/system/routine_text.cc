@@ -2,8 +2,10 @@
 #include <fmt/ranges.h>
 
 #include "sql/analyze/normal/normal_form.h"
+#include "sql/catalog/extension.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/definitions.h"
+#include "sql/system/io_functions.h"
 #include "sql/system/names.h"
 #include "sql/system/routines.h"
 #include "values/functions/quote.h"
@@ -65,10 +67,36 @@ std::string setting_text(const std::string& name, const std::string& value) {
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
+Status no_function_text(std::string_view aggregate) {
+  return invalid_argument(fmt::format("\"{}\" is an aggregate function", aggregate),
+                          sqlstate::kWrongObjectType);
+}
+
+// As pg_proc describes it.
+Result<Datum> builtin_definition(const CatalogView& view, const ProcedureRef& p) {
+  const Oid home = member_schema(view.catalog(), view.database(), p.oid);
+  if (home == 0) return null();
+  if (find_aggregate(p.oid) != nullptr) return no_function_text(p.name);
+  const FunctionInfo* f = find_function(p.oid);
+  const auto is = [&](Volatility v, char letter) {
+    return f != nullptr ? f->volatility == v : find_io_function(p.oid)->volatility == letter;
+  };
+  const std::string name = p.name.find('.') != p.name.npos
+                               ? std::string(p.name)
+                               : fmt::format("{}.{}", quoted_identifier(view.schema_name(home)),
+                                             quoted_identifier(p.name));
+  return text(fmt::format(
+      "CREATE OR REPLACE FUNCTION {}({})\n RETURNS {}{}\n LANGUAGE internal\n"
+      "{} PARALLEL SAFE{}\nAS $function${}$function$\n",
+      name, argument_list(p, ", "), p.returns_set ? "SETOF " : "", format_type(p.result),
+      is(Volatility::kImmutable, 'i') ? " IMMUTABLE"
+      : is(Volatility::kStable, 's')  ? " STABLE"
+                                      : "",
+      f == nullptr || f->strict ? " STRICT" : "", p.name));
+}
+
 Result<Datum> routine_definition(const CatalogView& view, const RoutineDescriptor& r) {
-  if (r.is_aggregate())
-    return invalid_argument("\"" + r.name + "\" is an aggregate function",
-                            sqlstate::kWrongObjectType);
+  if (r.is_aggregate()) return no_function_text(r.name);
   std::string out =
       fmt::format("CREATE OR REPLACE {} {}.{}({})\n", r.is_procedure() ? "PROCEDURE" : "FUNCTION",
                   quoted_identifier(view.schema_name(r.parent)), quoted_identifier(r.name),
@@ -161,8 +189,7 @@ Result<Datum> get_argument_default(const CatalogReader& reader, Args a) {
 }
 
 Result<Datum> get_function_definition(const CatalogReader& reader, Args a) {
-  if (find_procedure(oid_of(a[0])))
-    return unimplemented("pg_get_functiondef() of a built-in function");
+  if (const auto p = find_procedure(oid_of(a[0]))) return builtin_definition(reader.view(), *p);
   const RoutinePtr r = routine_asked_for(reader, a);
   return r ? routine_definition(reader.view(), *r) : null();
 }
