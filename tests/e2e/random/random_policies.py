@@ -37,7 +37,8 @@ def new_policies(table: str) -> None:
         clauses = "" if command == "INSERT" else f" USING ({condition(table)})"
         if command not in ("SELECT", "DELETE") and rng.random() < 0.5:
             clauses += f" WITH CHECK ({condition(table)})"
-        print(f"DROP POLICY IF EXISTS p{n} ON {table}; CREATE POLICY p{n} ON {table} AS {'RESTRICTIVE' if n == 3 else 'PERMISSIVE'} "
+        print(f"DROP POLICY IF EXISTS p{n} ON {table}; CREATE POLICY p{n} ON {table} "
+              f"AS {'RESTRICTIVE' if n == 3 else 'PERMISSIVE'} "
               f"FOR {command} TO {pick(['PUBLIC', 'reader', 'reader', 'postgres'])}{clauses};")
 
 
@@ -47,10 +48,12 @@ def query() -> str:
     return pick([
         f"SELECT id FROM {x} WHERE {curious('x')} ORDER BY id {pick(['', 'DESC LIMIT 3', 'FOR UPDATE'])}",
         f"SELECT {pick(['count(*)', 'max(id)', 'sum(b)'])} FROM {x} WHERE {condition('x')}",
-        f"SELECT count(*), sum(x.id), sum(y.id) FROM {x} {pick(['', 'LEFT', 'RIGHT'])} JOIN {y} ON {link} AND {curious('y')}",
+        f"SELECT count(*), sum(x.id), sum(y.id) FROM {x} {pick(['', 'LEFT', 'RIGHT'])} JOIN {y} "
+        f"ON {link} AND {curious('y')}",
         f"SELECT count(*), sum(x.id), sum(y.id) FROM {x} FULL JOIN {y} ON {link} WHERE {condition('x')}",
         f"SELECT sum(id) FROM {x} WHERE {pick(['', 'NOT'])} EXISTS (SELECT FROM {y} WHERE {link} AND {curious('y')})",
-        f"SELECT id, (SELECT count(*) FROM {y} WHERE {link}) FROM (SELECT * FROM {x}) x WHERE {curious('x')} ORDER BY id"])
+        f"SELECT id, (SELECT count(*) FROM {y} WHERE {link}) FROM (SELECT * FROM {x}) x "
+        f"WHERE {curious('x')} ORDER BY id"])
 
 
 def write(table: str) -> str:
@@ -62,7 +65,8 @@ def write(table: str) -> str:
         f"INSERT INTO {table} VALUES {row} {pick(['', 'RETURNING id', 'ON CONFLICT DO NOTHING'])}",
         f"INSERT INTO keyed VALUES {row} ON CONFLICT (id) DO UPDATE {change}",
         f"MERGE INTO {table} x USING (VALUES {row}) v ON x.id = column1 AND 1 / x.s = 1 "
-        f"WHEN MATCHED THEN {pick(['DELETE', f'UPDATE {change}'])} WHEN NOT MATCHED THEN INSERT VALUES (99, column2, 2, 1)"])
+        f"WHEN MATCHED THEN {pick(['DELETE', f'UPDATE {change}'])} "
+        "WHEN NOT MATCHED THEN INSERT VALUES (99, column2, 2, 1)"])
 
 
 print(r"""\set ON_ERROR_STOP 0
@@ -83,4 +87,5 @@ for i in range(int(sys.argv[2])):
     if i % 10 == 0:
         new_policies(name)
         print(f"SET enable_seqscan = {pick(['on', 'off'])};")
-    print(f"BEGIN; SET LOCAL ROLE reader; {pick([query(), write(name)])}; RESET ROLE; SELECT sum(id * a), sum(b) FROM {name}; ROLLBACK;")
+    print(f"BEGIN; SET LOCAL ROLE reader; {pick([query(), write(name)])}; RESET ROLE; "
+          f"SELECT sum(id * a), sum(b) FROM {name}; ROLLBACK;")

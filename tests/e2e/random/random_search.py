@@ -10,7 +10,8 @@ from collections.abc import Sequence
 
 rng = random.Random(int(sys.argv[1]))
 pick = rng.choice
-FRAGMENTS = [*"aex1 0 ...--__@//:+~&;#<>=!?'\"é٣\u0301\u2003", "ab", "com", ".org", "42", "E5", "://", "..", ":80", "a.bc",
+FRAGMENTS = [*"aex1 0 ...--__@//:+~&;#<>=!?'\"é٣\u0301\u2003",
+             "ab", "com", ".org", "42", "E5", "://", "..", ":80", "a.bc",
              "<b", "</", "/>", "<!--", "-->", "<?x", "<!D", "<script", "</style>", "&#x", "\\a ", "Жук", "1.2"]
 SYNTAX = [*"ab  &|!()':*,-\"\\12AC<>", "<->", "<2>", " or ", "OR", "the", "cats", "x-y", " & "]
 LEXEMES = ["cat", "dog", "fish", "bird", "catalog", "do"]
@@ -42,7 +43,7 @@ def tree(depth: int, words: Sequence[str]) -> str:
         return pick(words)
     if rng.random() < 0.15:
         return "!" + tree(depth - 1, words)
-    joined = f"{tree(depth - 1, words)} {pick(['&', '&', '|', '|', '<->', '<->', '<2>', '<0>'])} {tree(depth - 1, words)}"
+    joined = f"{tree(depth - 1, words)} {pick('& & | | <-> <-> <2> <0>'.split())} {tree(depth - 1, words)}"
     return f"({joined})" if rng.random() < 0.7 else joined
 
 

@@ -42,7 +42,8 @@ def plans() -> None:
 def counts_tell_nothing() -> None:
     for condition in (LISTED, "tenant + 0 = 1"):
         policy(condition)
-        common, absent = (str(ok(ann, f"EXPLAIN (ANALYZE, TIMING off, SUMMARY off) SELECT FROM doc WHERE word = '{word}'")).replace(word, "")
+        explain = "EXPLAIN (ANALYZE, TIMING off, SUMMARY off)"
+        common, absent = (str(ok(ann, f"{explain} SELECT FROM doc WHERE word = '{word}'")).replace(word, "")
                           for word in ("hidden", "absent"))
         assert common == absent, (common, absent)
         # It would fail only if a row came to it.
@@ -55,7 +56,8 @@ def changed_rows() -> None:
         policy(condition)
         for statement, wanted in [("SELECT word FROM doc WHERE id = 1 AND word::int = 1 FOR UPDATE", []),
                                   ("DELETE FROM doc WHERE id = 1", "DELETE 0"),
-                                  ("MERGE INTO doc USING member m ON id = m.tenant WHEN MATCHED THEN DELETE", "MERGE 0")]:
+                                  ("MERGE INTO doc USING member m ON id = m.tenant WHEN MATCHED THEN DELETE",
+                                   "MERGE 0")]:
             ok(admin, "BEGIN; UPDATE doc SET tenant = 0, word = 'hidden' WHERE id = 1")
             ann.send(f"BEGIN ISOLATION LEVEL READ COMMITTED; {statement}")
             assert ann.waits()
@@ -76,14 +78,16 @@ def keys_stay_hidden() -> None:
     ok(admin, "ALTER TABLE doc SPLIT AT VALUES (2777)")
     ok(admin, "BEGIN; SELECT FROM doc WHERE id = 2777 FOR UPDATE")
     for view in ("ranges", "locks"):
-        assert "/2777" in str(ok(admin, f"TABLE quorate.{view}")) and "/2777" not in str(ok(ann, f"TABLE quorate.{view}")), view
+        assert "/2777" in str(ok(admin, f"TABLE quorate.{view}")), view
+        assert "/2777" not in str(ok(ann, f"TABLE quorate.{view}")), view
     ok(admin, "ROLLBACK")
 
 
 def the_past() -> None:
     past = f"{COUNT} AS OF SYSTEM TIME '{before_policies}'"
     ok(admin, "ALTER TABLE doc ADD later int")
-    for condition, wanted in [(OWN, 30), ("tenant = my_tenant() AND id < 200", 2), (LISTED, "42501"), ("later IS NULL", "42501"),
+    for condition, wanted in [(OWN, 30), ("tenant = my_tenant() AND id < 200", 2), (LISTED, "42501"),
+                              ("later IS NULL", "42501"),
                               ("tenant = listed_tenant()", "42501")]:
         policy(condition)
         gives(past, wanted)
