@@ -17,8 +17,8 @@ struct Difference {
 inline constexpr Difference kOrderOfText{
     .what = "Text is ordered by its bytes, as in the locale C.UTF-8: \"Z\" comes before \"a\".",
     .remedy =
-        "Where people read the order, give the column or the ORDER BY a collation, such as "
-        "COLLATE \"en-x-icu\"."};
+        "Where the order matters, in ORDER BY, a check or the bounds of partitions, name a "
+        "collation such as \"en-x-icu\", or choose bounds that suit bytes."};
 std::span<const Difference> known_differences();
 // Gives the names of the current database's objects that have this difference.
 std::string objects_query(const Difference& difference);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstring>
 
 #include "sql/parse/tokens.h"
 #include "values/functions/quote.h"
@@ -20,7 +21,9 @@ bool is_among(std::string_view word, std::initializer_list<std::string_view> wor
 // Rows, blocks and the source's logins are no part of the schema.
 bool belongs_to_schema(const DumpStatement& s) {
   if (s.words.size() < 2) return !s.words.empty() && s.words[0] == "do";
-  if (s.words[0] == "select") return s.text.find("set_config(") != std::string::npos;
+  if (s.words[0] == "select")
+    return s.text.find("set_config(") != std::string::npos ||
+           ::strcasestr(s.text.c_str(), "into") != nullptr;
   if (s.words[0] == "set") return !s.words[1].ends_with("_timeout");
   if (is_among(s.words[1], {"role", "user", "group", "system"}))
     return s.words.size() > 2 && s.words[2] == "mapping";
