@@ -180,7 +180,18 @@ Result<KeyDefinition> DdlAnalyzer::exclusion(const PgQuery__Constraint& c, const
     const PgQuery__List& name = *c.exclusions[i]->list->items[1]->list;
     const std::string& op = index.columns[i].excluded_by = string_of(name.items[name.n_items - 1]);
     // Only a type of an extension has its = in another schema.
-    if (name.n_items > 1 && string_of(name.items[0]) != "pg_catalog" && op != "=")
+    const std::string schema = name.n_items > 1 ? string_of(name.items[name.n_items - 2]) : "";
+    if (schema.empty() || schema == "pg_catalog") continue;
+    const ColumnDescriptor* column =
+        index.columns[i].expression_sql.empty() ? table->column(index.columns[i].name) : nullptr;
+    const ExtensionPath path{*a_.context().catalog, a_.context().database,
+                             a_.context().search_path};
+    const auto is_meant = [&](const OperatorInfo* o) {
+      return path.finds(schema, o->oid) &&
+             (column == nullptr || o->left == stored_as(column->type.oid));
+    };
+    if (op != "=" ||
+        std::ranges::none_of(operators_named(op, Visibility::of_all_extensions()), is_meant))
       return a_.unsupported("a user's operator in an exclusion constraint", c.location);
   }
   KeyDefinition out;

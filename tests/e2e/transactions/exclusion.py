@@ -103,6 +103,7 @@ def reindexdb(*options: str) -> None:
 
 do(c, "CREATE EXTENSION btree_gist", "CREATE TABLE stay (id serial PRIMARY KEY, room int, during int4range, "
    "EXCLUDE USING gist (room WITH =, during WITH &&))")
+assert c("ALTER TABLE stay ADD EXCLUDE (id WITH OPERATOR(public.=))") == "0A000"
 for pair in itertools.product(LEVELS, LEVELS):
     rivals_wait(pair)
     neighbours_pass(pair)

@@ -103,3 +103,4 @@ DECLARE seats CURSOR FOR SELECT n FROM public.seat FOR UPDATE;
 FETCH seats;
 DELETE FROM public.seat WHERE CURRENT OF seats RETURNING *;
 COMMIT;
+ALTER TABLE public.seat ADD EXCLUDE (who WITH OPERATOR(public.=), place WITH OPERATOR(public.=));
