@@ -11,6 +11,7 @@
 #include "sql/schema/dependencies.h"
 #include "sql/schema/names.h"
 #include "sql/schema/partition/partition.h"
+#include "values/types/extended/snapshots.h"
 
 namespace quorate::sql {
 namespace {
@@ -87,7 +88,10 @@ void bind_own_calls(RoutineDescriptor* r) {
 Status apply_routine_change(CatalogWriter& w, DdlContext& c, const CreateRoutine& s) {
   const CatalogData& data = w.data();
   RoutineDescriptor r = s.routine;
-  if (r.is_class() && !c.manager->client().active(Version::kThirdRelease))
+  const bool has_snapshot =
+      is_snapshot_type(r.result) ||
+      std::ranges::any_of(r.parameters, [](const auto& p) { return is_snapshot_type(p.type); });
+  if ((r.is_class() || has_snapshot) && !c.manager->client().active(Version::kThirdRelease))
     return needs_version(Version::kThirdRelease, r.name);
   r.parent = c.database;
   if (!r.is_cast()) {
