@@ -29,6 +29,14 @@ ExprPtr hidden_column(const TableDescriptor& table, uint32_t relation) {
       make_column(relation, static_cast<uint32_t>(table.columns.size()), Type{type, -1}));
 }
 
+// ctid = ANY (ARRAY(SELECT ...))
+bool is_ctid_in_array_of_query(const Expr& e) {
+  return e.kind == ExprKind::kAnyOf && !e.negated && e.op != nullptr &&
+         e.op->comparison == ComparisonKind::kEqual && is_ctid(*e.args[0]) &&
+         e.args[1]->kind == ExprKind::kArraySubquery &&
+         e.args[1]->subquery->targets[0].expr->type.oid == oid::kTid;
+}
+
 }  // namespace
 
 std::vector<ExprPtr> key_columns(const TableDescriptor& table, uint32_t relation) {
@@ -114,6 +122,18 @@ Result<ExprPtr> Analyzer::with_ctid_search(Result<ExprPtr> comparison) {
   if (!comparison.ok() || new_view_ != nullptr || !open_views_.empty() ||
       (scope_ != nullptr && scope_->place != Place::kWhere && scope_->place != Place::kJoin))
     return comparison;
+  // An array would be searched for each row. IN is a join.
+  if (Expr& e = **comparison;
+      is_ctid_in_array_of_query(e) && scope_ != nullptr && scope_->query != nullptr) {
+    const bool writes = scope_->query->command != Command::kSelect;
+    // In a sub-query, IN might read its rows more often.
+    if (writes || scope_->parent == nullptr) {
+      std::unique_ptr<Query> q = std::move(e.args[1]->subquery);
+      e.args.pop_back();
+      const auto guard = comparing_keys(&stored_, compare_keys_for_ctid(&e.args, q.get(), writes));
+      return in_subquery(std::move(e.args), std::move(q), e.location);
+    }
+  }
   return search_by_ctid(std::move(*comparison), [this](ExprPtr column, ExprPtr value) {
     const auto guard = comparing_keys(&stored_);
     return operation("=", std::move(column), std::move(value), -1);

@@ -38,6 +38,8 @@ place=$(at "$ours" "SELECT ctid FROM t5 WHERE n = 8")
 for condition in "= '$place'::varchar" "= ANY (ARRAY['$place'])" "IN (SELECT '$place'::text)" "|| 'x' LIKE '${place}x' AND length(ctid) > 0"; do
   gives "$ours" "SELECT n FROM t5 WHERE ctid $condition" 8
 done
+gives "$ours" "SELECT n FROM t5 WHERE ctid > '' AND n = 8" 8
+[[ $(at "$ours" "EXPLAIN DELETE FROM t5 WHERE ctid = ANY (ARRAY(SELECT ctid FROM t5 LIMIT 2))") != *ANY* ]] || fail "an array is searched for each row"
 gives "$ours" "DELETE FROM t5 WHERE ctid = '${place%%)*})'" "ERROR:  55000"
 for t in t1 t4 t5; do
   [[ $(at "$ours" "EXPLAIN DELETE FROM $t WHERE ctid = '$place'") = *"Index Cond"* ]] || fail "$t is read whole"
