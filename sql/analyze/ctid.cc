@@ -97,13 +97,15 @@ bool compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q, bool keeps_ctid
   const auto type = [](const ExprPtr& e) { return e->type; };
   const Expr& right = *q->targets[0].expr;
   if (!std::ranges::equal(left->front()->args, right.args, {}, type, type)) return false;
+  keeps_ctid &= q->locks.empty();  // otherwise the sub-query tests the changed row
   ExprPtr ctid = clone(*left->front());
   *left = std::exchange(left->front()->args, {});
   if (keeps_ctid) left->push_back(std::move(ctid));
   q->targets[0].hidden = !keeps_ctid;
   const auto added = static_cast<uint32_t>(right.args.size());
   for (uint32_t i = added; i-- > 0;)
-    q->targets.insert(q->targets.begin(), Target{clone(*right.args[i]), "ctid"});
+    q->targets.insert(q->targets.begin(), Target{clone(*right.args[i]),
+                                                 std::string(keeps_ctid ? kKeyForCtid : "ctid")});
   for (SortItem& item : q->order_by) item.target += added;
   for (uint32_t& target : q->distinct_on) target += added;
   return true;

@@ -13,6 +13,8 @@ bool is_ctid(const Expr& e);
 // For ctid IN (SELECT ctid ...); leaves others alone, and returns false. A write keeps the ctids
 // behind the keys, because they tell the planner what to do with a row that has changed.
 bool compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q, bool keeps_ctid);
+// The name of those keys in the sub-query of a write.
+inline constexpr std::string_view kKeyForCtid = "quorate.ctid";
 
 // A key's = does not depend on the search path, so it is looked up as in a stored expression.
 // Sets that flag of the analyzer for as long as the result lives.

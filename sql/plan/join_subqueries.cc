@@ -1,4 +1,5 @@
 // Sub-queries in conditions and expressions as joins: see rewrite.h.
+#include "sql/analyze/ctid.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/catalog/gin.h"
 #include "sql/plan/access_path.h"
@@ -357,7 +358,9 @@ bool is_point(Query& q) {
 // the statement reads no others. As a condition it equals id = ANY (ARRAY(SELECT ...)).
 void name_rows(const Query& q, ExprPtr& condition) {
   Expr& e = *condition;
-  if (e.kind != ExprKind::kInSubquery || e.negated || e.args.size() != 1 ||
+  if (e.kind != ExprKind::kInSubquery) return;
+  const bool by_ctid = e.args.size() == 2 && e.subquery->targets[0].name == kKeyForCtid;
+  if (e.negated || (e.args.size() != 1 && !by_ctid) ||
       (!e.subquery->limit && e.subquery->locks.empty()))
     return;
   const Expr& id = *e.args[0];
@@ -378,6 +381,7 @@ void name_rows(const Query& q, ExprPtr& condition) {
     closed = closed && (x.kind != ExprKind::kColumn || x.levels_up <= depth);
   });
   if (!names || !closed) return;
+  if (by_ctid) e.subquery->targets[1].hidden = true;
   auto list = std::make_unique<Expr>();
   list->kind = ExprKind::kArraySubquery;
   list->type = Type{array, -1};

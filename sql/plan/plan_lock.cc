@@ -85,7 +85,8 @@ bool reads_rows(const Expr& e) {
          std::ranges::any_of(e.args, [](const ExprPtr& arg) { return arg && reads_rows(*arg); });
 }
 
-// Whether the condition asks that the target's ctid is one that the statement has read elsewhere.
+}  // namespace
+
 bool chooses_by_ctid(const Expr& e, const std::vector<uint32_t>& target) {
   const auto chooses = [&](const ExprPtr& arg) { return chooses_by_ctid(*arg, target); };
   const auto is_own = [&](const ExprPtr& arg) {
@@ -96,13 +97,14 @@ bool chooses_by_ctid(const Expr& e, const std::vector<uint32_t>& target) {
   };
   if (e.kind == ExprKind::kAnd) return std::ranges::any_of(e.args, chooses);
   if (e.negated) return false;
+  if (e.kind == ExprKind::kAnyOf && e.args[1]->kind == ExprKind::kArraySubquery &&
+      e.args[1]->subquery->targets[0].name == kKeyForCtid)
+    return uses_any_of(*e.args[0], target);
   if (e.kind == ExprKind::kInSubquery) return std::ranges::any_of(e.args, is_own);
   return (e.kind == ExprKind::kCall || e.kind == ExprKind::kAnyOf) && e.op != nullptr &&
          e.op->comparison == ComparisonKind::kEqual && std::ranges::any_of(e.args, is_own) &&
          std::ranges::any_of(e.args, is_read);
 }
-
-}  // namespace
 
 std::vector<uint32_t> unique_key_columns(const TableDescriptor& table) {
   std::vector<uint32_t> out;

@@ -434,7 +434,8 @@ Result<PlanPtr> QueryPlanner::plan_update_delete() {
   // at again.
   const range::LockMode mode =
       keeps_keys(query_) ? range::LockMode::kNoKeyExclusive : range::LockMode::kExclusive;
-  if (!lock_in_lookups(p.node.get(), mode, range::WaitPolicy::kBlock)) {
+  if ((query_.where && chooses_by_ctid(*query_.where, {query_.target})) ||
+      !lock_in_lookups(p.node.get(), mode, range::WaitPolicy::kBlock)) {
     const std::vector<RowLock> locks{{mode, range::WaitPolicy::kBlock, {query_.target}}};
     RETURN_IF_ERROR(add_lock_rows(locks, &p));
     p.node->with_version = true;

@@ -310,6 +310,8 @@ std::vector<PlanNode*> scans_of(PlanNode* node);
 bool lock_in_lookups(PlanNode* node, range::LockMode mode, range::WaitPolicy wait);
 // Of the table's row: the columns that a foreign key could refer to, and those of the primary key.
 std::vector<uint32_t> unique_key_columns(const TableDescriptor& table);
+// Whether the condition asks that the target's ctid is one that the statement has read elsewhere.
+bool chooses_by_ctid(const Expr& e, const std::vector<uint32_t>& target);
 // The slot itself, as an expression.
 Result<CompiledExpr> slot_expr(uint32_t slot, Type type);
 PlanPtr make_node(NodeKind kind, std::vector<PlanPtr> children = {});

@@ -39,7 +39,10 @@ for condition in "= '$place'::varchar" "= ANY (ARRAY['$place'])" "IN (SELECT '$p
   gives "$ours" "SELECT n FROM t5 WHERE ctid $condition" 8
 done
 gives "$ours" "SELECT n FROM t5 WHERE ctid > '' AND n = 8" 8
-[[ $(at "$ours" "EXPLAIN DELETE FROM t5 WHERE ctid = ANY (ARRAY(SELECT ctid FROM t5 LIMIT 2))") != *ANY* ]] || fail "an array is searched for each row"
+for batch in "= ANY (ARRAY(SELECT ctid FROM jobs LIMIT 2))" "IN (SELECT ctid FROM jobs LIMIT 2)"; do
+  [[ $(at "$ours" "CREATE TEMP TABLE jobs (id int PRIMARY KEY); EXPLAIN DELETE FROM jobs WHERE ctid $batch") = *"Index Cond"* ]] ||
+    fail "ctid $batch reads the table"
+done
 gives "$ours" "DELETE FROM t5 WHERE ctid = '${place%%)*})'" "ERROR:  55000"
 for t in t1 t4 t5; do
   [[ $(at "$ours" "EXPLAIN DELETE FROM $t WHERE ctid = '$place'") = *"Index Cond"* ]] || fail "$t is read whole"
