@@ -1,5 +1,6 @@
 // ALTER COLUMN: its type and its identity.
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/extension.h"
 #include "sql/schema/changes.h"
 
 namespace quorate::sql {
@@ -34,6 +35,24 @@ bool uses_column(CatalogWriter& w, const TablePtr& t, const IndexDescriptor& ind
          std::ranges::any_of(index.columns, [&](const IndexColumn& key) {
            return key.column == id || reads(key.expression_sql);
          });
+}
+
+// Where an extension's operator or function does not take a column's new type, its name is looked up again.
+void resolve_members_again(CatalogWriter& w, const DdlContext& c, TableDescriptor* t) {
+  const auto shape = std::make_shared<const TableDescriptor>(*t);
+  std::vector<std::string*> texts;
+  for (CheckDescriptor& check : t->checks) texts.push_back(&check.expression_sql);
+  for (IndexDescriptor& index : t->indexes) {
+    texts.push_back(&index.predicate_sql);
+    for (IndexColumn& key : index.columns) texts.push_back(&key.expression_sql);
+  }
+  const ExtensionPath path{w.data(), c.database, c.search_path};
+  for (std::string* sql : texts) {
+    if (members_called(*sql).empty() || bind_stored(*sql, shape, w.snapshot()).ok()) continue;
+    // Another column of the same statement may still be to change.
+    if (const auto e = bind_stored(path.shown(*sql), shape, w.snapshot()); e.ok())
+      *sql = stored_text(**e, *t);
+  }
 }
 
 Status check_identity_type(Oid type) {
@@ -90,6 +109,7 @@ Result<CompiledExpr> set_column_type(CatalogWriter& w, DdlContext& c, const Tabl
   column.hints.storage = 0;
   column.collation = s.collation;
   if (stays) return CompiledExpr();
+  resolve_members_again(w, c, t);
   column.missing_sql.clear();
   return compile_over_row(*e);
 }
