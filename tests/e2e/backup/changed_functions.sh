@@ -37,4 +37,22 @@ refused 1 "RESTORE TABLE by_bound $from" 55000 'function "unmarked"'
 define 1
 works "RESTORE TABLE parted, by_quoted, by_wrapper, by_bound $from"
 [[ $out != *'NOTICE:  function'* ]] || fail "a needless notice: $out"
+
+# Another spelling is no change. The first is that of release 0.2.
+# spell CONSTANT
+spell() {
+  works "DROP DOMAIN IF EXISTS amount CASCADE; DROP TABLE IF EXISTS spelled; DROP TYPE IF EXISTS mood CASCADE;
+    CREATE DOMAIN amount AS bigint CHECK (VALUE > $1);
+    CREATE OR REPLACE FUNCTION plus(a bigint, b bigint DEFAULT $1) RETURNS bigint IMMUTABLE RETURN a + b"
+}
+spell "'0'::bigint"
+works "CREATE TABLE spelled (a amount CHECK (plus(a) > 0)); CREATE TYPE mood AS ENUM ('calm');
+  CREATE DOMAIN named AS text CHECK (VALUE::mood = 'calm' AND step(1) > 0)"
+works "BACKUP INTO 'file://spelled'"
+# The saved check of this domain names a type that will be gone.
+works "DROP DOMAIN named; CREATE DOMAIN named AS text CHECK (VALUE <> '')"
+spell 1::bigint
+refused 1 "RESTORE TABLE spelled FROM 'file://spelled'" 42723 plus
+spell 0::bigint
+works "RESTORE TABLE spelled FROM 'file://spelled'"
 echo "changed functions: passed"

@@ -83,6 +83,12 @@ class Comparison:
             self.same(f"the rows of {query}\nas {text}", expected, rows(text))
         return bool(texts)
 
+    def stored(self, e: str) -> None:
+        """A check is stored in its normal form, which must give the value of what was written."""
+        answer = tried(self.quorate, f"ALTER TABLE typed ADD value text; UPDATE typed SET value = ({e})::text;"
+                       f"ALTER TABLE typed ADD CHECK (({e})::text IS NOT DISTINCT FROM value); SELECT 1")
+        self.same(f"a stored {e} has another value", False, isinstance(answer, Failure) and answer.state == "23514")
+
 
 class Expressions:
     """Each may use earlier ones, and the columns of the table `typed`."""
@@ -119,6 +125,7 @@ def compare_expressions(both: Comparison, rng: random.Random, count: int) -> Non
         if not both.view(f"SELECT {e} AS e FROM typed"):
             continue
         checked = both.definition(f"ALTER TABLE typed ADD CONSTRAINT c CHECK (({e}) IS NOT NULL) NOT VALID", CHECK)
+        both.stored(e)
         if "of_" not in e:
             both.definition(f"CREATE TABLE d (x text DEFAULT ({e}))", DEFAULT)
         answer = both.postgres.answer(f"SELECT {e} FROM typed")
