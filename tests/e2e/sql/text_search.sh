@@ -13,6 +13,7 @@ for definition in "CREATE VIEW v AS SELECT body @@ 'x' FROM page" "CREATE DOMAIN
 done
 for definition in "CREATE TABLE t AS SELECT to_tsvector('x')" "CREATE TEXT SEARCH CONFIGURATION c (COPY = simple)" \
   "CREATE INDEX ON page USING hash (body)" "CREATE INDEX CONCURRENTLY ON page USING brin (id)" \
+  "CREATE FUNCTION f(pg_snapshot) RETURNS int LANGUAGE sql AS 'SELECT 1'" \
   "CREATE TRIGGER t BEFORE INSERT ON page EXECUTE FUNCTION tsvector_update_trigger()"; do
   refused 1 "$definition" 55000 "needs cluster version 4"
 done
