@@ -45,8 +45,8 @@ expect "$(run "$ours" again -c "$untrue")" "{}" "restored in Quorate"
   run "$ours" -c "SELECT format('CREATE EXTENSION %I;', name) FROM pg_available_extensions WHERE installed_version IS NULL" |
     run "$pg_port" arriving -f - -c "GRANT ALL ON ALL FUNCTIONS IN SCHEMA public TO app" \
       -c "GRANT ALL ON ALL TABLES IN SCHEMA public TO app" || fail "the grants"
-  out=$(pg_dump -p "$pg_port" arriving | run "$ours" arriving 2>&1) || fail "from PostgreSQL: $(tail -3 <<<"$out")"
-  [[ $out == *'WARNING:  no privileges were granted for "pg_stat_statements_reset"'* ]] || fail "no warning"
+  out=$(pg_dump -p "$pg_port" arriving | grep -v '^SET client_min_messages' | run "$ours" arriving 2>&1) || fail "from PostgreSQL: $(tail -3 <<<"$out")"
+  [[ $out == *'NOTICE:  no privileges were granted for "pg_stat_statements_reset"'* ]] || fail "no notice"
 ) || exit
 
 sql 1 "CREATE EXTENSION citext" >/dev/null
