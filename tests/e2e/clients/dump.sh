@@ -23,7 +23,7 @@ same() {
 }
 
 for port in "$pg_port" "$ours"; do
-  for database in original script archive; do createdb -p "$port" "$database" || fail "createdb"; done
+  for database in original script archive; do createdb -p "$port" -T template0 --lc-ctype C.UTF-8 "$database" || fail "createdb"; done
   load "$port" original <dump.sql || fail "dump.sql at port $port"
 done
 same "$ours" original
