@@ -119,6 +119,8 @@ class BoundConditions {
     Terms arms;
     for (const auto& [start, terms] : ranges)
       arms.push_back(joined(terms.empty() ? not_null({}) : terms, " AND "));
+    // The grammar would make one list of (a OR b) OR c. The cast is not shown.
+    if (arms.size() > 1) arms[0] = fmt::format("({})::boolean", arms[0]);
     return {fmt::format(
         "(NOT {})",
         joined(arms.empty() ? of_list(values) : not_null({joined(arms, " OR ")}), " AND "))};

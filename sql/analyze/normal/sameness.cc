@@ -111,8 +111,8 @@ bool can_replace(const std::string& a, const std::string& b, const CatalogPtr& c
                  const Subject& subject) {
   if (a == b) return true;
   // The normal form may repeat the operand of an IN.
-  constexpr size_t kGrowthMax = 16;
-  if (a.size() > kGrowthMax * b.size()) return false;
+  constexpr size_t kGrowthMax = 16, kAlwaysShortBytes = 256;
+  if (a.size() > std::max(kGrowthMax * b.size(), kAlwaysShortBytes)) return false;
   const Result<ExprPtr> x = bind_over(a, catalog, subject), y = bind_over(b, catalog, subject);
   if (!x.ok() || !y.ok() || (*x)->type.oid != (*y)->type.oid ||
       is_immutable(**x) != is_immutable(**y) || routines_in(a) != routines_in(b) ||
