@@ -1,5 +1,5 @@
 // The system column xmin: a number that the writing transaction puts behind a row's columns
-// (docs/decisions/0058-xmin.md; safety: row-version).
+// (docs/decisions/0052-xmin.md; safety: row-version).
 #pragma once
 
 #include "base/bytes.h"

@@ -1,4 +1,4 @@
-// The type tid, which also holds the key of a row (docs/decisions/0059-ctid.md).
+// The type tid, which also holds the key of a row (docs/decisions/0053-ctid.md).
 //
 //   plain   6 bytes, big-endian: block and offset. The integer keys 1 to 2^45 have such a tid
 //   long    6 bytes that sort it before or behind those keys, then the key (key_encoding.h)
