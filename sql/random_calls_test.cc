@@ -18,11 +18,11 @@ uint64_t wanted() {
   return text == nullptr ? 20'000 : std::strtoull(text, nullptr, 10);
 }
 
-TEST(RandomCalls, an_argument_without_a_cast_is_refused) {
+TEST(RandomCalls, a_vector_is_cast_like_an_array) {
   SessionNode node;
   ClientSession session(node);
-  EXPECT_EQ(session.run("SELECT '1'::int2vector || 1::float8").status.sqlstate(),
-            sqlstate::kFeatureNotSupported);
+  EXPECT_EQ(session.run("SELECT '1'::int2vector || 1::float8").rows,
+            std::vector<std::string>{"[0:1]={1,1}"});
 }
 
 TEST(RandomCalls, meet_no_defect) {
