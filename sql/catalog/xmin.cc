@@ -10,7 +10,7 @@ namespace {
 BytesView behind_columns(BytesView value) {
   range::RowView view;
   if (!view.parse(value)) return {};
-  BytesView last(view.data, 0);
+  BytesView last(view.data, view.data);
   if (view.count > 0 && !view.bytes(static_cast<uint32_t>(view.count - 1), &last)) return {};
   return value.substr(static_cast<size_t>(last.data() - value.data()) + last.size());
 }

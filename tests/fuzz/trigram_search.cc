@@ -34,7 +34,7 @@ FUZZ_TARGET(trigram_search) {
     CHECK(query.ok());
     if (finds(*query, terms)) continue;
     const OperatorInfo* op = find_operator(name, oid::kText, oid::kText);
-    const Result<Datum> matches = find_function(op->function)->fn(context, args);
+    const Result<Datum> matches = find_function(op->function)->fn(context, std::span(args));
     CHECK(!matches.ok() || !matches->as_bool());
   }
   const Trigrams sought = trigrams_of(pattern);
