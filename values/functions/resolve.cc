@@ -416,6 +416,11 @@ Result<ResolvedFunction> resolve_function(std::string_view name, std::span<const
                                           bool variadic_call, Visibility visible) {
   std::vector<Candidate> list;
   for (const FunctionInfo* f : functions_named(name, visible)) {
+    // A built-in function comes first, and hides an extension's with the same arguments.
+    const auto hides = [f](const Candidate& c) {
+      return std::ranges::equal(static_cast<const FunctionInfo*>(c.row)->args, f->args);
+    };
+    if (!Visibility().sees(f->oid) && std::ranges::any_of(list, hides)) continue;
     if (std::optional<Candidate> c = lay_out(*f, args.size(), variadic_call))
       list.push_back(std::move(*c));
   }
