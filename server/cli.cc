@@ -17,6 +17,7 @@
 #include "runtime/real/signals.h"
 #include "runtime/real/tls.h"
 #include "server/admin_client.h"
+#include "server/assess/assess.h"
 #include "server/auth_files.h"
 #include "server/cert_command.h"
 #include "server/client/commands.h"
@@ -82,6 +83,7 @@ struct StartFlags {
   std::string log_format = "text", trace_file;
   ObjectStorageFlags storage;
   RestoreFlags restore;
+  sql::SettingValues settings;
   bool audit = false;
   bool witness = false;
   bool single = false, insecure = false;
@@ -177,6 +179,7 @@ int start(const StartFlags& flags) {
   options.storage = flags.storage;
   options.node.sql_listen = flags.sql;
   options.node.http_listen = flags.http;
+  options.node.settings = flags.settings;
   options.node.insecure = flags.insecure;
   options.node.space.memory = flags.sql_memory;
   large_values::set_limit(flags.sql_memory + runtime::machine_memory() / 4);
@@ -314,6 +317,24 @@ void add_cpu_limit(CLI::App& command, double& cores) {
       ->check([](const std::string& text) {
         return std::isnan(std::strtod(text.c_str(), nullptr)) ? "must be a number" : "";
       });
+}
+
+void add_default_isolation(CLI::App& command, sql::SettingValues& settings) {
+  const auto store = [&settings](std::string level) {
+    std::ranges::replace(level, '-', ' ');
+    settings["default_transaction_isolation"] = std::move(level);
+  };
+  const auto with_dashes = [](std::string level) {
+    std::ranges::replace_if(level, [](char c) { return c == ' ' || c == '_'; }, '-');
+    return level;
+  };
+  command
+      .add_option_function<std::string>(
+          "--default-isolation", store,
+          "level of transactions that name none, unless ALTER SYSTEM sets one")
+      ->transform(CLI::IsMember({"serializable", "repeatable-read", "read-committed"},
+                                CLI::ignore_case, with_dashes))
+      ->default_str("serializable");
 }
 
 void add_storage_flags(CLI::App* start, ObjectStorageFlags& flags) {
@@ -496,6 +517,22 @@ CLI::App* add_inspect_command(CLI::App& app, InspectFlags& flags) {
   return sub->require_option();
 }
 
+CLI::App* add_assess_command(CLI::App& app, std::string& source) {
+  CLI::App* sub = app.add_subcommand(
+      "assess", "tell what in a PostgreSQL schema is refused or behaves differently");
+  sub->add_option(
+         "source", source,
+         "URL of a database, or a dump in any format; - for standard input. It is only read")
+      ->required();
+  return sub->footer("Exit status: 0 if nothing is refused, 3 if something is, 1 after a failure.");
+}
+
+int run_assess(const std::string& source) {
+  const Result<size_t> refusals = assess(source);
+  if (!refusals.ok()) return fail(refusals.status());
+  return *refusals == 0 ? 0 : kExitRefused;
+}
+
 Result<std::string> inspection(const InspectFlags& flags) {
   if (flags.list) return list_contract();
   if (flags.type.empty()) return inspect_directory(flags.data);
@@ -569,6 +606,7 @@ int run_command_line(int argc, char** argv) {
                    "file with the password of postgres, used until ALTER ROLE sets one")
       ->needs(hba);
   add_restore_flags(start_command, flags.restore);
+  add_default_isolation(*start_command, flags.settings);
   start_command->add_flag("--audit", flags.audit, "log logins, DDL and changes of roles");
   start_command->add_flag("--insecure", flags.insecure,
                           "listen beyond loopback without --hba and --certs");
@@ -623,6 +661,7 @@ int run_command_line(int argc, char** argv) {
   init_command->add_option("--rpc", target, "RPC address of any node")->required()->check(address);
 
   ClientCommands client_commands(app, address);
+  CLI::App* assess_command = add_assess_command(app, target);
 
   DemoFlags demo_flags;
   CLI::App* demo_command = app.add_subcommand("demo", "run a cluster in one process and open psql");
@@ -646,6 +685,7 @@ int run_command_line(int argc, char** argv) {
                    "us, asia, us-west, au")
       ->delimiter(',')
       ->allow_extra_args(false);
+  add_default_isolation(*demo_command, demo_flags.settings);
   add_cpu_limit(*demo_command, demo_flags.cpu_limit);
   std::vector<std::string> demo_words;
   demo_command->add_option("command", demo_words, "for a running demo; see below");
@@ -675,6 +715,7 @@ int run_command_line(int argc, char** argv) {
   }
   if (start_command->parsed()) return start(flags);
   if (admin_flags.command) return administer(admin_flags, flags.certs);
+  if (assess_command->parsed()) return run_assess(target);
   if (inspect_command->parsed()) return inspect(inspect_flags);
   if (cert_command->parsed()) {
     const Status made = run_cert_command(cert_request);

@@ -3,9 +3,11 @@
 #include <numeric>
 
 #include "range/keys.h"
+#include "sql/catalog/extent_index.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/stored_names.h"
+#include "sql/catalog/text_search.h"
 #include "values/functions/quote.h"
 #include "values/types/key_encoding.h"
 
@@ -38,16 +40,32 @@ bool has_word(std::string_view text, std::string_view word) {
   return false;
 }
 
+// Built-in configurations and dictionaries keep their numbers.
+bool numbers_may_change(const sql::CatalogSnapshot& saved, sql::Oid type) {
+  const auto is_of_search = [](const auto& o) {
+    return o.second->kind() == sql::ObjectKind::kTextSearch;
+  };
+  return numbers_held(saved, type).objects &&
+         (!sql::is_search_type(type) || std::ranges::any_of(saved.objects(), is_of_search));
+}
+
+// Whether the constant is the configuration of to_tsvector() or its like, which ignore its number.
+bool configures_call(std::string_view expression, const sql::StoredName& name) {
+  const std::string_view before = expression.substr(0, name.literal);
+  return name.type == sql::oid::kRegconfig &&
+         (before.ends_with("to_tsvector(") || before.ends_with("to_tsquery("));
+}
+
 }  // namespace
 
 bool may_read_object_numbers(const sql::CatalogSnapshot& saved, const sql::TableDescriptor& table,
                              std::string_view expression) {
   if (expression.empty()) return false;
   for (const sql::StoredName& name : sql::scan_stored_names(expression))
-    if (numbers_held(saved, name.type).objects) return true;
+    if (numbers_may_change(saved, name.type) && !configures_call(expression, name)) return true;
   const bool whole_row = expression.find(".*") != expression.npos;
   return std::ranges::any_of(table.columns, [&](const sql::ColumnDescriptor& column) {
-    return !column.dropped && numbers_held(saved, column.type.oid).objects &&
+    return !column.dropped && numbers_may_change(saved, column.type.oid) &&
            (whole_row || has_word(expression, sql::quoted_identifier(column.name)));
   });
 }
@@ -153,8 +171,15 @@ Status RenumberedRows::translate_entry(size_t index, BytesView key, BytesView va
   return codec_->encode_index(index, row, &out->key, &out->value);
 }
 
-Status RenumberedRows::translate_term(size_t index, BytesView key, Entry* out) const {
-  *out = {Bytes(key.substr(0, sql::gin_prefix(*table_, index, 0).size())), Bytes(sql::kGinValue)};
+// Of an entry in which only the primary key at its end can change.
+Status RenumberedRows::translate_term(size_t index, BytesView key, BytesView value,
+                                      Entry* out) const {
+  size_t kept = sql::gin_prefix(*table_, index, 0).size();
+  if (const sql::IndexDescriptor& d = table_->indexes[index]; sql::has_extents(d)) {
+    ASSIGN_OR_RETURN(const BytesView tail, sql::ExtentIndex(*table_, d).primary_columns(key));
+    kept = key.size() - tail.size();
+  }
+  *out = {Bytes(key.substr(0, kept)), Bytes(value)};
   std::vector<Datum> row(codec_->row_width());
   RETURN_IF_ERROR(decode_row_key(key.substr(out->key.size()), &row));
   renumber_columns(&row);
@@ -177,10 +202,10 @@ Result<std::vector<RenumberedRows::Entry>> RenumberedRows::translate(BytesView k
   std::vector<Entry> out;
   if (index == 0) {
     RETURN_IF_ERROR(translate_row(key, value, &out));
-  } else if (!sql::is_gin(*found)) {
+  } else if (sql::is_btree(*found)) {
     RETURN_IF_ERROR(translate_entry(index, key, value, &out.emplace_back()));
   } else if (std::ranges::count(derived_, index) == 0) {
-    RETURN_IF_ERROR(translate_term(index, key, &out.emplace_back()));
+    RETURN_IF_ERROR(translate_term(index, key, value, &out.emplace_back()));
   }
   return out;
 }

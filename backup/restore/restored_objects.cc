@@ -9,6 +9,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
 
 namespace quorate::backup {
@@ -46,7 +47,10 @@ std::set<Oid> routines_of_keys(const std::vector<sql::TablePtr>& tables) {
       for (const sql::IndexColumn& key : index.columns) add(key.expression_sql);
     }
     if (table->partition_key)
-      for (const sql::PartitionColumn& key : table->partition_key->columns) add(key.expression_sql);
+      for (const sql::PartitionColumn& key : table->partition_key->columns) {
+        add(key.expression_sql);
+        out.insert(key.operator_class);
+      }
   }
   return out;
 }
@@ -171,6 +175,35 @@ class ObjectMaker {
                  sqlstate::kDuplicateObject);
   }
 
+  // As with DROP OWNED, a permissive policy goes with its last role.
+  Status settle_row_security(const sql::TableDescriptor& old, sql::RowSecurity* security) {
+    for (sql::PolicyDescriptor& policy : security->policies) {
+      if (policy.roles[0] == 0) continue;  // PUBLIC
+      for (Oid& role : policy.roles) {
+        if (!policy.permissive && names_.role(role) == 0)
+          return not_found(
+                     fmt::format(
+                         "restrictive policy \"{}\" of table \"{}\" cannot keep its role \"{}\"",
+                         policy.name, old.name, sql::role_name(saved_, role)))
+              .with_hint(
+                  "If the role was renamed, give it that name again. Otherwise create it first.");
+        role = names_.role(role);
+      }
+      std::erase(policy.roles, Oid{0});
+      if (policy.roles.empty())
+        out_.notices.push_back(fmt::format(
+            "policy \"{}\" of table \"{}\" is left out, because none of its roles exists",
+            policy.name, old.name));
+    }
+    std::erase_if(security->policies, [](const auto& policy) { return policy.roles.empty(); });
+    // An attached backup may be older than the policies of the live table.
+    const sql::SchemaDescriptor* schema =
+        present_.schema(database_, saved_.schema(old.schema)->name);
+    const sql::TablePtr live = schema != nullptr ? present_.table(schema->oid, old.name) : nullptr;
+    if (plan_.selection.bare && live) security->enabled |= live->row_security.enabled;
+    return {};
+  }
+
   Status add_table(const sql::TableDescriptor& old) {
     if (!plan_.selection.bare) RETURN_IF_ERROR(check_partition_key(saved_, old));
     auto& t = out_.tables.emplace_back(restored_part(saved_, plan_, old, &out_.notices));
@@ -178,9 +211,17 @@ class ObjectMaker {
     RETURN_IF_ERROR(claim_relation(t.name));
     if (!t.composite) RETURN_IF_ERROR(claim_type(t.name));
     renumber(plan_.numbers, saved_, &t);
+    // A type that has gained fields still fits columns of it, but not tables.
+    if (const Oid type = sql::defining_object(old.of_type);
+        t.of_type != 0 && plan_.reused.contains(type) &&
+        present_.table(plan_.numbers(type))->columns.size() != saved_.table(type)->columns.size()) {
+      t.of_type = 0;
+      out_.notices.push_back("table \"" + t.name + "\" is restored without its OF clause");
+    }
     t.schema = parent_;
     t.ownership = names_.ownership(old.ownership);
     for (sql::ColumnDescriptor& c : t.columns) c.acl = names_.acl(c.acl, old.ownership.owner);
+    RETURN_IF_ERROR(settle_row_security(old, &t.row_security));
     // It shares its ranges with the live tables of its group.
     const auto group = group_tablespaces_.find(sql::interleave_name(t));
     const bool joins = group != group_tablespaces_.end() && !plan_.selection.bare;
@@ -210,6 +251,11 @@ class ObjectMaker {
       return failed_precondition("a new domain has taken the OID of \"" + o->name + "\"")
           .with_hint("Restore again.");
     if (o->kind() == sql::ObjectKind::kType) return claim_type(o->name);
+    if (const auto d = sql::object_as<sql::SearchDescriptor>(o)) {
+      const Oid other =
+          namesake(saved_, present_, old.oid, present_.schema(parent_), plan_.numbers);
+      return claim(d->noun(), d->name, d->name, other != 0, sqlstate::kDuplicateObject);
+    }
     if (o->kind() == sql::ObjectKind::kExtension &&
         sql::installed_extension(present_, database_, o->name) != nullptr)
       return invalid_argument("extension \"" + o->name + "\" already exists",
@@ -237,7 +283,7 @@ class ObjectMaker {
   ClusterNames names_{saved_, present_, plan_, &out_.notices};
   std::map<std::string, Oid> schemas_;
   std::map<std::string_view, Oid> group_tablespaces_;
-  std::set<std::tuple<Oid, std::string_view, std::string>> claimed_;
+  std::set<std::tuple<Oid, std::string, std::string>> claimed_;
   // Where the copy at hand goes.
   Oid parent_ = 0;
   std::string schema_name_;

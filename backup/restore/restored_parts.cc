@@ -30,12 +30,15 @@ void make_bare(sql::TableDescriptor* table) {
     column.identity = sql::Identity::kNone;
   }
   std::erase_if(table->indexes,
-                [](const auto& i) { return i.has_expressions() || sql::is_gin(i); });
+                [](const auto& i) { return i.has_expressions() || !sql::is_btree(i); });
   table->checks.clear();
   table->foreign_keys.clear();
   table->referenced_by.clear();
   table->triggers.clear();
+  // Without its policies it shows no rows, except to its owner.
+  table->row_security = {.enabled = table->row_security.enabled};
   table->materialized.reset();
+  table->of_type = 0;
   table->populated = true;
 }
 
@@ -100,6 +103,7 @@ std::unique_ptr<sql::ObjectDescriptor> restored_part(const RestorePlan& plan,
     auto& type = static_cast<sql::TypeDescriptor&>(*out);
     type.default_sql.clear();
     type.checks.clear();
+    std::erase(type.depends_on, std::exchange(type.difference, 0));
   }
   return out;
 }

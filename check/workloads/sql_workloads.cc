@@ -6,6 +6,7 @@
 #include "check/workloads/sql_catalog.h"
 #include "check/workloads/sql_copy.h"
 #include "check/workloads/sql_counter.h"
+#include "check/workloads/sql_extensions.h"
 #include "check/workloads/sql_guard.h"
 #include "check/workloads/sql_keys.h"
 #include "check/workloads/sql_locks.h"
@@ -14,13 +15,16 @@
 #include "check/workloads/sql_partition.h"
 #include "check/workloads/sql_queue.h"
 #include "check/workloads/sql_random.h"
+#include "check/workloads/sql_rooms.h"
 #include "check/workloads/sql_schema.h"
 #include "check/workloads/sql_skew.h"
 #include "check/workloads/sql_snapshots.h"
 #include "check/workloads/sql_stale.h"
 #include "check/workloads/sql_tables.h"
+#include "check/workloads/sql_tenants.h"
 #include "check/workloads/sql_ternary.h"
 #include "check/workloads/sql_tpcc.h"
+#include "check/workloads/sql_xmin.h"
 
 namespace quorate::check {
 
@@ -47,6 +51,10 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-catalog", make_workload<SqlCatalog>},
       {"sql-tables", make_workload<SqlTables>},
       {"sql-snapshots", make_workload<SqlSnapshots>},
+      {"sql-xmin", make_workload<SqlXmin>},
+      {"sql-tenants", make_workload<SqlTenants>},
+      {"sql-rooms", make_workload<SqlRooms>},
+      {"sql-extensions", make_workload<SqlExtensions>},
   };
   return kKinds;
 }

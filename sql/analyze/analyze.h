@@ -31,6 +31,7 @@ struct AnalyzeContext {
   Oid role = kPostgresRole, session_role = kPostgresRole;
   CatalogPtr present;          // whose privileges count if `catalog` is of the past; else null
   Oid reader = kPostgresRole;  // of the past: the role outside all SECURITY DEFINER routines
+  bool row_security = true;    // false: it is an error if policies apply
   // The table that CREATE TABLE AS fills: the search path does not find it. If it is a materialized view, it can be written, and reading it runs its query.
   Oid new_table = 0;
   // WHERE CURRENT OF: the values of a table's primary key in the row where a cursor stands; none
@@ -46,6 +47,9 @@ struct AnalyzeContext {
   // For constants: settings, time, and the catalog's names for regclass literals.
   const IoContext* io = nullptr;
 
+  // Whether all nodes can read an expression in its normal form (normal/normal_form.h).
+  bool stores_normal_forms = false;
+
   // In: the declared types of parameters (oid kUnknown or 0: to be inferred). Out: all of them.
   std::vector<Type> params;
   // Whether parameters beyond `params` may appear (Parse of the extended protocol, PREPARE). Where
@@ -58,6 +62,10 @@ struct AnalyzeContext {
   // Out: a plan of this statement holds only for this very analysis (a constant was read from the
   // clock, e.g. 'now').
   bool uncacheable = false;
+  // Out: a policy may read other rows than the one that it tests. These must not be stale.
+  bool policy_reads_tables = false;
+  // Out: it names a type or function of text search, so release 0.2 could not read its definition.
+  bool uses_text_search = false;
   // Out: notices and warnings in order.
   std::vector<Status> notices;
 };

@@ -13,7 +13,7 @@
 //   analyzer_select.cc    SELECT, VALUES, set operations
 //   analyzer_with.cc      WITH
 //   analyzer_search_cycle.cc    SEARCH and CYCLE
-//   analyzer_system_columns.cc  ctid, tableoid, TABLESAMPLE
+//   analyzer_system_columns.cc  ctid, xmin, tableoid, TABLESAMPLE
 //   analyzer_window.cc    OVER, WINDOW
 //   analyzer_group.cc     ORDER BY, GROUP BY, DISTINCT and their rules
 //   analyzer_repeats.cc   expressions that repeat a key
@@ -39,6 +39,7 @@
 #include "sql/analyze/access/access_list.h"
 #include "sql/analyze/analyze.h"
 #include "sql/analyze/query_walk.h"
+#include "sql/analyze/registry_lookup.h"
 #include "sql/analyze/routines.h"
 #include "sql/catalog/types.h"
 
@@ -142,6 +143,7 @@ enum class Place : uint8_t {
   kExecute,
   kCall,
   kTriggerWhen,
+  kPolicy,
   kAggregateArgument,
   kFilter
 };
@@ -208,6 +210,7 @@ class Analyzer {
   Result<ExprPtr> assign(ExprPtr e, Type type, std::string_view column);
   // PL/pgSQL's: by an assignment cast, or else through text.
   Result<ExprPtr> convert(ExprPtr e, Type target);
+  Result<ExprPtr> coerce_bool(ExprPtr e, std::string_view what);
   Result<ExprPtr> trigger_condition(const Node* n, const TablePtr& table);
   Result<TablePtr> table_of(const PgQuery__RangeVar& name);
   // The table of an index of that name, and which of its indexes it is.
@@ -232,6 +235,8 @@ class Analyzer {
     stored_ = true;
     stored_needs_casts_ = needs_casts;
   }
+  // The text is part of a view or a bound body.
+  void read_bound_names(const ViewDefinition* names) { body_ = names; }
   // Before a query that may stand in a routine: follows Variables::standard_body.
   void enter_body();
   AnalyzeContext& context() { return context_; }
@@ -303,7 +308,6 @@ class Analyzer {
   Result<ExprPtr> explicit_cast(ExprPtr e, Type target, int32_t location);
   bool can_coerce(const Expr& e, Oid target, CastContext how) const;
   Status settle_param(Expr& e, Type type);
-  Result<ExprPtr> coerce_bool(ExprPtr e, std::string_view what);
   Result<ExprPtr> coerce_int8(ExprPtr e, std::string_view what);
   Result<Type> unify(std::string_view what, std::vector<ExprPtr*> list);
   Result<ExprPtr> resolve_unknown(ExprPtr e);
@@ -312,14 +316,16 @@ class Analyzer {
   Result<ExprPtr> constant(const PgQuery__AConst& c);
   Result<ExprPtr> param(int32_t number, int32_t location);
   Result<ExprPtr> a_expr(const PgQuery__AExpr& e);
-  Result<ExprPtr> operation(const std::string& name, ExprPtr left, ExprPtr right, int32_t location);
+  Result<ExprPtr> operation(const std::string& name, ExprPtr left, ExprPtr right, int32_t location,
+                            const std::string& schema = "");
   Result<ExprPtr> between(const PgQuery__AExpr& e);
   Result<ExprPtr> in_list(const PgQuery__AExpr& e);
   Result<ExprPtr> any_all(const std::string& name, ExprPtr left, ExprPtr array, bool all,
-                          int32_t location);
+                          int32_t location, const std::string& schema = "");
   Result<ExprPtr> distinct(const PgQuery__AExpr& e, bool negated);
   Result<ExprPtr> row_compare(const std::string& name, std::vector<ExprPtr> left,
-                              std::vector<ExprPtr> right, int32_t location);
+                              std::vector<ExprPtr> right, int32_t location,
+                              const std::string& schema = "");
   Result<ExprPtr> case_expr(const PgQuery__CaseExpr& c);
   Result<ExprPtr> array_expr(const Node* n, Oid element, int32_t typmod = -1);
   Result<ExprPtr> subscripts(ExprPtr array, Node* const* steps, size_t n);
@@ -330,8 +336,9 @@ class Analyzer {
                                                  std::vector<ExprPtr>* args);
   // Null unless it is a plain call with named arguments that fit the built-in function.
   Result<ExprPtr> named_builtin_call(const PgQuery__FuncCall& f, const std::string& name);
-  bool calls_extension(const std::string& schema, const std::string& name,
-                       const std::vector<ExprPtr>& args, int32_t location);
+  RegistryLookup registry(std::string schema, int32_t location) const;
+  // The key of value[key], where the value has an extension's type.
+  Result<ExprPtr> extension_subscript(Oid type, std::span<Node* const> steps);
 
   Result<ExprPtr> indirection(const Node* n);
   Result<ExprPtr> list_expr(ExprKind kind, std::string_view what, Node* const* nodes, size_t n,
@@ -343,7 +350,7 @@ class Analyzer {
   Result<ExprPtr> aggregate_call(const PgQuery__FuncCall& f, const std::string& name,
                                  std::vector<ExprPtr> args);
   Result<ExprPtr> call(std::string_view name, std::vector<ExprPtr> args, int32_t location,
-                       bool variadic = false);
+                       bool variadic = false, const std::string& schema = "pg_catalog");
   Result<ExprPtr> sql_value(const PgQuery__SQLValueFunction& f);
   Status place_aggregate(Expr* call);
   Status check_aggregate_place(int32_t location, const char* what = "aggregate functions") const;
@@ -398,13 +405,14 @@ class Analyzer {
                                 int32_t location);
   Result<ExprPtr> find_system_column(const Scope& s, uint32_t levels, const std::string& name,
                                      int32_t location);
+  Result<ExprPtr> with_ctid_search(Result<ExprPtr> comparison);
   Result<std::unique_ptr<FromNode>> table_sample(const PgQuery__RangeTableSample& s,
                                                  std::vector<ScopeItem>* items);
 
   // sub-queries
   Result<ExprPtr> sublink(const PgQuery__SubLink& s);
-  Result<ExprPtr> in_subquery(std::vector<ExprPtr> left, std::unique_ptr<Query> q,
-                              int32_t location);
+  Result<ExprPtr> in_subquery(std::vector<ExprPtr> left, std::unique_ptr<Query> q, int32_t location,
+                              const std::string& schema = "");
   Result<std::unique_ptr<Query>> subquery(const Node* n, bool resolve_unknowns = true);
 
   // FROM
@@ -592,6 +600,10 @@ ExprPtr as_base_type(ExprPtr e);
 // Whether the text of such a value is read by the session's settings, the clock or the catalog.
 bool depends_on_session(Oid type);
 
+// Null where the name means no system table.
+const SystemTable* find_system(const AnalyzeContext& context, const std::string& schema,
+                               const std::string& name);
+
 // A type as a cast in a stored expression names it.
 std::string type_text(Type type);
 // Where ViewDefinition::constants has the column names of a ROWS FROM with several functions.
@@ -599,13 +611,23 @@ int32_t rows_from_key(const PgQuery__RangeFunction& f);
 // The name that PostgreSQL gives a column without alias; "?column?" where there is none.
 std::string figure_column_name(const Node* n);
 bool is_window_function_name(std::string_view name);
-// Makes ctid IN (SELECT ctid ...) a comparison of keys, which an index can serve.
-void compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q);
+// Of the grammar's frame options.
+inline constexpr int32_t kFrameGiven = 0x1, kFrameBetween = 0x10;
+WindowFrame frame_of_options(int32_t options);
+// The type of distances between values of a type; 0: there is none.
+Oid range_offset_type(Oid key);
+// How many of its fields a row at this place of a view had when the view was created.
+size_t bound_field_count(const ViewDefinition& view, int32_t location, size_t count);
 // Whether the node is a bare DEFAULT.
 bool is_set_to_default(const Node* n);
 bool is_star(const Node& n);
 const Node* argument_value(const Node* n);  // without its name
 std::string string_of(const Node* n);       // a String node's text
+
+// The schema in a dotted name; empty where it has none.
+inline std::string written_schema(Node* const* names, size_t n) {
+  return n > 1 ? string_of(names[n - 2]) : "";
+}
 
 // A string of the parse tree, which may be null.
 inline std::string text_of(const char* s) { return s != nullptr ? s : ""; }

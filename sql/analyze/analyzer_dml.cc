@@ -4,7 +4,9 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/ctid.h"
 #include "sql/analyze/query_walk.h"
+#include "sql/analyze/stored_expr.h"
 #include "sql/catalog/attachment.h"
 #include "sql/catalog/partition.h"
 
@@ -431,6 +433,9 @@ Status Analyzer::on_conflict(const PgQuery__OnConflictClause& c) {
   }
   out.refusal = check_arbiters_immediate(*context_.catalog, target_table(), out.arbiters);
   if (out.do_nothing) return {};
+  if (!out.arbiters.empty() && target_table().indexes[out.arbiters[0]].excludes())
+    return fail(sqlstate::kWrongObjectType,
+                "ON CONFLICT DO UPDATE not supported with exclusion constraints");
   TablePtr table = q.relations[q.target].table;
   Relation r;
   r.kind = Relation::Kind::kTable;
@@ -480,6 +485,7 @@ Result<ExprPtr> Analyzer::current_of(const std::string& cursor) {
   ASSIGN_OR_RETURN(auto key,
                    context_.current_row(variables() ? variables()->cursor(cursor) : cursor, *table,
                                         &scope_->query->cursor));
+  const auto guard = comparing_keys(&stored_);
   ExprPtr all;
   for (size_t i = 0; key && i < key->size(); ++i) {
     ExprPtr column = std::move(key_columns(*table, target)[i]);
@@ -680,6 +686,13 @@ Result<std::unique_ptr<Query>> Analyzer::copy_target(const PgQuery__RangeVar& na
     if (where != nullptr) {
       ASSIGN_OR_RETURN(ExprPtr e, expr_in(where, Place::kCopyWhere));
       ASSIGN_OR_RETURN(q->where, coerce_bool(std::move(e), "WHERE"));
+      std::set<uint32_t> read;
+      add_columns_read(*q->where, &read);
+      for (uint32_t at : read)
+        if (at < r.columns.size() && generated(at))
+          return fail(sqlstate::kInvalidColumnReference,
+                      "generated columns are not supported in COPY FROM WHERE conditions")
+              .with_detail("Column \"" + r.columns[at].name + "\" is a generated column.");
     }
     return q;
   }

@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/ctid.h"
 #include "sql/analyze/query_walk.h"
 
 namespace quorate::sql {
@@ -169,11 +170,15 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
   const bool one_row = s.sub_link_type == PG_QUERY__SUB_LINK_TYPE__ROWCOMPARE_SUBLINK;
   if (((name == "=" && !all && !one_row) || (name == "<>" && all)) &&
       !mixes_row_types(left, columns)) {
-    compare_keys_for_ctid(&left, q.get());
+    const bool writes = scope_->query != nullptr && scope_->query->command != Command::kSelect;
+    const bool by_keys = compare_keys_for_ctid(&left, q.get(), writes && !all);
     // The rows for IN are read again at each start of the query around it.
     q = once(has_effects && scope_->parent != nullptr &&
              scope_->query->command == Command::kSelect);
-    ASSIGN_OR_RETURN(ExprPtr in, in_subquery(std::move(left), std::move(q), s.location));
+    const auto guard = comparing_keys(&stored_, by_keys);
+    ASSIGN_OR_RETURN(ExprPtr in,
+                     in_subquery(std::move(left), std::move(q), s.location,
+                                 by_keys ? "" : written_schema(s.oper_name, s.n_oper_name)));
     in->negated = all;
     return in;
   }
@@ -185,7 +190,8 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
     for (ExprPtr& e : left) RETURN_IF_ERROR(at(move_into_subquery(*e), s.location));
     q->targets.resize(1);
     ASSIGN_OR_RETURN(q->targets[0].expr,
-                     row_compare(name, std::move(left), std::move(right), s.location));
+                     row_compare(name, std::move(left), std::move(right), s.location,
+                                 written_schema(s.oper_name, s.n_oper_name)));
     const Type truth{oid::kBool, -1};
     if (one_row) return with_query(ExprKind::kScalarSubquery, truth, std::move(q), s.location);
     ExprPtr results = with_query(ExprKind::kArraySubquery, Type{array_type(truth.oid), -1},
@@ -197,18 +203,20 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
   Oid array = array_type(columns[0]->expr->type.oid);
   if (array == 0) return unsupported("ANY or ALL over values of this type", s.location);
   ExprPtr list = with_query(ExprKind::kArraySubquery, Type{array, -1}, once(), s.location);
-  return any_all(name, std::move(left[0]), std::move(list), all, s.location);
+  return any_all(name, std::move(left[0]), std::move(list), all, s.location,
+                 written_schema(s.oper_name, s.n_oper_name));
 }
 
 // Both sides get the type in which they are compared, so that one hash table can answer.
 Result<ExprPtr> Analyzer::in_subquery(std::vector<ExprPtr> left, std::unique_ptr<Query> q,
-                                      int32_t location) {
+                                      int32_t location, const std::string& schema) {
   auto columns = shown_targets(*q);
   std::vector<Type> types;
   const OperatorInfo* op = nullptr;
   for (size_t i = 0; i < left.size(); ++i) {
     Oid right = columns[i]->expr->type.oid;
-    auto resolved = resolve_operator("=", left[i]->type.oid, right);
+    if (is_read_as_tid(right, left[i]->type.oid)) right = oid::kTid;
+    auto resolved = registry(schema, location).operation("=", left[i]->type.oid, right);
     if (!resolved.ok()) return at(resolved.status(), location);
     op = resolved->op;
     Oid common = resolved->left;
@@ -223,6 +231,7 @@ Result<ExprPtr> Analyzer::in_subquery(std::vector<ExprPtr> left, std::unique_ptr
     if (const OperatorInfo* same = comparison_operator(ComparisonKind::kEqual, common)) op = same;
   }
   auto cast = [&](size_t column, ExprPtr e) {
+    if (types[column].oid == oid::kTid) return explicit_cast(std::move(e), types[column], location);
     return coerce_argument(std::move(e), types[column]);
   };
   auto needed = [&](size_t column, const Expr& e) { return e.type.oid != types[column].oid; };

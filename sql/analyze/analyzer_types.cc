@@ -3,12 +3,15 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "sql/analyze/access/row_security.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/collations.h"
 #include "sql/analyze/depth.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/text_search.h"
 #include "values/types/collation.h"
 #include "values/types/extended/ranges.h"
+#include "values/types/search/ts_vector.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -29,6 +32,8 @@ bool depends_on_session(Oid type) {
     case oid::kRegtype:
     case oid::kRegnamespace:
     case oid::kRegrole:
+    case oid::kRegconfig:
+    case oid::kRegdictionary:
       return true;
     default:
       if (range_subtype(type) != 0 && depends_on_session(range_subtype(type))) return true;
@@ -73,11 +78,11 @@ Result<Type> Analyzer::type_name(const PgQuery__TypeName& t) {
     ASSIGN_OR_RETURN(const Oid user, user_type(t));
     info = find_type(user);
   }
-  for (const char* lacking : {"tsvector", "tsquery", "regconfig", "regdictionary", "regcollation",
-                              "txid_snapshot", "pg_snapshot", "event_trigger"})
+  for (const char* lacking : {"regcollation", "event_trigger"})
     if (info == nullptr && name == lacking) return unsupported("type " + name, t.location);
   if (info == nullptr)
     return fail(sqlstate::kUndefinedObject, "type \"" + full + "\" does not exist", t.location);
+  context_.uses_text_search |= is_search_type(info->oid);
   Type out{info->oid, -1};
   if (t.n_typmods > 0) {
     std::vector<int32_t> args;
@@ -295,6 +300,7 @@ Result<Type> Analyzer::unify(std::string_view what, std::vector<ExprPtr*> list) 
 }
 
 Status Analyzer::finish_params(Query* q) {
+  if (q != nullptr) RETURN_IF_ERROR(apply_policies(*this, *q));
   RETURN_IF_ERROR(access.check(context_));
   Status error;
   auto settle = [&](Expr& e, uint32_t) {

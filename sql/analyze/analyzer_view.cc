@@ -67,7 +67,16 @@ Result<std::unique_ptr<Query>> Analyzer::view_query(const TablePtr& view) {
   auto q = view_text_query(view->view->sql);
   open_views_.pop_back();
   new_view_ = binding;
-  return q;
+  if (!q.ok()) return q;
+  // In a view of release 0.2, ctid is a text.
+  const auto declared = [&](size_t column, ExprPtr e) {
+    return explicit_cast(std::move(e), view->columns[column].type, -1);
+  };
+  const auto was_text = [&](size_t column, const Expr& e) {
+    return (e.type.oid == oid::kTid || e.type.oid == array_type(oid::kTid)) &&
+           column < view->columns.size() && view->columns[column].type.oid != e.type.oid;
+  };
+  return coerce_columns(std::move(*q), declared, was_text);
 }
 
 Result<std::unique_ptr<FromNode>> Analyzer::view_source(const PgQuery__RangeVar& v,
@@ -110,7 +119,8 @@ Result<std::unique_ptr<FromNode>> Analyzer::stored_relation(const PgQuery__Range
       ASSIGN_OR_RETURN(r.subquery, view_query(table));
       access.expanded(entry, *r.subquery);
       // OFFSET 0 keeps the outer query's conditions away from the rows that the view hides.
-      if (table->view->security_barrier && !r.subquery->offset)
+      r.subquery->barrier = table->view->security_barrier && !r.subquery->offset;
+      if (r.subquery->barrier)
         r.subquery->offset = make_const(Type{oid::kInt8, -1}, Datum::of_int(0));
       r.view = std::move(table);
     } else {

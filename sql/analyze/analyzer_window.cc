@@ -39,9 +39,11 @@ const WindowBuiltin* window_builtin(std::string_view name) {
 }
 
 // The grammar's frame options. Each bit for the end is twice that for the start.
-constexpr int32_t kFrameGiven = 0x1, kFrameRows = 0x4, kFrameGroups = 0x8, kFrameCurrent = 0x200,
+constexpr int32_t kFrameRows = 0x4, kFrameGroups = 0x8, kFrameCurrent = 0x200,
                   kFramePreceding = 0x800, kFrameFollowing = 0x2000, kFrameNoCurrent = 0x8000,
                   kFrameNoGroup = 0x10000, kFrameNoTies = 0x20000;
+
+}  // namespace
 
 WindowFrame frame_of_options(int32_t options) {
   const auto bound = [](int32_t bits) {
@@ -61,7 +63,6 @@ WindowFrame frame_of_options(int32_t options) {
   return frame;
 }
 
-// The type of distances between values of a type; 0: there is none.
 Oid range_offset_type(Oid key) {
   switch (key) {
     case oid::kInt2:
@@ -84,8 +85,6 @@ Oid range_offset_type(Oid key) {
       return 0;
   }
 }
-
-}  // namespace
 
 bool is_window_function_name(std::string_view name) { return window_builtin(name) != nullptr; }
 
@@ -208,7 +207,8 @@ Status Analyzer::resolve_window_function(const PgQuery__FuncCall& f, const std::
   std::vector<Oid> types;
   for (const ExprPtr& a : e->args) types.push_back(a->type.oid);
   if (is_aggregate_name(name)) {
-    auto r = resolve_aggregate(name, types, f.agg_star != 0);
+    auto r = registry(written_schema(f.funcname, f.n_funcname), f.location)
+                 .aggregate(name, types, f.agg_star != 0);
     if (!r.ok()) return at(r.status(), f.location);
     if (r->aggregate->ordered_set)
       return fail(sqlstate::kWrongObjectType,
@@ -219,7 +219,11 @@ Status Analyzer::resolve_window_function(const PgQuery__FuncCall& f, const std::
     types = r->args;
   } else {
     const auto no_match = [&] {
-      auto plain = resolve_function(name, types);
+      auto plain =
+          resolve_function(name, types, false,
+                           {true, registry(written_schema(f.funcname, f.n_funcname), f.location)
+                                      .visible(name)
+                                      .extensions});
       if (!plain.ok()) return at(plain.status(), f.location);
       return fail(
           sqlstate::kWrongObjectType,

@@ -3,6 +3,7 @@
 // schema change's own transaction.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <variant>
@@ -46,6 +47,8 @@ struct ColumnDefinition {
   int32_t position = 0;
 };
 
+struct CreateIndex;
+
 struct KeyDefinition {
   bool primary = false;  // else UNIQUE
   std::string name;      // empty: to be chosen
@@ -56,7 +59,8 @@ struct KeyDefinition {
   bool nulls_not_distinct = false;
   Deferrable deferrable = Deferrable::kNo;
   Parameters parameters;
-  std::string tablespace;  // empty: none is named
+  std::string tablespace;                        // empty: none is named
+  std::shared_ptr<const CreateIndex> exclusion;  // EXCLUDE: it has all but `deferrable`
 };
 
 struct CheckDefinition {
@@ -82,7 +86,7 @@ struct ForeignKeyDefinition {
 // LIKE: what is copied once the new table has its columns and checks.
 struct LikeSource {
   TablePtr table;
-  bool indexes = false, comments = false;
+  bool indexes = false, comments = false, statistics = false;
 };
 
 // FOR VALUES, checked against the key of `parent`. The schema change computes the values.
@@ -108,6 +112,7 @@ struct CreateTable {
   std::optional<PartitionKey> partition_key;
   std::optional<BoundDefinition> partition_of;
   bool composite = false;  // CREATE TYPE ... AS
+  Oid of_type = 0;
   bool if_not_exists = false;
   std::vector<ColumnDefinition> columns;
   std::vector<KeyDefinition> keys;
@@ -124,6 +129,8 @@ struct CreateIndex {
     bool descending = false, nulls_first = false;
     Oid operator_class = 0;
     std::string expression_sql;  // empty: `name` is a column's
+    Parameters class_options = {};
+    std::string excluded_by = {};
   };
   std::vector<Column> columns;
   std::vector<std::string> included;
@@ -161,6 +168,8 @@ struct CreateDatabase {
   Oid owner = kPostgresRole;
   int32_t connection_limit = -1;
   std::string tablespace;
+  std::string source = "template1";
+  bool allow_connections = true, is_template = false;
 };
 struct DropDatabase {
   std::string name;
@@ -237,6 +246,11 @@ struct SetTriggerMode {
   TriggerMode mode = TriggerMode::kOrigin;
   bool foreign_keys = false;  // ALL, not USER
 };
+struct SetRowSecurity {
+  bool RowSecurity::* flag = nullptr;
+  bool value = false;
+};
+
 // Changes a storage hint, or the options of a view.
 struct SetHint {
   enum class Kind : uint8_t {
@@ -261,13 +275,24 @@ struct SetTablespace {
 struct RebuildTable {
   bool of_index = false;
   bool partitioned = false;
+  bool verbose = false;
+  std::string tablespace;
+  std::vector<Oid> indexes;  // the named one and those of its partitions; empty: all
+  bool concerns(const IndexDescriptor& index) const {
+    return index.oid != 0 && (indexes.empty() || std::ranges::count(indexes, index.oid) > 0);
+  }
+};
+// OF and NOT OF.
+struct SetTableType {
+  Oid type = 0;
 };
 // SET WITHOUT OIDS and the like: checked, nothing to do.
 struct AlterNothing {};
 using AlterAction =
     std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
                  ValidateConstraint, AlterConstraint, SetColumnType, AlterIdentity, DropExpression,
-                 SetTriggerMode, SetOwner, SetHint, SetTablespace, RebuildTable, AlterNothing>;
+                 SetTriggerMode, SetOwner, SetRowSecurity, SetHint, SetTablespace, RebuildTable,
+                 SetTableType, AlterNothing>;
 
 struct PartitionCommand {
   enum class Kind : uint8_t { kAttach, kAttachIndex, kDetach, kDetachConcurrently, kFinalize };
@@ -282,6 +307,7 @@ struct AlterTable {
   std::vector<AlterAction> actions;
   bool only = false;
   std::optional<PartitionCommand> partition = {};  // instead of actions
+  bool cascade = false;                            // ALTER TYPE: also the tables of that type
 };
 
 struct Rename {
@@ -302,12 +328,19 @@ struct Rename {
   bool if_exists = false;
   bool moves = false;  // SET SCHEMA: `new_name` is the schema
   bool only = false;
+  bool cascade = false;  // as that of AlterTable
+};
+
+struct RangeDefinition {
+  Oid subtype = 0, difference = 0, collation = 0;
+  ObjectName multirange;  // empty: to be chosen
 };
 
 struct CreateType {
   ObjectName name;
+  std::optional<RangeDefinition> range;
   std::vector<std::string> labels;
-  std::optional<Type> base;  // of a domain; none: an enum
+  std::optional<Type> base;  // of a domain
   bool not_null = false;
   std::string default_sql;
   std::vector<CheckDefinition> checks;
@@ -343,8 +376,14 @@ struct AccessChange {
   std::shared_ptr<const AccessStatement> statement;
 };
 
+// Text search configurations and dictionaries: ddl/text_search.h.
+struct SearchStatement;
+struct SearchChange {
+  std::shared_ptr<const SearchStatement> statement;
+};
+
 struct ChangeExtension {
-  enum class Kind : uint8_t { kCreate, kDrop, kComment } kind = Kind::kCreate;
+  enum class Kind : uint8_t { kCreate, kDrop, kComment, kUpdate, kSetSchema } kind = Kind::kCreate;
   std::vector<std::string> names;
   std::string schema, version, comment;
   bool may_skip = false;  // IF [NOT] EXISTS
@@ -358,6 +397,31 @@ struct ChangeTablespace {
   Parameters options;  // a name without "=" is reset
   Oid owner = 0;
   bool if_exists = false;
+};
+
+struct ChangePolicy {
+  enum class Kind : uint8_t { kCreate, kAlter, kRename, kComment, kDrop } kind = Kind::kCreate;
+  Oid table = 0;            // 0: DROP ... IF EXISTS has found nothing
+  PolicyDescriptor policy;  // its name, and what the statement sets
+  std::string new_name;
+  bool ignores_roles = false;     // it names others beside PUBLIC
+  std::vector<TablePtr> sources;  // as the analysis saw them
+};
+
+struct ChangeStatistics {
+  enum class Kind : uint8_t {
+    kCreate,
+    kDrop,
+    kRename,
+    kComment,
+    kTarget,
+    kOwner
+  } kind = Kind::kCreate;
+  std::vector<ObjectName> names;
+  bool may_skip = false;  // IF [NOT] EXISTS
+  StatisticsHint values;  // those that it sets
+  TablePtr table;         // kCreate
+  Oid owner = 0;
 };
 
 struct CreateView {
@@ -406,6 +470,7 @@ struct DropTemporary {};
 using Ddl = std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema,
                          CreateDatabase, DropDatabase, CreateSequence, AlterSequence, AlterTable,
                          Rename, CreateView, Comment, DropTemporary, AccessChange, CreateType,
-                         AlterType, ChangeExtension, RoutineChange, RefreshView, ChangeTablespace>;
+                         AlterType, ChangeExtension, RoutineChange, RefreshView, ChangeStatistics,
+                         ChangePolicy, ChangeTablespace, SearchChange>;
 
 }  // namespace quorate::sql

@@ -9,8 +9,11 @@ extern "C" {
 
 #include "base/memory.h"
 #include "sql/analyze/access/access_analyzer.h"
+#include "sql/analyze/access/row_security.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/analyze/ddl/reindex.h"
+#include "sql/analyze/options.h"
 #include "sql/analyze/own_statements.h"
 #include "sql/catalog/privileges.h"
 #include "sql/parse/command_tag.h"
@@ -72,15 +75,6 @@ std::string lower(std::string s) {
 Status without_position(Status s) { return std::move(s).with_position(0); }
 
 // PostgreSQL's defGetBoolean; a missing value means true.
-Result<bool> bool_option(const PgQuery__DefElem& d) {
-  if (d.arg == nullptr) return true;
-  std::string v = lower(value_text(d.arg));
-  if (v == "true" || v == "on" || v == "1") return true;
-  if (v == "false" || v == "off" || v == "0") return false;
-  return Status(StatusCode::kInvalidArgument, sqlstate::kSyntaxError,
-                text_of(d.defname) + " requires a Boolean value");
-}
-
 Status transaction_modes(Node* const* options, size_t n, TransactionModes* out) {
   for (size_t i = 0; i < n; ++i) {
     const PgQuery__DefElem& d = *options[i]->def_elem;
@@ -229,7 +223,8 @@ Result<StatementBody> explain(const ParsedStatement& parsed, const PgQuery__Expl
   if (timing_asked && out.timing && !out.analyze)
     return invalid_argument("EXPLAIN option TIMING requires ANALYZE");
   if (!summary_asked) out.summary = out.analyze;
-  out.body = parsed.inner(s.query);
+  const bool of_cursor = s.query->node_case == PG_QUERY__NODE__NODE_DECLARE_CURSOR_STMT;
+  out.body = parsed.inner(of_cursor ? s.query->declare_cursor_stmt->query : s.query);
   return StatementBody(std::move(out));
 }
 
@@ -262,6 +257,7 @@ Result<StatementBody> vacuum(Analyzer& a, const PgQuery__VacuumStmt& s) {
   VacuumStatement out;
   out.vacuum = s.is_vacuumcmd != 0;
   out.analyze = !out.vacuum;
+  out.named = s.n_rels > 0;
   for (size_t i = 0; i < s.n_options; ++i) {
     const PgQuery__DefElem& d = *s.options[i]->def_elem;
     const std::string name = lower(text_of(d.defname));
@@ -280,6 +276,9 @@ Result<StatementBody> vacuum(Analyzer& a, const PgQuery__VacuumStmt& s) {
   }
   for (size_t i = 0; i < s.n_rels; ++i) {
     const PgQuery__VacuumRelation& r = *s.rels[i]->vacuum_relation;
+    if (find_system(a.context(), text_of(r.relation->schemaname), text_of(r.relation->relname)) !=
+        nullptr)
+      continue;
     Result<TablePtr> t = a.table_of(*r.relation);
     if (!t.ok()) return without_position(t.status());
     for (size_t k = 0; k < r.n_va_cols; ++k) {
@@ -375,7 +374,11 @@ class CopyBuilder {
       if (!target.ok())
         return s_.where_clause != nullptr ? target.status() : without_position(target.status());
       out_.query = std::move(*target);
+      RETURN_IF_ERROR(apply_policies(analyzer_, *out_.query));
       RETURN_IF_ERROR(analyzer_.access.check(analyzer_.context()));
+      if (!out_.query->policy_checks.empty())
+        return unsupported_option("COPY FROM not supported with row-level security")
+            .with_hint("Use INSERT statements instead.");
     } else {
       ParsedStatement inner = parsed.inner(s_.query);
       if (!inner.is_query()) return unimplemented("COPY of this statement");
@@ -588,6 +591,8 @@ Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& contex
   if (parsed.own() != nullptr) return analyze_own_statement(parsed, a);
   ASSIGN_OR_RETURN(auto access, analyze_access(parsed, a));
   if (access) return StatementBody(std::move(*access));
+  ASSIGN_OR_RETURN(auto of_search, analyze_search_ddl(n, context));
+  if (of_search) return StatementBody(std::move(*of_search));
   switch (n.node_case) {
     case PG_QUERY__NODE__NODE_TRANSACTION_STMT:
       return transaction(*n.transaction_stmt);
@@ -636,6 +641,8 @@ Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& contex
       return fetch(*n.fetch_stmt);
     case PG_QUERY__NODE__NODE_CLOSE_PORTAL_STMT:
       return StatementBody(CloseStatement{text_of(n.close_portal_stmt->portalname)});
+    case PG_QUERY__NODE__NODE_REINDEX_STMT:
+      return analyze_reindex(a, *n.reindex_stmt);
     case PG_QUERY__NODE__NODE_VACUUM_STMT:
       return vacuum(a, *n.vacuum_stmt);
     case PG_QUERY__NODE__NODE_LOCK_STMT:
@@ -672,6 +679,15 @@ Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& contex
 }
 
 }  // namespace
+
+Result<bool> bool_option(const PgQuery__DefElem& d) {
+  if (d.arg == nullptr) return true;
+  std::string v = lower(value_text(d.arg));
+  if (v == "true" || v == "on" || v == "1") return true;
+  if (v == "false" || v == "off" || v == "0") return false;
+  return Status(StatusCode::kInvalidArgument, sqlstate::kSyntaxError,
+                text_of(d.defname) + " requires a Boolean value");
+}
 
 Result<Statement> analyze_statement(const ParsedStatement& statement, AnalyzeContext& context) {
   Statement out;

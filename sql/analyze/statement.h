@@ -23,6 +23,7 @@ struct TransactionModes {
   std::optional<bool> read_only, deferrable;
   std::optional<Timestamp> as_of;  // reads what was there then; never in a statement's tree
   bool stale = false;              // quorate.max_staleness has chosen `as_of`
+  bool level_named = false;        // by BEGIN or SET TRANSACTION
 };
 
 struct TransactionStatement {
@@ -135,7 +136,16 @@ struct CloseStatement {
 
 struct VacuumStatement {
   bool vacuum = true, analyze = false;
-  std::vector<TablePtr> tables;  // empty: all
+  bool named = false;            // else it is for all tables
+  std::vector<TablePtr> tables;  // without system tables, which need neither
+};
+// The forms that take several transactions. The others are an AlterTable.
+struct ReindexStatement {
+  std::string_view form;  // such as "REINDEX SCHEMA"
+  Oid object = 0;         // the table, schema or database, which the role must own
+  std::vector<Oid> tables;
+  RebuildTable rebuild;
+  bool concurrently = false;
 };
 struct LockTableStatement {
   std::vector<TablePtr> tables;
@@ -168,7 +178,8 @@ using StatementBody =
                  ShowStatement, PrepareStatement, ExecuteStatement, DeallocateStatement,
                  ExplainStatement, CopyStatement, DeclareStatement, FetchStatement, CloseStatement,
                  VacuumStatement, LockTableStatement, DiscardStatement, NothingStatement,
-                 CreateTableAsStatement, SplitAtStatement, JobStatement, BackupStatement>;
+                 CreateTableAsStatement, SplitAtStatement, JobStatement, BackupStatement,
+                 ReindexStatement>;
 
 struct Statement {
   std::string_view tag;  // PostgreSQL's command tag, static

@@ -35,8 +35,14 @@ Oid CallBrackets::argument_type(int32_t location, size_t argument, Oid declared)
 
 // OPERATOR(s.*) binds like any other operator, not like *.
 void CallBrackets::add(const PgQuery__AExpr& e, const RoutineDescriptor& r, bool qualified) {
-  const bool casts = is_overloaded(r);
-  if (!casts && !qualified) return;
+  if (is_overloaded(r))
+    enclose(e, argument_type(e.location, 0, r.parameters.front().type),
+            argument_type(e.location, r.parameters.size() - 1, r.parameters.back().type));
+  else if (qualified)
+    enclose(e);
+}
+
+void CallBrackets::enclose(const PgQuery__AExpr& e, Oid left_cast, Oid right_cast) {
   const size_t op = token_at_location(tokens_, e.location);
   const size_t right =
       1 +
@@ -44,10 +50,8 @@ void CallBrackets::add(const PgQuery__AExpr& e, const RoutineDescriptor& r, bool
   const size_t begin = e.lexpr != nullptr ? expression_begin(tokens_, op, e.lexpr) : op,
                end = expression_end(sql_, tokens_, right, e.rexpr);
   wrap(begin, end, 0);
-  if (begin != op)
-    wrap(begin, op, casts ? argument_type(e.location, 0, r.parameters.front().type) : 0);
-  wrap(right, end,
-       casts ? argument_type(e.location, r.parameters.size() - 1, r.parameters.back().type) : 0);
+  if (begin != op) wrap(begin, op, left_cast);
+  wrap(right, end, right_cast);
 }
 
 void CallBrackets::add(const PgQuery__FuncCall& f, const RoutineDescriptor& r) {
@@ -74,6 +78,12 @@ void CallBrackets::add(const PgQuery__FuncCall& f, const RoutineDescriptor& r) {
   }
 }
 
+void CallBrackets::pass_to(std::string_view function, size_t begin, size_t end) {
+  wrap(begin, end, 0);
+  std::string& before = around_[begin].first;
+  before.insert(before.size() - 1, function);
+}
+
 std::string CallBrackets::around(size_t token, const std::string& text) const {
   const auto found = around_.find(token);
   return found == around_.end() ? text : found->second.first + text + found->second.second;
@@ -92,7 +102,10 @@ void CallBrackets::wrap(size_t begin, size_t end, Oid cast) {
   around_[begin].first += casts ? "CAST(" : "(";
   around_[end - 1].second.insert(
       0, !casts ? ")"
-                : " AS " + (is_user_type(cast) ? format_type(cast) : type_text(Type{cast})) + ")");
+                : " AS " +
+                      (is_user_type(cast) || is_extension_type(cast) ? format_type(cast)
+                                                                     : type_text(Type{cast})) +
+                      ")");
 }
 
 }  // namespace quorate::sql

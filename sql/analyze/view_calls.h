@@ -25,6 +25,10 @@ class CallBrackets {
   // Outer calls first. `qualified`: it is shown as OPERATOR(schema.name), and was not written so.
   void add(const PgQuery__AExpr& e, const RoutineDescriptor& r, bool qualified);
   void add(const PgQuery__FuncCall& f, const RoutineDescriptor& r);
+  // Puts an operation and its operands in parentheses, or in casts to these types.
+  void enclose(const PgQuery__AExpr& e, Oid left_cast = 0, Oid right_cast = 0);
+  // Makes these tokens the arguments of a function, or with no name puts them in parentheses.
+  void pass_to(std::string_view function, size_t begin, size_t end);
   // A token's text with what stands around it.
   std::string around(size_t token, const std::string& text) const;
 

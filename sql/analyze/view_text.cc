@@ -7,6 +7,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/view_calls.h"
+#include "sql/analyze/view_members.h"
 #include "sql/analyze/view_text.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/routine.h"
@@ -167,15 +168,16 @@ class ViewPrinter {
       for (size_t i = at + 1; i < name_end(at); ++i) words_[i].clear();
       return;
     }
-    if (is_user_type(constant.type)) {
-      if (constant.text.empty()) note_name(at, name_of_type(catalog_, constant.type).name);
+    if (is_user_type(constant.type) || is_extension_type(constant.type)) {
+      if (constant.text.empty() && is_user_type(constant.type))
+        note_name(at, name_of_type(catalog_, constant.type).name);
       words_[at] = constant.text.empty() ? format_type(constant.type)
                                          : shown_literal(constant.type, constant.text, &objects_);
       for (size_t i = at + 1; i < name_end(at); ++i) words_[i].clear();
       return;
     }
     if (constant.type == oid::kOid) return edit_constraint(at + 2, constant.text);
-    if (constant.type == kExtensionCall && kind(at + 1) != '.') words_[at] = constant.text;
+    if (constant.type == kExtensionCall) return;  // see keep_call()
     if (kind(at) != PG_QUERY__TOKEN__SCONST && kind(at) != PG_QUERY__TOKEN__USCONST) return;
     words_[at] = shown_literal(constant.type, constant.text, &objects_);
   }
@@ -360,6 +362,7 @@ class ViewPrinter {
       if (const RoutinePtr r = routine_at(e.location))
         calls_.add(e, *r, words_[token_at(e.location)].starts_with("OPERATOR("));
     }
+    qualify_member({sql_, tokens_, view_, words_, calls_}, *m);
   }
 
   bool has_renamed(size_t begin, size_t end) const {

@@ -14,14 +14,16 @@ void SessionRoles::log_in(const RoleDescriptor& role, const DatabaseDescriptor& 
   settings_.force("session_authorization", role.name);
   roles_changed();
 
-  StoredSettings stored = database.settings;
+  // One that has become invalid must not lock the role out.
+  const auto apply = [this](const StoredSettings& stored, SettingSource source) {
+    for (const auto& [name, value] : stored)
+      if (settings_.set(name, value, false).ok()) settings_.make_default(name, source);
+  };
+  applying_stored_ = true;
+  apply(database.settings, SettingSource::kDatabase);
   for (Oid where : {Oid{0}, database.oid})
     if (const auto at = role.settings.find(where); at != role.settings.end())
-      stored.insert(stored.end(), at->second.begin(), at->second.end());
-  applying_stored_ = true;
-  // One that has become invalid must not lock the role out.
-  for (const auto& [name, value] : stored)
-    if (settings_.set(name, value, false).ok()) settings_.make_default(name);
+      apply(at->second, where == 0 ? SettingSource::kRole : SettingSource::kRoleInDatabase);
   applying_stored_ = false;
 }
 
@@ -40,9 +42,13 @@ static Status check_default_tablespace(const CatalogSnapshot& catalog, const std
       .with_detail(fmt::format("Tablespace \"{}\" does not exist.", name));
 }
 
-Status SessionRoles::check_setting(std::string_view setting, const std::string* value) {
+Status SessionRoles::check_setting(std::string_view setting, std::string* value) {
   if (setting == "default_tablespace" && value != nullptr)
     return check_default_tablespace(*catalog_.present(), *value);
+  if (setting == "default_text_search_config" && value != nullptr &&
+      !catalog_.qualify_configuration(value) && !applying_stored_)
+    return invalid_argument(
+        fmt::format(R"(invalid value for parameter "{}": "{}")", setting, *value));
   const bool of_role = setting == "role";
   if (!of_role && setting != "session_authorization") {
     if (applying_stored_ || !is_superuser_setting(setting) || rights().superuser()) return {};

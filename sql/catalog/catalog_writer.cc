@@ -2,12 +2,15 @@
 
 #include "base/mark.h"
 #include "base/sqlstate.h"
+#include "base/version_refusal.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/key_conversion.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/released_format.h"
 #include "sql/catalog/tablespace.h"
+#include "sql/catalog/text_search.h"
+#include "values/types/extended/snapshots.h"
 
 namespace quorate::sql {
 
@@ -305,6 +308,18 @@ Status CatalogWriter::write(D d) {
   if constexpr (std::is_same_v<D, TableDescriptor> || std::is_same_v<D, DatabaseDescriptor>) {
     if (d.has_tablespace()) d.format = D::kFormatWithTablespace;
   }
+  if constexpr (std::is_same_v<D, TableDescriptor>) {
+    if (d.needs_newest_format() || has_unreleased_class(d) || uses_text_search(d)) {
+      if (!client_.active(Version::kThirdRelease))
+        return needs_version(Version::kThirdRelease, d.name);
+      d.format = D::kNewestFormat;
+    }
+  }
+  if constexpr (std::is_same_v<D, DatabaseDescriptor>) {
+    if (d.template_flag && !client_.active(Version::kThirdRelease))
+      return refused_before(Version::kThirdRelease, "IS_TEMPLATE");
+    if (d.template_flag) d.format = D::kFormatWithTemplate;
+  }
   if constexpr (std::is_same_v<D, SchemaDescriptor>) {
     if (!d.attachment.empty()) d.format = D::kFormatWithAttachment;
   }
@@ -330,6 +345,9 @@ Status CatalogWriter::put(TableDescriptor d) {
   const TablePtr old = data_->table(d.oid);
   if (old != nullptr) RETURN_IF_ERROR(check_attached_change(*old, d));
   if (!old || old->schema != d.schema) RETURN_IF_ERROR(check_takes_objects(*base_, d.schema));
+  for (const ColumnDescriptor& c : d.columns)
+    if (is_snapshot_type(c.type.oid) && !client_.active(Version::kThirdRelease))
+      return needs_version(Version::kThirdRelease, d.name);
   RETURN_IF_ERROR(check_interleave(d));
   RETURN_IF_ERROR(settle_index_tablespaces(*data_, &d));
   // Keys have two bytes for the id, and that of a dropped index is never used again.
@@ -364,7 +382,9 @@ Status CatalogWriter::put(DatabaseDescriptor d) { return write(std::move(d)); }
 
 Status CatalogWriter::put(const ObjectDescriptor& d) {
   CHECK(begun_);
-  if (d.kind() == ObjectKind::kTablespace && !client_.active(Version::kThirdRelease))
+  if ((d.kind() == ObjectKind::kTablespace || d.kind() == ObjectKind::kTextSearch ||
+       is_user_range(d.oid) || (is_domain(d.oid) && is_snapshot_type(d.oid))) &&
+      !client_.active(Version::kThirdRelease))
     return needs_version(Version::kThirdRelease, d.name);
   if (keeps_way_back(client_, *base_)) return needs_full_catalog(d.name);
   if (const ObjectPtr old = data_->object(d.oid); !old || old->parent != d.parent)

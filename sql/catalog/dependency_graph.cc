@@ -1,11 +1,14 @@
 #include "sql/catalog/dependency_graph.h"
 
 #include <algorithm>
+#include <set>
 
+#include "sql/catalog/catalog_store.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
+#include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
 
 namespace quorate::sql {
@@ -22,31 +25,51 @@ struct DependencyList {
         extensions.emplace_back(&e, d->oid);
   }
 
-  void add_text(ObjectPart part, std::string_view sql) {
-    for (Oid on : stored_references(sql)) list.push_back({part, on});
+  // Does nothing for what is no member of an extension.
+  void add_member(ObjectPart part, Oid member) {
     for (const auto& [info, on] : extensions)
-      if (called_function(*info, sql) != nullptr) list.push_back({part, on});
+      if (info == extension_of(member))
+        list.push_back({.dependent = part, .on = on, .member = member});
   }
 
-  void add_extension_calls(Oid object, const ViewDefinition& names) {
+  void add_type(ObjectPart part, Oid type) {
+    if (is_user_type(type)) list.push_back({part, type});
+    add_member(part, type);
+  }
+
+  void add_text(ObjectPart part, std::string_view sql) {
+    for (Oid on : stored_references(sql)) list.push_back({part, on});
+    if (extensions.empty()) return;
+    for (Oid member : members_called(sql)) add_member(part, member);
+    for (const StoredName& name : scan_stored_names(sql)) add_member(part, name.type);
+  }
+
+  void add_extension_calls(ObjectPart part, const ViewDefinition& names) {
     for (const auto& [location, constant] : names.constants)
-      if (constant.type == kExtensionCall)
-        add_text({object}, std::string(kExtensionPrefix) +
-                               constant.text.substr(constant.text.rfind('.') + 1) + "()");
+      add_member(part, member_named_by(constant));
+  }
+
+  void add_policy(Oid table, const PolicyDescriptor& policy) {
+    const ObjectPart part{table, Kind::kPolicy, policy.oid};
+    for (const ViewDefinition* condition : policy.conditions()) {
+      for (const auto& [on, column] : condition->dependencies) list.push_back({part, on, column});
+      add_extension_calls(part, *condition);
+    }
   }
 
   void add_table(const TableDescriptor& t) {
     list.push_back({{t.oid}, t.schema});
+    if (t.of_type != 0) list.push_back({{t.oid}, defining_object(t.of_type)});
     if (t.query()) {
       for (const auto& [on, column] : t.query()->dependencies)
         list.push_back({{t.oid}, on, column});
-      add_extension_calls(t.oid, *t.query());
+      add_extension_calls({t.oid}, *t.query());
     }
     for (auto c = t.columns.rbegin(); c != t.columns.rend(); ++c) {
       if (c->dropped) continue;
       const ObjectPart column =
           t.query() ? ObjectPart{t.oid} : ObjectPart{t.oid, Kind::kColumn, c->id};
-      if (is_user_type(c->type.oid)) list.push_back({column, c->type.oid});
+      add_type(column, c->type.oid);
       add_text(column, c->generated_sql);
     }
     for (const ColumnDescriptor& c : t.columns)
@@ -55,6 +78,7 @@ struct DependencyList {
       add_text({t.oid, Kind::kCheck, c.oid}, c.expression_sql);
     for (const ForeignKeyDescriptor& k : t.foreign_keys)
       if (k.parent == 0) list.push_back({{t.oid, Kind::kForeignKey, k.oid}, k.referenced_table});
+    for (const PolicyDescriptor& policy : t.row_security.policies) add_policy(t.oid, policy);
     for (const TriggerDescriptor& trigger : t.triggers) {
       const ObjectPart part{t.oid, Kind::kTrigger, trigger.oid};
       list.push_back({part, trigger.function, 0, trigger.parent != 0});
@@ -65,8 +89,10 @@ struct DependencyList {
     }
     for (const IndexDescriptor& i : t.indexes) {
       add_text({t.oid, Kind::kIndex, i.oid}, i.predicate_sql);
-      for (const IndexColumn& c : i.columns)
+      for (const IndexColumn& c : i.columns) {
         add_text({t.oid, Kind::kIndex, i.oid}, c.expression_sql);
+        add_member({t.oid, Kind::kIndex, i.oid}, c.operator_class);
+      }
     }
   }
 
@@ -75,9 +101,8 @@ struct DependencyList {
     for (size_t i = 0; t.partition_key && i < t.partition_key->columns.size(); ++i) {
       const PartitionColumn& key = t.partition_key->columns[i];
       add_text({t.oid}, key.expression_sql);
-      for (ColumnId id : key.columns_read)
-        if (const Oid type = t.column(id)->type.oid; is_user_type(type))
-          list.push_back({{t.oid}, type});
+      if (key.operator_class >= kFirstUserOid) list.push_back({{t.oid}, key.operator_class});
+      for (ColumnId id : key.columns_read) add_type({t.oid}, t.column(id)->type.oid);
     }
   }
 
@@ -90,15 +115,40 @@ struct DependencyList {
     }
   }
 
+  void add_search_object(const SearchDescriptor& d) {
+    std::set<Oid> used = {d.definition.basis};
+    for (const auto& [token, dictionaries] : d.definition.mapping)
+      used.insert(dictionaries.begin(), dictionaries.end());
+    for (const Oid on : used) {
+      if (on >= kFirstUserOid) list.push_back({{d.oid}, on});
+      add_member({d.oid}, on);
+    }
+  }
+
   void add_object(const ObjectPtr& o) {
     list.push_back({{o->oid}, o->parent});
+    if (const SearchPtr d = object_as<SearchDescriptor>(o)) add_search_object(*d);
+    if (const Oid type = owning_type(o))
+      list.push_back({{o->oid}, type, 0, true});
+    else if (is_user_range(o->oid))
+      list.push_back({{o->oid}, o->oid | kMultirangeBit});
     for (Oid on : o->depends_on) list.push_back({{o->oid}, on});
     if (const RoutinePtr r = object_as<RoutineDescriptor>(o); r && r->bound) {
       for (const auto& [on, column] : r->bound->names.dependencies)
         if (column != 0) list.push_back({{o->oid}, on, column});
-      add_extension_calls(o->oid, r->bound->names);
+      add_extension_calls({o->oid}, r->bound->names);
+    }
+    if (const RoutinePtr r = object_as<RoutineDescriptor>(o)) {
+      for (Oid used : {r->result, r->implementation, r->aggregate.state_type,
+                       r->aggregate.transition, r->aggregate.final_function, r->aggregate.combine})
+        add_member({o->oid}, used);
+      for (const RoutineParameter& p : r->parameters) {
+        add_member({o->oid}, p.type);
+        for (Oid member : members_called(p.default_sql)) add_member({o->oid}, member);
+      }
     }
     if (const TypePtr t = object_as<TypeDescriptor>(o)) {
+      add_member({t->oid}, t->base.oid);
       add_text({t->oid}, t->default_sql);
       for (const CheckDescriptor& c : t->checks)
         add_text({t->oid, Kind::kCheck, c.oid}, c.expression_sql);

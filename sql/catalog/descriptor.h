@@ -57,10 +57,12 @@ struct IndexColumn {
   bool descending = false;
   bool nulls_first = false;
   // Stored by the table, since format 3:
-  Oid operator_class = 0;  // 0: the type's default. All classes of a type have the same order
+  Oid operator_class = 0;  // also tells the method: see index_method.h
   std::string expression_sql;
-  Type type;         // of the expression
-  std::string name;  // of the expression, in pg_attribute
+  Type type;                      // of the expression
+  std::string name;               // of the expression, in pg_attribute
+  Parameters class_options = {};  // since format 7
+  std::string excluded_by = {};   // EXCLUDE: the name of its operator. Since format 7
   template <class A>
   void serialize(A& a) {
     a(column, descending, nulls_first);
@@ -74,7 +76,7 @@ struct IndexDescriptor {
   std::string name;
   bool unique = false;
   bool primary = false;     // of a PRIMARY KEY
-  bool constraint = false;  // of a UNIQUE constraint or PRIMARY KEY
+  bool constraint = false;  // of UNIQUE, PRIMARY KEY or EXCLUDE
   std::string comment, constraint_comment;
   SchemaState state = SchemaState::kPublic;
   std::vector<IndexColumn> columns;
@@ -90,7 +92,8 @@ struct IndexDescriptor {
   Oid parent = 0;
   Oid tablespace = 0;  // 0: its table's. Since format 6
 
-  bool declared_unique() const { return unique || deferrable != Deferrable::kNo; }
+  bool excludes() const { return !columns.empty() && !columns[0].excluded_by.empty(); }
+  bool declared_unique() const { return unique || (deferrable != Deferrable::kNo && !excludes()); }
   bool partial() const { return !predicate_sql.empty(); }
   bool has_expressions() const {
     for (const auto& c : columns)
@@ -191,6 +194,50 @@ struct ViewDefinition {
   }
 };
 
+// The letters of pg_policy.polcmd.
+enum class PolicyCommand : char {
+  kAll = '*',
+  kSelect = 'r',
+  kInsert = 'a',
+  kUpdate = 'w',
+  kDelete = 'd'
+};
+
+struct PolicyDescriptor {
+  Oid oid = 0;
+  std::string name;
+  PolicyCommand command = PolicyCommand::kAll;
+  bool permissive = true;
+  std::vector<Oid> roles;  // 0: PUBLIC
+  // USING and WITH CHECK, each as the query `SELECT FROM table WHERE (condition)`.
+  std::optional<ViewDefinition> filter, check;
+  std::string comment;
+
+  std::vector<const ViewDefinition*> conditions() const {
+    std::vector<const ViewDefinition*> out;
+    if (filter) out.push_back(&*filter);
+    if (check) out.push_back(&*check);
+    return out;
+  }
+  template <class A>
+  void serialize(A& a) {
+    a(oid, name, command, permissive, roles, filter, check, comment);
+    if (filter) a(filter->grouped_keys);
+    if (check) a(check->grouped_keys);
+  }
+};
+
+struct RowSecurity {
+  bool enabled = false, forced = false;
+  std::vector<PolicyDescriptor> policies;  // by name
+
+  bool is_set() const { return enabled || forced || !policies.empty(); }
+  template <class A>
+  void serialize(A& a) {
+    a(enabled, forced, policies);
+  }
+};
+
 enum class PartitionStrategy : char { kRange = 'r', kList = 'l', kHash = 'h' };
 
 struct PartitionColumn {
@@ -239,6 +286,7 @@ enum class OnCommit : char { kPreserveRows = 'p', kDeleteRows = 'r', kDrop = 'd'
 struct TableDescriptor {
   static constexpr uint8_t kFormat = 5;
   static constexpr uint8_t kFormatWithTablespace = 6;  // written only where there is one
+  static constexpr uint8_t kNewestFormat = 7;          // written only where it is needed
   uint8_t format = kFormat;
   Oid oid = 0;      // and TableId of its keys, unless TRUNCATE gave it a new one:
   TableId storage;  // the id in keys; never reused
@@ -271,10 +319,12 @@ struct TableDescriptor {
   bool populated = true;
   TableHints hints;
   bool composite = false;                        // CREATE TYPE ... AS: only the row type is used
+  Oid of_type = 0;                               // CREATE TABLE ... OF. Since format 7
   OnCommit on_commit = OnCommit::kPreserveRows;  // of a temporary table
   std::vector<TriggerDescriptor> triggers;       // by name
   bool foreign_keys_disabled = false;            // DISABLE TRIGGER ALL
   Oid tablespace = 0;                            // 0: its database's
+  RowSecurity row_security;
   std::string comment;
   Ownership ownership;
   template <class A>
@@ -325,6 +375,17 @@ struct TableDescriptor {
       a(tablespace);
       for (auto& i : indexes) a(i.tablespace);
     }
+    if (format >= 7) a(row_security);
+    if (format >= 7)
+      for (auto& i : indexes)
+        for (auto& c : i.columns) a(c.class_options, c.excluded_by);
+    if (format >= 7) a(of_type, hints.statistics);
+  }
+
+  bool needs_newest_format() const {
+    for (const auto& i : indexes)
+      if (i.excludes()) return true;
+    return of_type != 0 || !hints.statistics.empty() || row_security.is_set();
   }
   bool has_tablespace() const {
     for (const auto& i : indexes)
@@ -351,6 +412,11 @@ struct TableDescriptor {
   }
 };
 inline constexpr ColumnId kRowidColumn = 0x7fff'ffff;
+// A column of such a name hides the system's.
+inline bool is_system_column(std::string_view name) {
+  return name == "ctid" || name == "tableoid" || name == "xmin" || name == "xmax" ||
+         name == "cmin" || name == "cmax";
+}
 using TablePtr = std::shared_ptr<const TableDescriptor>;
 
 struct SequenceDescriptor {
@@ -403,6 +469,7 @@ struct SchemaDescriptor {
 struct DatabaseDescriptor {
   static constexpr uint8_t kFormat = 3;
   static constexpr uint8_t kFormatWithTablespace = 4;  // written only where there is one
+  static constexpr uint8_t kFormatWithTemplate = 5;    // written only with `template_flag`
   uint8_t format = kFormat;
   Oid oid = 0;
   std::string name;
@@ -411,7 +478,14 @@ struct DatabaseDescriptor {
   StoredSettings settings;
   int32_t connection_limit = -1;
   bool allow_connections = true;
-  Oid tablespace = 0;  // 0: pg_default
+  Oid tablespace = 0;                 // 0: pg_default
+  std::optional<bool> template_flag;  // none: by its name
+  bool is_template() const {
+    return template_flag.value_or(name == "template1" || name == "template0");
+  }
+  void set_template(bool wanted) {
+    if (wanted != is_template()) template_flag = wanted;
+  }
   bool has_tablespace() const { return tablespace != 0; }
   template <class A>
   void serialize(A& a) {
@@ -419,6 +493,7 @@ struct DatabaseDescriptor {
     if (format >= 2) a(comment);
     if (format >= 3) a(ownership, settings, connection_limit, allow_connections);
     if (format >= 4) a(tablespace);
+    if (format >= 5) a(template_flag);
   }
 };
 

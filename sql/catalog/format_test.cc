@@ -5,6 +5,7 @@
 #include "base/testing/golden.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/extent_index.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_build.h"
 #include "sql/catalog/index_keys.h"
@@ -14,8 +15,12 @@
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/tablespace.h"
+#include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
 #include "sql/testing/stored_rows.h"
+#include "values/types/extended/ranges.h"
+#include "values/types/extended/snapshots.h"
+#include "values/types/extended/type_ops.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -246,6 +251,12 @@ TEST(CatalogFormats, database) {
   expect_descriptor(d, 'd', "0380800101640264631401011516030101017301760e00");
 }
 
+TEST(CatalogFormats, template_database) {
+  DatabaseDescriptor d;
+  d.set_template(true);
+  EXPECT_EQ(encode(in_format(5, d)).substr(1), encode(d).substr(1) + bytes_of_hex("000101"));
+}
+
 TEST(CatalogFormats, role) {
   auto r = object<RoleDescriptor>();
   r.superuser = r.create_role = r.login = r.bypass_rls = true;
@@ -300,9 +311,21 @@ TEST(CatalogFormats, enum_and_domain) {
                     "016b0756414c55453e3000026b63");
 }
 
+TEST(CatalogFormats, members_of_extensions) {
+  EXPECT_EQ(members_called(
+                "(public.uuid_nil() OPERATOR(pg_extension_14000.=) pg_extension_14200.akeys(h))"),
+            (std::vector<Oid>{13750, 14100, 14231}));
+}
+
 TEST(CatalogFormats, extension_and_language) {
   expect_descriptor(object<ExtensionDescriptor>(), 'x', "018680019811016f14010115160301026f630117");
   expect_descriptor(object<LanguageDescriptor>(), 'l', "018680019811016f14010115160301026f630117");
+}
+
+TEST(CatalogFormats, text_search) {
+  auto d = object<SearchDescriptor>();
+  d.definition = {5, {{"a", "b"}}, {{search::TokenType::kEmail, {7, 8}}}};
+  expect_descriptor(d, 'F', "018680019811016f14010115160301026f6301170501016101620104020708");
 }
 
 TEST(CatalogFormats, tablespaces) {
@@ -316,6 +339,22 @@ TEST(CatalogFormats, tablespaces) {
   DatabaseDescriptor d;
   d.tablespace = 9;
   EXPECT_EQ(encode(in_format(4, d)).substr(1), encode(d).substr(1) + bytes_of_hex("09"));
+}
+
+TEST(CatalogFormats, row_security) {
+  TableDescriptor t;
+  t.row_security.enabled = true;
+  t.row_security.policies.push_back({.oid = 9,
+                                     .name = "p",
+                                     .command = PolicyCommand::kUpdate,
+                                     .roles = {7},
+                                     .filter = query(),
+                                     .comment = "c"});
+  EXPECT_TRUE(t.needs_newest_format());
+  const Bytes stored =
+      bytes_of_hex("0100010901707701010701") + encode(query()) + bytes_of_hex("0001630153");
+  EXPECT_EQ(to_hex(encode(in_format(7, t)).substr(encode(in_format(6, t)).size(), stored.size())),
+            to_hex(stored));
 }
 
 TEST(CatalogFormats, names_in_stored_expressions) {
@@ -401,9 +440,50 @@ TEST(CatalogFormats, gin_index_on_an_array) {
   const Datum values[] = {input_text(Type{oid::kInt4Array}, "{7,NULL}", IoContext()).value()};
   EXPECT_EQ(*gin_terms(t, 1, values), GinTerms{0x53cc31f40401017b});
   std::string classes;
-  for (const GinClass& c : gin_classes())
-    classes += std::string(c.name) + "=" + std::to_string(c.oid) + " ";
+  for (const IndexClass& c : index_classes())
+    if (is_released_class(c)) classes += std::string(c.name) + "=" + std::to_string(c.oid) + " ";
   EXPECT_EQ(classes, "array_ops=10064 jsonb_ops=10090 jsonb_path_ops=10091 ");
+}
+
+TEST(CatalogFormats, index_of_extents) {
+  constexpr Oid kInt4Range = 3904, kNumRange = 3906, kRangeOps = 10078, kInetOps = 10017;
+  const auto entry = [](Oid type, Oid index_class, std::string_view text) {
+    TableDescriptor t = indexed_table(type);
+    t.indexes[1].columns.resize(1);
+    t.indexes[1].columns[0].operator_class = index_class;
+    t.indexes[1].columns[0].excluded_by = index_class == 0 ? "=" : "&&";
+    const Datum values[] = {input_text(Type{type}, text, IoContext()).value()};
+    Bytes key, value;
+    ExtentIndex(t, t.indexes[1]).encode(values, &key, &value);
+    return to_hex(key.substr(index_prefix(t, t.indexes[1]).size())) + " " + to_hex(value);
+  };
+  EXPECT_EQ(entry(oid::kText, 0, "a"), "016100ff010001 110100040001610001");
+  EXPECT_EQ(entry(kInt4Range, kRangeOps, "[1,10)"),
+            "028000000000000002 1102000800100080000000000000028000000000000013");
+  EXPECT_EQ(entry(kNumRange, kRangeOps, "(1,2]"),
+            "0dbff0000000000001 11020008001000bff0000000000001c000000000000000");
+  EXPECT_EQ(entry(oid::kInet, kInetOps, "10.0.0.1/24"),
+            "02000000000a000000 11020008001000000000000a000000000000000a0000ff");
+}
+
+TEST(CatalogFormats, range_types_snapshots_classes_and_statistics) {
+  EXPECT_EQ(with_type_number(user_range_over(oid::kFloat8), 1), 0x6000'7a28u);
+  EXPECT_EQ(user_range_over(array_type(oid::kOid)), 0x6000'3adcu);
+  EXPECT_EQ(domain_type_of(2, 0x6000'7a28), 0x6000'b828u);
+  TypeDescriptor range;
+  range.format = 2;
+  range.difference = 5;
+  range.collation = 6;
+  EXPECT_TRUE(to_hex(encode(range)).ends_with("0506"));
+  RoutineDescriptor hash_class;
+  hash_class.format = 3;
+  hash_class.equality = 96;
+  EXPECT_TRUE(to_hex(encode(hash_class)).ends_with("0060"));
+  EXPECT_EQ(to_hex(encode(StatisticsHint{7, "s", "c", "d", 0, {1}, {"e"}, {2}})),
+            "070173016301640001010101650102");
+  const Datum snapshot = input_text(Type{oid::kPgSnapshot}, "3:5:4", IoContext()).value();
+  EXPECT_EQ(to_hex(snapshot.as_bytes()),
+            "00000001000000000000000300000000000000050000000000000004");
 }
 
 TEST(CatalogFormats, which_indexes_are_interleaved) {

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "sql/catalog/partition.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/tablespace.h"
+#include "sql/catalog/text_search.h"
 
 namespace quorate::sql {
 namespace {
@@ -27,14 +29,17 @@ std::optional<Securable> find_securable(const CatalogSnapshot& catalog, Oid oid)
     return Securable{oid, AclKind::kSchema, "schema", s->name, 0, s->ownership};
   if (const ObjectPtr o = catalog.object(oid); o && o->parent != 0) {
     if (const RoutinePtr r = object_as<RoutineDescriptor>(o))
-      return Securable{oid,
-                       r->is_operator() || r->is_cast() ? AclKind::kOther : AclKind::kRoutine,
-                       r->is_aggregate() ? "function" : r->noun(),
-                       o->name,
-                       o->parent,
-                       o->ownership};
+      return Securable{
+          oid,
+          r->is_operator() || r->is_cast() || r->is_class() ? AclKind::kOther : AclKind::kRoutine,
+          r->is_aggregate() ? "function" : r->noun(),
+          o->name,
+          o->parent,
+          o->ownership};
     if (o->kind() == ObjectKind::kType)
       return Securable{oid, AclKind::kType, "type", o->name, o->parent, o->ownership};
+    if (const SearchPtr d = object_as<SearchDescriptor>(o))
+      return Securable{oid, AclKind::kOther, d->noun(), o->name, o->parent, o->ownership};
     if (o->kind() == ObjectKind::kLanguage)
       return Securable{oid, AclKind::kLanguage, "language", o->name, 0, o->ownership};
     return Securable{oid, AclKind::kOther, "object", o->name, 0, o->ownership};
@@ -64,7 +69,8 @@ std::vector<Securable> securables_in(const CatalogSnapshot& catalog, Oid databas
 Securable system_securable(std::string_view schema, std::string_view name) {
   Securable out{0, AclKind::kTable, "view", std::string(name), 0, {}, true};
   Oid reader = schema == "quorate" && name != "nodes" ? kMonitorRole : 0;
-  for (std::string_view view : {"pg_shadow", "pg_hba_file_rules", "pg_file_settings", "pg_config"})
+  for (std::string_view view : {"pg_shadow", "pg_hba_file_rules", "pg_ident_file_mappings",
+                                "pg_file_settings", "pg_config"})
     if (name == view) reader = kPostgresRole;
   for (std::string_view view : {"pg_shmem_allocations", "pg_backend_memory_contexts"})
     if (name == view) reader = kReadAllStatsRole;
@@ -159,11 +165,26 @@ Rights::Rights(const CatalogSnapshot& catalog, Oid database, Oid role) : role_(r
   if (role == kPostgresRole) return;  // it cannot lose the attribute
   const RolePtr r = find_role(catalog, role);
   superuser_ = r && r->superuser;
+  bypasses_policies_ = r && r->bypass_rls;
   if (r && !superuser_) roles_ = roles_of(catalog, database, role, true);
 }
 
 bool Rights::acts_as(Oid role) const {
   return superuser_ || std::find(roles_.begin(), roles_.end(), role) != roles_.end();
+}
+
+bool Rights::is_under_policies(const TableDescriptor& table) const {
+  if (!table.row_security.enabled || superuser_ || bypasses_policies_) return false;
+  return table.row_security.forced || !acts_as(table.ownership.owner);
+}
+
+bool Rights::is_under_policies(const CatalogSnapshot& catalog, const TablePtr& table) const {
+  return std::ranges::any_of(with_ancestors(catalog, table),
+                             [this](const TablePtr& t) { return is_under_policies(*t); });
+}
+
+bool Rights::reads_all_of(const TableDescriptor& table, ColumnId column) const {
+  return (held(table, column) & privilege::kSelect) != 0 && !is_under_policies(table);
 }
 
 uint32_t Rights::held(const Acl& acl, bool options) const {

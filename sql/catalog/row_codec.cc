@@ -8,6 +8,7 @@
 //   n bits   null bitmap in whole bytes, lowest bit first; 1 is null
 //   n × w    where each slot's bytes end, little-endian, counted from the end of this list
 //   ...      the values (values/types/value_encoding.h)
+//   4 bytes  of the writer's id, which give xmin (xmin.h); may be missing
 //
 // A slot at or beyond n belongs to a column that was added after the row was written: its value is
 // ColumnDescriptor::missing_sql.
@@ -31,10 +32,12 @@
 #include "base/work_meter.h"
 #include "range/row_view.h"
 #include "sql/catalog/expression_text.h"
+#include "sql/catalog/extent_index.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/key_limit.h"
 #include "sql/catalog/missing_value.h"
 #include "sql/catalog/stored_names.h"
+#include "sql/catalog/xmin.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 #include "values/types/user_type.h"
@@ -48,6 +51,7 @@ using range::RowView;
 
 constexpr char kIndexFormat = 0x01;
 constexpr uint32_t kNowhere = UINT32_MAX;
+constexpr uint32_t kXminSlot = kNowhere - 1;
 
 struct KeyColumn {
   uint32_t position = 0;  // in the row
@@ -64,6 +68,7 @@ struct IndexLayout {
   std::vector<bool> in_value;     // by row position: whether `extra` has it
   bool unique = false, nulls_distinct = true;
   std::string name;
+  std::shared_ptr<const ExtentIndex> extents;  // if set, it gives back no column
 
   // With room for columns of integers, so that most keys are allocated once.
   void begin_key(Bytes* key) const {
@@ -117,6 +122,7 @@ class RowCodecImpl final : public RowCodec {
                       Bytes* value) const override {
     DCHECK(index > 0 && row.size() == indexes_[index].ordinal.size());
     const IndexLayout& layout = indexes_[index];
+    if (layout.extents) return encode_extents(layout, row, key, value);
     layout.begin_key(key);
     bool has_null = append_key(layout, row, *key);
     if (!layout.unique || (has_null && layout.nulls_distinct)) append_key(indexes_[0], row, *key);
@@ -160,7 +166,7 @@ class RowCodecImpl final : public RowCodec {
         key_columns |= 1u << indexes_[0].ordinal[position];
       } else if (s.slot >= view.count) {
         if (s.missing_unknown) return unknown_missing_value(table_->columns[position]);
-        row[position] = s.missing;
+        row[position] = s.slot == kXminSlot ? Datum::of_int(xmin_of(value)) : s.missing;
       } else if (view.is_null(s.slot)) {
         row[position] = Datum::null();
       } else {
@@ -177,6 +183,7 @@ class RowCodecImpl final : public RowCodec {
   Status decode_index(size_t index, BytesView key, BytesView value,
                       std::span<const uint32_t> wanted, std::span<Datum> row) const override {
     const IndexLayout& layout = indexes_[index];
+    if (layout.extents) return corrupt_key(layout);
     uint32_t own = 0, of_primary = 0;
     bool extra = false;
     for (uint32_t position : wanted) {
@@ -201,7 +208,9 @@ class RowCodecImpl final : public RowCodec {
 
   bool index_covers(size_t index, std::span<const uint32_t> wanted) const override {
     if (index == 0) return true;
+    if (indexes_[index].extents) return false;
     for (uint32_t position : wanted) {
+      if (position == xmin_position(*table_)) return false;
       if (indexes_[index].ordinal[position] != kNowhere || indexes_[index].in_value[position])
         continue;
       uint32_t p = indexes_[0].ordinal[position];
@@ -241,8 +250,18 @@ class RowCodecImpl final : public RowCodec {
   }
 
  private:
+  Status encode_extents(const IndexLayout& layout, std::span<const Datum> row, Bytes* key,
+                        Bytes* value) const {
+    absl::InlinedVector<Datum, 4> values;
+    for (const KeyColumn& c : layout.columns) values.push_back(row[c.position]);
+    layout.extents->encode(values, key, value);
+    append_key(indexes_[0], row, *key);
+    return check_key_size(*key);
+  }
+
   IndexLayout layout(const IndexDescriptor& index) const {
     IndexLayout out;
+    if (has_extents(index)) out.extents = std::make_shared<ExtentIndex>(*table_, index);
     out.name = index.name.empty() ? table_->name : index.name;
     out.prefix = index_prefix(*table_, index);
     out.unique = index.unique;
@@ -287,7 +306,8 @@ class RowCodecImpl final : public RowCodec {
   }
 
   void lay_out_slots() {
-    slots_.resize(row_width());
+    slots_.resize(read_width());
+    slots_.back().slot = kXminSlot;
     for (size_t i = 0; i < table_->columns.size(); ++i) {
       const ColumnDescriptor& c = table_->columns[i];
       uint32_t k = indexes_[0].ordinal[i];
@@ -340,7 +360,7 @@ class RowCodecImpl final : public RowCodec {
       return;
     }
     Bytes wider;
-    wider.reserve(out.size() + count);
+    wider.reserve(out.size() + count + kXminBytes);
     wider.append(out, 0, at).append(count, '\0');
     append_counted(BytesView(out).substr(at), &wider);
     out.swap(wider);
@@ -396,6 +416,10 @@ class RowCodecImpl final : public RowCodec {
   // The primary key's columns within a secondary entry.
   static Status primary_tail(const IndexLayout& layout, BytesView key, BytesView value,
                              BytesView* tail) {
+    if (layout.extents) {
+      ASSIGN_OR_RETURN(*tail, layout.extents->primary_columns(key));
+      return {};
+    }
     if (layout.unique) {
       uint64_t size = 0;
       if (value.empty() || value.front() != kIndexFormat) return corrupt_key(layout);

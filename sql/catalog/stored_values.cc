@@ -5,8 +5,10 @@
 #include "values/types/array.h"
 #include "values/types/date_time.h"
 #include "values/types/extended/ranges.h"
+#include "values/types/extension_type.h"
 #include "values/types/json.h"
 #include "values/types/numeric.h"
+#include "values/types/search/ts_vector.h"
 #include "values/types/text_io.h"
 #include "values/types/user_type.h"
 #include "values/types/value_encoding.h"
@@ -133,7 +135,9 @@ bool is_valid(Oid type, const Datum& value, int depth) {
   if (is_row_type(type)) return is_record(bytes, depth);
   if (info->category == 'A') return is_array_of(info->element, bytes, depth);
   if (info->category == 'S') return check_utf8(bytes).ok();
+  if (const ExtensionType* own = find_extension_type(type)) return own->is_valid(bytes);
   if (const Oid subtype = range_subtype(type)) return is_range_of(subtype, bytes, depth);
+  if (type == oid::kTid) return bytes.size() >= static_cast<size_t>(info->len);
   if (type == oid::kNumeric) return is_numeric(bytes);
   if (type == oid::kJson || type == oid::kJsonb) return is_json(bytes);
   if (type == oid::kInet || type == oid::kCidr)
@@ -141,6 +145,10 @@ bool is_valid(Oid type, const Datum& value, int depth) {
            static_cast<uint8_t>(bytes.front()) <= 8 * (bytes.size() - 1);
   const TypeOps* ops = find_type_ops(type);
   if (ops == nullptr || ops->send != nullptr) return true;
+  if (type == oid::kTsvector || type == oid::kTsquery) {
+    const Result<Datum> read = receive_whole(*ops, Type{type, -1}, bytes, IoContext());
+    return read.ok() && read->as_bytes() == bytes;
+  }
   // Its binary form. Only the length counts: functions can make values that input refuses.
   WireReader in{bytes};
   (void)ops->receive(Type{type, -1}, in, IoContext());

@@ -1,7 +1,9 @@
 #include "sql/catalog/types.h"
 
+#include "sql/catalog/extension.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/catalog/text_search.h"
 #include "values/functions/quote.h"
 #include "values/types/scalar_io.h"
 
@@ -17,10 +19,16 @@ std::vector<TypePtr> enums_and_domains(const CatalogSnapshot& catalog, Oid datab
   return out;
 }
 
+Oid owning_type(const ObjectPtr& object) {
+  if (object != nullptr && is_user_multirange(object->oid)) return object->oid & ~kMultirangeBit;
+  const RoutinePtr r = object_as<RoutineDescriptor>(object);
+  return r != nullptr && r->is_constructor() ? r->result : 0;
+}
+
 Oid type_in_schema(const CatalogSnapshot& catalog, Oid schema, std::string_view name) {
   if (const TablePtr t = catalog.table(schema, name)) return row_type_of(t->oid);
   const std::vector<ObjectPtr> found = catalog.objects(ObjectKind::kType, schema, name);
-  return found.empty() ? 0 : found[0]->oid;
+  return found.empty() ? extension_type_in(catalog, schema, name) : found[0]->oid;
 }
 
 TypeName name_of_type(const CatalogSnapshot& catalog, Oid type) {
@@ -42,6 +50,13 @@ TypeName name_of_type(const CatalogSnapshot& catalog, Oid type) {
   const Result<Datum> clipped = name_input(out.name);
   out.name = clipped->as_bytes();
   return out;
+}
+
+TypeName name_of_type(const CatalogSnapshot& catalog, Oid database, Oid type) {
+  if (is_user_type(type)) return name_of_type(catalog, type);
+  const TypeInfo* t = find_type(type);
+  return t != nullptr ? TypeName{member_schema(catalog, database, type), std::string(t->name)}
+                      : TypeName();
 }
 
 Type base_type(const CatalogSnapshot& catalog, Type type) {
@@ -86,7 +101,15 @@ Oid CatalogTypes::find(std::string_view schema, std::string_view name) const {
   return 0;
 }
 
+std::shared_ptr<const search::Definition> CatalogTypes::search_definition(Oid object) const {
+  const SearchPtr d = object_as<SearchDescriptor>(catalog()->object(object));
+  return {d, d ? &d->definition : nullptr};
+}
+
 Oid CatalogTypes::find_before_builtin(std::string_view name) const {
+  // Release 0.2 left these names to its users.
+  if (const TypeInfo* builtin = find_type_by_name(name); builtin && is_search_type(builtin->oid))
+    return find("", name);
   const std::vector<std::string> schemas = path();
   for (const std::string& s : before_pg_catalog(schemas))
     if (const Oid type = s.empty() ? 0 : find(s, name)) return type;
@@ -95,7 +118,7 @@ Oid CatalogTypes::find_before_builtin(std::string_view name) const {
 
 std::string CatalogTypes::name(Oid type) const {
   const CatalogPtr c = catalog();
-  const TypeName n = name_of_type(*c, type);
+  const TypeName n = name_of_type(*c, database(), type);
   const SchemaDescriptor* schema = c->schema(n.schema);
   if (schema == nullptr || (database() != 0 && schema->database != database())) return {};
   if ((find_type_by_name(n.name) == nullptr ? find("", n.name) : find_before_builtin(n.name)) ==
@@ -124,12 +147,17 @@ std::optional<Type> CatalogTypes::base(Oid domain) const {
 }
 
 std::string CatalogTypes::with_routine_names(std::string_view stored_sql) const {
-  return RoutinePath{*catalog(), database(), path()}.shown(stored_sql);
+  const std::string sql = ExtensionPath{*catalog(), database(), path()}.shown(stored_sql);
+  return RoutinePath{*catalog(), database(), path()}.shown(sql);
 }
 
 std::optional<CastInfo> CatalogTypes::cast(Oid source, Oid target) const {
   const RoutinePtr r = find_user_cast(*catalog(), source, target);
-  if (r == nullptr) return std::nullopt;
+  if (r == nullptr) {
+    const TablePtr t = is_composite(source) ? catalog()->table(defining_object(source)) : nullptr;
+    if (!t || t->of_type != target) return std::nullopt;
+    return CastInfo{0, source, target, 0, CastContext::kImplicit, 'b'};
+  }
   return CastInfo{r->oid,          source,
                   target,          r->implementation,
                   r->cast_context, r->implementation != 0 ? 'f' : 'i'};

@@ -5,6 +5,7 @@
 #include "runtime/fault_points.h"
 #include "sql/catalog/database_catalog.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/system/text_search.h"
 #include "values/types/date_time.h"
 
 namespace quorate::sql {
@@ -20,6 +21,7 @@ CatalogFacts catalog_facts(const NodeContext& node, Oid role) {
 SessionContext::SessionContext(NodeContext& node, SessionState state)
     : node(node), state(std::move(state)) {
   eval.io.catalog = this;
+  eval.io.tid_aliases = &this->state.tid_aliases;
   eval.io.types = &types;
 }
 
@@ -43,8 +45,16 @@ void SessionContext::follow_settings() {
   eval.io = settings.typed().io;
   eval.io.memory_limit = node.memory.value_limit(settings.typed().statement_memory);
   eval.io.catalog = this;
+  eval.io.tid_aliases = &this->state.tid_aliases;
   eval.io.types = &types;
   eval.io.transaction_micros = transaction_micros;
+}
+
+void SessionContext::take_server_defaults() {
+  if (transaction.block != Block::kNone || transaction.txn != nullptr || settings.mark() != 0)
+    return;
+  state.reloaded_at = node.defaults->apply_to(&settings);
+  block.show_modes();
 }
 
 void SessionContext::undo_settings(size_t mark) {
@@ -68,7 +78,7 @@ Result<std::pair<std::string, std::string>> SessionContext::check_stored_setting
   trial.guard = nullptr;
   if (!values.empty())
     RETURN_IF_ERROR(trial.set(name, values, false));
-  else if (!trial.find(name))
+  else if (!trial.show(name).ok())
     RETURN_IF_ERROR(trial.set(name, "", false));
   ASSIGN_OR_RETURN(const Settings::Shown shown, trial.show(name));
   if (shown.name == "session_authorization") return unimplemented("a stored session authorization");
@@ -130,6 +140,14 @@ Result<Oid> SessionContext::resolve(Oid type, std::string_view name) const {
       .resolve(type, name);
 }
 
+bool SessionContext::qualify_configuration(std::string* name) const {
+  const CatalogReader reader(present(), state.database, search_path());
+  const Result<Oid> found = reader.resolve(oid::kRegconfig, *name);
+  const SearchNames names = system::search_names(reader.view());
+  if (found.ok()) *name = names.qualified(*names.by_oid(oid::kRegconfig, *found));
+  return found.ok();
+}
+
 std::string SessionContext::name_of(Oid type, Oid object) const {
   return transaction.visible == nullptr ? std::string() : reader().name_of(type, object);
 }
@@ -174,11 +192,11 @@ CatalogPtr SessionContext::present() const {
 }
 
 bool SessionContext::may_read(const TableDescriptor& table, ColumnId column) const {
-  if (!transaction.in_past) return (rights().held(table, column) & privilege::kSelect) != 0;
+  if (!transaction.in_past) return rights().reads_all_of(table, column);
   const TablePtr now = present()->table(table.oid);
   const ColumnDescriptor* c = now ? now->column(column) : nullptr;
   if (c == nullptr || c->dropped) return rights().superuser();
-  return (rights().held(*now, column) & privilege::kSelect) != 0;
+  return rights().reads_all_of(*now, column);
 }
 
 Status SessionContext::require(Oid object, uint32_t privileges) const {

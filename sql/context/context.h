@@ -45,6 +45,7 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   SessionRoles roles{*this, settings, state.roles};
   SessionTypes types{*this};
   EvalContext eval;
+  SessionUsage usage{node.usage, state.database};
 
   TransactionBlock block{*this, transaction};
   CatalogVersions versions{*this, transaction};
@@ -60,6 +61,7 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   SessionLists* lists = nullptr;
   runtime::CancelToken cancel;      // of the running call
   ResultSink* client = nullptr;     // of the running call; null: it has none
+  std::string_view client_text;     // of the running call; may be empty
   std::function<void()> terminate;  // ends the connection; empty: it can't be ended
 
   bool in_routine() const { return routines->depth > 0; }
@@ -74,6 +76,8 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   // --- settings ---
   // Brings `eval` up to date with them.
   void follow_settings();
+  // Takes the defaults of flags and of ALTER SYSTEM, unless a transaction is open.
+  void take_server_defaults();
   void undo_settings(size_t mark);
   // A SET clause's name and value as SHOW gives them. No values: FROM CURRENT.
   Result<std::pair<std::string, std::string>> setting_value(const std::string& name,
@@ -86,6 +90,7 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   CatalogReader reader() const;
   Result<Oid> resolve(Oid type, std::string_view name) const override;
   std::string name_of(Oid type, Oid object) const override;
+  bool qualify_configuration(std::string* name) const override;
   StatisticsPtr table_statistics(const TableDescriptor& table) const;
   DdlContext ddl_context();
 

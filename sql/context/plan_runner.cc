@@ -63,12 +63,23 @@ void PlanRunner::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   exec->skips_damaged_rows = settings.skip_damaged_rows;
   exec->files = s_.node.files.get();
   temporary_use_.limit = settings.temp_file_limit;
+  exec->usage = temporary_use_.usage = &s_.usage;
   exec->temporary_use = &temporary_use_;
   exec->deferred = &s_.transaction.deferred;
   exec->routines = s_.routines;
   exec->read_only = s_.transaction.is_read_only();
   exec->effects = this;
   exec->await_missing = [this, exec] { return await_missing(exec); };
+}
+
+// restrict_nonsystem_relation_kind, by which pg_dump keeps from running the code of others.
+static Status check_uses_no_view(const Plan& plan, const CatalogSnapshot& catalog) {
+  if (plan.tables == nullptr) return Status();
+  for (const TableUse& use : *plan.tables)
+    if (const TablePtr table = catalog.table(use.table); table != nullptr && table->view)
+      return failed_precondition("access to non-system view \"" + table->name + "\" is restricted",
+                                 SqlState("55000"));
+  return Status();
 }
 
 Result<std::unique_ptr<Execution>> PlanRunner::start(const PlanRef& plan, ExecContext* exec,
@@ -78,6 +89,8 @@ Result<std::unique_ptr<Execution>> PlanRunner::start(const PlanRef& plan, ExecCo
   if (read_only == ReadOnly::kIgnored) exec->read_only = false;
   RETURN_IF_ERROR(check_read_only(*plan, *exec));
   RETURN_IF_ERROR(s_.versions.check_snapshot(*plan));
+  if (s_.settings.typed().restricts_views)
+    RETURN_IF_ERROR(check_uses_no_view(*plan, *s_.present()));
   if (s_.in_routine()) RETURN_IF_ERROR(check_no_view_is_filled(*plan, *s_.routines));
   if (scans_.counted && !plan->avoids_waits && !exec->read_only &&
       exec->txn->isolation() == txn::Isolation::kSerializable) {
@@ -151,6 +164,7 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
       co_return s;
     if (!s_.node.client.planted.rows_sent_twice && !r.sink->rewind(mark)) co_return s;
     ++s_.meter.cost.retries;
+    if (s_.transaction.statements == 0) s_.usage.forget_attempt();
     s_.meter.measure_transaction();
     if (from_commit) {
       MARK("sql: a commit is refused and its statement run again");
@@ -442,7 +456,9 @@ Task<Status> PlanRunner::run_deferred_checks(std::vector<Oid> constraints) {
   const DeferredChecks::Mark before = deferred.mark();
   for (;;) {
     std::vector<Oid> named = constraints;
-    const Status done = co_await deferred.run(std::move(named), &tables, &exec);
+    Task<Status> checks = deferred.run(std::move(named), &tables, &exec);
+    if (deferred.evaluates(*tables.catalog)) checks = on_fiber(std::move(checks));
+    const Status done = co_await checks;
     // A child has left while its check waited for it.
     if (!std::exchange(exec.run_again, false) || !exec.txn->can_retry_statement(Status()))
       co_return done;

@@ -28,6 +28,7 @@
 #include "sql/schema/taken_tables.h"
 #include "sql/settings/settings.h"
 #include "sql/system/session_lists.h"
+#include "values/types/extended/tid.h"
 
 namespace quorate::sql {
 
@@ -54,6 +55,7 @@ struct SessionState {
   Oid database = 0;
   Oid oid_floor = 0;  // of the last catalog that it used
   Settings settings;
+  int64_t reloaded_at = 0;  // the last pg_reload_conf() that they have followed
   RoleState roles;
   // Their plans are replaced by outlines before a move.
   std::map<std::string, std::shared_ptr<PreparedStatement>, std::less<>> prepared;
@@ -61,6 +63,7 @@ struct SessionState {
   bool temporary_schema_published = false;
   std::optional<runtime::Random> seeded;  // by setseed()
   uint64_t unnamed_cursors = 0;
+  TidAliases tid_aliases;
   std::string query;  // the running or last one
   int64_t query_start = 0, state_change = 0;
 };
@@ -157,6 +160,7 @@ struct StatementState {
   std::vector<Status> warnings;  // of functions, told at the end
   ActivityPtr seen_activity;     // the cluster's sessions as it last read them
   std::weak_ptr<const VerifyProgress> verifying;
+  std::vector<std::string> notices_told;  // by built-in functions
   // Set while a function's work is awaited. Who is about to wait for a lock calls it.
   std::function<void()> before_lock_wait;
 

@@ -113,10 +113,11 @@ bool eval_args(const Node& n, const Frame& f, Datum* values, bool* null) {
   return true;
 }
 
-// The two stable ones give the transaction its number at their first call.
+// The stable ones give the transaction its number at their first call.
 bool has_effect(const FunctionInfo& function) {
   return function.volatility == Volatility::kVolatile || function.name == kStoredRoutinePrefix ||
-         function.name == "txid_current" || function.name == "pg_current_xact_id";
+         function.name.starts_with("txid_current") ||
+         function.name.starts_with("pg_current_xact_id");
 }
 
 bool call(const Node& n, const Frame& f, std::span<const Datum> args, Datum* out) {
@@ -719,6 +720,7 @@ bool Compiler::choose(const Expr& e, Node& n) {
       n.run = eval_any_all;
       return true;
     case ExprKind::kSubscript:
+      if (e.function != nullptr) return choose_call(e, n);
       n.run = e.slice ? &eval_subscript<array_slice_at> : &eval_subscript<array_element_at>;
       if (type_info(e.args[0]->type.oid).category == 'G') n.run = &eval_subscript<shape_element_at>;
       return true;
@@ -747,6 +749,9 @@ bool Compiler::choose(const Expr& e, Node& n) {
       return true;
     }
     case ExprKind::kColumn:
+      // A row gets it when it is written, after its checks.
+      if (e.type.oid == oid::kXid)
+        return refuse(*this, unimplemented("xmin in a condition on a new row"));
       return refuse(*this, internal_error("a column is not available where it is used"));
     case ExprKind::kScalarSubquery:
     case ExprKind::kExists:
@@ -848,7 +853,7 @@ void CompiledCounts::add(const FunctionInfo& function) {
   if (function.volatility != Volatility::kVolatile) return;
   const bool verifies = function.name == kVerifyName;
   ++(verifies ? verify_calls : volatile_calls);
-  routine_calls += verifies;
+  routine_calls += verifies || function.runs_queries;
 }
 
 CompiledCounts& compiled_so_far() {

@@ -1,4 +1,5 @@
 #include "base/work_meter.h"
+#include "sql/exec/count_usage.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/row_locks.h"
 #include "values/types/array.h"
@@ -39,6 +40,7 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const PlanNode&
     Status read = co_await read_rows(txn, std::move(keys), options, found.get());
     if (!read.ok()) co_return locks ? row_lock_error(read, *node.table, node.with_version) : read;
   }
+  count_lookups(context, *node.table, node.range.index, *found);
   if (primary) co_return found;
   std::vector<Bytes> row_keys;
   std::vector<size_t> places;
@@ -95,7 +97,7 @@ class PointGet : public Operator {
     auto rows = co_await fetch_rows(node_, context_, std::move(keys));
     if (!rows.ok()) co_return rows.status();
     out->pin(*rows, (*rows)->bytes());
-    std::vector<Datum> scratch(node_.codec->row_width());
+    std::vector<Datum> scratch(node_.codec->read_width());
     for (size_t i = 0; i < (*rows)->size(); ++i) {
       if (!(*rows)->present(i)) continue;
       CO_RETURN_IF_ERROR(
@@ -208,7 +210,7 @@ class LookupJoin : public Operator {
 
   Status emit(const RowBatch& left, const range::RowSet& rows, const std::vector<int64_t>& place,
               RowBatch* out) {
-    std::vector<Datum> scratch(node_.codec->row_width());
+    std::vector<Datum> scratch(node_.codec->read_width());
     const size_t left_width = left.width();
     // Semi and anti joins give left rows alone: the pair only decides.
     const bool left_only = node_.join == JoinKind::kSemi || node_.join == JoinKind::kAnti;

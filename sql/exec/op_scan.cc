@@ -2,6 +2,8 @@
 #include "base/mark.h"
 #include "range/large_gets.h"
 #include "sql/catalog/stored_table.h"
+#include "sql/exec/count_usage.h"
+#include "sql/exec/extent_search.h"
 #include "sql/exec/gin_search.h"
 #include "sql/exec/index_span.h"
 #include "sql/exec/operator.h"
@@ -26,7 +28,12 @@ class TableScan : public Operator {
     position_ = 0;
     Frame f = frame({});
     CO_RETURN_IF_ERROR(find_spans(f));
+    count_use(1, 0);
     if (done_) co_return Status();
+    if (search_) {
+      CO_RETURN_IF_ERROR(co_await search_->start());
+      if (!search_->narrows()) read_table_instead();
+    }
     scan_.reverse = node_.reverse;
     scan_.columns = node_.used;
     scan_.wait = node_.wait;
@@ -39,7 +46,7 @@ class TableScan : public Operator {
             std::max<uint64_t>(1, std::min<uint64_t>(hint.as_int(), limits::kScanRowsMax));
       }
     }
-    scratch_.assign(node_.codec->row_width(), Datum());
+    scratch_.assign(node_.codec->read_width(), Datum());
     co_return Status();
   }
 
@@ -48,15 +55,16 @@ class TableScan : public Operator {
     while (out->rows() == 0) {
       if (chunk_ == nullptr || position_ >= chunk_->size()) {
         if (done_ && unfetched_.empty()) co_return Status();
-        runtime::Task<Status> read = !unfetched_.empty() ? fetch()
-                                     : search_           ? search_chunk()
-                                                         : read_chunk();
+        runtime::Task<Status> read = !unfetched_.empty()   ? fetch()
+                                     : search_ || extents_ ? search_chunk()
+                                                           : read_chunk();
         CO_RETURN_IF_ERROR(co_await read);
         if (tired(kChunkCost)) CO_RETURN_IF_ERROR(co_await breathe());
         continue;
       }
       CO_RETURN_IF_ERROR(emit(out));
     }
+    count_use(0, out->rows());
     if (tired(out->rows())) CO_RETURN_IF_ERROR(co_await breathe());
     co_return Status();
   }
@@ -83,11 +91,14 @@ class TableScan : public Operator {
   }
 
   Status open_search(const Frame& f) {
+    if (has_extents(node_.table->indexes[index_])) {
+      ASSIGN_OR_RETURN(extents_, ExtentSearch::open(node_, f));
+      done_ = extents_->done();
+      return Status();
+    }
     done_ = false;
     search_ = std::make_unique<GinSearch>(node_, context_);
-    ASSIGN_OR_RETURN(const bool narrows, search_->open(f));
-    if (!narrows) read_table_instead();
-    return Status();
+    return search_->open(f);
   }
 
   void read_table_instead() {
@@ -95,6 +106,11 @@ class TableScan : public Operator {
     index_ = 0;
     covered_ = true;
     scan_.span = whole_index(*node_.table, 0);
+  }
+
+  void count_use(uint64_t scans, uint64_t rows) const {
+    count_read(context_, *node_.table, index_ == node_.range.index ? index_read_by(node_) : 0,
+               scans, rows);
   }
 
   void next_span() {
@@ -149,6 +165,7 @@ class TableScan : public Operator {
 
   Status take_summary(const range::ScanSummary& summary) {
     count_scanned(context_, summary.rows());
+    count_use(0, summary.rows());
     for (const range::PartialGroup& group : summary.groups)
       RETURN_IF_ERROR(deliver_partial(node_, group, sink_));
     if (!context_.instrument) return Status();
@@ -162,9 +179,13 @@ class TableScan : public Operator {
   runtime::Task<Status> search_chunk() {
     CO_RETURN_IF_ERROR(context_.cancel.status());
     std::vector<Bytes> keys;
-    CO_RETURN_IF_ERROR(co_await search_->next(chunk_rows_, &keys));
+    if (extents_) {
+      CO_ASSIGN_OR_RETURN(keys, co_await extents_->next(context_.txn));
+    } else {
+      CO_RETURN_IF_ERROR(co_await search_->next(chunk_rows_, &keys));
+    }
     count_scanned(context_, keys.size());
-    done_ = keys.size() < chunk_rows_;
+    done_ = extents_ ? extents_->done() : keys.size() < chunk_rows_;
     chunk_rows_ = std::min(chunk_rows_ * 4, kFirstChunk);
     position_ = 0;
     if (try_fetch(keys)) co_return Status();
@@ -247,6 +268,7 @@ class TableScan : public Operator {
   txn::ScanOptions scan_;       // of what is still to be read
   std::vector<KeySpan> later_;  // the next one last
   std::unique_ptr<GinSearch> search_;
+  std::unique_ptr<ExtentSearch> extents_;
   std::unique_ptr<StoredTable> stored_;
   PartialSink* sink_ = nullptr;
   size_t index_ = 0;

@@ -19,7 +19,7 @@ Status no_partition(const PartitionLevel& level, std::span<const Datum> row, Exe
   const TypeScope types(io);
   std::string names, values;
   bool shown = true;
-  for (size_t i = 0; i < key.size(); ++i) {
+  for (size_t i = 0; i < table.partition_key->columns.size(); ++i) {
     const PartitionColumn& c = table.partition_key->columns[i];
     shown &= may_show(io, table, c.column);
     std::string text = key[i].is_null() ? "null" : to_text(c.type, key[i], io);
@@ -147,6 +147,7 @@ runtime::Task<Status> RowWriter::update_routed(std::span<const Datum> old,
   const BytesView key =
       stored.entries.empty() ? PartitionLeaf::key_in(old.back()) : BytesView(stored.entries[0].key);
   updated->values.back() = writer_of_key(key).leaf_->address(key);
+  updated->entries = std::move(stored.entries);
   co_return check_row(updated->values);
 }
 

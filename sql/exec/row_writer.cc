@@ -6,6 +6,8 @@
 #include "range/keys.h"
 #include "sql/catalog/key_limit.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/xmin.h"
+#include "sql/exec/count_usage.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/moved_rows.h"
@@ -120,6 +122,9 @@ Status RowWriter::check_row(std::span<const Datum> row) const {
 Status RowWriter::make_primary(std::span<const Datum> row, bool for_removal, IndexEntry* e) const {
   if (!for_removal) {
     RETURN_IF_ERROR(write_.codec->encode_primary(row, &e->key, &e->value));
+    if (const txn::Client* client = context_.client;
+        client != nullptr && client->active(Version::kThirdRelease))
+      append_xmin(client->planted.xmin_repeated ? TxnId() : context_.txn->id(), &e->value);
     // Raft and the store copy a row several times, and can't fail for lack of memory.
     constexpr size_t kMemoryPerRowByte = 12;
     const size_t size = e->value.size();
@@ -199,6 +204,8 @@ Status RowWriter::prepare(NewRow* row) {
         Datum::of_int(static_cast<int64_t>(context_.client->now().packed & INT64_MAX));
   }
   RETURN_IF_ERROR(write_.expressions.generate(row->values, context_.eval));
+  RETURN_IF_ERROR(
+      check_policies(moving() ? PolicyRow::kUpdated : PolicyRow::kInserted, row->values));
   RETURN_IF_ERROR(check_row(row->values));
   if (write_.bound) RETURN_IF_ERROR(check_bound(row->values));
   return make_entries(row->values, false, nullptr, &row->entries);
@@ -220,6 +227,7 @@ Status RowWriter::insert(const NewRow& row) {
     const IndexEntry& e = row.entries[i];
     if (e.probed && (e.present || top().written_.contains(e.key))) return duplicate_error(row, i);
   }
+  count_write(context_, *write_.table, Use::kInserted);
   for (const IndexEntry& e : row.entries) {
     std::optional<Timestamp> base;
     if (e.probed) base = e.base;
@@ -230,17 +238,21 @@ Status RowWriter::insert(const NewRow& row) {
   RETURN_IF_ERROR(write_gin({}, {row.entries[0].key, row.values}));
   if (triggers_) RETURN_IF_ERROR(after_row(TriggerEvent::kInsert, {}, row.values));
   RETURN_IF_ERROR(note_deferrable_keys(row.values, {}));
+  if (exclusions_) RETURN_IF_ERROR(exclusions_->note(row.entries[0].key));
   return note_references({}, {row.entries[0].key, row.values});
 }
 
 Status RowWriter::load(const NewRow& row) {
+  has_loaded_ = true;
   if (write_.partitions) return insert_routed(row, true);
+  count_write(context_, *write_.table, Use::kInserted);
   for (const IndexEntry& e : row.entries) {
     const bool must_be_absent = e.probed || (e.index == 0 && write_.table->hidden_rowid);
     RETURN_IF_ERROR(context_.txn->load(e.key, e.value, must_be_absent));
   }
   RETURN_IF_ERROR(write_gin({}, {row.entries[0].key, row.values}, nullptr, true));
   RETURN_IF_ERROR(note_deferrable_keys(row.values, {}));
+  if (exclusions_) RETURN_IF_ERROR(exclusions_->note(row.entries[0].key));
   return note_references({}, {row.entries[0].key, row.values});
 }
 
@@ -265,6 +277,7 @@ runtime::Task<Status> RowWriter::relieve() {
   constexpr size_t kParentsMax = 8192;
   Status s = co_await context_.txn->relieve();
   if (s.code() == StatusCode::kAlreadyExists) co_return taken_error();
+  if (s.ok() && any_exclusions_) s = co_await check_exclusions();
   size_t pending = parents_.size();
   for (const RowWriter* writer : writers_) pending += writer->parents_.size();
   if (!s.ok() || pending < kParentsMax || !may_load()) co_return s;
@@ -349,8 +362,10 @@ runtime::Task<Status> RowWriter::update_row(std::span<const Datum> old,
     differs[i] = true;
     changed |= range::column_bit(i);
   }
+  CO_RETURN_IF_ERROR(check_policies(PolicyRow::kUpdated, updated->values));
   CO_RETURN_IF_ERROR(check_row(updated->values));
   if (triggers_) CO_RETURN_IF_ERROR(after_row(TriggerEvent::kUpdate, old, updated->values));
+  count_write(context_, *write_.table, Use::kUpdated);
   // Equal values make a new version too: other writers of the row must see that it was updated.
   if (changed == 0) changed = range::column_bit(updated->values.size());
   std::vector<IndexEntry> before;
@@ -408,6 +423,10 @@ runtime::Task<Status> RowWriter::update_row(std::span<const Datum> old,
   CO_RETURN_IF_ERROR(
       write_gin({before[0].key, old}, {updated->entries[0].key, updated->values}, &differs));
   CO_RETURN_IF_ERROR(note_deferrable_keys(updated->values, old));
+  if (exclusions_) {
+    CO_RETURN_IF_ERROR(exclusions_->note(updated->entries[0].key, &differs));
+    CO_RETURN_IF_ERROR(co_await exclusions_->run(false));
+  }
   CO_RETURN_IF_ERROR(
       note_references({before[0].key, old}, {updated->entries[0].key, updated->values}));
   co_return note_children(old, &updated->values);
@@ -420,6 +439,7 @@ runtime::Task<Status> RowWriter::remove_row(std::span<const Datum> old,
     if (skipped_) co_return Status();
     CO_RETURN_IF_ERROR(after_row(TriggerEvent::kDelete, old, {}));
   }
+  count_write(context_, *write_.table, Use::kDeleted);
   std::vector<IndexEntry> entries;
   CO_RETURN_IF_ERROR(make_entries(old, true, nullptr, &entries));
   if (std::ranges::any_of(entries, [this](const IndexEntry& e) { return may_be_shared(e); }))
@@ -445,7 +465,7 @@ Status RowWriter::note_deferrable_keys(std::span<const Datum> row, std::span<con
   const TableDescriptor& table = *write_.table;
   for (size_t i = 1; i < table.indexes.size(); ++i) {
     const IndexDescriptor& index = table.indexes[i];
-    if (index.deferrable == Deferrable::kNo) continue;
+    if (index.deferrable == Deferrable::kNo || index.excludes()) continue;
     const auto stays = [&](uint32_t c) { return same(c, row[c], old[c]); };
     if (!old.empty() && std::ranges::all_of(write_.expressions.columns_read(i), stays)) continue;
     ASSIGN_OR_RETURN(Bytes prefix, unique_prefix(*write_.codec, i, row));
@@ -505,6 +525,7 @@ runtime::Task<Status> RowWriter::finish(std::span<RowWriter* const> later_parts)
       RowWriter& w = part->writer_at(i);
       if (!w.parents_.empty()) CO_RETURN_IF_ERROR(co_await w.check_parents());
       if (!w.unique_prefixes_.empty()) CO_RETURN_IF_ERROR(co_await w.check_deferrable_keys());
+      if (w.exclusions_) CO_RETURN_IF_ERROR(co_await w.exclusions_->run(true));
     }
     part->finishing_ = false;
   }

@@ -40,7 +40,8 @@ Result<bool> TableTriggers::applies(const TriggerStep& step, TriggerEvent event,
 }
 
 TriggerCall TableTriggers::call(const TriggerStep& step, TriggerEvent event, Row old, Row row) {
-  return {write_.table.get(), step.trigger, event, old, row, &old_rows_[event], &new_rows_[event]};
+  return {write_.table.get(), step.trigger,      event,     old, row,
+          &old_rows_[event],  &new_rows_[event], &assigned_};
 }
 
 Status TableTriggers::fire_statement(TriggerTiming timing, TriggerEvent event) {
@@ -179,6 +180,7 @@ static Oid counted_as(const TableWrite& write) {
 
 RowWriter::RowWriter(const TableWrite& write, ExecContext& context, RowWriter* top)
     : write_(write), context_(context), top_(top) {
+  if (exclusions_) this->top().any_exclusions_ = true;
   Routines* const routines = context.routines;
   if (routines == nullptr) return;
   const bool counted = top != nullptr && counted_as(top->write_) == counted_as(write);

@@ -74,11 +74,11 @@ std::string RowNames::row(BytesView key) const {
   const Place p = place(key);
   BytesView rest = p.values;
   const std::string name = relation(key);
-  if (p.index == nullptr) return "a row of " + name;
-  if (p.values.empty()) return name;
+  if (p.index == nullptr || is_hidden(key)) return "a row of " + name;
+  if (p.values.empty() || has_extents(*p.index)) return name;
   std::string values;
   for (const IndexColumn& c : p.index->columns) {
-    if ((rights_.held(*p.table, c.column) & privilege::kSelect) == 0) return "a row of " + name;
+    if (!rights_.reads_all_of(*p.table, c.column)) return "a row of " + name;
   }
   if (is_gin(*p.index)) {
     if (p.values.size() <= sizeof(uint64_t)) return name;

@@ -47,6 +47,12 @@ std::string_view drop_tag(PgQuery__ObjectType type) {
       return "DROP INDEX";
     case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
       return "DROP SCHEMA";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_STATISTIC_EXT:
+      return "DROP STATISTICS";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION:
+      return "DROP TEXT SEARCH CONFIGURATION";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY:
+      return "DROP TEXT SEARCH DICTIONARY";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
       return "DROP TYPE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN:
@@ -55,6 +61,8 @@ std::string_view drop_tag(PgQuery__ObjectType type) {
       return "DROP FUNCTION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR:
       return "DROP OPERATOR";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_OPCLASS:
+      return "DROP OPERATOR CLASS";
     case PG_QUERY__OBJECT_TYPE__OBJECT_CAST:
       return "DROP CAST";
     case PG_QUERY__OBJECT_TYPE__OBJECT_ROUTINE:
@@ -67,6 +75,8 @@ std::string_view drop_tag(PgQuery__ObjectType type) {
       return "DROP EXTENSION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER:
       return "DROP TRIGGER";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
+      return "DROP POLICY";
     case PG_QUERY__OBJECT_TYPE__OBJECT_RULE:
       return "DROP RULE";
     default:
@@ -80,6 +90,8 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
       return "ALTER INDEX";
     case PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR:
       return "ALTER OPERATOR";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_OPCLASS:
+      return "ALTER OPERATOR CLASS";
     case PG_QUERY__OBJECT_TYPE__OBJECT_FUNCTION:
       return "ALTER FUNCTION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_PROCEDURE:
@@ -90,6 +102,8 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
       return "ALTER AGGREGATE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER:
       return "ALTER TRIGGER";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
+      return "ALTER POLICY";
     case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
       return "ALTER SEQUENCE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
@@ -98,6 +112,14 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
       return "ALTER MATERIALIZED VIEW";
     case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
       return "ALTER SCHEMA";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_STATISTIC_EXT:
+      return "ALTER STATISTICS";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION:
+      return "ALTER TEXT SEARCH CONFIGURATION";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY:
+      return "ALTER TEXT SEARCH DICTIONARY";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION:
+      return "ALTER EXTENSION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
       return "ALTER DATABASE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TABLESPACE:
@@ -260,6 +282,10 @@ std::string_view command_tag(const PgQuery__Node& n) {
       return alter_tag(n.alter_function_stmt->objtype);
     case PG_QUERY__NODE__NODE_CREATE_EXTENSION_STMT:
       return "CREATE EXTENSION";
+    case PG_QUERY__NODE__NODE_ALTER_EXTENSION_STMT:
+      return "ALTER EXTENSION";
+    case PG_QUERY__NODE__NODE_ALTER_EXTENSION_CONTENTS_STMT:
+      return "ALTER EXTENSION ... ADD or DROP";
     case PG_QUERY__NODE__NODE_ALTER_ENUM_STMT:
       return "ALTER TYPE";
     case PG_QUERY__NODE__NODE_ALTER_DOMAIN_STMT:
@@ -276,6 +302,10 @@ std::string_view command_tag(const PgQuery__Node& n) {
           return "CREATE AGGREGATE";
         case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION:
           return "CREATE COLLATION";
+        case PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION:
+          return "CREATE TEXT SEARCH CONFIGURATION";
+        case PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY:
+          return "CREATE TEXT SEARCH DICTIONARY";
         case PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR:
           return "CREATE OPERATOR";
         case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
@@ -283,10 +313,16 @@ std::string_view command_tag(const PgQuery__Node& n) {
         default:
           return "CREATE TEXT SEARCH";
       }
+    case PG_QUERY__NODE__NODE_CREATE_OP_CLASS_STMT:
+      return "CREATE OPERATOR CLASS";
     case PG_QUERY__NODE__NODE_CREATE_STATS_STMT:
       return "CREATE STATISTICS";
+    case PG_QUERY__NODE__NODE_ALTER_STATS_STMT:
+      return "ALTER STATISTICS";
     case PG_QUERY__NODE__NODE_CREATE_POLICY_STMT:
       return "CREATE POLICY";
+    case PG_QUERY__NODE__NODE_ALTER_POLICY_STMT:
+      return "ALTER POLICY";
     case PG_QUERY__NODE__NODE_CREATE_PUBLICATION_STMT:
       return "CREATE PUBLICATION";
     case PG_QUERY__NODE__NODE_CREATE_SUBSCRIPTION_STMT:
@@ -304,6 +340,10 @@ std::string_view command_tag(const PgQuery__Node& n) {
       return "ALTER DATABASE";
     case PG_QUERY__NODE__NODE_ALTER_SYSTEM_STMT:
       return "ALTER SYSTEM";
+    case PG_QUERY__NODE__NODE_ALTER_TSCONFIGURATION_STMT:
+      return alter_tag(PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION);
+    case PG_QUERY__NODE__NODE_ALTER_TSDICTIONARY_STMT:
+      return alter_tag(PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY);
     case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
       return alter_tag(n.alter_owner_stmt->object_type);
     case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/extent_index.h"
 #include "sql/plan/cost.h"
 #include "values/types/array.h"
 #include "values/types/collation.h"
@@ -20,6 +21,7 @@ constexpr size_t kLikePrefixBytesMax = 256;
 // other's.
 int key_class(Oid type) {
   type = is_enum(type) ? enum_type_of(0) : stored_as(type);
+  if (is_user_range(type)) type = with_type_number(type, 0);
   switch (type) {
     case oid::kInt2:
     case oid::kInt4:
@@ -126,7 +128,7 @@ double passing(const AccessPath& path, const std::vector<ColumnCondition>& condi
   double share = 1;
   const std::vector<const ColumnCondition*> decided = path.conditions();
   for (const ColumnCondition& c : conditions)
-    if (std::ranges::count(decided, &c) == 0) share *= c.share;
+    if (std::ranges::count(decided, c.conjunct, &ColumnCondition::conjunct) == 0) share *= c.share;
   return std::max(share, 1e-9);
 }
 
@@ -215,30 +217,107 @@ AccessPath search_over(const TableDescriptor& table, size_t number, double table
   for (const ColumnCondition& c : conditions) {
     if (c.column < expression_column(number, 0) || c.column >= expression_column(number + 1, 0))
       continue;
-    path.searches.push_back(&c);
-    share *= c.share;
+    if (!c.is_lower() && !c.is_upper()) path.searches.push_back(&c);
+  }
+  for (const ColumnCondition* c : path.searches) share *= c->share;
+  // The entries between two bounds are all read and sorted before the first row.
+  double sorted = 0;
+  for (size_t k = 0; k < table.indexes[number].columns.size(); ++k) {
+    AccessPath bounds;
+    const double between = narrow_next(conditions, expression_column(number, k), false, &bounds);
+    const std::vector<const ColumnCondition*> found = bounds.conditions();
+    if (found.empty() || (!path.searches.empty() && between > share * cost::kFetch)) continue;
+    path.searches.insert(path.searches.end(), found.begin(), found.end());
+    sorted += table_rows * between;
+    share *= between;
   }
   path.rows = std::max(1.0, table_rows * share);
   path.ordered = gives_order(table, table.indexes[0], 0, wish, conditions, &path.reverse);
-  path.cost = path_cost(path, table_rows, conditions, wish) + cost::kSeek;
+  path.cost = path_cost(path, table_rows, conditions, wish) + cost::kSeek + sorted;
   return path;
 }
 
-// Reads `conjunct` as a search in one column of a GIN index.
-std::optional<ColumnCondition> search_condition(
-    const Expr& conjunct, const IndexColumn& column,
+// The key's columns narrow what is read up to the first that is not equal to a value. The entries
+// then tell which rows to fetch.
+AccessPath search_extents(const TableDescriptor& table, size_t number, double table_rows,
+                          const std::vector<ColumnCondition>& conditions, const PathWish& wish) {
+  constexpr double kEntryCost = 0.5;
+  AccessPath path;
+  path.index = number;
+  double read = table_rows * (table.indexes[number].partial() ? 0.1 : 1);
+  path.rows = read;
+  for (const ColumnCondition& c : conditions) {
+    if (c.column < expression_column(number, 0) || c.column >= expression_column(number + 1, 0))
+      continue;
+    path.searches.push_back(&c);
+    path.rows = std::max(1.0, path.rows * c.share);
+  }
+  const ExtentIndex layout(table, table.indexes[number]);
+  for (const size_t key : layout.key_columns()) {
+    const auto c =
+        std::ranges::find(conditions, expression_column(number, key), &ColumnCondition::column);
+    if (c != conditions.end()) read *= c->share;
+    if (c == conditions.end() || c->kind != ComparisonKind::kEqual) break;
+  }
+  path.cost = path_cost(path, table_rows, conditions, wish) + kEntryCost * read;
+  return path;
+}
+
+// Reads `conjunct` as a search in one column of an index of extents.
+std::optional<ColumnCondition> extent_condition(
+    const Expr& conjunct, const ExtentIndex& layout, size_t column,
     const std::function<std::optional<uint32_t>(const Expr&)>& key_of,
     const std::function<bool(const Expr&)>& usable) {
-  if (conjunct.kind != ExprKind::kCall || conjunct.op == nullptr) return std::nullopt;
+  if (layout.kind(column) == ExtentKind::kNone) {
+    std::optional<ColumnCondition> c = key_condition(conjunct, key_of, usable);
+    if (c) c->search = SearchOperator{"", c->kind};
+    return c && layout.answers(column, *c->search) ? c : std::nullopt;
+  }
+  if (conjunct.kind != ExprKind::kCall || conjunct.op == nullptr || conjunct.args.size() != 2)
+    return std::nullopt;
   for (int side = 0; side < 2; ++side) {
-    ColumnCondition c;
-    c.search = gin_operator(side == 0 ? conjunct.op->oid : conjunct.op->commutator);
-    if (!c.search || !gin_supports(column, *c.search)) continue;
-    c.conjunct = &conjunct;
-    c.value = conjunct.args[1 - side].get();
+    const OperatorInfo* op = find_operator(side == 0 ? conjunct.op->oid : conjunct.op->commutator);
     const std::optional<uint32_t> key = key_of(*conjunct.args[side]);
-    if (!key || !usable(*c.value)) continue;
+    const Expr& operand = *conjunct.args[1 - side];
+    if (op == nullptr || !key || !usable(operand)) continue;
+    const SearchOperator search{op->name, ComparisonKind::kNone,
+                                op->right == oid::kAnyElement ? operand.type.oid : op->right};
+    if (layout.answers(column, search))
+      return ColumnCondition{
+          .conjunct = &conjunct, .column = *key, .value = &operand, .search = search};
+  }
+  return std::nullopt;
+}
+
+// Reads `conjunct` as a search in one column of an inverted index.
+std::optional<ColumnCondition> search_condition(
+    const Expr& conjunct, const IndexClass& index_class,
+    const std::function<std::optional<uint32_t>(const Expr&)>& key_of,
+    const std::function<bool(const Expr&)>& usable) {
+  if (index_class.terms == nullptr) return std::nullopt;
+  if (std::optional<ColumnCondition> c = key_condition(conjunct, key_of, usable)) {
+    c->search = SearchOperator{"", c->kind};
+    return index_class.terms->answers(*c->search) ? c : std::nullopt;
+  }
+  const bool any = conjunct.kind == ExprKind::kAnyOf;
+  if ((!any && conjunct.kind != ExprKind::kCall) || conjunct.op == nullptr ||
+      conjunct.args.size() != 2)
+    return std::nullopt;
+  for (int side = 0; side < (any ? 1 : 2); ++side) {
+    const OperatorInfo* op = find_operator(side == 0 ? conjunct.op->oid : conjunct.op->commutator);
+    if (op == nullptr) continue;
+    const Expr &indexed = *conjunct.args[side], &operand = *conjunct.args[1 - side];
+    std::optional<uint32_t> key = key_of(indexed);
+    // As citext is read as text.
+    if (!key && indexed.kind == ExprKind::kCast && indexed.cast.method == 'b' &&
+        indexed.type.oid == index_class.type)
+      key = key_of(*indexed.args[0]);
+    ColumnCondition c;
+    c.search = SearchOperator{op->name, ComparisonKind::kNone, op->right, conjunct.input_collation};
+    if (!key || !usable(operand) || !index_class.terms->answers(*c.search)) continue;
+    c.conjunct = &conjunct;
     c.column = *key;
+    (any ? c.array : c.value) = &operand;
     return c;
   }
   return std::nullopt;
@@ -274,6 +353,12 @@ const Expr* plain_column(const Expr& e) {
 bool is_equality(const Expr& e) {
   return e.kind == ExprKind::kCall && e.op != nullptr && e.args.size() == 2 &&
          e.op->comparison == ComparisonKind::kEqual;
+}
+
+bool is_search(const OperatorInfo& op) {
+  constexpr std::string_view kNames[] = {"@>", "&&", "?",  "?|",  "?&", "@@",
+                                         "%",  "<%", "%>", "<<%", "%>>"};
+  return std::ranges::count(kNames, op.name) > 0;
 }
 
 std::optional<Datum> constant_value(const Expr& e) {
@@ -398,19 +483,21 @@ Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
       ExprPtr key;
       if (column.column == 0) {
         ASSIGN_OR_RETURN(key, bind_stored(column.expression_sql, table, catalog));
-      } else if (is_gin(index)) {
+      } else if (!is_btree(index)) {
         key = make_column(0, position(*table, column.column), table->column(column.column)->type);
       } else {
         continue;
       }
       const auto key_of = [&](const Expr& given) -> std::optional<uint32_t> {
-        const Expr& e = column.column == 0 ? given : *strip(&given);
-        if (is_stable(e) || !hopeful.same(e, *key) || !exact.same(e, *key)) return std::nullopt;
+        const Expr &e = *strip(&given), &own = *strip(key.get());
+        if (is_stable(e) || !hopeful.same(e, own) || !exact.same(e, own)) return std::nullopt;
         return expression_column(i, k);
       };
       for (const Expr* e : conjuncts) {
-        const auto c = is_gin(index) ? search_condition(*e, column, key_of, usable)
-                                     : key_condition(*e, key_of, usable, true);
+        const auto c =
+            has_extents(index) ? extent_condition(*e, ExtentIndex(*table, index), k, key_of, usable)
+            : is_gin(index)    ? search_condition(*e, *class_of(*table, column), key_of, usable)
+                               : key_condition(*e, key_of, usable, true);
         if (c) out.conditions.push_back(*c);
       }
     }
@@ -425,10 +512,12 @@ AccessPath choose_path(const TableDescriptor& table, const RowCodec& codec, doub
   for (size_t i = 1; i < table.indexes.size(); ++i) {
     if (table.indexes[i].state != SchemaState::kPublic) continue;
     if (table.indexes[i].partial() && !wish.implied.contains(i)) continue;
-    const bool gin = is_gin(table.indexes[i]);
-    AccessPath path = gin ? search_over(table, i, table_rows, conditions, wish)
-                          : path_over(table, codec, i, table_rows, conditions, wish);
-    if (gin && path.searches.empty()) continue;
+    const bool searched = !is_btree(table.indexes[i]);
+    AccessPath path = has_extents(table.indexes[i])
+                          ? search_extents(table, i, table_rows, conditions, wish)
+                      : searched ? search_over(table, i, table_rows, conditions, wish)
+                                 : path_over(table, codec, i, table_rows, conditions, wish);
+    if (searched && path.searches.empty()) continue;
     // One row for certain is better than one by an estimate.
     if (std::pair(!path.unique, path.cost) < std::pair(!best.unique, best.cost))
       best = std::move(path);

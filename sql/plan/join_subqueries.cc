@@ -1,4 +1,5 @@
 // Sub-queries in conditions and expressions as joins: see rewrite.h.
+#include "sql/analyze/ctid.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/catalog/gin.h"
 #include "sql/plan/access_path.h"
@@ -184,7 +185,9 @@ bool never_fails(const Expr& e) {
                x.op->comparison <= ComparisonKind::kGreaterEqual;
         break;
       case ExprKind::kCast:
-        safe = safe && x.cast.fn == nullptr && !x.coerce_length;
+        safe = safe && !x.coerce_length &&
+               (x.cast.fn == nullptr ||
+                (x.args[0]->type.oid == oid::kName && x.type.oid == oid::kText));
         break;
       default:
         safe = false;
@@ -232,7 +235,7 @@ bool is_indexed(const Query& q, const Expr& key) {
     return false;
   const TableDescriptor& table = *q.relations[key.relation].table;
   return std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& i) {
-    return i.state == SchemaState::kPublic && !i.partial() && !is_gin(i) &&
+    return i.state == SchemaState::kPublic && !i.partial() && is_btree(i) &&
            key.index < table.columns.size() && i.columns[0].column == table.columns[key.index].id;
   });
 }
@@ -355,7 +358,9 @@ bool is_point(Query& q) {
 // the statement reads no others. As a condition it equals id = ANY (ARRAY(SELECT ...)).
 void name_rows(const Query& q, ExprPtr& condition) {
   Expr& e = *condition;
-  if (e.kind != ExprKind::kInSubquery || e.negated || e.args.size() != 1 ||
+  if (e.kind != ExprKind::kInSubquery) return;
+  const bool by_ctid = e.args.size() == 2 && e.subquery->targets[0].name == kKeyForCtid;
+  if (e.negated || (e.args.size() != 1 && !by_ctid) ||
       (!e.subquery->limit && e.subquery->locks.empty()))
     return;
   const Expr& id = *e.args[0];
@@ -376,6 +381,7 @@ void name_rows(const Query& q, ExprPtr& condition) {
     closed = closed && (x.kind != ExprKind::kColumn || x.levels_up <= depth);
   });
   if (!names || !closed) return;
+  if (by_ctid) e.subquery->targets[1].hidden = true;
   auto list = std::make_unique<Expr>();
   list->kind = ExprKind::kArraySubquery;
   list->type = Type{array, -1};

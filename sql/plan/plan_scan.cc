@@ -40,9 +40,15 @@ Status add_next_column(const AccessPath& path, const ExprScope& scope, PlanNode*
 Status add_keys(const AccessPath& path, const ExprScope& scope, PlanNode* node) {
   node->range.index = path.index;
   for (const ColumnCondition* c : path.searches) {
-    ASSIGN_OR_RETURN(CompiledExpr value, scope.compile(*c->value));
-    node->range.searches.push_back(
-        {c->column - expression_column(path.index, 0), *c->search, std::move(value)});
+    IndexRange::Search& search = node->range.searches.emplace_back();
+    search.column = c->column - expression_column(path.index, 0);
+    search.op = *c->search;
+    search.of_array = c->array != nullptr;
+    std::vector<const Expr*> values = c->list;
+    if (values.empty()) values.push_back(search.of_array ? c->array : c->value);
+    for (const Expr* e : values) {
+      ASSIGN_OR_RETURN(search.values.emplace_back(), scope.compile(*e));
+    }
   }
   for (const ColumnCondition* c : path.equal) {
     ASSIGN_OR_RETURN(node->range.equal.emplace_back(), scope.compile(*c->value));
@@ -71,6 +77,30 @@ std::vector<const Expr*> with_branch(std::vector<const Expr*> conjuncts, const E
   return conjuncts;
 }
 
+// A search for a comparison finds what the statistics of its column say.
+void share_estimate(const std::vector<ColumnCondition>& on_columns, ColumnCondition* search) {
+  const auto same = std::ranges::find(on_columns, search->conjunct, &ColumnCondition::conjunct);
+  if (!search->search || same == on_columns.end() || same->kind != search->kind) return;
+  ColumnCondition weighed = *same;
+  weighed.column = search->column;
+  weighed.search = search->search;
+  *search = std::move(weighed);
+}
+
+// The hidden row id equals a value: what a comparison of ctid, or CURRENT OF, comes to.
+std::optional<ColumnCondition> rowid_condition(const Expr& conjunct, uint32_t relation,
+                                               const TableDescriptor& table,
+                                               const std::function<bool(const Expr&)>& usable) {
+  if (table.partition_key || !is_equality(conjunct)) return std::nullopt;
+  const auto key_of = [&](const Expr& e) -> std::optional<uint32_t> {
+    const Expr* c = plain_column(e);
+    if (c == nullptr || c->relation != relation || c->index != table.columns.size())
+      return std::nullopt;
+    return c->index;
+  };
+  return key_condition(conjunct, key_of, usable);
+}
+
 void add_params(const Expr& e, std::set<uint32_t>* out) {
   walk(e, [out](const Expr& x) {
     if (x.kind == ExprKind::kParam) out->insert(x.index);
@@ -83,11 +113,18 @@ bool QueryPlanner::is_small(uint32_t relation) const {
   return estimator_.rows(relation) <= cost::kSmallTableRows && state_.context.full_scans;
 }
 
+bool QueryPlanner::uses_xmin(uint32_t relation) const {
+  const auto used = used_columns_.find(relation);
+  return used != used_columns_.end() &&
+         used->second.contains(xmin_position(*query_.relations[relation].table));
+}
+
 PathWish QueryPlanner::complete_wish(uint32_t relation, PathWish wish) const {
   const TableDescriptor& table = *estimator_.table(relation);
   wish.avoids_full_scan = !state_.context.full_scans;
   wish.spans = !is_small(relation);
   if (relation == lock_relation_) {
+    if (uses_xmin(relation)) wish.used.push_back(xmin_position(table));
     for (uint32_t i = 0; i < table.columns.size() + table.hidden_rowid; ++i) wish.used.push_back(i);
     wish.whole_rows = true;
   } else if (const auto used = used_columns_.find(relation); used != used_columns_.end()) {
@@ -108,17 +145,19 @@ Result<QueryPlanner::TablePath> QueryPlanner::best_path(uint32_t relation,
   TablePath out;
   for (const Expr* e : conjuncts) {
     auto c = column_condition(*e, relation, *table, usable, true);
+    if (!c && table->hidden_rowid) c = rowid_condition(*e, relation, *table, usable);
     if (!c) continue;
     if (rows > cost::kSmallTableRows) estimator_.weigh(relation, &*c);
     out.conditions.push_back(std::move(*c));
   }
   out.path = choose_path(*table, *codec, rows, out.conditions, wish);
   const auto needs_match = [](const IndexDescriptor& i) {
-    return i.has_expressions() || is_gin(i);
+    return i.has_expressions() || !is_btree(i);
   };
   if (!out.path.unique && std::ranges::any_of(table->indexes, needs_match)) {
     ASSIGN_OR_RETURN(IndexMatches found,
                      match_indexes(table, relation, conjuncts, usable, state_.context.catalog));
+    for (ColumnCondition& c : found.conditions) share_estimate(out.conditions, &c);
     out.conditions.insert(out.conditions.end(), found.conditions.begin(), found.conditions.end());
     wish.implied = std::move(found.implied);
     state_.decisive_params.merge(found.decisive_params);
@@ -134,12 +173,13 @@ void QueryPlanner::note_params(uint32_t relation, const TablePath& found) {
   const TableDescriptor& table = *estimator_.table(relation);
   const auto leads_index = [&](const ColumnCondition& c) {
     const auto leads = [&](const IndexDescriptor& index) {
-      return c.column < table.columns.size() && !is_gin(index) &&
+      return c.column < table.columns.size() && is_btree(index) &&
              index.columns[0].column == table.columns[c.column].id;
     };
     return !leads(table.indexes[0]) && std::ranges::any_of(table.indexes, leads);
   };
-  if (query_.relations.size() == 1 && std::ranges::none_of(found.conditions, leads_index)) return;
+  const auto indexed = [&](const ColumnCondition& c) { return c.search || leads_index(c); };
+  if (query_.relations.size() == 1 && std::ranges::none_of(found.conditions, indexed)) return;
   for (const ColumnCondition& c : found.conditions) {
     if (c.basis != ColumnCondition::Basis::kAverage) continue;
     // A state or a flag: there are few plans to cache, and rare values need their own.
@@ -169,6 +209,7 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
     keyed.push_back(c->conjunct);
     if (c->kind != ComparisonKind::kLike && !c->search) std::erase(rest, c->conjunct);
   }
+  for (const Expr* e : keys_only_) std::erase(rest, e);
   add_note("Index Cond", keyed, &node);
   const double rows = estimator_.rows(relation);
   const bool counted = node.kind == NodeKind::kPointGet || rows > cost::kSmallTableRows;
@@ -178,7 +219,7 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
     out.layout.add_column(relation, c, node.width++);
     node.types.push_back(c < r.table->columns.size() ? r.table->columns[c].type
                                                      : Type{oid::kInt8, -1});
-    node.used |= range::column_bit(c);
+    node.used |= columns_behind(*r.table, c);
   }
   for (const ColumnCondition& c : found.conditions) node.used |= range::column_bit(c.column);
   if (found.used.empty()) node.used = range::kAllColumns;
@@ -189,6 +230,7 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
     node.used = range::kAllColumns;
   }
   ASSIGN_OR_RETURN(out, add_filter(std::move(out), rest));
+  out.node->tests_policy = query_.relations[relation].policy != nullptr;
   if (!rest.empty()) push_down_filter(out.node.get(), relation, rest, scope(nullptr, outer_));
   if (node.kind == NodeKind::kTableScan && !rest.empty())
     out.node->rows = std::clamp(rows * estimator_.share(conjuncts, given_), 1.0, node.rows);
@@ -243,7 +285,7 @@ Result<Planned> QueryPlanner::plan_or(uint32_t relation, const std::vector<const
   return out;
 }
 
-Result<Planned> QueryPlanner::plan_table(uint32_t relation,
+Result<Planned> QueryPlanner::plan_scans(uint32_t relation,
                                          const std::vector<const Expr*>& conjuncts,
                                          const PathWish& wish,
                                          std::vector<const Expr*>* left_over) {

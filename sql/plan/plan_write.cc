@@ -115,7 +115,7 @@ ChildStep child_step(const TableDescriptor& parent, TablePtr child, const Foreig
   for (size_t i = 0; i < child->indexes.size() && !step.index; ++i) {
     const IndexDescriptor& index = child->indexes[i];
     if (index.state != SchemaState::kPublic || index.columns.size() < fk.columns.size()) continue;
-    if (index.partial() || is_gin(index)) continue;
+    if (index.partial() || !is_btree(index)) continue;
     std::vector<ColumnId> prefix;
     for (size_t k = 0; k < fk.columns.size(); ++k) prefix.push_back(index.columns[k].column);
     if (std::is_permutation(prefix.begin(), prefix.end(), fk.columns.begin())) {
@@ -178,6 +178,7 @@ Result<std::unique_ptr<TableWrite>> QueryPlanner::table_write(const Relation& ta
     ASSIGN_OR_RETURN(CompiledExpr c, compile(*check, row));
     write->checks.push_back({view, std::move(c), true});
   }
+  RETURN_IF_ERROR(add_policy_checks(write.get()));
   RETURN_IF_ERROR(add_partitions(write.get(), write.get()));
   RETURN_IF_ERROR(add_foreign_keys(write.get(), write.get()));
   // The list grows meanwhile.
@@ -321,6 +322,10 @@ Result<PlanPtr> QueryPlanner::add_returning(PlanPtr node, const Layout& input,
   Layout layout;
   layout.append(input, table_width);
   for (uint32_t i = 0; i < table_width; ++i) layout.add_column(query_.target, i, i);
+  node->returns_xmin = query_.command != Command::kDelete && uses_xmin(query_.target);
+  if (node->returns_xmin)
+    layout.add_column(query_.target, xmin_position(table),
+                      table_width + static_cast<uint32_t>(input_types.size()));
   const bool above = std::any_of(query_.targets.begin(), query_.targets.end(),
                                  [](const Target& t) { return has_subquery(*t.expr); });
   if (!above) {
@@ -335,6 +340,7 @@ Result<PlanPtr> QueryPlanner::add_returning(PlanPtr node, const Layout& input,
   for (const ColumnDescriptor& c : table.columns) node->types.push_back(c.type);
   if (table.partition_key) node->types.push_back({oid::kBytea, -1});  // the address
   node->types.insert(node->types.end(), input_types.begin(), input_types.end());
+  if (node->returns_xmin) node->types.push_back({oid::kXid, -1});
   node->width = static_cast<uint32_t>(node->types.size());
   for (uint32_t i = 0; i < node->width; ++i) {
     ASSIGN_OR_RETURN(CompiledExpr c, slot_expr(i, node->types[i]));
@@ -387,7 +393,8 @@ Result<PlanPtr> QueryPlanner::plan_insert() {
       both.add_column(query_.target, i, i);
       both.add_column(oc.excluded, i, static_cast<uint32_t>(columns) + i);
     }
-
+    both.add_column(query_.target, xmin_position(*target.table),
+                    static_cast<uint32_t>(2 * columns));
     for (const Assignment& a : oc.assignments) {
       ASSIGN_OR_RETURN(RowExpr c, row_expr(*a.expr, both));
       node->conflict->assignments.emplace_back(a.column, std::move(c));
@@ -427,7 +434,8 @@ Result<PlanPtr> QueryPlanner::plan_update_delete() {
   // at again.
   const range::LockMode mode =
       keeps_keys(query_) ? range::LockMode::kNoKeyExclusive : range::LockMode::kExclusive;
-  if (!lock_in_lookups(p.node.get(), mode, range::WaitPolicy::kBlock)) {
+  if ((query_.where && chooses_by_ctid(*query_.where, {query_.target})) ||
+      !lock_in_lookups(p.node.get(), mode, range::WaitPolicy::kBlock)) {
     const std::vector<RowLock> locks{{mode, range::WaitPolicy::kBlock, {query_.target}}};
     RETURN_IF_ERROR(add_lock_rows(locks, &p));
     p.node->with_version = true;

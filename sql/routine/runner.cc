@@ -3,8 +3,10 @@
 #include "base/memory.h"
 #include "base/work_meter.h"
 #include "sql/routine/interpreter.h"
+#include "sql/routine/vector_trigger.h"
 #include "values/functions/verify_function.h"
 #include "values/types/array.h"
+#include "values/types/extended/ranges.h"
 #include "values/types/record.h"
 #include "values/types/text_io.h"
 
@@ -16,15 +18,21 @@ constexpr size_t kCallDepthMax = 1000;
 constexpr size_t kStackReserveBytes = 9u << 20;
 constexpr size_t kCachedMax = 1024;  // programs of a session, and conversions
 
+Result<Datum> construct(const RoutineDescriptor& r, std::span<const Datum> args) {
+  if (!is_user_multirange(r.result)) return construct_range(r.result, args);
+  const bool as_given = !args.empty() && (args[0].is_null() || is_user_range(r.parameters[0].type));
+  return as_given ? args[0].own() : construct_multirange(r.result, args);
+}
+
 Result<bool> changes_row(const TriggerCall& call) {
   const char* needed = call.event != TriggerEvent::kUpdate              ? "on update"
                        : call.trigger->timing != TriggerTiming::kBefore ? "before update"
                        : !call.trigger->for_each_row                    ? "for each row"
                                                                         : nullptr;
   if (needed != nullptr)
-    return invalid_argument(
-        fmt::format("{}: must be called {}", kSuppressRedundantUpdatesName, needed),
-        sqlstate::kTriggerProtocolViolated);
+    return invalid_argument(fmt::format("{}: must be called {}",
+                                        builtin_trigger_name(kSuppressRedundantUpdates), needed),
+                            sqlstate::kTriggerProtocolViolated);
   const Datum old = Value::table_row(*call.table, call.old_row, true).datum(),
               row = Value::table_row(*call.table, call.new_row, true).datum();
   return old.as_bytes() != row.as_bytes();
@@ -171,6 +179,7 @@ Result<Datum> Runner::invoke(Oid oid, std::span<const Datum> args, const std::ve
                              RowSet* rows) {
   ASSIGN_OR_RETURN(const RoutinePtr r, routine(oid));
   if (r->is_aggregate()) return aggregate(*r, args[0], std::span(types).subspan(1));
+  if (r->is_constructor()) return construct(*r, args);
   if (r->result == oid::kTrigger)
     return invalid_argument("trigger functions can only be called as triggers",
                             sqlstate::kFeatureNotSupported);
@@ -203,6 +212,10 @@ Result<Datum> Runner::run_block(std::string_view text, int32_t position) {
 
 Result<bool> Runner::fire(const TriggerCall& call, std::span<Datum> result) {
   if (call.trigger->function == kSuppressRedundantUpdates) return changes_row(call);
+  if (call.trigger->function == kUpdateVector || call.trigger->function == kUpdateVectorByColumn) {
+    RETURN_IF_ERROR(interruptibly([&] { return update_vector(host.eval(), call, result); }));
+    return true;
+  }
   bool kept = false;
   RETURN_IF_ERROR(enter([&]() -> Status {
     ASSIGN_OR_RETURN(const RoutinePtr r, routine(call.trigger->function));
@@ -281,6 +294,8 @@ Result<Value> Runner::convert(Value value, Type to) {
   if (value.shape != nullptr && value.type.oid != to.oid && is_row_type(to.oid)) {
     Value row = Value::of(Type{base_type(to.oid), -1}, Datum::null());
     row.null_row = value.null_row;
+    if (!row.null_row && row.fields.size() != value.fields.size())
+      RETURN_IF_ERROR(report_unequal_assignment(host));
     for (size_t i = 0; !row.null_row && i < row.fields.size(); ++i) {
       ASSIGN_OR_RETURN(
           const Value field,

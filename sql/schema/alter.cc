@@ -1,14 +1,18 @@
 // ALTER TABLE on a table that nobody else uses.
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/access/access.h"
+#include "sql/schema/access/policies.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
+#include "sql/schema/reindex.h"
 #include "sql/schema/routines.h"
 #include "sql/schema/tablespaces.h"
+#include "sql/schema/typed_tables.h"
 #include "sql/schema/types.h"
 #include "values/types/text_io.h"
 
@@ -60,6 +64,7 @@ class Alteration {
   Result<Change> finish() {
     RETURN_IF_ERROR(add_column_references());
     settle_triggers(w_.data(), &t_);
+    settle_policies(w_.data(), &t_);
     for (const size_t at : retyped_)
       RETURN_IF_ERROR(check_column_may_be_retyped(w_.data(), c_, t_, t_.columns[at]));
     RETURN_IF_ERROR(check_row_type_change(w_.data(), c_.database, t_));
@@ -71,7 +76,10 @@ class Alteration {
     Change out;
     if (!retyped_.empty()) {
       RETURN_IF_ERROR(restate_expressions(w_, std::make_shared<const TableDescriptor>(t_), &t_));
-      for (IndexDescriptor& index : t_.indexes) RETURN_IF_ERROR(bind_index(w_, t_, &index));
+      for (IndexDescriptor& index : t_.indexes) {
+        forget_default_classes(&index);
+        RETURN_IF_ERROR(bind_index(w_, t_, &index));
+      }
     }
     RETURN_IF_ERROR(check_generated_columns(w_, t_));
     auto to = std::make_shared<const TableDescriptor>(t_);
@@ -186,17 +194,20 @@ class Alteration {
     return set_hint(w_, c_, a, &t_);
   }
   Status run(const SetTablespace& a) { return set_tablespace(w_.data(), c_, a, &t_); }
-  Status run(const RebuildTable&) {
-    if (t_.partition_key) return {};
-    if (t_.hidden_rowid && t_.indexes.size() == 1) {
-      notice(&c_, "table \"" + t_.name + "\" has no indexes to reindex");
-      return {};
-    }
+  Status run(const RebuildTable& a) {
+    if (t_.partition_key || !has_indexes_to_rebuild(t_, &c_)) return {};
     for (IndexDescriptor& index : t_.indexes) index.state = SchemaState::kPublic;
     rewrite();
+    for (const SetTablespace& move : moves_of_rebuild(a, t_)) RETURN_IF_ERROR(run(move));
+    tell_rebuilt(a, t_, &c_);
+    return {};
+  }
+  Status run(const SetRowSecurity& a) {
+    t_.row_security.*a.flag = a.value;
     return {};
   }
   Status run(const SetTriggerMode& a) { return set_trigger_mode(w_.data(), c_, a, &t_); }
+  Status run(const SetTableType& a) { return set_table_type(w_.data(), c_, a.type, &t_); }
   Status run(const SetOwner& a) { return change_table_owner(w_, c_, a.owner, &t_); }
 
   Status run(const AddColumn& a) {
@@ -391,6 +402,10 @@ class Alteration {
       return ddl_error(sqlstate::kFeatureNotSupported,
                        "cannot alter type of column \"" + a.column + "\" twice");
     ASSIGN_OR_RETURN(CompiledExpr value, set_column_type(w_, c_, old_, a, at, &t_));
+    // The same value may have another entry under another type.
+    if (stored_as(a.type.oid) != stored_as(old_->columns[at].type.oid) &&
+        std::ranges::any_of(t_.indexes, has_extents))
+      rewrite();
     if (!value.valid()) return {};
     converted_.emplace_back(static_cast<uint32_t>(at), std::move(value));
     not_null_.push_back(at);
@@ -542,6 +557,9 @@ class Alteration {
   }
 
   Status run(const DropColumn& a) {
+    if (t_.column(std::string_view(a.name)) == nullptr && !a.if_exists && is_system_column(a.name))
+      return ddl_error(sqlstate::kFeatureNotSupported,
+                       "cannot drop system column \"" + a.name + "\"");
     if (t_.column(std::string_view(a.name)) == nullptr && a.if_exists) {
       notice(&c_,
              "column \"" + a.name + "\" of relation \"" + t_.name + "\" does not exist, skipping");
@@ -562,6 +580,9 @@ class Alteration {
       if (!used) kept.push_back(check);
     }
     t_.checks = std::move(kept);
+    std::erase_if(t_.hints.statistics, [id](const StatisticsHint& s) {
+      return std::ranges::count(s.columns_read, id) > 0;
+    });
     std::vector<Oid> parents;
     std::erase_if(t_.foreign_keys, [&](const ForeignKeyDescriptor& f) {
       bool used = std::find(f.columns.begin(), f.columns.end(), id) != f.columns.end();

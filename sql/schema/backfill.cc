@@ -6,7 +6,9 @@
 #include "runtime/sync.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/key_limit.h"
+#include "sql/catalog/privileges.h"
 #include "sql/exec/deferrable_keys.h"
+#include "sql/exec/exclusion.h"
 #include "sql/exec/routines.h"
 #include "sql/schema/reference_proof.h"
 
@@ -74,6 +76,15 @@ class Backfiller {
     if (loads) co_return co_await load(txn, std::move(entries));
     co_return co_await write(txn, std::move(entries));
   }
+  Result<std::map<Bytes, Bytes>> entries_of(BytesView key, BytesView value) const {
+    std::vector<Datum> row(from_->row_width());
+    std::vector<Entry> entries;
+    RETURN_IF_ERROR(from_->decode_primary(key, value, wanted_, row));
+    RETURN_IF_ERROR(collect_as_owner(row, &entries));
+    std::map<Bytes, Bytes> out;
+    for (Entry& e : entries) out.emplace(std::move(e.key), std::move(e.value));
+    return out;
+  }
   // The end of a job within one transaction.
   Task<Status> settle(txn::Transaction* txn) {
     Status s = co_await txn->settle();
@@ -82,12 +93,28 @@ class Backfiller {
   // After settle(): the entries of deferrable keys were written unchecked.
   Task<Status> prove_deferrable_keys(txn::Transaction* txn) {
     for (size_t index : job_->indexes) {
-      if (job_->to->indexes[index].deferrable == Deferrable::kNo) continue;
+      const IndexDescriptor& d = job_->to->indexes[index];
+      if (d.deferrable == Deferrable::kNo || d.excludes()) continue;
       txn->begin_statement();
       KeySpan all = KeySpan::prefix(index_prefix(*job_->to, job_->to->indexes[index]));
       CO_ASSIGN_OR_RETURN(const auto twice,
                           co_await find_duplicate(txn, to_.get(), index, std::move(all)));
       if (twice) co_return taken(twice->first, twice->second);
+    }
+    co_return Status();
+  }
+  // Likewise.
+  Task<Status> prove_exclusions(txn::Transaction* txn, runtime::CancelToken cancel) {
+    for (size_t index : job_->indexes) {
+      if (!job_->to->indexes[index].excludes()) continue;
+      txn->begin_statement();
+      const Exclusion exclusion(*to_, job_->expressions, index, context(), routines_);
+      for (ExclusionSweep sweep(exclusion); !sweep.done();) {
+        CO_RETURN_IF_ERROR(cancel.status());
+        CO_ASSIGN_OR_RETURN(const auto found, co_await sweep.next(txn));
+        if (!found.empty())
+          co_return exclusion.violation(job_->schema, found[0].first, found[0].second, true);
+      }
     }
     co_return Status();
   }
@@ -269,9 +296,12 @@ class Backfiller {
   Status taken(BytesView key, BytesView value) const {
     const size_t index = index_of(key);
     const std::string& name = job_->to->indexes[index].name;
+    const IoContext& io = context()->io;
     return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation,
                   "could not create unique index \"" + name + "\"")
-        .with_detail(to_->describe_key(index, key, value, context()->io) + " is duplicated.")
+        .with_detail(may_show(io, *job_->to, 0)
+                         ? to_->describe_key(index, key, value, io) + " is duplicated."
+                         : "Duplicate keys exist.")
         .with_table(job_->schema, job_->to->name)
         .with_constraint(name);
   }
@@ -356,6 +386,10 @@ Task<void> load_while_undisturbed(Backfiller* work, txn::Client* client,
 
 }  // namespace
 
+RowEntries row_entries(std::shared_ptr<const BackfillJob> job) {
+  return std::bind_front(&Backfiller::entries_of, std::make_shared<Backfiller>(std::move(job)));
+}
+
 Result<int64_t> numbered_value(const SequenceDescriptor& s, uint64_t at) {
   const bool up = s.increment > 0;
   const __int128 begin = up ? s.min : s.max, end = up ? s.max : s.min, step = s.increment;
@@ -403,6 +437,7 @@ Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> job, txn:
   }
   if (txn != nullptr) CO_RETURN_IF_ERROR(co_await work.settle(txn));
   if (txn != nullptr) CO_RETURN_IF_ERROR(co_await work.prove_deferrable_keys(txn));
+  if (txn != nullptr) CO_RETURN_IF_ERROR(co_await work.prove_exclusions(txn, cancel));
   co_return work.rows();
 } catch (const Refusal& refusal) {
   co_return refusal.status();  // so that the change is undone as after any other error

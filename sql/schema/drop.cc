@@ -1,4 +1,5 @@
 // DROP, TRUNCATE, RENAME.
+#include "base/version_refusal.h"
 #include "sql/analyze/analyze.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
@@ -169,7 +170,7 @@ Status drop_database(CatalogWriter& w, DdlContext& c, const DropDatabase& s) {
   }
   if (d->oid == c.database)
     return ddl_error(sqlstate::kObjectInUse, "cannot drop the currently open database");
-  if (d->oid == kTemplate1Database)
+  if (d->template_flag.value_or(d->oid == kTemplate1Database))
     return ddl_error(sqlstate::kWrongObjectType, "cannot drop a template database");
   Oid oid = d->oid;
   for (const auto& t : w.data().tables(oid)) {
@@ -288,8 +289,9 @@ Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
     if (w.data().schema(c.database, s.new_name) != nullptr)
       return ddl_error(sqlstate::kDuplicateSchema, "schema \"" + s.new_name + "\" already exists");
     if (is_temporary_schema(d->name)) return unimplemented("renaming a temporary schema");
-    if (!extensions_in(w.data(), d->oid).empty())
-      return unimplemented("renaming a schema that holds an extension");
+    if (!extensions_in(w.data(), d->oid).empty() &&
+        !c.manager->client().active(Version::kThirdRelease))
+      return refused_before(Version::kThirdRelease, "renaming a schema that holds an extension");
     if (s.new_name.starts_with("pg_"))
       return ddl_error(sqlstate::kReservedName, "unacceptable schema name \"" + s.new_name + "\"")
           .with_detail("The prefix \"pg_\" is reserved for system schemas.");
@@ -304,7 +306,7 @@ Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
                        "database \"" + s.name.name + "\" does not exist");
     if (d->oid == c.database)
       return ddl_error(sqlstate::kFeatureNotSupported, "current database cannot be renamed");
-    if (w.data().database(s.new_name) != nullptr)
+    if (w.data().database(s.new_name) != nullptr || s.new_name == "template0")
       return ddl_error(sqlstate::kDuplicateDatabase,
                        "database \"" + s.new_name + "\" already exists");
     DatabaseDescriptor changed = *d;

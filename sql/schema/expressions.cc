@@ -1,8 +1,12 @@
 // Keeps the expressions of a table's descriptor in step with its columns.
+#include "sql/analyze/normal/normal_form.h"
 #include "sql/analyze/routines.h"
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/extension.h"
+#include "sql/catalog/extents.h"
 #include "sql/catalog/gin.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/exclusion.h"
 #include "values/types/btree_classes.h"
 #include "values/types/compare.h"
 #include "values/types/key_encoding.h"
@@ -48,14 +52,19 @@ Status settle_operator_class(Oid type, IndexColumn* key) {
   return wrong_class(named->name, type);
 }
 
-Status settle_gin_class(Oid type, IndexColumn* key) {
-  const GinClass* named = find_gin_class(key->operator_class);
-  const GinClass* usual = default_gin_class(type);
-  if (named != nullptr && (usual == nullptr || usual->type != named->type))
-    return wrong_class(named->name, type);
-  if (usual == nullptr) return no_default_class(type, "gin");
-  if (!can_be_key(type)) return unimplemented("a GIN index on type " + format_type(type));
-  if (named == usual) key->operator_class = kDefaultGinClass;
+Status settle_index_class(const CatalogSnapshot& catalog, const TableDescriptor& t,
+                          IndexMethod method, IndexColumn* key) {
+  const Oid type = indexed_type(t, *key), database = catalog.schema(t.schema)->database;
+  const std::string method_name(method_info(method).name);
+  const IndexClass* c = find_index_class(key->operator_class);
+  if (c == nullptr) c = default_class(catalog, database, method, type);
+  if (c == nullptr) return no_default_class(type, method_name);
+  if (member_schema(catalog, database, c->oid) == 0) return no_such_class(c->name, method);
+  if (class_fit(*c, type) == ClassFit::kNone) return wrong_class(c->name, type);
+  const bool served = c->terms != nullptr ? !c->terms->needs_key || can_be_key(type) : c->keyed;
+  if (!served && extent_kind(c) == ExtentKind::kNone)
+    return unimplemented("an index of method " + method_name + " on type " + format_type(type));
+  key->operator_class = c->is_default && is_released_class(*c) ? kDefaultGinClass : c->oid;
   return {};
 }
 
@@ -96,9 +105,11 @@ Status bind_index(CatalogWriter& w, const TableDescriptor& t, IndexDescriptor* i
         return invalid_definition("functions in index expression must be marked IMMUTABLE");
       key.type = e->type;
     }
-    const Oid type = key.column == 0 ? key.type.oid : t.column(key.column)->type.oid;
-    RETURN_IF_ERROR(is_gin(*index) ? settle_gin_class(type, &key)
-                                   : settle_operator_class(type, &key));
+    const IndexMethod method = index_method(*index);
+    RETURN_IF_ERROR(method == IndexMethod::kBtree
+                        ? settle_operator_class(indexed_type(t, key), &key)
+                        : settle_index_class(w.data(), t, method, &key));
+    RETURN_IF_ERROR(check_exclusion_operator(t, key));
   }
   return {};
 }
@@ -126,21 +137,27 @@ Status restate_expressions(CatalogWriter& w, const TablePtr& shape, TableDescrip
   for (TriggerDescriptor& trigger : t->triggers) {
     if (trigger.when_sql.empty()) continue;
     ASSIGN_OR_RETURN(ExprPtr e, bind_trigger_condition(trigger.when_sql, shape, w.snapshot()));
-    trigger.when_sql = trigger_condition_text(std::move(e), *t, &trigger.when_columns);
+    trigger.when_sql =
+        normal::restated_text(trigger.when_sql, w.snapshot(), *shape, normal::trigger_of(*t),
+                              trigger_condition_text(std::move(e), *t, &trigger.when_columns));
   }
-  std::vector<std::string*> texts;
-  for (ColumnDescriptor& c : t->columns) texts.push_back(&c.generated_sql);
-  for (CheckDescriptor& c : t->checks) texts.push_back(&c.expression_sql);
+  std::vector<std::pair<std::string*, normal::Subject>> texts;
+  for (ColumnDescriptor& c : t->columns) texts.push_back({&c.generated_sql, {t}});
+  for (CheckDescriptor& c : t->checks) texts.push_back({&c.expression_sql, {t}});
   for (IndexDescriptor& index : t->indexes) {
-    texts.push_back(&index.predicate_sql);
-    for (IndexColumn& key : index.columns) texts.push_back(&key.expression_sql);
+    texts.emplace_back(&index.predicate_sql, normal::predicate_of(*t));
+    for (IndexColumn& key : index.columns)
+      texts.emplace_back(&key.expression_sql, normal::key_of(*t));
   }
   if (t->partition_key)
-    for (PartitionColumn& key : t->partition_key->columns) texts.push_back(&key.expression_sql);
-  for (std::string* sql : texts) {
+    for (PartitionColumn& key : t->partition_key->columns)
+      texts.emplace_back(&key.expression_sql, normal::key_of(*t));
+  for (StatisticsHint& s : t->hints.statistics)
+    for (std::string& sql : s.expressions) texts.push_back({&sql, {t}});
+  for (const auto& [sql, subject] : texts) {
     if (sql->empty()) continue;
     ASSIGN_OR_RETURN(ExprPtr e, bind_stored(*sql, shape, w.snapshot()));
-    *sql = stored_text(*e, *t);
+    *sql = normal::restated_text(*sql, w.snapshot(), *shape, subject, stored_text(*e, *t));
   }
   return {};
 }

@@ -3,6 +3,7 @@
 
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
+#include "sql/schema/statistics_objects.h"
 
 namespace quorate::sql {
 
@@ -27,7 +28,10 @@ Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor inde
     add_name(k.name.empty() ? column : k.name);
   }
   for (ColumnId& id : index.included) add_name(renumber(id));
-  const std::string label = index.primary ? "pkey" : index.constraint ? "key" : "idx";
+  const std::string label = index.primary      ? "pkey"
+                            : index.excludes() ? "excl"
+                            : index.constraint ? "key"
+                                               : "idx";
   for (int pass = 0;; ++pass) {
     index.name =
         make_object_name(t->name, columns, pass == 0 ? label : label + std::to_string(pass));
@@ -54,6 +58,7 @@ Status copy_like(CatalogWriter& w, const LikeSource& like, TableDescriptor* t) {
   for (const IndexDescriptor& i : like.table->indexes)
     if (like.indexes && i.oid != 0 && i.state == SchemaState::kPublic)
       RETURN_IF_ERROR(copy_index(w, like, i, t));
+  if (like.statistics) RETURN_IF_ERROR(copy_statistics(w, like, t));
   if (!like.comments) return {};
   for (ColumnDescriptor& c : t->columns)
     if (const ColumnDescriptor* from = like.table->column(std::string_view(c.name)))

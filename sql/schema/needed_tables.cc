@@ -7,6 +7,7 @@
 #include "sql/schema/names.h"
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/routines.h"
+#include "sql/schema/text_search.h"
 #include "sql/schema/types.h"
 
 namespace quorate::sql {
@@ -120,6 +121,8 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
   };
   if (const auto* s = std::get_if<CreateTable>(&ddl)) {
     add_parents(s->foreign_keys);
+  } else if (const auto* s = std::get_if<ChangePolicy>(&ddl)) {
+    if (s->kind != ChangePolicy::Kind::kComment && data.table(s->table)) out.push_back(s->table);
   } else if (const auto* s = std::get_if<RefreshView>(&ddl)) {
     add(s->name);
   } else if (const auto* s = std::get_if<AlterType>(&ddl)) {
@@ -130,6 +133,8 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
     for (const std::string& name : s->names)
       if (const ObjectPtr e = installed_extension(data, c.database, name)) out.push_back(e->oid);
     out = tables_of_drop(data, c, out, true);
+  } else if (const auto* s = std::get_if<SearchChange>(&ddl)) {
+    out = tables_of_search_change(data, c, *s->statement);
   } else if (const auto* s = std::get_if<Truncate>(&ddl)) {
     out = truncated_tables(data, c, *s);
   } else if (const auto* s = std::get_if<AlterTable>(&ddl)) {

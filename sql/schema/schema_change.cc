@@ -2,12 +2,16 @@
 
 #include "sql/analyze/access/access_statement.h"
 #include "sql/schema/access/access.h"
+#include "sql/schema/access/policies.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/extension.h"
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/routines.h"
+#include "sql/schema/statistics_objects.h"
 #include "sql/schema/tablespaces.h"
 #include "sql/schema/temporary.h"
+#include "sql/schema/text_search.h"
+#include "sql/schema/typed_tables.h"
 #include "sql/schema/types.h"
 
 namespace quorate::sql {
@@ -35,7 +39,11 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<Truncate>(&ddl)) return truncate_tables(w, c, *s);
   if (const auto* s = std::get_if<CreateSchema>(&ddl)) return create_schema(w, c, *s);
   if (const auto* s = std::get_if<ChangeExtension>(&ddl)) return change_extension(w, c, *s);
+  if (const auto* s = std::get_if<SearchChange>(&ddl))
+    return change_text_search(w, c, *s->statement);
   if (const auto* s = std::get_if<ChangeTablespace>(&ddl)) return change_tablespace(w, c, *s);
+  if (const auto* s = std::get_if<ChangePolicy>(&ddl)) return change_policy(w, c, *s);
+  if (const auto* s = std::get_if<ChangeStatistics>(&ddl)) return change_statistics(w, c, *s);
   if (const auto* s = std::get_if<CreateSequence>(&ddl)) return create_sequence(w, c, *s);
   if (const auto* s = std::get_if<AlterSequence>(&ddl)) return alter_sequence(w, c, *s);
   if (const auto* s = std::get_if<CreateDatabase>(&ddl)) return create_database(w, c, *s);
@@ -119,7 +127,14 @@ Result<Change> begin_change(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
     RETURN_IF_ERROR(authorize_ddl(w, c, ddl));
   }
   const size_t mark = w.mark();
+  ASSIGN_OR_RETURN(const std::vector<Ddl> further, changes_of_typed_tables(w.data(), c, ddl));
   ASSIGN_OR_RETURN(Change change, begin_by_kind(w, c, ddl));
+  for (const Ddl& next : further) {
+    ASSIGN_OR_RETURN(Change more, begin_by_kind(w, c, next));
+    for (TableDescriptor& t : more.tables) RETURN_IF_ERROR(w.put(std::move(t)));
+    change.jobs.insert(change.jobs.end(), more.jobs.begin(), more.jobs.end());
+    change.garbage.insert(change.garbage.end(), more.garbage.begin(), more.garbage.end());
+  }
   RETURN_IF_ERROR(w.check_removals(mark));
   // These are put only after their rows have been read.
   for (const TableDescriptor& t : change.tables)

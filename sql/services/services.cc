@@ -5,11 +5,15 @@
 #include "sql/context/staleness.h"
 #include "sql/jobs/job_table.h"
 #include "sql/services/advisory/session_part.h"
+#include "sql/services/configuration.h"
 #include "sql/services/functions.h"
 #include "sql/services/notify/session_part.h"
 #include "sql/services/other_sessions.h"
 #include "sql/settings/cluster_settings.h"
 #include "sql/system/catalog_functions.h"
+#include "sql/system/statistics_objects.h"
+#include "sql/system/text_search.h"
+#include "values/search/functions.h"
 
 namespace quorate::sql {
 
@@ -17,14 +21,26 @@ using runtime::Task;
 
 namespace {
 
+const FunctionRegistration kMonitoringFunctions{configuration_functions(), usage_functions(),
+                                                view_functions(), system::precision_functions()};
 const FunctionRegistration kServiceFunctions{
     sequence_functions(), transaction_functions(),   advisory::functions(),
     notify::functions(),  other_session_functions(), consensus_functions(),
     demo_functions(),     server_functions(),        size_functions()};
-const FunctionRegistration kCatalogFunctions{
-    system::comment_functions(),   system::definition_functions(), system::lookup_functions(),
-    system::partition_functions(), system::privilege_functions(),  system::routine_functions(),
-    system::visibility_functions()};
+const FunctionRegistration kCatalogFunctions{system::comment_functions(),
+                                             system::definition_functions(),
+                                             system::extension_functions(),
+                                             system::index_functions(),
+                                             system::lookup_functions(),
+                                             system::partition_functions(),
+                                             system::privilege_functions(),
+                                             system::routine_functions(),
+                                             system::statistics_object_functions(),
+                                             system::updatable_functions(),
+                                             system::visibility_functions()};
+const FunctionRegistration kTextSearchFunctions{
+    search::vector_functions(), search::query_functions(), search::document_functions(),
+    system::search_functions()};
 
 }  // namespace
 
@@ -43,6 +59,16 @@ SessionServices::SessionServices(NodeServices& node, SessionContext& session, Se
     self->cancel(advisory::locks_lost());
     self->terminate();
   };
+}
+
+void SessionServices::notice(const Status& notice) {
+  constexpr size_t kNoticesMax = 16;
+  std::vector<std::string>& told = session.statement.notices_told;
+  if (session.client == nullptr || told.size() >= kNoticesMax ||
+      std::ranges::count(told, notice.message()) > 0)
+    return;
+  told.push_back(notice.message());
+  session.notice(session.client, "NOTICE", notice);
 }
 
 bool SessionServices::can_move() const {
@@ -101,28 +127,21 @@ Result<std::string> SessionServices::set_setting(std::string_view name, std::str
   return std::move(shown.value);
 }
 
-std::vector<SettingRow> SessionServices::all_settings() {
-  static constexpr std::string_view kTypes[] = {"bool", "integer", "real", "enum", "string"};
-  static constexpr std::string_view kUnits[] = {"", "ms", "s", "kB", "8kB"};
-  static constexpr std::string_view kContexts[] = {"user", "postmaster", "internal", "sighup"};
-  std::vector<SettingRow> out;
-  for (const SettingInfo& i : sql::all_settings()) {
-    SettingRow r;
-    r.name = i.name;
-    r.value = show_setting(session.settings, node.client, i.name)->value;
-    r.unit = kUnits[static_cast<size_t>(i.unit)];
-    r.description = i.description;
-    r.context = kContexts[static_cast<size_t>(i.context)];
-    if (r.context == "user" && is_superuser_setting(i.name)) r.context = "superuser";
-    r.type = kTypes[static_cast<size_t>(i.kind)];
-    r.boot_value = r.reset_value = i.initial;
-    if (i.context == SettingContext::kSighup) r.reset_value = r.value;
-    out.push_back(std::move(r));
-  }
-  return out;
+std::vector<SettingRow> SessionServices::settings() const { return list_settings(session); }
+
+std::vector<SystemSettingRow> SessionServices::system_settings() const {
+  return list_system_settings(session);
 }
 
 std::vector<HbaRow> SessionServices::hba_rules() const {
+  if (!node.auth.rules)
+    return {{.type = "host",
+             .address = "all",
+             .netmask = "",
+             .method = "trust",
+             .databases = {"all"},
+             .users = {"all"},
+             .options = {}}};
   std::vector<HbaRow> out;
   if (const auto rules = node.auth.rules ? node.auth.rules() : nullptr)
     for (const HbaRule& rule : *rules) out.push_back(rule.row);

@@ -16,10 +16,14 @@ namespace quorate::sql::system {
 // One a file; sql/services/services.cc registers them.
 std::span<const FunctionInfo> comment_functions();
 std::span<const FunctionInfo> definition_functions();
+std::span<const FunctionInfo> extension_functions();
+std::span<const FunctionInfo> index_functions();
 std::span<const FunctionInfo> lookup_functions();
 std::span<const FunctionInfo> partition_functions();
+std::span<const FunctionInfo> precision_functions();
 std::span<const FunctionInfo> privilege_functions();
 std::span<const FunctionInfo> routine_functions();
+std::span<const FunctionInfo> updatable_functions();
 std::span<const FunctionInfo> visibility_functions();
 
 using Args = std::span<const Datum>;

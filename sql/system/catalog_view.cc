@@ -1,6 +1,8 @@
 #include "sql/system/catalog_view.h"
 
-#include "sql/catalog/gin.h"
+#include "sql/catalog/extension.h"
+#include "sql/catalog/extent_index.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/system/catalog_reader.h"
@@ -174,42 +176,72 @@ std::string CatalogView::display_name(const Relation& r) const {
   return visible(r) ? quoted_identifier(r.name) : qualified_name(r);
 }
 
-std::string CatalogView::shown_expression(std::string_view sql) const {
-  const CatalogReader names(*this);
-  return with_extension_schemas(with_type_names(sql, &names), catalog_, database_, path_);
-}
-
 std::string index_column_definition(const CatalogView& view, const TableDescriptor& table,
                                     const IndexDescriptor& index, size_t column, Style style) {
-  if (column <= index.columns.size())
-    return view.shown_expression(
-        index_key_text(table, index.columns[column - 1], style == Style::kPretty));
+  if (column <= index.columns.size()) {
+    const IndexColumn& key = index.columns[column - 1];
+    return key.column != 0
+               ? index_key_text(table, key, false)
+               : view.shown_expression(key.expression_sql, normal::key_of(table), style);
+  }
   return quoted_identifier(table.column(index.included[column - 1 - index.columns.size()])->name);
+}
+
+std::string class_clause(const CatalogView& view, const TableDescriptor& table,
+                         const IndexColumn& key) {
+  const ExtensionPath path{view.catalog(), view.database(), view.path()};
+  if (const BtreeClass* named = find_btree_class(key.operator_class))
+    return " " + path.qualifier(named->oid) + std::string(named->name);
+  const IndexClass* c = class_of(table, key);
+  if (c == nullptr) return "";
+  if (key.class_options.empty() &&
+      c == default_class(view.catalog(), view.database(), c->method, indexed_type(table, key)))
+    return "";
+  const std::string out = " " + path.qualifier(c->oid) + std::string(c->name);
+  const std::string options = parameter_clause(key.class_options);
+  return options.empty() ? out : out + options.substr(options.find(" ("));
+}
+
+static std::string exclusion_operator_text(const CatalogView& view, const TableDescriptor& table,
+                                           const IndexColumn& key) {
+  const std::string schema = ExtensionPath{view.catalog(), view.database(), view.path()}.qualifier(
+      exclusion_operator(table, key)->oid);
+  return schema.empty() ? key.excluded_by : "OPERATOR(" + schema + key.excluded_by + ")";
+}
+
+// From USING on.
+static std::string index_clauses(const CatalogView& view, const TableDescriptor& table,
+                                 const IndexDescriptor& index, Style style, bool as_constraint) {
+  std::string out = " USING ";
+  out.append(method_info(index_method(index)).name).append(" (");
+  for (size_t i = 0; i < index.columns.size(); ++i) {
+    const IndexColumn& c = index.columns[i];
+    if (i > 0) out += ", ";
+    out += index_column_definition(view, table, index, i + 1, style);
+    out += class_clause(view, table, c);
+    if (c.descending) out += " DESC";
+    if (c.nulls_first != c.descending) out += c.nulls_first ? " NULLS FIRST" : " NULLS LAST";
+    if (as_constraint) out += " WITH " + exclusion_operator_text(view, table, c);
+  }
+  out += ")" + include_clause(table, index);
+  if (index.nulls_not_distinct) out += " NULLS NOT DISTINCT";
+  out += parameter_clause(index.hints.parameters);
+  if (!index.partial()) return out;
+  const std::string predicate = view.shown_expression(index.predicate_sql, {&table}, style);
+  return out + " WHERE " + (as_constraint ? "(" + predicate + ")" : predicate);
 }
 
 std::string index_definition(const CatalogView& view, const TableDescriptor& table,
                              const IndexDescriptor& index, std::string_view relation, Style style) {
   std::string out = index.declared_unique() ? "CREATE UNIQUE INDEX " : "CREATE INDEX ";
   out += quoted_identifier(index.name) + (table.partition_key ? " ON ONLY " : " ON ");
-  out.append(relation).append(is_gin(index) ? " USING gin (" : " USING btree (");
-  for (size_t i = 0; i < index.columns.size(); ++i) {
-    const IndexColumn& c = index.columns[i];
-    if (i > 0) out += ", ";
-    out += index_column_definition(view, table, index, i + 1, style);
-    if (const BtreeClass* named = find_btree_class(c.operator_class))
-      out.append(" ").append(named->name);
-    if (const GinClass* named = find_gin_class(c.operator_class))
-      out.append(" ").append(named->name);
-    if (c.descending) out += " DESC";
-    if (c.nulls_first != c.descending) out += c.nulls_first ? " NULLS FIRST" : " NULLS LAST";
-  }
-  out += ")" + include_clause(table, index);
-  if (index.nulls_not_distinct) out += " NULLS NOT DISTINCT";
-  out += parameter_clause(index.hints.parameters);
-  if (!index.partial()) return out;
-  return out + " WHERE " +
-         view.shown_expression(style == Style::kPretty ? pretty_expression(index.predicate_sql)
-                                                       : index.predicate_sql);
+  return out.append(relation) + index_clauses(view, table, index, style, false);
+}
+
+std::string exclusion_definition(const CatalogView& view, const TableDescriptor& table,
+                                 const IndexDescriptor& index, Style style) {
+  return "EXCLUDE" + index_clauses(view, table, index, style, true) +
+         deferrable_clause(index.deferrable);
 }
 
 std::string key_definition(const TableDescriptor& table, const IndexDescriptor& index) {
@@ -220,10 +252,10 @@ std::string key_definition(const TableDescriptor& table, const IndexDescriptor& 
          include_clause(table, index) + deferrable_clause(index.deferrable);
 }
 
-std::string check_definition(const CatalogView& view, const CheckDescriptor& check, Style style) {
-  std::string text = style == Style::kPretty ? pretty_expression(check.expression_sql)
-                                             : std::string(check.expression_sql);
-  return "CHECK (" + view.shown_expression(text) + ")" + (check.validated ? "" : " NOT VALID");
+std::string check_definition(const CatalogView& view, const TableDescriptor& table,
+                             const CheckDescriptor& check, Style style) {
+  return "CHECK (" + view.shown_expression(check.expression_sql, {&table}, style) + ")" +
+         (check.validated ? "" : " NOT VALID");
 }
 
 std::string foreign_key_definition(const CatalogView& view, const TableDescriptor& table,

@@ -6,7 +6,9 @@
 #include "sql/system/catalog_functions.h"
 #include "sql/system/extensions.h"
 #include "sql/system/routines.h"
+#include "sql/system/statistics_objects.h"
 #include "sql/system/system_tables.h"
+#include "sql/system/text_search.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -21,6 +23,7 @@ void visit_comments(const TableDescriptor& t, const CommentVisitor& visit) {
   else
     visit(t.oid, kRelationClass, 0, t.comment);
   for (const auto& g : t.triggers) visit(g.oid, kTriggerClass, 0, g.comment);
+  for (const auto& p : t.row_security.policies) visit(p.oid, kPolicyClass, 0, p.comment);
   for (const auto& c : t.columns)
     if (!c.dropped) visit(t.oid, kRelationClass, c.id, c.comment);
   for (const auto& i : t.indexes) {
@@ -41,8 +44,13 @@ void visit_other_comments(const CatalogSnapshot& catalog, Oid database,
     visit(t->oid, kTypeClass, 0, t->comment);
     for (const auto& c : t->checks) visit(c.oid, kConstraintClass, 0, c.comment);
   }
+  for (const TablePtr& t : catalog.tables(database))
+    for (const auto& s : t->hints.statistics) visit(s.oid, kStatisticsClass, 0, s.comment);
   for (const auto& r : routines_in(catalog, database, 0))
     visit(r->oid, catalog_of(r), 0, r->comment);
+  visit_search_objects(catalog, database, [&](Oid object, Oid in, const std::string& comment) {
+    visit(object, in, 0, comment);
+  });
 }
 
 void visit_comments(const CatalogSnapshot& catalog, Oid database, const CommentVisitor& visit) {

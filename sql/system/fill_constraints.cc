@@ -1,10 +1,13 @@
 // pg_index, pg_constraint, pg_attrdef and pg_depend.
 
-#include "sql/catalog/gin.h"
+#include "sql/catalog/extent_index.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/stored_names.h"
+#include "sql/system/access/access.h"
 #include "sql/system/catalog_reader.h"
 #include "sql/system/catalog_view.h"
+#include "sql/system/routines.h"
 #include "sql/system/rows.h"
 #include "sql/system/user_types.h"
 #include "sql/system/views.h"
@@ -35,8 +38,8 @@ void add_index(const TableDescriptor& t, const IndexDescriptor& index, Rows* out
         c.operator_class != 0 ? find_btree_class(c.operator_class) : btree_class_of(type);
     const ColumnDescriptor* column = t.column(c.column);
     collations.push_back(collation_of(type, column != nullptr ? column->collation : ""));
-    if (c.operator_class == kDefaultGinClass)
-      classes.push_back(default_gin_class(type)->oid);
+    if (const IndexClass* other = class_of(t, c))
+      classes.push_back(other->oid);
     else
       classes.push_back(cls != nullptr ? cls->oid : c.operator_class);
     options.push_back((c.descending ? 1 : 0) | (c.nulls_first ? 2 : 0));
@@ -52,7 +55,7 @@ void add_index(const TableDescriptor& t, const IndexDescriptor& index, Rows* out
             flag(index.declared_unique()),
             flag(index.nulls_not_distinct),
             flag(index.primary),
-            flag(false),
+            flag(index.excludes()),
             flag(index.deferrable == Deferrable::kNo),
             flag(index.hints.clustered),
             flag(usable),
@@ -108,10 +111,18 @@ Datum equality_operators(const TableDescriptor& table, const ForeignKeyDescripto
   return number_array(oid::kOid, operators);
 }
 
+Datum exclusion_operators(const Constraint& c) {
+  std::vector<Oid> operators;
+  for (const IndexColumn& key :
+       std::ranges::find(c.table->indexes, c.index, &IndexDescriptor::oid)->columns)
+    operators.push_back(exclusion_operator(*c.table, key)->oid);
+  return number_array(oid::kOid, operators);
+}
+
 void add_constraint(const Constraint& c, Rows* out, const TriggerDescriptor* trigger = nullptr) {
   const ForeignKeyDescriptor* k = c.key;
   Deferrable deferrable = k != nullptr ? k->deferrable : Deferrable::kNo;
-  if (c.type == 'p' || c.type == 'u')
+  if (c.type == 'p' || c.type == 'u' || c.type == 'x')
     deferrable = std::ranges::find(c.table->indexes, c.index, &IndexDescriptor::oid)->deferrable;
   const Datum operators = k != nullptr ? equality_operators(*c.table, *k) : null();
   out->add(
@@ -140,7 +151,7 @@ void add_constraint(const Constraint& c, Rows* out, const TriggerDescriptor* tri
        operators,
        k != nullptr && !k->set_on_delete.empty() ? number_array(oid::kInt2, k->set_on_delete)
                                                  : null(),
-       null(),
+       c.type == 'x' ? exclusion_operators(c) : null(),
        c.expression.empty() ? null() : text(c.expression)});
 }
 
@@ -169,7 +180,9 @@ std::vector<Constraint> constraints(const Source& s, const TableDescriptor& t) {
     if (i.constraint && i.oid != 0)
       out.push_back({i.oid,
                      i.name,
-                     i.primary ? 'p' : 'u',
+                     i.primary      ? 'p'
+                     : i.excludes() ? 'x'
+                                    : 'u',
                      true,
                      true,
                      &t,
@@ -250,7 +263,8 @@ void constraint_dependencies(const Constraint& c, Rows* out) {
   if (c.parent != 0) add_dependency(self, {kConstraintClass, c.parent}, 'P', out);
   for (ColumnId column : c.columns)
     add_dependency(self, {kRelationClass, c.table->oid, column}, 'a', out);
-  if (c.type == 'p' || c.type == 'u') add_dependency({kRelationClass, c.index}, self, 'i', out);
+  if (c.type == 'p' || c.type == 'u' || c.type == 'x')
+    add_dependency({kRelationClass, c.index}, self, 'i', out);
   if (c.type == 'f') {
     for (ColumnId column : c.key->referenced_columns)
       add_dependency(self, {kRelationClass, c.key->referenced_table, column}, 'n', out);
@@ -272,11 +286,13 @@ void partition_dependencies(const TableDescriptor& t, Rows* out) {
 void fill_depend(const Source& s, Rows* out) {
   add_extension_members(s, out);
   add_type_dependencies(s, out);
+  add_class_members(s, out);
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     const Object table{kRelationClass, t->oid};
     add_dependency(table, {kNamespaceClass, t->schema}, 'n', out);
     if (t->partition_of != 0) partition_dependencies(*t, out);
     if (t->query()) add_view_dependencies(s, *t, out);
+    add_policy_dependencies(s, *t, out);
     for (const ColumnDescriptor& c : t->columns) {
       if (!has_default(c)) continue;
       const Object self{kAttrdefClass, default_oid(t->oid, c.id)};

@@ -3,7 +3,9 @@
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
+#include "sql/system/definitions.h"
 #include "sql/system/rows.h"
+#include "sql/system/type_precision.h"
 #include "sql/system/views.h"
 
 namespace quorate::sql::system {
@@ -15,7 +17,7 @@ struct Names {
   CatalogView view;
   Datum database;
   explicit Names(const Source& s)
-      : view(s.catalog, s.database, s.path()), database(text(s.database_name())) {}
+      : view(s.catalog, s.database, s.path(), s.eval), database(text(s.database_name())) {}
   Datum schema(Oid oid) const { return text(view.schema_name(oid)); }
 };
 
@@ -33,85 +35,30 @@ void fill_tables(const Source& s, Rows* out) {
   const Names names(s);
   for (const Relation& r : names.view.relations())
     if ((r.kind == 'r' || r.kind == 'v') && !names.view.is_other_temporary(r.schema) &&
-        is_listed(s, r.oid))
+        is_listed(s, r.oid)) {
+      const TablePtr type = r.table ? s.catalog.table(defining_object(r.table->of_type)) : nullptr;
       out->add({names.database, names.schema(r.schema), text(r.name),
                 text(is_temporary_schema(s.catalog, r.schema) ? "LOCAL TEMPORARY"
                      : r.kind == 'r'                          ? "BASE TABLE"
                                                               : "VIEW"),
-                null(), null(), null(), null(), null(), yes_no(is_writable(s, r)), yes_no(false),
-                null()});
+                null(), null(), type ? names.database : null(),
+                type ? names.schema(type->schema) : null(), type ? text(type->name) : null(),
+                yes_no(is_writable(s, r)), yes_no(type != nullptr), null()});
+    }
 }
 
 // --- columns ---
-
-// What a type says of its length and precision, as the views compute it.
-struct Precision {
-  Datum length, octets, precision, radix, scale, datetime, interval;
-};
-
-Precision precision_of(Type type) {
-  Precision p;
-  const int64_t mod = type.typmod;
-  switch (type.oid) {
-    case oid::kVarchar:
-    case oid::kBpchar:
-      if (mod >= 4) p.length = num(mod - 4);
-      p.octets = num(mod >= 4 ? (mod - 4) * 4 : 1'073'741'824);
-      break;
-    case oid::kText:
-      p.octets = num(1'073'741'824);
-      break;
-    case oid::kBit:
-    case oid::kVarbit:
-      if (mod > 0) p.length = num(mod);
-      break;
-    case oid::kInt2:
-    case oid::kInt4:
-    case oid::kInt8:
-      p.precision = num(type.oid == oid::kInt2 ? 16 : type.oid == oid::kInt4 ? 32 : 64);
-      p.radix = num(2);
-      p.scale = num(0);
-      break;
-    case oid::kFloat4:
-    case oid::kFloat8:
-      p.precision = num(type.oid == oid::kFloat4 ? 24 : 53);
-      p.radix = num(2);
-      break;
-    case oid::kNumeric:
-      p.radix = num(10);
-      if (mod >= 4) {
-        p.precision = num(((mod - 4) >> 16) & 0xffff);
-        p.scale = num((((mod - 4) & 0x7ff) ^ 1024) - 1024);
-      }
-      break;
-    case oid::kDate:
-      p.datetime = num(0);
-      break;
-    case oid::kTime:
-    case oid::kTimetz:
-    case oid::kTimestamp:
-    case oid::kTimestamptz:
-      p.datetime = num(mod < 0 ? 6 : mod);
-      break;
-    case oid::kInterval:
-      p.datetime = num(mod < 0 || (mod & 0xffff) == 0xffff ? 6 : mod & 0xffff);
-      break;
-    default:
-      break;
-  }
-  return p;
-}
 
 // A type as the views name it.
 struct DataType {
   Datum kind, schema, name;
   DataType(const Names& names, Oid type) {
-    const TypeName user = name_of_type(names.view.catalog(), type);
-    kind = text(type_info(type).is_array() ? "ARRAY"
-                : is_user_type(type)       ? "USER-DEFINED"
-                                           : format_type(type));
-    schema = is_user_type(type) ? names.schema(user.schema) : text("pg_catalog");
-    name = is_user_type(type) ? text(user.name) : text(type_info(type).name);
+    const TypeName user = name_of_type(names.view.catalog(), names.view.database(), type);
+    kind = text(type_info(type).is_array()  ? "ARRAY"
+                : user.schema != kPgCatalog ? "USER-DEFINED"
+                                            : format_type(type));
+    schema = user.schema != kPgCatalog ? names.schema(user.schema) : text("pg_catalog");
+    name = text(user.name);
   }
 };
 
@@ -293,7 +240,9 @@ void add_column(const Names& names, const Column& c, Rows* out, bool writable = 
             numbered ? of_sequence(c.sequence->min) : null(),
             yes_no(numbered && c.sequence->cycle),
             text(c.generated_sql.empty() ? "NEVER" : "ALWAYS"),
-            c.generated_sql.empty() ? null() : text(names.view.shown_expression(c.generated_sql)),
+            c.generated_sql.empty()
+                ? null()
+                : text(names.view.shown_expression(c.generated_sql, {c.relation->table.get()})),
             yes_no(writable)});
 }
 
@@ -341,7 +290,7 @@ void fill_table_constraints(const Source& s, Rows* out) {
     };
     for (const CheckDescriptor& c : t->checks) add(c.name, "CHECK", false);
     for (const IndexDescriptor& i : t->indexes)
-      if (i.constraint && i.oid != 0)
+      if (i.constraint && i.oid != 0 && !i.excludes())
         add(i.name, i.primary ? "PRIMARY KEY" : "UNIQUE", !i.nulls_not_distinct, i.deferrable);
     for (const ForeignKeyDescriptor& k : t->foreign_keys)
       add(k.name, "FOREIGN KEY", false, k.deferrable);
@@ -355,14 +304,17 @@ void fill_table_constraints(const Source& s, Rows* out) {
 
 void fill_check_constraints(const Source& s, Rows* out) {
   const Names names(s);
+  const auto clause = [&](const TableDescriptor& t, const CheckDescriptor& c) {
+    return check_definition(names.view, t, c, Style::kPlain)
+        .substr(std::string_view("CHECK ").size());
+  };
   for (const TypePtr& t : enums_and_domains(s.catalog, s.database))
     for (const CheckDescriptor& c : t->checks)
       out->add({names.database, names.schema(t->parent), text(c.name),
-                text(names.view.shown_expression(c.expression_sql))});
+                text(clause(*domain_row(t->base), c))});
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     for (const CheckDescriptor& c : t->checks)
-      out->add({names.database, names.schema(t->schema), text(c.name),
-                text(names.view.shown_expression(c.expression_sql))});
+      out->add({names.database, names.schema(t->schema), text(c.name), text(clause(*t, c))});
     for (const ColumnDescriptor& c : t->columns)
       if (c.not_null && !c.dropped)
         out->add({names.database, names.schema(t->schema),
@@ -396,7 +348,7 @@ void fill_key_column_usage(const Source& s, Rows* out) {
                 num(static_cast<int64_t>(position) + 1), std::move(unique)});
     };
     for (const IndexDescriptor& i : t->indexes)
-      if (i.constraint && i.oid != 0)
+      if (i.constraint && i.oid != 0 && !i.excludes())
         for (size_t n = 0; n < i.columns.size(); ++n) add(i.name, i.columns[n].column, n, null());
     for (const ForeignKeyDescriptor& k : t->foreign_keys) {
       TablePtr target = s.catalog.table(k.referenced_table);
@@ -446,7 +398,7 @@ using Usage = std::function<void(const TableDescriptor& table, ColumnId column,
 void each_usage(const Source& s, const Usage& use) {
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     for (const IndexDescriptor& i : t->indexes)
-      if (i.constraint && i.oid != 0)
+      if (i.constraint && i.oid != 0 && !i.excludes())
         for (const IndexColumn& c : i.columns) use(*t, c.column, *t, i.name);
     for (const ForeignKeyDescriptor& k : t->foreign_keys)
       if (TablePtr target = s.catalog.table(k.referenced_table))

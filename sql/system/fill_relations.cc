@@ -1,11 +1,12 @@
 // pg_class, pg_attribute and the other tables and views that list relations.
-#include "sql/catalog/gin.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/column_statistics.h"
 #include "sql/system/comments.h"
+#include "sql/system/definitions.h"
 #include "sql/system/hints.h"
 #include "sql/system/partitions.h"
 #include "sql/system/rows.h"
@@ -28,11 +29,10 @@ void fill_namespace(const Source& s, Rows* out) {
 
 void fill_database(const Source& s, Rows* out) {
   for (const DatabaseDescriptor* d : s.catalog.databases()) {
-    const bool is_template = d->name == "template1" || d->name == "template0";
     out->add({num(d->oid), text(d->name), num(d->ownership.owner), num(6), letter('c'),
-              flag(is_template), flag(d->allow_connections), num(d->connection_limit), num(0),
-              num(0), num(tablespace_of_database(s.catalog, d->oid)), text("C"), text("C"), null(),
-              null(), acl_datum(s.catalog, d->ownership.acl)});
+              flag(d->is_template()), flag(d->allow_connections), num(d->connection_limit), num(0),
+              num(0), num(tablespace_of_database(s.catalog, d->oid)), text("C"), text("C.UTF-8"),
+              null(), null(), acl_datum(s.catalog, d->ownership.acl)});
   }
 }
 
@@ -41,7 +41,7 @@ void fill_database(const Source& s, Rows* out) {
 struct ClassFacts {
   Oid am = 0;
   double tuples = 0;
-  bool has_index = false, triggers = false;
+  bool has_index = false, triggers = false, row_security = false, forces_row_security = false;
   size_t columns = 0, checks = 0;
   char replica_identity = 'n';
 };
@@ -49,7 +49,7 @@ struct ClassFacts {
 ClassFacts class_facts(const Relation& r) {
   ClassFacts f;
   if (r.index != nullptr) {
-    f.am = is_gin(*r.index) ? kGinAm : kBtreeAm;
+    f.am = method_oid(index_method(*r.index));
     f.columns = r.index->columns.size() + r.index->included.size();
   } else if (r.table && (r.table->view || r.table->composite)) {
     f.tuples = -1;
@@ -61,6 +61,8 @@ ClassFacts class_facts(const Relation& r) {
     f.checks = r.table->checks.size();
     f.has_index = std::any_of(r.table->indexes.begin(), r.table->indexes.end(),
                               [](const IndexDescriptor& i) { return i.oid != 0; });
+    f.row_security = r.table->row_security.enabled;
+    f.forces_row_security = r.table->row_security.forced;
     f.triggers = !r.table->triggers.empty() || !r.table->foreign_keys.empty() ||
                  !r.table->referenced_by.empty();
     f.replica_identity = static_cast<char>(r.table->hints.replica_identity);
@@ -95,8 +97,8 @@ void fill_class(const Source& s, Rows* out) {
     out->add({num(r.oid),
               text(r.name),
               num(r.schema),
-              num(r.table && r.index == nullptr ? row_type_of(r.oid) : 0),
-              num(0),
+              num(r.system || (r.table && r.index == nullptr) ? row_type_of(r.oid) : 0),
+              num(r.table && r.index == nullptr ? r.table->of_type : 0),
               num(ownership_of(r).owner),
               num(f.am),
               num(r.kind == 'v' || r.system != nullptr || relkind(r) != r.kind ? 0 : r.oid),
@@ -114,8 +116,8 @@ void fill_class(const Source& s, Rows* out) {
               flag(r.kind == 'v' || r.kind == 'm'),  // a view is a rule
               flag(f.triggers),
               flag(r.table && !r.table->partitions.empty()),
-              flag(false),
-              flag(false),
+              flag(f.row_security),
+              flag(f.forces_row_security),
               flag(r.kind != 'm' || r.table->populated),
               letter(f.replica_identity),
               flag(partition_parent(r) != 0),
@@ -194,13 +196,17 @@ void table_attributes(const Source& s, const Relation& r, Rows* out) {
 }
 
 // Has the type that PostgreSQL stores for the operator class.
-Attribute gin_attribute(const Relation& r, const IndexColumn& key, int64_t number) {
+Attribute class_attribute(const Relation& r, const IndexColumn& key, int64_t number) {
   const ColumnDescriptor* c = r.table->column(key.column);
   const Oid type = stored_as(c != nullptr ? c->type.oid : key.type.oid);
-  const GinClass* named = find_gin_class(key.operator_class);
-  Oid stored = (named != nullptr ? named : default_gin_class(type))->key_type;
+  const IndexClass& own = *class_of(*r.table, key);
+  Oid stored = own.method == IndexMethod::kHash ? oid::kInt4 : own.key_type;
   if (stored == oid::kAnyElement) stored = element_type(type);
-  return {r.oid, c != nullptr && key.name.empty() ? c->name : key.name, Type{stored, -1}, number};
+  Attribute out{r.oid, c != nullptr && key.name.empty() ? c->name : key.name, Type{stored, -1},
+                number};
+  if (stored == 0) out.type = c != nullptr ? c->type : key.type;
+  out.hints.parameters = key.class_options;
+  return out;
 }
 
 void index_attributes(const Relation& r, Rows* out) {
@@ -210,8 +216,8 @@ void index_attributes(const Relation& r, Rows* out) {
       add_attribute({r.oid, former_name.empty() ? c->name : former_name, c->type, ++number}, out);
   };
   for (const IndexColumn& key : r.index->columns) {
-    if (is_gin(*r.index))
-      add_attribute(gin_attribute(r, key, ++number), out);
+    if (index_method(*r.index) != IndexMethod::kBtree)
+      add_attribute(class_attribute(r, key, ++number), out);
     else if (key.column == 0)
       add_attribute({r.oid, key.name, key.type, ++number}, out);
     else
@@ -249,12 +255,12 @@ void fill_pg_tables(const Source& s, Rows* out) {
     const ClassFacts f = class_facts(r);
     out->add({text(view.schema_name(r.schema)), text(r.name),
               text(role_name(s.catalog, ownership_of(r).owner)), own_tablespace_name(s, r),
-              flag(f.has_index), flag(false), flag(f.triggers), flag(false)});
+              flag(f.has_index), flag(false), flag(f.triggers), flag(f.row_security)});
   }
 }
 
 void fill_pg_views(const Source& s, Rows* out) {
-  const CatalogView view(s.catalog, s.database, s.path());
+  const CatalogView view(s.catalog, s.database, s.path(), s.eval);
   for (const Relation& r : view.relations())
     if (r.kind == 'v')
       out->add({text(view.schema_name(r.schema)), text(r.name),
@@ -262,7 +268,7 @@ void fill_pg_views(const Source& s, Rows* out) {
 }
 
 void fill_pg_matviews(const Source& s, Rows* out) {
-  const CatalogView view(s.catalog, s.database, s.path());
+  const CatalogView view(s.catalog, s.database, s.path(), s.eval);
   for (const Relation& r : view.own_relations())
     if (r.kind == 'm')
       out->add({text(view.schema_name(r.schema)), text(r.name),
@@ -272,7 +278,7 @@ void fill_pg_matviews(const Source& s, Rows* out) {
 }
 
 void fill_indexes(const Source& s, Rows* out) {
-  const CatalogView view(s.catalog, s.database, s.path());
+  const CatalogView view(s.catalog, s.database, s.path(), s.eval);
   for (const Relation& r : view.own_relations()) {
     if (r.index == nullptr) continue;
     const std::string_view schema = view.schema_name(r.schema);

@@ -32,8 +32,8 @@ NamedValues about_routine(const Source& s, const RoutineDescriptor& r, Oid type,
                   {"specific_name", text(fmt::format("{}_{}", r.name, r.oid))},
                   {"as_locator", text("NO")}};
   if (of_result && r.is_procedure()) return out;
-  const bool user = is_user_type(type);
-  const TypeName name = name_of_type(s.catalog, type);
+  const bool user = is_user_type(type) || is_extension_type(type);
+  const TypeName name = name_of_type(s.catalog, s.database, type);
   out["data_type"] = text(type_info(type).is_array() ? "ARRAY"
                           : user                     ? "USER-DEFINED"
                                                      : format_type(type));
@@ -65,9 +65,9 @@ void fill_information_routines(const Source& s, Rows* out) {
                  rights.acts_as(r->ownership.owner)
                      ? text(r->form == RoutineDescriptor::Form::kQuoted ? r->body : "")
                      : null()},
-                {"external_language", text(sql                 ? "SQL"
-                                           : r->is_aggregate() ? "INTERNAL"
-                                                               : "PLPGSQL")},
+                {"external_language", text(sql                                  ? "SQL"
+                                           : r->language == Language::kInternal ? "INTERNAL"
+                                                                                : "PLPGSQL")},
                 {"parameter_style", text("GENERAL")},
                 {"is_deterministic", text(r->volatility == 'i' ? "YES" : "NO")},
                 {"sql_data_access", text("MODIFIES")},
@@ -82,7 +82,7 @@ void fill_information_routines(const Source& s, Rows* out) {
 
 void fill_information_parameters(const Source& s, Rows* out) {
   const Rights rights = reader_rights(s);
-  const CatalogView view(s.catalog, s.database, s.path());
+  const CatalogView view(s.catalog, s.database, s.path(), s.eval);
   for (const RoutinePtr& r : routines_in(s.catalog, s.database)) {
     if (!rights.require(s.catalog, r->oid, privilege::kExecute).ok()) continue;
     int64_t position = 0;
@@ -104,7 +104,7 @@ void fill_information_parameters(const Source& s, Rows* out) {
 
 void fill_information_triggers(const Source& s, Rows* out) {
   const Rights rights = reader_rights(s);
-  const CatalogView view(s.catalog, s.database, s.path());
+  const CatalogView view(s.catalog, s.database, s.path(), s.eval);
   for (const TablePtr& table : s.catalog.tables(s.database)) {
     if (table->triggers.empty() ||
         !rights.require(s.catalog, table->oid, privilege::kOfTable & ~privilege::kSelect).ok())
@@ -116,9 +116,10 @@ void fill_information_triggers(const Source& s, Rows* out) {
         if (t.fires_on(e) && e != TriggerEvent::kTruncate)
           out->add({database, schema, text(t.name), text(keyword_of(e)), database, schema,
                     text(table->name), num(++order[{e, t.timing, t.for_each_row}]),
-                    text_if_any(view.shown_expression(t.when_sql)), text(trigger_action(view, t)),
-                    text(t.for_each_row ? "ROW" : "STATEMENT"), text(keyword_of(t.timing)),
-                    text_if_any(t.old_table), text_if_any(t.new_table), null(), null(), null()});
+                    text_if_any(view.shown_expression(t.when_sql, normal::trigger_of(*table))),
+                    text(trigger_action(view, t)), text(t.for_each_row ? "ROW" : "STATEMENT"),
+                    text(keyword_of(t.timing)), text_if_any(t.old_table), text_if_any(t.new_table),
+                    null(), null(), null()});
   }
 }
 
@@ -209,6 +210,7 @@ std::span<const SystemRelation> routine_information_tables() { return kRoutineIn
 
 Oid catalog_of(const RoutinePtr& r) {
   return r && r->is_operator() ? kUserOperatorClass
+         : r && r->is_class()  ? kUserOpclassClass
          : r && r->is_cast()   ? kUserCastClass
                                : kProcClass;
 }
@@ -248,9 +250,9 @@ void add_user_procedures(const Source& s, Rows* out) {
               text(r->name),
               num(r->parent),
               num(r->ownership.owner),
-              num(r->language == Language::kSql ? kSqlLanguage
-                  : r->is_aggregate()           ? kInternalLanguage
-                                                : kPlpgsqlLanguage),
+              num(r->language == Language::kSql        ? kSqlLanguage
+                  : r->language == Language::kInternal ? kInternalLanguage
+                                                       : kPlpgsqlLanguage),
               real(static_cast<float>(std::stod(r->cost))),
               real(r->returns_set ? static_cast<float>(std::stod(r->rows)) : 0),
               num(variadic),

@@ -1,6 +1,7 @@
 // pg_type, pg_proc, pg_operator and the other tables about types and functions: rows of the
 // registry that the analyzer itself goes by.
-#include "sql/catalog/gin.h"
+#include "sql/catalog/extension.h"
+#include "sql/catalog/index_method.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/extensions.h"
@@ -17,10 +18,23 @@
 namespace quorate::sql::system {
 namespace {
 
+// Built-in rows, and then those of the installed extensions.
+template <class Row>
+std::vector<Row> with_members(const Source& s, std::span<const Row> ExtensionInfo::* members,
+                              std::span<const Row> builtin = {}) {
+  std::vector<Row> rows(builtin.begin(), builtin.end());
+  for (const InstalledExtension& e : installed_extensions(s.catalog, s.database))
+    std::ranges::copy(e.info->*members, std::back_inserter(rows));
+  return rows;
+}
+
 // --- pg_type ---
 
 Datum io_function(const TypeInfo& t, std::string_view suffix) {
-  const IoFunction* f = find_io_function(std::string(t.io_stem) + std::string(suffix));
+  const std::string name = std::string(t.io_stem).append(suffix);
+  if (find_extension_type(stored_as(t.oid)) != nullptr)
+    return num(functions_named(name, Visibility::of_all_extensions()).at(0)->oid);
+  const IoFunction* f = find_io_function(name);
   return num(f != nullptr ? f->oid : 0);
 }
 
@@ -40,9 +54,7 @@ Oid subscript_handler(const TypeInfo& t) {
   return t.oid == oid::kJsonb ? 6098 : 0;
 }
 
-void add_type(const Source& s, const TypeInfo& t, Rows* out) {
-  const TypeName name = is_user_type(t.oid) ? name_of_type(s.catalog, t.oid)
-                                            : TypeName{kPgCatalog, std::string(t.name)};
+void add_type(const Source& s, const TypeInfo& t, const TypeName& name, Rows* out) {
   const TypePtr domain = is_domain(t.oid) ? type_descriptor(s.catalog, t.oid) : nullptr;
   const bool has_default = domain && !domain->default_sql.empty();
   constexpr Oid kDomainIn = 2597, kDomainRecv = 2598;
@@ -83,15 +95,34 @@ void add_type(const Source& s, const TypeInfo& t, Rows* out) {
             acl_datum(s.catalog, ownership.acl)});
 }
 
-void fill_type(const Source& s, Rows* out) {
-  for (const TypeInfo& t : all_types()) add_type(s, t, out);
-  for (Oid type : user_types(s)) add_type(s, type_info(type), out);
+void add_type(const Source& s, const TypeInfo& t, Rows* out) {
+  add_type(s, t, name_of_type(s.catalog, s.database, t.oid), out);
 }
 
-void fill_range(const Source&, Rows* out) {
-  for (const RangeType& t : range_types())
-    out->add({num(t.range), num(t.subtype), num(t.multirange), num(0),
-              num(btree_class_of(t.subtype)->oid), num(t.canonical), num(t.difference)});
+void fill_type(const Source& s, Rows* out) {
+  for (const TypeInfo& t : all_types()) add_type(s, t, out);
+  for (const ExtensionType& t : with_members(s, &ExtensionInfo::types)) {
+    add_type(s, t.info, out);
+    add_type(s, t.array, out);
+  }
+  for (Oid type : user_types(s)) add_type(s, type_info(type), out);
+  // No value has these, but tools follow each pg_class.reltype.
+  for (const ShapedTable* table : shaped_tables()) {
+    TypeInfo row = type_info(row_type_of(table->oid()));
+    row.array = 0;
+    add_type(s, row, {system_schema_oid(table->schema()), std::string(table->name())}, out);
+  }
+}
+
+void fill_range(const Source& s, Rows* out) {
+  const auto add = [out](const RangeType& t, Oid collation, Oid difference) {
+    out->add({num(t.range), num(t.subtype), num(t.multirange), num(collation),
+              num(btree_class_of(t.subtype)->oid), num(t.canonical), num(difference)});
+  };
+  for (const RangeType& t : range_types()) add(t, 0, t.difference);
+  for (const TypePtr& t : enums_and_domains(s.catalog, s.database))
+    if (const RangeType row = range_type_of(t->oid); row.range == t->oid)
+      add(row, t->collation, t->difference);
 }
 
 // --- pg_proc ---
@@ -165,8 +196,8 @@ char volatility_letter(Volatility v) {
 void fill_proc(const Source& s, Rows* out) {
   for (const InstalledExtension& e : installed_extensions(s.catalog, s.database))
     for (const FunctionInfo& f : e.info->functions)
-      add_procedure({f.oid, f.name.substr(kExtensionPrefix.size()), f.result, &f.args, 'f',
-                     volatility_letter(f.volatility)},
+      add_procedure({f.oid, f.name, f.result, &f.args, 'f', volatility_letter(f.volatility),
+                     f.strict, f.returns_set(), f.variadic, f.defaults},
                     out, e.schema);
   add_user_procedures(s, out);
   for (const IoFunction& f : io_functions())
@@ -176,13 +207,14 @@ void fill_proc(const Source& s, Rows* out) {
     add_procedure({f->oid, f->name, f->result, &f->args, 'f', volatility_letter(f->volatility),
                    f->strict, f->returns_set(), f->variadic, f->defaults},
                   out);
-  for (const AggregateInfo& a : all_aggregates())
-    add_procedure({a.oid, a.name, a.result, &a.args, 'a', 'i', false}, out);
+  for (const AggregateInfo& a : with_members(s, &ExtensionInfo::aggregates, all_aggregates()))
+    add_procedure({a.oid, a.name, a.result, &a.args, 'a', 'i', false}, out,
+                  member_schema(s.catalog, s.database, a.oid));
 }
 
 void fill_aggregate(const Source& s, Rows* out) {
   add_user_aggregates(s, out);
-  for (const AggregateInfo& a : all_aggregates())
+  for (const AggregateInfo& a : with_members(s, &ExtensionInfo::aggregates, all_aggregates()))
     out->add({num(a.oid),  letter('n'), num(0),      num(0), num(0),        num(0),
               num(0),      num(0),      num(0),      num(0), num(0),        flag(false),
               flag(false), letter('r'), letter('r'), num(0), num(a.result), num(0),
@@ -201,11 +233,11 @@ void fill_operator(const Source& s, Rows* out) {
               num(prefix ? 0 : r->parameters[0].type), num(r->parameters.back().type),
               num(r->result), num(0), num(0), num(r->implementation), num(0), num(0)});
   }
-  for (const OperatorInfo& o : all_operators())
-    out->add({num(o.oid), text(o.name), num(kPgCatalog), num(kSuperuser),
-              letter(o.left == 0 ? 'l' : 'b'), flag(can_merge(o)), flag(can_merge(o)), num(o.left),
-              num(o.right), num(o.result), num(o.commutator), num(o.negator), num(o.function),
-              num(0), num(0)});
+  for (const OperatorInfo& o : with_members(s, &ExtensionInfo::operators, all_operators()))
+    out->add({num(o.oid), text(o.name), num(member_schema(s.catalog, s.database, o.oid)),
+              num(kSuperuser), letter(o.left == 0 ? 'l' : 'b'), flag(can_merge(o)),
+              flag(can_merge(o)), num(o.left), num(o.right), num(o.result), num(o.commutator),
+              num(o.negator), num(o.function), num(0), num(0)});
 }
 
 char context_letter(CastContext c) {
@@ -224,7 +256,10 @@ void fill_cast(const Source& s, Rows* out) {
   for (const RoutinePtr& r : routines_in(s.catalog, s.database, kUserCastClass))
     out->add({num(r->oid), num(r->parameters[0].type), num(r->result), num(r->implementation),
               letter(context_letter(r->cast_context)), letter(r->implementation != 0 ? 'f' : 'i')});
-  for (const CastInfo& c : all_casts())
+  std::vector<CastInfo> casts(all_casts().begin(), all_casts().end());
+  for (const ExtensionType& t : with_members(s, &ExtensionInfo::types))
+    std::ranges::copy(t.casts, std::back_inserter(casts));
+  for (const CastInfo& c : casts)
     if (c.oid != 0)
       out->add({num(c.oid), num(c.source), num(c.target), num(c.function),
                 letter(context_letter(c.context)), letter(c.method)});
@@ -234,27 +269,35 @@ void fill_cast(const Source& s, Rows* out) {
 
 void fill_am(const Source&, Rows* out) {
   out->add({num(kHeapAm), text("heap"), num(3), letter('t')});
-  out->add({num(kBtreeAm), text("btree"), num(330), letter('i')});
-  out->add({num(kGinAm), text("gin"), num(333), letter('i')});
+  for (const IndexMethodInfo& m : index_methods())
+    out->add({num(method_oid(m.method)), text(m.name), num(m.handler), letter('i')});
 }
 
-void fill_opclass(const Source&, Rows* out) {
+void fill_opclass(const Source& s, Rows* out) {
   for (const BtreeClass& c : btree_classes())
-    out->add({num(c.oid), num(kBtreeAm), text(c.name), num(kPgCatalog), num(kSuperuser),
-              num(c.family), num(c.type), flag(c.is_default), num(0)});
-  for (const GinClass& c : gin_classes())
-    out->add({num(c.oid), num(kGinAm), text(c.name), num(kPgCatalog), num(kSuperuser),
-              num(c.family), num(c.type), flag(c.is_default), num(c.key_type)});
+    if (const Oid schema = member_schema(s.catalog, s.database, c.oid))
+      out->add({num(c.oid), num(kBtreeAm), text(c.name), num(schema), num(kSuperuser),
+                num(c.family), num(c.type), flag(c.is_default), num(0)});
+  for (const IndexClass& c : index_classes())
+    if (const Oid schema = member_schema(s.catalog, s.database, c.oid))
+      out->add({num(c.oid), num(method_oid(c.method)), text(c.name), num(schema), num(kSuperuser),
+                num(c.family), num(c.type), flag(c.is_default), num(c.key_type)});
+  add_user_classes(s, out);
 }
 
-void fill_opfamily(const Source&, Rows* out) {
+void fill_opfamily(const Source& s, Rows* out) {
   std::set<Oid> done;
   for (const BtreeClass& c : btree_classes())
-    if (done.insert(c.family).second)
-      out->add(
-          {num(c.family), num(kBtreeAm), text(c.family_name), num(kPgCatalog), num(kSuperuser)});
-  for (const GinClass& c : gin_classes())
-    out->add({num(c.family), num(kGinAm), text(c.name), num(kPgCatalog), num(kSuperuser)});
+    if (const Oid schema = member_schema(s.catalog, s.database, c.oid);
+        schema != 0 && done.insert(c.family).second)
+      out->add({num(c.family), num(kBtreeAm), text(c.family_name), num(schema), num(kSuperuser)});
+  for (const IndexClass& c : index_classes()) {
+    const Oid schema = member_schema(s.catalog, s.database, c.oid);
+    if (schema != 0 && done.insert(c.family).second)
+      out->add({num(c.family), num(method_oid(c.method)),
+                text(c.family_name.empty() ? c.name : c.family_name), num(schema),
+                num(kSuperuser)});
+  }
 }
 
 void fill_collation(const Source&, Rows* out) {
@@ -271,8 +314,14 @@ void fill_collation(const Source&, Rows* out) {
 void fill_language(const Source& s, Rows* out) {
   for (const BuiltinLanguage& l : kLanguages) {
     const ObjectPtr stored = s.catalog.object(stored_language(s.catalog, s.database, l.name));
+    const auto function = [&](std::string_view role) {
+      const IoFunction* f = find_io_function(
+          fmt::format("{}{}_{}", l.oid == kPlpgsqlLanguage ? "" : "fmgr_", l.name, role));
+      return num(f != nullptr ? f->oid : 0);
+    };
     out->add({num(l.oid), text(l.name), num(kSuperuser), flag(l.oid == kPlpgsqlLanguage),
-              flag(l.trusted), num(0), num(0), num(0),
+              flag(l.trusted), function("call_handler"), function("inline_handler"),
+              function("validator"),
               stored ? acl_datum(s.catalog, stored->ownership.acl) : null()});
   }
 }

@@ -17,6 +17,7 @@ std::string hex_tail(BytesView rest) { return rest.empty() ? std::string() : "/"
 // The values of an index's columns, as far as they can be read from `rest`.
 std::string column_values(const TableDescriptor& table, const IndexDescriptor& index,
                           BytesView rest) {
+  if (has_extents(index)) return hex_tail(rest);
   if (is_gin(index)) {
     const BytesView term = rest.substr(0, sizeof(uint64_t));
     return hex_tail(term) + column_values(table, table.indexes[0], rest.substr(term.size()));
@@ -48,7 +49,7 @@ bool may_hold(const KeySpan& span, const TableDescriptor& table) {
 
 }  // namespace
 
-KeyText::KeyText(const CatalogSnapshot& catalog, Oid database) {
+KeyText::KeyText(const CatalogSnapshot& catalog, Oid database, const Rights& reader) {
   for (const DatabaseDescriptor* d : catalog.databases()) {
     for (const TablePtr& table : catalog.tables(d->oid)) {
       if (table->view || table->composite || is_attached(*table)) continue;
@@ -57,7 +58,8 @@ KeyText::KeyText(const CatalogSnapshot& catalog, Oid database) {
       const SchemaDescriptor* schema = catalog.schema(table->schema);
       if (schema != nullptr && (d->oid != database || schema->name != "public"))
         name += schema->name + ".";
-      tables_[table->storage] = {name + table->name, table};
+      tables_[table->storage] = {name + table->name, table,
+                                 reader.is_under_policies(catalog, table)};
     }
   }
 }
@@ -100,6 +102,7 @@ std::string KeyText::key(BytesView key) const {
   const Bytes seen = keys::index_form(key);
   if (keys::parse_table_key(seen, table, index, rest)) {
     const Named* named = find(key);
+    if (named != nullptr && named->hidden) return "/" + named->name + "/...";
     if (named != nullptr) {
       for (const IndexDescriptor& i : named->table->indexes) {
         if (i.id != index) continue;
@@ -123,6 +126,9 @@ std::string KeyText::key(BytesView key) const {
       return "/tables/" + to_hex(tail);
     }
     case keys::kInterleavedPrefix:
+      for (const auto& [id, named] : tables_)
+        if (named.hidden && key.starts_with(keys::group_span(interleave_group(*named.table)).start))
+          return "/interleave/" + std::string(interleave_name(*named.table)) + "/...";
       for (const auto& [id, named] : tables_) {
         const TableDescriptor& t = *named.table;
         const Bytes group = keys::group_span(interleave_group(t)).start;

@@ -3,8 +3,11 @@
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/types.h"
 #include "sql/system/catalog_reader.h"
+#include "sql/system/extensions.h"
 #include "sql/system/io_functions.h"
+#include "sql/system/object_names.h"
 #include "sql/system/rows.h"
+#include "sql/system/text_search.h"
 #include "values/functions/quote.h"
 
 namespace quorate::sql {
@@ -134,10 +137,24 @@ std::vector<RoutinePtr> routines_named(const CatalogView& view,
   return view.routines().find(parts.size() > 1 ? parts[parts.size() - 2] : "", parts.back());
 }
 
+// Built in, or of an extension.
+std::vector<ProcedureRef> compiled_procedures(const CatalogView& view,
+                                              const std::vector<std::string>& parts) {
+  std::vector<ProcedureRef> out = find_procedures(parts.back());
+  for (const FunctionInfo* f : functions_named(parts.back(), Visibility::of_all_extensions()))
+    out.push_back(of(*f));
+  for (const AggregateInfo* a : aggregates_named(parts.back(), Visibility::of_all_extensions()))
+    out.push_back(of(*a));
+  const ExtensionPath path = extension_path(view);
+  std::erase_if(out, [&](const ProcedureRef& f) {
+    if (parts.size() > 1) return !path.finds(parts[parts.size() - 2], f.oid);
+    return !path.finds("", f.oid) || !path.qualifier(f.oid).empty();
+  });
+  return out;
+}
+
 Result<Oid> resolve_procedure(const CatalogView& view, const std::vector<std::string>& parts) {
-  const bool elsewhere = parts.size() > 1 && parts[parts.size() - 2] != "pg_catalog";
-  std::vector<ProcedureRef> found;
-  if (!elsewhere) found = find_procedures(parts.back());
+  std::vector<ProcedureRef> found = compiled_procedures(view, parts);
   for (const RoutinePtr& r : routines_named(view, parts))
     if (parts.size() > 1 || view.routines().is_visible(*r)) found.emplace_back().oid = r->oid;
   if (found.empty())
@@ -175,16 +192,19 @@ Result<Oid> resolve_signature(const CatalogView& view, std::string_view text) {
   for (const RoutinePtr& r : routines_named(view, parts))
     if (r->input_types() == types && (parts.size() > 1 || view.routines().is_visible(*r)))
       return r->oid;
-  for (const ProcedureRef& f : find_procedures(parts.back()))
+  for (const ProcedureRef& f : compiled_procedures(view, parts))
     if (std::equal(f.args->begin(), f.args->end(), types.begin(), types.end())) return f.oid;
   return missing;
 }
 
-std::string procedure_name(Oid oid) {
+std::string procedure_name(const CatalogView& view, Oid oid) {
   std::optional<ProcedureRef> f = find_procedure(oid);
   if (!f) return {};
   const std::string name = quoted_identifier(f->name);
-  return find_procedures(f->name).size() == 1 ? name : "pg_catalog." + name;
+  const std::vector<ProcedureRef> found = compiled_procedures(view, {std::string(f->name)});
+  if (found.size() == 1 && found[0].oid == oid) return name;
+  const Oid schema = member_schema(view.catalog(), view.database(), oid);
+  return schema == 0 ? "" : quoted_identifier(view.schema_name(schema)) + "." + name;
 }
 
 }  // namespace
@@ -192,7 +212,7 @@ std::string procedure_name(Oid oid) {
 
 Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
   const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path());
-  const bool signature = type == oid::kRegprocedure;
+  const bool signature = type == oid::kRegprocedure || type == oid::kRegoperator;
   ASSIGN_OR_RETURN(std::vector<std::string> parts,
                    system::split_name(signature ? name.substr(0, name.find('(')) : name));
   if (type != oid::kRegnamespace && type != oid::kRegrole)
@@ -203,10 +223,20 @@ Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
   switch (type) {
     case oid::kRegprocedure:
       return system::resolve_signature(view_, name);
+    case oid::kRegoper:
+    case oid::kRegoperator:
+      return system::operator_named(view_, parts, name, signature);
     case oid::kRegclass:
       return system::resolve_relation(view_, parts);
     case oid::kRegproc:
       return system::resolve_procedure(view_, parts);
+    case oid::kRegconfig:
+    case oid::kRegdictionary: {
+      const std::string schema = parts.size() > 1 ? parts[parts.size() - 2] : "";
+      ASSIGN_OR_RETURN(const SearchPtr found,
+                       system::search_names(view_).find(type, schema, parts.back()));
+      return found->oid;
+    }
     case oid::kRegnamespace:
       if (parts.size() > 1) return system::syntax_error();
       if (std::optional<system::SchemaName> s = view_.schema(parts[0])) return s->oid;
@@ -223,6 +253,9 @@ Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
 std::string CatalogReader::name_of(Oid type, Oid object) const {
   const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path());
   switch (type) {
+    case oid::kRegoper:
+    case oid::kRegoperator:
+      return system::name_of_operator(view_, object, type == oid::kRegoperator);
     case oid::kRegclass: {
       std::optional<system::Relation> r = view_.relation(object);
       return r ? view_.display_name(*r) : std::string();
@@ -235,14 +268,18 @@ std::string CatalogReader::name_of(Oid type, Oid object) const {
                     : quoted_identifier(view_.schema_name(r->parent)) + ".") +
                quoted_identifier(r->name);
       }
-      return system::procedure_name(object);
+      return system::procedure_name(view_, object);
     case oid::kRegprocedure: {
       if (const RoutinePtr r = find_routine(view_.catalog(), object))
         return view_.routines().signature(*r);
       std::optional<system::ProcedureRef> f = system::find_procedure(object);
-      return f ? quoted_identifier(f->name) + "(" + system::argument_list(*f, ",") + ")"
+      return f ? system::extension_path(view_).qualifier(object) + quoted_identifier(f->name) +
+                     "(" + system::argument_list(*f, ",") + ")"
                : std::string();
     }
+    case oid::kRegconfig:
+    case oid::kRegdictionary:
+      return system::search_names(view_).shown(type, object);
     case oid::kRegnamespace:
       if (object == 99) return "pg_toast";
       return quoted_identifier(view_.schema_name(object)) == "\"\""

@@ -4,9 +4,11 @@
 
 #include "sql/analyze/expr.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/routine.h"
 #include "sql/system/catalog_functions.h"
 #include "values/functions/row_list.h"
 #include "values/types/btree_classes.h"
+#include "values/types/text_io.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql::system {
@@ -52,6 +54,8 @@ class BoundConditions {
   std::string constant(size_t i, const BoundValue& v) const {
     const Result<Datum> value = decode_value(key_[i].type.oid, v.value);
     CHECK(value.ok());
+    if (key_[i].type.oid == oid::kNumeric)
+      return fmt::format("'{}'::{}", to_text(key_[i].type, *value, io_), format_type(key_[i].type));
     return deparse(*make_const(key_[i].type, value->own()), nullptr, io_);
   }
 
@@ -115,6 +119,8 @@ class BoundConditions {
     Terms arms;
     for (const auto& [start, terms] : ranges)
       arms.push_back(joined(terms.empty() ? not_null({}) : terms, " AND "));
+    // The grammar would make one list of (a OR b) OR c. The cast is not shown.
+    if (arms.size() > 1) arms[0] = fmt::format("({})::boolean", arms[0]);
     return {fmt::format(
         "(NOT {})",
         joined(arms.empty() ? of_list(values) : not_null({joined(arms, " OR ")}), " AND "))};
@@ -187,11 +193,15 @@ Result<Datum> partition_key_definition(const CatalogReader& r, Args args) {
   if (!t || !t->partition_key) return null();
   std::vector<std::string> columns;
   for (const PartitionColumn& c : t->partition_key->columns) {
-    std::string& column =
-        columns.emplace_back(r.view().shown_expression(partition_column_text(*t, c, false)));
+    std::string& column = columns.emplace_back(
+        c.column != 0 ? partition_column_text(*t, c, false)
+                      : r.view().shown_expression(c.expression_sql, normal::key_of(*t)));
     if (c.collation != 0)
       column += fmt::format(" COLLATE \"{}\"", find_collation(c.collation)->name());
-    if (c.operator_class != 0)
+    if (const RoutinePtr own = find_routine(r.view().catalog(), c.operator_class))
+      column +=
+          " " + RoutinePath{r.view().catalog(), r.view().database(), r.view().path()}.name(*own);
+    else if (c.operator_class != 0)
       column += fmt::format(" {}", find_btree_class(c.operator_class)->name);
   }
   const PartitionStrategy by = t->partition_key->strategy;
@@ -212,7 +222,8 @@ Result<Datum> partition_constraint_definition(const CatalogReader& r, Args args)
     for (std::string& term : BoundConditions(catalog, *path[i], io).of(path[i - 1]->bound))
       all.push_back(std::move(term));
   return all.empty() ? null()
-                     : text(r.view().shown_expression(BoundConditions::joined(all, " AND ")));
+                     : text(r.view().shown_expression(BoundConditions::joined(all, " AND "),
+                                                      {path[0].get()}));
 }
 
 Result<Datum> partition_root(const CatalogReader& r, Args args) {

@@ -1,21 +1,19 @@
 // The definitions of routines and triggers as PostgreSQL prints them.
 #include <fmt/ranges.h>
 
-#include "sql/catalog/expression_text.h"
+#include "sql/analyze/normal/normal_form.h"
+#include "sql/catalog/extension.h"
 #include "sql/system/catalog_functions.h"
+#include "sql/system/definitions.h"
+#include "sql/system/io_functions.h"
 #include "sql/system/names.h"
 #include "sql/system/routines.h"
-#include "sql/system/views.h"
 #include "values/functions/quote.h"
 
 namespace quorate::sql::system {
 namespace {
 
-std::string plain_literal(std::string_view value) {
-  std::string out = "'";
-  for (char c : value) out.append(c == '\'' ? 2 : 1, c);
-  return out + "'";
-}
+using normal::plain_literal;
 
 std::string parameters_text(const CatalogView& view, const RoutineDescriptor& r, bool of_table,
                             bool defaults) {
@@ -44,10 +42,7 @@ std::string result_text(const CatalogView& view, const RoutineDescriptor& r) {
 }
 
 std::string body_text(const CatalogView& view, const RoutineDescriptor& r) {
-  if (r.form == RoutineDescriptor::Form::kReturn) return "RETURN " + routine_body(view, r);
-  if (r.form == RoutineDescriptor::Form::kAtomic)
-    return r.body.empty() ? "BEGIN ATOMIC\nEND"
-                          : "BEGIN ATOMIC\n " + routine_body(view, r) + "\nEND";
+  if (r.form != RoutineDescriptor::Form::kQuoted) return standard_body(view, r);
   std::string quote = fmt::format("${}", r.noun());
   while (r.body.find(quote) != std::string::npos) quote += 'x';
   return fmt::format("AS {0}${1}{0}$", quote, r.body);
@@ -72,16 +67,44 @@ std::string setting_text(const std::string& name, const std::string& value) {
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
+Status no_function_text(std::string_view aggregate) {
+  return invalid_argument(fmt::format("\"{}\" is an aggregate function", aggregate),
+                          sqlstate::kWrongObjectType);
+}
+
+// As pg_proc describes it.
+Result<Datum> builtin_definition(const CatalogView& view, const ProcedureRef& p) {
+  const Oid home = member_schema(view.catalog(), view.database(), p.oid);
+  if (home == 0) return null();
+  if (find_aggregate(p.oid) != nullptr) return no_function_text(p.name);
+  const FunctionInfo* f = find_function(p.oid);
+  const auto is = [&](Volatility v, char letter) {
+    return f != nullptr ? f->volatility == v : find_io_function(p.oid)->volatility == letter;
+  };
+  const std::string name = p.name.find('.') != p.name.npos
+                               ? std::string(p.name)
+                               : fmt::format("{}.{}", quoted_identifier(view.schema_name(home)),
+                                             quoted_identifier(p.name));
+  return text(fmt::format(
+      "CREATE OR REPLACE FUNCTION {}({})\n RETURNS {}{}\n LANGUAGE internal\n"
+      "{} PARALLEL SAFE{}\nAS $function${}$function$\n",
+      name, argument_list(p, ", "), p.returns_set ? "SETOF " : "", format_type(p.result),
+      is(Volatility::kImmutable, 'i') ? " IMMUTABLE"
+      : is(Volatility::kStable, 's')  ? " STABLE"
+                                      : "",
+      f == nullptr || f->strict ? " STRICT" : "", p.name));
+}
+
 Result<Datum> routine_definition(const CatalogView& view, const RoutineDescriptor& r) {
-  if (r.is_aggregate())
-    return invalid_argument("\"" + r.name + "\" is an aggregate function",
-                            sqlstate::kWrongObjectType);
+  if (r.is_aggregate()) return no_function_text(r.name);
   std::string out =
       fmt::format("CREATE OR REPLACE {} {}.{}({})\n", r.is_procedure() ? "PROCEDURE" : "FUNCTION",
                   quoted_identifier(view.schema_name(r.parent)), quoted_identifier(r.name),
                   parameters_text(view, r, false, true));
   if (!r.is_procedure()) out += fmt::format(" RETURNS {}\n", result_text(view, r));
-  out += r.language == Language::kSql ? " LANGUAGE sql\n" : " LANGUAGE plpgsql\n";
+  out += r.language == Language::kSql ? " LANGUAGE sql\n"
+         : r.is_constructor()         ? " LANGUAGE internal\n"
+                                      : " LANGUAGE plpgsql\n";
   if (r.volatility != 'v') out += r.volatility == 'i' ? " IMMUTABLE" : " STABLE";
   if (r.parallel != 'u') out += r.parallel == 's' ? " PARALLEL SAFE" : " PARALLEL RESTRICTED";
   if (r.strict) out += " STRICT";
@@ -119,8 +142,9 @@ std::string trigger_definition(const CatalogView& view, const TableDescriptor& t
   if (!t.new_table.empty()) out += fmt::format("NEW TABLE AS {} ", quoted_identifier(t.new_table));
   out += t.for_each_row ? "FOR EACH ROW " : "FOR EACH STATEMENT ";
   if (!t.when_sql.empty())
-    out += fmt::format("WHEN ({}) ",
-                       view.shown_expression(pretty ? pretty_expression(t.when_sql) : t.when_sql));
+    out +=
+        fmt::format("WHEN ({}) ", view.shown_expression(t.when_sql, normal::trigger_of(table),
+                                                        pretty ? Style::kPretty : Style::kPlain));
   return out + trigger_action(view, t);
 }
 
@@ -130,8 +154,8 @@ std::string trigger_action(const CatalogView& view, const TriggerDescriptor& t) 
   std::vector<std::string> arguments;
   for (const std::string& a : t.arguments) arguments.push_back(plain_literal(a));
   return fmt::format("EXECUTE FUNCTION {}({})",
-                     t.function == kSuppressRedundantUpdates
-                         ? kSuppressRedundantUpdatesName
+                     !builtin_trigger_name(t.function).empty()
+                         ? std::string(builtin_trigger_name(t.function))
                          : view.routines().name(*find_routine(view.catalog(), t.function)),
                      fmt::join(arguments, ", "));
 }
@@ -165,8 +189,7 @@ Result<Datum> get_argument_default(const CatalogReader& reader, Args a) {
 }
 
 Result<Datum> get_function_definition(const CatalogReader& reader, Args a) {
-  if (find_procedure(oid_of(a[0])))
-    return unimplemented("pg_get_functiondef() of a built-in function");
+  if (const auto p = find_procedure(oid_of(a[0]))) return builtin_definition(reader.view(), *p);
   const RoutinePtr r = routine_asked_for(reader, a);
   return r ? routine_definition(reader.view(), *r) : null();
 }

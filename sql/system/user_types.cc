@@ -1,7 +1,10 @@
 #include "sql/system/user_types.h"
 
 #include "sql/catalog/dependency_graph.h"
+#include "sql/catalog/extension_members.h"
+#include "sql/system/access/access.h"
 #include "sql/system/routines.h"
+#include "sql/system/text_search.h"
 #include "sql/system/views.h"
 
 namespace quorate::sql::system {
@@ -29,10 +32,19 @@ void fill_enum(const Source& s, Rows* out) {
 }
 
 void add_type_dependencies(const Source& s, Rows* depend) {
+  // Of a routine, configuration or dictionary; else 0.
+  const auto class_of = [&](Oid object) -> Oid {
+    if (const SearchPtr d = object_as<SearchDescriptor>(s.catalog.object(object)))
+      return search_class(*d);
+    const RoutinePtr routine = find_routine(s.catalog, object);
+    return routine ? catalog_of(routine) : 0;
+  };
   const auto add = [&](Oid cls, Oid object, ColumnId column, Oid on, char kind) {
-    const Oid on_class = is_user_type(on)       ? kTypeClass
+    const Oid on_class = is_user_type(on) ? kTypeClass
+                         : extension_of(on) != nullptr
+                             ? find_member(on, {s.catalog, s.database, s.path()}).catalog
                          : s.catalog.schema(on) ? kNamespaceClass
-                         : s.catalog.object(on) ? catalog_of(find_routine(s.catalog, on))
+                         : s.catalog.object(on) ? class_of(on)
                                                 : kRelationClass;
     depend->add({num(cls), num(object), num(column), num(on_class), num(on), num(0), letter(kind)});
   };
@@ -48,6 +60,7 @@ void add_type_dependencies(const Source& s, Rows* depend) {
       add(kTypeClass, type, 0, t->schema, 'n');
     } else {
       add(kTypeClass, type, 0, t->oid, 'i');
+      if (t->of_type != 0) add(kRelationClass, t->oid, 0, t->of_type, 'n');
     }
   }
   for (const RoutinePtr& r : routines_in(s.catalog, s.database)) {
@@ -61,14 +74,18 @@ void add_type_dependencies(const Source& s, Rows* depend) {
                    letter('n')});
   }
   using Kind = ObjectPart::Kind;
-  for (const Dependency& d : all_dependencies(s.catalog, s.database)) {
+  for (Dependency d : all_dependencies(s.catalog, s.database)) {
+    if (d.member != 0) d.on = d.member;
     const auto& [object, kind, id] = d.dependent;
-    if (!is_user_type(d.on) && !is_user_type(object) && !find_routine(s.catalog, d.on) &&
-        !find_routine(s.catalog, object))
+    if (d.member == 0 && !is_user_type(d.on) && !is_user_type(object) && class_of(d.on) == 0 &&
+        class_of(object) == 0)
       continue;
     if (d.on == s.database || (d.column != 0 && find_routine(s.catalog, object))) continue;
+    if (is_user_range(object) && d.on == (object | kMultirangeBit)) continue;
     if (kind == Kind::kTrigger)
       add(kTriggerClass, id, 0, d.on, 'n');
+    else if (kind == Kind::kPolicy)
+      add(kPolicyClass, id, 0, d.on, 'n');
     else if (kind == Kind::kCheck || kind == Kind::kIndex)
       add(kind == Kind::kCheck ? kConstraintClass : kRelationClass, id, 0, d.on, 'n');
     else if (kind == Kind::kDefault)
@@ -76,8 +93,8 @@ void add_type_dependencies(const Source& s, Rows* depend) {
     else
       add(is_user_type(object)      ? kTypeClass
           : s.catalog.table(object) ? kRelationClass
-                                    : catalog_of(find_routine(s.catalog, object)),
-          object, id, d.on, 'n');
+                                    : class_of(object),
+          object, id, d.on, d.on == owning_type(s.catalog.object(object)) ? 'i' : 'n');
   }
 }
 

@@ -1,9 +1,11 @@
 // pg_table_is_visible() and its like: what the search path finds.
-#include "sql/catalog/gin.h"
+#include "sql/catalog/extension.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
 #include "sql/system/catalog_functions.h"
+#include "sql/system/extensions.h"
 #include "sql/system/names.h"
 #include "values/functions/quote.h"
 #include "values/types/btree_classes.h"
@@ -18,8 +20,8 @@ Result<Datum> table_is_visible(const CatalogReader& r, Args a) {
 }
 // Built-in types, functions and operators all stand in pg_catalog, which every search path holds.
 Result<Datum> type_is_visible(const CatalogReader& r, Args a) {
-  if (const Oid type = oid_of(a[0]) & ~Oid{1}; is_user_type(type)) {
-    const TypeName name = name_of_type(r.view().catalog(), type);
+  if (const Oid type = oid_of(a[0]) & ~Oid{1}; is_user_type(type) || is_extension_type(type)) {
+    const TypeName name = name_of_type(r.view().catalog(), r.view().database(), type);
     return name.schema == 0 ? null() : flag(format_type(type) == quoted_identifier(name.name));
   }
   const TypeInfo* builtin = find_type(oid_of(a[0]));
@@ -33,25 +35,31 @@ Result<Datum> function_is_visible(const CatalogReader& r, Args a) {
   if (const RoutinePtr routine = find_routine(r.view().catalog(), oid_of(a[0])))
     return flag(r.view().routines().is_visible(*routine));
   const std::optional<ProcedureRef> f = find_procedure(oid_of(a[0]));
-  return f ? flag(!f->name.starts_with("quorate.") && !f->name.starts_with("information_schema."))
+  return f ? flag(extension_path(r.view()).qualifier(f->oid).empty() &&
+                  !f->name.starts_with("quorate.") && !f->name.starts_with("information_schema."))
            : null();
 }
 Result<Datum> operator_is_visible(const CatalogReader& r, Args a) {
   if (const RoutinePtr routine = find_routine(r.view().catalog(), oid_of(a[0])))
     return flag(r.view().routines().is_visible(*routine));
-  return find_operator(oid_of(a[0])) != nullptr ? flag(true) : null();
+  return find_operator(oid_of(a[0])) != nullptr
+             ? flag(extension_path(r.view()).finds("", oid_of(a[0])))
+             : null();
 }
-Result<Datum> opclass_is_visible(const CatalogReader&, Args a) {
-  if (find_gin_class(oid_of(a[0])) != nullptr) return flag(true);
-  for (const BtreeClass& c : btree_classes())
-    if (c.oid == oid_of(a[0])) return flag(true);
-  return null();
+Datum class_is_visible(const CatalogView& view, Oid number) {
+  if (member_schema(view.catalog(), view.database(), number) == 0) return null();
+  return flag(ExtensionPath{view.catalog(), view.database(), view.path()}.finds("", number));
 }
-Result<Datum> opfamily_is_visible(const CatalogReader&, Args a) {
-  for (const GinClass& c : gin_classes())
-    if (c.family == oid_of(a[0])) return flag(true);
+Result<Datum> opclass_is_visible(const CatalogReader& r, Args a) {
+  const Oid number = oid_of(a[0]);
+  const bool known = find_index_class(number) != nullptr || find_btree_class(number) != nullptr;
+  return known ? class_is_visible(r.view(), number) : null();
+}
+Result<Datum> opfamily_is_visible(const CatalogReader& r, Args a) {
+  for (const IndexClass& c : index_classes())
+    if (c.family == oid_of(a[0])) return class_is_visible(r.view(), c.oid);
   for (const BtreeClass& c : btree_classes())
-    if (c.family == oid_of(a[0])) return flag(true);
+    if (c.family == oid_of(a[0])) return class_is_visible(r.view(), c.oid);
   return null();
 }
 Result<Datum> collation_is_visible(const CatalogReader&, Args a) {
@@ -77,12 +85,7 @@ constexpr FunctionInfo kVisibilityFunctions[] = {
     catalog_function<opclass_is_visible>(2083, "pg_opclass_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<operator_is_visible>(2082, "pg_operator_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<opfamily_is_visible>(3829, "pg_opfamily_is_visible", oid::kBool, {oid::kOid}),
-    catalog_function<always_null>(3403, "pg_statistics_obj_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<table_is_visible>(2079, "pg_table_is_visible", oid::kBool, {oid::kOid}),
-    catalog_function<always_null>(3768, "pg_ts_config_is_visible", oid::kBool, {oid::kOid}),
-    catalog_function<always_null>(3757, "pg_ts_dict_is_visible", oid::kBool, {oid::kOid}),
-    catalog_function<always_null>(3756, "pg_ts_parser_is_visible", oid::kBool, {oid::kOid}),
-    catalog_function<always_null>(3769, "pg_ts_template_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<type_is_visible>(2080, "pg_type_is_visible", oid::kBool, {oid::kOid}),
     // clang-format on
 };

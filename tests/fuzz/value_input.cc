@@ -3,8 +3,13 @@
 // compare or keep in a key.
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/value_generator.h"
+#include "values/extensions/citext/citext.h"
+#include "values/extensions/hstore/pairs.h"
 #include "values/types/binary_io.h"
 #include "values/types/compare.h"
+#include "values/types/extended/ranges.h"
+#include "values/types/extended/snapshots.h"
+#include "values/types/extended/tid.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 
@@ -20,6 +25,8 @@ const std::vector<Oid>& input_types() {
         {oid::kJson, oid::kJsonb, oid::kInt2Vector, oid::kOidVector, oid::kRegclass, oid::kXid,
          oid::kJsonbArray, oid::kIntervalArray, oid::kTimestamptzArray, oid::kBpcharArray,
          oid::kTimetzArray, oid::kDateArray, oid::kFloat4Array, oid::kNameArray, oid::kCharArray});
+    types.insert(types.end(), {citext::kType, hstore::kType});
+    types.insert(types.end(), {oid::kTid, oid::kPgSnapshot, user_range_over(oid::kText)});
     return types;
   }();
   return all;
@@ -85,7 +92,9 @@ FUZZ_TARGET(value_input) {
   const auto& types = input_types();
   Type type{types[in.byte() % types.size()], -1};
   const uint8_t settings = in.byte(), modifier = in.byte();
+  TidAliases aliases;
   IoContext io;
+  io.tid_aliases = &aliases;
   io.date_style = static_cast<DateStyle>(settings & 3);
   io.date_order = static_cast<DateOrder>((settings >> 2 & 3) % 3);
   // As in PostgreSQL some pairs are not read as they are written.
@@ -143,6 +152,11 @@ FUZZ_SEEDS(value_input) {
       {oid::kNumericArray, {"{1.50,NaN}"}},
       {oid::kJson, {"{\"a\" : [1, null, \"\\u00e9\"]}"}},
       {oid::kJsonb, {"{\"b\":1,\"a\":[true,1.50,{}],\"b\":2}"}},
+      {citext::kType, {"Émile"}},
+      {hstore::kType, {R"(a=>1, "b \"c" => NULL, a=>\,)"}},
+      {oid::kTid, {"(0,7)", "(1359944614,14624)0101610001"}},
+      {oid::kPgSnapshot, {"3:9:4,7"}},
+      {user_range_over(oid::kText), {R"(["a ""b",c\,])"}},
       {oid::kInt2Vector, {"1 2 3"}},
       {oid::kOidVector, {"23 25"}},
       {oid::kIntervalArray, {"{\"1 day\",02:00:00}"}},

@@ -44,7 +44,10 @@ def comparisons() -> Iterator[Job]:
     yield job("random_interleavings", "{seed} 1000", "sql/", "txn/", "range/", "tests/e2e/random/interleaving_",
               alone=True)
     yield job("random_queries", "{seed} 20000", "sql/")
+    yield job("random_policies", "{seed} 10000", "sql/")
+    yield job("random_definitions", "{seed} 8000", "sql/analyze/", "values/")
     yield job("random_windows", "{seed} 20000", "sql/")
+    yield job("random_search", "{seed} 20000", "values/")
     yield job("random_expressions", "{seed}", "values/", "sql/eval/", "sql/analyze/")
     yield job("random_times", "100 $(({seed} % 1000000))", "values/")
     yield job("sqlsmith", "10000 {seed}", *SQL)
@@ -61,6 +64,12 @@ def real_faults() -> Iterator[Job]:
     yield Job("check", "tests/e2e/cluster/check.sh --continuous", STORE + SERVER + ("sql/", "check/"), RELEASE)
     yield Job("lessons", "tests/e2e/demo/demo_lessons.sh {seed}", ("server/demo/", "range/", "tests/e2e/demo/"),
               RELEASE)
+
+
+def applications() -> Iterator[Job]:
+    for path in sorted(set(glob.glob("tests/apps/*.sh")) - {"tests/apps/run.sh"}):
+        name = path.removeprefix("tests/apps/").removesuffix(".sh")
+        yield Job(f"app/{name}", f"tests/apps/run.sh 3 {name}", (path, *SQL), RELEASE)
 
 
 def upgrades() -> Iterator[Job]:
@@ -132,6 +141,6 @@ def presets() -> Iterator[Job]:
 
 def all_jobs() -> list[Job]:
     """Needs RELEASE, which knows the workloads and the tests."""
-    families = (comparisons, simulations, real_faults, upgrades, slow_tests, sanitized_tests, planted_bugs, fuzzers,
-                presets)
+    families = (comparisons, simulations, real_faults, applications, upgrades, slow_tests, sanitized_tests,
+                planted_bugs, fuzzers, presets)
     return [job for family in families for job in family()]

@@ -1,6 +1,7 @@
 // What a function call may look at besides its arguments.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -11,14 +12,6 @@
 #include "values/types/user_type.h"
 
 namespace quorate::sql {
-
-// One row of pg_settings.
-struct SettingRow {
-  std::string name, value, unit, category, description;
-  std::string context = "user";  // who may set it: "user", "internal", "postmaster"
-  std::string type = "string";   // "bool", "integer", "enum", "real", "string"
-  std::string boot_value, reset_value;
-};
 
 struct EvalContext;
 class RowGenerator;
@@ -31,6 +24,11 @@ class RoutineCalls {
   virtual Result<std::unique_ptr<RowGenerator>> call_set(const EvalContext& caller,
                                                          std::span<const Datum> args) = 0;
   virtual int32_t trigger_depth() const = 0;
+  // For a built-in function that is given a query as text. Fails with `mismatch` unless its columns
+  // have these types.
+  using RowReader = std::function<Status(std::span<const Datum>)>;
+  virtual Status read_query(std::string_view sql, std::span<const Oid> types,
+                            const Status& mismatch, const RowReader& read) = 0;
 };
 
 // What only a session can answer. Implemented by SessionServices of sql/services; never
@@ -62,13 +60,12 @@ class SessionFunctions {
 
   // A call that had to wait has its result: what was kept for its repetition may go.
   virtual void settled() {}
+  // Tells the client. A statement tells each message once, and only its first few.
+  virtual void notice(const Status&) {}
 
   virtual Result<std::string> setting(std::string_view name) = 0;  // SHOW
   virtual Result<std::string> set_setting(std::string_view name, std::string_view value,
                                           bool local) = 0;
-
-  // Every setting that SHOW ALL would list, by name.
-  virtual std::vector<SettingRow> all_settings() { return {}; }
 };
 
 // An expression that had to wait is evaluated again from its start. Its volatile calls must not

@@ -15,6 +15,7 @@
 #include "values/types/numeric.h"
 #include "values/types/record.h"
 #include "values/types/scalar_io.h"
+#include "values/types/search/ts_vector.h"
 #include "values/types/text_io.h"
 #include "values/types/user_type.h"
 
@@ -69,6 +70,8 @@ size_t plain_width(Oid type) {
     case oid::kRegtype:
     case oid::kRegnamespace:
     case oid::kRegrole:
+    case oid::kRegconfig:
+    case oid::kRegdictionary:
       return 4;
     case oid::kInt8:
     case oid::kFloat8:
@@ -193,7 +196,8 @@ Result<Datum> receive_binary(Type type, BytesView in, const IoContext& io) {
     default:
       break;
   }
-  if (is_user_type(type.oid)) return user_type_receive(type.oid, in, io);
+  if (is_user_type(type.oid) && !is_user_range(type.oid))
+    return user_type_receive(type.oid, in, io);
   if (const TypeOps* ops = find_type_ops(type.oid)) return receive_whole(*ops, type, in, io);
   const TypeInfo* t = find_type(type.oid);
   if (t != nullptr && t->category == 'A' && !t->is_pseudo())
@@ -253,7 +257,8 @@ Status send_binary(Type type, const Datum& v, const IoContext& io, Bytes& out) {
     default:
       break;
   }
-  if (is_user_type(type.oid)) return user_type_send(type.oid, v, io, out);
+  if (is_user_type(type.oid) && !is_user_range(type.oid))
+    return user_type_send(type.oid, v, io, out);
   const TypeInfo& t = type_info(type.oid);
   if (t.category == 'A') return array_send(type.oid, v, io, out);
   if (t.rep == Rep::kInt) {

@@ -1,6 +1,7 @@
 #include "values/types/btree_classes.h"
 
 #include "values/types/extended/type_ops.h"
+#include "values/types/extension_type.h"
 
 namespace quorate::sql {
 namespace {
@@ -43,6 +44,8 @@ constexpr BtreeClass kClasses[] = {
     {10067, "pg_lsn_ops", 3253, 3220, 3222, "pg_lsn_ops"},
     {10076, "range_ops", 3901, 3831, 3882, "range_ops"},
     {10080, "multirange_ops", 4199, 4537, 2860, "multirange_ops"},
+    {10071, "tsvector_ops", 3626, 3614, 3629, "tsvector_ops"},
+    {10074, "tsquery_ops", 3683, 3615, 3676, "tsquery_ops"},
     {10009, "cidr_ops", 1974, 869, 1201, "network_ops", false},
     {10044, "varchar_ops", 1994, 25, 98, "text_ops", false},
     {4217, "text_pattern_ops", 2095, 25, 98, "text_pattern_ops", false},
@@ -52,10 +55,18 @@ constexpr BtreeClass kClasses[] = {
 
 }  // namespace
 
-std::span<const BtreeClass> btree_classes() { return kClasses; }
+std::span<const BtreeClass> btree_classes() {
+  static const std::vector<BtreeClass> all = [] {
+    std::vector<BtreeClass> classes(std::begin(kClasses), std::end(kClasses));
+    for (const ExtensionType* t : extension_types())
+      classes.insert(classes.end(), t->classes.begin(), t->classes.end());
+    return classes;
+  }();
+  return all;
+}
 
 const BtreeClass* find_btree_class(Oid oid) {
-  for (const BtreeClass& c : kClasses)
+  for (const BtreeClass& c : btree_classes())
     if (c.oid == oid) return &c;
   return nullptr;
 }
@@ -69,7 +80,7 @@ const BtreeClass* btree_class_of(Oid type) {
   if (type == oid::kVarchar) type = oid::kText;
   type = compared_as(type);
   if (info->is_array()) type = oid::kAnyArray;
-  for (const BtreeClass& c : kClasses)
+  for (const BtreeClass& c : btree_classes())
     if (c.type == type && c.is_default) return &c;
   return nullptr;
 }

@@ -64,6 +64,10 @@ constexpr GoldenValue kGoldenValues[] = {
     {"macaddr", "08:00:2b:01:02:03", "08002b010203", "010800ff2b0102030001"},
     {"macaddr8", "08:00:2b:01:02:03:04:05", "08002b0102030405", "010800ff2b01020304050001"},
     {"money", "12.34", "a413", "0180000000000004d2"},
+    {"tsvector", "a:2A b", "0000000261000001c00262000000",
+     "0100ff00ff00ff0f00ff00ff00ff02016100fffffefff4026200ffffff0001"},
+    {"tsquery", "a:*A <2> !b", "0000000402040002020101000062000108016100",
+     "0100ff00ff00ff0400ff00ff00ff04fbfefff14110f96200ffff684841436100fffffd0001"},
     {"pg_lsn", "1/2A", "000000010000002a", "0100ff00ff00ff0100ff00ff00ff2a0001"},
     {"tid", "(3,4)", "000000030004", "0100ff00ff00ff0300ff040001"},
     {"int4range", "[1,5)", "1701010201010a",
@@ -133,6 +137,17 @@ TEST(ValueFormats, nulls_and_descending_keys) {
   encode_key(Type{oid::kText}, Datum::null(), true, false, key);
   encode_key(Type{oid::kInt4}, Datum::of_int(7), true, true, key);
   EXPECT_EQ(to_hex(key), "0002017ffffffffffffff8");
+}
+
+TEST(ValueFormats, types_of_extensions) {
+  constexpr Oid kCitext = 16200, kHstore = 16202;
+  expect_stored_as(kCitext, Datum::of_bytes("aÉ"), "61c389", "0161c3a90001");
+  expect_stored_as(kHstore, input_text(Type{kHstore}, "c=>NULL, a=>b", IoContext()).value(),
+                   "61626300000000020000000200000004000000060000000700000002",
+                   "0161626300ff00ff00ff00ff0200ff00ff00ff0200ff00ff00ff0400ff00ff00ff0600ff00ff00f"
+                   "f0700ff00ff00ff020001");
+  EXPECT_EQ(domain_type_of(0x4001, kCitext), 0x70007e90u);
+  EXPECT_EQ(stored_as(domain_type_of(0x4001, kHstore + 1)), kHstore + 1);
 }
 
 TEST(ValueFormats, user_types) {

@@ -8,10 +8,12 @@
 #include "values/types/array.h"
 #include "values/types/compare.h"
 #include "values/types/extended/ranges.h"
+#include "values/types/extension_type.h"
 #include "values/types/interval.h"
 #include "values/types/json_key.h"
 #include "values/types/numeric.h"
 #include "values/types/record.h"
+#include "values/types/search/ts_vector.h"
 #include "values/types/user_type.h"
 #include "values/types/value_encoding.h"
 
@@ -267,9 +269,10 @@ bool key_is_exact(Oid type) {
   if (is_row_type(type)) return false;
   const TypeInfo& t = type_info(type);
   if (t.category == 'A') return key_is_exact(t.element);
-  if (range_subtype(type) == oid::kNumeric) return false;
+  if (const Oid subtype = range_subtype(type)) return key_is_exact(subtype);
+  if (find_collated_extension_type(type) != nullptr) return false;
   return type != oid::kNumeric && type != oid::kBpchar && type != oid::kInterval &&
-         type != oid::kJsonb && t.rep != Rep::kDouble;
+         type != oid::kJsonb && type != oid::kTsquery && t.rep != Rep::kDouble;
 }
 
 void encode_key(Type type, const Datum& v, bool descending, bool nulls_first, Bytes& out) {

@@ -13,6 +13,7 @@
 #include "values/types/numeric.h"
 #include "values/types/record.h"
 #include "values/types/scalar_io.h"
+#include "values/types/search/ts_vector.h"
 #include "values/types/user_type.h"
 
 namespace quorate::sql {
@@ -128,6 +129,8 @@ Result<Datum> input_text(Type type, std::string_view text, const IoContext& io) 
     case oid::kRegtype:
     case oid::kRegnamespace:
     case oid::kRegrole:
+    case oid::kRegconfig:
+    case oid::kRegdictionary:
       return reg_input(type.oid, text, io);
     case oid::kAclItem: {
       ASSIGN_OR_RETURN(const AclItem item, parse_acl_item(text, io.catalog));
@@ -138,7 +141,8 @@ Result<Datum> input_text(Type type, std::string_view text, const IoContext& io) 
     default:
       break;
   }
-  if (is_user_type(type.oid)) return user_type_input(type.oid, text, io);
+  if (is_user_type(type.oid) && !is_user_range(type.oid))
+    return user_type_input(type.oid, text, io);
   if (type.oid == oid::kRecord)
     return invalid_argument("input of anonymous composite types is not implemented",
                             sqlstate::kFeatureNotSupported);
@@ -210,11 +214,14 @@ void output_text(Type type, const Datum& v, const IoContext& io, Bytes& out) {
     case oid::kRegtype:
     case oid::kRegnamespace:
     case oid::kRegrole:
+    case oid::kRegconfig:
+    case oid::kRegdictionary:
       return reg_output(type.oid, static_cast<Oid>(v.as_int()), io, out);
     default:
       break;
   }
-  if (is_user_type(type.oid)) return user_type_output(type.oid, v, io, out);
+  if (is_user_type(type.oid) && !is_user_range(type.oid))
+    return user_type_output(type.oid, v, io, out);
   if (type_info(type.oid).category == 'A') return array_output(type.oid, v, io, out);
   if (const TypeOps* ops = find_type_ops(type.oid)) return ops->output(type.oid, v, io, out);
   append_counted(v.as_bytes(), &out);

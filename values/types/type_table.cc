@@ -1,6 +1,7 @@
 // The table behind type.h. Rows are facts of PostgreSQL 15's pg_type for the types that we know.
 #include <array>
 
+#include "values/types/extension_type.h"
 #include "values/types/type.h"
 #include "values/types/user_type.h"
 
@@ -123,11 +124,21 @@ constexpr TypeInfo kTypes[] = {
     {2283, "anyelement", "anyelement", 0, 0, 'P', false, 4, true, 'i', 'p', 'p', 0, Rep::kBytes, "anyelement_"},
     {2287, "_record", "record[]", 0, 2249, 'A', false, -1, false, 'd', 'b', 'x', 0, Rep::kBytes, "array_"},
     {2776, "anynonarray", "anynonarray", 0, 0, 'P', false, 4, true, 'i', 'p', 'p', 0, Rep::kBytes, "anynonarray_"},
+    {2949, "_txid_snapshot", "txid_snapshot[]", 0, 2970, 'A', false, -1, false, 'd', 'b', 'x', 0, Rep::kBytes, "array_"},
     {2950, "uuid", "uuid", 2951, 0, 'U', false, 16, false, 'c', 'b', 'p', 0, Rep::kBytes, "uuid_"},
     {2951, "_uuid", "uuid[]", 0, 2950, 'A', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "array_"},
+    {2970, "txid_snapshot", "txid_snapshot", 2949, 0, 'U', false, -1, false, 'd', 'b', 'x', 0, Rep::kBytes, "txid_snapshot_"},
     {3220, "pg_lsn", "pg_lsn", 3221, 0, 'U', false, 8, true, 'd', 'b', 'p', 0, Rep::kBytes, "pg_lsn_"},
     {3221, "_pg_lsn", "pg_lsn[]", 0, 3220, 'A', false, -1, false, 'd', 'b', 'x', 0, Rep::kBytes, "array_"},
     {3500, "anyenum", "anyenum", 0, 0, 'P', false, 4, true, 'i', 'p', 'p', 0, Rep::kBytes, "anyenum_"},
+    {3614, "tsvector", "tsvector", 3643, 0, 'U', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "tsvector"},
+    {3615, "tsquery", "tsquery", 3645, 0, 'U', false, -1, false, 'i', 'b', 'p', 0, Rep::kBytes, "tsquery"},
+    {3643, "_tsvector", "tsvector[]", 0, 3614, 'A', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "array_"},
+    {3645, "_tsquery", "tsquery[]", 0, 3615, 'A', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "array_"},
+    {3734, "regconfig", "regconfig", 3735, 0, 'N', false, 4, true, 'i', 'b', 'p', 0, Rep::kInt, "regconfig"},
+    {3735, "_regconfig", "regconfig[]", 0, 3734, 'A', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "array_"},
+    {3769, "regdictionary", "regdictionary", 3770, 0, 'N', false, 4, true, 'i', 'b', 'p', 0, Rep::kInt, "regdictionary"},
+    {3770, "_regdictionary", "regdictionary[]", 0, 3769, 'A', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "array_"},
     {3802, "jsonb", "jsonb", 3807, 0, 'U', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "jsonb_"},
     {3807, "_jsonb", "jsonb[]", 0, 3802, 'A', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "array_"},
     {3831, "anyrange", "anyrange", 0, 0, 'P', false, -1, false, 'd', 'p', 'x', 0, Rep::kBytes, "anyrange_"},
@@ -157,6 +168,8 @@ constexpr TypeInfo kTypes[] = {
     {4536, "int8multirange", "int8multirange", 6157, 0, 'R', false, -1, false, 'd', 'm', 'x', 0, Rep::kBytes, "multirange_"},
     {4537, "anymultirange", "anymultirange", 0, 0, 'P', false, -1, false, 'd', 'p', 'x', 0, Rep::kBytes, "anymultirange_"},
     {4538, "anycompatiblemultirange", "anycompatiblemultirange", 0, 0, 'P', false, -1, false, 'd', 'p', 'x', 0, Rep::kBytes, "anycompatiblemultirange_"},
+    {5038, "pg_snapshot", "pg_snapshot", 5039, 0, 'U', false, -1, false, 'd', 'b', 'x', 0, Rep::kBytes, "pg_snapshot_"},
+    {5039, "_pg_snapshot", "pg_snapshot[]", 0, 5038, 'A', false, -1, false, 'd', 'b', 'x', 0, Rep::kBytes, "array_"},
     {5069, "xid8", "xid8", 271, 0, 'U', false, 8, true, 'd', 'b', 'p', 0, Rep::kInt, "xid8"},
     {5077, "anycompatible", "anycompatible", 0, 0, 'P', false, 4, true, 'i', 'p', 'p', 0, Rep::kBytes, "anycompatible_"},
     {5078, "anycompatiblearray", "anycompatiblearray", 0, 0, 'P', false, -1, false, 'd', 'p', 'x', 0, Rep::kBytes, "anycompatiblearray_"},
@@ -184,8 +197,11 @@ static_assert(std::size(kTypes) < 255);
 }  // namespace
 
 const TypeInfo* find_type(Oid oid) {
+  if (oid < kOidMax) return kRowOf[oid] != 0 ? &kTypes[kRowOf[oid] - 1] : nullptr;
   if (is_user_type(oid)) return user_type_info(oid);
-  return oid < kOidMax && kRowOf[oid] != 0 ? &kTypes[kRowOf[oid] - 1] : nullptr;
+  const ExtensionType* t = find_extension_type(oid & ~Oid{1});
+  if (t == nullptr) return nullptr;
+  return t->info.oid == oid ? &t->info : &t->array;
 }
 
 std::span<const TypeInfo> all_types() { return kTypes; }

@@ -5,6 +5,8 @@ extern "C" {
 }
 
 #include "sql/analyze/access/access_statement.h"
+#include "sql/analyze/access/member_grants.h"
+#include "sql/analyze/options.h"
 #include "sql/analyze/routine/statement.h"
 #include "sql/catalog/language.h"
 #include "sql/catalog/tablespace.h"
@@ -34,6 +36,7 @@ constexpr Grantable kGrantables[] = {
     {PG_QUERY__OBJECT_TYPE__OBJECT_PROCEDURE, AclKind::kRoutine, "procedure"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_ROUTINE, AclKind::kRoutine, "routine"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR, AclKind::kRoutine, "operator"},
+    {PG_QUERY__OBJECT_TYPE__OBJECT_OPCLASS, AclKind::kRoutine, "operator class"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_AGGREGATE, AclKind::kRoutine, "aggregate"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_LANGUAGE, AclKind::kLanguage, "language"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_TABLESPACE, AclKind::kTablespace, "tablespace"},
@@ -334,9 +337,9 @@ class AccessAnalyzer {
       if (name == "connection_limit") {
         ASSIGN_OR_RETURN(out.connection_limit, connection_limit_of(n->def_elem->arg));
       } else if (name == "allow_connections") {
-        ASSIGN_OR_RETURN(const Datum allow, input_text(Type{oid::kBool, -1},
-                                                       string_of(n->def_elem->arg), IoContext()));
-        out.allow_connections = allow.as_bool();
+        ASSIGN_OR_RETURN(out.allow_connections, bool_option(*n->def_elem));
+      } else if (name == "is_template") {
+        ASSIGN_OR_RETURN(out.is_template, bool_option(*n->def_elem));
       } else if (name == "tablespace" && !string_of(n->def_elem->arg).empty()) {
         out.tablespace = string_of(n->def_elem->arg);
       } else {
@@ -387,6 +390,20 @@ class AccessAnalyzer {
     return {};
   }
 
+  Status add_object(const Grantable& what, const Node& n, GrantPrivileges* out) {
+    const Result<Oid> found = object(what, n);
+    const SqlState state = found.status().sqlstate();
+    const bool may_be_member =
+        !found.ok() && out->grant && state != sqlstate::kInsufficientPrivilege &&
+        state != sqlstate::kWrongObjectType && state != sqlstate::kAmbiguousFunction;
+    const auto member = may_be_member ? granted_member(a_, what.kind, n) : std::nullopt;
+    if (!member) return keep(found, &out->objects.emplace_back());
+    if (!member->open_to_all || out->option)
+      notice("no privileges were granted for \"" + member->name + "\"",
+             sqlstate::kPrivilegeNotGranted);
+    return {};
+  }
+
   Status grant(const PgQuery__GrantStmt& s, GrantPrivileges* out) {
     const Grantable* what = grantable(s.objtype);
     if (what == nullptr)
@@ -406,7 +423,7 @@ class AccessAnalyzer {
       else if (what->kind == AclKind::kLanguage)
         out->languages.push_back(string_of(n));
       else
-        RETURN_IF_ERROR(keep(object(*what, *n), &out->objects.emplace_back()));
+        RETURN_IF_ERROR(add_object(*what, *n, out));
     }
     for (const Node* n : Nodes(s.grantees, s.n_grantees)) {
       Oid& grantee = out->grantees.emplace_back();

@@ -1,4 +1,4 @@
-// ALTER of storage hints and view options, ALTER INDEX, and REINDEX.
+// ALTER of storage hints and view options, and ALTER INDEX.
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
@@ -7,7 +7,7 @@ extern "C" {
 
 #include "sql/analyze/access/access_analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
-#include "sql/catalog/gin.h"
+#include "sql/catalog/index_method.h"
 
 namespace quorate::sql {
 namespace {
@@ -44,6 +44,10 @@ const char* table_action_name(const PgQuery__AlterTableCmd& c) {
       {PG_QUERY__ALTER_TABLE_TYPE__AT_SetLogged, "SET LOGGED"},
       {PG_QUERY__ALTER_TABLE_TYPE__AT_SetUnLogged, "SET UNLOGGED"},
       {PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace, "SET TABLESPACE"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableRowSecurity, "ENABLE ROW SECURITY"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_DisableRowSecurity, "DISABLE ROW SECURITY"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_ForceRowSecurity, "FORCE ROW SECURITY"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_NoForceRowSecurity, "NO FORCE ROW SECURITY"},
   };
   for (const auto& [type, name] : kNames)
     if (type == c.subtype) return name;
@@ -141,16 +145,34 @@ Result<AlterAction> DdlAnalyzer::alter_hint(const PgQuery__AlterTableCmd& c,
       break;
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace:
       return AlterAction(SetTablespace{name, ""});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddOf: {
+      ASSIGN_OR_RETURN(const TablePtr type, composite_named(*c.def->type_name));
+      return AlterAction(SetTableType{row_type_of(type->oid)});
+    }
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropOf:
+      return AlterAction(SetTableType{});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddInherit:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropInherit:
+      if (table->of_type == 0 && table->partition_of == 0 && !table->partition_key)
+        return a_.unsupported("inheritance");
+      return a_.fail(sqlstate::kWrongObjectType,
+                     std::string("cannot change inheritance of ") +
+                         (table->of_type != 0        ? "typed table"
+                          : table->partition_of != 0 ? "a partition"
+                                                     : "partitioned table"));
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetAccessMethod:
       if (name != "heap") return a_.unsupported("SET ACCESS METHOD");
       break;
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropOids:
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_DisableRowSecurity:
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_NoForceRowSecurity:
       break;
     case PG_QUERY__ALTER_TABLE_TYPE__AT_EnableRowSecurity:
+      return AlterAction(SetRowSecurity{&RowSecurity::enabled, true});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DisableRowSecurity:
+      return AlterAction(SetRowSecurity{&RowSecurity::enabled, false});
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ForceRowSecurity:
-      return a_.unsupported("row-level security");
+      return AlterAction(SetRowSecurity{&RowSecurity::forced, true});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_NoForceRowSecurity:
+      return AlterAction(SetRowSecurity{&RowSecurity::forced, false});
     default:
       return a_.unsupported("this form of ALTER TABLE");
   }
@@ -160,9 +182,9 @@ Result<AlterAction> DdlAnalyzer::alter_hint(const PgQuery__AlterTableCmd& c,
 Result<Ddl> DdlAnalyzer::alter_index(const PgQuery__AlterTableStmt& s,
                                      const TableDescriptor& table) {
   AlterTable out = alteration_of(*a_.context().catalog, table);
-  const bool gin = std::ranges::any_of(table.indexes, [&](const IndexDescriptor& i) {
-    return i.name == s.relation->relname && is_gin(i);
-  });
+  IndexMethod method = IndexMethod::kBtree;
+  for (const IndexDescriptor& index : table.indexes)
+    if (index.name == s.relation->relname) method = index_method(index);
   for (const Node* n : std::span(s.cmds, s.n_cmds)) {
     const PgQuery__AlterTableCmd& c = *n->alter_table_cmd;
     if (c.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace) {
@@ -182,11 +204,37 @@ Result<Ddl> DdlAnalyzer::alter_index(const PgQuery__AlterTableStmt& s,
         c.subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions)
       return wrong_action(c, s.relation->relname, "indexes");
     ASSIGN_OR_RETURN(out.actions.emplace_back(),
-                     parameter_change(c, SetHint::Kind::kIndexParameters,
-                                      gin ? ParametersOf::kGinIndex : ParametersOf::kIndex,
+                     parameter_change(c, SetHint::Kind::kIndexParameters, parameters_of(method),
                                       s.relation->relname));
   }
   return Ddl(std::move(out));
+}
+
+// A table is always in the order of its primary key.
+Result<AlterTable> DdlAnalyzer::cluster(const PgQuery__ClusterStmt& s) {
+  for (const Node* n : std::span(s.params, s.n_params))
+    if (const std::string option = n->def_elem->defname; option != "verbose")
+      return a_.fail(sqlstate::kSyntaxError, "unrecognized CLUSTER option \"" + option + "\"",
+                     n->def_elem->location);
+  if (s.relation == nullptr) return a_.unsupported("CLUSTER without a table");
+  const Result<TablePtr> found = a_.table_of(*s.relation);
+  if (!found.ok()) return Status(found.status()).with_position(0);
+  const TableDescriptor& table = **found;
+  if (table.view)
+    return a_.fail(sqlstate::kWrongObjectType,
+                   "\"" + table.name + "\" is not a table or materialized view");
+  if (table.partition_key) return a_.unsupported("CLUSTER of a partitioned table");
+  std::string name = text_of(s.indexname);
+  for (const IndexDescriptor& index : table.indexes) {
+    if (name.empty() && index.hints.clustered) name = index.name;
+    if (name == index.name && &index != table.indexes.data())
+      return a_.unsupported("CLUSTER by another index than the primary key");
+  }
+  if (name.empty())
+    return not_found("there is no previously clustered index for table \"" + table.name + "\"");
+  AlterTable out = alteration_of(*a_.context().catalog, table);
+  out.actions.emplace_back(SetHint{SetHint::Kind::kClustered, name, 0, {}});
+  return out;
 }
 
 Result<Ddl> DdlAnalyzer::alter_relation(const PgQuery__AlterTableStmt& s) {
@@ -218,31 +266,6 @@ Result<Ddl> DdlAnalyzer::alter_relation(const PgQuery__AlterTableStmt& s) {
   }
   ASSIGN_OR_RETURN(AlterTable out, alter_table(s));
   return Ddl(std::move(out));
-}
-
-Result<AlterTable> DdlAnalyzer::reindex(const PgQuery__ReindexStmt& s) {
-  for (const Node* n : std::span(s.params, s.n_params)) {
-    const std::string option = n->def_elem->defname;
-    if (option == "concurrently") return a_.unsupported("REINDEX CONCURRENTLY");
-    if (option == "tablespace") return a_.unsupported("REINDEX (TABLESPACE)");
-    if (option != "verbose")
-      return a_.fail(sqlstate::kSyntaxError, "unrecognized REINDEX option \"" + option + "\"",
-                     n->def_elem->location);
-  }
-  if (s.relation == nullptr) return a_.unsupported("REINDEX of a schema or database");
-  const bool of_index = s.kind == PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_INDEX;
-  size_t at = 0;
-  const Result<TablePtr> table = a_.table_of(*s.relation),
-                         owner = a_.table_of_index(*s.relation, &at);
-  if (!table.ok() && !owner.ok()) return Status(table.status()).with_position(0);
-  const Result<TablePtr>& found = of_index ? owner : table;
-  if (!found.ok() || (*found)->view)
-    return a_.fail(sqlstate::kWrongObjectType,
-                   "\"" + text_of(s.relation->relname) + "\" is not " +
-                       (of_index ? "an index" : "a table or materialized view"));
-  AlterTable out = alteration_of(*a_.context().catalog, **found);
-  out.actions.emplace_back(RebuildTable{of_index, (*found)->partition_key.has_value()});
-  return out;
 }
 
 }  // namespace quorate::sql

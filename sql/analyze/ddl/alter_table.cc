@@ -129,6 +129,9 @@ Result<AlterTable> DdlAnalyzer::alter_table(const PgQuery__AlterTableStmt& s) {
                                table->column(std::string_view(text_of(command->name))) == nullptr;
     return pass == AlterPass::kDrop && of_new_column ? AlterPass::kColumn : pass;
   });
+  out.cascade = std::ranges::all_of(commands, [](const PgQuery__AlterTableCmd* command) {
+    return command->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
+  });
   for (const PgQuery__AlterTableCmd* next : commands) {
     const PgQuery__AlterTableCmd& command = *next;
     if (table->query()) RETURN_IF_ERROR(check_view_action(command, *table));
@@ -283,6 +286,8 @@ Result<AlterAction> DdlAnalyzer::add_constraint(const PgQuery__Constraint& c,
   AddConstraint out;
   if (!keys.empty()) {
     out.constraint = std::move(keys[0]);
+  } else if (c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_EXCLUSION) {
+    ASSIGN_OR_RETURN(out.constraint, exclusion(c, table));
   } else if (!foreign_keys.empty()) {
     out.constraint = std::move(foreign_keys[0]);
   } else {

@@ -1,10 +1,12 @@
-// CREATE INDEX.
+// CREATE INDEX, and the index of an exclusion constraint.
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
-#include "sql/catalog/gin.h"
+#include "sql/analyze/normal/normal_form.h"
+#include "sql/catalog/extension.h"
+#include "sql/catalog/index_method.h"
 #include "values/types/btree_classes.h"
 #include "values/types/collation.h"
 
@@ -12,31 +14,48 @@ namespace quorate::sql {
 
 namespace {
 
-Result<Oid> operator_class_of(const PgQuery__IndexElem& e, bool gin) {
-  if (e.n_opclass == 0) return gin ? kDefaultGinClass : Oid{0};
-  std::string name = string_of(e.opclass[e.n_opclass - 1]);
-  if (e.n_opclass > 1 && string_of(e.opclass[0]) != "pg_catalog")
-    name = string_of(e.opclass[0]) + "." + name;
-  Oid found = 0;
+// 0 if there is none. An empty schema means the search path.
+Oid find_class(const AnalyzeContext& context, IndexMethod method, const std::string& schema,
+               const std::string& name) {
+  const ExtensionPath path{*context.catalog, context.database, context.search_path};
   for (const BtreeClass& c : btree_classes())
-    if (!gin && c.name == name) found = c.oid;
-  for (const GinClass& c : gin_classes())
-    if (gin && c.name == name) found = c.oid;
-  if (found == 0)
-    return Status(StatusCode::kNotFound, sqlstate::kUndefinedObject,
-                  "operator class \"" + name + "\" does not exist for access method \"" +
-                      (gin ? "gin" : "btree") + "\"");
-  if (e.n_opclassopts > 0) return invalid_argument("operator class " + name + " has no options");
-  return found;
+    if (method == IndexMethod::kBtree && c.name == name && path.finds(schema, c.oid)) return c.oid;
+  for (const IndexClass& c : index_classes())
+    if (c.method == method && c.name == name && path.finds(schema, c.oid)) return c.oid;
+  return 0;
 }
 
-Status check_gin_options(const PgQuery__IndexStmt& s) {
-  const auto refuse = [](const std::string& what) {
-    return invalid_argument("access method \"gin\" does not support " + what,
-                            sqlstate::kFeatureNotSupported);
+Status read_class(const AnalyzeContext& context, const PgQuery__IndexElem& e, IndexMethod method,
+                  CreateIndex::Column* out) {
+  out->operator_class = method == IndexMethod::kBtree ? 0 : method_oid(method);
+  if (e.n_opclass == 0) return {};
+  const std::string name = string_of(e.opclass[e.n_opclass - 1]);
+  const std::string schema = e.n_opclass > 1 ? string_of(e.opclass[e.n_opclass - 2]) : "";
+  out->operator_class = find_class(context, method, schema, name);
+  if (out->operator_class == 0 && method == IndexMethod::kHash &&
+      routine_path(context).find_class(schema, name))
+    return unimplemented("an index with a user's operator class");
+  if (out->operator_class == 0)
+    return no_such_class(schema.empty() ? name : schema + "." + name, method);
+  if (e.n_opclassopts == 0) return {};
+  const IndexClass* c = find_index_class(out->operator_class);
+  if (c == nullptr || c->options == ClassOptions::kNone)
+    return invalid_argument("operator class " + name + " has no options");
+  ASSIGN_OR_RETURN(out->class_options, read_parameters(std::span(e.opclassopts, e.n_opclassopts),
+                                                       parameters_of(c->options)));
+  return {};
+}
+
+Status check_method_options(const PgQuery__IndexStmt& s, const IndexMethodInfo& method) {
+  if (method.method == IndexMethod::kBtree) return {};
+  const auto refuse = [&](const std::string& what) {
+    return invalid_argument(
+        "access method \"" + std::string(method.name) + "\" does not support " + what,
+        sqlstate::kFeatureNotSupported);
   };
   if (s.unique) return refuse("unique indexes");
-  if (s.n_index_including_params > 0) return refuse("included columns");
+  if (s.n_index_including_params > 0 && !method.includes) return refuse("included columns");
+  if (s.n_index_params > 1 && !method.many_columns) return refuse("multicolumn indexes");
   for (size_t i = 0; i < s.n_index_params; ++i) {
     const PgQuery__IndexElem& e = *s.index_params[i]->index_elem;
     if (e.ordering != PG_QUERY__SORT_BY_DIR__SORTBY_DEFAULT) return refuse("ASC/DESC options");
@@ -63,7 +82,7 @@ Status check_included(const PgQuery__IndexElem& e) {
 
 }  // namespace
 
-Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
+Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s, TablePtr table) {
   CreateIndex out;
   out.name = text_of(s.idxname);
   out.table = name_of(*s.relation);
@@ -71,12 +90,13 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
   out.unique = s.unique != 0;
   out.concurrently = s.concurrent != 0;
   out.if_not_exists = s.if_not_exists != 0;
-  std::string method = text_of(s.access_method);
-  const bool gin = method == "gin";
-  if (gin) RETURN_IF_ERROR(check_gin_options(s));
-  if (!method.empty() && !gin && method != "btree")
-    return a_.unsupported("an index of method " + method);
-  const TablePtr table = find_table(a_.context(), out.table.schema, out.table.name);
+  const std::string method_name = text_of(s.access_method);
+  const IndexMethodInfo* method = find_index_method(method_name.empty() ? "btree" : method_name);
+  if (method == nullptr)
+    return a_.fail(sqlstate::kUndefinedObject,
+                   "access method \"" + method_name + "\" does not exist");
+  RETURN_IF_ERROR(check_method_options(s, *method));
+  if (table == nullptr) table = find_table(a_.context(), out.table.schema, out.table.name);
   const auto bind = [&](const Node* n, Place place, Oid literal) -> Result<ExprPtr> {
     if (table) return row_expression(n, table, place, literal);
     const std::string schema = out.table.schema.empty() ? "" : out.table.schema + ".";
@@ -90,6 +110,8 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
                      "argument of WHERE must be type boolean, not type " + format_type(e->type.oid),
                      e->location);
     ASSIGN_OR_RETURN(out.predicate_sql, storable(*e, table));
+    out.predicate_sql = normal::text_to_store(s.where_clause, a_.context(),
+                                              normal::predicate_of(*table), out.predicate_sql);
   }
   for (size_t i = 0; i < s.n_index_including_params; ++i) {
     const PgQuery__IndexElem& e = *s.index_including_params[i]->index_elem;
@@ -98,9 +120,8 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
   }
   out.nulls_not_distinct = s.nulls_not_distinct != 0;
   out.tablespace = text_of(s.table_space);
-  ASSIGN_OR_RETURN(out.parameters,
-                   read_parameters(std::span(s.options, s.n_options),
-                                   gin ? ParametersOf::kGinIndex : ParametersOf::kIndex));
+  ASSIGN_OR_RETURN(out.parameters, read_parameters(std::span(s.options, s.n_options),
+                                                   parameters_of(method->method)));
   for (size_t i = 0; i < s.n_index_params; ++i) {
     const PgQuery__IndexElem& e = *s.index_params[i]->index_elem;
     // Entries stand in the order of bytes, whatever collation the column has.
@@ -117,15 +138,65 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
       if (c.name == "?column?") c.name = "expr";
       if (key->kind != ExprKind::kColumn || key->collate != 0) {
         ASSIGN_OR_RETURN(c.expression_sql, storable(*key, table));
+        c.expression_sql =
+            normal::text_to_store(e.expr, a_.context(), normal::key_of(*table), c.expression_sql);
       }
     }
     c.descending = e.ordering == PG_QUERY__SORT_BY_DIR__SORTBY_DESC;
     c.nulls_first =
         e.nulls_ordering == PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_FIRST ||
         (c.descending && e.nulls_ordering != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_LAST);
-    ASSIGN_OR_RETURN(c.operator_class, operator_class_of(e, gin));
+    RETURN_IF_ERROR(read_class(a_.context(), e, method->method, &c));
     out.columns.push_back(std::move(c));
   }
+  return out;
+}
+
+Result<KeyDefinition> DdlAnalyzer::exclusion(const PgQuery__Constraint& c, const TablePtr& table) {
+  if (table->partition_key)
+    return a_.fail(sqlstate::kFeatureNotSupported,
+                   "exclusion constraints are not supported on partitioned tables", c.location);
+  std::vector<PgQuery__Node*> keys;
+  for (const Node* pair : std::span(c.exclusions, c.n_exclusions))
+    keys.push_back(pair->list->items[0]);
+  PgQuery__RangeVar relation{};
+  PgQuery__IndexStmt s{};
+  s.relation = &relation;
+  s.idxname = c.conname;
+  s.access_method = c.access_method;
+  s.table_space = c.indexspace;
+  s.where_clause = c.where_clause;
+  std::tie(s.index_params, s.n_index_params) = std::pair(keys.data(), keys.size());
+  std::tie(s.options, s.n_options) = std::pair(c.options, c.n_options);
+  ASSIGN_OR_RETURN(CreateIndex index, create_index(s, table));
+  const IndexMethodInfo& method = *find_index_method(text_of(c.access_method));
+  index.included = strings(c.including, c.n_including);
+  const bool fits = index.included.empty() || method.includes;
+  if (!fits || !method.excludes)
+    return a_.fail(sqlstate::kFeatureNotSupported,
+                   fmt::format("access method \"{}\" does not support {}", method.name,
+                               fits ? "exclusion constraints" : "included columns"));
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const PgQuery__List& name = *c.exclusions[i]->list->items[1]->list;
+    const std::string& op = index.columns[i].excluded_by = string_of(name.items[name.n_items - 1]);
+    // Only a type of an extension has its = in another schema.
+    const std::string schema = name.n_items > 1 ? string_of(name.items[name.n_items - 2]) : "";
+    if (schema.empty() || schema == "pg_catalog") continue;
+    const ColumnDescriptor* column =
+        index.columns[i].expression_sql.empty() ? table->column(index.columns[i].name) : nullptr;
+    const ExtensionPath path{*a_.context().catalog, a_.context().database,
+                             a_.context().search_path};
+    const auto is_meant = [&](const OperatorInfo* o) {
+      return path.finds(schema, o->oid) &&
+             (column == nullptr || o->left == stored_as(column->type.oid));
+    };
+    if (op != "=" ||
+        std::ranges::none_of(operators_named(op, Visibility::of_all_extensions()), is_meant))
+      return a_.unsupported("a user's operator in an exclusion constraint", c.location);
+  }
+  KeyDefinition out;
+  out.deferrable = deferrable_of(c);
+  out.exclusion = std::make_shared<const CreateIndex>(std::move(index));
   return out;
 }
 

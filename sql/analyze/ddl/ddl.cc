@@ -3,6 +3,7 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "sql/analyze/access/row_security.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/routine/statement.h"
 
@@ -11,6 +12,7 @@ namespace quorate::sql {
 Result<std::optional<Ddl>> DdlAnalyzer::run() {
   if (auto of_type = type_statement(); !of_type.ok() || *of_type) return of_type;
   const Node& n = *parsed_.node();
+  if (auto statistics = statistics_statement(n); !statistics.ok() || *statistics) return statistics;
   if (std::optional<Ddl> ddl = extension(n)) return ddl;
   switch (n.node_case) {
     case PG_QUERY__NODE__NODE_CREATE_STMT:
@@ -39,10 +41,10 @@ Result<std::optional<Ddl>> DdlAnalyzer::run() {
           first != nullptr && first->node_case == PG_QUERY__NODE__NODE_PARTITION_CMD)
         return wrap(partition_command(*n.alter_table_stmt));
       return wrap(alter_relation(*n.alter_table_stmt));
-    case PG_QUERY__NODE__NODE_REINDEX_STMT:
-      return wrap(reindex(*n.reindex_stmt));
     case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
       return wrap(set_schema(*n.alter_object_schema_stmt));
+    case PG_QUERY__NODE__NODE_CLUSTER_STMT:
+      return wrap(cluster(*n.cluster_stmt));
     case PG_QUERY__NODE__NODE_RENAME_STMT:
       return wrap(rename(*n.rename_stmt));
     case PG_QUERY__NODE__NODE_CREATE_SEQ_STMT:
@@ -83,6 +85,7 @@ Result<std::optional<Ddl>> analyze_ddl(const ParsedStatement& parsed, Analyzer& 
   if (auto space = analyze_tablespace_ddl(*parsed.node(), analyzer.context());
       !space.ok() || *space)
     return space;
+  if (auto policy = analyze_policy_ddl(parsed, analyzer); !policy.ok() || *policy) return policy;
   if (auto routine = analyze_routine_ddl(parsed, analyzer); !routine.ok() || *routine)
     return routine;
   return DdlAnalyzer(parsed, analyzer).run();

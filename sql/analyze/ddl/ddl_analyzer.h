@@ -10,11 +10,13 @@ struct PgQuery__AlterObjectSchemaStmt;
 struct PgQuery__AlterSeqStmt;
 struct PgQuery__AlterTableCmd;
 struct PgQuery__AlterTableStmt;
+struct PgQuery__ClusterStmt;
 struct PgQuery__ColumnDef;
 struct PgQuery__CommentStmt;
 struct PgQuery__Constraint;
 struct PgQuery__CreateSchemaStmt;
 struct PgQuery__CreateSeqStmt;
+struct PgQuery__CreateStatsStmt;
 struct PgQuery__CreateStmt;
 struct PgQuery__CreateTableAsStmt;
 struct PgQuery__CreatedbStmt;
@@ -25,7 +27,6 @@ struct PgQuery__PartitionBoundSpec;
 struct PgQuery__PartitionElem;
 struct PgQuery__PartitionSpec;
 struct PgQuery__RangeVar;
-struct PgQuery__ReindexStmt;
 struct PgQuery__RenameStmt;
 struct PgQuery__TableLikeClause;
 struct PgQuery__TruncateStmt;
@@ -44,6 +45,8 @@ Result<std::optional<Ddl>> analyze_ddl(const ParsedStatement& parsed, Analyzer& 
 std::string default_creation_schema(const AnalyzeContext& context);
 // Makes "pg_temp" the schema of a new relation's name if the relation is temporary.
 Status place_relation(const AnalyzeContext& context, bool temporary, ObjectName* name);
+// None for a statement that is not about text search.
+Result<std::optional<Ddl>> analyze_search_ddl(const Node& n, const AnalyzeContext& context);
 // The same for a table, with its PgQuery__OnCommitAction.
 Status place_table(const AnalyzeContext& context, const PgQuery__RangeVar& name, int on_commit,
                    CreateTable* table);
@@ -63,6 +66,7 @@ class DdlAnalyzer {
  public:
   DdlAnalyzer(const ParsedStatement& parsed, Analyzer& a) : parsed_(parsed), a_(a) {}
   Result<std::optional<Ddl>> run();
+  static ObjectName name_of_list(Node* const* items, size_t n);
 
  private:
   template <class T>
@@ -81,7 +85,6 @@ class DdlAnalyzer {
 
   // --- ddl.cc ---
   ObjectName name_of(const PgQuery__RangeVar& v) const;
-  static ObjectName name_of_list(Node* const* items, size_t n);
   static std::vector<std::string> strings(Node* const* items, size_t n);
 
   // --- columns.cc ---
@@ -112,9 +115,14 @@ class DdlAnalyzer {
 
   // --- create_table.cc ---
   Result<CreateTable> create_table(const PgQuery__CreateStmt& s);
+  // The columns of a parent or a type, with the options that the statement gives them.
+  Status columns_from(const TableDescriptor& source, const PgQuery__CreateStmt& s,
+                      const Parts& parts, CreateTable* out);
+  Result<TablePtr> composite_named(const PgQuery__TypeName& name);
 
   // --- create_index.cc ---
-  Result<CreateIndex> create_index(const PgQuery__IndexStmt& s);
+  Result<CreateIndex> create_index(const PgQuery__IndexStmt& s, TablePtr table = nullptr);
+  Result<KeyDefinition> exclusion(const PgQuery__Constraint& c, const TablePtr& table);
 
   // --- drop.cc ---
   Result<DropObjects> drop(const PgQuery__DropStmt& s);
@@ -147,7 +155,7 @@ class DdlAnalyzer {
   // ALTER TABLE and its like, for a relation of any kind.
   Result<Ddl> alter_relation(const PgQuery__AlterTableStmt& s);
   Result<Ddl> alter_index(const PgQuery__AlterTableStmt& s, const TableDescriptor& table);
-  Result<AlterTable> reindex(const PgQuery__ReindexStmt& s);
+  Result<AlterTable> cluster(const PgQuery__ClusterStmt& s);
   // 42809 for an action that a view can't take.
   static Status check_view_action(const PgQuery__AlterTableCmd& c, const TableDescriptor& view);
 
@@ -166,13 +174,18 @@ class DdlAnalyzer {
   Status partition_by(const PgQuery__PartitionSpec& spec, const TablePtr& shape, CreateTable* out);
   Result<ExprPtr> partition_expression(const PgQuery__PartitionElem& elem, size_t at,
                                        const TablePtr& table);
-  // The parent's columns with the options that the statement gives them, and the bound.
+  // The parent's columns, and the bound.
   Status partition_of(const PgQuery__CreateStmt& s, const Parts& parts, CreateTable* out);
   Result<BoundDefinition> partition_bound(const PgQuery__PartitionBoundSpec& spec,
                                           const TablePtr& parent);
   Status bound_values(Node* const* nodes, size_t n, const TablePtr& parent,
                       std::vector<BoundDefinition::Value>* out);
   Result<AlterTable> partition_command(const PgQuery__AlterTableStmt& s);
+
+  // --- statistics.cc ---
+  Result<std::optional<Ddl>> statistics_statement(const Node& n);  // none for others
+  Result<ChangeStatistics> create_statistics(const PgQuery__CreateStatsStmt& s);
+  Status add_statistics_key(const Node& n, ChangeStatistics* out);
 
   // --- like.cc ---
   Status like(const PgQuery__TableLikeClause& clause, CreateTable* out);

@@ -6,9 +6,11 @@ extern "C" {
 #include <fmt/format.h>
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/analyze/normal/normal_form.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/partition.h"
 #include "values/functions/partition_hash.h"
+#include "values/functions/quote.h"
 #include "values/types/btree_classes.h"
 #include "values/types/collation.h"
 #include "values/types/key_encoding.h"
@@ -22,13 +24,23 @@ const char* strategy_word(PartitionStrategy s) {
   return s == PartitionStrategy::kRange ? "range" : s == PartitionStrategy::kList ? "list" : "hash";
 }
 
-Status check_partition_type(const PgQuery__PartitionElem& elem, PartitionStrategy strategy,
-                            PartitionColumn* key) {
+Status check_partition_type(const AnalyzeContext& context, const PgQuery__PartitionElem& elem,
+                            PartitionStrategy strategy, PartitionColumn* key) {
   const Oid type = key->type.oid;
   const bool hashed = strategy == PartitionStrategy::kHash;
   const char* method = hashed ? "hash" : "btree";
   if (elem.n_opclass > 0) {
     const std::string name = string_of(elem.opclass[elem.n_opclass - 1]);
+    const Status unfit = invalid_argument(
+        fmt::format("operator class \"{}\" does not accept data type {}", name, format_type(type)),
+        sqlstate::kDatatypeMismatch);
+    const std::string schema =
+        elem.n_opclass > 1 ? string_of(elem.opclass[elem.n_opclass - 2]) : "";
+    if (const RoutinePtr own = routine_path(context).find_class(schema, name); own && hashed) {
+      key->operator_class = own->oid;
+      const auto cast = find_cast(type, own->parameters[0].type, CastContext::kImplicit);
+      return cast && cast->binary() ? Status() : unfit;
+    }
     const auto named = std::ranges::find(btree_classes(), name, &BtreeClass::name);
     if (named == btree_classes().end())
       return not_found(fmt::format("operator class \"{}\" does not exist for access method \"{}\"",
@@ -37,9 +49,7 @@ Status check_partition_type(const PgQuery__PartitionElem& elem, PartitionStrateg
     if (usual == nullptr || usual->type != named->type) {
       if (can_cast(type, named->type, CastContext::kImplicit))
         return unimplemented("a partition key with the operator class of another type");
-      return invalid_argument(fmt::format("operator class \"{}\" does not accept data type {}",
-                                          name, format_type(type)),
-                              sqlstate::kDatatypeMismatch);
+      return unfit;
     }
     if (named->oid != usual->oid) key->operator_class = named->oid;
   }
@@ -74,10 +84,9 @@ Result<ExprPtr> DdlAnalyzer::partition_expression(const PgQuery__PartitionElem& 
     const std::string name = text_of(elem.name);
     if (table->column(std::string_view(name)) != nullptr)
       return bind_stored(quoted_identifier(name), table, a_.context().catalog);
-    for (const char* system : {"ctid", "tableoid", "xmin", "xmax", "cmin", "cmax"})
-      if (name == system)
-        return invalid("cannot use system column \"" + name + "\" in partition key")
-            .with_position(position(elem.location));
+    if (is_system_column(name))
+      return invalid("cannot use system column \"" + name + "\" in partition key")
+          .with_position(position(elem.location));
     return a_.fail(sqlstate::kUndefinedColumn,
                    "column \"" + name + "\" named in partition key does not exist", elem.location);
   }
@@ -126,6 +135,9 @@ Status DdlAnalyzer::partition_by(const PgQuery__PartitionSpec& spec, const Table
     column.collation = std::exchange(e->collate, 0);
     if (e->kind == ExprKind::kColumn) column.column = shape->columns[e->index].id;
     ASSIGN_OR_RETURN(column.expression_sql, storable(*e, shape));
+    if (column.column == 0)
+      column.expression_sql = normal::text_to_store(elem.expr, a_.context(), normal::key_of(*shape),
+                                                    column.expression_sql);
     if (elem.n_collation > 0) {
       PgQuery__CollateClause clause{};
       clause.n_collname = elem.n_collation;
@@ -136,7 +148,7 @@ Status DdlAnalyzer::partition_by(const PgQuery__PartitionSpec& spec, const Table
     if (key.strategy == PartitionStrategy::kRange &&
         order_of_collation(column.collation != 0 ? column.collation : e->collation) != nullptr)
       return a_.unsupported("range partitioning in the order of a collation other than \"C\"");
-    RETURN_IF_ERROR(check_partition_type(elem, key.strategy, &column));
+    RETURN_IF_ERROR(check_partition_type(a_.context(), elem, key.strategy, &column));
   }
   return {};
 }
@@ -226,40 +238,7 @@ Status DdlAnalyzer::partition_of(const PgQuery__CreateStmt& s, const Parts& part
   if (!parent->partition_key)
     return a_.fail(sqlstate::kInvalidObjectDefinition,
                    "\"" + parent->name + "\" is not partitioned");
-  for (const ColumnDescriptor& c : parent->columns) {
-    if (c.dropped) continue;
-    ColumnDefinition& d = out->columns.emplace_back();
-    d.name = c.name;
-    d.type = c.type;
-    d.collation = c.collation;
-    d.not_null = c.not_null;
-    d.generated_sql = c.generated_sql;
-    if (c.identity == Identity::kNone) d.default_sql = c.default_sql;
-  }
-  std::set<std::string> named;
-  for (const Node* n : std::span(s.table_elts, s.n_table_elts)) {
-    if (n->node_case != PG_QUERY__NODE__NODE_COLUMN_DEF) continue;
-    const PgQuery__ColumnDef& d = *n->column_def;
-    const std::string name = text_of(d.colname);
-    if (!named.insert(name).second)
-      return a_.fail(sqlstate::kDuplicateColumn,
-                     "column \"" + name + "\" specified more than once");
-    const auto column = std::ranges::find(out->columns, name, &ColumnDefinition::name);
-    if (column == out->columns.end())
-      return a_.fail(sqlstate::kUndefinedColumn, "column \"" + name + "\" does not exist");
-    for (size_t i = 0; i < d.n_constraints; ++i) {
-      const PgQuery__Constraint& c = *d.constraints[i]->constraint;
-      if (c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_IDENTITY)
-        return a_.fail(sqlstate::kFeatureNotSupported,
-                       "identity columns are not supported on partitions");
-      if (c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_GENERATED)
-        return a_.fail(sqlstate::kFeatureNotSupported,
-                       "generated columns are not supported on partitions");
-      RETURN_IF_ERROR(column_constraint(c, static_cast<size_t>(column - out->columns.begin()),
-                                        &*column, parts));
-      RETURN_IF_ERROR(constraint_attributes(d, &i, parts));
-    }
-  }
+  RETURN_IF_ERROR(columns_from(*parent, s, parts, out));
   ASSIGN_OR_RETURN(out->partition_of, partition_bound(*s.partbound, parent));
   return {};
 }

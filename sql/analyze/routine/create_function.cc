@@ -1,4 +1,5 @@
 // CREATE FUNCTION and CREATE PROCEDURE.
+#include "sql/analyze/normal/normal_form.h"
 #include "sql/analyze/routine/routine_analyzer.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/stored_names.h"
@@ -79,7 +80,10 @@ Result<std::string> RoutineAnalyzer::default_text(const Node* n, Oid type) {
     if (!cast.ok()) return cast.status();
     if (given == oid::kUnknown) e = std::move(*cast);
   }
-  return deparse(*e, [](uint32_t, uint32_t) { return std::string(); });
+  std::string text = deparse(*e, [](uint32_t, uint32_t) { return std::string(); });
+  // With all their arguments, so that no default depends on another.
+  if (!routines_called(text).empty()) return text;
+  return normal::text_to_store(n, context_, {nullptr, Type{type}}, std::move(text));
 }
 
 Status RoutineAnalyzer::parameters(Nodes list, RoutineDescriptor* r) {
@@ -189,8 +193,8 @@ Status RoutineAnalyzer::check_types(const RoutineDescriptor& r) const {
 
 void RoutineAnalyzer::add_dependencies(RoutineDescriptor* r) {
   const AggregateDefinition& a = r->aggregate;
-  std::set<Oid> used{r->result,    r->implementation, a.state_type,
-                     a.transition, a.final_function,  a.combine};
+  std::set<Oid> used{r->result,        r->implementation, a.state_type, a.transition,
+                     a.final_function, a.combine,         r->equality};
   for (const RoutineParameter& p : r->parameters) {
     used.insert(p.type);
     for (Oid oid : stored_references(p.default_sql))

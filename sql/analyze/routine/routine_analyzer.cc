@@ -1,6 +1,7 @@
 // Finds the analysis for a statement; ALTER, COMMENT and DROP of routines.
 #include "sql/analyze/routine/routine_analyzer.h"
 
+#include "sql/catalog/extension_members.h"
 #include "sql/catalog/temporary_schema.h"
 
 extern "C" {
@@ -25,6 +26,8 @@ std::string routine_noun(int object_type) {
       return "operator";
     case PG_QUERY__OBJECT_TYPE__OBJECT_CAST:
       return "cast";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_OPCLASS:
+      return "operator class";
     default:
       return "";
   }
@@ -120,10 +123,15 @@ Result<RoutinePtr> RoutineAnalyzer::find(const PgQuery__ObjectWithArgs& o, int o
       is_function_name(name))
     found = nullptr;
   if (found == nullptr) {
-    for (const FunctionInfo* f :
-         functions_named(name.starts_with("pg_catalog.") ? name_of(parts).name : name))
-      if (o.args_unspecified || std::ranges::equal(f->args, types))
+    const ObjectName n = name_of(parts);
+    for (const FunctionInfo* f : functions_named(n.name, visible_to(context_, n.schema, n.name))) {
+      if (!o.args_unspecified && !std::ranges::equal(f->args, types)) continue;
+      if (extension_of(f->oid) == nullptr || parsed_.node() == nullptr ||
+          parsed_.node()->node_case != PG_QUERY__NODE__NODE_DROP_STMT)
         return unimplemented("changing a built-in function");
+      return required_by_extension(f->oid,
+                                   {*context_.catalog, context_.database, context_.search_path});
+    }
     return a_.fail(sqlstate::kUndefinedFunction,
                    o.args_unspecified ? "could not find a " + missing + " named \"" + name + "\""
                                       : missing + " " + signature + " does not exist");
@@ -207,6 +215,10 @@ Result<std::optional<Ddl>> RoutineAnalyzer::run() {
       return as_ddl(create_function(*n.create_function_stmt));
     case PG_QUERY__NODE__NODE_CREATE_TRIG_STMT:
       return as_ddl(create_trigger(*n.create_trig_stmt));
+    case PG_QUERY__NODE__NODE_CREATE_RANGE_STMT:
+      return create_range(*n.create_range_stmt);
+    case PG_QUERY__NODE__NODE_CREATE_OP_CLASS_STMT:
+      return as_ddl(create_class(*n.create_op_class_stmt));
     case PG_QUERY__NODE__NODE_CREATE_CAST_STMT:
       return as_ddl(create_cast(*n.create_cast_stmt));
     case PG_QUERY__NODE__NODE_DEFINE_STMT:

@@ -1,6 +1,7 @@
 // What each DDL statement asks of a role that is no superuser.
 #include "sql/catalog/extension.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/schema/access/policies.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/routines.h"
@@ -21,7 +22,10 @@ class Authorizer {
 
   Status operator()(const AccessChange&) const { return {}; }      // its steps check
   Status operator()(const ChangeTablespace&) const { return {}; }  // likewise
+  Status operator()(const ChangeStatistics&) const { return {}; }  // likewise
+  Status operator()(const SearchChange&) const { return {}; }      // likewise
   Status operator()(const DropTemporary&) const { return {}; }
+  Status operator()(const ChangePolicy& s) const { return authorize_policy_change(data_, c_, s); }
   Status operator()(const RoutineChange& s) const {
     return authorize_routine_change(data_, c_, *s.statement);
   }
@@ -86,6 +90,8 @@ class Authorizer {
       if (s.kind != ChangeExtension::Kind::kCreate) {
         if (installed && !rights_.acts_as(installed->ownership.owner))
           return denied("must be owner of extension " + name);
+        if (installed && s.kind == ChangeExtension::Kind::kSetSchema)
+          return create_in({"", s.schema, name});
       } else if (info != nullptr && !info->always_installed() && !installed &&
                  !need(c_.database, privilege::kCreate).ok()) {
         return denied("permission denied to create extension \"" + name + "\"")
@@ -97,6 +103,8 @@ class Authorizer {
 
   Status operator()(const CreateType& s) const {
     RETURN_IF_ERROR(create_in(s.name));
+    if (s.range && !s.range->multirange.name.empty())
+      RETURN_IF_ERROR(create_in(s.range->multirange));
     return s.base ? use_type(s.base->oid) : Status();
   }
 

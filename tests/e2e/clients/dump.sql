@@ -55,6 +55,14 @@ COMMENT ON CONSTRAINT score_check ON DOMAIN score IS 'Percent';
 
 CREATE EXTENSION "uuid-ossp";
 CREATE TABLE label (id uuid DEFAULT uuid_generate_v4(), facts jsonb UNIQUE, path jsonpath);
+CREATE EXTENSION citext;
+CREATE EXTENSION hstore;
+CREATE TABLE buyer (mail citext PRIMARY KEY CHECK (mail LIKE '%@%'), likes hstore DEFAULT 'dry=>t');
+CREATE INDEX ON buyer ((likes -> 'dry'));
+CREATE EXTENSION pg_trgm;
+CREATE INDEX ON buyer USING gist (mail gist_trgm_ops (siglen = 32), likes);
+CREATE INDEX ON buyer USING hash (mail);
+INSERT INTO buyer VALUES ('Ann@Example.org');
 
 CREATE ROLE keeper;
 CREATE USER guest IN ROLE keeper CONNECTION LIMIT 3 VALID UNTIL '2100-01-01' PASSWORD
@@ -70,6 +78,10 @@ GRANT SELECT, UPDATE (label) ON parcel TO guest WITH GRANT OPTION;
 ALTER DEFAULT PRIVILEGES FOR ROLE keeper IN SCHEMA cellar GRANT SELECT ON TABLES TO guest;
 
 CREATE FUNCTION cellar.twice(n integer, by integer DEFAULT 2) RETURNS integer LANGUAGE sql IMMUTABLE STRICT RETURN (n * by);
+ALTER TABLE cellar.bottle ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+CREATE POLICY grown ON cellar.bottle USING (EXISTS (SELECT FROM cellar.grower g WHERE g.id = grower_id));
+CREATE POLICY "Not Dear" ON cellar.bottle AS RESTRICTIVE FOR UPDATE TO guest USING (colour = 'red') WITH CHECK (price < cellar.twice(50));
+COMMENT ON POLICY grown ON cellar.bottle IS 'Of known growers';
 CREATE TABLE crate (size integer DEFAULT cellar.twice(3, 2) CHECK (cellar.twice(size, 2) > 0));
 CREATE INDEX ON crate (cellar.twice(size, 2));
 CREATE FUNCTION largest_crate() RETURNS integer RETURN (SELECT max(size) FROM crate);

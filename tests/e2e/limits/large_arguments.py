@@ -83,6 +83,7 @@ def large_values(size: int) -> dict[str, list[str]]:
         "text": texts, "varchar": texts[:4], "bpchar": texts[:4],
         "bytea": [repeated("a"), repeated("a", "", "b", size // 2), repeated("ä")],
         "json": json, "jsonb": json,
+        "citext": texts[:3], "hstore": [joined("g || '=>' || g", 20, "  "), repeated("a", "a=>")],
         "jsonpath": [repeated("1,", "$[", "1]", 50_000), repeated("a", '$."', '"', 900_000)],  # more is refused
         "numeric": [repeated("9", most=131_000), repeated("7", "1.", most=16_000), repeated("3", most=60_000)],
         "bit": [repeated("10")], "varbit": [repeated("10"), repeated("0"), repeated("0", "", "1", size // 2)],
@@ -209,6 +210,7 @@ def main() -> None:
     node = Node(options.port, options.http)
     setup = node.connect()
     setup.execute('CREATE EXTENSION pgcrypto; CREATE EXTENSION "uuid-ossp"')
+    setup.execute("CREATE EXTENSION citext; CREATE EXTENSION hstore; CREATE EXTENSION unaccent")
     calls = [c for c in signatures(setup) if c[0] >= options.start and re.search(options.only, c[0].format(*c[1]))]
     if not (options.all or options.only or options.start):
         calls = random.Random(options.seed).sample([c for c in calls if set(c[1]) & set(large_values(1))], 150)

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from typing import Callable, Iterator, Optional
 
 from interleaving_player import HANG_SECONDS, Event, Fault, Server, Trace, committed, must, plain
-from interleaving_schedule import FIRST_TAGS, LEVELS, Schedule, Step
+from interleaving_schedule import FIRST_TAGS, LEVELS, ROWS, Schedule, Step
 
 ABORTS = ("40001", "40P01")
 ATTEMPTS = 150  # of PostgreSQL, to explain one run
@@ -39,7 +39,7 @@ def lasting(transaction: list[Event]) -> list[Event]:
 def check_ledger(server: Server, trace: Trace) -> None:
     writes = [e for t in trace.transactions() if committed(t) for e in lasting(t) if e.step.writes]
     cascades = any(e.answer and e.step.sql.startswith("DELETE FROM account") for e in writes)
-    for table, names in ("account", {"account", "solvent"}), ("entry", {"entry"}):
+    for table, names in ("account", {"account", "solvent"}), ("entry", {"entry"}), ("stay", {"stay"}):
         versions = Counter(dict.fromkeys(FIRST_TAGS[table], 0))
         deleted = set()
         for event in writes:
@@ -57,6 +57,9 @@ def check_ledger(server: Server, trace: Trace) -> None:
         raise Fault("a balance is below zero", str(trace.tables["account"]))
     if not {row[2] for row in trace.tables["entry"]} <= {row[2] for row in trace.tables["account"]}:
         raise Fault("a foreign key is broken", str(trace.tables))
+    booked = [hour for row in trace.tables["stay"] for hour in range(int(row[2]), int(row[3]))]
+    if len(booked) != len(set(booked)):
+        raise Fault("two stays overlap", str(trace.tables["stay"]))
     must(server.observer, "SET enable_seqscan = off")
     keys = [("account", "team"), ("account", "version"), ("entry", "account"), ("entry", "version")]
     through = [(table, key, must(server.observer, f"SELECT tag, version FROM {table} WHERE {key} >= 0"))
@@ -358,6 +361,14 @@ def first_difference(schedule: Schedule, reference: Trace, trace: Trace) -> Opti
     return None
 
 
+def has_two_rivals(schedule: Schedule, step: Step) -> bool:
+    def hours(text: str) -> list[set[int]]:
+        return [set(range(int(since), int(till))) for since, till in re.findall(r"\[(\d+),(\d+)\)", text)]
+
+    others = hours(ROWS + "".join(s.sql for s in schedule.steps if s is not step))
+    return sum(bool(own & other) for own in hours(step.sql) for other in others) > 1
+
+
 Rule = Callable[[Difference], bool]
 
 ALLOWED: dict[str, Rule] = {
@@ -387,6 +398,9 @@ ALLOWED: dict[str, Rule] = {
     "a row that fails its second test may be left unlocked": lambda d: (
         d.only_postgres_waits() or all(p.answer == "55P03" for p, _ in d.pairs)) and any(
         e.waited and e.step.many_rows and e.end < d.now for e in d.open_events()),
+    "which of two overlapping stays is met first": lambda d: d.of_waits() and all(
+        has_two_rivals(d.schedule, q.step) and any(e.end == d.now and (e.failed or not e.answer) for e in (p, q))
+        for p, q in d.pairs),
     "which of two waiters goes first": lambda d: len(d.waiting()) > 1,
     "the order in which a statement locks rows": lambda d: d.of_waits() and any(
         e.step.many_rows and e.end >= d.now and (e.waited or any(e is q for _, q in d.pairs) and bool(d.waiting()))

@@ -3,7 +3,10 @@
 #include <charconv>
 
 #include "fmt/format.h"
+#include "values/types/extended/snapshots.h"
+#include "values/types/extension_type.h"
 #include "values/types/scan.h"
+#include "values/types/search/ts_vector.h"
 
 namespace quorate::sql {
 
@@ -22,11 +25,19 @@ const TypeOps* find_type_ops(Oid type) {
       return &kMoneyOps;
     case oid::kPgLsn:
       return &kLsnOps;
+    case oid::kTxidSnapshot:
+    case oid::kPgSnapshot:
+      return &kSnapshotOps;
     case oid::kTid:
       return &kTidOps;
+    case oid::kTsvector:
+      return &kTsvectorOps;
+    case oid::kTsquery:
+      return &kTsqueryOps;
     default:
       break;
   }
+  if (const ExtensionType* own = find_extension_type(type)) return &own->ops;
   const TypeInfo* t = find_type(type);
   if (t == nullptr) return nullptr;
   if (t->kind == 'r') return &kRangeOps;

@@ -1,0 +1,40 @@
+// ctid is computed from a row's key (values/types/extended/tid.h). Comparisons with it become
+// comparisons of keys, which an index can serve.
+#pragma once
+
+#include "absl/cleanup/cleanup.h"
+#include "sql/analyze/query.h"
+
+namespace quorate::sql {
+
+ExprPtr make_ctid(const TableDescriptor& table, uint32_t relation);
+bool is_ctid(const Expr& e);
+
+// For ctid IN (SELECT ctid ...); leaves others alone, and returns false. A write keeps the ctids
+// behind the keys, because they tell the planner what to do with a row that has changed.
+bool compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q, bool keeps_ctid);
+// The name of those keys in the sub-query of a write.
+inline constexpr std::string_view kKeyForCtid = "quorate.ctid";
+
+// A key's = does not depend on the search path, so it is looked up as in a stored expression.
+// Sets that flag of the analyzer for as long as the result lives.
+[[nodiscard]] inline auto comparing_keys(bool* stored, bool are_keys = true) {
+  const bool before = std::exchange(*stored, *stored || are_keys);
+  return absl::Cleanup([stored, before] { *stored = before; });
+}
+
+// Makes ctid = x, ctid IN (x, y) and ctid = ANY (x) fail with 55000 for an alias that the session
+// does not know. Adds the conditions on the key to the first. Leaves other expressions alone.
+using MakeEquality = std::function<Result<ExprPtr>(ExprPtr, ExprPtr)>;
+Result<ExprPtr> search_by_ctid(ExprPtr comparison, const MakeEquality& equal);
+
+inline bool is_comparison_name(std::string_view op) {
+  return op == "=" || op == "<>" || op == "<" || op == "<=" || op == ">" || op == ">=";
+}
+// Whether a value of type `other` is read as a tid when it is compared with one of `type`. In release
+// 0.2 ctid was a text, and programs pass it back as one.
+inline bool is_read_as_tid(Oid other, Oid type) {
+  return type == oid::kTid && (other == oid::kText || other == oid::kVarchar);
+}
+
+}  // namespace quorate::sql
