@@ -270,6 +270,34 @@ Result<ExprPtr> Analyzer::between(const PgQuery__AExpr& e) {
   return conjunction(negated ? ExprKind::kAnd : ExprKind::kOr, std::move(parts), e.location);
 }
 
+// PostgreSQL compares an item that reads a column by an operator of its own. Takes those items out,
+// unless a common type gives the same answers.
+static std::vector<ExprPtr> take_items_compared_alone(const Expr& left,
+                                                      std::vector<ExprPtr>* items) {
+  std::set<Oid> kinds;
+  const auto add_kind = [&kinds](Oid type) {
+    if (type == oid::kInt2 || type == oid::kInt4 || type == oid::kInt8) type = oid::kNumeric;
+    if (type != oid::kUnknown) kinds.insert(type == oid::kVarchar ? oid::kText : type);
+  };
+  add_kind(left.type.oid);
+  for (const ExprPtr& item : *items) {
+    const bool untyped = left.type.oid == oid::kUnknown && item->type.oid == oid::kUnknown;
+    add_kind(untyped ? oid::kText : item->type.oid);
+  }
+  if (kinds.size() < 2) return {};
+  auto first = std::stable_partition(items->begin(), items->end(), [](const ExprPtr& item) {
+    bool reads = false;
+    visit_expr(*item, [&reads](Expr& x, uint32_t depth) {
+      reads |= x.kind == ExprKind::kColumn && x.levels_up == depth;
+    });
+    return !reads;
+  });
+  if (first != items->end() && first - items->begin() < 2) first = items->begin();
+  std::vector<ExprPtr> alone(std::make_move_iterator(first), std::make_move_iterator(items->end()));
+  items->erase(first, items->end());
+  return alone;
+}
+
 Result<ExprPtr> Analyzer::in_list(const PgQuery__AExpr& e) {
   bool negated = operator_name(e) == "<>";
   const PgQuery__List& list = *e.rexpr->list;
@@ -299,22 +327,23 @@ Result<ExprPtr> Analyzer::in_list(const PgQuery__AExpr& e) {
     if (!is_read_as_tid(item->type.oid, left->type.oid)) continue;
     ASSIGN_OR_RETURN(item, explicit_cast(std::move(item), left->type, e.location));
   }
+  std::vector<ExprPtr> alone;
+  // A client's parameter can have only one type.
+  if (left->kind != ExprKind::kParam || left->type.oid != oid::kUnknown || is_literal(*left))
+    alone = take_items_compared_alone(*left, &items);
   std::vector<Oid> types{left->type.oid};
   for (const auto& i : items) types.push_back(i->type.oid);
   auto common = common_type("IN", types);
   bool unified = common.ok();
   for (const auto& i : items) unified = unified && can_coerce(*i, *common, CastContext::kImplicit);
-  if (!unified) {
-    // No type for all: a row of comparisons, each with an operator of its own.
-    std::vector<ExprPtr> parts;
-    for (auto& i : items) {
-      ASSIGN_OR_RETURN(ExprPtr operand, repeat(*left));
-      ASSIGN_OR_RETURN(ExprPtr part, operation(negated ? "<>" : "=", std::move(operand),
-                                               std::move(i), e.location));
-      parts.push_back(std::move(part));
-    }
-    return conjunction(negated ? ExprKind::kAnd : ExprKind::kOr, std::move(parts), e.location);
+  if (!unified) std::ranges::move(std::exchange(items, {}), std::inserter(alone, alone.begin()));
+  for (ExprPtr& i : alone) {
+    ASSIGN_OR_RETURN(ExprPtr operand, repeat(*left));
+    ASSIGN_OR_RETURN(i,
+                     operation(negated ? "<>" : "=", std::move(operand), std::move(i), e.location));
   }
+  const ExprKind joined_by = negated ? ExprKind::kAnd : ExprKind::kOr;
+  if (items.empty()) return conjunction(joined_by, std::move(alone), e.location);
   auto op = registry("", e.location).operation("=", left->type.oid, *common);
   if (!op.ok()) return at(op.status(), e.location);
   ExprPtr out = node(ExprKind::kInList, kBoolType, leftmost(e.location, left->location));
@@ -331,7 +360,9 @@ Result<ExprPtr> Analyzer::in_list(const PgQuery__AExpr& e) {
     ASSIGN_OR_RETURN(ExprPtr item, coerce_argument(std::move(i), Type{op->right, -1}));
     out->args.push_back(std::move(item));
   }
-  return out;
+  if (alone.empty()) return out;
+  alone.insert(alone.begin(), std::move(out));
+  return conjunction(joined_by, std::move(alone), e.location);
 }
 
 Result<ExprPtr> Analyzer::any_all(const std::string& name, ExprPtr left, ExprPtr array, bool all,

@@ -84,7 +84,7 @@ void enter_subject(Printer& p, const Subject& subject, const TableDescriptor* wr
 std::string subject_text(Printer& p, const Node* n, const Subject& subject) {
   Term t = expression(p, n);
   if (subject.type && !is_polymorphic(subject.type->oid))
-    t = p.make.cast(std::move(t), *subject.type, false);
+    t = p.make.cast(p.make.with_last_collation(std::move(t)), *subject.type, false);
   if (subject.use != Subject::Use::kKey || p.route.to_stored) return t.quiet();
   return t.looks_like_call() ? t.text : in_parentheses(t.text);
 }

@@ -32,6 +32,10 @@ struct Ingredients {
       if (x.op != nullptr && x.op->comparison != ComparisonKind::kNone &&
           !is_extension_type(x.op->left))
         return;
+      // The grammar may take a sign into its number.
+      if (x.op != nullptr && x.op->name == "-" && x.args.size() == 1 &&
+          find_kind(x, ExprKind::kColumn) == nullptr)
+        return;
       if (x.op != nullptr)
         operators.insert(std::max(x.op->oid, x.op->negator));
       else if (x.function != nullptr)

@@ -122,6 +122,12 @@ Term Composer::collated(Term t, const std::string& collation) const {
   return out;
 }
 
+Term Composer::with_last_collation(Term t) const {
+  while (t.shape == Shape::kCollate && t.parts[0].shape == Shape::kCollate)
+    t = collated(std::move(t.parts[0].parts[0]), t.value);
+  return t;
+}
+
 Term Composer::cast_step(const Term& t, Type to, bool is_explicit, bool calls) const {
   const bool relabelled = t.shape == Shape::kConstant && t.type == Type{to.oid};
   const std::string inner = quiet_operand(t);
@@ -143,6 +149,7 @@ Term Composer::cast_row(Term t, Oid to, bool is_explicit) const {
 
 Term Composer::cast(Term t, Type to, bool is_explicit) const {
   check_stack();
+  if (is_explicit) t = with_last_collation(std::move(t));
   if (t.type == to || (t.type.oid == to.oid && to.typmod < 0 && !is_explicit)) return t;
   if (to.oid == oid::kRecord && is_row_type(t.type.oid)) return t;
   if (t.shape == Shape::kCollate) {

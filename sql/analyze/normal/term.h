@@ -70,6 +70,8 @@ class Composer {
   Term row(Terms fields) const;
   Term array(const Terms& elements, Type type) const;
   Term collated(Term t, const std::string& collation) const;
+  // What an assignment or a written cast leaves of several COLLATE clauses.
+  Term with_last_collation(Term t) const;
 
   Term cast(Term t, Type to, bool is_explicit) const;
   Term coerced(Term t, Oid to) const { return cast(std::move(t), Type{to}, false); }

@@ -107,3 +107,9 @@ SELECT definition FROM pg_views WHERE viewname IN ('v03', 'v04', 'v05', 'v06', '
 SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname ~ '^(person|taxed)' ORDER BY conname;
 RESET ROLE;
 DROP ROLE onlooker;
+
+-- An item of IN that reads a column has an operator of its own, as the normal form says.
+SELECT 'a  ' NOT IN (c, c, 'a'), 'a ' IN (c, 'a', 'b'), c IN (t, 'z '), 16777217 IN (r, 16777216, 1)
+FROM (VALUES ('z'::char(3), 'y'::text, 0::real)) v (c, t, r);
+CREATE TEMP TABLE signs (a int DEFAULT - '2'::int, b text DEFAULT ('a' COLLATE "C" COLLATE "C"));
+SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'signs'::regclass ORDER BY adnum;
