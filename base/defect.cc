@@ -38,8 +38,9 @@ std::string_view room_of(std::string_view function) {
   function.remove_prefix(kOurs.size());
   const size_t end = function.find("::");
   if (end == std::string_view::npos) return {};
-  for (std::string_view room : {"runtime", "storage", "raft", "range", "txn", "sql", "pgwire",
-                                "objects", "backup", "node", "server", "check", "sim", "bench"})
+  for (std::string_view room :
+       {"runtime", "storage", "raft", "range", "txn", "sql", "pgwire", "objects", "backup",
+        "replication", "node", "server", "check", "sim", "bench"})
     if (function.substr(0, end) == room) return room;
   return {};
 }
@@ -66,7 +67,7 @@ std::string place_of(const char* file, int line) {
 bool is_statement_room(const char* file) {
   const std::string_view path = inner_path(file);
   return path.starts_with("values/") || path.starts_with("sql/") || path.starts_with("pgwire/") ||
-         path.starts_with("backup/");
+         path.starts_with("backup/") || path.starts_with("replication/");
 }
 
 bool called_by_statement_room() {
@@ -75,7 +76,7 @@ bool called_by_statement_room() {
     room = room_of(name);
     return room.empty();
   });
-  return room == "sql" || room == "pgwire" || room == "backup";
+  return room == "sql" || room == "pgwire" || room == "backup" || room == "replication";
 }
 
 }  // namespace quorate

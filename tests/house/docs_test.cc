@@ -18,9 +18,9 @@ namespace {
 namespace fs = std::filesystem;
 
 const fs::path kTop = QUORATE_SOURCE_DIR;
-constexpr const char* kRooms[] = {"base",   "runtime", "storage", "raft",    "range", "txn",
-                                  "values", "sql",     "pgwire",  "node",    "check", "server",
-                                  "sim",    "bench",   "tests",   "objects", "backup"};
+constexpr const char* kRooms[] = {
+    "base", "runtime", "storage", "raft", "range", "txn",   "values",  "sql",    "pgwire",
+    "node", "check",   "server",  "sim",  "bench", "tests", "objects", "backup", "replication"};
 
 std::vector<fs::path> pages() {
   std::vector<fs::path> out = {kTop / "README.md", kTop / "CONTRIBUTING.md"};

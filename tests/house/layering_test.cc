@@ -41,6 +41,7 @@ const std::vector<Room>& rooms() {
         {"objects/", {"base/", "runtime/"}},
         {"backup/format/", {"base/", "runtime/", "objects/"}},
         {"backup/", {"base/", "runtime/", "objects/", "range/", "txn/", "values/", "sql/"}},
+        {"replication/", {"base/", "runtime/", "range/", "txn/", "values/", "sql/", "pgwire/"}},
         {"storage/", {"base/", "runtime/"}},
         {"raft/core/", {"base/"}},
         {"raft/", {"base/", "runtime/", "storage/"}},
@@ -55,7 +56,7 @@ const std::vector<Room>& rooms() {
           "sql/context/changed_result", "values/types/"}},
         {"check/",
          {"base/", "runtime/", "range/keys", "range/interleaving", "txn/", "pgwire/codec",
-          "pgwire/scram"}},
+          "pgwire/scram", "replication/"}},
         {"bench/", {"base/"}},
     };
     // Each of these may include all that stands before it.
@@ -74,8 +75,8 @@ const std::vector<Room>& rooms() {
            "sql/routine/", "sql/verify/",   "sql/monitor/",    "sql/settings/", "sql/auth/",
            "sql/context/", "sql/services/", "sql/commands/",   "sql/session/",  "sql/testing/",
            "sql/"});
-    Strings product = {"base/",   "runtime/", "storage/", "raft/",    "range/", "txn/",
-                       "values/", "sql/",     "pgwire/",  "objects/", "backup/"};
+    Strings product = {"base/",   "runtime/", "storage/", "raft/",    "range/",  "txn/",
+                       "values/", "sql/",     "pgwire/",  "objects/", "backup/", "replication/"};
     t.push_back({"node/", product});
     product.insert(product.end(), {"node/", "check/", "bench/"});
     stack(product, {"sim/", "server/", "tests/"});
@@ -188,7 +189,7 @@ const Strings& banned_names() {
 }
 
 const Strings kAboveSeam = {"objects/", "storage/", "raft/",   "range/", "txn/",
-                            "values/",  "sql/",     "pgwire/", "node/"};
+                            "values/",  "sql/",     "pgwire/", "node/",  "replication/"};
 // LMDB opens its own file: its wrapper makes the directory and may ask the file system.
 const std::regex kSeamExempt("storage/(sim/)?lmdb_[a-z_]*\\.(cc|h)");
 

@@ -72,7 +72,8 @@ Names differences(Names a, Names b) {
 // The code of the rooms, without the switches themselves and without tests.
 std::string text_of_rooms() {
   std::string out;
-  for (const char* room : {"raft", "storage", "range", "txn", "sql", "pgwire", "backup", "node"}) {
+  for (const char* room :
+       {"raft", "storage", "range", "txn", "sql", "pgwire", "backup", "replication", "node"}) {
     for (const auto& entry : fs::recursive_directory_iterator(top() / room)) {
       const fs::path& path = entry.path();
       const bool code = path.extension() == ".cc" || path.extension() == ".h";
