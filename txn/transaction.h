@@ -115,6 +115,8 @@ class Transaction {
   // wait a little where such blocks crowd each other out (txn/admission.h). Else the token's
   // reason.
   virtual runtime::Task<Status> admit(runtime::CancelToken token) = 0;
+  // The same without a wait. False: nothing has happened, call admit().
+  virtual bool try_admit() { return false; }
 
   // --- statements ---
   // Marks the beginning of a statement: reads from here see writes made before here and none after
@@ -182,6 +184,7 @@ class Transaction {
   // Between the batches of a statement that writes: what exceeds the memory of a transaction goes
   // to its ranges.
   virtual runtime::Task<Status> relieve() = 0;
+  virtual bool needs_relief() const { return false; }  // false: relieve() would do nothing
   // The end of a statement that loads.
   virtual runtime::Task<Status> settle() = 0;
   virtual std::pair<Bytes, Bytes> taken() const = 0;

@@ -31,9 +31,13 @@ Status TransactionImpl::load(BytesView key, BytesView value, bool must_be_absent
   return Status();
 }
 
+bool TransactionImpl::needs_relief() const {
+  return runs_.full() || buffer_.bytes() > channel_.node().options.spill_bytes;
+}
+
 Task<Status> TransactionImpl::relieve() {
+  if (!needs_relief()) co_return Status();
   const size_t spill_bytes = channel_.node().options.spill_bytes;
-  if (!runs_.full() && buffer_.bytes() <= spill_bytes) co_return Status();
   Status ready = usable(true);
   if (!ready.ok()) co_return ready;
   // Rows of earlier statements come before those that are loaded.

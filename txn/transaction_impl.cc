@@ -120,8 +120,16 @@ Status TransactionImpl::fail(Status status) {
 }
 
 // Those that can't be refused for what they read do not crowd anybody.
+static bool may_crowd(const TxnOptions& options) {
+  return !options.read_only && options.isolation != Isolation::kReadCommitted;
+}
+
+bool TransactionImpl::try_admit() {
+  return !may_crowd(options_) || channel_.node().admission.try_enter(&ticket_);
+}
+
 Task<Status> TransactionImpl::admit(CancelToken token) {
-  if (options_.read_only || options_.isolation == Isolation::kReadCommitted) co_return Status();
+  if (!may_crowd(options_) || ticket_.admitted()) co_return Status();
   NodeParts& node = channel_.node();
   bool waited = false;
   Status s = co_await node.admission.enter(&ticket_, token, &waited, &node.sender.executor());

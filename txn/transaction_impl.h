@@ -46,6 +46,7 @@ class TransactionImpl : public Transaction {
   TransactionImpl(const TransactionImpl&) = delete;
 
   runtime::Task<Status> admit(runtime::CancelToken token) override;
+  bool try_admit() override;
   void begin_statement() override;
   void suspend_statement(bool own_writes) override;
   void resume_statement() override;
@@ -73,6 +74,7 @@ class TransactionImpl : public Transaction {
 
   Status load(BytesView key, BytesView value, bool must_be_absent) override;
   runtime::Task<Status> relieve() override;
+  bool needs_relief() const override;
   runtime::Task<Status> settle() override;
   std::pair<Bytes, Bytes> taken() const override;
 
