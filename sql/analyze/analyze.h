@@ -64,8 +64,8 @@ struct AnalyzeContext {
   bool uncacheable = false;
   // Out: a policy may read other rows than the one that it tests. These must not be stale.
   bool policy_reads_tables = false;
-  // Out: it names a type or function of text search, so release 0.2 could not read its definition.
-  bool uses_text_search = false;
+  // Out: the name of a built-in type or function that it uses and release 0.2 lacks, if any.
+  std::string_view later_builtin = {};
   // Out: notices and warnings in order.
   std::vector<Status> notices;
 };

@@ -61,8 +61,9 @@ Task<Status> create_schema_element(CommandContext call, const std::string* sql) 
   CO_ASSIGN_OR_RETURN(const ParsedStatement parsed, parse_one(*sql, nullptr));
   AnalyzeContext context = session.preparer.analyze_context();
   CO_ASSIGN_OR_RETURN(Statement bound, analyze_statement(parsed, context));
-  if (context.uses_text_search && !session.node.client.active(Version::kThirdRelease))
-    co_return refused_before(Version::kThirdRelease, "a definition with text search");
+  if (!context.later_builtin.empty() && !session.node.client.active(Version::kThirdRelease))
+    co_return refused_before(Version::kThirdRelease,
+                             "a definition with " + std::string(context.later_builtin));
   context.catalog = nullptr;
   DdlContext c = session.ddl_context();
   const auto element = std::make_shared<CachedStatement>(*call.statement);

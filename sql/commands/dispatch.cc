@@ -34,9 +34,10 @@ Task<Result<Statement>> analyze_command(CommandContext call) {
       bound = interruptibly([&] { return analyze_statement(statement.parsed, context); });
       used = std::move(context.used_tables);
       if (bound.ok()) {
-        if (context.uses_text_search && std::holds_alternative<Ddl>(bound->body) &&
+        if (!context.later_builtin.empty() && std::holds_alternative<Ddl>(bound->body) &&
             !session.node.client.active(Version::kThirdRelease))
-          co_return refused_before(Version::kThirdRelease, "a definition with text search");
+          co_return refused_before(Version::kThirdRelease,
+                                   "a definition with " + std::string(context.later_builtin));
         for (const Status& s : context.notices) session.notice(call.sink, "NOTICE", s);
       }
     }

@@ -6,6 +6,7 @@
 #include "range/keys.h"
 #include "sql/catalog/key_limit.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/released_builtins.h"
 #include "sql/catalog/xmin.h"
 #include "sql/exec/count_usage.h"
 #include "sql/exec/deferrable_keys.h"
@@ -125,6 +126,8 @@ Status RowWriter::make_primary(std::span<const Datum> row, bool for_removal, Ind
     if (const txn::Client* client = context_.client;
         client != nullptr && client->active(Version::kThirdRelease))
       append_xmin(client->planted.xmin_repeated ? TxnId() : context_.txn->id(), &e->value);
+    else if (client != nullptr)
+      RETURN_IF_ERROR(check_release_2_reads(*write_.table, row));
     // Raft and the store copy a row several times, and can't fail for lack of memory.
     constexpr size_t kMemoryPerRowByte = 12;
     const size_t size = e->value.size();

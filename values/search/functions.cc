@@ -4,7 +4,7 @@
 
 namespace quorate::sql::search {
 
-bool is_search_function(const FunctionInfo* function) {
+static bool is_search_function(const FunctionInfo* function) {
   for (const auto family : {vector_functions(), query_functions(), document_functions()})
     if (!std::less()(function, family.data()) && std::less_equal()(function, &family.back()))
       return true;

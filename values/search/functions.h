@@ -10,7 +10,6 @@ std::span<const FunctionInfo> vector_functions();
 std::span<const FunctionInfo> query_functions();
 std::span<const FunctionInfo> document_functions();  // those that read texts
 
-bool is_search_function(const FunctionInfo* function);
 // Whether one of them, or an operator of one, has this name and these parameters.
 bool has_signature(std::string_view name, std::span<const Oid> args);
 
