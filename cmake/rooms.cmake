@@ -3,7 +3,7 @@
 
 # Folders whose code no transaction waits for. They are compiled with -O1.
 set(QUORATE_COLD bench server check sim.* node.* range/allocator range/cluster range/recovery range/tracing range/upkeep sql/analyze sql/auth sql/jobs
-                 sql/schema sql/statistics sql/system sql/verify objects.* backup backup/restore .*/testing)
+                 sql/schema sql/system sql/verify objects.* backup backup/restore .*/testing)
 list(JOIN QUORATE_COLD "|" QUORATE_COLD)
 # Folders that read the same headers as their parent, and are part of its unit.
 set(QUORATE_WITH_PARENT "(check|server|values/extensions|sql/(analyze|schema|services|system))/.*|node/(consensus|page)|replication/send")

@@ -70,11 +70,11 @@ bool SessionImpl::query_now(const CachedStatement& statement, const Portal& port
     return false;
   }
   const PlanNode& node = *statement.plan->root;
-  s_.usage.count_read(*node.table, index_read_by(node), 1, rows);
   if (alone) {
-    s_.usage.end(true);
+    s_.usage.count_lone_read(*node.table, index_read_by(node), rows);
     s_.versions.leave_catalog();
   } else {
+    s_.usage.count_read(*node.table, index_read_by(node), 1, rows);
     s_.block.end_statement();
   }
   sink->complete(complete_tag(statement, rows));

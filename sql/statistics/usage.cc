@@ -51,11 +51,13 @@ const UsageRow& find_usage(const std::vector<UsageRow>& rows, Oid database, Oid 
 
 // --- a reactor ---
 
-UsageRow& ReactorUsage::of(Oid database, Oid object) {
-  UsageRow& row = rows_[{database, object}];
-  row.database = database;
-  row.object = object;
-  return row;
+UsageRow& ReactorUsage::find_or_add(Oid database, Oid object) {
+  auto found = rows_.find({database, object});
+  if (found == rows_.end()) {
+    last_ = {};
+    found = rows_.try_emplace({database, object}, UsageRow{database, object}).first;
+  }
+  return *(last_[object != 0] = &found->second);
 }
 
 std::vector<UsageRow> ReactorUsage::rows(Oid database) const {
@@ -85,6 +87,7 @@ void ReactorUsage::forget_dropped(const CatalogSnapshot& catalog) {
       for (const IndexDescriptor& index : table->indexes) live.insert(index.oid);
     }
   }
+  last_ = {};
   absl::erase_if(rows_, [&](const auto& entry) {
     const UsageRow& row = entry.second;
     return !live.contains(row.object != 0 ? row.object : row.database);
@@ -99,6 +102,15 @@ void SessionUsage::count_read(const TableDescriptor& table, Oid index, uint64_t 
   Counts& counts = pending_[index != 0 ? index : table.oid];
   counts[use_slot(Use::kScans)] += scans;
   counts[use_slot(index != 0 ? Use::kRowsFetched : Use::kRowsScanned)] += rows;
+}
+
+void SessionUsage::count_lone_read(const TableDescriptor& table, Oid index, uint64_t rows) {
+  for (const Oid object : {index != 0 ? index : table.oid, Oid{0}}) {
+    UsageRow& row = reactor_.of(database_, object);
+    ++row[Use::kScans];
+    row[index != 0 ? Use::kRowsFetched : Use::kRowsScanned] += rows;
+  }
+  if (std::exchange(open_, false)) ++of_database()[Use::kCommits];
 }
 
 void SessionUsage::count_write(const TableDescriptor& table, Use use) {

@@ -95,7 +95,12 @@ inline Oid storage_object(const TableDescriptor& table) {
 class ReactorUsage {
  public:
   // Valid until the next call.
-  UsageRow& of(Oid database, Oid object);
+  UsageRow& of(Oid database, Oid object) {
+    UsageRow* last = last_[object != 0];
+    return last != nullptr && last->key() == std::pair(database, object)
+               ? *last
+               : find_or_add(database, object);
+  }
   // Those of all databases, and of the objects of this one.
   std::vector<UsageRow> rows(Oid database) const;
   void reset(const UsageReset& what);
@@ -106,7 +111,10 @@ class ReactorUsage {
 
  private:
   static constexpr size_t kSpareRows = 4096;
+  UsageRow& find_or_add(Oid database, Oid object);
+
   absl::flat_hash_map<std::pair<Oid, Oid>, UsageRow> rows_;
+  std::array<UsageRow*, 2> last_ = {};  // of a database, of an object; null after rows_ changed
   size_t crowded_at_ = kSpareRows;
 };
 
@@ -119,6 +127,8 @@ class SessionUsage {
   UsageRow& of_database() const { return reactor_.of(database_, 0); }
   // `index`: its OID; 0: the table is read in sequence.
   void count_read(const TableDescriptor& table, Oid index, uint64_t scans, uint64_t rows);
+  // count_read() and end() for a transaction that is one scan.
+  void count_lone_read(const TableDescriptor& table, Oid index, uint64_t rows);
   // kInserted, kUpdated or kDeleted.
   void count_write(const TableDescriptor& table, Use use);
   // The transaction has analyzed the table with its own writes.
