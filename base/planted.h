@@ -196,6 +196,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(changed_row_untested);      // changed-row: a sub-query is not tested again
   QUORATE_PLANTED(policy_not_rechecked);      // row-security: a changed row escapes its policy
   QUORATE_PLANTED(plans_of_any_role);         // row-security: roles share their plans
+  QUORATE_PLANTED(member_users_stay);         // extension-users: DROP EXTENSION leaves columns
   QUORATE_PLANTED(xmin_repeated);             // row-version: all transactions write the same xmin
   QUORATE_PLANTED(moved_row_skipped);         // changed-row: a row whose key changed is skipped
   QUORATE_PLANTED(older_locks_released);  // savepoint-locks: a rollback releases earlier locks too

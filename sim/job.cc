@@ -195,6 +195,7 @@ constexpr PlantedName kPlanted[] = {
     {"changed_row_untested", &PlantedBugs::changed_row_untested},
     {"policy_not_rechecked", &PlantedBugs::policy_not_rechecked},
     {"plans_of_any_role", &PlantedBugs::plans_of_any_role},
+    {"member_users_stay", &PlantedBugs::member_users_stay},
     {"xmin_repeated", &PlantedBugs::xmin_repeated},
     {"moved_row_skipped", &PlantedBugs::moved_row_skipped},
     {"older_locks_released", &PlantedBugs::older_locks_released},

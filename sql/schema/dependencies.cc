@@ -228,6 +228,8 @@ Status drop_dependents(CatalogWriter& w, DdlContext& c, const std::vector<Object
                        bool cascade) {
   const CatalogData& data = w.data();
   std::vector<Dependency> found = find_dependents(data, c, roots);
+  if (c.manager->client().planted.member_users_stay)
+    std::erase_if(found, [](const Dependency& d) { return d.member != 0; });
   std::vector<Dependent> list;
   for (const Dependency& d : found) {
     const TablePtr t = data.table(d.dependent.object);
