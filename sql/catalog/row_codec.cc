@@ -92,6 +92,70 @@ void store_offset(char* at, size_t width, uint32_t v) {
   for (size_t i = 0; i < width; ++i) at[i] = static_cast<char>(v >> (8 * i));
 }
 
+// The slots of a value, gathered first so that each is copied once.
+class RowPieces {
+ public:
+  explicit RowPieces(size_t count) {
+    if (count > small_.size()) large_.resize(count);
+    next_ = first_ = large_.empty() ? small_.data() : large_.data();
+  }
+  RowPieces(const RowPieces&) = delete;
+
+  // What is added must stay where it is until write().
+  void add_null() { add(nullptr, 0); }
+  void add(BytesView bytes) { add(bytes.empty() ? "" : bytes.data(), bytes.size()); }
+  void add(const Slot& slot, const Datum& v) {
+    if (v.is_null()) return add_null();
+    if (slot.rep == Rep::kBytes) return add(v.as_bytes());
+    add(next_->number, encode_number(slot.rep, slot.type, v, next_->number));
+  }
+
+  void write(Bytes& out) const {
+    const auto n = static_cast<size_t>(next_ - first_);
+    const uint8_t code = width_code(bytes_);
+    const size_t width = size_t{1} << code;
+    out.clear();
+    out.push_back(static_cast<char>(kRowFormat + code));
+    put_varint(n, out);
+    const size_t nulls_at = out.size(), offsets_at = nulls_at + (n + 7) / 8;
+    const size_t data_at = offsets_at + n * width;
+    // The statement can pause while a large row is copied.
+    const bool large = bytes_ > kCopyStepBytes;
+    out.reserve(data_at + bytes_ + kXminBytes);
+    out.resize(large ? data_at : data_at + bytes_);
+    if (!large) count_work(bytes_);
+    size_t end = 0;
+    for (size_t slot = 0; slot < n; ++slot) {
+      const Piece& piece = first_[slot];
+      if (piece.data == nullptr)
+        out[nulls_at + slot / 8] = static_cast<char>(out[nulls_at + slot / 8] | 1 << (slot % 8));
+      else if (large)
+        append_counted({piece.data, piece.size}, &out);
+      else
+        std::memcpy(out.data() + data_at + end, piece.data, piece.size);
+      end += piece.size;
+      store_offset(out.data() + offsets_at + slot * width, width, static_cast<uint32_t>(end));
+    }
+  }
+
+ private:
+  struct Piece {
+    const char* data;  // null: the value is
+    size_t size;
+    char number[kNumberBytesMax];
+  };
+  void add(const char* data, size_t size) {
+    next_->data = data;
+    next_++->size = size;
+    bytes_ += size;
+  }
+
+  std::array<Piece, 32> small_;
+  std::vector<Piece> large_;
+  Piece *first_, *next_;
+  size_t bytes_ = 0;
+};
+
 class RowCodecImpl final : public RowCodec {
  public:
   explicit RowCodecImpl(TablePtr table) : table_(std::move(table)) {
@@ -116,6 +180,32 @@ class RowCodecImpl final : public RowCodec {
                                 ", maximum size " + std::to_string(limits::kValueBytesMax));
     }
     return {};
+  }
+
+  bool splice(BytesView stored, std::span<const uint32_t> columns, std::span<const Datum> row,
+              Bytes* value) const override {
+    RowView view;
+    if (!view.parse(stored) || view.count > stored_.size()) return false;
+    RowPieces pieces(stored_.size());
+    auto next = columns.begin();
+    for (uint32_t position : stored_) {
+      const Slot& s = slots_[position];
+      if (next != columns.end() && *next == position) {
+        pieces.add(s, row[*next++]);
+      } else if (s.slot >= view.count) {
+        if (s.missing_unknown) return false;
+        pieces.add(s, s.missing);
+      } else if (view.is_null(s.slot)) {
+        pieces.add_null();
+      } else {
+        BytesView bytes;
+        if (!view.bytes(s.slot, &bytes)) return false;
+        pieces.add(bytes);
+      }
+    }
+    CHECK(next == columns.end());
+    pieces.write(*value);
+    return true;
   }
 
   Status encode_index(size_t index, std::span<const Datum> row, Bytes* key,
@@ -353,43 +443,10 @@ class RowCodecImpl final : public RowCodec {
     out.append(inner);
   }
 
-  // The statement can pause while a large row is moved.
-  static void insert_zeros(size_t at, size_t count, Bytes& out) {
-    if (out.size() <= kCopyStepBytes) {
-      out.insert(at, count, '\0');
-      return;
-    }
-    Bytes wider;
-    wider.reserve(out.size() + count + kXminBytes);
-    wider.append(out, 0, at).append(count, '\0');
-    append_counted(BytesView(out).substr(at), &wider);
-    out.swap(wider);
-  }
-
-  // The header is laid out for one-byte offsets and widened where the row turns out longer.
   void encode_row(std::span<const Datum> row, Bytes& out) const {
-    size_t n = stored_.size();
-    out.clear();
-    out.push_back(static_cast<char>(kRowFormat));
-    put_varint(n, out);
-    size_t nulls_at = out.size(), offsets_at = nulls_at + (n + 7) / 8;
-    out.resize(offsets_at + n);
-    size_t data_at = out.size();
-    absl::InlinedVector<uint32_t, 32> ends(n);
-    for (size_t slot = 0; slot < n; ++slot) {
-      const Datum& v = row[stored_[slot]];
-      if (v.is_null())
-        out[nulls_at + slot / 8] = static_cast<char>(out[nulls_at + slot / 8] | 1 << (slot % 8));
-      else
-        encode_value(slots_[stored_[slot]].type, v, out);
-      ends[slot] = static_cast<uint32_t>(out.size() - data_at);
-    }
-    uint8_t code = width_code(out.size() - data_at);
-    size_t width = size_t{1} << code;
-    out[0] = static_cast<char>(kRowFormat + code);
-    if (width > 1) insert_zeros(data_at, n * (width - 1), out);
-    for (size_t slot = 0; slot < n; ++slot)
-      store_offset(out.data() + offsets_at + slot * width, width, ends[slot]);
+    RowPieces pieces(stored_.size());
+    for (uint32_t position : stored_) pieces.add(slots_[position], row[position]);
+    pieces.write(out);
   }
 
   Status decode_key_columns(const IndexLayout& layout, BytesView key, uint32_t mask,

@@ -54,6 +54,12 @@ class RowCodec {
 
   // 54000 where a key is longer than limits::kKeyBytesMax; value limits likewise.
   virtual Status encode_primary(std::span<const Datum> row, Bytes* key, Bytes* value) const = 0;
+  // The value of a primary entry that is `stored` but for these columns of `row`, which ascend and
+  // are not in the key. It has no xmin. False: decode the row and encode it.
+  virtual bool splice(BytesView /*stored*/, std::span<const uint32_t> /*columns*/,
+                      std::span<const Datum> /*row*/, Bytes* /*value*/) const {
+    return false;
+  }
   // The entry of a secondary index (position in table().indexes).
   // `row` is followed by the values of the index's expressions, if it has any.
   virtual Status encode_index(size_t index, std::span<const Datum> row, Bytes* key,

@@ -28,28 +28,26 @@ bool take_varint(BytesView& in, uint64_t& v) {
   return false;
 }
 
+size_t encode_number(Rep rep, Oid type, const Datum& v, char* out) {
+  const auto copy = [out](auto number) {
+    std::memcpy(out, &number, sizeof(number));
+    return sizeof(number);
+  };
+  if (rep == Rep::kBool) return copy(v.as_bool() ? '\1' : '\0');
+  if (rep == Rep::kDouble)
+    return type == oid::kFloat4 ? copy(static_cast<float>(v.as_double())) : copy(v.as_double());
+  size_t size = 0;
+  uint64_t bits = zigzag(v.as_int());
+  for (; bits >= 0x80; bits >>= 7) out[size++] = static_cast<char>(bits | 0x80);
+  out[size] = static_cast<char>(bits);
+  return size + 1;
+}
+
 void encode_value(Oid type, const Datum& v, Bytes& out) {
-  switch (type_info(type).rep) {
-    case Rep::kBool:
-      out.push_back(v.as_bool() ? '\1' : '\0');
-      return;
-    case Rep::kInt:
-      put_varint(zigzag(v.as_int()), out);
-      return;
-    case Rep::kDouble: {
-      double d = v.as_double();
-      if (type == oid::kFloat4) {
-        auto f = static_cast<float>(d);
-        out.append(reinterpret_cast<const char*>(&f), sizeof(f));
-      } else {
-        out.append(reinterpret_cast<const char*>(&d), sizeof(d));
-      }
-      return;
-    }
-    case Rep::kBytes:
-      append_counted(v.as_bytes(), &out);
-      return;
-  }
+  const Rep rep = type_info(type).rep;
+  if (rep == Rep::kBytes) return append_counted(v.as_bytes(), &out);
+  char number[kNumberBytesMax];
+  out.append(number, encode_number(rep, type, v, number));
 }
 
 bool decode_value_fast(Rep rep, Oid type, BytesView in, Datum* out) {

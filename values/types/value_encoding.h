@@ -12,6 +12,9 @@ namespace quorate::sql {
 
 // Appends a value that is not null.
 void encode_value(Oid type, const Datum& v, Bytes& out);
+// The same for any Rep but kBytes. Gives the size.
+inline constexpr size_t kNumberBytesMax = 10;
+size_t encode_number(Rep rep, Oid type, const Datum& v, char* out);
 // `in` is one whole value. Bytes types give a *view* of `in` (nothing is allocated; see
 // Datum::own). Corruption where the bytes aren't a value.
 Result<Datum> decode_value(Oid type, BytesView in);
