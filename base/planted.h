@@ -197,6 +197,8 @@ struct PlantedBugs {
   QUORATE_PLANTED(policy_not_rechecked);      // row-security: a changed row escapes its policy
   QUORATE_PLANTED(plans_of_any_role);         // row-security: roles share their plans
   QUORATE_PLANTED(member_users_stay);         // extension-users: DROP EXTENSION leaves columns
+  QUORATE_PLANTED(straight_entry_left);       // straight-path: an update leaves the old index entry
+  QUORATE_PLANTED(straight_parent_unread);    // straight-path: an insert looks for no parent
   QUORATE_PLANTED(xmin_repeated);             // row-version: all transactions write the same xmin
   QUORATE_PLANTED(moved_row_skipped);         // changed-row: a row whose key changed is skipped
   QUORATE_PLANTED(older_locks_released);  // savepoint-locks: a rollback releases earlier locks too

@@ -36,6 +36,7 @@ enum class FaultPoint : uint8_t {
   kEndSlice,        // sql/session: a statement has computed for long, and pauses
   kLateAdmission,   // txn/transaction: a block waits its turn
   kStaleOrder,      // range/upkeep/orders: a former allocator cancels a move, late
+  kGeneralPath,     // sql/exec: operators run a statement that has a straight path
   kCount,
 };
 

@@ -196,6 +196,8 @@ constexpr PlantedName kPlanted[] = {
     {"policy_not_rechecked", &PlantedBugs::policy_not_rechecked},
     {"plans_of_any_role", &PlantedBugs::plans_of_any_role},
     {"member_users_stay", &PlantedBugs::member_users_stay},
+    {"straight_entry_left", &PlantedBugs::straight_entry_left},
+    {"straight_parent_unread", &PlantedBugs::straight_parent_unread},
     {"xmin_repeated", &PlantedBugs::xmin_repeated},
     {"moved_row_skipped", &PlantedBugs::moved_row_skipped},
     {"older_locks_released", &PlantedBugs::older_locks_released},

@@ -48,6 +48,8 @@ constexpr FaultPointInfo kInfos[] = {
      "a block waits between planning and running its first statement", 0.3},
     {FaultPoint::kStaleOrder, "point-stale-order",
      "a former allocator's order to cancel a move arrives late", 0.6},
+    {FaultPoint::kGeneralPath, "point-general-path",
+     "operators run a statement that has a straight path", 1.0},
 };
 static_assert(std::size(kInfos) == kFaultPoints);
 

@@ -69,6 +69,7 @@ void PlanRunner::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   exec->routines = s_.routines;
   exec->read_only = s_.transaction.is_read_only();
   exec->effects = this;
+  exec->straight = straight;
   exec->await_missing = [this, exec] { return await_missing(exec); };
 }
 

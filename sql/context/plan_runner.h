@@ -75,8 +75,9 @@ class PlanRunner final : public SessionEffects {
   bool has_notices_to_send() const override;
   runtime::Task<Status> send_notices() override;
 
-  bool holds_notices = false;  // a routine has raised one that may not have left
-  RowBatch batch;              // of the statement that runs to its end; kept for its memory
+  StraightRun* straight = nullptr;  // set by the session
+  bool holds_notices = false;       // a routine has raised one that may not have left
+  RowBatch batch;                   // of the statement that runs to its end; kept for its memory
 
  private:
   runtime::Task<Status> run_plan_once(const Invocation* r, PlanReader* reader, uint64_t* rows);

@@ -545,6 +545,7 @@ struct Compiler {
   const std::function<std::optional<uint32_t>(const Expr&)>& find_init;
   Status error;
   bool effects = false;
+  uint64_t slots_read = 0;
   bool volatile_routine = false;
   uint32_t seldom_waiting_calls = 0;
   size_t depth = 0;
@@ -568,6 +569,7 @@ std::unique_ptr<Node> Compiler::compile(const Expr& e) {
   n->collation = e.input_collation == kDefaultCollation ? 0 : e.input_collation;
   if (auto slot = find(e)) {
     n->slot = *slot;
+    slots_read |= uint64_t{1} << (slot->index % 64);
     n->kind = ExprKind::kColumn;
     n->run = slot->level == 0 ? eval_slot0 : eval_slot;
     return n;
@@ -808,6 +810,7 @@ Result<CompiledExpr> CompiledExpr::compile(
   auto root = compiler.compile(e);
   if (root == nullptr) return compiler.error;
   CompiledExpr out;
+  out.slots_read_ = compiler.slots_read;
   if (compiler.effects) {
     auto resumable = std::make_unique<Node>();
     resumable->run = eval_resumable;

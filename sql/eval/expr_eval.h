@@ -48,6 +48,8 @@ class CompiledExpr {
   bool needs_single_rows() const { return needs_single_rows_; }
   // The slot where the expression is nothing but a column of the frame's own row.
   std::optional<uint32_t> plain_slot() const;
+  // Whether it may use that slot of the frame's own row.
+  bool may_read(uint32_t slot) const { return (slots_read_ >> (slot % 64) & 1) != 0; }
   bool is_constant() const;
   // Nothing but constants, parameters and casts of them: evaluating it again changes nothing.
   bool is_plain_input() const;
@@ -57,6 +59,7 @@ class CompiledExpr {
 
  private:
   std::shared_ptr<const Node> root_;
+  uint64_t slots_read_ = 0;  // modulo 64
   uint32_t seldom_waiting_calls_ = 0;
   bool may_wait_ = false;
   bool needs_single_rows_ = false;

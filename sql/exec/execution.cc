@@ -6,6 +6,7 @@
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/routines.h"
+#include "sql/exec/straight_run.h"
 #include "sql/exec/subquery_guard.h"
 #include "sql/exec/with_state.h"
 
@@ -36,10 +37,7 @@ std::string_view refused_command(const Plan& plan) {
 class ExecutionImpl : public Execution {
  public:
   ExecutionImpl(PlanRef plan, ExecContext& context)
-      : plan_(std::move(plan)),
-        context_(context),
-        with_(share_ctes()),
-        root_(make_operator(*plan_->root, context_, nullptr)) {}
+      : plan_(std::move(plan)), context_(context), with_(share_ctes()), root_(make_root()) {}
 
   runtime::Task<Status> next(RowBatch* out) override {
     try {
@@ -110,6 +108,13 @@ class ExecutionImpl : public Execution {
     DeferredChecks::Mark deferred;
   };
 
+  OperatorPtr make_root() {
+    if (plan_->straight != nullptr && plan_->root->write != nullptr &&
+        context_.straight != nullptr && may_run_straight(context_))
+      return make_straight(*plan_->straight, context_);
+    return make_operator(*plan_->root, context_, nullptr);
+  }
+
   void note_start() {
     if (context_.effects == nullptr || context_.txn == nullptr ||
         context_.txn->isolation() != txn::Isolation::kReadCommitted)
@@ -140,7 +145,7 @@ class ExecutionImpl : public Execution {
     context_.rows_written = rows_ = 0;
     ++context_.attempt;
     with_ = share_ctes();
-    root_ = make_operator(*plan_->root, context_, nullptr);
+    root_ = make_root();
     root_->want(wanted_);
     open_ = false;
     return true;

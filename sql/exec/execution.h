@@ -99,6 +99,7 @@ class DeferredChecks;   // sql/exec/deferred_checks.h
 class Routines;         // sql/exec/routines.h
 class SessionUsage;     // sql/statistics/usage.h
 class SnapshotCatalog;  // sql/catalog/snapshot_catalog.h
+class StraightRun;      // sql/exec/straight_run.h
 class TemporaryFiles;   // sql/exec/temporary_rows.h
 struct TemporaryUse;
 struct WithState;  // sql/exec/with_state.h
@@ -172,6 +173,10 @@ struct ExecContext {
   bool skips_damaged_rows = false;
   bool instrument = false;  // EXPLAIN ANALYZE
   bool read_only = false;   // the transaction is
+
+  StraightRun* straight = nullptr;  // the session's; null: operators do everything
+  // The values of volatile defaults that the straight path drew before it declined, last first.
+  std::vector<Datum> drawn_defaults;
 
   SessionEffects* effects = nullptr;  // null: the statement is never run again
   // Takes back the rows and notices that were given so far. False or empty: they have left.

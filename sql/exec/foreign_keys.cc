@@ -23,29 +23,6 @@ std::string foreign_key_text(const TableDescriptor& table, const std::vector<uin
   return "Key (" + names + ")=(" + texts + ")";
 }
 
-txn::ReadOptions parent_read_options(const ParentStep& step, const ExecContext& context) {
-  const txn::Isolation level = context.txn->isolation();
-  // Who changes other columns of the parent is not in the way. The proof at commit is enough where
-  // there is one for all reads (safety: locks-save-work): then no lock is kept.
-  txn::ReadOptions options = row_lock_options(
-      context, txn::LockMode::kKeyShared,
-      level == txn::Isolation::kSerializable ? txn::WaitPolicy::kPass : txn::WaitPolicy::kBlock,
-      level == txn::Isolation::kRepeatableRead ? range::kAllColumns : 0);
-  // As in PostgreSQL 15, a partitioned parent counts even if it is newer than the snapshot.
-  if (options.free_slots != 0 && step.parent->partition_key) options.scope = txn::LockScope::kAll;
-  options.check = true;
-  options.columns = 0;
-  options.stored = step.codec->stored_columns();
-  for (uint32_t c : step.parent_columns) options.columns |= range::column_bit(c);
-  // The partitions differ in their slots. But the referenced columns are in the key that is read, so
-  // it is enough that it stays: these two make the proof compare no slot.
-  if (step.parent->partition_key && options.stored == 0) {
-    options.stored = range::column_bit(0);
-    options.columns = range::column_bit(62);
-  }
-  return options;
-}
-
 // `keys`: primary ones.
 runtime::Task<Result<range::RowSet>> lock_parents(ExecContext* context, const ParentStep* step,
                                                   std::vector<Bytes> keys) {
@@ -89,6 +66,29 @@ runtime::Task<Result<range::RowSet>> read_parents(ExecContext* context, const Pa
 }
 
 }  // namespace
+
+txn::ReadOptions parent_read_options(const ParentStep& step, const ExecContext& context) {
+  const txn::Isolation level = context.txn->isolation();
+  // Who changes other columns of the parent is not in the way. The proof at commit is enough where
+  // there is one for all reads (safety: locks-save-work): then no lock is kept.
+  txn::ReadOptions options = row_lock_options(
+      context, txn::LockMode::kKeyShared,
+      level == txn::Isolation::kSerializable ? txn::WaitPolicy::kPass : txn::WaitPolicy::kBlock,
+      level == txn::Isolation::kRepeatableRead ? range::kAllColumns : 0);
+  // As in PostgreSQL 15, a partitioned parent counts even if it is newer than the snapshot.
+  if (options.free_slots != 0 && step.parent->partition_key) options.scope = txn::LockScope::kAll;
+  options.check = true;
+  options.columns = 0;
+  options.stored = step.codec->stored_columns();
+  for (uint32_t c : step.parent_columns) options.columns |= range::column_bit(c);
+  // The partitions differ in their slots. But the referenced columns are in the key that is read, so
+  // it is enough that it stays: these two make the proof compare no slot.
+  if (step.parent->partition_key && options.stored == 0) {
+    options.stored = range::column_bit(0);
+    options.columns = range::column_bit(62);
+  }
+  return options;
+}
 
 runtime::Task<Result<std::vector<Bytes>>> find_parents(ExecContext* context, const ParentStep* step,
                                                        std::vector<Bytes> keys) {

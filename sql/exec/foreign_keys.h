@@ -12,6 +12,7 @@ namespace quorate::sql {
 using ParentKeys = absl::InlinedVector<Bytes, 1>;
 Status parent_keys(const ParentStep& step, std::span<const Datum> values, const IoContext& io,
                    ParentKeys* keys);
+txn::ReadOptions parent_read_options(const ParentStep& step, const ExecContext& context);
 // Those of the keys that the parent has, sorted. They stay until the transaction ends.
 runtime::Task<Result<std::vector<Bytes>>> find_parents(ExecContext* context, const ParentStep* step,
                                                        std::vector<Bytes> keys);

@@ -164,6 +164,9 @@ class Insert : public WriteOperator {
       for (size_t c = 0; c < node_.insert_slots.size(); ++c) {
         if (node_.insert_slots[c]) {
           rows[r].values[c] = batch.row(r)[*node_.insert_slots[c]];
+        } else if (!context_.drawn_defaults.empty() && node_.column_defaults[c].may_wait()) {
+          rows[r].values[c] = std::move(context_.drawn_defaults.back());
+          context_.drawn_defaults.pop_back();
         } else if (node_.column_defaults[c].valid()) {
           CO_RETURN_IF_ERROR(
               co_await evaluate(node_.column_defaults[c], frame({}), &rows[r].values[c]));

@@ -18,6 +18,17 @@ txn::ReadOptions row_lock_options(const ExecContext& context, range::LockMode mo
   return options;
 }
 
+txn::ReadOptions free_key_options(const RowCodec& codec) {
+  txn::ReadOptions options;
+  options.lock = txn::LockMode::kExclusive;
+  options.check = true;
+  options.scope = txn::LockScope::kAbsent;
+  options.stored = codec.stored_columns();
+  options.columns = ~options.stored;        // only that the key exists
+  options.free_slots = range::kAllColumns;  // also in a row above the snapshot
+  return options;
+}
+
 // A row that may be written is locked so at once, or two such scans would deadlock.
 range::LockMode scan_lock_mode(const ExecContext& context, const PlanNode& node) {
   const ScanLocks* locks = context.scan_locks;

@@ -15,6 +15,9 @@ inline bool has_fine_locks(const ExecContext& context) {
 txn::ReadOptions row_lock_options(const ExecContext& context, range::LockMode mode,
                                   range::WaitPolicy wait, range::ColumnSet free_slots = 0);
 
+// For the unique keys of new rows: locks those that are free. Needs has_fine_locks().
+txn::ReadOptions free_key_options(const RowCodec& codec);
+
 // See ScanLocks. Rows that are looked up by key count as scanned.
 range::LockMode scan_lock_mode(const ExecContext& context, const PlanNode& node);
 inline void count_scanned(ExecContext& context, uint64_t rows) {

@@ -7,15 +7,14 @@
 #include "sql/catalog/key_limit.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/released_builtins.h"
-#include "sql/catalog/xmin.h"
 #include "sql/exec/count_usage.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/moved_rows.h"
+#include "sql/exec/row_image.h"
 #include "sql/exec/row_locks.h"
 #include "sql/plan/partition_tree.h"
 #include "values/types/text_io.h"
-#include "values/types/value_encoding.h"
 
 namespace quorate::sql {
 namespace {
@@ -46,19 +45,7 @@ uint32_t column_position(const TableDescriptor& table, ColumnId id) {
 }  // namespace
 
 bool RowWriter::same(size_t column, const Datum& a, const Datum& b) const {
-  if (a.is_null() || b.is_null()) return a.is_null() && b.is_null();
-  // Byte equality, not SQL's: 1.0 and 1.00 are equal and not the same.
-  if (a.holds_int() && b.holds_int()) return a.as_int() == b.as_int();
-  const Type type = column_type(*write_.table, column);
-  if (a.holds_bytes() && b.holds_bytes()) {
-    if (a.as_bytes() == b.as_bytes()) return true;
-    if (type.oid == oid::kText || type.oid == oid::kVarchar || type.oid == oid::kBpchar)
-      return false;
-  }
-  Bytes x, y;
-  encode_value(type.oid, a, x);
-  encode_value(type.oid, b, y);
-  return x == y;
+  return stored_alike(column_type(*write_.table, column), a, b);
 }
 
 std::string RowWriter::failing_row(std::span<const Datum> row) const {
@@ -125,7 +112,7 @@ Status RowWriter::make_primary(std::span<const Datum> row, bool for_removal, Ind
     RETURN_IF_ERROR(write_.codec->encode_primary(row, &e->key, &e->value));
     if (const txn::Client* client = context_.client;
         client != nullptr && client->active(Version::kThirdRelease))
-      append_xmin(client->planted.xmin_repeated ? TxnId() : context_.txn->id(), &e->value);
+      sign_row(context_, &e->value);
     else if (client != nullptr)
       RETURN_IF_ERROR(check_release_2_reads(*write_.table, row));
     // Raft and the store copy a row several times, and can't fail for lack of memory.
@@ -199,13 +186,8 @@ Status RowWriter::prepare(NewRow* row) {
   if (write_.partitions) return prepare_routed(row);
   if (triggers_) RETURN_IF_ERROR(before_row(TriggerEvent::kInsert, {}, row->values));
   if (skipped_) return Status();
-  if (write_.table->hidden_rowid && row->values.back().is_null()) {
-    // Ordered by time and never twice on this node: a transaction can't meet its own rows. Should
-    // two nodes draw the same, the commit of one is refused and tried again.
-    CHECK(context_.client != nullptr);
-    row->values.back() =
-        Datum::of_int(static_cast<int64_t>(context_.client->now().packed & INT64_MAX));
-  }
+  if (write_.table->hidden_rowid && row->values.back().is_null())
+    row->values.back() = new_row_id(context_);
   RETURN_IF_ERROR(write_.expressions.generate(row->values, context_.eval));
   RETURN_IF_ERROR(
       check_policies(moving() ? PolicyRow::kUpdated : PolicyRow::kInserted, row->values));

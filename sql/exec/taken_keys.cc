@@ -78,10 +78,8 @@ runtime::Task<Status> RowWriter::probe(std::vector<NewRow>* rows, txn::LockMode 
   if (updates && !secondary && has_fine_locks(context_)) {
     options.lock = existing;  // the key's lock is the row's, so one wait is enough
   } else if (has_fine_locks(context_)) {
-    options.scope = txn::LockScope::kAbsent;
-    options.stored = write_.codec->stored_columns();
-    options.columns = ~options.stored;                      // only that the key exists
-    if (!updates) options.free_slots = range::kAllColumns;  // also in a row above the snapshot
+    options = free_key_options(*write_.codec);
+    if (updates) options.free_slots = 0;
   }
   CO_RETURN_IF_ERROR(co_await read_entries(&entries, options));
   if (updates || options.scope != txn::LockScope::kAbsent) co_return Status();

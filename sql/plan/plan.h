@@ -60,7 +60,8 @@ enum class NodeKind : uint8_t {
 struct AppendStep;  // these three: sql/plan/partition_tree.h
 class PartitionConstraint;
 class PartitionTree;
-struct Pushdown;  // sql/plan/pushdown.h
+struct Pushdown;      // sql/plan/pushdown.h
+struct StraightPlan;  // sql/plan/straight_plan.h
 struct PlanNode;
 using PlanPtr = std::unique_ptr<PlanNode>;
 
@@ -423,6 +424,7 @@ struct Plan {
   bool waits = false;           // a function may do so, and needs a fiber for it
   bool at_most_one_row = false;
   InPlace in_place = InPlace::kNo;
+  std::shared_ptr<const StraightPlan> straight;  // may be null
   // Parameters that, as constants, might let another index be used.
   std::set<uint32_t> decisive_params;
   // Those for which statistics could only give an average.

@@ -10,6 +10,7 @@
 #include "sql/plan/planner_impl.h"
 #include "sql/plan/pushdown.h"
 #include "sql/plan/rewrite.h"
+#include "sql/plan/straight_plan.h"
 #include "values/functions/quote.h"
 #include "values/types/collation.h"
 
@@ -717,6 +718,7 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
              t.table_oid, t.column_number});
     }
   }
+  if (out->in_place == InPlace::kNo) out->straight = straight_plan(*out);
   return PlanRef(std::move(out));
 }
 

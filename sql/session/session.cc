@@ -60,6 +60,7 @@ SessionImpl::SessionImpl(NodeServices* node, SessionOptions options, MovedSessio
       watch_client_(std::move(options.watch_client)),
       client_watch_(moved.client_watch) {
   s_.cancel = cancel_.token();
+  s_.runner.straight = &straight_;
   s_.terminate = std::move(options.terminate);
   services_.routines = s_.routines = &routines_.runner;
   services_.channels.on_arrival = std::move(options.notified);

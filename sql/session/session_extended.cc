@@ -247,6 +247,7 @@ Task<Status> SessionImpl::execute(std::string_view name, uint64_t rows_max, bool
 
 Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bool commits,
                                          ResultSink* sink) {
+  if (!failed_now_.ok()) co_return std::exchange(failed_now_, Status());
   auto found = s_.portals.open.find(name);
   if (found == s_.portals.open.end()) co_return no_portal(name);
   Portal* portal = found->second.get();

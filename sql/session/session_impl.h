@@ -9,6 +9,7 @@
 #pragma once
 
 #include "runtime/cancel.h"
+#include "sql/exec/straight_run.h"
 #include "sql/services/services.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session.h"
@@ -89,6 +90,7 @@ class SessionImpl final : public Session {
   // --- session_now.cc ---
   bool query_now(const CachedStatement& statement, const Portal& portal, bool commits,
                  ResultSink* sink);
+  bool straight_now(const CachedStatement& statement, const Portal& portal, ResultSink* sink);
   bool control_now(const CachedStatement& statement, std::string_view text, ResultSink* sink);
   bool read_now(const CachedStatement& statement, const Portal& portal, ResultSink* sink,
                 uint64_t* rows);
@@ -116,6 +118,8 @@ class SessionImpl final : public Session {
   txn::ScanOptions now_scan_;
   range::RowSet now_rows_;
   std::vector<Datum> now_values_;
+  StraightRun straight_;
+  Status failed_now_;  // of a write in place that can't be repeated; execute() tells it
 };
 
 }  // namespace quorate::sql

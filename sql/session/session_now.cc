@@ -49,8 +49,9 @@ bool SessionImpl::execute_now(std::string_view name, uint64_t rows_max, bool com
 
 bool SessionImpl::query_now(const CachedStatement& statement, const Portal& portal, bool commits,
                             ResultSink* sink) {
-  if (statement.plan == nullptr || statement.plan->in_place == InPlace::kNo) return false;
-  if (s_.settings.typed().restricts_views) return false;
+  if (statement.plan == nullptr || s_.settings.typed().restricts_views) return false;
+  if (statement.plan->straight != nullptr) return straight_now(statement, portal, sink);
+  if (statement.plan->in_place == InPlace::kNo) return false;
   const bool alone = s_.transaction.block == Block::kNone && s_.transaction.txn == nullptr &&
                      commits && !s_.transaction.has_modes();
   // A block's first statement is admitted, which may have to wait.
@@ -79,6 +80,51 @@ bool SessionImpl::query_now(const CachedStatement& statement, const Portal& port
   }
   sink->complete(complete_tag(statement, rows));
   s_.meter.measured_in_place(statement, rows);
+  return true;
+}
+
+// Outside a block the commit has to be waited for. After one request to another node, more are likely.
+bool SessionImpl::straight_now(const CachedStatement& statement, const Portal& portal,
+                               ResultSink* sink) {
+  const Plan& plan = *statement.plan;
+  const TransactionState& t = s_.transaction;
+  if (t.block != Block::kExplicit || t.txn == nullptr || !t.by_locks || plan.straight->draws ||
+      t.txn->stats().remote_requests > 0 || !s_.versions.catalog_fits())
+    return false;
+  ExecContext exec;
+  exec.txn = t.txn.get();
+  exec.eval = &s_.eval;
+  exec.params = portal.params;
+  exec.client = &s_.node.client;
+  exec.usage = &s_.usage;
+  exec.read_only = t.is_read_only();
+  if (!check_read_only(plan, exec).ok() || !may_run_straight(exec)) return false;
+  Running running(*this);
+  s_.client = sink;
+  s_.client_text = portal.prepared->text;
+  s_.meter.note_query(portal.prepared->text);
+  s_.block.begin_statement();
+  if (!s_.versions.check_snapshot(plan).ok()) return false;
+  const uint64_t mark = sink->mark();
+  const StraightUse run(&straight_);
+  RowBatch& result = s_.runner.batch;
+  bool done = run->start(*plan.straight, exec, &result) == StraightRun::Step::kReady &&
+              s_.statement.warnings.empty() && s_.versions.check_locks(plan).ok();
+  if (done && result.rows() > 0) {
+    const ResultShape shape = shape_of(statement, portal.formats);
+    done = sink->add_rows(shape, result, 0, result.rows(), s_.eval.io).ok();
+  }
+  result.reset(0);
+  if (done) failed_now_ = run->apply();
+  if (!done || !failed_now_.ok()) {
+    CHECK(sink->rewind(mark));
+    return false;
+  }
+  s_.block.end_statement();
+  sink->complete(complete_tag(statement, run->rows()));
+  s_.meter.cost.rows = run->rows();
+  s_.meter.measure(portal.prepared->current);
+  s_.meter.end_measuring(Status());
   return true;
 }
 

@@ -1,0 +1,33 @@
+// What RowWriter and the straight path both need to make a row.
+#pragma once
+
+#include "sql/catalog/xmin.h"
+#include "sql/exec/execution.h"
+#include "values/types/value_encoding.h"
+
+namespace quorate::sql {
+
+// Byte equality, not SQL's: 1.0 and 1.00 are equal and not alike.
+inline bool stored_alike(Type type, const Datum& a, const Datum& b) {
+  if (a.is_null() || b.is_null()) return a.is_null() && b.is_null();
+  if (a.holds_int() && b.holds_int()) return a.as_int() == b.as_int();
+  if (a.holds_bytes() && b.holds_bytes()) return a.as_bytes() == b.as_bytes();
+  Bytes x, y;
+  encode_value(type.oid, a, x);
+  encode_value(type.oid, b, y);
+  return x == y;
+}
+
+// Ordered by time and never twice on this node: a transaction can't meet its own rows. Should two
+// nodes draw the same, the commit of one is refused and tried again.
+inline Datum new_row_id(const ExecContext& context) {
+  CHECK(context.client != nullptr);
+  return Datum::of_int(static_cast<int64_t>(context.client->now().packed & INT64_MAX));
+}
+
+// Appends its xmin. From cluster version 4.
+inline void sign_row(const ExecContext& context, Bytes* value) {
+  append_xmin(context.client->planted.xmin_repeated ? TxnId() : context.txn->id(), value);
+}
+
+}  // namespace quorate::sql

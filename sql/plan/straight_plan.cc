@@ -1,0 +1,155 @@
+// The list of what the straight path does. Each function says what it admits.
+#include "sql/plan/straight_plan.h"
+
+#include <algorithm>
+
+namespace quorate::sql {
+namespace {
+
+// Operators evaluate it again if the straight path declines.
+bool has_no_effect(const CompiledExpr& e) { return !e.may_wait(); }
+
+bool have_no_effect(const std::vector<CompiledExpr>& exprs) {
+  return std::ranges::all_of(exprs, has_no_effect);
+}
+
+bool is_ordinary_table(const TableDescriptor& table) {
+  return !table.view && !table.materialized && !table.partition_key && table.partition_of == 0;
+}
+
+bool is_straight_lookup(const PlanNode& node) {
+  return node.kind == NodeKind::kPointGet && node.range.index == 0 &&
+         is_ordinary_table(*node.table) && !node.filter.valid() && !node.key_array.valid() &&
+         node.wait == range::WaitPolicy::kBlock && node.free_slots == 0 &&
+         node.keys.size() <= StraightPlan::kRowsMax &&
+         std::ranges::all_of(node.keys, have_no_effect);
+}
+
+bool is_straight_index(const IndexDescriptor& index) {
+  return index.state == SchemaState::kPublic && is_btree(index) &&
+         index.deferrable == Deferrable::kNo;
+}
+
+bool is_straight_table(const TableWrite& write) {
+  const auto is_given = [](const ColumnDescriptor& c) { return c.generated_sql.empty(); };
+  return is_ordinary_table(*write.table) && std::ranges::all_of(write.table->columns, is_given) &&
+         std::ranges::all_of(write.table->indexes, is_straight_index) &&
+         std::ranges::all_of(write.checks, has_no_effect, &CheckStep::condition) &&
+         std::ranges::none_of(write.parents, &ParentStep::match_full) &&
+         write.view_checks.empty() && write.policies.empty() && write.triggers.empty();
+}
+
+bool admit_select(const PlanNode& root, StraightPlan* out) {
+  const bool projects = root.kind == NodeKind::kProject;
+  out->lookup = projects ? root.children[0].get() : &root;
+  return have_no_effect(root.exprs) && is_straight_lookup(*out->lookup) &&
+         !out->lookup->with_version;
+}
+
+// One read of the parent's primary key decides, and the statement does not write that.
+bool is_straight_parent(const ParentStep& step) {
+  return step.index == 0 && step.conversions.empty() && is_ordinary_table(*step.parent) &&
+         step.deferral.deferrable == Deferrable::kNo && step.parent->oid != step.deferral.child;
+}
+
+bool admit_insert(const PlanNode& root, StraightPlan* out) {
+  const PlanNode& source = *root.children[0];
+  if (source.kind == NodeKind::kValues) out->values = source.value_rows;
+  if (source.kind == NodeKind::kResult) out->values = {&source.exprs, 1};
+  const TableDescriptor& table = *root.write->table;
+  for (uint32_t c = 0; c < table.columns.size(); ++c) out->assigned.push_back(c);
+  for (uint32_t i = 1; i < table.indexes.size(); ++i) out->indexes.push_back(i);
+  out->draws = !have_no_effect(root.column_defaults);
+  return !out->values.empty() && out->values.size() <= StraightPlan::kRowsMax &&
+         std::ranges::all_of(out->values, have_no_effect) && !source.filter.valid() &&
+         root.conflict == nullptr && !root.condition.valid() &&
+         std::ranges::all_of(root.write->parents, is_straight_parent);
+}
+
+// The input is the locked row in the table's order, then its version.
+bool admit_locked_rows(const PlanNode& root, StraightPlan* out) {
+  const PlanNode& lookup = *(out->lookup = root.children[0].get());
+  const size_t columns = root.write->table->columns.size();
+  return is_straight_lookup(lookup) && range::is_exclusive(lookup.lock) &&
+         root.cursor.keys.empty() && lookup.columns.size() == columns &&
+         lookup.columns == root.target_slots && std::ranges::is_sorted(lookup.columns);
+}
+
+bool admit_delete(const PlanNode& root, StraightPlan* out) {
+  for (uint32_t i = 1; i < root.write->table->indexes.size(); ++i) out->indexes.push_back(i);
+  return admit_locked_rows(root, out) && root.write->children.empty();
+}
+
+// No column of a unique or a foreign key is assigned.
+bool admit_update(const PlanNode& root, StraightPlan* out) {
+  const TableWrite& write = *root.write;
+  for (const auto& [column, value] : root.assignments) {
+    if (!has_no_effect(value)) return false;
+    out->assigned.push_back(column);
+  }
+  std::ranges::sort(out->assigned);
+  const auto stay = [out](const std::vector<uint32_t>& columns) {
+    return std::ranges::find_first_of(columns, out->assigned) == columns.end();
+  };
+  for (uint32_t i = 0; i < write.table->indexes.size(); ++i) {
+    if (stay(write.expressions.columns_read(i))) continue;
+    if (i == 0 || write.table->indexes[i].unique) return false;
+    out->indexes.push_back(i);
+  }
+  return admit_locked_rows(root, out) &&
+         std::ranges::adjacent_find(out->assigned) == out->assigned.end() &&
+         std::ranges::all_of(write.parents, stay, &ParentStep::columns) &&
+         std::ranges::all_of(write.children, stay, &ChildStep::parent_columns);
+}
+
+// What an UPDATE or DELETE needs of the stored row.
+std::vector<uint32_t> columns_to_decode(const PlanNode& root, const StraightPlan& plan) {
+  const TableWrite& write = *root.write;
+  const auto columns = static_cast<uint32_t>(write.table->columns.size());
+  std::set<uint32_t> needed(plan.assigned.begin(), plan.assigned.end());
+  const auto add = [&](const CompiledExpr& e, uint32_t first_slot) {
+    for (uint32_t c = 0; c < columns; ++c)
+      if (e.may_read(first_slot + c)) needed.insert(c);
+  };
+  for (const auto& assignment : root.assignments) add(assignment.second, 0);
+  for (const CheckStep& check : write.checks) add(check.condition, 0);
+  for (const CompiledExpr& e : root.returning_exprs) {
+    add(e, 0);
+    add(e, columns);
+  }
+  for (uint32_t index : plan.indexes)
+    for (uint32_t i : {0u, index})
+      for (uint32_t c : write.expressions.columns_read(i)) needed.insert(c);
+  return {needed.begin(), needed.end()};
+}
+
+bool admit_write(const PlanNode& root, StraightPlan* out) {
+  if (!is_straight_table(*root.write) || !root.counted || root.returns_xmin ||
+      !have_no_effect(root.returning_exprs))
+    return false;
+  const bool admitted = (root.kind == NodeKind::kInsert && admit_insert(root, out)) ||
+                        (root.kind == NodeKind::kUpdate && admit_update(root, out)) ||
+                        (root.kind == NodeKind::kDelete && admit_delete(root, out));
+  if (!admitted) return false;
+  for (uint32_t c : out->assigned) {
+    const ColumnDescriptor& column = root.write->table->columns[c];
+    if (column.not_null && !column.dropped) out->not_null.push_back(c);
+  }
+  if (out->lookup != nullptr) out->decoded = columns_to_decode(root, *out);
+  return true;
+}
+
+}  // namespace
+
+std::shared_ptr<const StraightPlan> straight_plan(const Plan& plan) {
+  const PlanNode& root = *plan.root;
+  if (plan.calls_routines || plan.waits || !plan.init_plans.empty() || plan.shared_ctes != 0 ||
+      plan.partitions != 0 || root.filter.valid())
+    return nullptr;
+  StraightPlan out;
+  out.root = &root;
+  if (!(root.write != nullptr ? admit_write(root, &out) : admit_select(root, &out))) return nullptr;
+  return std::make_shared<const StraightPlan>(std::move(out));
+}
+
+}  // namespace quorate::sql

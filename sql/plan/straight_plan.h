@@ -1,0 +1,26 @@
+// Statements that run without operators (sql/exec/straight_run.h): INSERT of a few rows of values,
+// and SELECT, UPDATE and DELETE of a few rows by their primary keys.
+#pragma once
+
+#include "sql/plan/plan.h"
+
+namespace quorate::sql {
+
+// Points into its Plan.
+struct StraightPlan {
+  static constexpr size_t kRowsMax = 64;
+
+  const PlanNode* root = nullptr;
+  const PlanNode* lookup = nullptr;                   // null: it inserts
+  std::span<const std::vector<CompiledExpr>> values;  // INSERT
+  bool draws = false;                                 // INSERT: a default is volatile
+  // Of the written table, ascending.
+  std::vector<uint32_t> decoded, assigned;
+  std::vector<uint32_t> not_null;  // of those that get a value
+  std::vector<uint32_t> indexes;   // the secondary ones that may change
+};
+
+// Null: the plan has something that only operators do.
+std::shared_ptr<const StraightPlan> straight_plan(const Plan& plan);
+
+}  // namespace quorate::sql
