@@ -199,6 +199,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(member_users_stay);         // extension-users: DROP EXTENSION leaves columns
   QUORATE_PLANTED(straight_entry_left);       // straight-path: an update leaves the old index entry
   QUORATE_PLANTED(straight_parent_unread);    // straight-path: an insert looks for no parent
+  QUORATE_PLANTED(guess_unverified);          // guess-verified: the commit does not name the guess
   QUORATE_PLANTED(xmin_repeated);             // row-version: all transactions write the same xmin
   QUORATE_PLANTED(moved_row_skipped);         // changed-row: a row whose key changed is skipped
   QUORATE_PLANTED(older_locks_released);  // savepoint-locks: a rollback releases earlier locks too

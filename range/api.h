@@ -357,9 +357,13 @@ struct RowWrite {
   // At READ COMMITTED, if a later snapshot may have relied on the row's lock: the read timestamp at
   // which it was taken. It must have been held since (safety: locks-save-work).
   Timestamp locked_at;
+  // Not zero: the transaction holds no lock, and this write waits for none. The version `base` must have
+  // a value with this guess_of() (safety: guess-verified).
+  uint64_t guess = 0;
   template <class A>
   void serialize(A& a) {
-    a(key, deleted, value, changed, base, proto::since(Version::kThirdRelease, locked_at));
+    a(key, deleted, value, changed, base, proto::since(Version::kThirdRelease, locked_at),
+      proto::since(Version::kThirdRelease, guess));
   }
 };
 

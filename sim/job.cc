@@ -198,6 +198,7 @@ constexpr PlantedName kPlanted[] = {
     {"member_users_stay", &PlantedBugs::member_users_stay},
     {"straight_entry_left", &PlantedBugs::straight_entry_left},
     {"straight_parent_unread", &PlantedBugs::straight_parent_unread},
+    {"guess_unverified", &PlantedBugs::guess_unverified},
     {"xmin_repeated", &PlantedBugs::xmin_repeated},
     {"moved_row_skipped", &PlantedBugs::moved_row_skipped},
     {"older_locks_released", &PlantedBugs::older_locks_released},

@@ -43,10 +43,12 @@ struct NodeCounters {
             m.counter("quorate_txn_refresh_failed_total", "Read refreshes that found a conflict")),
         requests(m.counter("quorate_txn_requests_total", "Batches sent to ranges")),
         in_place(m.counter("quorate_txn_in_place_total", "Non-transactional reads served locally")),
+        guesses(m.counter("quorate_txn_guesses_total",
+                          "Writes made from a follower's copy of their row")),
         commit_lost(m.counter("quorate_txn_commit_lost_total",
                               "Acknowledged commits later found aborted; must be 0")) {}
   Counter &begun, &committed, &one_phase, &parallel, &colocated, &aborted, &ambiguous, &restarts,
-      &refreshes, &refresh_failed, &requests, &in_place, &commit_lost;
+      &refreshes, &refresh_failed, &requests, &in_place, &guesses, &commit_lost;
 };
 
 struct NodeParts {

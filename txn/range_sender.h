@@ -57,6 +57,7 @@ class RangeSender {
 
   const range::RangeDescriptor* cached(BytesView key) { return router_.cached(key); }
   range::Router::Local local(BytesView key) { return router_.local(key); }
+  bool guess_row(BytesView key, range::RowSet* out) { return router_.guess_row(key, out); }
   NodeId likely_leaseholder(RangeId range) { return router_.likely_leaseholder(range); }
   std::optional<Timestamp> closed_time(Timestamp oldest) { return router_.closed_time(oldest); }
   runtime::Hlc& clock() { return clock_; }

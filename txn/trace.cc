@@ -54,6 +54,15 @@ void Trace::note(TraceStep::Kind kind, std::string text) {
   commit_round_trips = 0;
 }
 
+void Trace::guessed(BytesView key) {
+  TraceStep step;
+  step.kind = TraceStep::Kind::kGuess;
+  step.start = step.end = executor_.now();
+  step.key = key;
+  step.count = 1;
+  add(std::move(step));
+}
+
 void Trace::admitted() {
   TraceStep step;
   step.kind = TraceStep::Kind::kAdmission;

@@ -24,6 +24,7 @@ struct TraceStep {
     kStatement,
     kAdmission,
     kRetry,
+    kGuess,
     // Requests to a range:
     kRead,
     kScan,
@@ -62,6 +63,7 @@ class Trace {
 
   void note(TraceStep::Kind kind, std::string text);
   void admitted();
+  void guessed(BytesView key);
   void begins_commit() { committing_ = true; }
   std::unique_ptr<Request> sends(range::BatchRequest& batch);
   void answered(Request& request, const range::BatchResponse& response);

@@ -168,6 +168,13 @@ class Transaction {
   // The same in place, of at most limits::kScanYieldRows rows. `rest` may be options.span.
   virtual bool try_scan(const ScanOptions&, KeySpan*, range::RowSet*) { return false; }
 
+  // From version 4, for a transaction that locks one row, writes it with that base, and commits.
+  // try_get() may then give the row as this node's replica has it, without a lock. If it has, only a
+  // successful commit shows that the row was right (safety: guess-verified). A refused one is kAborted,
+  // with any SQLSTATE. Such a transaction does not restart().
+  virtual void allow_guess() {}
+  virtual bool has_guessed() const { return false; }
+
   // --- writes; buffered, so they only fail on limits (53200, 54000) ---
   // `base`: the version the write was made from, RowSet::ts of the row read (with its lock where it
   // was an update), zero for a row that was found absent. Unneeded when the transaction wrote the

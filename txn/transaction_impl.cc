@@ -225,7 +225,7 @@ void TransactionImpl::resume_statement() {
 
 bool TransactionImpl::can_restart(const Status& failure) const {
   return failure.code() == StatusCode::kAborted && state_ == State::kFailed && !seen_ &&
-         !buffer_.has_savepoints() && !runs_.active() && !options_.as_of &&
+         !has_guessed() && !buffer_.has_savepoints() && !runs_.active() && !options_.as_of &&
          restarts_ < kRestartsMax && !channel_.token.cancelled();
 }
 
@@ -435,6 +435,10 @@ CommitWork TransactionImpl::commit_work() {
     }
   }
   if (std::ranges::all_of(work.reads_locked_at, std::logical_not<>())) work.reads_locked_at.clear();
+  for (size_t i = 0; has_guessed() && i < work.writes.size(); ++i) {
+    work.writes[i].guess = guess_;
+    if (channel_.node().options.bugs.guess_unverified) work.writes[i].base.reset();
+  }
   work.floor = floor_;
   work.deadline = deadline_;
   work.deadline.after.forward(checked_at_);
@@ -480,6 +484,7 @@ Task<Status> TransactionImpl::commit() {
   NodeParts& node = channel_.node();
   bool bulk = runs_.active() || !runs_.empty() || buffer_.bytes() > node.options.spill_bytes;
   if (!bulk && buffer_.rows() > node.options.commit_rows_max) bulk = co_await commits_as_runs();
+  if (bulk && has_guessed()) co_return fail(aborted("the guessed row is too large"));
   if (bulk) co_return co_await commit_bulk();
   CommitWork work = commit_work();
   if (work.writes.empty()) {

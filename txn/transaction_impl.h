@@ -101,6 +101,8 @@ class TransactionImpl : public Transaction {
   Timestamp commit_timestamp() const override { return commit_ts_; }
   TxnId id() const override { return channel_.header.id; }
   bool has_locks() const override { return !locked_ranges_.empty(); }
+  void allow_guess() override { may_guess_ = true; }
+  bool has_guessed() const override { return guess_ != 0; }
   TxnStats stats() const override { return channel_.stats; }
 
  private:
@@ -131,6 +133,9 @@ class TransactionImpl : public Transaction {
   Status may_write(BytesView key);
   runtime::Task<Result<range::RowSet>> read_attached(AttachedRead request, LockMode lock,
                                                      KeySpan* rest);
+
+  // transaction_guess.cc
+  bool try_guess(std::span<const Bytes> keys, const ReadOptions& options, range::RowSet* out);
 
   // transaction_bulk.cc
   runtime::Task<Status> spill();
@@ -211,6 +216,8 @@ class TransactionImpl : public Transaction {
   Timestamp commit_ts_;
   State state_ = State::kOpen;
   Status failure_;
+  uint64_t guess_ = 0;      // see range::RowWrite
+  bool may_guess_ = false;  // the next try_get()
   bool commit_tried_ = false;
   bool seen_ = false;            // results of the transaction
   bool statement_seen_ = false;  // results of the present statement

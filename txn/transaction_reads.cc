@@ -337,8 +337,9 @@ bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& op
   const auto is_own = [this](const Bytes& key) {
     return buffer_.find(key, buffer_.statement()) != nullptr;
   };
+  const bool may_guess = std::exchange(may_guess_, false);
   if (buffer_.empty() || std::ranges::none_of(keys, is_own))
-    return try_get_in_range(keys, options, out);
+    return try_get_in_range(keys, options, out) || (may_guess && try_guess(keys, options, out));
   std::vector<Bytes> others;
   for (const Bytes& key : keys) {
     if (!is_own(key))

@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "base/mark.h"
 #include "range/eval/runs.h"
+#include "range/guess.h"
 #include "range/keys.h"
 #include "runtime/fault_points.h"
 
@@ -41,7 +42,38 @@ bool lock_has_gap(const Evaluation& e, const Bytes& key, Timestamp locked_at) {
   return true;
 }
 
+// A later version refuses every copy of the commit. All else may pass, so it is no 40001: the sender
+// then bars the copies (safety: commit-once).
+static Verdict check_guess(Evaluation& e, const RowWrite& write, bool staged) {
+  bool passes = staged || !e.state.locks.blocked(write.key, e.txn.id, LockMode::kExclusive);
+  if (write.base) {
+    const auto found = e.view->newest(write.key);
+    if (!found.ok()) return e.fail(found.status());
+    const std::optional<storage::Version>& row = *found;
+    if (row && row->ts > *write.base) {
+      MARK("range: a guessed row has changed");
+      return e.fail(aborted("the row has a later version than the guess"));
+    }
+    passes = passes && row && row->ts == *write.base && !row->deleted &&
+             guess_of(row->value) == write.guess;
+  }
+  const auto intent = e.foreign_intent(write.key);
+  if (!intent.ok()) return e.fail(intent.status());
+  if (passes && !e.state.runs.empty()) {
+    const auto run = foreign_run_row(e, write.key);
+    if (!run.ok()) return e.fail(run.status());
+    passes = *run == nullptr;
+  }
+  if (passes && !*intent) return Verdict::kDone;
+  MARK("range: a guessed write would have to wait");
+  return e.fail(Status(StatusCode::kAborted, sqlstate::kLockNotAvailable,
+                       "another transaction is using the guessed row"));
+}
+
 Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, bool staged) {
+  if (write.guess != 0) {
+    if (const Verdict v = check_guess(e, write, staged); v != Verdict::kDone) return v;
+  }
   auto intent = e.foreign_intent(write.key);
   if (!intent.ok()) return e.fail(intent.status());
   if (*intent) {

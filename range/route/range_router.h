@@ -29,6 +29,7 @@ class RangeRouter : public Router {
   const RangeDescriptor* cached(BytesView key) override;
   Local local(BytesView key) override;
   NodeId likely_leaseholder(RangeId range) override;
+  bool guess_row(BytesView key, RowSet* out) override;
   std::optional<Timestamp> closed_time(Timestamp oldest) override;
   runtime::Task<BatchResponse> send(BatchRequest batch, runtime::CancelToken token) override;
 

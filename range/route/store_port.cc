@@ -66,6 +66,11 @@ Router::Local StorePort::local(BytesView key) {
   return {found.descriptor, found.leaseholder, found.store, std::move(hold)};
 }
 
+bool StorePort::guess_row(BytesView key, RowSet* out) {
+  const runtime::StoreLock::Hold hold = lock_.try_hold();
+  return hold && router_.guess_row(key, out);
+}
+
 runtime::Task<BatchResponse> StorePort::send(BatchRequest batch, runtime::CancelToken token) {
   calls_.add();
   auto call =

@@ -19,6 +19,7 @@ class StorePort final : public Router {
   const RangeDescriptor* cached(BytesView key) override;
   Local local(BytesView key) override;
   NodeId likely_leaseholder(RangeId range) override;
+  bool guess_row(BytesView key, RowSet* out) override;
   std::optional<Timestamp> closed_time(Timestamp oldest) override {
     return router_.closed_time(oldest);
   }

@@ -3,9 +3,11 @@
 #include "base/mark.h"
 #include "base/memory.h"
 #include "base/work_meter.h"
+#include "runtime/fault_points.h"
 #include "runtime/sync.h"
 #include "sql/context/context.h"
 #include "sql/context/past.h"
+#include "sql/plan/straight_plan.h"
 
 namespace quorate::sql {
 
@@ -136,7 +138,8 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
     s_.statement.lock_taken = false;
     uint64_t rows = 0;
     bool from_commit = false;
-    Status s = co_await run_plan_once(&r, reader, &rows);
+    const bool guesses = attempt == 0 && may_guess(r);
+    Status s = co_await run_plan_once(&r, reader, guesses, &rows);
     if (s.ok()) s = s_.versions.check_locks(*r.statement->plan);
     if (s.ok() && !r.commits && s_.statement.lock_taken)
       CO_RETURN_IF_ERROR(co_await s_.block.renew_snapshot());
@@ -144,6 +147,10 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
       s = co_await s_.block.commit_txn();
       if (s_.node.client.planted.autocommit_unchecked) s = Status();
       from_commit = !s.ok();
+    }
+    if (guesses && s_.transaction.txn != nullptr && s_.transaction.txn->has_guessed()) {
+      s = judge_guess(std::move(s), from_commit);
+      if (!s.ok()) (void)r.sink->rewind(mark);
     }
     if (s.ok()) {
       ++s_.transaction.statements;
@@ -179,7 +186,30 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
   }
 }
 
-Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, uint64_t* rows) {
+// A straight UPDATE or DELETE writes each row that it finds, and does nothing else.
+bool PlanRunner::may_guess(const Invocation& r) {
+  const StraightPlan* plan = r.statement->plan->straight.get();
+  const TransactionState& t = s_.transaction;
+  return r.commits && plan != nullptr && plan->lookup != nullptr && plan->root->write != nullptr &&
+         t.txn == nullptr && t.statements == 0 && t.writer == nullptr &&
+         s_.settings.typed().guess_writes && s_.node.client.active(Version::kThirdRelease) &&
+         !runtime::fires(s_.node.client.env().faults, runtime::FaultPoint::kGeneralPath) &&
+         guess_pace_.take_turn();
+}
+
+// An error before the commit may come from a row that is out of date (safety: guess-verified).
+Status PlanRunner::judge_guess(Status outcome, bool from_commit) {
+  if (outcome.ok()) guess_pace_.note_right();
+  if (outcome.ok() || (from_commit && outcome.code() != StatusCode::kAborted)) return outcome;
+  RETURN_IF_ERROR(s_.cancel.status());
+  MARK("sql: a statement that has guessed runs again");
+  guess_pace_.note_wrong();
+  s_.statement.notices_told.clear();
+  return aborted("the row could not be written as it was guessed");
+}
+
+Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, bool guesses,
+                                       uint64_t* rows) {
   // A read of the past holds no version of the catalog, which schema changes would wait for.
   if (r->statement->only_verifies && r->commits && s_.transaction.txn == nullptr &&
       !s_.transaction.modes.as_of) {
@@ -191,6 +221,7 @@ Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, 
   if (!s_.portals.open.empty())
     CO_RETURN_IF_ERROR(co_await s_.portals.settle_portals(r->statement->plan.get()));
   s_.block.begin_statement();
+  if (guesses) s_.transaction.txn->allow_guess();
   if (r->statement->plan->calls_routines && !s_.in_routine())
     s_.statement.top_level_call =
         r->statement->parsed.is_call() &&
@@ -242,7 +273,7 @@ bool PlanRunner::holds_output(const ResultSink& sink) {
 }
 
 Task<Status> PlanRunner::send_output(ResultSink* sink) {
-  if (holds_output(*sink)) co_return Status();
+  if (s_.transaction.txn->has_guessed() || holds_output(*sink)) co_return Status();
   s_.transaction.txn->note_results_seen();
   const WaitScope wait(s_.statement.waiting, wait_event::kClientWrite);
   co_return co_await sink->flush();

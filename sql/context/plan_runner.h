@@ -1,6 +1,7 @@
 // Running plans: the one place that starts them, rows to the sink, commit, retries.
 #pragma once
 
+#include "sql/context/guess_pace.h"
 #include "sql/context/result_sink.h"
 #include "sql/context/state.h"
 #include "sql/exec/temporary_rows.h"
@@ -80,7 +81,10 @@ class PlanRunner final : public SessionEffects {
   RowBatch batch;                   // of the statement that runs to its end; kept for its memory
 
  private:
-  runtime::Task<Status> run_plan_once(const Invocation* r, PlanReader* reader, uint64_t* rows);
+  runtime::Task<Status> run_plan_once(const Invocation* r, PlanReader* reader, bool guesses,
+                                      uint64_t* rows);
+  bool may_guess(const Invocation& r);
+  Status judge_guess(Status outcome, bool from_commit);
   bool holds_output(const ResultSink& sink);
   runtime::Task<Status> start_over(Status failure, int attempt, Invocation* r);
   runtime::Task<Status> run_deferred_triggers(const std::vector<Oid>* constraints);
@@ -93,6 +97,7 @@ class PlanRunner final : public SessionEffects {
     std::optional<uint64_t> output_from;  // the sink's mark, while none of the output has left
     std::unique_ptr<StatementMemory> output;
   } scans_;
+  GuessPace guess_pace_;
   TemporaryUse temporary_use_;  // by all statements and portals
 };
 

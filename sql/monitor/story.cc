@@ -47,6 +47,9 @@ class StoryWriter {
         return story_line("Admission", "Wait for admission: many transactions are in conflict");
       case StepKind::kRetry:
         return story_line("Retry", "Retry from the start: " + s.text);
+      case StepKind::kGuess:
+        return story_line("Guess",
+                          "Guess " + rows(s) + " from this node's replica: the commit verifies it");
       case StepKind::kReadRecord:
         return story_line("Read Record", "Read the transaction's record");
       case StepKind::kRead:

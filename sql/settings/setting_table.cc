@@ -141,6 +141,8 @@ constexpr SettingInfo kSettings[] = {
     text("plpgsql.extra_errors", "none", "The checks of PL/pgSQL that give errors."),
     text("plpgsql.extra_warnings", "none", "The checks of PL/pgSQL that give warnings."),
     fixed(integer("port", "5432", 1, 65535), kPostmaster),
+    boolean("quorate.guess_writes", "on",
+            "Whether a write by key outside a block may start from this node's replica."),
     cluster_time("quorate.history", "30s", "How far back AS OF SYSTEM TIME can read."),
     integer("quorate.lock_queue_timeout", "5s", 0, kIntMax, kMs,
             "How long a waiting request for a table lock keeps later ones waiting."),

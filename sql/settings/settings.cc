@@ -370,6 +370,8 @@ void Settings::apply_typed(std::string_view name, const std::string& v) {
     t.statement_timeout_ms = own == 0 || most == 0 ? own + most : std::min(own, most);
   } else if (name == "quorate.max_statement_memory") {
     t.statement_memory = bytes_of(v);
+  } else if (name == "quorate.guess_writes") {
+    t.guess_writes = v == "on";
   } else if (name == "quorate.skip_damaged_rows") {
     t.skip_damaged_rows = v == "on";
   } else if (name == "restrict_nonsystem_relation_kind") {

@@ -159,6 +159,7 @@ class Settings {
     size_t work_mem = 0;  // bytes, as the next one
     uint64_t temp_file_limit = UINT64_MAX;
     int64_t lock_queue_timeout_ms = 5000, deadlock_timeout_ms = 1000;
+    bool guess_writes = true;
     bool skip_damaged_rows = false;
     bool trace_consensus = false;
     bool restricts_views = false;

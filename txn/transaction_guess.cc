@@ -1,0 +1,22 @@
+// A write that is made from this node's replica of its row (safety: guess-verified).
+#include "base/mark.h"
+#include "range/guess.h"
+#include "txn/transaction_impl.h"
+
+namespace quorate::txn {
+
+// The row is neither locked nor remembered as read: the check of its write stands for both.
+bool TransactionImpl::try_guess(std::span<const Bytes> keys, const ReadOptions& options,
+                                range::RowSet* out) {
+  RangeSender& sender = channel_.node().sender;
+  if (keys.size() != 1 || !is_exclusive(options.lock) || has_locks() || has_writes() ||
+      !sender.guess_row(keys[0], out) || out->ts(0) > channel_.header.read_ts)
+    return false;
+  MARK("txn: a row is guessed from this node's replica");
+  guess_ = range::guess_of(out->value(0));
+  channel_.node().counters.guesses.add();
+  if (channel_.trace) channel_.trace->guessed(keys[0]);
+  return true;
+}
+
+}  // namespace quorate::txn
