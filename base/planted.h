@@ -238,6 +238,12 @@ struct PlantedBugs {
   QUORATE_PLANTED(copy_fail_ends);  // a COPY that its client breaks off counts as whole
   // notifications
   QUORATE_PLANTED(notify_skips_late_commit);  // a listener passes over a commit still under way
+  // replication slots
+  QUORATE_PLANTED(slot_not_closed);          // slot-position: a commit may land below a new slot
+  QUORATE_PLANTED(keepalive_ahead);          // slot-position: a keepalive passes unsent commits
+  QUORATE_PLANTED(slot_follows_sender);      // slot-position: what is sent counts as confirmed
+  QUORATE_PLANTED(slot_shared);              // one-consumer: a slot in use is taken
+  QUORATE_PLANTED(feed_misses_new_storage);  // a window reads the tables of its start
   // taking backups
   QUORATE_PLANTED(sequences_at_image_time);  // sequence-ahead: sequences are saved like other rows
   QUORATE_PLANTED(manifest_before_objects);  // manifest-last: an upload that failed counts as done

@@ -196,7 +196,8 @@ void Connection::shut_down() {
   ending_ = true;
   shutdown_ = Status(StatusCode::kUnavailable, sqlstate::kAdminShutdown,
                      "terminating connection due to administrator command");
-  if (waiting_ || session_ == nullptr) leave_.cancel(shutdown_);
+  terminated_ |= streaming_;
+  if (waiting_ || streaming_ || session_ == nullptr) leave_.cancel(shutdown_);
 }
 
 void Connection::terminate() {
@@ -207,7 +208,7 @@ void Connection::terminate() {
 
 void Connection::drain() {
   draining_ = true;
-  if (session_ == nullptr ||
+  if (session_ == nullptr || streaming_ ||
       (messages_ == messages_at_ready_ && session_->transaction_status() == 'I'))
     shut_down();
 }
@@ -602,7 +603,22 @@ void Connection::copy_out_data(BytesView data) { put_copy_data(out_, data); }
 void Connection::copy_out_end() { put_empty(out_, 'c'); }
 
 Task<Status> Connection::copy_in_begin(bool binary, size_t columns) {
-  put_copy_response(out_, 'G', binary, columns);
+  return begin_copy('G', binary, columns);
+}
+
+Task<Status> Connection::copy_both_begin() {
+  streaming_ = true;
+  if (draining_ || ending_) shut_down();
+  return begin_copy('W', false, 0);
+}
+
+Task<Status> Connection::copy_both_write(Bytes messages) {
+  out_ += messages;
+  return write_out();
+}
+
+Task<Status> Connection::begin_copy(char type, bool binary, size_t columns) {
+  put_copy_response(out_, type, binary, columns);
   // What follows the statement's own message is the copy's. Its bytes stay where they are, for the
   // session still looks at its text.
   if (frame_bytes_ > 0) {
@@ -657,6 +673,6 @@ Task<Result<std::optional<BytesView>>> Connection::copy_in_read() {
   }
 }
 
-void Connection::copy_in_end() { copying_ = false; }
+void Connection::copy_in_end() { copying_ = streaming_ = false; }
 
 }  // namespace quorate::pgwire

@@ -144,6 +144,9 @@ class Connection final : private sql::ResultSink {
   runtime::Task<Status> copy_in_begin(bool binary, size_t columns) override;
   runtime::Task<Result<std::optional<BytesView>>> copy_in_read() override;
   void copy_in_end() override;
+  runtime::Task<Status> copy_both_begin() override;
+  runtime::Task<Status> copy_both_write(Bytes messages) override;
+  runtime::Task<Status> begin_copy(char type, bool binary, size_t columns);
 
   runtime::Env& env_;
   std::unique_ptr<runtime::Stream> stream_;
@@ -168,6 +171,7 @@ class Connection final : private sql::ResultSink {
   bool lost_sync_ = false;
   bool skipping_ = false;  // to the next Sync, after an error
   bool copying_ = false;
+  bool streaming_ = false;  // a copy in both directions, which has no end of its own
   bool draining_ = false;
   bool terminated_ = false;
   std::optional<uint64_t> writes_since_;  // the tick in which the unfinished write began

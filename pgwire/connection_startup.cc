@@ -182,8 +182,10 @@ Status Connection::startup_options(const StartupPacket& packet, sql::SessionOpti
     } else if (name == "options") {
       RETURN_IF_ERROR(command_line_settings(value, &command_line));
     } else if (name == "replication") {
-      if (value != "false" && value != "off" && value != "0" && value != "no")
-        return unimplemented("the replication protocol");
+      out->replication = value == "database";
+      if (!out->replication && value != "false" && value != "off" && value != "0" && value != "no")
+        return unimplemented("physical replication")
+            .with_hint("Connect with replication=database.");
     } else if (name.starts_with("_pq_.")) {
       unknown->push_back(name);
     } else {

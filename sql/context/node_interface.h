@@ -19,6 +19,7 @@ class ClusterActivity;  // sql/system/activity.h
 class ClusterInfo;      // sql/system/cluster_info.h
 class ConsensusInfo;    // sql/monitor/consensus_info.h
 class DemoControl;      // sql/system/demo_control.h
+class Feeds;            // sql/context/feeds.h
 struct StoredJob;       // sql/jobs/job_table.h
 
 class NodeInterface {
@@ -30,6 +31,7 @@ class NodeInterface {
   virtual ClusterActivity* activity() { return nullptr; }
   virtual ConsensusInfo* consensus() { return nullptr; }
   virtual DemoControl* demo() { return nullptr; }
+  virtual Feeds* feeds() { return nullptr; }
   virtual Backups* backups() { return nullptr; }
 
   // --- jobs ---

@@ -69,6 +69,10 @@ class ResultSink {
   virtual runtime::Task<Result<std::optional<BytesView>>> copy_in_read() = 0;
   // No more is read, after the end or after an error (the sink then skips what still comes).
   virtual void copy_in_end() = 0;
+  // Both ways at once, for a replication stream. One task may then read while another writes whole
+  // CopyData messages. It ends as both other kinds do.
+  virtual runtime::Task<Status> copy_both_begin() { co_return unimplemented("a stream here"); }
+  virtual runtime::Task<Status> copy_both_write(Bytes /*messages*/) { return flush(); }
 };
 
 }  // namespace quorate::sql

@@ -61,7 +61,9 @@ struct SessionState {
   std::map<std::string, std::shared_ptr<PreparedStatement>, std::less<>> prepared;
   std::string temporary_schema;  // empty: none yet
   bool temporary_schema_published = false;
-  std::optional<runtime::Random> seeded;  // by setseed()
+  bool replication = false;  // its client may send the commands of that protocol
+  std::map<std::string, std::shared_ptr<void>> temporary_slots;  // each ends with its pointer
+  std::optional<runtime::Random> seeded;                         // by setseed()
   uint64_t unnamed_cursors = 0;
   TidAliases tid_aliases;
   std::string query;  // the running or last one

@@ -102,13 +102,6 @@ Result<Datum> server_port(SessionServices& services, Args) {
   return input_text(Type{oid::kInt4}, *services.session.settings.find("port"), IoContext());
 }
 
-// Each range has a log of its own. What orders all commits is the clock.
-Result<Datum> commit_position(SessionServices& services, Args) {
-  const uint64_t micros = services.node.client.now().micros();
-  return input_text(Type{oid::kPgLsn}, fmt::format("{:X}/{:X}", micros >> 32, micros & UINT32_MAX),
-                    IoContext());
-}
-
 // No node is a standby, and the log goes to standard error.
 Result<Datum> not_applicable(SessionServices&, Args) { return Datum::null(); }
 
@@ -149,9 +142,6 @@ constexpr FunctionInfo kServerFunctions[] = {
                                   {.volatility = Volatility::kStable, .strict = false}),
     session_function<server_address>(2198, "inet_server_addr", oid::kInet, {},
                                      {.volatility = Volatility::kStable, .strict = false}),
-    session_function<commit_position>(2849, "pg_current_wal_lsn", oid::kPgLsn, {}),
-    session_function<commit_position>(2852, "pg_current_wal_insert_lsn", oid::kPgLsn, {}),
-    session_function<commit_position>(3330, "pg_current_wal_flush_lsn", oid::kPgLsn, {}),
     session_function<not_applicable>(3820, "pg_last_wal_receive_lsn", oid::kPgLsn, {}),
     session_function<not_applicable>(3821, "pg_last_wal_replay_lsn", oid::kPgLsn, {}),
     session_function<not_applicable>(3830, "pg_last_xact_replay_timestamp", oid::kTimestamptz, {}),

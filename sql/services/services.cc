@@ -2,6 +2,7 @@
 
 #include <bit>
 
+#include "sql/context/feeds.h"
 #include "sql/context/staleness.h"
 #include "sql/jobs/job_table.h"
 #include "sql/services/advisory/session_part.h"
@@ -24,9 +25,9 @@ namespace {
 const FunctionRegistration kMonitoringFunctions{configuration_functions(), usage_functions(),
                                                 view_functions(), system::precision_functions()};
 const FunctionRegistration kServiceFunctions{
-    sequence_functions(), transaction_functions(),   advisory::functions(),
-    notify::functions(),  other_session_functions(), consensus_functions(),
-    demo_functions(),     server_functions(),        size_functions()};
+    sequence_functions(),      transaction_functions(), advisory::functions(), notify::functions(),
+    other_session_functions(), consensus_functions(),   demo_functions(),      server_functions(),
+    size_functions(),          slot_functions()};
 const FunctionRegistration kCatalogFunctions{system::comment_functions(),
                                              system::definition_functions(),
                                              system::extension_functions(),
@@ -165,6 +166,12 @@ Task<Result<Datum>> SessionServices::last_value(SequencePtr sequence) {
 
 Task<Result<std::vector<AdvisoryLockRow>>> SessionServices::advisory_locks() {
   return advisory::list_locks(this);
+}
+
+Task<Result<std::vector<ReplicationSlot>>> SessionServices::replication_slots() const {
+  Feeds* feeds = node.server->feeds();
+  if (feeds == nullptr) co_return std::vector<ReplicationSlot>();
+  co_return co_await feeds->slots(session.cancel);
 }
 
 Task<ActivityPtr> SessionServices::activity(ActivityRequest request) {

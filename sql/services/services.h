@@ -78,6 +78,7 @@ class SessionServices final : public CatalogSession, public SessionLists {
   runtime::Task<Result<JobRequest>> job_request(uint64_t id) const override {
     return read_job_request(&node.client, id, session.cancel);
   }
+  runtime::Task<Result<std::vector<ReplicationSlot>>> replication_slots() const override;
   double estimated_rows(const TableDescriptor& table) const override {
     return node.server->table_rows(table);
   }

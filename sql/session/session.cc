@@ -4,6 +4,7 @@
 #include "base/work_meter.h"
 #include "sql/commands/dispatch.h"
 #include "sql/context/error_details.h"
+#include "sql/context/feeds.h"
 #include "sql/context/past.h"
 #include "sql/context/staleness.h"
 #include "sql/parse/length.h"
@@ -91,6 +92,7 @@ Task<Status> SessionImpl::start(SessionOptions options, Oid role) {
   about.client_port = options.client_port;
   about.tls = options.channel.details;
   about.backend_start = s_.state.state_change = s_.clock_micros();
+  s_.state.replication = options.replication;
   s_.state.listing = s_.node.directory.add({options.backend_pid, role, options.database});
   if (s_.node.auth.without_lease) s_.transaction.catalog = s_.node.catalog.last_known();
   Status s = co_await s_.versions.need_catalog();
@@ -126,6 +128,8 @@ Status SessionImpl::admit() {
   if (!role)
     return invalid_argument("role \"" + s_.state.about.user + "\" does not exist",
                             sqlstate::kInvalidAuthorizationSpecification);
+  if (s_.state.replication && !role->superuser && !role->replication)
+    return denied("must be superuser or replication role to start walsender");
   const DatabaseDescriptor& database = *s_.transaction.catalog->database(s_.state.about.database);
   RETURN_IF_ERROR(s_.versions.check_connect(database));
   if (!role->superuser && (role->connection_limit >= 0 || database.connection_limit >= 0)) {
@@ -173,6 +177,11 @@ Task<Status> SessionImpl::run_query(std::string_view text, ResultSink* sink) {
 Task<Status> SessionImpl::run_query_inner(std::string_view text, ResultSink* sink,
                                           Running& running) {
   CO_RETURN_IF_ERROR(check_utf8(text));
+  if (Feeds* feeds = s_.state.replication ? s_.node.server->feeds() : nullptr;
+      feeds != nullptr && feeds->is_command(text)) {
+    running.stop_timer();
+    co_return co_await feeds->run_command(&s_, text);
+  }
   // A protocol portal without a name does not live beyond the next query.
   s_.portals.open.erase(std::string());
   // In a failed block nothing is looked up, and nothing may be left of the text before.

@@ -45,6 +45,7 @@ struct SessionOptions : ClientLogin {
   // Settings of the start-up packet, in order; unknown ones are errors.
   std::vector<std::pair<std::string, std::string>> settings;
   int32_t backend_pid = 0;
+  bool replication = false;  // replication=database
   // Ends the connection after what runs (57P01): pg_terminate_backend(). Empty: it cannot be ended.
   std::function<void()> terminate;
   // Told when the session is open, and when its settings change that. Empty: nobody watches.

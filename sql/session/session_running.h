@@ -15,10 +15,9 @@ class SessionImpl::Running {
   // Each statement of a call follows the settings as those before it left them, and has a timeout
   // of its own. The call's time (statement_timestamp()) is one, as in PostgreSQL.
   void begin_statement();
-
- private:
   void stop_timer();
 
+ private:
   SessionImpl& session_;
   runtime::TimerId timer_ = 0;
 };

@@ -78,19 +78,8 @@ constexpr SystemRelation kEmptyTables[] = {
      "name text, ident text, parent text, level int4, total_bytes int8, total_nblocks int8, "
      "free_bytes int8, free_chunks int8, used_bytes int8"},
     {kPgCatalog, 12026, "pg_config", 'v', "name text, setting text"},
-    {kPgCatalog, 12039, "pg_stat_replication", 'v',
-     "pid int4, usesysid oid, usename name, application_name text, client_addr inet, "
-     "client_hostname text, client_port int4, backend_start timestamptz, backend_xmin xid, "
-     "state text, sent_lsn pg_lsn, write_lsn pg_lsn, flush_lsn pg_lsn, replay_lsn pg_lsn, "
-     "write_lag interval, flush_lag interval, replay_lag interval, sync_priority int4, "
-     "sync_state text, reply_time timestamptz"},
     {kPgCatalog, 12041, "pg_stat_gssapi", 'v',
      "pid int4, gss_authenticated bool, principal text, encrypted bool"},
-    {kPgCatalog, 12042, "pg_replication_slots", 'v',
-     "slot_name name, plugin name, slot_type text, datoid oid, database name, "
-     "temporary bool, active bool, active_pid int4, xmin xid, catalog_xmin xid, "
-     "restart_lsn pg_lsn, confirmed_flush_lsn pg_lsn, wal_status text, safe_wal_size int8, "
-     "two_phase bool"},
     {kPgCatalog, 12044, "pg_stat_user_functions", 'v',
      "funcid oid, schemaname name, funcname name, calls int8, total_time float8, "
      "self_time float8"},

@@ -88,6 +88,7 @@ std::span<const SystemRelation> empty_tables();               // empty_tables.cc
 std::span<const SystemRelation> job_tables();                 // jobs.cc
 std::span<const SystemRelation> relation_tables();            // fill_relations.cc
 std::span<const SystemRelation> constraint_tables();          // fill_constraints.cc
+std::span<const SystemRelation> slot_tables();                // replication_slots.cc
 std::span<const SystemRelation> type_tables();                // fill_types.cc
 std::span<const SystemRelation> server_tables();              // fill_server.cc
 std::span<const SystemRelation> tablespace_tables();          // tablespace_tables.cc

@@ -10,6 +10,7 @@
 #include "sql/jobs/job_control.h"
 #include "sql/statistics/statistics.h"
 #include "sql/system/activity.h"
+#include "sql/system/replication_slots.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {
@@ -73,6 +74,7 @@ class SessionLists {
   virtual runtime::Task<Result<std::vector<IndexBuild>>> index_builds() const = 0;
   virtual runtime::Task<Result<std::vector<StoredJob>>> stored_jobs() const = 0;
   virtual runtime::Task<Result<JobRequest>> job_request(uint64_t id) const = 0;
+  virtual runtime::Task<Result<std::vector<ReplicationSlot>>> replication_slots() const = 0;
   virtual double estimated_rows(const TableDescriptor& table) const = 0;
   virtual runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() = 0;
   // Null if it is unused, or the role may not read it.

@@ -107,6 +107,7 @@ class AllTables final : public SystemTables {
                       routine_information_tables(),
                       activity_tables(),
                       cluster_tables(),
+                      slot_tables(),
                       job_tables(),
                       tablespace_tables(),
                       class_member_tables(),

@@ -340,8 +340,7 @@ std::optional<Candidate> lay_out(const FunctionInfo& f, size_t count, bool varia
   Candidate c;
   c.row = &f;
   size_t declared = f.args.size();
-  if (f.variadic != 0 && !variadic_call) {
-    if (count < declared) return std::nullopt;
+  if (f.variadic != 0 && !variadic_call && count >= declared) {
     c.params.assign(f.args.begin(), f.args.end() - 1);
     c.params.resize(count, f.variadic);
     // VARIADIC "any" sees the arguments as they are; others get an array.
