@@ -6,7 +6,7 @@ set(QUORATE_COLD bench server check sim.* node.* range/allocator range/cluster r
                  sql/schema sql/system sql/verify objects.* backup backup/restore .*/testing)
 list(JOIN QUORATE_COLD "|" QUORATE_COLD)
 # Folders that read the same headers as their parent, and are part of its unit.
-set(QUORATE_WITH_PARENT "(check|server|values/extensions|sql/(analyze|schema|services|system))/.*|node/(consensus|page)|replication/send")
+set(QUORATE_WITH_PARENT "(check|server|pgwire|values/extensions|sql/(analyze|schema|services|system))/.*|node/(consensus|page)|replication/send")
 # Files that are mostly a header-only library (Beast, CLI11): units of their own, not optimized.
 set(QUORATE_APART "^((node|objects)/http|check/check|.*[/_]cli)\\.cc$")
 

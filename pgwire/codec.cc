@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "base/limits.h"
+#include "pgwire/field_reader.h"
 #include "sql/context/changed_result.h"
 
 namespace quorate::pgwire {
@@ -12,71 +13,7 @@ namespace {
 constexpr uint32_t kStartupBytesMax = 10'000;
 constexpr uint32_t kSslRequest = 80877103, kGssRequest = 80877104, kCancelRequest = 80877102;
 
-uint32_t load32(const char* p) {
-  const auto* u = reinterpret_cast<const unsigned char*>(p);
-  return uint32_t{u[0]} << 24 | uint32_t{u[1]} << 16 | uint32_t{u[2]} << 8 | u[3];
-}
-
-// Reads a body field by field; the first field that is not there sets `bad`, and everything after
-// it gives zeros.
-class Reader {
- public:
-  explicit Reader(BytesView body) : rest_(body) {}
-  uint32_t u32() {
-    if (!has(4)) return 0;
-    uint32_t v = load32(rest_.data());
-    rest_.remove_prefix(4);
-    return v;
-  }
-  uint16_t u16() {
-    if (!has(2)) return 0;
-    const auto* u = reinterpret_cast<const unsigned char*>(rest_.data());
-    auto v = static_cast<uint16_t>(u[0] << 8 | u[1]);
-    rest_.remove_prefix(2);
-    return v;
-  }
-  char byte() {
-    if (!has(1)) return 0;
-    char c = rest_[0];
-    rest_.remove_prefix(1);
-    return c;
-  }
-  std::string_view string() {
-    size_t end = rest_.find('\0');
-    if (bad_ || end == BytesView::npos) {
-      bad_ = true;
-      return {};
-    }
-    std::string_view s = rest_.substr(0, end);
-    rest_.remove_prefix(end + 1);
-    return s;
-  }
-  BytesView bytes(size_t n) {
-    if (!has(n)) return {};
-    BytesView v = rest_.substr(0, n);
-    rest_.remove_prefix(n);
-    return v;
-  }
-  bool bad() const { return bad_; }
-  bool done() const { return !bad_ && rest_.empty(); }
-  size_t left() const { return rest_.size(); }
-
- private:
-  bool has(size_t n) {
-    if (bad_ || rest_.size() < n) bad_ = true;
-    return !bad_;
-  }
-  BytesView rest_;
-  bool bad_ = false;
-};
-
-Status check_done(const Reader& r) {
-  if (r.bad()) return violation("insufficient data left in message");
-  if (!r.done()) return violation("invalid message format");
-  return Status();
-}
-
-void read_formats(Reader& r, std::vector<int16_t>* out) {
+void read_formats(FieldReader& r, std::vector<int16_t>* out) {
   size_t n = r.u16();
   out->clear();
   for (size_t i = 0; i < n && !r.bad(); ++i) out->push_back(static_cast<int16_t>(r.u16()));
@@ -108,7 +45,7 @@ Result<std::optional<Frame>> next_startup_frame(BytesView in) {
 }
 
 Result<StartupPacket> decode_startup(BytesView body) {
-  Reader r(body);
+  FieldReader r(body);
   StartupPacket p;
   p.protocol = r.u32();
   if (p.protocol == kSslRequest || p.protocol == kGssRequest) {
@@ -165,7 +102,7 @@ std::vector<std::string> split_options(std::string_view options) {
 }
 
 Result<std::string_view> decode_query(BytesView body) {
-  Reader r(body);
+  FieldReader r(body);
   std::string_view text = r.string();
   if (r.bad()) return violation("invalid string in message");
   RETURN_IF_ERROR(check_done(r));
@@ -173,7 +110,7 @@ Result<std::string_view> decode_query(BytesView body) {
 }
 
 Result<ParseMessage> decode_parse(BytesView body) {
-  Reader r(body);
+  FieldReader r(body);
   ParseMessage m;
   m.statement = r.string();
   m.text = r.string();
@@ -185,7 +122,7 @@ Result<ParseMessage> decode_parse(BytesView body) {
 }
 
 Status decode_bind(BytesView body, BindMessage* out) {
-  Reader r(body);
+  FieldReader r(body);
   out->portal = r.string();
   out->statement = r.string();
   if (r.bad()) return violation("invalid string in message");
@@ -211,7 +148,7 @@ Status decode_bind(BytesView body, BindMessage* out) {
 }
 
 Result<ExecuteMessage> decode_execute(BytesView body) {
-  Reader r(body);
+  FieldReader r(body);
   ExecuteMessage m;
   m.portal = r.string();
   if (r.bad()) return violation("invalid string in message");
@@ -223,7 +160,7 @@ Result<ExecuteMessage> decode_execute(BytesView body) {
 }
 
 Result<TargetMessage> decode_target(BytesView body, char type) {
-  Reader r(body);
+  FieldReader r(body);
   TargetMessage m;
   m.kind = r.byte();
   m.name = r.string();

@@ -14,4 +14,13 @@ class TlsDialer {
                                                         CancelToken token) = 0;
 };
 
+struct TlsSettings {
+  std::string ca_file;  // empty: the system's CAs, or those of SSL_CERT_FILE and SSL_CERT_DIR
+  std::string certificate_file, key_file;  // the client's own; empty: none
+  // What is checked of the server's certificate.
+  enum class Check : uint8_t { kNothing, kIssuer, kIssuerAndHost };
+  Check check = Check::kIssuerAndHost;
+};
+using TlsDialers = std::function<Result<std::unique_ptr<TlsDialer>>(const TlsSettings&)>;
+
 }  // namespace quorate::runtime

@@ -54,7 +54,7 @@ class ObjectStorage final : public objects::Stores {
     if (!objects::is_name_part(flags.region))
       return invalid_argument("--s3-region must be a name such as eu-central-1");
     if (endpoint.tls) {
-      ASSIGN_OR_RETURN(tls_, runtime::make_tls_dialer(""));
+      ASSIGN_OR_RETURN(tls_, runtime::make_tls_dialer({}));
     }
     keys_file_ = flags.credentials_file;
     if (!keys_file_.empty()) {

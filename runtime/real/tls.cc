@@ -197,12 +197,15 @@ class MemorySession final : public TlsSession {
   }
 
   // For the dialling side: the peer must be this host, and need not be a node.
-  bool expect_host(const std::string& host) {
+  bool expect_host(const std::string& host, TlsSettings::Check check) {
     SSL* ssl = ssl_.get();
-    SSL_set_verify(ssl, SSL_VERIFY_PEER, [](int verified, X509_STORE_CTX*) { return verified; });
+    SSL_set_verify(ssl, check == TlsSettings::Check::kNothing ? SSL_VERIFY_NONE : SSL_VERIFY_PEER,
+                   [](int verified, X509_STORE_CTX*) { return verified; });
+    const bool any_host = check != TlsSettings::Check::kIssuerAndHost;
     // SNI is for names only.
-    if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str()) == 1) return true;
-    return !host.empty() && SSL_set1_host(ssl, host.c_str()) == 1 &&
+    if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str()) == 1)
+      return !any_host || X509_VERIFY_PARAM_set1_ip(SSL_get0_param(ssl), nullptr, 0) == 1;
+    return !host.empty() && (any_host || SSL_set1_host(ssl, host.c_str()) == 1) &&
            SSL_set_tlsext_host_name(ssl, host.c_str()) == 1;
   }
 
@@ -293,25 +296,38 @@ class Directory final : public Certificates {
 
 }  // namespace tls_internal
 
-Result<ClientSessions> client_sessions(const std::string& ca_file) {
+Result<ClientSessions> client_sessions(const TlsSettings& settings) {
+  const std::string& ca_file = settings.ca_file;
+  const TlsSettings::Check check = settings.check;
   namespace ssl = boost::asio::ssl;
   auto context = std::make_shared<ssl::context>(ssl::context::tls_client);
   SSL_CTX_set_min_proto_version(context->native_handle(), TLS1_2_VERSION);
   SSL_CTX_set_options(context->native_handle(), SSL_OP_NO_RENEGOTIATION);
   tls_internal::ErrorCode error;
   if (ca_file.empty()) {
-    context->set_default_verify_paths(error);
+    if (check != TlsSettings::Check::kNothing) context->set_default_verify_paths(error);
   } else {
     RETURN_IF_ERROR(tls_internal::check_file(ca_file, false));
     context->load_verify_file(ca_file, error);
   }
   if (error)
     return tls_internal::bad_file(ca_file.empty() ? "system CAs" : ca_file, error.message());
-  return ClientSessions([context](const std::string& host) -> Result<std::unique_ptr<TlsSession>> {
-    auto session = std::make_unique<tls_internal::MemorySession>(context, TlsRole::kDialNode);
-    if (!session->expect_host(host)) return invalid_argument("invalid host name \"" + host + "\"");
-    return std::unique_ptr<TlsSession>(std::move(session));
-  });
+  if (!settings.certificate_file.empty()) {
+    RETURN_IF_ERROR(tls_internal::check_file(settings.certificate_file, false));
+    RETURN_IF_ERROR(tls_internal::check_file(settings.key_file, true));
+    // OpenSSL would ask at the terminal for the passphrase of a key.
+    context->set_password_callback([](size_t, auto) { return std::string(); });
+    context->use_certificate_chain_file(settings.certificate_file, error);
+    if (!error) context->use_private_key_file(settings.key_file, ssl::context::pem, error);
+    if (error) return tls_internal::bad_file(settings.certificate_file, error.message());
+  }
+  return ClientSessions(
+      [context, check](const std::string& host) -> Result<std::unique_ptr<TlsSession>> {
+        auto session = std::make_unique<tls_internal::MemorySession>(context, TlsRole::kDialNode);
+        if (!session->expect_host(host, check))
+          return invalid_argument("invalid host name \"" + host + "\"");
+        return std::unique_ptr<TlsSession>(std::move(session));
+      });
 }
 
 Result<std::shared_ptr<Certificates>> Certificates::load(const std::string& directory) {

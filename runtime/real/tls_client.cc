@@ -79,14 +79,14 @@ class Dialer final : public TlsDialer {
 
 }  // namespace tls_internal
 
-Result<std::unique_ptr<TlsDialer>> make_tls_dialer(const std::string& ca_file) {
-  ASSIGN_OR_RETURN(ClientSessions sessions, client_sessions(ca_file));
+Result<std::unique_ptr<TlsDialer>> make_tls_dialer(const TlsSettings& settings) {
+  ASSIGN_OR_RETURN(ClientSessions sessions, client_sessions(settings));
   return std::unique_ptr<TlsDialer>(std::make_unique<tls_internal::Dialer>(std::move(sessions)));
 }
 
 Task<Result<std::unique_ptr<Stream>>> encrypt_stream(std::unique_ptr<Stream> plain,
                                                      std::string ca_file, CancelToken token) {
-  CO_ASSIGN_OR_RETURN(const auto dialer, make_tls_dialer(ca_file));
+  CO_ASSIGN_OR_RETURN(const auto dialer, make_tls_dialer({.ca_file = ca_file}));
   Task<Result<std::unique_ptr<Stream>>> handshake = dialer->encrypt(std::move(plain), token);
   co_return co_await handshake;
 }

@@ -6,13 +6,12 @@
 
 namespace quorate::runtime {
 
-// Makes sessions that accept only a certificate for `host`. In tls.cc.
+// Makes sessions with `host`. In tls.cc.
 using ClientSessions = std::function<Result<std::unique_ptr<TlsSession>>(const std::string& host)>;
-Result<ClientSessions> client_sessions(const std::string& ca_file);
+Result<ClientSessions> client_sessions(const TlsSettings& settings);
 
-// Trusts the CAs in `ca_file`. If that is empty: the system's, or those of SSL_CERT_FILE and
-// SSL_CERT_DIR. Blocks while it reads them.
-Result<std::unique_ptr<TlsDialer>> make_tls_dialer(const std::string& ca_file);
+// Blocks while it reads the files.
+Result<std::unique_ptr<TlsDialer>> make_tls_dialer(const TlsSettings& settings);
 
 // A dialer for one stream.
 Task<Result<std::unique_ptr<Stream>>> encrypt_stream(std::unique_ptr<Stream> plain,

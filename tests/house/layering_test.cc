@@ -56,7 +56,7 @@ const std::vector<Room>& rooms() {
           "sql/context/changed_result", "values/types/"}},
         {"check/",
          {"base/", "runtime/", "range/keys", "range/interleaving", "txn/", "pgwire/codec",
-          "pgwire/scram", "replication/"}},
+          "pgwire/client/", "replication/"}},
         {"bench/", {"base/"}},
     };
     // Each of these may include all that stands before it.
