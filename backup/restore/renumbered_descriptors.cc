@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "sql/catalog/publication.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
@@ -46,6 +47,8 @@ class FieldRenumbering {
   void one(sql::PartitionColumn& c) const { (*this)(c.expression_sql, c.type, c.operator_class); }
   void one(sql::PartitionKey& key) const { one(key.columns); }
   void one(sql::StatisticsHint& s) const { one(s.oid); }
+  void one(sql::PublicationEntry& e) const { (*this)(e.oid, e.publication, e.filter_sql); }
+  void one(sql::PublishedSchema& s) const { (*this)(s.oid, s.schema); }
   void one(sql::EnumLabel& label) const { one(label.oid); }
   void one(sql::RoutineParameter& p) const { (*this)(p.type, p.default_sql); }
   void one(sql::AggregateDefinition& a) const {
@@ -122,11 +125,14 @@ std::vector<Oid> own_numbers(const sql::CatalogSnapshot& saved, Oid object) {
     add(table->triggers);
     add(table->hints.statistics);
     add(table->row_security.policies);
+    add(table->publications);
     if (table->query()) out.push_back(table->query()->rule);
   } else if (const sql::TypePtr type = sql::type_descriptor(saved, object)) {
     out[0] = type->created;
     add(type->labels);
     add(type->checks);
+  } else if (const auto p = sql::object_as<sql::PublicationDescriptor>(saved.object(object))) {
+    add(p->schemas);
   }
   std::erase(out, Oid{0});
   return out;
@@ -142,7 +148,7 @@ void renumber(const Renumbering& numbers, const sql::CatalogSnapshot& saved,
   const FieldRenumbering fields(numbers);
   fields(t.oid, t.of_type, t.hints.statistics, t.columns, t.indexes, t.checks, t.foreign_keys,
          t.referenced_by, t.partition_key, t.partitions, t.partition_of, t.view, t.materialized,
-         t.triggers, t.row_security.policies);
+         t.triggers, t.row_security.policies, t.publications);
 }
 
 void renumber(const Renumbering& numbers, sql::SequenceDescriptor* sequence) {
@@ -165,6 +171,9 @@ void renumber(const Renumbering& numbers, sql::ObjectDescriptor* object) {
       if (r.is_cast()) r.name = sql::cast_name(r.parameters[0].type, r.result);
       break;
     }
+    case sql::ObjectKind::kPublication:
+      fields(static_cast<sql::PublicationDescriptor&>(*object).schemas);
+      break;
     case sql::ObjectKind::kTextSearch:
       for (auto& [token, list] : static_cast<sql::SearchDescriptor&>(*object).definition.mapping)
         fields(list);

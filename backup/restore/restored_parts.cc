@@ -78,6 +78,7 @@ sql::TableDescriptor restored_part(const sql::CatalogData& saved, const RestoreP
     if (const sql::TablePtr t = saved.table(other); t && is_left_out(other) && t->partition_of == 0)
       tell(fmt::format("table \"{}\" gets no foreign key to the restored table \"{}\"", t->name,
                        table.name));
+  std::erase_if(table.publications, [&](const auto& e) { return is_left_out(e.publication); });
   std::erase_if(table.referenced_by, is_left_out);
   std::erase_if(table.partitions, is_left_out);
   for (sql::ColumnDescriptor& column : table.columns)

@@ -464,6 +464,11 @@ struct RoutineChange {
   std::shared_ptr<RoutineStatement> statement;
 };
 
+struct PublicationStatement;  // sql/analyze/ddl/publication.h
+struct PublicationChange {
+  std::shared_ptr<PublicationStatement> statement;
+};
+
 // DISCARD TEMP in a transaction.
 struct DropTemporary {};
 
@@ -471,6 +476,6 @@ using Ddl = std::variant<CreateTable, CreateIndex, DropObjects, Truncate, Create
                          CreateDatabase, DropDatabase, CreateSequence, AlterSequence, AlterTable,
                          Rename, CreateView, Comment, DropTemporary, AccessChange, CreateType,
                          AlterType, ChangeExtension, RoutineChange, RefreshView, ChangeStatistics,
-                         ChangePolicy, ChangeTablespace, SearchChange>;
+                         ChangePolicy, ChangeTablespace, SearchChange, PublicationChange>;
 
 }  // namespace quorate::sql

@@ -6,6 +6,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/language.h"
 #include "sql/catalog/missing_value.h"
+#include "sql/catalog/publication.h"
 #include "sql/catalog/reserved_tables.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/routine.h"
@@ -256,6 +257,8 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
       return decode_into<RoutineDescriptor>(value, into);
     case ObjectKind::kType:
       return decode_into<TypeDescriptor>(value, into);
+    case ObjectKind::kPublication:
+      return decode_into<PublicationDescriptor>(value, into);
     case ObjectKind::kRole:
       return decode_into<RoleDescriptor>(value, into);
     case ObjectKind::kLanguage:

@@ -6,6 +6,7 @@
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/publication.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/text_search.h"
@@ -57,6 +58,13 @@ struct DependencyList {
     }
   }
 
+  void add_publication_entry(Oid table, const PublicationEntry& entry) {
+    const ObjectPart part{table, Kind::kPublicationEntry, entry.oid};
+    list.push_back({part, entry.publication, 0, true});
+    for (const ColumnId column : entry.columns_named()) list.push_back({part, table, column});
+    add_text(part, entry.filter_sql);
+  }
+
   void add_table(const TableDescriptor& t) {
     list.push_back({{t.oid}, t.schema});
     if (t.of_type != 0) list.push_back({{t.oid}, defining_object(t.of_type)});
@@ -79,6 +87,7 @@ struct DependencyList {
     for (const ForeignKeyDescriptor& k : t.foreign_keys)
       if (k.parent == 0) list.push_back({{t.oid, Kind::kForeignKey, k.oid}, k.referenced_table});
     for (const PolicyDescriptor& policy : t.row_security.policies) add_policy(t.oid, policy);
+    for (const PublicationEntry& entry : t.publications) add_publication_entry(t.oid, entry);
     for (const TriggerDescriptor& trigger : t.triggers) {
       const ObjectPart part{t.oid, Kind::kTrigger, trigger.oid};
       list.push_back({part, trigger.function, 0, trigger.parent != 0});
@@ -128,6 +137,9 @@ struct DependencyList {
   void add_object(const ObjectPtr& o) {
     list.push_back({{o->oid}, o->parent});
     if (const SearchPtr d = object_as<SearchDescriptor>(o)) add_search_object(*d);
+    if (const PublicationPtr p = object_as<PublicationDescriptor>(o))
+      for (const PublishedSchema& s : p->schemas)
+        list.push_back({{o->oid, Kind::kPublishedSchema, s.oid}, s.schema, 0, true});
     if (const Oid type = owning_type(o))
       list.push_back({{o->oid}, type, 0, true});
     else if (is_user_range(o->oid))

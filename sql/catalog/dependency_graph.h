@@ -17,7 +17,9 @@ struct ObjectPart {
     kForeignKey,
     kIndex,
     kTrigger,
-    kPolicy
+    kPolicy,
+    kPublicationEntry,
+    kPublishedSchema
   };
   Oid object = 0;  // a schema, table, view, composite type, sequence or ObjectDescriptor
   Kind kind = Kind::kWhole;

@@ -238,6 +238,32 @@ struct RowSecurity {
   }
 };
 
+// A table's place in a publication that lists it by name (publication.h).
+struct PublicationEntry {
+  Oid oid = 0, publication = 0;
+  std::vector<ColumnId> columns;  // sorted; empty: all
+  std::string filter_sql;         // empty: all rows
+  std::vector<ColumnId> filter_columns;
+
+  bool has_column(ColumnId id) const;
+  // Those that its list or its filter names.
+  std::vector<ColumnId> columns_named() const;
+  template <class A>
+  void serialize(A& a) {
+    a(oid, publication, columns, filter_sql, filter_columns);
+  }
+};
+
+// Tells TRUNCATE from a rewrite, since both give a table new storage. From cluster version 4.
+struct Truncations {
+  uint64_t count = 0;
+  bool cascade = false, restart_identity = false;  // of the last one
+  template <class A>
+  void serialize(A& a) {
+    a(count, cascade, restart_identity);
+  }
+};
+
 enum class PartitionStrategy : char { kRange = 'r', kList = 'l', kHash = 'h' };
 
 struct PartitionColumn {
@@ -325,6 +351,8 @@ struct TableDescriptor {
   bool foreign_keys_disabled = false;            // DISABLE TRIGGER ALL
   Oid tablespace = 0;                            // 0: its database's
   RowSecurity row_security;
+  std::vector<PublicationEntry> publications;
+  Truncations truncations;
   std::string comment;
   Ownership ownership;
   template <class A>
@@ -379,13 +407,14 @@ struct TableDescriptor {
     if (format >= 7)
       for (auto& i : indexes)
         for (auto& c : i.columns) a(c.class_options, c.excluded_by);
-    if (format >= 7) a(of_type, hints.statistics);
+    if (format >= 7) a(of_type, hints.statistics, publications, truncations);
   }
 
   bool needs_newest_format() const {
     for (const auto& i : indexes)
       if (i.excludes()) return true;
-    return of_type != 0 || !hints.statistics.empty() || row_security.is_set();
+    return of_type != 0 || !hints.statistics.empty() || row_security.is_set() ||
+           !publications.empty() || truncations.count > 0;
   }
   bool has_tablespace() const {
     for (const auto& i : indexes)

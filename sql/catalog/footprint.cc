@@ -55,6 +55,7 @@ void take_if_grown(std::vector<Part>& before, const std::vector<Part>& after) {
 void take_remarks(TableDescriptor& t, const TableDescriptor& after) {
   t.comment = after.comment;
   t.hints = after.hints;
+  t.publications = after.publications;
   t.tablespace = after.tablespace;
   if (std::ranges::includes(after.partitions, t.partitions)) t.partitions = after.partitions;
   for (size_t i = 0; i < t.columns.size(); ++i) {

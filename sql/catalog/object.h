@@ -50,6 +50,7 @@ using StoredSettings = std::vector<std::pair<std::string, std::string>>;
 enum class ObjectKind : char {
   kType = 't',
   kRoutine = 'f',
+  kPublication = 'p',
   kRole = 'u',
   kExtension = 'x',
   kLanguage = 'l',

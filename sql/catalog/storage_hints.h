@@ -1,6 +1,6 @@
 // What DDL says about PostgreSQL's storage. It is kept for the catalogs and for dumps, and changes
-// nothing here, but for the parameter `interleave` (sql/catalog/index_keys.h). Stored by the table,
-// since format 5.
+// nothing here, but for the parameter `interleave` (index_keys.h) and the replica identity
+// (publication.h). Stored by the table, since format 5.
 #pragma once
 
 #include <cstdint>

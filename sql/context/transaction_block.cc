@@ -5,6 +5,7 @@
 #include "sql/context/context.h"
 #include "sql/context/staleness.h"
 #include "sql/schema/offline_change.h"
+#include "sql/schema/published_tables.h"
 #include "values/types/user_oid.h"
 
 namespace quorate::sql {
@@ -234,6 +235,15 @@ Task<Status> TransactionBlock::rollback_to_savepoint(size_t index) {
 
 // --- the end ---
 
+static Status seal_catalog(const SessionContext& session) {
+  CatalogWriter& writer = *session.transaction.writer;
+  if (writer.publishes() && session.node.client.active(Version::kThirdRelease))
+    for (UsageRow& row : session.usage.rows())
+      if (row[Use::kInserted] + row[Use::kUpdated] + row[Use::kDeleted] > 0)
+        RETURN_IF_ERROR(settle_written_table(writer, row.object));
+  return writer.seal();
+}
+
 // Writes the schema changes, and gives the times between which the commit must lie.
 Task<Status> TransactionBlock::seal(txn::CommitDeadline* deadline) {
   if (t_.unseen.has_parents()) {
@@ -245,7 +255,7 @@ Task<Status> TransactionBlock::seal(txn::CommitDeadline* deadline) {
   if (t_.writer != nullptr) {
     t_.txn->set_cancel(s_.cancel);
     CO_RETURN_IF_ERROR(co_await t_.writer->prepare_commit());
-    CO_RETURN_IF_ERROR(t_.writer->seal());
+    CO_RETURN_IF_ERROR(seal_catalog(s_));
   }
   if (t_.txn->has_writes() || t_.txn->has_locks()) {
     if (!s_.tables.check_lease(s_.node.client.now()).ok()) {
@@ -274,7 +284,7 @@ Task<Status> TransactionBlock::seal_leased(txn::CommitDeadline* deadline) {
   }
   if (leased && !s_.node.client.planted.lease_outlived) *deadline = t_.used.deadline(t_.catalog);
   if (t_.taken) deadline->fixed = std::min(deadline->fixed, t_.taken->deadline());
-  co_return t_.writer != nullptr ? t_.writer->seal() : Status();
+  co_return t_.writer != nullptr ? seal_catalog(s_) : Status();
 }
 
 Task<Status> TransactionBlock::commit_txn() {

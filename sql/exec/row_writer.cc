@@ -328,6 +328,7 @@ static runtime::Task<Status> lock_exclusively(ExecContext* context, Bytes key) {
 
 runtime::Task<Status> RowWriter::update_row(std::span<const Datum> old,
                                             std::optional<Timestamp> version, NewRow* updated) {
+  if (!write_.may_update.ok()) co_return write_.may_update;
   if (triggers_) CO_RETURN_IF_ERROR(before_row(TriggerEvent::kUpdate, old, updated->values));
   if (skipped_) co_return Status();
   CO_RETURN_IF_ERROR(write_.expressions.generate(updated->values, context_.eval));
@@ -419,6 +420,7 @@ runtime::Task<Status> RowWriter::update_row(std::span<const Datum> old,
 
 runtime::Task<Status> RowWriter::remove_row(std::span<const Datum> old,
                                             std::optional<Timestamp> version) {
+  if (!write_.may_delete.ok()) co_return write_.may_delete;
   if (triggers_) {
     CO_RETURN_IF_ERROR(before_row(TriggerEvent::kDelete, old, {}));
     if (skipped_) co_return Status();

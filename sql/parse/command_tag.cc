@@ -49,6 +49,8 @@ std::string_view drop_tag(PgQuery__ObjectType type) {
       return "DROP SCHEMA";
     case PG_QUERY__OBJECT_TYPE__OBJECT_STATISTIC_EXT:
       return "DROP STATISTICS";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_PUBLICATION:
+      return "DROP PUBLICATION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION:
       return "DROP TEXT SEARCH CONFIGURATION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY:
@@ -114,6 +116,8 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
       return "ALTER SCHEMA";
     case PG_QUERY__OBJECT_TYPE__OBJECT_STATISTIC_EXT:
       return "ALTER STATISTICS";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_PUBLICATION:
+      return "ALTER PUBLICATION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION:
       return "ALTER TEXT SEARCH CONFIGURATION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY:
@@ -323,6 +327,8 @@ std::string_view command_tag(const PgQuery__Node& n) {
       return "CREATE POLICY";
     case PG_QUERY__NODE__NODE_ALTER_POLICY_STMT:
       return "ALTER POLICY";
+    case PG_QUERY__NODE__NODE_ALTER_PUBLICATION_STMT:
+      return "ALTER PUBLICATION";
     case PG_QUERY__NODE__NODE_CREATE_PUBLICATION_STMT:
       return "CREATE PUBLICATION";
     case PG_QUERY__NODE__NODE_CREATE_SUBSCRIPTION_STMT:

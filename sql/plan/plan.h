@@ -225,6 +225,7 @@ struct TableWrite {
   std::vector<PolicyStep> policies;  // of the statement's own table
   std::vector<ParentStep> parents;
   std::vector<ChildStep> children;
+  Status may_update, may_delete;  // identity_checks.h
   // Tables that foreign keys' actions may write.
   std::vector<std::unique_ptr<TableWrite>> others;
   // What the statement has done to a row may be asked for again before it ends: by an action, or

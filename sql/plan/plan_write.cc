@@ -1,5 +1,6 @@
 #include "sql/analyze/analyze.h"
 #include "sql/catalog/types.h"
+#include "sql/plan/identity_checks.h"
 #include "sql/plan/planner_impl.h"
 
 namespace quorate::sql {
@@ -193,6 +194,7 @@ Result<std::unique_ptr<TableWrite>> QueryPlanner::table_write(const Relation& ta
   }
   for (const auto& other : write->others) other->remembers_rows = write->remembers_rows;
   RETURN_IF_ERROR(add_statement_triggers(write.get()));
+  RETURN_IF_ERROR(add_identity_checks(*state_.context.catalog, query_, write.get()));
   return write;
 }
 

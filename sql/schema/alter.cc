@@ -65,6 +65,7 @@ class Alteration {
     RETURN_IF_ERROR(add_column_references());
     settle_triggers(w_.data(), &t_);
     settle_policies(w_.data(), &t_);
+    t_.publications = w_.data().table(t_.oid)->publications;  // DROP COLUMN may have cascaded
     for (const size_t at : retyped_)
       RETURN_IF_ERROR(check_column_may_be_retyped(w_.data(), c_, t_, t_.columns[at]));
     RETURN_IF_ERROR(check_row_type_change(w_.data(), c_.database, t_));
@@ -321,8 +322,12 @@ class Alteration {
       if (!release_index(*index, false, "").ok())
         return unimplemented(std::string(k.primary ? "PRIMARY KEY" : "DEFERRABLE") +
                              " USING INDEX of an index that a foreign key uses");
+      const bool identifies = index->hints.replica_identity;
       t_.indexes.erase(index);
-      return add_key(key);
+      RETURN_IF_ERROR(add_key(key));
+      for (IndexDescriptor& made : t_.indexes)
+        if (made.name == key.name) made.hints.replica_identity = identifies;
+      return {};
     }
     if (constraint_exists(t_, key.name) ||
         (key.name != k.using_index && index_name_taken(w_.data(), t_, key.name)))
@@ -388,6 +393,11 @@ class Alteration {
         if (k.column == column.id)
           return ddl_error(sqlstate::kInvalidTableDefinition,
                            "column \"" + a.column + "\" is in a primary key");
+    for (const IndexDescriptor& index : t_.indexes)
+      if (index.hints.replica_identity &&
+          std::ranges::count(index.columns, column.id, &IndexColumn::column) > 0)
+        return ddl_error(sqlstate::kInvalidTableDefinition,
+                         "column \"" + a.column + "\" is in index used as replica identity");
     if (column.identity != Identity::kNone)
       return ddl_error(sqlstate::kSyntaxError, "column \"" + a.column + "\" of relation \"" +
                                                    t_.name + "\" is an identity column");

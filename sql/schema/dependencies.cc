@@ -4,6 +4,7 @@
 
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/extension_members.h"
+#include "sql/catalog/publication.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
@@ -51,6 +52,7 @@ std::string describe_part(const CatalogData& data, const DdlContext& c, ObjectPa
   const TablePtr t = data.table(part.object);
   switch (part.kind) {
     case PartKind::kWhole:
+    case PartKind::kPublishedSchema:
       break;
     case PartKind::kColumn:
       return "column " + t->column(part.id)->name + (t->composite ? " of composite " : " of ") +
@@ -68,6 +70,9 @@ std::string describe_part(const CatalogData& data, const DdlContext& c, ObjectPa
       return "trigger " + part_with_oid(t->triggers, part.id).name + " on " + whole;
     case PartKind::kPolicy:
       return "policy " + part_with_oid(t->row_security.policies, part.id).name + " on " + whole;
+    case PartKind::kPublicationEntry:
+      return "publication of " + whole + " in " +
+             describe_object(data, c, part_with_oid(t->publications, part.id).publication);
     case PartKind::kIndex:
       return "index " + quoted_identifier(part_with_oid(t->indexes, part.id).name);
   }
@@ -179,6 +184,11 @@ Status remove_part(CatalogWriter& w, DdlContext& c, ObjectPart part) {
     std::erase_if(changed.checks, is_part);
     return w.put(changed);
   }
+  if (const auto publication = object_as<PublicationDescriptor>(w.data().object(part.object))) {
+    PublicationDescriptor changed = *publication;
+    std::erase_if(changed.schemas, is_part);
+    return w.put(changed);
+  }
   TableDescriptor t = *w.data().table(part.object);
   if (part.kind == PartKind::kColumn) return remove_column(w, c, t, part.id);
   if (part.kind == PartKind::kCheck) std::erase_if(t.checks, is_part);
@@ -186,6 +196,7 @@ Status remove_part(CatalogWriter& w, DdlContext& c, ObjectPart part) {
   if (part.kind == PartKind::kIndex) std::erase_if(t.indexes, is_part);
   if (part.kind == PartKind::kTrigger) std::erase_if(t.triggers, is_part);
   if (part.kind == PartKind::kPolicy) std::erase_if(t.row_security.policies, is_part);
+  if (part.kind == PartKind::kPublicationEntry) std::erase_if(t.publications, is_part);
   for (ColumnDescriptor& column : t.columns) {
     if (part.kind != PartKind::kDefault || column.id != part.id) continue;
     column.default_sql.clear();
@@ -380,6 +391,10 @@ Status check_column_may_be_retyped(const CatalogData& data, const DdlContext& c,
                ? refuse("by a view or rule", "rule _RETURN on " + user)
                : refuse("by a function or procedure", user);
   }
+  for (const PublicationEntry& entry : table.publications)
+    if (std::ranges::count(entry.columns_named(), column.id) > 0)
+      return refuse("by a publication WHERE clause",
+                    describe_part(data, c, {table.oid, PartKind::kPublicationEntry, entry.oid}));
   for (const TriggerDescriptor& trigger : table.triggers)
     if (std::ranges::count(trigger.columns_used(), column.id) > 0)
       return refuse("in a trigger definition",

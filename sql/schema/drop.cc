@@ -215,6 +215,8 @@ Status truncate_tables(CatalogWriter& w, DdlContext& c, const Truncate& s) {
     TableDescriptor t = *w.data().table(oid);
     w.discard_storage(t);
     ASSIGN_OR_RETURN(t.storage, w.allocate_storage());
+    if (c.manager->client().active(Version::kThirdRelease))
+      t.truncations = {t.truncations.count + 1, s.cascade, s.restart_identity};
     RETURN_IF_ERROR(w.put(std::move(t)));
     if (!s.restart_identity) continue;
     for (const auto& q : w.data().sequences(c.database)) {

@@ -152,6 +152,7 @@ Status restate_expressions(CatalogWriter& w, const TablePtr& shape, TableDescrip
   if (t->partition_key)
     for (PartitionColumn& key : t->partition_key->columns)
       texts.emplace_back(&key.expression_sql, normal::key_of(*t));
+  for (PublicationEntry& entry : t->publications) texts.push_back({&entry.filter_sql, {t}});
   for (StatisticsHint& s : t->hints.statistics)
     for (std::string& sql : s.expressions) texts.push_back({&sql, {t}});
   for (const auto& [sql, subject] : texts) {

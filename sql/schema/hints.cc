@@ -14,6 +14,11 @@ Status set_unlogged(CatalogWriter& w, DdlContext& c, bool unlogged, TableDescrip
     return ddl_error(sqlstate::kInvalidTableDefinition, "cannot change logged status of table \"" +
                                                             t->name + "\" because it is temporary");
   if (t->hints.unlogged == unlogged) return {};
+  if (!t->publications.empty())
+    return ddl_error(sqlstate::kObjectNotInPrerequisiteState,
+                     "cannot change table \"" + t->name +
+                         "\" to unlogged because it is part of a publication")
+        .with_detail("Unlogged relations cannot be replicated.");
   RETURN_IF_ERROR(check_logged_references(w.data(), *t, unlogged));
   t->hints.unlogged = unlogged;
   for (const SequencePtr& sequence : w.data().sequences(c.database)) {

@@ -6,6 +6,7 @@
 #include "sql/schema/changes.h"
 #include "sql/schema/extension.h"
 #include "sql/schema/partition/partition.h"
+#include "sql/schema/published_tables.h"
 #include "sql/schema/routines.h"
 #include "sql/schema/statistics_objects.h"
 #include "sql/schema/tablespaces.h"
@@ -42,6 +43,8 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<SearchChange>(&ddl))
     return change_text_search(w, c, *s->statement);
   if (const auto* s = std::get_if<ChangeTablespace>(&ddl)) return change_tablespace(w, c, *s);
+  if (const auto* s = std::get_if<PublicationChange>(&ddl))
+    return change_publication(w, c, *s->statement);
   if (const auto* s = std::get_if<ChangePolicy>(&ddl)) return change_policy(w, c, *s);
   if (const auto* s = std::get_if<ChangeStatistics>(&ddl)) return change_statistics(w, c, *s);
   if (const auto* s = std::get_if<CreateSequence>(&ddl)) return create_sequence(w, c, *s);

@@ -12,6 +12,7 @@
 #include "sql/services/other_sessions.h"
 #include "sql/settings/cluster_settings.h"
 #include "sql/system/catalog_functions.h"
+#include "sql/system/publications.h"
 #include "sql/system/statistics_objects.h"
 #include "sql/system/text_search.h"
 #include "values/search/functions.h"
@@ -28,17 +29,13 @@ const FunctionRegistration kServiceFunctions{
     sequence_functions(),      transaction_functions(), advisory::functions(), notify::functions(),
     other_session_functions(), consensus_functions(),   demo_functions(),      server_functions(),
     size_functions(),          slot_functions()};
-const FunctionRegistration kCatalogFunctions{system::comment_functions(),
-                                             system::definition_functions(),
-                                             system::extension_functions(),
-                                             system::index_functions(),
-                                             system::lookup_functions(),
-                                             system::partition_functions(),
-                                             system::privilege_functions(),
-                                             system::routine_functions(),
-                                             system::statistics_object_functions(),
-                                             system::updatable_functions(),
-                                             system::visibility_functions()};
+const FunctionRegistration kCatalogFunctions{
+    system::comment_functions(),   system::definition_functions(),
+    system::extension_functions(), system::index_functions(),
+    system::lookup_functions(),    system::partition_functions(),
+    system::privilege_functions(), system::publication_functions(),
+    system::routine_functions(),   system::statistics_object_functions(),
+    system::updatable_functions(), system::visibility_functions()};
 const FunctionRegistration kTextSearchFunctions{
     search::vector_functions(), search::query_functions(), search::document_functions(),
     system::search_functions()};

@@ -1,10 +1,12 @@
 #include "sql/system/comments.h"
 
+#include "sql/catalog/publication.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/extensions.h"
+#include "sql/system/publications.h"
 #include "sql/system/routines.h"
 #include "sql/system/statistics_objects.h"
 #include "sql/system/system_tables.h"
@@ -46,6 +48,8 @@ void visit_other_comments(const CatalogSnapshot& catalog, Oid database,
   }
   for (const TablePtr& t : catalog.tables(database))
     for (const auto& s : t->hints.statistics) visit(s.oid, kStatisticsClass, 0, s.comment);
+  for (const PublicationPtr& p : publications_in(catalog, database))
+    visit(p->oid, kPublicationClass, 0, p->comment);
   for (const auto& r : routines_in(catalog, database, 0))
     visit(r->oid, catalog_of(r), 0, r->comment);
   visit_search_objects(catalog, database, [&](Oid object, Oid in, const std::string& comment) {

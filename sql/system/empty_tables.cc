@@ -50,12 +50,6 @@ constexpr SystemRelation kEmptyTables[] = {
      "subpublications _text!"},
     {kPgCatalog, 6102, "pg_subscription_rel", 'r',
      "srsubid oid!, srrelid oid!, srsubstate char!, srsublsn pg_lsn"},
-    {kPgCatalog, 6104, "pg_publication", 'r',
-     "oid oid!, pubname name!, pubowner oid!, puballtables bool!, pubinsert bool!, "
-     "pubupdate bool!, pubdelete bool!, pubtruncate bool!, pubviaroot bool!"},
-    {kPgCatalog, 6106, "pg_publication_rel", 'r',
-     "oid oid!, prpubid oid!, prrelid oid!, prqual pg_node_tree, prattrs int2vector"},
-    {kPgCatalog, 6237, "pg_publication_namespace", 'r', "oid oid!, pnpubid oid!, pnnspid oid!"},
     {kPgCatalog, 6243, "pg_parameter_acl", 'r', "oid oid!, parname text!, paracl _aclitem"},
     {kPgCatalog, 12005, "pg_rules", 'v',
      "schemaname name, tablename name, rulename name, definition text"},
@@ -65,8 +59,6 @@ constexpr SystemRelation kEmptyTables[] = {
      "n_distinct text, dependencies text, most_common_vals _text, "
      "most_common_val_nulls _bool, most_common_freqs _float8, "
      "most_common_base_freqs _float8"},
-    {kPgCatalog, 12013, "pg_publication_tables", 'v',
-     "pubname name, schemaname name, tablename name, attnames _name, rowfilter text"},
     {kPgCatalog, 12018, "pg_prepared_xacts", 'v',
      "transaction xid, gid text, prepared timestamptz, owner name, database name"},
     {kPgCatalog, 12020, "pg_seclabels", 'v',

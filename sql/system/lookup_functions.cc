@@ -36,13 +36,6 @@ Result<Datum> serial_sequence(const CatalogReader& r, Args a) {
   return sequence ? text(r.view().qualified_name(*sequence)) : null();
 }
 
-Result<Datum> replica_identity_index(const CatalogReader& r, Args a) {
-  std::optional<Relation> relation = r.view().relation(oid_of(a[0]));
-  if (!relation || !relation->table) return null();
-  const IndexDescriptor& primary = relation->table->indexes.front();
-  return primary.oid != 0 ? num(primary.oid) : null();
-}
-
 Result<Datum> object_in_words(const CatalogReader& r, Args a) {
   const Oid catalog = oid_of(a[0]), object = oid_of(a[1]);
   if (const ExtensionMember m = find_member(object, extension_path(r.view()));
@@ -74,11 +67,6 @@ Result<Datum> filenode(const CatalogReader& r, Args a) {
   std::optional<Relation> relation = r.view().relation(oid_of(a[0]));
   return relation && relation->kind != 'v' ? num(relation->oid) : null();
 }
-Result<Datum> is_publishable(const CatalogReader& r, Args a) {
-  std::optional<Relation> relation = r.view().relation(oid_of(a[0]));
-  if (!relation) return null();
-  return flag(relation->table != nullptr && relation->index == nullptr);
-}
 
 Result<Datum> always_false(const CatalogReader&, Args) { return flag(false); }
 Result<Datum> no_location(const CatalogReader&, Args) { return text(""); }
@@ -86,7 +74,6 @@ Result<Datum> no_location(const CatalogReader&, Args) { return text(""); }
 constexpr FunctionInfo kLookupFunctions[] = {
     // clang-format off
     catalog_function<object_in_words>(3537, "pg_describe_object", oid::kText, {oid::kOid, oid::kOid, oid::kInt4}),
-    catalog_function<replica_identity_index>(6120, "pg_get_replica_identity_index", oid::kRegclass, {oid::kRegclass}),
     catalog_function<serial_sequence>(1665, "pg_get_serial_sequence", oid::kText, {oid::kText, oid::kText}),
     catalog_function<user_by_id>(1642, "pg_get_userbyid", oid::kName, {oid::kOid}),
     catalog_function<always_false>(3810, "pg_is_in_recovery", oid::kBool, {}, Volatility::kVolatile),
@@ -94,7 +81,6 @@ constexpr FunctionInfo kLookupFunctions[] = {
     catalog_function<always_null>(3034, "pg_relation_filepath", oid::kText, {oid::kRegclass}),
     catalog_function<start_time>(2560, "pg_postmaster_start_time", oid::kTimestamptz, {}),
     catalog_function<filenode>(2999, "pg_relation_filenode", oid::kOid, {oid::kRegclass}),
-    catalog_function<is_publishable>(6121, "pg_relation_is_publishable", oid::kBool, {oid::kRegclass}),
     catalog_function<no_location>(3778, "pg_tablespace_location", oid::kText, {oid::kOid}),
     catalog_function<to_reg<oid::kRegclass>>(3495, "to_regclass", oid::kRegclass, {oid::kText}),
     catalog_function<to_reg<oid::kRegnamespace>>(4086, "to_regnamespace", oid::kRegnamespace, {oid::kText}),

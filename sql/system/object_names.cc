@@ -5,6 +5,7 @@
 #include "sql/system/access/access.h"
 #include "sql/system/extensions.h"
 #include "sql/system/names.h"
+#include "sql/system/publications.h"
 #include "sql/system/routines.h"
 #include "sql/system/text_search.h"
 #include "sql/system/views.h"
@@ -184,6 +185,10 @@ Result<std::string> describe_object(const CatalogReader& r, Oid catalog, Oid obj
       return part_in_words(view, "constraint", object);
     case kTriggerClass:
       return part_in_words(view, "trigger", object);
+    case kPublicationClass:
+    case kPublishedTableClass:
+    case kPublishedSchemaClass:
+      return publication_in_words(r, object);
     case kPolicyClass:
       return part_in_words(view, "policy", object);
     case kAttrdefClass:

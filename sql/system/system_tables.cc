@@ -5,6 +5,7 @@
 
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
+#include "sql/system/publications.h"
 #include "sql/system/routines.h"
 #include "sql/system/rows.h"
 #include "sql/system/statistics_objects.h"
@@ -111,6 +112,7 @@ class AllTables final : public SystemTables {
                       job_tables(),
                       tablespace_tables(),
                       class_member_tables(),
+                      publication_tables(),
                       statistics_object_tables(),
                       usage_tables(),
                       information_usage_tables(),

@@ -13,6 +13,7 @@ Result<std::optional<Ddl>> DdlAnalyzer::run() {
   if (auto of_type = type_statement(); !of_type.ok() || *of_type) return of_type;
   const Node& n = *parsed_.node();
   if (auto statistics = statistics_statement(n); !statistics.ok() || *statistics) return statistics;
+  if (auto published = publication_statement(n); !published.ok() || *published) return published;
   if (std::optional<Ddl> ddl = extension(n)) return ddl;
   switch (n.node_case) {
     case PG_QUERY__NODE__NODE_CREATE_STMT:

@@ -187,6 +187,10 @@ class DdlAnalyzer {
   Result<ChangeStatistics> create_statistics(const PgQuery__CreateStatsStmt& s);
   Status add_statistics_key(const Node& n, ChangeStatistics* out);
 
+  // --- publication.cc ---
+  friend class PublicationAnalyzer;
+  Result<std::optional<Ddl>> publication_statement(const Node& n);  // none for others
+
   // --- like.cc ---
   Status like(const PgQuery__TableLikeClause& clause, CreateTable* out);
 

@@ -1,6 +1,7 @@
 // OWNER TO, REASSIGN OWNED, DROP OWNED, and what depends on a role.
 #include <algorithm>
 
+#include "sql/catalog/publication.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/schema/access/policies.h"
 #include "sql/schema/access/steps.h"
@@ -33,12 +34,23 @@ Ownership handed_over(Ownership o, Oid to) {
   return o;
 }
 
+Status may_own_publication(const CatalogData& data, const PublicationDescriptor& p, Oid role) {
+  const Rights rights(data, p.parent, role);
+  RETURN_IF_ERROR(rights.require(data, p.parent, privilege::kCreate));
+  if (rights.superuser() || (!p.all_tables && p.schemas.empty())) return {};
+  return denied("permission denied to change owner of publication \"" + p.name + "\"")
+      .with_hint(fmt::format("The owner of a FOR {} publication must be a superuser.",
+                             p.all_tables ? "ALL TABLES" : "TABLES IN SCHEMA"));
+}
+
 Status may_hand_over(const CatalogData& data, const DdlContext& c, const Securable& object,
                      Oid to) {
   const Rights rights = rights_in(data, c);
   RETURN_IF_ERROR(rights.require_owner(data, object.oid));
   RETURN_IF_ERROR(require_member(data, c, to));
   if (rights.superuser() || object.ownership.owner == to) return {};
+  if (const auto p = object_as<PublicationDescriptor>(data.object(object.oid)))
+    return may_own_publication(data, *p, to);
   if (object.kind == AclKind::kSchema) return rights.require(data, c.database, privilege::kCreate);
   if (object.kind == AclKind::kDatabase &&
       !has_attribute(data, c, &RoleDescriptor::create_database))
