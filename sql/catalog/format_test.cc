@@ -11,6 +11,7 @@
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/language.h"
 #include "sql/catalog/locks/claims.h"
+#include "sql/catalog/publication.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
@@ -484,6 +485,18 @@ TEST(CatalogFormats, range_types_snapshots_classes_and_statistics) {
   const Datum snapshot = input_text(Type{oid::kPgSnapshot}, "3:5:4", IoContext()).value();
   EXPECT_EQ(to_hex(snapshot.as_bytes()),
             "00000001000000000000000300000000000000050000000000000004");
+}
+
+TEST(CatalogFormats, publications_and_truncations) {
+  PublicationDescriptor publication;
+  publication.via_root = true;
+  publication.schemas = {{5, 6}};
+  EXPECT_TRUE(to_hex(encode(publication)).ends_with("0f0001010506"));
+  TableDescriptor t;
+  t.format = 7;
+  t.publications = {{7, 8, {1, 2}, "a", {1}}};
+  t.truncations = {9, true, false};
+  EXPECT_TRUE(to_hex(encode(t)).ends_with("01070802010201610101090100"));
 }
 
 TEST(CatalogFormats, which_indexes_are_interleaved) {
