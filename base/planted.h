@@ -240,6 +240,8 @@ struct PlantedBugs {
   QUORATE_PLANTED(notify_skips_late_commit);  // a listener passes over a commit still under way
   // replication slots
   QUORATE_PLANTED(slot_not_closed);          // slot-position: a commit may land below a new slot
+  QUORATE_PLANTED(rewrite_sent);             // the copied rows of a rewrite are sent as inserts
+  QUORATE_PLANTED(updates_unordered);        // updates of unique columns are sent in key order
   QUORATE_PLANTED(keepalive_ahead);          // slot-position: a keepalive passes unsent commits
   QUORATE_PLANTED(slot_follows_sender);      // slot-position: what is sent counts as confirmed
   QUORATE_PLANTED(slot_shared);              // one-consumer: a slot in use is taken

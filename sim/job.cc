@@ -183,6 +183,8 @@ constexpr PlantedName kPlanted[] = {
     {"anti_join_ignores_null", &PlantedBugs::anti_join_ignores_null},
     {"handler_keeps_writes", &PlantedBugs::handler_keeps_writes},
     {"storage_id_reused", &PlantedBugs::storage_id_reused},
+    {"rewrite_sent", &PlantedBugs::rewrite_sent},
+    {"updates_unordered", &PlantedBugs::updates_unordered},
     {"scan_before_wait", &PlantedBugs::scan_before_wait},
     {"locked_table_not_taken", &PlantedBugs::locked_table_not_taken},
     {"reached_table_unlisted", &PlantedBugs::reached_table_unlisted},

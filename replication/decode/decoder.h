@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "base/planted.h"
 #include "replication/lsn.h"
 #include "sql/catalog/catalog.h"
 #include "values/types/io_context.h"
@@ -54,7 +55,7 @@ class Decoder {
     sql::CatalogPtr catalog;  // just before the first change
     sql::IoContext io;        // the session's; only its styles and time zone are used
     std::vector<std::string> search_path;
-    size_t held_bytes_max = kHeldBytesMax;
+    PlantedBugs planted;
   };
 
   // 58P01 if there is no such plugin.
