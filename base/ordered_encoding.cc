@@ -2,25 +2,32 @@
 
 #include <bit>
 #include <cmath>
+#include <cstring>
 
 namespace quorate {
 namespace {
 
 constexpr uint64_t kSignBit = uint64_t{1} << 63;
 
+static_assert(std::endian::native == std::endian::little);
+
+// GCC does not make one instruction of a loop over the bytes.
+template <class T>
+T with_bytes_reversed(T v) {
+  return static_cast<T>(__builtin_bswap64(v) >> (64 - 8 * sizeof(T)));
+}
+
 template <class T>
 void put_big_endian(T v, Bytes& out) {
-  char raw[sizeof(T)];
-  for (size_t i = 0; i < sizeof(T); ++i) raw[i] = static_cast<char>(v >> (8 * (sizeof(T) - 1 - i)));
-  out.append(raw, sizeof(T));
+  v = with_bytes_reversed(v);
+  out.append(reinterpret_cast<const char*>(&v), sizeof(T));
 }
 
 template <class T>
 bool take_big_endian(BytesView& in, T& v) {
   if (in.size() < sizeof(T)) return false;
-  v = 0;
-  for (size_t i = 0; i < sizeof(T); ++i)
-    v = static_cast<T>(v << 8 | static_cast<unsigned char>(in[i]));
+  std::memcpy(&v, in.data(), sizeof(T));
+  v = with_bytes_reversed(v);
   in.remove_prefix(sizeof(T));
   return true;
 }

@@ -283,7 +283,10 @@ void encode_key(Type type, const Datum& v, bool descending, bool nulls_first, By
   }
   out.push_back(kValue);
   size_t start = out.size();
-  put_ascending(type.oid, v, out);
+  if (type.oid == oid::kInt4 || type.oid == oid::kInt8)  // most keys: no look at the type's entry
+    put_ordered_i64(v.as_int(), out);
+  else
+    put_ascending(type.oid, v, out);
   if (descending) invert_from(start, out);
 }
 
