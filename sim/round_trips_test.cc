@@ -91,8 +91,36 @@ TEST_F(RoundTrips, at_the_leaseholder_a_read_takes_none_and_a_commit_one) {
 TEST_F(RoundTrips, elsewhere_each_visit_to_the_leaseholders_adds_one) {
   connect(2);
   expect_cost("SELECT v FROM t WHERE id = 1", 1, kFarMs);
+  EXPECT_THAT(expect_cost("UPDATE t SET v = v + 1 WHERE id = 1", 2, kFarMs + kNearMs),
+              testing::HasSubstr("Guess t id=1"));
+  run("SET quorate.guess_writes = off");
   expect_cost("UPDATE t SET v = v + 1 WHERE id = 1", 3, 2 * kFarMs + kNearMs);
   expect_cost("UPDATE t SET v = v + 1 WHERE id IN (1, 2, 3)", 3, 2 * kFarMs + kNearMs);
+}
+
+TEST_F(RoundTrips, nothing_of_a_wrong_guess_is_told) {
+  for (const char* stale : {"0", "1"}) {
+    connect(2);
+    run(std::string("UPDATE t SET v = ") + stale);
+    world->run_for(std::chrono::seconds(1));
+    connect(0);
+    run("UPDATE t SET v = 5 WHERE id = 1");
+    connect(2);  // whose replica has not heard of that yet
+    EXPECT_EQ(run("UPDATE t SET v = 10 / v WHERE id = 1 RETURNING v"), "2\n");
+  }
+}
+
+TEST_F(RoundTrips, a_guessed_write_waits_for_a_lock_as_any_other) {
+  check::SqlClient holder(cluster->node(0)->env());
+  const std::string address = cluster->host(0) + ":" + std::string(kSqlPort);
+  ASSERT_TRUE(cluster->run(0, holder.connect(address, kPatience)).ok());
+  ASSERT_TRUE(cluster->run(0, holder.query("BEGIN; SELECT FROM t FOR SHARE", kPatience)).ok());
+  connect(2);
+  run("TABLE t; SET statement_timeout = '2s'");
+  const auto waited = cluster->run(2, client->query("DELETE FROM t WHERE id = 1", kPatience));
+  EXPECT_EQ(waited.status().sqlstate(), SqlState("57014"));
+  ASSERT_TRUE(cluster->run(0, holder.query("COMMIT", kPatience)).ok());
+  EXPECT_EQ(run("SELECT count(*) FROM t"), "3\n");
 }
 
 TEST_F(RoundTrips, only_order_by_locks_one_range_after_another) {

@@ -62,6 +62,25 @@ TEST(MoveMarkers, keys_are_frozen) {
   EXPECT_EQ(in_other_index(key, kOtherPartitionMarkers), "\x10\0\0\1\2\xff\xffrow"s);
 }
 
+TEST(RowCodec, a_splice_gives_what_encoding_gives) {
+  const auto codec = RowCodec::create(sample_table());
+  std::vector<Datum> row = sample_row();
+  Bytes key, stored, spliced;
+  ASSERT_TRUE(codec->encode_primary(row, &key, &stored).ok());
+  uint32_t column = 2;
+  for (const int size : {0, 300, 70'000, 2'000'000, -1, 7, 0, -1}) {
+    std::vector<Datum> changes(row.size());
+    if (size >= 0) changes[column] = Datum::of_bytes(Bytes(static_cast<size_t>(size), 'x'));
+    row[column] = changes[column];
+    append_xmin(TxnId(), &stored);
+    ASSERT_TRUE(codec->splice(stored, {&column, 1}, changes, &spliced));
+    ASSERT_TRUE(codec->encode_primary(row, &key, &stored).ok());
+    EXPECT_TRUE(spliced == stored) << size;
+    column ^= 1;
+  }
+  EXPECT_FALSE(codec->splice("no row", {&column, 1}, row, &spliced));
+}
+
 TEST(RowCodec, bytes_of_a_row_are_frozen) {
   auto codec = RowCodec::create(sample_table());
   Bytes key, value;

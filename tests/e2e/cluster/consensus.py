@@ -39,6 +39,7 @@ def until_blocked():
 
 
 def stories():
+    b("SET quorate.guess_writes = off")
     expect(b(EXPLAIN + UPDATE.format(7)), "Lock and read accounts id=7: range", "leaseholder node 1", "Commit accounts",
            "2 of 3 replicas", "quorum of nodes", "Committed", "Predicted", "Clock Uncertainty: 500 ms")
     story = json.loads(a("EXPLAIN (ANALYZE, CONSENSUS, FORMAT JSON) " + UPDATE.format(7))[0][0])[0]["Consensus"]
