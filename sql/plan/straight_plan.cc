@@ -30,13 +30,18 @@ bool is_straight_index(const IndexDescriptor& index) {
          index.deferrable == Deferrable::kNo;
 }
 
-bool is_straight_table(const TableWrite& write) {
+// It names every member, so that a new one does not compile until it is admitted or excluded here.
+bool is_straight_table(const TableWrite& write, NodeKind kind) {
+  const auto& [table, schema, codec, expressions, checks, view_checks, policies, parents, children,
+               may_update, may_delete, others, remembers_rows, triggers, events, assigned, bound,
+               partitions, leaves, leaves_interrupt] = write;
   const auto is_given = [](const ColumnDescriptor& c) { return c.generated_sql.empty(); };
-  return is_ordinary_table(*write.table) && std::ranges::all_of(write.table->columns, is_given) &&
-         std::ranges::all_of(write.table->indexes, is_straight_index) &&
-         std::ranges::all_of(write.checks, has_no_effect, &CheckStep::condition) &&
-         std::ranges::none_of(write.parents, &ParentStep::match_full) &&
-         write.view_checks.empty() && write.policies.empty() && write.triggers.empty();
+  return is_ordinary_table(*table) && std::ranges::all_of(table->columns, is_given) &&
+         std::ranges::all_of(table->indexes, is_straight_index) &&
+         std::ranges::all_of(checks, has_no_effect, &CheckStep::condition) &&
+         std::ranges::none_of(parents, &ParentStep::match_full) && view_checks.empty() &&
+         policies.empty() && triggers.empty() && (kind != NodeKind::kUpdate || may_update.ok()) &&
+         (kind != NodeKind::kDelete || may_delete.ok());
 }
 
 bool admit_select(const PlanNode& root, StraightPlan* out) {
@@ -124,7 +129,7 @@ std::vector<uint32_t> columns_to_decode(const PlanNode& root, const StraightPlan
 }
 
 bool admit_write(const PlanNode& root, StraightPlan* out) {
-  if (!is_straight_table(*root.write) || !root.counted || root.returns_xmin ||
+  if (!is_straight_table(*root.write, root.kind) || !root.counted || root.returns_xmin ||
       !have_no_effect(root.returning_exprs))
     return false;
   const bool admitted = (root.kind == NodeKind::kInsert && admit_insert(root, out)) ||
