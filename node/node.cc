@@ -91,6 +91,7 @@ Node::~Node() {
   attached_.reset();
   backups_.reset();
   jobs_.reset();
+  slots_.reset();
   view_.reset();
   catalog_.reset();
 }
@@ -140,10 +141,11 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   backups_ = std::make_unique<backup::Service>(backup_context(), *jobs_);
   attached_ = std::make_unique<backup::AttachedReader>(backups_->context());
   kv_.txn().set_attached_rows(attached_.get());
+  slots_ = std::make_unique<replication::Slots>(kv_.router(), kv_.txn(), *catalog_);
   activity_ = std::make_unique<ActivityService>(kv_, *services_);
-  server_ =
-      std::make_unique<SqlInterface>(kv_, SqlInterface::Parts{*view_, *activity_, *jobs_, *backups_,
-                                                              options_.demo, options_.write_span});
+  server_ = std::make_unique<SqlInterface>(
+      kv_, SqlInterface::Parts{*view_, *activity_, *slots_, *jobs_, *backups_, options_.demo,
+                               options_.write_span});
   services_->server = server_.get();
   auto listener = std::make_unique<pgwire::PgListener>(env_, [this](sql::SessionOptions o) {
     return open_session(health(), services_.get(), std::move(o));
@@ -154,7 +156,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   listener_ = std::move(listener);
   services_->defaults->flags = with_address(options_.settings, sql_address());
   cancel_forwarder_ = std::make_unique<CancelForwarder>(kv_, listener_->cancels());
-  page_.attach(*services_, *activity_, *listener_, *jobs_);
+  page_.attach(*services_, *activity_, *listener_, *jobs_, *slots_);
   if (options_.cores != nullptr)
     reactors_ =
         std::make_unique<SessionReactors>(*options_.cores, kv_, *server_, *services_, *listener_);

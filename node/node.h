@@ -99,6 +99,7 @@ class Node {
   std::unique_ptr<RecoveryCommand> recovery_;
   bool stopping_ = false, leaving_ = false;
   bool restoring_ = options_.restore_from.has_value();
+  std::unique_ptr<replication::Slots> slots_;
   std::unique_ptr<sql::JobRunner> jobs_;
   std::unique_ptr<backup::Service> backups_;
   std::unique_ptr<backup::AttachedReader> attached_;

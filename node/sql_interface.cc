@@ -8,6 +8,8 @@ namespace quorate::node {
 SqlInterface::SqlInterface(KvNode& node, Parts parts)
     : parts_(std::move(parts)),
       consensus_(make_consensus_view(node, parts_.activity)),
+      store_side_{&node.env(), &node.router(), &parts_.slots, node.identity().cluster,
+                  node.env().executor},
       port_(*node.env().executor, parts_.view, nullptr),
       jobs_(*node.env().executor, parts_.jobs, parts_.backups, nullptr) {}
 
@@ -15,6 +17,7 @@ SqlInterface::SqlInterface(const SqlInterface& first, runtime::Executor& executo
                            runtime::Inbox& store, runtime::StoreLock& lock)
     : parts_(first.parts_),
       consensus_(make_consensus_port(executor, *first.consensus_, store)),
+      store_side_(first.store_side_.from(executor, store)),
       port_(executor, parts_.view, &store),
       jobs_(executor, parts_.jobs, parts_.backups, &store),
       lock_(&lock) {}

@@ -7,6 +7,7 @@
 
 #include "node/cluster_view_port.h"
 #include "node/jobs_port.h"
+#include "replication/send/feeds.h"
 #include "sql/context/node_interface.h"
 #include "sql/monitor/consensus_info.h"
 
@@ -20,6 +21,7 @@ class SqlInterface final : public sql::NodeInterface {
   struct Parts {
     ClusterView& view;
     ActivityService& activity;
+    replication::Slots& slots;
     sql::JobRunner& jobs;
     sql::Backups& backups;
     sql::DemoControl* demo = nullptr;             // null outside `quorate demo`
@@ -36,6 +38,7 @@ class SqlInterface final : public sql::NodeInterface {
   sql::ClusterActivity* activity() override;
   sql::ConsensusInfo* consensus() override { return consensus_.get(); }
   sql::DemoControl* demo() override { return parts_.demo; }
+  sql::Feeds* feeds() override { return feeds_.get(); }
   sql::Backups* backups() override { return &jobs_; }
 
   runtime::Task<Result<sql::StoredJob>> await_job(uint64_t id, runtime::Duration limit,
@@ -63,6 +66,8 @@ class SqlInterface final : public sql::NodeInterface {
  private:
   const Parts parts_;
   const std::unique_ptr<sql::ConsensusInfo> consensus_;
+  const replication::StoreSide store_side_;
+  const std::unique_ptr<sql::Feeds> feeds_ = replication::make_feeds(store_side_);
   ClusterViewPort port_;
   JobsPort jobs_;
   runtime::StoreLock* const lock_ = nullptr;  // only on a session reactor

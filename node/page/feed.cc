@@ -67,6 +67,20 @@ Json moves_json(const std::vector<sql::MoveRow>& moves) {
   return out;
 }
 
+Json streams_json(const replication::Slots* slots) {
+  Json out = Json::array();
+  if (slots == nullptr) return out;
+  for (const replication::HeldSlot& held : slots->held()) {
+    const auto& stream = held.holder.stream;
+    if (!stream) continue;
+    Json row = Json::object();
+    row.set("slot", held.slot.name).set("client", stream->application);
+    row.set("sent", Timestamp(stream->sent).micros());
+    out.add(row.set("confirmed", held.slot.position.micros()));
+  }
+  return out;
+}
+
 Json jobs_json(const sql::JobRunner* runner) {
   Json out = Json::array();
   if (runner == nullptr) return out;
@@ -152,6 +166,7 @@ Json Feed::read(FeedRequest request) {
   const std::vector<sql::MoveRow> moves = latest_moves(kv_);
   refresh_facts(listed_ranges(moves));
   out.set("store", store()).set("moves", moves_json(moves)).set("jobs", jobs_json(jobs));
+  out.set("streams", streams_json(slots));
   out.set("nodes", nodes()).set("ranges", ranges());
   out.set("more_ranges", kv_.store().replicas().size() > kRangesMax);
   out.set("events", events(request.events)).set("messages", messages(request.messages));

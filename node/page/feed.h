@@ -12,6 +12,7 @@
 #include "node/page/json.h"
 #include "node/page/message_tap.h"
 #include "pgwire/sampler.h"
+#include "replication/send/slots.h"
 #include "sql/jobs/job_runner.h"
 #include "sql/services/node_services.h"
 #include "sql/system/activity.h"
@@ -38,8 +39,9 @@ class Feed {
   Json session_locks(const sql::Activity& activity) const;
 
   pgwire::Sampler sampler;
-  sql::NodeServices* services = nullptr;  // null until the node has read the catalog
-  const sql::JobRunner* jobs = nullptr;   // likewise
+  sql::NodeServices* services = nullptr;      // null until the node has read the catalog
+  const replication::Slots* slots = nullptr;  // likewise
+  const sql::JobRunner* jobs = nullptr;       // likewise
 
  private:
   // Costly to compute, so kept for a few seconds.

@@ -70,8 +70,10 @@ runtime::Task<void> LivePage::load_token() {
 }
 
 void LivePage::attach(sql::NodeServices& services, ActivityService& activity,
-                      pgwire::PgListener& listener, const sql::JobRunner& jobs) {
+                      pgwire::PgListener& listener, const sql::JobRunner& jobs,
+                      const replication::Slots& slots) {
   feed_.jobs = &jobs;
+  feed_.slots = &slots;
   feed_.services = &services;
   activity_ = &activity;
   listener_ = &listener;

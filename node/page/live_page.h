@@ -37,7 +37,7 @@ class LivePage {
   runtime::Task<void> load_token();
   // Before the listener accepts clients.
   void attach(sql::NodeServices& services, ActivityService& activity, pgwire::PgListener& listener,
-              const sql::JobRunner& jobs);
+              const sql::JobRunner& jobs, const replication::Slots& slots);
   runtime::Task<HttpResponse> answer(HttpRequest request);
 
  private:

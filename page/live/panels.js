@@ -92,6 +92,15 @@ function jobsPanel() {
   })), note(jobs.length ? "" : "No backup or restore is running. ", "Index builds, and paused or ended jobs, are in ", code("quorate.jobs"), ".")];
 }
 
+const streams = () => answering().flatMap((n) => (n.feed.streams ?? []).map((stream) => ({ ...stream, node: n.id, wall: n.feed.wall })));
+
+function streamsPanel() {
+  const behind = (s, position) => shortSpan(Math.max(0, s.wall - position));
+  return [grid(["Slot", "Client", "Node", "#Sent, behind by", "#Confirmed, behind by"], streams().sort((a, b) => a.slot.localeCompare(b.slot))
+    .map((s) => [code(s.slot), s.client, "n" + s.node, behind(s, s.sent), behind(s, s.confirmed)])),
+  note("Slots without a client are in ", code("pg_replication_slots"), ".")];
+}
+
 const TABS = [
   { name: "Try it", offered: () => seen.demo },
   { name: "Ranges", make: rangesPanel },
@@ -100,6 +109,7 @@ const TABS = [
   { name: "Locks", make: locksPanel, details: true },
   { name: "Slow statements", make: slowPanel, details: true },
   { name: "Jobs", make: jobsPanel },
+  { name: "Replication", make: streamsPanel, offered: () => streams().length },
   { name: "Lessons", make: lessonsPanel, offered: () => seen.lessons.length },
 ];
 let tabName = saved?.tabName, saving = false;

@@ -1,0 +1,46 @@
+// A feed's reads of the past. Each is repeated while a range is unavailable, for as long as its patience lasts.
+#pragma once
+
+#include "replication/send/store_side.h"
+#include "sql/catalog/catalog_data.h"
+
+namespace quorate::replication {
+
+using CatalogVersion = std::shared_ptr<const sql::CatalogData>;
+
+class History {
+ public:
+  using Rows = runtime::Task<Result<range::RowSet>>;
+
+  History(const StoreSide& store, txn::Client& client, runtime::Duration patience,
+          runtime::CancelToken token)
+      : store_(store), client_(client), patience_(patience), token_(std::move(token)) {}
+
+  // As txn::ChangeReader.
+  struct Changes;
+  static std::shared_ptr<Changes> changes(std::vector<KeySpan> spans, Timestamp after,
+                                          Timestamp upto);
+  Rows next(std::shared_ptr<Changes> changes) const;
+
+  // Of as many of the first keys as fit into one answer.
+  Rows get(std::span<const Bytes> keys, Timestamp at) const;
+  // The next chunk, which it takes off `rest`.
+  Rows scan(KeySpan* rest, Timestamp at) const;
+  // `earlier` may be null. It is the result if nothing has changed.
+  runtime::Task<Result<CatalogVersion>> catalog(CatalogVersion earlier, Timestamp at) const;
+  // Of replication/send/positions.h.
+  runtime::Task<Result<Timestamp>> closable() const;
+  runtime::Task<Result<Timestamp>> recovered() const;
+
+ private:
+  template <class Attempt>
+  std::invoke_result_t<Attempt> insist(Attempt attempt) const;
+  std::unique_ptr<txn::Transaction> begin(Timestamp at) const;
+
+  const StoreSide& store_;
+  txn::Client& client_;
+  const runtime::Duration patience_;
+  const runtime::CancelToken token_;
+};
+
+}  // namespace quorate::replication

@@ -1,0 +1,78 @@
+// The cluster's replication slots. Each is a system row beside its protected timestamp, so the two commit
+// in one range, a full disk does not stop them, and no backup has them.
+//
+// A session that uses a slot has a lease in the row, which its node renews (safety: one-consumer).
+// One a node, on the store's reactor.
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "base/shared.h"
+#include "range/route/range_router.h"
+#include "sql/catalog/catalog_manager.h"
+#include "sql/system/replication_slots.h"
+
+namespace quorate::replication {
+
+using Slot = sql::ReplicationSlot;
+
+// A slot in use. Its session writes `position` and `stream`, which are saved within a second.
+// When the session drops its pointer, the slot is released; a temporary one is removed.
+struct HeldSlot {
+  Slot slot;
+  sql::SlotHolder holder;
+  Status ended;  // it is not held any more, and why
+};
+using SlotHold = std::shared_ptr<Guarded<HeldSlot>>;
+
+// 55000 if the slot is lost.
+Status check_not_lost(const Slot& slot);
+
+class Slots {
+ public:
+  using Token = runtime::CancelToken;
+  static constexpr size_t kSlotsMax = 64;
+
+  Slots(range::RangeRouter& router, txn::Client& client, sql::CatalogManager& catalog);
+  Slots(const Slots&) = delete;
+
+  // Takes all of `slot` but position and mark. Its position is closed (safety: slot-position).
+  runtime::Task<Result<SlotHold>> create(Slot slot, int32_t pid, Token token);
+  // 42704; 55006 if another session has it for longer than `patience`. It may be lost.
+  runtime::Task<Result<SlotHold>> acquire(std::string name, int32_t pid, runtime::Duration patience,
+                                          Token token);
+  enum class Then : uint8_t { kKeep, kRelease, kRemove };
+  // Also finds out whether the slot is lost.
+  runtime::Task<Status> save(SlotHold hold, Then then, Token token);
+  runtime::Task<Result<std::vector<Slot>>> list(Token token);
+  // By this node's sessions.
+  std::vector<HeldSlot> held() const;
+
+ private:
+  using Body = std::function<runtime::Task<Status>(txn::Transaction*)>;
+
+  SlotHold new_hold(int32_t pid);
+  bool is_held(const Slot& slot, Timestamp now) const;
+  bool is_void(const Slot& slot, Timestamp now) const;
+  runtime::Task<Result<std::vector<Slot>>> read(txn::Transaction* txn, KeySpan span, Token token);
+  runtime::Task<Status> commit(SlotHold hold, Slot* row, const Body* body, Token token);
+  Status put_held(txn::Transaction* txn, const SlotHold& hold, Slot* row);
+  runtime::Task<Status> insert(SlotHold hold, Slot* row, Token token, txn::Transaction* txn);
+  runtime::Task<Status> claim(SlotHold hold, Slot* row, Token token, txn::Transaction* txn);
+  runtime::Task<Status> update(SlotHold hold, Then then, Slot* row, Token token,
+                               txn::Transaction* txn);
+  runtime::Task<void> keep(SlotHold hold);
+  runtime::Task<Status> tidy(txn::Transaction* txn);
+  runtime::Task<Status> sweep();
+
+  range::RangeRouter& router_;
+  txn::Client& client_;
+  sql::CatalogManager& catalog_;
+  runtime::Env& env_;
+  std::map<uint64_t, SlotHold::weak_type> holds_;  // by token
+  Counter &count_, &lost_, &lag_;
+  runtime::TaskScope scope_;
+};
+
+}  // namespace quorate::replication
