@@ -4,6 +4,7 @@
 
 #include <charconv>
 
+#include "base/version_refusal.h"
 #include "replication/send/feed.h"
 #include "replication/send/positions.h"
 #include "replication/send/sender.h"
@@ -28,7 +29,7 @@ Status check_slot_use(const SessionContext& session) {
   if (role == nullptr || !(role->superuser || role->replication))
     return sql::denied("must be superuser or replication role to use replication slots");
   if (session.node.client.active(Version::kThirdRelease)) return Status();
-  return unimplemented("logical replication before cluster version 4");
+  return refused_before(Version::kThirdRelease, "a replication slot");
 }
 
 Status check_slot_name(const std::string& name) {

@@ -15,6 +15,7 @@
 #include "sim/workloads/protected_bank.h"
 #include "sim/workloads/register.h"
 #include "sim/workloads/sql_backup.h"
+#include "sim/workloads/sql_feed.h"
 #include "sim/workloads/sql_settings.h"
 
 namespace quorate::sim {
@@ -177,6 +178,7 @@ std::span<const WorkloadKind> all_workload_kinds() {
     std::vector<WorkloadKind> kinds(std::begin(kKinds), std::end(kKinds));
     for (const WorkloadKind& kind : check::sql_workload_kinds()) kinds.push_back(kind);
     kinds.push_back({"sql-backup", check::make_workload<SqlBackup>});
+    kinds.push_back({"sql-feed", check::make_workload<SqlFeed>});
     kinds.push_back({"sql-settings", check::make_workload<SqlSettings>});
     return kinds;
   }();

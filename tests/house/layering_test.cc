@@ -362,8 +362,9 @@ class Checker {
 Tree read_tree(const std::string& top) {
   namespace fs = std::filesystem;
   Tree tree;
-  for (const char* room : {"base", "runtime", "storage", "raft", "range", "txn", "sql", "pgwire",
-                           "values", "node", "check", "server", "sim", "bench", "tests"}) {
+  for (const char* room :
+       {"base", "runtime", "storage", "raft", "range", "txn", "sql", "pgwire", "values", "node",
+        "check", "server", "sim", "bench", "tests", "replication"}) {
     const fs::path folder = fs::path(top) / room;
     if (!fs::exists(folder)) continue;
     for (const auto& entry : fs::recursive_directory_iterator(folder)) {

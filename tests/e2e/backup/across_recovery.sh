@@ -1,6 +1,6 @@
 #!/bin/bash
 # A recovery loses commits that two backups have, and its command is interrupted when the table serves again.
-# No backup may continue from those commits, and the moments before the loss still have them.
+# No backup or replication slot may continue from those commits, and the moments before the loss still have them.
 set -u
 NODES=5 source "$(dirname "$0")/../fixture/cluster.bash"
 mkdir "$cluster_dir/backups"
@@ -31,6 +31,7 @@ works "SELECT string_agg(node_id::text, ',') FROM quorate.nodes WHERE locality I
 lost=$out
 works "BACKUP INTO 'file://logs' WITH (continuous, period = '1s')"
 job=${out%%|*}
+works "SELECT pg_create_logical_replication_slot('s', 'test_decoding')"
 
 node_kill 3
 expect "$(insist 1 "UPDATE t SET v = 'lost' WHERE id = 1; INSERT INTO t VALUES (3, 'lost')")" "" "the commit to lose"
@@ -47,6 +48,7 @@ while kill -0 $command 2>/dev/null && ! grep -q 'recovered as' "$cluster_dir/n3.
 kill -9 $command 2>/dev/null
 wait $command 2>/dev/null
 expect_soon 1 "$rows t" "1old 2old"
+[[ $(sql 1 "SELECT pg_logical_slot_get_changes('s', NULL, NULL)") == *invalidated*recovery* ]] || fail "a slot goes on"
 works "INSERT INTO t VALUES (4, 'new')"
 await_backup
 expect_saved "'file://logs'" "1old 2old 4new"

@@ -8,7 +8,7 @@ set -u
 source "$(dirname "$0")/../fixture/script.bash"
 python=/usr/bin/python3 # the one that has Debian's packages
 jdbc=/usr/share/java/postgresql.jar
-over_tls=go_pgx,jdbc,node_pg,python_psycopg,python_asyncpg,ruby_pg # with verify-full and SCRAM
+over_tls=go_pgx,jdbc,node_pg,python_psycopg,python_psycopg2,python_asyncpg,ruby_pg # with verify-full and SCRAM
 npm_dir=$build_dir/npm-clients
 export GO111MODULE=off GOPATH=/usr/share/gocode GOCACHE=$build_dir/go-clients/cache
 export PGHOST=127.0.0.1 PGUSER=postgres PGPORT PGDATABASE TZ=UTC LC_ALL=C.UTF-8 NODE_PATH=$npm_dir/node_modules
@@ -19,7 +19,7 @@ installed() {
     python_*) $python -c "import ${1#python_}" ;;
     go_pq) go list github.com/lib/pq ;;
     go_pgx) go list github.com/jackc/pgx/v4 ;;
-    jdbc) command -v javac && [ -e $jdbc ] ;;
+    jdbc*) command -v javac && [ -e $jdbc ] ;;
     node_*) has_node ;;
     perl_dbd) perl -MDBD::Pg -e1 ;;
     ruby_pg) ruby -rpg -e1 ;;
@@ -43,7 +43,7 @@ run() {
     go_*)
       go build -ldflags='-s -w' -o "$build_dir/go-clients/$1" "drivers/$1.go" || return
       program=(env "PGSSLMODE=${PGSSLMODE:-disable}" "$build_dir/go-clients/$1") ;;
-    jdbc) program=(java -XX:TieredStopAtLevel=1 -cp $jdbc drivers/jdbc.java) ;;
+    jdbc*) program=(java -XX:TieredStopAtLevel=1 -cp $jdbc "drivers/$1.java") ;;
     node_*) npm_install || return; program=(node "drivers/$1.js") ;;
     perl_dbd) program=(perl drivers/perl_dbd.pl) ;;
     ruby_pg) program=(ruby drivers/ruby_pg.rb) ;;
@@ -58,7 +58,7 @@ freeze=
 [ "${1:-}" != --freeze ] || { freeze=1; shift; }
 [ $# -gt 0 ] || set -- $(basename -s .out drivers/*.out)
 if [ -n "$freeze" ]; then
-  source "$fixture/postgres.bash"
+  pg_settings="-c wal_level=logical" source "$fixture/postgres.bash"
   PGPORT=$pg_port failed=0
   for client; do run "$client" >"drivers/$client.out" || failed=1; done
   exit $failed

@@ -20,7 +20,7 @@ scripts=("$@")
 [ $# -gt 0 ] || for f in psql/*.sql; do scripts+=("$(basename "$f" .sql)"); done
 export PGTZ=UTC LC_ALL=C
 if [ -n "$freeze" ]; then
-  source "$fixture/postgres.bash"
+  pg_settings="-c wal_level=logical" source "$fixture/postgres.bash"
   psql -X -q "$PG_URL" -c "ALTER SYSTEM SET default_transaction_isolation = serializable" -c "SELECT pg_reload_conf()" >/dev/null
   for s in "${scripts[@]}"; do
     psql -X -q -h 127.0.0.1 -p "$pg_port" -U postgres -d template1 -c "DROP DATABASE IF EXISTS postgres" -c "CREATE DATABASE postgres"

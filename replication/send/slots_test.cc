@@ -1,0 +1,32 @@
+#include "replication/send/slots.h"
+
+#include <gtest/gtest.h>
+
+#include "base/archive.h"
+#include "replication/lsn.h"
+
+namespace quorate::replication {
+namespace {
+
+TEST(Slots, the_row_is_frozen) {
+  const sql::SlotStream stream{1, "u", "a", "h", 2, 3, 4, true, 5, 6, 7, 8};
+  const sql::SlotHolder holder{NodeId(9), 10, 11, Timestamp(12), stream};
+  const Slot slot{1, "s", "p", 13, 14, true, Timestamp(15), Timestamp(16), holder, "not stored"};
+  std::string hex;
+  for (const char byte : encode(slot)) hex += fmt::format("{:02x}", static_cast<uint8_t>(byte));
+  EXPECT_EQ(hex,
+            "01017301700d0e010f000000000000001000000000000000"
+            "01090a160c00000000000000"
+            "01010175016101680406080105060708");
+}
+
+TEST(Slots, a_transaction_is_sent_again_until_its_end_is_confirmed) {
+  const Timestamp at = Timestamp::from_micros(1000, 7);
+  for (const Lsn lsn : {change_lsn(at, 0), change_lsn(at, 4092) + 1, commit_lsn(at)})
+    EXPECT_EQ(streamed_after(lsn).packed, end_lsn(at.add_micros(-1)));
+  for (const Lsn lsn : {end_lsn(at), end_lsn(at) + 1})
+    EXPECT_EQ(streamed_after(lsn).packed, end_lsn(at));
+}
+
+}  // namespace
+}  // namespace quorate::replication
