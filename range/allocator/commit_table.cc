@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "range/interleaving.h"
+#include "range/keys.h"
 
 namespace quorate::range {
 namespace {
@@ -25,6 +26,15 @@ template <class Map, class Keeps>
 void keep_values(Map& map, Keeps keeps) {
   for (auto it = map.begin(); it != map.end();)
     it = keeps(it->second) ? std::next(it) : map.erase(it);
+}
+
+// The prefix of the user's index that a border cuts; empty: none.
+Bytes index_cut_at(BytesView border) {
+  TableId table;
+  IndexId index;
+  BytesView rest;
+  const bool cuts = keys::parse_table_key(border, table, index, rest) && !rest.empty();
+  return cuts && table >= keys::kFirstUserTable ? keys::index_prefix(table, index) : Bytes();
 }
 
 }  // namespace
@@ -119,6 +129,11 @@ Bytes CommitTable::client_border(const KeySpan& span) const {
     last = home;
   }
   return borders.empty() ? Bytes() : Bytes(borders[borders.size() / 2]);
+}
+
+Bytes index_border(const KeySpan& span) {
+  const Bytes first = index_cut_at(span.start), last = index_cut_at(span.end);
+  return !first.empty() && first < last ? last : Bytes();
 }
 
 }  // namespace quorate::range

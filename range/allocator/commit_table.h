@@ -48,4 +48,7 @@ class CommitTable {
   std::map<RangeId, RangeId> parents_;  // a lesser range of its group, or itself
 };
 
+// If the span begins inside one index and ends inside another: where the second begins. Else empty.
+Bytes index_border(const KeySpan& span);
+
 }  // namespace quorate::range

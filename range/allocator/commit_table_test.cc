@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "range/keys.h"
 #include "range/route/commit_sampler.h"
 
 namespace quorate::range {
@@ -78,6 +79,17 @@ TEST_F(CommitTableTest, a_bounded_sample_stands_for_all_commits_and_omits_what_t
   EXPECT_NEAR(static_cast<double>(sample.commits.size() * sample.weight), 10'000, 2'000);
   table.add(sample, NodeId(1));
   EXPECT_EQ(groups(), "110000");
+}
+
+TEST(IndexBorder, lies_between_parts_of_two_indexes) {
+  const Bytes a = keys::index_prefix(TableId(100), IndexId(1));
+  const Bytes b = keys::index_prefix(TableId(100), IndexId(2));
+  EXPECT_EQ(index_border({a + "3", b + "2"}), b);
+  EXPECT_EQ(index_border({a + "3", b}), "");
+  EXPECT_EQ(index_border({a, b + "2"}), "");
+  EXPECT_EQ(index_border({a + "2", a + "3"}), "");
+  EXPECT_EQ(index_border({a + "2", ""}), "");
+  EXPECT_EQ(index_border({keys::index_prefix(TableId(1), IndexId(1)) + "3", b + "2"}), "");
 }
 
 }  // namespace

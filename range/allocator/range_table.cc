@@ -256,8 +256,12 @@ void RangeTable::fill(placement::ClusterState& state, Instant now) {
       range.gateway = report.gateway;
       range.gateway_share =
           static_cast<double>(report.gateway_requests) / static_cast<double>(report.requests);
-      if (range.gateway_share < kSoleGatewayShare)
+      if (range.gateway_share < kSoleGatewayShare) {
         range.client_border = commits_.client_border(report.span);
+        // Two quiet halves would merge again.
+        if (!report.loading && lease_cost(report) >= 2 * kQuietShare * options_.cores)
+          range.index_border = index_border(report.span);
+      }
     }
     if (now < entry.rests_until || !entry.lease_load.has_settled()) range.since_move = {};
     for (const auto& [node, until] : entry.failed_targets) range.failed_targets.push_back(node);

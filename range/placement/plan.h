@@ -100,6 +100,7 @@ struct RangeState {
   NodeId gateway;      // the node that sent the most requests in the last seconds
   double gateway_share = 0;
   Bytes client_border;  // a key inside it between the clients of two nodes; empty: none
+  Bytes index_border;   // where an index begins in it, if it is busy with parts of two
   RangeId group;        // the same for ranges that commit together; none for the others
   std::chrono::seconds since_move = kRangeRest;
   // Nodes that failed to take a replica or the lease in the last minute. They are passed over.

@@ -6,6 +6,7 @@
 //      [unmeasured] [witness]
 //   r1 1 2! 3+ 4++ [want:N] [system] [mib:N] [load:RECENT[/STEADY]] [gateway:NODE/PERCENT] [rests]
 //      [failed:NODE] [held] [changing] [small] [may_split] [absorbs:RANGE] [group:N] [client_border]
+//      [index_border]
 //   tablespace [replicas:N] [nodes:LIST] [survive:KIND] [leases:LIST] [read_replicas:LIST] | unknown
 //   running r1 add|promote|remove|lease [from:NODE] [to:NODE] [reported]
 //
@@ -94,6 +95,8 @@ void read_word(const Word& w, RangeState& range) {
     range.group = RangeId(w.number());
   } else if (w.name == "client_border") {
     range.client_border = "k";
+  } else if (w.name == "index_border") {
+    range.index_border = "k";
   } else if (w.name == "mib") {
     range.bytes = w.number() << 20;
   } else if (w.name == "load") {

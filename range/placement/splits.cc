@@ -1,4 +1,4 @@
-// A split makes some commits slower. So a range splits only where its node is busy, and either its
+// A split makes some commits slower. So a range splits for load only where its node is busy, and either its
 // halves can go to their clients, or it is too large a piece to even out the nodes.
 #include <fmt/format.h>
 
@@ -19,10 +19,13 @@ double highest_busy(const Node& node) {
   return std::max(node.load.recent, node.load.steady) / node.cores;
 }
 
+bool is_free_to_split(const Range& range) {
+  return range.state->may_split && !range.state->held && range.can_change();
+}
+
 bool is_hot(const Range& range, double least) {
   const RangeState& state = *range.state;
-  return state.may_split && !state.held && range.can_change() &&
-         lasting_busy(*range.lease) >= kSplitBusyLeast &&
+  return is_free_to_split(range) && lasting_busy(*range.lease) >= kSplitBusyLeast &&
          lasting(state.lease_load) >= least * range.lease->cores;
 }
 
@@ -34,6 +37,15 @@ void split_between_clients(Layout& layout) {
     if (!range.state->client_border.empty() && is_hot(range, kClientSplitLoadLeast))
       layout.split_at(range, range.state->client_border,
                       "its prefixes have their clients on different nodes");
+  }
+}
+
+// The last rows of one index and the first of another would tie two groups into one. Its commits
+// span ranges anyway, so its node need not be busy.
+void split_between_indexes(Layout& layout) {
+  for (Range& range : layout.ranges()) {
+    if (range.state->group && !range.state->index_border.empty() && is_free_to_split(range))
+      layout.split_at(range, range.state->index_border, "it holds parts of two indexes");
   }
 }
 
