@@ -3,11 +3,14 @@
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <fstream>
+#include <iostream>
 
 #include "bench/tpcc/check.h"
 #include "bench/tpcc/load.h"
+#include "bench/tpcc/procedures.h"
 #include "bench/tpcc/report.h"
 #include "bench/tpcc/run.h"
+#include "bench/tpcc/work.h"
 
 namespace quorate::bench {
 
@@ -34,11 +37,25 @@ struct Flags {
   std::string json, svg;
 };
 
-void common_flags(CLI::App* app, Flags& f) {
+void url_flag(CLI::App* app, Flags& f) {
   app->add_option("--url", f.urls,
                   "connection URL, e.g. postgresql://postgres@127.0.0.1:5432/postgres")
       ->delimiter(',')
       ->required();
+}
+
+void style_flags(CLI::App* app, Flags& f) {
+  CLI::Option* per_line = app->add_flag_callback(
+      "--per-line", [&f] { f.run.style = Style::kPerLine; },
+      "the classical new-order, four statements for each order line");
+  app->add_flag_callback(
+         "--procedures", [&f] { f.run.style = Style::kProcedures; },
+         "create five PL/pgSQL procedures, and run each transaction as one CALL")
+      ->excludes(per_line);
+}
+
+void common_flags(CLI::App* app, Flags& f) {
+  url_flag(app, f);
   app->add_option("-w,--warehouses", f.warehouses, "warehouses in the database")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
@@ -67,7 +84,10 @@ void run_flags(CLI::App* app, Flags& f) {
   common_flags(app, f);
   app->add_option("-t,--terminals", f.run.terminals,
                   "number of terminals, spread over the URLs; default: ten per warehouse")
-      ->check(CLI::Range(1, 10'000));
+      ->check(CLI::Range(1, 10'000'000));
+  app->add_option("--connections", f.run.connections,
+                  "connections that the terminals share, at least one per URL; default: one each")
+      ->check(CLI::Range(1, kConnectionsMax));
   app->add_option("-d,--duration", f.run.duration_s, "how long to measure, e.g. 60, 90s, 5m")
       ->transform(
           CLI::AsNumberWithUnit(std::map<std::string, double>{{"s", 1}, {"m", 60}, {"h", 3600}}))
@@ -85,8 +105,7 @@ void run_flags(CLI::App* app, Flags& f) {
           CLI::IsMember({"serializable", "repeatable read", "read committed"}, CLI::ignore_case));
   app->add_flag("--simple", f.simple,
                 "simple protocol with literals in place of prepared statements");
-  app->add_flag("--per-line", f.run.per_line,
-                "the classical new-order, four statements for each order line");
+  style_flags(app, f);
   app->add_option("--json", f.json, "write the report as JSON; - is the standard output");
   app->add_option("--svg", f.svg, "write an SVG chart of the run");
   app->add_option("--acked-log", f.run.acked_log,
@@ -122,6 +141,26 @@ int do_run(Flags& f) {
   return 0;
 }
 
+Kind kind_named(const std::string& name) {
+  for (int k = 0; k < kKinds; ++k)
+    if (kind_name(static_cast<Kind>(k)) == name) return static_cast<Kind>(k);
+  throw std::runtime_error("no such transaction: " + name);
+}
+
+// For counting costs: in warehouse 1, and without retries.
+int do_step(Flags& f) {
+  Client client(f.urls[0], {});
+  client.connect();
+  if (f.run.style == Style::kProcedures) create_procedures(client);
+  Session session{client, f.run.style};
+  Random random(1);
+  for (std::string name; std::cin >> name;) {
+    Work::draw(kind_named(name), random, 1, 1, 1).run(session);
+    std::cout << "done" << std::endl;
+  }
+  return 0;
+}
+
 int do_check(Flags& f) {
   f.check.urls = f.urls;
   f.check.warehouses = f.warehouses;
@@ -148,6 +187,11 @@ int bench_main(int argc, char** argv) {
   CLI::App* run_command = tpcc->add_subcommand("run", "run terminals and report");
   CLI::App* check_command = tpcc->add_subcommand(
       "check", "check consistency conditions 1-12 and that no acknowledged transaction is lost");
+  CLI::App* step_command = tpcc->add_subcommand(
+      "step",
+      "run the transactions that the standard input names, such as new-order, with a fixed seed");
+  url_flag(step_command, flags);
+  style_flags(step_command, flags);
   load_flags(load_command, flags);
   run_flags(run_command, flags);
   check_flags(check_command, flags);
@@ -159,6 +203,7 @@ int bench_main(int argc, char** argv) {
   try {
     if (load_command->parsed()) return do_load(flags);
     if (run_command->parsed()) return do_run(flags);
+    if (step_command->parsed()) return do_step(flags);
     return do_check(flags);
   } catch (const SqlError& e) {
     std::fprintf(stderr, "%s: %s (SQLSTATE %s)\n", argv[0], e.what(), e.state().c_str());

@@ -106,6 +106,7 @@ struct Loader {
   const LoadOptions& options;
   std::atomic<int64_t>& rows_done;
   Random random;
+  const Population size = options.population;
 
   TableWriter writer(const char* table) { return TableWriter(client, options, rows_done, table); }
 
@@ -121,7 +122,7 @@ struct Loader {
 
   void items() {
     TableWriter out = writer("item");
-    for (int64_t i = 1; i <= 100'000; ++i) {
+    for (int64_t i = 1; i <= size.items; ++i) {
       out.add(i).add(random.uniform(1, 10'000)).text(random.a_string(14, 24));
       out.cents(random.uniform(100, 10'000)).text(random.data()).end_row();
     }
@@ -138,14 +139,14 @@ struct Loader {
     for (int64_t d = 1; d <= 10; ++d) {
       districts.add(w).add(d).text(random.a_string(6, 10));
       address(districts);
-      districts.text(tax()).cents(3'000'000).add(3001).end_row();
+      districts.text(tax()).cents(3'000'000).add(size.customers + 1).end_row();
     }
     districts.flush();
   }
 
   void stock(int64_t w) {
     TableWriter out = writer("stock");
-    for (int64_t i = 1; i <= 100'000; ++i) {
+    for (int64_t i = 1; i <= size.items; ++i) {
       out.add(w).add(i).add(random.uniform(10, 100));
       for (int d = 0; d < 10; ++d) out.text(random.a_string(24, 24));
       out.add(0).add(0).add(0).text(random.data()).end_row();
@@ -157,8 +158,8 @@ struct Loader {
     TableWriter out = writer("customer");
     TableWriter history =
         writer("history (h_c_id, h_c_d_id, h_c_w_id, h_d_id, h_w_id, h_date, h_amount, h_data)");
-    for (int64_t c = 1; c <= 3000; ++c) {
-      const int64_t name = c <= 1000 ? c - 1 : random.last_name_number_at_load();
+    for (int64_t c = 1; c <= size.customers; ++c) {
+      const int64_t name = c <= size.last_names() ? c - 1 : random.last_name_number_at_load();
       out.add(w).add(d).add(c).text(random.a_string(8, 16)).text("OE").text(last_name(name));
       address(out);
       out.text(random.n_string(16, 16)).text(kLoadTime).text(random.percent(10) ? "BC" : "GC");
@@ -175,16 +176,16 @@ struct Loader {
 
   void orders(int64_t w, int64_t d) {
     TableWriter out = writer("orders"), fresh = writer("new_order"), lines = writer("order_line");
-    const std::vector<int> customer = random.permutation(3000);
-    for (int64_t o = 1; o <= 3000; ++o) {
-      const bool delivered = o < 2101;
+    const std::vector<int> customer = random.permutation(size.customers);
+    for (int64_t o = 1; o <= size.customers; ++o) {
+      const bool delivered = o <= size.customers * 7 / 10;
       const int64_t count = random.uniform(5, 15);
       out.add(w).add(d).add(o).add(customer[o - 1]).text(kLoadTime);
       delivered ? out.add(random.uniform(1, 10)) : out.null();
       out.add(count).add(1).end_row();
       if (!delivered) fresh.add(w).add(d).add(o).end_row();
       for (int64_t n = 1; n <= count; ++n) {
-        lines.add(w).add(d).add(o).add(n).add(random.uniform(1, 100'000)).add(w);
+        lines.add(w).add(d).add(o).add(n).add(random.uniform(1, size.items)).add(w);
         delivered ? lines.text(kLoadTime) : lines.null();
         lines.add(5)
             .cents(delivered ? 0 : random.uniform(1, 999'999))
@@ -247,7 +248,8 @@ void fill(const LoadOptions& options) {
         Client client(options.urls[t % options.urls.size()], {});
         client.connect();
         for (int64_t task; (task = next++) < tasks;) {
-          Loader{client, options, rows, Random(options.seed * 1'000'003 + task)}.run(task);
+          Loader{client, options, rows, Random(options.seed * 1'000'003 + task, options.population)}
+              .run(task);
         }
       } catch (...) {
         std::lock_guard lock(mutex);
@@ -299,6 +301,7 @@ void load(const LoadOptions& options) {
   if (options.drop_first)
     run_all(client, "dropping tables", drop_table_statements(), options.quiet);
   run_all(client, "creating tables", create_table_statements(), options.quiet);
+  if (options.interleave || options.split) client.exec(history_key_statement());
   if (options.interleave)
     run_all(client, "interleaving tables", interleave_statements(), options.quiet);
   fill(options);

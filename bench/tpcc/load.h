@@ -6,11 +6,14 @@
 #include <string>
 #include <vector>
 
+#include "bench/tpcc/random.h"
+
 namespace quorate::bench {
 
 struct LoadOptions {
   std::vector<std::string> urls;
   int64_t warehouses = 1;
+  Population population;
   int threads = 4;
   bool drop_first = false;
   bool foreign_keys = true;

@@ -5,7 +5,8 @@
 
 namespace quorate::bench {
 
-Random::Random(uint64_t seed) : state_(seed * 0x9e3779b97f4a7c15u + 1) {}
+Random::Random(uint64_t seed, Population population)
+    : state_(seed * 0x9e3779b97f4a7c15u + 1), population_(population) {}
 
 uint64_t Random::next() {  // splitmix64
   uint64_t z = state_ += 0x9e3779b97f4a7c15u;

@@ -10,9 +10,16 @@
 
 namespace quorate::bench {
 
+// The standard's. Tests take fewer.
+struct Population {
+  int64_t items = 100'000;
+  int customers = 3000;  // of a district
+  int last_names() const { return customers / 3; }
+};
+
 class Random {
  public:
-  explicit Random(uint64_t seed);
+  explicit Random(uint64_t seed, Population population = {});
 
   uint64_t next();
   // Uniform in [low, high], both included.
@@ -25,10 +32,14 @@ class Random {
   // NURand(A, x, y) with a constant C for each A; `C` differs between load and run for last names
   // by an amount that clause 2.1.6.1 prescribes.
   int64_t nurand(int64_t a, int64_t c, int64_t low, int64_t high);
-  int64_t customer_id() { return nurand(1023, kCustomerC, 1, 3000); }
-  int64_t item_id() { return nurand(8191, kItemC, 1, 100'000); }
-  int64_t last_name_number_at_load() { return nurand(255, kLastNameLoadC, 0, 999); }
-  int64_t last_name_number_at_run() { return nurand(255, kLastNameRunC, 0, 999); }
+  int64_t customer_id() { return nurand(1023, kCustomerC, 1, population_.customers); }
+  int64_t item_id() { return nurand(8191, kItemC, 1, population_.items); }
+  int64_t last_name_number_at_load() {
+    return nurand(255, kLastNameLoadC, 0, population_.last_names() - 1);
+  }
+  int64_t last_name_number_at_run() {
+    return nurand(255, kLastNameRunC, 0, population_.last_names() - 1);
+  }
 
   std::string a_string(int low, int high);  // letters and digits
   std::string n_string(int low, int high);  // digits
@@ -42,6 +53,7 @@ class Random {
 
  private:
   uint64_t state_;
+  Population population_;
 };
 
 // The last name of a number 0..999: three syllables (clause 4.3.2.3).

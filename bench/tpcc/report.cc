@@ -44,6 +44,10 @@ std::string report_table(const RunOptions& options, const Snapshot& s) {
   out += fmt::format(
       "\ntpmC {:.0f}   {:.1f} transactions/s   rolled back as intended {}   unknown outcome {}\n",
       s.tpmc(), s.per_second(), rolled_back, unknown);
+  if (options.waits) {
+    out += fmt::format("efficiency {:.1f} %   90th percentiles {} the specification's limits\n",
+                       100 * s.efficiency(options.warehouses), s.in_time() ? "within" : "ABOVE");
+  }
   out += "retries by SQLSTATE: " + by_state(s.retries) + "\n";
   out += "errors by SQLSTATE:  " + by_state(s.errors) + "\n";
   return out;
@@ -76,19 +80,24 @@ std::string report_json(const RunOptions& options, const Snapshot& s) {
                        {"p50_ms", ms(x.latency.percentile(50))},
                        {"p99_ms", ms(x.latency.percentile(99))}});
   }
-  const nlohmann::json all = {{"warehouses", options.warehouses},
-                              {"terminals", terminals(options)},
-                              {"waits", options.waits},
-                              {"isolation", options.client.isolation},
-                              {"prepared", options.client.prepared},
-                              {"measured_s", s.measured_s},
-                              {"tpmC", s.tpmc()},
-                              {"tx_per_s", s.per_second()},
-                              {"transactions", s.total()},
-                              {"kinds", kinds},
-                              {"retries", s.retries},
-                              {"errors", s.errors},
-                              {"seconds", seconds}};
+  nlohmann::json all = {{"warehouses", options.warehouses},
+                        {"terminals", terminals(options)},
+                        {"waits", options.waits},
+                        {"isolation", options.client.isolation},
+                        {"prepared", options.client.prepared},
+                        {"procedures", options.style == Style::kProcedures},
+                        {"measured_s", s.measured_s},
+                        {"tpmC", s.tpmc()},
+                        {"tx_per_s", s.per_second()},
+                        {"transactions", s.total()},
+                        {"kinds", kinds},
+                        {"retries", s.retries},
+                        {"errors", s.errors},
+                        {"seconds", seconds}};
+  if (options.waits) {
+    all["efficiency"] = s.efficiency(options.warehouses);
+    all["in_time"] = s.in_time();
+  }
   return all.dump(1) + "\n";
 }
 

@@ -2,16 +2,18 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <condition_variable>
 #include <cstdio>
+#include <deque>
 #include <mutex>
 #include <stdexcept>
 #include <thread>
 
 #include "bench/tpcc/acked_log.h"
-#include "bench/tpcc/random.h"
-#include "bench/tpcc/transactions.h"
+#include "bench/tpcc/procedures.h"
+#include "bench/tpcc/work.h"
 
 namespace quorate::bench {
 
@@ -58,79 +60,86 @@ struct Shared {
 constexpr double kKeying[kKinds] = {18, 3, 2, 2, 2};
 constexpr double kThinking[kKinds] = {12, 12, 10, 5, 5};
 
-// One transaction's inputs, kept over its retries.
-struct Work {
-  Kind kind;
-  NewOrderInput new_order{};
-  PaymentInput payment{};
-  OrderStatusInput order_status{};
-  DeliveryInput delivery{};
-  StockLevelInput stock_level{};
-};
+// The mean of both together, over the mix.
+constexpr double kMeanWait = 21;
 
+// Decides what to run, and when.
 class Terminal {
  public:
-  Terminal(Shared& shared, int number)
-      : shared_(shared),
-        number_(number),
-        random_(shared.options.seed * 1'000'003 + number),
-        url_((shared.options.home_urls ? number % shared.options.warehouses : number) %
-             shared.options.urls.size()) {}
-
-  void run() {
-    while (!shared_.stop.stopped()) {
-      const Kind kind = deck_.deal(random_);
-      const int k = static_cast<int>(kind);
-      if (shared_.options.waits && !shared_.stop.sleep(kKeying[k])) return;
-      const Work work = draw(kind);
-      const Clock::time_point begin = Clock::now();
-      const Outcome outcome = until_done(work);
-      shared_.stats.finished(kind, outcome, begin, Clock::now());
-      if (shared_.options.waits && !shared_.stop.sleep(random_.exponential(kThinking[k]))) return;
-    }
+  Terminal(const Shared& shared, int number)
+      : shared_(&shared), number_(number), random_(shared.options.seed * 1'000'003 + number) {
+    // Terminals that began together would all send their first new order at the same moment.
+    const double spread = std::min(kMeanWait, shared.options.warmup_s / 2);
+    deal(shared.options.waits ? spread * number / shared.options.terminals : 0);
   }
 
- private:
-  // A terminal has a home warehouse and district for life. Without waits there may be fewer
-  // terminals than warehouses; each transaction then draws its home, so that all of the data is
-  // used.
-  int64_t home() {
-    const int64_t w = shared_.options.warehouses;
-    return shared_.options.terminals < w ? random_.uniform(1, w) : number_ % w + 1;
-  }
+  Clock::time_point due() const { return due_; }
 
-  Work draw(Kind kind) {
-    Work work{kind};
-    const int64_t w = home(), all = shared_.options.warehouses;
-    switch (kind) {
-      case Kind::kNewOrder:
-        work.new_order = NewOrderInput::draw(random_, w, all);
-        break;
-      case Kind::kPayment:
-        work.payment = PaymentInput::draw(random_, w, all);
-        if (shared_.acked) {
-          work.payment.history_data =
-              shared_.run_id + "-" + std::to_string(number_) + "-" + std::to_string(++payments_);
-        }
-        break;
-      case Kind::kOrderStatus:
-        work.order_status = OrderStatusInput::draw(random_, w);
-        break;
-      case Kind::kDelivery:
-        work.delivery = DeliveryInput::draw(random_, w);
-        break;
-      case Kind::kStockLevel:
-        work.stock_level = StockLevelInput::draw(random_, w, number_ / all % 10 + 1);
-        break;
+  Work draw() {
+    const int64_t all = shared_->options.warehouses;
+    Work work = Work::draw(kind_, random_, home(), number_ / all % 10 + 1, all);
+    if (kind_ == Kind::kPayment && shared_->acked) {
+      work.payment.history_data =
+          shared_->run_id + "-" + std::to_string(number_) + "-" + std::to_string(++payments_);
     }
     return work;
   }
 
+  void answered() {
+    deal(shared_->options.waits ? random_.exponential(kThinking[static_cast<int>(kind_)]) : 0);
+  }
+
+ private:
+  void deal(double pause_s) {
+    kind_ = deck_.deal(random_);
+    if (shared_->options.waits) pause_s += kKeying[static_cast<int>(kind_)];
+    due_ =
+        Clock::now() + std::chrono::ceil<Clock::duration>(std::chrono::duration<double>(pause_s));
+  }
+
+  // A terminal has a home warehouse and district for life. Without waits there may be fewer
+  // terminals than warehouses; each transaction then draws its home, so that all of the data is
+  // used.
+  int64_t home() {
+    const int64_t w = shared_->options.warehouses;
+    return shared_->options.terminals < w ? random_.uniform(1, w) : number_ % w + 1;
+  }
+
+  const Shared* shared_;
+  int number_;
+  Random random_;
+  CardDeck deck_;
+  Kind kind_ = Kind::kNewOrder;
+  Clock::time_point due_;
+  uint64_t payments_ = 0;
+};
+
+// Runs the transactions of its terminals, in the order in which they are due.
+class Connection {
+ public:
+  Connection(Shared& shared, size_t url, int number)
+      : shared_(shared), random_(shared.options.seed + number), url_(url) {}
+
+  void add_terminal(int number) { terminals_.emplace_back(shared_, number); }
+
+  void run() {
+    while (!shared_.stop.stopped()) {
+      Terminal& terminal = *std::ranges::min_element(terminals_, {}, &Terminal::due);
+      const std::chrono::duration<double> early = terminal.due() - Clock::now();
+      if (early.count() > 0 && !shared_.stop.sleep(early.count())) return;
+      const Work work = terminal.draw();
+      const Outcome outcome = until_done(work);
+      shared_.stats.finished(work.kind, outcome, terminal.due(), Clock::now());
+      terminal.answered();
+    }
+  }
+
+ private:
   // Runs it until it is done, refused for good, or of unknown outcome. While no server answers, the
   // same transaction waits: its latency then tells of the outage.
   Outcome until_done(const Work& work) {
     for (int attempt = 1;; ++attempt) {
-      Session session{client_, shared_.options.per_line};
+      Session session{client_, shared_.options.style};
       bool begun = false;
       try {
         if (!client_.connected()) client_.connect();
@@ -156,29 +165,12 @@ class Terminal {
   }
 
   Outcome once(Session& session, const Work& work) {
-    switch (work.kind) {
-      case Kind::kNewOrder: {
-        const int64_t order = run_new_order(session, work.new_order);
-        if (order == 0) return Outcome::kRolledBack;
-        if (shared_.acked)
-          shared_.acked->new_order(work.new_order.warehouse, work.new_order.district, order);
-        break;
-      }
-      case Kind::kPayment:
-        run_payment(session, work.payment);
-        if (shared_.acked)
-          shared_.acked->payment(work.payment.warehouse, work.payment.history_data, true);
-        break;
-      case Kind::kOrderStatus:
-        run_order_status(session, work.order_status);
-        break;
-      case Kind::kDelivery:
-        run_delivery(session, work.delivery);
-        break;
-      case Kind::kStockLevel:
-        run_stock_level(session, work.stock_level);
-        break;
-    }
+    const int64_t order = work.run(session);
+    if (work.kind == Kind::kNewOrder && order == 0) return Outcome::kRolledBack;
+    if (work.kind == Kind::kNewOrder && shared_.acked)
+      shared_.acked->new_order(work.new_order.warehouse, work.new_order.district, order);
+    if (work.kind == Kind::kPayment && shared_.acked)
+      shared_.acked->payment(work.payment.warehouse, work.payment.history_data, true);
     return Outcome::kCommitted;
   }
 
@@ -204,22 +196,41 @@ class Terminal {
   }
 
   Shared& shared_;
-  const int number_;
+  std::vector<Terminal> terminals_;
   Random random_;
-  CardDeck deck_;
   size_t url_;
   Client client_{shared_.options.urls[url_], shared_.options.client};
-  uint64_t payments_ = 0;
 };
 
+// The first terminals get a connection each, and so does the first one of a URL. The others share
+// those of their URL in turn.
+std::deque<Connection> make_connections(Shared& shared) {
+  const RunOptions& options = shared.options;
+  std::deque<Connection> all;
+  std::vector<std::deque<Connection*>> by_url(options.urls.size());
+  for (int t = 0; t < options.terminals; ++t) {
+    const size_t url = (options.home_urls ? t % options.warehouses : t) % options.urls.size();
+    std::deque<Connection*>& turns = by_url[url];
+    if (t < options.connections || turns.empty()) {
+      turns.push_back(&all.emplace_back(shared, url, t));
+    } else {
+      turns.push_back(turns.front());
+      turns.pop_front();
+    }
+    turns.back()->add_terminal(t);
+  }
+  return all;
+}
+
 // Fails early and clearly when there is nothing to run against.
-void check_tables(const RunOptions& options) {
+void prepare_database(const RunOptions& options) {
   std::string last_error;
   for (const std::string& url : options.urls) {
     try {
       Client client(url, options.client);
       client.connect();
       const int64_t there = client.exec("SELECT count(*) FROM warehouse").integer(0, 0);
+      if (options.style == Style::kProcedures) create_procedures(client);
       if (there >= options.warehouses) return;
       throw std::runtime_error("the database holds " + std::to_string(there) + " warehouses, not " +
                                std::to_string(options.warehouses));
@@ -270,9 +281,12 @@ Snapshot run(const RunOptions& given) {
   if (options.home_urls && options.terminals != 0 && options.terminals < options.warehouses)
     throw std::runtime_error("with --home-urls each warehouse needs a terminal of its own");
   if (options.terminals == 0) options.terminals = static_cast<int>(10 * options.warehouses);
+  if (options.connections == 0) options.connections = options.terminals;
+  if (options.connections > kConnectionsMax)
+    throw std::runtime_error("so many terminals must share connections: give --connections");
   const std::string run_id = new_run_id();
   if (options.seed == 0) options.seed = std::stoull(run_id, nullptr, 16);
-  check_tables(options);
+  prepare_database(options);
 
   std::unique_ptr<AckedLog> acked;
   if (!options.acked_log.empty()) acked = std::make_unique<AckedLog>(options.acked_log, run_id);
@@ -280,15 +294,14 @@ Snapshot run(const RunOptions& given) {
   Stats stats(start, options.warmup_s, options.duration_s);
   StopSignal stop;
   Shared shared{options, stats, stop, acked.get(), run_id};
-  std::vector<std::unique_ptr<Terminal>> terminals;
+  std::deque<Connection> connections = make_connections(shared);
   std::vector<std::thread> threads;
   std::mutex mutex;
   std::exception_ptr failure;
-  for (int t = 0; t < options.terminals; ++t) {
-    terminals.push_back(std::make_unique<Terminal>(shared, t));
-    threads.emplace_back([&, terminal = terminals.back().get()] {
+  for (Connection& connection : connections) {
+    threads.emplace_back([&, own = &connection] {
       try {
-        terminal->run();
+        own->run();
       } catch (
           ...) {  // not the server's fault: our own log can't be written, or a value can't be read
         std::lock_guard lock(mutex);

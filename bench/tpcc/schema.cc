@@ -2,6 +2,9 @@
 
 namespace quorate::bench {
 
+constexpr const char* kTablesByWarehouse[] = {"warehouse", "district",  "customer", "history",
+                                              "orders",    "new_order", "stock",    "order_line"};
+
 std::vector<std::string> create_table_statements() {
   return {
       "CREATE TABLE warehouse ("
@@ -51,13 +54,14 @@ std::vector<std::string> create_table_statements() {
   };
 }
 
+std::string history_key_statement() {
+  return "ALTER TABLE history ADD h_id uuid DEFAULT gen_random_uuid(), ADD PRIMARY KEY (h_w_id, "
+         "h_id)";
+}
+
 std::vector<std::string> interleave_statements() {
-  // The specification gives history no key.
-  std::vector<std::string> out = {
-      "ALTER TABLE history ADD h_id uuid DEFAULT gen_random_uuid(), ADD PRIMARY KEY (h_w_id, "
-      "h_id)"};
-  for (const char* table : {"warehouse", "district", "customer", "history", "orders", "new_order",
-                            "stock", "order_line"})
+  std::vector<std::string> out;
+  for (const char* table : kTablesByWarehouse)
     out.push_back("ALTER TABLE " + std::string(table) + " SET (interleave = warehouse)");
   return out;
 }
@@ -91,10 +95,11 @@ std::vector<std::string> foreign_key_statements() {
 std::vector<std::string> split_statements(int64_t warehouses) {
   std::vector<std::string> out;
   if (warehouses < 2) return out;
-  std::string at = " SPLIT AT VALUES (2)";
-  for (int64_t w = 3; w <= warehouses; ++w) at += ", (" + std::to_string(w) + ")";
-  for (const char* table :
-       {"warehouse", "district", "customer", "orders", "new_order", "stock", "order_line"})
+  // Also at 1, or a range would hold one table's last warehouse and the next table's first.
+  std::string at = " SPLIT AT VALUES (1)";
+  out.push_back("ALTER TABLE item" + at);
+  for (int64_t w = 2; w <= warehouses; ++w) at += ", (" + std::to_string(w) + ")";
+  for (const char* table : kTablesByWarehouse)
     out.push_back("ALTER TABLE " + std::string(table) + at);
   for (const char* index : {"customer_by_name", "orders_by_customer"})
     out.push_back("ALTER INDEX " + std::string(index) + at);

@@ -9,6 +9,8 @@
 namespace quorate::bench {
 
 std::vector<std::string> create_table_statements();
+// The specification gives history no key. It needs one to be stored by warehouse.
+std::string history_key_statement();
 // Of the empty tables: all rows of a warehouse are stored together. Quorate alone.
 std::vector<std::string> interleave_statements();
 std::vector<std::string> create_index_statements();

@@ -62,6 +62,19 @@ double Snapshot::per_second() const {
   return measured_s > 0 ? static_cast<double>(total()) / measured_s : 0;
 }
 
+double Snapshot::efficiency(int64_t warehouses) const {
+  constexpr double kOrdersPerMinuteMost = 12.86;
+  const double most = kOrdersPerMinuteMost * warehouses * measured_s / 60;
+  return most > 0 ? (kinds[0].committed + kinds[0].rolled_back) / most : 0;
+}
+
+bool Snapshot::in_time() const {
+  constexpr uint64_t kSecondsMost[kKinds] = {5, 5, 5, 5, 20};
+  for (int k = 0; k < kKinds; ++k)
+    if (kinds[k].latency.percentile(90) > kSecondsMost[k] * 1'000'000) return false;
+  return true;
+}
+
 bool Stats::measured(Clock::time_point t) const {
   const double s = std::chrono::duration<double>(t - start_).count();
   return s >= warmup_s_ && s < warmup_s_ + duration_s_;

@@ -62,6 +62,10 @@ struct Snapshot {
   uint64_t total() const;  // committed or rolled back
   double tpmc() const;
   double per_second() const;
+  // New orders, as a share of those that the keying and think times allow (clause 4.1.3).
+  double efficiency(int64_t warehouses) const;
+  // Whether nine in ten of each kind were answered within the limit of clause 5.2.5.7.
+  bool in_time() const;
 };
 
 // Shared by all terminals; each call takes one short lock. Only what ends inside the measured time

@@ -79,5 +79,20 @@ TEST(Report, a_run_without_any_transaction_can_still_be_reported) {
   EXPECT_NE(report_svg(options, empty).find("</svg>"), std::string::npos);
 }
 
+TEST(Snapshot, efficiency_and_response_limits) {
+  Snapshot s;
+  EXPECT_EQ(s.efficiency(100), 0);
+  s.measured_s = 120;
+  s.kinds[0].committed = 1'273;
+  s.kinds[0].rolled_back = 13;
+  EXPECT_NEAR(s.efficiency(100), 0.5, 1e-9);
+  s.kinds[static_cast<int>(Kind::kStockLevel)].latency.add(19'000'000);
+  for (int i = 0; i < 9; ++i) s.kinds[0].latency.add(1'000);
+  s.kinds[0].latency.add(6'000'000);
+  EXPECT_TRUE(s.in_time());
+  s.kinds[0].latency.add(6'000'000);
+  EXPECT_FALSE(s.in_time());
+}
+
 }  // namespace
 }  // namespace quorate::bench

@@ -286,8 +286,9 @@ int64_t run_new_order(Session& session, const NewOrderInput& in) {
   std::vector<Line> lines;
   for (const auto& l : in.lines)
     lines.push_back({l.item, l.supply_warehouse, l.quantity, 0, 0, {}});
-  const bool found = session.per_line ? order_lines_one_by_one(client, in, order, lines)
-                                      : order_lines_batched(client, in, order, lines);
+  const bool found = session.style == Style::kPerLine
+                         ? order_lines_one_by_one(client, in, order, lines)
+                         : order_lines_batched(client, in, order, lines);
   if (!found && !in.rollback) throw SqlError("P0002", "an item is missing", false);
   if (!found) {
     client.exec("ROLLBACK");

@@ -16,9 +16,15 @@
 
 namespace quorate::bench {
 
+enum class Style : uint8_t {
+  kBatched,     // new-order reads and writes all its lines together
+  kPerLine,     // the classical new-order: four statements for each order line
+  kProcedures,  // procedures.h
+};
+
 struct Session {
   Client& client;
-  bool per_line = false;  // the classical new-order: four statements for each order line
+  Style style = Style::kBatched;
   bool at_commit = false;
 
   void begin();

@@ -11,6 +11,22 @@ sql() { psql -qAt -v ON_ERROR_STOP=1 "$PG_URL" -c "$1"; }
 check() { "$tpcc" check -q --url "$PG_URL" --warehouses 2 --acked-log "$log"; }
 
 "$tpcc" load -q --url "$PG_URL" --warehouses 2
+
+# Statements and procedures leave the same rows, but for their times.
+rows_after() {
+  local url=${PG_URL%/*}/copied table
+  sql "CREATE DATABASE copied TEMPLATE ${PG_URL##*/}"
+  for _ in $(seq 100); do echo new-order payment new-order order-status delivery stock-level; done |
+    "$tpcc" step --url "$url" "$@" | wc -l
+  for table in warehouse district customer history orders new_order stock order_line; do
+    psql -qAt "$url" -c "SELECT sum(hashtext(regexp_replace(t::text, '\d{4}-\d\d-[^,]*', ''))) FROM $table t"
+  done
+  sql "DROP DATABASE copied"
+}
+rows=$(rows_after)
+[[ $rows == 600$'\n'* && $rows == "$(rows_after --procedures)" ]] || fail "the procedures write other rows"
+
+"$tpcc" run -q --url "$PG_URL" --warehouses 2 --connections 3 --duration 4 --procedures --acked-log "$log" | grep efficiency
 "$tpcc" run -q --url "$PG_URL" --warehouses 2 --terminals 6 --duration 2 --no-wait --acked-log "$log" --isolation serializable
 "$tpcc" run -q --url "$PG_URL" --warehouses 2 --terminals 3 --duration 1 --no-wait --acked-log "$log" --simple --per-line
 "$tpcc" run -q --url "$PG_URL" --warehouses 2 --terminals 6 --duration 5 --no-wait --acked-log "$log" \
