@@ -10,6 +10,7 @@ foreach(f ${sources})
   quorate_test(${name} ${f})
   target_link_libraries(${name} PRIVATE server PkgConfig::libpq)
 endforeach()
+target_link_libraries(statement_cost_test PRIVATE bench)
 target_link_libraries(object_store_test PRIVATE objects_sim)
 
 # Built on request: the micro-benchmarks, and SQL over a map in memory for trying clients out.

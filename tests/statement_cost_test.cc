@@ -8,10 +8,13 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <future>
 #include <thread>
 
+#include "bench/tpcc/load.h"
+#include "bench/tpcc/work.h"
 #include "server/node_thread.h"
 
 namespace quorate::server {
@@ -199,6 +202,66 @@ TEST_F(StatementCost, one_row_update) {
   RecordProperty("allocations", std::to_string(cost["quorate_reactor_allocations_total"]));
   std::printf("allocations of a one-row update: %.1f\n", cost["quorate_reactor_allocations_total"]);
   EXPECT_LT(cost["quorate_reactor_allocations_total"], 200);
+}
+
+class TpccCost : public StatementCost {
+ protected:
+  static constexpr std::array kCounters = {"reactor_allocations", "txn_requests", "socket_send",
+                                           "log_syncs", "log_bytes"};
+  // It draws an order of ten lines, and customers by name.
+  static constexpr uint64_t kSeed = 7;
+  using Counts = std::array<uint64_t, kCounters.size()>;
+
+  // The lower quartile, which leaves out first plans and what the node does of itself.
+  Counts count(const std::function<void()>& work) {
+    std::vector<Counts> all(40);
+    auto before = counters();
+    for (Counts& counts : all) {
+      work();
+      auto after = counters();
+      for (size_t i = 0; i < kCounters.size(); ++i) {
+        const std::string name = std::string("quorate_") + kCounters[i] + "_total";
+        counts[i] = after.at(name) - before.at(name);
+      }
+      before = std::move(after);
+    }
+    Counts out;
+    for (size_t i = 0; i < kCounters.size(); ++i) {
+      std::ranges::sort(all, {}, [i](const Counts& counts) { return counts[i]; });
+      out[i] = all[all.size() / 4][i];
+    }
+    return out;
+  }
+};
+
+// The limits only go down. Those of allocations are about a tenth above the count.
+TEST_F(TpccCost, five_transactions) {
+  const std::pair<bench::Kind, Counts> cases[] = {
+      {bench::Kind::kNewOrder, {1500, 11, 10, 1, 8192}},
+      {bench::Kind::kPayment, {350, 5, 7, 1, 4096}},
+      {bench::Kind::kOrderStatus, {135, 5, 6, 0, 0}},
+      {bench::Kind::kDelivery, {6400, 72, 52, 2, 24576}},
+      {bench::Kind::kStockLevel, {1600, 3, 4, 0, 0}},
+  };
+  const std::string url = "postgresql://postgres@" + node_->sql_address() + "/postgres";
+  const bench::Population population{.items = 5000, .customers = 150};
+  bench::load({.urls = {url}, .population = population, .threads = 1, .quiet = true});
+  bench::Client client(url, {});
+  client.connect();
+  bench::Session session{client};
+  for (const auto& [kind, limits] : cases) {
+    const std::string name(bench::kind_name(kind));
+    bench::Random random(kSeed, population);
+    const auto work = bench::Work::draw(kind, random, 1, 1, 1);
+    const Counts counting = count([] {});
+    const Counts counts = count([&] { work.run(session); });
+    std::printf("%s:", name.c_str());
+    for (size_t i = 0; i < kCounters.size(); ++i) {
+      std::printf(" %s %ld", kCounters[i], static_cast<long>(counts[i] - counting[i]));
+      EXPECT_LE(counts[i], counting[i] + limits[i]) << name << ": " << kCounters[i];
+    }
+    std::printf("\n");
+  }
 }
 
 class SpreadCost : public StatementCost {
