@@ -7,7 +7,10 @@ shift 2
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 root=$work/debian/quorate
-DESTDIR=$root cmake --install "$build" --prefix /usr --strip >/dev/null
+DESTDIR=$root cmake --install "$build" --prefix /usr >/dev/null
+install "$build/quorate" "$root/usr/bin" # in build/tuned, it is not the one that CMake knows
+# The symbols stay: a failed check tells by its caller's name whether the node can go on (base/defect.h).
+if [[ $(readelf -SW "$build/quorate") == *.debug_info* ]]; then strip --strip-debug "$root/usr/bin/quorate"; fi
 
 cd "$root"
 install -D -m 644 -t etc/quorate usr/share/quorate/quorate.toml "$here/hba.conf"

@@ -17,7 +17,8 @@ refused() { # TEXT COMMAND...
 has "$(dpkg-deb -f quorate_*.deb Depends)" liblmdb
 has "$(cat root/DEBIAN/conffiles)" /etc/quorate/quorate.toml
 [ ! -e root/var ] && [ ! -e root/etc/quorate/password ] || fail "data or a password in the package"
-has "$(nm "$quorate" 2>&1)" "no symbols"
+has "$(readelf -SW "$quorate")" .symtab
+! readelf -SW "$quorate" | grep -F .debug_info || fail "debug information in the package"
 for script in root/DEBIAN/p*; do sh -n "$script" || fail "$script"; done
 has "$(zcat $share/man/man1/quorate.1.gz)" ".SS quorate bench tpcc run"
 has "$(cat $config)" '#drain-limit = 30'
