@@ -98,11 +98,7 @@ def memory_of_children() -> int:
 
 
 def restart(system: systems.System, flags: list[str]) -> None:
-    launched = [system.launched[pid] for pid in system.pids()]
-    system.stop()
-    for command, log, user in launched:
-        system.launch(command + flags, log, user)
-    system.wait_for_sql()
+    system.relaunch(lambda command: command + flags)
 
 
 def measure(system: systems.System, command: list[str], folder: Path) -> Figures:

@@ -24,6 +24,9 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import systems
 import workloads
 
+HEADING = ("| workload | clients | system | tx/s | | best | worst second | server CPU µs/tx | client CPU µs/tx | cores in use | ratio | |\n"
+           + "|---" * 12 + "|")
+
 
 def arguments():
     p = argparse.ArgumentParser(prog="./dev bench compare", description=__doc__.split("\n\n")[0],
@@ -33,10 +36,14 @@ def arguments():
     p.add_argument("--only", default="", help="workloads by group or part of a name, e.g. pgbench,point_select,tpcc; default: all")
     p.add_argument("--clients", default="8", help="numbers of clients, e.g. 8,32")
     p.add_argument("--seconds", type=int, default=15, help="seconds per run")
+    p.add_argument("--warmup", type=int, default=0, help="seconds of the same load before each run")
     p.add_argument("--rounds", type=int, default=3, help="runs of each workload on each system")
     p.add_argument("--warehouses", type=int, default=2, help="TPC-C warehouses")
     p.add_argument("--scale", type=int, default=10, help="pgbench scale factor")
     p.add_argument("--rows", type=int, default=100_000, help="rows in the sysbench table")
+    p.add_argument("--uniform", action="store_true", help="sysbench draws uniform keys in place of its hot ones")
+    p.add_argument("--at-leaseholder", action="store_true", help="TPC-C connects to the first node only, as the others do")
+    p.add_argument("--procedures", action="store_true", help="TPC-C as PL/pgSQL procedures")
     p.add_argument("--directory", default="", help="where the servers keep their data; default: a temporary one")
     p.add_argument("--results", default=os.path.join(systems.TOP, "bench", "RESULTS.md"), help="output file, whose later sections stay; - for none")
     return p.parse_args()
@@ -69,7 +76,7 @@ class Cell:
     """All runs of one workload at one number of clients on one system."""
 
     def __init__(self):
-        self.results, self.cpu_us, self.error = [], [], None
+        self.results, self.cpu_us, self.client_us, self.error = [], [], [], None
 
     def tps(self):
         return statistics.median(r.tps for r in self.results) if self.results else None
@@ -85,6 +92,13 @@ class Cell:
     def best(self):
         return max(r.tps for r in self.results)
 
+    def worst_second(self):
+        return min((r.worst for r in self.results if r.worst is not None), default=None)
+
+    def cores(self):
+        """Of servers and clients together."""
+        return statistics.median(r.tps * (s + c) / 1e6 for r, s, c in zip(self.results, self.cpu_us, self.client_us))
+
     def extra(self):
         names = self.results[0].extra.keys() if self.results else []
         return ", ".join(f"{n} {statistics.median(r.extra[n] for r in self.results):g}" for n in names)
@@ -94,15 +108,24 @@ def fits(workload, system):
     return workload.canned or not system.canned
 
 
-def measure_once(workload, system, clients, seconds, cell):
-    before = system.cpu()
+def clients_cpu():
+    """Of the child processes that have ended."""
+    times = os.times()
+    return times.children_user + times.children_system
+
+
+def measure_once(workload, system, clients, options, cell):
     try:
-        result = workload.run(system, clients, seconds)
+        if options.warmup:
+            workload.run(system, clients, options.warmup)
+        before, clients_before = system.cpu(), clients_cpu()
+        result = workload.run(system, clients, options.seconds)
     except (workloads.Failed, subprocess.TimeoutExpired) as e:
         cell.error = str(e)
         return
     cell.results.append(result)
     cell.cpu_us.append(1e6 * (system.cpu() - before) / max(result.count, 1))
+    cell.client_us.append(1e6 * (clients_cpu() - clients_before) / max(result.count, 1))
 
 
 def measure(workload, running, clients, options, progress, table):
@@ -124,7 +147,7 @@ def measure(workload, running, clients, options, progress, table):
                 cell = table[workload.name, c, system.name]
                 if fits(workload, system) and cell.error is None:
                     progress.show(f"{workload.name}, {c} clients, round {round_number + 1}: {system.name}")
-                    measure_once(workload, system, c, options.seconds, cell)
+                    measure_once(workload, system, c, options, cell)
                 progress.done += 1
     for system in running:
         if hasattr(workload, "finish") and fits(workload, system) and all(table[workload.name, c, system.name].error is None for c in clients):
@@ -154,14 +177,15 @@ def baseline_of(system, running):
 def row(workload, c, system, running, table):
     cell = table[workload.name, c, system.name]
     if not cell.results:
-        return f"| {workload.name} | {c} | {system.name} | {'failed: ' + cell.error if cell.error else '–'} | | | | | |"
+        return f"| {workload.name} | {c} | {system.name} | {'failed: ' + cell.error if cell.error else '–'} |" + " |" * 8
     ratios = []
     for name in dict.fromkeys([baseline_of(system, running), "pg"]):
         other = table.get((workload.name, c, name))
         if name and name != system.name and other is not None and other.tps():
             ratios.append(f"{cell.tps() / other.tps():.2f}× {name}")
     note = cell.extra() + (f"; then FAILED: {cell.error}" if cell.error else "")
-    return (f"| {workload.name} | {getattr(workload, 'clients', c)} | {system.name} | {number(cell.tps())} | ±{cell.spread():.0f} % | {number(cell.best())} | {number(cell.cpu())} | "
+    return (f"| {workload.name} | {getattr(workload, 'clients', c)} | {system.name} | {number(cell.tps())} | ±{cell.spread():.0f} % | {number(cell.best())} | "
+            f"{number(cell.worst_second())} | {number(cell.cpu())} | {number(statistics.median(cell.client_us))} | {cell.cores():.1f} | "
             f"{', '.join(ratios)} | {note} |")
 
 
@@ -176,11 +200,11 @@ def report(running, chosen, clients, options, table, cgroup, started):
         "# Side by side", "",
         f"`./dev bench compare {shlex.join(sys.argv[1:])}`".replace(" `", "`"), "",
         f"{started:%Y-%m-%d %H:%M} UTC, {os.cpu_count()} CPUs ({cpu}), Linux {platform.release()}; clients and all servers on this "
-        f"machine; {systems_note(cgroup)}. Medians of {options.rounds} rounds of {options.seconds} s, systems alternating. "
+        f"machine; {systems_note(cgroup)}. Medians of {options.rounds} rounds of {options.seconds} s after {options.warmup} s of warm-up, systems alternating. "
         "`±` is half the distance between the best and the worst round. CPU is that of all server processes of the system. "
         f"Load average at the end: {os.getloadavg()[0]:.1f}.", ""]
     lines += [f"- `{s.name}`: {s.title}" for s in running] + [""]
-    lines += ["| workload | clients | system | tx/s | | best | server CPU µs/tx | ratio | |", "|---|---|---|---|---|---|---|---|---|"]
+    lines.append(HEADING)
     for workload in chosen:
         for c in clients:
             lines += [row(workload, c, s, running, table) for s in running if fits(workload, s)]
@@ -213,7 +237,7 @@ def main():
     options = arguments()
     names = split(options.systems) or default_systems()
     clients = [int(c) for c in split(options.clients)]
-    chosen = workloads.make(split(options.only), options.warehouses, options.scale, options.rows)
+    chosen = workloads.make(split(options.only), options)
     started = datetime.datetime.now(datetime.timezone.utc)
     cgroup = systems.enter_cgroup()
     directory = tempfile.mkdtemp(prefix="quorate-compare-", dir=options.directory or None)

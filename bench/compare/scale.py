@@ -35,11 +35,10 @@ class Result:
         done = phase.rate * args.seconds
         busy = counted["cpu_micros"] / (1e6 * args.seconds * args.cpu_limit * phase.nodes)
         commits = counted["txn_one_phase"] + counted["txn_parallel"]
-        local = counted["txn_one_phase"] + counted["txn_colocated"]
         return [str(phase.nodes), str(self.ranges), f"{phase.rate:,.0f}", f"{phase.rate / first.phase.rate:.2f}",
                 f"{100 * busy:.0f} %", f"{counted['cpu_micros'] / done:,.0f}",
                 *(f"{counted[name] / done:.2f}" for name in COSTS.values()),
-                f"{100 * local / commits:.0f} %" if commits > done / 2 else ""]
+                f"{100 * systems.share_on_one_node(counted):.0f} %" if commits > done / 2 else ""]
 
 
 def measure(cluster: GrowingCluster, workload: Workload, settle: int, args: argparse.Namespace) -> Result:

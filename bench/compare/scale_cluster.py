@@ -1,11 +1,9 @@
 """A cluster of small nodes that grows, and the clients of `./dev bench scale`. A client's error ends the run."""
 
-import collections
 import json
 import os
 import re
 import subprocess
-import urllib.request
 from typing import Protocol
 
 import systems
@@ -18,7 +16,6 @@ class GrowingCluster(systems.Quorate):
         super().__init__(directory, 0)
         self.cpu_limit = cpu_limit
         self.rpc: list[str] = []
-        self.http: list[str] = []
         os.makedirs(self.directory)
 
     def start_node(self, i: int, limited: bool) -> None:
@@ -42,20 +39,6 @@ class GrowingCluster(systems.Quorate):
         for i in range(len(self.ports)):
             self.start_node(i, limited=True)
         self.wait_for_sql()
-
-    def sql(self, text: str) -> str:
-        command = ["psql", "-XqAt", "-v", "ON_ERROR_STOP=1", self.urls().split(",")[0], "-c", text]
-        return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
-
-    def counters(self) -> collections.Counter[str]:
-        """Sums over all nodes, by the metric's name without `quorate_` and `_total`."""
-        sums = collections.Counter({"cpu_micros": round(1e6 * self.cpu())})
-        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        for address in self.http:
-            with direct.open(f"http://{address}/metrics", timeout=30) as page:
-                for name, value in re.findall(r"^quorate_(\w+)_total (\d+)$", page.read().decode(), re.MULTILINE):
-                    sums[name] += int(value)
-        return sums
 
 
 class Workload(Protocol):

@@ -5,15 +5,18 @@ Durability is equal everywhere: every commit waits for fdatasync (PostgreSQL's f
 their defaults), and replicated ones for a second machine's disk as well.
 """
 
+import collections
 import contextlib
 import glob
 import os
 import pwd
+import re
 import signal
 import socket
 import subprocess
 import tempfile
 import time
+import urllib.request
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.path.abspath(os.environ.get("QUORATE_BUILD_DIR") or os.path.join(TOP, "build"))
@@ -117,6 +120,10 @@ class System:
     def urls(self):
         return ",".join(f"postgresql://{self.user}@127.0.0.1:{p}/{self.database}" for p in self.ports)
 
+    def sql(self, text):
+        command = ["psql", "-XqAt", "-v", "ON_ERROR_STOP=1", self.urls().split(",")[0], "-c", text]
+        return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+
     def pids(self):
         return [p.pid for p in self.processes]
 
@@ -140,6 +147,15 @@ class System:
 
     def restart(self, i):
         self.processes[i] = self.spawn(*self.launched[self.processes[i].pid])
+
+    def relaunch(self, change):
+        """Stops all processes, and starts each with `change(command)`."""
+        launched = [self.launched[pid] for pid in self.pids()]
+        self.stop()
+        for command, log, user in launched:
+            self.launch(change(command), log, user)
+        wait_for_port(self.ports[0], 300, self.processes[0])
+        self.wait_for_sql()
 
     def spawn(self, command, log, user):
         out = open(os.path.join(self.directory, log), "ab")
@@ -250,15 +266,17 @@ class Quorate(System):
         self.title = f"Quorate, {nodes} node{'s' if nodes > 1 else ''}, SERIALIZABLE"
         super().__init__(directory)
         self.binary = binary or os.path.join(BUILD, "quorate")
+        self.http = []
 
     def start(self):
         os.makedirs(self.directory, exist_ok=True)
         self.ports = [free_port() for _ in range(self.nodes)]
         rpc = [f"127.0.0.1:{free_port()}" for _ in range(self.nodes)]
+        self.http = [f"127.0.0.1:{free_port()}" for _ in range(self.nodes)]
         for i in range(self.nodes):
             how = ["--single"] if self.nodes == 1 else ["--join", rpc[0]]
             command = [self.binary, "start", "--data", os.path.join(self.directory, f"node{i}"),
-                       "--sql", f"127.0.0.1:{self.ports[i]}", "--rpc", rpc[i]] + how
+                       "--sql", f"127.0.0.1:{self.ports[i]}", "--rpc", rpc[i], "--http", self.http[i]] + how
             self.launch(command, f"node{i}.log")
         if self.nodes > 1:
             self.initialize(rpc[0])
@@ -273,6 +291,22 @@ class Quorate(System):
                 return
             time.sleep(0.2)
         raise RuntimeError(f"quorate init: {done.stderr.strip()}")
+
+    def counters(self):
+        """Sums over all nodes, by the metric's name without `quorate_` and `_total`."""
+        sums = collections.Counter({"cpu_micros": round(1e6 * self.cpu())})
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        for address in self.http:
+            with direct.open(f"http://{address}/metrics", timeout=30) as page:
+                for name, value in re.findall(r"^quorate_(\w+)_total (\d+)$", page.read().decode(), re.MULTILINE):
+                    sums[name] += int(value)
+        return sums
+
+
+def share_on_one_node(counters):
+    """Of the commits that wrote: those whose ranges had one leaseholder."""
+    one_range = counters["txn_one_phase"]
+    return (one_range + counters["txn_colocated"]) / max(1, one_range + counters["txn_parallel"])
 
 
 class Floor(System):

@@ -26,35 +26,48 @@ def call(command, seconds):
 
 
 class Result:
-    """tps: transactions a second; count: transactions in all; extra: shown beside them."""
+    """tps: transactions a second; count: transactions in all; extra: shown beside them; worst: tps of the worst second."""
 
-    def __init__(self, tps, count, extra=None):
+    def __init__(self, tps, count, extra=None, seconds=()):
         self.tps, self.count, self.extra = tps, count, extra or {}
+        self.worst = min(map(float, seconds), default=None)
 
 
 class Tpcc:
+    """Clients connect to all nodes, or else to the first, which then draws the leases."""
+
     group = "tpcc"
-    name = "TPC-C"
     canned = False
 
-    def __init__(self, warehouses):
-        self.warehouses = str(warehouses)
+    def __init__(self, warehouses, at_leaseholder=False, procedures=False):
+        self.name = "TPC-C" + ", procedures" * procedures + ", clients at the leaseholder" * at_leaseholder
+        self.warehouses, self.at_leaseholder, self.procedures = str(warehouses), at_leaseholder, procedures
+
+    def command(self, verb, system):
+        urls = system.urls().split(",")[0] if self.at_leaseholder else system.urls()
+        return [TPCC, verb, "-q", "--url", urls, "--warehouses", self.warehouses]
 
     def prepare(self, system, options):
-        call([TPCC, "load", "-q", "--drop", "--url", system.urls(), "--warehouses", self.warehouses], 1800)
+        call(self.command("load", system) + ["--drop"], 1800 + 60 * int(self.warehouses))
+        system.sql("VACUUM")
+
+    def report(self, system, seconds, *more, warmup=0):
+        level = ["--isolation", system.isolation] if system.isolation else []
+        text = call(self.command("run", system) + level + ["--procedures"] * self.procedures +
+                    ["--warmup", str(warmup), "--duration", str(seconds), "--json", "-", *more], warmup + seconds)
+        return json.loads(text[text.index("{"):])
 
     def run(self, system, clients, seconds):
-        level = ["--isolation", system.isolation] if system.isolation else []
-        text = call([TPCC, "run", "-q", "--no-wait", "--url", system.urls(), "--warehouses", self.warehouses,
-                     "--terminals", str(clients), "--duration", str(seconds), "--json", "-"] + level, seconds)
-        report = json.loads(text[text.index("{"):])
+        report = self.report(system, seconds, "--no-wait", "--terminals", str(clients))
+        # The list ends with the last second in which anything happened.
+        done = [sum(second["done"]) for second in report["seconds"]] + [0] * seconds
         errors = sum(report["errors"].values())
         extra = {"tpmC": round(report["tpmC"]), "retries": sum(report["retries"].values()), "errors": errors,
                  "p99 ms": round(report["kinds"]["new-order"]["p99_ms"], 1)}
-        return Result(report["tx_per_s"], report["transactions"], extra)
+        return Result(report["tx_per_s"], report["transactions"], extra, done[:seconds])
 
     def finish(self, system):
-        call([TPCC, "check", "-q", "--url", system.urls(), "--warehouses", self.warehouses], 600)
+        call(self.command("check", system), 600 + 60 * int(self.warehouses))
 
 
 class Copy:
@@ -102,49 +115,57 @@ class Pgbench:
 
     def run(self, system, clients, seconds):
         text = call(["pgbench", "-n", "-M", "prepared", "-b", self.script, "-c", str(clients), "-j", str(min(clients, 4)),
-                     "-T", str(seconds), "--max-tries=100"] + self.address(system), seconds)
+                     "-T", str(seconds), "-P", "1", "--max-tries=100"] + self.address(system), seconds)
         tps = float(re.search(r"tps = ([\d.]+)", text)[1])
         count = int(re.search(r"transactions actually processed: (\d+)", text)[1])
         retried = re.search(r"total number of retries: (\d+)", text)
-        return Result(tps, count, {"retries": int(retried[1]) if retried else 0})
+        return Result(tps, count, {"retries": int(retried[1]) if retried else 0},
+                      re.findall(r"progress: [\d.]+ s, ([\d.]+) tps", text))
 
 
 class Sysbench:
     group = "sysbench"
 
-    def __init__(self, script, rows, canned=False):
-        self.name, self.script, self.rows, self.canned = f"sysbench {script}", script, str(rows), canned
+    def __init__(self, script, rows, canned=False, uniform=False):
+        self.name = f"sysbench {script}" + ", uniform keys" * uniform
+        self.script, self.rows, self.canned, self.uniform = script, str(rows), canned, uniform
 
     def command(self, system, *more):
         return ["sysbench", "--db-driver=pgsql", "--pgsql-host=127.0.0.1", f"--pgsql-port={system.ports[0]}",
                 f"--pgsql-user={system.user}", f"--pgsql-db={system.database}", f"--tables={SYSBENCH_TABLES}",
-                f"--table-size={self.rows}", *more]
+                f"--table-size={self.rows}", *["--rand-type=uniform"] * self.uniform, *more]
 
     def prepare(self, system, options):
         if system.canned or getattr(system, "sysbench_filled", False):
             return
         call(self.command(system, "oltp_read_write", "prepare"), 600)
+        system.sql("VACUUM ANALYZE")
         system.sysbench_filled = True
 
     def run(self, system, clients, seconds):
-        text = call(self.command(system, f"--threads={clients}", f"--time={seconds}", self.script, "run"), seconds)
+        text = call(self.command(system, f"--threads={clients}", f"--time={seconds}", "--report-interval=1",
+                                 self.script, "run"), seconds)
         count, tps = re.search(r"transactions:\s+(\d+)\s+\(([\d.]+) per sec", text).groups()
         p95 = re.search(r"95th percentile:\s+([\d.]+)", text)
         ignored = re.search(r"ignored errors:\s+(\d+)", text)
-        return Result(float(tps), int(count), {"retries": int(ignored[1]), "p95 ms": float(p95[1])})
+        return Result(float(tps), int(count), {"retries": int(ignored[1]), "p95 ms": float(p95[1])},
+                      re.findall(r" tps: ([\d.]+)", text))
 
 
-def make(only, warehouses, scale, rows):
+def is_named(workload, names):
+    return any(name == workload.group or name in workload.name.lower() for name in names)
+
+
+def make(only, options):
+    scripts = ["point_select", "read_only", "read_write", "write_only", "update_index", "insert"]
     every = [
-        Sysbench("oltp_point_select", rows, canned=True), Sysbench("oltp_read_only", rows, canned=True),
-        Sysbench("oltp_read_write", rows, canned=True), Sysbench("oltp_write_only", rows, canned=True),
-        Sysbench("oltp_update_index", rows, canned=True), Sysbench("oltp_insert", rows, canned=True),
-        Pgbench("select-only", "select-only", scale), Pgbench("TPC-B", "tpcb-like", scale), Tpcc(warehouses),
-        Copy(1_000_000),
+        *(Sysbench(f"oltp_{script}", options.rows, canned=True, uniform=options.uniform) for script in scripts),
+        Pgbench("select-only", "select-only", options.scale), Pgbench("TPC-B", "tpcb-like", options.scale),
+        Tpcc(options.warehouses, options.at_leaseholder, options.procedures), Copy(1_000_000),
     ]
     if not only:
         return every
-    chosen = [w for w in every if any(o == w.group or o in w.name.lower() for o in only)]
+    chosen = [w for w in every if is_named(w, only)]
     if not chosen:
         raise SystemExit(f"compare: no such workload: {', '.join(only)}; there are: " + ", ".join(w.name for w in every))
     return chosen
