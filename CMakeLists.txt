@@ -55,11 +55,16 @@ quorate_page(sim sim kTimelinePage)
 quorate_page(live node kLivePage)
 
 # The linker keeps the first copy of a template that it meets: hot rooms come first.
-quorate_program(quorate server/quorate_main.cc storage raft range txn values sql pgwire runtime_real runtime base server sim bench)
+set(rooms storage raft range txn values sql pgwire runtime_real runtime base server sim bench)
+quorate_program(quorate server/quorate_main.cc ${rooms})
 # The sanitizers bring their own allocator.
 if(NOT QUORATE_SANITIZE)
   target_link_libraries(quorate PRIVATE jemalloc)
 endif()
+# What `./dev tune` starts from. BOLT needs the relocations, and its output must not be stripped.
+quorate_program(quorate_for_tuning "server/quorate_main.cc;packaging/huge_pages.cc" ${rooms} jemalloc)
+set_target_properties(quorate_for_tuning PROPERTIES EXCLUDE_FROM_ALL ON)
+target_link_options(quorate_for_tuning PRIVATE -fuse-ld=bfd LINKER:--emit-relocs,--strip-debug)
 quorate_program(tpcc bench/tpcc_main.cc bench)
 quorate_program(floor bench/floor/floor_main.cc bench_floor CLI11::CLI11 Threads::Threads)
 
