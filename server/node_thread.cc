@@ -3,6 +3,7 @@
 #include "runtime/real/cpu_limit.h"
 #include "storage/damage.h"
 #include "storage/lmdb_env.h"
+#include "storage/lmdb_usage.h"
 
 namespace quorate::server {
 
@@ -27,6 +28,7 @@ Status NodeThread::open() {
       return storage::open_lmdb(env, "store/lmdb", std::move(options));
     };
   }
+  options_.node.kv.engine.major_faults = storage::major_faults_of_thread;
   range::PlacementOptions& placement = options_.node.kv.upkeep.placement;
   placement.processor_time = runtime::cpu_time_of_thread;
   if (options_.env.cpu_limit > 0) placement.cores = std::min(1.0, options_.env.cpu_limit);
@@ -40,6 +42,7 @@ Status NodeThread::open() {
 }
 
 void NodeThread::run() {
+  ::pthread_setname_np(::pthread_self(), "store");
   env_->adopt();
   adopted_.release();
   {

@@ -52,6 +52,7 @@ class RowWriter {
       if (damaged_ && versions_.back().ts > threshold && !hides_damage_)
         RETURN_IF_ERROR(set_aside(row.key, versions_.back().ts));
     }
+    ++output_.rows_written;
     buckets_.change(row.key, old_bytes_, new_bytes, written);
     return Status();
   }

@@ -33,6 +33,7 @@ struct CheckpointInput {
 
 struct CheckpointOutput {
   BucketChanges buckets;
+  size_t rows_written = 0;
   size_t history_written = 0;  // entries
   std::vector<GcThresholds::Sweep> sweeps;
   std::vector<Bytes> damaged;  // stored rows that were; not all of very many

@@ -105,6 +105,8 @@ struct EngineOptions {
   uint32_t session_reactors = 0;  // that may call view_now() and span_stats() under the store lock
   // Whether release 0.2 is shut out of the store for good. It can't read the times of buckets.
   std::function<bool()> may_store_times = [] { return false; };
+  // Of the calling thread, so far.
+  uint64_t (*major_faults)() = [] { return uint64_t{0}; };
   PlantedBugs planted;
 };
 

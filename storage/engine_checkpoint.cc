@@ -60,6 +60,8 @@ runtime::Task<void> EngineImpl::age_loop() {
   while (failed_.ok()) {
     const runtime::Duration left = due - env_.executor->now();
     (void)co_await runtime::sleep_for(*env_.executor, std::min(left, kAgeWithoutSpace));
+    counters_.major_faults.set(options_.major_faults());
+    counters_.memtable_bytes.set(memtable_use().bytes);
     if (checkpoint_->has_space_to_return()) co_await return_space();
     if (env_.executor->now() < due && space() == Space::kPlenty) continue;
     due = env_.executor->now() + options_.memtable_age;
@@ -144,6 +146,7 @@ runtime::Task<Status> EngineImpl::flush() {
     sweep_left += kSweepEntriesPerWritten * history;
   } while (next != nullptr);
   frozen_.reset();
+  counters_.checkpoints.add();
   room_.wake_all();
   // A hundred thousand small frees: not on the executor.
   runtime::Callback free = [memtable = std::move(memtable)]() mutable { memtable.reset(); };
@@ -179,6 +182,8 @@ runtime::Task<Result<size_t>> EngineImpl::write_part(std::shared_ptr<CheckpointI
   }
   renew_readers();
   apply_changes(output->buckets, buckets_);
+  counters_.rows.add(output->rows_written);
+  counters_.history.add(output->history_written);
   if (damaged_.empty()) damaged_ = std::move(output->damaged);
   for (const auto& sweep : output->sweeps) thresholds_.swept(sweep);
   if (input->seal) {

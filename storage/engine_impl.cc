@@ -288,7 +288,12 @@ runtime::Task<Status> EngineImpl::wait_for_room(runtime::CancelToken token,
   while (write_stalled()) {
     MARK("storage: writes wait for a checkpoint");
     CO_RETURN_IF_ERROR(health());
-    CO_RETURN_IF_ERROR(co_await room_.wait(token, deadline));
+    const runtime::Instant began = env_.executor->now();
+    const Status woken = co_await room_.wait(token, deadline);
+    const runtime::Instant from =
+        std::max(began, std::exchange(stall_counted_, env_.executor->now()));
+    counters_.stalled.add((stall_counted_ - from) / std::chrono::microseconds(1));
+    CO_RETURN_IF_ERROR(woken);
   }
   co_return health();
 }

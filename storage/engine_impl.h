@@ -10,6 +10,7 @@
 #include "runtime/sync.h"
 #include "storage/checkpoint.h"
 #include "storage/engine.h"
+#include "storage/engine_counters.h"
 #include "storage/read_view.h"
 
 namespace quorate::storage {
@@ -94,6 +95,7 @@ class EngineImpl : public Engine {
 
   runtime::Env& env_;
   const EngineOptions options_;
+  EngineCounters counters_{env_.metrics};
   std::unique_ptr<CheckpointStore> checkpoint_;
   std::unique_ptr<DurableLog> log_;
   Status failed_;
@@ -123,6 +125,7 @@ class EngineImpl : public Engine {
   runtime::Semaphore turn_;  // one write to the checkpoint at a time
   bool checkpointing_ = false;
   runtime::WaitList room_;
+  runtime::Instant stall_counted_;  // up to here
   uint32_t next_spool_ = 1;
   uint32_t next_receiver_ = 1;
   mutable runtime::Instant space_seen_;

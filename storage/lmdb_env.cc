@@ -17,6 +17,7 @@
 #include "storage/lmdb_guard.h"
 #include "storage/lmdb_holes.h"
 #include "storage/lmdb_packing.h"
+#include "storage/lmdb_usage.h"
 
 namespace quorate::storage {
 namespace {
@@ -548,15 +549,27 @@ runtime::Task<Status> LmdbEnv::write(std::function<Status(CheckpointWriter&)> fi
   struct Outcome {
     Status status;
     Room room;
+    uint64_t bytes = 0, micros = 0;
   };
   auto outcome = std::make_shared<Outcome>();
   outcome->room = room_;
   auto work = [this, outcome, fill = std::move(fill)] {
+    const uint64_t bytes = bytes_written_by_thread(), micros = cpu_micros_of_thread();
     outcome->status = write_blocking(fill, outcome->room);
+    outcome->bytes = std::max(bytes, bytes_written_by_thread()) - bytes;
+    outcome->micros = cpu_micros_of_thread() - micros;
   };
   co_await env_.disk->run_blocking(std::move(work));
   writing_ = false;
   room_ = outcome->room;
+  // Not in the simulator, where nothing may depend on the host.
+  if (env_.metrics != nullptr && options_.sync) {
+    env_.metrics->counter("quorate_checkpoint_bytes_total", "Bytes written to LMDB")
+        .add(outcome->bytes);
+    env_.metrics
+        ->counter("quorate_checkpoint_cpu_microseconds_total", "Processor time of writes to LMDB")
+        .add(outcome->micros);
+  }
   if (room_.punch_error != 0 && !std::exchange(told_of_holes_, true))
     env_.log.warning("could not return free space to the file system: {}",
                      std::strerror(room_.punch_error));

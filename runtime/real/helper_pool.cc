@@ -42,15 +42,17 @@ void stand_behind(int nice) {
   (void)::syscall(SYS_ioprio_set, kWhoThread, thread, kClassBestEffort << 13 | kLowestLevel);
 }
 
-HelperPool::HelperPool(size_t threads, Metrics& metrics, int nice)
+HelperPool::HelperPool(size_t threads, Metrics& metrics, int nice, const char* name)
     : jobs_(metrics.counter("quorate_helper_jobs_total", "Jobs done on helper threads")),
-      nice_(nice) {
+      nice_(nice),
+      name_(name) {
   while (threads_.size() < threads) add_thread();
 }
 
 void HelperPool::add_thread() {
   threads_.reserve(threads_.size() + 1);
   threads_.push_back(start_thread([this] {
+    ::pthread_setname_np(::pthread_self(), name_);
     if (nice_ > 0) stand_behind(nice_);
     serve();
   }));

@@ -24,7 +24,7 @@ void stand_behind(int nice);
 class HelperPool {
  public:
   // `nice`: how far its threads stand behind all others, for processor and disk (0: not at all).
-  HelperPool(size_t threads, Metrics& metrics, int nice = 0);
+  HelperPool(size_t threads, Metrics& metrics, int nice = 0, const char* name = "helper");
   // Waits for running jobs. No job may be waiting or running for a live awaiter.
   ~HelperPool();
   HelperPool(const HelperPool&) = delete;
@@ -44,6 +44,7 @@ class HelperPool {
 
   Counter& jobs_;
   const int nice_;
+  const char* const name_;  // of its threads
   std::mutex mutex_;
   std::condition_variable has_work_, job_done_;
   std::deque<std::shared_ptr<Job>> queue_;  // bounded by the tasks that await

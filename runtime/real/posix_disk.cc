@@ -245,7 +245,7 @@ PosixDisk::PosixDisk(Reactor& reactor, HelperPool& helpers, HelperPool& backgrou
     : reactor_(reactor),
       helpers_(helpers),
       background_(background),
-      computing_(0, metrics, kComputingNice),
+      computing_(0, metrics, kComputingNice, "compute"),
       root_(std::move(data_directory)),
       syncs_(metrics.counter("quorate_disk_syncs_total", "Writes made durable")),
       syncs_in_place_(metrics.counter("quorate_disk_syncs_in_place_total",

@@ -63,7 +63,7 @@ struct RealEnv::Parts {
                  .portable_poller = options.portable_poller,
                  .cpu_limit = options.cpu_limit > 0 ? &cpu_limit : nullptr}),
         helpers(options.helper_threads, metrics),
-        background(1, metrics, kBackgroundNice),
+        background(1, metrics, kBackgroundNice, "checkpoint"),
         network(reactor, metrics, log, random.fork("network"), options.certificates),
         disk(reactor, helpers, background, metrics, options.data_directory) {}
   Fd lock;

@@ -52,6 +52,7 @@ Signals::Signals(std::function<void(int)> on_signal, std::function<void()> on_re
   parts_->on_signal = std::move(on_signal);
   parts_->wait();
   parts_->thread = std::thread([this] {
+    ::pthread_setname_np(::pthread_self(), "signals");
     mask_signals(SIG_UNBLOCK);
     parts_->context.run();
   });

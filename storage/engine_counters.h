@@ -1,0 +1,25 @@
+// The engine's metrics (docs/monitoring.md).
+#pragma once
+
+#include "base/metrics.h"
+
+namespace quorate::storage {
+
+struct EngineCounters {
+  // Without a registry nobody sees them.
+  explicit EngineCounters(Metrics* registry) : all(registry != nullptr ? *registry : unseen) {}
+
+  Metrics unseen;
+  Metrics& all;
+  Counter& checkpoints = all.counter("quorate_checkpoints_total", "Memtables written to LMDB");
+  Counter& rows = all.counter("quorate_checkpoint_rows_total", "Rows written by checkpoints");
+  Counter& history =
+      all.counter("quorate_checkpoint_history_rows_total", "Old versions written by checkpoints");
+  Counter& memtable_bytes = all.counter("quorate_memtable_bytes", "Memory of both memtables");
+  Counter& stalled = all.counter("quorate_writes_stalled_microseconds_total",
+                                 "Time for which writes waited at a full memtable");
+  Counter& major_faults = all.counter("quorate_store_major_faults_total",
+                                      "Waits of the store's thread for a page from the disk");
+};
+
+}  // namespace quorate::storage
