@@ -65,6 +65,8 @@ void draw_limits(Random random, node::KvNodeOptions& n) {
   if (random.chance(0.4)) l.written_key_bytes = size_t{64} << random.below(8);
 }
 
+void draw_engine(Random random, storage::EngineOptions& e) { e.paces_writes = random.chance(0.7); }
+
 // Mostly an allocator in a hurry, to which a few requests are a heavy load.
 void draw_placement(Random random, SimCluster::Options& o) {
   range::PlacementOptions& p = o.node.upkeep.placement;
@@ -132,6 +134,7 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   n.upkeep.lease_majority = 0.5 + 0.4 * sizes.uniform();
   if (sizes.chance(0.3)) n.engine.entry_cache_bytes = size_t{256} << sizes.below(6);
   draw_limits(copy.fork("limits"), n);
+  draw_engine(Random(copy).fork("engine"), n.engine);
   Random checkpoint = copy.fork("checkpoint");
   o.lmdb = options.checkpoint.empty() ? checkpoint.below(16) == 0 : options.checkpoint == "lmdb";
   Random balance = copy.fork("balance");

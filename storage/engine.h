@@ -95,6 +95,7 @@ struct EngineOptions {
   size_t segment_bytes = 16u << 20;   // of the log
   size_t memtable_bytes = 32u << 20;  // frozen above this
   runtime::Duration memtable_age = std::chrono::seconds(60);
+  bool paces_writes = true;               // storage/write_pace.h
   size_t checkpoint_rows = 8192;          // in one of its transactions (storage/checkpoint.h)
   size_t log_retained_bytes = 64u << 20;  // the log's usual size
   size_t log_held_bytes = 1u << 30;       // its size while a peer lacks entries (LogStore::hold)
@@ -158,6 +159,14 @@ class Engine {
   // Until writes are not stalled.
   virtual runtime::Task<Status> wait_for_room(runtime::CancelToken token,
                                               runtime::Instant deadline) = 0;
+  // Whether writes are stalled, or ahead of a running checkpoint. Each write asks once, before it
+  // holds latches.
+  virtual bool write_slowed() const { return write_stalled(); }
+  // A short wait that keeps the checkpoint's pace, and then wait_for_room().
+  virtual runtime::Task<Status> wait_for_pace(runtime::CancelToken token,
+                                              runtime::Instant deadline) {
+    return wait_for_room(std::move(token), deadline);
+  }
 
   virtual std::unique_ptr<ReadView> view() = 0;
   // The same without making one: valid until the caller waits or anything is applied. What it gives

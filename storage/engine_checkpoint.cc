@@ -1,4 +1,5 @@
-// When the memtable is frozen, and how it gets into the checkpoint.
+// How a memtable gets into the checkpoint.
+#include <absl/cleanup/cleanup.h>
 #include <fmt/format.h>
 
 #include "base/archive.h"
@@ -11,21 +12,19 @@
 namespace quorate::storage {
 namespace {
 
-constexpr runtime::Duration kRetryDelay = std::chrono::seconds(1);  // after a full disk
 // LMDB holds all pages of a part in memory. While that is short, a part has about so many bytes.
 constexpr size_t kShortPartBytes = 1u << 20;
-// Between checkpoints while the disk is short of space: what was removed is free only after two.
-constexpr runtime::Duration kAgeWithoutSpace = std::chrono::seconds(2);
 constexpr runtime::Duration kLogPollDelay = std::chrono::milliseconds(2);
 // History entries that one checkpoint's sweeps look at: few, as they hold LMDB's one writer, but
 // more than it has written, or history would grow without end.
 constexpr size_t kSweepEntriesLeast = 50'000, kSweepEntriesPerWritten = 3;
 // A sweep goes through neighbours, so it changes fewer pages than as many rows do.
 constexpr size_t kSweepEntriesPerRow = 8;
+// Of a checkpoint's progress, as writers are paced by it. Rows have the rest.
+constexpr double kSealShare = 0.05, kSweepShare = 0.2;
 
-const MemRow* advance(const MemRow* row, size_t count) {
-  for (; row != nullptr && count > 0; --count) row = row->next;
-  return row;
+double share_done(size_t done, size_t all) {
+  return done >= all ? 1 : static_cast<double>(done) / static_cast<double>(all);
 }
 
 }  // namespace
@@ -36,38 +35,6 @@ Status EngineImpl::note_failure(Status why) {
   env_.log.error("stopping the store: {}", failed_.message());
   room_.wake_all();
   return failed_;
-}
-
-void EngineImpl::start_checkpoint() {
-  if (checkpointing_ || !failed_.ok()) return;
-  checkpointing_ = true;
-  scope_.spawn(checkpoint_loop());
-}
-
-runtime::Task<void> EngineImpl::checkpoint_loop() {
-  // What made us start may be the log's wish, with a memtable far from full.
-  bool more = true;
-  while (more && failed_.ok()) {
-    Status done = co_await checkpoint_now();
-    more = frozen_ != nullptr || memtable_full();
-    if (!done.ok() && more) (void)co_await runtime::sleep_for(*env_.executor, kRetryDelay);
-  }
-  checkpointing_ = false;
-}
-
-runtime::Task<void> EngineImpl::age_loop() {
-  runtime::Instant due = env_.executor->now() + options_.memtable_age;
-  while (failed_.ok()) {
-    const runtime::Duration left = due - env_.executor->now();
-    (void)co_await runtime::sleep_for(*env_.executor, std::min(left, kAgeWithoutSpace));
-    counters_.major_faults.set(options_.major_faults());
-    counters_.memtable_bytes.set(memtable_use().bytes);
-    if (checkpoint_->has_space_to_return()) co_await return_space();
-    if (env_.executor->now() < due && space() == Space::kPlenty) continue;
-    due = env_.executor->now() + options_.memtable_age;
-    const bool changed = !active_->applied.empty() || thresholds_.is_sweep_due();
-    if (changed || space() != Space::kPlenty) start_checkpoint();
-  }
 }
 
 // Any write does it.
@@ -110,24 +77,40 @@ runtime::Task<Status> EngineImpl::wait_for_log(std::shared_ptr<const Memtable> m
   co_return Status();
 }
 
+void EngineImpl::freeze() {
+  frozen_ = std::exchange(active_, std::make_shared<Memtable>());
+  large_growth_ = 0;
+  for (ViewOfCore& now : now_) now.view.reset();
+  room_.wake_all();
+}
+
 runtime::Task<Status> EngineImpl::flush() {
   CO_RETURN_IF_ERROR(health());
-  if (frozen_ == nullptr) {
-    frozen_ = active_;
-    active_ = std::make_shared<Memtable>();
-    large_growth_ = 0;
-    for (ViewOfCore& now : now_) now.view.reset();
-    room_.wake_all();
-  }
-  std::shared_ptr<const Memtable> memtable = frozen_;
-  Status waited = co_await wait_for_log(memtable);
-  if (!waited.ok()) co_return waited;
+  if (frozen_ == nullptr) freeze();
+  CO_RETURN_IF_ERROR(co_await wait_for_log(frozen_));
+  pace_.begin(memtable_fill(), env_.executor->now());
+  const absl::Cleanup end = [this] { pace_.end(memtable_fill()); };
+  CO_ASSIGN_OR_RETURN(const size_t to_sweep, co_await write_frozen());
+  // A hundred thousand small frees: not on the executor.
+  runtime::Callback free = [memtable = std::exchange(frozen_, nullptr)]() mutable {
+    memtable.reset();
+  };
+  counters_.checkpoints.add();
+  room_.wake_all();
+  co_await env_.disk->run_blocking(std::move(free));
+  co_await sweep(to_sweep);
+  co_return failed_;
+}
+
+// Gives the number of history entries that sweeps may still look at.
+runtime::Task<Result<size_t>> EngineImpl::write_frozen() {
+  const Memtable* const memtable = frozen_.get();
   const size_t part_sweep = kSweepEntriesPerRow * options_.checkpoint_rows;
-  size_t sweep_left = kSweepEntriesLeast;
-  const MemRow* next = memtable->first(Keyspace::kRow);
+  size_t sweep_left = kSweepEntriesLeast, rank = 0;
+  const MemRow* next = memtable->row_at(0);
   do {
     auto part = std::make_shared<CheckpointInput>();
-    part->memtable = memtable;
+    part->memtable = frozen_;
     part->rows_from = next;
     size_t rows = options_.checkpoint_rows;
     if (runtime::memory_is_short()) {
@@ -135,7 +118,10 @@ runtime::Task<Status> EngineImpl::flush() {
       runtime::make_room(std::min(memtable->bytes(), limits::kOldValueBytesMax) +
                          2 * kShortPartBytes);
     }
-    part->rows_until = next = advance(next, rows);
+    rank += rows;
+    part->rows_until = next = memtable->row_at(rank);
+    const double share = 1 - kSweepShare - (next == nullptr ? 0 : kSealShare);
+    pace_.step(share * share_done(rank, memtable->versioned_rows()), env_.executor->now());
     if (next == nullptr || options_.planted.seal_before_rows) {
       part->seal = log_->changes_for_checkpoint();
       part->sweep_entries = std::min(sweep_left, part_sweep);
@@ -145,21 +131,19 @@ runtime::Task<Status> EngineImpl::flush() {
     CO_ASSIGN_OR_RETURN(const size_t history, co_await write_part(std::move(part)));
     sweep_left += kSweepEntriesPerWritten * history;
   } while (next != nullptr);
-  frozen_.reset();
-  counters_.checkpoints.add();
-  room_.wake_all();
-  // A hundred thousand small frees: not on the executor.
-  runtime::Callback free = [memtable = std::move(memtable)]() mutable { memtable.reset(); };
-  co_await env_.disk->run_blocking(std::move(free));
-  while (sweep_left > 0 && thresholds_.is_sweep_due()) {
+  co_return sweep_left;
+}
+
+runtime::Task<void> EngineImpl::sweep(size_t entries) {
+  for (size_t done = 0; done < entries && thresholds_.is_sweep_due();) {
     auto part = std::make_shared<CheckpointInput>();
-    part->sweep_entries = std::min(sweep_left, part_sweep);
-    sweep_left -= part->sweep_entries;
+    part->sweep_entries = std::min(entries - done, kSweepEntriesPerRow * options_.checkpoint_rows);
+    done += part->sweep_entries;
+    pace_.step(1 - kSweepShare * (1 - share_done(done, entries)), env_.executor->now());
     const Result<size_t> swept = co_await write_part(std::move(part));
     // The checkpoint stands without it.
     if (!swept.ok()) break;
   }
-  co_return failed_;
 }
 
 // Gives the number of history entries that it wrote.

@@ -16,6 +16,8 @@ struct EngineCounters {
   Counter& history =
       all.counter("quorate_checkpoint_history_rows_total", "Old versions written by checkpoints");
   Counter& memtable_bytes = all.counter("quorate_memtable_bytes", "Memory of both memtables");
+  Counter& slowed = all.counter("quorate_writes_slowed_microseconds_total",
+                                "Time for which writes waited to keep a checkpoint's pace");
   Counter& stalled = all.counter("quorate_writes_stalled_microseconds_total",
                                  "Time for which writes waited at a full memtable");
   Counter& major_faults = all.counter("quorate_store_major_faults_total",

@@ -7,7 +7,6 @@
 #include "base/archive.h"
 #include "base/limits.h"
 #include "base/mark.h"
-#include "runtime/memory_pressure.h"
 #include "runtime/store_lock.h"
 #include "storage/engine_format.h"
 #include "storage/format_file.h"
@@ -17,8 +16,6 @@
 namespace quorate::storage {
 namespace {
 
-// Of the memtable where the disk is short of space. Each may change a page of its own.
-constexpr size_t kRowsWithoutSpaceMax = 4'096;
 // LMDB's free space is asked for at most this often.
 constexpr runtime::Duration kSpaceLookInterval = std::chrono::milliseconds(500);
 
@@ -264,40 +261,6 @@ void EngineImpl::set_gc_threshold(const KeySpan& span, Timestamp threshold) {
     thresholds_.raise(span, threshold);
 }
 
-// Also while the checkpoint that will freeze it waits for its turn.
-bool EngineImpl::write_stalled() const {
-  return (frozen_ != nullptr || checkpointing_) && memtable_full() &&
-         (large_growth_ == 0 || stalling_bytes() >= options_.memtable_bytes);
-}
-
-bool EngineImpl::apply_stalled() const {
-  return (frozen_ != nullptr || checkpointing_) &&
-         stalling_bytes() >= 2 * options_.memtable_bytes && !options_.planted.apply_without_limit;
-}
-
-Engine::MemtableUse EngineImpl::memtable_use() const {
-  // Entries of up to memtable_bytes are applied together; rows and their places take several times
-  // what small entries do.
-  constexpr size_t kOverhead = 8;
-  const size_t one = (2 + kOverhead) * options_.memtable_bytes + 2 * largest_growth_;
-  return {active_->bytes() + (frozen_ ? frozen_->bytes() : 0), 2 * one};
-}
-
-runtime::Task<Status> EngineImpl::wait_for_room(runtime::CancelToken token,
-                                                runtime::Instant deadline) {
-  while (write_stalled()) {
-    MARK("storage: writes wait for a checkpoint");
-    CO_RETURN_IF_ERROR(health());
-    const runtime::Instant began = env_.executor->now();
-    const Status woken = co_await room_.wait(token, deadline);
-    const runtime::Instant from =
-        std::max(began, std::exchange(stall_counted_, env_.executor->now()));
-    counters_.stalled.add((stall_counted_ - from) / std::chrono::microseconds(1));
-    CO_RETURN_IF_ERROR(woken);
-  }
-  co_return health();
-}
-
 namespace {
 
 // A span this small is counted row by row: buckets know nothing within themselves.
@@ -394,16 +357,6 @@ Space EngineImpl::space() const {
     space_ = Space::kPlenty;
   }
   return space_;
-}
-
-// A checkpoint needs room for all pages that it changes, before it frees what they were: small ones
-// need less at a time. They also give back memory sooner.
-bool EngineImpl::memtable_full() const {
-  const size_t bytes = active_->bytes();
-  if (bytes >= options_.memtable_bytes) return true;
-  const bool large =
-      bytes >= options_.memtable_bytes / 8 || active_->rows() >= kRowsWithoutSpaceMax;
-  return large && (space() != Space::kPlenty || runtime::memory_is_short());
 }
 
 Status EngineImpl::health() const { return failed_.ok() ? log_->health() : failed_; }

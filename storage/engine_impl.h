@@ -2,7 +2,8 @@
 //
 //   engine_impl.cc        opening, applying, views, space
 //   engine_changes.cc     what was written after a time
-//   engine_checkpoint.cc  when a memtable is frozen and how it gets into the checkpoint
+//   engine_schedule.cc    when a checkpoint begins, and who waits for it
+//   engine_checkpoint.cc  how a memtable gets into the checkpoint
 //   engine_snapshot.cc    ranges copied out, verified and cleared
 //   engine_receive.cc     ranges taken in
 #pragma once
@@ -12,6 +13,7 @@
 #include "storage/engine.h"
 #include "storage/engine_counters.h"
 #include "storage/read_view.h"
+#include "storage/write_pace.h"
 
 namespace quorate::storage {
 
@@ -30,6 +32,9 @@ class EngineImpl : public Engine {
   bool apply_stalled() const override;
   MemtableUse memtable_use() const override;
   runtime::Task<Status> wait_for_room(runtime::CancelToken token,
+                                      runtime::Instant deadline) override;
+  bool write_slowed() const override { return write_stalled() || is_ahead_of_pace(); }
+  runtime::Task<Status> wait_for_pace(runtime::CancelToken token,
                                       runtime::Instant deadline) override;
   std::unique_ptr<ReadView> view() override;
   ReadView& view_now() override;
@@ -68,10 +73,19 @@ class EngineImpl : public Engine {
   size_t stalling_bytes() const { return active_->bytes() - large_growth_; }
   Status publish_run(BytesView key, Timestamp ts);
 
-  // engine_checkpoint.cc
+  // engine_schedule.cc
   void start_checkpoint();
   runtime::Task<void> checkpoint_loop();
   runtime::Task<void> age_loop();
+  double memtable_fill() const;  // of the active one; 1 is full
+  bool memtable_full() const;
+  bool is_ahead_of_pace() const;
+  runtime::Task<void> release_slowed();
+
+  // engine_checkpoint.cc
+  void freeze();
+  runtime::Task<Result<size_t>> write_frozen();
+  runtime::Task<void> sweep(size_t entries);
   runtime::Task<Status> flush();      // with the turn
   runtime::Task<Status> flush_all();  // the same, of both memtables
   runtime::Task<void> return_space();
@@ -82,7 +96,6 @@ class EngineImpl : public Engine {
   runtime::Task<Status> write_extra(std::function<Status(CheckpointWriter&, BucketEditor&)> fill,
                                     std::map<RangeId, LogIndex> applied,
                                     std::map<RangeId, LogGroupMeta> metas);
-  bool memtable_full() const;
   Status note_failure(Status why);
 
   // engine_snapshot.cc
@@ -126,6 +139,9 @@ class EngineImpl : public Engine {
   bool checkpointing_ = false;
   runtime::WaitList room_;
   runtime::Instant stall_counted_;  // up to here
+  WritePace pace_;
+  runtime::WaitList slowed_{*env_.executor};
+  bool pacing_ = false;  // release_slowed() runs
   uint32_t next_spool_ = 1;
   uint32_t next_receiver_ = 1;
   mutable runtime::Instant space_seen_;

@@ -55,7 +55,7 @@ class Arena {
     static_assert(std::is_trivially_destructible_v<T>);
     return new (allocate(sizeof(T))) T(value);
   }
-  size_t bytes() const { return bytes_; }
+  size_t bytes() const { return bytes_ - left_; }
 
  private:
   // Small at first, so that what little is in it counts for little.

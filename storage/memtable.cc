@@ -63,6 +63,12 @@ const MemRow* Memtable::first(Keyspace keyspace) const {
   return indexes_[slot(keyspace)]->order.first();
 }
 
+size_t Memtable::versioned_rows() const { return indexes_[slot(Keyspace::kRow)]->order.size(); }
+
+const MemRow* Memtable::row_at(size_t rank) const {
+  return rank < versioned_rows() ? indexes_[slot(Keyspace::kRow)]->order.at(rank) : nullptr;
+}
+
 const MemRow* Memtable::seek(Keyspace keyspace, BytesView key) const {
   return indexes_[slot(keyspace)]->order.seek(key);
 }

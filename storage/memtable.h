@@ -36,6 +36,9 @@ class Memtable {
   // Last < key; an empty key means the last of all.
   const MemRow* seek_before(Keyspace keyspace, BytesView key) const;
   const MemRow* first(Keyspace keyspace) const;
+  // Of versioned rows: how many there are, and the one with `rank` others before it, or null.
+  size_t versioned_rows() const;
+  const MemRow* row_at(size_t rank) const;
 
   // Memory held, log entries included.
   size_t bytes() const { return arena_.bytes() + retained_bytes_ + hash_bytes_; }

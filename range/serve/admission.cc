@@ -63,7 +63,7 @@ bool Admission::needs_room() const {
   return writes_ && !std::holds_alternative<GcRequest>(request) &&
          !std::holds_alternative<SplitRequest>(request) &&
          !std::holds_alternative<MergeRequest>(request) &&
-         first_.lease.context.engine().write_stalled();
+         first_.lease.context.engine().write_slowed();
 }
 
 // Never past half of the batch's time: a read must not fail for it.
@@ -137,7 +137,7 @@ runtime::Task<Admitted> Admission::enter(runtime::CancelToken token, BatchTrace*
     MARK("range: a write waits for a checkpoint");
     if (trace != nullptr) trace->stalled();
     storage::Engine& engine = first_.lease.context.engine();
-    error_ = co_await engine.wait_for_room(token, deadline_);
+    error_ = co_await engine.wait_for_pace(token, deadline_);
     // A store that has stopped meanwhile serves no lease: the write goes to another replica.
     if (!engine.health().ok()) co_return Admitted::kNoLease;
     if (!error_.ok()) co_return Admitted::kFailed;
