@@ -61,6 +61,22 @@ __attribute__((target("sse4.2,pclmul"))) uint64_t shifted(uint64_t sum, size_t w
   return static_cast<uint64_t>(_mm_cvtsi128_si64(product));
 }
 
+__attribute__((target("sse4.2,pclmul"), always_inline)) inline uint32_t crc_words(const char* p,
+                                                                                  size_t left,
+                                                                                  uint64_t sum) {
+  for (; left >= 8; p += 8, left -= 8) sum = _mm_crc32_u64(sum, word_at(p));
+  auto c = static_cast<uint32_t>(sum);
+  if (left >= 4) {
+    uint32_t half;
+    std::memcpy(&half, p, 4);
+    c = _mm_crc32_u32(c, half);
+    p += 4;
+    left -= 4;
+  }
+  for (; left > 0; ++p, --left) c = _mm_crc32_u8(c, static_cast<unsigned char>(*p));
+  return c;
+}
+
 __attribute__((target("sse4.2,pclmul"))) uint32_t crc_lanes(std::string_view bytes, uint32_t c) {
   uint64_t sum = c;
   const char* p = bytes.data();
@@ -81,17 +97,21 @@ __attribute__((target("sse4.2,pclmul"))) uint32_t crc_lanes(std::string_view byt
     p = end;
     left -= 24 * words;
   }
-  for (; left >= 8; p += 8, left -= 8) sum = _mm_crc32_u64(sum, word_at(p));
-  c = static_cast<uint32_t>(sum);
-  if (left >= 4) {
-    uint32_t half;
-    std::memcpy(&half, p, 4);
-    c = _mm_crc32_u32(c, half);
-    p += 4;
-    left -= 4;
-  }
-  for (; left > 0; ++p, --left) c = _mm_crc32_u8(c, static_cast<unsigned char>(*p));
-  return c;
+  return crc_words(p, left, sum);
+}
+
+__attribute__((target("sse4.2,pclmul"))) uint32_t crc_joined(char first, std::string_view second,
+                                                             std::string_view third) {
+  constexpr size_t kOneLaneBytesMax = 192;
+  uint32_t c = _mm_crc32_u8(~0u, static_cast<unsigned char>(first));
+  c = crc_words(second.data(), second.size(), c);
+  return third.size() <= kOneLaneBytesMax ? crc_words(third.data(), third.size(), c)
+                                          : crc_lanes(third, c);
+}
+
+bool has_crc_instruction() {
+  static const bool has = __builtin_cpu_supports("sse4.2") && __builtin_cpu_supports("pclmul");
+  return has;
 }
 #endif
 
@@ -100,12 +120,17 @@ __attribute__((target("sse4.2,pclmul"))) uint32_t crc_lanes(std::string_view byt
 uint32_t crc32c(std::string_view bytes, uint32_t seed) {
   uint32_t c = ~seed;
 #ifdef __x86_64__
-  static const bool in_hardware =
-      __builtin_cpu_supports("sse4.2") && __builtin_cpu_supports("pclmul");
-  return ~(in_hardware ? crc_lanes(bytes, c) : crc_portable(bytes, c));
+  return ~(has_crc_instruction() ? crc_lanes(bytes, c) : crc_portable(bytes, c));
 #else
   return ~crc_portable(bytes, c);
 #endif
+}
+
+uint32_t crc32c_joined(char first, std::string_view second, std::string_view third) {
+#ifdef __x86_64__
+  if (has_crc_instruction()) return ~crc_joined(first, second, third);
+#endif
+  return crc32c(third, crc32c(second, crc32c({&first, 1})));
 }
 
 }  // namespace quorate

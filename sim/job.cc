@@ -41,6 +41,7 @@ constexpr PlantedName kPlanted[] = {
     {"log_torn_tail", &PlantedBugs::log_torn_tail},
     {"log_vote_lost", &PlantedBugs::log_vote_lost},
     {"checkpoint_unsynced", &PlantedBugs::checkpoint_unsynced},
+    {"dead_span_uncut", &PlantedBugs::dead_span_uncut},
     {"seal_before_rows", &PlantedBugs::seal_before_rows},
     {"install_keeps_rows", &PlantedBugs::install_keeps_rows},
     {"install_over_memtable", &PlantedBugs::install_over_memtable},

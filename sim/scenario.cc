@@ -65,7 +65,10 @@ void draw_limits(Random random, node::KvNodeOptions& n) {
   if (random.chance(0.4)) l.written_key_bytes = size_t{64} << random.below(8);
 }
 
-void draw_engine(Random random, storage::EngineOptions& e) { e.paces_writes = random.chance(0.7); }
+void draw_engine(Random random, storage::EngineOptions& e) {
+  e.paces_writes = random.chance(0.7);
+  if (random.chance(0.7)) e.dead_span_rows = 1 + random.below(2);
+}
 
 // Mostly an allocator in a hurry, to which a few requests are a heavy load.
 void draw_placement(Random random, SimCluster::Options& o) {

@@ -68,6 +68,7 @@ struct RowIteratorOptions {
   Timestamp* uncertain = nullptr;
   bool reverse = false;
   bool with_deleted = false;  // yields tombstones too (value empty, deleted() by ReadView::get)
+  Timestamp deleted_after;    // with_deleted: those at or below it may be left out
 };
 
 // What the store held at the moment the view was made. Cheap (no copy, no allocation per key);
@@ -95,6 +96,7 @@ struct EngineOptions {
   size_t segment_bytes = 16u << 20;   // of the log
   size_t memtable_bytes = 32u << 20;  // frozen above this
   runtime::Duration memtable_age = std::chrono::seconds(60);
+  size_t dead_span_rows = 32;             // storage/dead_spans.h
   bool paces_writes = true;               // storage/write_pace.h
   size_t checkpoint_rows = 8192;          // in one of its transactions (storage/checkpoint.h)
   size_t log_retained_bytes = 64u << 20;  // the log's usual size

@@ -95,6 +95,7 @@ runtime::Task<Status> EngineImpl::flush() {
   runtime::Callback free = [memtable = std::exchange(frozen_, nullptr)]() mutable {
     memtable.reset();
   };
+  forget_dead_spans();
   counters_.checkpoints.add();
   room_.wake_all();
   co_await env_.disk->run_blocking(std::move(free));
@@ -202,6 +203,7 @@ runtime::Task<Status> EngineImpl::write_extra(
     co_return note_failure(written.with_context("the checkpoint"));
   }
   renew_readers();
+  forget_dead_spans();
   apply_changes(editor->take(), buckets_);
   for (auto [range, index] : applied) checkpointed_[range] = index;
   log_->checkpointed(*changes, applied);

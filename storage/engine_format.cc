@@ -23,11 +23,6 @@ uint64_t get_le(BytesView in, int bytes) {
   return v;
 }
 
-uint32_t checksum(char keyspace, BytesView key, BytesView rest) {
-  uint32_t crc = crc32c(BytesView(&keyspace, 1));
-  return crc32c(rest, crc32c(key, crc));
-}
-
 Bytes range_key(BytesView prefix, RangeId range) {
   Bytes out(prefix);
   put_ordered_u64(range.value, out);
@@ -52,19 +47,21 @@ void encode_version(BytesView key, const StoredVersion& version, Bytes& out) {
   out.push_back(version.deleted ? kDeletedFlag : 0);
   put_le(version.ts.packed, 8, out);
   out.append(version.value);
-  uint32_t crc = checksum(static_cast<char>(Keyspace::kRow), key, BytesView(out).substr(4));
+  uint32_t crc = crc32c_joined(static_cast<char>(Keyspace::kRow), key, BytesView(out).substr(4));
   std::memcpy(out.data(), &crc, 4);
 }
 
+bool read_version(BytesView key, BytesView stored, StoredVersion& out) {
+  if (!peek_version(stored, out.ts, out.deleted)) return false;
+  out.value = stored.substr(kVersionPrefix);
+  return crc32c_joined(static_cast<char>(Keyspace::kRow), key, stored.substr(4)) ==
+         get_le(stored, 4);
+}
+
 Result<StoredVersion> decode_version(BytesView key, BytesView stored) {
-  bool good = stored.size() >= kVersionPrefix;
-  if (good) {
-    uint32_t crc = checksum(static_cast<char>(Keyspace::kRow), key, stored.substr(4));
-    good = crc == get_le(stored, 4);
-  }
-  if (!good) return corruption(fmt::format("stored row {} is damaged", escape_bytes(key)));
-  return StoredVersion{Timestamp(get_le(stored.substr(5), 8)), stored[4] == kDeletedFlag,
-                       stored.substr(kVersionPrefix)};
+  StoredVersion version;
+  if (read_version(key, stored, version)) return version;
+  return corruption(fmt::format("stored row {} is damaged", escape_bytes(key)));
 }
 
 bool peek_version(BytesView stored, Timestamp& ts, bool& deleted) {
@@ -76,13 +73,13 @@ bool peek_version(BytesView stored, Timestamp& ts, bool& deleted) {
 
 void encode_plain(Keyspace keyspace, BytesView key, BytesView value, Bytes& out) {
   out.clear();
-  put_le(checksum(static_cast<char>(keyspace), key, value), 4, out);
+  put_le(crc32c_joined(static_cast<char>(keyspace), key, value), 4, out);
   out.append(value);
 }
 
 Result<BytesView> decode_plain(Keyspace keyspace, BytesView key, BytesView stored) {
   if (stored.size() < 4 ||
-      checksum(static_cast<char>(keyspace), key, stored.substr(4)) != get_le(stored, 4)) {
+      crc32c_joined(static_cast<char>(keyspace), key, stored.substr(4)) != get_le(stored, 4)) {
     return corruption(fmt::format("stored record {}{} is damaged", static_cast<char>(keyspace),
                                   escape_bytes(key)));
   }

@@ -66,6 +66,8 @@ struct StoredVersion {
 };
 void encode_version(BytesView key, const StoredVersion& version, Bytes& out);
 Result<StoredVersion> decode_version(BytesView key, BytesView stored);
+// The same for loops. False: it is damaged.
+bool read_version(BytesView key, BytesView stored, StoredVersion& out);
 // Timestamp and tombstone flag alone, unchecked.
 bool peek_version(BytesView stored, Timestamp& ts, bool& deleted);
 

@@ -135,7 +135,7 @@ void EngineImpl::apply(RangeId range, LogIndex index, std::shared_ptr<const Byte
   CHECK_MSG(index == applied_index(range).next(),
             fmt::format("r{}: applies {} after {}", range.value, index.value,
                         applied_index(range).value));
-  ++sequence_;
+  dead_.advance(++sequence_);
   const size_t before = active_->bytes();
   if (!operations.empty()) active_->retain(std::move(payload));
   if (Status done = apply_operations(operations); !done.ok()) {
@@ -161,6 +161,8 @@ Status EngineImpl::apply_operations(BytesView operations) {
       const bool deleted =
           reader.op == WriteBatch::Op::kDeleteVersion || reader.op == WriteBatch::Op::kDelete;
       active_->put(reader.keyspace, reader.key, reader.ts, sequence_, reader.value, deleted);
+      if (reader.keyspace == Keyspace::kRow && !options_.planted.dead_span_uncut)
+        dead_.note_write(reader.key);
     }
   }
   return reader.status();
@@ -223,6 +225,7 @@ Status EngineImpl::publish_run(BytesView key, Timestamp ts) {
   size_t at = 1;
   while (run.next(&at, r)) {
     active_->put(Keyspace::kRow, r.key, ts, sequence_, r.value, r.deleted);
+    dead_.note_write(r.key);
   }
   if (at != run.end()) return corruption("a run to be published is malformed");
   active_->put(Keyspace::kRun, key, Timestamp(), sequence_, {}, true);
@@ -232,14 +235,15 @@ Status EngineImpl::publish_run(BytesView key, Timestamp ts) {
 
 std::unique_ptr<ReadView> EngineImpl::view() {
   CHECK(runtime::on_store_core());
-  return std::make_unique<View>(ViewSources{{active_, frozen_}, reader_, sequence_});
+  return std::make_unique<View>(ViewSources{{active_, frozen_}, reader_, sequence_, &dead_});
 }
 
 ReadView& EngineImpl::view_now() {
   CHECK(runtime::may_read_store());
   ViewOfCore& now = now_[runtime::this_core()];
   if (now.view == nullptr) {
-    now.view = std::make_unique<View>(ViewSources{{active_, frozen_}, now.reader, sequence_});
+    now.view =
+        std::make_unique<View>(ViewSources{{active_, frozen_}, now.reader, sequence_, &dead_});
   }
   now.view->advance(sequence_);
   return *now.view;
@@ -251,6 +255,12 @@ void EngineImpl::renew_readers() {
   reader_ = checkpoint_->read();
   now_.push_back({reader_, nullptr});
   while (now_.size() <= options_.session_reactors) now_.push_back({checkpoint_->read(), nullptr});
+}
+
+// When rows may have come without an apply. Older views must not note theirs again.
+void EngineImpl::forget_dead_spans() {
+  dead_.clear();
+  dead_.advance(++sequence_);
 }
 
 void EngineImpl::set_gc_threshold(const KeySpan& span, Timestamp threshold) {

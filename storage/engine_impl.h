@@ -68,6 +68,7 @@ class EngineImpl : public Engine {
   runtime::Task<Status> empty_spool();
 
   void renew_readers();  // after a write to the checkpoint
+  void forget_dead_spans();
   Status apply_operations(BytesView operations);
   Status join_pieces(BytesView last);
   size_t stalling_bytes() const { return active_->bytes() - large_growth_; }
@@ -128,6 +129,7 @@ class EngineImpl : public Engine {
   // What the largest row of the active memtable took, if it is large. It stalls nobody.
   size_t large_growth_ = 0;
   uint64_t sequence_ = 0;
+  DeadSpans dead_{options_.dead_span_rows};
   std::map<RangeId, LogIndex> applied_, checkpointed_;
   GcThresholds thresholds_;
   // While a part of a checkpoint reads thresholds_: what is to be raised after it.

@@ -108,6 +108,7 @@ TEST_P(Differential, reads_agree_with_a_map_over_checkpoints_restarts_and_crashe
   const uint64_t seed = static_cast<uint64_t>(GetParam());
   EngineOptions options = StoreWorld::small_options();
   options.memtable_bytes = 400u << 10;  // one arena chunk and a little
+  if (seed % 3 != 0) options.dead_span_rows = seed % 3;
   if (seed % 2 == 0) options.checkpoint_rows = 1 + seed % 7;
   StoreWorld s(seed, options);
   runtime::Random random(seed * 77 + 1);

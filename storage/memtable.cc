@@ -53,6 +53,21 @@ void Memtable::put(Keyspace keyspace, BytesView key, Timestamp ts, uint64_t sequ
     link = const_cast<const MemVersion**>(&const_cast<MemVersion*>(*link)->older);
   }
   *link = arena_.make(MemVersion{*link, ts, sequence, value, deleted});
+  sequence_ = sequence;
+  if (keyspace != Keyspace::kRow) note_plain(index, *row);
+}
+
+void Memtable::note_plain(Index& index, const MemRow& row) {
+  const MemVersion* const before = row.newest->older;
+  const bool was = before != nullptr && !before->deleted, is = !row.newest->deleted;
+  if (is && !was) index.present.emplace(row.key, &row);
+  if (was && !is) index.present.erase(row.key);
+}
+
+const MemRow* Memtable::next_present(Keyspace keyspace, BytesView key) const {
+  const auto& present = indexes_[slot(keyspace)]->present;
+  const auto next = present.upper_bound(key);
+  return next == present.end() ? nullptr : next->second;
 }
 
 const MemRow* Memtable::find(Keyspace keyspace, BytesView key) const {

@@ -9,6 +9,8 @@
 // a cursor lives over insertions. One executor inserts; once frozen, a helper may read beside it.
 #pragma once
 
+#include <absl/container/btree_map.h>
+
 #include <map>
 #include <memory>
 #include <vector>
@@ -36,6 +38,8 @@ class Memtable {
   // Last < key; an empty key means the last of all.
   const MemRow* seek_before(Keyspace keyspace, BytesView key) const;
   const MemRow* first(Keyspace keyspace) const;
+  // Of a plain keyspace: the first row > key whose newest version is no deletion.
+  const MemRow* next_present(Keyspace keyspace, BytesView key) const;
   // Of versioned rows: how many there are, and the one with `rank` others before it, or null.
   size_t versioned_rows() const;
   const MemRow* row_at(size_t rank) const;
@@ -44,6 +48,7 @@ class Memtable {
   size_t bytes() const { return arena_.bytes() + retained_bytes_ + hash_bytes_; }
   bool empty() const { return rows_ == 0; }
   size_t rows() const { return rows_; }
+  uint64_t sequence() const { return sequence_; }  // of the latest put()
 
   // Rows and bytes of values and keys in a span, from a sample where it is large.
   struct Estimate {
@@ -60,8 +65,11 @@ class Memtable {
     explicit Index(Arena& arena) : order(arena) {}
     RowOrder order;
     RowHash by_key;
+    // Of plain rows. Nearly all intents and records are deleted again within milliseconds.
+    absl::btree_map<BytesView, const MemRow*> present;
   };
   static size_t slot(Keyspace keyspace);
+  void note_plain(Index& index, const MemRow& row);
 
   Arena arena_;
   std::unique_ptr<Index> indexes_[kIndexes];
@@ -69,6 +77,7 @@ class Memtable {
   size_t retained_bytes_ = 0;
   size_t hash_bytes_ = 0;
   size_t rows_ = 0;
+  uint64_t sequence_ = 0;
 };
 
 }  // namespace quorate::storage

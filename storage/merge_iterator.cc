@@ -1,19 +1,26 @@
 #include "storage/merge_iterator.h"
 
+#include "base/mark.h"
+
 namespace quorate::storage {
 
 KeyMerge::KeyMerge(const ViewSources& sources, Keyspace keyspace, KeySpan span, bool reverse)
-    : span_(std::move(span)), keyspace_(static_cast<char>(keyspace)), reverse_(reverse) {
+    : sources_(sources),
+      span_(std::move(span)),
+      keyspace_(static_cast<char>(keyspace)),
+      reverse_(reverse) {
   if (span_.empty()) return;
-  for (int i = 0; i < 2; ++i) {
-    const Memtable* m = sources.memtables[i].get();
-    if (m == nullptr) continue;
-    load_row(i, reverse_ ? m->seek_before(keyspace, span_.end) : m->seek(keyspace, span_.start));
-  }
   cursor_ = sources.reader->cursor();
   if (!reverse_) {
-    load_disk(cursor_->seek(StoredKey(keyspace, span_.start)));
-  } else if (span_.end.empty()) {
+    seek(span_.start);
+    return;
+  }
+  CHECK(keyspace == Keyspace::kRow);
+  for (int i = 0; i < 2; ++i) {
+    if (const Memtable* m = sources.memtables[i].get())
+      load_row(i, m->seek_before(keyspace, span_.end));
+  }
+  if (span_.end.empty()) {
     char after = static_cast<char>(keyspace_ + 1);
     load_disk(cursor_->seek_before(BytesView(&after, 1)));
   } else {
@@ -22,14 +29,33 @@ KeyMerge::KeyMerge(const ViewSources& sources, Keyspace keyspace, KeySpan span, 
   pick();
 }
 
-void KeyMerge::load_row(int memtable, const MemRow* row) {
+void KeyMerge::seek(BytesView key) {
+  for (int i = 0; i < 2; ++i) {
+    if (const Memtable* m = sources_.memtables[i].get())
+      load_row(i, m->seek(static_cast<Keyspace>(keyspace_), key));
+  }
+  load_disk(cursor_->seek(StoredKey(keyspace_, key)));
+  pick();
+}
+
+inline void KeyMerge::load_row(int memtable, const MemRow* row) {
+  const auto keyspace = static_cast<Keyspace>(keyspace_);
+  if (keyspace != Keyspace::kRow && row != nullptr && row->newest->deleted) {
+    const Memtable& m = *sources_.memtables[memtable];
+    if (m.sequence() <= sources_.sequence) row = m.next_present(keyspace, row->key);
+  }
+  if (row != nullptr) {
+    // Rows lie in the order of their arrival.
+    __builtin_prefetch(reverse_ ? row->prev : row->next);
+    __builtin_prefetch(row->newest);
+  }
   bool inside = row != nullptr;
   if (inside && reverse_) inside = row->key >= span_.start;
   if (inside && !reverse_) inside = span_.end.empty() || row->key < span_.end;
   rows_[memtable] = inside ? row : nullptr;
 }
 
-void KeyMerge::load_disk(bool found) {
+inline void KeyMerge::load_disk(bool found) {
   disk_valid_ = false;
   if (!found) return;
   BytesView stored = cursor_->key();
@@ -38,19 +64,18 @@ void KeyMerge::load_disk(bool found) {
   disk_valid_ = reverse_ ? disk_key_ >= span_.start : span_.end.empty() || disk_key_ < span_.end;
 }
 
-void KeyMerge::pick() {
-  if (rows_[0] == nullptr && rows_[1] == nullptr) {
-    valid_ = disk_at_ = disk_valid_;
-    key_ = disk_key_;
-    at_[0] = at_[1] = false;
-    return;
+inline void KeyMerge::pick() {
+  valid_ = disk_at_ = disk_valid_;
+  key_ = disk_key_;
+  at_[0] = at_[1] = false;
+  for (int i = 0; i < 2; ++i) {
+    if (rows_[i] == nullptr) continue;
+    const int order = valid_ ? compare(rows_[i]->key, key_) : -1;
+    if (order > 0) continue;
+    if (order < 0) disk_at_ = at_[0] = false;
+    key_ = rows_[i]->key;
+    valid_ = at_[i] = true;
   }
-  valid_ = true;
-  key_ = rows_[0] != nullptr ? rows_[0]->key : rows_[1]->key;
-  if (rows_[1] != nullptr && before(rows_[1]->key, key_)) key_ = rows_[1]->key;
-  if (disk_valid_ && before(disk_key_, key_)) key_ = disk_key_;
-  for (int i = 0; i < 2; ++i) at_[i] = rows_[i] != nullptr && rows_[i]->key == key_;
-  disk_at_ = disk_valid_ && disk_key_ == key_;
 }
 
 void KeyMerge::next() {
@@ -63,11 +88,58 @@ void KeyMerge::next() {
 
 namespace {
 
-class Rows : public RowIterator {
+// Takes a forward scan through consecutive tombstones: over the spans that are known, noting the rest.
+class DeadWalk {
+ public:
+  DeadWalk(DeadSpans& spans, KeyMerge& keys, Timestamp ts)
+      : spans_(spans),
+        keys_(keys),
+        ts_(ts),
+        ahead_(spans.next(keys.key(), ts)),
+        walked_{Bytes(keys.key()), {}, {}} {}
+
+  // Leaves the present key, whose newest version is a tombstone of that time.
+  void pass(Timestamp deleted) {
+    if (!ahead_ || keys_.key() < ahead_->start) {
+      walked_.newest.forward(deleted);
+      ++rows_;
+      return keys_.next();
+    }
+    MARK("storage: a scan passes over a span of deleted rows");
+    if (walked_.start < ahead_->start) note(ahead_->start);
+    walked_ = {std::move(ahead_->end), {}, {}};
+    rows_ = 0;
+    keys_.seek(walked_.start);
+    ahead_ = spans_.next(walked_.start, ts_);
+  }
+  // At a key that is no such tombstone, or at the scan's end.
+  void finish() {
+    if (rows_ >= spans_.least()) note(keys_.valid() ? keys_.key() : BytesView(keys_.span().end));
+  }
+
+ private:
+  void note(BytesView end) {
+    walked_.end = end;
+    spans_.add(std::move(walked_));
+  }
+
+  DeadSpans& spans_;
+  KeyMerge& keys_;
+  const Timestamp ts_;
+  std::optional<DeadSpan> ahead_;
+  DeadSpan walked_;
+  size_t rows_ = 0;  // in walked_
+};
+
+class Rows final : public RowIterator {
  public:
   Rows(const ViewSources& sources, const RowIteratorOptions& options)
       : sources_(sources),
-        options_(options),
+        ts_(options.ts),
+        upto_(options.uncertain != nullptr ? std::max(ts_, options.uncertain_until) : ts_),
+        hidden_upto_(options.with_deleted ? std::min(ts_, options.deleted_after) : ts_),
+        uncertain_(options.uncertain),
+        dead_(options.reverse ? nullptr : sources.dead),
         keys_(sources, Keyspace::kRow, options.span, options.reverse),
         checkpoint_(*sources.reader) {
     find();
@@ -83,32 +155,64 @@ class Rows : public RowIterator {
   Status status() const override { return status_; }
 
  private:
+  enum class Seen : uint8_t {
+    kShown,
+    kDead,     // its newest version is a tombstone that is not shown
+    kNothing,  // for another reason
+    kFailed
+  };
+
   // Goes to the first key from here on that has something to show.
   void find() {
-    for (; keys_.valid(); keys_.next()) {
-      Result<bool> shows = look();
-      if (!shows.ok()) {
-        status_ = shows.status();
-        break;
-      }
-      if (*shows) {
-        valid_ = true;
-        return;
-      }
+    for (size_t dead = 0; keys_.valid();) {
+      const Seen seen = look();
+      valid_ = seen == Seen::kShown;
+      if (valid_ || seen == Seen::kFailed) return;
+      dead = seen == Seen::kDead ? dead + 1 : 0;
+      if (dead_ != nullptr && dead > dead_->least() / 8 && dead_->describes(sources_.sequence))
+        pass_dead();
+      else
+        keys_.next();
     }
     valid_ = false;
     if (status_.ok()) status_ = sources_.reader->status();
   }
 
-  // Most often what is seen up to the later of both timestamps is the row at the earlier too.
-  Result<bool> look() {
-    const bool unsure = options_.uncertain != nullptr && options_.uncertain_until > options_.ts;
-    ASSIGN_OR_RETURN(bool found, find_at(unsure ? options_.uncertain_until : options_.ts));
-    if (found && version_.ts > options_.ts) {
-      options_.uncertain->forward(version_.ts);
-      ASSIGN_OR_RETURN(found, find_at(options_.ts));
+  [[gnu::noinline]] void pass_dead() {
+    DeadWalk walk(*dead_, keys_, hidden_upto_);
+    do {
+      // A cursor that fails looks like one at its end.
+      if (!keys_.on_disk() && !sources_.reader->status().ok()) return keys_.next();
+      walk.pass(version_.ts);
+    } while (keys_.valid() && look() == Seen::kDead);
+    if (sources_.reader->status().ok()) walk.finish();
+  }
+
+  // Nearly always the newest version is the one.
+  Seen look() {
+    if (const MemRow* row = keys_.row(0) != nullptr ? keys_.row(0) : keys_.row(1)) {
+      const MemVersion& v = *row->newest;
+      if (v.sequence > sources_.sequence) return look_back();
+      version_ = {v.ts, v.deleted, v.value};
+    } else {
+      StoredVersion stored;
+      if (!read_version(keys_.key(), keys_.stored(), stored)) return look_back();
+      version_ = {stored.ts, stored.deleted, stored.value};
     }
-    return found && (!version_.deleted || options_.with_deleted);
+    if (version_.ts > ts_) return look_back();
+    return is_hidden() ? Seen::kDead : Seen::kShown;
+  }
+  bool is_hidden() const { return version_.deleted && version_.ts <= hidden_upto_; }
+
+  [[gnu::noinline]] Seen look_back() {
+    Result<bool> found = find_at(upto_);
+    if (found.ok() && *found && version_.ts > ts_) {
+      uncertain_->forward(version_.ts);
+      found = find_at(ts_);
+    }
+    if (found.ok()) return *found && !is_hidden() ? Seen::kShown : Seen::kNothing;
+    status_ = found.status();
+    return Seen::kFailed;
   }
 
   // The present key's version as of `ts`.
@@ -128,7 +232,10 @@ class Rows : public RowIterator {
   }
 
   const ViewSources& sources_;
-  const RowIteratorOptions options_;
+  const Timestamp ts_, upto_;    // versions between the two are uncertain
+  const Timestamp hidden_upto_;  // of tombstones
+  Timestamp* const uncertain_;
+  DeadSpans* const dead_;
   KeyMerge keys_;
   CheckpointRows checkpoint_;
   bool valid_ = false;
@@ -164,6 +271,8 @@ class Plains : public PlainIterator {
   bool look() {
     for (int i = 0; i < 2; ++i) {
       const MemRow* row = keys_.row(i);
+      if (row == nullptr && sources_.memtables[i] != nullptr)
+        row = sources_.memtables[i]->find(keyspace_, keys_.key());
       const MemVersion* v = nullptr;
       if (row != nullptr) v = row->visible(Timestamp(), sources_.sequence);
       if (v == nullptr) continue;

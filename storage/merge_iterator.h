@@ -7,11 +7,12 @@
 
 namespace quorate::storage {
 
-// Stands on one key; tells which sources have it.
+// Stands on one key; tells which sources have it. A memtable's deleted plain rows may be left out.
 class KeyMerge {
  public:
   KeyMerge(const ViewSources& sources, Keyspace keyspace, KeySpan span, bool reverse);
 
+  const KeySpan& span() const { return span_; }
   bool valid() const { return valid_; }
   BytesView key() const { return key_; }
   const MemRow* row(int memtable) const { return at_[memtable] ? rows_[memtable] : nullptr; }
@@ -19,13 +20,16 @@ class KeyMerge {
   bool on_disk() const { return disk_at_; }
   BytesView stored() const { return cursor_->value(); }
   void next();
+  // Forward only: to the first key >= `key`.
+  void seek(BytesView key);
 
  private:
   void load_row(int memtable, const MemRow* row);
   void load_disk(bool found);
   void pick();
-  bool before(BytesView a, BytesView b) const { return reverse_ ? a > b : a < b; }
+  int compare(BytesView a, BytesView b) const { return reverse_ ? b.compare(a) : a.compare(b); }
 
+  const ViewSources& sources_;
   const KeySpan span_;
   const char keyspace_;
   const bool reverse_;

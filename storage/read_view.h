@@ -5,6 +5,7 @@
 
 #include <map>
 
+#include "storage/dead_spans.h"
 #include "storage/engine.h"
 #include "storage/engine_format.h"
 #include "storage/memtable.h"
@@ -16,6 +17,7 @@ struct ViewSources {
   std::shared_ptr<const Memtable> memtables[2];  // active; frozen or null
   std::shared_ptr<CheckpointReader> reader;
   uint64_t sequence = 0;  // later applies are not seen
+  DeadSpans* dead = nullptr;
 };
 
 // A row as stored in the checkpoint, at a timestamp: the current version where it is old enough,

@@ -145,6 +145,7 @@ Verdict read_step(Scan& s) {
   options.uncertain = s.locking() ? nullptr : &uncertain;
   options.reverse = s.request.reverse;
   options.with_deleted = s.locking() || s.request.with_deleted;
+  if (s.locking()) options.deleted_after = e.read_ts;
   OwnRunsIterator it(e, e.view->rows(options), s.step, s.request.reverse);
   std::optional<ProgramRunner> program;
   if (s.request.program && s.out.summary) program.emplace(*s.request.program, *s.out.summary);

@@ -102,11 +102,6 @@ void OwnRunsIterator::pass() {
   std::erase_if(sources_, [](const Source& s) { return s.done(); });
 }
 
-void OwnRunsIterator::next() {
-  pass();
-  find();
-}
-
 void OwnRunsIterator::find() {
   for (;;) {
     valid_ = false;

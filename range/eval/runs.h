@@ -29,8 +29,16 @@ class OwnRunsIterator {
   OwnRunsIterator(Evaluation& e, std::unique_ptr<storage::RowIterator> rows, const KeySpan& span,
                   bool reverse);
   bool valid() const { return valid_; }
-  void next();
-  BytesView key() const { return key_; }
+  void next() {
+    if (sources_.empty() && ahead_.empty()) {
+      rows_->next();
+      valid_ = rows_->valid();
+    } else {
+      pass();
+      find();
+    }
+  }
+  BytesView key() const { return own_ ? key_ : rows_->key(); }
   BytesView value() const { return own_ ? own_row_.value : rows_->value(); }
   // Of an own row: the version that it was made from, as far as it was told.
   Timestamp ts() const { return own_ ? own_row_.base.value_or(Timestamp()) : rows_->ts(); }
