@@ -12,6 +12,7 @@
 #include "base/log_format.h"
 #include "range/locality.h"
 #include "range/wire/rpc_methods.h"
+#include "runtime/memory_pressure.h"
 #include "runtime/real/machine_cores.h"
 #include "runtime/real/machine_memory.h"
 #include "runtime/real/signals.h"
@@ -92,6 +93,10 @@ struct StartFlags {
   uint32_t finalize_after = 24 * 3600, drain_wait = 0, drain_limit = 30;  // seconds
   uint32_t newest = version_number(kNewestVersion);
   uint64_t sql_memory = runtime::machine_memory() / 4;
+  // Room that large memtables take could not be counted on for writes (range/store/write_room.h).
+  uint64_t store_memory = runtime::address_space_is_limited()
+                              ? 0
+                              : std::min(runtime::machine_memory() / 16, uint64_t{1} << 30);
   uint32_t cores = std::min(runtime::machine_cores(), runtime::kCoresMax);
   std::string spread = "auto";
   double cpu_limit = 0;
@@ -184,6 +189,7 @@ int start(const StartFlags& flags) {
   options.node.space.memory = flags.sql_memory;
   large_values::set_limit(flags.sql_memory + runtime::machine_memory() / 4);
   node::KvNodeOptions& kv = options.node.kv;
+  kv.engine.large_memtable_bytes = flags.store_memory / 2;
   kv.listen = kv.address = flags.rpc;
   kv.sql_address = flags.sql;
   if (!flags.advertise.empty()) {
@@ -628,6 +634,14 @@ int run_command_line(int argc, char** argv) {
       ->transform(CLI::AsSizeValue(false))
       ->check(CLI::Range(uint64_t{1} << 20, uint64_t{1} << 50))
       ->type_name("SIZE (512MB)");
+  start_command
+      ->add_option(
+          "--store-memory", flags.store_memory,
+          "memory for recent writes. More makes writes cheaper and a restart after a crash slower. "
+          "Default: a sixteenth of the machine's memory or cgroup limit, from 64MB to 1GB")
+      ->transform(CLI::AsSizeValue(false))
+      ->check(CLI::Range(uint64_t{64} << 20, uint64_t{64} << 30))
+      ->type_name("SIZE (256MB)");
   start_command
       ->add_option("--cores", flags.cores,
                    "most threads that sessions spread over; 1: they share the store's thread. "

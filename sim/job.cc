@@ -42,6 +42,7 @@ constexpr PlantedName kPlanted[] = {
     {"log_vote_lost", &PlantedBugs::log_vote_lost},
     {"checkpoint_unsynced", &PlantedBugs::checkpoint_unsynced},
     {"dead_span_uncut", &PlantedBugs::dead_span_uncut},
+    {"flush_only_resting", &PlantedBugs::flush_only_resting},
     {"seal_before_rows", &PlantedBugs::seal_before_rows},
     {"install_keeps_rows", &PlantedBugs::install_keeps_rows},
     {"install_over_memtable", &PlantedBugs::install_over_memtable},

@@ -54,8 +54,9 @@ runtime::Task<Status> DurableLog::recover(LogCheckpoint checkpoint) {
   std::vector<RecoverySegment> segments = segments_.for_recovery();
   CO_ASSIGN_OR_RETURN(RecoveredLog recovered,
                       co_await recover_log(&segments, std::move(checkpoint), options_.cache_bytes,
-                                           options_.planted));
+                                           options_.planted, options_.replay_bytes));
   segments_.adopt(segments, recovered.life_max);
+  position_ = segments_.live_bytes();
   groups_ = std::move(recovered.groups);
   locals_ = std::move(recovered.locals);
   for (const DamagedReplica& d : recovered.damaged) {
@@ -79,7 +80,11 @@ runtime::Task<Status> DurableLog::recover(LogCheckpoint checkpoint) {
       LogSegment* segment = segments_.at(slot.segment);
       CHECK(segment != nullptr);
       ++segment->entries;
-      if (slot.payload) cache(range, index, slot.payload->size());
+      if (!slot.payload) continue;
+      if (options_.replay_bytes > 0 && index > group.checkpointed)
+        replayed_[range] = index;
+      else
+        cache(range, index, slot.payload->size());
     }
   }
   for (const auto& [key, value] : locals_) dirty_locals_.insert(key);
@@ -346,7 +351,9 @@ void DurableLog::checkpointed(const Changes& changes, const std::map<RangeId, Lo
   checkpoint_batch_ = changes.batch;
   for (auto [range, index] : applied) {
     auto it = groups_.find(range);
-    if (it != groups_.end()) it->second.checkpointed = std::max(it->second.checkpointed, index);
+    if (it == groups_.end()) continue;
+    release_replayed(range, it->second, index);
+    it->second.checkpointed = std::max(it->second.checkpointed, index);
   }
   start_reclaim();
 }

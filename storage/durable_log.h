@@ -43,6 +43,15 @@ struct LogOptions {
   runtime::Duration slow_for = std::chrono::milliseconds(200);
   // Called when the log is above its limit and only a checkpoint can help. May be empty.
   std::function<void()> wants_checkpoint;
+  // Beyond `retained_bytes`, for a checkpoint that comes late: what the memtables still need of the
+  // log, and free segments that the next one will fill.
+  struct Extra {
+    uint64_t live_bytes = 0, spare_bytes = 0;
+  };
+  std::function<Extra()> extra = [] { return Extra(); };
+  // Recovered entries that no checkpoint has stay in memory up to this, beside the cache. Else each
+  // range would read the whole log again to apply its own.
+  size_t replay_bytes = 0;
   PlantedBugs planted;
 };
 
@@ -96,6 +105,8 @@ class DurableLog : public LogStore {
   void checkpoint_failed(const Changes& changes);
   // Non-null once a sync has failed: nothing more becomes durable (safety: sync-failed).
   const Status& health() const { return failed_; }
+  // How much of segments has been used up, counting from the oldest that was recovered.
+  uint64_t position() const { return position_; }
   uint64_t cached_bytes() const { return cached_bytes_; }
 
  private:
@@ -118,6 +129,7 @@ class DurableLog : public LogStore {
   // durable_log_read.cc
   void cache(RangeId range, LogIndex index, size_t bytes);
   void trim_cache();
+  void release_replayed(RangeId range, LogGroup& group, LogIndex upto);
   Status check_bounds(RangeId range, LogIndex low, LogIndex high) const;
   runtime::Task<Status> load(RangeId range, LogIndex low, LogIndex high, size_t bytes_max);
 
@@ -160,6 +172,7 @@ class DurableLog : public LogStore {
   size_t staged_bytes_ = 0;
   uint64_t staged_sequence_ = 0;  // records ever staged
   uint64_t synced_sequence_ = 0;  // of them synced
+  uint64_t position_ = 0;
   uint64_t next_batch_ = 1;
   uint64_t synced_batch_ = 0;
   uint64_t log_start_ = 1;
@@ -178,6 +191,7 @@ class DurableLog : public LogStore {
   };
   std::deque<Cached> cached_;
   uint64_t cached_bytes_ = 0;
+  std::map<RangeId, LogIndex> replayed_;  // the last entry that stays for `replay_bytes`
 
   Stats stats_;
   Counter* syncs_counter_ = nullptr;

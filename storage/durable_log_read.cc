@@ -210,6 +210,17 @@ void DurableLog::cache(RangeId range, LogIndex index, size_t bytes) {
   trim_cache();
 }
 
+void DurableLog::release_replayed(RangeId range, LogGroup& group, LogIndex upto) {
+  const auto last = replayed_.find(range);
+  if (last == replayed_.end()) return;
+  const LogIndex end = std::min({upto, last->second, group.last()});
+  for (LogIndex i = std::max(group.checkpointed, group.meta.truncated).next(); i <= end;
+       i = i.next()) {
+    if (group.at(i).segment != 0) group.at(i).payload.reset();
+  }
+  if (upto >= last->second) replayed_.erase(last);
+}
+
 void DurableLog::trim_cache() {
   const size_t limit = options_.cache_bytes / (runtime::memory_is_short() ? kShortCacheDivisor : 1);
   // What is not written yet stays whatever the limit says; it is few, and the newest.

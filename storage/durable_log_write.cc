@@ -45,7 +45,8 @@ runtime::Task<void> DurableLog::write_loop() {
   if (!failed_.ok()) co_return;
   arm_closing();
   if (over_limit()) start_reclaim();
-  co_await segments_.remove_spare(options_.retained_bytes, synced_batch_);
+  const uint64_t spare_bytes = options_.retained_bytes + options_.extra().spare_bytes;
+  co_await segments_.remove_spare(spare_bytes, synced_batch_);
   LogSegment& active = segments_.active();
   if (active.used > active.size / 2) {
     Status prepared = co_await segments_.prepare(synced_batch_);
@@ -79,6 +80,7 @@ runtime::Task<Status> DurableLog::write_batch(std::vector<LogRecord> records, ui
   LogSegment* active = &segments_.active();
   if (active->used + bound > active->size && active->used > 0) {
     MARK("storage: the log goes on in another segment");
+    position_ += active->size - active->used;
     Status rolled = co_await segments_.roll(number, bound, synced_batch_);
     // Nothing is written yet, so nothing is lost: whoever waits for this sync is a slow store.
     while (rolled.code() == StatusCode::kResourceExhausted) {
@@ -104,6 +106,7 @@ runtime::Task<Status> DurableLog::write_batch(std::vector<LogRecord> records, ui
     co_return written;
   }
   active->used += bytes.size();
+  position_ += bytes.size();
   active->last_batch = number;
   synced_batch_ = number;
   synced_sequence_ = sequence;
@@ -190,7 +193,9 @@ void DurableLog::arm_closing() {
 
 // --- segments that go ---
 
-bool DurableLog::over_limit() const { return segments_.live_bytes() > options_.retained_bytes; }
+bool DurableLog::over_limit() const {
+  return segments_.live_bytes() > options_.retained_bytes + options_.extra().live_bytes;
+}
 
 // Whether the segment has the first entry that a peer lacks, and there is room to keep it.
 bool DurableLog::is_held(uint32_t slot) {

@@ -95,6 +95,9 @@ struct EngineOptions {
   std::string directory = "store";    // under the node's data directory
   size_t segment_bytes = 16u << 20;   // of the log
   size_t memtable_bytes = 32u << 20;  // frozen above this
+  // If this is more, a memtable grows to it while disk and memory have room. Frozen, it then rests
+  // until its versions are below the GC threshold (docs/decisions/0056).
+  size_t large_memtable_bytes = 0;
   runtime::Duration memtable_age = std::chrono::seconds(60);
   size_t dead_span_rows = 32;             // storage/dead_spans.h
   bool paces_writes = true;               // storage/write_pace.h
@@ -156,8 +159,11 @@ class Engine {
   // `memtable_bytes` are applied together, given what the largest entry so far took.
   struct MemtableUse {
     size_t bytes = 0, most = 0;
+    bool crowded = false;  // a running checkpoint is far behind
   };
   virtual MemtableUse memtable_use() const = 0;
+  // Whether they hold more than small ones would, so that checkpoint_now() may take seconds.
+  virtual bool has_large_memtables() const { return false; }
   // Until writes are not stalled.
   virtual runtime::Task<Status> wait_for_room(runtime::CancelToken token,
                                               runtime::Instant deadline) = 0;

@@ -9,6 +9,7 @@ namespace quorate::storage {
 namespace {
 
 void find_in_memtable(const Memtable& memtable, Timestamp after, ChangedKeys& out) {
+  if (memtable.newest() <= after) return;
   out.begin_source();
   for (const MemRow* row = memtable.seek(Keyspace::kRow, out.span().start);
        row != nullptr && out.look_at(row->key); row = row->next) {

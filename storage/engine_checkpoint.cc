@@ -52,8 +52,9 @@ runtime::Task<Status> EngineImpl::checkpoint_now() {
 }
 
 runtime::Task<Status> EngineImpl::flush_all() {
-  // First the one that an earlier failure left frozen, then what is active now.
-  if (frozen_ != nullptr) CO_RETURN_IF_ERROR(co_await flush());
+  // First the one that rests or that a failure left frozen, then what is active now.
+  if (frozen_ != nullptr && !options_.planted.flush_only_resting)
+    CO_RETURN_IF_ERROR(co_await flush());
   co_return co_await flush();
 }
 
@@ -80,6 +81,8 @@ runtime::Task<Status> EngineImpl::wait_for_log(std::shared_ptr<const Memtable> m
 void EngineImpl::freeze() {
   frozen_ = std::exchange(active_, std::make_shared<Memtable>());
   large_growth_ = 0;
+  late_.frozen_at = env_.executor->now();
+  late_.frozen_from = std::exchange(late_.active_from, log_->position());
   for (ViewOfCore& now : now_) now.view.reset();
   room_.wake_all();
 }
@@ -96,6 +99,7 @@ runtime::Task<Status> EngineImpl::flush() {
     memtable.reset();
   };
   forget_dead_spans();
+  late_.hurried = false;
   counters_.checkpoints.add();
   room_.wake_all();
   co_await env_.disk->run_blocking(std::move(free));
@@ -107,7 +111,7 @@ runtime::Task<Status> EngineImpl::flush() {
 runtime::Task<Result<size_t>> EngineImpl::write_frozen() {
   const Memtable* const memtable = frozen_.get();
   const size_t part_sweep = kSweepEntriesPerRow * options_.checkpoint_rows;
-  size_t sweep_left = kSweepEntriesLeast, rank = 0;
+  size_t sweep_left = kSweepEntriesLeast + std::exchange(unswept_, 0), rank = 0;
   const MemRow* next = memtable->row_at(0);
   do {
     auto part = std::make_shared<CheckpointInput>();
@@ -131,6 +135,7 @@ runtime::Task<Result<size_t>> EngineImpl::write_frozen() {
     MARK_IF(next != nullptr, "storage: a checkpoint writes rows ahead of its seal");
     CO_ASSIGN_OR_RETURN(const size_t history, co_await write_part(std::move(part)));
     sweep_left += kSweepEntriesPerWritten * history;
+    unswept_ += history;
   } while (next != nullptr);
   co_return sweep_left;
 }

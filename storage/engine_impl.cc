@@ -65,16 +65,24 @@ runtime::Task<Status> EngineImpl::open() {
   log_options.holds_all = options_.log_holds_all;
   log_options.held_free_bytes = 2 * options_.disk_reserve_bytes;
   log_options.cache_bytes = options_.entry_cache_bytes;
-  log_options.wants_checkpoint = [this] { start_checkpoint(); };
+  log_options.wants_checkpoint = [this] {
+    late_.hurried = true;
+    start_checkpoint();
+  };
+  log_options.extra = [this] { return extra_log(); };
+  if (may_be_late()) log_options.replay_bytes = 2 * options_.large_memtable_bytes;
   log_options.planted = options_.planted;
   CO_ASSIGN_OR_RETURN(
       log_, co_await DurableLog::open(env_, std::move(log_options), std::move(state.log)));
+  late_.active_from = late_.recovered_log = log_->position();
+  size_memtables();
   // The caller may yet hold entries, so the checkpoints below must drop none.
   for (RangeId range : log_->ranges()) log_->hold(range, log_->first_index(range).prev());
   CO_RETURN_IF_ERROR(co_await finish_clears(std::move(state.clears)));
   CO_RETURN_IF_ERROR(co_await empty_spool());
   for (RangeId range : log_->ranges()) log_->hold(range, std::nullopt);
   scope_.spawn(age_loop());
+  if (may_be_late()) scope_.spawn(checkpoint_replayed());
   co_return Status();
 }
 
@@ -288,6 +296,33 @@ std::optional<SpanStats> count_rows(ReadView& view, const KeySpan& span) {
   return out;
 }
 
+// What the memtables add to the stored rows of a span or take from them, by a sample.
+void add_growth(ViewSources older, const KeySpan& span, SpanStats& stats) {
+  constexpr size_t kSamples = 32, kRowsLeast = 4096;
+  auto rows = static_cast<int64_t>(stats.rows), bytes = static_cast<int64_t>(stats.bytes);
+  for (std::shared_ptr<const Memtable>& source : older.memtables) {
+    const std::shared_ptr<const Memtable> memtable = std::exchange(source, nullptr);
+    if (memtable == nullptr) continue;
+    const auto [begin, end] = memtable->ranks(span);
+    if (end - begin < kRowsLeast) continue;
+    View below(older);
+    const auto weight = static_cast<int64_t>((end - begin) / kSamples);
+    for (size_t i = 0; i < kSamples; ++i) {
+      const MemRow& row = *memtable->row_at(begin + (2 * i + 1) * (end - begin) / (2 * kSamples));
+      const auto count = [&](BytesView value, int64_t times) {
+        rows += times;
+        bytes += times * static_cast<int64_t>(row.key.size() + value.size());
+      };
+      if (!row.newest->deleted) count(row.newest->value, weight);
+      const auto old = below.newest_again(row.key, Timestamp::max());
+      if (old.ok() && *old && !(*old)->deleted) count((*old)->value, -weight);
+    }
+  }
+  // The sample can't tell less than one of its steps.
+  stats.rows = std::max(rows, static_cast<int64_t>(stats.rows / kSamples));
+  stats.bytes = std::max(bytes, static_cast<int64_t>(stats.bytes / kSamples));
+}
+
 }  // namespace
 
 SpanStats EngineImpl::span_stats(const KeySpan& span) {
@@ -296,6 +331,10 @@ SpanStats EngineImpl::span_stats(const KeySpan& span) {
     if (auto counted = count_rows(view_now(), span)) return *counted;
   }
   SpanStats out{stored.bytes, stored.rows};
+  if (has_large_memtables()) {
+    const ViewSources sources{{active_, frozen_}, now_[runtime::this_core()].reader, sequence_};
+    add_growth(sources, span, out);
+  }
   // Rows in the memtables may replace stored ones; they count as new where they are the more.
   Memtable::Estimate fresh = active_->estimate(Keyspace::kRow, span);
   if (frozen_ != nullptr) {
@@ -345,6 +384,13 @@ Bytes middle_row(ReadView& view, const KeySpan& span) {
 Bytes EngineImpl::middle_key(const KeySpan& span) {
   Bytes border = middle_bucket(buckets_, span);
   Bucket stored = sum_buckets(buckets_, span);
+  for (const Memtable* memtable : {frozen_.get(), static_cast<const Memtable*>(active_.get())}) {
+    if (memtable == nullptr || !has_large_memtables()) continue;
+    const auto [begin, end] = memtable->ranks(span);
+    if (end - begin > 1 &&
+        memtable->estimate(Keyspace::kRow, span).bytes > std::max(stored.bytes, 4 * kBucketBytes))
+      return Bytes(memtable->row_at((begin + end) / 2)->key);
+  }
   if (!border.empty() && stored.bytes >= 4 * kBucketBytes) return border;
   std::unique_ptr<ReadView> now = view();
   return middle_row(*now, span);

@@ -31,6 +31,7 @@ class EngineImpl : public Engine {
   bool write_stalled() const override;
   bool apply_stalled() const override;
   MemtableUse memtable_use() const override;
+  bool has_large_memtables() const override;
   runtime::Task<Status> wait_for_room(runtime::CancelToken token,
                                       runtime::Instant deadline) override;
   bool write_slowed() const override { return write_stalled() || is_ahead_of_pace(); }
@@ -78,6 +79,15 @@ class EngineImpl : public Engine {
   void start_checkpoint();
   runtime::Task<void> checkpoint_loop();
   runtime::Task<void> age_loop();
+  bool may_be_late() const { return options_.large_memtable_bytes > options_.memtable_bytes; }
+  bool is_late() const { return late_.bytes > options_.memtable_bytes; }
+  void size_memtables();
+  size_t memtable_limit() const;
+  size_t frozen_bytes() const { return frozen_ ? frozen_->bytes() : 0; }
+  bool may_rest() const;
+  runtime::Task<Status> checkpoint_late();
+  runtime::Task<void> checkpoint_replayed();
+  LogOptions::Extra extra_log() const;
   double memtable_fill() const;  // of the active one; 1 is full
   bool memtable_full() const;
   bool is_ahead_of_pace() const;
@@ -141,6 +151,14 @@ class EngineImpl : public Engine {
   bool checkpointing_ = false;
   runtime::WaitList room_;
   runtime::Instant stall_counted_;  // up to here
+  struct Late {
+    size_t bytes = 0;      // that a memtable may have, by the room on the disk
+    bool hurried = false;  // the log has asked for a checkpoint
+    runtime::Instant frozen_at;
+    uint64_t frozen_from = 0, active_from = 0;  // the log's positions when the two began
+    uint64_t recovered_log = 0;                 // bytes, until what was replayed is written
+  } late_;
+  size_t unswept_ = 0;  // history entries that the last checkpoint wrote
   WritePace pace_;
   runtime::WaitList slowed_{*env_.executor};
   bool pacing_ = false;  // release_slowed() runs

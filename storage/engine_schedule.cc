@@ -1,4 +1,6 @@
 // When a checkpoint begins, and who waits for it.
+//
+//   active ──full or old──► frozen ──► rests, if large ──► written, while writers keep its pace
 #include "base/mark.h"
 #include "runtime/memory_pressure.h"
 #include "storage/engine_impl.h"
@@ -15,8 +17,21 @@ constexpr runtime::Duration kPaceTick = std::chrono::milliseconds(2);
 // One large write can use up the share of seconds. Small ones must not wait for so long.
 constexpr runtime::Duration kSlowedMost = std::chrono::milliseconds(250);
 
-double fill_of(uint64_t bytes, uint64_t limit) {
-  return static_cast<double>(bytes) / static_cast<double>(limit);
+constexpr runtime::Duration kRestTick = std::chrono::milliseconds(50);
+constexpr uint64_t kFreePerMemtableByte = 16;  // on the disk
+
+size_t plain_limit(const EngineOptions& options) {
+  return std::max(options.memtable_bytes, options.large_memtable_bytes / 4);
+}
+
+// Whether, by a sample, its checkpoint would write no history.
+bool is_below_thresholds(const Memtable& memtable, const GcThresholds& thresholds) {
+  constexpr size_t kSamples = 64;
+  for (size_t i = 0; i < kSamples; ++i) {
+    const MemRow* row = memtable.row_at(i * memtable.versioned_rows() / kSamples);
+    if (row != nullptr && row->newest->ts > thresholds.at(row->key)) return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -31,11 +46,41 @@ runtime::Task<void> EngineImpl::checkpoint_loop() {
   // What made us start may be the log's wish, with a memtable far from full.
   bool more = true;
   while (more && failed_.ok()) {
-    Status done = co_await checkpoint_now();
+    const bool late = frozen_ == nullptr && has_large_memtables() && may_rest();
+    runtime::Task<Status> writing = late ? checkpoint_late() : checkpoint_now();
+    const Status done = co_await writing;
     more = frozen_ != nullptr || memtable_full();
     if (!done.ok() && more) (void)co_await runtime::sleep_for(*env_.executor, kRetryDelay);
   }
   checkpointing_ = false;
+}
+
+bool EngineImpl::may_rest() const {
+  return is_late() && !late_.hurried && space() == Space::kPlenty && !runtime::memory_is_short();
+}
+
+// It rests without the turn. Whoever needs a checkpoint meanwhile writes both memtables.
+runtime::Task<Status> EngineImpl::checkpoint_late() {
+  CO_RETURN_IF_ERROR(co_await turn_.acquire(1));
+  if (frozen_ == nullptr) freeze();
+  turn_.release(1);
+  const runtime::Instant until = env_.executor->now() + options_.memtable_age * 3 / 4;
+  while (frozen_ != nullptr && may_rest() && env_.executor->now() < until &&
+         memtable_fill() < pace_.next_start() && !is_below_thresholds(*frozen_, thresholds_)) {
+    MARK("storage: a frozen memtable rests");
+    (void)co_await runtime::sleep_for(*env_.executor, kRestTick);
+  }
+  CO_RETURN_IF_ERROR(co_await turn_.acquire(1));
+  Turn turn(turn_);
+  if (frozen_ == nullptr) co_return Status();
+  co_return co_await flush();
+}
+
+// Soon after a start, so that a second crash does not find an even longer log.
+runtime::Task<void> EngineImpl::checkpoint_replayed() {
+  (void)co_await runtime::sleep_for(*env_.executor, options_.memtable_age / 6);
+  if (late_.recovered_log > options_.log_retained_bytes) (void)co_await checkpoint_now();
+  late_.recovered_log = 0;
 }
 
 runtime::Task<void> EngineImpl::age_loop() {
@@ -46,6 +91,8 @@ runtime::Task<void> EngineImpl::age_loop() {
     counters_.major_faults.set(options_.major_faults());
     counters_.memtable_bytes.set(memtable_use().bytes);
     if (checkpoint_->has_space_to_return()) co_await return_space();
+    size_memtables();
+    if (is_late()) due = std::max(due, late_.frozen_at + options_.memtable_age);
     if (env_.executor->now() < due && space() == Space::kPlenty) continue;
     due = env_.executor->now() + options_.memtable_age;
     const bool changed = !active_->applied.empty() || thresholds_.is_sweep_due();
@@ -53,15 +100,51 @@ runtime::Task<void> EngineImpl::age_loop() {
   }
 }
 
+// Checkpoint and log of a large memtable must find room, so it shrinks as the disk fills.
+void EngineImpl::size_memtables() {
+  if (!may_be_late()) return;
+  const uint64_t free = std::min(checkpoint_->free_bytes(), env_.disk->free_bytes());
+  const uint64_t spare = free - std::min(free, options_.disk_reserve_bytes);
+  late_.bytes = std::min<uint64_t>(options_.large_memtable_bytes, spare / kFreePerMemtableByte);
+}
+
+size_t EngineImpl::memtable_limit() const {
+  const size_t both = 2 * options_.large_memtable_bytes;
+  return std::max(options_.memtable_bytes,
+                  std::min(late_.bytes, both - std::min(both, frozen_bytes())));
+}
+
+bool EngineImpl::has_large_memtables() const {
+  return may_be_late() && active_->bytes() + frozen_bytes() > options_.memtable_bytes;
+}
+
+// A large one is also bounded by its seal, and by the log that a restart would read.
 double EngineImpl::memtable_fill() const {
-  return fill_of(stalling_bytes(), options_.memtable_bytes);
+  const auto fill = [this](uint64_t bytes, uint64_t limit) {
+    return static_cast<double>(bytes - std::min<uint64_t>(bytes, large_growth_)) /
+           static_cast<double>(limit);
+  };
+  const double memory = fill(active_->bytes(), memtable_limit());
+  if (!is_late()) return memory;
+  return std::max({memory, fill(active_->plain_bytes(), plain_limit(options_)),
+                   fill(log_->position() - late_.active_from,
+                        std::max(late_.bytes, options_.log_retained_bytes))});
+}
+
+LogOptions::Extra EngineImpl::extra_log() const {
+  if (!is_late()) return {};
+  if (frozen_ == nullptr && active_->applied.empty())
+    return {late_.recovered_log, checkpointing_ ? late_.bytes : 0};
+  const uint64_t needed = log_->position() - (frozen_ ? late_.frozen_from : late_.active_from);
+  return {late_.recovered_log + std::min<uint64_t>(needed, 2 * late_.bytes),
+          std::min<uint64_t>(late_.active_from - late_.frozen_from, late_.bytes)};
 }
 
 // A checkpoint needs room for all pages that it changes, before it frees what they were: small ones
 // need less at a time. They also give back memory sooner.
 bool EngineImpl::memtable_full() const {
   const size_t bytes = active_->bytes();
-  if (bytes >= options_.memtable_bytes) return true;
+  if (bytes >= memtable_limit() || memtable_fill() >= 1) return true;
   const bool large =
       bytes >= options_.memtable_bytes / 8 || active_->rows() >= kRowsWithoutSpaceMax;
   return large && (space() != Space::kPlenty || runtime::memory_is_short());
@@ -70,12 +153,18 @@ bool EngineImpl::memtable_full() const {
 // Also while the checkpoint that will freeze it waits for its turn.
 bool EngineImpl::write_stalled() const {
   return (frozen_ != nullptr || checkpointing_) && memtable_full() &&
-         (large_growth_ == 0 || stalling_bytes() >= options_.memtable_bytes);
+         (large_growth_ == 0 || memtable_fill() >= 1);
 }
 
+// Large memtables have their whole size here even if the disk has filled since, so that a restart
+// can apply what they held.
 bool EngineImpl::apply_stalled() const {
-  return (frozen_ != nullptr || checkpointing_) &&
-         stalling_bytes() >= 2 * options_.memtable_bytes && !options_.planted.apply_without_limit;
+  if ((frozen_ == nullptr && !checkpointing_) || stalling_bytes() < 2 * options_.memtable_bytes ||
+      options_.planted.apply_without_limit)
+    return false;
+  return !may_be_late() || active_->plain_bytes() >= 2 * plain_limit(options_) + large_growth_ ||
+         stalling_bytes() + frozen_bytes() >=
+             2 * options_.large_memtable_bytes + options_.memtable_bytes;
 }
 
 Engine::MemtableUse EngineImpl::memtable_use() const {
@@ -83,7 +172,9 @@ Engine::MemtableUse EngineImpl::memtable_use() const {
   // what small entries do.
   constexpr size_t kOverhead = 8;
   const size_t one = (2 + kOverhead) * options_.memtable_bytes + 2 * largest_growth_;
-  return {active_->bytes() + (frozen_ ? frozen_->bytes() : 0), 2 * one};
+  const size_t bytes = active_->bytes() + frozen_bytes();
+  return {bytes, 2 * (one + options_.large_memtable_bytes),
+          bytes > memtable_limit() * 3 / 2 && (pace_.running() || !is_late())};
 }
 
 runtime::Task<Status> EngineImpl::wait_for_room(runtime::CancelToken token,

@@ -109,6 +109,10 @@ TEST_P(Differential, reads_agree_with_a_map_over_checkpoints_restarts_and_crashe
   EngineOptions options = StoreWorld::small_options();
   options.memtable_bytes = 400u << 10;  // one arena chunk and a little
   if (seed % 3 != 0) options.dead_span_rows = seed % 3;
+  if (seed % 5 < 2) {
+    options.memtable_bytes = 2u << 10;
+    options.large_memtable_bytes = 16u << 10;
+  }
   if (seed % 2 == 0) options.checkpoint_rows = 1 + seed % 7;
   StoreWorld s(seed, options);
   runtime::Random random(seed * 77 + 1);

@@ -84,7 +84,8 @@ struct Replayed {
   std::vector<Loss> losses;
 
   void drop_from(LogIndex index) {
-    entries.erase(entries.lower_bound(index), entries.end());
+    if (!entries.empty() && entries.rbegin()->first >= index)
+      entries.erase(entries.lower_bound(index), entries.end());
     for (Loss& l : losses) {
       if (l.last >= index) l = {l.first, index.prev(), Term()};
     }
@@ -110,7 +111,7 @@ class Replay {
 
   void apply(const LogRecord& r, uint64_t batch, uint32_t segment, RecordPlace place);
   Status lose(const FoundBatch& batch);
-  RecoveredLog finish();
+  RecoveredLog finish(size_t replay_bytes);
   RecoveredLog& result() { return out_; }
 
  private:
@@ -144,7 +145,7 @@ void Replay::apply_entry(const LogRecord& r, uint32_t segment, RecordPlace place
   if (r.index <= g.applied && (applied_bytes_ += r.payload->size()) > 2 * payload_bytes_max_)
     slot.payload.reset();
   if (r.type == RecordType::kEntry) {
-    g.entries.insert_or_assign(r.index, std::move(slot));
+    g.entries.insert_or_assign(g.entries.end(), r.index, std::move(slot));
   } else {
     // The copy stands for the original, whose segment may go from now on.
     auto [it, fresh] = g.entries.try_emplace(r.index, slot);
@@ -283,11 +284,20 @@ void Replay::keep_payload(LogSlot* slot) {
   }
 }
 
-RecoveredLog Replay::finish() {
+RecoveredLog Replay::finish(size_t replay_bytes) {
+  size_t to_replay = 0;
   for (auto& [range, g] : groups_) {
     LogGroup settled = settle(range, g);
-    for (auto it = settled.entries.rbegin(); it != settled.entries.rend(); ++it) {
-      if (it->payload) keep_payload(&*it);
+    LogIndex index = settled.last();
+    for (auto it = settled.entries.rbegin(); it != settled.entries.rend();
+         ++it, index = index.prev()) {
+      if (!it->payload) continue;
+      if (replay_bytes == 0 || index <= g.applied) {
+        keep_payload(&*it);
+        continue;
+      }
+      to_replay += it->payload->size();
+      if (to_replay > replay_bytes) it->payload.reset();
     }
     out_.groups.emplace(range, std::move(settled));
   }
@@ -347,7 +357,7 @@ bool revive_recycled(const std::vector<FoundBatch>& found, std::map<uint64_t, Fo
 
 runtime::Task<Result<RecoveredLog>> recover_log(std::vector<RecoverySegment>* segments,
                                                 LogCheckpoint checkpoint, size_t payload_bytes_max,
-                                                PlantedBugs planted) {
+                                                PlantedBugs planted, size_t replay_bytes) {
   std::vector<FoundBatch> found;
   uint64_t life_max = 0, log_start = 1;
   for (size_t i = 0; i < segments->size(); ++i) {
@@ -401,7 +411,7 @@ runtime::Task<Result<RecoveredLog>> recover_log(std::vector<RecoverySegment>* se
   result.last_batch = tail;
   result.log_start = log_start;
   result.life_max = life_max;
-  co_return replay.finish();
+  co_return replay.finish(replay_bytes);
 }
 
 }  // namespace quorate::storage

@@ -33,9 +33,10 @@ struct RecoveredLog {
 };
 
 // kCorruption where the store's own records, or everyone's, may be lost: then all replicas of this
-// store are gone. `payload_bytes_max` bounds the payloads that stay in memory.
+// store are gone. `payload_bytes_max` bounds the payloads that stay in memory. If
+// `replay_bytes` is given, those that the checkpoint lacks count against that instead.
 runtime::Task<Result<RecoveredLog>> recover_log(std::vector<RecoverySegment>* segments,
                                                 LogCheckpoint checkpoint, size_t payload_bytes_max,
-                                                PlantedBugs planted);
+                                                PlantedBugs planted, size_t replay_bytes = 0);
 
 }  // namespace quorate::storage

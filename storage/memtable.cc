@@ -43,7 +43,6 @@ void Memtable::put(Keyspace keyspace, BytesView key, Timestamp ts, uint64_t sequ
   hash_bytes_ += index.by_key.bytes() - hash_bytes;
   if (row == nullptr) {
     row = arena_.make(MemRow{key, nullptr, nullptr, nullptr});
-    index.by_key.added();
     index.order.insert(row);
     ++rows_;
   }
@@ -54,12 +53,15 @@ void Memtable::put(Keyspace keyspace, BytesView key, Timestamp ts, uint64_t sequ
   }
   *link = arena_.make(MemVersion{*link, ts, sequence, value, deleted});
   sequence_ = sequence;
+  newest_.forward(ts);
   if (keyspace != Keyspace::kRow) note_plain(index, *row);
 }
 
 void Memtable::note_plain(Index& index, const MemRow& row) {
   const MemVersion* const before = row.newest->older;
   const bool was = before != nullptr && !before->deleted, is = !row.newest->deleted;
+  if (was) plain_bytes_ -= row.key.size() + before->value.size();
+  if (is) plain_bytes_ += row.key.size() + row.newest->value.size();
   if (is && !was) index.present.emplace(row.key, &row);
   if (was && !is) index.present.erase(row.key);
 }
@@ -82,6 +84,12 @@ size_t Memtable::versioned_rows() const { return indexes_[slot(Keyspace::kRow)]-
 
 const MemRow* Memtable::row_at(size_t rank) const {
   return rank < versioned_rows() ? indexes_[slot(Keyspace::kRow)]->order.at(rank) : nullptr;
+}
+
+std::pair<size_t, size_t> Memtable::ranks(const KeySpan& span) const {
+  const RowOrder& order = indexes_[slot(Keyspace::kRow)]->order;
+  const size_t begin = order.rank(span.start);
+  return {begin, span.end.empty() ? order.size() : std::max(begin, order.rank(span.end))};
 }
 
 const MemRow* Memtable::seek(Keyspace keyspace, BytesView key) const {

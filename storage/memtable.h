@@ -43,11 +43,16 @@ class Memtable {
   // Of versioned rows: how many there are, and the one with `rank` others before it, or null.
   size_t versioned_rows() const;
   const MemRow* row_at(size_t rank) const;
+  std::pair<size_t, size_t> ranks(
+      const KeySpan& span) const;  // of its first row, and after its last
 
   // Memory held, log entries included.
   size_t bytes() const { return arena_.bytes() + retained_bytes_ + hash_bytes_; }
   bool empty() const { return rows_ == 0; }
   size_t rows() const { return rows_; }
+  // Of the plain rows that are present. A checkpoint writes them in one transaction.
+  size_t plain_bytes() const { return plain_bytes_; }
+  Timestamp newest() const { return newest_; }
   uint64_t sequence() const { return sequence_; }  // of the latest put()
 
   // Rows and bytes of values and keys in a span, from a sample where it is large.
@@ -78,6 +83,8 @@ class Memtable {
   size_t hash_bytes_ = 0;
   size_t rows_ = 0;
   uint64_t sequence_ = 0;
+  size_t plain_bytes_ = 0;
+  Timestamp newest_;
 };
 
 }  // namespace quorate::storage

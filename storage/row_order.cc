@@ -252,34 +252,40 @@ uint64_t RowHash::hash_of(BytesView key) { return absl::Hash<BytesView>()(key); 
 MemRow* RowHash::find(BytesView key) const {
   if (size_ == 0) return nullptr;
   const uint64_t hash = hash_of(key);
-  const size_t mask = slots_.size() - 1;
-  for (size_t i = hash & mask; slots_[i].row != nullptr; i = (i + 1) & mask) {
-    if (slots_[i].hash == hash && slots_[i].row->key == key) return slots_[i].row;
+  const std::vector<Slot>& slots = shards_[hash >> (64 - kShardBits)].slots;
+  if (slots.empty()) return nullptr;
+  const size_t mask = slots.size() - 1;
+  for (size_t i = hash & mask; slots[i].row != nullptr; i = (i + 1) & mask) {
+    if (slots[i].hash == hash && slots[i].row->key == key) return slots[i].row;
   }
   return nullptr;
 }
 
 MemRow** RowHash::place(BytesView key) {
-  if (8 * (size_ + 1) > 5 * slots_.size()) grow();
   const uint64_t hash = hash_of(key);
-  const size_t mask = slots_.size() - 1;
+  Shard& shard = shards_[hash >> (64 - kShardBits)];
+  std::vector<Slot>& slots = shard.slots;
+  if (8 * (shard.size + 1) > 5 * slots.size()) shard.grow();
+  const size_t mask = slots.size() - 1;
   size_t i = hash & mask;
-  for (; slots_[i].row != nullptr; i = (i + 1) & mask) {
-    if (slots_[i].hash == hash && slots_[i].row->key == key) break;
+  for (; slots[i].row != nullptr; i = (i + 1) & mask) {
+    if (slots[i].hash == hash && slots[i].row->key == key) return &slots[i].row;
   }
-  slots_[i].hash = hash;
-  return &slots_[i].row;
+  ++shard.size;
+  ++size_;
+  slots[i].hash = hash;
+  return &slots[i].row;
 }
 
-void RowHash::grow() {
-  std::vector<Slot> old(std::max<size_t>(64, 2 * slots_.size()), Slot{0, nullptr});
-  old.swap(slots_);
-  const size_t mask = slots_.size() - 1;
+void RowHash::Shard::grow() {
+  std::vector<Slot> old(std::max<size_t>(16, 2 * slots.size()), Slot{0, nullptr});
+  old.swap(slots);
+  const size_t mask = slots.size() - 1;
   for (const Slot& s : old) {
     if (s.row == nullptr) continue;
     size_t i = s.hash & mask;
-    while (slots_[i].row != nullptr) i = (i + 1) & mask;
-    slots_[i] = s;
+    while (slots[i].row != nullptr) i = (i + 1) & mask;
+    slots[i] = s;
   }
 }
 

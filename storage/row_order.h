@@ -9,6 +9,8 @@
 // nothing is inserted any more.
 #pragma once
 
+#include <array>
+
 #include "storage/mem_row.h"
 
 namespace quorate::storage {
@@ -57,16 +59,17 @@ class RowOrder {
   size_t size_ = 0;
 };
 
-// Rows by key: open addressing over hashes, which are kept, so that growing touches no key.
+// Rows by key: open addressing over hashes, which are kept, so that growing touches no key. In
+// shards, each of which grows by itself, so that no insertion moves millions of rows.
 class RowHash {
  public:
   MemRow* find(BytesView key) const;
-  // Where the row of this key is, or null to be set by the caller, who then counts it in added().
+  // Where the row of this key is, or null to be set by the caller.
   // The place is good until the next call.
   MemRow** place(BytesView key);
-  void added() { ++size_; }
   bool empty() const { return size_ == 0; }
-  size_t bytes() const { return slots_.size() * sizeof(Slot); }
+  // On the average: the hash differs from run to run, and this must not.
+  size_t bytes() const { return size_ * sizeof(Slot) * 5 / 2; }
 
  private:
   struct Slot {
@@ -74,8 +77,13 @@ class RowHash {
     MemRow* row;
   };
   static uint64_t hash_of(BytesView key);
-  void grow();
-  std::vector<Slot> slots_;  // a power of two of them, at most 5/8 used
+  struct Shard {
+    void grow();
+    std::vector<Slot> slots;  // a power of two of them, at most 5/8 used
+    size_t size = 0;
+  };
+  static constexpr int kShardBits = 5;
+  std::array<Shard, 1u << kShardBits> shards_;
   size_t size_ = 0;
 };
 

@@ -20,7 +20,6 @@ class Rows {
     MemRow** place = hash_.place(it->first);
     ASSERT_EQ(*place, nullptr);
     *place = it->second;
-    hash_.added();
   }
   void check_list() {
     ASSERT_EQ(order_.size(), model_.size());

@@ -265,7 +265,13 @@ void MultiRaft::drive() {
 void MultiRaft::drive_group(Group& group, std::vector<Write>& writes) {
   const RangeId range = group.core().config().range;
   const uint64_t incarnation = groups_.at(range).incarnation;
-  while (!group.installing_) {
+  // A restart may have seconds of entries to apply, and other groups must not wait for all.
+  constexpr int kAppliesInRoundMax = 4;
+  for (int applies = 0; !group.installing_;) {
+    if (applies == kAppliesInRoundMax) {
+      mark(group);
+      break;
+    }
     const bool stalled = apply_stalled && apply_stalled();
     group.core_->hold_apply(stalled);
     if (stalled) apply_later(range);
@@ -287,6 +293,7 @@ void MultiRaft::drive_group(Group& group, std::vector<Write>& writes) {
     if (ready.soft_state) group.client_.on_soft_state(*ready.soft_state);
     if (ready.handed_over) group.client_.on_handed_over(*ready.handed_over);
     if (ready.hand_over_to) group.core_->hand_over(group.client_.on_hand_over(*ready.hand_over_to));
+    if (!ready.committed.empty()) ++applies;
     apply_committed(group, ready);
     if (find(range, incarnation) == nullptr) return;  // an applied entry removed it
     if (ready.write == 0 && ready.committed.empty() && ready.messages.empty() && !ready.soft_state)

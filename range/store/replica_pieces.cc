@@ -44,7 +44,6 @@ runtime::Task<Status> Replica::propose_in_pieces(Command command) {
   MARK("range: a command goes in pieces");
   const size_t bytes = command.operations.size();
   const size_t piece_bytes = std::max(limits().entry_bytes / 4, bytes / kPiecesMax + 1);
-  const size_t memtables_most = store_.options().engine.memtable_bytes * 3 / 2;
   const runtime::Instant give_way_until = executor.now() + kGiveWayMost;
   storage::WriteBatch batch;
   size_t pieces = 0;
@@ -57,7 +56,7 @@ runtime::Task<Status> Replica::propose_in_pieces(Command command) {
     runtime::Task<Status> proposing = propose_whole(std::move(piece));
     const Status laid = co_await proposing;
     if (!laid.ok()) co_return unavailable(name + ": a large write broke off: " + laid.message());
-    while (engine().memtable_use().bytes > memtables_most && executor.now() < give_way_until) {
+    while (engine().memtable_use().crowded && executor.now() < give_way_until) {
       if (!(co_await runtime::sleep_for(executor, kGiveWayStep)).ok()) break;
     }
   }

@@ -132,6 +132,7 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
   resolver_ = &resolver;
   storage::EngineOptions engine_options = options_.engine;
   engine_options.log_holds_all = cluster_.is_witness();
+  if (cluster_.is_witness()) engine_options.large_memtable_bytes = 0;
   engine_options.may_store_times = [this] {
     return cluster_.version().gate().may_be_active(Version::kThirdRelease);
   };

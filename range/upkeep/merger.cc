@@ -18,6 +18,7 @@ namespace {
 // Requests wait while a range is frozen, so together these stay well below their patience.
 constexpr uint64_t kStepPatienceMs = 1'000;  // for the latch
 constexpr auto kConfirmPatience = std::chrono::seconds(2);
+constexpr auto kPreparePatience = std::chrono::seconds(20);  // nothing is frozen yet
 constexpr auto kFreezeLook = std::chrono::milliseconds(5);
 
 bool is_followed(const Replica& leader) {
@@ -32,8 +33,8 @@ bool is_followed(const Replica& leader) {
 
 runtime::Task<void> ask_store(Store* store, NodeId node, FreezeQuery query,
                               std::shared_ptr<runtime::OneShot<Status>> out) {
-  runtime::Task<Result<Bytes>> call =
-      call_node(store, node, Method::kFrozen, proto::encode(query), kConfirmPatience);
+  runtime::Task<Result<Bytes>> call = call_node(store, node, Method::kFrozen, proto::encode(query),
+                                                query.left ? kConfirmPatience : kPreparePatience);
   const Result<Bytes> answer = co_await call;
   out->set(answer.status());
 }
@@ -52,13 +53,18 @@ Merger::Merger(Store& store, SystemKv& system, const PlacementOptions& placement
                      [this](runtime::PeerId, Bytes r) { return on_query(std::move(r)); });
 }
 
-runtime::Task<Status> Merger::merge(RangeId left_id) {
+runtime::Task<Status> Merger::merge(RangeId left_id, bool prepared) {
   const Replica* left = store_.find(left_id);
   const Replica* right =
       left == nullptr ? nullptr : store_.find_by_key(left->descriptor().span.end);
   if (right == nullptr) co_return unavailable("this node does not have both ranges");
   CO_RETURN_IF_ERROR(check_pair(left, right));
   CO_RETURN_IF_ERROR(check_ready(*left, *right));
+  if (!prepared && store_.engine().has_large_memtables()) {
+    const RangeDescriptor range = right->descriptor();
+    co_await prepare(range);
+    co_return co_await merge(left_id, true);
+  }
   const RangeId right_id = right->range();
   at_work_.insert(left_id);
   at_work_.insert(right_id);
@@ -95,6 +101,18 @@ Status Merger::check_ready(const Replica& left, const Replica& right) const {
       return unavailable(fmt::format("node {} is down", r.node.value));
   }
   return Status();
+}
+
+// Large memtables are written before the freeze, so that the checkpoints after it are short.
+runtime::Task<void> Merger::prepare(RangeDescriptor range) {
+  const runtime::Instant deadline = executor_.now() + kPreparePatience;
+  std::vector<std::shared_ptr<runtime::OneShot<Status>>> answers;
+  for (const ReplicaDescriptor& r : range.replicas) {
+    answers.push_back(std::make_shared<runtime::OneShot<Status>>(executor_));
+    const FreezeQuery query{.store = r.store};
+    questions_.spawn(ask_store(&store_, r.node, query, answers.back()));
+  }
+  for (const auto& answer : answers) (void)co_await answer->wait({}, deadline);
 }
 
 runtime::Task<Status> Merger::freeze_and_absorb(RangeDescriptor left, RangeDescriptor right) {
@@ -147,7 +165,8 @@ runtime::Task<Result<Bytes>> Merger::on_query(Bytes request) {
   FreezeQuery query;
   CO_RETURN_IF_ERROR(proto::decode(request, query));
   if (query.store != store_.options().id) co_return unavailable("this is another store");
-  for (const runtime::Instant deadline = executor_.now() + kConfirmPatience; !holds(query);) {
+  for (const runtime::Instant deadline = executor_.now() + kConfirmPatience;
+       query.left && !holds(query);) {
     if (executor_.now() >= deadline) co_return unavailable("its replicas are behind");
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor_, kFreezeLook));
   }

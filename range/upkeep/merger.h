@@ -26,12 +26,13 @@ class Merger {
   Merger(Store& store, SystemKv& system, const PlacementOptions& placement, uint64_t bytes_max);
 
   // kDeadlineExceeded: the right range was frozen in vain, for a slow store.
-  runtime::Task<Status> merge(RangeId left);
+  runtime::Task<Status> merge(RangeId left, bool prepared = false);
   // For a range that is led here: finishes or thaws, unless merge() is at work on it.
   runtime::Task<Status> settle(RangeId range);
 
  private:
   Status check_ready(const Replica& left, const Replica& right) const;
+  runtime::Task<void> prepare(RangeDescriptor range);
   runtime::Task<Status> freeze_and_absorb(RangeDescriptor left, RangeDescriptor right);
   runtime::Task<Status> take_step(RangeId range, MergeRequest request);
   runtime::Task<Status> confirm(RangeDescriptor left, RangeDescriptor right);

@@ -95,7 +95,8 @@ struct VoterAnswer {
   }
 };
 
-// Asks a store whether its checkpoint holds both ranges of a merge at these generations.
+// Asks a store whether its checkpoint holds both ranges of a merge at these generations. Without
+// ranges it only asks for a checkpoint.
 struct FreezeQuery {
   StoreId store;
   RangeId left, right;

@@ -98,7 +98,7 @@ node_kill dates
 sleep 1 # the clients note the commits that got no answer
 node_kill clients
 
-start_restoring() { node_flags="$node_flags --restore-from $url --http 127.0.0.1:$((base_port + 50 + $1))" node_start "$1"; }
+start_restoring() { node_flags="$node_flags --store-memory 64MB --restore-from $url --http 127.0.0.1:$((base_port + 50 + $1))" node_start "$1"; }
 health() { curl -s --noproxy '*' -o /dev/null -w '%{http_code}' "http://127.0.0.1:$((base_port + 50 + $1))/health"; }
 has_some_rows() { [ "$(du -sm "$cluster_dir/n1/store/lmdb" | cut -f1)" -ge 8 ]; }
 for n in 1 2 3; do start_restoring $n; done
