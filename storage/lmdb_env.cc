@@ -18,6 +18,7 @@
 #include "storage/lmdb_holes.h"
 #include "storage/lmdb_packing.h"
 #include "storage/lmdb_usage.h"
+#include "storage/write_batch.h"
 
 namespace quorate::storage {
 namespace {
@@ -243,11 +244,14 @@ class LmdbWriter : public CheckpointWriter {
   LmdbWriter(const LmdbEnv& env, MDB_txn* txn, MDB_dbi dbi) : env_(env), txn_(txn), dbi_(dbi) {}
   ~LmdbWriter() override {
     if (cursor_ != nullptr) mdb_cursor_close(cursor_);
+    forget_place();
   }
   Status put(BytesView key, BytesView value) override {
     largest_value_ = std::max<uint64_t>(largest_value_, value.size());
     MDB_val k = to_val(key), v = to_val(value);
-    return error(mdb_put(txn_, dbi_, &k, &v, 0), "write the checkpoint");
+    MDB_cursor* const near = place_for(key);
+    return error(near != nullptr ? mdb_cursor_put(near, &k, &v, 0) : mdb_put(txn_, dbi_, &k, &v, 0),
+                 "write the checkpoint");
   }
   Status put_packed(const StoredRecords& records) override {
     MDB_stat stat;
@@ -257,10 +261,12 @@ class LmdbWriter : public CheckpointWriter {
   }
   Status remove(BytesView key) override {
     MDB_val k = to_val(key);
+    forget_place();
     int rc = mdb_del(txn_, dbi_, &k, nullptr);
     return rc == MDB_NOTFOUND ? Status() : error(rc, "write the checkpoint");
   }
   Status remove_span(BytesView start, BytesView end) override {
+    forget_place();
     if (cursor_ == nullptr) {
       int rc = mdb_cursor_open(txn_, dbi_, &cursor_);
       if (rc != 0) return error(rc, "write the checkpoint");
@@ -276,7 +282,8 @@ class LmdbWriter : public CheckpointWriter {
   }
   std::optional<BytesView> get(BytesView key) override {
     MDB_val k = to_val(key), v;
-    int rc = mdb_get(txn_, dbi_, &k, &v);
+    MDB_cursor* const near = place_for(key);
+    int rc = near != nullptr ? mdb_cursor_get(near, &k, &v, MDB_SET) : mdb_get(txn_, dbi_, &k, &v);
     if (rc != 0 && rc != MDB_NOTFOUND && status_.ok()) {
       status_ = error(rc, "read the checkpoint");
     }
@@ -294,6 +301,17 @@ class LmdbWriter : public CheckpointWriter {
 
  private:
   Status error(int rc, std::string_view what) const;
+  // Rows come in order, and each is read before it is written. A cursor looks in its page first.
+  MDB_cursor* place_for(BytesView key) {
+    if (!key.starts_with(static_cast<char>(Keyspace::kRow))) return nullptr;
+    if (place_ == nullptr) (void)mdb_cursor_open(txn_, dbi_, &place_);
+    return place_;
+  }
+  void forget_place() {
+    if (place_ != nullptr) mdb_cursor_close(std::exchange(place_, nullptr));
+  }
+
+  MDB_cursor* place_ = nullptr;
   uint64_t largest_value_ = 0;
   const LmdbEnv& env_;
   MDB_txn* txn_;
