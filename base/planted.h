@@ -46,6 +46,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(seal_before_rows);     // checkpoint-whole: applied indexes go before all rows
   QUORATE_PLANTED(dead_span_uncut);      // dead-spans: a write leaves its span whole
   QUORATE_PLANTED(flush_only_resting);   // install-snapshot: the newer memtable is left
+  QUORATE_PLANTED(prefetch_admits);      // scan-yield: a prefetched read takes no latch
   QUORATE_PLANTED(install_keeps_rows);   // install-snapshot: what the span held before stays
   QUORATE_PLANTED(
       install_over_memtable);            // install-snapshot: what was applied is not flushed first

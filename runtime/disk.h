@@ -78,6 +78,9 @@ class Disk {
   virtual Task<void> run_blocking(Callback work) = 0;
   // The same for work that only computes. It runs beside other such work, and beside the above.
   virtual Task<void> run_computing(Callback work) { return run_blocking(std::move(work)); }
+  // The same for work that a client waits for, and that itself waits for the disk. So many run at once.
+  static constexpr size_t kReadersMax = 32;
+  virtual Task<void> run_reading(Callback work) { return run_blocking(std::move(work)); }
   // The directory in the host's file system, for what does its own file calls (LMDB). Empty in the
   // simulator, which uses a model instead.
   virtual std::string host_path(const std::string& path) const = 0;

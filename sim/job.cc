@@ -43,6 +43,7 @@ constexpr PlantedName kPlanted[] = {
     {"checkpoint_unsynced", &PlantedBugs::checkpoint_unsynced},
     {"dead_span_uncut", &PlantedBugs::dead_span_uncut},
     {"flush_only_resting", &PlantedBugs::flush_only_resting},
+    {"prefetch_admits", &PlantedBugs::prefetch_admits},
     {"seal_before_rows", &PlantedBugs::seal_before_rows},
     {"install_keeps_rows", &PlantedBugs::install_keeps_rows},
     {"install_over_memtable", &PlantedBugs::install_over_memtable},

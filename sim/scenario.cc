@@ -67,6 +67,7 @@ void draw_limits(Random random, node::KvNodeOptions& n) {
 
 void draw_engine(Random random, storage::EngineOptions& e) {
   e.paces_writes = random.chance(0.7);
+  e.always_cold = random.chance(0.2);
   if (random.chance(0.5)) e.large_memtable_bytes = e.memtable_bytes << (1 + random.below(4));
   if (random.chance(0.7)) e.dead_span_rows = 1 + random.below(2);
 }

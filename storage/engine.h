@@ -28,6 +28,7 @@
 namespace quorate::storage {
 
 class ChangedKeys;
+class Prefetcher;
 
 // A row as a read at a timestamp finds it.
 struct Version {
@@ -113,6 +114,7 @@ struct EngineOptions {
   std::function<bool()> may_store_times = [] { return false; };
   // Of the calling thread, so far.
   uint64_t (*major_faults)() = [] { return uint64_t{0}; };
+  bool always_cold = false;  // for tests of storage/prefetcher.h
   PlantedBugs planted;
 };
 
@@ -180,6 +182,8 @@ class Engine {
   // The same without making one: valid until the caller waits or anything is applied. What it gives
   // lives as long.
   virtual ReadView& view_now() = 0;
+  // Asked once for each request, also under the store lock. Null while reads find their pages in memory.
+  virtual Prefetcher* prefetcher_if_cold() { return nullptr; }
 
   // These two read the present state, and are complete if `after` is not below the GC threshold.
   // Adds at least the keys that have a version above `after`, as far as one step goes.

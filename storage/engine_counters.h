@@ -20,6 +20,8 @@ struct EngineCounters {
                                 "Time for which writes waited to keep a checkpoint's pace");
   Counter& stalled = all.counter("quorate_writes_stalled_microseconds_total",
                                  "Time for which writes waited at a full memtable");
+  Counter& prefetches =
+      all.counter("quorate_prefetches_total", "Requests whose rows a reader thread touched first");
   Counter& major_faults = all.counter("quorate_store_major_faults_total",
                                       "Waits of the store's thread for a page from the disk");
 };

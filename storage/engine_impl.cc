@@ -331,7 +331,7 @@ SpanStats EngineImpl::span_stats(const KeySpan& span) {
     if (auto counted = count_rows(view_now(), span)) return *counted;
   }
   SpanStats out{stored.bytes, stored.rows};
-  if (has_large_memtables()) {
+  if (has_large_memtables() && !prefetcher_.is_cold()) {
     const ViewSources sources{{active_, frozen_}, now_[runtime::this_core()].reader, sequence_};
     add_growth(sources, span, out);
   }

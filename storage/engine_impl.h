@@ -12,6 +12,7 @@
 #include "storage/checkpoint.h"
 #include "storage/engine.h"
 #include "storage/engine_counters.h"
+#include "storage/prefetcher.h"
 #include "storage/read_view.h"
 #include "storage/write_pace.h"
 
@@ -39,6 +40,10 @@ class EngineImpl : public Engine {
                                       runtime::Instant deadline) override;
   std::unique_ptr<ReadView> view() override;
   ReadView& view_now() override;
+  Prefetcher* prefetcher_if_cold() override {
+    prefetcher_.note_request();
+    return prefetcher_.is_cold() ? &prefetcher_ : nullptr;
+  }
   Status find_changed(Timestamp after, ChangedKeys& out) override;
   Result<size_t> read_versions(BytesView key, Timestamp after, Timestamp upto,
                                const TakeVersion& take) override;
@@ -167,6 +172,7 @@ class EngineImpl : public Engine {
   mutable runtime::Instant space_seen_;
   mutable Space space_ = Space::kPlenty;
   mutable bool space_known_ = false;
+  Prefetcher prefetcher_{env_, options_, *checkpoint_, counters_.prefetches};
   runtime::TaskScope scope_;  // last: its tasks use all of the above
 };
 

@@ -91,6 +91,7 @@ runtime::Task<void> EngineImpl::age_loop() {
     counters_.major_faults.set(options_.major_faults());
     counters_.memtable_bytes.set(memtable_use().bytes);
     if (checkpoint_->has_space_to_return()) co_await return_space();
+    prefetcher_.forget();
     size_memtables();
     if (is_late()) due = std::max(due, late_.frozen_at + options_.memtable_age);
     if (env_.executor->now() < due && space() == Space::kPlenty) continue;

@@ -4,6 +4,7 @@
 
 #include "base/mark.h"
 #include "range/eval/latch_plan.h"
+#include "range/serve/cold_rows.h"
 
 namespace quorate::range {
 
@@ -66,6 +67,27 @@ bool Admission::needs_room() const {
          first_.lease.context.engine().write_slowed();
 }
 
+bool Admission::needs_prefetch() {
+  prefetcher_ = first_.lease.context.engine().prefetcher_if_cold();
+  if (prefetcher_ != nullptr && cold_rows(*prefetcher_, batch_).empty()) prefetcher_ = nullptr;
+  return prefetcher_ != nullptr;
+}
+
+// For at most half of the batch's time. Gives what try_enter() says then.
+runtime::Task<Admitted> Admission::prefetch(runtime::CancelToken token) {
+  MARK("range: a batch waits for its rows to be in memory");
+  storage::Prefetcher* const prefetcher = std::exchange(prefetcher_, nullptr);
+  const runtime::Instant until =
+      first_.lease.executor.now() + std::chrono::milliseconds(batch_.patience_ms / 2);
+  runtime::Task<void> fetching = prefetcher->fetch(cold_rows(*prefetcher, batch_), token, until);
+  co_await fetching;
+  error_ = token.status();
+  if (!error_.ok()) co_return Admitted::kFailed;
+  if (const Admitted now = check(); now != Admitted::kYes) co_return now;
+  if (first_.lease.planted.prefetch_admits && !writes_) co_return Admitted::kYes;
+  co_return try_enter();
+}
+
 // Never past half of the batch's time: a read must not fail for it.
 std::optional<runtime::Instant> Admission::reserved_until() const {
   Lease& lease = first_.lease;
@@ -115,7 +137,7 @@ bool Admission::latched(const Claim& claim) const {
 Admitted Admission::try_enter() {
   const bool checked = std::exchange(just_arrived_, false);
   queued_ = false;
-  if (needs_room() || reserved_until()) return Admitted::kMustWait;
+  if ((checked && needs_prefetch()) || needs_room() || reserved_until()) return Admitted::kMustWait;
   enqueue();
   for (const Claim* claim = &first_; claim != nullptr; claim = claim->next) {
     if (!latched(*claim)) return Admitted::kMustWait;
@@ -124,6 +146,10 @@ Admitted Admission::try_enter() {
 }
 
 runtime::Task<Admitted> Admission::enter(runtime::CancelToken token, BatchTrace* trace) {
+  if (prefetcher_ != nullptr) {
+    const Admitted fetched = co_await prefetch(token);
+    if (fetched != Admitted::kMustWait) co_return fetched;
+  }
   if (!queued_ && !writes_) {
     while (const std::optional<runtime::Instant> until = reserved_until()) {
       MARK("range: a read waits for a commit that has reserved its rows");

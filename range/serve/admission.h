@@ -2,7 +2,7 @@
 // one store.
 //
 //     arrive:  clock ──► check
-//     enter:   room for writes, no reservation against reads ──► queue for the latches of all ranges ──► granted
+//     enter:   rows in memory, room for writes, no reservation against reads ──► queue for the latches of all ranges ──► granted
 //
 // The check asks each range for its lease, and whether the batch's keys still lie in it. It is
 // repeated after every wait, so kYes holds until the caller's next one. Nothing has happened to any
@@ -60,6 +60,8 @@ class Admission {
  private:
   bool inside(const Claim& claim) const;
   bool needs_room() const;
+  bool needs_prefetch();
+  runtime::Task<Admitted> prefetch(runtime::CancelToken token);
   std::optional<runtime::Instant> reserved_until() const;
   std::vector<Latch> latches_in(const Claim& claim) const;
   void enqueue();
@@ -73,6 +75,7 @@ class Admission {
   Timestamp read_ts_;
   bool just_arrived_ = false;  // its check still holds
   bool queued_ = false;
+  storage::Prefetcher* prefetcher_ = nullptr;  // set if enter() has rows to fetch
   NodeId hint_;
   Status error_;
 };

@@ -10,6 +10,7 @@
 #include "range/interleaving.h"
 #include "range/keys.h"
 #include "range/serve/admission.h"
+#include "range/serve/cold_rows.h"
 #include "range/serve/commit_parts.h"
 #include "range/serve/intent_resolver.h"
 #include "range/serve/key_sample.h"
@@ -294,6 +295,7 @@ bool LeaseholderImpl::try_get(const Reader& reader, const GetView& get, GetRespo
                .state = lease_.state,
                .planted = lease_.planted,
                .txn = reader.txn};
+  if (lease_.closed || has_cold_rows(lease_.context.engine(), get)) return false;
   const MutexLock whole = join_readers(e, get.lock);
   if (!open_in_place(e, reader.gateway)) return false;
   const KeySpan& span = lease_.context.descriptor().span;
@@ -314,6 +316,7 @@ bool LeaseholderImpl::try_scan(const Reader& reader, const ScanRequest& scan,
                .state = lease_.state,
                .planted = lease_.planted,
                .txn = reader.txn};
+  if (lease_.closed || has_cold_rows(lease_.context.engine(), scan)) return false;
   const MutexLock whole = join_readers(e, scan.lock);
   if (!open_in_place(e, reader.gateway) || !lease_.context.descriptor().span.contains(scan.span))
     return false;

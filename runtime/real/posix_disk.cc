@@ -246,6 +246,7 @@ PosixDisk::PosixDisk(Reactor& reactor, HelperPool& helpers, HelperPool& backgrou
       helpers_(helpers),
       background_(background),
       computing_(0, metrics, kComputingNice, "compute"),
+      reading_(0, metrics, 0, "reader"),
       root_(std::move(data_directory)),
       syncs_(metrics.counter("quorate_disk_syncs_total", "Writes made durable")),
       syncs_in_place_(metrics.counter("quorate_disk_syncs_in_place_total",
@@ -341,6 +342,10 @@ uint64_t PosixDisk::free_bytes() {
 
 Task<void> PosixDisk::run_blocking(Callback work) {
   return background_.run(&reactor_, std::move(work));
+}
+
+Task<void> PosixDisk::run_reading(Callback work) {
+  return (reading_.grow_to(kReadersMax) ? reading_ : background_).run(&reactor_, std::move(work));
 }
 
 Task<void> PosixDisk::run_computing(Callback work) {

@@ -32,6 +32,7 @@ class PosixDisk : public Disk, public TemporarySpace {
   uint64_t free_bytes() override;
   Task<void> run_blocking(Callback work) override;
   Task<void> run_computing(Callback work) override;
+  Task<void> run_reading(Callback work) override;
   std::string host_path(const std::string& path) const override;
 
  private:
@@ -45,7 +46,7 @@ class PosixDisk : public Disk, public TemporarySpace {
 
   Reactor& reactor_;
   HelperPool &helpers_, &background_;
-  HelperPool computing_;  // has no thread until it is used
+  HelperPool computing_, reading_;  // have no thread until they are used
   const std::string root_;
   Counter &syncs_, &syncs_in_place_, &bytes_synced_;
   // Of temporary files where the file system must have a name first. Each reactor has a PosixDisk.

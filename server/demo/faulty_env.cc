@@ -211,6 +211,9 @@ class FaultyDisk final : public runtime::Disk, public runtime::TemporarySpace {
   Task<void> run_blocking(runtime::Callback work) override {
     return real_.run_blocking(std::move(work));
   }
+  Task<void> run_reading(runtime::Callback work) override {
+    return real_.run_reading(std::move(work));
+  }
   Task<void> run_computing(runtime::Callback work) override {
     return real_.run_computing(std::move(work));
   }

@@ -1,0 +1,64 @@
+// Keeps reactors from waiting for the disk when the data does not fit in memory.
+//
+// LMDB is read through a map, and a page fault holds up all that its thread or the store lock
+// serves. So once reactors meet faults the store is cold: a request first has a reader thread touch
+// its rows, unless they were touched lately. When the readers meet no more faults, that ends.
+//
+// Nothing that a reader finds is used, so no result depends on any of this.
+#pragma once
+
+#include <atomic>
+
+#include "runtime/sync.h"
+#include "storage/engine.h"
+
+namespace quorate::storage {
+
+class Prefetcher {
+ public:
+  // Up to `rows` rows from one end of a span; zero: the one at `span.start`.
+  struct Read {
+    KeySpan span;
+    size_t rows = 0;
+    bool reverse = false;
+  };
+
+  Prefetcher(runtime::Env& env, const EngineOptions& options, CheckpointStore& store,
+             Counter& fetches);
+
+  // These may be called under the store lock.
+  // Once for each request: now and then it looks at the calling thread's faults.
+  void note_request();
+  bool is_cold() const { return cold_.load(std::memory_order_relaxed); }
+  bool is_recent(BytesView key) const;
+  bool is_recent(const Read& read) const;
+
+  // Returns when the pages are in memory, or at the deadline, or when cancelled.
+  runtime::Task<void> fetch(std::vector<Read> reads, runtime::CancelToken token,
+                            runtime::Instant deadline);
+  // Every few seconds: the kernel may have taken back what was touched before.
+  void forget();
+
+ private:
+  struct alignas(64) Watch {
+    uint32_t requests = 0;
+    uint64_t faults = 0;  // at the last look
+  };
+  bool has_mark(uint32_t mark) const;
+  runtime::Task<void> run(std::vector<Read> reads, std::shared_ptr<runtime::Event> done,
+                          runtime::Instant deadline);
+  void note_fetch(uint64_t faults);
+
+  runtime::Env& env_;
+  const EngineOptions& options_;
+  CheckpointStore& store_;
+  Counter& fetches_;
+  std::atomic<bool> cold_;
+  std::vector<Watch> watches_;   // by runtime::CoreId
+  std::vector<uint32_t> marks_;  // hashes of recent reads
+  uint64_t credit_ = 0;          // fetches without a fault that end the cold
+  runtime::Semaphore readers_;
+  runtime::TaskScope scope_;
+};
+
+}  // namespace quorate::storage
