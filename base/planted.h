@@ -228,6 +228,14 @@ struct PlantedBugs {
   QUORATE_PLANTED(changes_overlap);       // side-by-side: blocks change one object without a lock
   QUORATE_PLANTED(table_waits_unseen);    // a table waiter misses cycles through row locks
   QUORATE_PLANTED(temporary_plans_kept);  // plans outlive a change of their temporary tables
+  // large statements
+  QUORATE_PLANTED(equal_ranks_trusted);  // a sort tells strings apart by their first bytes alone
+  QUORATE_PLANTED(top_rows_by_rank);     // top-N drops a row that ties in its first key
+  QUORATE_PLANTED(batch_numbers_stale);  // a hash table goes by the lookups of an earlier batch
+  QUORATE_PLANTED(batch_locks_past_snapshot);  // a batch of locks takes newer rows unseen
+  QUORATE_PLANTED(stream_passes_buffer);  // buffer-above: streamed writes overtake buffered ones
+  QUORATE_PLANTED(
+      upsert_of_proposed_row);  // whole-row: an upsert takes the proposed row for the old one
   // the change read
   QUORATE_PLANTED(changes_of_short_list);    // changes-complete: the list of keys is always used
   QUORATE_PLANTED(bucket_misses_deletion);   // changes-complete: a tombstone leaves a bucket old
