@@ -29,6 +29,7 @@ constexpr size_t kBeside = 4, kBesideBytes = 8u << 20;
 // runs (limits::kRangeRunsMax), so those of a very large load are bounded by their bytes alone.
 constexpr size_t kRunRowsMax = 2048, kShortRunsMax = 2000;
 constexpr size_t kPrefixBytes = 7;  // table and index, with the keyspace's own byte
+constexpr size_t kRowsAhead = 16;   // that are fetched from memory while a pile is cut
 constexpr auto kHeartbeat = std::chrono::seconds(1);
 // Longer than kRefusalPatience: the runs of many loads may compete for one range.
 constexpr auto kRunRefusalPatience = std::chrono::seconds(10);
@@ -53,22 +54,28 @@ Task<void> keep_alive(NodeParts* node, TxnHeader header, Timestamp begun) {
   }
 }
 
-// A row of a pile. Rows with different ranks are in the order of those.
-struct PiledRow {
-  uint64_t rank = 0;  // eight bytes of the key, after those that all keys of the pile share
-  BytesView key;
-  uint32_t at = 0;
-  bool operator<(const PiledRow& o) const { return rank != o.rank ? rank < o.rank : key < o.key; }
-};
+// The order of a pile's rows, by their offsets, for runtime::ranked_sort().
+struct PileOrder {
+  using Level = size_t;  // bytes of the keys that are equal, beyond `shared`
+  BytesView rows;
+  size_t shared = 0;  // by all keys
 
-PiledRow piled_row(BytesView rows, uint32_t at, size_t shared) {
-  RunRow row;
-  size_t end = 0;
-  CHECK(storage::parse_run_row(rows, at, row, &end));
-  uint64_t rank = 0;
-  row.key.substr(shared).copy(reinterpret_cast<char*>(&rank), sizeof rank);
-  return {__builtin_bswap64(rank), row.key, at};
-}
+  BytesView key(uint32_t at) const {
+    RunRow row;
+    size_t end = 0;
+    CHECK(storage::parse_run_row(rows, at, row, &end));
+    return row.key;
+  }
+  std::optional<uint64_t> rank(uint32_t at, Level level) const {
+    return runtime::rank_of_bytes(key(at), shared + level);
+  }
+  static runtime::Tie break_tie(uint64_t /*rank*/, Level* level) {
+    constexpr size_t kRankedBytesMax = 32;
+    *level += sizeof(uint64_t);
+    return *level < kRankedBytesMax ? runtime::Tie::kRankAgain : runtime::Tie::kCompare;
+  }
+  bool before(uint32_t a, uint32_t b) const { return key(a) < key(b); }
+};
 
 Task<Status> let_others_run(runtime::Executor* executor) {
   co_await runtime::yield(*executor);
@@ -133,27 +140,31 @@ bool RunWriter::sent_after(uint64_t sequence) const {
 }
 
 // Of equal keys the one that came later stays behind.
-Task<Status> RunWriter::sort_pile(Pile* pile, size_t prefix_bytes) {
+Task<Status> RunWriter::sort_pile(Pile* pile) {
   runtime::Executor* executor = &channel_.node().sender.executor();
-  std::vector<PiledRow> order;
+  std::vector<runtime::Ranked> order;
   order.reserve(pile->offsets.size());
+  PileOrder by_key{pile->rows};
+  BytesView shared = by_key.key(0);
   for (uint32_t at : pile->offsets) {
-    order.push_back(piled_row(pile->rows, at, prefix_bytes));
+    order.push_back({0, at});
+    for (const BytesView key = by_key.key(at); !key.starts_with(shared);) shared.remove_suffix(1);
     if (order.size() % runtime::kSortStepItems == 0) co_await runtime::yield(*executor);
   }
+  by_key.shared = shared.size();
   Task<Status> sorting =
-      runtime::stepped_sort(&order, std::less<>(), [executor] { return let_others_run(executor); });
+      runtime::ranked_sort(&order, by_key, [executor] { return let_others_run(executor); });
   CO_RETURN_IF_ERROR(co_await sorting);
-  std::ranges::transform(order, pile->offsets.begin(), &PiledRow::at);
+  std::ranges::transform(order, pile->offsets.begin(), &runtime::Ranked::item);
   co_return Status();
 }
 
 // Sorts the pile where it must, and cuts it into runs, one a step.
-Task<Status> RunWriter::cut_pile(Pile* pile, size_t prefix_bytes, std::vector<Cut>* out,
-                                 WriteBuffer* numbers, uint64_t fixed) {
+Task<Status> RunWriter::cut_pile(Pile* pile, std::vector<Cut>* out, WriteBuffer* numbers,
+                                 uint64_t fixed) {
   const size_t whole = run_bytes();
   const size_t rows_max = laid_.size() < kShortRunsMax ? kRunRowsMax : SIZE_MAX;
-  if (!pile->sorted) CO_RETURN_IF_ERROR(co_await sort_pile(pile, prefix_bytes));
+  if (!pile->sorted) CO_RETURN_IF_ERROR(co_await sort_pile(pile));
   RunRow row;
   size_t end = 0;
   storage::RunBuilder builder;
@@ -169,6 +180,8 @@ Task<Status> RunWriter::cut_pile(Pile* pile, size_t prefix_bytes, std::vector<Cu
   };
   for (size_t i = 0; i < pile->offsets.size(); ++i) {
     const uint32_t at = pile->offsets[i];
+    if (i + kRowsAhead < pile->offsets.size())
+      __builtin_prefetch(&pile->rows[pile->offsets[i + kRowsAhead]]);
     CHECK(storage::parse_run_row(pile->rows, at, row, &end));
     RunRow next;
     size_t next_end = 0;
@@ -212,7 +225,7 @@ Task<Status> RunWriter::send(bool all, WriteBuffer* numbers, uint64_t fixed) {
       Pile& pile = entry.second;
       const size_t least = pile.sorted ? kBeside * run_bytes() : bytes_max() / 4;
       if (pile.offsets.empty() || (!everything && pile.rows.size() < least)) continue;
-      CO_RETURN_IF_ERROR(co_await cut_pile(&pile, entry.first.size(), &cuts, numbers, fixed));
+      CO_RETURN_IF_ERROR(co_await cut_pile(&pile, &cuts, numbers, fixed));
     }
     if (cuts.empty()) co_return Status();
     if (!begun_) {

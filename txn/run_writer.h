@@ -81,9 +81,9 @@ class RunWriter {
   size_t bytes_max() const { return channel_.node().options.load_bytes_max; }
   size_t run_bytes() const { return channel_.node().options.run_bytes; }
   runtime::Task<Status> begin(Bytes first_key);
-  runtime::Task<Status> sort_pile(Pile* pile, size_t prefix_bytes);
-  runtime::Task<Status> cut_pile(Pile* pile, size_t prefix_bytes, std::vector<Cut>* out,
-                                 WriteBuffer* numbers, uint64_t fixed);
+  runtime::Task<Status> sort_pile(Pile* pile);
+  runtime::Task<Status> cut_pile(Pile* pile, std::vector<Cut>* out, WriteBuffer* numbers,
+                                 uint64_t fixed);
   runtime::Task<Status> lay(Cut cut);
   runtime::Task<Status> lay_parts(Cut cut, KeySpan range);
 

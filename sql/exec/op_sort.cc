@@ -30,8 +30,7 @@ class Sort : public Operator {
       CO_RETURN_IF_ERROR(co_await keep(&batch));
     }
     if (!alone_) co_return co_await sorter_.finish();
-    const RowOrder<RowBatch> before(node_.sort, first_, first_.rows(), &order_);
-    std::stable_sort(order_.begin(), order_.end(), before);
+    sort_batch(node_.sort, first_, &order_);
     co_return Status();
   }
 
@@ -40,7 +39,7 @@ class Sort : public Operator {
     if (!alone_) co_return co_await sorter_.next(out);
     out->pin_input(first_);
     for (; position_ < order_.size() && !out->full(); ++position_) {
-      std::span<const Datum> from = first_.row(order_[position_].row);
+      std::span<const Datum> from = first_.row(order_[position_].item);
       std::copy(from.begin(), from.end(), out->add().begin());
     }
     co_return Status();
@@ -58,7 +57,7 @@ class Sort : public Operator {
   OperatorPtr input_;
   RowBatch first_;
   bool alone_ = true;  // it is all that there is
-  std::vector<RankedRow> order_;
+  std::vector<runtime::Ranked> order_;
   size_t position_ = 0;
   RowSorter sorter_;  // of more
 };

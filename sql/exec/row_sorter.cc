@@ -1,7 +1,6 @@
 #include "sql/exec/row_sorter.h"
 
 #include "base/mark.h"
-#include "runtime/stepped_sort.h"
 
 namespace quorate::sql {
 
@@ -12,31 +11,6 @@ namespace {
 constexpr size_t kPartsAtOnceMax = 64;
 
 }  // namespace
-
-uint64_t rank_of(const SortKey& key, const Datum& v) {
-  if (key.order != nullptr) return 0;  // not by bytes
-  switch (key.type.oid) {
-    case oid::kInt2:
-    case oid::kInt4:
-    case oid::kInt8:
-    case oid::kDate:
-    case oid::kTimestamp:
-    case oid::kTimestamptz:
-      return static_cast<uint64_t>(v.as_int()) ^ uint64_t { 1 } << 63;
-    case oid::kText:
-    case oid::kVarchar:
-    case oid::kBpchar:
-    case oid::kBytea: {
-      BytesView bytes = v.as_bytes();
-      if (key.type.oid == oid::kBpchar) bytes = without_trailing_blanks(bytes);
-      uint64_t rank = 0;
-      std::memcpy(&rank, bytes.data(), std::min<size_t>(bytes.size(), 8));
-      return __builtin_bswap64(rank);
-    }
-    default:
-      return 0;
-  }
-}
 
 // Gives the rows of several parts in order: of equal ones those of earlier parts first.
 class RowSorter::Merge {
@@ -67,9 +41,14 @@ class RowSorter::Merge {
   bool step() {
     Source* first = heap_.front();
     if (!first->reader.step()) return false;
-    std::pop_heap(heap_.begin(), heap_.end(), After{keys_});
     rank(first);
-    std::push_heap(heap_.begin(), heap_.end(), After{keys_});
+    // It often stays on top, so it sinks from there.
+    const After after{keys_};
+    for (size_t at = 0, child = 1; child < heap_.size(); at = child, child = 2 * at + 1) {
+      if (child + 1 < heap_.size() && after(heap_[child], heap_[child + 1])) ++child;
+      if (!after(first, heap_[child])) break;
+      std::swap(heap_[at], heap_[child]);
+    }
     return true;
   }
   Task<Status> advance_first() {
@@ -87,25 +66,18 @@ class RowSorter::Merge {
   struct Source {
     TemporaryReader reader;
     size_t part = 0;
-    uint64_t rank = 0;
-    bool ranked = false;
+    std::optional<uint64_t> rank = {};
   };
   struct After {
     const std::vector<SortKey>& keys;
     bool operator()(const Source* a, const Source* b) const {
-      if (a->ranked && b->ranked && a->rank != b->rank) return a->rank > b->rank;
+      if (a->rank && b->rank && *a->rank != *b->rank) return *a->rank > *b->rank;
       const int c = compare_rows(keys, a->reader.row(), b->reader.row());
       return c != 0 ? c > 0 : a->part > b->part;
     }
   };
 
-  void rank(Source* s) const {
-    const SortKey& key = keys_[0];
-    const Datum& v = s->reader.row()[key.slot];
-    s->ranked = !v.is_null();
-    if (s->ranked) s->rank = rank_of(key, v);
-    if (key.descending) s->rank = ~s->rank;
-  }
+  void rank(Source* s) const { s->rank = rank_of(keys_[0], s->reader.row()[keys_[0].slot]); }
   Task<Status> advance(Source* s, bool* more) {
     *more = s->reader.step();
     while (!*more && !s->reader.at_end()) {
@@ -142,11 +114,20 @@ void RowSorter::clear() {
   order_.clear();
   held_.clear();
   given_ = 0;
+  has_first_ = false;
+}
+
+bool RowSorter::is_among_first(std::span<const Datum> row) const {
+  const std::optional<uint64_t> rank = rank_of(keys_[0], row[keys_[0].slot]);
+  const bool planted = context_.client != nullptr && context_.client->planted.top_rows_by_rank;
+  if (rank && last_rank_ && (*rank != *last_rank_ || planted)) return *rank < *last_rank_;
+  return compare_rows(keys_, row, rows_.row(bound_ - 1)) < 0;
 }
 
 void RowSorter::add(std::span<const Datum> row) {
+  if (has_first_ && !is_among_first(row)) return;
   rows_.add(row);
-  held_.add(rows_.last_bytes() + 2 * sizeof(RankedRow));
+  held_.add(rows_.last_bytes() + 2 * sizeof(runtime::Ranked));
 }
 
 Task<Status> RowSorter::relieve() {
@@ -160,8 +141,21 @@ Task<Status> RowSorter::relieve() {
 }
 
 Task<Status> RowSorter::sort() {
-  const RowOrder<RowStore> before(keys_, rows_, rows_.rows(), &order_);
-  return runtime::stepped_sort(&order_, before, [this] { return breathe(context_); });
+  order_.resize(rows_.rows());
+  for (uint32_t i = 0; i < order_.size(); ++i) order_[i].item = i;
+  return runtime::ranked_sort(&order_, RowRanks(keys_, rows_, context_),
+                              [this] { return breathe(context_); });
+}
+
+// They lie all over memory, so later ones are fetched ahead: first the row, then its long values.
+std::span<const Datum> RowSorter::sorted_row(size_t at) const {
+  constexpr size_t kAhead = 8;
+  if (at + 2 * kAhead < order_.size()) {
+    for (const Datum& v : rows_.row(order_[at + 2 * kAhead].item)) __builtin_prefetch(&v);
+    for (const Datum& v : rows_.row(order_[at + kAhead].item))
+      if (v.heap_bytes() > 0) __builtin_prefetch(v.as_bytes().data());
+  }
+  return rows_.row(order_[at].item);
 }
 
 void RowSorter::keep_first() {
@@ -169,10 +163,12 @@ void RowSorter::keep_first() {
   RowStore kept(width_);
   size_t bytes = 0;
   for (size_t i = 0; i < count; ++i) {
-    kept.add(rows_.row(order_[i].row));
-    bytes += kept.last_bytes() + 2 * sizeof(RankedRow);
+    kept.add(sorted_row(i));
+    bytes += kept.last_bytes() + 2 * sizeof(runtime::Ranked);
   }
   rows_ = std::move(kept);
+  has_first_ = count > 0 && count == bound_;
+  if (has_first_) last_rank_ = rank_of(keys_[0], rows_.row(count - 1)[keys_[0].slot]);
   order_.clear();
   held_.remove(held_.bytes() - bytes);
 }
@@ -188,11 +184,12 @@ Task<Status> RowSorter::write_part() {
   MARK("sql: a sort goes on in a temporary file");
   auto part = std::make_unique<TemporaryRows>(file_, TemporaryRows::block_bytes_of(share_));
   for (size_t i = 0; i < order_.size() && i < bound_; ++i) {
-    part->add(rows_.row(order_[i].row));
+    part->add(sorted_row(i));
     if (part->full()) CO_RETURN_IF_ERROR(co_await part->write());
   }
   CO_RETURN_IF_ERROR(co_await part->write());
   parts_.push_back(std::move(part));
+  has_first_ = false;
   rows_.clear();
   order_.clear();
   held_.clear();
@@ -252,7 +249,7 @@ Task<Status> RowSorter::finish() {
 Task<Status> RowSorter::next(RowBatch* out) {
   if (merge_ == nullptr) {
     for (; given_ < order_.size() && !out->full(); ++given_) {
-      std::span<const Datum> from = rows_.row(order_[given_].row);
+      std::span<const Datum> from = sorted_row(given_);
       std::copy(from.begin(), from.end(), out->add().begin());
     }
     co_return Status();

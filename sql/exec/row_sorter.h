@@ -11,48 +11,10 @@
 #pragma once
 
 #include "base/work_meter.h"
-#include "sql/exec/operator.h"
+#include "sql/exec/sort_ranks.h"
 #include "sql/exec/temporary_rows.h"
 
 namespace quorate::sql {
-
-// A row's place in an order, with its first sort key as a number of the same order, as far as that
-// goes: rows with different numbers are in their order, others must be compared.
-struct RankedRow {
-  uint64_t rank = 0;
-  uint32_t row = 0;
-};
-// Ascending, nulls apart; 0 where the type has no such number.
-uint64_t rank_of(const SortKey& key, const Datum& v);
-
-// The order of rows in a RowBatch or RowStore.
-template <class Rows>
-class RowOrder {
- public:
-  // `order` becomes the first `count` rows as they stand.
-  RowOrder(const std::vector<SortKey>& keys, const Rows& rows, size_t count,
-           std::vector<RankedRow>* order)
-      : keys_(keys), rows_(rows) {
-    const SortKey& key = keys[0];
-    order->resize(count);
-    for (uint32_t i = 0; i < count; ++i) {
-      const Datum& v = rows.row(i)[key.slot];
-      count_work(kByteWork);
-      ranked_ = ranked_ && !v.is_null();
-      const uint64_t rank = ranked_ ? rank_of(key, v) : 0;
-      (*order)[i] = {key.descending ? ~rank : rank, i};
-    }
-  }
-  bool operator()(const RankedRow& a, const RankedRow& b) const {
-    if (ranked_ && a.rank != b.rank) return a.rank < b.rank;
-    return compare_rows(keys_, rows_.row(a.row), rows_.row(b.row)) < 0;
-  }
-
- private:
-  const std::vector<SortKey>& keys_;
-  const Rows& rows_;
-  bool ranked_ = true;  // no null stands in the way
-};
 
 class RowSorter {
  public:
@@ -72,7 +34,9 @@ class RowSorter {
  private:
   class Merge;
   runtime::Task<Status> sort();
+  std::span<const Datum> sorted_row(size_t at) const;
   void keep_first();
+  bool is_among_first(std::span<const Datum> row) const;
   runtime::Task<Status> write_part();
   size_t parts_at_once(size_t from) const;
   runtime::Task<Status> merge_parts();
@@ -85,7 +49,9 @@ class RowSorter {
   const size_t most_;  // rows in memory, of which `bound_` are kept
   HeldMemory held_;
   RowStore rows_;
-  std::vector<RankedRow> order_;
+  std::vector<runtime::Ranked> order_;
+  bool has_first_ = false;             // rows_ begins with `bound_` sorted rows
+  std::optional<uint64_t> last_rank_;  // of the last of them
   uint64_t given_ = 0;
   TemporaryRows::FilePtr file_;
   std::vector<std::unique_ptr<TemporaryRows>> parts_;  // in the order in which their rows came
