@@ -4,14 +4,10 @@
 // (keyed_rows.h) and aggregated after it, a few groups at a time; what states would go on gathering
 // (string_agg, DISTINCT) waits on disk until its group is given out. The groups come in the order in
 // which they were met all the same.
-#include <absl/container/flat_hash_map.h>
-#include <absl/container/flat_hash_set.h>
-
-#include <cstdlib>
-
 #include "base/mark.h"
-#include "base/memory.h"
 #include "base/work_meter.h"
+#include "sql/exec/group_states.h"
+#include "sql/exec/key_numbers.h"
 #include "sql/exec/keyed_rows.h"
 #include "sql/exec/pushdown.h"
 
@@ -101,7 +97,6 @@ class Aggregate : public Operator, PartialSink {
       : Operator(node, context, outer), input_(make_operator(*node.children[0], context, outer)) {
     if (node.pushdown) input_->send_partials_to(this);
   }
-  ~Aggregate() override { drop_groups(); }
 
   runtime::Task<Status> open() override {
     drop_groups();
@@ -116,11 +111,16 @@ class Aggregate : public Operator, PartialSink {
       CO_RETURN_IF_ERROR(co_await input_->next(&batch));
       if (batch.rows() == 0) break;
       if (++batches % 16 == 0) CO_RETURN_IF_ERROR(co_await breathe());
+      if (integer_slot_) find_groups(batch);
+      Frame f = frame({});
       for (size_t r = 0; r < batch.rows(); ++r) {
-        Frame f = frame(batch.row(r));
+        f.row = batch.row(r);
         awaited_.clear();
-        if (Status s = group_values(f); !s.ok()) CO_RETURN_IF_ERROR(co_await resume(&f, s));
-        if (Status s = take(f); !s.ok()) CO_RETURN_IF_ERROR(co_await resume(&f, s));
+        const uint32_t known = known_group(r);
+        if (known == KeyNumbers::kNone) {
+          if (Status s = group_values(f); !s.ok()) CO_RETURN_IF_ERROR(co_await resume(&f, s));
+        }
+        if (Status s = take(f, known); !s.ok()) CO_RETURN_IF_ERROR(co_await resume(&f, s));
         if (is_crowded()) CO_RETURN_IF_ERROR(co_await relieve());
       }
     }
@@ -131,7 +131,7 @@ class Aggregate : public Operator, PartialSink {
     out->reset(node_.width);
     for (; position_ < groups_.size() && !out->full(); ++position_) {
       if (has_late_) CO_RETURN_IF_ERROR(co_await feed_late(position_));
-      CO_RETURN_IF_ERROR(finish(&groups_[position_], out->add()));
+      CO_RETURN_IF_ERROR(finish(position_, out->add()));
     }
     if (out->rows() > 0) co_return Status();
     if (late_groups_ != nullptr) CO_RETURN_IF_ERROR(co_await aggregate_late_groups());
@@ -140,16 +140,6 @@ class Aggregate : public Operator, PartialSink {
   }
 
  private:
-  // What one aggregate holds of one group.
-  struct Held {
-    void* state = nullptr;
-    std::unique_ptr<absl::flat_hash_set<Bytes>> seen;  // DISTINCT
-  };
-  struct Group {
-    std::vector<Datum> values;
-    std::vector<Held> held;
-    int64_t number = 0;  // of its first row
-  };
   // Where the work on a row failed.
   struct Stop {
     const CompiledExpr* expr = nullptr;
@@ -165,25 +155,20 @@ class Aggregate : public Operator, PartialSink {
   }
 
   void add_group(std::span<const Datum> values, int64_t number) {
-    Group g;
-    g.number = number;
-    size_t bytes = sizeof(Group) + values.size() * sizeof(Datum);
-    for (const Datum& v : values) {
-      g.values.push_back(v.own());
-      bytes += g.values.back().heap_bytes();
-    }
-    for (const AggregateStep& step : node_.aggregates) {
-      Held h;
-      const size_t size = (step.info->ops.size + 15) / 16 * 16;
-      h.state = allocate_memory(std::max<size_t>(size, 16));
-      step.info->ops.init(h.state);
-      if (step.distinct && !order_decides(step))
-        h.seen = std::make_unique<absl::flat_hash_set<Bytes>>();
-      bytes += sizeof(Held) + size;
-      g.held.push_back(std::move(h));
-    }
-    groups_.push_back(std::move(g));
-    held_.add(bytes);
+    keys_.add(values);
+    if (results_ != nullptr) first_rows_.push_back(number);
+    groups_.add();
+    held_.add(keys_.last_bytes() + sizeof number + groups_.group_bytes());
+  }
+
+  void find_groups(const RowBatch& batch) {
+    index_.find_all(batch, *integer_slot_, &known_);
+    for (uint32_t group : known_)
+      if (group != KeyNumbers::kNone) groups_.prefetch(group);
+  }
+  uint32_t known_group(size_t row) const {
+    if (integer_slot_) return known_[row];
+    return node_.groups.empty() ? 0 : KeyNumbers::kNone;
   }
 
   bool value_of(const CompiledExpr& e, const Frame& f, Datum* out) {
@@ -225,11 +210,11 @@ class Aggregate : public Operator, PartialSink {
       scratch_.back() = Datum::of_int(set);
       bool null = false;
       hash_key(node_.group_types, scratch_, &key_, &null);
-      index_.emplace(key_, groups_.size());
+      index_.add(key_);
       add_group(scratch_, 0);
     }
   }
-  size_t set_of(const std::vector<Datum>& keys) const {
+  size_t set_of(std::span<const Datum> keys) const {
     return node_.omitted_keys.empty() ? 0 : static_cast<size_t>(keys.back().as_int());
   }
 
@@ -243,15 +228,15 @@ class Aggregate : public Operator, PartialSink {
     return Status();
   }
 
-  // Adds a row whose group_values() are known.
-  Status take(const Frame& f) {
+  // Adds a row whose group, or else whose group_values(), are known.
+  Status take(const Frame& f, uint32_t group) {
     ++number_;
-    if (node_.groups.empty()) return step_all(0, f);
+    if (group != KeyNumbers::kNone) return step_all(group, f);
     bool null = false;
     hash_key(node_.group_types, scratch_, &key_, &null);
     if (full_) {
-      auto it = index_.find(key_);
-      if (it != index_.end()) return step_all(it->second, f);
+      group = index_.find(key_);
+      if (group != KeyNumbers::kNone) return step_all(group, f);
       // The keys' values go along, since a volatile one must not be computed again.
       const size_t width = scratch_.size() + node_.children[0]->width;
       if (late_groups_ == nullptr) late_groups_ = std::make_unique<KeyedRows>(context_, width);
@@ -265,12 +250,12 @@ class Aggregate : public Operator, PartialSink {
 
   // Finds or adds the group that key_ and scratch_ describe.
   size_t group_of_key() {
-    auto [it, fresh] = index_.try_emplace(key_, groups_.size());
+    const auto [group, fresh] = index_.add(key_);
     if (fresh) {
-      held_.add(key_.size() + 56);
+      held_.add(KeyNumbers::bytes_of(key_));
       add_group(scratch_, number_);
     }
-    return it->second;
+    return group;
   }
 
   bool takes_partials() const override { return !full_ && !is_crowded(); }
@@ -283,7 +268,7 @@ class Aggregate : public Operator, PartialSink {
       if (values[a].count == 0) continue;
       const AggregateStep& step = node_.aggregates[a];
       set_types(step);
-      RETURN_IF_ERROR(step.info->ops.add_partial(*context_.eval, groups_[at].held[a].state,
+      RETURN_IF_ERROR(step.info->ops.add_partial(*context_.eval, groups_.state(at, a),
                                                  values[a].count, values[a].result));
     }
     return Status();
@@ -318,18 +303,18 @@ class Aggregate : public Operator, PartialSink {
     for (size_t i = 0; i < order_.size(); ++i) {
       if (!value_of(step.order_by[i], f, &order_[i])) return f.error;
     }
-    Held& held = groups_[group].held[a];
     bool late = !step.order_by.empty() || (full_ && step.info->order_matters);
-    if (held.seen != nullptr) {
+    if (step.distinct && !order_decides(step)) {
+      GroupStates::Seen& seen = groups_.seen(group, a);
       Bytes key;
       hash_key(step.arg_types, args_, &key, &null);
-      if (full_ ? held.seen->contains(key) : !held.seen->insert(key).second) return Status();
+      if (full_ ? seen.contains(key) : !seen.insert(key).second) return Status();
       late |= full_;
       if (!full_) held_.add(key.size() + 48);
     } else {
       late |= step.distinct;
     }
-    if (!late) return step_state(step, held.state, args_);
+    if (!late) return step_state(step, groups_.state(group, a), args_);
     if (late_.empty()) late_.resize(node_.aggregates.size());
     if (late_[a] == nullptr) late_[a] = std::make_unique<LateArguments>(context_, step);
     has_late_ = true;
@@ -388,25 +373,25 @@ class Aggregate : public Operator, PartialSink {
       for (std::span<const Datum> args;;) {
         CO_RETURN_IF_ERROR(co_await late_[a]->next(group, &args));
         if (args.data() == nullptr) break;
-        CO_RETURN_IF_ERROR(step_state(node_.aggregates[a], groups_[group].held[a].state, args));
+        CO_RETURN_IF_ERROR(step_state(node_.aggregates[a], groups_.state(group, a), args));
       }
     }
     co_return Status();
   }
 
   // Gives a group's row; what it held goes.
-  Status finish(Group* g, std::span<Datum> row) {
-    std::copy(g->values.begin(), g->values.end(), row.begin());
+  Status finish(size_t group, std::span<Datum> row) {
+    std::ranges::copy(keys_.row(group), row.begin());
     for (size_t a = 0; a < node_.aggregates.size(); ++a) {
       const AggregateStep& step = node_.aggregates[a];
       set_types(step);
-      auto value = step.info->ops.finish(*context_.eval, g->held[a].state);
+      auto value = step.info->ops.finish(*context_.eval, groups_.state(group, a));
       if (!value.ok()) return value.status();
       row[node_.groups.size() + a] = step.by_set.empty()
                                          ? std::move(*value).own()
-                                         : Datum::of_int(step.by_set[set_of(g->values)]);
+                                         : Datum::of_int(step.by_set[set_of(keys_.row(group))]);
     }
-    drop(g);
+    held_.remove(std::min(groups_.drop(group), held_.bytes()));
     return Status();
   }
 
@@ -425,7 +410,7 @@ class Aggregate : public Operator, PartialSink {
         const std::span<const Datum> keys = row.subspan(KeyedRows::kRow, node_.groups.size());
         Frame f = frame(row.subspan(KeyedRows::kRow + keys.size()));
         awaited_.clear();
-        if (groups_.empty() || row[KeyedRows::kKey].as_bytes() != key) {
+        if (groups_.size() == 0 || row[KeyedRows::kKey].as_bytes() != key) {
           if (full_ || held_.exceeds(context_.hash_share))
             CO_RETURN_IF_ERROR(co_await store_groups());
           key = row[KeyedRows::kKey].as_bytes();
@@ -446,27 +431,17 @@ class Aggregate : public Operator, PartialSink {
     std::vector<Datum> row(node_.width);
     for (size_t g = 0; g < groups_.size(); ++g) {
       if (has_late_) CO_RETURN_IF_ERROR(co_await feed_late(g));
-      CO_RETURN_IF_ERROR(finish(&groups_[g], row));
-      results_->add(groups_[g].number, row);
+      CO_RETURN_IF_ERROR(finish(g, row));
+      results_->add(first_rows_[g], row);
       if (results_->full()) CO_RETURN_IF_ERROR(co_await results_->relieve());
     }
     drop_groups();
     co_return Status();
   }
 
-  void drop(Group* g) {
-    size_t bytes = 0;
-    for (size_t a = 0; a < g->held.size(); ++a) {
-      const AggregateOps& ops = node_.aggregates[a].info->ops;
-      bytes += ops.memory(g->held[a].state);
-      ops.destroy(g->held[a].state);
-      std::free(g->held[a].state);
-    }
-    g->held.clear();
-    held_.remove(std::min(bytes, held_.bytes()));
-  }
   void drop_groups() {
-    for (Group& g : groups_) drop(&g);
+    keys_.clear();
+    first_rows_.clear();
     groups_.clear();
     index_.clear();
     late_.clear();
@@ -477,8 +452,13 @@ class Aggregate : public Operator, PartialSink {
   }
 
   OperatorPtr input_;
-  std::vector<Group> groups_;  // in the order in which they were met
-  absl::flat_hash_map<Bytes, size_t> index_;
+  GroupStates groups_{node_.aggregates};  // in the order in which they were met
+  RowStore keys_{static_cast<uint32_t>(node_.groups.size())};
+  std::vector<int64_t> first_rows_;  // their numbers, for results_
+  KeyNumbers index_;
+  const std::optional<uint32_t> integer_slot_ =
+      KeyNumbers::integer_slot(node_.groups, node_.group_types);
+  std::vector<uint32_t> known_;  // by that slot: the groups of the batch's rows
   std::vector<Datum> scratch_, args_, order_;
   Stop stop_;
   std::vector<std::pair<const CompiledExpr*, Datum>> awaited_;  // of the current row

@@ -1,7 +1,6 @@
-#include <absl/container/flat_hash_map.h>
-
 #include "base/mark.h"
 #include "sql/exec/join_parts.h"
+#include "sql/exec/key_numbers.h"
 #include "sql/exec/keyed_rows.h"
 
 namespace quorate::sql {
@@ -134,6 +133,7 @@ class HashJoin : public Operator {
     for (RowBatch batch;;) {
       CO_RETURN_IF_ERROR(co_await right_->next(&batch));
       if (batch.rows() == 0) break;
+      if (right_slot_) keys_.prefetch(batch, *right_slot_);
       for (size_t r = 0; r < batch.rows(); ++r) {
         bool null = false;
         CO_RETURN_IF_ERROR(make_key(node_.right_keys, batch.row(r), &null));
@@ -178,6 +178,7 @@ class HashJoin : public Operator {
               break;
             }
             out->pin_input(batch_);
+            if (left_slot_) find_matches();
             if (tired(batch_.rows())) CO_RETURN_IF_ERROR(co_await breathe());
           }
           CO_RETURN_IF_ERROR(start_row());
@@ -185,7 +186,7 @@ class HashJoin : public Operator {
         while (match_ != kNone && !out->full()) {
           CO_RETURN_IF_ERROR(join_some(out));
           if (parts_ != nullptr) numbers_.resize(out->rows(), left_numbers_[row_]);
-          if (tired(kSome)) CO_RETURN_IF_ERROR(co_await breathe());
+          if (tired(std::exchange(tried_, 0))) CO_RETURN_IF_ERROR(co_await breathe());
         }
         if (match_ != kNone || out->full()) break;
         if (is_given_alone()) put(batch_.row(row_), out->add());
@@ -206,7 +207,7 @@ class HashJoin : public Operator {
   }
 
  private:
-  static constexpr uint32_t kNone = ~0u;
+  static constexpr uint32_t kNone = KeyNumbers::kNone;
   static constexpr size_t kSome = 64;
   // Rows of one key, in the order in which they came: next_ leads from one to the next.
   struct Chain {
@@ -217,7 +218,9 @@ class HashJoin : public Operator {
 
   void clear_table() {
     table_.clear();
+    keys_.clear();
     chains_.clear();
+    matches_.clear();
     next_.clear();
     matched_.clear();
     held_.clear();
@@ -231,14 +234,14 @@ class HashJoin : public Operator {
   void hold(std::span<const Datum> row, bool null) {
     const uint32_t at = static_cast<uint32_t>(next_.size());
     if (!null) {
-      auto [chain, fresh] = chains_.try_emplace(key_, Chain{at, at});
+      const auto [number, fresh] = keys_.add(key_);
       if (fresh) {
-        held_.add(key_.size() + sizeof(Chain) + 40);
+        chains_.push_back({at, at});
+        held_.add(KeyNumbers::bytes_of(key_) + sizeof(Chain));
       } else if (keys_only_) {
         return;
       } else {
-        next_[chain->second.last] = at;
-        chain->second.last = at;
+        next_[std::exchange(chains_[number].last, at)] = at;
       }
     }
     next_.push_back(kNone);
@@ -258,14 +261,32 @@ class HashJoin : public Operator {
     return Status();
   }
 
+  void find_matches() {
+    if (context_.client != nullptr && context_.client->planted.batch_numbers_stale &&
+        matches_.size() >= batch_.rows())
+      return;
+    keys_.find_all(batch_, *left_slot_, &matches_);
+    if (keys_only_) return;  // a key's number is its row's
+    for (uint32_t& match : matches_) {
+      if (match == kNone) continue;
+      match = chains_[match].first;
+      __builtin_prefetch(&next_[match]);
+      for (const Datum& v : table_.row(match)) __builtin_prefetch(&v);
+    }
+  }
+
   Status start_row() {
     in_row_ = true;
     found_ = false;
     ++left_number_;
-    bool null = false;
-    RETURN_IF_ERROR(make_key(node_.left_keys, batch_.row(row_), &null));
-    auto chain = null ? chains_.end() : chains_.find(key_);
-    match_ = chain == chains_.end() ? kNone : chain->second.first;
+    if (left_slot_) {
+      match_ = matches_[row_];
+    } else {
+      bool null = false;
+      RETURN_IF_ERROR(make_key(node_.left_keys, batch_.row(row_), &null));
+      const uint32_t number = null ? kNone : keys_.find(key_);
+      match_ = number == kNone ? kNone : chains_[number].first;
+    }
     if (match_ == kNone || !gives_left_only(node_.join)) return Status();
     if (node_.exprs.empty()) {
       found_ = true;
@@ -280,7 +301,7 @@ class HashJoin : public Operator {
   // Joins the left row with its next candidates, a bounded number of them.
   Status join_some(RowBatch* out) {
     const bool left_only = gives_left_only(node_.join);
-    for (size_t i = 0; i < kSome && match_ != kNone && !out->full(); ++i) {
+    for (size_t i = 0; i < kSome && match_ != kNone && !out->full(); ++i, ++tried_) {
       const uint32_t at = std::exchange(match_, next_[match_]);
       std::span<Datum> row = left_only ? std::span<Datum>(joined_) : out->add();
       if (!left_only) put(batch_.row(row_), row);
@@ -321,15 +342,12 @@ class HashJoin : public Operator {
     parts_ = std::make_unique<JoinParts>(context_, node_,
                                          keys_only_ ? 0 : static_cast<uint32_t>(table_width()));
     CO_RETURN_IF_ERROR(co_await parts_->begin());
-    // In the order in which they came, which the hash table does not know.
-    std::vector<const Bytes*> keys(keys_only_ ? next_.size() : 0);
-    for (const auto& [key, chain] : chains_) {
-      if (keys_only_) keys[chain.first] = &key;
-    }
+    std::vector<Bytes> keys;
+    if (keys_only_) keys = keys_.take_keys();
     for (size_t i = 0; i < next_.size(); ++i) {
       bool null = false;
       if (!keys_only_) CO_RETURN_IF_ERROR(make_key(node_.right_keys, table_.row(i), &null));
-      const Bytes* key = keys_only_ ? keys[i] : null ? nullptr : &key_;
+      const Bytes* key = keys_only_ ? &keys[i] : null ? nullptr : &key_;
       const std::span<const Datum> row = keys_only_ ? std::span<const Datum>() : table_.row(i);
       TemporaryRows* full = parts_->add_right(key, row);
       if (full != nullptr) CO_RETURN_IF_ERROR(co_await full->write());
@@ -432,7 +450,14 @@ class HashJoin : public Operator {
   // Where any match will do, one row a key is enough, and nothing of it but the key.
   const bool keys_only_;
   RowStore table_;
-  absl::flat_hash_map<Bytes, Chain> chains_;
+  KeyNumbers keys_;
+  std::vector<Chain> chains_;  // by key
+  const std::optional<uint32_t> left_slot_ =
+                                    KeyNumbers::integer_slot(node_.left_keys, node_.key_types),
+                                right_slot_ =
+                                    KeyNumbers::integer_slot(node_.right_keys, node_.key_types);
+  std::vector<uint32_t> matches_;  // by that slot: the first ones of batch_'s rows
+  size_t tried_ = 0;               // pairs, by join_some()
   std::vector<uint32_t> next_;
   std::vector<bool> matched_;  // of a full join
   RowBatch batch_;

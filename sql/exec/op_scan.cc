@@ -16,6 +16,7 @@ namespace {
 
 constexpr uint64_t kFirstChunk = 256;
 constexpr size_t kChunkCost = 16;  // in rows
+constexpr size_t kManyGroups = 100;
 
 // Reads a part of an index in chunks, and the rows behind it where the index does not hold all.
 class TableScan : public Operator {
@@ -150,9 +151,11 @@ class TableScan : public Operator {
 
   runtime::Task<Status> request_chunk() {
     std::optional<range::ScanProgram> program;
-    if (node_.pushdown && context_.client != nullptr && !context_.skips_damaged_rows &&
+    const bool aggregates = sink_ != nullptr && !too_many_groups_ && sink_->takes_partials();
+    if (node_.pushdown && (aggregates || !node_.pushdown->tests.empty()) &&
+        context_.client != nullptr && !context_.skips_damaged_rows &&
         scan_.lock == range::LockMode::kNone && context_.client->active(Version::kFullCatalog))
-      program = scan_program(node_, frame({}), sink_ != nullptr && sink_->takes_partials());
+      program = scan_program(node_, frame({}), aggregates);
     range::ScanSummary summary;
     txn::ScanOptions options = scan_;
     options.program = program ? &*program : nullptr;
@@ -160,6 +163,8 @@ class TableScan : public Operator {
     auto read = co_await context_.txn->scan(std::move(options), &scan_.span);
     if (!read.ok()) co_return of_relation(read.status(), *node_.table);
     *index_chunk_ = std::move(*read);
+    too_many_groups_ |=
+        summary.groups.size() > kManyGroups && 4 * summary.aggregated < index_chunk_->size();
     co_return program ? take_summary(summary) : Status();
   }
 
@@ -271,6 +276,7 @@ class TableScan : public Operator {
   std::unique_ptr<ExtentSearch> extents_;
   std::unique_ptr<StoredTable> stored_;
   PartialSink* sink_ = nullptr;
+  bool too_many_groups_ = false;  // for the leaseholder, which has returned most rows
   size_t index_ = 0;
   bool covered_ = false, done_ = false;
   uint64_t chunk_rows_ = kFirstChunk;
