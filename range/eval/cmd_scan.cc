@@ -149,19 +149,21 @@ Verdict read_step(Scan& s) {
   OwnRunsIterator it(e, e.view->rows(options), s.step, s.request.reverse);
   std::optional<ProgramRunner> program;
   if (s.request.program && s.out.summary) program.emplace(*s.request.program, *s.out.summary);
+  const size_t step_rows = e.may_yield ? e.context.limits().scan_yield_rows : SIZE_MAX;
   size_t rows = 0;
   for (; it.valid(); it.next()) {
     if (full(s)) break;
-    if (e.may_yield && rows >= e.context.limits().scan_yield_rows) {
+    if (rows >= step_rows) {
       MARK("range: a long scan lets others run");
       e.need.forward(uncertain);
       stop_at(s, s.rest_from(it.key()), true);
       return Verdict::kYield;
     }
-    rows += storage::row_weight(it.value());
-    if (program && program->consume(it.value())) continue;
+    const BytesView value = it.value();
+    rows += storage::row_weight(value);
+    if (program && program->consume(value)) continue;
     const Verdict v =
-        !s.locking() || it.own() ? s.give(it.key(), it.value(), it.ts()) : locked_row(s, it.key());
+        !s.locking() || it.own() ? s.give(it.key(), value, it.ts()) : locked_row(s, it.key());
     if (v == Verdict::kBlocked) stop_at(s, s.rest_from(it.key()), true);
     if (v != Verdict::kDone) return v;
   }

@@ -74,11 +74,20 @@ bool fails_a_test(const std::vector<ColumnTest>& tests, BytesView value) {
 }
 
 ProgramRunner::ProgramRunner(const ScanProgram& program, ScanSummary& summary)
-    : program_(program), summary_(summary) {
+    : program_(program),
+      summary_(summary),
+      only_counts_(program.tests.empty() && program.group_slots.empty() &&
+                   program.aggregates.size() == 1 &&
+                   program.aggregates[0].function == PartialFunction::kCountRows) {
   for (size_t i = 0; i < summary.groups.size(); ++i) groups_.emplace(summary.groups[i].key, i);
 }
 
 bool ProgramRunner::consume(BytesView value) {
+  if (only_counts_ && !summary_.groups.empty()) {
+    ++summary_.groups[0].values[0].count;
+    ++summary_.aggregated;
+    return true;
+  }
   if (!row_.parse(value)) row_ = RowView();  // an index entry: it can only be counted
   for (const ColumnTest& test : program_.tests) {
     const std::optional<bool> passes = passes_test(row_, test);
@@ -121,10 +130,15 @@ bool ProgramRunner::add(const PartialAggregate& aggregate, PartialValue* to) con
   return true;
 }
 
+PartialGroup* ProgramRunner::find_group() {
+  if (key_.empty() && !summary_.groups.empty()) return summary_.groups.data();
+  const auto found = groups_.find(key_);
+  return found == groups_.end() ? nullptr : &summary_.groups[found->second];
+}
+
 // Works on a copy, so that a row counts in all aggregates or in none.
 bool ProgramRunner::aggregate() {
-  const auto found = groups_.find(key_);
-  PartialGroup* group = found == groups_.end() ? nullptr : &summary_.groups[found->second];
+  PartialGroup* group = find_group();
   if (group != nullptr)
     values_ = group->values;
   else if (groups_.size() < kGroupsMax)

@@ -27,9 +27,11 @@ class ProgramRunner {
   bool make_key();
   bool add(const PartialAggregate& aggregate, PartialValue* to) const;
   bool aggregate();
+  PartialGroup* find_group();
 
   const ScanProgram& program_;
   ScanSummary& summary_;
+  const bool only_counts_;
   absl::flat_hash_map<Bytes, size_t> groups_;  // positions in the summary
   RowView row_;
   Bytes key_;
