@@ -220,6 +220,8 @@ class Insert : public WriteOperator {
   static constexpr size_t kConflictCost = 4 * kWriteCost;  // the other row is read by itself
   size_t written_ = 0;                                     // one by one
 
+  std::vector<uint32_t> all_columns_;
+
   // How often the row that has a key may be gone by the time it is locked.
   static constexpr int kProbesMax = 100;
 
@@ -270,13 +272,20 @@ class Insert : public WriteOperator {
       if (on.do_nothing && is_above_snapshot(*hit)) break;
       if (on.do_nothing) co_return true;
       if (writer_.written_here(hit->key)) co_return affected_twice();
+      // A routine may have written the row since.
+      if (!hit->locked_row.empty() && !context_.calls_routines) {
+        const bool planted =
+            context_.client != nullptr && context_.client->planted.upsert_of_proposed_row;
+        const BytesView value = planted ? hit->value : hit->locked_row;
+        co_return co_await update_existing(row, hit->key, value, hit->base);
+      }
       // A secondary key counts only if it is found while its row is locked.
       if (existing.size() > 0 && existing.present(0) && existing.key(0) == hit->owner)
-        co_return co_await update_existing(row, &existing);
+        co_return co_await update_existing(row, existing.key(0), existing.value(0), existing.ts(0));
       Bytes primary = hit->index == 0 ? hit->key : hit->owner;
       CO_ASSIGN_OR_RETURN(existing, co_await lock_existing(std::move(primary)));
       if (existing.present(0) && hit->index == 0)
-        co_return co_await update_existing(row, &existing);
+        co_return co_await update_existing(row, existing.key(0), existing.value(0), existing.ts(0));
       CO_RETURN_IF_ERROR(co_await writer_.probe_row(&row, on.lock));
     }
     co_return aborted("could not serialize access due to concurrent update");
@@ -290,13 +299,13 @@ class Insert : public WriteOperator {
     co_return co_await get_or_wait(&context_, std::move(keys), options);
   }
 
-  runtime::Task<Result<bool>> update_existing(NewRow& row, const range::RowSet* existing) {
+  runtime::Task<Result<bool>> update_existing(NewRow& row, BytesView key, BytesView value,
+                                              Timestamp version) {
     const PlanNode::Conflict& on = *node_.conflict;
     const RowCodec& codec = *node_.write->codec;
-    std::vector<uint32_t> all(codec.row_width());
-    for (uint32_t i = 0; i < all.size(); ++i) all[i] = i;
+    while (all_columns_.size() < codec.row_width()) all_columns_.push_back(all_columns_.size());
     std::vector<Datum> old(codec.row_width());
-    CO_RETURN_IF_ERROR(codec.decode_primary(existing->key(0), existing->value(0), all, old));
+    CO_RETURN_IF_ERROR(codec.decode_primary(key, value, all_columns_, old));
     CO_RETURN_IF_ERROR(writer_.check_policies(PolicyRow::kConflicting, old));
     const size_t columns = node_.write->table->columns.size();
     std::vector<Datum> both;
@@ -304,7 +313,7 @@ class Insert : public WriteOperator {
     both.assign(old.begin(), old.begin() + static_cast<std::ptrdiff_t>(columns));
     both.insert(both.end(), row.values.begin(),
                 row.values.begin() + static_cast<std::ptrdiff_t>(columns));
-    both.push_back(Datum::of_int(xmin_of(existing->value(0))));
+    both.push_back(Datum::of_int(xmin_of(value)));
     Frame f = frame(both);
     if (on.where.valid()) {
       Datum holds;
@@ -314,11 +323,12 @@ class Insert : public WriteOperator {
     if (!writer_.first_touch(old)) co_return affected_twice();
     NewRow updated;
     updated.may_move = false;
+    updated.values.reserve(old.size());
     for (const Datum& d : old) updated.values.push_back(d.own());
     for (const auto& [column, e] : on.assignments) {
       CO_RETURN_IF_ERROR(co_await compute(e, f, &updated.values[column]));
     }
-    CO_RETURN_IF_ERROR(co_await writer_.update(old, existing->ts(0), &updated));
+    CO_RETURN_IF_ERROR(co_await writer_.update(old, version, &updated));
     CO_RETURN_IF_ERROR(give_back(updated.values, updated_, &updated));
     if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     co_return true;

@@ -31,6 +31,7 @@ struct IndexEntry {
   bool present = false;  // found by probe()
   Timestamp base;        // what probe() found there
   Bytes owner;           // the primary key of the row that it found in a secondary index
+  Bytes locked_row;      // the value that it found in the primary index, if it has locked that row
 };
 
 struct NewRow {

@@ -6,6 +6,9 @@
 namespace quorate::sql {
 namespace {
 
+// A larger row is read again when its turn comes, so that a batch does not hold many.
+constexpr size_t kKeptRowBytesMax = 16u << 10;
+
 struct ArbiterKey {
   size_t row;
   const IndexEntry* entry;
@@ -53,6 +56,10 @@ runtime::Task<Status> RowWriter::read_entries(const std::vector<IndexEntry*>* en
     const bool stays = found.present(i) && !top().removed_.contains(e.key);
     e.present = stays || top().written_.contains(e.key);
     e.owner.clear();
+    e.locked_row.clear();
+    if (stays && e.index == 0 && options.scope == txn::LockScope::kAll &&
+        found.value(i).size() <= kKeptRowBytesMax)
+      e.locked_row = found.value(i);
     if (stays && e.index != 0)
       CO_RETURN_IF_ERROR(
           write_.codec->primary_key_of(e.index, found.key(i), found.value(i), &e.owner));
