@@ -1,6 +1,7 @@
 #include "sql/schema/backfill.h"
 
 #include "base/defect.h"
+#include "base/limits.h"
 #include "base/mark.h"
 #include "range/keys.h"
 #include "runtime/sync.h"
@@ -23,6 +24,11 @@ constexpr uint64_t kChunkRows = 500;
 constexpr size_t kChunkEntries = 20000;
 // Chunks of an online backfill that are loaded in one transaction.
 constexpr int kPieceChunks = 32;
+// A piece's entries are sorted together, and each piece goes through the whole index. So on a table
+// that nobody writes, pieces grow: as far as their entries fit one sort, and for a bounded time.
+constexpr int kLargePieceChunks = 2048;
+constexpr size_t kLargePieceBytes = limits::kTxnLoadBytesMax * 7 / 8;
+constexpr auto kLargePieceTime = std::chrono::seconds(2);
 // Rows between two records of an index build's progress.
 constexpr uint64_t kCheckpointRows = 8000;
 
@@ -56,6 +62,7 @@ class Backfiller {
     auto rows = co_await txn->scan(options, rest);
     if (!rows.ok()) co_return rows.status();
     std::vector<Entry> entries;
+    entries.reserve(rows->size());
     std::vector<ReferenceProof::Reference> references;
     std::vector<Datum> row(std::max(from_->row_width(), to_->row_width()));
     chunk_rows_ = rows->size();
@@ -144,6 +151,9 @@ class Backfiller {
     build->next = rest_.start;
     (void)co_await update_index_build(client, build, build->resumed);
   }
+  size_t loaded_bytes() const { return loaded_bytes_; }
+  // A writer that meets a piece waits for its commit, which CONCURRENTLY must keep short.
+  bool may_grow() const { return job_->build != nullptr && !job_->build->concurrently; }
   uint64_t rows() const { return done_; }
   // Whether a chunk that is run again may write something else.
   bool repeatable() const { return job_->computed.empty(); }
@@ -263,8 +273,10 @@ class Backfiller {
   }
 
   Task<Status> load(txn::Transaction* txn, std::vector<Entry> entries) {
-    for (const Entry& e : entries)
+    for (const Entry& e : entries) {
       CO_RETURN_IF_ERROR(naming_index(txn->load(e.key, e.value, e.unique), e.key));
+      loaded_bytes_ += e.key.size() + e.value.size();
+    }
     Status s = co_await txn->relieve();
     co_return told(txn, std::move(s));
   }
@@ -337,6 +349,7 @@ class Backfiller {
   KeySpan rest_;
   std::vector<uint32_t> wanted_;
   uint64_t done_ = 0, chunk_rows_ = 0;
+  size_t loaded_bytes_ = 0;
   bool skips_a_row_ = false;           // a planted bug
   mutable EvalContext plain_context_;  // where nothing is asked of a session
 };
@@ -352,8 +365,12 @@ Task<Status> own_chunk(Backfiller* work, txn::Client* client, KeySpan* rest) {
   co_return co_await txn->commit();
 }
 
-Task<Status> load_piece(Backfiller* work, txn::Transaction* txn) {
-  for (int i = 0; i < kPieceChunks && !work->finished(); ++i) {
+Task<Status> load_piece(Backfiller* work, txn::Transaction* txn, runtime::Executor* executor,
+                        int chunks) {
+  const size_t bytes_end = work->loaded_bytes() + kLargePieceBytes;
+  const runtime::Instant end = executor->now() + kLargePieceTime;
+  for (int i = 0; i < chunks && !work->finished(); ++i) {
+    if (i >= kPieceChunks && (work->loaded_bytes() >= bytes_end || executor->now() >= end)) break;
     KeySpan rest;
     CO_RETURN_IF_ERROR(co_await work->chunk(txn, &rest, true));
     work->advance(std::move(rest));
@@ -363,9 +380,11 @@ Task<Status> load_piece(Backfiller* work, txn::Transaction* txn) {
 }
 
 // Sorted runs are several times faster than single writes, but a piece fails if anybody changes one
-// of its rows. Stops at the first failure, whatever it is: single chunks go on from there.
+// of its rows. After a failure, whatever it is, small pieces go on from there, or single chunks.
 Task<void> load_while_undisturbed(Backfiller* work, txn::Client* client,
                                   runtime::CancelToken cancel) {
+  int chunks = kPieceChunks;
+  bool grows = work->may_grow();
   while (!work->finished() && cancel.status().ok()) {
     txn::TxnOptions options;
     options.lock_timeout_ms = 1;
@@ -373,13 +392,16 @@ Task<void> load_while_undisturbed(Backfiller* work, txn::Client* client,
     txn->set_cancel(cancel);
     txn->begin_statement();
     const Backfiller::Position before = work->position();
-    const Status loaded = co_await load_piece(work, txn.get());
+    const Status loaded = co_await load_piece(work, txn.get(), client->env().executor, chunks);
     if (!loaded.ok()) {
       MARK("sql: a backfill gives up loading");
       work->go_back(before);
       co_await txn->rollback();
-      co_return;
+      if (std::exchange(chunks, kPieceChunks) == kPieceChunks) co_return;
+      grows = false;
+      continue;
     }
+    if (grows) chunks = kLargePieceChunks;
     co_await work->checkpoint(client);
   }
 }
