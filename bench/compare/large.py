@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Times statements on many rows, and the longest wait of a second client that repeats SELECT 1 meanwhile.
 
-A Quorate node runs with --cores 1, so that both clients share its thread. Systems alternate; medians count.
+A Quorate node runs with --cores 1, so that both clients share its thread. CPU time is that of all
+server processes, until they are idle again. Systems alternate; medians count.
 """
 
 import argparse
@@ -15,21 +16,41 @@ from collections import defaultdict
 
 import systems
 
-SETUP = "CREATE TABLE a (id int PRIMARY KEY, k int, c text); CREATE TABLE b (id int PRIMARY KEY, k int)"
-STATEMENTS = [
-    "INSERT INTO a SELECT i, i::bigint * 7919 % {rows}, repeat('x', 100) FROM generate_series(1, {rows}) i",
-    "CREATE INDEX ON a (k)",
-    "INSERT INTO b SELECT id, k FROM a",
-    "SELECT count(*) FROM a WHERE NOT EXISTS (SELECT FROM b WHERE b.id = a.k)",
-    "SELECT count(*) FROM (SELECT * FROM a ORDER BY k % 1000, c OFFSET 0) s",
-    "SELECT count(*) FROM (SELECT FROM a FOR UPDATE) s",
-    "UPDATE a SET k = k + 1 WHERE id <= {rows} / 10",
-    "UPDATE a SET k = k + 1",
-    "INSERT INTO b SELECT id, k FROM a ON CONFLICT (id) DO UPDATE SET k = excluded.k",
-    "DELETE FROM a",
+SETUP = """
+CREATE TABLE a (id int PRIMARY KEY, k int, price numeric(10, 2), c text);
+CREATE TABLE b (id int PRIMARY KEY, k int);
+CREATE TABLE queue (id int PRIMARY KEY, c text)"""
+# Parallel workers and autovacuum would be counted for whichever statement runs beside them.
+POSTGRES_SETUP = ["SET max_parallel_workers_per_gather = 0", "SET max_parallel_maintenance_workers = 0",
+                  "SET work_mem = '64MB'"] + [f"ALTER TABLE {t} SET (autovacuum_enabled = off)" for t in ("a", "b", "queue")]
+NEXT_JOB = "DELETE FROM queue WHERE id = (SELECT id FROM queue ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED)"
+# Each has a name and statements. Those without a name only prepare the next.
+CASES = [
+    ("INSERT from generate_series", ["INSERT INTO a SELECT i, i::bigint * 7919 % {rows}, i::bigint * 104729 % 1000003 / 100.0, "
+                                     "repeat('x', 100) FROM generate_series(1, {rows}) i"]),
+    ("INSERT from a table", ["INSERT INTO b SELECT id, k FROM a"]),
+    ("", ["VACUUM ANALYZE"]),
+    ("count", ["SELECT count(*) FROM a"]),
+    ("ORDER BY two keys", ["SELECT count(*) FROM (SELECT * FROM a ORDER BY k % 1000, c OFFSET 0) s"]),
+    ("ORDER BY numeric", ["SELECT count(*) FROM (SELECT id FROM a ORDER BY price OFFSET 0) s"]),
+    ("top 10", ["SELECT * FROM a ORDER BY price DESC LIMIT 10"]),
+    ("groups of 10 rows", ["SELECT max(n), max(s) FROM (SELECT count(*) n, sum(id) s FROM a GROUP BY k / 10) g"]),
+    ("join", ["SELECT sum(b.k) FROM a JOIN b ON b.id = a.k"]),
+    ("NOT EXISTS", ["SELECT count(*) FROM a WHERE NOT EXISTS (SELECT FROM b WHERE b.id = a.k)"]),
+    ("FOR UPDATE", ["SELECT count(*) FROM (SELECT FROM a FOR UPDATE) s"]),
+    ("CREATE INDEX", ["CREATE INDEX ON a (k)"]),
+    ("UPDATE of an indexed column in a tenth", ["UPDATE a SET k = k + 1 WHERE id <= {rows} / 10"]),
+    ("the same in all rows", ["UPDATE a SET k = k + 1"]),
+    ("", ["VACUUM ANALYZE"]),
+    ("upsert", ["INSERT INTO b SELECT id, k FROM a ON CONFLICT (id) DO UPDATE SET k = excluded.k"]),
+    ("DELETE and VACUUM", ["DELETE FROM a", "VACUUM a"]),
+    ("", ["INSERT INTO queue SELECT i, 'job' FROM generate_series(1, {rows} / 5 + 1000) i", "ANALYZE queue",
+          "DELETE FROM queue WHERE id <= {rows} / 5"]),
+    ("200 jobs of a queue behind a fifth as many dead rows", [NEXT_JOB] * 200),
 ]
-AFTERMATH_SECONDS = 0.3  # in which rows are published and locks released
-PROBE_PAUSE_SECONDS = 0.001
+# Rows are published and locks released after the answer. A server that uses less of a core is idle.
+IDLE_SECONDS, IDLE_SHARE, IDLE_WAITS_MAX = 0.2, 0.1, 100
+PROBE_PAUSE_SECONDS = 0.005
 
 
 class Client:
@@ -48,7 +69,18 @@ class Client:
         raise SystemExit(f"failed: {sql}")
 
 
-def measure(worker: Client, prober: Client, sql: str) -> tuple[float, float]:
+def cpu_when_idle(system: systems.System) -> float:
+    cpu: float = system.cpu()
+    for _ in range(IDLE_WAITS_MAX):
+        time.sleep(IDLE_SECONDS)
+        before, cpu = cpu, system.cpu()
+        if cpu - before < IDLE_SECONDS * IDLE_SHARE:
+            break
+    return cpu
+
+
+def measure(system: systems.System, worker: Client, prober: Client, statements: list[str]) -> tuple[float, ...]:
+    """Time, CPU time and longest wait, in ms."""
     waits: list[float] = []
     done = threading.Event()
 
@@ -57,39 +89,40 @@ def measure(worker: Client, prober: Client, sql: str) -> tuple[float, float]:
             waits.append(prober.ask("SELECT 1"))
 
     probing = threading.Thread(target=probe, daemon=True)
+    before = system.cpu()
     probing.start()
-    took = worker.ask(sql)
-    time.sleep(AFTERMATH_SECONDS)
+    took = sum(worker.ask(sql) for sql in statements)
+    cpu = cpu_when_idle(system) - before
     done.set()
     probing.join()
-    return took, max(waits)
+    return took, 1000 * cpu, max(waits)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="./dev bench large", description=__doc__)
     parser.add_argument("--systems", default="pg,q1", help="as in compare")
-    parser.add_argument("--rows", type=int, default=100_000)
+    parser.add_argument("--rows", type=int, default=1_000_000)
     parser.add_argument("--rounds", type=int, default=3)
     args = parser.parse_args()
     os.environ["QUORATE_CORES"] = "1"
     names = args.systems.split(",")
-    statements = [sql.format(rows=args.rows) for sql in STATEMENTS]
-    runs: dict[tuple[str, str], list[tuple[float, float]]] = defaultdict(list)
+    runs: dict[tuple[str, str], list[tuple[float, ...]]] = defaultdict(list)
     for name in names * args.rounds:
         with systems.running(name) as system:
             url = system.urls().split(",")[0]
             subprocess.run(["psql", "-Xq", url, "-c", SETUP], check=True)
             worker, prober = Client(url), Client(url)
-            for sql in statements:
-                runs[sql, name].append(measure(worker, prober, sql))
-                worker.ask("ANALYZE")
+            for sql in POSTGRES_SETUP if name.startswith("pg") else []:
+                worker.ask(sql)
+            for case, statements in CASES:
+                runs[case, name].append(measure(system, worker, prober, [sql.format(rows=args.rows) for sql in statements]))
             for client in (worker, prober):
                 client.psql.communicate()
-    print("| statement |" + "".join(f" {name}, ms | longest wait |" for name in names))
-    print("|---" * (1 + 2 * len(names)) + "|")
-    for sql in statements:
-        cells = [statistics.median(figures) for name in names for figures in zip(*runs[sql, name])]
-        print(f"| `{sql}` |" + "".join(f" {cell:,.0f} |" for cell in cells))
+    print("| statement |" + "".join(f" {name}, ms | CPU, ms | longest wait |" for name in names))
+    print("|---" * (1 + 3 * len(names)) + "|")
+    for case in (case for case, _ in CASES if case):
+        cells = [statistics.median(figures) for name in names for figures in zip(*runs[case, name])]
+        print(f"| {case} |" + "".join(f" {cell:,.0f} |" for cell in cells))
 
 
 if __name__ == "__main__":
