@@ -129,7 +129,7 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   // transactions do where even small ones are too large for their buffer.
   Random copy = random;
   Random bulk = copy.fork("bulk");
-  if (workload.name() == "load" || bulk.chance(0.2))
+  if (workload.name() == "load" || bulk.chance(workload.name() == "sql-bulk" ? 0.7 : 0.2))
     n.txn.spill_bytes = bulk.chance(0.5) ? 0 : bulk.below(3'000);
   Random raft = copy.fork("raft");
   if (raft.chance(0.5)) n.append_bytes = size_t{32} << raft.below(12);

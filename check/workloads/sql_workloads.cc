@@ -3,6 +3,7 @@
 #include "check/workloads/sql_advisory.h"
 #include "check/workloads/sql_append.h"
 #include "check/workloads/sql_bank.h"
+#include "check/workloads/sql_bulk.h"
 #include "check/workloads/sql_catalog.h"
 #include "check/workloads/sql_copy.h"
 #include "check/workloads/sql_counter.h"
@@ -52,6 +53,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-tables", make_workload<SqlTables>},
       {"sql-snapshots", make_workload<SqlSnapshots>},
       {"sql-xmin", make_workload<SqlXmin>},
+      {"sql-bulk", make_workload<SqlBulk>},
       {"sql-tenants", make_workload<SqlTenants>},
       {"sql-rooms", make_workload<SqlRooms>},
       {"sql-extensions", make_workload<SqlExtensions>},
