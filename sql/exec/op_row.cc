@@ -2,6 +2,7 @@
 
 #include "base/memory.h"
 #include "sql/exec/operator.h"
+#include "sql/plan/pushdown.h"
 #include "values/types/record.h"
 
 namespace quorate::sql {
@@ -16,6 +17,11 @@ class Filter : public Operator {
     return input_->open();
   }
   void send_partials_to(PartialSink* sink) override { input_->send_partials_to(sink); }
+  // Any other condition may fail, or have an effect, on a row that is left out.
+  void skip_beyond(const SortKey& key, const Datum& last) override {
+    const auto& pushed = input_->node().pushdown;
+    if (pushed && pushed->whole_filter == &node_) input_->skip_beyond(key, last);
+  }
   void want(uint64_t rows) override { input_->want(rows); }
 
   runtime::Task<Status> next(RowBatch* out) override {
@@ -96,6 +102,15 @@ class Project : public Operator {
   }
   void want(uint64_t rows) override { input_->want(rows); }
   runtime::Task<Status> read_ahead() override { return input_->read_ahead(); }
+  void skip_beyond(const SortKey& key, const Datum& last) override {
+    SortKey below = key;
+    for (uint32_t i = 0; i < node_.exprs.size(); ++i) {
+      const std::optional<uint32_t> slot = node_.exprs[i].plain_slot();
+      if (!slot) return;
+      if (i == key.slot) below.slot = *slot;
+    }
+    input_->skip_beyond(below, last);
+  }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);

@@ -26,6 +26,7 @@ class TableScan : public Operator {
   runtime::Task<Status> open() override {
     chunk_.reset();
     unfetched_.clear();
+    up_to_.reset();
     position_ = 0;
     Frame f = frame({});
     CO_RETURN_IF_ERROR(find_spans(f));
@@ -71,6 +72,9 @@ class TableScan : public Operator {
   }
 
   void send_partials_to(PartialSink* sink) override { sink_ = sink; }
+  void skip_beyond(const SortKey& key, const Datum& last) override {
+    if (index_ == 0 && !node_.table->partition_key) up_to_ = test_up_to(node_, key, last);
+  }
 
  private:
   Status find_spans(const Frame& f) {
@@ -149,13 +153,20 @@ class TableScan : public Operator {
     co_return co_await fetch();
   }
 
-  runtime::Task<Status> request_chunk() {
+  std::optional<range::ScanProgram> make_program() const {
     std::optional<range::ScanProgram> program;
+    if (context_.client == nullptr || context_.skips_damaged_rows ||
+        scan_.lock != range::LockMode::kNone || !context_.client->active(Version::kFullCatalog))
+      return program;
     const bool aggregates = sink_ != nullptr && !too_many_groups_ && sink_->takes_partials();
-    if (node_.pushdown && (aggregates || !node_.pushdown->tests.empty()) &&
-        context_.client != nullptr && !context_.skips_damaged_rows &&
-        scan_.lock == range::LockMode::kNone && context_.client->active(Version::kFullCatalog))
+    if (node_.pushdown && (aggregates || !node_.pushdown->tests.empty()))
       program = scan_program(node_, frame({}), aggregates);
+    if (up_to_) (program ? *program : program.emplace()).tests.push_back(*up_to_);
+    return program;
+  }
+
+  runtime::Task<Status> request_chunk() {
+    const std::optional<range::ScanProgram> program = make_program();
     range::ScanSummary summary;
     txn::ScanOptions options = scan_;
     options.program = program ? &*program : nullptr;
@@ -176,7 +187,7 @@ class TableScan : public Operator {
     if (!context_.instrument) return Status();
     context_.counters[&node_].rows += summary.rows();
     context_.counters[&node_].at_leaseholder += summary.rows();
-    if (const PlanNode* filter = node_.pushdown->whole_filter)
+    if (const PlanNode* filter = node_.pushdown ? node_.pushdown->whole_filter : nullptr)
       context_.counters[filter].rows += summary.aggregated;
     return Status();
   }
@@ -276,7 +287,8 @@ class TableScan : public Operator {
   std::unique_ptr<ExtentSearch> extents_;
   std::unique_ptr<StoredTable> stored_;
   PartialSink* sink_ = nullptr;
-  bool too_many_groups_ = false;  // for the leaseholder, which has returned most rows
+  bool too_many_groups_ = false;            // for the leaseholder, which has returned most rows
+  std::optional<range::ColumnTest> up_to_;  // see skip_beyond()
   size_t index_ = 0;
   bool covered_ = false, done_ = false;
   uint64_t chunk_rows_ = kFirstChunk;

@@ -49,7 +49,9 @@ class Sort : public Operator {
   runtime::Task<Status> keep(const RowBatch* batch) {
     for (size_t r = 0; r < batch->rows(); ++r) {
       sorter_.add(batch->row(r));
-      if (sorter_.full()) CO_RETURN_IF_ERROR(co_await sorter_.relieve());
+      if (!sorter_.full()) continue;
+      CO_RETURN_IF_ERROR(co_await sorter_.relieve());
+      if (const Datum* last = sorter_.last_key()) input_->skip_beyond(node_.sort[0], *last);
     }
     co_return Status();
   }

@@ -48,6 +48,25 @@ std::optional<range::ScanProgram> scan_program(const PlanNode& scan, const Frame
   return out;
 }
 
+std::optional<range::ColumnTest> test_up_to(const PlanNode& scan, const SortKey& key,
+                                            const Datum& last) {
+  using range::ColumnTest;
+  if (last.is_null() || key.order != nullptr || key.slot >= scan.columns.size() ||
+      (last.holds_bytes() && last.as_bytes().size() > kProgramValueBytesMax))
+    return std::nullopt;
+  const auto& columns = scan.codec->table().columns;
+  const uint32_t position = scan.columns[key.slot];
+  if (position >= columns.size() || columns[position].type.oid != key.type.oid) return std::nullopt;
+  const std::optional<uint32_t> slot = stored_slot(*scan.codec, columns[position].id);
+  const std::optional<range::ValueForm> form = stored_form(key.type.oid);
+  if (!slot || !form) return std::nullopt;
+  ColumnTest test{*slot, *form, ColumnTest::kEqual, {}};
+  test.accepts |= key.descending ? ColumnTest::kGreater : ColumnTest::kLess;
+  if (key.nulls_first) test.accepts |= ColumnTest::kNull;
+  encode_value(key.type.oid, last, test.values.emplace_back());
+  return test;
+}
+
 Status deliver_partial(const PlanNode& scan, const range::PartialGroup& group, PartialSink* sink) {
   const auto damaged = [] { return corruption("partial aggregate from a leaseholder"); };
   const Pushdown& pushed = *scan.pushdown;

@@ -22,6 +22,9 @@ class PartialSink {
 // Nothing if the values are too many or one fails. The plan's filter then does all the work.
 std::optional<range::ScanProgram> scan_program(const PlanNode& scan, const Frame& frame,
                                                bool with_aggregates);
+// Fails for rows of the primary index that come after `last`. Nothing if a leaseholder can't tell.
+std::optional<range::ColumnTest> test_up_to(const PlanNode& scan, const SortKey& key,
+                                            const Datum& last);
 Status deliver_partial(const PlanNode& scan, const range::PartialGroup& group, PartialSink* sink);
 
 }  // namespace quorate::sql

@@ -26,6 +26,10 @@ class RowSorter {
 
   void add(std::span<const Datum> row);
   bool full() const { return held_.exceeds(share_) || rows_.rows() >= most_; }
+  // The first key of a row that no wanted one comes after. Null: none is known.
+  const Datum* last_key() const {
+    return has_first_ ? &rows_.row(bound_ - 1)[keys_[0].slot] : nullptr;
+  }
   runtime::Task<Status> relieve();
   runtime::Task<Status> finish();
   // Adds rows to `out` until it is full or there are no more.
