@@ -2,6 +2,7 @@
 #include "base/mark.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/row_writer.h"
+#include "sql/plan/partition_tree.h"
 
 namespace quorate::sql {
 namespace {
