@@ -27,6 +27,11 @@ constexpr Duration kHoldFirst = std::chrono::seconds(1), kHoldMost = std::chrono
 constexpr Duration kAdmissionIdle = std::chrono::milliseconds(50);
 constexpr Duration kIdleCheck = std::chrono::milliseconds(10);
 constexpr Duration kAdmissionWaitMax = std::chrono::seconds(1);
+// An overdue block keeps the next one out for so long at most: it may wait for that one's client.
+constexpr Duration kOverdueTurn = std::chrono::milliseconds(50);
+// Above it so few commit that the gain of a short step is lost in noise.
+constexpr double kRefusedMost = 0.5;
+constexpr double kStepShareLeast = 1.0 / 16;
 
 }  // namespace
 
@@ -43,6 +48,7 @@ void Admission::Ticket::release() {
   if (admission_ == nullptr) return;
   Admission& a = *std::exchange(admission_, nullptr);
   const MutexLock lock(a.mutex_.get());
+  if (a.overdue_ == this) a.overdue_ = nullptr;
   if (!counted_) return;
   counted_ = false;
   a.running_.erase(place_);
@@ -78,14 +84,16 @@ void Admission::drop_idle() {
   }
 }
 
+void Admission::admit_first() {
+  Waiter& first = *waiting_.front();
+  waiting_.pop_front();
+  first.queued = false;
+  admit(first.ticket);
+  first.wake();
+}
+
 void Admission::let_in() {
-  while (!waiting_.empty() && !full()) {
-    Waiter& first = *waiting_.front();
-    waiting_.pop_front();
-    first.queued = false;
-    admit(first.ticket);
-    first.wake();
-  }
+  while (!waiting_.empty() && !full()) admit_first();
   // The first one looks for blocks that have gone idle.
   if (!waiting_.empty()) waiting_.front()->wake();
 }
@@ -126,19 +134,20 @@ Task<Status> Admission::enter(Ticket* ticket, CancelToken token, bool* waited,
 }
 
 std::optional<Instant> Admission::look_again(Waiter& waiter, Instant deadline) {
-  if (executor_.now() >= deadline) {
-    MARK("txn: a block has waited long enough");
-    waiting_.erase(waiter.place);
-    waiter.queued = false;
-    admit(waiter.ticket);
-    if (!waiting_.empty()) waiting_.front()->wake();
-    return std::nullopt;
-  }
-  if (waiting_.front() != &waiter) return deadline;
+  const Instant now = executor_.now();
+  // It is woken when it becomes the first.
+  if (waiting_.front() != &waiter) return now + kAdmissionWaitMax;
   drop_idle();
-  if (!full()) let_in();
-  if (!waiter.queued) return std::nullopt;
-  return std::min(deadline, executor_.now() + kIdleCheck);
+  if (full()) {
+    const bool beside_another = overdue_ != nullptr && now < overdue_since_ + kOverdueTurn;
+    if (now < deadline || beside_another) return now + kIdleCheck;
+    MARK("txn: a block has waited long enough");
+    overdue_ = waiter.ticket;
+    overdue_since_ = now;
+    admit_first();
+  }
+  let_in();
+  return std::nullopt;
 }
 
 void Admission::note_end(bool committed) {
@@ -161,6 +170,11 @@ void Admission::restart_window(Instant now, size_t skip) {
   somebody_waited_ = !waiting_.empty();
 }
 
+size_t Admission::step_down(size_t present, double refused) const {
+  if (!long_steps_ || refused <= kRefusedMost) return present * 2 / 3;
+  return static_cast<size_t>(static_cast<double>(present) * std::max(kStepShareLeast, 1 - refused));
+}
+
 void Admission::judge(Instant now) {
   const Duration took = now - window_start_;
   if (took > kWindowTimeMost) {
@@ -177,6 +191,7 @@ void Admission::judge(Instant now) {
     if (rate < (1 + kGainLeast) * before_rate_) {
       MARK("txn: fewer blocks at a time did not pay");
       limit_ = before_limit_;
+      long_steps_ = !step_was_long_;
       hold_ = hold_.count() == 0 ? kHoldFirst : std::min(2 * hold_, kHoldMost);
       hold_until_ = now + hold_;
       restart_window(now, 0);
@@ -187,12 +202,13 @@ void Admission::judge(Instant now) {
   }
   if (refused > kRefusedMany && now >= hold_until_) {
     const size_t present = limit_ != 0 ? limit_ : most_running_;
-    const size_t next = std::max(kLimitLeast, present * 2 / 3);
+    const size_t next = std::max(kLimitLeast, step_down(present, refused));
     if (next < present) {
       MARK("txn: fewer blocks at a time");
       before_limit_ = limit_;
       before_rate_ = rate;
       trial_ = true;
+      step_was_long_ = next < present * 2 / 3;
       limit_ = next;
       skip = present;  // those that run already
     }

@@ -5,7 +5,7 @@
 // Fewer at a time finish more. So a block begins by coming through here:
 //
 //     enter() ──► no limit, or room below it ──► runs ──► committed / refused with 40001
-//        └──► waits its turn, at most kAdmissionWaitMax, then runs anyway
+//        └──► waits its turn, and after kAdmissionWaitMax runs beside the limit: one at a time
 //
 // There is no limit until more than kRefusedMany of the last blocks were refused. Then the limit
 // goes down step by step, and each step must pay: where no more blocks commit in the same time than
@@ -80,8 +80,10 @@ class Admission {
   // Until when the waiter sleeps before it looks again; nullopt: it is admitted.
   std::optional<runtime::Instant> look_again(Waiter& waiter, runtime::Instant deadline);
   void admit(Ticket* ticket);
+  void admit_first();
   void drop_idle();
   void let_in();
+  size_t step_down(size_t present, double refused) const;
   void judge(runtime::Instant now);
   void restart_window(runtime::Instant now, size_t skip);
 
@@ -90,6 +92,8 @@ class Admission {
   std::list<Ticket*> running_;    // those that count, by their last statement
   std::list<Waiter*> waiting_;
   size_t limit_ = 0;
+  const Ticket* overdue_ = nullptr;  // the last that was let in beside the limit, while it runs
+  runtime::Instant overdue_since_;
 
   // What has ended since `window_start_`, after the first `skip_`, which began under another limit.
   runtime::Instant window_start_;
@@ -97,6 +101,8 @@ class Admission {
   bool somebody_waited_ = false;
   // The step down that the present window judges.
   bool trial_ = false;
+  bool step_was_long_ = false;
+  bool long_steps_ = true;  // false: the last step that did not pay was a long one
   size_t before_limit_ = 0;
   double before_rate_ = 0;
   runtime::Instant hold_until_;

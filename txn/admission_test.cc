@@ -71,6 +71,23 @@ TEST(Admission, a_crowd_on_hot_rows_is_thinned_until_most_commit) {
   EXPECT_GT(committed, 6000u);  // of 10,000 that one at a time would do; 32 at once do 1,500
 }
 
+// Each waits for longer than a second.
+TEST(Admission, overdue_blocks_do_not_undo_the_limit) {
+  Crowd crowd;
+  crowd.takes = [](size_t n) { return kMs * n / 2; };
+  crowd.refused = [](size_t n) { return 1 - 1 / (1 + 0.08 * static_cast<double>(n - 1)); };
+  crowd.run(32, kMs * 3'000);
+  const size_t committed = crowd.run(3000, kMs * 10'000);
+  EXPECT_GT(committed, 6000u);  // of 10,000 that one at a time would do
+}
+
+TEST(Admission, a_large_crowd_is_thinned_within_seconds) {
+  Crowd crowd;
+  crowd.takes = [](size_t n) { return kMs * n; };
+  crowd.refused = [](size_t n) { return 1 - 1 / (1 + 0.08 * static_cast<double>(n - 1)); };
+  EXPECT_GT(crowd.run(256, kMs * 6'000), 1500u);  // of 3,000; without a limit 140
+}
+
 TEST(Admission, without_refusals_nobody_waits) {
   Crowd crowd;
   crowd.takes = [](size_t n) { return kMs * n; };
