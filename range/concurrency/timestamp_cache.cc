@@ -1,10 +1,12 @@
 #include "range/concurrency/timestamp_cache.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "base/limits.h"
 #include "base/mark.h"
+#include "range/concurrency/key_hash.h"
 
 namespace quorate::range {
 
@@ -15,30 +17,15 @@ constexpr ptrdiff_t kInheritedSpansMax = 4;  // each range of a chain of splits 
 // Ordered as the keys are, or equal.
 uint64_t head_of(BytesView key) {
   uint64_t head = 0;
-  for (size_t i = 0; i < 8; ++i)
-    head = head << 8 | (i < key.size() ? static_cast<uint8_t>(key[i]) : 0);
-  return head;
+  if (key.size() >= 8)
+    __builtin_memcpy(&head, key.data(), 8);
+  else
+    key.copy(reinterpret_cast<char*>(&head), 8);
+  return std::endian::native == std::endian::little ? __builtin_bswap64(head) : head;
 }
 }  // namespace
 
 TimestampCache::TimestampCache(Timestamp low_water) : low_water_(low_water), slots_(kFirstSlots) {}
-
-// Only ever pushes, so any hash will do; this one does not depend on addresses or the process's
-// seed, so that the simulator's runs repeat.
-uint64_t TimestampCache::hash_of(BytesView key) {
-  uint64_t h = 0x9e3779b97f4a7c15 ^ key.size();
-  size_t i = 0;
-  for (; i + 8 <= key.size(); i += 8) {
-    uint64_t word;
-    __builtin_memcpy(&word, key.data() + i, 8);
-    h = (h ^ word) * 0xff51afd7ed558ccd;
-    h ^= h >> 32;
-  }
-  uint64_t word = 0;
-  __builtin_memcpy(&word, key.data() + i, key.size() - i);
-  h = (h ^ word) * 0xc4ceb9fe1a85ec53;
-  return h ^ (h >> 29);
-}
 
 void TimestampCache::Mark::add(Timestamp ts, ColumnSet more, uint64_t by) {
   columns |= more;
@@ -57,7 +44,7 @@ void TimestampCache::add(BytesView key, Timestamp ts, ColumnSet columns, const T
   if (ts <= low_water_) return;
   if (slots_.size() < limits::kTimestampCacheSlotsMax && ++adds_since_growth_ > 8 * slots_.size())
     grow();
-  Slot& slot = slots_[hash_of(key) & (slots_.size() - 1)];
+  Slot& slot = slots_[key_hash(key) & (slots_.size() - 1)];
   // A mark that lies below the low-water mark says nothing any more: its columns start anew.
   for (Mark& m : slot.marks) {
     if (m.newest <= low_water_) m = Mark();
@@ -74,9 +61,14 @@ void TimestampCache::add(BytesView key, Timestamp ts, ColumnSet columns, const T
 
 void TimestampCache::add(const KeySpan& span, Timestamp ts, ColumnSet columns, const TxnId& txn) {
   if (ts <= low_water_) return;
-  for (Interval& i : spans_) {
-    if (i.mark.columns == columns && i.span == span) {
+  const uint64_t head = head_of(span.start);
+  for (auto bounds = bounds_.begin(); bounds != bounds_.end(); ++bounds) {
+    if (bounds->low != head) continue;
+    const size_t at = bounds->at;
+    if (Interval& i = spans_[at]; i.mark.columns == columns && i.span == span) {
       i.mark.add(ts, columns, tag_of(txn));
+      bounds_.erase(bounds);
+      add_bounds(at);
       return;
     }
   }
@@ -87,20 +79,28 @@ void TimestampCache::add(const KeySpan& span, Timestamp ts, ColumnSet columns, c
 }
 
 void TimestampCache::add_interval(Interval interval) {
-  const KeySpan& span = interval.span;
-  bounds_.push_back({head_of(span.start), span.end.empty() ? ~uint64_t{0} : head_of(span.end)});
   spans_.push_back(std::move(interval));
+  add_bounds(spans_.size() - 1);
 }
 
-Timestamp TimestampCache::floor(BytesView key, ColumnSet columns, const TxnId& txn) const {
+void TimestampCache::add_bounds(size_t at) {
+  const auto& [span, mark] = spans_[at];
+  auto place = bounds_.end();
+  while (place != bounds_.begin() && std::prev(place)->newest > mark.newest) --place;
+  const uint64_t high = span.end.empty() ? ~uint64_t{0} : head_of(span.end);
+  bounds_.insert(place, {head_of(span.start), high, mark.newest, at});
+}
+
+Timestamp TimestampCache::floor(BytesView key, ColumnSet columns, const TxnId& txn,
+                                Timestamp from) const {
   const uint64_t writer = tag_of(txn);
   Timestamp floor = low_water_;
-  const Slot& slot = slots_[hash_of(key) & (slots_.size() - 1)];
+  const Slot& slot = slots_[key_hash(key) & (slots_.size() - 1)];
   __builtin_prefetch(&slot);  // seldom in the processor's cache: it comes while spans are looked at
   const uint64_t head = head_of(key);
-  for (size_t at = 0; at < bounds_.size(); ++at) {
-    if (head < bounds_[at].low || head > bounds_[at].high) continue;
-    const Interval& i = spans_[at];
+  for (auto b = bounds_.rbegin(); b != bounds_.rend() && b->newest >= from; ++b) {
+    if (head < b->low || head > b->high) continue;
+    const Interval& i = spans_[b->at];
     if (i.mark.newest <= floor || (i.mark.columns & columns) == 0) continue;
     if (i.mark.floor(writer) > floor && i.span.contains(key)) floor = i.mark.floor(writer);
   }

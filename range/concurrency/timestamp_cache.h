@@ -23,8 +23,9 @@ class TimestampCache {
 
   void add(BytesView key, Timestamp ts, ColumnSet columns, const TxnId& txn);
   void add(const KeySpan& span, Timestamp ts, ColumnSet columns, const TxnId& txn);
-  // No write of `columns` by `txn` may be at or below it.
-  Timestamp floor(BytesView key, ColumnSet columns, const TxnId& txn) const;
+  // No write of `columns` by `txn` may be at or below it. A writer that stays at or above `from`
+  // anyway need not hear of earlier reads.
+  Timestamp floor(BytesView key, ColumnSet columns, const TxnId& txn, Timestamp from = {}) const;
 
   // The same for every key of the span: a write of all columns, anywhere in it.
   Timestamp floor(const KeySpan& span, const TxnId& txn) const;
@@ -60,18 +61,20 @@ class TimestampCache {
   // The first 8 bytes of a span's ends, as numbers. They tell most keys of other indexes apart.
   struct Bounds {
     uint64_t low, high;
+    Timestamp newest;  // of its mark
+    size_t at;         // in `spans_`
   };
   static uint64_t tag_of(const TxnId& txn) { return txn.low; }
-  static uint64_t hash_of(BytesView key);
   void grow();
   void add_interval(Interval interval);
+  void add_bounds(size_t at);
   void merge_oldest_spans();
 
   Timestamp low_water_;
   std::vector<Slot> slots_;  // a power of two
   size_t adds_since_growth_ = 0;
   std::vector<Interval> spans_;
-  std::vector<Bounds> bounds_;  // of each of them
+  std::vector<Bounds> bounds_;  // of each of them, by `newest`
 };
 
 }  // namespace quorate::range

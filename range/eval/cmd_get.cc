@@ -201,7 +201,7 @@ Verdict locking_get(Evaluation& e, const GetView& request, size_t at, GetRespons
   }
   if (later) v = meet_later_version(e, request, key, *version, out.rows, &answered);
   if (v != Verdict::kDone || answered) return v;
-  out.floor.forward(e.state.reads.floor(key, kAllColumns, e.txn.id));
+  out.floor.forward(e.state.reads.floor(key, kAllColumns, e.txn.id, e.read_ts));
   // At READ COMMITTED the row is given as it is now, and nothing rests on read_ts.
   if (e.txn.isolation != Isolation::kReadCommitted)
     e.state.reads.add(key, e.read_ts, used_columns(request.columns), e.txn.id);

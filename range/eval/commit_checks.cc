@@ -109,7 +109,7 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, boo
   // Below it a later deletion may be gone, and this very write, committed and deleted since.
   if (!e.planted.write_below_threshold) lowest->forward(e.context.gc_threshold().next());
   const ColumnSet changed = write.deleted ? kAllColumns : write.changed;
-  lowest->forward(e.state.reads.floor(write.key, changed, e.txn.id).next());
+  lowest->forward(e.state.reads.floor(write.key, changed, e.txn.id, *lowest).next());
   return Verdict::kDone;
 }
 
