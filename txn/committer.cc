@@ -48,11 +48,16 @@ Committer::Committer(TxnChannel& channel, CommitWork work)
 }
 
 std::vector<Bytes> Committer::keys() const {
-  std::vector<Bytes> out;
+  const std::vector<BytesView> views = sorted_keys();
+  return {views.begin(), views.end()};
+}
+
+std::vector<BytesView> Committer::sorted_keys() const {
+  std::vector<BytesView> out;
   out.reserve(work_.writes.size() + work_.locked_reads.size());
   for (const RowWrite& w : work_.writes) out.push_back(w.key);
   out.insert(out.end(), work_.locked_reads.begin(), work_.locked_reads.end());
-  std::sort(out.begin(), out.end());
+  std::inplace_merge(out.begin(), out.begin() + std::ssize(work_.writes), out.end());
   return out;
 }
 
@@ -126,8 +131,7 @@ Task<Status> Committer::run() {
 }
 
 Task<Status> Committer::group(std::vector<Part>* parts) {
-  std::vector<Bytes> all = keys();
-  std::vector<BytesView> views(all.begin(), all.end());
+  const std::vector<BytesView> views = sorted_keys();
   Result<std::vector<KeyGroup>> groups = co_await channel_.node().sender.group_keys(&views, {});
   if (!groups.ok()) co_return groups.status();
   auto write = work_.writes.begin();
@@ -139,9 +143,10 @@ Task<Status> Committer::group(std::vector<Part>* parts) {
     if (attempt_ != first_attempt_) part.request.first_attempt = first_attempt_;
     part.request.deadline = work_.deadline.now();
     const KeySpan& span = part.target.span;
-    for (; write != work_.writes.end() && span.contains(write->key); ++write) {
-      part.request.writes.push_back(*write);
-    }
+    const auto end = std::partition_point(
+        write, work_.writes.end(), [&span](const RowWrite& w) { return span.contains(w.key); });
+    part.request.writes.assign(write, end);
+    write = end;
     for (; locked < work_.locked_reads.size() && span.contains(work_.locked_reads[locked]);
          ++locked) {
       work_.add_locked_read(locked, &part.request);
@@ -191,6 +196,7 @@ NodeId Committer::common_leaseholder(const std::vector<Part>& parts) {
 Task<Result<bool>> Committer::add_reads(std::vector<Part>* parts, NodeId holder) {
   RangeSender& sender = channel_.node().sender;
   std::vector<ReadSpan> others;
+  if (parts->size() == 1) parts->front().request.refresh.reserve(work_.reads.size());
   for (const ReadSpan& read : work_.reads) {
     const auto part = std::ranges::find_if(
         *parts, [&](const Part& p) { return p.target.span.contains(read.span); });

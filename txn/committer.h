@@ -62,6 +62,7 @@ class Committer {
     Target target;
     range::CommitRequest request;
   };
+  std::vector<BytesView> sorted_keys() const;
   Step judge(range::BatchResponse& response);
   static Step worse(Step a, Step b);
   runtime::Task<Status> group(std::vector<Part>* parts);

@@ -203,6 +203,7 @@ Task<Result<std::vector<KeyGroup>>> RangeSender::group_keys(const std::vector<By
     if (!target.ok()) co_return target.status();
     KeyGroup group{std::move(*target), i, i};
     CHECK(group.target.span.contains((*sorted)[i]));
+    if (group.target.span.contains(sorted->back())) i = sorted->size();
     while (i < sorted->size() && group.target.span.contains((*sorted)[i])) ++i;
     group.end = i;
     add_group(std::move(group), groups);

@@ -8,6 +8,8 @@ using range::ColumnSet;
 using range::ReadSpan;
 
 namespace {
+constexpr size_t kFirstPoints = 32, kFirstPointBytes = 1024;
+
 size_t cost(const ReadSpan& r) {
   size_t bytes = r.span.start.size() + r.span.end.size() + sizeof(r);
   for (const range::ColumnTest& test : r.tests) {
@@ -47,7 +49,50 @@ void absorb(ReadSpan& a, const ReadSpan& b) {
 }  // namespace
 
 void ReadSet::add_point(BytesView key, ColumnSet columns, ColumnSet stored, Timestamp at) {
-  add({KeySpan::point(key), at, columns, stored, false});
+  ++additions_;
+  if (points_.empty()) {
+    points_.reserve(kFirstPoints);
+    point_keys_.reserve(kFirstPointBytes);
+  } else if (const Point& last = points_.back(); last.columns == columns && last.from == at &&
+                                                 last.stored == stored && key_of(last) == key) {
+    return;
+  }
+  points_.push_back({static_cast<uint32_t>(point_keys_.size()), static_cast<uint32_t>(key.size()),
+                     at, columns, stored});
+  point_keys_.append(key);
+  keep_bounds();
+}
+
+// Points count as the spans that they may become.
+void ReadSet::keep_bounds() {
+  const size_t point_bytes = 2 * point_keys_.size() + points_.size() * (sizeof(ReadSpan) + 1);
+  if (size() > spans_max_ || bytes_ + point_bytes > bytes_max_) coarsen();
+}
+
+void ReadSet::points_to_spans() {
+  std::ranges::sort(points_, {}, [this](const Point& p) { return key_of(p); });
+  reads_.reserve(size());
+  for (const Point& p : points_)
+    reads_.push_back({KeySpan::point(key_of(p)), p.from, p.columns, p.stored, false});
+  points_.clear();
+  point_keys_.clear();
+}
+
+std::vector<ReadSpan> ReadSet::reads() {
+  compact();
+  return reads_;
+}
+
+std::vector<ReadSpan> ReadSet::take(Covered covered) {
+  std::erase_if(points_, [&](const Point& p) { return covered(key_of(p)); });
+  const auto is_covered = [&](const ReadSpan& r) {
+    return is_point(r.span) && covered(r.span.start);
+  };
+  if (std::erase_if(reads_, is_covered) > 0) sorted_ = 0;
+  compact();
+  std::vector<ReadSpan> out = std::move(reads_);
+  clear();
+  return out;
 }
 
 void ReadSet::add_span(KeySpan span, ColumnSet columns, ColumnSet stored, Timestamp at) {
@@ -75,14 +120,16 @@ void ReadSet::add(ReadSpan read) {
   }
   bytes_ += cost(read);
   reads_.push_back(std::move(read));
-  if (reads_.size() > spans_max_ || bytes_ > bytes_max_) coarsen();
+  keep_bounds();
 }
 
 void ReadSet::advance(Timestamp to) {
   for (ReadSpan& r : reads_) r.from.forward(to);
+  for (Point& p : points_) p.from.forward(to);
 }
 
 void ReadSet::forget_from(Timestamp from) {
+  points_to_spans();
   std::erase_if(reads_, [from](const ReadSpan& r) { return r.from >= from; });
   sorted_ = 0;
   compact();
@@ -90,6 +137,8 @@ void ReadSet::forget_from(Timestamp from) {
 
 void ReadSet::clear() {
   reads_.clear();
+  points_.clear();
+  point_keys_.clear();
   bytes_ = 0;
   sorted_ = 0;
 }
@@ -114,6 +163,7 @@ void ReadSet::sort() {
 }
 
 void ReadSet::compact() {
+  points_to_spans();
   sort();
   size_t kept = 0;
   bytes_ = 0;

@@ -7,6 +7,8 @@
 // narrow ones, so coarsening costs needless conflicts and nothing else.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <vector>
 
 #include "base/span.h"
@@ -29,24 +31,26 @@ class ReadSet {
   void forget_from(Timestamp from);
   void clear();
 
-  bool empty() const { return reads_.empty(); }
-  size_t size() const { return reads_.size(); }
+  bool empty() const { return reads_.empty() && points_.empty(); }
+  size_t size() const { return reads_.size() + points_.size(); }
   // Changes with every addition: tells whether a proof under way covers everything.
   uint64_t additions() const { return additions_; }
-  // Sorted by start; no point that `covered` says is proved otherwise (a row that the transaction
-  // writes, whose version the commit compares).
-  template <class Covered>
-  std::vector<range::ReadSpan> reads(Covered covered) {
-    compact();
-    std::vector<range::ReadSpan> out;
-    out.reserve(reads_.size());
-    for (const range::ReadSpan& r : reads_) {
-      if (!is_point(r.span) || !covered(r.span.start)) out.push_back(r);
-    }
-    return out;
-  }
+  std::vector<range::ReadSpan> reads();  // sorted by start
+  // The same, and the set is empty afterwards. Without points that are proved otherwise (a row that
+  // the transaction writes, whose version the commit compares).
+  using Covered = absl::FunctionRef<bool(BytesView key)>;
+  std::vector<range::ReadSpan> take(Covered covered);
 
  private:
+  // Most reads of one row are never proved, so they become spans only when they must.
+  struct Point {
+    uint32_t offset, size;  // in `point_keys_`
+    Timestamp from;
+    range::ColumnSet columns, stored;
+  };
+  BytesView key_of(const Point& p) const { return {point_keys_.data() + p.offset, p.size}; }
+  void points_to_spans();
+  void keep_bounds();
   static bool is_point(const KeySpan& s) {
     return s.end.size() == s.start.size() + 1 && s.end.back() == '\0' && s.end.starts_with(s.start);
   }
@@ -56,7 +60,9 @@ class ReadSet {
 
   size_t spans_max_, bytes_max_;
   std::vector<range::ReadSpan> reads_;
-  size_t bytes_ = 0;
+  std::vector<Point> points_;
+  Bytes point_keys_;
+  size_t bytes_ = 0;  // of `reads_`
   uint64_t additions_ = 0;
   size_t sorted_ = 0;  // so many at the front are in order
 };

@@ -128,7 +128,7 @@ void TransactionImpl::undo_runs_above(uint64_t mark) {
 // commit at the present time. If reads have changed by now, only an ordinary commit can succeed.
 Task<bool> TransactionImpl::commits_as_runs() {
   ReadSet& proved = options_.isolation == Isolation::kSerializable ? reads_ : checks_;
-  std::vector<range::ReadSpan> reads = proved.reads([](const Bytes&) { return false; });
+  std::vector<range::ReadSpan> reads = proved.reads();
   const Timestamp now = channel_.node().sender.clock().now();
   const Status unchanged = co_await refresher_.prove(std::move(reads), now, channel_.token);
   MARK_IF(!unchanged.ok(), "txn: a large commit stays whole since its reads have changed");

@@ -179,8 +179,7 @@ void TransactionImpl::renew_snapshot() {
 
 void TransactionImpl::keep_reads_as_checks() {
   CHECK(!suspended_.empty() && suspended_.back());
-  for (ReadSpan& read : reads_.reads([](const Bytes&) { return false; }))
-    note_check(std::move(read));
+  for (ReadSpan& read : reads_.reads()) note_check(std::move(read));
   checked_at_.forward(channel_.header.read_ts);
 }
 
@@ -326,7 +325,7 @@ Task<Status> TransactionImpl::raise(Timestamp need) {
       co_return internal_error("cannot advance the timestamp of a historical read");
     uint64_t additions = reads_.additions();
     if (!reads_.empty()) {
-      std::vector<ReadSpan> reads = reads_.reads([](const Bytes&) { return false; });
+      std::vector<ReadSpan> reads = reads_.reads();
       Status s = co_await refresher_.prove(std::move(reads), need, channel_.token);
       if (!s.ok()) co_return fail(std::move(s));
       // A read beside us was answered at the old timestamp meanwhile: it must be proved too.
@@ -408,19 +407,19 @@ Timestamp TransactionImpl::relied_on_since(const Locked& locked) const {
 
 CommitWork TransactionImpl::commit_work() {
   CommitWork work;
-  work.writes = buffer_.writes();
-  const auto write_of = [&work](const Bytes& key) -> RowWrite* {
+  work.writes = buffer_.take_writes();
+  const auto write_of = [&work](BytesView key) -> RowWrite* {
     auto at = std::lower_bound(work.writes.begin(), work.writes.end(), key,
-                               [](const RowWrite& w, const Bytes& k) { return w.key < k; });
+                               [](const RowWrite& w, BytesView k) { return w.key < k; });
     return at != work.writes.end() && at->key == key ? &*at : nullptr;
   };
   // The comparison of versions proves more than the refresh of a row would.
-  const auto written = [&](const Bytes& key) {
+  const auto written = [&](BytesView key) {
     const RowWrite* write = write_of(key);
-    return write != nullptr && write->base ? write : nullptr;
+    return write != nullptr && write->base;
   };
   bool serializable = options_.isolation == Isolation::kSerializable;
-  work.reads = (serializable ? reads_ : checks_).reads(written);
+  work.reads = (serializable ? reads_ : checks_).take(written);
   for (const auto& [key, locked] : locked_keys_) {
     const Timestamp locked_at = relied_on_since(locked);
     // What was written comes from the row as it was locked, whatever a later statement has seen,
@@ -479,8 +478,7 @@ Task<Status> TransactionImpl::commit() {
   if (inner_read_ts_ > channel_.header.read_ts) begin_statement();
   savepoint_log_.flush();
   if (checked_at_ && options_.isolation == Isolation::kSerializable)
-    for (ReadSpan& read : checks_.reads([](const Bytes&) { return false; }))
-      reads_.add(std::move(read));
+    for (ReadSpan& read : checks_.reads()) reads_.add(std::move(read));
   NodeParts& node = channel_.node();
   bool bulk = runs_.active() || !runs_.empty() || buffer_.bytes() > node.options.spill_bytes;
   if (!bulk && buffer_.rows() > node.options.commit_rows_max) bulk = co_await commits_as_runs();

@@ -124,7 +124,7 @@ class TransactionImpl : public Transaction {
   runtime::Task<Status> raise(Timestamp need);
   runtime::Task<Status> raise_for_read(Timestamp need);
   Timestamp relied_on_since(const Locked& locked) const;  // see range::RowWrite::locked_at
-  CommitWork commit_work();
+  CommitWork commit_work();                               // once for an attempt
   TxnEnd end_of(Timestamp commit_ts, Timestamp attempt, std::vector<Bytes> keys) const;
   runtime::Task<void> end_behind(runtime::Task<void> task);
   runtime::Task<void> wait_at_most(runtime::Duration timeout, runtime::Task<void> task);

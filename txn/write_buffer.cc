@@ -12,6 +12,7 @@ using range::RowWrite;
 namespace {
 // What a version costs beside its key and value: map node, vector, undo entry.
 constexpr size_t kVersionOverhead = 160;
+constexpr size_t kFirstUndos = 32;
 }  // namespace
 
 Status WriteBuffer::put(BytesView key, BytesView value, ColumnSet changed,
@@ -53,8 +54,8 @@ Status WriteBuffer::write(BytesView key, BytesView value, bool deleted, ColumnSe
   RETURN_IF_ERROR(runtime::claim_room_for_writes(claim_, bytes_, cost));
   auto it = rows_.lower_bound(key);
   bool fresh = it == rows_.end() || it->first != key;
-  if (fresh) it = rows_.emplace_hint(it, Bytes(key), Row{base, {}});
-  std::vector<Version>& versions = it->second.versions;
+  if (fresh) it = rows_.emplace_hint(it, key, Row{base, {}});
+  auto& versions = it->second.versions;
   if (!versions.empty() && replaceable(versions.back())) {
     Version& last = versions.back();
     bytes_ = bytes_ - last.value.size() + value.size();
@@ -64,6 +65,7 @@ Status WriteBuffer::write(BytesView key, BytesView value, bool deleted, ColumnSe
     return Status();
   }
   versions.push_back({++sequence_, deleted, changed, Bytes(value)});
+  if (undo_.empty()) undo_.reserve(kFirstUndos);
   undo_.push_back({sequence_, it});
   bytes_ += cost;
   return Status();
@@ -88,7 +90,7 @@ Status WriteBuffer::rollback_to(uint64_t mark) {
 void WriteBuffer::undo_above(uint64_t sequence) {
   while (!undo_.empty() && undo_.back().sequence > sequence) {
     Rows::iterator row = undo_.back().row;
-    std::vector<Version>& versions = row->second.versions;
+    auto& versions = row->second.versions;
     CHECK(!versions.empty() && versions.back().sequence == undo_.back().sequence);
     bytes_ -= row->first.size() + versions.back().value.size() + kVersionOverhead;
     versions.pop_back();
@@ -170,15 +172,15 @@ RowSet WriteBuffer::merge(const RowSet& rows, const KeySpan& covered, bool rever
   return out;
 }
 
-std::vector<RowWrite> WriteBuffer::writes() const {
+std::vector<RowWrite> WriteBuffer::take_writes() {
   std::vector<RowWrite> out;
   out.reserve(rows_.size());
-  for (const auto& [key, row] : rows_) {
-    const Version& last = row.versions.back();
+  for (auto& [key, row] : rows_) {
+    Version& last = row.versions.back();
     if (last.deleted && row.base == Timestamp()) continue;
     ColumnSet changed = 0;
     for (const Version& v : row.versions) changed |= v.changed;
-    out.push_back({key, last.deleted, last.value, changed, row.base});
+    out.push_back({key, last.deleted, std::move(last.value), changed, row.base});
   }
   return out;
 }

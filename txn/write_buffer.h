@@ -8,6 +8,8 @@
 // Memory is bounded by limits::kTxnBufferBytesMax; beyond it writes are refused with 53200.
 #pragma once
 
+#include <absl/container/inlined_vector.h>
+
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -106,14 +108,14 @@ class WriteBuffer {
   // For all writes of the transaction, also those that go past this buffer.
   MemoryClaim& claim() { return claim_; }
   // What the commit writes, by key: the last version of each row, with all columns that any version
-  // changed. Rows that were made and removed again are left out.
-  std::vector<range::RowWrite> writes() const;
+  // changed. Rows that were made and removed again are left out. Only clear() may follow.
+  std::vector<range::RowWrite> take_writes();
   void clear();
 
  private:
   struct Row {
     std::optional<Timestamp> base;
-    std::vector<Version> versions;  // by sequence; never empty
+    absl::InlinedVector<Version, 1> versions;  // by sequence; never empty
   };
   using Rows = std::map<Bytes, Row, std::less<>>;
   // A write in the order of writing, for undoing.

@@ -76,7 +76,7 @@ TEST(WriteBuffer, savepoints_and_statements_match_a_model) {
       }
     }
     auto all = model.view(clock);
-    std::vector<range::RowWrite> writes = buffer.writes();
+    std::vector<range::RowWrite> writes = buffer.take_writes();
     ASSERT_EQ(writes.size(), all.size()) << "seed " << seed;
     for (const range::RowWrite& w : writes) ASSERT_EQ(w.deleted, !all[w.key].has_value());
   }
@@ -98,7 +98,7 @@ TEST(WriteBuffer, a_row_made_and_removed_again_is_not_written) {
   WriteBuffer buffer(1000);
   ASSERT_TRUE(buffer.put("a", "1", 1, Timestamp()).ok());
   ASSERT_TRUE(buffer.remove("a", Timestamp()).ok());
-  EXPECT_TRUE(buffer.writes().empty());
+  EXPECT_TRUE(buffer.take_writes().empty());
 }
 
 }  // namespace

@@ -239,7 +239,7 @@ class MapTransaction : public Transaction {
             "transactions");
       }
     }
-    std::vector<range::RowWrite> writes = buffer_.writes();
+    std::vector<range::RowWrite> writes = buffer_.take_writes();
     for (const range::RowWrite& w : writes) {
       const auto* newest = client_.read(w.key, Timestamp::max());
       Timestamp ts = newest != nullptr ? newest->first : Timestamp();
