@@ -209,6 +209,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(exclusion_unproved);    // exclusion: only the lock keeps two bookings apart
   QUORATE_PLANTED(taken_key_unchecked);   // taken-key: DO NOTHING does not remember the row it met
   QUORATE_PLANTED(changed_key_passed);  // key-share: a row whose key has changed is given as it was
+  QUORATE_PLANTED(lost_lock_trusted);   // locked-head: a row whose lock was lost is not looked up
   QUORATE_PLANTED(lock_gap_unchecked);  // locks-save-work: a lock counts that was lost for a while
   QUORATE_PLANTED(row_waits_unseen);    // an advisory waiter misses cycles through row locks
   QUORATE_PLANTED(answer_before_known);  // known-before-answer: DDL waits for no other node

@@ -230,6 +230,7 @@ constexpr PlantedName kPlanted[] = {
     {"new_lease_unasked", &PlantedBugs::new_lease_unasked},
     {"new_partition_unseen", &PlantedBugs::new_partition_unseen},
     {"released_table_unseen", &PlantedBugs::released_table_unseen},
+    {"lost_lock_trusted", &PlantedBugs::lost_lock_trusted},
     {"lock_gap_unchecked", &PlantedBugs::lock_gap_unchecked},
     {"plan_dated_at_start", &PlantedBugs::plan_dated_at_start},
     {"old_partitions_trusted", &PlantedBugs::old_partitions_trusted},

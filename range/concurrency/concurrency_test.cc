@@ -125,6 +125,29 @@ TEST(LockTable, a_released_lock_goes_to_the_first_and_then_to_all_sharers) {
   EXPECT_TRUE(w.locks.empty());
 }
 
+TEST(LockTable, a_head_is_told_once_and_only_of_an_unbroken_exclusive_lock) {
+  LockWorld w;
+  TxnHeader t = txn(1);
+  const RowHead head{ts(7), false};
+  ASSERT_TRUE(w.locks.try_lock("k", t, LockMode::kKeyShared, head));
+  EXPECT_FALSE(w.locks.take_head("k", t.id));
+  t.own.upto = 5;
+  ASSERT_TRUE(w.locks.try_lock("k", t, kX, head));
+  EXPECT_EQ(w.locks.take_head("k", t.id).value_or(RowHead()).ts, ts(7));
+  EXPECT_FALSE(w.locks.take_head("k", t.id));
+
+  ASSERT_TRUE(w.locks.try_lock("k", t, kX, head));
+  w.locks.rollback(t.id, {3, 9, {KeySpan::point("k")}});
+  ASSERT_TRUE(w.locks.try_lock("k", t, kX));
+  EXPECT_FALSE(w.locks.take_head("k", t.id)) << "it was weaker for a while";
+
+  ASSERT_TRUE(w.locks.try_lock("k", t, kX, head));
+  w.start("two", 2, kX);
+  w.locks.lose("k");
+  w.settle();
+  EXPECT_FALSE(w.locks.take_head("k", txn(2).id));
+}
+
 TEST(LockTable, many_locks_go_in_pieces_but_not_those_of_intents) {
   LockWorld w;
   ASSERT_TRUE(w.locks.try_lock("a", txn(1), kX));

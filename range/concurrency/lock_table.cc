@@ -18,6 +18,7 @@ constexpr runtime::Duration kOrphanCheck = std::chrono::milliseconds(200);
 // each other closely would keep a writer out for ever.
 constexpr int kPassersMax = 8;
 
+constexpr size_t kFirstHeld = 32;
 constexpr size_t kPastWaitsMax = 64;
 constexpr runtime::Duration kPastWaitMin = std::chrono::milliseconds(1);
 
@@ -82,6 +83,11 @@ LockTable::Holder* LockTable::Lock::find(const TxnId& txn) {
 const LockTable::Holder* LockTable::Lock::find(const TxnId& txn) const {
   return const_cast<Lock*>(this)->find(txn);
 }
+bool LockTable::Lock::remove(const TxnId& txn) {
+  const Holder* own = find(txn);
+  if (own != nullptr) holders.erase(own);
+  return own != nullptr;
+}
 bool LockTable::Lock::compatible(const TxnId& txn, LockMode mode) const {
   return std::all_of(holders.begin(), holders.end(), [&](const Holder& h) {
     return h.txn.id == txn || !in_conflict(mode, h.mode());
@@ -112,13 +118,15 @@ const LockTable::Lock* LockTable::find(BytesView key) const {
 LockTable::Lock& LockTable::make(BytesView key) {
   auto it = locks_.lower_bound(key);
   if (it == locks_.end() || it->first != key) {
-    it = locks_.emplace_hint(it, Bytes(key), Lock());
+    it = locks_.emplace_hint(it, std::piecewise_construct, std::tuple(key), std::tuple());
+    it->second.place = it;
     it->second.key = it->first;
   }
   return it->second;
 }
 
 void LockTable::hold(Lock& lock, const TxnHeader& txn, LockMode mode, bool staged) {
+  lock.head.reset();
   if (Holder* own = lock.find(txn.id)) {
     own->modes.add(mode, txn.own.upto);
     // A request from before the staging may name another anchor, or none (safety: true-anchor).
@@ -129,19 +137,33 @@ void LockTable::hold(Lock& lock, const TxnHeader& txn, LockMode mode, bool stage
     return;
   }
   lock.holders.push_back({txn, HeldModes(mode, txn.own.upto), staged});
-  held_[txn.id].push_back(&lock);
+  std::vector<Lock*>& held = held_[txn.id];
+  if (held.empty()) held.reserve(kFirstHeld);
+  held.push_back(&lock);
 }
 
-bool LockTable::try_lock(BytesView key, const TxnHeader& txn, LockMode mode) {
+bool LockTable::try_lock(BytesView key, const TxnHeader& txn, LockMode mode,
+                         std::optional<RowHead> head) {
+  Lock& lock = make(key);
+  if (!try_hold(lock, txn, mode)) return false;
+  if (head && is_exclusive(mode)) lock.head = head;
+  return true;
+}
+
+std::optional<RowHead> LockTable::take_head(BytesView key, const TxnId& txn) {
   Lock* lock = find(key);
-  if (lock == nullptr) {
-    hold(make(key), txn, mode, false);
-    return true;
-  }
-  Holder* own = lock->find(txn.id);
+  if (lock == nullptr) return std::nullopt;
+  const std::optional<RowHead> head = std::exchange(lock->head, std::nullopt);
+  const Holder* own = lock->find(txn);
+  if (own == nullptr || own->staged || !is_exclusive(own->mode())) return std::nullopt;
+  return lock->compatible(txn, own->mode()) ? head : std::nullopt;
+}
+
+bool LockTable::try_hold(Lock& lock, const TxnHeader& txn, LockMode mode) {
+  Holder* own = lock.find(txn.id);
   // Nor does who holds it pass by another's intent or run, which are the row's next version: part
   // of the runs may be published already.
-  if (!lock->compatible(txn.id, mode)) {
+  if (!lock.compatible(txn.id, mode)) {
     MARK_IF(own != nullptr && own->mode() >= mode,
             "range: an intent stands on a row that is locked");
     return false;
@@ -152,8 +174,8 @@ bool LockTable::try_lock(BytesView key, const TxnHeader& txn, LockMode mode) {
     return true;
   }
   // A holder that wants more always passes the queue, which may be waiting for it.
-  if (own == nullptr && !lock->pass_queue(mode)) return false;
-  hold(*lock, txn, mode, false);
+  if (own == nullptr && !lock.pass_queue(mode)) return false;
+  hold(lock, txn, mode, false);
   return true;
 }
 
@@ -291,19 +313,18 @@ void LockTable::grant(Lock& lock) {
     if (next.granted || !next.passes) hold(lock, next.txn, next.mode, false);
     next.wake.wake_all();
   }
-  if (lock.holders.empty() && lock.queue.empty()) locks_.erase(locks_.find(lock.key));
+  if (lock.holders.empty() && lock.queue.empty()) locks_.erase(lock.place);
 }
 
-void LockTable::forget(const TxnId& txn, const Bytes& key) {
+void LockTable::forget(const TxnId& txn, const Lock& lock) {
   auto it = held_.find(txn);
   if (it == held_.end()) return;
-  std::erase_if(it->second, [&](const Lock* l) { return l->key == key; });
+  std::erase(it->second, &lock);
   if (it->second.empty()) held_.erase(it);
 }
 
 void LockTable::drop_holder(Lock& lock, const TxnId& txn) {
-  if (std::erase_if(lock.holders, [&](const Holder& h) { return h.txn.id == txn; }) > 0)
-    forget(txn, lock.key);
+  if (lock.remove(txn)) forget(txn, lock);
 }
 
 void LockTable::add_staged(BytesView key, const TxnHeader& txn) {
@@ -341,7 +362,7 @@ void LockTable::release_all(const TxnId& txn, bool staged) {
       kept.push_back(lock);
       continue;
     }
-    std::erase_if(lock->holders, [&](const Holder& h) { return h.txn.id == txn; });
+    lock->remove(txn);
     grant(*lock);
   }
   // A grant may have given it something that it waited for until now.
@@ -365,7 +386,7 @@ bool LockTable::release_some(const TxnId& txn, size_t count) {
 // Of locks that are off the transaction's list already.
 void LockTable::let_go(const std::vector<Lock*>& locks, const TxnId& txn) {
   for (Lock* lock : locks) {
-    std::erase_if(lock->holders, [&](const Holder& h) { return h.txn.id == txn; });
+    lock->remove(txn);
     grant(*lock);
   }
 }
@@ -481,7 +502,7 @@ void LockTable::split_off(BytesView at, LockTable& right) {
       Lock& there = right.make(lock.key);
       right.hold(there, h.txn, h.mode(), h.staged);
       there.find(h.txn.id)->modes = h.modes;
-      forget(h.txn.id, lock.key);
+      forget(h.txn.id, lock);
     }
     it = locks_.erase(it);
   }

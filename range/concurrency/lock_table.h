@@ -18,6 +18,7 @@
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/container/inlined_vector.h>
 
 #include <functional>
 #include <list>
@@ -31,6 +32,12 @@
 #include "runtime/sync.h"
 
 namespace quorate::range {
+
+// Of a row's newest version.
+struct RowHead {
+  Timestamp ts;  // zero: it has none
+  bool deleted = false;
+};
 
 class LockTable {
   struct Lock;
@@ -46,7 +53,12 @@ class LockTable {
 
   bool empty() const { return locks_.empty(); }
   // Takes the lock, or finds it held strongly enough already. False: somebody is in the way.
-  bool try_lock(BytesView key, const TxnHeader& txn, LockMode mode);
+  // `head`: what the caller has just read, with no write of the row in flight.
+  bool try_lock(BytesView key, const TxnHeader& txn, LockMode mode,
+                std::optional<RowHead> head = {});
+  // That head, if the transaction has held the row exclusively ever since, here, and nobody is in
+  // the way of its write. It is told once, since the write follows (safety: locked-head).
+  std::optional<RowHead> take_head(BytesView key, const TxnId& txn);
   // The transaction holds it at least so, granted here and not lost since.
   bool holds(BytesView key, const TxnId& txn, LockMode mode) const;
   // It holds it, and has without a gap since it read at that time.
@@ -131,21 +143,25 @@ class LockTable {
     bool staged = false;
     LockMode mode() const { return modes.strongest(); }
   };
+  using Locks = std::map<Bytes, Lock, std::less<>>;
   struct Lock {
-    Bytes key;
-    std::vector<Holder> holders;
+    BytesView key;  // the map's
+    Locks::iterator place;
+    std::optional<RowHead> head;  // forgotten whenever a holder comes or gets a stronger mode
+    absl::InlinedVector<Holder, 1> holders;
     std::list<Waiter*> queue;
     Holder* find(const TxnId& txn);
     const Holder* find(const TxnId& txn) const;
+    bool remove(const TxnId& txn);  // false: it is no holder
     bool compatible(const TxnId& txn, LockMode mode) const;
     // False where a waiter that conflicts with `mode` has been passed too often.
     bool pass_queue(LockMode mode);
   };
-  using Locks = std::map<Bytes, Lock, std::less<>>;
 
   Lock* find(BytesView key);
   const Lock* find(BytesView key) const;
   Lock& make(BytesView key);
+  bool try_hold(Lock& lock, const TxnHeader& txn, LockMode mode);
   void hold(Lock& lock, const TxnHeader& txn, LockMode mode, bool staged);
   void drop_holder(Lock& lock, const TxnId& txn);
   void let_go(const std::vector<Lock*>& locks, const TxnId& txn);
@@ -155,7 +171,7 @@ class LockTable {
   void enqueue(Lock& lock, Waiter& waiter);
   void end_wait(Lock& lock, Waiter& waiter, Status reason);
   void remember(const Waiter& waiter);
-  void forget(const TxnId& txn, const Bytes& key);
+  void forget(const TxnId& txn, const Lock& lock);
 
   runtime::Executor& executor_;
   Alive alive_;

@@ -98,7 +98,7 @@ void give_back(Evaluation& e, BytesView key, size_t at) {
 }
 
 // Takes the lock, or does what the request wants in its place.
-Verdict lock_or_wait(Evaluation& e, const GetView& request, size_t at, bool present,
+Verdict lock_or_wait(Evaluation& e, const GetView& request, size_t at, bool present, RowHead head,
                      const std::optional<Intent>& intent, bool* skipped) {
   const BytesView key = request.keys[at];
   if (request.wait == WaitPolicy::kPeek) return wait_for_holders(e, request, at, intent);
@@ -106,7 +106,7 @@ Verdict lock_or_wait(Evaluation& e, const GetView& request, size_t at, bool pres
     give_back(e, key, at);
     return present ? wait_for_holders(e, request, at, intent) : wait_for_commit(e, key, intent);
   }
-  const Verdict verdict = e.lock(key, request.lock, request.wait, skipped);
+  const Verdict verdict = e.lock(key, request.lock, request.wait, skipped, head);
   if (verdict == Verdict::kBlocked) {
     e.waited_for_lock = true;
     if (!e.state.locks.holds(key, e.txn.id, LockMode::kKeyShared)) e.newly_locked = key;
@@ -194,7 +194,9 @@ Verdict locking_get(Evaluation& e, const GetView& request, size_t at, GetRespons
     present = true;
   }
   bool skipped = false;
-  if (v = lock_or_wait(e, request, at, present, *intent, &skipped); v != Verdict::kDone) return v;
+  const RowHead head = version ? RowHead{version->ts, version->deleted} : RowHead();
+  if (v = lock_or_wait(e, request, at, present, head, *intent, &skipped); v != Verdict::kDone)
+    return v;
   if (skipped) {
     out.rows.add_absent(key, Timestamp());
     return Verdict::kDone;

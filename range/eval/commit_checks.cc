@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "base/mark.h"
+#include "range/check_rule.h"
 #include "range/eval/runs.h"
 #include "range/guess.h"
 #include "range/keys.h"
@@ -70,6 +71,19 @@ static Verdict check_guess(Evaluation& e, const RowWrite& write, bool staged) {
                        "another transaction is using the guessed row"));
 }
 
+// Without its value. The simulator looks it up all the same.
+static Result<std::optional<storage::Version>> version_of_head(Evaluation& e, BytesView key,
+                                                               RowHead head) {
+  MARK("range: a write takes its row's version from its lock");
+  if (e.context.env().faults != nullptr) {
+    ASSIGN_OR_RETURN(const auto stored, e.view->newest_again(key, head.ts));
+    CHECK_RULE("locked-head", e.planted, !stored || stored->ts <= head.ts);
+  }
+  std::optional<storage::Version> version;
+  if (head.ts) version = storage::Version{head.ts, head.deleted, {}};
+  return version;
+}
+
 Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, bool staged) {
   if (write.guess != 0) {
     if (const Verdict v = check_guess(e, write, staged); v != Verdict::kDone) return v;
@@ -88,16 +102,21 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, boo
       return block_on_run(e, write.key, **run);
     }
   }
+  std::optional<RowHead> head = e.state.locks.take_head(write.key, e.txn.id);
   // An intent counts as an exclusive lock, but those whose locks it has passed still hold them, and
   // their commits wait for it.
-  const LockMode mode = e.state.locks.write_mode(write.key, e.txn.id);
-  if (!staged && e.state.locks.blocked(write.key, e.txn.id, mode)) {
-    MARK("range: a write meets another's lock");
-    return e.block_on_lock(write.key, mode);
+  if (!head && !staged) {
+    const LockMode mode = e.state.locks.write_mode(write.key, e.txn.id);
+    if (e.state.locks.blocked(write.key, e.txn.id, mode)) {
+      MARK("range: a write meets another's lock");
+      return e.block_on_lock(write.key, mode);
+    }
   }
+  if (e.planted.lost_lock_trusted && !head && write.base) head = RowHead{*write.base, false};
   if (!staged && lock_has_gap(e, write.key, write.locked_at))
     return e.fail_at(write.key, concurrent_update(write.key));
-  auto newest = e.view->newest_again(write.key, write.base.value_or(Timestamp()));
+  auto newest = head ? version_of_head(e, write.key, *head)
+                     : e.view->newest_again(write.key, write.base.value_or(Timestamp()));
   if (!newest.ok()) return e.fail(newest.status());
   if (write.base && !base_holds(e, *write.base, *newest)) {
     MARK("range: a row has changed that was written from");

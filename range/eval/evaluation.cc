@@ -14,15 +14,16 @@ void RangeState::unlock(const TxnId& txn) {
   locks.release_all(txn, false);
 }
 
-Verdict Evaluation::lock(BytesView key, LockMode mode, WaitPolicy policy, bool* skipped) {
+Verdict Evaluation::lock(BytesView key, LockMode mode, WaitPolicy policy, bool* skipped,
+                         std::optional<RowHead> head) {
   *skipped = false;
   if (!txn.id) return fail(internal_error("only transactions take locks"));
-  if (state.locks.try_lock(key, txn, mode)) return Verdict::kDone;
+  if (state.locks.try_lock(key, txn, mode, head)) return Verdict::kDone;
   // Losing a lock wakes its waiters, which only their own reactor may do.
   if (runtime::on_store_core() &&
       runtime::fires(context.env().faults, runtime::FaultPoint::kForgetLock)) {
     state.locks.lose(key);
-    if (state.locks.try_lock(key, txn, mode)) return Verdict::kDone;
+    if (state.locks.try_lock(key, txn, mode, head)) return Verdict::kDone;
   }
   switch (policy) {
     case WaitPolicy::kBlock:

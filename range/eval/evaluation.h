@@ -151,7 +151,8 @@ struct Evaluation {
     return Verdict::kBlocked;
   }
   // Takes a lock as the policy says. kDone with *skipped: somebody else has it and kSkipLocked.
-  Verdict lock(BytesView key, LockMode mode, WaitPolicy policy, bool* skipped);
+  Verdict lock(BytesView key, LockMode mode, WaitPolicy policy, bool* skipped,
+               std::optional<RowHead> head = {});
   // Another transaction's intent on the key; nullopt: none, or it is our own.
   Result<std::optional<Intent>> foreign_intent(BytesView key);
   // Adds a committed version to `writes`, where a change read will find it.
