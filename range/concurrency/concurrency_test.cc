@@ -77,6 +77,42 @@ TEST(Latches, a_guard_dropped_in_flight_stays) {
   EXPECT_FALSE(latches.free_to_read(LatchSpace::kRows, BytesView("a"), ts(1)));
 }
 
+// Keys are single letters, so a latch is an interval of numbers.
+TEST(Latches, agree_with_a_comparison_of_all_pairs) {
+  const auto last = [](const Latch& l) { return l.point ? l.start[0] : l.end[0] - 1; };
+  const auto bars = [](const Latch& a, const Latch& b) {
+    return a.mode == LatchMode::kWrite && (b.mode == LatchMode::kWrite || a.ts <= b.ts);
+  };
+  const auto conflict = [&](const Latch& a, const Latch& b) {
+    return a.space == b.space && a.start[0] <= last(b) && b.start[0] <= last(a) &&
+           (bars(a, b) || bars(b, a));
+  };
+  World w;
+  Latches latches(w.env.executor());
+  runtime::Random random(1);
+  std::vector<std::pair<std::vector<Latch>, Latches::Guard>> held(5);
+  for (int step = 0; step < 5000; ++step) {
+    auto& [own, guard] = held[random.below(held.size())];
+    guard.release();
+    own.clear();
+    std::vector<Latch> wanted(1 + random.below(6));
+    for (Latch& l : wanted) {
+      const uint64_t key = '0' + random.below(60);
+      l = {static_cast<LatchSpace>(random.below(2)),
+           static_cast<LatchMode>(random.below(2)),
+           random.chance(0.7),
+           Bytes(1, static_cast<char>(key)),
+           Bytes(1, static_cast<char>(key + 1 + random.below(6))),
+           ts(random.below(3))};
+    }
+    const bool free = std::ranges::all_of(held, [&](const auto& other) {
+      return std::ranges::find_first_of(wanted, other.first, conflict) == wanted.end();
+    });
+    guard = latches.enqueue(own = wanted);
+    ASSERT_EQ(guard.granted(), free) << latches.to_string();
+  }
+}
+
 struct LockWorld : World {
   explicit LockWorld(size_t waiters_max = 10)
       : locks(

@@ -1,6 +1,10 @@
 #include "range/concurrency/latches.h"
 
 #include <algorithm>
+#include <bit>
+#include <span>
+
+#include "range/concurrency/key_hash.h"
 
 namespace quorate::range {
 
@@ -11,34 +15,39 @@ struct Latches::Group {
   TxnId txn;
   NodeId coordinator;
   std::vector<Latch> latches;
-  std::vector<std::set<Entry, PointOrder>::iterator> points;  // its entries in `points_`
-  std::vector<Group*> blockers;                               // earlier ones that are waited for
-  std::vector<Group*> blocked;                                // later ones that wait for this one
+  std::vector<Point> points;
+  std::span<Point> written;      // the first of them, by space and key
+  std::vector<Group*> blockers;  // earlier ones that are waited for
+  std::vector<Group*> blocked;   // later ones that wait for this one
   runtime::WaitList wake;
   bool keep = false;
   bool listed = false;
 };
 
+struct Latches::Probe {
+  LatchSpace space;
+  LatchMode mode;
+  bool point;
+  BytesView start, end;
+  Timestamp ts;
+
+  static Probe of(const Latch& l) { return {l.space, l.mode, l.point, l.start, l.end, l.ts}; }
+  bool ends_above(BytesView key) const { return point ? key <= start : end.empty() || key < end; }
+  bool conflicts(const Latch& other) const {
+    if (space != other.space) return false;
+    if (mode == LatchMode::kRead && (other.mode == LatchMode::kRead || other.ts > ts)) return false;
+    if (other.mode == LatchMode::kRead && ts > other.ts) return false;
+    if (point && other.point) return start == other.start;
+    return ends_above(other.start) && of(other).ends_above(start);
+  }
+};
+
 namespace {
 
-bool overlap(const Latch& a, const Latch& b) {
-  if (a.space != b.space) return false;
-  if (a.point && b.point) return a.start == b.start;
-  auto inside = [](const Latch& span, const Bytes& key) {
-    return key >= span.start && (span.end.empty() || key < span.end);
-  };
-  if (a.point) return inside(b, a.start);
-  if (b.point) return inside(a, b.start);
-  return (b.end.empty() || a.start < b.end) && (a.end.empty() || b.start < a.end);
-}
+constexpr size_t kLatchChainsKept = 1024;  // while no latch is held
 
-bool conflict(const Latch& a, const Latch& b) {
-  if (a.mode == LatchMode::kRead && b.mode == LatchMode::kRead) return false;
-  if (!overlap(a, b)) return false;
-  if (a.mode == b.mode) return true;
-  const Latch& read = a.mode == LatchMode::kRead ? a : b;
-  const Latch& write = a.mode == LatchMode::kRead ? b : a;
-  return write.ts <= read.ts;
+std::pair<LatchSpace, BytesView> latch_order(const Latch& latch) {
+  return {latch.space, latch.start};
 }
 
 template <class T>
@@ -76,68 +85,60 @@ void Latches::Guard::release() {
 }
 void Latches::Guard::keep_if_dropped() { group_->keep = true; }
 
-bool Latches::PointOrder::operator()(const Entry& a, const Entry& b) const {
-  if (a.latch->space != b.latch->space) return a.latch->space < b.latch->space;
-  if (int c = a.latch->start.compare(b.latch->start); c != 0) return c < 0;
-  if (a.group->sequence != b.group->sequence) return a.group->sequence < b.group->sequence;
-  return a.latch - a.group->latches.data() < b.latch - b.group->latches.data();
-}
-bool Latches::PointOrder::operator()(const Entry& a, const Probe& b) const {
-  if (a.latch->space != b.space) return a.latch->space < b.space;
-  return BytesView(a.latch->start) < b.key;
-}
-bool Latches::PointOrder::operator()(const Probe& a, const Entry& b) const {
-  if (a.space != b.latch->space) return a.space < b.latch->space;
-  return a.key < BytesView(b.latch->start);
-}
-
 Latches::Latches(runtime::Executor& executor) : executor_(executor) {}
 Latches::~Latches() {
   for (auto& group : kept_) remove(*group);
 }
 
-bool Latches::free_to_read(LatchSpace space, BytesView key, Timestamp ts) const {
-  if (empty()) return true;
-  PointOrder::Probe probe{space, key};
-  for (auto it = points_.lower_bound(probe); it != points_.end(); ++it) {
-    if (it->latch->space != space || it->latch->start != key) break;
-    if (it->latch->mode == LatchMode::kWrite && it->latch->ts <= ts) return false;
+template <class F>
+void Latches::for_conflicting(const Probe& probe, F f) const {
+  const auto meet = [&](const Entry& e) {
+    if (probe.conflicts(*e.latch)) f(e);
+  };
+  const bool writes = probe.mode == LatchMode::kWrite;
+  if (probe.point && points_ > 0) {
+    const uint64_t hash = key_hash(probe.start);
+    for (const Point* p = chains_[hash & (chains_.size() - 1)]; p != nullptr; p = p->next)
+      if (p->hash == hash) meet(*p);
+  } else if (!probe.point) {
+    for (const Group* group : groups_) {
+      auto p = std::ranges::lower_bound(group->written, std::pair(probe.space, probe.start), {},
+                                        [](const Point& w) { return latch_order(*w.latch); });
+      for (; p != group->written.end() && p->latch->space == probe.space &&
+             probe.ends_above(p->latch->start);
+           ++p)
+        meet(*p);
+      if (writes)
+        std::ranges::for_each(std::span(group->points).subspan(group->written.size()), meet);
+    }
   }
-  if (spans_.empty()) return true;
-  Latch read = Latch::key(space, LatchMode::kRead, key, ts);
-  return std::none_of(spans_.begin(), spans_.end(),
-                      [&](const Entry& e) { return conflict(*e.latch, read); });
+  std::ranges::for_each(write_spans_, meet);
+  if (writes) std::ranges::for_each(read_spans_, meet);
 }
 
-bool Latches::free_to_read(LatchSpace space, const KeySpan& span, Timestamp ts) const {
-  if (empty()) return true;
-  Latch read = Latch::span(space, LatchMode::kRead, span, ts);
+bool Latches::is_free(const Probe& probe) const {
   bool free = true;
-  for_overlapping(read, [&](const Entry& e) { free &= !conflict(*e.latch, read); });
+  for_conflicting(probe, [&free](const Entry&) { free = false; });
   return free;
 }
 
-template <class F>
-void Latches::for_overlapping(const Latch& latch, F&& f) const {
-  PointOrder::Probe probe{latch.space, latch.start};
-  for (auto it = points_.lower_bound(probe); it != points_.end(); ++it) {
-    if (!overlap(*it->latch, latch)) break;
-    f(*it);
-  }
-  for (const Entry& e : spans_) {
-    if (overlap(*e.latch, latch)) f(e);
-  }
+bool Latches::free_to_read(LatchSpace space, BytesView key, Timestamp ts) const {
+  return empty() || is_free({space, LatchMode::kRead, true, key, {}, ts});
+}
+
+bool Latches::free_to_read(LatchSpace space, const KeySpan& span, Timestamp ts) const {
+  return empty() || is_free({space, LatchMode::kRead, false, span.start, span.end, ts});
 }
 
 TraceEvent Latches::Guard::blocker() const {
-  const Group* other = group_->blockers.front();
+  const Group* other = *std::ranges::min_element(group_->blockers, {}, &Group::sequence);
   TraceEvent event;
   event.txn = other->txn;
   event.node = other->coordinator;
   for (const Latch& own : group_->latches) {
     if (own.space != LatchSpace::kRows || !event.key.empty()) continue;
-    group_->owner.for_overlapping(own, [&](const Entry& e) {
-      if (e.group == other && conflict(*e.latch, own) && (own.point || e.latch->point))
+    group_->owner.for_conflicting(Probe::of(own), [&](const Entry& e) {
+      if (e.group == other && (own.point || e.latch->point))
         event.key = own.point ? own.start : e.latch->start;
     });
   }
@@ -151,23 +152,49 @@ Latches::Guard Latches::enqueue(std::vector<Latch> latches, TxnId txn, NodeId co
   group->coordinator = coordinator;
   group->latches = std::move(latches);
   for (const Latch& latch : group->latches) {
-    for_overlapping(latch, [&](const Entry& e) {
-      if (!conflict(*e.latch, latch)) return;
+    for_conflicting(Probe::of(latch), [&](const Entry& e) {
       auto& blockers = group->blockers;
       if (std::find(blockers.begin(), blockers.end(), e.group) != blockers.end()) return;
       blockers.push_back(e.group);
       e.group->blocked.push_back(group.get());
     });
   }
-  group->points.reserve(group->latches.size());
-  for (const Latch& latch : group->latches) {
-    if (latch.point)
-      group->points.push_back(points_.insert(points_.end(), {&latch, group.get()}));
-    else
-      spans_.push_back({&latch, group.get()});
-  }
-  group->listed = true;
+  list(*group);
   return Guard(std::move(group));
+}
+
+void Latches::list(Group& group) {
+  const auto add = [&group](LatchMode mode, std::vector<Entry>& spans) {
+    for (const Latch& latch : group.latches) {
+      if (latch.mode != mode) continue;
+      if (latch.point)
+        group.points.push_back({{&latch, &group}, key_hash(latch.start)});
+      else
+        spans.push_back({&latch, &group});
+    }
+  };
+  group.points.reserve(group.latches.size());  // so that they stay where they are
+  add(LatchMode::kWrite, write_spans_);
+  group.written = group.points;
+  add(LatchMode::kRead, read_spans_);
+  const auto place = [](const Point& p) { return latch_order(*p.latch); };
+  if (!std::ranges::is_sorted(group.written, {}, place))
+    std::ranges::sort(group.written, {}, place);
+  points_ += group.points.size();
+  if (points_ > chains_.size()) {
+    chains_.assign(std::bit_ceil(2 * points_), nullptr);
+    for (Group* earlier : groups_)
+      for (Point& point : earlier->points) chain(point);
+  }
+  for (Point& point : group.points) chain(point);
+  groups_.push_back(&group);
+  group.listed = true;
+}
+
+void Latches::chain(Point& point) {
+  point.link = &chains_[point.hash & (chains_.size() - 1)];
+  point.next = std::exchange(*point.link, &point);
+  if (point.next != nullptr) point.next->link = &point.next;
 }
 
 runtime::Task<Status> Latches::wait(Guard& guard, runtime::CancelToken token,
@@ -193,7 +220,7 @@ void Latches::raise(Guard& guard, Timestamp ts) {
   auto still_blocked = [&](Group* waiter) {
     for (const Latch& a : waiter->latches) {
       for (const Latch& b : group.latches) {
-        if (conflict(a, b)) return true;
+        if (Probe::of(a).conflicts(b)) return true;
       }
     }
     return false;
@@ -210,9 +237,17 @@ void Latches::raise(Guard& guard, Timestamp ts) {
 
 void Latches::remove(Group& group) {
   if (!group.listed) return;
-  for (const auto& entry : group.points) points_.erase(entry);
-  group.points.clear();
-  std::erase_if(spans_, [&](const Entry& e) { return e.group == &group; });
+  for (const Point& point : group.points) {
+    *point.link = point.next;
+    if (point.next != nullptr) point.next->link = point.link;
+  }
+  points_ -= group.points.size();
+  if (points_ == 0 && chains_.size() > kLatchChainsKept) chains_ = std::vector<Point*>();
+  if (group.points.size() < group.latches.size()) {
+    for (std::vector<Entry>* spans : {&read_spans_, &write_spans_})
+      std::erase_if(*spans, [&](const Entry& e) { return e.group == &group; });
+  }
+  erase_one(groups_, &group);
   for (Group* blocker : group.blockers) erase_one(blocker->blocked, &group);
   group.blockers.clear();
   for (Group* waiter : group.blocked) unblock(*waiter, group);
@@ -221,23 +256,20 @@ void Latches::remove(Group& group) {
 }
 
 void Latches::close(Status reason) {
-  std::vector<Group*> groups;
-  for (const Entry& e : points_) groups.push_back(e.group);
-  for (const Entry& e : spans_) groups.push_back(e.group);
-  std::sort(groups.begin(), groups.end(),
-            [](const Group* a, const Group* b) { return a->sequence < b->sequence; });
-  groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
-  for (Group* group : groups) {
+  for (Group* group : groups_) {
     if (!group->blockers.empty()) group->wake.wake_all(reason);
   }
 }
 
 std::string Latches::to_string() const {
-  std::vector<Entry> all(points_.begin(), points_.end());
-  all.insert(all.end(), spans_.begin(), spans_.end());
-  std::stable_sort(all.begin(), all.end(), [](const Entry& a, const Entry& b) {
-    return a.group->sequence < b.group->sequence;
-  });
+  std::vector<Entry> all;
+  for (Group* group : groups_) {
+    const auto first = all.insert(all.end(), group->points.begin(), group->points.end());
+    std::ranges::stable_sort(first, all.end(), {},
+                             [](const Entry& e) { return latch_order(*e.latch); });
+    for (const Latch& latch : group->latches)
+      if (!latch.point) all.push_back({&latch, group});
+  }
   std::string out;
   for (const Entry& e : all) {
     const Latch& l = *e.latch;

@@ -16,7 +16,6 @@
 #pragma once
 
 #include <memory>
-#include <set>
 #include <vector>
 
 #include "base/span.h"
@@ -77,7 +76,7 @@ class Latches {
   ~Latches();
   Latches(const Latches&) = delete;
 
-  bool empty() const { return points_.empty() && spans_.empty(); }
+  bool empty() const { return groups_.empty(); }
   // No write latch, held or waited for, stands in the way of a read at `ts`.
   bool free_to_read(LatchSpace space, BytesView key, Timestamp ts) const;
   bool free_to_read(LatchSpace space, const KeySpan& span, Timestamp ts) const;
@@ -99,25 +98,29 @@ class Latches {
     const Latch* latch;
     Group* group;
   };
-  struct PointOrder {
-    using is_transparent = void;
-    struct Probe {
-      LatchSpace space;
-      BytesView key;
-    };
-    bool operator()(const Entry& a, const Entry& b) const;
-    bool operator()(const Entry& a, const Probe& b) const;
-    bool operator()(const Probe& a, const Entry& b) const;
+  // The latch of one key, in the chain of its hash.
+  struct Point : Entry {
+    uint64_t hash;
+    Point* next = nullptr;
+    Point** link = nullptr;  // what points here
   };
+  // A latch whose keys are somebody else's.
+  struct Probe;
   template <class F>
-  void for_overlapping(const Latch& latch, F&& f) const;
+  void for_conflicting(const Probe& probe, F f) const;
+  bool is_free(const Probe& probe) const;
+  void list(Group& group);
+  void chain(Point& point);
   void remove(Group& group);
   static void unblock(Group& waiter, Group& blocker);
 
   runtime::Executor& executor_;
   uint64_t next_sequence_ = 1;
-  std::set<Entry, PointOrder> points_;
-  std::vector<Entry> spans_;  // in the order of arrival
+  // A key finds others by its hash. A span searches each group, whose written keys are sorted.
+  std::vector<Group*> groups_;  // in the order of arrival
+  std::vector<Point*> chains_;  // none, or a power of two
+  size_t points_ = 0;
+  std::vector<Entry> read_spans_, write_spans_;
   std::vector<std::unique_ptr<Group>> kept_;
 };
 

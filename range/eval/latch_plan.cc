@@ -44,6 +44,7 @@ struct Plan {
   void operator()(const ChangesRequest& r) { read(clip(r.span, range), read_ts); }
   // For a commit at a timestamp between the two.
   void rows(const CommitRows& r, Timestamp least, Timestamp most) {
+    out.reserve(out.size() + r.writes.size() + r.locked_reads.size() + r.refresh.size() + 1);
     for (const RowWrite& w : r.writes) out.push_back(Latch::key(kRows, kWrite, w.key, least));
     for (const Bytes& key : r.locked_reads) out.push_back(Latch::key(kRows, kWrite, key, least));
     for (const ReadSpan& s : r.refresh) read(s.span, most);
