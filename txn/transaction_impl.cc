@@ -288,6 +288,7 @@ Task<Status> TransactionImpl::restart() {
   reads_.clear();
   checks_.clear();
   locked_keys_.clear();
+  locked_rows_.clear();
   locked_bytes_ = extent_locks_ = 0;
   lock_lost_ = false;
   floor_ = Timestamp();

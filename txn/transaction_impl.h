@@ -29,6 +29,7 @@
 #include "range/held_modes.h"
 #include "txn/commit_work.h"
 #include "txn/ender.h"
+#include "txn/locked_rows.h"
 #include "txn/read_set.h"
 #include "txn/refresher.h"
 #include "txn/run_writer.h"
@@ -186,6 +187,9 @@ class TransactionImpl : public Transaction {
   // Below SERIALIZABLE: the lock on the row read as `row` of `rows` is relied on. 40001 where it
   // was held before at another version: it was lost in between, and others wrote.
   Status note_locked(const range::RowSet& rows, size_t row, const ReadOptions& options);
+  bool keeps_rows(const ReadOptions& options) const;  // in locked_rows_
+  ColumnSet columns_to_ask(const ReadOptions& options) const;
+  bool get_kept(std::span<const Bytes> keys, const ReadOptions& options, range::RowSet* out);
   // Adds the key's row to `out` if no range need be asked for it.
   bool own_row(BytesView key, range::RowSet& out) const;
   // Whether the transaction has written the row, perhaps under a weaker lock than is asked for.
@@ -207,6 +211,7 @@ class TransactionImpl : public Transaction {
   std::vector<std::pair<RangeId, KeySpan>> locked_ranges_;
   // Below SERIALIZABLE (safety: locks-save-work).
   std::map<Bytes, Locked, std::less<>> locked_keys_;
+  LockedRows locked_rows_;
   bool lock_lost_ = false;  // a statement that is run again would not bring it back
   size_t locked_bytes_ = 0;
   size_t extent_locks_ = 0;  // that were asked for

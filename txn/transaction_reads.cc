@@ -38,14 +38,18 @@ bool is_locked(const ReadOptions& options, const RowSet& rows, size_t row) {
          options.scope != (rows.present(row) ? LockScope::kAbsent : LockScope::kPresent);
 }
 
+bool locks_rows(const ReadOptions& options) {
+  return takes_lock(options) &&
+         (options.scope == LockScope::kAll || options.scope == LockScope::kPresent);
+}
+
 bool is_peeked(const ReadOptions& options, const RowSet& rows, size_t row) {
   return options.wait == WaitPolicy::kPeek ||
          (options.scope == LockScope::kAbsent && rows.present(row));
 }
 
-GetRequest get_request(std::vector<Bytes> keys, const ReadOptions& options) {
-  return {std::move(keys), options.columns, options.lock,
-          options.wait,    options.scope,   options.free_slots};
+GetRequest get_request(std::vector<Bytes> keys, const ReadOptions& options, ColumnSet columns) {
+  return {std::move(keys), columns, options.lock, options.wait, options.scope, options.free_slots};
 }
 
 // Order matters only to a read that can wait.
@@ -128,6 +132,31 @@ bool TransactionImpl::needs_stronger_lock(BytesView key, const ReadOptions& opti
   if (!buffer_.only_updated(key, buffer_.statement())) return false;
   const auto locked = locked_keys_.find(key);
   return locked == locked_keys_.end() || locked->second.mode() != LockMode::kExclusive;
+}
+
+// Not where a rollback to a savepoint may release the lock.
+bool TransactionImpl::keeps_rows(const ReadOptions& options) const {
+  return options.lock == LockMode::kExclusive && locks_rows(options) &&
+         options_.isolation == Isolation::kSerializable && !buffer_.has_savepoints();
+}
+
+// The range must keep writers of any column above the read of a row that is kept.
+ColumnSet TransactionImpl::columns_to_ask(const ReadOptions& options) const {
+  return keeps_rows(options) ? range::kAllColumns : options.columns;
+}
+
+bool TransactionImpl::get_kept(std::span<const Bytes> keys, const ReadOptions& options,
+                               RowSet* out) {
+  const Timestamp at = channel_.header.read_ts;
+  if (!locks_rows(options) || runs_.active() || !locked_rows_.get(keys, at, out)) return false;
+  // Who locks a row of a system table again wants to know that the lock is still there.
+  const auto must_ask = [this](const Bytes& key) {
+    return range::keys::is_vital(key) || buffer_.find(key, buffer_.statement()) != nullptr;
+  };
+  if (std::ranges::any_of(keys, must_ask)) return false;
+  MARK("txn: a locked row is read again without its range");
+  for (size_t i = 0; i < keys.size(); ++i) note_point(*out, i, options, at);
+  return true;
 }
 
 bool TransactionImpl::remembers() const {
@@ -308,6 +337,7 @@ Task<Result<RowSet>> TransactionImpl::get_stored(std::vector<Bytes> keys, ReadOp
   if (must_yield()) CO_RETURN_IF_ERROR(co_await let_others_run());
   Status ready = usable(options.lock != LockMode::kNone);
   if (!ready.ok()) co_return ready;
+  if (RowSet kept; get_kept(keys, options, &kept)) co_return std::move(kept);
   if (!runs_.active()) {
     if (keys.size() == 1 && !needs_stronger_lock(keys[0], options))
       co_return co_await get_one(std::move(keys[0]), options);
@@ -334,6 +364,7 @@ bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& op
   for (const Bytes& key : keys) {
     if (too_long(key, channel_.node().options.gate)) return false;
   }
+  if (get_kept(keys, options, out)) return true;
   const auto is_own = [this](const Bytes& key) {
     return buffer_.find(key, buffer_.statement()) != nullptr;
   };
@@ -372,10 +403,11 @@ bool TransactionImpl::try_get_in_range(std::span<const Bytes> keys, const ReadOp
     for (const Bytes& key : keys) log_lock(key);
   }
   std::swap(got_.rows, *out);
-  const bool answered = local.leaseholder->try_get(
-      channel_.reader(local),
-      {keys, options.columns, options.lock, options.wait, options.scope, options.free_slots},
-      &got_);
+  const bool answered =
+      local.leaseholder->try_get(channel_.reader(local),
+                                 {keys, columns_to_ask(options), options.lock, options.wait,
+                                  options.scope, options.free_slots},
+                                 &got_);
   std::swap(got_.rows, *out);
   bytes_since_yield_ += out->bytes();
   if (!answered) return false;
@@ -384,6 +416,7 @@ bool TransactionImpl::try_get_in_range(std::span<const Bytes> keys, const ReadOp
     channel_.trace->read_in_place(TraceStep::Kind::kRead, local.descriptor->id, keys[0],
                                   keys.size(), options.lock);
   if (is_exclusive(options.lock)) floor_.forward(got_.floor);
+  if (keeps_rows(options)) locked_rows_.add(*out, channel_.header.read_ts);
   for (size_t i = 0; i < keys.size(); ++i) {
     if (passed_over(options, *out, i)) continue;
     note_point(*out, i, options, channel_.header.read_ts);
@@ -417,7 +450,7 @@ Task<Result<RowSet>> TransactionImpl::get_one(Bytes key, ReadOptions options) {
       log_lock(key);
     }
     Timestamp at = channel_.header.read_ts;
-    GetRequest request = get_request(std::vector<Bytes>(1, key), options);
+    GetRequest request = get_request(std::vector<Bytes>(1, key), options, columns_to_ask(options));
     BatchResponse response =
         co_await channel_.send(range, generation, one(std::move(request)), channel_.token);
     if (response.outcome != Outcome::kOk || at != channel_.header.read_ts) {
@@ -429,6 +462,7 @@ Task<Result<RowSet>> TransactionImpl::get_one(Bytes key, ReadOptions options) {
     bytes_since_yield_ += got.rows.bytes();
     if (passed_over(options, got.rows, 0)) co_return std::move(got.rows);
     note_point(got.rows, 0, options, at);
+    if (keeps_rows(options)) locked_rows_.add(got.rows, at);
     if (takes_lock(options)) {
       if (is_exclusive(options.lock)) floor_.forward(got.floor);
       Status s = note_locked(got.rows, 0, options);
@@ -536,6 +570,7 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
     auto& got = std::get<GetResponse>(answers[i].responses[0]);
     if (is_exclusive(options.lock)) floor_.forward(got.floor);
     bytes_since_yield_ += got.rows.bytes();
+    if (keeps_rows(options)) locked_rows_.add(got.rows, at);
     auto rows = std::make_shared<const RowSet>(std::move(got.rows));
     for (size_t k = (*groups)[i].begin; k < (*groups)[i].end; ++k) {
       Slot& slot = *open[k];
@@ -558,7 +593,7 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
 
 Task<BatchResponse> TransactionImpl::send_get(Target target, std::vector<Bytes> keys,
                                               ReadOptions options) {
-  GetRequest request = get_request(std::move(keys), options);
+  GetRequest request = get_request(std::move(keys), options, columns_to_ask(options));
   BatchResponse response =
       co_await channel_.send(target.id, target.generation, one(std::move(request)), channel_.token);
   co_return response;

@@ -47,6 +47,18 @@ TEST_F(TransactionTest, a_point_read_is_one_message_and_a_one_row_update_two) {
   EXPECT_EQ(ranges_.locks(), 0u);
 }
 
+TEST_F(TransactionTest, a_row_read_for_update_is_not_asked_for_again) {
+  ASSERT_TRUE(set("a", "1").ok());
+  auto t = client_->begin({});
+  ASSERT_TRUE(get(*t, "a", LockMode::kExclusive).ok());
+  const uint64_t requests = t->stats().requests;
+  EXPECT_EQ(get(*t, "a", LockMode::kNoKeyExclusive)->value(0), "1");
+  ASSERT_TRUE(update(*t, "a", "2").ok());
+  EXPECT_EQ(t->stats().requests, requests);
+  EXPECT_EQ(get(*t, "a", LockMode::kNoKeyExclusive)->value(0), "2");
+  EXPECT_TRUE(run(t->commit()).ok());
+}
+
 // Beyond its uncertainty it once forgot what it read, and a second move showed other rows.
 TEST_F(TransactionTest, a_read_only_snapshot_refreshes_its_reads_at_each_move) {
   for (const Isolation level : {Isolation::kRepeatableRead, Isolation::kSerializable}) {

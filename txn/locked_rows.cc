@@ -1,0 +1,42 @@
+#include "txn/locked_rows.h"
+
+#include <array>
+
+namespace quorate::txn {
+
+constexpr size_t kLockedRowsMax = 32, kLockedRowBytesMax = 16u << 10;
+
+void LockedRows::add(const range::RowSet& rows, Timestamp read_ts) {
+  const auto fits = [&] {
+    return rows_.size() + rows.size() <= kLockedRowsMax &&
+           rows_.bytes() + rows.bytes() <= kLockedRowBytesMax;
+  };
+  if (read_ts != read_ts_ || !fits()) clear();
+  if (!fits()) return;
+  read_ts_ = read_ts;
+  for (size_t i = 0; i < rows.size(); ++i) {
+    if (!rows.present(i) || rows.ts(i) > read_ts) continue;
+    if (rows_.size() == 0) rows_.reserve(rows.size(), rows.bytes());
+    rows_.add(rows.key(i), rows.value(i), rows.ts(i));
+  }
+}
+
+bool LockedRows::get(std::span<const Bytes> keys, Timestamp read_ts, range::RowSet* out) const {
+  if (read_ts != read_ts_ || keys.size() > rows_.size()) return false;
+  std::array<uint8_t, kLockedRowsMax> found{};
+  size_t at = 0;  // they are mostly asked for in the same order
+  for (size_t k = 0; k < keys.size(); ++k) {
+    for (size_t tried = 1; rows_.key(at) != keys[k]; ++tried) {
+      if (tried == rows_.size()) return false;
+      if (++at == rows_.size()) at = 0;
+    }
+    found[k] = static_cast<uint8_t>(at);
+  }
+  out->clear();
+  out->reserve(keys.size(), rows_.bytes());
+  for (size_t k = 0; k < keys.size(); ++k)
+    out->add(keys[k], rows_.value(found[k]), rows_.ts(found[k]));
+  return true;
+}
+
+}  // namespace quorate::txn
