@@ -47,6 +47,12 @@ namespace quorate::range {
 using ColumnSet = uint64_t;
 inline constexpr ColumnSet kAllColumns = ~ColumnSet{0};
 inline ColumnSet column_bit(size_t column) { return ColumnSet{1} << (column < 63 ? column : 63); }
+// A read that uses no column still depends on the row's being there.
+inline ColumnSet used_columns(ColumnSet columns) { return columns == 0 ? kAllColumns : columns; }
+// The span of one key alone.
+inline bool is_point(const KeySpan& s) {
+  return s.end.size() == s.start.size() + 1 && s.end.back() == '\0' && s.end.starts_with(s.start);
+}
 
 enum class Isolation : uint8_t { kSerializable = 0, kRepeatableRead = 1, kReadCommitted = 2 };
 // PostgreSQL's row locks, weakest first: each includes those before it.
@@ -186,6 +192,8 @@ class RowSet {
  private:
   void push(BytesView key, BytesView value, Timestamp ts, bool present) {
     uint32_t at = static_cast<uint32_t>(data_.size());
+    if (at == 0 && key.size() + value.size() > data_.capacity())
+      data_.reserve(key.size() + value.size());
     data_.append(key);
     data_.append(value);
     items_.push_back({at, static_cast<uint32_t>(key.size()), at + static_cast<uint32_t>(key.size()),

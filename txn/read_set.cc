@@ -86,7 +86,7 @@ std::vector<ReadSpan> ReadSet::reads() {
 std::vector<ReadSpan> ReadSet::take(Covered covered) {
   std::erase_if(points_, [&](const Point& p) { return covered(key_of(p)); });
   const auto is_covered = [&](const ReadSpan& r) {
-    return is_point(r.span) && covered(r.span.start);
+    return range::is_point(r.span) && covered(r.span.start);
   };
   if (std::erase_if(reads_, is_covered) > 0) sorted_ = 0;
   compact();

@@ -51,9 +51,6 @@ class ReadSet {
   BytesView key_of(const Point& p) const { return {point_keys_.data() + p.offset, p.size}; }
   void points_to_spans();
   void keep_bounds();
-  static bool is_point(const KeySpan& s) {
-    return s.end.size() == s.start.size() + 1 && s.end.back() == '\0' && s.end.starts_with(s.start);
-  }
   void sort();
   void compact();  // sorts, and merges what overlaps with equal columns
   void coarsen();

@@ -155,7 +155,7 @@ class TransactionImpl : public Transaction {
   runtime::Task<Result<range::RowSet>> get_many(std::vector<Bytes> keys, ReadOptions options);
   runtime::Task<Status> get_round(std::vector<Slot>* slots, const std::vector<Bytes>* keys,
                                   ReadOptions options, int n, size_t keys_max);
-  runtime::Task<range::BatchResponse> send_get(Target target, std::vector<Bytes> keys,
+  runtime::Task<range::BatchResponse> send_get(const Target& target, std::vector<Bytes> keys,
                                                ReadOptions options);
   bool may_observe() const;
   runtime::Task<Status> observe(KeySpan span);

@@ -542,6 +542,8 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
                                         ReadOptions options, int n, size_t keys_max) {
   std::vector<Slot*> open;
   std::vector<BytesView> views;
+  open.reserve(keys_max);
+  views.reserve(keys_max);
   for (Slot& s : *slots) {
     if (s.done) continue;
     if (open.size() == keys_max) break;
@@ -562,8 +564,14 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
     std::vector<Bytes> asked(views.begin() + g.begin, views.begin() + g.end);
     sends.push_back(send_get(g.target, std::move(asked), options));
   }
-  std::vector<BatchResponse> answers =
-      co_await runtime::when_all(sender.executor(), std::move(sends));
+  std::vector<BatchResponse> answers(1);
+  if (sends.size() == 1) {
+    Task<BatchResponse> only = std::move(sends[0]);
+    BatchResponse answer = co_await only;
+    answers[0] = std::move(answer);
+  } else {
+    answers = co_await runtime::when_all(sender.executor(), std::move(sends));
+  }
   // First what was read is remembered, so that moving the timestamp for the others proves it.
   for (size_t i = 0; i < answers.size(); ++i) {
     if (answers[i].outcome != Outcome::kOk || at != channel_.header.read_ts) continue;
@@ -591,12 +599,10 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
   co_return Status();
 }
 
-Task<BatchResponse> TransactionImpl::send_get(Target target, std::vector<Bytes> keys,
+Task<BatchResponse> TransactionImpl::send_get(const Target& target, std::vector<Bytes> keys,
                                               ReadOptions options) {
   GetRequest request = get_request(std::move(keys), options, columns_to_ask(options));
-  BatchResponse response =
-      co_await channel_.send(target.id, target.generation, one(std::move(request)), channel_.token);
-  co_return response;
+  return channel_.send(target.id, target.generation, one(std::move(request)), channel_.token);
 }
 
 // One range after the other until there are rows to give.

@@ -6,16 +6,21 @@
 
 namespace quorate::range {
 
+constexpr size_t kReusedKeyBytesMax = 64;
+
 void RecentCommits::add(BytesView key, Timestamp ts, ColumnSet changed, const TxnId& txn,
                         NodeId coordinator) {
+  Bytes copy;
   if (entries_.size() >= size_max_) {
     MARK("range: recent commits are forgotten");
     complete_from_.forward(entries_.front().ts);
+    if (entries_.front().key.capacity() <= kReusedKeyBytesMax)
+      copy = std::move(entries_.front().key);
     entries_.pop_front();
   }
   Timestamp greatest = ts;
   if (!entries_.empty()) greatest.forward(entries_.back().greatest);
-  entries_.push_back({ts, greatest, changed, txn, coordinator, Bytes(key)});
+  entries_.push_back({ts, greatest, changed, txn, coordinator, std::move(copy.assign(key))});
 }
 
 std::pair<TxnId, NodeId> RecentCommits::last_writer(BytesView key, ColumnSet columns,

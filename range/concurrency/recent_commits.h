@@ -33,9 +33,12 @@ class RecentCommits {
   // more than once.
   template <class Counts>
   const Bytes* conflict(const ReadSpan& read, Timestamp to, const TxnId& txn, Counts counts) const {
+    const ColumnSet columns = used_columns(read.columns);
+    const bool point = is_point(read.span);
     for (auto e = entries_.rbegin(); e != entries_.rend() && e->greatest > read.from; ++e) {
-      if (e->ts > read.from && e->ts <= to && (e->changed & read.columns) != 0 &&
-          read.span.contains(e->key) && !(txn && e->txn == txn) && counts(e->key))
+      if (e->ts > read.from && e->ts <= to && (e->changed & columns) != 0 &&
+          (point ? e->key == read.span.start : read.span.contains(e->key)) &&
+          !(txn && e->txn == txn) && counts(e->key))
         return &e->key;
     }
     return nullptr;

@@ -33,7 +33,9 @@ Verdict own_get(Evaluation& e, BytesView key, RowSet& rows, bool* found) {
   return Verdict::kDone;
 }
 
-Verdict plain_get(Evaluation& e, BytesView key, const GetView& request, RowSet& rows) {
+// `newest`: the row's newest version, where the caller has read it.
+Verdict plain_get(Evaluation& e, BytesView key, const GetView& request, RowSet& rows,
+                  const std::optional<storage::Version>& newest = {}) {
   if (!e.state.runs.empty()) {
     bool found = false;
     if (Verdict v = own_get(e, key, rows, &found); v != Verdict::kDone || found) return v;
@@ -48,7 +50,9 @@ Verdict plain_get(Evaluation& e, BytesView key, const GetView& request, RowSet& 
       return e.block_on_intent(key, **intent);
     }
   }
-  auto found = e.view->get(key, e.uncertainty);
+  using Found = Result<std::optional<storage::Version>>;
+  const Found found =
+      newest && newest->ts <= e.uncertainty ? Found(newest) : e.view->get(key, e.uncertainty);
   if (!found.ok()) return e.fail(found.status());
   const auto& version = *found;
   if (version && version->ts > e.read_ts) {
@@ -228,7 +232,7 @@ Verdict passing_get(Evaluation& e, BytesView key, const GetView& request, RowSet
     rows.add_absent(key, (*newest)->ts);
     return Verdict::kDone;
   }
-  return plain_get(e, key, request, rows);
+  return plain_get(e, key, request, rows, *newest);
 }
 
 Verdict lock_extent(Evaluation& e, BytesView key, const GetView& request, RowSet& rows) {

@@ -60,8 +60,6 @@ Result<bool> unchanged(Evaluation& e, const ReadSpan& read, Timestamp to, BytesV
 // What the recent commits say, as far as the rows themselves bear it out.
 Verdict walk_commits(Evaluation& e, const ReadSpan& read, Timestamp to, Progress& progress,
                      std::optional<Bytes>* conflict) {
-  ReadSpan used = read;
-  used.columns = used_columns(read.columns);
   Status failure;
   size_t compared = 0;
   const Bytes* last = nullptr;  // a hot row comes again and again
@@ -77,7 +75,7 @@ Verdict walk_commits(Evaluation& e, const ReadSpan& read, Timestamp to, Progress
     if (!same.ok()) failure = same.status();
     return !same.ok() || !*same;
   };
-  const Bytes* key = e.state.recent.conflict(used, to, e.txn.id, counts);
+  const Bytes* key = e.state.recent.conflict(read, to, e.txn.id, counts);
   if (!failure.ok()) return e.fail(std::move(failure));
   if (key != nullptr) *conflict = *key;
   return Verdict::kDone;

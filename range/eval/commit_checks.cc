@@ -164,8 +164,9 @@ Status check_limits(Evaluation& e, const CommitRows& request) {
       return resource_exhausted("a row of " + std::to_string(w.value.size()) +
                                 " bytes exceeds the maximum of " + std::to_string(value_max));
     bytes += w.key.size() + w.value.size();
-    changes |= !keys::is_vital(w.key);
-    grows |= !w.deleted && !keys::is_vital(w.key);
+    if (grows || keys::is_vital(w.key)) continue;
+    changes = true;
+    grows = !w.deleted;
   }
   RETURN_IF_ERROR(e.context.check_write_room(bytes));
   return changes ? check_space(e, grows) : Status();

@@ -66,11 +66,6 @@ void Evaluation::remember_read(const KeySpan& span, Timestamp ts, ColumnSet colu
     state.reads.add(span, ts, used_columns(columns), txn.id);
 }
 
-bool is_point(const KeySpan& span) {
-  return span.end.size() == span.start.size() + 1 && span.end.back() == '\0' &&
-         span.end.compare(0, span.start.size(), span.start) == 0;
-}
-
 std::string describe_key(BytesView key) {
   TableId table;
   IndexId index;

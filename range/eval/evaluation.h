@@ -160,10 +160,6 @@ struct Evaluation {
   void remember_read(const KeySpan& span, Timestamp ts, ColumnSet columns);
 };
 
-// A read that uses no column still depends on the row's being there.
-inline ColumnSet used_columns(ColumnSet columns) { return columns == 0 ? kAllColumns : columns; }
-// The span of one key alone.
-bool is_point(const KeySpan& span);
 // "table 57, key \x80.." for details of errors.
 std::string describe_key(BytesView key);
 Status concurrent_update(BytesView key, const char* what = "update");
