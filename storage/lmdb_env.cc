@@ -122,7 +122,8 @@ size_t oldest_read(MDB_env* mdb) {
 // The same for a walk through pages that follow each other in the file.
 class WalkAhead {
  public:
-  void at(const char* place) {
+  void at(const char* place, size_t bytes) {
+    if (streak_ > 0) prefetch_next_page(place, bytes);
     const uintptr_t block = reinterpret_cast<uintptr_t>(place) / kBlockBytes;
     if (block == block_) return;
     streak_ = block == block_ + 1 ? streak_ + 1 : 0;
@@ -135,6 +136,15 @@ class WalkAhead {
   }
 
  private:
+  // The processor does not look beyond a page by itself. Each row asks for its own place in the next.
+  [[gnu::always_inline]] static void prefetch_next_page(const char* place, size_t bytes) {
+    constexpr size_t kPageBytes = 4096, kLineBytes = 64, kRowBytesMax = 512;
+    const char* const next = place + kPageBytes;
+    __builtin_prefetch(next - reinterpret_cast<uintptr_t>(next) % kPageBytes);
+    for (size_t at = 0; at < std::min(bytes, kRowBytesMax); at += kLineBytes)
+      __builtin_prefetch(next + at);
+  }
+
   static constexpr uintptr_t kBlockBytes = 64u << 10;
   uintptr_t block_ = 0;
   uint64_t streak_ = 0;
@@ -191,7 +201,7 @@ class LmdbCursor : public CheckpointCursor {
   bool seek_before(BytesView key) override { return check(walk_.seek_before(key)); }
   bool next() override {
     if (!check(walk_.move(MDB_NEXT))) return false;
-    ahead_.at(walk_.key().data());
+    ahead_.at(walk_.key().data(), walk_.key().size() + walk_.value().size());
     return true;
   }
   bool prev() override { return check(walk_.move(MDB_PREV)); }
