@@ -15,6 +15,7 @@ struct RangeLimits {
   size_t refresh_compares = limits::kRefreshComparesMax;
   size_t scan_yield_rows = limits::kScanYieldRows;
   size_t unlock_yield_rows = limits::kUnlockYieldRows;
+  size_t packed_locks_least = 64;  // keys of a get that is locked as one block
   size_t runs = limits::kRangeRunsMax;
   size_t publish_bytes = limits::kPublishBytesMax;
   size_t gc_records = limits::kGcRecordsMax;

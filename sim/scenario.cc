@@ -63,6 +63,8 @@ void draw_limits(Random random, node::KvNodeOptions& n) {
   if (random.chance(0.1)) l.get_bytes = size_t{64} << random.below(6);
   if (random.chance(0.1)) l.entry_bytes = size_t{1024} << random.below(3);
   if (random.chance(0.4)) l.written_key_bytes = size_t{64} << random.below(8);
+  Random packed = random.fork("packed locks");
+  l.packed_locks_least = packed.chance(0.7) ? 2 : SIZE_MAX;
 }
 
 void draw_engine(Random random, storage::EngineOptions& e) {

@@ -108,7 +108,22 @@ LockTable::LockTable(runtime::Executor& executor, Alive alive, size_t waiters_ma
     : executor_(executor), alive_(std::move(alive)), waiters_max_(waiters_max) {}
 LockTable::~LockTable() = default;
 
+bool LockTable::try_lock_packed(std::span<const Bytes> keys, const TxnHeader& txn, LockMode mode) {
+  const auto next = locks_.lower_bound(keys.front());
+  return (next == locks_.end() || next->first > keys.back()) && packed_.add(keys, txn, mode);
+}
+
+void LockTable::unpack(BytesView key) {
+  if (const auto block = packed_.take(key)) unpack(*block);
+}
+
+void LockTable::unpack(const PackedLocks::Block& block) {
+  MARK("range: a block of locks is unpacked");
+  for (size_t i = 0; i < block.size(); ++i) hold(make(block.key(i)), block.txn, block.mode, false);
+}
+
 LockTable::Lock* LockTable::find(BytesView key) {
+  if (!packed_.empty()) unpack(key);
   auto it = locks_.find(key);
   return it == locks_.end() ? nullptr : &it->second;
 }
@@ -116,6 +131,7 @@ const LockTable::Lock* LockTable::find(BytesView key) const {
   return const_cast<LockTable*>(this)->find(key);
 }
 LockTable::Lock& LockTable::make(BytesView key) {
+  if (!packed_.empty()) unpack(key);
   auto it = locks_.lower_bound(key);
   if (it == locks_.end() || it->first != key) {
     it = locks_.emplace_hint(it, std::piecewise_construct, std::tuple(key), std::tuple());
@@ -192,7 +208,7 @@ bool LockTable::holds_since(BytesView key, const TxnId& txn, Timestamp read_ts) 
 }
 
 bool LockTable::blocked(BytesView key, const TxnId& txn, LockMode mode) const {
-  if (locks_.empty()) return false;
+  if (empty()) return false;
   const Lock* lock = find(key);
   return lock != nullptr && !lock->compatible(txn, mode);
 }
@@ -224,7 +240,7 @@ std::vector<TxnHeader> LockTable::staged_holders(BytesView key, const TxnId& txn
 
 const TxnHeader* LockTable::header_of(const TxnId& txn) const {
   auto it = held_.find(txn);
-  return it == held_.end() ? nullptr : &it->second.front()->find(txn)->txn;
+  return it == held_.end() ? packed_.header_of(txn) : &it->second.front()->find(txn)->txn;
 }
 
 void LockTable::enqueue(Lock& lock, Waiter& waiter) {
@@ -350,6 +366,7 @@ void LockTable::lose(BytesView key) {
 }
 
 void LockTable::release_all(const TxnId& txn, bool staged) {
+  packed_.release_all(txn);
   auto it = held_.find(txn);
   if (it == held_.end()) return;
   std::vector<Lock*> locks = std::move(it->second);
@@ -393,6 +410,7 @@ void LockTable::let_go(const std::vector<Lock*>& locks, const TxnId& txn) {
 
 void LockTable::release_where(BytesView first, BytesView last, const TxnHeader& txn,
                               const std::function<bool(BytesView)>& gone) {
+  packed_.release_where(first, last, txn.id, gone);
   if (!held_.contains(txn.id)) return;
   std::vector<Lock*> dropped;
   for (auto it = locks_.lower_bound(first); it != locks_.end() && it->first <= last; ++it) {
@@ -431,6 +449,7 @@ void LockTable::rollback(const TxnId& txn, const UndoneLocks& undone) {
   };
   std::vector<Lock*> released;
   for (const KeySpan& span : undone.spans) {
+    while (const auto block = packed_.take(span, txn)) unpack(*block);
     for (auto it = locks_.lower_bound(span.start);
          it != locks_.end() && span.contains(it->first);) {
       Lock& lock = (it++)->second;
@@ -456,7 +475,7 @@ std::optional<Bytes> LockTable::held_by_others(BytesView first, BytesView last, 
   for (auto it = locks_.lower_bound(first); it != locks_.end() && it->first <= last; ++it) {
     if (!it->second.compatible(txn, LockMode::kExclusive) && wanted(it->first)) return it->first;
   }
-  return std::nullopt;
+  return packed_.held_by_others(first, last, txn, wanted);
 }
 
 void LockTable::end_wait(Lock& lock, Waiter& waiter, Status reason) {
@@ -495,6 +514,7 @@ bool LockTable::abort_waits(const TxnId& txn, const Status& reason) {
 void LockTable::split_off(BytesView at, LockTable& right) {
   KeySpan moved{Bytes(at), {}};
   wake_all(moved);
+  packed_.split_off(at, right.packed_);
   for (auto it = locks_.lower_bound(at); it != locks_.end();) {
     Lock& lock = it->second;
     for (const Holder& h : lock.holders) {
@@ -522,6 +542,10 @@ std::vector<LockInfo> LockTable::list(bool only_contended) const {
       out.push_back(std::move(info));
     }
   }
+  if (only_contended) return out;
+  for (const auto& [last, block] : packed_.blocks())
+    for (size_t i = 0; i < block.size(); ++i)
+      out.push_back({Bytes(block.key(i)), block.mode, block.txn, {}, {}});
   return out;
 }
 
@@ -554,6 +578,9 @@ std::vector<LockUse> LockTable::uses(const LockQuery& query) const {
       add((*ahead)->txn);
     }
   }
+  for (const auto& [last, block] : packed_.blocks())
+    for (size_t i = 0; i < block.size() && held++ < query.held_max; ++i)
+      out.push_back({Bytes(block.key(i)), block.mode, block.txn.id, block.txn.coordinator});
   return out;
 }
 
@@ -562,14 +589,17 @@ std::vector<LockTable::Exported> LockTable::export_held() const {
   constexpr size_t kBytesMax = limits::kFrameBytesMax / 2, kBytesBesideKeys = 100;
   std::vector<Exported> out;
   size_t bytes = 0;
-  for (const auto& [key, lock] : locks_) {
-    for (const Holder& h : lock.holders) {
-      if (h.staged) continue;
-      bytes += key.size() + h.txn.anchor.size() + kBytesBesideKeys;
-      if (bytes > kBytesMax) return out;
-      out.push_back({key, h.mode(), h.txn});
-    }
-  }
+  const auto add = [&](BytesView key, LockMode mode, const TxnHeader& txn) {
+    bytes += key.size() + txn.anchor.size() + kBytesBesideKeys;
+    if (bytes <= kBytesMax) out.push_back({Bytes(key), mode, txn});
+    return bytes <= kBytesMax;
+  };
+  for (const auto& [key, lock] : locks_)
+    for (const Holder& h : lock.holders)
+      if (!h.staged && !add(key, h.mode(), h.txn)) return out;
+  for (const auto& [last, block] : packed_.blocks())
+    for (size_t i = 0; i < block.size(); ++i)
+      if (!add(block.key(i), block.mode, block.txn)) return out;
   return out;
 }
 
@@ -600,6 +630,8 @@ std::string LockTable::to_string() const {
 }
 
 void LockTable::check_invariants() const {
+  for (const auto& [last, block] : packed_.blocks())
+    for (size_t i = 0; i < block.size(); ++i) CHECK(!locks_.contains(block.key(i)));
   for (const auto& [key, lock] : locks_) {
     CHECK(!lock.holders.empty() || !lock.queue.empty());
     for (const Holder& h : lock.holders) {

@@ -27,6 +27,7 @@
 
 #include "base/limits.h"
 #include "range/api.h"
+#include "range/concurrency/packed_locks.h"
 #include "range/held_modes.h"
 #include "range/lock_use.h"
 #include "runtime/sync.h"
@@ -51,7 +52,7 @@ class LockTable {
   ~LockTable();
   LockTable(const LockTable&) = delete;
 
-  bool empty() const { return locks_.empty(); }
+  bool empty() const { return locks_.empty() && packed_.empty(); }
   // Takes the lock, or finds it held strongly enough already. False: somebody is in the way.
   // `head`: what the caller has just read, with no write of the row in flight.
   bool try_lock(BytesView key, const TxnHeader& txn, LockMode mode,
@@ -61,6 +62,8 @@ class LockTable {
   std::optional<RowHead> take_head(BytesView key, const TxnId& txn);
   // The transaction holds it at least so, granted here and not lost since.
   bool holds(BytesView key, const TxnId& txn, LockMode mode) const;
+  // All of these ascending keys, or none: false where any lock lies between the first and the last.
+  bool try_lock_packed(std::span<const Bytes> keys, const TxnHeader& txn, LockMode mode);
   // It holds it, and has without a gap since it read at that time.
   bool holds_since(BytesView key, const TxnId& txn, Timestamp read_ts) const;
   // Somebody else's lock is in the way, and nothing is taken where not.
@@ -104,7 +107,7 @@ class LockTable {
   // granted it, and who holds a lock looks no further.
   void release_where(BytesView first, BytesView last, const TxnHeader& txn,
                      const std::function<bool(BytesView)>& gone);
-  // The first key in [first, last] that somebody else holds and `wanted` names.
+  // A key in [first, last] that somebody else holds and `wanted` names.
   std::optional<Bytes> held_by_others(BytesView first, BytesView last, const TxnId& txn,
                                       const std::function<bool(BytesView)>& wanted) const;
 
@@ -158,6 +161,9 @@ class LockTable {
     bool pass_queue(LockMode mode);
   };
 
+  void unpack(BytesView key);
+  void unpack(const PackedLocks::Block& block);
+  // These three unpack the key's block.
   Lock* find(BytesView key);
   const Lock* find(BytesView key) const;
   Lock& make(BytesView key);
@@ -177,6 +183,7 @@ class LockTable {
   Alive alive_;
   const size_t waiters_max_;
   Locks locks_;
+  PackedLocks packed_;  // of other keys
   // Keys a transaction holds, in the order in which it took them; never walked but by transaction.
   absl::flat_hash_map<TxnId, std::vector<Lock*>> held_;
   absl::flat_hash_map<TxnId, size_t> waits_;  // calls of wait() in progress

@@ -9,6 +9,7 @@
 #include "base/mark.h"
 #include "range/eval/commit_checks.h"
 #include "range/eval/give_row.h"
+#include "range/eval/lock_batch.h"
 #include "range/eval/runs.h"
 #include "range/extent_lock.h"
 #include "range/large_gets.h"
@@ -273,6 +274,8 @@ void reserve_like_first(RowSet& rows, size_t count) {
 Verdict eval_get(Evaluation& e, const GetView& request, GetResponse& out) {
   out.rows.clear();
   out.floor = Timestamp();
+  if (request.keys.size() > 1 && request.lock != LockMode::kNone && try_lock_batch(e, request, out))
+    return Verdict::kDone;
   for (size_t at = 0; at < request.keys.size(); ++at) {
     if (at > 0 && out.rows.bytes() > e.context.get_bytes_max()) return e.fail(get_too_large());
     if (at == 1) reserve_like_first(out.rows, request.keys.size());

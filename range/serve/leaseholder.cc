@@ -535,8 +535,14 @@ void LeaseholderImpl::take_runs_effect(ServedBatch& batch) {
     if (lay == nullptr) continue;
     auto body = storage::RunReader::open(lay->body);
     if (!body.ok()) continue;
-    lease_.state.locks.release_where(lay->first, lay->last, batch.request.txn,
-                                     [&](BytesView key) { return body->find(key).has_value(); });
+    size_t next = 0;  // the locks are mostly those of its rows, in their order
+    const auto has_row = [&](BytesView key) {
+      if (next == body->rows() || body->key(next) != key) next = body->lower_bound(key);
+      const bool found = next < body->rows() && body->key(next) == key;
+      if (found) ++next;
+      return found;
+    };
+    lease_.state.locks.release_where(lay->first, lay->last, batch.request.txn, has_row);
   }
   if (!effects.runs_ended) return;
   lease_.state.locks.release_all(effects.runs_ended, true);
