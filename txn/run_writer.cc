@@ -35,11 +35,6 @@ constexpr auto kHeartbeat = std::chrono::seconds(1);
 constexpr auto kRunRefusalPatience = std::chrono::seconds(10);
 constexpr int kResolveTriesMax = 40;
 
-BytesView prefix_of(BytesView key) {
-  const bool table = !key.empty() && key.front() == range::keys::kTablePrefix;
-  return key.substr(0, table ? kPrefixBytes : 1);
-}
-
 // One that the session has ended is not kept alive. The record is asked for as of the time it was
 // first made: one that was aborted and collected meanwhile is not made again (safety: record-mark).
 Task<void> keep_alive(NodeParts* node, TxnHeader header, Timestamp begun) {
@@ -90,8 +85,13 @@ Task<Status> after_yields(runtime::Executor* executor, size_t yields, Task<Statu
 
 }  // namespace
 
+BytesView RunWriter::index_of(BytesView key) {
+  const bool table = !key.empty() && key.front() == range::keys::kTablePrefix;
+  return key.substr(0, table ? kPrefixBytes : 1);
+}
+
 void RunWriter::add(const RunRow& row) {
-  const BytesView prefix = prefix_of(row.key);
+  const BytesView prefix = index_of(row.key);
   if (last_pile_ == nullptr || prefix != last_prefix_) {
     auto it = piles_.find(prefix);
     if (it == piles_.end()) it = piles_.emplace(Bytes(prefix), Pile()).first;
@@ -382,7 +382,7 @@ std::vector<RunRef> RunWriter::laid() const {
 std::vector<KeySpan> RunWriter::spans() const {
   std::map<BytesView, KeySpan> by_prefix;
   for (const RunRef& r : laid_) {
-    KeySpan& span = by_prefix[prefix_of(r.first)];
+    KeySpan& span = by_prefix[index_of(r.first)];
     const Bytes end = key_successor(r.last);
     if (span.end.empty() || r.first < span.start) span.start = r.first;
     if (span.end.empty() || end > span.end) span.end = end;

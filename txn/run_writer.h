@@ -27,6 +27,9 @@ class RunWriter {
   explicit RunWriter(TxnChannel& channel) : channel_(channel) {}
   RunWriter(const RunWriter&) = delete;
 
+  // What all keys of its index begin with.
+  static BytesView index_of(BytesView key);
+
   // Something may lie in a range, or a record be there.
   bool active() const { return begun_; }
   bool empty() const { return piled_ == 0; }

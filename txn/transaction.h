@@ -192,6 +192,9 @@ class Transaction {
   // to its ranges.
   virtual runtime::Task<Status> relieve() = 0;
   virtual bool needs_relief() const { return false; }  // false: relieve() would do nothing
+  // After relieve(): the statement reads none of its writes to this table, and nothing runs inside
+  // it, until settle(). If it has outgrown the buffer, they may then go straight into runs.
+  virtual void stream_writes(TableId) {}
   // The end of a statement that loads.
   virtual runtime::Task<Status> settle() = 0;
   virtual std::pair<Bytes, Bytes> taken() const = 0;

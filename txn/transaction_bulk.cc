@@ -1,6 +1,7 @@
 // How a transaction that outgrows its buffer writes: sorted runs (run_writer), and its COMMIT.
 #include "base/mark.h"
 #include "range/interleaving.h"
+#include "range/keys.h"
 #include "runtime/memory_pressure.h"
 #include "txn/bulk_committer.h"
 #include "txn/ender.h"
@@ -20,14 +21,27 @@ Status TransactionImpl::load(BytesView key, BytesView value, bool must_be_absent
   if (range::keys::in_index_form(key))
     return load(range::keys::stored_key(key), value, must_be_absent);
   RETURN_IF_ERROR(may_write(key));
-  RETURN_IF_ERROR(buffer_.check_sizes(key, value));
+  loading_ = true;
+  return pile({key, value, false, must_be_absent, std::nullopt});
+}
+
+// With an empty buffer, this is as if each write were spilled at once (safety: streamed-writes). Below
+// SERIALIZABLE a spill also hands its rows' locks over.
+void TransactionImpl::stream_writes(TableId table) {
+  if (!runs_.active() || options_.isolation != Isolation::kSerializable) return;
+  if (!buffer_.empty() && !channel_.node().options.bugs.stream_passes_buffer) return;
+  MARK("txn: a statement writes straight into runs");
+  streamed_ = range::keys::table_prefix(table);
+}
+
+Status TransactionImpl::pile(const RunRow& row) {
+  RETURN_IF_ERROR(buffer_.check_sizes(row.key, row.value));
   // Rows that wait have offsets of 32 bits.
   if (runs_.bytes() > size_t{1} << 30)
     return resource_exhausted("transaction exceeds the write buffer limit", sqlstate::kOutOfMemory);
-  RETURN_IF_ERROR(
-      runtime::claim_room_for_writes(buffer_.claim(), runs_.bytes(), key.size() + value.size()));
-  loading_ = true;
-  runs_.add({key, value, false, must_be_absent, std::nullopt});
+  RETURN_IF_ERROR(runtime::claim_room_for_writes(buffer_.claim(), runs_.bytes(),
+                                                 row.key.size() + row.value.size()));
+  runs_.add(row);
   return Status();
 }
 
@@ -50,6 +64,7 @@ Task<Status> TransactionImpl::relieve() {
 }
 
 Task<Status> TransactionImpl::settle() {
+  streamed_.clear();
   if (runs_.empty()) co_return Status();
   Status ready = usable(true);
   if (!ready.ok()) co_return ready;
@@ -67,8 +82,8 @@ Task<Status> TransactionImpl::spill() {
   RunWriter::Piles loaded = runs_.take_piles();
   runtime::Executor& executor = channel_.node().sender.executor();
   const size_t step = channel_.node().options.commit_rows_max;
-  const auto pile = [this](const Bytes& key, const WriteBuffer::Version& v,
-                           std::optional<Timestamp> base) {
+  const auto add = [this](const Bytes& key, const WriteBuffer::Version& v,
+                          std::optional<Timestamp> base) {
     auto locked = locked_keys_.find(key);
     if (locked != locked_keys_.end() && locked->second.mode() != LockMode::kKeyShared)
       base = locked->second.version;
@@ -84,7 +99,7 @@ Task<Status> TransactionImpl::spill() {
   const bool large = buffer_.bytes() > RunWriter::kOwnStepBytes;
   for (uint64_t last : buffer_.parts()) {
     if (large) co_await runtime::yield(executor);
-    while ((above = buffer_.each_of_part(above, last, step, pile)) < last)
+    while ((above = buffer_.each_of_part(above, last, step, add)) < last)
       co_await runtime::yield(executor);
     if (large) co_await runtime::yield(executor);
     Status sent = co_await runs_.send(true, &buffer_, last);
@@ -110,6 +125,7 @@ Task<Status> TransactionImpl::confirm_runs() {
 }
 
 void TransactionImpl::undo_runs_above(uint64_t mark) {
+  streamed_.clear();
   runs_.clear();
   if (channel_.node().options.bugs.undone_runs_stay) return;
   if (runs_.sent_after(mark)) {

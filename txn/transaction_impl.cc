@@ -289,7 +289,7 @@ Task<Status> TransactionImpl::restart() {
   checks_.clear();
   locked_keys_.clear();
   locked_rows_.clear();
-  locked_bytes_ = extent_locks_ = 0;
+  locked_bytes_ = extent_locks_ = batched_reads_ = 0;
   lock_lost_ = false;
   floor_ = Timestamp();
   commit_tried_ = false;
@@ -347,12 +347,14 @@ Status TransactionImpl::put(BytesView key, BytesView value, ColumnSet changed,
   RETURN_IF_ERROR(may_write(key));
   if (range::keys::in_index_form(key))
     return buffer_.put(range::keys::stored_key(key), value, changed, base);
+  if (is_streamed(key)) return pile({key, value, false, false, base});
   return buffer_.put(key, value, changed, base);
 }
 
 Status TransactionImpl::remove(BytesView key, std::optional<Timestamp> base) {
   RETURN_IF_ERROR(may_write(key));
   if (range::keys::in_index_form(key)) return buffer_.remove(range::keys::stored_key(key), base);
+  if (is_streamed(key)) return pile({key, {}, true, false, base});
   return buffer_.remove(key, base);
 }
 

@@ -76,6 +76,7 @@ class TransactionImpl : public Transaction {
   Status load(BytesView key, BytesView value, bool must_be_absent) override;
   runtime::Task<Status> relieve() override;
   bool needs_relief() const override;
+  void stream_writes(TableId table) override;
   runtime::Task<Status> settle() override;
   std::pair<Bytes, Bytes> taken() const override;
 
@@ -171,6 +172,10 @@ class TransactionImpl : public Transaction {
   // Reads of local ranges never wait, so after some megabytes the next one lets others run first.
   bool must_yield() const { return bytes_since_yield_ >= kYieldBytes; }
   runtime::Task<Status> let_others_run();
+  Status pile(const storage::RunRow& row);
+  bool is_streamed(BytesView key) const { return !streamed_.empty() && key.starts_with(streamed_); }
+  bool try_get_stored(std::span<const Bytes> keys, const ReadOptions& options, range::RowSet* out);
+  bool note_as_span(const range::RowSet& rows, const ReadOptions& options, Timestamp at);
   bool remembers() const;
   bool refreshes_check(const ReadOptions& options);
   void note_point(const range::RowSet& rows, size_t row, const ReadOptions& options, Timestamp at);
@@ -201,8 +206,10 @@ class TransactionImpl : public Transaction {
   Refresher refresher_;
   WriteBuffer buffer_;
   RunWriter runs_;
-  bool runs_ended_ = false;  // by finish_commit(), or by whoever finds them
-  bool loading_ = false;     // the present statement loads
+  Bytes streamed_;            // the prefix of keys that pass the buffer by
+  size_t batched_reads_ = 0;  // see note_as_span()
+  bool runs_ended_ = false;   // by finish_commit(), or by whoever finds them
+  bool loading_ = false;      // the present statement loads
   ReadSet reads_;   // what must hold when the read timestamp moves; SERIALIZABLE: at commit too
   ReadSet checks_;  // below SERIALIZABLE: constraints' reads, which must hold at commit
   SavepointLog savepoint_log_{checks_};

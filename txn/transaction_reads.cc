@@ -190,6 +190,22 @@ void TransactionImpl::note_point(const RowSet& rows, size_t row, const ReadOptio
     note_check({KeySpan::point(key), at, options.columns, options.stored});
 }
 
+// So many reads would be joined with their neighbours anyway (read_set.h), at a higher price.
+bool TransactionImpl::note_as_span(const RowSet& rows, const ReadOptions& options, Timestamp at) {
+  constexpr size_t kRowsLeast = 64;
+  if (rows.size() < kRowsLeast || !locks_rows(options) || options.wait == WaitPolicy::kSkipLocked ||
+      refreshes_check(options) || !remembers())
+    return false;
+  const BytesView first = rows.key(0), last = rows.key(rows.size() - 1);
+  // Other tables lie between partitions.
+  if (RunWriter::index_of(first) != RunWriter::index_of(last)) return false;
+  if ((batched_reads_ += rows.size()) <= 4 * limits::kTxnReadSpansMax) return false;
+  for (size_t i = 0; i < rows.size(); ++i)
+    if (rows.ts(i) > at || (i > 0 && rows.key(i) <= rows.key(i - 1))) return false;
+  reads_.add_span({Bytes(first), key_successor(last)}, options.columns, options.stored, at);
+  return true;
+}
+
 void TransactionImpl::note_span(KeySpan span, const ScanOptions& options, Timestamp at) {
   if (only_looks(options)) return;
   range::ReadSpan read{std::move(span), at, options.columns, options.stored};
@@ -343,7 +359,9 @@ Task<Result<RowSet>> TransactionImpl::get_stored(std::vector<Bytes> keys, ReadOp
       co_return co_await get_one(std::move(keys[0]), options);
     co_return co_await get_many(std::move(keys), options);
   }
-  Result<RowSet> rows = co_await get_many(std::move(keys), options);
+  Result<RowSet> rows = RowSet();
+  if (keys.empty() || !try_get_stored(keys, options, &*rows))
+    rows = co_await get_many(std::move(keys), options);
   if (!rows.ok()) co_return rows.status();
   Status confirmed = co_await confirm_runs();
   if (!confirmed.ok()) co_return confirmed;
@@ -361,6 +379,11 @@ bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& op
   }
   // What is read beside own runs is confirmed, which waits.
   if (runs_.active() || !usable(options.lock != LockMode::kNone).ok()) return false;
+  return try_get_stored(keys, options, out);
+}
+
+bool TransactionImpl::try_get_stored(std::span<const Bytes> keys, const ReadOptions& options,
+                                     RowSet* out) {
   for (const Bytes& key : keys) {
     if (too_long(key, channel_.node().options.gate)) return false;
   }
@@ -417,9 +440,10 @@ bool TransactionImpl::try_get_in_range(std::span<const Bytes> keys, const ReadOp
                                   keys.size(), options.lock);
   if (is_exclusive(options.lock)) floor_.forward(got_.floor);
   if (keeps_rows(options)) locked_rows_.add(*out, channel_.header.read_ts);
+  const bool noted = note_as_span(*out, options, channel_.header.read_ts);
   for (size_t i = 0; i < keys.size(); ++i) {
     if (passed_over(options, *out, i)) continue;
-    note_point(*out, i, options, channel_.header.read_ts);
+    if (!noted) note_point(*out, i, options, channel_.header.read_ts);
     // Too many: get() finds the same and tells.
     if (takes_lock(options) && !note_locked(*out, i, options).ok()) return false;
   }

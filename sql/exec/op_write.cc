@@ -43,6 +43,7 @@ class WriteOperator : public Operator {
         to_return_.clear();
         if (one_of_several()) writer_.swap_keys(&context_.with->keys);
         CO_RETURN_IF_ERROR(co_await writer_.relieve());
+        if (may_stream()) context_.txn->stream_writes(node_.write->table->storage);
         if (tired(kWriteCost * batch.rows())) CO_RETURN_IF_ERROR(co_await breathe());
       }
       if (one_of_several()) {
@@ -109,6 +110,12 @@ class WriteOperator : public Operator {
   KeptRows returned_;
 
  private:
+  bool may_stream() const {
+    const bool loads = node_.kind == NodeKind::kInsert && node_.conflict == nullptr;
+    return !loads && writer_.may_load() && !context_.calls_routines && !writer_.has_exclusions() &&
+           !node_.write->partitions;
+  }
+
   runtime::Task<Status> check_cursor(const RowBatch& found) {
     std::optional<Timestamp> version;
     if (found.rows() > 0)
