@@ -280,6 +280,11 @@ struct PlantedBugs {
   QUORATE_PLANTED(join_unfenced);  // version-join: an old binary joins while a version is prepared
   QUORATE_PLANTED(gate_below_raft);  // version-in-entry: an applier asks the gate
   QUORATE_PLANTED(ungated_field);    // a new field is sent before its version is active
+  // subscriptions
+  QUORATE_PLANTED(applier_unfenced);         // applied-once: a replaced worker commits
+  QUORATE_PLANTED(position_stored_apart);    // applied-once: it commits after its rows
+  QUORATE_PLANTED(confirmed_before_commit);  // applied-once: the slot advances first
+  QUORATE_PLANTED(copy_applied_again);       // applied-once: the stream repeats a table's copy
   // session reactors
   QUORATE_PLANTED(touch_from_outside);    // a session reactor calls the store without its lock
   QUORATE_PLANTED(lock_across_wait);      // the store lock is kept across a wait

@@ -44,4 +44,18 @@ Task<Result<sql::StoredJob>> JobsPort::await_job(uint64_t id, runtime::Duration 
   });
 }
 
+static Task<Status> wake_runner(sql::JobRunner* jobs, runtime::CancelToken) {
+  jobs->wake();
+  co_return Status();
+}
+
+Task<Status> JobsPort::wake_jobs() { return on_store({}, std::bind_front(wake_runner, &jobs_)); }
+
+Task<Result<sql::PublisherAnswer>> JobsPort::ask_publisher(replication::Subscriber* subscriber,
+                                                           sql::PublisherRequest request,
+                                                           Token token) {
+  return on_store(token,
+                  std::bind_front(&replication::Subscriber::ask, subscriber, std::move(request)));
+}
+
 }  // namespace quorate::node

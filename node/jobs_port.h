@@ -1,6 +1,7 @@
 // The node's backups and jobs as the SQL of one reactor sees them. Each call runs on the store reactor.
 #pragma once
 
+#include "replication/subscribe/subscriber.h"
 #include "runtime/inbox.h"
 #include "sql/context/backups.h"
 #include "sql/jobs/job_runner.h"
@@ -28,6 +29,10 @@ class JobsPort final : public sql::Backups {
       std::optional<sql::BackupLocation> location, Token token) override;
   runtime::Task<Result<sql::StoredJob>> await_job(uint64_t id, runtime::Duration limit,
                                                   Token token);
+  runtime::Task<Status> wake_jobs();
+  runtime::Task<Result<sql::PublisherAnswer>> ask_publisher(replication::Subscriber* subscriber,
+                                                            sql::PublisherRequest request,
+                                                            Token token);
 
  private:
   template <class Work>

@@ -85,6 +85,7 @@ Node::~Node() {
   listener_.reset();
   activity_.reset();
   reactors_.reset();
+  subscriber_.reset();
   recovery_.reset();
   services_.reset();
   server_.reset();
@@ -139,13 +140,15 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   if (options_.kv.witness) options_.jobs.takes_over = false;
   jobs_ = std::make_unique<sql::JobRunner>(*catalog_, options_.jobs);
   backups_ = std::make_unique<backup::Service>(backup_context(), *jobs_);
+  subscriber_ = std::make_unique<replication::Subscriber>(
+      replication::SubscriberContext{env_, *services_, options_.subscriber}, *jobs_);
   attached_ = std::make_unique<backup::AttachedReader>(backups_->context());
   kv_.txn().set_attached_rows(attached_.get());
   slots_ = std::make_unique<replication::Slots>(kv_.router(), kv_.txn(), *catalog_);
   activity_ = std::make_unique<ActivityService>(kv_, *services_);
   server_ = std::make_unique<SqlInterface>(
-      kv_, SqlInterface::Parts{*view_, *activity_, *slots_, *jobs_, *backups_, options_.demo,
-                               options_.write_span});
+      kv_, SqlInterface::Parts{*view_, *activity_, *slots_, *jobs_, *backups_, *subscriber_,
+                               options_.demo, options_.write_span});
   services_->server = server_.get();
   auto listener = std::make_unique<pgwire::PgListener>(env_, [this](sql::SessionOptions o) {
     return open_session(health(), services_.get(), std::move(o));
@@ -161,6 +164,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
     reactors_ =
         std::make_unique<SessionReactors>(*options_.cores, kv_, *server_, *services_, *listener_);
   activity_->set_reactors(reactors_.get());
+  subscriber_->context.pids = &listener_->cancels();
   jobs_->start();
   start_background_work(&scope_, services_.get());
   if (restoring_) {

@@ -44,6 +44,7 @@ struct NodeOptions {
   sql::CatalogOptions catalog;
   sql::JobRunnerOptions jobs;
   backup::Options backup;
+  replication::SubscriberOptions subscriber;
   std::function<void(std::string)> write_span;  // takes a line of JSON, on any reactor
   runtime::Duration drain_wait{0};              // for load balancers to notice that /health fails
   bool keep_quorum = false;                     // a drain waits while a range needs this node
@@ -104,6 +105,7 @@ class Node {
   std::unique_ptr<backup::Service> backups_;
   std::unique_ptr<backup::AttachedReader> attached_;
   std::unique_ptr<sql::NodeServices> services_;
+  std::unique_ptr<replication::Subscriber> subscriber_;
   std::unique_ptr<ActivityService> activity_;
   std::unique_ptr<SqlInterface> server_;
   std::unique_ptr<pgwire::PgListener> listener_;

@@ -24,6 +24,7 @@ class SqlInterface final : public sql::NodeInterface {
     replication::Slots& slots;
     sql::JobRunner& jobs;
     sql::Backups& backups;
+    replication::Subscriber& subscriber;
     sql::DemoControl* demo = nullptr;             // null outside `quorate demo`
     std::function<void(std::string)> write_span;  // empty: spans are not written
   };
@@ -44,6 +45,11 @@ class SqlInterface final : public sql::NodeInterface {
   runtime::Task<Result<sql::StoredJob>> await_job(uint64_t id, runtime::Duration limit,
                                                   runtime::CancelToken token) override {
     return jobs_.await_job(id, limit, std::move(token));
+  }
+  runtime::Task<Status> wake_jobs() override { return jobs_.wake_jobs(); }
+  runtime::Task<Result<sql::PublisherAnswer>> ask_publisher(const sql::PublisherRequest* request,
+                                                            runtime::CancelToken token) override {
+    return jobs_.ask_publisher(&parts_.subscriber, *request, std::move(token));
   }
 
   double table_rows(const sql::TableDescriptor& table) override;

@@ -1,6 +1,7 @@
 #include "server/node_thread.h"
 
 #include "runtime/real/cpu_limit.h"
+#include "runtime/real/tls_client.h"
 #include "storage/damage.h"
 #include "storage/lmdb_env.h"
 #include "storage/lmdb_usage.h"
@@ -35,6 +36,7 @@ Status NodeThread::open() {
   if (options_.wrap_env) options_.wrap_env(env_->env());
   stores_ = std::move(stores);
   options_.node.stores = stores_.get();
+  options_.node.subscriber.tls = runtime::make_tls_dialer;
   options_.node.cores = env_->cores();
   thread_ = std::thread([this] { run(); });
   adopted_.acquire();

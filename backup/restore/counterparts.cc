@@ -160,6 +160,7 @@ std::vector<Oid> objects_of(const sql::CatalogData& catalog, Oid database) {
   for (const sql::TablePtr& table : catalog.tables(database)) out.push_back(table->oid);
   for (const sql::SequencePtr& sequence : catalog.sequences(database)) out.push_back(sequence->oid);
   for (const auto& [oid, object] : catalog.objects()) {
+    if (object->kind() == sql::ObjectKind::kSubscription) continue;  // no copy gets one
     const sql::SchemaDescriptor* schema = catalog.schema(object->parent);
     if ((schema != nullptr ? schema->database : object->parent) == database) out.push_back(oid);
   }

@@ -181,6 +181,7 @@ void renumber(const Renumbering& numbers, sql::ObjectDescriptor* object) {
     case sql::ObjectKind::kExtension:
     case sql::ObjectKind::kLanguage:
     case sql::ObjectKind::kRole:
+    case sql::ObjectKind::kSubscription:
     case sql::ObjectKind::kTablespace:
       break;
   }

@@ -46,6 +46,8 @@ std::string user_object_text(const sql::CatalogData& data, Oid oid) {
       return named("routine", object->name);
     case sql::ObjectKind::kPublication:
       return named("publication", object->name);
+    case sql::ObjectKind::kSubscription:
+      return named("subscription", object->name);
     case sql::ObjectKind::kRole:
       return named("role", object->name);
     case sql::ObjectKind::kTextSearch:

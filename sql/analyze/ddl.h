@@ -469,13 +469,19 @@ struct PublicationChange {
   std::shared_ptr<PublicationStatement> statement;
 };
 
+// Null before CREATE, and after DROP. The rights have been checked.
+struct ReplaceSubscription {
+  ObjectPtr before, after;
+};
+
 // DISCARD TEMP in a transaction.
 struct DropTemporary {};
 
-using Ddl = std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema,
-                         CreateDatabase, DropDatabase, CreateSequence, AlterSequence, AlterTable,
-                         Rename, CreateView, Comment, DropTemporary, AccessChange, CreateType,
-                         AlterType, ChangeExtension, RoutineChange, RefreshView, ChangeStatistics,
-                         ChangePolicy, ChangeTablespace, SearchChange, PublicationChange>;
+using Ddl =
+    std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema, CreateDatabase,
+                 DropDatabase, CreateSequence, AlterSequence, AlterTable, Rename, CreateView,
+                 Comment, DropTemporary, AccessChange, CreateType, AlterType, ChangeExtension,
+                 RoutineChange, RefreshView, ChangeStatistics, ChangePolicy, ChangeTablespace,
+                 SearchChange, PublicationChange, ReplaceSubscription>;
 
 }  // namespace quorate::sql

@@ -5,6 +5,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/subscription.h"
 #include "sql/catalog/attachment.h"
 #include "sql/catalog/gin.h"
 #include "sql/parse/own_statements.h"
@@ -77,6 +78,12 @@ Result<StatementBody> analyze_own(BackupStatement s, const Node&, Analyzer& a) {
     context.notices.push_back(failed_precondition(missing + ", skipping", sqlstate::kSuccess));
   }
   return StatementBody(Ddl(std::move(drop)));
+}
+
+Result<StatementBody> analyze_own(RefreshSequencesSyntax s, const Node&, Analyzer&) {
+  const SubscriptionOrder order{SubscriptionOrder::Kind::kRefreshSequences,
+                                std::move(s.subscription)};
+  return StatementBody(SubscriptionStatement{std::make_shared<SubscriptionOrder>(order)});
 }
 
 // A statement without names or expressions is its own analysis.

@@ -15,6 +15,7 @@ extern "C" {
 #include "sql/analyze/ddl/reindex.h"
 #include "sql/analyze/options.h"
 #include "sql/analyze/own_statements.h"
+#include "sql/analyze/subscription.h"
 #include "sql/catalog/privileges.h"
 #include "sql/parse/command_tag.h"
 #include "values/types/interval.h"
@@ -589,6 +590,8 @@ Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& contex
   const Node& n = *parsed.node();
   Analyzer a(parsed, context);
   if (parsed.own() != nullptr) return analyze_own_statement(parsed, a);
+  ASSIGN_OR_RETURN(auto subscription, analyze_subscription(parsed, context));
+  if (subscription) return StatementBody(std::move(*subscription));
   ASSIGN_OR_RETURN(auto access, analyze_access(parsed, a));
   if (access) return StatementBody(std::move(*access));
   ASSIGN_OR_RETURN(auto of_search, analyze_search_ddl(n, context));

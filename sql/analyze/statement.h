@@ -170,6 +170,11 @@ struct SplitAtStatement {
   bool unsplit = false;  // UNSPLIT AT; without rows UNSPLIT ALL
 };
 
+struct SubscriptionOrder;  // subscription.h
+struct SubscriptionStatement {
+  std::shared_ptr<const SubscriptionOrder> order;
+};
+
 // What is so already: CHECKPOINT (commits are on disk).
 struct NothingStatement {};
 
@@ -179,7 +184,7 @@ using StatementBody =
                  ExplainStatement, CopyStatement, DeclareStatement, FetchStatement, CloseStatement,
                  VacuumStatement, LockTableStatement, DiscardStatement, NothingStatement,
                  CreateTableAsStatement, SplitAtStatement, JobStatement, BackupStatement,
-                 ReindexStatement>;
+                 ReindexStatement, SubscriptionStatement>;
 
 struct Statement {
   std::string_view tag;  // PostgreSQL's command tag, static

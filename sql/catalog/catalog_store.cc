@@ -10,6 +10,7 @@
 #include "sql/catalog/reserved_tables.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/subscription.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
@@ -261,6 +262,8 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
       return decode_into<PublicationDescriptor>(value, into);
     case ObjectKind::kRole:
       return decode_into<RoleDescriptor>(value, into);
+    case ObjectKind::kSubscription:
+      return decode_into<SubscriptionDescriptor>(value, into);
     case ObjectKind::kLanguage:
       return decode_into<LanguageDescriptor>(value, into);
     case ObjectKind::kTablespace:

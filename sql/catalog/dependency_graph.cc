@@ -202,6 +202,7 @@ std::vector<Dependency> all_dependencies(const CatalogSnapshot& catalog, Oid dat
   }
   for (const auto& [oid, object] : catalog.objects()) {
     if (object->kind() == ObjectKind::kLanguage) continue;
+    if (object->kind() == ObjectKind::kSubscription) continue;
     if (database_of_parent(catalog, object->parent) == database) out.add_object(object);
   }
   std::ranges::stable_sort(out.list, {}, [&](const Dependency& d) {

@@ -53,6 +53,7 @@ enum class ObjectKind : char {
   kPublication = 'p',
   kRole = 'u',
   kExtension = 'x',
+  kSubscription = 'B',
   kLanguage = 'l',
   kTablespace = 'b',
   kTextSearch = 'F',

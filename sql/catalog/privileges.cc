@@ -38,6 +38,8 @@ std::optional<Securable> find_securable(const CatalogSnapshot& catalog, Oid oid)
           o->ownership};
     if (o->kind() == ObjectKind::kPublication)
       return Securable{oid, AclKind::kOther, "publication", o->name, 0, o->ownership};
+    if (o->kind() == ObjectKind::kSubscription)
+      return Securable{oid, AclKind::kOther, "subscription", o->name, 0, o->ownership};
     if (o->kind() == ObjectKind::kType)
       return Securable{oid, AclKind::kType, "type", o->name, o->parent, o->ownership};
     if (const SearchPtr d = object_as<SearchDescriptor>(o))

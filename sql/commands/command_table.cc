@@ -114,6 +114,7 @@ constexpr CommandRow kCommands[] = {
     backup_command<BackupStatement::Verb::kCheck>("CHECK BACKUP"),
     backup_command<BackupStatement::Verb::kRestore>("RESTORE"),
     backup_command<BackupStatement::Verb::kAttach, attach_backup>("ATTACH BACKUP"),
+    row<SubscriptionStatement, change_subscription>({.writes = true, .audited = true}),
     row<JobStatement, control_job>(
         {.writes = true, .in_block = InBlock::kRefused, .audited = true}),
 };

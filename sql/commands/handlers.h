@@ -78,6 +78,9 @@ runtime::Task<Result<Columns>> describe_show(SessionContext* session, const Show
 // split_at.cc
 runtime::Task<Status> split_at(CommandContext call, const SplitAtStatement* s);
 
+// subscription.cc
+runtime::Task<Status> change_subscription(CommandContext call, const SubscriptionStatement* s);
+
 // transaction.cc
 runtime::Task<Status> transaction_control(CommandContext call, const TransactionStatement* t);
 

@@ -14,13 +14,15 @@
 
 namespace quorate::sql {
 
-class Backups;          // sql/context/backups.h
-class ClusterActivity;  // sql/system/activity.h
-class ClusterInfo;      // sql/system/cluster_info.h
-class ConsensusInfo;    // sql/monitor/consensus_info.h
-class DemoControl;      // sql/system/demo_control.h
-class Feeds;            // sql/context/feeds.h
-struct StoredJob;       // sql/jobs/job_table.h
+class Backups;            // sql/context/backups.h
+class ClusterActivity;    // sql/system/activity.h
+class ClusterInfo;        // sql/system/cluster_info.h
+class ConsensusInfo;      // sql/monitor/consensus_info.h
+class DemoControl;        // sql/system/demo_control.h
+class Feeds;              // sql/context/feeds.h
+struct PublisherAnswer;   // sql/context/publishers.h
+struct PublisherRequest;  // likewise
+struct StoredJob;         // sql/jobs/job_table.h
 
 class NodeInterface {
  public:
@@ -38,6 +40,10 @@ class NodeInterface {
   // As JobRunner::wait(), for at most `limit`.
   virtual runtime::Task<Result<StoredJob>> await_job(uint64_t id, runtime::Duration limit,
                                                      runtime::CancelToken cancel);
+  // After a commit that has created one.
+  virtual runtime::Task<Status> wake_jobs();
+  virtual runtime::Task<Result<PublisherAnswer>> ask_publisher(const PublisherRequest* request,
+                                                               runtime::CancelToken cancel);
 
   // --- storage ---
   // An estimate, for the planner.

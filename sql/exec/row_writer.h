@@ -53,6 +53,9 @@ class RowWriter {
 
   // Fires the BEFORE STATEMENT triggers.
   Status begin() { return triggers_ ? triggers_->begin(write_.events, write_.assigned) : Status(); }
+  void begin_without_statement_triggers() {
+    if (triggers_) triggers_->set_assigned(write_.assigned);
+  }
   // Whether a trigger has cancelled the last prepare(), update() or remove().
   bool skipped() const { return skipped_; }
   // Whether each new row must be inserted before the next one is prepared.

@@ -20,6 +20,10 @@ Bytes job_request_key(uint64_t id) {
   return key;
 }
 
+Bytes job_request_value(JobRequest request) {
+  return {kJobRequestFormat, static_cast<char>(request)};
+}
+
 struct StoredRequest {
   JobRequest request = JobRequest::kRun;
   Timestamp version;
@@ -58,9 +62,7 @@ Task<Status> write_request_in(const JobOrder* order, txn::Transaction* txn) {
                                   sqlstate::kObjectNotInPrerequisiteState);
   const Bytes key = job_request_key(order->id);
   if (order->request == JobRequest::kRun) co_return txn->remove(key, stored.version);
-  Bytes value(1, kJobRequestFormat);
-  value.push_back(static_cast<char>(order->request));
-  co_return txn->put(key, value, range::kAllColumns, stored.version);
+  co_return txn->put(key, job_request_value(order->request), range::kAllColumns, stored.version);
 }
 
 }  // namespace
@@ -87,6 +89,13 @@ Task<Result<JobRequest>> read_job_request(txn::Client* client, uint64_t id,
 Status remove_job_request(const txn::Client& client, txn::Transaction* txn, uint64_t id) {
   if (!client.active(Version::kThirdRelease)) return Status();
   return txn->remove(job_request_key(id), std::nullopt);
+}
+
+Task<Status> pause_job(txn::Transaction* txn, uint64_t id) {
+  CO_ASSIGN_OR_RETURN(const StoredRequest stored, co_await get_job_request(txn, id));
+  if (stored.request != JobRequest::kRun) co_return Status();
+  co_return txn->put(job_request_key(id), job_request_value(JobRequest::kPause), range::kAllColumns,
+                     stored.version);
 }
 
 Task<Status> write_job_request(txn::Client* client, const JobOrder* order) {

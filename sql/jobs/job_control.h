@@ -29,6 +29,8 @@ runtime::Task<Result<JobRequest>> read_job_request(txn::Client* client, uint64_t
                                                    runtime::CancelToken cancel);
 // In the transaction that removes the job's record.
 Status remove_job_request(const txn::Client& client, txn::Transaction* txn, uint64_t id);
+// By the job itself. A request to cancel it stays.
+runtime::Task<Status> pause_job(txn::Transaction* txn, uint64_t id);
 
 struct JobOrder {
   uint64_t id = 0;

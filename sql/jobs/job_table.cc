@@ -44,10 +44,11 @@ Status put_job_row(txn::Transaction* txn, BytesView key, const Row& row) {
 }
 
 template <class Row>
-Task<Result<std::optional<Row>>> get_job_row(txn::Transaction* txn, Bytes key) {
+Task<Result<std::optional<Row>>> get_job_row(txn::Transaction* txn, Bytes key, bool locks = false) {
   txn->begin_statement();
   std::vector<Bytes> keys(1, std::move(key));
-  const txn::ReadOptions options;
+  const txn::ReadOptions options{.lock = locks ? txn::LockMode::kExclusive : txn::LockMode::kNone,
+                                 .check = locks};
   CO_ASSIGN_OR_RETURN(const range::RowSet found, co_await txn->get(std::move(keys), options));
   std::optional<Row> row;
   if (found.present(0)) CO_RETURN_IF_ERROR(decode(found.value(0), row.emplace()));
@@ -125,6 +126,8 @@ std::string_view job_command(JobType type) {
       return "CHECK BACKUP";
     case JobType::kRestore:
       return "RESTORE";
+    case JobType::kSubscription:
+      return "SUBSCRIPTION";
   }
   return "unknown";
 }
@@ -206,7 +209,8 @@ Task<Result<uint64_t>> create_job(txn::Transaction* txn, NewJob job) {
     co_return resource_exhausted("too many jobs", sqlstate::kConfigurationLimitExceeded)
         .with_hint("Wait for those in quorate.jobs, or cancel some.");
   const Bytes key = job_prefix(JobRows::kLastId);
-  CO_ASSIGN_OR_RETURN(const auto stored, co_await get_job_row<LastJobId>(txn, key));
+  const bool locks = txn->isolation() != txn::Isolation::kSerializable;
+  CO_ASSIGN_OR_RETURN(const auto stored, co_await get_job_row<LastJobId>(txn, key, locks));
   LastJobId last = stored.value_or(LastJobId());
   if (++last.id == kFirstUserOid) last.id = kObjectOidMax + 1;
   CO_RETURN_IF_ERROR(put_job_row(txn, key, last));

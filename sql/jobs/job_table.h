@@ -21,7 +21,13 @@
 
 namespace quorate::sql {
 
-enum class JobType : uint8_t { kBackup = 1, kCheckBackup = 2, kRestore = 3, kContinuousBackup = 4 };
+enum class JobType : uint8_t {
+  kBackup = 1,
+  kCheckBackup = 2,
+  kRestore = 3,
+  kContinuousBackup = 4,
+  kSubscription = 5
+};
 enum class JobState : uint8_t { kRunning, kUndoing, kSucceeded, kFailed, kCancelled };
 
 // "BACKUP"
@@ -61,7 +67,7 @@ struct JobProgress {
   std::string phase;             // for people: "copying rows"
   uint64_t done = 0, total = 0;  // in any one unit. A total of 0 is not known
   uint64_t rows = 0;
-  Timestamp recovery_point;  // of a continuous backup
+  Timestamp recovery_point;  // of a continuous backup, or a subscription
   // save_job_progress() sets these.
   Timestamp saved;
   Status setback;  // the passing error that was met since
@@ -103,6 +109,7 @@ struct NewJob {
   Bytes specification;      // the kind's own. Never shown, and dropped at the end
   NodeId node;              // this one
 };
+// At any isolation level.
 // Gives the id. Call JobRunner::wake() after the commit. 53400 if 64 jobs have not ended.
 runtime::Task<Result<uint64_t>> create_job(txn::Transaction* txn, NewJob job);
 

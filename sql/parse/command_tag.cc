@@ -90,6 +90,8 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
   switch (type) {
     case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
       return "ALTER INDEX";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_SUBSCRIPTION:
+      return "ALTER SUBSCRIPTION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR:
       return "ALTER OPERATOR";
     case PG_QUERY__OBJECT_TYPE__OBJECT_OPCLASS:
@@ -333,6 +335,10 @@ std::string_view command_tag(const PgQuery__Node& n) {
       return "CREATE PUBLICATION";
     case PG_QUERY__NODE__NODE_CREATE_SUBSCRIPTION_STMT:
       return "CREATE SUBSCRIPTION";
+    case PG_QUERY__NODE__NODE_ALTER_SUBSCRIPTION_STMT:
+      return "ALTER SUBSCRIPTION";
+    case PG_QUERY__NODE__NODE_DROP_SUBSCRIPTION_STMT:
+      return "DROP SUBSCRIPTION";
     case PG_QUERY__NODE__NODE_CREATE_TABLE_SPACE_STMT:
       return "CREATE TABLESPACE";
     case PG_QUERY__NODE__NODE_DROP_TABLE_SPACE_STMT:

@@ -75,6 +75,18 @@ Result<OwnReading> read_backup(TokenReader& in) {
   return OwnReading{out, out.tag(), std::nullopt};
 }
 
+bool begins_refresh_sequences(TokenReader in) {
+  return in.take_words({"alter", "subscription"}) && in.take_identifier() &&
+         in.take_words({"refresh", "sequences"});
+}
+
+Result<OwnReading> read_refresh_sequences(TokenReader& in) {
+  in.take_words({"alter", "subscription"});
+  ASSIGN_OR_RETURN(const QualifiedName subscription, read_qualified_name(in));
+  in.take_words({"refresh", "sequences"});
+  return OwnReading{RefreshSequencesSyntax{subscription.name}, "ALTER SUBSCRIPTION", std::nullopt};
+}
+
 struct OwnRule {
   // True only of what can't be a statement of PostgreSQL.
   bool (*begins)(TokenReader);
@@ -85,6 +97,7 @@ constexpr OwnRule kOwnRules[] = {
     {begins_split_at, read_split_at},
     {begins_job_statement, read_job_statement},
     {begins_backup_statement, read_backup},
+    {begins_refresh_sequences, read_refresh_sequences},
 };
 
 // Adds the statement if it is ours.

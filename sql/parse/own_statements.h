@@ -50,8 +50,13 @@ struct BackupStatement {
   std::string_view tag() const;
 };
 
+// ALTER SUBSCRIPTION name REFRESH SEQUENCES
+struct RefreshSequencesSyntax {
+  std::string subscription;
+};
+
 struct OwnStatement {
-  using Syntax = std::variant<SplitAtSyntax, JobStatement, BackupStatement>;
+  using Syntax = std::variant<SplitAtSyntax, JobStatement, BackupStatement, RefreshSequencesSyntax>;
   Syntax syntax;
   std::string_view tag;       // static
   size_t begin = 0, end = 0;  // of its tokens in the text

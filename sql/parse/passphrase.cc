@@ -83,6 +83,20 @@ size_t secret_by_tokens(std::string_view lower) {
   return kNoSecret;
 }
 
+// Also inside a string, and where one keyword is mistyped or missing.
+size_t connection_begins(std::string_view lower) {
+  constexpr std::string_view kNoun = "subscription";
+  const size_t noun = lower.find(kNoun), keyword = lower.find("connection");
+  if (noun == kNoSecret && keyword == kNoSecret) return kNoSecret;
+  size_t at = kNoSecret;
+  if (std::min(lower.find("create"), lower.find("alter")) < noun)
+    at = lower.find_first_of("'\"$=", lower.find("connection", noun));
+  const size_t quote = lower.find_first_of("'\"$", std::min(noun, keyword));
+  for (const std::string_view sign : {"password=", "postgres://", "postgresql://"})
+    if (lower.find(sign, quote) != kNoSecret) at = std::min(at, quote);
+  return at;
+}
+
 size_t secret_begins(std::string_view text) {
   constexpr std::string_view kOption = "passphrase";
   const std::string lower = ascii_lower(text);
@@ -90,6 +104,7 @@ size_t secret_begins(std::string_view text) {
   // Also in a string or comment, and after a mistyped verb.
   size_t at = lower.find(kOption, lower.find("with", std::min(verb, lower.find("://"))));
   if (at != kNoSecret) at = lower.find_first_not_of(" =", at + kOption.size());
+  at = std::min(at, connection_begins(lower));
   return verb == kNoSecret && !has_backup_url(lower) ? at : std::min(at, secret_by_tokens(lower));
 }
 

@@ -6,6 +6,7 @@
 #include "sql/schema/dependencies.h"
 #include "sql/schema/extension.h"
 #include "sql/schema/partition/partition.h"
+#include "sql/schema/subscriptions.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/types.h"
 #include "values/functions/quote.h"
@@ -172,6 +173,7 @@ Status drop_database(CatalogWriter& w, DdlContext& c, const DropDatabase& s) {
     return ddl_error(sqlstate::kObjectInUse, "cannot drop the currently open database");
   if (d->template_flag.value_or(d->oid == kTemplate1Database))
     return ddl_error(sqlstate::kWrongObjectType, "cannot drop a template database");
+  RETURN_IF_ERROR(check_no_subscription_in(w.data(), *d));
   Oid oid = d->oid;
   for (const auto& t : w.data().tables(oid)) {
     w.discard_storage(*t);

@@ -9,6 +9,7 @@
 #include "sql/schema/published_tables.h"
 #include "sql/schema/routines.h"
 #include "sql/schema/statistics_objects.h"
+#include "sql/schema/subscriptions.h"
 #include "sql/schema/tablespaces.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/text_search.h"
@@ -51,6 +52,7 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<AlterSequence>(&ddl)) return alter_sequence(w, c, *s);
   if (const auto* s = std::get_if<CreateDatabase>(&ddl)) return create_database(w, c, *s);
   if (const auto* s = std::get_if<DropDatabase>(&ddl)) return drop_database(w, c, *s);
+  if (const auto* s = std::get_if<ReplaceSubscription>(&ddl)) return replace_subscription(w, *s);
   if (const auto* s = std::get_if<Rename>(&ddl)) return rename_object(w, c, *s);
   return internal_error("a schema change without its step");
 }

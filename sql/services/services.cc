@@ -179,4 +179,10 @@ runtime::Task<Result<std::vector<StoredJob>>> SessionServices::stored_jobs() con
   return recent_jobs(&node.client, session.cancel);
 }
 
+std::shared_ptr<txn::Transaction> SessionServices::state_reader() const {
+  if (session.transaction.writer == nullptr)
+    return begin_reading_jobs(&node.client, session.cancel);
+  return {session.transaction.txn.get(), [](txn::Transaction*) {}};
+}
+
 }  // namespace quorate::sql

@@ -75,6 +75,7 @@ class SessionServices final : public CatalogSession, public SessionLists {
     return list_index_builds(&node.client, session.cancel);
   }
   runtime::Task<Result<std::vector<StoredJob>>> stored_jobs() const override;
+  std::shared_ptr<txn::Transaction> state_reader() const override;
   runtime::Task<Result<JobRequest>> job_request(uint64_t id) const override {
     return read_job_request(&node.client, id, session.cancel);
   }

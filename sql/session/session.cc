@@ -152,6 +152,15 @@ Task<Status> SessionImpl::run(Invocation r) {
   return commands::run_statement({std::move(r), s_, services_});
 }
 
+Task<Status> SessionImpl::run_work(const Work* work, ResultSink* sink) {
+  const Running running(*this);
+  s_.client = sink;
+  const Status s = co_await (*work)(&s_);
+  if (!s.ok()) co_await s_.block.failed();
+  s_.versions.leave_catalog();
+  co_return s;
+}
+
 // --- simple queries ---
 
 static Task<Status> take_catalog(SessionContext* session, std::string_view text) {

@@ -27,6 +27,9 @@ class SessionImpl final : public Session {
   SessionImpl(NodeServices* node, SessionOptions options, MovedSession moved);
   ~SessionImpl() override;
   runtime::Task<Status> start(SessionOptions options, Oid role);
+  // For a job's own session: runs `work` in the place of a statement.
+  using Work = std::function<runtime::Task<Status>(SessionContext*)>;
+  runtime::Task<Status> run_work(const Work* work, ResultSink* sink);
 
   runtime::Task<Status> run_query(std::string_view text, ResultSink* sink) override;
   runtime::Task<Status> parse(std::string_view name, std::string_view text, std::vector<Oid> types,

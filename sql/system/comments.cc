@@ -1,6 +1,7 @@
 #include "sql/system/comments.h"
 
 #include "sql/catalog/publication.h"
+#include "sql/catalog/subscription.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
@@ -42,6 +43,8 @@ void visit_other_comments(const CatalogSnapshot& catalog, Oid database,
   for (const InstalledExtension& e : installed_extensions(catalog, database))
     visit(e.oid, kExtensionClass, 0, e.comment);
   for (const auto* s : catalog.schemas(database)) visit(s->oid, kNamespaceClass, 0, s->comment);
+  for (const auto& s : subscriptions_in(catalog, database))
+    visit(s->oid, kSubscriptionClass, 0, s->comment);
   for (const TypePtr& t : enums_and_domains(catalog, database)) {
     visit(t->oid, kTypeClass, 0, t->comment);
     for (const auto& c : t->checks) visit(c.oid, kConstraintClass, 0, c.comment);

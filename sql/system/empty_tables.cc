@@ -43,13 +43,6 @@ constexpr SystemRelation kEmptyTables[] = {
     {kPgCatalog, 3596, "pg_seclabel", 'r',
      "objoid oid!, classoid oid!, objsubid int4!, provider text!, label text!"},
     {kPgCatalog, 6000, "pg_replication_origin", 'r', "roident oid!, roname text!"},
-    {kPgCatalog, 6100, "pg_subscription", 'r',
-     "oid oid!, subdbid oid!, subskiplsn pg_lsn!, subname name!, subowner oid!, "
-     "subenabled bool!, subbinary bool!, substream bool!, subtwophasestate char!, "
-     "subdisableonerr bool!, subconninfo text!, subslotname name, subsynccommit text!, "
-     "subpublications _text!"},
-    {kPgCatalog, 6102, "pg_subscription_rel", 'r',
-     "srsubid oid!, srrelid oid!, srsubstate char!, srsublsn pg_lsn"},
     {kPgCatalog, 6243, "pg_parameter_acl", 'r', "oid oid!, parname text!, paracl _aclitem"},
     {kPgCatalog, 12005, "pg_rules", 'v',
      "schemaname name, tablename name, rulename name, definition text"},
@@ -109,13 +102,6 @@ constexpr SystemRelation kEmptyTables[] = {
     {kPgCatalog, 12219, "pg_stat_slru", 'v',
      "name text, blks_zeroed int8, blks_hit int8, blks_read int8, blks_written int8, blks_exists "
      "int8, flushes int8, truncates int8, stats_reset timestamptz"},
-    {kPgCatalog, 12220, "pg_stat_subscription", 'v',
-     "subid oid, subname name, pid int4, relid oid, received_lsn pg_lsn, last_msg_send_time "
-     "timestamptz, last_msg_receipt_time timestamptz, latest_end_lsn pg_lsn, latest_end_time "
-     "timestamptz"},
-    {kPgCatalog, 12221, "pg_stat_subscription_stats", 'v',
-     "subid oid, subname name, apply_error_count int8, sync_error_count int8, stats_reset "
-     "timestamptz"},
     {kPgCatalog, 12222, "pg_stat_wal_receiver", 'v',
      "pid int4, status text, receive_start_lsn pg_lsn, receive_start_tli int4, written_lsn pg_lsn, "
      "flushed_lsn pg_lsn, received_tli int4, last_msg_send_time timestamptz, last_msg_receipt_time "

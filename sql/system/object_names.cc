@@ -1,5 +1,6 @@
 #include "sql/system/object_names.h"
 
+#include "sql/catalog/subscription.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
@@ -197,6 +198,10 @@ Result<std::string> describe_object(const CatalogReader& r, Oid catalog, Oid obj
     case kRoleClass:
       return with_noun("role",
                        find_role(view.catalog(), object) ? role_name(view.catalog(), object) : "");
+    case kSubscriptionClass: {
+      const auto found = object_as<SubscriptionDescriptor>(view.catalog().object(object));
+      return with_noun("subscription", found ? found->name : "");
+    }
     case kTablespaceClass: {
       const TablespacePtr space = find_tablespace(view.catalog(), object);
       return with_noun("tablespace", space ? space->name : "");

@@ -4,6 +4,7 @@
 #include "sql/analyze/routines.h"
 #include "sql/catalog/language.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/subscription.h"
 
 namespace quorate::sql {
 namespace {
@@ -105,6 +106,9 @@ Status AccessList::check(const AnalyzeContext& context) const {
     if (use.table && !table) return denied("permission denied for table " + use.table->name);
     const Securable object = table ? *find_securable(catalog, table->oid)
                                    : system_securable(use.system->schema(), use.system->name());
+    if (!table && use.system->oid() == kSubscriptionClass &&
+        use.needs.contains(kSubscriptionConnectionColumn))
+      return denied("permission denied for table pg_subscription");
     const uint32_t held = rights.held(object);
     for (const auto& [column, needed] : use.needs) {
       uint32_t missing = needed & ~held;

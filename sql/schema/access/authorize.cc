@@ -20,11 +20,12 @@ class Authorizer {
     return no_rule();
   }
 
-  Status operator()(const AccessChange&) const { return {}; }       // its steps check
-  Status operator()(const ChangeTablespace&) const { return {}; }   // likewise
-  Status operator()(const ChangeStatistics&) const { return {}; }   // likewise
-  Status operator()(const SearchChange&) const { return {}; }       // likewise
-  Status operator()(const PublicationChange&) const { return {}; }  // likewise
+  Status operator()(const AccessChange&) const { return {}; }         // its steps check
+  Status operator()(const ChangeTablespace&) const { return {}; }     // likewise
+  Status operator()(const ChangeStatistics&) const { return {}; }     // likewise
+  Status operator()(const SearchChange&) const { return {}; }         // likewise
+  Status operator()(const PublicationChange&) const { return {}; }    // likewise
+  Status operator()(const ReplaceSubscription&) const { return {}; }  // likewise
   Status operator()(const DropTemporary&) const { return {}; }
   Status operator()(const ChangePolicy& s) const { return authorize_policy_change(data_, c_, s); }
   Status operator()(const RoutineChange& s) const {

@@ -2,11 +2,13 @@
 #include <algorithm>
 
 #include "sql/catalog/publication.h"
+#include "sql/catalog/subscription.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/schema/access/policies.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
+#include "sql/schema/subscriptions.h"
 #include "sql/schema/temporary.h"
 
 namespace quorate::sql {
@@ -47,6 +49,7 @@ Status may_hand_over(const CatalogData& data, const DdlContext& c, const Securab
                      Oid to) {
   const Rights rights = rights_in(data, c);
   RETURN_IF_ERROR(rights.require_owner(data, object.oid));
+  RETURN_IF_ERROR(check_subscription_owner(data, object.oid, to));
   RETURN_IF_ERROR(require_member(data, c, to));
   if (rights.superuser() || object.ownership.owner == to) return {};
   if (const auto p = object_as<PublicationDescriptor>(data.object(object.oid)))
@@ -220,6 +223,7 @@ Status run(CatalogWriter& w, DdlContext& c, const DropOwned& s) {
   RETURN_IF_ERROR(check_owned(w.data(), c, s.roles, "drop"));
 
   for (Oid role : s.roles) {
+    RETURN_IF_ERROR(check_no_subscription_of(w.data(), c.database, role));
     RETURN_IF_ERROR(drop_default_acls(w, c, role));
     RETURN_IF_ERROR(remove_from_policies(w, c, role));
     for (const Securable& o : within_reach(w.data(), c)) {

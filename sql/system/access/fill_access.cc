@@ -1,6 +1,7 @@
 // The catalogs of roles and privileges.
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/language.h"
+#include "sql/catalog/subscription.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/system/access/access.h"
 #include "sql/system/session_lists.h"
@@ -102,6 +103,8 @@ void add_role_dependencies(Oid database, Oid catalog, Oid object, ColumnId colum
 
 void fill_shared_dependencies(const Source& s, Rows* out) {
   constexpr Oid kDefaultAclClass = 826, kLanguageCatalog = 2612;
+  for (const SubscriptionPtr& o : subscriptions_in(s.catalog, 0))
+    add_role_dependencies(0, kSubscriptionClass, o->oid, 0, o->ownership, out);
   for (const TablespacePtr& t : all_tablespaces(s.catalog))
     add_role_dependencies(0, kTablespaceClass, t->oid, 0, t->ownership, out);
   for (const DatabaseDescriptor* d : s.catalog.databases()) {
