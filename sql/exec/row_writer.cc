@@ -282,7 +282,9 @@ bool RowWriter::is_key(const IndexEntry& e) const {
 }
 
 void RowWriter::note_removed(const IndexEntry& e) {
-  if (!is_key(e)) return;
+  // A plain DELETE never asks.
+  const bool only_deletes = write_.events == static_cast<uint8_t>(TriggerEvent::kDelete);
+  if (!is_key(e) || (only_deletes && may_load() && write_.children.empty())) return;
   top().removed_.insert(e.key);
   top().written_.erase(e.key);
 }
