@@ -46,5 +46,36 @@ TEST_F(SteppedSort, ends_with_the_error_of_a_pause) {
   EXPECT_EQ(pauses, 7u);
 }
 
+// By eight bytes, then by eight more unless a text has no rank, then by comparison.
+struct RankedTexts {
+  using Level = size_t;
+  const std::vector<Bytes>& texts;
+  std::optional<uint64_t> rank(uint32_t i, Level level) const {
+    if (level > 0 && texts[i].ends_with("\xff\xff\xff")) return std::nullopt;
+    return rank_of_bytes(texts[i], level);
+  }
+  static Tie break_tie(uint64_t /*rank*/, Level* level) {
+    return (*level += 8) < 16 ? Tie::kRankAgain : Tie::kCompare;
+  }
+  bool before(uint32_t a, uint32_t b) const { return texts[a] < texts[b]; }
+};
+
+TEST_F(SteppedSort, by_ranks_is_stable_too) {
+  for (size_t count : {0, 1, 40, 3000, 140'000}) {
+    Random random(count);
+    std::vector<Bytes> texts(count);
+    std::vector<Ranked> order;
+    for (uint32_t i = 0; i < count; ++i) {
+      for (uint64_t n = random.below(20); n > 0; --n) texts[i] += "\0a\xff"[random.below(3)];
+      order.push_back({0, i});
+    }
+    const auto pause = [this] { return count_pause(&pauses, SIZE_MAX); };
+    ASSERT_TRUE(env.run(ranked_sort(&order, RankedTexts{texts}, pause)).ok());
+    const auto place = [&](Ranked r) { return std::pair(BytesView(texts[r.item]), r.item); };
+    EXPECT_EQ(std::ranges::adjacent_find(order, std::greater_equal<>(), place), order.end())
+        << count;
+  }
+}
+
 }  // namespace
 }  // namespace quorate::runtime
