@@ -38,8 +38,12 @@ void check_error(const Status& s) {
 
 // As in PostgreSQL, a POSIX zone such as "p30" gives a timetz an offset that no other input may have.
 bool has_far_zone(Type type, const Datum& v, const IoContext& io) {
-  return (type.oid == oid::kTimetz || type.oid == oid::kTimetzArray) &&
-         input_text(type, to_text(type, v, io), io).status().sqlstate().view() == "22009";
+  if (type.oid != oid::kTimetz && type.oid != oid::kTimetzArray) return false;
+  const Bytes text = to_text(type, v, io);
+  // 108 hours are printed as -108, which is read as 1:08.
+  for (size_t at = 0; (at = text.find_first_of("+-", at + 1)) != text.npos;)
+    if (std::min(text.find_first_not_of("0123456789", at + 1), text.size()) == at + 4) return true;
+  return input_text(type, text, io).status().sqlstate().view() == "22009";
 }
 
 // As in PostgreSQL, some styles print an interval's lowest days or time as a number that is too large
