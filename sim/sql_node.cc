@@ -92,6 +92,8 @@ node::NodeOptions draw_node_options(runtime::Env& env, node::KvNodeOptions optio
   if (lease.chance(0.2))
     o.catalog.switch_after = std::chrono::milliseconds(1 + lease.below(40'000));
   if (breaks_leases_on_versions(options.planted)) o.catalog.switch_after = runtime::Duration::max();
+  o.subscriber.stream_patience = o.subscriber.command_patience = std::chrono::seconds(15);
+  o.subscriber.batch_bytes = size_t{256} << copy.fork("subscriber").below(12);
   draw_backup_sizes(copy.fork("backups"), o.backup);
   o.kv = std::move(options);
   return o;

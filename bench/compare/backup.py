@@ -87,9 +87,13 @@ def bytes_in(folder: Path) -> int:
 
 
 def memory_of_children() -> int:
+    return memory_of(systems.tree([os.getpid()]) - {os.getpid()})
+
+
+def memory_of(pids: set[int]) -> int:
     """Shared memory counts once, by the process that has touched the most of it."""
     private, shared = 0, 0
-    for pid in systems.tree([os.getpid()]) - {os.getpid()}:
+    for pid in pids:
         with contextlib.suppress(OSError):
             kb = dict(re.findall(r"Rss(Anon|Shmem):\s+(\d+)", Path(f"/proc/{pid}/status").read_text()))
             private += int(kb.get("Anon", 0))

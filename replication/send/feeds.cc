@@ -9,6 +9,7 @@
 #include "replication/send/positions.h"
 #include "replication/send/sender.h"
 #include "sql/catalog/role.h"
+#include "sql/catalog/slot_name.h"
 #include "sql/context/past.h"
 
 namespace quorate::replication {
@@ -30,20 +31,6 @@ Status check_slot_use(const SessionContext& session) {
     return sql::denied("must be superuser or replication role to use replication slots");
   if (session.node.client.active(Version::kThirdRelease)) return Status();
   return refused_before(Version::kThirdRelease, "a replication slot");
-}
-
-Status check_slot_name(const std::string& name) {
-  const auto refusal = [&](const char* why) {
-    return invalid_argument(fmt::format("replication slot name \"{}\" {}", name, why),
-                            SqlState("42602"));
-  };
-  if (name.empty()) return refusal("is too short");
-  if (name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos)
-    return Status();
-  return refusal("contains invalid character")
-      .with_hint(
-          "Replication slot names may only contain lower case letters, numbers, and the underscore "
-          "character.");
 }
 
 Status check_slot_snapshot(const SessionContext& session, Command::Snapshot snapshot) {
@@ -153,7 +140,7 @@ class ReactorFeeds final : public sql::Feeds {
 
   Position create_slot(SessionContext* session, sql::NewSlot wanted) override {
     CO_RETURN_IF_ERROR(check_slot_use(*session));
-    CO_RETURN_IF_ERROR(check_slot_name(wanted.name));
+    CO_RETURN_IF_ERROR(sql::check_slot_name(wanted.name));
     CO_RETURN_IF_ERROR(Decoder::check_plugin(wanted.plugin));
     if (session->transaction.has_writes()) {
       co_return failed_precondition(

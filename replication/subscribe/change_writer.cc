@@ -81,6 +81,9 @@ Task<Status> ChangeWriter::truncation_text(Changes changes, std::string* out,
 }
 
 Task<Status> ChangeWriter::write(Changes changes, bool large) {
+  // The publisher's statements are not ours, so a deferrable key may have duplicates between these.
+  const std::string defer = "SET CONSTRAINTS ALL DEFERRED";
+  CO_RETURN_IF_ERROR(co_await session_.run(defer));
   while (!changes.empty()) {
     const bool truncates = changes[0].kind == ChangeKind::kTruncate;
     const Changes some(

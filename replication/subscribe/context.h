@@ -14,6 +14,7 @@ class CancelRegistry;
 namespace quorate::replication {
 
 struct SubscriberOptions {
+  bool connects = true;     // false where a script is only tried out
   runtime::TlsDialers tls;  // empty: there is no TLS
   // A publisher that is silent for so long is given up. To make a slot it waits for its writers.
   runtime::Duration stream_patience = std::chrono::minutes(1);

@@ -44,6 +44,7 @@ std::string qualified_name(const sql::PublishedName& name) {
 }
 
 Task<Status> Publisher::connect() {
+  if (!context_.options.connects) co_return unimplemented("connecting a subscription in a trial");
   CO_ASSIGN_OR_RETURN(auto target, pgwire::parse_connection_string(about_.connection));
   auto& parameters = target.login.parameters;
   // The last of a name counts.

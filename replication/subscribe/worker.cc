@@ -94,10 +94,10 @@ Task<Status> SubscriptionWorker::work() {
   CO_RETURN_IF_ERROR(co_await publisher.connect());
   ApplySession session(context_, subscription_, state_.generation, &stop_);
   CO_RETURN_IF_ERROR(co_await session.open());
-  CO_RETURN_IF_ERROR(co_await check_slot(&publisher));
   for (auto& entry : tables_)
     if (entry.second.needs_copy)
       CO_RETURN_IF_ERROR(co_await copy_table(&session, &publisher, &entry.second));
+  CO_RETURN_IF_ERROR(co_await check_slot(&publisher));
   CO_RETURN_IF_ERROR(co_await publisher.begin_stream(state_.position, subscription_->binary));
   Applier applier(context_, session, publisher.client(), state_, tables_, &progress_);
   co_return co_await applier.run(stop);

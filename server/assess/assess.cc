@@ -15,6 +15,7 @@ namespace {
 
 Result<size_t> assess_in(const std::string& directory, DumpReader& dump) {
   NodeThread::Options options;
+  options.node.subscriber.connects = false;
   options.env.data_directory = directory;
   options.first = options.node.kv.single = true;
   options.node.sql_listen = options.node.kv.listen = "127.0.0.1:0";

@@ -17,6 +17,7 @@
 #include "sim/workloads/sql_backup.h"
 #include "sim/workloads/sql_feed.h"
 #include "sim/workloads/sql_settings.h"
+#include "sim/workloads/sql_subscribe.h"
 
 namespace quorate::sim {
 
@@ -180,6 +181,7 @@ std::span<const WorkloadKind> all_workload_kinds() {
     kinds.push_back({"sql-backup", check::make_workload<SqlBackup>});
     kinds.push_back({"sql-feed", check::make_workload<SqlFeed>});
     kinds.push_back({"sql-settings", check::make_workload<SqlSettings>});
+    kinds.push_back({"sql-subscribe", check::make_workload<SqlSubscribe>});
     return kinds;
   }();
   return all;

@@ -1,12 +1,8 @@
 #!/bin/bash
-# The client programs of PostgreSQL 18: from PG18_BIN, Debian's place, or else installed by micromamba into the build directory.
+# The client programs of PostgreSQL 18.
 set -u -o pipefail
 NODES=1 source "$(dirname "$0")/../fixture/cluster.bash"
-programs=${PG18_BIN:-/usr/lib/postgresql/18/bin}
-[ -x "$programs/pgbench" ] || programs=$build_dir/postgresql-18/bin
-[ -x "$programs/pgbench" ] || ! command -v micromamba >/dev/null ||
-  timeout 200 micromamba create -y -q -p "${programs%/bin}" --override-channels -c conda-forge postgresql=18 >/dev/null 2>&1
-[ -x "$programs/pgbench" ] || skip "no programs of PostgreSQL 18 in PG18_BIN, and no micromamba that could install them"
+source "$fixture/postgres_18.bash"
 cluster_start
 export PATH=$programs:$PATH PGHOST=127.0.0.1 PGPORT=$(sql_port 1) PGUSER=postgres PGMAXPROTOCOLVERSION=3.2
 ok() { "$@" >"$cluster_dir/said" 2>&1 || fail "$*: $(tail "$cluster_dir/said")"; }

@@ -1,0 +1,40 @@
+// One database subscribes to another while money moves between purses and a table without a key. The
+// subscription is disabled, enabled and altered meanwhile (safety: applied-once).
+//
+// Once its tables are ready, their sum is always zero. It meets no conflict, and in the end both
+// databases have the same rows.
+#pragma once
+
+#include "check/sql_workload.h"
+
+namespace quorate::sim {
+
+class SqlSubscribe : public check::SqlWorkload {
+ public:
+  explicit SqlSubscribe(runtime::Random random);
+  std::string_view name() const override { return "sql-subscribe"; }
+
+ protected:
+  std::vector<std::string> tables() const override;
+  std::vector<std::string> routines() const override;
+  std::vector<std::string> table_names() const override { return {"purses", "entries"}; }
+  runtime::Task<void> step(check::SqlClient* client, runtime::Random* random) override;
+  runtime::Task<Result<std::string>> judge(check::SqlClient* client) override;
+
+ private:
+  std::vector<std::string> draw_writes(runtime::Random* random) const;
+  std::vector<std::string> subscriber_steps() const;
+  // Connects to the subscribing database, and goes on with making it.
+  runtime::Task<Status> reach(check::SqlClient* source, check::SqlClient* copy);
+  runtime::Task<Status> inspect(check::SqlClient* copy);
+  runtime::Task<Status> visit(check::SqlClient* source, runtime::Random* random);
+  runtime::Task<Status> compare(check::SqlClient* source);
+
+  const uint64_t purses_;
+  const bool partitioned_, unique_codes_;
+  const double change_chance_;
+  size_t steps_done_ = 0;
+  bool visiting_ = false, ready_ = false;
+};
+
+}  // namespace quorate::sim
