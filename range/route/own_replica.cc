@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "range/route/range_router.h"
+#include "storage/prefetcher.h"
 
 namespace quorate::range {
 namespace {
@@ -31,6 +32,8 @@ bool RangeRouter::guess_row(BytesView key, RowSet* out) {
   if (!leader || leader == cluster_.self() || !clock_.trusted() ||
       !std::ranges::all_of(replica->descriptor().replicas, is_well))
     return false;
+  const storage::Prefetcher* cold = store_.engine().prefetcher_if_cold();
+  if (cold != nullptr && !cold->is_recent(key)) return false;
   const auto row = store_.engine().view_now().newest(key);
   if (!row.ok() || !*row || (*row)->deleted || (*row)->value.size() > kGuessedRowBytesMax)
     return false;
