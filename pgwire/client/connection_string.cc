@@ -8,7 +8,7 @@
 namespace quorate::pgwire {
 namespace {
 
-using ConnectionOptions = std::map<std::string, std::string, std::less<>>;
+using ConnectionWords = std::map<std::string, std::string, std::less<>>;
 
 constexpr size_t kConnectionStringBytesMax = 8192;
 constexpr std::string_view kOptionBlanks = " \t\n\r\f\v";
@@ -68,7 +68,7 @@ Result<std::string> take_option_value(std::string_view* rest) {
   return value;
 }
 
-Status read_option_pairs(std::string_view rest, ConnectionOptions* out) {
+Status read_option_pairs(std::string_view rest, ConnectionWords* out) {
   for (skip_option_blanks(&rest); !rest.empty(); skip_option_blanks(&rest)) {
     const std::string name(
         rest.substr(0, std::min(rest.find('='), rest.find_first_of(kOptionBlanks))));
@@ -99,8 +99,8 @@ Status decode_percents(std::string* text) {
   return Status();
 }
 
-Status read_option_uri(std::string_view rest, ConnectionOptions* options) {
-  ConnectionOptions& out = *options;
+Status read_option_uri(std::string_view rest, ConnectionWords* options) {
+  ConnectionWords& out = *options;
   rest.remove_prefix(rest.find("//") + 2);
   if (rest.find('@') < rest.find('/')) {
     std::string_view who = take_before(&rest, '@');
@@ -128,12 +128,12 @@ Status read_option_uri(std::string_view rest, ConnectionOptions* options) {
   return Status();
 }
 
-std::string take_option(ConnectionOptions& options, const char* name, std::string otherwise = {}) {
+std::string take_option(ConnectionWords& options, const char* name, std::string otherwise = {}) {
   const auto node = options.extract(name);
   return node.empty() || node.mapped().empty() ? otherwise : node.mapped();
 }
 
-Status take_addresses(ConnectionOptions& options, std::vector<std::string>* out) {
+Status take_addresses(ConnectionWords& options, std::vector<std::string>* out) {
   if (options.contains("host") && options.contains("hostaddr"))
     return unimplemented("connection option \"hostaddr\" beside \"host\"");
   const std::string all_hosts = take_option(options, "host", take_option(options, "hostaddr"));
@@ -155,7 +155,7 @@ Status take_addresses(ConnectionOptions& options, std::vector<std::string>* out)
   return Status();
 }
 
-Status take_tls(ConnectionOptions& options, ConnectionString* out) {
+Status take_tls(ConnectionWords& options, ConnectionString* out) {
   using Check = runtime::TlsSettings::Check;
   runtime::TlsSettings tls{.ca_file = take_option(options, "sslrootcert"),
                            .certificate_file = take_option(options, "sslcert"),
@@ -189,7 +189,7 @@ Status check_other_option(const std::string& name, const std::string& value) {
 
 Result<ConnectionString> parse_connection_string(std::string_view text) {
   if (text.size() > kConnectionStringBytesMax) return bad_connection_string("it is too long");
-  ConnectionOptions options;
+  ConnectionWords options;
   const bool is_uri = text.starts_with("postgresql://") || text.starts_with("postgres://");
   RETURN_IF_ERROR(is_uri ? read_option_uri(text, &options) : read_option_pairs(text, &options));
   ConnectionString out;

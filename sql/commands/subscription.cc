@@ -16,6 +16,7 @@
 #include "sql/jobs/subscription_state.h"
 #include "sql/system/replication_slots.h"
 #include "values/functions/quote.h"
+#include "values/types/extended/type_ops.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql::commands {
