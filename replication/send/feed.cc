@@ -43,6 +43,7 @@ Task<Status> Feed::open(PluginOptions options) {
   setup.plugin = slot_.plugin;
   setup.options = std::move(options);
   setup.database = slot_.database;
+  setup.planted = session_.node.client.planted;
   setup.catalog = catalog_;
   setup.io = session_.eval.io;
   setup.search_path = session_.search_path();
