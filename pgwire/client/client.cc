@@ -15,7 +15,7 @@ namespace {
 constexpr size_t kServerMessageBytesMax = 1u << 30, kAnswerBytesMax = 256u << 20;
 constexpr size_t kClientReadBytes = 256u << 10;
 constexpr int32_t kClientProtocol = 3 << 16, kAskForTls = 80877103;
-constexpr uint32_t kLoggedIn = 0, kClearPassword = 3, kSasl = 10;
+constexpr uint32_t kLoggedIn = 0, kClearPassword = 3, kAsksForSasl = 10;
 
 Status read_data_row(BytesView body, Answer::Row* row) {
   FieldReader in(body);
@@ -214,12 +214,12 @@ Task<Status> Client::authenticate(const Login* login, Token token) {
   uint32_t method = 0;
   CO_RETURN_IF_ERROR(co_await receive_request(&method, token));
   if (method == kLoggedIn) co_return Status();
-  if (method != kSasl && method != kClearPassword)
+  if (method != kAsksForSasl && method != kClearPassword)
     co_return unimplemented("authentication other than scram-sha-256, password and cert");
   if (login->password.empty())
     co_return failed_precondition("the server asks for a password", sqlstate::kInvalidPassword);
-  auto answering =
-      method == kSasl ? prove_password(login, token) : send('p', login->password + '\0', token);
+  auto answering = method == kAsksForSasl ? prove_password(login, token)
+                                          : send('p', login->password + '\0', token);
   CO_RETURN_IF_ERROR(co_await answering);
   CO_RETURN_IF_ERROR(co_await receive_request(&method, token));
   co_return method == kLoggedIn ? Status() : violation("the server asks for a password twice");
