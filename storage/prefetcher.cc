@@ -79,7 +79,12 @@ bool Prefetcher::has_mark(uint32_t mark) const {
 
 bool Prefetcher::is_recent(BytesView key) const { return has_mark(crc32c(key)); }
 bool Prefetcher::is_recent(const Read& read) const { return has_mark(mark_of(read)); }
-void Prefetcher::forget() { marks_.clear(); }
+
+// Time ends the cold too: a follower may never fetch.
+void Prefetcher::forget() {
+  marks_.clear();
+  if (is_cold()) spend(kFetchCreditMax / 8);
+}
 
 // The work runs apart, since a caller that is dropped would wait for its thread.
 runtime::Task<void> Prefetcher::fetch(std::vector<Read> reads, runtime::CancelToken token,
@@ -113,7 +118,12 @@ runtime::Task<void> Prefetcher::run(std::vector<Read> reads, std::shared_ptr<run
 
 void Prefetcher::note_fetch(uint64_t faults) {
   fetches_.add();
-  credit_ = std::min(credit_ + faults * kFetchesPerFault, kFetchCreditMax) - 1;
+  credit_ = std::min(credit_ + faults * kFetchesPerFault, kFetchCreditMax);
+  spend(1);
+}
+
+void Prefetcher::spend(uint64_t credit) {
+  credit_ -= std::min(credit_, credit);
   if (credit_ > 0) return;
   credit_ = kFetchCreditMax;
   cold_ = options_.always_cold;

@@ -48,6 +48,7 @@ class Prefetcher {
   runtime::Task<void> run(std::vector<Read> reads, std::shared_ptr<runtime::Event> done,
                           runtime::Instant deadline);
   void note_fetch(uint64_t faults);
+  void spend(uint64_t credit);
 
   runtime::Env& env_;
   const EngineOptions& options_;
