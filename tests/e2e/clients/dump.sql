@@ -134,3 +134,8 @@ CREATE UNIQUE INDEX ON sold (n) WITH (fillfactor = 60);
 CREATE MATERIALIZED VIEW a_sold AS SELECT n FROM sold;
 CREATE MATERIALIZED VIEW unsold AS SELECT n FROM sold WITH NO DATA;
 CREATE VIEW by_key AS SELECT id, year FROM cellar.bottle GROUP BY id;
+SET client_min_messages = error;  -- PostgreSQL warns of its wal_level
+CREATE PUBLICATION growers FOR TABLE cellar.grower (id, name) WHERE (id > 0 AND name <> '') WITH (publish = 'insert');
+CREATE PUBLICATION "Below" FOR TABLES IN SCHEMA cellar, TABLE sale WITH (publish = 'truncate', publish_via_partition_root);
+COMMENT ON PUBLICATION growers IS 'New ones';
+RESET client_min_messages;
