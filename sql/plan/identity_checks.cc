@@ -20,6 +20,7 @@ Status add_identity_checks(const CatalogSnapshot& catalog, const Query& query, T
     if (does(TriggerEvent::kUpdate) && !w->may_update.ok()) return w->may_update;
     return does(TriggerEvent::kDelete) ? w->may_delete : Status();
   };
+  if (query.where != nullptr && is_constant(*query.where)) return refusal(write);  // WHERE false
   const bool reaches_all = query.where == nullptr && query.command != Command::kInsert &&
                            query.command != Command::kMerge;
   if (reaches_all || std::ranges::none_of(write->leaves, &Status::ok, refusal))

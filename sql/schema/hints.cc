@@ -69,10 +69,16 @@ Status check_replica_identity(const TableDescriptor& t, const IndexDescriptor& i
   return {};
 }
 
-Status set_index_hint(const SetHint& s, TableDescriptor* t) {
-  if (!s.part.empty() && std::ranges::count(t->indexes, s.part, &IndexDescriptor::name) == 0)
+Status set_index_hint(const CatalogData& data, const SetHint& s, TableDescriptor* t) {
+  if (!s.part.empty() && std::ranges::count(t->indexes, s.part, &IndexDescriptor::name) == 0) {
+    size_t position = 0;
+    if (const TablePtr of = data.table_of_index(t->schema, s.part, &position);
+        of && of->oid != t->oid)
+      return ddl_error(sqlstate::kWrongObjectType,
+                       "\"" + s.part + "\" is not an index for table \"" + t->name + "\"");
     return ddl_error(sqlstate::kUndefinedObject,
                      "index \"" + s.part + "\" for table \"" + t->name + "\" does not exist");
+  }
   for (IndexDescriptor& index : t->indexes) {
     const bool named = !s.part.empty() && index.name == s.part;
     if (s.kind == SetHint::Kind::kClustered) {
@@ -126,7 +132,7 @@ Status set_hint(CatalogWriter& w, DdlContext& c, const SetHint& s, TableDescript
     case Kind::kIndexParameters:
     case Kind::kClustered:
     case Kind::kReplicaIdentity:
-      return set_index_hint(s, t);
+      return set_index_hint(w.data(), s, t);
     case Kind::kParameters:
       break;
   }
