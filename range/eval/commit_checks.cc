@@ -112,7 +112,8 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, boo
       return e.block_on_lock(write.key, mode);
     }
   }
-  if (e.planted.lost_lock_trusted && !head && write.base) head = RowHead{*write.base, false};
+  if (e.planted.lost_lock_trusted && !head && write.base && !keys::is_vital(write.key))
+    head = RowHead{*write.base, false};
   if (!staged && lock_has_gap(e, write.key, write.locked_at))
     return e.fail_at(write.key, concurrent_update(write.key));
   auto newest = head ? version_of_head(e, write.key, *head)
