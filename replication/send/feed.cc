@@ -66,7 +66,7 @@ Task<Status> Feed::advance(Timestamp to) {
     ChangeWindow window(history_, exec_, share_, position(),
                         position().add_micros(static_cast<int64_t>(micros)));
     const Result<uint64_t> entries = co_await window.read(decoder_.get(), catalog_, &indexes_);
-    if (lacks_temporary_space(entries.status()) && micros > 1) {
+    if (lacks_temporary_space(entries.status()) && window.is_divisible()) {
       window_micros_ = micros / 2;
       continue;
     }

@@ -78,6 +78,8 @@ void ChangeWindow::add(const Entry& entry) {
   row[0] = Datum::of_int(static_cast<int64_t>(place));
   sorter_.add(row);
   ++size_;
+  earliest_ = std::min(earliest_, entry.at);
+  latest_.forward(entry.at);
 }
 
 // Ascending. This closes the catalog, so no table appears later that should have been read.

@@ -41,6 +41,8 @@ class ChangeWindow {
                                        const IndexSet* indexes);
   // After read(). It has fallen if the catalog has very many versions.
   Timestamp upto() const { return upto_; }
+  // By what was read so far: whether a shorter window would hold less.
+  bool is_divisible() const { return earliest_.micros() < latest_.micros(); }
   // Valid until the next call. None: the end.
   runtime::Task<Result<std::span<const Entry>>> next();
 
@@ -59,6 +61,7 @@ class ChangeWindow {
   const std::vector<sql::SortKey> order_;
   sql::RowSorter sorter_;
   uint64_t size_ = 0;
+  Timestamp earliest_ = Timestamp::max(), latest_;
   sql::RowBatch batch_;
   std::vector<Entry> entries_;
 };

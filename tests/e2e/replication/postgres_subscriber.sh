@@ -16,6 +16,7 @@ pg_soon() {
     sleep 0.5
   done
 }
+export PGDATABASE=postgres
 bench=("$pg_bin/pgbench" -h 127.0.0.1 -p "$(sql_port 3)" -U postgres -n)
 "${bench[@]}" -i -I dtpg &>/dev/null && "$pg_bin/pgbench" -i -I dtp "$PG_URL" &>/dev/null || fail "pgbench's tables"
 works "CREATE PUBLICATION p FOR ALL TABLES"
