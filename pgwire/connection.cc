@@ -56,7 +56,11 @@ size_t refusable_bytes(BytesView begun) {
   return 1 + length;
 }
 
-bool is_gone(const Status& s) { return s.sqlstate() == sqlstate::kConnectionFailure; }
+// A statement's own connection, to a publisher, fails as a precondition.
+bool is_gone(const Status& s) {
+  return s.sqlstate() == sqlstate::kConnectionFailure &&
+         s.code() != StatusCode::kFailedPrecondition;
+}
 
 }  // namespace
 

@@ -61,6 +61,8 @@ std::string value_text(const Node* n) {
       return n->boolean->boolval ? "true" : "false";
     case PG_QUERY__NODE__NODE_TYPE_CAST:
       return value_text(n->type_cast->arg);
+    case PG_QUERY__NODE__NODE_TYPE_NAME:  // as the grammar reads a word such as off
+      return n->type_name->n_names == 1 ? string_of(n->type_name->names[0]) : "";
     default:
       return "";
   }
