@@ -243,6 +243,7 @@ Status EngineImpl::publish_run(BytesView key, Timestamp ts) {
 
 std::unique_ptr<ReadView> EngineImpl::view() {
   CHECK(runtime::on_store_core());
+  prefetcher_.note_request();  // a long scan is few requests, and a view for each step
   return std::make_unique<View>(ViewSources{{active_, frozen_}, reader_, sequence_, &dead_});
 }
 
