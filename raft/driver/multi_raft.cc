@@ -266,9 +266,9 @@ void MultiRaft::drive_group(Group& group, std::vector<Write>& writes) {
   const RangeId range = group.core().config().range;
   const uint64_t incarnation = groups_.at(range).incarnation;
   // A restart may have seconds of entries to apply, and other groups must not wait for all.
-  constexpr int kAppliesInRoundMax = 4;
-  for (int applies = 0; !group.installing_;) {
-    if (applies == kAppliesInRoundMax) {
+  constexpr size_t kAppliedInRoundBytes = 1u << 20;
+  for (size_t applied = 0; !group.installing_;) {
+    if (applied >= kAppliedInRoundBytes) {
       mark(group);
       break;
     }
@@ -293,7 +293,7 @@ void MultiRaft::drive_group(Group& group, std::vector<Write>& writes) {
     if (ready.soft_state) group.client_.on_soft_state(*ready.soft_state);
     if (ready.handed_over) group.client_.on_handed_over(*ready.handed_over);
     if (ready.hand_over_to) group.core_->hand_over(group.client_.on_hand_over(*ready.hand_over_to));
-    if (!ready.committed.empty()) ++applies;
+    for (const Entry& entry : ready.committed) applied += entry.payload ? entry.payload->size() : 0;
     apply_committed(group, ready);
     if (find(range, incarnation) == nullptr) return;  // an applied entry removed it
     if (ready.write == 0 && ready.committed.empty() && ready.messages.empty() && !ready.soft_state)
