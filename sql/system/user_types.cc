@@ -3,6 +3,7 @@
 #include "sql/catalog/dependency_graph.h"
 #include "sql/catalog/extension_members.h"
 #include "sql/system/access/access.h"
+#include "sql/system/publications.h"
 #include "sql/system/routines.h"
 #include "sql/system/text_search.h"
 #include "sql/system/views.h"
@@ -84,6 +85,8 @@ void add_type_dependencies(const Source& s, Rows* depend) {
     if (is_user_range(object) && d.on == (object | kMultirangeBit)) continue;
     if (kind == Kind::kTrigger)
       add(kTriggerClass, id, 0, d.on, 'n');
+    else if (kind == Kind::kPublicationEntry)
+      add(kPublishedTableClass, id, 0, d.on, 'n');
     else if (kind == Kind::kPolicy)
       add(kPolicyClass, id, 0, d.on, 'n');
     else if (kind == Kind::kCheck || kind == Kind::kIndex)
