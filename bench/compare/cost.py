@@ -5,6 +5,7 @@ It counts the store's thread, which also runs the session: not the kernel, and n
 """
 
 import argparse
+import itertools
 import os
 import random
 import shutil
@@ -18,8 +19,10 @@ import systems
 from workloads import TPCC, Tpcc
 
 LINE_BYTES = 64
-CALLGRIND = ["valgrind", "--tool=callgrind", "--instr-atstart=no", "--separate-threads=yes", "--dump-instr=yes",
-             "--compress-pos=no", "--callgrind-out-file=profile", "--cache-sim=yes",
+# Under a limit, the store maps no more than valgrind can give it.
+CALLGRIND = ["prlimit", f"--as={40 << 30}",
+             "valgrind", "--tool=callgrind", "--instr-atstart=no", "--separate-threads=yes", "--dump-instr=yes",
+             "--compress-pos=no", "--callgrind-out-file=profile", "--cache-sim=yes", "--fair-sched=yes",
              f"--I1=32768,8,{LINE_BYTES}", f"--D1=32768,8,{LINE_BYTES}", f"--LL=1048576,16,{LINE_BYTES}"]
 MIX = {"new-order": 45, "payment": 43, "order-status": 4, "delivery": 4, "stock-level": 4}
 STATEMENTS = {"point select": "SELECT i_name FROM item WHERE i_id = %s::int",
@@ -31,16 +34,18 @@ WARM_ROUNDS = 12  # new-order has 140 statements to prepare
 class Profile(NamedTuple):
     instructions: int
     misses: int  # of the instruction cache
-    code_bytes: int  # in the cache lines that ran
+    code_bytes: int  # in cache lines that ran half as often as the transaction; that leaves out the ticks
     file: Path
 
 
-def read_profile(file: Path) -> Profile:
+def read_profile(file: Path, times: int) -> Profile:
     fields: dict[str, list[str]] = {}
     lines, library = set(), ""
-    for line in file.read_text(errors="replace").splitlines():
-        if line.startswith("0x"):
-            lines.add((library, int(line.split()[0], 16) // LINE_BYTES))
+    for previous, line in itertools.pairwise(file.read_text(errors="replace").splitlines()):
+        if line.startswith("0x") and not previous.startswith("calls="):
+            address, _, runs, *_ = line.split() + ["0"]
+            if 2 * int(runs) >= times:
+                lines.add((library, int(address, 16) // LINE_BYTES))
         elif line.startswith("ob="):
             library = line.split()[0]
         elif line.startswith(("events:", "totals:")):
@@ -68,7 +73,7 @@ class Callgrind:
             work()
         self.tell("dump")
         files = set(self.folder.glob("profile.*")) - before
-        return max(read_profile(file) for file in files if "Reactor::" in file.read_text(errors="replace"))
+        return max(read_profile(file, times) for file in files if "pgwire::" in file.read_text(errors="replace"))
 
 
 def measure(system: systems.Quorate, args: argparse.Namespace) -> None:

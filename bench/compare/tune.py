@@ -6,19 +6,23 @@ the build, and so serves as QUORATE_BUILD_DIR.
 """
 
 import argparse
+import re
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
 import systems
+from exception_tables import tables_of, with_aliases
 from workloads import Sysbench, Tpcc
 
 TOOLS = Path("/usr/lib/llvm-19/bin")
+# Functions are not split, since a part could lose its exception table unseen.
 # Equal functions are not folded, since a failed check goes by its caller's name (base/defect.h).
-LAYOUT = ["-reorder-blocks=ext-tsp", "-reorder-functions=cdsort", "-split-functions", "-split-all-cold"]
+LAYOUT = ["-reorder-blocks=ext-tsp", "-reorder-functions=cdsort"]
 SCRIPTS = ["oltp_point_select", "oltp_read_write", "oltp_update_index", "oltp_insert"]
 CLIENTS = 4
+PASSES_MAX = 5
 
 
 def run(*command: str | Path) -> bytes:
@@ -41,9 +45,30 @@ def train(plain: Path, counting: Path) -> None:
             script.run(system, CLIENTS, 2)
 
 
+def whole_function(name: str) -> str:
+    """Without what GCC appends to a cold part, and BOLT to a private name."""
+    return re.split(r"\.cold|/", name)[0]
+
+
+def lay_out(plain: Path, profile: Path, tuned: Path) -> None:
+    """BOLT drops exception handlers of some functions (docs/decisions/0063). Without counts it leaves them alone."""
+    wanted = tables_of(plain)
+    for _ in range(PASSES_MAX):
+        run(TOOLS / "llvm-bolt", plain, "-o", tuned, f"-data={profile}", "-lite", *LAYOUT)
+        harmed = with_aliases({whole_function(name) for name, _ in wanted - tables_of(tuned)}, plain)
+        if not harmed:
+            return
+        print(f"tuning: again, without {len(harmed)} functions", file=sys.stderr)
+        # A line counts the branches from its second word to its fifth.
+        lines = profile.read_text().splitlines(keepends=True)
+        profile.write_text("".join(s for s in lines if harmed.isdisjoint(map(whole_function, s.split()[1:5:3]))))
+    raise SystemExit(f"BOLT drops a handler of {min(harmed)}")
+
+
 def check(plain: Path, tuned: Path) -> None:
+    """The simulator prints a hash of its trace."""
     for scenario in "bank", "sql-tpcc":
-        simulate = ["sim", "--scenario", scenario, "--seed", "1", "--until", "5", "--trace"]
+        simulate = ["sim", "--scenario", scenario, "--seed", "1", "--until", "5", "--no-timeline"]
         if run(plain, *simulate) != run(tuned, *simulate):
             raise SystemExit(f"the tuned program differs in: quorate {' '.join(simulate)}")
 
@@ -60,7 +85,7 @@ def tune(plain: Path, scratch: Path) -> Path:
         raise SystemExit("a node did not end cleanly, and left no profile")
     run(TOOLS / "merge-fdata", "-o", profile, *counts)
     print("tuning: laying out", file=sys.stderr)
-    run(TOOLS / "llvm-bolt", plain, "-o", tuned, f"-data={profile}", *LAYOUT)
+    lay_out(plain, profile, tuned)
     check(plain, tuned)
     return tuned
 
