@@ -76,7 +76,9 @@ bool try_lock_batch(Evaluation& e, const GetView& request, GetResponse& out) {
     return false;
   }
   MARK("range: rows are locked as one block");
-  out.floor = e.state.reads.floor(span, e.txn.id);
+  // It only saves the commit an attempt, which looks at each key itself. So two keys stand for all.
+  for (const Bytes* key : {&request.keys.front(), &request.keys.back()})
+    out.floor.forward(e.state.reads.floor(*key, kAllColumns, e.txn.id, e.read_ts));
   if (e.txn.isolation == Isolation::kReadCommitted) return true;
   for (const BytesView key : request.keys)
     e.state.reads.add(key, e.read_ts, used_columns(request.columns), e.txn.id);
