@@ -50,9 +50,17 @@ std::vector<std::string> twin_joins(Random* random) {
   return {query(""), query("::text")};
 }
 
+// Between the even and the odd rows, of which the condition must choose as many.
+std::string move_amounts(uint64_t by, const std::string& condition) {
+  return fmt::format(
+      "UPDATE bins SET amount = amount + (id % 2 * 2 - 1) * {0}, shelf = (shelf + {0}) % 50 WHERE "
+      "{1}",
+      by, condition);
+}
+
 }  // namespace
 
-SqlBulk::SqlBulk(Random random) : SqlWorkload(random), pairs_(4 + random.below(20)) {}
+SqlBulk::SqlBulk(Random random) : SqlWorkload(random), pairs_(8 + random.below(24)) {}
 
 std::vector<std::string> SqlBulk::tables() const {
   return {
@@ -67,10 +75,10 @@ std::vector<std::string> SqlBulk::splits() const {
 }
 
 std::string SqlBulk::draw_write(Random* random) const {
-  const uint64_t first = random->chance(0.5) ? 0 : random->below(pairs_);
-  const uint64_t last = random->chance(0.3) ? first : first + random->below(pairs_ - first);
+  const uint64_t first = random->below(pairs_),
+                 last = std::min(first + random->below(4), pairs_ - 1);
   const uint64_t from = 2 * first, to = 2 * last + 1, by = 1 + random->below(9);
-  switch (random->below(7)) {
+  switch (random->below(5)) {
     case 0:  // empty bins come and go
       return fmt::format(
           "INSERT INTO bins SELECT 100 + i, i, 0 FROM generate_series({}, {}) i ON CONFLICT DO "
@@ -83,24 +91,18 @@ std::string SqlBulk::draw_write(Random* random) const {
           "INSERT INTO bins SELECT i, i, (i % 2 * 2 - 1) * {} FROM generate_series({}, {}) i "
           "ON CONFLICT (id) DO UPDATE SET amount = bins.amount + excluded.amount",
           by, from, to);
-    case 3:
-      return fmt::format(
-          "UPDATE bins SET amount = amount + (id % 2 * 2 - 1) * {} WHERE id IN ({}, {})", by, from,
-          to);
     default:
-      return fmt::format(
-          "UPDATE bins SET amount = amount + (id % 2 * 2 - 1) * {0}, shelf = (shelf + {0}) % 50 "
-          "WHERE id BETWEEN {1} AND {2}",
-          by, from, to);
+      return move_amounts(by, fmt::format("id BETWEEN {} AND {}", from, to));
   }
 }
 
 std::vector<std::string> SqlBulk::draw_twins(Random* random) const {
   if (random->chance(0.1)) return random->chance(0.6) ? twin_sorts(random) : twin_joins(random);
   if (random->chance(0.3)) return {kBinsTotal, "SELECT 0"};
-  const std::string query =
-      fmt::format("SELECT * FROM bins WHERE id >= {} ORDER BY id", random->below(2 * pairs_));
-  return {query, query + (random->chance(0.5) ? " FOR UPDATE" : " FOR SHARE")};
+  const std::string query = fmt::format(
+      "SELECT * FROM bins WHERE id BETWEEN {0} AND {0} + 5 ORDER BY id", random->below(2 * pairs_));
+  return {query, "SELECT pg_sleep(0.1)",
+          query + (random->chance(0.5) ? " FOR UPDATE" : " FOR SHARE")};
 }
 
 Task<void> SqlBulk::step(SqlClient* client, Random* random) {
@@ -109,7 +111,11 @@ Task<void> SqlBulk::step(SqlClient* client, Random* random) {
   const bool writes = random->chance(0.6);
   std::vector<std::string> texts;
   if (!writes) texts = draw_twins(random);
-  for (uint64_t n = writes ? 1 + random->below(4) : 0; n > 0; --n) {
+  // Rows in runs, then a few in the buffer, then all of them again.
+  if (writes && random->chance(0.15))
+    for (const char* rows : {"id < 100", "id IN (2, 3)", "id < 100"})
+      texts.push_back(move_amounts(1, rows));
+  for (uint64_t n = texts.empty() ? 1 + random->below(2) : 0; n > 0; --n) {
     const bool undone = random->chance(0.15);
     if (undone) texts.emplace_back("SAVEPOINT s");
     texts.push_back(draw_write(random));
@@ -119,8 +125,8 @@ Task<void> SqlBulk::step(SqlClient* client, Random* random) {
   std::string begin =
       std::string("BEGIN ISOLATION LEVEL ") + kLevels[random->below(writes ? 4 : 2)];
   const Status done = co_await transact(client, random, &script, std::move(begin));
-  if (done.ok() && !writes && script.answers[0].rows != script.answers[1].rows)
-    find(fmt::format("these differ: {}; {}", texts[0], texts[1]), script.trail);
+  if (done.ok() && !writes && script.answers[0].rows != script.answers.back().rows)
+    find(fmt::format("these differ: {}; {}", texts[0], texts.back()), script.trail);
 }
 
 Task<Result<std::string>> SqlBulk::judge(SqlClient* client) {

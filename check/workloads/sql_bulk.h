@@ -23,7 +23,7 @@ class SqlBulk : public SqlWorkload {
 
  private:
   std::string draw_write(runtime::Random* random) const;
-  // Two queries that must give the same rows.
+  // The first query and the last must give the same rows.
   std::vector<std::string> draw_twins(runtime::Random* random) const;
 
   const uint64_t pairs_;  // of rows
