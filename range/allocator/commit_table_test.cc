@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "range/allocator/range_table.h"
 #include "range/keys.h"
 #include "range/route/commit_sampler.h"
 
@@ -79,6 +80,25 @@ TEST_F(CommitTableTest, a_bounded_sample_stands_for_all_commits_and_omits_what_t
   EXPECT_NEAR(static_cast<double>(sample.commits.size() * sample.weight), 10'000, 2'000);
   table.add(sample, NodeId(1));
   EXPECT_EQ(groups(), "110000");
+}
+
+TEST(RangeOfGroup, keeps_its_clients_when_its_lease_moves) {
+  const PlacementOptions options;
+  RangeTable ranges(options, 0);
+  RangeReport range{RangeId(7), {"a", "b"}, Term(1), 1};
+  NodeReport report{.node = NodeId(1), .sequence = 1, .ranges = {range}};
+  report.ranges[0].requests = report.ranges[0].gateway_requests = 500;
+  report.ranges[0].gateway = NodeId(2);
+  report.commits = {std::vector(50, SampledCommit{{RangeId(7), RangeId(8)}}), 100};
+  ranges.take(report, {});
+  ranges.average_loads(1, options.round);
+  range.term = Term(2);
+  ranges.take({.node = NodeId(2), .sequence = 1, .ranges = {range}}, {});
+  placement::ClusterState state;
+  ranges.fill(state, {});
+  EXPECT_EQ(state.ranges.at(0).leaseholder, NodeId(2));
+  EXPECT_EQ(state.ranges.at(0).gateway, NodeId(2));
+  EXPECT_EQ(state.ranges.at(0).gateway_share, 1);
 }
 
 TEST(IndexBorder, lies_between_parts_of_two_indexes) {

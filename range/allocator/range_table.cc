@@ -131,6 +131,13 @@ bool RangeTable::take(RangeReport report, NodeId from, Instant now) {
   }
   const bool quiet = !report.loading && lease_cost(report) < kQuietShare * options_.cores;
   entry.quiet_since = quiet ? std::min(entry.quiet_since, now) : Instant::never();
+  // A new leaseholder has counted nothing yet. Without its clients, the range would follow its
+  // group back at once.
+  if (report.requests == 0 && commits_.group_of(report.range)) {
+    report.requests = known.requests;
+    report.gateway = known.gateway;
+    report.gateway_requests = known.gateway_requests;
+  }
   entry.leaseholder = from;
   entry.report = std::move(report);
   return changed;
