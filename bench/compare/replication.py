@@ -49,8 +49,8 @@ def server(name: str) -> Iterator[systems.System]:
 
 def fill(system: systems.System, rows: int) -> None:
     system.sql(f"INSERT INTO pgbench_accounts SELECT i, 1, 0, '' FROM generate_series(1, {rows}) i;"
-               "INSERT INTO pgbench_tellers SELECT generate_series(1, 10), 1, 0; INSERT INTO pgbench_branches VALUES (1, 0);"
-               "CREATE PUBLICATION p FOR ALL TABLES")
+               "INSERT INTO pgbench_tellers SELECT generate_series(1, 10), 1, 0;"
+               "INSERT INTO pgbench_branches VALUES (1, 0); CREATE PUBLICATION p FOR ALL TABLES")
 
 
 def write_backlog(system: systems.System, text: str) -> None:

@@ -431,7 +431,8 @@ Result<Datum> array_receive(Oid type, int32_t typmod, BytesView in, const IoCont
   if (flags != 0 && flags != 1) return bad("invalid array flags");
   Array a;
   a.element = element_type(type);
-  if (static_cast<Oid>(element) != a.element && !is_user_type(a.element)) {
+  if (static_cast<Oid>(element) != a.element && !is_user_type(a.element) &&
+      !is_extension_type(a.element)) {
     return invalid_argument(
         fmt::format("binary data has array element type {} ({}) instead of expected {} ({})",
                     element, format_type(static_cast<Oid>(element)), a.element,

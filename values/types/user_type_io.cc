@@ -110,7 +110,7 @@ Result<Datum> composite_receive(Oid type, BytesView in, const IoContext& io) {
     const Oid wanted = fields[i].type.oid;
     ASSIGN_OR_RETURN(const Oid given, word());
     // The OIDs of user types differ between servers.
-    if (given != wanted && !is_user_type(wanted))
+    if (given != wanted && !is_user_type(wanted) && !is_extension_type(wanted))
       return invalid_argument(
           fmt::format(
               "binary data has type {} ({}) instead of expected {} ({}) in record column {}", given,

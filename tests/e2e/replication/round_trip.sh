@@ -34,6 +34,7 @@ for round in 1 2 3; do
   node_start $victim
   wait_sql $victim
   same every_type
+  here "ALTER SUBSCRIPTION inbound SET (binary = $((round % 2)))"
 done
 stop_load
 same "${tables[@]}"
