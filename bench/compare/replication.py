@@ -211,7 +211,7 @@ def main() -> None:
             for title, figure in parts[part](name, args):
                 runs[title][name].append(figure)
         for title, figures in runs.items():
-            theirs, ours = map(statistics.median, figures.values())
+            theirs, ours = statistics.median(figures["pg"]), statistics.median(figures["q1"])
             print(f"| {title} | {theirs:,.1f} | {ours:,.1f} | {ours / theirs:.2f} |", flush=True)
 
 
