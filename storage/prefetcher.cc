@@ -11,11 +11,11 @@ namespace quorate::storage {
 namespace {
 
 // A look is a system call.
-constexpr uint32_t kRequestsPerLook = 64, kFaultsOfColdLook = 4;
+constexpr uint32_t kRequestsPerLook = 64, kFaultsOfColdLook = 12;
 // The faults of a smaller store soon end, or are those of the program's own pages.
 constexpr uint64_t kColdStoreBytesLeast = 64u << 20;
 // A fetch costs two wakes. That pays while one in so many meets a fault.
-constexpr uint64_t kFetchesPerFault = 32, kFetchCreditMax = 1024;
+constexpr uint64_t kFetchesPerFault = 8, kFetchCreditMax = 256;
 constexpr size_t kRecentReads = 1u << 16;
 constexpr size_t kTouchedBytesMax = 8 * limits::kScanBytesMax;  // of one span
 
