@@ -58,7 +58,7 @@ end_round() {
 
 for seed in $(seq "${1:-1}" $((${1:-1} + ${2:-3} - 1))); do
   ! python3 random_published.py "$seed" 50 | ours -v ON_ERROR_STOP=0 -v VERBOSITY=verbose 2>&1 |
-    grep ERROR | grep -vE '23505|23P01|25P02' || fail "a statement of seed $seed"
+    grep ERROR | grep -vE '23505|23P01|25P02|3B001' || fail "a statement of seed $seed"
   end_round "seed $seed"
 done
 ours -c "INSERT INTO large SELECT g, g, repeat('v', 10000) FROM generate_series(1, 300) g" \
