@@ -96,7 +96,7 @@ struct StartFlags {
   // Room that large memtables take could not be counted on for writes (range/store/write_room.h).
   uint64_t store_memory = runtime::address_space_is_limited()
                               ? 0
-                              : std::min(runtime::machine_memory() / 16, uint64_t{1} << 30);
+                              : std::min(runtime::machine_memory() / 16, uint64_t{768} << 20);
   uint32_t cores = std::min(runtime::machine_cores(), runtime::kCoresMax);
   std::string spread = "auto";
   double cpu_limit = 0;
@@ -638,7 +638,7 @@ int run_command_line(int argc, char** argv) {
       ->add_option(
           "--store-memory", flags.store_memory,
           "memory for recent writes. More makes writes cheaper and a restart after a crash slower. "
-          "Default: a sixteenth of the machine's memory or cgroup limit, from 64MB to 1GB")
+          "Default: a sixteenth of the machine's memory or cgroup limit, from 64 to 768MB")
       ->transform(CLI::AsSizeValue(false))
       ->check(CLI::Range(uint64_t{64} << 20, uint64_t{64} << 30))
       ->type_name("SIZE (256MB)");
