@@ -2,6 +2,7 @@
 """Counts what a transaction costs one node, under callgrind and with a fixed seed, so that noise does not decide.
 
 It counts the store's thread, which also runs the session: not the kernel, and not the checkpoint.
+It needs a free core: valgrind runs one thread at a time, so a starved thread of low priority stops the node.
 """
 
 import argparse
@@ -22,7 +23,7 @@ LINE_BYTES = 64
 # Under a limit, the store maps no more than valgrind can give it.
 CALLGRIND = ["prlimit", f"--as={40 << 30}",
              "valgrind", "--tool=callgrind", "--instr-atstart=no", "--separate-threads=yes", "--dump-instr=yes",
-             "--compress-pos=no", "--callgrind-out-file=profile", "--cache-sim=yes", "--fair-sched=yes",
+             "--compress-pos=no", "--callgrind-out-file=profile", "--cache-sim=yes",
              f"--I1=32768,8,{LINE_BYTES}", f"--D1=32768,8,{LINE_BYTES}", f"--LL=1048576,16,{LINE_BYTES}"]
 MIX = {"new-order": 45, "payment": 43, "order-status": 4, "delivery": 4, "stock-level": 4}
 STATEMENTS = {"point select": "SELECT i_name FROM item WHERE i_id = %s::int",
