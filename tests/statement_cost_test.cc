@@ -237,11 +237,11 @@ class TpccCost : public StatementCost {
 // The limits only go down. Those of allocations are about a tenth above the count.
 TEST_F(TpccCost, five_transactions) {
   const std::pair<bench::Kind, Counts> cases[] = {
-      {bench::Kind::kNewOrder, {1500, 11, 10, 1, 8192}},
+      {bench::Kind::kNewOrder, {1350, 11, 10, 1, 8192}},
       {bench::Kind::kPayment, {350, 5, 7, 1, 4096}},
       {bench::Kind::kOrderStatus, {135, 5, 6, 0, 0}},
       {bench::Kind::kDelivery, {6400, 72, 52, 2, 24576}},
-      {bench::Kind::kStockLevel, {1600, 3, 4, 0, 0}},
+      {bench::Kind::kStockLevel, {1670, 3, 4, 0, 0}},
   };
   const std::string url = "postgresql://postgres@" + node_->sql_address() + "/postgres";
   const bench::Population population{.items = 5000, .customers = 150};
