@@ -92,10 +92,10 @@ def measure(system: systems.System, worker: Client, prober: Client, statements: 
     before = system.cpu()
     probing.start()
     took = sum(worker.ask(sql) for sql in statements)
-    cpu = cpu_when_idle(system) - before
+    time.sleep(IDLE_SECONDS)
     done.set()
     probing.join()
-    return took, 1000 * cpu, max(waits)
+    return took, 1000 * (cpu_when_idle(system) - before), max(waits, default=0)
 
 
 def main() -> None:
