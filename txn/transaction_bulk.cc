@@ -28,8 +28,7 @@ Status TransactionImpl::load(BytesView key, BytesView value, bool must_be_absent
 // With an empty buffer, this is as if each write were spilled at once (safety: streamed-writes). Below
 // SERIALIZABLE a spill also hands its rows' locks over.
 void TransactionImpl::stream_writes(TableId table) {
-  if (!runs_.active() || options_.isolation != Isolation::kSerializable) return;
-  if (!buffer_.empty() && !channel_.node().options.bugs.stream_passes_buffer) return;
+  if (!runs_.active() || !buffer_.empty() || options_.isolation != Isolation::kSerializable) return;
   MARK("txn: a statement writes straight into runs");
   streamed_ = range::keys::table_prefix(table);
 }
@@ -64,6 +63,8 @@ Task<Status> TransactionImpl::relieve() {
 }
 
 Task<Status> TransactionImpl::settle() {
+  const bool overtakes = channel_.node().options.bugs.stream_passes_buffer && !streamed_.empty();
+  const uint64_t fixed = overtakes ? 1 : 0;
   streamed_.clear();
   if (runs_.empty()) co_return Status();
   Status ready = usable(true);
@@ -72,7 +73,7 @@ Task<Status> TransactionImpl::settle() {
     Status spilled = co_await spill();
     if (!spilled.ok()) co_return fail(std::move(spilled));
   }
-  Status sent = co_await runs_.send(true, &buffer_);
+  Status sent = co_await runs_.send(true, &buffer_, fixed);
   co_return fail(std::move(sent));
 }
 
