@@ -25,6 +25,7 @@ constexpr const char* kSubscriberChanges[] = {
     "ALTER TABLE purses DROP COLUMN IF EXISTS note",
     "CREATE INDEX IF NOT EXISTS by_amount ON entries (amount)",
     "DROP INDEX IF EXISTS by_amount"};
+constexpr std::string_view kEnabledSubscription = "SELECT 1 FROM pg_subscription WHERE subenabled";
 constexpr std::string_view kAllSubscribedRows =
     "SELECT id, code, amount FROM purses UNION ALL SELECT purse, NULL, amount FROM entries ORDER "
     "BY 1, 2, 3";
@@ -36,6 +37,17 @@ Task<Result<SqlAnswer>> ask_once(SqlClient* client, std::string_view text) {
 Task<Status> make_unless_made(SqlClient* client, std::string_view text) {
   const Result<SqlAnswer> made = co_await ask_once(client, text);
   co_return made.status().message().ends_with("already exists") ? Status() : made.status();
+}
+
+// Whether rows have changed after DISABLE was answered.
+Task<Result<bool>> applies_while_disabled(SqlClient* copy) {
+  CO_RETURN_IF_ERROR(co_await ask_once(copy, "ALTER SUBSCRIPTION s DISABLE"));
+  CO_ASSIGN_OR_RETURN(const SqlAnswer before, co_await ask_once(copy, kAllSubscribedRows));
+  CO_RETURN_IF_ERROR(co_await ask_once(copy, "SELECT pg_sleep(0.3)"));
+  CO_ASSIGN_OR_RETURN(const SqlAnswer after, co_await ask_once(copy, kAllSubscribedRows));
+  // An ENABLE whose client has left may still arrive.
+  CO_ASSIGN_OR_RETURN(const SqlAnswer enabled, co_await ask_once(copy, kEnabledSubscription));
+  co_return enabled.rows.empty() && before.rows != after.rows;
 }
 
 check::SqlLogin subscriber_login() { return {.database = "subscriber"}; }
@@ -106,6 +118,9 @@ Task<Status> SqlSubscribe::reach(SqlClient* source, SqlClient* copy) {
   const std::vector<std::string> steps = subscriber_steps();
   for (; steps_done_ < steps.size(); ++steps_done_)
     CO_RETURN_IF_ERROR(co_await make_unless_made(copy, steps[steps_done_]));
+  CO_ASSIGN_OR_RETURN(const SqlAnswer enabled, co_await ask_once(copy, kEnabledSubscription));
+  if (enabled.rows.empty())
+    CO_RETURN_IF_ERROR(co_await ask_once(copy, "ALTER SUBSCRIPTION s ENABLE"));
   co_return Status();
 }
 
@@ -130,13 +145,18 @@ Task<Status> SqlSubscribe::visit(SqlClient* source, Random* random) {
   CO_RETURN_IF_ERROR(co_await reach(source, &copy));
   CO_RETURN_IF_ERROR(co_await inspect(&copy));
   if (!random->chance(change_chance_)) co_return Status();
+  if (ready_ && random->chance(0.4)) {
+    CO_ASSIGN_OR_RETURN(const bool applies, co_await applies_while_disabled(&copy));
+    if (applies && real_time()) violated("a disabled subscription has changed rows");
+    co_return Status();
+  }
   const char* const change = kSubscriberChanges[random->below(std::size(kSubscriberChanges))];
   CO_RETURN_IF_ERROR(co_await ask_once(&copy, change));
   co_return Status();
 }
 
 Task<void> SqlSubscribe::step(SqlClient* client, Random* random) {
-  if (has_routines() && random->chance(0.1) && !std::exchange(visiting_, true)) {
+  if (has_routines() && random->chance(0.3) && !std::exchange(visiting_, true)) {
     const Status visited = co_await visit(client, random);
     if (!visited.ok()) env().log.info("the subscriber's client fails: {}", visited.message());
     visiting_ = false;
