@@ -54,6 +54,7 @@ end_round() {
   done
   ! grep -A2 ERROR "$pg_dir/log" || fail "the subscriber has failed in $1"
   diff <(rows_of ours 'u < 10') <(rows_of theirs true) || fail "other rows after $1"
+  echo "the same rows after $1"
 }
 
 for seed in $(seq "${1:-1}" $((${1:-1} + ${2:-3} - 1))); do
