@@ -44,6 +44,9 @@ struct PlantedBugs {
   QUORATE_PLANTED(log_vote_lost);        // checkpoint-whole: checkpoints leave hard states out
   QUORATE_PLANTED(checkpoint_unsynced);  // checkpoint-whole: what the log has not synced goes in
   QUORATE_PLANTED(seal_before_rows);     // checkpoint-whole: applied indexes go before all rows
+  QUORATE_PLANTED(dead_span_uncut);      // dead-spans: a write leaves its span whole
+  QUORATE_PLANTED(flush_only_resting);   // install-snapshot: the newer memtable is left
+  QUORATE_PLANTED(prefetch_admits);      // scan-yield: a prefetched read takes no latch
   QUORATE_PLANTED(install_keeps_rows);   // install-snapshot: what the span held before stays
   QUORATE_PLANTED(
       install_over_memtable);            // install-snapshot: what was applied is not flushed first
@@ -196,12 +199,17 @@ struct PlantedBugs {
   QUORATE_PLANTED(changed_row_untested);      // changed-row: a sub-query is not tested again
   QUORATE_PLANTED(policy_not_rechecked);      // row-security: a changed row escapes its policy
   QUORATE_PLANTED(plans_of_any_role);         // row-security: roles share their plans
+  QUORATE_PLANTED(member_users_stay);         // extension-users: DROP EXTENSION leaves columns
+  QUORATE_PLANTED(straight_entry_left);       // straight-path: an update leaves the old index entry
+  QUORATE_PLANTED(straight_parent_unread);    // straight-path: an insert looks for no parent
+  QUORATE_PLANTED(guess_unverified);          // guess-verified: the commit does not name the guess
   QUORATE_PLANTED(xmin_repeated);             // row-version: all transactions write the same xmin
   QUORATE_PLANTED(moved_row_skipped);         // changed-row: a row whose key changed is skipped
   QUORATE_PLANTED(older_locks_released);  // savepoint-locks: a rollback releases earlier locks too
   QUORATE_PLANTED(exclusion_unproved);    // exclusion: only the lock keeps two bookings apart
   QUORATE_PLANTED(taken_key_unchecked);   // taken-key: DO NOTHING does not remember the row it met
   QUORATE_PLANTED(changed_key_passed);  // key-share: a row whose key has changed is given as it was
+  QUORATE_PLANTED(lost_lock_trusted);   // locked-head: a row whose lock was lost is not looked up
   QUORATE_PLANTED(lock_gap_unchecked);  // locks-save-work: a lock counts that was lost for a while
   QUORATE_PLANTED(row_waits_unseen);    // an advisory waiter misses cycles through row locks
   QUORATE_PLANTED(answer_before_known);  // known-before-answer: DDL waits for no other node
@@ -221,6 +229,14 @@ struct PlantedBugs {
   QUORATE_PLANTED(changes_overlap);       // side-by-side: blocks change one object without a lock
   QUORATE_PLANTED(table_waits_unseen);    // a table waiter misses cycles through row locks
   QUORATE_PLANTED(temporary_plans_kept);  // plans outlive a change of their temporary tables
+  // large statements
+  QUORATE_PLANTED(equal_ranks_trusted);  // a sort tells strings apart by their first bytes alone
+  QUORATE_PLANTED(top_rows_by_rank);     // top-N drops a row that ties in its first key
+  QUORATE_PLANTED(batch_numbers_stale);  // a hash table goes by the lookups of an earlier batch
+  QUORATE_PLANTED(batch_locks_past_snapshot);  // a batch of locks takes newer rows unseen
+  QUORATE_PLANTED(stream_passes_buffer);  // buffer-above: streamed writes overtake buffered ones
+  QUORATE_PLANTED(
+      upsert_of_proposed_row);  // whole-row: an upsert takes the proposed row for the old one
   // the change read
   QUORATE_PLANTED(changes_of_short_list);    // changes-complete: the list of keys is always used
   QUORATE_PLANTED(bucket_misses_deletion);   // changes-complete: a tombstone leaves a bucket old
@@ -234,6 +250,14 @@ struct PlantedBugs {
   QUORATE_PLANTED(copy_fail_ends);  // a COPY that its client breaks off counts as whole
   // notifications
   QUORATE_PLANTED(notify_skips_late_commit);  // a listener passes over a commit still under way
+  // replication slots
+  QUORATE_PLANTED(slot_not_closed);          // slot-position: a commit may land below a new slot
+  QUORATE_PLANTED(rewrite_sent);             // the copied rows of a rewrite are sent as inserts
+  QUORATE_PLANTED(updates_unordered);        // updates of unique columns are sent in key order
+  QUORATE_PLANTED(keepalive_ahead);          // slot-position: a keepalive passes unsent commits
+  QUORATE_PLANTED(slot_follows_sender);      // slot-position: what is sent counts as confirmed
+  QUORATE_PLANTED(slot_shared);              // one-consumer: a slot in use is taken
+  QUORATE_PLANTED(feed_misses_new_storage);  // a window reads the tables of its start
   // taking backups
   QUORATE_PLANTED(sequences_at_image_time);  // sequence-ahead: sequences are saved like other rows
   QUORATE_PLANTED(manifest_before_objects);  // manifest-last: an upload that failed counts as done
@@ -256,6 +280,11 @@ struct PlantedBugs {
   QUORATE_PLANTED(join_unfenced);  // version-join: an old binary joins while a version is prepared
   QUORATE_PLANTED(gate_below_raft);  // version-in-entry: an applier asks the gate
   QUORATE_PLANTED(ungated_field);    // a new field is sent before its version is active
+  // subscriptions
+  QUORATE_PLANTED(applier_unfenced);         // applied-once: a replaced worker commits
+  QUORATE_PLANTED(position_stored_apart);    // applied-once: it commits after its rows
+  QUORATE_PLANTED(confirmed_before_commit);  // applied-once: the slot advances first
+  QUORATE_PLANTED(copy_applied_again);       // applied-once: the stream repeats a table's copy
   // session reactors
   QUORATE_PLANTED(touch_from_outside);    // a session reactor calls the store without its lock
   QUORATE_PLANTED(lock_across_wait);      // the store lock is kept across a wait

@@ -7,6 +7,7 @@
 
 #include "node/cluster_view_port.h"
 #include "node/jobs_port.h"
+#include "replication/send/feeds.h"
 #include "sql/context/node_interface.h"
 #include "sql/monitor/consensus_info.h"
 
@@ -20,8 +21,10 @@ class SqlInterface final : public sql::NodeInterface {
   struct Parts {
     ClusterView& view;
     ActivityService& activity;
+    replication::Slots& slots;
     sql::JobRunner& jobs;
     sql::Backups& backups;
+    replication::Subscriber& subscriber;
     sql::DemoControl* demo = nullptr;             // null outside `quorate demo`
     std::function<void(std::string)> write_span;  // empty: spans are not written
   };
@@ -36,11 +39,17 @@ class SqlInterface final : public sql::NodeInterface {
   sql::ClusterActivity* activity() override;
   sql::ConsensusInfo* consensus() override { return consensus_.get(); }
   sql::DemoControl* demo() override { return parts_.demo; }
+  sql::Feeds* feeds() override { return feeds_.get(); }
   sql::Backups* backups() override { return &jobs_; }
 
   runtime::Task<Result<sql::StoredJob>> await_job(uint64_t id, runtime::Duration limit,
                                                   runtime::CancelToken token) override {
     return jobs_.await_job(id, limit, std::move(token));
+  }
+  runtime::Task<Status> wake_jobs() override { return jobs_.wake_jobs(); }
+  runtime::Task<Result<sql::PublisherAnswer>> ask_publisher(const sql::PublisherRequest* request,
+                                                            runtime::CancelToken token) override {
+    return jobs_.ask_publisher(&parts_.subscriber, *request, std::move(token));
   }
 
   double table_rows(const sql::TableDescriptor& table) override;
@@ -63,6 +72,8 @@ class SqlInterface final : public sql::NodeInterface {
  private:
   const Parts parts_;
   const std::unique_ptr<sql::ConsensusInfo> consensus_;
+  const replication::StoreSide store_side_;
+  const std::unique_ptr<sql::Feeds> feeds_ = replication::make_feeds(store_side_);
   ClusterViewPort port_;
   JobsPort jobs_;
   runtime::StoreLock* const lock_ = nullptr;  // only on a session reactor

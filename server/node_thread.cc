@@ -1,8 +1,10 @@
 #include "server/node_thread.h"
 
 #include "runtime/real/cpu_limit.h"
+#include "runtime/real/tls_client.h"
 #include "storage/damage.h"
 #include "storage/lmdb_env.h"
+#include "storage/lmdb_usage.h"
 
 namespace quorate::server {
 
@@ -27,12 +29,14 @@ Status NodeThread::open() {
       return storage::open_lmdb(env, "store/lmdb", std::move(options));
     };
   }
+  options_.node.kv.engine.major_faults = storage::major_faults_of_thread;
   range::PlacementOptions& placement = options_.node.kv.upkeep.placement;
   placement.processor_time = runtime::cpu_time_of_thread;
   if (options_.env.cpu_limit > 0) placement.cores = std::min(1.0, options_.env.cpu_limit);
   if (options_.wrap_env) options_.wrap_env(env_->env());
   stores_ = std::move(stores);
   options_.node.stores = stores_.get();
+  options_.node.subscriber.tls = runtime::make_tls_dialer;
   options_.node.cores = env_->cores();
   thread_ = std::thread([this] { run(); });
   adopted_.acquire();
@@ -40,6 +44,7 @@ Status NodeThread::open() {
 }
 
 void NodeThread::run() {
+  ::pthread_setname_np(::pthread_self(), "store");
   env_->adopt();
   adopted_.release();
   {

@@ -63,6 +63,15 @@ void draw_limits(Random random, node::KvNodeOptions& n) {
   if (random.chance(0.1)) l.get_bytes = size_t{64} << random.below(6);
   if (random.chance(0.1)) l.entry_bytes = size_t{1024} << random.below(3);
   if (random.chance(0.4)) l.written_key_bytes = size_t{64} << random.below(8);
+  Random packed = random.fork("packed locks");
+  l.packed_locks_least = packed.chance(0.7) ? 2 : SIZE_MAX;
+}
+
+void draw_engine(Random random, storage::EngineOptions& e) {
+  e.paces_writes = random.chance(0.7);
+  e.always_cold = random.chance(0.2);
+  if (random.chance(0.5)) e.large_memtable_bytes = e.memtable_bytes << (1 + random.below(4));
+  if (random.chance(0.7)) e.dead_span_rows = 1 + random.below(2);
 }
 
 // Mostly an allocator in a hurry, to which a few requests are a heavy load.
@@ -122,7 +131,7 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   // transactions do where even small ones are too large for their buffer.
   Random copy = random;
   Random bulk = copy.fork("bulk");
-  if (workload.name() == "load" || bulk.chance(0.2))
+  if (workload.name() == "load" || bulk.chance(workload.name() == "sql-bulk" ? 0.7 : 0.2))
     n.txn.spill_bytes = bulk.chance(0.5) ? 0 : bulk.below(3'000);
   Random raft = copy.fork("raft");
   if (raft.chance(0.5)) n.append_bytes = size_t{32} << raft.below(12);
@@ -132,6 +141,7 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   n.upkeep.lease_majority = 0.5 + 0.4 * sizes.uniform();
   if (sizes.chance(0.3)) n.engine.entry_cache_bytes = size_t{256} << sizes.below(6);
   draw_limits(copy.fork("limits"), n);
+  draw_engine(Random(copy).fork("engine"), n.engine);
   Random checkpoint = copy.fork("checkpoint");
   o.lmdb = options.checkpoint.empty() ? checkpoint.below(16) == 0 : options.checkpoint == "lmdb";
   Random balance = copy.fork("balance");

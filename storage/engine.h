@@ -28,6 +28,7 @@
 namespace quorate::storage {
 
 class ChangedKeys;
+class Prefetcher;
 
 // A row as a read at a timestamp finds it.
 struct Version {
@@ -68,6 +69,7 @@ struct RowIteratorOptions {
   Timestamp* uncertain = nullptr;
   bool reverse = false;
   bool with_deleted = false;  // yields tombstones too (value empty, deleted() by ReadView::get)
+  Timestamp deleted_after;    // with_deleted: those at or below it may be left out
 };
 
 // What the store held at the moment the view was made. Cheap (no copy, no allocation per key);
@@ -94,7 +96,12 @@ struct EngineOptions {
   std::string directory = "store";    // under the node's data directory
   size_t segment_bytes = 16u << 20;   // of the log
   size_t memtable_bytes = 32u << 20;  // frozen above this
+  // If this is more, a memtable grows to it while disk and memory have room. Frozen, it then rests
+  // until its versions are below the GC threshold (docs/decisions/0056).
+  size_t large_memtable_bytes = 0;
   runtime::Duration memtable_age = std::chrono::seconds(60);
+  size_t dead_span_rows = 32;             // storage/dead_spans.h
+  bool paces_writes = true;               // storage/write_pace.h
   size_t checkpoint_rows = 8192;          // in one of its transactions (storage/checkpoint.h)
   size_t log_retained_bytes = 64u << 20;  // the log's usual size
   size_t log_held_bytes = 1u << 30;       // its size while a peer lacks entries (LogStore::hold)
@@ -105,6 +112,9 @@ struct EngineOptions {
   uint32_t session_reactors = 0;  // that may call view_now() and span_stats() under the store lock
   // Whether release 0.2 is shut out of the store for good. It can't read the times of buckets.
   std::function<bool()> may_store_times = [] { return false; };
+  // Of the calling thread, so far.
+  uint64_t (*major_faults)() = [] { return uint64_t{0}; };
+  bool always_cold = false;  // for tests of storage/prefetcher.h
   PlantedBugs planted;
 };
 
@@ -151,16 +161,29 @@ class Engine {
   // `memtable_bytes` are applied together, given what the largest entry so far took.
   struct MemtableUse {
     size_t bytes = 0, most = 0;
+    bool crowded = false;  // a running checkpoint is far behind
   };
   virtual MemtableUse memtable_use() const = 0;
+  // Whether they hold more than small ones would, so that checkpoint_now() may take seconds.
+  virtual bool has_large_memtables() const { return false; }
   // Until writes are not stalled.
   virtual runtime::Task<Status> wait_for_room(runtime::CancelToken token,
                                               runtime::Instant deadline) = 0;
+  // Whether writes are stalled, or ahead of a running checkpoint. Each write asks once, before it
+  // holds latches.
+  virtual bool write_slowed() const { return write_stalled(); }
+  // A short wait that keeps the checkpoint's pace, and then wait_for_room().
+  virtual runtime::Task<Status> wait_for_pace(runtime::CancelToken token,
+                                              runtime::Instant deadline) {
+    return wait_for_room(std::move(token), deadline);
+  }
 
   virtual std::unique_ptr<ReadView> view() = 0;
   // The same without making one: valid until the caller waits or anything is applied. What it gives
   // lives as long.
   virtual ReadView& view_now() = 0;
+  // Asked once for each request, also under the store lock. Null while reads find their pages in memory.
+  virtual Prefetcher* prefetcher_if_cold() { return nullptr; }
 
   // These two read the present state, and are complete if `after` is not below the GC threshold.
   // Adds at least the keys that have a version above `after`, as far as one step goes.

@@ -7,7 +7,6 @@
 #include "base/archive.h"
 #include "base/limits.h"
 #include "base/mark.h"
-#include "runtime/memory_pressure.h"
 #include "runtime/store_lock.h"
 #include "storage/engine_format.h"
 #include "storage/format_file.h"
@@ -17,8 +16,6 @@
 namespace quorate::storage {
 namespace {
 
-// Of the memtable where the disk is short of space. Each may change a page of its own.
-constexpr size_t kRowsWithoutSpaceMax = 4'096;
 // LMDB's free space is asked for at most this often.
 constexpr runtime::Duration kSpaceLookInterval = std::chrono::milliseconds(500);
 
@@ -68,16 +65,24 @@ runtime::Task<Status> EngineImpl::open() {
   log_options.holds_all = options_.log_holds_all;
   log_options.held_free_bytes = 2 * options_.disk_reserve_bytes;
   log_options.cache_bytes = options_.entry_cache_bytes;
-  log_options.wants_checkpoint = [this] { start_checkpoint(); };
+  log_options.wants_checkpoint = [this] {
+    late_.hurried = true;
+    start_checkpoint();
+  };
+  log_options.extra = [this] { return extra_log(); };
+  if (may_be_late()) log_options.replay_bytes = 2 * options_.large_memtable_bytes;
   log_options.planted = options_.planted;
   CO_ASSIGN_OR_RETURN(
       log_, co_await DurableLog::open(env_, std::move(log_options), std::move(state.log)));
+  late_.active_from = late_.recovered_log = log_->position();
+  size_memtables();
   // The caller may yet hold entries, so the checkpoints below must drop none.
   for (RangeId range : log_->ranges()) log_->hold(range, log_->first_index(range).prev());
   CO_RETURN_IF_ERROR(co_await finish_clears(std::move(state.clears)));
   CO_RETURN_IF_ERROR(co_await empty_spool());
   for (RangeId range : log_->ranges()) log_->hold(range, std::nullopt);
   scope_.spawn(age_loop());
+  if (may_be_late()) scope_.spawn(checkpoint_replayed());
   co_return Status();
 }
 
@@ -138,7 +143,7 @@ void EngineImpl::apply(RangeId range, LogIndex index, std::shared_ptr<const Byte
   CHECK_MSG(index == applied_index(range).next(),
             fmt::format("r{}: applies {} after {}", range.value, index.value,
                         applied_index(range).value));
-  ++sequence_;
+  dead_.advance(++sequence_);
   const size_t before = active_->bytes();
   if (!operations.empty()) active_->retain(std::move(payload));
   if (Status done = apply_operations(operations); !done.ok()) {
@@ -164,6 +169,8 @@ Status EngineImpl::apply_operations(BytesView operations) {
       const bool deleted =
           reader.op == WriteBatch::Op::kDeleteVersion || reader.op == WriteBatch::Op::kDelete;
       active_->put(reader.keyspace, reader.key, reader.ts, sequence_, reader.value, deleted);
+      if (reader.keyspace == Keyspace::kRow && !options_.planted.dead_span_uncut)
+        dead_.note_write(reader.key);
     }
   }
   return reader.status();
@@ -226,6 +233,7 @@ Status EngineImpl::publish_run(BytesView key, Timestamp ts) {
   size_t at = 1;
   while (run.next(&at, r)) {
     active_->put(Keyspace::kRow, r.key, ts, sequence_, r.value, r.deleted);
+    dead_.note_write(r.key);
   }
   if (at != run.end()) return corruption("a run to be published is malformed");
   active_->put(Keyspace::kRun, key, Timestamp(), sequence_, {}, true);
@@ -235,14 +243,16 @@ Status EngineImpl::publish_run(BytesView key, Timestamp ts) {
 
 std::unique_ptr<ReadView> EngineImpl::view() {
   CHECK(runtime::on_store_core());
-  return std::make_unique<View>(ViewSources{{active_, frozen_}, reader_, sequence_});
+  prefetcher_.note_request();  // a long scan is few requests, and a view for each step
+  return std::make_unique<View>(ViewSources{{active_, frozen_}, reader_, sequence_, &dead_});
 }
 
 ReadView& EngineImpl::view_now() {
   CHECK(runtime::may_read_store());
   ViewOfCore& now = now_[runtime::this_core()];
   if (now.view == nullptr) {
-    now.view = std::make_unique<View>(ViewSources{{active_, frozen_}, now.reader, sequence_});
+    now.view =
+        std::make_unique<View>(ViewSources{{active_, frozen_}, now.reader, sequence_, &dead_});
   }
   now.view->advance(sequence_);
   return *now.view;
@@ -256,41 +266,18 @@ void EngineImpl::renew_readers() {
   while (now_.size() <= options_.session_reactors) now_.push_back({checkpoint_->read(), nullptr});
 }
 
+// When rows may have come without an apply. Older views must not note theirs again.
+void EngineImpl::forget_dead_spans() {
+  dead_.clear();
+  dead_.advance(++sequence_);
+}
+
 void EngineImpl::set_gc_threshold(const KeySpan& span, Timestamp threshold) {
   if (options_.planted.collect_beyond_threshold) threshold = threshold.add_micros(2'000'000);
   if (raises_)
     raises_->emplace_back(span, threshold);
   else
     thresholds_.raise(span, threshold);
-}
-
-// Also while the checkpoint that will freeze it waits for its turn.
-bool EngineImpl::write_stalled() const {
-  return (frozen_ != nullptr || checkpointing_) && memtable_full() &&
-         (large_growth_ == 0 || stalling_bytes() >= options_.memtable_bytes);
-}
-
-bool EngineImpl::apply_stalled() const {
-  return (frozen_ != nullptr || checkpointing_) &&
-         stalling_bytes() >= 2 * options_.memtable_bytes && !options_.planted.apply_without_limit;
-}
-
-Engine::MemtableUse EngineImpl::memtable_use() const {
-  // Entries of up to memtable_bytes are applied together; rows and their places take several times
-  // what small entries do.
-  constexpr size_t kOverhead = 8;
-  const size_t one = (2 + kOverhead) * options_.memtable_bytes + 2 * largest_growth_;
-  return {active_->bytes() + (frozen_ ? frozen_->bytes() : 0), 2 * one};
-}
-
-runtime::Task<Status> EngineImpl::wait_for_room(runtime::CancelToken token,
-                                                runtime::Instant deadline) {
-  while (write_stalled()) {
-    MARK("storage: writes wait for a checkpoint");
-    CO_RETURN_IF_ERROR(health());
-    CO_RETURN_IF_ERROR(co_await room_.wait(token, deadline));
-  }
-  co_return health();
 }
 
 namespace {
@@ -310,6 +297,33 @@ std::optional<SpanStats> count_rows(ReadView& view, const KeySpan& span) {
   return out;
 }
 
+// What the memtables add to the stored rows of a span or take from them, by a sample.
+void add_growth(ViewSources older, const KeySpan& span, SpanStats& stats) {
+  constexpr size_t kSamples = 32, kRowsLeast = 4096;
+  auto rows = static_cast<int64_t>(stats.rows), bytes = static_cast<int64_t>(stats.bytes);
+  for (std::shared_ptr<const Memtable>& source : older.memtables) {
+    const std::shared_ptr<const Memtable> memtable = std::exchange(source, nullptr);
+    if (memtable == nullptr) continue;
+    const auto [begin, end] = memtable->ranks(span);
+    if (end - begin < kRowsLeast) continue;
+    View below(older);
+    const auto weight = static_cast<int64_t>((end - begin) / kSamples);
+    for (size_t i = 0; i < kSamples; ++i) {
+      const MemRow& row = *memtable->row_at(begin + (2 * i + 1) * (end - begin) / (2 * kSamples));
+      const auto count = [&](BytesView value, int64_t times) {
+        rows += times;
+        bytes += times * static_cast<int64_t>(row.key.size() + value.size());
+      };
+      if (!row.newest->deleted) count(row.newest->value, weight);
+      const auto old = below.newest_again(row.key, Timestamp::max());
+      if (old.ok() && *old && !(*old)->deleted) count((*old)->value, -weight);
+    }
+  }
+  // The sample can't tell less than one of its steps.
+  stats.rows = std::max(rows, static_cast<int64_t>(stats.rows / kSamples));
+  stats.bytes = std::max(bytes, static_cast<int64_t>(stats.bytes / kSamples));
+}
+
 }  // namespace
 
 SpanStats EngineImpl::span_stats(const KeySpan& span) {
@@ -318,6 +332,10 @@ SpanStats EngineImpl::span_stats(const KeySpan& span) {
     if (auto counted = count_rows(view_now(), span)) return *counted;
   }
   SpanStats out{stored.bytes, stored.rows};
+  if (has_large_memtables() && !prefetcher_.is_cold()) {
+    const ViewSources sources{{active_, frozen_}, now_[runtime::this_core()].reader, sequence_};
+    add_growth(sources, span, out);
+  }
   // Rows in the memtables may replace stored ones; they count as new where they are the more.
   Memtable::Estimate fresh = active_->estimate(Keyspace::kRow, span);
   if (frozen_ != nullptr) {
@@ -367,6 +385,13 @@ Bytes middle_row(ReadView& view, const KeySpan& span) {
 Bytes EngineImpl::middle_key(const KeySpan& span) {
   Bytes border = middle_bucket(buckets_, span);
   Bucket stored = sum_buckets(buckets_, span);
+  for (const Memtable* memtable : {frozen_.get(), static_cast<const Memtable*>(active_.get())}) {
+    if (memtable == nullptr || !has_large_memtables()) continue;
+    const auto [begin, end] = memtable->ranks(span);
+    if (end - begin > 1 &&
+        memtable->estimate(Keyspace::kRow, span).bytes > std::max(stored.bytes, 4 * kBucketBytes))
+      return Bytes(memtable->row_at((begin + end) / 2)->key);
+  }
   if (!border.empty() && stored.bytes >= 4 * kBucketBytes) return border;
   std::unique_ptr<ReadView> now = view();
   return middle_row(*now, span);
@@ -389,16 +414,6 @@ Space EngineImpl::space() const {
     space_ = Space::kPlenty;
   }
   return space_;
-}
-
-// A checkpoint needs room for all pages that it changes, before it frees what they were: small ones
-// need less at a time. They also give back memory sooner.
-bool EngineImpl::memtable_full() const {
-  const size_t bytes = active_->bytes();
-  if (bytes >= options_.memtable_bytes) return true;
-  const bool large =
-      bytes >= options_.memtable_bytes / 8 || active_->rows() >= kRowsWithoutSpaceMax;
-  return large && (space() != Space::kPlenty || runtime::memory_is_short());
 }
 
 Status EngineImpl::health() const { return failed_.ok() ? log_->health() : failed_; }

@@ -2,7 +2,8 @@
 //
 //   engine_impl.cc        opening, applying, views, space
 //   engine_changes.cc     what was written after a time
-//   engine_checkpoint.cc  when a memtable is frozen and how it gets into the checkpoint
+//   engine_schedule.cc    when a checkpoint begins, and who waits for it
+//   engine_checkpoint.cc  how a memtable gets into the checkpoint
 //   engine_snapshot.cc    ranges copied out, verified and cleared
 //   engine_receive.cc     ranges taken in
 #pragma once
@@ -10,7 +11,10 @@
 #include "runtime/sync.h"
 #include "storage/checkpoint.h"
 #include "storage/engine.h"
+#include "storage/engine_counters.h"
+#include "storage/prefetcher.h"
 #include "storage/read_view.h"
+#include "storage/write_pace.h"
 
 namespace quorate::storage {
 
@@ -28,10 +32,18 @@ class EngineImpl : public Engine {
   bool write_stalled() const override;
   bool apply_stalled() const override;
   MemtableUse memtable_use() const override;
+  bool has_large_memtables() const override;
   runtime::Task<Status> wait_for_room(runtime::CancelToken token,
+                                      runtime::Instant deadline) override;
+  bool write_slowed() const override { return write_stalled() || is_ahead_of_pace(); }
+  runtime::Task<Status> wait_for_pace(runtime::CancelToken token,
                                       runtime::Instant deadline) override;
   std::unique_ptr<ReadView> view() override;
   ReadView& view_now() override;
+  Prefetcher* prefetcher_if_cold() override {
+    prefetcher_.note_request();
+    return prefetcher_.is_cold() ? &prefetcher_ : nullptr;
+  }
   Status find_changed(Timestamp after, ChangedKeys& out) override;
   Result<size_t> read_versions(BytesView key, Timestamp after, Timestamp upto,
                                const TakeVersion& take) override;
@@ -62,15 +74,34 @@ class EngineImpl : public Engine {
   runtime::Task<Status> empty_spool();
 
   void renew_readers();  // after a write to the checkpoint
+  void forget_dead_spans();
   Status apply_operations(BytesView operations);
   Status join_pieces(BytesView last);
   size_t stalling_bytes() const { return active_->bytes() - large_growth_; }
   Status publish_run(BytesView key, Timestamp ts);
 
-  // engine_checkpoint.cc
+  // engine_schedule.cc
   void start_checkpoint();
   runtime::Task<void> checkpoint_loop();
   runtime::Task<void> age_loop();
+  bool may_be_late() const { return options_.large_memtable_bytes > options_.memtable_bytes; }
+  bool is_late() const { return late_.bytes > options_.memtable_bytes; }
+  void size_memtables();
+  size_t memtable_limit() const;
+  size_t frozen_bytes() const { return frozen_ ? frozen_->bytes() : 0; }
+  bool may_rest() const;
+  runtime::Task<Status> checkpoint_late();
+  runtime::Task<void> checkpoint_replayed();
+  LogOptions::Extra extra_log() const;
+  double memtable_fill() const;  // of the active one; 1 is full
+  bool memtable_full() const;
+  bool is_ahead_of_pace() const;
+  runtime::Task<void> release_slowed();
+
+  // engine_checkpoint.cc
+  void freeze();
+  runtime::Task<Result<size_t>> write_frozen();
+  runtime::Task<void> sweep(size_t entries);
   runtime::Task<Status> flush();      // with the turn
   runtime::Task<Status> flush_all();  // the same, of both memtables
   runtime::Task<void> return_space();
@@ -81,7 +112,6 @@ class EngineImpl : public Engine {
   runtime::Task<Status> write_extra(std::function<Status(CheckpointWriter&, BucketEditor&)> fill,
                                     std::map<RangeId, LogIndex> applied,
                                     std::map<RangeId, LogGroupMeta> metas);
-  bool memtable_full() const;
   Status note_failure(Status why);
 
   // engine_snapshot.cc
@@ -94,6 +124,7 @@ class EngineImpl : public Engine {
 
   runtime::Env& env_;
   const EngineOptions options_;
+  EngineCounters counters_{env_.metrics};
   std::unique_ptr<CheckpointStore> checkpoint_;
   std::unique_ptr<DurableLog> log_;
   Status failed_;
@@ -113,6 +144,7 @@ class EngineImpl : public Engine {
   // What the largest row of the active memtable took, if it is large. It stalls nobody.
   size_t large_growth_ = 0;
   uint64_t sequence_ = 0;
+  DeadSpans dead_{options_.dead_span_rows};
   std::map<RangeId, LogIndex> applied_, checkpointed_;
   GcThresholds thresholds_;
   // While a part of a checkpoint reads thresholds_: what is to be raised after it.
@@ -123,11 +155,24 @@ class EngineImpl : public Engine {
   runtime::Semaphore turn_;  // one write to the checkpoint at a time
   bool checkpointing_ = false;
   runtime::WaitList room_;
+  runtime::Instant stall_counted_;  // up to here
+  struct Late {
+    size_t bytes = 0;      // that a memtable may have, by the room on the disk
+    bool hurried = false;  // the log has asked for a checkpoint
+    runtime::Instant frozen_at;
+    uint64_t frozen_from = 0, active_from = 0;  // the log's positions when the two began
+    uint64_t recovered_log = 0;                 // bytes, until what was replayed is written
+  } late_;
+  size_t unswept_ = 0;  // history entries that the last checkpoint wrote
+  WritePace pace_;
+  runtime::WaitList slowed_{*env_.executor};
+  bool pacing_ = false;  // release_slowed() runs
   uint32_t next_spool_ = 1;
   uint32_t next_receiver_ = 1;
   mutable runtime::Instant space_seen_;
   mutable Space space_ = Space::kPlenty;
   mutable bool space_known_ = false;
+  Prefetcher prefetcher_{env_, options_, *checkpoint_, counters_.prefetches};
   runtime::TaskScope scope_;  // last: its tasks use all of the above
 };
 

@@ -17,6 +17,8 @@
 #include "storage/lmdb_guard.h"
 #include "storage/lmdb_holes.h"
 #include "storage/lmdb_packing.h"
+#include "storage/lmdb_usage.h"
+#include "storage/write_batch.h"
 
 namespace quorate::storage {
 namespace {
@@ -120,7 +122,8 @@ size_t oldest_read(MDB_env* mdb) {
 // The same for a walk through pages that follow each other in the file.
 class WalkAhead {
  public:
-  void at(const char* place) {
+  void at(const char* place, size_t bytes) {
+    if (streak_ > 0) prefetch_next_page(place, bytes);
     const uintptr_t block = reinterpret_cast<uintptr_t>(place) / kBlockBytes;
     if (block == block_) return;
     streak_ = block == block_ + 1 ? streak_ + 1 : 0;
@@ -133,6 +136,15 @@ class WalkAhead {
   }
 
  private:
+  // The processor does not look beyond a page by itself. Each row asks for its own place in the next.
+  [[gnu::always_inline]] static void prefetch_next_page(const char* place, size_t bytes) {
+    constexpr size_t kPageBytes = 4096, kLineBytes = 64, kRowBytesMax = 512;
+    const char* const next = place + kPageBytes;
+    __builtin_prefetch(next - reinterpret_cast<uintptr_t>(next) % kPageBytes);
+    for (size_t at = 0; at < std::min(bytes, kRowBytesMax); at += kLineBytes)
+      __builtin_prefetch(next + at);
+  }
+
   static constexpr uintptr_t kBlockBytes = 64u << 10;
   uintptr_t block_ = 0;
   uint64_t streak_ = 0;
@@ -189,7 +201,7 @@ class LmdbCursor : public CheckpointCursor {
   bool seek_before(BytesView key) override { return check(walk_.seek_before(key)); }
   bool next() override {
     if (!check(walk_.move(MDB_NEXT))) return false;
-    ahead_.at(walk_.key().data());
+    ahead_.at(walk_.key().data(), walk_.key().size() + walk_.value().size());
     return true;
   }
   bool prev() override { return check(walk_.move(MDB_PREV)); }
@@ -242,11 +254,14 @@ class LmdbWriter : public CheckpointWriter {
   LmdbWriter(const LmdbEnv& env, MDB_txn* txn, MDB_dbi dbi) : env_(env), txn_(txn), dbi_(dbi) {}
   ~LmdbWriter() override {
     if (cursor_ != nullptr) mdb_cursor_close(cursor_);
+    forget_place();
   }
   Status put(BytesView key, BytesView value) override {
     largest_value_ = std::max<uint64_t>(largest_value_, value.size());
     MDB_val k = to_val(key), v = to_val(value);
-    return error(mdb_put(txn_, dbi_, &k, &v, 0), "write the checkpoint");
+    MDB_cursor* const near = place_for(key);
+    return error(near != nullptr ? mdb_cursor_put(near, &k, &v, 0) : mdb_put(txn_, dbi_, &k, &v, 0),
+                 "write the checkpoint");
   }
   Status put_packed(const StoredRecords& records) override {
     MDB_stat stat;
@@ -256,10 +271,12 @@ class LmdbWriter : public CheckpointWriter {
   }
   Status remove(BytesView key) override {
     MDB_val k = to_val(key);
+    forget_place();
     int rc = mdb_del(txn_, dbi_, &k, nullptr);
     return rc == MDB_NOTFOUND ? Status() : error(rc, "write the checkpoint");
   }
   Status remove_span(BytesView start, BytesView end) override {
+    forget_place();
     if (cursor_ == nullptr) {
       int rc = mdb_cursor_open(txn_, dbi_, &cursor_);
       if (rc != 0) return error(rc, "write the checkpoint");
@@ -275,7 +292,8 @@ class LmdbWriter : public CheckpointWriter {
   }
   std::optional<BytesView> get(BytesView key) override {
     MDB_val k = to_val(key), v;
-    int rc = mdb_get(txn_, dbi_, &k, &v);
+    MDB_cursor* const near = place_for(key);
+    int rc = near != nullptr ? mdb_cursor_get(near, &k, &v, MDB_SET) : mdb_get(txn_, dbi_, &k, &v);
     if (rc != 0 && rc != MDB_NOTFOUND && status_.ok()) {
       status_ = error(rc, "read the checkpoint");
     }
@@ -293,6 +311,17 @@ class LmdbWriter : public CheckpointWriter {
 
  private:
   Status error(int rc, std::string_view what) const;
+  // Rows come in order, and each is read before it is written. A cursor looks in its page first.
+  MDB_cursor* place_for(BytesView key) {
+    if (!key.starts_with(static_cast<char>(Keyspace::kRow))) return nullptr;
+    if (place_ == nullptr) (void)mdb_cursor_open(txn_, dbi_, &place_);
+    return place_;
+  }
+  void forget_place() {
+    if (place_ != nullptr) mdb_cursor_close(std::exchange(place_, nullptr));
+  }
+
+  MDB_cursor* place_ = nullptr;
   uint64_t largest_value_ = 0;
   const LmdbEnv& env_;
   MDB_txn* txn_;
@@ -548,15 +577,27 @@ runtime::Task<Status> LmdbEnv::write(std::function<Status(CheckpointWriter&)> fi
   struct Outcome {
     Status status;
     Room room;
+    uint64_t bytes = 0, micros = 0;
   };
   auto outcome = std::make_shared<Outcome>();
   outcome->room = room_;
   auto work = [this, outcome, fill = std::move(fill)] {
+    const uint64_t bytes = bytes_written_by_thread(), micros = cpu_micros_of_thread();
     outcome->status = write_blocking(fill, outcome->room);
+    outcome->bytes = std::max(bytes, bytes_written_by_thread()) - bytes;
+    outcome->micros = cpu_micros_of_thread() - micros;
   };
   co_await env_.disk->run_blocking(std::move(work));
   writing_ = false;
   room_ = outcome->room;
+  // Not in the simulator, where nothing may depend on the host.
+  if (env_.metrics != nullptr && options_.sync) {
+    env_.metrics->counter("quorate_checkpoint_bytes_total", "Bytes written to LMDB")
+        .add(outcome->bytes);
+    env_.metrics
+        ->counter("quorate_checkpoint_cpu_microseconds_total", "Processor time of writes to LMDB")
+        .add(outcome->micros);
+  }
   if (room_.punch_error != 0 && !std::exchange(told_of_holes_, true))
     env_.log.warning("could not return free space to the file system: {}",
                      std::strerror(room_.punch_error));

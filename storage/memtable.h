@@ -9,6 +9,8 @@
 // a cursor lives over insertions. One executor inserts; once frozen, a helper may read beside it.
 #pragma once
 
+#include <absl/container/btree_map.h>
+
 #include <map>
 #include <memory>
 #include <vector>
@@ -36,11 +38,22 @@ class Memtable {
   // Last < key; an empty key means the last of all.
   const MemRow* seek_before(Keyspace keyspace, BytesView key) const;
   const MemRow* first(Keyspace keyspace) const;
+  // Of a plain keyspace: the first row > key whose newest version is no deletion.
+  const MemRow* next_present(Keyspace keyspace, BytesView key) const;
+  // Of versioned rows: how many there are, and the one with `rank` others before it, or null.
+  size_t versioned_rows() const;
+  const MemRow* row_at(size_t rank) const;
+  std::pair<size_t, size_t> ranks(
+      const KeySpan& span) const;  // of its first row, and after its last
 
   // Memory held, log entries included.
   size_t bytes() const { return arena_.bytes() + retained_bytes_ + hash_bytes_; }
   bool empty() const { return rows_ == 0; }
   size_t rows() const { return rows_; }
+  // Of the plain rows that are present. A checkpoint writes them in one transaction.
+  size_t plain_bytes() const { return plain_bytes_; }
+  Timestamp newest() const { return newest_; }
+  uint64_t sequence() const { return sequence_; }  // of the latest put()
 
   // Rows and bytes of values and keys in a span, from a sample where it is large.
   struct Estimate {
@@ -57,8 +70,11 @@ class Memtable {
     explicit Index(Arena& arena) : order(arena) {}
     RowOrder order;
     RowHash by_key;
+    // Of plain rows. Nearly all intents and records are deleted again within milliseconds.
+    absl::btree_map<BytesView, const MemRow*> present;
   };
   static size_t slot(Keyspace keyspace);
+  void note_plain(Index& index, const MemRow& row);
 
   Arena arena_;
   std::unique_ptr<Index> indexes_[kIndexes];
@@ -66,6 +82,9 @@ class Memtable {
   size_t retained_bytes_ = 0;
   size_t hash_bytes_ = 0;
   size_t rows_ = 0;
+  uint64_t sequence_ = 0;
+  size_t plain_bytes_ = 0;
+  Timestamp newest_;
 };
 
 }  // namespace quorate::storage

@@ -115,6 +115,8 @@ class Transaction {
   // wait a little where such blocks crowd each other out (txn/admission.h). Else the token's
   // reason.
   virtual runtime::Task<Status> admit(runtime::CancelToken token) = 0;
+  // The same without a wait. False: nothing has happened, call admit().
+  virtual bool try_admit() { return false; }
 
   // --- statements ---
   // Marks the beginning of a statement: reads from here see writes made before here and none after
@@ -166,6 +168,13 @@ class Transaction {
   // The same in place, of at most limits::kScanYieldRows rows. `rest` may be options.span.
   virtual bool try_scan(const ScanOptions&, KeySpan*, range::RowSet*) { return false; }
 
+  // From version 4, for a transaction that locks one row, writes it with that base, and commits.
+  // try_get() may then give the row as this node's replica has it, without a lock. If it has, only a
+  // successful commit shows that the row was right (safety: guess-verified). A refused one is kAborted,
+  // with any SQLSTATE. Such a transaction does not restart().
+  virtual void allow_guess() {}
+  virtual bool has_guessed() const { return false; }
+
   // --- writes; buffered, so they only fail on limits (53200, 54000) ---
   // `base`: the version the write was made from, RowSet::ts of the row read (with its lock where it
   // was an update), zero for a row that was found absent. Unneeded when the transaction wrote the
@@ -182,6 +191,10 @@ class Transaction {
   // Between the batches of a statement that writes: what exceeds the memory of a transaction goes
   // to its ranges.
   virtual runtime::Task<Status> relieve() = 0;
+  virtual bool needs_relief() const { return false; }  // false: relieve() would do nothing
+  // After relieve(): the statement reads none of its writes to this table, and nothing runs inside
+  // it, until settle(). If it has outgrown the buffer, they may then go straight into runs.
+  virtual void stream_writes(TableId) {}
   // The end of a statement that loads.
   virtual runtime::Task<Status> settle() = 0;
   virtual std::pair<Bytes, Bytes> taken() const = 0;

@@ -1,6 +1,7 @@
 // How a transaction that outgrows its buffer writes: sorted runs (run_writer), and its COMMIT.
 #include "base/mark.h"
 #include "range/interleaving.h"
+#include "range/keys.h"
 #include "runtime/memory_pressure.h"
 #include "txn/bulk_committer.h"
 #include "txn/ender.h"
@@ -20,20 +21,36 @@ Status TransactionImpl::load(BytesView key, BytesView value, bool must_be_absent
   if (range::keys::in_index_form(key))
     return load(range::keys::stored_key(key), value, must_be_absent);
   RETURN_IF_ERROR(may_write(key));
-  RETURN_IF_ERROR(buffer_.check_sizes(key, value));
+  loading_ = true;
+  return pile({key, value, false, must_be_absent, std::nullopt});
+}
+
+// With an empty buffer, this is as if each write were spilled at once (safety: streamed-writes). Below
+// SERIALIZABLE a spill also hands its rows' locks over.
+void TransactionImpl::stream_writes(TableId table) {
+  if (!runs_.active() || !buffer_.empty() || options_.isolation != Isolation::kSerializable) return;
+  MARK("txn: a statement writes straight into runs");
+  streamed_ = range::keys::table_prefix(table);
+}
+
+Status TransactionImpl::pile(const RunRow& row) {
+  RETURN_IF_ERROR(buffer_.check_sizes(row.key, row.value));
   // Rows that wait have offsets of 32 bits.
   if (runs_.bytes() > size_t{1} << 30)
     return resource_exhausted("transaction exceeds the write buffer limit", sqlstate::kOutOfMemory);
-  RETURN_IF_ERROR(
-      runtime::claim_room_for_writes(buffer_.claim(), runs_.bytes(), key.size() + value.size()));
-  loading_ = true;
-  runs_.add({key, value, false, must_be_absent, std::nullopt});
+  RETURN_IF_ERROR(runtime::claim_room_for_writes(buffer_.claim(), runs_.bytes(),
+                                                 row.key.size() + row.value.size()));
+  runs_.add(row);
   return Status();
 }
 
+bool TransactionImpl::needs_relief() const {
+  return runs_.full() || buffer_.bytes() > channel_.node().options.spill_bytes;
+}
+
 Task<Status> TransactionImpl::relieve() {
+  if (!needs_relief()) co_return Status();
   const size_t spill_bytes = channel_.node().options.spill_bytes;
-  if (!runs_.full() && buffer_.bytes() <= spill_bytes) co_return Status();
   Status ready = usable(true);
   if (!ready.ok()) co_return ready;
   // Rows of earlier statements come before those that are loaded.
@@ -46,6 +63,9 @@ Task<Status> TransactionImpl::relieve() {
 }
 
 Task<Status> TransactionImpl::settle() {
+  const bool overtakes = channel_.node().options.bugs.stream_passes_buffer && !streamed_.empty();
+  const uint64_t fixed = overtakes ? 1 : 0;
+  streamed_.clear();
   if (runs_.empty()) co_return Status();
   Status ready = usable(true);
   if (!ready.ok()) co_return ready;
@@ -53,7 +73,7 @@ Task<Status> TransactionImpl::settle() {
     Status spilled = co_await spill();
     if (!spilled.ok()) co_return fail(std::move(spilled));
   }
-  Status sent = co_await runs_.send(true, &buffer_);
+  Status sent = co_await runs_.send(true, &buffer_, fixed);
   co_return fail(std::move(sent));
 }
 
@@ -63,8 +83,8 @@ Task<Status> TransactionImpl::spill() {
   RunWriter::Piles loaded = runs_.take_piles();
   runtime::Executor& executor = channel_.node().sender.executor();
   const size_t step = channel_.node().options.commit_rows_max;
-  const auto pile = [this](const Bytes& key, const WriteBuffer::Version& v,
-                           std::optional<Timestamp> base) {
+  const auto add = [this](const Bytes& key, const WriteBuffer::Version& v,
+                          std::optional<Timestamp> base) {
     auto locked = locked_keys_.find(key);
     if (locked != locked_keys_.end() && locked->second.mode() != LockMode::kKeyShared)
       base = locked->second.version;
@@ -80,7 +100,7 @@ Task<Status> TransactionImpl::spill() {
   const bool large = buffer_.bytes() > RunWriter::kOwnStepBytes;
   for (uint64_t last : buffer_.parts()) {
     if (large) co_await runtime::yield(executor);
-    while ((above = buffer_.each_of_part(above, last, step, pile)) < last)
+    while ((above = buffer_.each_of_part(above, last, step, add)) < last)
       co_await runtime::yield(executor);
     if (large) co_await runtime::yield(executor);
     Status sent = co_await runs_.send(true, &buffer_, last);
@@ -106,6 +126,7 @@ Task<Status> TransactionImpl::confirm_runs() {
 }
 
 void TransactionImpl::undo_runs_above(uint64_t mark) {
+  streamed_.clear();
   runs_.clear();
   if (channel_.node().options.bugs.undone_runs_stay) return;
   if (runs_.sent_after(mark)) {
@@ -124,7 +145,7 @@ void TransactionImpl::undo_runs_above(uint64_t mark) {
 // commit at the present time. If reads have changed by now, only an ordinary commit can succeed.
 Task<bool> TransactionImpl::commits_as_runs() {
   ReadSet& proved = options_.isolation == Isolation::kSerializable ? reads_ : checks_;
-  std::vector<range::ReadSpan> reads = proved.reads([](const Bytes&) { return false; });
+  std::vector<range::ReadSpan> reads = proved.reads();
   const Timestamp now = channel_.node().sender.clock().now();
   const Status unchanged = co_await refresher_.prove(std::move(reads), now, channel_.token);
   MARK_IF(!unchanged.ok(), "txn: a large commit stays whole since its reads have changed");

@@ -120,8 +120,16 @@ Status TransactionImpl::fail(Status status) {
 }
 
 // Those that can't be refused for what they read do not crowd anybody.
+static bool may_crowd(const TxnOptions& options) {
+  return !options.read_only && options.isolation != Isolation::kReadCommitted;
+}
+
+bool TransactionImpl::try_admit() {
+  return !may_crowd(options_) || channel_.node().admission.try_enter(&ticket_);
+}
+
 Task<Status> TransactionImpl::admit(CancelToken token) {
-  if (options_.read_only || options_.isolation == Isolation::kReadCommitted) co_return Status();
+  if (!may_crowd(options_) || ticket_.admitted()) co_return Status();
   NodeParts& node = channel_.node();
   bool waited = false;
   Status s = co_await node.admission.enter(&ticket_, token, &waited, &node.sender.executor());
@@ -171,8 +179,7 @@ void TransactionImpl::renew_snapshot() {
 
 void TransactionImpl::keep_reads_as_checks() {
   CHECK(!suspended_.empty() && suspended_.back());
-  for (ReadSpan& read : reads_.reads([](const Bytes&) { return false; }))
-    note_check(std::move(read));
+  for (ReadSpan& read : reads_.reads()) note_check(std::move(read));
   checked_at_.forward(channel_.header.read_ts);
 }
 
@@ -217,7 +224,7 @@ void TransactionImpl::resume_statement() {
 
 bool TransactionImpl::can_restart(const Status& failure) const {
   return failure.code() == StatusCode::kAborted && state_ == State::kFailed && !seen_ &&
-         !buffer_.has_savepoints() && !runs_.active() && !options_.as_of &&
+         !has_guessed() && !buffer_.has_savepoints() && !runs_.active() && !options_.as_of &&
          restarts_ < kRestartsMax && !channel_.token.cancelled();
 }
 
@@ -281,7 +288,8 @@ Task<Status> TransactionImpl::restart() {
   reads_.clear();
   checks_.clear();
   locked_keys_.clear();
-  locked_bytes_ = extent_locks_ = 0;
+  locked_rows_.clear();
+  locked_bytes_ = extent_locks_ = batched_reads_ = 0;
   lock_lost_ = false;
   floor_ = Timestamp();
   commit_tried_ = false;
@@ -318,7 +326,7 @@ Task<Status> TransactionImpl::raise(Timestamp need) {
       co_return internal_error("cannot advance the timestamp of a historical read");
     uint64_t additions = reads_.additions();
     if (!reads_.empty()) {
-      std::vector<ReadSpan> reads = reads_.reads([](const Bytes&) { return false; });
+      std::vector<ReadSpan> reads = reads_.reads();
       Status s = co_await refresher_.prove(std::move(reads), need, channel_.token);
       if (!s.ok()) co_return fail(std::move(s));
       // A read beside us was answered at the old timestamp meanwhile: it must be proved too.
@@ -339,12 +347,14 @@ Status TransactionImpl::put(BytesView key, BytesView value, ColumnSet changed,
   RETURN_IF_ERROR(may_write(key));
   if (range::keys::in_index_form(key))
     return buffer_.put(range::keys::stored_key(key), value, changed, base);
+  if (is_streamed(key)) return pile({key, value, false, false, base});
   return buffer_.put(key, value, changed, base);
 }
 
 Status TransactionImpl::remove(BytesView key, std::optional<Timestamp> base) {
   RETURN_IF_ERROR(may_write(key));
   if (range::keys::in_index_form(key)) return buffer_.remove(range::keys::stored_key(key), base);
+  if (is_streamed(key)) return pile({key, {}, true, false, base});
   return buffer_.remove(key, base);
 }
 
@@ -400,19 +410,19 @@ Timestamp TransactionImpl::relied_on_since(const Locked& locked) const {
 
 CommitWork TransactionImpl::commit_work() {
   CommitWork work;
-  work.writes = buffer_.writes();
-  const auto write_of = [&work](const Bytes& key) -> RowWrite* {
+  work.writes = buffer_.take_writes();
+  const auto write_of = [&work](BytesView key) -> RowWrite* {
     auto at = std::lower_bound(work.writes.begin(), work.writes.end(), key,
-                               [](const RowWrite& w, const Bytes& k) { return w.key < k; });
+                               [](const RowWrite& w, BytesView k) { return w.key < k; });
     return at != work.writes.end() && at->key == key ? &*at : nullptr;
   };
   // The comparison of versions proves more than the refresh of a row would.
-  const auto written = [&](const Bytes& key) {
+  const auto written = [&](BytesView key) {
     const RowWrite* write = write_of(key);
-    return write != nullptr && write->base ? write : nullptr;
+    return write != nullptr && write->base;
   };
   bool serializable = options_.isolation == Isolation::kSerializable;
-  work.reads = (serializable ? reads_ : checks_).reads(written);
+  work.reads = (serializable ? reads_ : checks_).take(written);
   for (const auto& [key, locked] : locked_keys_) {
     const Timestamp locked_at = relied_on_since(locked);
     // What was written comes from the row as it was locked, whatever a later statement has seen,
@@ -427,6 +437,10 @@ CommitWork TransactionImpl::commit_work() {
     }
   }
   if (std::ranges::all_of(work.reads_locked_at, std::logical_not<>())) work.reads_locked_at.clear();
+  for (size_t i = 0; has_guessed() && i < work.writes.size(); ++i) {
+    work.writes[i].guess = guess_;
+    if (channel_.node().options.bugs.guess_unverified) work.writes[i].base.reset();
+  }
   work.floor = floor_;
   work.deadline = deadline_;
   work.deadline.after.forward(checked_at_);
@@ -467,11 +481,11 @@ Task<Status> TransactionImpl::commit() {
   if (inner_read_ts_ > channel_.header.read_ts) begin_statement();
   savepoint_log_.flush();
   if (checked_at_ && options_.isolation == Isolation::kSerializable)
-    for (ReadSpan& read : checks_.reads([](const Bytes&) { return false; }))
-      reads_.add(std::move(read));
+    for (ReadSpan& read : checks_.reads()) reads_.add(std::move(read));
   NodeParts& node = channel_.node();
   bool bulk = runs_.active() || !runs_.empty() || buffer_.bytes() > node.options.spill_bytes;
   if (!bulk && buffer_.rows() > node.options.commit_rows_max) bulk = co_await commits_as_runs();
+  if (bulk && has_guessed()) co_return fail(aborted("the guessed row is too large"));
   if (bulk) co_return co_await commit_bulk();
   CommitWork work = commit_work();
   if (work.writes.empty()) {

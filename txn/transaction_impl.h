@@ -29,6 +29,7 @@
 #include "range/held_modes.h"
 #include "txn/commit_work.h"
 #include "txn/ender.h"
+#include "txn/locked_rows.h"
 #include "txn/read_set.h"
 #include "txn/refresher.h"
 #include "txn/run_writer.h"
@@ -46,6 +47,7 @@ class TransactionImpl : public Transaction {
   TransactionImpl(const TransactionImpl&) = delete;
 
   runtime::Task<Status> admit(runtime::CancelToken token) override;
+  bool try_admit() override;
   void begin_statement() override;
   void suspend_statement(bool own_writes) override;
   void resume_statement() override;
@@ -73,6 +75,8 @@ class TransactionImpl : public Transaction {
 
   Status load(BytesView key, BytesView value, bool must_be_absent) override;
   runtime::Task<Status> relieve() override;
+  bool needs_relief() const override;
+  void stream_writes(TableId table) override;
   runtime::Task<Status> settle() override;
   std::pair<Bytes, Bytes> taken() const override;
 
@@ -99,6 +103,8 @@ class TransactionImpl : public Transaction {
   Timestamp commit_timestamp() const override { return commit_ts_; }
   TxnId id() const override { return channel_.header.id; }
   bool has_locks() const override { return !locked_ranges_.empty(); }
+  void allow_guess() override { may_guess_ = true; }
+  bool has_guessed() const override { return guess_ != 0; }
   TxnStats stats() const override { return channel_.stats; }
 
  private:
@@ -120,7 +126,7 @@ class TransactionImpl : public Transaction {
   runtime::Task<Status> raise(Timestamp need);
   runtime::Task<Status> raise_for_read(Timestamp need);
   Timestamp relied_on_since(const Locked& locked) const;  // see range::RowWrite::locked_at
-  CommitWork commit_work();
+  CommitWork commit_work();                               // once for an attempt
   TxnEnd end_of(Timestamp commit_ts, Timestamp attempt, std::vector<Bytes> keys) const;
   runtime::Task<void> end_behind(runtime::Task<void> task);
   runtime::Task<void> wait_at_most(runtime::Duration timeout, runtime::Task<void> task);
@@ -129,6 +135,9 @@ class TransactionImpl : public Transaction {
   Status may_write(BytesView key);
   runtime::Task<Result<range::RowSet>> read_attached(AttachedRead request, LockMode lock,
                                                      KeySpan* rest);
+
+  // transaction_guess.cc
+  bool try_guess(std::span<const Bytes> keys, const ReadOptions& options, range::RowSet* out);
 
   // transaction_bulk.cc
   runtime::Task<Status> spill();
@@ -147,7 +156,7 @@ class TransactionImpl : public Transaction {
   runtime::Task<Result<range::RowSet>> get_many(std::vector<Bytes> keys, ReadOptions options);
   runtime::Task<Status> get_round(std::vector<Slot>* slots, const std::vector<Bytes>* keys,
                                   ReadOptions options, int n, size_t keys_max);
-  runtime::Task<range::BatchResponse> send_get(Target target, std::vector<Bytes> keys,
+  runtime::Task<range::BatchResponse> send_get(const Target& target, std::vector<Bytes> keys,
                                                ReadOptions options);
   bool may_observe() const;
   runtime::Task<Status> observe(KeySpan span);
@@ -163,6 +172,10 @@ class TransactionImpl : public Transaction {
   // Reads of local ranges never wait, so after some megabytes the next one lets others run first.
   bool must_yield() const { return bytes_since_yield_ >= kYieldBytes; }
   runtime::Task<Status> let_others_run();
+  Status pile(const storage::RunRow& row);
+  bool is_streamed(BytesView key) const { return !streamed_.empty() && key.starts_with(streamed_); }
+  bool try_get_stored(std::span<const Bytes> keys, const ReadOptions& options, range::RowSet* out);
+  bool note_as_span(const range::RowSet& rows, const ReadOptions& options, Timestamp at);
   bool remembers() const;
   bool refreshes_check(const ReadOptions& options);
   void note_point(const range::RowSet& rows, size_t row, const ReadOptions& options, Timestamp at);
@@ -179,6 +192,9 @@ class TransactionImpl : public Transaction {
   // Below SERIALIZABLE: the lock on the row read as `row` of `rows` is relied on. 40001 where it
   // was held before at another version: it was lost in between, and others wrote.
   Status note_locked(const range::RowSet& rows, size_t row, const ReadOptions& options);
+  bool keeps_rows(const ReadOptions& options) const;  // in locked_rows_
+  ColumnSet columns_to_ask(const ReadOptions& options) const;
+  bool get_kept(std::span<const Bytes> keys, const ReadOptions& options, range::RowSet* out);
   // Adds the key's row to `out` if no range need be asked for it.
   bool own_row(BytesView key, range::RowSet& out) const;
   // Whether the transaction has written the row, perhaps under a weaker lock than is asked for.
@@ -190,8 +206,10 @@ class TransactionImpl : public Transaction {
   Refresher refresher_;
   WriteBuffer buffer_;
   RunWriter runs_;
-  bool runs_ended_ = false;  // by finish_commit(), or by whoever finds them
-  bool loading_ = false;     // the present statement loads
+  Bytes streamed_;            // the prefix of keys that pass the buffer by
+  size_t batched_reads_ = 0;  // see note_as_span()
+  bool runs_ended_ = false;   // by finish_commit(), or by whoever finds them
+  bool loading_ = false;      // the present statement loads
   ReadSet reads_;   // what must hold when the read timestamp moves; SERIALIZABLE: at commit too
   ReadSet checks_;  // below SERIALIZABLE: constraints' reads, which must hold at commit
   SavepointLog savepoint_log_{checks_};
@@ -200,6 +218,7 @@ class TransactionImpl : public Transaction {
   std::vector<std::pair<RangeId, KeySpan>> locked_ranges_;
   // Below SERIALIZABLE (safety: locks-save-work).
   std::map<Bytes, Locked, std::less<>> locked_keys_;
+  LockedRows locked_rows_;
   bool lock_lost_ = false;  // a statement that is run again would not bring it back
   size_t locked_bytes_ = 0;
   size_t extent_locks_ = 0;  // that were asked for
@@ -209,6 +228,8 @@ class TransactionImpl : public Transaction {
   Timestamp commit_ts_;
   State state_ = State::kOpen;
   Status failure_;
+  uint64_t guess_ = 0;      // see range::RowWrite
+  bool may_guess_ = false;  // the next try_get()
   bool commit_tried_ = false;
   bool seen_ = false;            // results of the transaction
   bool statement_seen_ = false;  // results of the present statement

@@ -38,14 +38,18 @@ bool is_locked(const ReadOptions& options, const RowSet& rows, size_t row) {
          options.scope != (rows.present(row) ? LockScope::kAbsent : LockScope::kPresent);
 }
 
+bool locks_rows(const ReadOptions& options) {
+  return takes_lock(options) &&
+         (options.scope == LockScope::kAll || options.scope == LockScope::kPresent);
+}
+
 bool is_peeked(const ReadOptions& options, const RowSet& rows, size_t row) {
   return options.wait == WaitPolicy::kPeek ||
          (options.scope == LockScope::kAbsent && rows.present(row));
 }
 
-GetRequest get_request(std::vector<Bytes> keys, const ReadOptions& options) {
-  return {std::move(keys), options.columns, options.lock,
-          options.wait,    options.scope,   options.free_slots};
+GetRequest get_request(std::vector<Bytes> keys, const ReadOptions& options, ColumnSet columns) {
+  return {std::move(keys), columns, options.lock, options.wait, options.scope, options.free_slots};
 }
 
 // Order matters only to a read that can wait.
@@ -130,6 +134,31 @@ bool TransactionImpl::needs_stronger_lock(BytesView key, const ReadOptions& opti
   return locked == locked_keys_.end() || locked->second.mode() != LockMode::kExclusive;
 }
 
+// Not where a rollback to a savepoint may release the lock.
+bool TransactionImpl::keeps_rows(const ReadOptions& options) const {
+  return options.lock == LockMode::kExclusive && locks_rows(options) &&
+         options_.isolation == Isolation::kSerializable && !buffer_.has_savepoints();
+}
+
+// The range must keep writers of any column above the read of a row that is kept.
+ColumnSet TransactionImpl::columns_to_ask(const ReadOptions& options) const {
+  return keeps_rows(options) ? range::kAllColumns : options.columns;
+}
+
+bool TransactionImpl::get_kept(std::span<const Bytes> keys, const ReadOptions& options,
+                               RowSet* out) {
+  const Timestamp at = channel_.header.read_ts;
+  if (!locks_rows(options) || runs_.active() || !locked_rows_.get(keys, at, out)) return false;
+  // Who locks a row of a system table again wants to know that the lock is still there.
+  const auto must_ask = [this](const Bytes& key) {
+    return range::keys::is_vital(key) || buffer_.find(key, buffer_.statement()) != nullptr;
+  };
+  if (std::ranges::any_of(keys, must_ask)) return false;
+  MARK("txn: a locked row is read again without its range");
+  for (size_t i = 0; i < keys.size(); ++i) note_point(*out, i, options, at);
+  return true;
+}
+
 bool TransactionImpl::remembers() const {
   if (options_.as_of) return false;
   // A read-only snapshot too may have to move at any time: past a table's new storage.
@@ -159,6 +188,22 @@ void TransactionImpl::note_point(const RowSet& rows, size_t row, const ReadOptio
   // The commit verifies an exclusive lock by itself, and among very many checks none is joined with it.
   if (refreshes_check(options) && !(is_exclusive(options.lock) && is_locked(options, rows, row)))
     note_check({KeySpan::point(key), at, options.columns, options.stored});
+}
+
+// So many reads would be joined with their neighbours anyway (read_set.h), at a higher price.
+bool TransactionImpl::note_as_span(const RowSet& rows, const ReadOptions& options, Timestamp at) {
+  constexpr size_t kRowsLeast = 64;
+  if (rows.size() < kRowsLeast || !locks_rows(options) || options.wait == WaitPolicy::kSkipLocked ||
+      refreshes_check(options) || !remembers())
+    return false;
+  const BytesView first = rows.key(0), last = rows.key(rows.size() - 1);
+  // Other tables lie between partitions.
+  if (RunWriter::index_of(first) != RunWriter::index_of(last)) return false;
+  if ((batched_reads_ += rows.size()) <= 4 * limits::kTxnReadSpansMax) return false;
+  for (size_t i = 0; i < rows.size(); ++i)
+    if (rows.ts(i) > at || (i > 0 && rows.key(i) <= rows.key(i - 1))) return false;
+  reads_.add_span({Bytes(first), key_successor(last)}, options.columns, options.stored, at);
+  return true;
 }
 
 void TransactionImpl::note_span(KeySpan span, const ScanOptions& options, Timestamp at) {
@@ -308,12 +353,15 @@ Task<Result<RowSet>> TransactionImpl::get_stored(std::vector<Bytes> keys, ReadOp
   if (must_yield()) CO_RETURN_IF_ERROR(co_await let_others_run());
   Status ready = usable(options.lock != LockMode::kNone);
   if (!ready.ok()) co_return ready;
+  if (RowSet kept; get_kept(keys, options, &kept)) co_return std::move(kept);
   if (!runs_.active()) {
     if (keys.size() == 1 && !needs_stronger_lock(keys[0], options))
       co_return co_await get_one(std::move(keys[0]), options);
     co_return co_await get_many(std::move(keys), options);
   }
-  Result<RowSet> rows = co_await get_many(std::move(keys), options);
+  Result<RowSet> rows = RowSet();
+  if (keys.empty() || !try_get_stored(keys, options, &*rows))
+    rows = co_await get_many(std::move(keys), options);
   if (!rows.ok()) co_return rows.status();
   Status confirmed = co_await confirm_runs();
   if (!confirmed.ok()) co_return confirmed;
@@ -331,14 +379,21 @@ bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& op
   }
   // What is read beside own runs is confirmed, which waits.
   if (runs_.active() || !usable(options.lock != LockMode::kNone).ok()) return false;
+  return try_get_stored(keys, options, out);
+}
+
+bool TransactionImpl::try_get_stored(std::span<const Bytes> keys, const ReadOptions& options,
+                                     RowSet* out) {
   for (const Bytes& key : keys) {
     if (too_long(key, channel_.node().options.gate)) return false;
   }
+  if (get_kept(keys, options, out)) return true;
   const auto is_own = [this](const Bytes& key) {
     return buffer_.find(key, buffer_.statement()) != nullptr;
   };
+  const bool may_guess = std::exchange(may_guess_, false);
   if (buffer_.empty() || std::ranges::none_of(keys, is_own))
-    return try_get_in_range(keys, options, out);
+    return try_get_in_range(keys, options, out) || (may_guess && try_guess(keys, options, out));
   std::vector<Bytes> others;
   for (const Bytes& key : keys) {
     if (!is_own(key))
@@ -371,10 +426,11 @@ bool TransactionImpl::try_get_in_range(std::span<const Bytes> keys, const ReadOp
     for (const Bytes& key : keys) log_lock(key);
   }
   std::swap(got_.rows, *out);
-  const bool answered = local.leaseholder->try_get(
-      channel_.reader(local),
-      {keys, options.columns, options.lock, options.wait, options.scope, options.free_slots},
-      &got_);
+  const bool answered =
+      local.leaseholder->try_get(channel_.reader(local),
+                                 {keys, columns_to_ask(options), options.lock, options.wait,
+                                  options.scope, options.free_slots},
+                                 &got_);
   std::swap(got_.rows, *out);
   bytes_since_yield_ += out->bytes();
   if (!answered) return false;
@@ -383,9 +439,11 @@ bool TransactionImpl::try_get_in_range(std::span<const Bytes> keys, const ReadOp
     channel_.trace->read_in_place(TraceStep::Kind::kRead, local.descriptor->id, keys[0],
                                   keys.size(), options.lock);
   if (is_exclusive(options.lock)) floor_.forward(got_.floor);
+  if (keeps_rows(options)) locked_rows_.add(*out, channel_.header.read_ts);
+  const bool noted = note_as_span(*out, options, channel_.header.read_ts);
   for (size_t i = 0; i < keys.size(); ++i) {
     if (passed_over(options, *out, i)) continue;
-    note_point(*out, i, options, channel_.header.read_ts);
+    if (!noted) note_point(*out, i, options, channel_.header.read_ts);
     // Too many: get() finds the same and tells.
     if (takes_lock(options) && !note_locked(*out, i, options).ok()) return false;
   }
@@ -416,7 +474,7 @@ Task<Result<RowSet>> TransactionImpl::get_one(Bytes key, ReadOptions options) {
       log_lock(key);
     }
     Timestamp at = channel_.header.read_ts;
-    GetRequest request = get_request(std::vector<Bytes>(1, key), options);
+    GetRequest request = get_request(std::vector<Bytes>(1, key), options, columns_to_ask(options));
     BatchResponse response =
         co_await channel_.send(range, generation, one(std::move(request)), channel_.token);
     if (response.outcome != Outcome::kOk || at != channel_.header.read_ts) {
@@ -428,6 +486,7 @@ Task<Result<RowSet>> TransactionImpl::get_one(Bytes key, ReadOptions options) {
     bytes_since_yield_ += got.rows.bytes();
     if (passed_over(options, got.rows, 0)) co_return std::move(got.rows);
     note_point(got.rows, 0, options, at);
+    if (keeps_rows(options)) locked_rows_.add(got.rows, at);
     if (takes_lock(options)) {
       if (is_exclusive(options.lock)) floor_.forward(got.floor);
       Status s = note_locked(got.rows, 0, options);
@@ -507,6 +566,8 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
                                         ReadOptions options, int n, size_t keys_max) {
   std::vector<Slot*> open;
   std::vector<BytesView> views;
+  open.reserve(keys_max);
+  views.reserve(keys_max);
   for (Slot& s : *slots) {
     if (s.done) continue;
     if (open.size() == keys_max) break;
@@ -527,14 +588,21 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
     std::vector<Bytes> asked(views.begin() + g.begin, views.begin() + g.end);
     sends.push_back(send_get(g.target, std::move(asked), options));
   }
-  std::vector<BatchResponse> answers =
-      co_await runtime::when_all(sender.executor(), std::move(sends));
+  std::vector<BatchResponse> answers(1);
+  if (sends.size() == 1) {
+    Task<BatchResponse> only = std::move(sends[0]);
+    BatchResponse answer = co_await only;
+    answers[0] = std::move(answer);
+  } else {
+    answers = co_await runtime::when_all(sender.executor(), std::move(sends));
+  }
   // First what was read is remembered, so that moving the timestamp for the others proves it.
   for (size_t i = 0; i < answers.size(); ++i) {
     if (answers[i].outcome != Outcome::kOk || at != channel_.header.read_ts) continue;
     auto& got = std::get<GetResponse>(answers[i].responses[0]);
     if (is_exclusive(options.lock)) floor_.forward(got.floor);
     bytes_since_yield_ += got.rows.bytes();
+    if (keeps_rows(options)) locked_rows_.add(got.rows, at);
     auto rows = std::make_shared<const RowSet>(std::move(got.rows));
     for (size_t k = (*groups)[i].begin; k < (*groups)[i].end; ++k) {
       Slot& slot = *open[k];
@@ -555,12 +623,10 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
   co_return Status();
 }
 
-Task<BatchResponse> TransactionImpl::send_get(Target target, std::vector<Bytes> keys,
+Task<BatchResponse> TransactionImpl::send_get(const Target& target, std::vector<Bytes> keys,
                                               ReadOptions options) {
-  GetRequest request = get_request(std::move(keys), options);
-  BatchResponse response =
-      co_await channel_.send(target.id, target.generation, one(std::move(request)), channel_.token);
-  co_return response;
+  GetRequest request = get_request(std::move(keys), options, columns_to_ask(options));
+  return channel_.send(target.id, target.generation, one(std::move(request)), channel_.token);
 }
 
 // One range after the other until there are rows to give.

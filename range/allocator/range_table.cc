@@ -131,6 +131,13 @@ bool RangeTable::take(RangeReport report, NodeId from, Instant now) {
   }
   const bool quiet = !report.loading && lease_cost(report) < kQuietShare * options_.cores;
   entry.quiet_since = quiet ? std::min(entry.quiet_since, now) : Instant::never();
+  // A new leaseholder has counted nothing yet. Without its clients, the range would follow its
+  // group back at once.
+  if (report.requests == 0 && commits_.group_of(report.range)) {
+    report.requests = known.requests;
+    report.gateway = known.gateway;
+    report.gateway_requests = known.gateway_requests;
+  }
   entry.leaseholder = from;
   entry.report = std::move(report);
   return changed;
@@ -256,8 +263,12 @@ void RangeTable::fill(placement::ClusterState& state, Instant now) {
       range.gateway = report.gateway;
       range.gateway_share =
           static_cast<double>(report.gateway_requests) / static_cast<double>(report.requests);
-      if (range.gateway_share < kSoleGatewayShare)
+      if (range.gateway_share < kSoleGatewayShare) {
         range.client_border = commits_.client_border(report.span);
+        // Two quiet halves would merge again.
+        if (!report.loading && lease_cost(report) >= 2 * kQuietShare * options_.cores)
+          range.index_border = index_border(report.span);
+      }
     }
     if (now < entry.rests_until || !entry.lease_load.has_settled()) range.since_move = {};
     for (const auto& [node, until] : entry.failed_targets) range.failed_targets.push_back(node);

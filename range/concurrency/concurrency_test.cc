@@ -77,6 +77,42 @@ TEST(Latches, a_guard_dropped_in_flight_stays) {
   EXPECT_FALSE(latches.free_to_read(LatchSpace::kRows, BytesView("a"), ts(1)));
 }
 
+// Keys are single letters, so a latch is an interval of numbers.
+TEST(Latches, agree_with_a_comparison_of_all_pairs) {
+  const auto last = [](const Latch& l) { return l.point ? l.start[0] : l.end[0] - 1; };
+  const auto bars = [](const Latch& a, const Latch& b) {
+    return a.mode == LatchMode::kWrite && (b.mode == LatchMode::kWrite || a.ts <= b.ts);
+  };
+  const auto conflict = [&](const Latch& a, const Latch& b) {
+    return a.space == b.space && a.start[0] <= last(b) && b.start[0] <= last(a) &&
+           (bars(a, b) || bars(b, a));
+  };
+  World w;
+  Latches latches(w.env.executor());
+  runtime::Random random(1);
+  std::vector<std::pair<std::vector<Latch>, Latches::Guard>> held(5);
+  for (int step = 0; step < 5000; ++step) {
+    auto& [own, guard] = held[random.below(held.size())];
+    guard.release();
+    own.clear();
+    std::vector<Latch> wanted(1 + random.below(6));
+    for (Latch& l : wanted) {
+      const uint64_t key = '0' + random.below(60);
+      l = {static_cast<LatchSpace>(random.below(2)),
+           static_cast<LatchMode>(random.below(2)),
+           random.chance(0.7),
+           Bytes(1, static_cast<char>(key)),
+           Bytes(1, static_cast<char>(key + 1 + random.below(6))),
+           ts(random.below(3))};
+    }
+    const bool free = std::ranges::all_of(held, [&](const auto& other) {
+      return std::ranges::find_first_of(wanted, other.first, conflict) == wanted.end();
+    });
+    guard = latches.enqueue(own = wanted);
+    ASSERT_EQ(guard.granted(), free) << latches.to_string();
+  }
+}
+
 struct LockWorld : World {
   explicit LockWorld(size_t waiters_max = 10)
       : locks(
@@ -123,6 +159,29 @@ TEST(LockTable, a_released_lock_goes_to_the_first_and_then_to_all_sharers) {
   w.locks.release_all(txn(3).id, true);
   w.locks.release_all(txn(4).id, true);
   EXPECT_TRUE(w.locks.empty());
+}
+
+TEST(LockTable, a_head_is_told_once_and_only_of_an_unbroken_exclusive_lock) {
+  LockWorld w;
+  TxnHeader t = txn(1);
+  const RowHead head{ts(7), false};
+  ASSERT_TRUE(w.locks.try_lock("k", t, LockMode::kKeyShared, head));
+  EXPECT_FALSE(w.locks.take_head("k", t.id));
+  t.own.upto = 5;
+  ASSERT_TRUE(w.locks.try_lock("k", t, kX, head));
+  EXPECT_EQ(w.locks.take_head("k", t.id).value_or(RowHead()).ts, ts(7));
+  EXPECT_FALSE(w.locks.take_head("k", t.id));
+
+  ASSERT_TRUE(w.locks.try_lock("k", t, kX, head));
+  w.locks.rollback(t.id, {3, 9, {KeySpan::point("k")}});
+  ASSERT_TRUE(w.locks.try_lock("k", t, kX));
+  EXPECT_FALSE(w.locks.take_head("k", t.id)) << "it was weaker for a while";
+
+  ASSERT_TRUE(w.locks.try_lock("k", t, kX, head));
+  w.start("two", 2, kX);
+  w.locks.lose("k");
+  w.settle();
+  EXPECT_FALSE(w.locks.take_head("k", txn(2).id));
 }
 
 TEST(LockTable, many_locks_go_in_pieces_but_not_those_of_intents) {

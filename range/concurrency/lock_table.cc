@@ -18,6 +18,7 @@ constexpr runtime::Duration kOrphanCheck = std::chrono::milliseconds(200);
 // each other closely would keep a writer out for ever.
 constexpr int kPassersMax = 8;
 
+constexpr size_t kFirstHeld = 32;
 constexpr size_t kPastWaitsMax = 64;
 constexpr runtime::Duration kPastWaitMin = std::chrono::milliseconds(1);
 
@@ -82,6 +83,11 @@ LockTable::Holder* LockTable::Lock::find(const TxnId& txn) {
 const LockTable::Holder* LockTable::Lock::find(const TxnId& txn) const {
   return const_cast<Lock*>(this)->find(txn);
 }
+bool LockTable::Lock::remove(const TxnId& txn) {
+  const Holder* own = find(txn);
+  if (own != nullptr) holders.erase(own);
+  return own != nullptr;
+}
 bool LockTable::Lock::compatible(const TxnId& txn, LockMode mode) const {
   return std::all_of(holders.begin(), holders.end(), [&](const Holder& h) {
     return h.txn.id == txn || !in_conflict(mode, h.mode());
@@ -102,7 +108,22 @@ LockTable::LockTable(runtime::Executor& executor, Alive alive, size_t waiters_ma
     : executor_(executor), alive_(std::move(alive)), waiters_max_(waiters_max) {}
 LockTable::~LockTable() = default;
 
+bool LockTable::try_lock_packed(std::span<const Bytes> keys, const TxnHeader& txn, LockMode mode) {
+  const auto next = locks_.lower_bound(keys.front());
+  return (next == locks_.end() || next->first > keys.back()) && packed_.add(keys, txn, mode);
+}
+
+void LockTable::unpack(BytesView key) {
+  if (const auto block = packed_.take(key)) unpack(*block);
+}
+
+void LockTable::unpack(const PackedLocks::Block& block) {
+  MARK("range: a block of locks is unpacked");
+  for (size_t i = 0; i < block.size(); ++i) hold(make(block.key(i)), block.txn, block.mode, false);
+}
+
 LockTable::Lock* LockTable::find(BytesView key) {
+  if (!packed_.empty()) unpack(key);
   auto it = locks_.find(key);
   return it == locks_.end() ? nullptr : &it->second;
 }
@@ -110,15 +131,18 @@ const LockTable::Lock* LockTable::find(BytesView key) const {
   return const_cast<LockTable*>(this)->find(key);
 }
 LockTable::Lock& LockTable::make(BytesView key) {
+  if (!packed_.empty()) unpack(key);
   auto it = locks_.lower_bound(key);
   if (it == locks_.end() || it->first != key) {
-    it = locks_.emplace_hint(it, Bytes(key), Lock());
+    it = locks_.emplace_hint(it, std::piecewise_construct, std::tuple(key), std::tuple());
+    it->second.place = it;
     it->second.key = it->first;
   }
   return it->second;
 }
 
 void LockTable::hold(Lock& lock, const TxnHeader& txn, LockMode mode, bool staged) {
+  lock.head.reset();
   if (Holder* own = lock.find(txn.id)) {
     own->modes.add(mode, txn.own.upto);
     // A request from before the staging may name another anchor, or none (safety: true-anchor).
@@ -129,19 +153,33 @@ void LockTable::hold(Lock& lock, const TxnHeader& txn, LockMode mode, bool stage
     return;
   }
   lock.holders.push_back({txn, HeldModes(mode, txn.own.upto), staged});
-  held_[txn.id].push_back(&lock);
+  std::vector<Lock*>& held = held_[txn.id];
+  if (held.empty()) held.reserve(kFirstHeld);
+  held.push_back(&lock);
 }
 
-bool LockTable::try_lock(BytesView key, const TxnHeader& txn, LockMode mode) {
+bool LockTable::try_lock(BytesView key, const TxnHeader& txn, LockMode mode,
+                         std::optional<RowHead> head) {
+  Lock& lock = make(key);
+  if (!try_hold(lock, txn, mode)) return false;
+  if (head && is_exclusive(mode)) lock.head = head;
+  return true;
+}
+
+std::optional<RowHead> LockTable::take_head(BytesView key, const TxnId& txn) {
   Lock* lock = find(key);
-  if (lock == nullptr) {
-    hold(make(key), txn, mode, false);
-    return true;
-  }
-  Holder* own = lock->find(txn.id);
+  if (lock == nullptr) return std::nullopt;
+  const std::optional<RowHead> head = std::exchange(lock->head, std::nullopt);
+  const Holder* own = lock->find(txn);
+  if (own == nullptr || own->staged || !is_exclusive(own->mode())) return std::nullopt;
+  return lock->compatible(txn, own->mode()) ? head : std::nullopt;
+}
+
+bool LockTable::try_hold(Lock& lock, const TxnHeader& txn, LockMode mode) {
+  Holder* own = lock.find(txn.id);
   // Nor does who holds it pass by another's intent or run, which are the row's next version: part
   // of the runs may be published already.
-  if (!lock->compatible(txn.id, mode)) {
+  if (!lock.compatible(txn.id, mode)) {
     MARK_IF(own != nullptr && own->mode() >= mode,
             "range: an intent stands on a row that is locked");
     return false;
@@ -152,8 +190,8 @@ bool LockTable::try_lock(BytesView key, const TxnHeader& txn, LockMode mode) {
     return true;
   }
   // A holder that wants more always passes the queue, which may be waiting for it.
-  if (own == nullptr && !lock->pass_queue(mode)) return false;
-  hold(*lock, txn, mode, false);
+  if (own == nullptr && !lock.pass_queue(mode)) return false;
+  hold(lock, txn, mode, false);
   return true;
 }
 
@@ -170,7 +208,7 @@ bool LockTable::holds_since(BytesView key, const TxnId& txn, Timestamp read_ts) 
 }
 
 bool LockTable::blocked(BytesView key, const TxnId& txn, LockMode mode) const {
-  if (locks_.empty()) return false;
+  if (empty()) return false;
   const Lock* lock = find(key);
   return lock != nullptr && !lock->compatible(txn, mode);
 }
@@ -202,7 +240,7 @@ std::vector<TxnHeader> LockTable::staged_holders(BytesView key, const TxnId& txn
 
 const TxnHeader* LockTable::header_of(const TxnId& txn) const {
   auto it = held_.find(txn);
-  return it == held_.end() ? nullptr : &it->second.front()->find(txn)->txn;
+  return it == held_.end() ? packed_.header_of(txn) : &it->second.front()->find(txn)->txn;
 }
 
 void LockTable::enqueue(Lock& lock, Waiter& waiter) {
@@ -291,19 +329,18 @@ void LockTable::grant(Lock& lock) {
     if (next.granted || !next.passes) hold(lock, next.txn, next.mode, false);
     next.wake.wake_all();
   }
-  if (lock.holders.empty() && lock.queue.empty()) locks_.erase(locks_.find(lock.key));
+  if (lock.holders.empty() && lock.queue.empty()) locks_.erase(lock.place);
 }
 
-void LockTable::forget(const TxnId& txn, const Bytes& key) {
+void LockTable::forget(const TxnId& txn, const Lock& lock) {
   auto it = held_.find(txn);
   if (it == held_.end()) return;
-  std::erase_if(it->second, [&](const Lock* l) { return l->key == key; });
+  std::erase(it->second, &lock);
   if (it->second.empty()) held_.erase(it);
 }
 
 void LockTable::drop_holder(Lock& lock, const TxnId& txn) {
-  if (std::erase_if(lock.holders, [&](const Holder& h) { return h.txn.id == txn; }) > 0)
-    forget(txn, lock.key);
+  if (lock.remove(txn)) forget(txn, lock);
 }
 
 void LockTable::add_staged(BytesView key, const TxnHeader& txn) {
@@ -329,6 +366,7 @@ void LockTable::lose(BytesView key) {
 }
 
 void LockTable::release_all(const TxnId& txn, bool staged) {
+  packed_.release_all(txn);
   auto it = held_.find(txn);
   if (it == held_.end()) return;
   std::vector<Lock*> locks = std::move(it->second);
@@ -341,7 +379,7 @@ void LockTable::release_all(const TxnId& txn, bool staged) {
       kept.push_back(lock);
       continue;
     }
-    std::erase_if(lock->holders, [&](const Holder& h) { return h.txn.id == txn; });
+    lock->remove(txn);
     grant(*lock);
   }
   // A grant may have given it something that it waited for until now.
@@ -365,13 +403,14 @@ bool LockTable::release_some(const TxnId& txn, size_t count) {
 // Of locks that are off the transaction's list already.
 void LockTable::let_go(const std::vector<Lock*>& locks, const TxnId& txn) {
   for (Lock* lock : locks) {
-    std::erase_if(lock->holders, [&](const Holder& h) { return h.txn.id == txn; });
+    lock->remove(txn);
     grant(*lock);
   }
 }
 
 void LockTable::release_where(BytesView first, BytesView last, const TxnHeader& txn,
                               const std::function<bool(BytesView)>& gone) {
+  packed_.release_where(first, last, txn.id, gone);
   if (!held_.contains(txn.id)) return;
   std::vector<Lock*> dropped;
   for (auto it = locks_.lower_bound(first); it != locks_.end() && it->first <= last; ++it) {
@@ -410,6 +449,7 @@ void LockTable::rollback(const TxnId& txn, const UndoneLocks& undone) {
   };
   std::vector<Lock*> released;
   for (const KeySpan& span : undone.spans) {
+    while (const auto block = packed_.take(span, txn)) unpack(*block);
     for (auto it = locks_.lower_bound(span.start);
          it != locks_.end() && span.contains(it->first);) {
       Lock& lock = (it++)->second;
@@ -435,7 +475,7 @@ std::optional<Bytes> LockTable::held_by_others(BytesView first, BytesView last, 
   for (auto it = locks_.lower_bound(first); it != locks_.end() && it->first <= last; ++it) {
     if (!it->second.compatible(txn, LockMode::kExclusive) && wanted(it->first)) return it->first;
   }
-  return std::nullopt;
+  return packed_.held_by_others(first, last, txn, wanted);
 }
 
 void LockTable::end_wait(Lock& lock, Waiter& waiter, Status reason) {
@@ -474,6 +514,7 @@ bool LockTable::abort_waits(const TxnId& txn, const Status& reason) {
 void LockTable::split_off(BytesView at, LockTable& right) {
   KeySpan moved{Bytes(at), {}};
   wake_all(moved);
+  packed_.split_off(at, right.packed_);
   for (auto it = locks_.lower_bound(at); it != locks_.end();) {
     Lock& lock = it->second;
     for (const Holder& h : lock.holders) {
@@ -481,7 +522,7 @@ void LockTable::split_off(BytesView at, LockTable& right) {
       Lock& there = right.make(lock.key);
       right.hold(there, h.txn, h.mode(), h.staged);
       there.find(h.txn.id)->modes = h.modes;
-      forget(h.txn.id, lock.key);
+      forget(h.txn.id, lock);
     }
     it = locks_.erase(it);
   }
@@ -501,6 +542,10 @@ std::vector<LockInfo> LockTable::list(bool only_contended) const {
       out.push_back(std::move(info));
     }
   }
+  if (only_contended) return out;
+  for (const auto& [last, block] : packed_.blocks())
+    for (size_t i = 0; i < block.size(); ++i)
+      out.push_back({Bytes(block.key(i)), block.mode, block.txn, {}, {}});
   return out;
 }
 
@@ -533,6 +578,9 @@ std::vector<LockUse> LockTable::uses(const LockQuery& query) const {
       add((*ahead)->txn);
     }
   }
+  for (const auto& [last, block] : packed_.blocks())
+    for (size_t i = 0; i < block.size() && held++ < query.held_max; ++i)
+      out.push_back({Bytes(block.key(i)), block.mode, block.txn.id, block.txn.coordinator});
   return out;
 }
 
@@ -541,14 +589,17 @@ std::vector<LockTable::Exported> LockTable::export_held() const {
   constexpr size_t kBytesMax = limits::kFrameBytesMax / 2, kBytesBesideKeys = 100;
   std::vector<Exported> out;
   size_t bytes = 0;
-  for (const auto& [key, lock] : locks_) {
-    for (const Holder& h : lock.holders) {
-      if (h.staged) continue;
-      bytes += key.size() + h.txn.anchor.size() + kBytesBesideKeys;
-      if (bytes > kBytesMax) return out;
-      out.push_back({key, h.mode(), h.txn});
-    }
-  }
+  const auto add = [&](BytesView key, LockMode mode, const TxnHeader& txn) {
+    bytes += key.size() + txn.anchor.size() + kBytesBesideKeys;
+    if (bytes <= kBytesMax) out.push_back({Bytes(key), mode, txn});
+    return bytes <= kBytesMax;
+  };
+  for (const auto& [key, lock] : locks_)
+    for (const Holder& h : lock.holders)
+      if (!h.staged && !add(key, h.mode(), h.txn)) return out;
+  for (const auto& [last, block] : packed_.blocks())
+    for (size_t i = 0; i < block.size(); ++i)
+      if (!add(block.key(i), block.mode, block.txn)) return out;
   return out;
 }
 
@@ -579,6 +630,8 @@ std::string LockTable::to_string() const {
 }
 
 void LockTable::check_invariants() const {
+  for (const auto& [last, block] : packed_.blocks())
+    for (size_t i = 0; i < block.size(); ++i) CHECK(!locks_.contains(block.key(i)));
   for (const auto& [key, lock] : locks_) {
     CHECK(!lock.holders.empty() || !lock.queue.empty());
     for (const Holder& h : lock.holders) {

@@ -18,6 +18,7 @@
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/container/inlined_vector.h>
 
 #include <functional>
 #include <list>
@@ -26,11 +27,18 @@
 
 #include "base/limits.h"
 #include "range/api.h"
+#include "range/concurrency/packed_locks.h"
 #include "range/held_modes.h"
 #include "range/lock_use.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
+
+// Of a row's newest version.
+struct RowHead {
+  Timestamp ts;  // zero: it has none
+  bool deleted = false;
+};
 
 class LockTable {
   struct Lock;
@@ -44,11 +52,18 @@ class LockTable {
   ~LockTable();
   LockTable(const LockTable&) = delete;
 
-  bool empty() const { return locks_.empty(); }
+  bool empty() const { return locks_.empty() && packed_.empty(); }
   // Takes the lock, or finds it held strongly enough already. False: somebody is in the way.
-  bool try_lock(BytesView key, const TxnHeader& txn, LockMode mode);
+  // `head`: what the caller has just read, with no write of the row in flight.
+  bool try_lock(BytesView key, const TxnHeader& txn, LockMode mode,
+                std::optional<RowHead> head = {});
+  // That head, if the transaction has held the row exclusively ever since, here, and nobody is in
+  // the way of its write. It is told once, since the write follows (safety: locked-head).
+  std::optional<RowHead> take_head(BytesView key, const TxnId& txn);
   // The transaction holds it at least so, granted here and not lost since.
   bool holds(BytesView key, const TxnId& txn, LockMode mode) const;
+  // All of these ascending keys, or none: false where any lock lies between the first and the last.
+  bool try_lock_packed(std::span<const Bytes> keys, const TxnHeader& txn, LockMode mode);
   // It holds it, and has without a gap since it read at that time.
   bool holds_since(BytesView key, const TxnId& txn, Timestamp read_ts) const;
   // Somebody else's lock is in the way, and nothing is taken where not.
@@ -92,7 +107,7 @@ class LockTable {
   // granted it, and who holds a lock looks no further.
   void release_where(BytesView first, BytesView last, const TxnHeader& txn,
                      const std::function<bool(BytesView)>& gone);
-  // The first key in [first, last] that somebody else holds and `wanted` names.
+  // A key in [first, last] that somebody else holds and `wanted` names.
   std::optional<Bytes> held_by_others(BytesView first, BytesView last, const TxnId& txn,
                                       const std::function<bool(BytesView)>& wanted) const;
 
@@ -131,21 +146,28 @@ class LockTable {
     bool staged = false;
     LockMode mode() const { return modes.strongest(); }
   };
+  using Locks = std::map<Bytes, Lock, std::less<>>;
   struct Lock {
-    Bytes key;
-    std::vector<Holder> holders;
+    BytesView key;  // the map's
+    Locks::iterator place;
+    std::optional<RowHead> head;  // forgotten whenever a holder comes or gets a stronger mode
+    absl::InlinedVector<Holder, 1> holders;
     std::list<Waiter*> queue;
     Holder* find(const TxnId& txn);
     const Holder* find(const TxnId& txn) const;
+    bool remove(const TxnId& txn);  // false: it is no holder
     bool compatible(const TxnId& txn, LockMode mode) const;
     // False where a waiter that conflicts with `mode` has been passed too often.
     bool pass_queue(LockMode mode);
   };
-  using Locks = std::map<Bytes, Lock, std::less<>>;
 
+  void unpack(BytesView key);
+  void unpack(const PackedLocks::Block& block);
+  // These three unpack the key's block.
   Lock* find(BytesView key);
   const Lock* find(BytesView key) const;
   Lock& make(BytesView key);
+  bool try_hold(Lock& lock, const TxnHeader& txn, LockMode mode);
   void hold(Lock& lock, const TxnHeader& txn, LockMode mode, bool staged);
   void drop_holder(Lock& lock, const TxnId& txn);
   void let_go(const std::vector<Lock*>& locks, const TxnId& txn);
@@ -155,12 +177,13 @@ class LockTable {
   void enqueue(Lock& lock, Waiter& waiter);
   void end_wait(Lock& lock, Waiter& waiter, Status reason);
   void remember(const Waiter& waiter);
-  void forget(const TxnId& txn, const Bytes& key);
+  void forget(const TxnId& txn, const Lock& lock);
 
   runtime::Executor& executor_;
   Alive alive_;
   const size_t waiters_max_;
   Locks locks_;
+  PackedLocks packed_;  // of other keys
   // Keys a transaction holds, in the order in which it took them; never walked but by transaction.
   absl::flat_hash_map<TxnId, std::vector<Lock*>> held_;
   absl::flat_hash_map<TxnId, size_t> waits_;  // calls of wait() in progress

@@ -9,6 +9,7 @@
 #include "base/mark.h"
 #include "range/eval/commit_checks.h"
 #include "range/eval/give_row.h"
+#include "range/eval/lock_batch.h"
 #include "range/eval/runs.h"
 #include "range/extent_lock.h"
 #include "range/large_gets.h"
@@ -33,7 +34,9 @@ Verdict own_get(Evaluation& e, BytesView key, RowSet& rows, bool* found) {
   return Verdict::kDone;
 }
 
-Verdict plain_get(Evaluation& e, BytesView key, const GetView& request, RowSet& rows) {
+// `newest`: the row's newest version, where the caller has read it.
+Verdict plain_get(Evaluation& e, BytesView key, const GetView& request, RowSet& rows,
+                  const std::optional<storage::Version>& newest = {}) {
   if (!e.state.runs.empty()) {
     bool found = false;
     if (Verdict v = own_get(e, key, rows, &found); v != Verdict::kDone || found) return v;
@@ -48,7 +51,9 @@ Verdict plain_get(Evaluation& e, BytesView key, const GetView& request, RowSet& 
       return e.block_on_intent(key, **intent);
     }
   }
-  auto found = e.view->get(key, e.uncertainty);
+  using Found = Result<std::optional<storage::Version>>;
+  const Found found =
+      newest && newest->ts <= e.uncertainty ? Found(newest) : e.view->get(key, e.uncertainty);
   if (!found.ok()) return e.fail(found.status());
   const auto& version = *found;
   if (version && version->ts > e.read_ts) {
@@ -98,7 +103,7 @@ void give_back(Evaluation& e, BytesView key, size_t at) {
 }
 
 // Takes the lock, or does what the request wants in its place.
-Verdict lock_or_wait(Evaluation& e, const GetView& request, size_t at, bool present,
+Verdict lock_or_wait(Evaluation& e, const GetView& request, size_t at, bool present, RowHead head,
                      const std::optional<Intent>& intent, bool* skipped) {
   const BytesView key = request.keys[at];
   if (request.wait == WaitPolicy::kPeek) return wait_for_holders(e, request, at, intent);
@@ -106,7 +111,7 @@ Verdict lock_or_wait(Evaluation& e, const GetView& request, size_t at, bool pres
     give_back(e, key, at);
     return present ? wait_for_holders(e, request, at, intent) : wait_for_commit(e, key, intent);
   }
-  const Verdict verdict = e.lock(key, request.lock, request.wait, skipped);
+  const Verdict verdict = e.lock(key, request.lock, request.wait, skipped, head);
   if (verdict == Verdict::kBlocked) {
     e.waited_for_lock = true;
     if (!e.state.locks.holds(key, e.txn.id, LockMode::kKeyShared)) e.newly_locked = key;
@@ -194,14 +199,16 @@ Verdict locking_get(Evaluation& e, const GetView& request, size_t at, GetRespons
     present = true;
   }
   bool skipped = false;
-  if (v = lock_or_wait(e, request, at, present, *intent, &skipped); v != Verdict::kDone) return v;
+  const RowHead head = version ? RowHead{version->ts, version->deleted} : RowHead();
+  if (v = lock_or_wait(e, request, at, present, head, *intent, &skipped); v != Verdict::kDone)
+    return v;
   if (skipped) {
     out.rows.add_absent(key, Timestamp());
     return Verdict::kDone;
   }
   if (later) v = meet_later_version(e, request, key, *version, out.rows, &answered);
   if (v != Verdict::kDone || answered) return v;
-  out.floor.forward(e.state.reads.floor(key, kAllColumns, e.txn.id));
+  out.floor.forward(e.state.reads.floor(key, kAllColumns, e.txn.id, e.read_ts));
   // At READ COMMITTED the row is given as it is now, and nothing rests on read_ts.
   if (e.txn.isolation != Isolation::kReadCommitted)
     e.state.reads.add(key, e.read_ts, used_columns(request.columns), e.txn.id);
@@ -226,7 +233,7 @@ Verdict passing_get(Evaluation& e, BytesView key, const GetView& request, RowSet
     rows.add_absent(key, (*newest)->ts);
     return Verdict::kDone;
   }
-  return plain_get(e, key, request, rows);
+  return plain_get(e, key, request, rows, *newest);
 }
 
 Verdict lock_extent(Evaluation& e, BytesView key, const GetView& request, RowSet& rows) {
@@ -267,6 +274,8 @@ void reserve_like_first(RowSet& rows, size_t count) {
 Verdict eval_get(Evaluation& e, const GetView& request, GetResponse& out) {
   out.rows.clear();
   out.floor = Timestamp();
+  if (request.keys.size() > 1 && request.lock != LockMode::kNone && try_lock_batch(e, request, out))
+    return Verdict::kDone;
   for (size_t at = 0; at < request.keys.size(); ++at) {
     if (at > 0 && out.rows.bytes() > e.context.get_bytes_max()) return e.fail(get_too_large());
     if (at == 1) reserve_like_first(out.rows, request.keys.size());

@@ -2,7 +2,9 @@
 
 #include "base/limits.h"
 #include "base/mark.h"
+#include "range/check_rule.h"
 #include "range/eval/runs.h"
+#include "range/guess.h"
 #include "range/keys.h"
 #include "runtime/fault_points.h"
 
@@ -41,7 +43,51 @@ bool lock_has_gap(const Evaluation& e, const Bytes& key, Timestamp locked_at) {
   return true;
 }
 
+// A later version refuses every copy of the commit. All else may pass, so it is no 40001: the sender
+// then bars the copies (safety: commit-once).
+static Verdict check_guess(Evaluation& e, const RowWrite& write, bool staged) {
+  bool passes = staged || !e.state.locks.blocked(write.key, e.txn.id, LockMode::kExclusive);
+  if (write.base) {
+    const auto found = e.view->newest(write.key);
+    if (!found.ok()) return e.fail(found.status());
+    const std::optional<storage::Version>& row = *found;
+    if (row && row->ts > *write.base) {
+      MARK("range: a guessed row has changed");
+      return e.fail(aborted("the row has a later version than the guess"));
+    }
+    passes = passes && row && row->ts == *write.base && !row->deleted &&
+             guess_of(row->value) == write.guess;
+  }
+  const auto intent = e.foreign_intent(write.key);
+  if (!intent.ok()) return e.fail(intent.status());
+  if (passes && !e.state.runs.empty()) {
+    const auto run = foreign_run_row(e, write.key);
+    if (!run.ok()) return e.fail(run.status());
+    passes = *run == nullptr;
+  }
+  if (passes && !*intent) return Verdict::kDone;
+  MARK("range: a guessed write would have to wait");
+  return e.fail(Status(StatusCode::kAborted, sqlstate::kLockNotAvailable,
+                       "another transaction is using the guessed row"));
+}
+
+// Without its value. The simulator looks it up all the same.
+static Result<std::optional<storage::Version>> version_of_head(Evaluation& e, BytesView key,
+                                                               RowHead head) {
+  MARK("range: a write takes its row's version from its lock");
+  if (e.context.env().faults != nullptr) {
+    ASSIGN_OR_RETURN(const auto stored, e.view->newest_again(key, head.ts));
+    CHECK_RULE("locked-head", e.planted, !stored || stored->ts <= head.ts);
+  }
+  std::optional<storage::Version> version;
+  if (head.ts) version = storage::Version{head.ts, head.deleted, {}};
+  return version;
+}
+
 Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, bool staged) {
+  if (write.guess != 0) {
+    if (const Verdict v = check_guess(e, write, staged); v != Verdict::kDone) return v;
+  }
   auto intent = e.foreign_intent(write.key);
   if (!intent.ok()) return e.fail(intent.status());
   if (*intent) {
@@ -56,16 +102,22 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, boo
       return block_on_run(e, write.key, **run);
     }
   }
+  std::optional<RowHead> head = e.state.locks.take_head(write.key, e.txn.id);
   // An intent counts as an exclusive lock, but those whose locks it has passed still hold them, and
   // their commits wait for it.
-  const LockMode mode = e.state.locks.write_mode(write.key, e.txn.id);
-  if (!staged && e.state.locks.blocked(write.key, e.txn.id, mode)) {
-    MARK("range: a write meets another's lock");
-    return e.block_on_lock(write.key, mode);
+  if (!head && !staged) {
+    const LockMode mode = e.state.locks.write_mode(write.key, e.txn.id);
+    if (e.state.locks.blocked(write.key, e.txn.id, mode)) {
+      MARK("range: a write meets another's lock");
+      return e.block_on_lock(write.key, mode);
+    }
   }
+  if (e.planted.lost_lock_trusted && !head && write.base && !keys::is_vital(write.key))
+    head = RowHead{*write.base, false};
   if (!staged && lock_has_gap(e, write.key, write.locked_at))
     return e.fail_at(write.key, concurrent_update(write.key));
-  auto newest = e.view->newest_again(write.key, write.base.value_or(Timestamp()));
+  auto newest = head ? version_of_head(e, write.key, *head)
+                     : e.view->newest_again(write.key, write.base.value_or(Timestamp()));
   if (!newest.ok()) return e.fail(newest.status());
   if (write.base && !base_holds(e, *write.base, *newest)) {
     MARK("range: a row has changed that was written from");
@@ -77,7 +129,7 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, boo
   // Below it a later deletion may be gone, and this very write, committed and deleted since.
   if (!e.planted.write_below_threshold) lowest->forward(e.context.gc_threshold().next());
   const ColumnSet changed = write.deleted ? kAllColumns : write.changed;
-  lowest->forward(e.state.reads.floor(write.key, changed, e.txn.id).next());
+  lowest->forward(e.state.reads.floor(write.key, changed, e.txn.id, *lowest).next());
   return Verdict::kDone;
 }
 
@@ -113,8 +165,9 @@ Status check_limits(Evaluation& e, const CommitRows& request) {
       return resource_exhausted("a row of " + std::to_string(w.value.size()) +
                                 " bytes exceeds the maximum of " + std::to_string(value_max));
     bytes += w.key.size() + w.value.size();
-    changes |= !keys::is_vital(w.key);
-    grows |= !w.deleted && !keys::is_vital(w.key);
+    if (grows || keys::is_vital(w.key)) continue;
+    changes = true;
+    grows = !w.deleted;
   }
   RETURN_IF_ERROR(e.context.check_write_room(bytes));
   return changes ? check_space(e, grows) : Status();

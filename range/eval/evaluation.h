@@ -151,7 +151,8 @@ struct Evaluation {
     return Verdict::kBlocked;
   }
   // Takes a lock as the policy says. kDone with *skipped: somebody else has it and kSkipLocked.
-  Verdict lock(BytesView key, LockMode mode, WaitPolicy policy, bool* skipped);
+  Verdict lock(BytesView key, LockMode mode, WaitPolicy policy, bool* skipped,
+               std::optional<RowHead> head = {});
   // Another transaction's intent on the key; nullopt: none, or it is our own.
   Result<std::optional<Intent>> foreign_intent(BytesView key);
   // Adds a committed version to `writes`, where a change read will find it.
@@ -159,10 +160,6 @@ struct Evaluation {
   void remember_read(const KeySpan& span, Timestamp ts, ColumnSet columns);
 };
 
-// A read that uses no column still depends on the row's being there.
-inline ColumnSet used_columns(ColumnSet columns) { return columns == 0 ? kAllColumns : columns; }
-// The span of one key alone.
-bool is_point(const KeySpan& span);
 // "table 57, key \x80.." for details of errors.
 std::string describe_key(BytesView key);
 Status concurrent_update(BytesView key, const char* what = "update");

@@ -10,6 +10,7 @@
 #include "range/interleaving.h"
 #include "range/keys.h"
 #include "range/serve/admission.h"
+#include "range/serve/cold_rows.h"
 #include "range/serve/commit_parts.h"
 #include "range/serve/intent_resolver.h"
 #include "range/serve/key_sample.h"
@@ -294,6 +295,7 @@ bool LeaseholderImpl::try_get(const Reader& reader, const GetView& get, GetRespo
                .state = lease_.state,
                .planted = lease_.planted,
                .txn = reader.txn};
+  if (lease_.closed || has_cold_rows(lease_.context.engine(), get)) return false;
   const MutexLock whole = join_readers(e, get.lock);
   if (!open_in_place(e, reader.gateway)) return false;
   const KeySpan& span = lease_.context.descriptor().span;
@@ -314,6 +316,7 @@ bool LeaseholderImpl::try_scan(const Reader& reader, const ScanRequest& scan,
                .state = lease_.state,
                .planted = lease_.planted,
                .txn = reader.txn};
+  if (lease_.closed || has_cold_rows(lease_.context.engine(), scan)) return false;
   const MutexLock whole = join_readers(e, scan.lock);
   if (!open_in_place(e, reader.gateway) || !lease_.context.descriptor().span.contains(scan.span))
     return false;
@@ -532,8 +535,14 @@ void LeaseholderImpl::take_runs_effect(ServedBatch& batch) {
     if (lay == nullptr) continue;
     auto body = storage::RunReader::open(lay->body);
     if (!body.ok()) continue;
-    lease_.state.locks.release_where(lay->first, lay->last, batch.request.txn,
-                                     [&](BytesView key) { return body->find(key).has_value(); });
+    size_t next = 0;  // the locks are mostly those of its rows, in their order
+    const auto has_row = [&](BytesView key) {
+      if (next == body->rows() || body->key(next) != key) next = body->lower_bound(key);
+      const bool found = next < body->rows() && body->key(next) == key;
+      if (found) ++next;
+      return found;
+    };
+    lease_.state.locks.release_where(lay->first, lay->last, batch.request.txn, has_row);
   }
   if (!effects.runs_ended) return;
   lease_.state.locks.release_all(effects.runs_ended, true);

@@ -6,9 +6,11 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/language.h"
 #include "sql/catalog/missing_value.h"
+#include "sql/catalog/publication.h"
 #include "sql/catalog/reserved_tables.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/subscription.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
@@ -256,8 +258,12 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
       return decode_into<RoutineDescriptor>(value, into);
     case ObjectKind::kType:
       return decode_into<TypeDescriptor>(value, into);
+    case ObjectKind::kPublication:
+      return decode_into<PublicationDescriptor>(value, into);
     case ObjectKind::kRole:
       return decode_into<RoleDescriptor>(value, into);
+    case ObjectKind::kSubscription:
+      return decode_into<SubscriptionDescriptor>(value, into);
     case ObjectKind::kLanguage:
       return decode_into<LanguageDescriptor>(value, into);
     case ObjectKind::kTablespace:

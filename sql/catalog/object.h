@@ -50,8 +50,10 @@ using StoredSettings = std::vector<std::pair<std::string, std::string>>;
 enum class ObjectKind : char {
   kType = 't',
   kRoutine = 'f',
+  kPublication = 'p',
   kRole = 'u',
   kExtension = 'x',
+  kSubscription = 'B',
   kLanguage = 'l',
   kTablespace = 'b',
   kTextSearch = 'F',

@@ -14,12 +14,15 @@
 
 namespace quorate::sql {
 
-class Backups;          // sql/context/backups.h
-class ClusterActivity;  // sql/system/activity.h
-class ClusterInfo;      // sql/system/cluster_info.h
-class ConsensusInfo;    // sql/monitor/consensus_info.h
-class DemoControl;      // sql/system/demo_control.h
-struct StoredJob;       // sql/jobs/job_table.h
+class Backups;            // sql/context/backups.h
+class ClusterActivity;    // sql/system/activity.h
+class ClusterInfo;        // sql/system/cluster_info.h
+class ConsensusInfo;      // sql/monitor/consensus_info.h
+class DemoControl;        // sql/system/demo_control.h
+class Feeds;              // sql/context/feeds.h
+struct PublisherAnswer;   // sql/context/publishers.h
+struct PublisherRequest;  // likewise
+struct StoredJob;         // sql/jobs/job_table.h
 
 class NodeInterface {
  public:
@@ -30,12 +33,17 @@ class NodeInterface {
   virtual ClusterActivity* activity() { return nullptr; }
   virtual ConsensusInfo* consensus() { return nullptr; }
   virtual DemoControl* demo() { return nullptr; }
+  virtual Feeds* feeds() { return nullptr; }
   virtual Backups* backups() { return nullptr; }
 
   // --- jobs ---
   // As JobRunner::wait(), for at most `limit`.
   virtual runtime::Task<Result<StoredJob>> await_job(uint64_t id, runtime::Duration limit,
                                                      runtime::CancelToken cancel);
+  // After a commit that has created one.
+  virtual runtime::Task<Status> wake_jobs();
+  virtual runtime::Task<Result<PublisherAnswer>> ask_publisher(const PublisherRequest* request,
+                                                               runtime::CancelToken cancel);
 
   // --- storage ---
   // An estimate, for the planner.

@@ -16,6 +16,7 @@ namespace {
 
 constexpr uint64_t kFirstChunk = 256;
 constexpr size_t kChunkCost = 16;  // in rows
+constexpr size_t kManyGroups = 100;
 
 // Reads a part of an index in chunks, and the rows behind it where the index does not hold all.
 class TableScan : public Operator {
@@ -25,6 +26,7 @@ class TableScan : public Operator {
   runtime::Task<Status> open() override {
     chunk_.reset();
     unfetched_.clear();
+    up_to_.reset();
     position_ = 0;
     Frame f = frame({});
     CO_RETURN_IF_ERROR(find_spans(f));
@@ -70,6 +72,9 @@ class TableScan : public Operator {
   }
 
   void send_partials_to(PartialSink* sink) override { sink_ = sink; }
+  void skip_beyond(const SortKey& key, const Datum& last) override {
+    if (index_ == 0 && !node_.table->partition_key) up_to_ = test_up_to(node_, key, last);
+  }
 
  private:
   Status find_spans(const Frame& f) {
@@ -148,11 +153,20 @@ class TableScan : public Operator {
     co_return co_await fetch();
   }
 
-  runtime::Task<Status> request_chunk() {
+  std::optional<range::ScanProgram> make_program() const {
     std::optional<range::ScanProgram> program;
-    if (node_.pushdown && context_.client != nullptr && !context_.skips_damaged_rows &&
-        scan_.lock == range::LockMode::kNone && context_.client->active(Version::kFullCatalog))
-      program = scan_program(node_, frame({}), sink_ != nullptr && sink_->takes_partials());
+    if (context_.client == nullptr || context_.skips_damaged_rows ||
+        scan_.lock != range::LockMode::kNone || !context_.client->active(Version::kFullCatalog))
+      return program;
+    const bool aggregates = sink_ != nullptr && !too_many_groups_ && sink_->takes_partials();
+    if (node_.pushdown && (aggregates || !node_.pushdown->tests.empty()))
+      program = scan_program(node_, frame({}), aggregates);
+    if (up_to_) (program ? *program : program.emplace()).tests.push_back(*up_to_);
+    return program;
+  }
+
+  runtime::Task<Status> request_chunk() {
+    const std::optional<range::ScanProgram> program = make_program();
     range::ScanSummary summary;
     txn::ScanOptions options = scan_;
     options.program = program ? &*program : nullptr;
@@ -160,6 +174,8 @@ class TableScan : public Operator {
     auto read = co_await context_.txn->scan(std::move(options), &scan_.span);
     if (!read.ok()) co_return of_relation(read.status(), *node_.table);
     *index_chunk_ = std::move(*read);
+    too_many_groups_ |=
+        summary.groups.size() > kManyGroups && 4 * summary.aggregated < index_chunk_->size();
     co_return program ? take_summary(summary) : Status();
   }
 
@@ -171,7 +187,7 @@ class TableScan : public Operator {
     if (!context_.instrument) return Status();
     context_.counters[&node_].rows += summary.rows();
     context_.counters[&node_].at_leaseholder += summary.rows();
-    if (const PlanNode* filter = node_.pushdown->whole_filter)
+    if (const PlanNode* filter = node_.pushdown ? node_.pushdown->whole_filter : nullptr)
       context_.counters[filter].rows += summary.aggregated;
     return Status();
   }
@@ -271,6 +287,8 @@ class TableScan : public Operator {
   std::unique_ptr<ExtentSearch> extents_;
   std::unique_ptr<StoredTable> stored_;
   PartialSink* sink_ = nullptr;
+  bool too_many_groups_ = false;            // for the leaseholder, which has returned most rows
+  std::optional<range::ColumnTest> up_to_;  // see skip_beyond()
   size_t index_ = 0;
   bool covered_ = false, done_ = false;
   uint64_t chunk_rows_ = kFirstChunk;

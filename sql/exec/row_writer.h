@@ -31,6 +31,7 @@ struct IndexEntry {
   bool present = false;  // found by probe()
   Timestamp base;        // what probe() found there
   Bytes owner;           // the primary key of the row that it found in a secondary index
+  Bytes locked_row;      // the value that it found in the primary index, if it has locked that row
 };
 
 struct NewRow {
@@ -52,6 +53,9 @@ class RowWriter {
 
   // Fires the BEFORE STATEMENT triggers.
   Status begin() { return triggers_ ? triggers_->begin(write_.events, write_.assigned) : Status(); }
+  void begin_without_statement_triggers() {
+    if (triggers_) triggers_->set_assigned(write_.assigned);
+  }
   // Whether a trigger has cancelled the last prepare(), update() or remove().
   bool skipped() const { return skipped_; }
   // Whether each new row must be inserted before the next one is prepared.

@@ -2,9 +2,13 @@
 #include "base/mark.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/row_writer.h"
+#include "sql/plan/partition_tree.h"
 
 namespace quorate::sql {
 namespace {
+
+// A larger row is read again when its turn comes, so that a batch does not hold many.
+constexpr size_t kKeptRowBytesMax = 16u << 10;
 
 struct ArbiterKey {
   size_t row;
@@ -53,6 +57,10 @@ runtime::Task<Status> RowWriter::read_entries(const std::vector<IndexEntry*>* en
     const bool stays = found.present(i) && !top().removed_.contains(e.key);
     e.present = stays || top().written_.contains(e.key);
     e.owner.clear();
+    e.locked_row.clear();
+    if (stays && e.index == 0 && options.scope == txn::LockScope::kAll &&
+        found.value(i).size() <= kKeptRowBytesMax)
+      e.locked_row = found.value(i);
     if (stays && e.index != 0)
       CO_RETURN_IF_ERROR(
           write_.codec->primary_key_of(e.index, found.key(i), found.value(i), &e.owner));
@@ -78,10 +86,8 @@ runtime::Task<Status> RowWriter::probe(std::vector<NewRow>* rows, txn::LockMode 
   if (updates && !secondary && has_fine_locks(context_)) {
     options.lock = existing;  // the key's lock is the row's, so one wait is enough
   } else if (has_fine_locks(context_)) {
-    options.scope = txn::LockScope::kAbsent;
-    options.stored = write_.codec->stored_columns();
-    options.columns = ~options.stored;                      // only that the key exists
-    if (!updates) options.free_slots = range::kAllColumns;  // also in a row above the snapshot
+    options = free_key_options(*write_.codec);
+    if (updates) options.free_slots = 0;
   }
   CO_RETURN_IF_ERROR(co_await read_entries(&entries, options));
   if (updates || options.scope != txn::LockScope::kAbsent) co_return Status();

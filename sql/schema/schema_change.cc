@@ -6,8 +6,10 @@
 #include "sql/schema/changes.h"
 #include "sql/schema/extension.h"
 #include "sql/schema/partition/partition.h"
+#include "sql/schema/published_tables.h"
 #include "sql/schema/routines.h"
 #include "sql/schema/statistics_objects.h"
+#include "sql/schema/subscriptions.h"
 #include "sql/schema/tablespaces.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/text_search.h"
@@ -42,12 +44,15 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<SearchChange>(&ddl))
     return change_text_search(w, c, *s->statement);
   if (const auto* s = std::get_if<ChangeTablespace>(&ddl)) return change_tablespace(w, c, *s);
+  if (const auto* s = std::get_if<PublicationChange>(&ddl))
+    return change_publication(w, c, *s->statement);
   if (const auto* s = std::get_if<ChangePolicy>(&ddl)) return change_policy(w, c, *s);
   if (const auto* s = std::get_if<ChangeStatistics>(&ddl)) return change_statistics(w, c, *s);
   if (const auto* s = std::get_if<CreateSequence>(&ddl)) return create_sequence(w, c, *s);
   if (const auto* s = std::get_if<AlterSequence>(&ddl)) return alter_sequence(w, c, *s);
   if (const auto* s = std::get_if<CreateDatabase>(&ddl)) return create_database(w, c, *s);
   if (const auto* s = std::get_if<DropDatabase>(&ddl)) return drop_database(w, c, *s);
+  if (const auto* s = std::get_if<ReplaceSubscription>(&ddl)) return replace_subscription(w, *s);
   if (const auto* s = std::get_if<Rename>(&ddl)) return rename_object(w, c, *s);
   return internal_error("a schema change without its step");
 }

@@ -2,6 +2,7 @@
 
 #include <bit>
 
+#include "sql/context/feeds.h"
 #include "sql/context/staleness.h"
 #include "sql/jobs/job_table.h"
 #include "sql/services/advisory/session_part.h"
@@ -11,6 +12,7 @@
 #include "sql/services/other_sessions.h"
 #include "sql/settings/cluster_settings.h"
 #include "sql/system/catalog_functions.h"
+#include "sql/system/publications.h"
 #include "sql/system/statistics_objects.h"
 #include "sql/system/text_search.h"
 #include "values/search/functions.h"
@@ -24,20 +26,16 @@ namespace {
 const FunctionRegistration kMonitoringFunctions{configuration_functions(), usage_functions(),
                                                 view_functions(), system::precision_functions()};
 const FunctionRegistration kServiceFunctions{
-    sequence_functions(), transaction_functions(),   advisory::functions(),
-    notify::functions(),  other_session_functions(), consensus_functions(),
-    demo_functions(),     server_functions(),        size_functions()};
-const FunctionRegistration kCatalogFunctions{system::comment_functions(),
-                                             system::definition_functions(),
-                                             system::extension_functions(),
-                                             system::index_functions(),
-                                             system::lookup_functions(),
-                                             system::partition_functions(),
-                                             system::privilege_functions(),
-                                             system::routine_functions(),
-                                             system::statistics_object_functions(),
-                                             system::updatable_functions(),
-                                             system::visibility_functions()};
+    sequence_functions(),      transaction_functions(), advisory::functions(), notify::functions(),
+    other_session_functions(), consensus_functions(),   demo_functions(),      server_functions(),
+    size_functions(),          slot_functions()};
+const FunctionRegistration kCatalogFunctions{
+    system::comment_functions(),   system::definition_functions(),
+    system::extension_functions(), system::index_functions(),
+    system::lookup_functions(),    system::partition_functions(),
+    system::privilege_functions(), system::publication_functions(),
+    system::routine_functions(),   system::statistics_object_functions(),
+    system::updatable_functions(), system::visibility_functions()};
 const FunctionRegistration kTextSearchFunctions{
     search::vector_functions(), search::query_functions(), search::document_functions(),
     system::search_functions()};
@@ -167,12 +165,24 @@ Task<Result<std::vector<AdvisoryLockRow>>> SessionServices::advisory_locks() {
   return advisory::list_locks(this);
 }
 
+Task<Result<std::vector<ReplicationSlot>>> SessionServices::replication_slots() const {
+  Feeds* feeds = node.server->feeds();
+  if (feeds == nullptr) co_return std::vector<ReplicationSlot>();
+  co_return co_await feeds->slots(session.cancel);
+}
+
 Task<ActivityPtr> SessionServices::activity(ActivityRequest request) {
   return gather_activity(this, request);
 }
 
 runtime::Task<Result<std::vector<StoredJob>>> SessionServices::stored_jobs() const {
   return recent_jobs(&node.client, session.cancel);
+}
+
+std::shared_ptr<txn::Transaction> SessionServices::state_reader() const {
+  if (session.transaction.writer == nullptr)
+    return begin_reading_jobs(&node.client, session.cancel);
+  return {session.transaction.txn.get(), [](txn::Transaction*) {}};
 }
 
 }  // namespace quorate::sql

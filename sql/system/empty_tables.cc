@@ -43,19 +43,6 @@ constexpr SystemRelation kEmptyTables[] = {
     {kPgCatalog, 3596, "pg_seclabel", 'r',
      "objoid oid!, classoid oid!, objsubid int4!, provider text!, label text!"},
     {kPgCatalog, 6000, "pg_replication_origin", 'r', "roident oid!, roname text!"},
-    {kPgCatalog, 6100, "pg_subscription", 'r',
-     "oid oid!, subdbid oid!, subskiplsn pg_lsn!, subname name!, subowner oid!, "
-     "subenabled bool!, subbinary bool!, substream bool!, subtwophasestate char!, "
-     "subdisableonerr bool!, subconninfo text!, subslotname name, subsynccommit text!, "
-     "subpublications _text!"},
-    {kPgCatalog, 6102, "pg_subscription_rel", 'r',
-     "srsubid oid!, srrelid oid!, srsubstate char!, srsublsn pg_lsn"},
-    {kPgCatalog, 6104, "pg_publication", 'r',
-     "oid oid!, pubname name!, pubowner oid!, puballtables bool!, pubinsert bool!, "
-     "pubupdate bool!, pubdelete bool!, pubtruncate bool!, pubviaroot bool!"},
-    {kPgCatalog, 6106, "pg_publication_rel", 'r',
-     "oid oid!, prpubid oid!, prrelid oid!, prqual pg_node_tree, prattrs int2vector"},
-    {kPgCatalog, 6237, "pg_publication_namespace", 'r', "oid oid!, pnpubid oid!, pnnspid oid!"},
     {kPgCatalog, 6243, "pg_parameter_acl", 'r', "oid oid!, parname text!, paracl _aclitem"},
     {kPgCatalog, 12005, "pg_rules", 'v',
      "schemaname name, tablename name, rulename name, definition text"},
@@ -65,8 +52,6 @@ constexpr SystemRelation kEmptyTables[] = {
      "n_distinct text, dependencies text, most_common_vals _text, "
      "most_common_val_nulls _bool, most_common_freqs _float8, "
      "most_common_base_freqs _float8"},
-    {kPgCatalog, 12013, "pg_publication_tables", 'v',
-     "pubname name, schemaname name, tablename name, attnames _name, rowfilter text"},
     {kPgCatalog, 12018, "pg_prepared_xacts", 'v',
      "transaction xid, gid text, prepared timestamptz, owner name, database name"},
     {kPgCatalog, 12020, "pg_seclabels", 'v',
@@ -78,19 +63,8 @@ constexpr SystemRelation kEmptyTables[] = {
      "name text, ident text, parent text, level int4, total_bytes int8, total_nblocks int8, "
      "free_bytes int8, free_chunks int8, used_bytes int8"},
     {kPgCatalog, 12026, "pg_config", 'v', "name text, setting text"},
-    {kPgCatalog, 12039, "pg_stat_replication", 'v',
-     "pid int4, usesysid oid, usename name, application_name text, client_addr inet, "
-     "client_hostname text, client_port int4, backend_start timestamptz, backend_xmin xid, "
-     "state text, sent_lsn pg_lsn, write_lsn pg_lsn, flush_lsn pg_lsn, replay_lsn pg_lsn, "
-     "write_lag interval, flush_lag interval, replay_lag interval, sync_priority int4, "
-     "sync_state text, reply_time timestamptz"},
     {kPgCatalog, 12041, "pg_stat_gssapi", 'v',
      "pid int4, gss_authenticated bool, principal text, encrypted bool"},
-    {kPgCatalog, 12042, "pg_replication_slots", 'v',
-     "slot_name name, plugin name, slot_type text, datoid oid, database name, "
-     "temporary bool, active bool, active_pid int4, xmin xid, catalog_xmin xid, "
-     "restart_lsn pg_lsn, confirmed_flush_lsn pg_lsn, wal_status text, safe_wal_size int8, "
-     "two_phase bool"},
     {kPgCatalog, 12044, "pg_stat_user_functions", 'v',
      "funcid oid, schemaname name, funcname name, calls int8, total_time float8, "
      "self_time float8"},
@@ -128,13 +102,6 @@ constexpr SystemRelation kEmptyTables[] = {
     {kPgCatalog, 12219, "pg_stat_slru", 'v',
      "name text, blks_zeroed int8, blks_hit int8, blks_read int8, blks_written int8, blks_exists "
      "int8, flushes int8, truncates int8, stats_reset timestamptz"},
-    {kPgCatalog, 12220, "pg_stat_subscription", 'v',
-     "subid oid, subname name, pid int4, relid oid, received_lsn pg_lsn, last_msg_send_time "
-     "timestamptz, last_msg_receipt_time timestamptz, latest_end_lsn pg_lsn, latest_end_time "
-     "timestamptz"},
-    {kPgCatalog, 12221, "pg_stat_subscription_stats", 'v',
-     "subid oid, subname name, apply_error_count int8, sync_error_count int8, stats_reset "
-     "timestamptz"},
     {kPgCatalog, 12222, "pg_stat_wal_receiver", 'v',
      "pid int4, status text, receive_start_lsn pg_lsn, receive_start_tli int4, written_lsn pg_lsn, "
      "flushed_lsn pg_lsn, received_tli int4, last_msg_send_time timestamptz, last_msg_receipt_time "

@@ -1,10 +1,12 @@
 #include "sql/system/object_names.h"
 
+#include "sql/catalog/subscription.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
 #include "sql/system/extensions.h"
 #include "sql/system/names.h"
+#include "sql/system/publications.h"
 #include "sql/system/routines.h"
 #include "sql/system/text_search.h"
 #include "sql/system/views.h"
@@ -184,6 +186,10 @@ Result<std::string> describe_object(const CatalogReader& r, Oid catalog, Oid obj
       return part_in_words(view, "constraint", object);
     case kTriggerClass:
       return part_in_words(view, "trigger", object);
+    case kPublicationClass:
+    case kPublishedTableClass:
+    case kPublishedSchemaClass:
+      return publication_in_words(r, object);
     case kPolicyClass:
       return part_in_words(view, "policy", object);
     case kAttrdefClass:
@@ -192,6 +198,10 @@ Result<std::string> describe_object(const CatalogReader& r, Oid catalog, Oid obj
     case kRoleClass:
       return with_noun("role",
                        find_role(view.catalog(), object) ? role_name(view.catalog(), object) : "");
+    case kSubscriptionClass: {
+      const auto found = object_as<SubscriptionDescriptor>(view.catalog().object(object));
+      return with_noun("subscription", found ? found->name : "");
+    }
     case kTablespaceClass: {
       const TablespacePtr space = find_tablespace(view.catalog(), object);
       return with_noun("tablespace", space ? space->name : "");

@@ -1,11 +1,14 @@
 // OWNER TO, REASSIGN OWNED, DROP OWNED, and what depends on a role.
 #include <algorithm>
 
+#include "sql/catalog/publication.h"
+#include "sql/catalog/subscription.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/schema/access/policies.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
+#include "sql/schema/subscriptions.h"
 #include "sql/schema/temporary.h"
 
 namespace quorate::sql {
@@ -33,12 +36,24 @@ Ownership handed_over(Ownership o, Oid to) {
   return o;
 }
 
+Status may_own_publication(const CatalogData& data, const PublicationDescriptor& p, Oid role) {
+  const Rights rights(data, p.parent, role);
+  RETURN_IF_ERROR(rights.require(data, p.parent, privilege::kCreate));
+  if (rights.superuser() || (!p.all_tables && p.schemas.empty())) return {};
+  return denied("permission denied to change owner of publication \"" + p.name + "\"")
+      .with_hint(fmt::format("The owner of a FOR {} publication must be a superuser.",
+                             p.all_tables ? "ALL TABLES" : "TABLES IN SCHEMA"));
+}
+
 Status may_hand_over(const CatalogData& data, const DdlContext& c, const Securable& object,
                      Oid to) {
   const Rights rights = rights_in(data, c);
   RETURN_IF_ERROR(rights.require_owner(data, object.oid));
+  RETURN_IF_ERROR(check_subscription_owner(data, object.oid, to));
   RETURN_IF_ERROR(require_member(data, c, to));
   if (rights.superuser() || object.ownership.owner == to) return {};
+  if (const auto p = object_as<PublicationDescriptor>(data.object(object.oid)))
+    return may_own_publication(data, *p, to);
   if (object.kind == AclKind::kSchema) return rights.require(data, c.database, privilege::kCreate);
   if (object.kind == AclKind::kDatabase &&
       !has_attribute(data, c, &RoleDescriptor::create_database))
@@ -208,6 +223,7 @@ Status run(CatalogWriter& w, DdlContext& c, const DropOwned& s) {
   RETURN_IF_ERROR(check_owned(w.data(), c, s.roles, "drop"));
 
   for (Oid role : s.roles) {
+    RETURN_IF_ERROR(check_no_subscription_of(w.data(), c.database, role));
     RETURN_IF_ERROR(drop_default_acls(w, c, role));
     RETURN_IF_ERROR(remove_from_policies(w, c, role));
     for (const Securable& o : within_reach(w.data(), c)) {
