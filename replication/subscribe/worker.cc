@@ -171,8 +171,9 @@ Task<Result<bool>> SubscriptionWorker::run() {
   if (subscription_ == nullptr) co_return subscription_changed();
   auto working = runtime::contained(&context_.env, "a subscription", work());
   failure = co_await working;
-  // Memory and disk space come back.
-  if (failure.sqlstate().view().starts_with("53")) failure = as_passing(failure);
+  // Memory and disk space come back. An internal error ends its session; the next may not meet it.
+  if (failure.sqlstate().view().starts_with("53") || failure.sqlstate().view() == "XX000")
+    failure = as_passing(failure);
   const sql::TransactionBody note =
       std::bind_front(&SubscriptionWorker::note_failure, this, failure);
   const runtime::CancelToken never;
