@@ -201,7 +201,7 @@ TEST_F(StatementCost, one_row_update) {
   EXPECT_LT(cost["quorate_reactor_hops_total"], 1 + kBesides);
   RecordProperty("allocations", std::to_string(cost["quorate_reactor_allocations_total"]));
   std::printf("allocations of a one-row update: %.1f\n", cost["quorate_reactor_allocations_total"]);
-  EXPECT_LT(cost["quorate_reactor_allocations_total"], 200);
+  EXPECT_LT(cost["quorate_reactor_allocations_total"], 90);
 }
 
 class TpccCost : public StatementCost {
@@ -237,11 +237,11 @@ class TpccCost : public StatementCost {
 // The limits only go down. Those of allocations are about a tenth above the count.
 TEST_F(TpccCost, five_transactions) {
   const std::pair<bench::Kind, Counts> cases[] = {
-      {bench::Kind::kNewOrder, {1350, 11, 10, 1, 8192}},
-      {bench::Kind::kPayment, {350, 5, 7, 1, 4096}},
-      {bench::Kind::kOrderStatus, {135, 5, 6, 0, 0}},
-      {bench::Kind::kDelivery, {6400, 72, 52, 2, 24576}},
-      {bench::Kind::kStockLevel, {1670, 3, 4, 0, 0}},
+      {bench::Kind::kNewOrder, {440, 10, 10, 1, 8192}},
+      {bench::Kind::kPayment, {160, 5, 7, 1, 4096}},
+      {bench::Kind::kOrderStatus, {115, 5, 6, 0, 0}},
+      {bench::Kind::kDelivery, {4000, 61, 52, 2, 24576}},
+      {bench::Kind::kStockLevel, {1240, 3, 4, 0, 0}},
   };
   const std::string url = "postgresql://postgres@" + node_->sql_address() + "/postgres";
   const bench::Population population{.items = 5000, .customers = 150};
