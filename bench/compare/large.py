@@ -22,11 +22,13 @@ CREATE TABLE b (id int PRIMARY KEY, k int);
 CREATE TABLE queue (id int PRIMARY KEY, c text)"""
 # Parallel workers and autovacuum would be counted for whichever statement runs beside them.
 POSTGRES_SETUP = ["SET max_parallel_workers_per_gather = 0", "SET max_parallel_maintenance_workers = 0",
-                  "SET work_mem = '64MB'"] + [f"ALTER TABLE {t} SET (autovacuum_enabled = off)" for t in ("a", "b", "queue")]
+                  "SET work_mem = '64MB'"] + [f"ALTER TABLE {t} SET (autovacuum_enabled = off)"
+                                              for t in ("a", "b", "queue")]
 NEXT_JOB = "DELETE FROM queue WHERE id = (SELECT id FROM queue ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED)"
 # Each has a name and statements. Those without a name only prepare the next.
 CASES = [
-    ("INSERT from generate_series", ["INSERT INTO a SELECT i, i::bigint * 7919 % {rows}, i::bigint * 104729 % 1000003 / 100.0, "
+    ("INSERT from generate_series", ["INSERT INTO a SELECT i, i::bigint * 7919 % {rows}, "
+                                     "i::bigint * 104729 % 1000003 / 100.0, "
                                      "repeat('x', 100) FROM generate_series(1, {rows}) i"]),
     ("INSERT from a table", ["INSERT INTO b SELECT id, k FROM a"]),
     ("", ["VACUUM ANALYZE"]),
@@ -115,7 +117,8 @@ def main() -> None:
             for sql in POSTGRES_SETUP if name.startswith("pg") else []:
                 worker.ask(sql)
             for case, statements in CASES:
-                runs[case, name].append(measure(system, worker, prober, [sql.format(rows=args.rows) for sql in statements]))
+                texts = [sql.format(rows=args.rows) for sql in statements]
+                runs[case, name].append(measure(system, worker, prober, texts))
             for client in (worker, prober):
                 client.psql.communicate()
     print("| statement |" + "".join(f" {name}, ms | CPU, ms | longest wait |" for name in names))

@@ -14,7 +14,8 @@ TABLES = ["keyed", "heap", "filtered", "parted", "woven", "beside", "long_keys",
 def statement(t: str) -> str:
     n, step = rng.randrange(20), rng.choice([1, 3, 7, 19])
     some = rng.choice([f"id = {n}", f"id % 3 = {n % 3}", f"u = {n}"])
-    insert = f"INSERT INTO {t} SELECT g, (g * {step} + {n}) % 20, 'new' FROM generate_series({n // 2}, {n}) g ON CONFLICT DO NOTHING"
+    insert = (f"INSERT INTO {t} SELECT g, (g * {step} + {n}) % 20, 'new' FROM generate_series({n // 2}, {n}) g "
+              "ON CONFLICT DO NOTHING")
     column = rng.choice(["u", "u", "id"])
     permute = f"UPDATE {t} SET {column} = -1 - {column}; UPDATE {t} SET {column} = ({n} - {column} * {step}) % 20"
     return rng.choice([insert, insert, insert, permute, permute, f"DELETE FROM {t} WHERE {some}",

@@ -30,7 +30,8 @@ def show(message: Any) -> None:
     print(message.payload)
     if message.payload == "COMMIT":
         stream.send_feedback(flush_lsn=message.data_start, force=True)
-        wait_until(f"confirmed_flush_lsn - '0/0' >= {message.data_start} FROM pg_replication_slots WHERE slot_name = 's'")
+        wait_until(f"confirmed_flush_lsn - '0/0' >= {message.data_start} "
+                   "FROM pg_replication_slots WHERE slot_name = 's'")
         raise psycopg2.extras.StopReplication
 
 
@@ -40,9 +41,12 @@ try:
     replicate(user="no_replication")
 except psycopg2.OperationalError as refusal:
     print(str(refusal).split("FATAL:")[1].strip())
-for command in ["IDENTIFY_SYSTEM", "IDENTIFY_SYSTEM now", "SHOW wal_level", "DROP_REPLICATION_SLOT s", 'DROP_REPLICATION_SLOT "s',
-                'CREATE_REPLICATION_SLOT "S" LOGICAL pgoutput', "CREATE_REPLICATION_SLOT s LOGICAL pgoutput (SNAPSHOT 'keep')",
-                "CREATE_REPLICATION_SLOT s LOGICAL pgoutput USE_SNAPSHOT EXPORT_SNAPSHOT", "START_REPLICATION SLOT s LOGICAL 0/0",
+for command in ["IDENTIFY_SYSTEM", "IDENTIFY_SYSTEM now", "SHOW wal_level", "DROP_REPLICATION_SLOT s",
+                'DROP_REPLICATION_SLOT "s',
+                'CREATE_REPLICATION_SLOT "S" LOGICAL pgoutput',
+                "CREATE_REPLICATION_SLOT s LOGICAL pgoutput (SNAPSHOT 'keep')",
+                "CREATE_REPLICATION_SLOT s LOGICAL pgoutput USE_SNAPSHOT EXPORT_SNAPSHOT",
+                "START_REPLICATION SLOT s LOGICAL 0/0",
                 "CREATE_REPLICATION_SLOT brief TEMPORARY LOGICAL pgoutput (SNAPSHOT 'nothing');"]:
     attempt(other, command)
 other.connection.close()
