@@ -70,3 +70,6 @@ CREATE VIEW look AS SELECT
   'sad'::mood::bytea AS cast_to, paired(3);
 ALTER DEFAULT PRIVILEGES IN SCHEMA n GRANT SELECT ON TABLES TO guest;
 ANALYZE keyed, named;
+CREATE TABLE guarded (k int PRIMARY KEY, m mood, r regclass);
+CREATE POLICY mild ON guarded TO guest USING (small(k) AND m > 'sad' AND r <> 'keyed'::regclass AND EXISTS (SELECT FROM named));
+CREATE PUBLICATION some_guarded FOR TABLE guarded (k, m) WHERE (k > 0);
