@@ -94,6 +94,10 @@ TEST(Changes, a_heartbeat_does_not_commit_a_replaced_entry) {
   EXPECT_EQ(violation_of("changes", 1557), "");
 }
 
+TEST(SqlSubscribe, goes_on_after_an_internal_error) {
+  EXPECT_EQ(violation_of("sql-subscribe", 120), "");
+}
+
 // A range takes one run at a time, and refuses the others meanwhile.
 TEST(SqlBackup, a_restore_waits_for_a_busy_range) {
   EXPECT_EQ(violation_of("sql-backup", 11334), "");

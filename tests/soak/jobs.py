@@ -45,6 +45,7 @@ def comparisons() -> Iterator[Job]:
               alone=True)
     yield job("random_queries", "{seed} 20000", "sql/")
     yield job("random_policies", "{seed} 10000", "sql/")
+    yield job("random_published", "{seed} 20", "replication/")
     yield job("random_writes", "{seed} 5000", "sql/")
     yield job("random_definitions", "{seed} 8000", "sql/analyze/", "values/")
     yield job("random_windows", "{seed} 20000", "sql/")
