@@ -124,7 +124,8 @@ TEST(PlantedBugs, commit_resent_as_new_is_found) {
 TEST(PlantedBugs, commit_answered_early_is_found) {
   ListWorkload w = lossy();
   w.bugs.commit_answered_early = true;
-  EXPECT_GT(found(w, 40), 0u);
+  // The fake ranges may see it before the judge does.
+  EXPECT_DEATH(CHECK_MSG(found(w, 40) == 0, "judged wrong"), "judged wrong|status == q.status");
 }
 #endif
 
