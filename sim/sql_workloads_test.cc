@@ -94,6 +94,10 @@ TEST(Changes, a_heartbeat_does_not_commit_a_replaced_entry) {
   EXPECT_EQ(violation_of("changes", 1557), "");
 }
 
+TEST(Recover, takes_a_lost_node_that_the_survivor_has_forgotten) {
+  EXPECT_EQ(violation_of("recover", 186193261), "");
+}
+
 TEST(SqlSubscribe, goes_on_after_an_internal_error) {
   EXPECT_EQ(violation_of("sql-subscribe", 120), "");
 }

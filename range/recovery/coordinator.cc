@@ -44,8 +44,10 @@ Status check_nodes(const Situation& situation) {
           fmt::format("node {} has lately heard of node {}", survivor.node.value, node.value));
     }
   }
+  // Numbers are given out in order. A survivor that restarts forgets a node that never served.
   for (const NodeId node : situation.lost)
-    if (!known.contains(node)) return not_found(fmt::format("node {} does not exist", node.value));
+    if (!node || known.lower_bound(node) == known.end())
+      return not_found(fmt::format("node {} does not exist", node.value));
   for (const NodeId node : known)
     if (!accounted.contains(node)) return silent_survivor(node);
   return Status();
