@@ -69,6 +69,7 @@ class WriteOperator : public Operator {
                    const NewRow* written = nullptr) {
     if (writer_.skipped()) return Status();
     if (node_.counted) ++context_.rows_written;
+    RETURN_IF_ERROR(check_views_at_once(table_row));
     if (!node_.write->view_checks.empty()) {
       std::vector<Datum>& kept = to_check_.emplace_back();
       for (const Datum& value : table_row) kept.push_back(value.own());
@@ -123,6 +124,18 @@ class WriteOperator : public Operator {
     return check_cursor_row(&context_, &node_.cursor, version);
   }
 
+  // Check options concern the row that was written, so unique keys and ON CONFLICT come first.
+  Status check_views_at_once(std::span<const Datum> row) {
+    for (const CheckStep& check : node_.write->checks) {
+      if (!check.of_view) continue;
+      Frame f = frame(row);
+      Datum holds;
+      if (!check.condition.eval(f, &holds)) return f.error;
+      if (holds.is_null() || !holds.as_bool()) return writer_.view_violation(check.name, row);
+    }
+    return Status();
+  }
+
   runtime::Task<Status> check_views() {
     for (const std::vector<Datum>& row : to_check_) {
       const Frame f = frame(row);
@@ -166,6 +179,7 @@ class Insert : public WriteOperator {
 
   runtime::Task<Status> write_together(RowBatch& batch) {
     std::vector<NewRow> rows(batch.rows());
+    Status refused;  // of a later row: the errors of those before it come first
     for (size_t r = 0; r < batch.rows(); ++r) {
       rows[r].values.resize(node_.write->codec->row_width());
       for (size_t c = 0; c < node_.insert_slots.size(); ++c) {
@@ -184,7 +198,12 @@ class Insert : public WriteOperator {
         CO_RETURN_IF_ERROR(give_back(rows[r].values, inserted_));
         if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
       } else {
-        CO_RETURN_IF_ERROR(writer_.prepare(&rows[r]));
+        refused = writer_.prepare(&rows[r]);
+        if (r > 0 && refused.code() == StatusCode::kInvalidArgument && !context_.calls_routines) {
+          rows.resize(r);
+          break;
+        }
+        CO_RETURN_IF_ERROR(refused);
         if (node_.conflict != nullptr && !writer_.skipped())
           CO_RETURN_IF_ERROR(node_.conflict->refusal);
       }
@@ -198,7 +217,7 @@ class Insert : public WriteOperator {
         CO_RETURN_IF_ERROR(give_back(row.values, inserted_, &row));
         if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
       }
-      co_return Status();
+      co_return refused;
     }
     written_ += rows.size();
     if (node_.conflict != nullptr && node_.conflict->do_nothing)
@@ -218,7 +237,7 @@ class Insert : public WriteOperator {
       CO_RETURN_IF_ERROR(give_back(row.values, inserted_, &row));
       if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     }
-    co_return Status();
+    co_return refused;
   }
 
   // RETURNING's xmax.

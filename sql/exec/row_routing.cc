@@ -121,7 +121,7 @@ Status RowWriter::prepare_routed(NewRow* row) {
   row->entries = std::move(stored.entries);
   row->values = writer->leaf_->from_leaf(stored.values);
   row->values.back() = writer->leaf_->address(row->entries[0].key);
-  return check_row(row->values);
+  return {};
 }
 
 Status RowWriter::insert_routed(const NewRow& row, bool loads) {
@@ -148,7 +148,7 @@ runtime::Task<Status> RowWriter::update_routed(std::span<const Datum> old,
       stored.entries.empty() ? PartitionLeaf::key_in(old.back()) : BytesView(stored.entries[0].key);
   updated->values.back() = writer_of_key(key).leaf_->address(key);
   updated->entries = std::move(stored.entries);
-  co_return check_row(updated->values);
+  co_return Status();
 }
 
 runtime::Task<Status> RowWriter::remove_routed(std::span<const Datum> old,

@@ -88,13 +88,13 @@ Status RowWriter::check_row(std::span<const Datum> row) const {
         .with_column(c.name);
   }
   for (const CheckStep& check : write_.checks) {
+    if (check.of_view) continue;  // tested once the row is written
     Frame f;
     f.row = row;
     f.params = context_.params;
     f.context = context_.eval;
     Datum v;
     if (!check.condition.eval(f, &v)) return f.error;
-    if (check.of_view && (v.is_null() || !v.as_bool())) return view_violation(check.name, row);
     if (v.is_null() || v.as_bool()) continue;
     return Status(StatusCode::kInvalidArgument, sqlstate::kCheckViolation,
                   "new row for relation \"" + table.name + "\" violates check constraint \"" +

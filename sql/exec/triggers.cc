@@ -249,8 +249,7 @@ Status RowWriter::after_row(TriggerEvent event, std::span<const Datum> old,
 }
 
 Status RowWriter::write_view(std::span<const Datum> old, std::span<Datum> row) {
-  if (triggers_) RETURN_IF_ERROR(before_row(static_cast<TriggerEvent>(write_.events), old, row));
-  return skipped_ || row.empty() ? Status() : check_row(row);
+  return triggers_ ? before_row(static_cast<TriggerEvent>(write_.events), old, row) : Status();
 }
 
 Status RowWriter::finish_triggers() {

@@ -110,7 +110,9 @@ def run_block(connection: psycopg.Connection) -> None:
     run(connection, "COMMIT")
 
 
-connections = [psycopg.connect(host="127.0.0.1", port=port, user="postgres", autocommit=True) for port in PORTS]
+# PostgreSQL's custom plans take parameters for constants, which may fail without a row (docs/sql/differences.md).
+connections = [psycopg.connect(host="127.0.0.1", port=port, user="postgres", autocommit=True,
+                               options="-c plan_cache_mode=force_generic_plan") for port in PORTS]
 for statement in re.split(r";\n(?=CREATE|INSERT|ALTER)", SCHEMA):
     connections[0].execute(statement)
 for _ in range(COUNT):
