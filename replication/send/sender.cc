@@ -18,14 +18,22 @@ using runtime::Task;
 
 namespace {
 
-// Between two windows. It grows while nothing changes.
+// Between two windows. It grows while nothing changes. A busy stream takes longer windows, which cost
+// the writers less.
 constexpr runtime::Duration kWindowPauseLeast = std::chrono::milliseconds(50);
 constexpr runtime::Duration kWindowPauseMost = std::chrono::milliseconds(200);
+constexpr runtime::Duration kWindowPauseBusy = std::chrono::milliseconds(120);
+constexpr uint64_t kMessagesOfBusyWindow = 100;
 constexpr runtime::Duration kKeepaliveInterval = std::chrono::seconds(1);
 constexpr runtime::Duration kSenderWatchInterval = std::chrono::milliseconds(250);
 // For a client to read what is under way when the stream has ended.
 constexpr runtime::Duration kLastWritePatience = std::chrono::seconds(10);
 constexpr size_t kSentAtOnceBytes = 128u << 10;
+
+runtime::Duration next_window_pause(runtime::Duration last, uint64_t messages) {
+  if (messages == 0) return std::min(last + last / 4, kWindowPauseMost);
+  return messages < kMessagesOfBusyWindow ? kWindowPauseLeast : kWindowPauseBusy;
+}
 
 class Sender final : private Feed::Consumer {
  public:
@@ -84,8 +92,7 @@ class Sender final : private Feed::Consumer {
       put_keepalive(feed_.position());
       CO_RETURN_IF_ERROR(co_await flush());
       if (session_.node.client.planted.slot_follows_sender) confirm(feed_.position().packed);
-      pause = std::exchange(has_sent_, false) ? kWindowPauseLeast
-                                              : std::min(pause + pause / 4, kWindowPauseMost);
+      pause = next_window_pause(pause, std::exchange(messages_of_window_, 0));
       CO_RETURN_IF_ERROR(co_await runtime::sleep_until(executor_, began + pause, token_));
     }
   }
@@ -175,7 +182,7 @@ class Sender final : private Feed::Consumer {
     for (const uint64_t field : {told, told, batch_time_}) put_ordered_u64(field, unsent_);
     unsent_ += data;
     pgwire::end_message(unsent_, length_at);
-    has_sent_ = true;
+    ++messages_of_window_;
   }
 
   bool is_full() const override { return unsent_.size() >= kSentAtOnceBytes; }
@@ -202,7 +209,8 @@ class Sender final : private Feed::Consumer {
   Bytes unsent_;  // whole messages. A keepalive stands behind all that its position covers
   uint64_t batch_time_ = static_cast<uint64_t>(session_.clock_micros());
   runtime::Instant heard_ = executor_.now();
-  bool has_sent_ = false, asked_for_reply_ = false, client_is_done_ = false;
+  uint64_t messages_of_window_ = 0;
+  bool asked_for_reply_ = false, client_is_done_ = false;
   runtime::Semaphore writing_{executor_, 1};
   runtime::Event keepalive_wanted_{executor_};
   runtime::TaskScope scope_{executor_};
