@@ -33,7 +33,10 @@ History::Rows next_versions(range::RangeRouter* router, std::shared_ptr<History:
 History::Rows get_first_keys(PastRead txn, std::span<const Bytes> keys) {
   txn::ReadOptions options;
   options.caller_splits = true;
-  for (size_t count = std::min(keys.size(), kKeysOfPastGet);; count = (count + 7) / 8) {
+  keys = keys.first(std::min(keys.size(), kKeysOfPastGet));
+  range::RowSet in_place;
+  if (txn->try_get(keys, options, &in_place)) co_return std::move(in_place);
+  for (size_t count = keys.size();; count = (count + 7) / 8) {
     std::vector<Bytes> first(keys.data(), keys.data() + count);
     Result<range::RowSet> rows = co_await txn->get(std::move(first), options);
     if (count == 1 || !range::is_get_too_large(rows.status())) co_return std::move(rows);
