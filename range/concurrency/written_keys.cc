@@ -13,6 +13,8 @@ constexpr runtime::Duration kListedWindowMax = std::chrono::minutes(1);
 constexpr int kGenerationsInTime = 15;
 constexpr size_t kGenerationsInRoom = 32;
 constexpr size_t kListedKeyOverhead = 72;  // bytes in the tree and the allocator, about
+// For a frequent reader most keys of a generation are old, and comparing one costs a cache miss.
+constexpr size_t kOldKeysPerLook = 16;
 
 }  // namespace
 
@@ -53,9 +55,13 @@ void WrittenKeys::find_changed(Timestamp after, storage::ChangedKeys& out) const
   for (const Generation& generation : generations_) {
     if (generation.newest <= after) continue;
     out.begin_source();
-    for (auto it = generation.keys.lower_bound(out.span().start);
-         it != generation.keys.end() && out.look_at(it->first); ++it) {
-      if (it->second > after) out.add(it->first);
+    size_t old = 0;
+    for (auto it = generation.keys.lower_bound(out.span().start); it != generation.keys.end();
+         ++it) {
+      const bool changed = it->second > after;
+      if (!changed && ++old % kOldKeysPerLook != 0) continue;
+      if (!out.look_at(it->first)) break;
+      if (changed) out.add(it->first);
     }
   }
 }
