@@ -20,10 +20,11 @@ from typing import Callable, Iterator
 
 import systems
 import workloads
-from backup import MB, memory_of, psql, run, sampling
+from backup import MB, memory_of, psql, restart, run, sampling
 
 Figures = Iterator[tuple[str, float]]
 PATIENCE_SECONDS = 900
+WARMUP_SECONDS = 3
 TRANSFERS = """DO $$ BEGIN FOR i IN 1..{0} / 4 LOOP
   UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = (1 + i * 7919::int8 % {0})::int;
   UPDATE pgbench_tellers SET tbalance = tbalance + 1 WHERE tid = 1 + i % 10;
@@ -167,26 +168,38 @@ def traffic(name: str, args: argparse.Namespace) -> Figures:
     with server(name) as system:
         tpcc.prepare(system, args)
         fill(system, 0)
-        rates = {False: 0.0, True: 0.0}
+        restart(system, [])  # or the load's checkpoint falls into one of the runs
+        tpcc.run(system, args.clients, WARMUP_SECONDS)
+        done, cpu = {False: 0, True: 0}, {False: 0.0, True: 0.0}
         # The tables grow, so each goes first once.
         for fed in False, True, True, False:
             os.sync()
+            before = system.cpu()
             with reading(system, subprocess.DEVNULL) if fed else contextlib.nullcontext():
-                rates[fed] += tpcc.run(system, args.clients, args.seconds).tps
-        yield "TPC-C with a slot, % of that without", 100 * rates[True] / rates[False]
+                done[fed] += tpcc.run(system, args.clients, args.seconds).count
+            cpu[fed] += system.cpu() - before
+        yield "TPC-C with a slot, % of that without", 100 * done[True] / done[False]
+        yield "its server CPU a transaction, %", 100 * (cpu[True] / done[True]) / (cpu[False] / done[False])
 
 
 def memory(name: str, args: argparse.Namespace) -> Figures:
-    load = f"INSERT INTO wide SELECT i, repeat(md5(i::text), 32) FROM generate_series(1, {int(args.gigabytes * MB)}) i"
+    rows = int(args.gigabytes * MB)
+    load = f"INSERT INTO wide SELECT i, repeat(md5(i::text), 32) FROM generate_series(1, {rows}) i"
     with server("pg") as source, server(name) as target:
+        def take_in() -> float:
+            """Quorate goes on storing the rows after the commit, and a reader waits for that."""
+            last = f"SELECT count(*) FROM wide WHERE id = {rows}"
+            return catch_up(source, target, load) + seconds_until(target, "", last, "1")
+
+        if args.store_memory and name != "pg":
+            restart(target, ["--store-memory", args.store_memory])
         for system in source, target:
             system.sql("CREATE TABLE wide (id int PRIMARY KEY, body text)")
         fill(source, 0)
         target.sql("CREATE PUBLICATION p FOR ALL TABLES")
         subscribe(source, target)
         with slot(target) as command:
-            for title, step in (("applying", lambda: catch_up(source, target, load)),
-                                ("sending", lambda: read_to_end(target, command))):
+            for title, step in ("applying", take_in), ("sending", lambda: read_to_end(target, command)):
                 with sampling(lambda: memory_of(systems.tree(target.pids()))) as samples:
                     yield f"{title} {args.gigabytes:g} GB, s", step()
                 yield f"{title} {args.gigabytes:g} GB, peak MB", max(samples) / MB
@@ -203,6 +216,7 @@ def main() -> None:
     parser.add_argument("--warehouses", type=int, default=5, help="traffic")
     parser.add_argument("--clients", type=int, default=8, help="traffic")
     parser.add_argument("--gigabytes", type=float, default=1, help="memory")
+    parser.add_argument("--store-memory", help="memory: Quorate's flag, such as 64MB")
     args = parser.parse_args()
     print("| | PostgreSQL | Quorate | ratio |\n|---|---|---|---|")
     for part in args.only:
