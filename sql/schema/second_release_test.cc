@@ -32,6 +32,7 @@ TEST(SecondRelease, what_it_lacks_waits_for_version_4) {
                                "ALTER TABLE t ADD EXCLUDE USING gist (during WITH &&)",
                                "ALTER TABLE t ENABLE ROW LEVEL SECURITY",
                                "CREATE POLICY p ON t USING (true)",
+                               "CREATE PUBLICATION p FOR TABLE t",
                                "CREATE EXTENSION citext"};
   for (const char* sql : later)
     EXPECT_THAT(s.query(sql), ::testing::HasSubstr("needs cluster version 4")) << sql;
