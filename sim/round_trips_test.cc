@@ -98,6 +98,19 @@ TEST_F(RoundTrips, elsewhere_each_visit_to_the_leaseholders_adds_one) {
   expect_cost("UPDATE t SET v = v + 1 WHERE id IN (1, 2, 3)", 3, 2 * kFarMs + kNearMs);
 }
 
+TEST_F(RoundTrips, a_row_that_was_just_written_is_guessed_right) {
+  connect(2);
+  run("TABLE t");  // fills the router's cache
+  world->run_for(std::chrono::seconds(1));
+  run("INSERT INTO t VALUES (4, 0)");
+  const runtime::Instant began = world->now();
+  for (const char* v : {"1\n", "2\n", "3\n"})
+    EXPECT_EQ(run("UPDATE t SET v = v + 1 WHERE id = 4 RETURNING v"), v);
+  EXPECT_EQ(run("DELETE FROM t WHERE id = 4 RETURNING v"), "3\n");
+  EXPECT_LT(world->now() - began, std::chrono::milliseconds(4 * (kFarMs + kNearMs) + kFarMs));
+  EXPECT_EQ(run("DELETE FROM t WHERE id = 4 RETURNING v"), "");
+}
+
 TEST_F(RoundTrips, nothing_of_a_wrong_guess_is_told) {
   for (const char* stale : {"0", "1"}) {
     connect(2);
