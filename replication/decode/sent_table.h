@@ -34,7 +34,9 @@ struct SentTable {
   static Result<SentTable> published(const sql::CatalogPtr& catalog, const sql::TablePtr& table,
                                      const std::vector<sql::PublicationPtr>& publications);
 
-  bool has_identity() const { return std::ranges::any_of(columns, &Column::identifies); }
+  bool has_identity() const {
+    return sql::has_full_identity(*table) || std::ranges::any_of(columns, &Column::identifies);
+  }
   Result<bool> passes(uint8_t action, RowValues row, sql::EvalContext* context) const;
 };
 
