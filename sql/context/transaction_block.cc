@@ -238,9 +238,7 @@ Task<Status> TransactionBlock::rollback_to_savepoint(size_t index) {
 static Status seal_catalog(const SessionContext& session) {
   CatalogWriter& writer = *session.transaction.writer;
   if (writer.publishes() && session.node.client.active(Version::kThirdRelease))
-    for (UsageRow& row : session.usage.rows())
-      if (row[Use::kInserted] + row[Use::kUpdated] + row[Use::kDeleted] > 0)
-        RETURN_IF_ERROR(settle_written_table(writer, row.object));
+    RETURN_IF_ERROR(settle_written_tables(writer, session.usage.rows()));
   return writer.seal();
 }
 

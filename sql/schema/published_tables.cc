@@ -222,26 +222,87 @@ class PublicationChanger {
   PublicationDescriptor p_;
 };
 
+// --- writes beside schema changes ---
+
+struct WrittenTable {
+  TablePtr old, now;    // before the transaction, and after it unless it is dropped
+  uint8_t actions = 0;  // publishes
+  bool in_old_storage = false;
+
+  bool rewritten() const { return now != nullptr && is_rewritten(*old, *now); }
+};
+
+uint8_t actions_in(const UsageRow& row) {
+  return static_cast<uint8_t>((row.get(Use::kInserted) > 0 ? publishes::kInsert : 0) |
+                              (row.get(Use::kUpdated) > 0 ? publishes::kUpdate : 0) |
+                              (row.get(Use::kDeleted) > 0 ? publishes::kDelete : 0));
+}
+
+// Whether the new replica identity tells apart the rows as they were before the transaction.
+bool identifies_old_rows(const WrittenTable& t) {
+  const auto is_sent = [&](const IndexColumn& c) {
+    return c.column != 0 && is_in_identity(*t.now, c.column) && t.old->column(c.column)->not_null;
+  };
+  return has_full_identity(*t.now) ||
+         std::ranges::any_of(t.old->indexes, [&](const IndexDescriptor& index) {
+           return index.unique && index.state == SchemaState::kPublic && !index.partial() &&
+                  !index.columns.empty() && std::ranges::all_of(index.columns, is_sent);
+         });
+}
+
+// Whether writes that belong to the stream of `root` have gone with the partition or its storage.
+bool root_misses_writes(const CatalogData& data, const PublicationDescriptor& p,
+                        const TableDescriptor& root, const WrittenTable& t) {
+  const TablePtr root_now = data.table(root.oid);
+  const TablePtr named = published_as(data, p, root_now);
+  if (named == nullptr || root_now->truncations.count != root.truncations.count) return false;
+  return published_as(data, p, t.now) != named ||
+         (t.in_old_storage && t.now->storage != t.old->storage);
+}
+
+// In words for the refusal. Empty: there is none.
+std::string_view change_hiding_writes(const CatalogWriter& w, const PublicationDescriptor& p,
+                                      const WrittenTable& t) {
+  const bool is_published = published_as(w.data(), p, t.now) != nullptr;
+  if (is_published && t.rewritten()) return "rewrites a published table";
+  const PublicationPtr before = object_as<PublicationDescriptor>(w.published().object(p.oid));
+  if (before == nullptr) return {};
+  const TablePtr named = published_as(w.published(), *before, t.old);
+  const int sent = t.actions & p.actions;
+  if (named == nullptr || sent == 0) return {};
+  if (named != t.old && root_misses_writes(w.data(), p, *named, t))
+    return "detaches, drops or truncates a partition that is published via its root";
+  if (!is_published || t.now->storage != t.old->storage) return {};
+  for (const uint8_t action : {publishes::kUpdate, publishes::kDelete})
+    if ((sent & action) != 0 &&
+        !(identifies_old_rows(t) && check_identity_for(action, w.data(), t.now).ok()))
+      return "changes how the rows of a published table are identified";
+  return {};
+}
+
 }  // namespace
 
 Status change_publication(CatalogWriter& w, DdlContext& c, const PublicationStatement& s) {
   return PublicationChanger(w, c, s).run();
 }
 
-Status settle_written_table(CatalogWriter& w, Oid table) {
-  const CatalogData& data = w.data();
-  const TablePtr old = w.published().table(table), now = data.table(table);
-  if (old == nullptr || now == nullptr || !is_rewritten(*old, *now) ||
-      !unpublishable_kind(data, *now).empty())
-    return {};
-  for (const PublicationPtr& p : publications_in(data, data.schema(now->schema)->database))
-    if (published_as(data, *p, now) != nullptr)
-      return unimplemented("a transaction that both rewrites a published table and writes to it")
-          .with_detail(fmt::format("Table \"{}\" is in publication \"{}\".", now->name, p->name))
-          .with_hint("Commit the schema change and the rows separately.");
-  TableDescriptor t = *now;
-  t.truncations = {t.truncations.count + 1};
-  return w.put(std::move(t));
+Status settle_written_tables(CatalogWriter& w, const std::vector<UsageRow>& usage) {
+  for (const UsageRow& row : usage) {
+    WrittenTable t{w.published().table(row.object), w.data().table(row.object), actions_in(row)};
+    if (t.old == nullptr || t.actions == 0) continue;
+    t.in_old_storage = find_usage(usage, row.database, storage_object(*t.old)).object != 0;
+    for (const PublicationPtr& p : publications_in(w.data(), row.database))
+      if (const std::string_view change = change_hiding_writes(w, *p, t); !change.empty())
+        return unimplemented(fmt::format("a transaction that both {} and writes to it", change))
+            .with_detail(
+                fmt::format("Table \"{}\" is in publication \"{}\".", t.old->name, p->name))
+            .with_hint("Commit the schema change and the rows separately.");
+    if (!t.rewritten() || !unpublishable_kind(w.data(), *t.now).empty()) continue;
+    TableDescriptor truncated = *t.now;
+    truncated.truncations = {truncated.truncations.count + 1};
+    RETURN_IF_ERROR(w.put(std::move(truncated)));
+  }
+  return {};
 }
 
 }  // namespace quorate::sql

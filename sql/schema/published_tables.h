@@ -2,14 +2,15 @@
 #pragma once
 
 #include "sql/schema/schema_change.h"
+#include "sql/statistics/usage.h"
 
 namespace quorate::sql {
 
 Status change_publication(CatalogWriter& w, DdlContext& c, const PublicationStatement& s);
 
-// Before the commit, for each table whose rows the transaction has written. If it has also rewritten
-// the table, its writes can't be told from the copied rows. That is 0A000 for a published table.
-// Another one counts as truncated, so that test_decoding sends all its rows.
-Status settle_written_table(CatalogWriter& w, Oid table);
+// Before the commit, with the transaction's counts. Its writes are decoded by the catalog that it
+// leaves: 0A000 if a table that stays published would miss some. An unpublished table that was both
+// written and rewritten counts as truncated, so that test_decoding sends all its rows.
+Status settle_written_tables(CatalogWriter& w, const std::vector<UsageRow>& usage);
 
 }  // namespace quorate::sql
