@@ -90,7 +90,15 @@ Task<Status> Publisher::list_tables(sql::PublisherAnswer* out) {
   CO_ASSIGN_OR_RETURN(const Rows found, co_await query(text, 1));
   out->missing_publications = about_.publications;
   for (const auto& row : found) std::erase(out->missing_publications, row[0]);
-  text = "SELECT DISTINCT schemaname, tablename FROM pg_publication_tables" + publication_test();
+  // One publication may list a partition and another its ancestor, whose copy has the same rows.
+  text = fmt::format(
+      "WITH t AS (SELECT schemaname, tablename, c.oid FROM pg_publication_tables "
+      "JOIN pg_namespace n ON nspname = schemaname "
+      "JOIN pg_class c ON relnamespace = n.oid AND relname = tablename{}) "
+      "SELECT schemaname, tablename FROM t EXCEPT "
+      "SELECT t.schemaname, t.tablename FROM t, pg_partition_ancestors(t.oid) a, t above "
+      "WHERE above.oid = a.relid::oid AND above.oid <> t.oid",
+      publication_test());
   CO_ASSIGN_OR_RETURN(const Rows tables, co_await query(text, 2));
   for (const auto& row : tables) out->tables.push_back({row[0], row[1]});
   co_return Status();

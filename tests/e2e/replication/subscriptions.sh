@@ -6,8 +6,6 @@ source "$fixture/publisher.bash"
 node_flags="--backup-dir $cluster_dir"
 cluster_start
 refused() { out=$(sql 1 "$1"); [[ $out = *ERROR*"$2"* ]] || fail "$1: expected \"$2\", got \"$out\""; }
-job() { echo "SELECT $1 FROM quorate.jobs WHERE command = 'SUBSCRIPTION' ORDER BY job_id DESC LIMIT 1"; }
-job_says() { expect_soon 1 "$(job "CASE WHEN error LIKE '%$2%' THEN state ELSE error END")" "$1"; }
 
 echo "--- connecting"
 certs=$cluster_dir/certs
