@@ -20,7 +20,8 @@ constexpr std::pair<const char*, const char*> kPublisherSettings[] = {
     {"replication", "database"}, {"client_encoding", "UTF8"},
     {"datestyle", "ISO"},        {"intervalstyle", "postgres"},
     {"extra_float_digits", "3"}, {"search_path", ""},
-    {"statement_timeout", "0"},  {"idle_in_transaction_session_timeout", "0"}};
+    {"statement_timeout", "0"},  {"idle_in_transaction_session_timeout", "0"},
+    {"row_security", "off"}};
 
 // Replication commands have keywords of their own, and no escapes.
 std::string command_word(std::string_view text, char quote = '"') {

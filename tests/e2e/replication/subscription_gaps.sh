@@ -13,3 +13,11 @@ here "CREATE SUBSCRIPTION s CONNECTION '$publisher user=mover' PUBLICATION p, ro
 expect_soon 1 "SELECT srrelid::regclass, srsubstate FROM pg_subscription_rel" "tree|r"
 there "INSERT INTO leaf VALUES (2)"
 same tree
+
+echo "--- row security"
+both "CREATE TABLE guarded (n int)"
+there "INSERT INTO guarded VALUES (1); ALTER TABLE guarded ENABLE ROW LEVEL SECURITY"
+here "ALTER SUBSCRIPTION s REFRESH PUBLICATION"
+job_says running "row-level security"
+there "ALTER USER mover BYPASSRLS"
+same guarded
