@@ -188,6 +188,21 @@ Task<Result<std::string>> Publisher::published_rows(sql::PublishedName table) {
   co_return fmt::format("{}{} WHERE ({})", partitioned.empty() ? "ONLY " : "", name, condition);
 }
 
+// PostgreSQL shows a table as empty to a snapshot from before its rewrite. pg_class is read with
+// the snapshot, while the function tells the present file.
+Task<Status> Publisher::lock_unless_rewritten(sql::PublishedName table, std::string rows) {
+  const std::string name = qualified_name(table);
+  std::string text = "SELECT 1 FROM " + rows + " LIMIT 0";
+  CO_RETURN_IF_ERROR(co_await query(text));
+  text = fmt::format(
+      "SELECT 1 FROM pg_class WHERE relkind = 'r' AND relfilenode <> pg_relation_filenode(oid) "
+      "AND oid = ANY (ARRAY(SELECT relid::oid FROM pg_partition_tree({0})) || {0}::regclass::oid)",
+      quoted_literal(name));
+  CO_ASSIGN_OR_RETURN(const Rows rewritten, co_await query(text));
+  if (rewritten.empty()) co_return Status();
+  co_return unavailable("the publisher has rewritten table " + name + " since the copy's snapshot");
+}
+
 Task<Result<Publisher::Copy>> Publisher::begin_copy(sql::PublishedName table) {
   uint64_t unique = 0;
   context_.env.entropy(reinterpret_cast<char*>(&unique), sizeof unique);
@@ -200,6 +215,7 @@ Task<Result<Publisher::Copy>> Publisher::begin_copy(sql::PublishedName table) {
   if (!made.empty()) copy.snapshot = parse_lsn(made[0][1]).value_or(0);
   if (copy.snapshot == 0) co_return strange_answer();
   CO_ASSIGN_OR_RETURN(const std::string rows, co_await published_rows(table));
+  CO_RETURN_IF_ERROR(co_await lock_unless_rewritten(table, rows));
   CO_ASSIGN_OR_RETURN(copy.columns, co_await published_columns(table));
   text = fmt::format("COPY (SELECT {} FROM {}) TO STDOUT", copy.columns, rows);
   CO_RETURN_IF_ERROR(co_await client_.begin_copy(text, cancel_));

@@ -45,6 +45,7 @@ class Publisher {
   runtime::Task<Status> read_sequences(sql::PublisherAnswer* out);
   runtime::Task<Result<std::string>> published_columns(sql::PublishedName table);
   runtime::Task<Result<std::string>> published_rows(sql::PublishedName table);
+  runtime::Task<Status> lock_unless_rewritten(sql::PublishedName table, std::string rows);
   std::string about_table(std::string_view what, const sql::PublishedName& table) const;
 
   const SubscriberContext& context_;

@@ -21,3 +21,33 @@ here "ALTER SUBSCRIPTION s REFRESH PUBLICATION"
 job_says running "row-level security"
 there "ALTER USER mover BYPASSRLS"
 same guarded
+
+echo "--- a rewrite commits between the snapshot and the copy"
+soon_there() {
+  local end=$((SECONDS + $(within 30)))
+  until [ -n "$(pg "$1")" ]; do
+    [ $SECONDS -lt $end ] || fail "no row from $1"
+    sleep 0.1
+  done
+}
+# hold NAME STATEMENT: a transaction that commits when release NAME has seen somebody wait for it.
+hold() {
+  PGAPPNAME=$1 pg "$2; DO 'BEGIN PERFORM pg_sleep(600); EXCEPTION WHEN query_canceled THEN END'" >/dev/null &
+  soon_there "SELECT 1 FROM pg_stat_activity WHERE application_name = '$1' AND wait_event = 'PgSleep'"
+}
+blocker() { echo "FROM pg_stat_activity h, pg_stat_activity w WHERE h.application_name = '$1' AND h.pid = ANY (pg_blocking_pids(w.pid))"; }
+awaited() { soon_there "SELECT 1 $(blocker "$1")"; }
+release() { soon_there "SELECT pg_cancel_backend(h.pid) $(blocker "$1") LIMIT 1"; }
+both "CREATE TABLE widened (n int)"
+there "INSERT INTO widened VALUES (1)"
+# A new slot waits twice for the open transactions, but not for those that begin later.
+hold first "SELECT txid_current()"
+here "ALTER SUBSCRIPTION s REFRESH PUBLICATION"
+awaited first
+hold second "SELECT txid_current()"
+release first
+awaited second
+hold rewrite "ALTER TABLE widened ALTER n TYPE bigint"
+release second
+release rewrite
+same widened
