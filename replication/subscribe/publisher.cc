@@ -229,6 +229,24 @@ Task<Status> Publisher::end_copy(const Copy* copy) {
   co_return Status();
 }
 
+Task<Result<Lsn>> Publisher::log_end(Lsn applied) {
+  std::string text = "IDENTIFY_SYSTEM";
+  CO_ASSIGN_OR_RETURN(const Rows system, co_await query(text, 3));
+  const Lsn end = system.empty() ? Lsn{0} : parse_lsn(system[0][2]).value_or(0);
+  if (end == 0) co_return strange_answer();
+  if (end >= applied) co_return end;
+  // A cluster tells one node's clock, which may be slow. It refuses such a start by itself.
+  text = "SELECT 1 WHERE current_setting('server_version') LIKE '%(Quorate)'";
+  CO_ASSIGN_OR_RETURN(const Rows cluster, co_await query(text));
+  if (!cluster.empty()) co_return end;
+  co_return failed_precondition(
+      fmt::format("the publisher's log ends at {}, but changes are applied up to {}", lsn_text(end),
+                  lsn_text(applied)))
+      .with_detail(
+          "It is another server, or has lost commits. Connect to the right one, or drop the "
+          "subscription and subscribe anew.");
+}
+
 Task<Result<Lsn>> Publisher::slot_position() {
   const std::string text =
       "SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = " +

@@ -33,6 +33,8 @@ class Publisher {
   runtime::Task<Result<Copy>> begin_copy(sql::PublishedName table);
   runtime::Task<Status> end_copy(const Copy* copy);
 
+  // How far the log is flushed. Fails, and not with kUnavailable, if it ends before `applied`.
+  runtime::Task<Result<Lsn>> log_end(Lsn applied);
   // 0 if there is no such slot.
   runtime::Task<Result<Lsn>> slot_position();
   runtime::Task<Status> begin_stream(Lsn position, bool binary);

@@ -92,6 +92,7 @@ Task<Status> SubscriptionWorker::work() {
                                     .publications = subscription_->publications};
   Publisher publisher(context_, about, stop);
   CO_RETURN_IF_ERROR(co_await publisher.connect());
+  CO_RETURN_IF_ERROR(co_await publisher.log_end(state_.position));
   ApplySession session(context_, subscription_, state_.generation, &stop_);
   CO_RETURN_IF_ERROR(co_await session.open());
   for (auto& entry : tables_)

@@ -51,3 +51,12 @@ hold rewrite "ALTER TABLE widened ALTER n TYPE bigint"
 release second
 release rewrite
 same widened
+
+echo "--- the publisher's log ends before the position"
+here "DROP SUBSCRIPTION s"
+here "CREATE PUBLICATION p"
+here "CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port=$(sql_port 1) dbname=postgres' PUBLICATION p"
+expect_soon 1 "SELECT latest_end_lsn > '1/0' FROM pg_stat_subscription" t
+there "SELECT pg_create_logical_replication_slot('s', 'pgoutput')"
+here "ALTER SUBSCRIPTION s CONNECTION '$publisher'"
+job_says paused "log ends at"
