@@ -88,7 +88,7 @@ Status Applier::note(Bytes data) {
   return Status();
 }
 
-Task<Status> Applier::commit(Lsn position, int64_t time) {
+Task<Status> Applier::commit(Lsn position, std::optional<int64_t> time) {
   position = std::max(position, position_);
   const ApplySession::StateChange advance = [this, position](sql::SubscriptionState& state) {
     state.position = position;
@@ -98,10 +98,10 @@ Task<Status> Applier::commit(Lsn position, int64_t time) {
     state.received = protocol_time(static_cast<int64_t>(context_.env.clock->wall_micros()));
   };
   CO_RETURN_IF_ERROR(co_await session_.commit(&advance));
+  if (time || position > position_) ++progress_->commits;
+  if (time) progress_->applied_until = *time;
   position_ = position;
   receiver_.confirm(position);
-  ++progress_->commits;
-  progress_->applied_until = time;
   next_idle_commit_ = context_.env.executor->now() + kIdleCommitInterval;
   co_return Status();
 }
@@ -148,7 +148,7 @@ void Applier::forget_written() {
                  pending_.begin() + static_cast<ptrdiff_t>(std::exchange(written_, 0)));
 }
 
-Task<Status> Applier::run(runtime::CancelToken cancel) {
+Task<Status> Applier::run(Lsn log_end, runtime::CancelToken cancel) {
   for (;;) {
     CO_ASSIGN_OR_RETURN(std::vector<Bytes> messages, co_await receiver_.take(cancel));
     for (Bytes& data : messages) CO_RETURN_IF_ERROR(note(std::move(data)));
@@ -161,8 +161,12 @@ Task<Status> Applier::run(runtime::CancelToken cancel) {
       forget_written();
     }
     // Otherwise the slot would keep all that the publisher writes to other tables.
-    if (idle_at_ != 0 && context_.env.executor->now() >= next_idle_commit_)
-      CO_RETURN_IF_ERROR(co_await commit(idle_at_, last_sent_));
+    if (idle_at_ != 0 && context_.env.executor->now() >= next_idle_commit_) {
+      // A keepalive has the present time, also when a backlog is still to come.
+      std::optional<int64_t> time;
+      if (idle_at_ >= log_end) time = last_sent_;
+      CO_RETURN_IF_ERROR(co_await commit(idle_at_, time));
+    }
   }
 }
 

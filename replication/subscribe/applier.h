@@ -23,7 +23,8 @@ class Applier {
           ApplyProgress* progress);
 
   // Ends only with an error. After a conflict all transactions before that one are applied.
-  runtime::Task<Status> run(runtime::CancelToken cancel);
+  // `log_end` is where the publisher's log ended when the stream began.
+  runtime::Task<Status> run(Lsn log_end, runtime::CancelToken cancel);
 
  private:
   struct Commit {
@@ -35,7 +36,7 @@ class Applier {
   Status note_change(uint32_t relation, Bytes data);
   runtime::Task<Status> apply_commits();
   runtime::Task<Status> apply_together(std::span<const Commit> commits, size_t changes);
-  runtime::Task<Status> commit(Lsn position, int64_t time);
+  runtime::Task<Status> commit(Lsn position, std::optional<int64_t> time);
   void forget_written();
 
   const SubscriberContext& context_;

@@ -99,9 +99,10 @@ Task<Status> SubscriptionWorker::work() {
     if (entry.second.needs_copy)
       CO_RETURN_IF_ERROR(co_await copy_table(&session, &publisher, &entry.second));
   CO_RETURN_IF_ERROR(co_await check_slot(&publisher));
+  CO_ASSIGN_OR_RETURN(const Lsn log_end, co_await publisher.log_end(state_.position));
   CO_RETURN_IF_ERROR(co_await publisher.begin_stream(state_.position, subscription_->binary));
   Applier applier(context_, session, publisher.client(), state_, tables_, &progress_);
-  co_return co_await applier.run(stop);
+  co_return co_await applier.run(log_end, stop);
 }
 
 Task<Status> SubscriptionWorker::save_progress(txn::Transaction* txn) {

@@ -52,6 +52,15 @@ release second
 release rewrite
 same widened
 
+echo "--- the lag grows while a transaction is tried again"
+there "ALTER TABLE widened ADD more int; INSERT INTO widened VALUES (2, 2)"
+job_says running "missing replicated column"
+IFS='|' read -r errors since < <(sql 1 "SELECT apply_error_count, now() FROM pg_stat_subscription_stats")
+expect_soon 1 "SELECT apply_error_count >= $errors + 4 FROM pg_stat_subscription_stats" t
+expect "$(sql 1 "$(job "recovery_point < '$since'")")" t
+here "ALTER TABLE widened ADD more int"
+expect_soon 1 "$(job "recovery_point > '$since'")" t
+
 echo "--- the publisher's log ends before the position"
 here "DROP SUBSCRIPTION s"
 here "CREATE PUBLICATION p"
