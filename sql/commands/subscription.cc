@@ -181,7 +181,7 @@ Task<Status> SubscriptionCommand::store_tables(const SubscriptionRows* rows) {
 // A job that is no longer the state's ends by itself, but not while it is paused.
 Task<Status> SubscriptionCommand::control_job(Oid subscription) {
   txn::Transaction* const txn = session_.transaction.txn.get();
-  if (state_.job != 0 && (order_.enabled || order_.skip_lsn))
+  if (state_.job != 0 && (order_.enabled || order_.skip_lsn || order_.slot))
     CO_RETURN_IF_ERROR(remove_job_request(session_.node.client, txn, state_.job));
   if (order_.enabled == false) state_.job = 0;
   if (order_.enabled != true) co_return Status();

@@ -61,6 +61,17 @@ expect "$(sql 1 "$(job "recovery_point < '$since'")")" t
 here "ALTER TABLE widened ADD more int"
 expect_soon 1 "$(job "recovery_point > '$since'")" t
 
+echo "--- somebody else has read the slot"
+here "ALTER SUBSCRIPTION s DISABLE"
+soon_there "SELECT 1 FROM pg_replication_slots WHERE slot_name = 's' AND NOT active"
+there "INSERT INTO guarded VALUES (2)"
+there "SELECT pg_replication_slot_advance('s', pg_current_wal_lsn())"
+here "ALTER SUBSCRIPTION s ENABLE"
+job_says paused "name the slot again"
+here "ALTER SUBSCRIPTION s SET (slot_name = s)"
+there "INSERT INTO tree VALUES (3)"
+same tree
+
 echo "--- the publisher's log ends before the position"
 here "DROP SUBSCRIPTION s"
 here "CREATE PUBLICATION p"
