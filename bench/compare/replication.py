@@ -151,16 +151,18 @@ def drain(name: str, args: argparse.Namespace) -> Figures:
 def lag(name: str, args: argparse.Namespace) -> Figures:
     with server(name) as system, session(system) as ask:
         fill(system, 0)
-        millis = []
-        with reading(system, subprocess.PIPE) as reader:
-            assert reader.stdout
-            end = time.monotonic() + args.seconds
-            while (began := time.monotonic()) < end:
-                ask("INSERT INTO pgbench_history (filler) VALUES ('probe') RETURNING 1")
-                next(line for line in reader.stdout if b"probe" in line)
-                millis.append(1000 * (time.monotonic() - began))
-                time.sleep(random.uniform(0, 0.05))
-        yield "median lag, ms", statistics.median(millis)
+        for title, rows in ("a quiet", 1), ("a busy", 200):
+            probe = f"SELECT CASE i WHEN {rows} THEN 'probe' END FROM generate_series(1, {rows}) i"
+            millis = []
+            with reading(system, subprocess.PIPE) as reader:
+                assert reader.stdout
+                end = time.monotonic() + args.seconds
+                while (began := time.monotonic()) < end:
+                    ask(f"INSERT INTO pgbench_history (filler) {probe}; SELECT 1")
+                    next(line for line in reader.stdout if b"probe" in line)
+                    millis.append(1000 * (time.monotonic() - began))
+                    time.sleep(random.uniform(0, 0.05))
+            yield f"median lag of {title} stream, ms", statistics.median(millis)
 
 
 def traffic(name: str, args: argparse.Namespace) -> Figures:
