@@ -238,6 +238,12 @@ uint8_t actions_in(const UsageRow& row) {
                               (row.get(Use::kDeleted) > 0 ? publishes::kDelete : 0));
 }
 
+// ANALYZE clears the count of a storage, but leaves its entry.
+bool wrote_old_storage(const std::vector<UsageRow>& usage, Oid database, const WrittenTable& t) {
+  return t.now == nullptr || find_usage(usage, database, storage_object(*t.now)).object == 0 ||
+         find_usage(usage, database, storage_object(*t.old)).get(Use::kChanges) > 0;
+}
+
 // Whether the new replica identity tells apart the rows as they were before the transaction.
 bool identifies_old_rows(const WrittenTable& t) {
   const auto is_sent = [&](const IndexColumn& c) {
@@ -290,7 +296,7 @@ Status settle_written_tables(CatalogWriter& w, const std::vector<UsageRow>& usag
   for (const UsageRow& row : usage) {
     WrittenTable t{w.published().table(row.object), w.data().table(row.object), actions_in(row)};
     if (t.old == nullptr || t.actions == 0) continue;
-    t.in_old_storage = find_usage(usage, row.database, storage_object(*t.old)).object != 0;
+    t.in_old_storage = wrote_old_storage(usage, row.database, t);
     for (const PublicationPtr& p : publications_in(w.data(), row.database))
       if (const std::string_view change = change_hiding_writes(w, *p, t); !change.empty())
         return unimplemented(fmt::format("a transaction that both {} and writes to it", change))
