@@ -227,7 +227,6 @@ class PublicationChanger {
 struct WrittenTable {
   TablePtr old, now;    // before the transaction, and after it unless it is dropped
   uint8_t actions = 0;  // publishes
-  bool in_old_storage = false;
 
   bool rewritten() const { return now != nullptr && is_rewritten(*old, *now); }
 };
@@ -236,12 +235,6 @@ uint8_t actions_in(const UsageRow& row) {
   return static_cast<uint8_t>((row.get(Use::kInserted) > 0 ? publishes::kInsert : 0) |
                               (row.get(Use::kUpdated) > 0 ? publishes::kUpdate : 0) |
                               (row.get(Use::kDeleted) > 0 ? publishes::kDelete : 0));
-}
-
-// ANALYZE clears the count of a storage, but leaves its entry.
-bool wrote_old_storage(const std::vector<UsageRow>& usage, Oid database, const WrittenTable& t) {
-  return t.now == nullptr || find_usage(usage, database, storage_object(*t.now)).object == 0 ||
-         find_usage(usage, database, storage_object(*t.old)).get(Use::kChanges) > 0;
 }
 
 // Whether the new replica identity tells apart the rows as they were before the transaction.
@@ -256,14 +249,13 @@ bool identifies_old_rows(const WrittenTable& t) {
          });
 }
 
-// Whether writes that belong to the stream of `root` have gone with the partition or its storage.
+// Whether writes that belong to the stream of `root` may have gone with the partition or its storage.
 bool root_misses_writes(const CatalogData& data, const PublicationDescriptor& p,
                         const TableDescriptor& root, const WrittenTable& t) {
   const TablePtr root_now = data.table(root.oid);
   const TablePtr named = published_as(data, p, root_now);
   if (named == nullptr || root_now->truncations.count != root.truncations.count) return false;
-  return published_as(data, p, t.now) != named ||
-         (t.in_old_storage && t.now->storage != t.old->storage);
+  return published_as(data, p, t.now) != named || t.now->storage != t.old->storage;
 }
 
 // In words for the refusal. Empty: there is none.
@@ -296,7 +288,6 @@ Status settle_written_tables(CatalogWriter& w, const std::vector<UsageRow>& usag
   for (const UsageRow& row : usage) {
     WrittenTable t{w.published().table(row.object), w.data().table(row.object), actions_in(row)};
     if (t.old == nullptr || t.actions == 0) continue;
-    t.in_old_storage = wrote_old_storage(usage, row.database, t);
     for (const PublicationPtr& p : publications_in(w.data(), row.database))
       if (const std::string_view change = change_hiding_writes(w, *p, t); !change.empty())
         return unimplemented(fmt::format("a transaction that both {} and writes to it", change))

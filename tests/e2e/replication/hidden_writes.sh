@@ -41,9 +41,9 @@ sends "ALTER TABLE bare REPLICA IDENTITY FULL; DELETE FROM bare" D
 for change in "ALTER TABLE root DETACH PARTITION low" "ALTER TABLE root DETACH PARTITION high" "DROP TABLE leaf" "TRUNCATE high" "ANALYZE low; TRUNCATE low"; do
   refused "DELETE FROM root; $change" detaches
 done
-refused "DELETE FROM low; TRUNCATE low; INSERT INTO low VALUES (1)" detaches
+refused "DELETE FROM low; ANALYZE low; TRUNCATE low; INSERT INTO low VALUES (1)" detaches
 sends "DELETE FROM leaf; ALTER TABLE root DETACH PARTITION high; ALTER TABLE root ATTACH PARTITION high DEFAULT" D
-sends "TRUNCATE leaf; INSERT INTO root VALUES (12); ANALYZE leaf" I
+sends "INSERT INTO root VALUES (12); ANALYZE leaf" I
 sends "DELETE FROM root; TRUNCATE root; DROP TABLE low" T
 sends "INSERT INTO root VALUES (13); DROP TABLE root" ""
 echo "hidden_writes: passed"
