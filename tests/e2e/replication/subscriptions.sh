@@ -102,6 +102,9 @@ there "SELECT pg_replication_slot_advance('s', pg_current_wal_lsn())"
 here "ALTER SUBSCRIPTION s ENABLE"
 job_says failed "but changes are applied only up to"
 here "ALTER SUBSCRIPTION s SET (slot_name = s); INSERT INTO late VALUES (-3); ALTER SUBSCRIPTION s ENABLE"
+# PostgreSQL forgets the advance in a crash, so the position must be stored here first.
+there "INSERT INTO late VALUES (8)"
+same late
 
 echo "--- secrets"
 here "CREATE ROLE watcher IN ROLE pg_monitor, pg_read_all_data"
