@@ -52,10 +52,11 @@ std::string result_text(PGresult* result) {
 void LessonSession::send(int port, const std::string& database, int timeout_ms,
                          const std::string& sql) {
   if (PQstatus(connection_.get()) != CONNECTION_OK) {
-    // These override the user's PG* variables.
+    // These override the user's PG* variables. A lesson writes right after a fault, where a guess
+    // would turn a refusal into an unknown outcome.
     const std::string settings = fmt::format(
         "host=127.0.0.1 hostaddr=127.0.0.1 port={} user=postgres connect_timeout=5 "
-        "options='-c statement_timeout={}' "
+        "options='-c statement_timeout={} -c quorate.guess_writes=off' "
         "gssencmode=disable sslmode=disable application_name='quorate learn' {}{}",
         port, timeout_ms, database.find('=') == database.npos ? "dbname=" : "", database);
     connection_.reset(PQconnectdb(settings.c_str()));
