@@ -76,6 +76,19 @@ TEST_F(MergeTest, a_lock_in_the_right_range_holds_across_the_merge) {
   expect_settled(3, "second");
 }
 
+TEST_F(MergeTest, a_late_copy_of_a_split_does_not_name_the_absorbed_range_again) {
+  form_pair();
+  range::BatchRequest copy;
+  copy.range = kLeft;
+  copy.generation = store(0).find(kLeft)->descriptor().generation - 1;
+  copy.now = store(0).clock().now();
+  copy.requests.emplace_back(range::SplitRequest{row(10), kRight, true});
+  ASSERT_TRUE(merge().ok());
+  EXPECT_EQ(cluster->run(0, store(0).local_leaseholder(kLeft)->serve(copy, {})).outcome,
+            range::Outcome::kRangeMismatch);
+  expect_settled(3, "first");
+}
+
 // As a dump beside writes.
 TEST_F(MergeTest, merges_and_splits_make_no_later_write_uncertain_for_a_reader) {
   form_pair();

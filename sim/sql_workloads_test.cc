@@ -98,6 +98,10 @@ TEST(Recover, takes_a_lost_node_that_the_survivor_has_forgotten) {
   EXPECT_EQ(violation_of("recover", 186193261), "");
 }
 
+TEST(SqlNotify, a_split_that_is_sent_again_after_a_merge_loses_no_range) {
+  EXPECT_EQ(violation_of("sql-notify", 779515616), "");
+}
+
 TEST(SqlSubscribe, goes_on_after_an_internal_error) {
   EXPECT_EQ(violation_of("sql-subscribe", 120), "");
 }

@@ -253,6 +253,11 @@ runtime::Task<BatchResponse> RangeRouter::send_to_leaseholder(BatchRequest batch
   const runtime::Duration way_back = std::min(kAnswerTime, patience / 8);
   const bool writes = has_effects(*request);
   const RangeId range = request->range;
+  // All copies of a split name one generation, the latest known now (safety: split-once).
+  const bool splits =
+      request->requests.size() == 1 && std::holds_alternative<SplitRequest>(request->requests[0]);
+  if (const Replica* own = splits ? store_.find(range) : nullptr)
+    request->generation = std::max(request->generation, own->descriptor().generation);
   bool sent_away = false, prolonged = false;
   runtime::Instant looked_up = env_.executor->now();
   std::string last_reason;
@@ -280,7 +285,7 @@ runtime::Task<BatchResponse> RangeRouter::send_to_leaseholder(BatchRequest batch
     uint64_t generation = request->generation;
     if (descriptor != nullptr) {
       to = choose(*descriptor, hint, attempt);
-      generation = descriptor->generation;
+      if (!splits) generation = descriptor->generation;
     }
     if (!to) {
       MARK("range: a range is forgotten while it is asked for");

@@ -587,6 +587,13 @@ Task<Status> LeaseholderImpl::reshape(Request request) {
   co_return co_await lease_.context.admin_split(std::move(split));
 }
 
+// Whether an earlier copy may have made the child, and a merge ended it (safety: split-once).
+static bool is_outdated_split(const BatchRequest& batch, const RangeDescriptor& now) {
+  constexpr uint64_t kStepsToUndo = 3;  // split, freeze, absorb
+  return std::holds_alternative<SplitRequest>(batch.requests[0]) &&
+         now.generation >= batch.generation + kStepsToUndo;
+}
+
 // The replica's own work. A split or a merge waits until nothing is in flight.
 Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
   if (batch.request.requests.size() != 1) {
@@ -603,6 +610,12 @@ Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
   } else {
     Admitted admitted = batch.admission.try_enter();
     if (admitted == Admitted::kMustWait) admitted = co_await batch.admission.enter(token, nullptr);
+    if (admitted == Admitted::kYes &&
+        is_outdated_split(batch.request, lease_.context.descriptor())) {
+      MARK("range: a split is outdated");
+      batch.claim.guard.release();
+      admitted = Admitted::kRangeChanged;
+    }
     if (!may_serve(batch, admitted)) co_return;
     CHECK_RULE("child-lease", lease_.planted, batch.claim.guard.granted());
     CHECK_RULE("all-parts", lease_.planted, !parts_.in_doubt());
