@@ -128,6 +128,7 @@ class HashJoin : public Operator {
     clear_table();
     parts_.reset();
     in_order_.reset();
+    left_found_.clear();
     left_done_ = false;
     CO_RETURN_IF_ERROR(co_await right_->open());
     for (RowBatch batch;;) {
