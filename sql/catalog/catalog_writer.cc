@@ -287,6 +287,13 @@ void CatalogWriter::discard_storage(const TableDescriptor& table) {
     changes_.push_back({0, {}, {}, Garbage{table.storage, {}, interleave_group(table)}});
 }
 
+std::set<Oid> CatalogWriter::changed_objects() const {
+  std::set<Oid> out;
+  for (const Change& c : changes_)
+    if (c.writes()) out.insert(c.oid);
+  return out;
+}
+
 Status CatalogWriter::record(Oid oid, Bytes descriptor, const std::function<Status()>& apply) {
   std::optional<Outline> before;
   if (side_by_side_) before.emplace(*data_, oid);

@@ -15,6 +15,8 @@
 // Belongs to the session whose transaction it is; dies with it.
 #pragma once
 
+#include <set>
+
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/footprint.h"
 #include "sql/catalog/storage_use.h"
@@ -76,6 +78,8 @@ class CatalogWriter {
   const CatalogData& data() const { return *data_; }
   // The version that the changes are made on.
   const CatalogData& published() const { return *base_; }
+  // The objects that were put or removed.
+  std::set<Oid> changed_objects() const;
   // Immutable; a new one after each change.
   CatalogPtr snapshot();
   // The version that commit publishes.

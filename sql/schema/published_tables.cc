@@ -258,9 +258,23 @@ bool root_misses_writes(const CatalogData& data, const PublicationDescriptor& p,
   return published_as(data, p, t.now) != named || t.now->storage != t.old->storage;
 }
 
+// Whether `p` now sends the table under a new root, though subscribers may have it by another name.
+bool gets_new_root(const CatalogWriter& w, const PublicationDescriptor& p, const WrittenTable& t) {
+  const TablePtr root = published_as(w.data(), p, t.now);
+  const PublicationPtr before = object_as<PublicationDescriptor>(w.published().object(p.oid));
+  if (root == nullptr || root == t.now || before == nullptr) return false;
+  const TablePtr named = published_as(w.published(), *before, t.old);
+  if (named != nullptr && named->oid == root->oid) return false;
+  return std::ranges::any_of(publications_in(w.published(), p.parent), [&](const auto& other) {
+    return (other->actions & t.actions) != 0 && published_as(w.published(), *other, t.old);
+  });
+}
+
 // In words for the refusal. Empty: there is none.
 std::string_view change_hiding_writes(const CatalogWriter& w, const PublicationDescriptor& p,
                                       const WrittenTable& t) {
+  if (gets_new_root(w, p, t)) return "lets a published table be sent via another root";
+  if (t.actions == publishes::kTruncate) return {};
   const bool is_published = published_as(w.data(), p, t.now) != nullptr;
   if (is_published && t.rewritten()) return "rewrites a published table";
   const PublicationPtr before = object_as<PublicationDescriptor>(w.published().object(p.oid));
@@ -278,6 +292,15 @@ std::string_view change_hiding_writes(const CatalogWriter& w, const PublicationD
   return {};
 }
 
+Status check_publications(const CatalogWriter& w, Oid database, const WrittenTable& t) {
+  for (const PublicationPtr& p : publications_in(w.data(), database))
+    if (const std::string_view change = change_hiding_writes(w, *p, t); !change.empty())
+      return unimplemented(fmt::format("a transaction that both {} and writes to it", change))
+          .with_detail(fmt::format("Table \"{}\" is in publication \"{}\".", t.old->name, p->name))
+          .with_hint("Commit the schema change and the rows separately.");
+  return {};
+}
+
 }  // namespace
 
 Status change_publication(CatalogWriter& w, DdlContext& c, const PublicationStatement& s) {
@@ -285,15 +308,16 @@ Status change_publication(CatalogWriter& w, DdlContext& c, const PublicationStat
 }
 
 Status settle_written_tables(CatalogWriter& w, const std::vector<UsageRow>& usage) {
+  for (const Oid oid : w.changed_objects()) {
+    const WrittenTable t{w.published().table(oid), w.data().table(oid), publishes::kTruncate};
+    if (t.old != nullptr && t.now != nullptr &&
+        t.old->truncations.count != t.now->truncations.count)
+      RETURN_IF_ERROR(check_publications(w, w.data().schema(t.now->schema)->database, t));
+  }
   for (const UsageRow& row : usage) {
     WrittenTable t{w.published().table(row.object), w.data().table(row.object), actions_in(row)};
     if (t.old == nullptr || t.actions == 0) continue;
-    for (const PublicationPtr& p : publications_in(w.data(), row.database))
-      if (const std::string_view change = change_hiding_writes(w, *p, t); !change.empty())
-        return unimplemented(fmt::format("a transaction that both {} and writes to it", change))
-            .with_detail(
-                fmt::format("Table \"{}\" is in publication \"{}\".", t.old->name, p->name))
-            .with_hint("Commit the schema change and the rows separately.");
+    RETURN_IF_ERROR(check_publications(w, row.database, t));
     if (!t.rewritten() || !unpublishable_kind(w.data(), *t.now).empty()) continue;
     TableDescriptor truncated = *t.now;
     truncated.truncations = {truncated.truncations.count + 1};

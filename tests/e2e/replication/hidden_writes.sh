@@ -44,6 +44,16 @@ done
 refused "DELETE FROM low; ANALYZE low; TRUNCATE low; INSERT INTO low VALUES (1)" detaches
 sends "DELETE FROM leaf; ALTER TABLE root DETACH PARTITION high; ALTER TABLE root ATTACH PARTITION high DEFAULT" D
 sends "INSERT INTO root VALUES (12); ANALYZE leaf" I
+
+works "CREATE TABLE free (id int PRIMARY KEY); INSERT INTO free VALUES (-1); CREATE TABLE unsent (LIKE free INCLUDING ALL)"
+works "ALTER PUBLICATION p ADD TABLE free"
+attach="ALTER TABLE root ATTACH PARTITION free FOR VALUES FROM (-10) TO (0)"
+refused "TRUNCATE free; $attach" lets
+refused "DELETE FROM free; $attach" lets
+sends "TRUNCATE unsent; INSERT INTO unsent VALUES (-11); ALTER TABLE root ATTACH PARTITION unsent FOR VALUES FROM (-20) TO (-10)" I
+works "$attach; ALTER PUBLICATION p SET (publish_via_partition_root = false)"
+refused "TRUNCATE free; ALTER PUBLICATION p SET (publish_via_partition_root)" lets
+sends "ALTER PUBLICATION p SET (publish_via_partition_root)" ""
 sends "DELETE FROM root; TRUNCATE root; DROP TABLE low" T
 sends "INSERT INTO root VALUES (13); DROP TABLE root" ""
 echo "hidden_writes: passed"
