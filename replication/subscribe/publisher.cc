@@ -138,7 +138,9 @@ Task<Result<sql::PublisherAnswer>> Publisher::answer() {
   if (about_.kind == Kind::kCreateSlot) {
     const std::string text = "CREATE_REPLICATION_SLOT " + command_word(about_.slot) +
                              " LOGICAL pgoutput NOEXPORT_SNAPSHOT";
-    CO_RETURN_IF_ERROR(co_await query(text));
+    CO_ASSIGN_OR_RETURN(const Rows made, co_await query(text, 2));
+    if (!made.empty()) out.slot_start = parse_lsn(made[0][1]).value_or(0);
+    if (out.slot_start == 0) co_return strange_answer();
   }
   if (about_.kind == Kind::kDropSlot) {
     const std::string text = "DROP_REPLICATION_SLOT " + command_word(about_.slot) + " WAIT";

@@ -54,7 +54,10 @@ Result<std::span<const RowFinder::Part>> RowFinder::parts_for(std::span<const Da
   if (!routes_) return all;
   const sql::PartitionLevel* last = nullptr;
   ASSIGN_OR_RETURN(const uint32_t leaf, write_.partitions->route(row, eval, &last));
-  return leaf == sql::PartitionLeaf::kNone ? all.first(0) : all.subspan(leaf, 1);
+  if (leaf != sql::PartitionLeaf::kNone) return all.subspan(leaf, 1);
+  // The row may be here all the same: the publisher need not have sent its partition key.
+  return invalid_argument("no partition of relation \"" + last->table().name + "\" found for row",
+                          sqlstate::kCheckViolation);
 }
 
 Result<RowFinder::Place> RowFinder::locate(std::span<const Datum> row,

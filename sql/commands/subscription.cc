@@ -97,7 +97,8 @@ class SubscriptionCommand {
   SubscriptionPtr before_;
   SubscriptionDescriptor after_;
   SubscriptionState state_;
-  std::set<Oid> tables_;  // that are published
+  uint64_t slot_start_ = 0;  // if this statement has created the slot
+  std::set<Oid> tables_;     // that are published
   std::vector<PublishedName> sequences_;
 };
 
@@ -211,7 +212,8 @@ Task<Status> SubscriptionCommand::store(bool removes) {
   CO_RETURN_IF_ERROR(check_order_against(order_, state_));
   ++state_.generation;
   state_.pid = 0;
-  state_.slot_is_new |= order_.slot.has_value();
+  state_.slot_is_new |= order_.slot.has_value() && slot_start_ == 0;
+  state_.position = std::max(state_.position, slot_start_);
   state_.slot = order_.slot.value_or(state_.slot);
   state_.skip_lsn = order_.skip_lsn.value_or(state_.skip_lsn);
   CO_RETURN_IF_ERROR(co_await control_job(oid));
@@ -240,7 +242,10 @@ Task<Status> SubscriptionCommand::create() {
                "tables were not subscribed, you will have to run ALTER SUBSCRIPTION ... REFRESH "
                "PUBLICATION to subscribe the tables");
   }
-  if (order_.create_slot) CO_RETURN_IF_ERROR(co_await ask(Ask::kCreateSlot));
+  if (order_.create_slot) {
+    CO_ASSIGN_OR_RETURN(const PublisherAnswer made, co_await ask(Ask::kCreateSlot));
+    slot_start_ = made.slot_start;
+  }
   Status stored = co_await store(false);
   if (stored.ok()) stored = co_await commit_if_alone();
   if (!order_.create_slot) co_return stored;

@@ -30,6 +30,7 @@ struct PublisherAnswer {
   std::vector<PublishedName> tables;
   std::vector<Sequence> sequences;  // those that the publisher has
   bool slot_was_there = false;
+  uint64_t slot_start = 0;  // the LSN of a slot that was created
 };
 
 }  // namespace quorate::sql

@@ -61,6 +61,18 @@ expect "$(sql 1 "$(job "recovery_point < '$since'")")" t
 here "ALTER TABLE widened ADD more int"
 expect_soon 1 "$(job "recovery_point > '$since'")" t
 
+echo "--- a delete that no partition takes"
+both "CREATE TABLE kinds (id int, kind int) PARTITION BY LIST (kind); CREATE TABLE kind1 PARTITION OF kinds (PRIMARY KEY (id)) FOR VALUES IN (1)"
+there "ALTER TABLE kinds REPLICA IDENTITY FULL; INSERT INTO kinds VALUES (1, 1); ALTER PUBLICATION root ADD TABLE kinds"
+here "ALTER SUBSCRIPTION s REFRESH PUBLICATION"
+same kinds
+there "DELETE FROM kinds"
+job_says paused "no partition of relation"
+here "CREATE TABLE kind0 PARTITION OF kinds DEFAULT; DELETE FROM kinds"
+here "ALTER SUBSCRIPTION s ENABLE"
+there "INSERT INTO kinds VALUES (2, 1)"
+same kinds
+
 echo "--- somebody else has read the slot"
 here "ALTER SUBSCRIPTION s DISABLE"
 soon_there "SELECT 1 FROM pg_replication_slots WHERE slot_name = 's' AND NOT active"
@@ -71,6 +83,14 @@ job_says paused "name the slot again"
 here "ALTER SUBSCRIPTION s SET (slot_name = s)"
 there "INSERT INTO tree VALUES (3)"
 same tree
+
+echo "--- likewise before the first start"
+here "DROP SUBSCRIPTION s"
+here "CREATE SUBSCRIPTION s CONNECTION '$publisher' PUBLICATION root WITH (copy_data = false, enabled = false)"
+there "INSERT INTO tree VALUES (4)"
+there "SELECT pg_replication_slot_advance('s', pg_current_wal_lsn())"
+here "ALTER SUBSCRIPTION s ENABLE"
+job_says paused "name the slot again"
 
 echo "--- the publisher's log ends before the position"
 here "DROP SUBSCRIPTION s"
