@@ -199,7 +199,9 @@ class Insert : public WriteOperator {
         if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
       } else {
         refused = writer_.prepare(&rows[r]);
-        if (r > 0 && refused.code() == StatusCode::kInvalidArgument && !context_.calls_routines) {
+        const bool of_row = refused.code() == StatusCode::kInvalidArgument ||
+                            refused.sqlstate() == sqlstate::kInsufficientPrivilege;
+        if (r > 0 && of_row && !context_.calls_routines) {
           rows.resize(r);
           break;
         }
@@ -220,6 +222,7 @@ class Insert : public WriteOperator {
       co_return refused;
     }
     written_ += rows.size();
+    if (node_.conflict != nullptr) count_arbiters(rows);
     if (node_.conflict != nullptr && node_.conflict->do_nothing)
       CO_RETURN_IF_ERROR(co_await writer_.skip_taken(&rows, node_.conflict->arbiters));
     const bool updates = node_.conflict != nullptr && !node_.conflict->do_nothing;
@@ -229,6 +232,7 @@ class Insert : public WriteOperator {
       if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
       if (node_.conflict != nullptr) {
         if (tired(kConflictCost)) CO_RETURN_IF_ERROR(co_await breathe());
+        if (const IndexEntry* hit = taken_arbiter(row)) writer_.count_arbiter(*hit, 0, 1);
         CO_ASSIGN_OR_RETURN(bool handled, co_await settle_conflict(row));
         if (handled) continue;
         if (context_.calls_routines) writer_.first_touch(row.values);
@@ -259,15 +263,24 @@ class Insert : public WriteOperator {
             "constrained values.");
   }
 
+  bool is_arbiter(const IndexEntry& e) const {
+    const std::vector<uint32_t>& arbiters = node_.conflict->arbiters;
+    return arbiters.empty() || std::ranges::count(arbiters, writer_.index_of(e)) > 0;
+  }
+
+  void count_arbiters(const std::vector<NewRow>& rows) const {
+    for (const NewRow& row : rows)
+      for (const IndexEntry& e : row.entries)
+        if (e.probed && is_arbiter(e)) writer_.count_arbiter(e, 1, 0);
+  }
+
   // The key that is taken and that ON CONFLICT is about, or null.
   const IndexEntry* taken_arbiter(NewRow& row) const {
-    const std::vector<uint32_t>& arbiters = node_.conflict->arbiters;
     const IndexEntry* hit = nullptr;
     for (IndexEntry& e : row.entries) {
       // Rows before this one in the statement count too.
       if (e.probed && writer_.written_here(e.key)) e.present = true;
-      if (e.present && (arbiters.empty() || std::ranges::count(arbiters, writer_.index_of(e)) > 0))
-        hit = &e;
+      if (e.present && is_arbiter(e)) hit = &e;
     }
     return hit;
   }

@@ -100,6 +100,8 @@ class RowWriter {
   }
   // The position of the entry's index in this table; past the end for that of a partition alone.
   size_t index_of(const IndexEntry& entry) const;
+  // For pg_stat_user_indexes: ON CONFLICT has looked for the entry's key, or found it.
+  void count_arbiter(const IndexEntry& entry, uint64_t scans, uint64_t rows) const;
 
   // `updated.values` replaces `old`, whose primary entry has version `version`. Prepares and probes
   // as needed.

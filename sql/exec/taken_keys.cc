@@ -1,5 +1,6 @@
 // The unique keys of new rows. Those that are taken are found without locking them (safety: taken-key).
 #include "base/mark.h"
+#include "sql/exec/count_usage.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/row_writer.h"
 #include "sql/plan/partition_tree.h"
@@ -110,6 +111,12 @@ runtime::Task<Status> RowWriter::probe_row(NewRow* row, txn::LockMode existing) 
   co_return probed;
 }
 
+void RowWriter::count_arbiter(const IndexEntry& entry, uint64_t scans, uint64_t rows) const {
+  const TableDescriptor& table =
+      *(write_.partitions ? writer_of_key(entry.key) : *this).write_.table;
+  count_read(context_, table, table.indexes[entry.index].oid, scans, rows);
+}
+
 runtime::Task<Status> RowWriter::skip_taken(std::vector<NewRow>* rows,
                                             std::span<const uint32_t> arbiters) {
   if (!has_fine_locks(context_)) co_return Status();
@@ -136,6 +143,7 @@ runtime::Task<Status> RowWriter::skip_taken(std::vector<NewRow>* rows,
   options.check = !context_.client->planted.taken_key_unchecked;
   CO_RETURN_IF_ERROR(co_await keep_present(&context_, write_.codec.get(), &keys, options));
   MARK_IF(!keys.empty(), "sql: a taken key is found without a lock");
+  for (const ArbiterKey& key : keys) count_arbiter(*key.entry, 0, 1);
   for (const ArbiterKey& key : keys) (*rows)[key.row].entries.clear();
   std::erase_if(*rows, [](const NewRow& row) { return row.entries.empty(); });
   co_return Status();

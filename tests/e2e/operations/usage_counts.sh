@@ -28,3 +28,10 @@ node_kill 3
 expect_soon 1 "$table" "20|600|60|60|0|20"
 insist 1 "SELECT pg_stat_reset_single_table_counters('t'::regclass)" >/dev/null
 expect_soon 2 "$table" "0|0|60|60|0|0"
+
+# ON CONFLICT scans the index that it names.
+insist 1 "CREATE TABLE u (id int PRIMARY KEY, a int, UNIQUE (a, id)) PARTITION BY LIST (id); CREATE TABLE u1 PARTITION OF u DEFAULT" >/dev/null
+for action in NOTHING NOTHING "UPDATE SET a = 3"; do
+  sql 1 "INSERT INTO u VALUES (1, 1), (2, 2) ON CONFLICT (id) DO $action" || fail "ON CONFLICT DO $action"
+done
+expect_soon 2 "SELECT array_agg((idx_scan, idx_tup_fetch)::text ORDER BY indexrelname) FROM pg_stat_user_indexes WHERE relname = 'u1'" '{"(0,0)","(6,4)"}'
