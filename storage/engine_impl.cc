@@ -229,9 +229,12 @@ Status EngineImpl::publish_run(BytesView key, Timestamp ts) {
   }
   if (body.empty()) return corruption("sorted run to publish is missing");
   ASSIGN_OR_RETURN(RunReader run, RunReader::open(body));
-  RunRow r;
-  size_t at = 1;
+  constexpr int kRowsAhead = 16;
+  RunRow r, later;
+  size_t at = 1, later_at = 1;
+  for (int i = 0; i < kRowsAhead && run.next(&later_at, later); ++i) active_->expect_row(later.key);
   while (run.next(&at, r)) {
+    if (run.next(&later_at, later)) active_->expect_row(later.key);
     active_->put(Keyspace::kRow, r.key, ts, sequence_, r.value, r.deleted);
     dead_.note_write(r.key);
   }

@@ -32,6 +32,8 @@ class Memtable {
   void retain(std::shared_ptr<const Bytes> bytes);
   void put(Keyspace keyspace, BytesView key, Timestamp ts, uint64_t sequence, BytesView value,
            bool deleted);
+  // Some rows before their put(), where many come in a row: each would wait for memory.
+  void expect_row(BytesView key) const { indexes_[slot(Keyspace::kRow)]->by_key.prefetch(key); }
 
   const MemRow* find(Keyspace keyspace, BytesView key) const;
   const MemRow* seek(Keyspace keyspace, BytesView key) const;  // first >= key

@@ -261,6 +261,12 @@ MemRow* RowHash::find(BytesView key) const {
   return nullptr;
 }
 
+void RowHash::prefetch(BytesView key) const {
+  const uint64_t hash = hash_of(key);
+  const std::vector<Slot>& slots = shards_[hash >> (64 - kShardBits)].slots;
+  if (!slots.empty()) __builtin_prefetch(&slots[hash & (slots.size() - 1)]);
+}
+
 MemRow** RowHash::place(BytesView key) {
   const uint64_t hash = hash_of(key);
   Shard& shard = shards_[hash >> (64 - kShardBits)];

@@ -67,6 +67,7 @@ class RowHash {
   // Where the row of this key is, or null to be set by the caller.
   // The place is good until the next call.
   MemRow** place(BytesView key);
+  void prefetch(BytesView key) const;  // its place, into the processor's cache
   bool empty() const { return size_ == 0; }
   // On the average: the hash differs from run to run, and this must not.
   size_t bytes() const { return size_ * sizeof(Slot) * 5 / 2; }
