@@ -98,12 +98,6 @@ void Admission::let_in() {
   if (!waiting_.empty()) waiting_.front()->wake();
 }
 
-bool Admission::try_enter(Ticket* ticket) {
-  const MutexLock lock(mutex_.get());
-  if (!ticket->admitted() && waiting_.empty() && !full()) admit(ticket);
-  return ticket->admitted();
-}
-
 Task<Status> Admission::enter(Ticket* ticket, CancelToken token, bool* waited,
                               runtime::Executor* executor) {
   std::optional<Waiter> waiter;

@@ -55,7 +55,6 @@ class Admission {
   // `executor`: the caller's, where that is another than the constructor's.
   runtime::Task<Status> enter(Ticket* ticket, runtime::CancelToken token, bool* waited,
                               runtime::Executor* executor = nullptr);
-  bool try_enter(Ticket* ticket);  // false: it would have to wait
   // How a block ended that had been admitted.
   void note_end(bool committed);
 

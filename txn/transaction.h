@@ -115,8 +115,6 @@ class Transaction {
   // wait a little where such blocks crowd each other out (txn/admission.h). Else the token's
   // reason.
   virtual runtime::Task<Status> admit(runtime::CancelToken token) = 0;
-  // The same without a wait. False: nothing has happened, call admit().
-  virtual bool try_admit() { return false; }
 
   // --- statements ---
   // Marks the beginning of a statement: reads from here see writes made before here and none after

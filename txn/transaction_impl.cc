@@ -124,10 +124,6 @@ static bool may_crowd(const TxnOptions& options) {
   return !options.read_only && options.isolation != Isolation::kReadCommitted;
 }
 
-bool TransactionImpl::try_admit() {
-  return !may_crowd(options_) || channel_.node().admission.try_enter(&ticket_);
-}
-
 Task<Status> TransactionImpl::admit(CancelToken token) {
   if (!may_crowd(options_) || ticket_.admitted()) co_return Status();
   NodeParts& node = channel_.node();

@@ -47,7 +47,6 @@ class TransactionImpl : public Transaction {
   TransactionImpl(const TransactionImpl&) = delete;
 
   runtime::Task<Status> admit(runtime::CancelToken token) override;
-  bool try_admit() override;
   void begin_statement() override;
   void suspend_statement(bool own_writes) override;
   void resume_statement() override;
