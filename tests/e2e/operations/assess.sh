@@ -10,6 +10,7 @@ cd "$pg_dir" && mkdir scratch || exit 1
 assess() { # status, source
   TMPDIR=$PWD/scratch "$build_dir/quorate" assess "$2" >report 2>&1
   [ $? = "$1" ] || fail "$2: the status is not $1: $(cat report)"
+  sed -i "/WARNING: ASan doesn't fully support makecontext/d" report
   [ -z "$(ls scratch)" ] || fail "$2: files are left"
 }
 says() { assess "$1" "$2"; grep -qF "$3" report || fail "$2: no \"$3\" in: $(cat report)"; }
