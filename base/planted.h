@@ -91,6 +91,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(removed_replica_stays);   // replica-id: one that its range removed goes on
   QUORATE_PLANTED(propose_again);       // commit-once: a proposal that takes long is made once more
   QUORATE_PLANTED(split_in_flight);     // child-lease: a split does not wait for what is in flight
+  QUORATE_PLANTED(split_again);         // split-once: a late copy of a split is served
   QUORATE_PLANTED(child_forgets_mark);  // record-mark, gc-threshold: a child begins without them
   QUORATE_PLANTED(install_beside_parent);  // child-birth: a child's snapshot comes before its split
   QUORATE_PLANTED(
@@ -107,6 +108,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(forget_homes);           // identity: who lived at an address is not kept
   QUORATE_PLANTED(silent_displaces);       // identity: a number nobody has spoken under displaces
   QUORATE_PLANTED(write_past_latches);     // latches: a write does not wait for those under way
+  QUORATE_PLANTED(paced_write_unlatched);  // scan-yield: a paced write waits for no latch
   QUORATE_PLANTED(sharer_answered_early);  // shared-entry: a command does not await its entry
   QUORATE_PLANTED(answer_after_one_part);  // all-parts: a colocated commit awaits its anchor alone
   QUORATE_PLANTED(part_never_undone);      // all-parts: a part in doubt always counts as committed
@@ -201,6 +203,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(plans_of_any_role);         // row-security: roles share their plans
   QUORATE_PLANTED(member_users_stay);         // extension-users: DROP EXTENSION leaves columns
   QUORATE_PLANTED(straight_entry_left);       // straight-path: an update leaves the old index entry
+  QUORATE_PLANTED(prepared_write_twice);      // straight-path: a write in place runs again
   QUORATE_PLANTED(straight_parent_unread);    // straight-path: an insert looks for no parent
   QUORATE_PLANTED(guess_unverified);          // guess-verified: the commit does not name the guess
   QUORATE_PLANTED(xmin_repeated);             // row-version: all transactions write the same xmin
@@ -232,7 +235,10 @@ struct PlantedBugs {
   // large statements
   QUORATE_PLANTED(equal_ranks_trusted);  // a sort tells strings apart by their first bytes alone
   QUORATE_PLANTED(top_rows_by_rank);     // top-N drops a row that ties in its first key
+  QUORATE_PLANTED(top_scan_drops_ties);  // a scan below top-N drops rows that tie
   QUORATE_PLANTED(batch_numbers_stale);  // a hash table goes by the lookups of an earlier batch
+  QUORATE_PLANTED(batch_groups_stale);   // rows join the groups of an earlier batch
+  QUORATE_PLANTED(large_piece_skipped);  // an index build goes on behind a failed piece
   QUORATE_PLANTED(batch_locks_past_snapshot);  // a batch of locks takes newer rows unseen
   QUORATE_PLANTED(stream_passes_buffer);  // buffer-above: streamed writes overtake buffered ones
   QUORATE_PLANTED(

@@ -1,5 +1,6 @@
 #include "check/sql_client.h"
 
+#include "check/prepared_text.h"
 #include "runtime/alarm.h"
 #include "runtime/sync.h"
 
@@ -51,6 +52,7 @@ SqlClient::SqlClient(runtime::Env& env, SqlLogin login)
 void SqlClient::close() {
   client_.close();
   notifications_.clear();
+  prepared_.clear();
 }
 
 Task<Status> SqlClient::connect(std::string address, Duration patience) {
@@ -87,12 +89,27 @@ Task<void> SqlClient::send_cancel(std::string address, pgwire::CancelKey key, Du
   (void)co_await (*stream)->read(nothing, 1, alarm.token());
 }
 
+Task<Result<SqlAnswer>> SqlClient::execute(std::string text, runtime::CancelToken token) {
+  const PreparedText statement(text);
+  const auto known = prepared_.find(statement.text());
+  const bool is_new = known == prepared_.end();
+  const std::string name = is_new ? std::to_string(prepared_.size()) : known->second;
+  Bytes messages = is_new ? statement.prepare(name) : Bytes();
+  messages += statement.execute(name);
+  Result<SqlAnswer> answer = co_await client_.exchange(std::move(messages), token);
+  if (answer.ok()) prepared_.emplace(statement.text(), name);
+  co_return answer;
+}
+
 Task<Result<SqlAnswer>> SqlClient::query(std::string text, Duration patience, std::string input,
                                          bool breaks_off) {
   if (!connected()) co_return unavailable("not connected");
   client_.copy_input = copy_messages(input, breaks_off);
   const runtime::Alarm alarm = client_alarm(env_, patience);
-  Result<SqlAnswer> answer = co_await client_.query(std::move(text), alarm.token());
+  const bool prepares = prepares_ && input.empty() && text.find(';') == std::string::npos;
+  Task<Result<SqlAnswer>> asking = prepares ? execute(std::move(text), alarm.token())
+                                            : client_.query(std::move(text), alarm.token());
+  Result<SqlAnswer> answer = co_await asking;
   // What the server says about a statement leaves the connection as it is.
   if (!answer.ok() && answer.status().code() == StatusCode::kUnavailable) close();
   co_return answer;

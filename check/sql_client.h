@@ -1,10 +1,10 @@
-// The workloads' client: simple queries over a stream of the simulated world, or of the
-// real one.
+// The workloads' client: queries over a stream of the simulated world, or of the real one.
 //
 // It has the patience of an application: a query that takes longer ends with the connection.
 // Whether a lost COMMIT happened is then not known, and said so by Outcome.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,10 +34,13 @@ class SqlClient {
   // then. Its end is not waited for.
   void cancel_after(runtime::Duration delay);
   void close();
+  // From now on, single statements are prepared once and then executed (check/prepared_text.h).
+  void prepare_statements() { prepares_ = true; }
   // The payloads that this connection has got since the last call.
   std::vector<std::string> take_notifications() { return std::exchange(notifications_, {}); }
 
  private:
+  runtime::Task<Result<SqlAnswer>> execute(std::string text, runtime::CancelToken token);
   runtime::Task<void> send_cancel(std::string address, pgwire::CancelKey key,
                                   runtime::Duration delay);
 
@@ -45,6 +48,8 @@ class SqlClient {
   const SqlLogin login_;
   std::string address_;
   std::vector<std::string> notifications_;
+  bool prepares_ = false;
+  std::map<std::string, std::string> prepared_;  // this connection's names, by their texts
   pgwire::Client client_;
   runtime::TaskScope cancels_;
 };

@@ -37,6 +37,7 @@ enum class FaultPoint : uint8_t {
   kLateAdmission,   // txn/transaction: a block waits its turn
   kStaleOrder,      // range/upkeep/orders: a former allocator cancels a move, late
   kGeneralPath,     // sql/exec: operators run a statement that has a straight path
+  kSmallBatches,    // sql: scans, top-N and index builds treat a few rows as many
   kCount,
 };
 

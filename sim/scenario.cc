@@ -312,6 +312,7 @@ class Scenario {
 // They fire from the beginning, while the cluster forms and nothing else breaks, until all heals.
 void Scenario::draw_points() {
   points_.draw();
+  if (workload_->name() == "sql-bulk") points_.set_chance(runtime::FaultPoint::kSmallBatches, 0.7);
   for (const runtime::FaultPointInfo& info : runtime::fault_point_infos()) {
     if (options_.plan != nullptr && !options_.filter.allows(info.name))
       points_.set_chance(info.point, 0);

@@ -10,6 +10,7 @@ using runtime::Task;
 namespace {
 
 constexpr const char* kBinsTotal = "SELECT sum(amount) FROM bins";
+constexpr int kBulkIndexesMax = 5;
 
 // More rows than a batch, and than top-N keeps before it drops any.
 constexpr const char* kBulkNumbers = "generate_series(1, 1300) i";
@@ -35,6 +36,18 @@ std::vector<std::string> twin_sorts(Random* random) {
         kBulkNumbers, keys, limit);
   };
   return {query(ranked), query(compared)};
+}
+
+// The leaseholder drops rows by a plain column, and not by an array.
+std::vector<std::string> twin_tops(Random* random) {
+  const char* column = random->chance(0.7) ? "kind" : "amount";
+  const char* direction = random->chance(0.5) ? "DESC" : "ASC";
+  const uint64_t limit = 1 + random->below(3);
+  const auto query = [&](const std::string& key) {
+    return fmt::format("SELECT * FROM bins ORDER BY {} {}, id DESC LIMIT {}", key, direction,
+                       limit);
+  };
+  return {query(column), query(fmt::format("ARRAY[{}]", column))};
 }
 
 std::vector<std::string> twin_joins(Random* random) {
@@ -63,10 +76,11 @@ std::string move_amounts(uint64_t by, const std::string& condition) {
 SqlBulk::SqlBulk(Random random) : SqlWorkload(random), pairs_(8 + random.below(24)) {}
 
 std::vector<std::string> SqlBulk::tables() const {
-  return {
-      "CREATE TABLE bins (id int PRIMARY KEY, shelf int, amount int)",
-      "CREATE INDEX ON bins (shelf)",
-      fmt::format("INSERT INTO bins SELECT i, i, 0 FROM generate_series(0, {}) i", 2 * pairs_ - 1)};
+  return {"CREATE TABLE bins (id int PRIMARY KEY, shelf int, amount int, kind int)",
+          "CREATE INDEX ON bins (shelf)",
+          fmt::format(
+              "INSERT INTO bins SELECT i, i, 0, nullif(i * 7 % 5, 1) FROM generate_series(0, {}) i",
+              2 * pairs_ - 1)};
 }
 
 // A scan's batch ends with its range.
@@ -98,6 +112,7 @@ std::string SqlBulk::draw_write(Random* random) const {
 
 std::vector<std::string> SqlBulk::draw_twins(Random* random) const {
   if (random->chance(0.1)) return random->chance(0.6) ? twin_sorts(random) : twin_joins(random);
+  if (random->chance(0.2)) return twin_tops(random);
   if (random->chance(0.3)) return {kBinsTotal, "SELECT 0"};
   const std::string query = fmt::format(
       "SELECT * FROM bins WHERE id BETWEEN {0} AND {0} + 5 ORDER BY id", random->below(2 * pairs_));
@@ -108,6 +123,13 @@ std::vector<std::string> SqlBulk::draw_twins(Random* random) const {
 Task<void> SqlBulk::step(SqlClient* client, Random* random) {
   static constexpr const char* kLevels[] = {"SERIALIZABLE", "REPEATABLE READ", "SERIALIZABLE",
                                             "READ COMMITTED"};
+  if (indexes_ < kBulkIndexesMax && random->chance(0.03)) {
+    // No update makes up for a lost entry of an index on `id`.
+    std::string text =
+        fmt::format("CREATE INDEX ON bins (({} % 7))", ++indexes_ % 3 == 0 ? "amount" : "id");
+    (void)co_await once(client, std::move(text));
+    co_return;
+  }
   const bool writes = random->chance(0.6);
   std::vector<std::string> texts;
   if (!writes) texts = draw_twins(random);

@@ -2,7 +2,7 @@
 //
 // Updates and upserts move amounts between rows, whose sum stays zero. Above READ COMMITTED a lock
 // shows the rows of the snapshot. Sorts, groups and joins give the same by ranks and integer keys as
-// by arrays and texts, which have neither.
+// by arrays and texts, which have neither. Indexes are built meanwhile, for quorate.verify() to judge.
 #pragma once
 
 #include "check/sql_workload.h"
@@ -27,6 +27,7 @@ class SqlBulk : public SqlWorkload {
   std::vector<std::string> draw_twins(runtime::Random* random) const;
 
   const uint64_t pairs_;  // of rows
+  int indexes_ = 0;       // that were asked for
 };
 
 }  // namespace quorate::check

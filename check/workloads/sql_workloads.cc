@@ -1,5 +1,7 @@
 #include "check/workloads/sql_workloads.h"
 
+#include <array>
+
 #include "check/workloads/sql_advisory.h"
 #include "check/workloads/sql_append.h"
 #include "check/workloads/sql_bank.h"
@@ -28,6 +30,32 @@
 #include "check/workloads/sql_xmin.h"
 
 namespace quorate::check {
+namespace {
+
+// The same workload by the extended protocol, which alone reaches sql/session/session_now.cc.
+template <class Simple>
+class Prepared : public Simple {
+ public:
+  using Simple::Simple;
+  std::string_view name() const override { return "sql-prepared"; }
+
+ protected:
+  runtime::Task<void> step(SqlClient* client, runtime::Random* random) override {
+    client->prepare_statements();
+    return Simple::step(client, random);
+  }
+};
+
+std::unique_ptr<Workload> make_prepared(runtime::Random random) {
+  static constexpr std::array kMakers{
+      &make_workload<Prepared<SqlAppend>>, &make_workload<Prepared<SqlBank>>,
+      &make_workload<Prepared<SqlCounter>>, &make_workload<Prepared<SqlKeys>>,
+      &make_workload<Prepared<SqlTpcc>>};
+  const auto make = kMakers[random.below(kMakers.size())];
+  return make(random);
+}
+
+}  // namespace
 
 std::span<const WorkloadKind> sql_workload_kinds() {
   static constexpr WorkloadKind kKinds[] = {
@@ -57,6 +85,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-tenants", make_workload<SqlTenants>},
       {"sql-rooms", make_workload<SqlRooms>},
       {"sql-extensions", make_workload<SqlExtensions>},
+      {"sql-prepared", make_prepared},
   };
   return kKinds;
 }

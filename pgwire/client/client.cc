@@ -242,6 +242,12 @@ Task<Result<Answer>> Client::query(std::string text, Token token) {
   co_return co_await receive_answer(false, token);
 }
 
+Task<Result<Answer>> Client::exchange(Bytes messages, Token token) {
+  if (!connected()) co_return unavailable("not connected");
+  CO_RETURN_IF_ERROR(co_await stream_->write(messages, token));
+  co_return co_await receive_answer(false, token);
+}
+
 Task<Status> Client::begin_copy(std::string text, Token token) {
   text.push_back('\0');
   CO_RETURN_IF_ERROR(co_await send('Q', std::move(text), token));

@@ -58,6 +58,8 @@ class Client {
 
   // 54000 for an answer above 256 MiB.
   runtime::Task<Result<Answer>> query(std::string text, Token token);
+  // The same for whole messages of the extended protocol, up to and with one Sync.
+  runtime::Task<Result<Answer>> exchange(Bytes messages, Token token);
 
   // --- COPY TO STDOUT and START_REPLICATION, a message at a time ---
   runtime::Task<Status> begin_copy(std::string text, Token token);

@@ -163,12 +163,14 @@ runtime::Task<Admitted> Admission::enter(runtime::CancelToken token, BatchTrace*
     MARK("range: a write waits for a checkpoint");
     if (trace != nullptr) trace->stalled();
     storage::Engine& engine = first_.lease.context.engine();
+    const bool unlatched = first_.lease.planted.paced_write_unlatched && !engine.write_stalled();
     error_ = co_await engine.wait_for_pace(token, deadline_);
     // A store that has stopped meanwhile serves no lease: the write goes to another replica.
     if (!engine.health().ok()) co_return Admitted::kNoLease;
     if (!error_.ok()) co_return Admitted::kFailed;
     if (const Admitted now = check(); now != Admitted::kYes) co_return now;
     enqueue();
+    if (unlatched && first_.part == nullptr) co_return Admitted::kYes;
   }
   for (Claim* claim = &first_; claim != nullptr; claim = claim->next) {
     if (latched(*claim)) continue;

@@ -610,7 +610,7 @@ Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
   } else {
     Admitted admitted = batch.admission.try_enter();
     if (admitted == Admitted::kMustWait) admitted = co_await batch.admission.enter(token, nullptr);
-    if (admitted == Admitted::kYes &&
+    if (admitted == Admitted::kYes && !lease_.planted.split_again &&
         is_outdated_split(batch.request, lease_.context.descriptor())) {
       MARK("range: a split is outdated");
       batch.claim.guard.release();

@@ -50,6 +50,8 @@ constexpr FaultPointInfo kInfos[] = {
      "a former allocator's order to cancel a move arrives late", 0.6},
     {FaultPoint::kGeneralPath, "point-general-path",
      "operators run a statement that has a straight path", 1.0},
+    {FaultPoint::kSmallBatches, "point-small-batches",
+     "scans, top-N and index builds treat a few rows as many (only in sql-bulk)", 0},
 };
 static_assert(std::size(kInfos) == kFaultPoints);
 

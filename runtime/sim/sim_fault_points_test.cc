@@ -59,7 +59,8 @@ TEST(SimFaultPoints, seeds_differ_in_which_fire) {
   }
   EXPECT_GT(none, 30u);
   EXPECT_LT(none, 110u);
-  for (size_t n : drawn) EXPECT_GT(n, 30u);
+  for (const FaultPointInfo& info : fault_point_infos())
+    EXPECT_EQ(drawn[static_cast<size_t>(info.point)] > 30, info.chance_most > 0) << info.name;
 }
 
 }  // namespace

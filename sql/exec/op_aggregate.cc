@@ -162,6 +162,9 @@ class Aggregate : public Operator, PartialSink {
   }
 
   void find_groups(const RowBatch& batch) {
+    if (context_.client != nullptr && context_.client->planted.batch_groups_stale &&
+        known_.size() > batch.rows())
+      return;
     index_.find_all(batch, *integer_slot_, &known_);
     for (uint32_t group : known_)
       if (group != KeyNumbers::kNone) groups_.prefetch(group);

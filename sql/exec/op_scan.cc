@@ -9,6 +9,7 @@
 #include "sql/exec/operator.h"
 #include "sql/exec/pushdown.h"
 #include "sql/exec/row_locks.h"
+#include "sql/exec/small_batches.h"
 #include "sql/plan/pushdown.h"
 
 namespace quorate::sql {
@@ -40,7 +41,7 @@ class TableScan : public Operator {
     scan_.columns = node_.used;
     scan_.wait = node_.wait;
     scan_.stored = index_ == 0 ? node_.codec->stored_columns() : 0;
-    chunk_rows_ = kFirstChunk;
+    chunk_rows_ = wants_small_batches(context_.client) ? 2 : kFirstChunk;
     if (node_.rows_hint.valid()) {
       Datum hint;
       if (node_.rows_hint.eval(f, &hint) && !hint.is_null() && hint.as_int() >= 0) {
@@ -74,6 +75,8 @@ class TableScan : public Operator {
   void send_partials_to(PartialSink* sink) override { sink_ = sink; }
   void skip_beyond(const SortKey& key, const Datum& last) override {
     if (index_ == 0 && !node_.table->partition_key) up_to_ = test_up_to(node_, key, last);
+    if (up_to_ && context_.client != nullptr && context_.client->planted.top_scan_drops_ties)
+      up_to_->accepts ^= range::ColumnTest::kEqual;
   }
 
  private:

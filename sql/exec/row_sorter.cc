@@ -1,6 +1,7 @@
 #include "sql/exec/row_sorter.h"
 
 #include "base/mark.h"
+#include "sql/exec/small_batches.h"
 
 namespace quorate::sql {
 
@@ -100,7 +101,8 @@ RowSorter::RowSorter(ExecContext& context, const std::vector<SortKey>& keys, uin
       width_(width),
       share_(context.files == nullptr ? SIZE_MAX : share),
       bound_(bound),
-      most_(bound < SIZE_MAX / 8 ? 4 * bound + 1024 : SIZE_MAX),
+      most_(bound < SIZE_MAX / 8 ? 4 * bound + (wants_small_batches(context.client) ? 1 : 1024)
+                                 : SIZE_MAX),
       held_(context.memory),
       rows_(width) {}
 

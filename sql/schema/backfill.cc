@@ -11,6 +11,7 @@
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/exclusion.h"
 #include "sql/exec/routines.h"
+#include "sql/exec/small_batches.h"
 #include "sql/schema/reference_proof.h"
 
 namespace quorate::sql {
@@ -58,7 +59,7 @@ class Backfiller {
   Task<Status> chunk(txn::Transaction* txn, KeySpan* rest, bool loads) {
     txn::ScanOptions options;
     options.span = rest_;
-    options.rows_max = kChunkRows;
+    options.rows_max = small_ ? 3 : kChunkRows;
     auto rows = co_await txn->scan(options, rest);
     if (!rows.ok()) co_return rows.status();
     std::vector<Entry> entries;
@@ -152,6 +153,8 @@ class Backfiller {
     (void)co_await update_index_build(client, build, build->resumed);
   }
   size_t loaded_bytes() const { return loaded_bytes_; }
+  void use_small_batches() { small_ = true; }
+  int piece_chunks() const { return small_ ? 1 : kPieceChunks; }
   // A writer that meets a piece waits for its commit, which CONCURRENTLY must keep short.
   bool may_grow() const { return job_->build != nullptr && !job_->build->concurrently; }
   uint64_t rows() const { return done_; }
@@ -350,6 +353,7 @@ class Backfiller {
   std::vector<uint32_t> wanted_;
   uint64_t done_ = 0, chunk_rows_ = 0;
   size_t loaded_bytes_ = 0;
+  bool small_ = false;
   bool skips_a_row_ = false;           // a planted bug
   mutable EvalContext plain_context_;  // where nothing is asked of a session
 };
@@ -370,7 +374,8 @@ Task<Status> load_piece(Backfiller* work, txn::Transaction* txn, runtime::Execut
   const size_t bytes_end = work->loaded_bytes() + kLargePieceBytes;
   const runtime::Instant end = executor->now() + kLargePieceTime;
   for (int i = 0; i < chunks && !work->finished(); ++i) {
-    if (i >= kPieceChunks && (work->loaded_bytes() >= bytes_end || executor->now() >= end)) break;
+    if (i >= work->piece_chunks() && (work->loaded_bytes() >= bytes_end || executor->now() >= end))
+      break;
     KeySpan rest;
     CO_RETURN_IF_ERROR(co_await work->chunk(txn, &rest, true));
     work->advance(std::move(rest));
@@ -383,7 +388,8 @@ Task<Status> load_piece(Backfiller* work, txn::Transaction* txn, runtime::Execut
 // of its rows. After a failure, whatever it is, small pieces go on from there, or single chunks.
 Task<void> load_while_undisturbed(Backfiller* work, txn::Client* client,
                                   runtime::CancelToken cancel) {
-  int chunks = kPieceChunks;
+  const int least = work->piece_chunks();
+  int chunks = least;
   bool grows = work->may_grow();
   while (!work->finished() && cancel.status().ok()) {
     txn::TxnOptions options;
@@ -395,9 +401,10 @@ Task<void> load_while_undisturbed(Backfiller* work, txn::Client* client,
     const Status loaded = co_await load_piece(work, txn.get(), client->env().executor, chunks);
     if (!loaded.ok()) {
       MARK("sql: a backfill gives up loading");
-      work->go_back(before);
+      if (chunks == least || !client->planted.large_piece_skipped) work->go_back(before);
       co_await txn->rollback();
-      if (std::exchange(chunks, kPieceChunks) == kPieceChunks) co_return;
+      if (std::exchange(chunks, least) == least) co_return;
+      MARK("sql: small pieces of an index follow a large one that failed");
       grows = false;
       continue;
     }
@@ -433,6 +440,7 @@ Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> job, txn:
   Backfiller work(std::move(job));
   CO_RETURN_IF_ERROR(work.open());
   if (client != nullptr) work.resume(client->planted);
+  if (wants_small_batches(client)) work.use_small_batches();
   if (client != nullptr && work.repeatable())
     co_await load_while_undisturbed(&work, client, cancel);
   while (!work.finished()) {

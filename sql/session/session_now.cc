@@ -2,6 +2,7 @@
 // point read, no allocation. Everything here gives up (false) before it has done anything that the
 // ordinary way would not do again, and that way then tells what is wrong.
 #include "base/limits.h"
+#include "base/mark.h"
 #include "sql/exec/count_usage.h"
 #include "sql/exec/index_span.h"
 #include "sql/session/session_impl.h"
@@ -116,10 +117,11 @@ bool SessionImpl::straight_now(const CachedStatement& statement, const Portal& p
   }
   result.reset(0);
   if (done) failed_now_ = run->apply();
-  if (!done || !failed_now_.ok()) {
+  if (!done || !failed_now_.ok() || s_.node.client.planted.prepared_write_twice) {
     CHECK(sink->rewind(mark));
     return false;
   }
+  MARK_IF(plan.root->write != nullptr, "sql: a prepared write runs without a coroutine");
   s_.block.end_statement();
   sink->complete(complete_tag(statement, run->rows()));
   s_.meter.cost.rows = run->rows();

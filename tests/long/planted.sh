@@ -52,7 +52,7 @@ seen_as() {
 try() {
   local plant=$1 workload=$2 seeds=$3 out=$dir/$1 seed runs kind
   # shellcheck disable=SC2086  # --often may come with the workload
-  "$quorate" sim --seeds "1..$seeds" --scenario $workload --inject-bug "$plant" --first --no-timeline --jobs 1 \
+  "$quorate" sim --seeds "$seeds" --scenario $workload --inject-bug "$plant" --first --no-timeline --jobs 1 \
     >"$out" 2>&1
   case $? in
     0) seed=- kind="not shown" ;;
@@ -88,10 +88,11 @@ mapfile -t all < <(plants "$@")
 started=0
 for line in "${all[@]}"; do
   IFS=$'\t' read -r rule plant workload seeds <<<"$line"
+  [[ $seeds == *..* ]] || seeds=1..$seeds
   started=$((started + 1))
   [ -n "$(result_of "$plant")" ] && continue
   while [ "$(jobs -rp | wc -l)" -ge "$jobs" ]; do wait -n; done
-  echo "$(date +%H:%M:%S) $started of ${#all[@]}: $plant by $workload 1..$seeds" >&2
+  echo "$(date +%H:%M:%S) $started of ${#all[@]}: $plant by $workload $seeds" >&2
   { try "$plant" "$workload" "$seeds"; line_of "$rule" "$plant" >&2; } &
 done
 wait
