@@ -39,6 +39,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-subobject-linkage)
   # A large unit inlines as freely as its files would alone. The compiler collects its garbage late.
   add_compile_options(--param=inline-unit-growth=100 --param=ggc-min-heapsize=786432)
+  # BOLT cannot move many functions that have a cold part (docs/decisions/0063).
+  add_compile_options(-fno-reorder-blocks-and-partition)
 else()
   # libstdc++ 12's own stable_sort uses what C++17 deprecated.
   add_compile_options(-Wno-deprecated-declarations "SHELL:-Xclang -fno-pch-timestamp")
