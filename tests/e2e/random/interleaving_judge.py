@@ -103,6 +103,19 @@ def names_vanished_row(event: Event, held: list[Event], trace: Trace) -> bool:
         if e.step.sql.startswith("DELETE FROM account") and [key[1]] in e.answer for waiter in held)
 
 
+def hours(text: str) -> list[set[int]]:
+    return [set(range(int(since), int(till))) for since, till in re.findall(r"\[(\d+),(\d+)\)", text)]
+
+
+def overlaps_own_stay(event: Event, trace: Trace) -> bool:
+    """Then it fails whatever others do. PostgreSQL may meet a stay of theirs first, wait, and end in a deadlock."""
+    own = next(t for t in trace.transactions() if any(e is event for e in t))
+    stays = {row[0]: hours(e.step.sql) for e in lasting([e for e in own if e.start < event.start])
+             if e.step.writes and " stay " in e.step.sql and not e.failed for row in e.answer}
+    return any(wanted & held for wanted in hours(event.step.sql) for tag, written in stays.items() for held in written
+               if f"WHERE tag = {tag} " not in event.step.sql)
+
+
 def is_forced(event: Event, trace: Trace) -> bool:
     """An error that PostgreSQL need not find by itself."""
     if not event.failed:
@@ -113,7 +126,7 @@ def is_forced(event: Event, trace: Trace) -> bool:
         # A statement that waits for one row may hold others. PostgreSQL meets rows in the order of its pages.
         return names_vanished_row(event, held, trace) or any(
             is_miss_by_key(e) or e.step.many_rows and e.start < event.start <= e.end for e in held)
-    return event.answer in ABORTS
+    return event.answer in ABORTS or event.answer == "23P01" and overlaps_own_stay(event, trace)
 
 
 def stand_in(event: Event, trace: Trace) -> Step:
@@ -362,9 +375,6 @@ def first_difference(schedule: Schedule, reference: Trace, trace: Trace) -> Opti
 
 
 def has_two_rivals(schedule: Schedule, step: Step) -> bool:
-    def hours(text: str) -> list[set[int]]:
-        return [set(range(int(since), int(till))) for since, till in re.findall(r"\[(\d+),(\d+)\)", text)]
-
     others = hours(ROWS + "".join(s.sql for s in schedule.steps if s is not step))
     return sum(bool(own & other) for own in hours(step.sql) for other in others) > 1
 
