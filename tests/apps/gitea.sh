@@ -56,10 +56,13 @@ cs = [Client(Authorization='token ' + t) for t in open('tokens').read().split()]
 made = together('new issues', lambda i: cs[i % 4]('POST', R + '/issues', {'title': f'issue {i}', 'labels': [1]})['number'], 40)
 check('distinct numbers', lambda: len(set(made)) == len(made))
 together('comments on one issue', lambda i: cs[i % 4]('POST', R + '/issues/1/comments', {'body': f'c{i}'}), 40)
+# Gitea counts them in an UPDATE's sub-query, which misses the comments of those that it waits for. So it does on PostgreSQL.
+check('a last comment', lambda: cs[0]('POST', R + '/issues/1/comments', {'body': 'last'}))
 together('own repositories', lambda i: cs[i % 4]('POST', '/api/v1/user/repos', {'name': f'r{i}'}), 12)
 done()
 PY
 step "counters agree with rows" equal "$(sql -c "SELECT count(*) FROM issue i WHERE num_comments <> (SELECT count(*) FROM comment WHERE issue_id = i.id AND type = 0)")" 0
+step "no comment is lost" equal "$(sql -c "SELECT max(num_comments) FROM issue")" 42
 stop_servers
 step "doctor" timeout 200 "${G[@]}" doctor check --run check-db-consistency
 finish
