@@ -28,7 +28,8 @@ check_tables() {
                            FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'p', 'v', 'm') AND relpersistence <> 't'")
   [ -n "$names" ] || return 0
   run template1 -c 'CREATE DATABASE picked'
-  run picked -c "RESTORE TABLE $names FROM 'file://b'" >/dev/null
+  # An index of owners_code.sql reaches this function only through a quoted body, so the restore is refused.
+  run picked -c "RESTORE TABLE $names FROM 'file://b'" 2>&1 >/dev/null | sed '/function "attempt" is called by name/,+2d'
   dump picked | diff "$1" - | grep '^>' | cut -c3- | grep -vxFf "$1"
   # A function that only a quoted body names does not come along.
   findings picked | grep -v 'Error 42883: function public\.' | diff "$work/findings" -
