@@ -58,9 +58,12 @@ soon "$(zones_of w '*')" "aabbc*"
 run "CREATE TABLE sized (id int PRIMARY KEY, v text) TABLESPACE one" "ALTER TABLE sized SPLIT AT VALUES (2000)" \
   "INSERT INTO sized SELECT g, repeat('x', 1000) FROM generate_series(1, 4000) g"
 soon "SELECT is_met FROM quorate.placement WHERE table_name = 'sized'" t
+sizes="SELECT sum(pg_table_size(oid)) BETWEEN 3e6 AND 6e6, pg_tablespace_size('one') BETWEEN 3e6 AND 6e6
+  FROM pg_class WHERE relname = 'sized' AND pg_relation_size(oid) > 0"
 for n in 1 2 3 4 5; do
-  expect "$(sql $n "SELECT sum(pg_table_size(oid)) BETWEEN 3e6 AND 6e6, pg_tablespace_size('one') BETWEEN 3e6 AND 6e6
-    FROM pg_class WHERE relname = 'sized' AND pg_relation_size(oid) > 0")" "t|t" "sizes through node $n"
+  # Here too a removed replica may answer at first.
+  for _ in $(seq 100); do [ "$(sql $n "$sizes")" = "t|t" ] && break; sleep 0.3; done
+  expect_soon $n "$sizes" "t|t"
 done
 run "ALTER TABLE w ADD CONSTRAINT quota CHECK (pg_table_size('sized') > 3e6)" "INSERT INTO w VALUES (3, 3)" \
   "ALTER TABLE w DROP CONSTRAINT quota"
