@@ -232,7 +232,6 @@ class Insert : public WriteOperator {
       if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
       if (node_.conflict != nullptr) {
         if (tired(kConflictCost)) CO_RETURN_IF_ERROR(co_await breathe());
-        if (const IndexEntry* hit = taken_arbiter(row)) writer_.count_arbiter(*hit, 0, 1);
         CO_ASSIGN_OR_RETURN(bool handled, co_await settle_conflict(row));
         if (handled) continue;
         if (context_.calls_routines) writer_.first_touch(row.values);
@@ -264,8 +263,7 @@ class Insert : public WriteOperator {
   }
 
   bool is_arbiter(const IndexEntry& e) const {
-    const std::vector<uint32_t>& arbiters = node_.conflict->arbiters;
-    return arbiters.empty() || std::ranges::count(arbiters, writer_.index_of(e)) > 0;
+    return writer_.is_arbiter(e, node_.conflict->arbiters);
   }
 
   void count_arbiters(const std::vector<NewRow>& rows) const {
@@ -308,6 +306,7 @@ class Insert : public WriteOperator {
         CO_RETURN_IF_ERROR(co_await writer_.probe_row(&row));
         continue;
       }
+      if (n == 0) writer_.count_arbiter(*hit, 0, 1);
       if (on.do_nothing && is_above_snapshot(*hit)) break;
       if (on.do_nothing) co_return true;
       if (writer_.written_here(hit->key)) co_return affected_twice();

@@ -429,7 +429,7 @@ runtime::Task<Status> RowWriter::remove_row(std::span<const Datum> old,
     CO_RETURN_IF_ERROR(after_row(TriggerEvent::kDelete, old, {}));
   }
   count_write(context_, *write_.table, Use::kDeleted);
-  std::vector<IndexEntry> entries;
+  std::vector<IndexEntry> entries = std::exchange(spare_entries_, {});
   CO_RETURN_IF_ERROR(make_entries(old, true, nullptr, &entries));
   if (std::ranges::any_of(entries, [this](const IndexEntry& e) { return may_be_shared(e); }))
     CO_RETURN_IF_ERROR(co_await keep_own_entries(&entries));
@@ -442,6 +442,7 @@ runtime::Task<Status> RowWriter::remove_row(std::span<const Datum> old,
   if (moving()) CO_RETURN_IF_ERROR(mark_move(context_, entries[0].key, RowMove::kOtherPartition));
   CO_RETURN_IF_ERROR(write_gin({entries[0].key, old}, {}));
   CO_RETURN_IF_ERROR(note_references({entries[0].key, old}, {}));
+  spare_entries_ = std::move(entries);
   co_return moving() ? Status() : note_children(old, nullptr);
 }
 

@@ -100,6 +100,10 @@ class RowWriter {
   }
   // The position of the entry's index in this table; past the end for that of a partition alone.
   size_t index_of(const IndexEntry& entry) const;
+  // Whether ON CONFLICT is about the entry's index. No arbiters: about all.
+  bool is_arbiter(const IndexEntry& entry, std::span<const uint32_t> arbiters) const {
+    return arbiters.empty() || std::ranges::count(arbiters, index_of(entry)) > 0;
+  }
   // For pg_stat_user_indexes: ON CONFLICT has looked for the entry's key, or found it.
   void count_arbiter(const IndexEntry& entry, uint64_t scans, uint64_t rows) const;
 
@@ -244,8 +248,9 @@ class RowWriter {
   // Of a partition: the writer that its rows come through, and what it is to that one.
   RowWriter* router_ = nullptr;
   const PartitionLeaf* leaf_ = nullptr;
-  bool moving_ = false;       // a row is on its way between two of this table's leaves
-  KeySet written_, removed_;  // by this statement
+  bool moving_ = false;                    // a row is on its way between two of this table's leaves
+  KeySet written_, removed_;               // by this statement
+  std::vector<IndexEntry> spare_entries_;  // of the row that was removed last, for their memory
   KeySet touched_;
   absl::flat_hash_set<ParentKeys> known_parents_;  // keys in parents_
   size_t gin_entries_ = 0;                         // since relieve_entries()

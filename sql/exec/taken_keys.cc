@@ -125,8 +125,7 @@ runtime::Task<Status> RowWriter::skip_taken(std::vector<NewRow>* rows,
   bool secondary = false;
   for (size_t row = 0; row < rows->size(); ++row) {
     for (const IndexEntry& e : (*rows)[row].entries) {
-      if (!e.probed || top().removed_.contains(e.key)) continue;
-      if (!arbiters.empty() && std::ranges::count(arbiters, index_of(e)) == 0) continue;
+      if (!e.probed || top().removed_.contains(e.key) || !is_arbiter(e, arbiters)) continue;
       keys.push_back({row, &e});
       secondary |= e.index != 0;
     }
