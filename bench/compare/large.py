@@ -2,7 +2,8 @@
 """Times statements on many rows, and the longest wait of a second client that repeats SELECT 1 meanwhile.
 
 A Quorate node runs with --cores 1, so that both clients share its thread. CPU time is that of all
-server processes, until they are idle again. Systems alternate; medians count.
+server processes, until they are idle again. Quorate's checkpoints are shown apart as well: one may write
+the rows of earlier statements. Systems alternate; medians count.
 """
 
 import argparse
@@ -81,8 +82,12 @@ def cpu_when_idle(system: systems.System) -> float:
     return cpu
 
 
+def checkpoint_ms(system: systems.System) -> float:
+    return float(system.counters()["checkpoint_cpu_microseconds"] / 1000) if isinstance(system, systems.Quorate) else 0
+
+
 def measure(system: systems.System, worker: Client, prober: Client, statements: list[str]) -> tuple[float, ...]:
-    """Time, CPU time and longest wait, in ms."""
+    """Time, CPU time, that of checkpoints, and longest wait, in ms."""
     waits: list[float] = []
     done = threading.Event()
 
@@ -91,13 +96,14 @@ def measure(system: systems.System, worker: Client, prober: Client, statements: 
             waits.append(prober.ask("SELECT 1"))
 
     probing = threading.Thread(target=probe, daemon=True)
-    before = system.cpu()
+    before, checkpoints_before = system.cpu(), checkpoint_ms(system)
     probing.start()
     took = sum(worker.ask(sql) for sql in statements)
     time.sleep(IDLE_SECONDS)
     done.set()
     probing.join()
-    return took, 1000 * (cpu_when_idle(system) - before), max(waits, default=0)
+    cpu = 1000 * (cpu_when_idle(system) - before)
+    return took, cpu, checkpoint_ms(system) - checkpoints_before, max(waits, default=0)
 
 
 def main() -> None:
@@ -121,8 +127,8 @@ def main() -> None:
                 runs[case, name].append(measure(system, worker, prober, texts))
             for client in (worker, prober):
                 client.psql.communicate()
-    print("| statement |" + "".join(f" {name}, ms | CPU, ms | longest wait |" for name in names))
-    print("|---" * (1 + 3 * len(names)) + "|")
+    print("| statement |" + "".join(f" {name}, ms | CPU, ms | of it checkpoints | longest wait |" for name in names))
+    print("|---" * (1 + 4 * len(names)) + "|")
     for case in (case for case, _ in CASES if case):
         cells = [statistics.median(figures) for name in names for figures in zip(*runs[case, name])]
         print(f"| {case} |" + "".join(f" {cell:,.0f} |" for cell in cells))

@@ -2,7 +2,8 @@
 """The memory of each system's servers while sysbench writes, in MB. One system after the other.
 
 Pages that processes share count once. Mapped files are page cache, which the kernel takes back under pressure;
-page cache that is not mapped, such as that of PostgreSQL's files, does not show.
+page cache that is not mapped, such as that of PostgreSQL's files, does not show. At the end all servers get kill -9,
+and the time until they have taken a write again is shown.
 """
 
 import argparse
@@ -29,18 +30,31 @@ def megabytes(pids: list[int]) -> Counter[str]:
     return Counter({name: round(kilobytes[name] / 1024) for name in HOLDERS})
 
 
+def restart_seconds(system: systems.System) -> float:
+    for i in range(len(system.processes)):
+        system.kill(i)
+    began = time.monotonic()
+    for i in range(len(system.processes)):
+        system.restart(i)
+    system.wait_for_sql()
+    system.sql("UPDATE sbtest1 SET k = k + 1 WHERE id <= 10")
+    return time.monotonic() - began
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(prog="./dev bench memory", description=__doc__)
     parser.add_argument("--systems", default="pg,q1", help="as in compare")
     parser.add_argument("--workload", default="oltp_write_only")
     parser.add_argument("--rows", type=int, default=400_000, help="about 250 bytes each")
+    parser.add_argument("--uniform", action="store_true", help="as in compare")
     parser.add_argument("--clients", type=int, default=8)
     parser.add_argument("--seconds", type=int, default=600)
     parser.add_argument("--samples", type=int, default=10)
     args = parser.parse_args()
-    workload = workloads.Sysbench(args.workload, args.rows)
+    workload = workloads.Sysbench(args.workload, args.rows, uniform=args.uniform)
     step = max(1, args.seconds // args.samples)
     print("| system | seconds | tx/s | " + " | ".join(HOLDERS.values()) + " | sum |\n" + "|---" * 7 + "|")
+    restarts = []
     for name in args.systems.split(","):
         with systems.running(name) as system, ThreadPoolExecutor(1) as pool:
             workload.prepare(system, args)
@@ -50,6 +64,8 @@ def main() -> None:
                 used = megabytes(system.pids())
                 cells = [seconds, round(run.result().tps), *used.values(), used.total()]
                 print(f"| {system.name} |" + "".join(f" {cell:,} |" for cell in cells), flush=True)
+            restarts.append(f"{system.name} {restart_seconds(system):.1f} s")
+    print("\nRestart after kill -9: " + ", ".join(restarts))
 
 
 if __name__ == "__main__":
