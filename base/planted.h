@@ -206,8 +206,10 @@ struct PlantedBugs {
   QUORATE_PLANTED(prepared_write_twice);      // straight-path: a write in place runs again
   QUORATE_PLANTED(straight_parent_unread);    // straight-path: an insert looks for no parent
   QUORATE_PLANTED(guess_unverified);          // guess-verified: the commit does not name the guess
-  QUORATE_PLANTED(xmin_repeated);             // row-version: all transactions write the same xmin
-  QUORATE_PLANTED(moved_row_skipped);         // changed-row: a row whose key changed is skipped
+  QUORATE_PLANTED(proposed_row_missed);  // follows-in-log: a read that follows takes the stored row
+  QUORATE_PLANTED(proposed_row_told);    // follows-in-log: a proposed row does not count as a guess
+  QUORATE_PLANTED(xmin_repeated);        // row-version: all transactions write the same xmin
+  QUORATE_PLANTED(moved_row_skipped);    // changed-row: a row whose key changed is skipped
   QUORATE_PLANTED(older_locks_released);  // savepoint-locks: a rollback releases earlier locks too
   QUORATE_PLANTED(exclusion_unproved);    // exclusion: only the lock keeps two bookings apart
   QUORATE_PLANTED(taken_key_unchecked);   // taken-key: DO NOTHING does not remember the row it met

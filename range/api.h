@@ -213,6 +213,7 @@ struct GetView {
   WaitPolicy wait = WaitPolicy::kBlock;
   LockScope scope = LockScope::kAll;
   ColumnSet free_slots = 0;
+  bool follows = false;
 };
 
 struct GetRequest {
@@ -225,11 +226,15 @@ struct GetRequest {
   // changed only in these since read_ts is given as it was then (safety: key-share). At READ COMMITTED
   // not after a wait for a lock.
   ColumnSet free_slots = 0;
-  GetView view() const { return {keys, columns, lock, wait, scope, free_slots}; }
+  // Of one row with an exclusive lock: it may be given as a commit that has released its lock early
+  // leaves it (safety: follows-in-log).
+  bool follows = false;
+  GetView view() const { return {keys, columns, lock, wait, scope, free_slots, follows}; }
   template <class A>
   void serialize(A& a) {
     a(keys, columns, lock, wait, proto::since(Version::kThirdRelease, scope),
-      proto::since(Version::kThirdRelease, free_slots));
+      proto::since(Version::kThirdRelease, free_slots),
+      proto::since(Version::kThirdRelease, follows));
   }
 };
 struct GetResponse {
@@ -238,9 +243,10 @@ struct GetResponse {
   // For locking reads: the greatest timestamp at which anyone has read the key; a commit must be
   // above it.
   Timestamp floor;
+  bool proposed = false;  // see GetRequest::follows: the row may still be lost, and is only a guess
   template <class A>
   void serialize(A& a) {
-    a(rows, floor);
+    a(rows, floor, proto::since(Version::kThirdRelease, proposed));
   }
 };
 
@@ -365,8 +371,8 @@ struct RowWrite {
   // At READ COMMITTED, if a later snapshot may have relied on the row's lock: the read timestamp at
   // which it was taken. It must have been held since (safety: locks-save-work).
   Timestamp locked_at;
-  // Not zero: the transaction holds no lock, and this write waits for none. The version `base` must have
-  // a value with this guess_of() (safety: guess-verified).
+  // Not zero: the row was read from a follower or from a proposal. This write waits for no lock. The
+  // version `base` must have a value with this guess_of() (safety: guess-verified).
   uint64_t guess = 0;
   template <class A>
   void serialize(A& a) {
@@ -502,11 +508,13 @@ struct CommitRequest : CommitRows {
   // Not on the wire. kOnePhase: no copy was sent before or has left this node. If it succeeds, its
   // sender learns so, and nobody will ask for its record (safety: commit-once).
   bool only_copy = false;
+  bool releases_early = false;  // a wish: see range/serve/early_release.h
   template <class A>
   void serialize(A& a) {
     a(kind, attempt, first_attempt, writes, all_keys, refresh, runs, locked_reads, commit_ts,
       deadline, proto::since(Version::kFullCatalog, others),
-      proto::since(Version::kThirdRelease, reads_locked_at));
+      proto::since(Version::kThirdRelease, reads_locked_at),
+      proto::since(Version::kThirdRelease, releases_early));
   }
   Timestamp earliest_attempt() const { return first_attempt ? first_attempt : attempt; }
 };

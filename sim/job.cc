@@ -216,6 +216,8 @@ constexpr PlantedName kPlanted[] = {
     {"prepared_write_twice", &PlantedBugs::prepared_write_twice},
     {"straight_parent_unread", &PlantedBugs::straight_parent_unread},
     {"guess_unverified", &PlantedBugs::guess_unverified},
+    {"proposed_row_missed", &PlantedBugs::proposed_row_missed},
+    {"proposed_row_told", &PlantedBugs::proposed_row_told},
     {"xmin_repeated", &PlantedBugs::xmin_repeated},
     {"moved_row_skipped", &PlantedBugs::moved_row_skipped},
     {"older_locks_released", &PlantedBugs::older_locks_released},

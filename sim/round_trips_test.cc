@@ -2,6 +2,8 @@
 // predicts them, and as a client without EXPLAIN waits for them.
 #include <gmock/gmock.h>
 
+#include <set>
+
 #include "check/sql_client.h"
 #include "runtime/sync.h"
 #include "sim/sql_node.h"
@@ -134,6 +136,35 @@ TEST_F(RoundTrips, a_guessed_write_waits_for_a_lock_as_any_other) {
   EXPECT_EQ(waited.status().sqlstate(), SqlState("57014"));
   ASSERT_TRUE(cluster->run(0, holder.query("COMMIT", kPatience)).ok());
   EXPECT_EQ(run("SELECT count(*) FROM t"), "3\n");
+}
+
+runtime::Task<void> add_to_row_1(runtime::Env* env, std::string address, std::string setting,
+                                 std::multiset<std::string>* told) {
+  constexpr std::chrono::seconds kLong{30};
+  check::SqlClient writer(*env);
+  const Status connected = co_await writer.connect(address, kLong);
+  const auto set = co_await writer.query(std::move(setting), kLong);
+  EXPECT_TRUE(connected.ok() && set.ok());
+  std::string text = "UPDATE t SET v = v + 1 WHERE id = 1 RETURNING v";
+  const auto row = co_await writer.query(std::move(text), kLong);
+  told->insert(row.ok() ? row->rows.at(0).at(0).value_or("") : row.status().to_string());
+}
+
+TEST_F(RoundTrips, writes_of_one_row_follow_each_other_into_the_log) {
+  for (const bool follow : {true, false}) {
+    run("UPDATE t SET v = 0");
+    std::multiset<std::string> told;
+    for (int i = 0; i < 4; ++i)
+      cluster->spawn(
+          0,
+          add_to_row_1(&cluster->node(0)->env(), cluster->host(0) + ":" + std::string(kSqlPort),
+                       follow ? "SET quorate.guess_writes = on" : "SET quorate.guess_writes = off",
+                       &told));
+    world->run_for(std::chrono::milliseconds(kNearMs * 3 / 2));
+    EXPECT_EQ(told.size(), follow ? 4 : 1);
+    world->run_for(std::chrono::seconds(1));
+    EXPECT_THAT(told, testing::ElementsAre("1", "2", "3", "4"));
+  }
 }
 
 TEST_F(RoundTrips, only_order_by_locks_one_range_after_another) {

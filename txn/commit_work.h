@@ -26,6 +26,7 @@ struct CommitWork {
   std::vector<range::ReadSpan> reads;     // sorted; must hold at the commit timestamp
   Timestamp floor;  // of what was locked: a commit in several ranges is tried above it
   CommitDeadline deadline;
+  bool releases_early = false;  // see range::CommitRequest
 
   void add_locked_read(size_t i, range::CommitRows* to) const {
     to->locked_reads.push_back(locked_reads[i]);

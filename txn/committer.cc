@@ -247,6 +247,7 @@ Task<Committer::Step> Committer::one_phase(std::vector<Part> parts, NodeId holde
   anchor.request.kind = CommitKind::kOnePhase;
   anchor.request.others = std::move(others);
   anchor.request.commit_ts = *elsewhere ? proved_ : Timestamp::max();
+  anchor.request.releases_early = work_.releases_early;
   anchor.request.only_copy = !std::exchange(one_phase_sent_, true);
   BatchResponse response = co_await send(std::move(anchor));
   declined_ = declined_ || (parts.size() > 1 && response.outcome == Outcome::kRangeMismatch);

@@ -45,10 +45,12 @@ struct NodeCounters {
         in_place(m.counter("quorate_txn_in_place_total", "Non-transactional reads served locally")),
         guesses(m.counter("quorate_txn_guesses_total",
                           "Writes made from a follower's copy of their row")),
+        follows(m.counter("quorate_txn_follows_total",
+                          "Writes made from a version of their row that was not durable yet")),
         commit_lost(m.counter("quorate_txn_commit_lost_total",
                               "Acknowledged commits later found aborted; must be 0")) {}
   Counter &begun, &committed, &one_phase, &parallel, &colocated, &aborted, &ambiguous, &restarts,
-      &refreshes, &refresh_failed, &requests, &in_place, &guesses, &commit_lost;
+      &refreshes, &refresh_failed, &requests, &in_place, &guesses, &follows, &commit_lost;
 };
 
 struct NodeParts {

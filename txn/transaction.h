@@ -80,6 +80,9 @@ struct ReadOptions {
   // From version 4, of a locking get: see range::GetRequest.
   LockScope scope = LockScope::kAll;
   ColumnSet free_slots = 0;
+  // From version 4, under the conditions of allow_guess(): the row may come from a commit that is not
+  // durable yet, and is a guess then. The transaction's own commit releases the lock early.
+  bool follows = false;
 };
 
 struct ScanOptions : ReadOptions {

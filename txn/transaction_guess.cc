@@ -1,4 +1,5 @@
-// A write that is made from this node's replica of its row (safety: guess-verified).
+// A write that is made from this node's replica of its row, or from a version that is only proposed
+// (safety: guess-verified).
 #include "base/mark.h"
 #include "range/guess.h"
 #include "txn/transaction_impl.h"
@@ -17,6 +18,18 @@ bool TransactionImpl::try_guess(std::span<const Bytes> keys, const ReadOptions& 
   channel_.node().counters.guesses.add();
   if (channel_.trace) channel_.trace->guessed(keys[0]);
   return true;
+}
+
+// A trace is to show the wait for the commit before.
+bool TransactionImpl::asks_to_follow(const ReadOptions& options) {
+  if (follows_ && channel_.node().options.bugs.proposed_row_told) return true;
+  if (!options.follows || channel_.trace) return false;
+  return follows_ = true;
+}
+
+void TransactionImpl::note_proposed(const range::RowSet& rows) {
+  channel_.node().counters.follows.add();
+  if (!channel_.node().options.bugs.proposed_row_told) guess_ = range::guess_of(rows.value(0));
 }
 
 }  // namespace quorate::txn

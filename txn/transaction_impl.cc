@@ -437,6 +437,7 @@ CommitWork TransactionImpl::commit_work() {
     work.writes[i].guess = guess_;
     if (channel_.node().options.bugs.guess_unverified) work.writes[i].base.reset();
   }
+  work.releases_early = follows_ || has_guessed();
   work.floor = floor_;
   work.deadline = deadline_;
   work.deadline.after.forward(checked_at_);
@@ -484,6 +485,7 @@ Task<Status> TransactionImpl::commit() {
   if (bulk && has_guessed()) co_return fail(aborted("the guessed row is too large"));
   if (bulk) co_return co_await commit_bulk();
   CommitWork work = commit_work();
+  if (work.writes.empty() && has_guessed()) co_return fail(aborted("no write verifies the guess"));
   if (work.writes.empty()) {
     commit_ts_ = std::max(channel_.header.read_ts, deadline_.after.next());
     co_await rollback();  // lets locks go; there is nothing else
@@ -528,7 +530,7 @@ Task<Status> TransactionImpl::commit() {
 }
 
 bool TransactionImpl::try_commit() {
-  if (state_ != State::kOpen || has_writes() || !locked_ranges_.empty()) return false;
+  if (state_ != State::kOpen || has_writes() || has_locks() || has_guessed()) return false;
   commit_ts_ = channel_.header.read_ts;
   state_ = State::kEnded;
   channel_.node().open.erase(channel_.header.id);

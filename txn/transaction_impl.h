@@ -137,6 +137,8 @@ class TransactionImpl : public Transaction {
 
   // transaction_guess.cc
   bool try_guess(std::span<const Bytes> keys, const ReadOptions& options, range::RowSet* out);
+  bool asks_to_follow(const ReadOptions& options);
+  void note_proposed(const range::RowSet& rows);
 
   // transaction_bulk.cc
   runtime::Task<Status> spill();
@@ -229,6 +231,7 @@ class TransactionImpl : public Transaction {
   Status failure_;
   uint64_t guess_ = 0;      // see range::RowWrite
   bool may_guess_ = false;  // the next try_get()
+  bool follows_ = false;    // a read has asked to
   bool commit_tried_ = false;
   bool seen_ = false;            // results of the transaction
   bool statement_seen_ = false;  // results of the present statement

@@ -429,11 +429,12 @@ bool TransactionImpl::try_get_in_range(std::span<const Bytes> keys, const ReadOp
   const bool answered =
       local.leaseholder->try_get(channel_.reader(local),
                                  {keys, columns_to_ask(options), options.lock, options.wait,
-                                  options.scope, options.free_slots},
+                                  options.scope, options.free_slots, asks_to_follow(options)},
                                  &got_);
   std::swap(got_.rows, *out);
   bytes_since_yield_ += out->bytes();
   if (!answered) return false;
+  if (got_.proposed) note_proposed(*out);
   channel_.note_in_place(local);
   if (channel_.trace)
     channel_.trace->read_in_place(TraceStep::Kind::kRead, local.descriptor->id, keys[0],
@@ -475,6 +476,7 @@ Task<Result<RowSet>> TransactionImpl::get_one(Bytes key, ReadOptions options) {
     }
     Timestamp at = channel_.header.read_ts;
     GetRequest request = get_request(std::vector<Bytes>(1, key), options, columns_to_ask(options));
+    request.follows = asks_to_follow(options);
     BatchResponse response =
         co_await channel_.send(range, generation, one(std::move(request)), channel_.token);
     if (response.outcome != Outcome::kOk || at != channel_.header.read_ts) {
@@ -484,6 +486,7 @@ Task<Result<RowSet>> TransactionImpl::get_one(Bytes key, ReadOptions options) {
     }
     auto& got = std::get<GetResponse>(response.responses[0]);
     bytes_since_yield_ += got.rows.bytes();
+    if (got.proposed) note_proposed(got.rows);
     if (passed_over(options, got.rows, 0)) co_return std::move(got.rows);
     note_point(got.rows, 0, options, at);
     if (keeps_rows(options)) locked_rows_.add(got.rows, at);

@@ -7,6 +7,7 @@
 #include "check/workloads/sql_bank.h"
 #include "check/workloads/sql_bulk.h"
 #include "check/workloads/sql_catalog.h"
+#include "check/workloads/sql_chain.h"
 #include "check/workloads/sql_copy.h"
 #include "check/workloads/sql_counter.h"
 #include "check/workloads/sql_extensions.h"
@@ -85,6 +86,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-tenants", make_workload<SqlTenants>},
       {"sql-rooms", make_workload<SqlRooms>},
       {"sql-extensions", make_workload<SqlExtensions>},
+      {"sql-chain", make_workload<SqlChain>},
       {"sql-prepared", make_prepared},
   };
   return kKinds;

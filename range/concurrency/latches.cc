@@ -22,6 +22,11 @@ struct Latches::Group {
   runtime::WaitList wake;
   bool keep = false;
   bool listed = false;
+  bool follows = false, lets_follow = false;
+  // A copy of a commit must find the record of the first one (safety: commit-once).
+  bool passes(const Group& earlier) const {
+    return follows && earlier.lets_follow && txn != earlier.txn;
+  }
 };
 
 struct Latches::Probe {
@@ -130,6 +135,14 @@ bool Latches::free_to_read(LatchSpace space, const KeySpan& span, Timestamp ts) 
   return empty() || is_free({space, LatchMode::kRead, false, span.start, span.end, ts});
 }
 
+bool Latches::free_to_follow(BytesView key) const {
+  if (empty()) return true;
+  bool free = true;
+  for_conflicting({LatchSpace::kRows, LatchMode::kRead, true, key, {}, Timestamp::max()},
+                  [&free](const Entry& e) { free = free && e.group->lets_follow; });
+  return free;
+}
+
 TraceEvent Latches::Guard::blocker() const {
   const Group* other = *std::ranges::min_element(group_->blockers, {}, &Group::sequence);
   TraceEvent event;
@@ -145,15 +158,18 @@ TraceEvent Latches::Guard::blocker() const {
   return event;
 }
 
-Latches::Guard Latches::enqueue(std::vector<Latch> latches, TxnId txn, NodeId coordinator) {
+Latches::Guard Latches::enqueue(std::vector<Latch> latches, TxnId txn, NodeId coordinator,
+                                bool follows) {
   auto group = std::make_unique<Group>(*this);
   group->sequence = next_sequence_++;
   group->txn = txn;
   group->coordinator = coordinator;
+  group->follows = follows;
   group->latches = std::move(latches);
   for (const Latch& latch : group->latches) {
     for_conflicting(Probe::of(latch), [&](const Entry& e) {
       auto& blockers = group->blockers;
+      if (group->passes(*e.group)) return;
       if (std::find(blockers.begin(), blockers.end(), e.group) != blockers.end()) return;
       blockers.push_back(e.group);
       e.group->blocked.push_back(group.get());
@@ -233,6 +249,15 @@ void Latches::raise(Guard& guard, Timestamp ts) {
       unblock(*waiter, group);
   }
   group.blocked = std::move(stay);
+}
+
+void Latches::let_follow(Guard& guard) {
+  Group& group = *guard.group_;
+  group.lets_follow = true;
+  const auto passes = [&group](const Group* waiter) { return waiter->passes(group); };
+  for (Group* waiter : group.blocked)
+    if (passes(waiter)) unblock(*waiter, group);
+  std::erase_if(group.blocked, passes);
 }
 
 void Latches::remove(Group& group) {

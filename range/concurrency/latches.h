@@ -10,6 +10,7 @@
 // at least one writes; a read at R and a write at or above W > R do not, since the read can't see
 // the write. Whoever comes later waits for every earlier one that it conflicts with, waiting ones
 // included: first come, first served, and no deadlock, since all waiting goes backwards in time.
+// Only a batch that *follows* passes those that let it (range/serve/early_release.h).
 //
 // One executor. Readers that find their span free (free_to_read) and evaluate without a wait need
 // not hold anything. Bounded by the batches in flight.
@@ -80,14 +81,19 @@ class Latches {
   // No write latch, held or waited for, stands in the way of a read at `ts`.
   bool free_to_read(LatchSpace space, BytesView key, Timestamp ts) const;
   bool free_to_read(LatchSpace space, const KeySpan& span, Timestamp ts) const;
+  // The same for a locking read of a row that follows.
+  bool free_to_follow(BytesView key) const;
 
   // Queues for all of them at once; granted() tells whether they are held already.
-  Guard enqueue(std::vector<Latch> latches, TxnId txn = {}, NodeId coordinator = {});
+  Guard enqueue(std::vector<Latch> latches, TxnId txn = {}, NodeId coordinator = {},
+                bool follows = false);
   // Until they are held. On an error (the token's, kDeadlineExceeded, close()'s) the caller drops
   // the guard.
   runtime::Task<Status> wait(Guard& guard, runtime::CancelToken token, runtime::Instant deadline);
   // The batch is evaluated: it writes at `ts` and not below. Lets earlier reads pass.
   void raise(Guard& guard, Timestamp ts);
+  // From now on, batches of other transactions that follow pass the guard's latches.
+  void let_follow(Guard& guard);
   // Ends every wait with `reason`.
   void close(Status reason);
   // "key a w@5 held" a line, in the order of arrival; for tests.

@@ -188,6 +188,9 @@ Verdict locking_get(Evaluation& e, const GetView& request, size_t at, GetRespons
   if (v != Verdict::kDone || answered) return v;
   auto found = e.view->newest(key);
   if (!found.ok()) return e.fail(found.status());
+  if (request.follows && !e.planted.proposed_row_missed)
+    out.proposed = e.state.proposed.overlay(key, &*found);
+  MARK_IF(out.proposed, "range: a row is read from a proposal");
   const auto& version = *found;
   const bool later = version && version->ts > e.read_ts;
   bool present = is_row(version);
@@ -274,6 +277,7 @@ void reserve_like_first(RowSet& rows, size_t count) {
 Verdict eval_get(Evaluation& e, const GetView& request, GetResponse& out) {
   out.rows.clear();
   out.floor = Timestamp();
+  out.proposed = false;
   if (request.keys.size() > 1 && request.lock != LockMode::kNone && try_lock_batch(e, request, out))
     return Verdict::kDone;
   for (size_t at = 0; at < request.keys.size(); ++at) {

@@ -43,18 +43,20 @@ bool lock_has_gap(const Evaluation& e, const Bytes& key, Timestamp locked_at) {
   return true;
 }
 
-// A later version refuses every copy of the commit. All else may pass, so it is no 40001: the sender
-// then bars the copies (safety: commit-once).
+// A later version in storage refuses every copy of the commit. All else may pass, a proposal too, so it
+// is no 40001: the sender then bars the copies (safety: commit-once).
 static Verdict check_guess(Evaluation& e, const RowWrite& write, bool staged) {
   bool passes = staged || !e.state.locks.blocked(write.key, e.txn.id, LockMode::kExclusive);
   if (write.base) {
-    const auto found = e.view->newest(write.key);
+    auto found = e.view->newest(write.key);
     if (!found.ok()) return e.fail(found.status());
-    const std::optional<storage::Version>& row = *found;
+    std::optional<storage::Version>& row = *found;
     if (row && row->ts > *write.base) {
       MARK("range: a guessed row has changed");
       return e.fail(aborted("the row has a later version than the guess"));
     }
+    const bool proposed = e.state.proposed.overlay(write.key, &row);
+    MARK_IF(proposed, "range: a guess is checked against a proposal");
     passes = passes && row && row->ts == *write.base && !row->deleted &&
              guess_of(row->value) == write.guess;
   }
@@ -119,6 +121,7 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, boo
   auto newest = head ? version_of_head(e, write.key, *head)
                      : e.view->newest_again(write.key, write.base.value_or(Timestamp()));
   if (!newest.ok()) return e.fail(newest.status());
+  if (write.guess != 0) e.state.proposed.overlay(write.key, &*newest);
   if (write.base && !base_holds(e, *write.base, *newest)) {
     MARK("range: a row has changed that was written from");
     return e.fail_at(

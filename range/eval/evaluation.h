@@ -23,6 +23,7 @@
 #include "range/concurrency/lock_table.h"
 #include "range/concurrency/recent_commits.h"
 #include "range/concurrency/timestamp_cache.h"
+#include "range/eval/proposed_commits.h"
 #include "range/eval/records.h"
 #include "range/eval/run_table.h"
 #include "range/replica_context.h"
@@ -42,6 +43,7 @@ struct RangeState {
   LockTable locks;
   TimestampCache reads;
   RecentCommits recent;
+  ProposedCommits proposed;
   // The range's versions above it were all added to the store's WrittenKeys.
   Timestamp listed_above;
   // Intents in the range's span. Exact, unless a proposal's fate was unknown: then commands look

@@ -233,6 +233,22 @@ bool free_to_evaluate(const Latches& latches, const BatchRequest& batch, Timesta
   });
 }
 
+const CommitRequest* plain_commit_of(const BatchRequest& batch) {
+  const auto* commit = std::get_if<CommitRequest>(&batch.requests[0]);
+  const bool plain = commit != nullptr && batch.requests.size() == 1 &&
+                     commit->kind == CommitKind::kOnePhase && commit->others.empty() &&
+                     commit->refresh.empty() && commit->locked_reads.empty();
+  return plain ? commit : nullptr;
+}
+
+// Only these two look at RangeState::proposed: a get that asks for it, and the check of a guess.
+bool follows_commits(const BatchRequest& batch) {
+  if (const CommitRequest* commit = plain_commit_of(batch))
+    return std::ranges::all_of(commit->writes, [](const RowWrite& w) { return w.guess != 0; });
+  const auto* get = std::get_if<GetRequest>(&batch.requests[0]);
+  return get != nullptr && get->follows && batch.requests.size() == 1;
+}
+
 bool lies_in(const BatchRequest& batch, const KeySpan& span) {
   return std::all_of(batch.requests.begin(), batch.requests.end(),
                      [&](const Request& r) { return std::visit(LiesIn{span, batch.txn}, r); });

@@ -123,7 +123,8 @@ void Admission::enqueue() {
     if (!writes_ &&
         (lease.planted.read_past_latches || free_to_evaluate(lease.latches, batch_, read_ts_)))
       continue;
-    claim->guard = lease.latches.enqueue(latches_in(*claim), txn.id, txn.coordinator);
+    claim->guard =
+        lease.latches.enqueue(latches_in(*claim), txn.id, txn.coordinator, follows_commits(batch_));
   }
 }
 

@@ -12,6 +12,7 @@
 #include "range/serve/admission.h"
 #include "range/serve/cold_rows.h"
 #include "range/serve/commit_parts.h"
+#include "range/serve/early_release.h"
 #include "range/serve/intent_resolver.h"
 #include "range/serve/key_sample.h"
 #include "range/serve/lease.h"
@@ -302,7 +303,8 @@ bool LeaseholderImpl::try_get(const Reader& reader, const GetView& get, GetRespo
   const Timestamp at = get.lock == LockMode::kNone ? e.read_ts : Timestamp::max();
   for (const Bytes& key : get.keys) {
     if (!span.contains(key)) return false;
-    if (!free_to_read(BytesView(key), at)) return false;
+    if (!(get.follows ? lease_.latches.free_to_follow(key) : free_to_read(BytesView(key), at)))
+      return false;
   }
   if (eval_get(e, get, *out) != Verdict::kDone || e.need) return false;
   if (sample_ != nullptr) sample_->add(reader.txn, get);
@@ -480,10 +482,16 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
   lease_.proposer.stamp(command, batch.eval.write_ts);
   batch.out.proposals = 1;
   batch.trace.proposes(command);
-  const Proposer::Entry entry =
-      may_share_proposal(batch.request) ? Proposer::Entry::kShared : Proposer::Entry::kOwn;
-  Status applied = co_await lease_.proposer.propose(std::move(command), batch.claim.guard,
-                                                    batch.eval.write_ts, entry);
+  const bool early = may_release_early(lease_, batch.request, command);
+  const Proposer::Entry entry = early                               ? Proposer::Entry::kAtOnce
+                                : may_share_proposal(batch.request) ? Proposer::Entry::kShared
+                                                                    : Proposer::Entry::kOwn;
+  Task<Status> proposing =
+      lease_.proposer.propose(std::move(command), batch.claim.guard, batch.eval.write_ts, entry);
+  if (early) release_early(lease_, batch.shared, batch.claim.guard, batch.eval.write_ts);
+  Status applied = co_await proposing;
+  if (early && (applied.ok() || applied.code() == StatusCode::kUnavailable))
+    lease_.state.proposed.remove(batch.request);
   if (applied.ok()) {
     take_effect(batch);
     co_return;

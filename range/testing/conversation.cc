@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "range/eval/records.h"
+#include "range/guess.h"
 
 namespace quorate::range {
 namespace {
@@ -215,6 +216,7 @@ Bytes Conversation::request_of(const Script& c, TxnHeader& header, Request& requ
     get.columns = c.get_u64("columns", kAllColumns);
     get.lock = mode_of(c);
     get.wait = policy_of(c);
+    get.follows = c.has("follows");
     Bytes key = get.keys[0];
     request = std::move(get);
     return key;
@@ -315,6 +317,8 @@ CommitRequest Conversation::commit_of(const Script& c, TxnHeader& header) {
   commit.first_attempt = ts_of(c, "first");
   for (const std::string& w : c.list("writes"))
     commit.writes.push_back(write_of(w, c.get_u64("changed", kAllColumns)));
+  for (RowWrite& w : commit.writes) w.guess = c.has("guess") ? guess_of(c.get("guess")) : 0;
+  commit.releases_early = c.has("early");
   for (const std::string& k : c.list("all")) commit.all_keys.emplace_back(k);
   for (const std::string& r : c.list("refresh")) commit.refresh.push_back(read_of(r));
   for (const std::string& k : c.list("locked_reads")) commit.locked_reads.emplace_back(k);
@@ -376,7 +380,8 @@ std::string Conversation::text_of(const BatchResponse& r) const {
 
 std::string Conversation::text_of(const Response& r) const {
   if (auto* get = std::get_if<GetResponse>(&r))
-    return rows_text(get->rows) + (get->floor ? " floor " + at(get->floor) : "");
+    return rows_text(get->rows) + (get->floor ? " floor " + at(get->floor) : "") +
+           (get->proposed ? " proposed" : "");
   if (auto* scan = std::get_if<ScanResponse>(&r))
     return rows_text(scan->rows) + (scan->resume ? " resume " + scan->resume->to_string() : "");
   if (auto* refresh = std::get_if<RefreshResponse>(&r))

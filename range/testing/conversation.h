@@ -5,11 +5,11 @@
 //   ranges starts=('',m)              instead of one range over everything; first command only
 //   txn NAME ts=10 [isolation=rr|rc] [uncertainty=15] [anchor=a] [node=3]
 //   move NAME ts=20                   the transaction's read timestamp
-//   get TXN keys=(a,b) [lock=s|x] [wait=nowait|skip] [columns=3] [lock_timeout=MS] [as=NAME]
+//   get TXN keys=(a,b) [lock=s|x] [wait=nowait|skip] [columns=3] [lock_timeout=MS] [follows] [as=NAME]
 //   scan TXN from=a to=c [lock=] [wait=] [columns=] [rows=1] [reverse] [as=]
 //   refresh TXN reads=(a@10,b..d@10/3) to=20
 //   commit TXN writes=(a:value:base,b:-:base) [kind=anchor|stage] [at=TS] [all=(a,m)] [attempt=N]
-//          [refresh=(...)] [locked_reads=(c)] [deadline=TS] [changed=3] [as=]
+//          [refresh=(...)] [locked_reads=(c)] [deadline=TS] [changed=3] [early] [guess=VALUE] [as=]
 //       base: the version's timestamp, 0 where none was there, ? for a blind write; value -:
 //       deletes. `at`: the greatest timestamp proved elsewhere, or the one to stage at. default: no
 //       limit.

@@ -138,8 +138,8 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
     s_.statement.lock_taken = false;
     uint64_t rows = 0;
     bool from_commit = false;
-    const bool guesses = attempt == 0 && may_guess(r);
-    Status s = co_await run_plan_once(&r, reader, guesses, &rows);
+    const Guess guess = attempt == 0 ? allowed_guess(r) : Guess::kNone;
+    Status s = co_await run_plan_once(&r, reader, guess, &rows);
     if (s.ok()) s = s_.versions.check_locks(*r.statement->plan);
     if (s.ok() && !r.commits && s_.statement.lock_taken)
       CO_RETURN_IF_ERROR(co_await s_.block.renew_snapshot());
@@ -148,8 +148,9 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
       if (s_.node.client.planted.autocommit_unchecked) s = Status();
       from_commit = !s.ok();
     }
-    if (guesses && s_.transaction.txn != nullptr && s_.transaction.txn->has_guessed()) {
-      s = judge_guess(std::move(s), from_commit);
+    if (guess != Guess::kNone && s_.transaction.txn != nullptr &&
+        s_.transaction.txn->has_guessed()) {
+      s = judge_guess(guess, std::move(s), from_commit);
       if (!s.ok()) (void)r.sink->rewind(mark);
     }
     if (s.ok()) {
@@ -187,28 +188,31 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
 }
 
 // A straight UPDATE or DELETE writes each row that it finds, and does nothing else.
-bool PlanRunner::may_guess(const Invocation& r) {
+PlanRunner::Guess PlanRunner::allowed_guess(const Invocation& r) {
   const StraightPlan* plan = r.statement->plan->straight.get();
   const TransactionState& t = s_.transaction;
-  return r.commits && plan != nullptr && plan->lookup != nullptr && plan->root->write != nullptr &&
-         t.txn == nullptr && t.statements == 0 && t.writer == nullptr &&
-         s_.settings.typed().guess_writes && s_.node.client.active(Version::kThirdRelease) &&
-         !runtime::fires(s_.node.client.env().faults, runtime::FaultPoint::kGeneralPath) &&
-         guess_pace_.take_turn();
+  const bool allowed =
+      r.commits && plan != nullptr && plan->lookup != nullptr && plan->root->write != nullptr &&
+      t.txn == nullptr && t.statements == 0 && t.writer == nullptr &&
+      s_.settings.typed().guess_writes && s_.node.client.active(Version::kThirdRelease) &&
+      !runtime::fires(s_.node.client.env().faults, runtime::FaultPoint::kGeneralPath);
+  if (!allowed) return Guess::kNone;
+  return guess_pace_.take_turn() ? Guess::kProposalOrReplica : Guess::kProposal;
 }
 
 // An error before the commit may come from a row that is out of date (safety: guess-verified).
-Status PlanRunner::judge_guess(Status outcome, bool from_commit) {
-  if (outcome.ok()) guess_pace_.note_right();
+Status PlanRunner::judge_guess(Guess guess, Status outcome, bool from_commit) {
+  const bool paced = guess == Guess::kProposalOrReplica;
+  if (outcome.ok() && paced) guess_pace_.note_right();
   if (outcome.ok() || (from_commit && outcome.code() != StatusCode::kAborted)) return outcome;
   RETURN_IF_ERROR(s_.cancel.status());
   MARK("sql: a statement that has guessed runs again");
-  guess_pace_.note_wrong();
+  if (paced) guess_pace_.note_wrong();
   s_.statement.notices_told.clear();
   return aborted("the row could not be written as it was guessed");
 }
 
-Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, bool guesses,
+Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, Guess guess,
                                        uint64_t* rows) {
   // A read of the past holds no version of the catalog, which schema changes would wait for.
   if (r->statement->only_verifies && r->commits && s_.transaction.txn == nullptr &&
@@ -221,13 +225,14 @@ Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, 
   if (!s_.portals.open.empty())
     CO_RETURN_IF_ERROR(co_await s_.portals.settle_portals(r->statement->plan.get()));
   s_.block.begin_statement();
-  if (guesses) s_.transaction.txn->allow_guess();
+  if (guess == Guess::kProposalOrReplica) s_.transaction.txn->allow_guess();
   if (r->statement->plan->calls_routines && !s_.in_routine())
     s_.statement.top_level_call =
         r->statement->parsed.is_call() &&
         (r->extended ? !s_.transaction.in_block() : s_.transaction.block == Block::kNone);
   ExecContext exec;
   exec.instrument = reader != nullptr && reader->counts_nodes();
+  exec.follows = guess != Guess::kNone;
 
   const CachedStatement& statement = *r->statement;
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<Execution> execution,

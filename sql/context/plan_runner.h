@@ -81,10 +81,12 @@ class PlanRunner final : public SessionEffects {
   RowBatch batch;                   // of the statement that runs to its end; kept for its memory
 
  private:
-  runtime::Task<Status> run_plan_once(const Invocation* r, PlanReader* reader, bool guesses,
+  // Where the row of a write may come from, besides the leaseholder's storage.
+  enum class Guess : uint8_t { kNone, kProposal, kProposalOrReplica };
+  runtime::Task<Status> run_plan_once(const Invocation* r, PlanReader* reader, Guess guess,
                                       uint64_t* rows);
-  bool may_guess(const Invocation& r);
-  Status judge_guess(Status outcome, bool from_commit);
+  Guess allowed_guess(const Invocation& r);
+  Status judge_guess(Guess guess, Status outcome, bool from_commit);
   bool holds_output(const ResultSink& sink);
   runtime::Task<Status> start_over(Status failure, int attempt, Invocation* r);
   runtime::Task<Status> run_deferred_triggers(const std::vector<Oid>* constraints);

@@ -175,6 +175,7 @@ struct ExecContext {
   bool read_only = false;   // the transaction is
 
   StraightRun* straight = nullptr;  // the session's; null: operators do everything
+  bool follows = false;             // it may: see txn::ReadOptions::follows
   // The values of volatile defaults that the straight path drew before it declined, last first.
   std::vector<Datum> drawn_defaults;
 

@@ -1,0 +1,23 @@
+#include "range/serve/early_release.h"
+
+#include "base/mark.h"
+#include "range/eval/latch_plan.h"
+
+namespace quorate::range {
+
+// A trace follows only entries that Replica::propose() makes.
+bool may_release_early(Lease& lease, const BatchRequest& batch, const Command& command) {
+  const CommitRequest* commit = plain_commit_of(batch);
+  return commit != nullptr && commit->releases_early && !batch.trace &&
+         !lease.context.engine().write_stalled() && lease.proposer.accepts(command);
+}
+
+void release_early(Lease& lease, const std::shared_ptr<const BatchRequest>& batch,
+                   Latches::Guard& guard, Timestamp commit_ts) {
+  MARK("range: a commit releases its lock early");
+  lease.state.proposed.add(batch, commit_ts);
+  lease.latches.let_follow(guard);
+  lease.state.unlock(batch->txn.id);
+}
+
+}  // namespace quorate::range

@@ -1,0 +1,21 @@
+// A commit of one row releases its lock when it is in the leader's log, and the next write of that
+// row follows it there (safety: follows-in-log).
+//
+//     T1   lock ── read ── commit ── in the log ───────────── applied, answered
+//     T2        waits for the lock ── reads T1's version ── commit ── in the log ── applied, answered
+//
+// The row stays latched until both are applied, so nobody else sees either version earlier.
+#pragma once
+
+#include "range/serve/lease.h"
+
+namespace quorate::range {
+
+// If so, the command must be proposed with Proposer::Entry::kAtOnce.
+bool may_release_early(Lease& lease, const BatchRequest& batch, const Command& command);
+// In the step of that proposal. The caller removes the commit from RangeState::proposed when it
+// releases the guard.
+void release_early(Lease& lease, const std::shared_ptr<const BatchRequest>& batch,
+                   Latches::Guard& guard, Timestamp commit_ts);
+
+}  // namespace quorate::range
