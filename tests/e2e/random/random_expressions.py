@@ -94,7 +94,9 @@ class Server:
 
     def stored(self, name):
         """What a table with the values of a type gives after a binary copy, without and with indexes."""
-        rows = ", ".join(f"({i}, {literal(v, name)})" for i, v in enumerate(VALUES[name]))
+        # PostgreSQL 15.18 refuses its own binary form of an empty tsquery.
+        values = [v for v in VALUES[name] if (name, v) != ("tsquery", "")]
+        rows = ", ".join(f"({i}, {literal(v, name)})" for i, v in enumerate(values))
         data = io.BytesIO()
         self.cursor.copy_expert(f"COPY (VALUES {rows}) TO STDOUT (FORMAT binary)", data)
         self.cursor.execute(f'BEGIN; CREATE TABLE stored (id int PRIMARY KEY, v "{name}")')

@@ -68,8 +68,7 @@ SELECT pg_get_partkeydef('whole'::regclass), pg_get_partition_constraintdef('par
 
 -- What may not use a generated column, a whole row or a sequence.
 \set VERBOSITY sqlstate
-COPY rules FROM stdin WHERE g > 0;
-\.
+\copy rules FROM '/dev/null' WHERE g > 0
 CREATE TABLE own_row (a int, b int GENERATED ALWAYS AS (num_nulls(own_row)) STORED);
 CREATE SEQUENCE counter;
 CREATE TABLE like_counter (LIKE counter);
