@@ -10,7 +10,6 @@ import contextlib
 import os
 import re
 import statistics
-import subprocess
 import tempfile
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -72,8 +71,9 @@ def measure(system: systems.Quorate, rows: int, args: argparse.Namespace) -> str
     before = system.counters()
     with ThreadPoolExecutor() as pool:
         probes = [pool.submit(probe, system, text, rate, args.seconds) for text, rate in PROBES.items()]
-        found = re.search(r"tps = (\d+)", pgbench(system, script, args.seconds, "-c", str(args.clients)) if rows else "")
+        report = pgbench(system, script, args.seconds, "-c", str(args.clients)) if rows else ""
         latencies = [ms for done in probes for ms in done.result()]
+    found = re.search(r"tps = (\d+)", report)
     counted = system.counters() - before
     counts = [int(found[1]) if found else 0, counted["prefetches"], counted["store_major_faults"]]
     return "".join(f" {n:,} |" for n in counts) + "".join(f" {ms:.2f} |" for ms in latencies)
@@ -97,7 +97,8 @@ def main() -> None:
                 system.wait_for_sql()
                 print(f"{size >> 20:,} MB of data, {size >> 22:,} MB of memory\n")
                 print("| other clients read | a second | prefetches | faults of the store's thread | "
-                      "cached read: median, ms | p99 | longest | update: median | p99 | longest |\n" + "|---" * 10 + "|")
+                      "cached read: median, ms | p99 | longest | update: median | p99 | longest |")
+                print("|---" * 10 + "|")
                 system.sql(f"SELECT count(*) FROM big WHERE id <= {HOT_ROWS}")
                 for name, rows in {"nothing": 0, "cached rows": HOT_ROWS, "all rows": args.rows}.items():
                     print(f"| {name} |{measure(system, rows, args)}", flush=True)
