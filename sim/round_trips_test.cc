@@ -207,5 +207,74 @@ TEST_F(RoundTrips, a_commit_gets_past_a_reader_that_is_nearer_to_its_row) {
   world->run_for(std::chrono::seconds(1));
 }
 
+// Four clients update row 1 without a pause.
+class BusyRow : public RoundTrips {
+ protected:
+  void SetUp() override {
+    RoundTrips::SetUp();
+    run("CREATE TABLE busy (id int PRIMARY KEY, name int UNIQUE, parent int REFERENCES t, n int)");
+    run("INSERT INTO busy VALUES (1, 1, 1, 0), (2, 2, 2, 0)");
+    for (int i = 0; i < 4; ++i) cluster->spawn(0, keep_writing());
+  }
+  void TearDown() override {
+    stop = true;
+    world->run_for(std::chrono::seconds(2));
+    RoundTrips::TearDown();
+  }
+
+  runtime::Task<void> keep_writing() {
+    check::SqlClient writer(cluster->node(0)->env());
+    std::string address = cluster->host(0) + ":" + std::string(kSqlPort);
+    const Status connected = co_await writer.connect(address, kPatience);
+    EXPECT_TRUE(connected.ok());
+    while (!stop) {
+      const runtime::Instant began = world->now();
+      std::string text = "UPDATE busy SET n = n + 1 WHERE id = 1";
+      const auto written = co_await writer.query(std::move(text), kPatience);
+      EXPECT_TRUE(written.ok());
+      longest_write = std::max<runtime::Duration>(longest_write, world->now() - began);
+    }
+  }
+
+  bool stop = false;
+  runtime::Duration longest_write{};
+};
+
+TEST_F(BusyRow, no_serializable_statement_starves) {
+  const std::pair<const char*, SqlState> cases[] = {
+      {"INSERT INTO busy VALUES (1, 7) ON CONFLICT DO NOTHING", {}},
+      {"INSERT INTO busy VALUES (7, 1) ON CONFLICT DO NOTHING", {}},
+      {"INSERT INTO busy VALUES (1, 7), (2, 8) ON CONFLICT DO NOTHING", {}},
+      {"INSERT INTO busy VALUES (1, 7) ON CONFLICT (id) DO UPDATE SET n = 0", {}},
+      {"INSERT INTO busy VALUES (7, 1) ON CONFLICT (name) DO UPDATE SET n = 0", {}},
+      {"UPDATE busy SET n = n + 1 WHERE id = 1 AND n >= 0", {}},
+      {"UPDATE busy SET n = n + 1 WHERE name = 1", {}},
+      {"UPDATE busy SET n = n + 1", {}},
+      {"INSERT INTO busy VALUES (1, 7)", SqlState("23505")},
+      {"INSERT INTO busy VALUES (7, 1)", SqlState("23505")},
+      {"UPDATE busy SET id = 1 WHERE id = 2", SqlState("23505")},
+      {"DELETE FROM t WHERE id = 1", SqlState("23503")}};
+  for (const size_t through : {0, 2}) {
+    connect(through);
+    run("SET statement_timeout = '5s'");
+    for (const auto& [sql, error] : cases) {
+      const Status s = cluster->run(through, client->query(sql, kPatience)).status();
+      EXPECT_TRUE(error == SqlState() ? s.ok() : s.sqlstate() == error)
+          << sql << ": " << s.to_string();
+    }
+  }
+}
+
+TEST_F(BusyRow, a_statement_holds_no_lock_while_it_pauses) {
+  delay(0, 1, 2);
+  connect(1);
+  run("SET default_transaction_isolation = 'repeatable read'");
+  world->run_for(std::chrono::seconds(1));
+  longest_write = {};
+  const auto updated = cluster->run(1, client->query("UPDATE busy SET n = 0", kPatience));
+  EXPECT_EQ(updated.status().sqlstate(), SqlState("40001"));  // after all its attempts
+  EXPECT_LT(longest_write, std::chrono::milliseconds(50));
+}
+
 }  // namespace
 }  // namespace quorate::sim

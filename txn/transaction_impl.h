@@ -156,7 +156,10 @@ class TransactionImpl : public Transaction {
   runtime::Task<Result<range::RowSet>> get_one(Bytes key, ReadOptions options);
   runtime::Task<Result<range::RowSet>> get_many(std::vector<Bytes> keys, ReadOptions options);
   runtime::Task<Status> get_round(std::vector<Slot>* slots, const std::vector<Bytes>* keys,
-                                  ReadOptions options, int n, size_t keys_max);
+                                  ReadOptions options, int n, size_t keys_max, bool raised);
+  bool raised_since(Timestamp at) const {
+    return options_.isolation == Isolation::kSerializable && channel_.header.read_ts > at;
+  }
   runtime::Task<range::BatchResponse> send_get(const Target& target, std::vector<Bytes> keys,
                                                ReadOptions options);
   bool may_observe() const;

@@ -52,6 +52,19 @@ GetRequest get_request(std::vector<Bytes> keys, const ReadOptions& options, Colu
   return {std::move(keys), columns, options.lock, options.wait, options.scope, options.free_slots};
 }
 
+// For a get at SERIALIZABLE that has been moved up to its rows' newest versions. Where it takes no lock
+// it reads them there: a busy row would have a still later version each time.
+ReadOptions once_raised(ReadOptions options) {
+  if (options.wait == WaitPolicy::kPeek) {
+    MARK("txn: a peek is not repeated");
+    options.lock = LockMode::kNone;
+    options.wait = WaitPolicy::kBlock;
+  } else if (options.scope == LockScope::kAbsent) {
+    options.free_slots = range::kAllColumns;
+  }
+  return options;
+}
+
 // Order matters only to a read that can wait.
 bool locks_in_order(const ReadOptions& options) {
   return options.in_order && options.lock != LockMode::kNone && options.wait == WaitPolicy::kBlock;
@@ -456,6 +469,7 @@ Task<Result<RowSet>> TransactionImpl::get_one(Bytes key, ReadOptions options) {
   RowSet own;
   if (own_row(key, own)) co_return std::move(own);
   RangeSender& sender = channel_.node().sender;
+  const Timestamp first_at = channel_.header.read_ts;
   for (int n = 0;; ++n) {
     const range::RangeDescriptor* cached = sender.cached(key);
     if (cached == nullptr) {
@@ -475,7 +489,9 @@ Task<Result<RowSet>> TransactionImpl::get_one(Bytes key, ReadOptions options) {
       log_lock(key);
     }
     Timestamp at = channel_.header.read_ts;
-    GetRequest request = get_request(std::vector<Bytes>(1, key), options, columns_to_ask(options));
+    GetRequest request = get_request(std::vector<Bytes>(1, key),
+                                     raised_since(first_at) ? once_raised(options) : options,
+                                     columns_to_ask(options));
     request.follows = asks_to_follow(options);
     BatchResponse response =
         co_await channel_.send(range, generation, one(std::move(request)), channel_.token);
@@ -526,8 +542,11 @@ Task<Result<RowSet>> TransactionImpl::get_many(std::vector<Bytes> keys, ReadOpti
   });
   auto open = std::ranges::count(slots, false, &Slot::done);
   size_t keys_max = keys.size();
+  bool raised = false;  // by the last round, for the keys that it has left open
   for (int n = 0; open > 0;) {
-    Status s = co_await get_round(&slots, &keys, options, n, keys_max);
+    const Timestamp at = channel_.header.read_ts;
+    Status s = co_await get_round(&slots, &keys, options, n, keys_max, raised);
+    raised = raised_since(at);
     const bool too_large = range::is_get_too_large(s);
     if (too_large) CO_RETURN_IF_ERROR(co_await let_others_run());
     if (too_large && keys_max > 1 && !options.caller_splits) {
@@ -566,7 +585,7 @@ Task<Result<RowSet>> TransactionImpl::get_many(std::vector<Bytes> keys, ReadOpti
 
 // Asks for the slots that are not done, one request a range: all ranges at once, or the next one.
 Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vector<Bytes>* keys,
-                                        ReadOptions options, int n, size_t keys_max) {
+                                        ReadOptions options, int n, size_t keys_max, bool raised) {
   std::vector<Slot*> open;
   std::vector<BytesView> views;
   open.reserve(keys_max);
@@ -589,7 +608,7 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
       for (size_t k = g.begin; k < g.end; ++k) log_lock(views[k]);
     }
     std::vector<Bytes> asked(views.begin() + g.begin, views.begin() + g.end);
-    sends.push_back(send_get(g.target, std::move(asked), options));
+    sends.push_back(send_get(g.target, std::move(asked), raised ? once_raised(options) : options));
   }
   std::vector<BatchResponse> answers(1);
   if (sends.size() == 1) {

@@ -155,6 +155,14 @@ Verdict meet_later_version(Evaluation& e, const GetView& request, BytesView key,
     return e.fail_at(key, concurrent_update(key, newest.deleted ? "delete" : "update"));
   }
   if (e.txn.isolation == Isolation::kSerializable) {
+    if (request.scope == LockScope::kAbsent && request.free_slots == kAllColumns &&
+        !newest.deleted) {
+      seen = e.view->get(key, e.read_ts);
+      if (!seen.ok()) return e.fail(seen.status());
+      *answered = is_row(*seen);
+      MARK_IF(*answered, "range: a key is taken both in the snapshot and now");
+      if (*answered) return plain_get(e, key, request, rows);
+    }
     MARK("range: a lock shows a later version");
     e.need.forward(newest.ts);
   }

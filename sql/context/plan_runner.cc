@@ -15,6 +15,8 @@ using runtime::Task;
 
 namespace {
 constexpr int kAttemptsMax = 30;
+// After so many conflicts a statement pauses, and even a short one locks rows as it reads them.
+constexpr int kHopefulAttempts = 2;
 constexpr uint64_t kHeldOutputMax = 16u << 20;
 
 // A routine would find such a view half filled. PostgreSQL shows its old rows.
@@ -132,7 +134,10 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
     scans->output_from = mark;
   }
   for (int attempt = 0;; ++attempt) {
-    if (scans && scans->writes) scans->locks.start_over();
+    if (scans && scans->writes) {
+      scans->locks.start_over();
+      scans->locks.wanted |= attempt >= kHopefulAttempts;
+    }
     s_.statement.warnings.clear();
     s_.statement.awaited.clear();
     s_.statement.lock_taken = false;
@@ -299,12 +304,6 @@ Task<Status> PlanRunner::start_over(Status failure, int attempt, Invocation* r) 
   s_.transaction.used.clear();
   s_.transaction.unseen = {};
   const WaitScope wait(s_.statement.waiting, wait_event::kRetry);
-  if (attempt >= 2) {
-    int64_t most = int64_t{500} << std::min(attempt, 8);
-    runtime::Duration pause =
-        std::chrono::microseconds(env.random->below(static_cast<uint64_t>(most)) + 100);
-    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env.executor, pause, s_.cancel));
-  }
   std::vector<Oid> offline = std::exchange(s_.transaction.offline_tables, {});
   bool restarted = false;
   if (s_.transaction.txn != nullptr && s_.transaction.txn->can_restart(failure) &&
@@ -317,6 +316,13 @@ Task<Status> PlanRunner::start_over(Status failure, int attempt, Invocation* r) 
     if (s_.transaction.in_block() && offline.empty()) co_return failure;
     co_await s_.transaction.txn->rollback();
     s_.transaction.txn.reset();
+  }
+  // Only now, since others wait for its locks. A restart has paused by itself.
+  if (!restarted && attempt >= kHopefulAttempts) {
+    int64_t most = int64_t{500} << std::min(attempt, 8);
+    runtime::Duration pause =
+        std::chrono::microseconds(env.random->below(static_cast<uint64_t>(most)) + 100);
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env.executor, pause, s_.cancel));
   }
   if (!offline.empty()) {
     s_.versions.drop_catalog();
