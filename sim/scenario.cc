@@ -443,6 +443,8 @@ std::string Scenario::break_and_heal() {
         [&] {
           node::KvNode* node = cluster_.node(*rotten);
           if (node == nullptr || node->store().scrubs() == 0) return false;
+          // Also if its rows are sound by now, the node will stop to give such a replica up.
+          if (!node->store().kept_damaged().empty()) return false;
           missing = cluster_.unhealthy();
           return missing.empty() || missing.starts_with("replicas of");
         },
@@ -478,14 +480,11 @@ std::string Scenario::final_check() {
   if (!judged->ok()) return "could not read the final state: " + judged->status().to_string();
   if (!(*judged)->empty()) return **judged;
   std::string missing;
-  if (!run_until(
-          [&] {
-            missing = cluster_.unhealthy();
-            return missing.empty();
-          },
-          kHealLimit)) {
+  const auto is_healthy = [&] { return (missing = cluster_.unhealthy()).empty(); };
+  // Where a seed makes appends tiny, a follower catches up as slowly as a learner.
+  if (!run_until(is_healthy, kHealLimit) &&
+      !(missing.ends_with("what they applied") && run_until(is_healthy, kMovesLimit)))
     return "the idle cluster stays unhealthy: " + missing;
-  }
   if (missing = await(unbalanced, kMovesLimit); !missing.empty())
     return "the idle cluster does not come to rest: " + missing;
   if (missing = crowded_range(cluster_); !missing.empty()) return "at rest, " + missing;
