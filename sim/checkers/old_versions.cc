@@ -30,7 +30,8 @@ std::string first_wrong_version(range::Replica& doubted, range::Replica& sound) 
       if (!wanted.ok() || !*wanted) break;
       const storage::Version version = **wanted;
       const auto found = ours->get(key, at);
-      if (found.ok() && !version.deleted && (!*found || (*found)->ts != version.ts))
+      const bool ahead = found.ok() && *found && (*found)->ts > version.ts && may_be_ahead(doubted);
+      if (found.ok() && !ahead && !version.deleted && (!*found || (*found)->ts != version.ts))
         return fmt::format("version {} of {}", version.ts.to_string(), escape_bytes(key));
       at = version.ts.prev();
     }
