@@ -106,6 +106,7 @@ TEST_F(ManyNodesTest, a_lost_node_wakes_only_its_own_ranges) {
   split_every(10);
   world->run_for(seconds(200));
   const StoreId lost = store(1).options().id;
+  views.clear();  // A view must not outlive its node.
   cluster->kill(1, runtime::SimCrash::kPower);
   std::set<RangeId> woken;
   (void)world->run_until(
