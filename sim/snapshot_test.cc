@@ -177,6 +177,48 @@ TEST_F(CatchUpTest, a_snapshot_whose_sender_dies_is_cleared_and_sent_by_another)
   EXPECT_GT(received(wiped), kAllBytes);
 }
 
+TEST_F(CatchUpTest, a_second_copy_of_a_snapshot_does_not_keep_later_ones_out) {
+  SimCluster::Options options = small_log();
+  options.node.engine.log_held_bytes = 0;
+  form(1, std::move(options));
+  size_t host = 0;
+  const range::Replica* sender = leader(kTable, &host);
+  ASSERT_NE(sender, nullptr);
+  const size_t away = (host + 1) % 3;
+  const auto fall_behind = [&] {
+    world->network().set_filter([&](const std::string&, const std::string& to, runtime::Channel,
+                                    Bytes&) { return to != cluster->host(away); });
+    ASSERT_TRUE(write_rows(host, 0, 40, Bytes(kRowBytes, 'v')).ok());
+    ASSERT_TRUE(cluster->run(host, store(host).engine().checkpoint_now()).ok());
+    world->run_for(seconds(5));
+    world->network().set_filter(nullptr);
+  };
+  store(away).raft().crowded = [] { return true; };  // It answers while its log is synced.
+  fall_behind();
+  range::Replica* replica = store(away).find(kTable);
+  const auto& pending = replica->group().core().log().pending_snapshot();
+  ASSERT_TRUE(world->run_until([&] { return pending.has_value(); }, seconds(60)));
+  // The copy comes after the rows are installed, and before the log is synced.
+  runtime::SimDiskFaults& disk = world->machine(cluster->host(away)).disk().faults();
+  disk.sync_min = disk.sync_max = std::chrono::milliseconds(300);
+  ASSERT_TRUE(
+      world->run_until([&] { return replica->changed_at() == pending->index; }, seconds(60)));
+  disk = {};
+  ASSERT_EQ(sender->applied(), pending->index);
+  raft::Message copy;
+  copy.type = raft::MessageType::kSnapshot;
+  copy.range = kTable;
+  copy.from = sender->id();
+  copy.to = replica->id();
+  copy.term = replica->group().core().term();
+  const uint64_t before = received(away);
+  store(host).snapshot_sender().send(kTable, copy);
+  ASSERT_TRUE(world->run_until([&] { return !pending; }, seconds(60)));
+  ASSERT_GT(received(away), before);
+  fall_behind();
+  expect_healthy();
+}
+
 TEST_F(CatchUpTest, a_start_goes_on_with_a_removal) {
   SimCluster::Options options = small_log();
   options.nodes = 4;

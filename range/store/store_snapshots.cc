@@ -69,10 +69,14 @@ Status Store::end_snapshot(SnapshotChunk& chunk) {
   ASSIGN_OR_RETURN(Replica * replica, snapshot_receiver(chunk));
   stream->index = chunk.message.snapshot->index;
   replica->group().learn_store(chunk.message.from, chunk.from);
+  const std::optional<raft::SnapshotMeta>& pending =
+      replica->group().core().log().pending_snapshot();
+  // One that was just installed is pending until the log is synced. Raft ignores a second copy.
+  const bool is_copy = pending && pending->index == stream->index;
+  MARK_IF(is_copy, "range: a snapshot comes again just after its installation");
   replica->group().step(std::move(chunk.message));
   // Raft may have no use for it any more.
-  const auto pending = replica->group().core().log().pending_snapshot();
-  if (!pending || pending->index != stream->index) {
+  if (is_copy || !pending || pending->index != stream->index) {
     MARK("range: a snapshot came for nothing");
     incoming_.drop(chunk.range);
   }
