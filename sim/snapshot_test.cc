@@ -74,6 +74,27 @@ TEST_F(CatchUpTest, a_node_that_was_away_needs_no_snapshot_though_the_lease_has_
   for (size_t i = 0; i < 3; ++i) EXPECT_LE(store(i).engine().log().stats().segments, 11u) << i;
 }
 
+TEST_F(CatchUpTest, a_follower_that_is_sent_entries_from_the_disk_is_not_paced) {
+  SimCluster::Options options = small_log();
+  options.node.append_bytes = options.node.engine.entry_cache_bytes = kRowBytes;
+  options.node.raft_pace = std::chrono::milliseconds(500);
+  form(1, std::move(options));
+  size_t host = 0;
+  const range::Replica* sender = leader(kTable, &host);
+  ASSERT_NE(sender, nullptr);
+  const size_t away = (host + 1) % 3;
+  cluster->kill(away, runtime::SimCrash::kProcess);
+  write_all(host);
+  const LogIndex missed = sender->applied();
+  cluster->start(away);
+  for (int i = 0; i < 100; ++i) {
+    ASSERT_TRUE(write_rows(host, 0, 1, "v").ok());
+    world->run_for(std::chrono::milliseconds(100));
+  }
+  EXPECT_GE(store(away).find(kTable)->applied().value, missed.value);
+  EXPECT_EQ(received(away), 0u);
+}
+
 void CatchUpTest::miss_splits(uint64_t seed) {
   SimCluster::Options options = small_log();
   options.node.append_bytes = 10'000;

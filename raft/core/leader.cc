@@ -159,10 +159,12 @@ void Raft::send_appends(ReplicaId to, Progress& pr) {
   pr.paced = false;
   while (send_append(to, pr, false) && pr.state == Progress::State::kReplicate) {
   }
+  pr.behind = pr.next <= log_.last_index();
 }
 
 void Raft::send_or_pace(ReplicaId to, Progress& pr) {
-  if (pr.next > log_.last_index() || !may_pace(to, pr)) return send_appends(to, pr);
+  // One window, or one read of the disk, for each period may be less than is written in it.
+  if (pr.behind || pr.next > log_.last_index() || !may_pace(to, pr)) return send_appends(to, pr);
   MARK("raft: a follower waits for the end of a period");
   pr.paced = true;
 }

@@ -54,6 +54,7 @@ struct Progress {
   StoreEpoch accepted_epoch;   // bound to us in this term under this epoch; zero: not bound
   bool recent_active = false;  // answered since the last election timeout
   bool paced = false;          // entries wait for the end of the pacer's period
+  bool behind = false;         // the last sending left entries over: it is not paced
   InflightWindow window;
 
   bool paused() const;
