@@ -481,10 +481,7 @@ std::string Scenario::final_check() {
   if (!(*judged)->empty()) return **judged;
   std::string missing;
   const auto is_healthy = [&] { return (missing = cluster_.unhealthy()).empty(); };
-  // Where a seed makes appends tiny, a follower catches up as slowly as a learner.
-  if (!run_until(is_healthy, kHealLimit) &&
-      !(missing.ends_with("what they applied") && run_until(is_healthy, kMovesLimit)))
-    return "the idle cluster stays unhealthy: " + missing;
+  if (!run_until(is_healthy, kHealLimit)) return "the idle cluster stays unhealthy: " + missing;
   if (missing = await(unbalanced, kMovesLimit); !missing.empty())
     return "the idle cluster does not come to rest: " + missing;
   if (missing = crowded_range(cluster_); !missing.empty()) return "at rest, " + missing;
