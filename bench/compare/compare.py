@@ -8,6 +8,7 @@ of bench/RESULTS.md.
 """
 
 import argparse
+import contextlib
 import datetime
 import os
 import platform
@@ -21,6 +22,7 @@ import tempfile
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import locked_pages
 import systems
 import workloads
 
@@ -44,9 +46,15 @@ def arguments():
     p.add_argument("--uniform", action="store_true", help="sysbench draws uniform keys in place of its hot ones")
     p.add_argument("--at-leaseholder", action="store_true", help="TPC-C connects to the first node only, as the others do")
     p.add_argument("--procedures", action="store_true", help="TPC-C as PL/pgSQL procedures")
+    add_lock_pages(p)
     p.add_argument("--directory", default="", help="where the servers keep their data; default: a temporary one")
     p.add_argument("--results", default=os.path.join(systems.TOP, "bench", "RESULTS.md"), help="output file, whose later sections stay; - for none")
     return p.parse_args()
+
+
+def add_lock_pages(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--lock-pages", action="store_true",
+                        help="keep the tables of the running system in memory, where the kernel takes back idle pages")
 
 
 def split(text):
@@ -147,7 +155,8 @@ def measure(workload, running, clients, options, progress, table):
                 cell = table[workload.name, c, system.name]
                 if fits(workload, system) and cell.error is None:
                     progress.show(f"{workload.name}, {c} clients, round {round_number + 1}: {system.name}")
-                    measure_once(workload, system, c, options, cell)
+                    with locked_pages.locked(system.directory) if options.lock_pages else contextlib.nullcontext():
+                        measure_once(workload, system, c, options, cell)
                 progress.done += 1
     for system in running:
         if hasattr(workload, "finish") and fits(workload, system) and all(table[workload.name, c, system.name].error is None for c in clients):

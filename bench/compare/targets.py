@@ -91,6 +91,7 @@ def main() -> int:
     for flag, default in {"warmup": 60, "seconds": 90, "rounds": 1, "rows": 100_000, "warehouses": 2,
                           "large-rows": 4_000_000, "large-warehouses": 20}.items():
         parser.add_argument(f"--{flag}", type=int, default=default, help="default: %(default)s")
+    compare.add_lock_pages(parser)
     args = parser.parse_args()
     print(compare.systems_note(systems.enter_cgroup()))
     lines: list[str] = []

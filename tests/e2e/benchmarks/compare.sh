@@ -13,5 +13,32 @@ python3 bench/compare/compare.py --systems pg,floor --only select-only --seconds
 grep -Eq '^\| pgbench select-only \| 2 \| pg \| [0-9,]+ ' "$results" || { echo "no figure for PostgreSQL"; exit 1; }
 grep -Eq '^\| pgbench select-only \| 2 \| floor \| [0-9,]+ .*× pg' "$results" || { echo "no floor beside it"; exit 1; }
 [ "$(grep '^#' "$results")" = $'# Side by side\n## Other figures' ] || { echo "not just the first section was replaced"; exit 1; }
+if [ "$(ulimit -l)" = unlimited ] || [ "$(ulimit -l)" -ge 8192 ]; then
+  python3 -B - <<'PYTHON'
+import pathlib, re, sys, tempfile, time
+sys.path.insert(0, "bench/compare")
+import locked_pages
+
+def locked_kb():
+    return int(re.search(r"VmLck:\s+(\d+)", pathlib.Path("/proc/self/status").read_text())[1])
+
+with tempfile.TemporaryDirectory() as directory:
+    store = pathlib.Path(directory, "node0/store/lmdb/data.mdb")
+    store.parent.mkdir(parents=True)
+    store.write_bytes(bytes(5 << 20))
+    with locked_pages.locked(directory):
+        assert locked_kb() == 4096, "--lock-pages locks the store"
+        with store.open("ab") as file:
+            file.write(bytes(4 << 20))
+        for _ in range(600):
+            if locked_kb() == 8192:
+                break
+            time.sleep(0.1)
+        assert locked_kb() == 8192, "and what it grows by"
+    assert locked_kb() == 0, "until the run ends"
+PYTHON
+else
+  skip_part "--lock-pages needs ulimit -l 8192"
+fi
 if python3 bench/compare/compare.py --systems nonsense --results - 2>/dev/null; then echo "accepted nonsense"; exit 1; fi
 echo passed
