@@ -208,9 +208,18 @@ class TpccCost : public StatementCost {
  protected:
   static constexpr std::array kCounters = {"reactor_allocations", "txn_requests", "socket_send",
                                            "log_syncs", "log_bytes"};
-  // It draws an order of ten lines, and customers by name.
-  static constexpr uint64_t kSeed = 7;
   using Counts = std::array<uint64_t, kCounters.size()>;
+
+  // An order has ten lines and commits, and customers are found by name.
+  static bench::Work draw(bench::Kind kind, const bench::Population& population) {
+    for (bench::Random random(7, population);;) {
+      bench::Work work = bench::Work::draw(kind, random, 1, 1, 1);
+      const bool usual_order = work.new_order.lines.size() == 10 && !work.new_order.rollback;
+      const bool by_name =
+          work.payment.customer.customer == 0 && work.order_status.customer.customer == 0;
+      if (kind == bench::Kind::kNewOrder ? usual_order : by_name) return work;
+    }
+  }
 
   // The lower quartile, which leaves out first plans and what the node does of itself.
   Counts count(const std::function<void()>& work) {
@@ -251,8 +260,7 @@ TEST_F(TpccCost, five_transactions) {
   bench::Session session{client};
   for (const auto& [kind, limits] : cases) {
     const std::string name(bench::kind_name(kind));
-    bench::Random random(kSeed, population);
-    const auto work = bench::Work::draw(kind, random, 1, 1, 1);
+    const bench::Work work = draw(kind, population);
     const Counts counting = count([] {});
     const Counts counts = count([&] { work.run(session); });
     std::printf("%s:", name.c_str());

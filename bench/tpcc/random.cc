@@ -5,8 +5,10 @@
 
 namespace quorate::bench {
 
-Random::Random(uint64_t seed, Population population)
-    : state_(seed * 0x9e3779b97f4a7c15u + 1), population_(population) {}
+// All seeds lie on one cycle of values. Hashed, they begin far apart on it.
+Random::Random(uint64_t seed, Population population) : state_(seed), population_(population) {
+  state_ = next();
+}
 
 uint64_t Random::next() {  // splitmix64
   uint64_t z = state_ += 0x9e3779b97f4a7c15u;

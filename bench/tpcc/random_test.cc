@@ -4,6 +4,7 @@
 
 #include <cstdlib>
 #include <map>
+#include <set>
 
 namespace quorate::bench {
 namespace {
@@ -13,6 +14,16 @@ TEST(Random, the_same_seed_gives_the_same_values_and_another_seed_others) {
   const std::string text = a.a_string(30, 30);
   EXPECT_EQ(text, b.a_string(30, 30));
   EXPECT_NE(text, c.a_string(30, 30));
+}
+
+// Terminals and loaders have consecutive seeds.
+TEST(Random, neighbouring_seeds_share_no_values) {
+  std::set<uint64_t> values;
+  for (uint64_t seed = 0; seed < 100; ++seed) {
+    Random random(seed);
+    for (int i = 0; i < 100; ++i) values.insert(random.next());
+  }
+  EXPECT_EQ(values.size(), 100u * 100);
 }
 
 TEST(Random, nurand_stays_in_range_and_reaches_both_ends) {
