@@ -480,8 +480,8 @@ std::string Scenario::final_check() {
   if (!judged->ok()) return "could not read the final state: " + judged->status().to_string();
   if (!(*judged)->empty()) return **judged;
   std::string missing;
-  const auto is_healthy = [&] { return (missing = cluster_.unhealthy()).empty(); };
-  if (!run_until(is_healthy, kHealLimit)) return "the idle cluster stays unhealthy: " + missing;
+  if (!run_until([&] { return (missing = cluster_.unhealthy()).empty(); }, kHealLimit))
+    return "the idle cluster stays unhealthy: " + missing;
   if (missing = await(unbalanced, kMovesLimit); !missing.empty())
     return "the idle cluster does not come to rest: " + missing;
   if (missing = crowded_range(cluster_); !missing.empty()) return "at rest, " + missing;
