@@ -5,6 +5,7 @@
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
 #include "sql/jobs/job_control.h"
+#include "sql/schema/changes.h"
 #include "sql/schema/schema_change.h"
 #include "sql/testing/client_session.h"
 
@@ -134,6 +135,31 @@ TEST_F(JobControlTest, only_its_role_controls_a_job_and_not_in_a_block) {
   admin.set_up("SET ROLE pg_monitor");
   EXPECT_TRUE(admin.query("CANCEL JOB " + id).starts_with("ERROR 42501"));
   EXPECT_EQ(request(), Bytes());
+}
+
+// As on a node that could not read the version that it has just published.
+TEST(IndexUndo, removes_an_index_that_its_node_has_not_seen_yet) {
+  SessionNode node;
+  ClientSession admin{node}, holder{node}, builder{node};
+  auto& executor = node.client.executor();
+  admin.set_up("CREATE TABLE t (a int)");
+  holder.set_up("BEGIN; LOCK t IN ROW EXCLUSIVE MODE");
+  CatalogManager behind(node.client, NodeId(2));
+  ASSERT_TRUE(run_task(executor, behind.refresh()).ok());
+  std::optional<Answer> built;
+  runtime::TaskScope scope{executor};
+  scope.spawn(answer_into(builder.run_async("CREATE INDEX i ON t (a)"), &built));
+  ASSERT_TRUE(run_task(executor, runtime::sleep_for(executor, std::chrono::seconds(2))).ok());
+  const IndexBuild build = run_task(executor, list_index_builds(&node.client, {}))->at(0);
+  ASSERT_EQ(build.unfinished_in(*behind.last_known()), nullptr);
+  ASSERT_NE(build.unfinished_in(*node.catalog.last_known()), nullptr);
+
+  DdlContext context;
+  context.manager = &behind;
+  ASSERT_TRUE(run_task(executor, undo_index(&context, &build)).ok());
+  ASSERT_TRUE(run_task(executor, node.catalog.refresh()).ok());
+  EXPECT_EQ(build.unfinished_in(*node.catalog.last_known()), nullptr);
+  EXPECT_TRUE(run_task(executor, list_index_builds(&node.client, {}))->empty());
 }
 
 }  // namespace

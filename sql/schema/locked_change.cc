@@ -77,7 +77,7 @@ Task<Status> change_under_locks(const Ddl* ddl, CatalogWriter* w, DdlContext* c,
 
 Task<Status> step_under_locks(const CatalogStep* step, CatalogWriter* w, DdlContext* c) {
   const size_t notices = c->notices.size();
-  for (;;) {
+  for (bool caught_up = false;;) {
     CO_RETURN_IF_ERROR(w->follow_node());
     // The step may write rows of its own, such as that of a job.
     const uint64_t rows = w->txn()->savepoint();
@@ -86,7 +86,11 @@ Task<Status> step_under_locks(const CatalogStep* step, CatalogWriter* w, DdlCont
       CO_RETURN_IF_ERROR(w->retry_from(0, 0));
       CO_RETURN_IF_ERROR(co_await w->reserve_oids(false, c->cancel));
     } else {
-      CO_ASSIGN_OR_RETURN(const bool stands, co_await lock_and_confirm(w, c, 0, true));
+      // A step that changes nothing takes no lock, so nothing would show that the node is behind:
+      // it may not even have read the version that it published last.
+      const bool in_doubt = w->mark() == 0 && !std::exchange(caught_up, true);
+      if (in_doubt) CO_RETURN_IF_ERROR(co_await c->manager->catch_up(c->cancel));
+      CO_ASSIGN_OR_RETURN(const bool stands, co_await lock_and_confirm(w, c, 0, !in_doubt));
       if (stands && !done.ok()) co_return done;
       if (stands) {
         w->txn()->release(rows);
