@@ -3,10 +3,13 @@
 #include "sql/catalog/extent_index.h"
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/publication.h"
+#include "sql/catalog/role.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_reader.h"
 #include "sql/system/catalog_view.h"
+#include "sql/system/publications.h"
 #include "sql/system/routines.h"
 #include "sql/system/rows.h"
 #include "sql/system/user_types.h"
@@ -274,25 +277,62 @@ void constraint_dependencies(const Constraint& c, Rows* out) {
 
 // pg_dump orders the copies after what they are copies of.
 void partition_dependencies(const TableDescriptor& t, Rows* out) {
-  constexpr Oid kTriggers = 2620;
   add_dependency({kRelationClass, t.oid}, {kRelationClass, t.partition_of}, 'a', out);
   for (const IndexDescriptor& i : t.indexes)
     if (i.parent != 0)
       add_dependency({kRelationClass, i.oid}, {kRelationClass, i.parent}, 'P', out);
-  for (const TriggerDescriptor& g : t.triggers)
-    if (g.parent != 0) add_dependency({kTriggers, g.oid}, {kTriggers, g.parent}, 'P', out);
+}
+
+void trigger_dependencies(const TableDescriptor& t, const TriggerDescriptor& g, Rows* out) {
+  const Object self{kTriggerClass, g.oid};
+  add_dependency(self, {kRelationClass, t.oid}, 'a', out);
+  if (g.referenced_table != 0) add_dependency(self, {kRelationClass, g.referenced_table}, 'a', out);
+  if (g.parent != 0) add_dependency(self, {kTriggerClass, g.parent}, 'P', out);
+  for (const auto* columns : {&g.columns, &g.when_columns})
+    for (const uint32_t column : *columns)
+      add_dependency(self, {kRelationClass, t.oid, column}, 'n', out);
+}
+
+void publication_dependencies(const Source& s, Rows* out) {
+  for (const TablePtr& t : s.catalog.tables(s.database)) {
+    for (const PublicationEntry& e : t->publications) {
+      const Object self{kPublishedTableClass, e.oid};
+      add_dependency(self, {kPublicationClass, e.publication}, 'a', out);
+      add_dependency(self, {kRelationClass, t->oid}, 'a', out);
+      for (const auto* columns : {&e.filter_columns, &e.columns})
+        for (const ColumnId column : *columns)
+          add_dependency(self, {kRelationClass, t->oid, column}, 'n', out);
+    }
+  }
+  for (const PublicationPtr& p : publications_in(s.catalog, s.database)) {
+    for (const PublishedSchema& e : p->schemas) {
+      add_dependency({kPublishedSchemaClass, e.oid}, {kPublicationClass, p->oid}, 'a', out);
+      add_dependency({kPublishedSchemaClass, e.oid}, {kNamespaceClass, e.schema}, 'a', out);
+    }
+  }
+}
+
+void default_acl_dependencies(const Source& s, Rows* out) {
+  constexpr Oid kDefaultAclClass = 826;
+  for (const RolePtr& r : all_roles(s.catalog))
+    for (const DefaultAcl& d : r->default_acls)
+      if (d.database == s.database && d.schema != 0 && d.applies(s.catalog))
+        add_dependency({kDefaultAclClass, d.oid}, {kNamespaceClass, d.schema}, 'a', out);
 }
 
 void fill_depend(const Source& s, Rows* out) {
   add_extension_members(s, out);
   add_type_dependencies(s, out);
   add_class_members(s, out);
+  publication_dependencies(s, out);
+  default_acl_dependencies(s, out);
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     const Object table{kRelationClass, t->oid};
     add_dependency(table, {kNamespaceClass, t->schema}, 'n', out);
     if (t->partition_of != 0) partition_dependencies(*t, out);
     if (t->query()) add_view_dependencies(s, *t, out);
     add_policy_dependencies(s, *t, out);
+    for (const TriggerDescriptor& g : t->triggers) trigger_dependencies(*t, g, out);
     for (const ColumnDescriptor& c : t->columns) {
       if (!has_default(c)) continue;
       const Object self{kAttrdefClass, default_oid(t->oid, c.id)};

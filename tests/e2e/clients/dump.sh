@@ -29,6 +29,15 @@ done
 same "$ours" original
 same "$ours" original --create --clean --if-exists --column-inserts
 same "$ours" original --schema-only --table 'cellar.b*'
+# order PORT: which entry of an archive waits for which, in a parallel restore.
+order() {
+  pg_dump -p "$1" -Fc -f "$cluster_dir/order$1" original && pg_restore --list --verbose "$cluster_dir/order$1" | awk '
+    /^[0-9]+;/ { id = $1 + 0; $1 = $2 = $3 = ""; name[id] = $0 }
+    /^;\tdepends on:/ { for (i = 4; i <= NF; ++i) waits[id, $i] }
+    END { for (pair in waits) { split(pair, ids, SUBSEP); if (ids[2] in name) print name[ids[1]] ":" name[ids[2]] } }' | sort
+}
+order "$pg_port" | grep 'PUBLICATION TABLE' >/dev/null || fail "no order in PostgreSQL's archive"
+diff -u <(order "$pg_port") <(order "$ours") || fail "the order of a parallel restore"
 pg_dump -p "$ours" -Fd --jobs 2 -f "$cluster_dir/parallel" original || fail "pg_dump --jobs"
 globals() { pg_dumpall -p "$1" --globals-only | grep -vE '^\\(un)?restrict'; }
 diff -u <(globals "$pg_port") <(globals "$ours") || fail "pg_dumpall --globals-only"
