@@ -8,7 +8,6 @@ of bench/RESULTS.md.
 """
 
 import argparse
-import contextlib
 import datetime
 import os
 import platform
@@ -46,15 +45,10 @@ def arguments():
     p.add_argument("--uniform", action="store_true", help="sysbench draws uniform keys in place of its hot ones")
     p.add_argument("--at-leaseholder", action="store_true", help="TPC-C connects to the first node only, as the others do")
     p.add_argument("--procedures", action="store_true", help="TPC-C as PL/pgSQL procedures")
-    add_lock_pages(p)
+    locked_pages.add_option(p)
     p.add_argument("--directory", default="", help="where the servers keep their data; default: a temporary one")
     p.add_argument("--results", default=os.path.join(systems.TOP, "bench", "RESULTS.md"), help="output file, whose later sections stay; - for none")
     return p.parse_args()
-
-
-def add_lock_pages(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--lock-pages", action="store_true",
-                        help="keep the tables of the running system in memory, where the kernel takes back idle pages")
 
 
 def split(text):
@@ -155,7 +149,7 @@ def measure(workload, running, clients, options, progress, table):
                 cell = table[workload.name, c, system.name]
                 if fits(workload, system) and cell.error is None:
                     progress.show(f"{workload.name}, {c} clients, round {round_number + 1}: {system.name}")
-                    with locked_pages.locked(system.directory) if options.lock_pages else contextlib.nullcontext():
+                    with locked_pages.if_asked(options, system.directory):
                         measure_once(workload, system, c, options, cell)
                 progress.done += 1
     for system in running:

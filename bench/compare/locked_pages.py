@@ -4,11 +4,13 @@ Some kernels take back page cache that is seldom used, though memory is free. Th
 buffers, but not Quorate's mapped store.
 """
 
+import argparse
 import contextlib
 import ctypes
 import mmap
 import os
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Iterator
 
@@ -19,11 +21,23 @@ libc = ctypes.CDLL(None, use_errno=True)
 libc.mmap.restype = ctypes.c_void_p
 libc.mmap.argtypes = [ctypes.c_void_p, ctypes.c_size_t, ctypes.c_int, ctypes.c_int, ctypes.c_int, ctypes.c_long]
 libc.mlock.argtypes = libc.munmap.argtypes = [ctypes.c_void_p, ctypes.c_size_t]
+MAP_FAILED = ctypes.c_void_p(-1).value
+
+
+def add_option(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--lock-pages", action="store_true",
+                        help="keep the tables of the running system in memory, where the kernel takes back idle pages")
+
+
+def if_asked(options: argparse.Namespace, directory: str) -> contextlib.AbstractContextManager[None]:
+    return locked(directory) if options.lock_pages else contextlib.nullcontext()
 
 
 def lock(path: Path, start: int, end: int, maps: contextlib.ExitStack) -> None:
     with open(path, "rb") as file:
         address = libc.mmap(None, end - start, mmap.PROT_READ, mmap.MAP_SHARED, file.fileno(), start)
+    if address == MAP_FAILED:
+        raise OSError(f"cannot map {path}: {os.strerror(ctypes.get_errno())}")
     maps.callback(libc.munmap, address, end - start)
     if libc.mlock(address, end - start) != 0 and path.stat().st_size >= end:
         raise OSError(f"cannot lock {path} in memory: {os.strerror(ctypes.get_errno())}; see ulimit -l")
@@ -31,7 +45,7 @@ def lock(path: Path, start: int, end: int, maps: contextlib.ExitStack) -> None:
 
 @contextlib.contextmanager
 def locked(directory: str) -> Iterator[None]:
-    """What the files grow by is locked too, every two seconds."""
+    """What the files grow by is locked too, every two seconds. If that fails, the block raises at its end."""
     ends: dict[Path, int] = {}
     over = threading.Event()
 
@@ -48,12 +62,11 @@ def locked(directory: str) -> Iterator[None]:
         while not over.wait(2):
             lock_new_pages()
 
-    with contextlib.ExitStack() as maps:
+    with contextlib.ExitStack() as maps, ThreadPoolExecutor(1) as pool:
         lock_new_pages()
-        follower = threading.Thread(target=follow)
-        follower.start()
+        following = pool.submit(follow)
         try:
             yield
         finally:
             over.set()
-            follower.join()
+            following.result()

@@ -15,7 +15,7 @@ grep -Eq '^\| pgbench select-only \| 2 \| floor \| [0-9,]+ .*× pg' "$results" |
 [ "$(grep '^#' "$results")" = $'# Side by side\n## Other figures' ] || { echo "not just the first section was replaced"; exit 1; }
 if [ "$(ulimit -l)" = unlimited ] || [ "$(ulimit -l)" -ge 8192 ]; then
   python3 -B - <<'PYTHON'
-import pathlib, re, sys, tempfile, time
+import pathlib, re, sys, tempfile, threading, time
 sys.path.insert(0, "bench/compare")
 import locked_pages
 
@@ -36,6 +36,22 @@ with tempfile.TemporaryDirectory() as directory:
             time.sleep(0.1)
         assert locked_kb() == 8192, "and what it grows by"
     assert locked_kb() == 0, "until the run ends"
+
+    refused = threading.Event()
+    def refuse(*_):
+        refused.set()
+        raise OSError("over the limit")
+
+    try:
+        with locked_pages.locked(directory):
+            locked_pages.lock = refuse
+            with store.open("ab") as file:
+                file.write(bytes(4 << 20))
+            assert refused.wait(60)
+    except OSError as error:
+        assert str(error) == "over the limit"
+    else:
+        sys.exit("a run passed though its new pages were not locked")
 PYTHON
 else
   skip_part "--lock-pages needs ulimit -l 8192"
