@@ -120,9 +120,12 @@ def measure_once(workload, system, clients, options, cell):
     try:
         if options.warmup:
             workload.run(system, clients, options.warmup)
+        checkpoints_before = system.checkpoints()
         before, clients_before = system.cpu(), clients_cpu()
         result = workload.run(system, clients, options.seconds)
-    except (workloads.Failed, subprocess.TimeoutExpired) as e:
+        if checkpoints_before is not None:
+            result.extra["checkpoints"] = round(system.checkpoints() - checkpoints_before, 1)
+    except (workloads.Failed, subprocess.TimeoutExpired, OSError) as e:
         cell.error = str(e)
         return
     cell.results.append(result)

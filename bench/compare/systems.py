@@ -130,6 +130,10 @@ class System:
     def cpu(self):
         return cpu_seconds(self.pids())
 
+    def checkpoints(self) -> float | None:
+        """How many a node has finished, on average; None if they are not counted."""
+        return None
+
     def launch(self, command, log, user=None):
         """Starts a server process; `kill` and `restart` know it by its place in `processes`."""
         process = self.spawn(command, log, user)
@@ -301,6 +305,9 @@ class Quorate(System):
                 for name, value in re.findall(r"^quorate_(\w+)_total (\d+)$", page.read().decode(), re.MULTILINE):
                     sums[name] += int(value)
         return sums
+
+    def checkpoints(self) -> float | None:
+        return self.counters()["checkpoints"] / self.nodes
 
 
 def share_on_one_node(counters):

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """The long comparison with PostgreSQL, and the ratios that Quorate aims at. All of it takes about three hours.
 
-Each row has fresh servers, which take turns. The runs are long enough for Quorate's checkpoints and for autovacuum.
+Each row has fresh servers, which take turns. The runs are long enough for Quorate's checkpoints and for autovacuum;
+a row of Quorate tells how many checkpoints a node finished in it.
 PostgreSQL checkpoints every five minutes: --seconds 300 counts that too.
 """
 

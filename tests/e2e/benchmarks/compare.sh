@@ -13,6 +13,27 @@ python3 bench/compare/compare.py --systems pg,floor --only select-only --seconds
 grep -Eq '^\| pgbench select-only \| 2 \| pg \| [0-9,]+ ' "$results" || { echo "no figure for PostgreSQL"; exit 1; }
 grep -Eq '^\| pgbench select-only \| 2 \| floor \| [0-9,]+ .*× pg' "$results" || { echo "no floor beside it"; exit 1; }
 [ "$(grep '^#' "$results")" = $'# Side by side\n## Other figures' ] || { echo "not just the first section was replaced"; exit 1; }
+python3 -B - <<'PYTHON'
+import argparse, sys
+sys.path.insert(0, "bench/compare")
+import compare, systems, workloads
+
+class Fill:
+    """The warm-up and the run each write until a checkpoint has ended."""
+
+    def run(self, system, clients, seconds):
+        before = system.counters()["checkpoints"]
+        while system.counters()["checkpoints"] == before:
+            system.sql("INSERT INTO t SELECT repeat('x', 1000) FROM generate_series(1, 5000)")
+        return workloads.Result(1, 1)
+
+with systems.running("q1") as system:
+    system.relaunch(lambda command: command + ["--store-memory", "64MB"])
+    system.sql("CREATE TABLE t (v text)")
+    cell = compare.Cell()
+    compare.measure_once(Fill(), system, 1, argparse.Namespace(warmup=1, seconds=1), cell)
+    assert 0 < cell.results[0].extra["checkpoints"] < system.counters()["checkpoints"], "those of the run alone"
+PYTHON
 if [ "$(ulimit -l)" = unlimited ] || [ "$(ulimit -l)" -ge 8192 ]; then
   python3 -B - <<'PYTHON'
 import pathlib, re, sys, tempfile, threading, time
