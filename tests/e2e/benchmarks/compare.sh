@@ -23,9 +23,11 @@ class Fill:
 
     def run(self, system, clients, seconds):
         before = system.counters()["checkpoints"]
-        while system.counters()["checkpoints"] == before:
+        for _ in range(100):
             system.sql("INSERT INTO t SELECT repeat('x', 1000) FROM generate_series(1, 5000)")
-        return workloads.Result(1, 1)
+            if system.counters()["checkpoints"] > before:
+                return workloads.Result(1, 1)
+        sys.exit("no checkpoint was counted in 500 MB")
 
 with systems.running("q1") as system:
     system.relaunch(lambda command: command + ["--store-memory", "64MB"])
@@ -33,6 +35,9 @@ with systems.running("q1") as system:
     cell = compare.Cell()
     compare.measure_once(Fill(), system, 1, argparse.Namespace(warmup=1, seconds=1), cell)
     assert 0 < cell.results[0].extra["checkpoints"] < system.counters()["checkpoints"], "those of the run alone"
+    system.kill(0)
+    compare.measure_once(Fill(), system, 1, argparse.Namespace(warmup=0, seconds=1), cell)
+    assert cell.error and len(cell.results) == 1, "a dead node fails its row, not the comparison"
 PYTHON
 if [ "$(ulimit -l)" = unlimited ] || [ "$(ulimit -l)" -ge 8192 ]; then
   python3 -B - <<'PYTHON'
