@@ -12,14 +12,18 @@ constexpr runtime::Duration kFirstBackupPoll = std::chrono::minutes(1);
 }  // namespace
 
 BackupMetrics::BackupMetrics(const Context& context)
-    : backups(context.env.metrics->counter("quorate_backups_total", "Backups that succeeded")),
+    : backups(context.env.metrics->counter(
+          "quorate_backups_total",
+          "Backup jobs that succeeded on this node; a continuous backup counts each full image")),
       failures(context.env.metrics->counter("quorate_backup_failures_total",
-                                            "Backups that failed, or could not start")),
+                                            "Backups that failed or could not start, and gaps in a "
+                                            "continuous backup; canceled jobs do not count")),
       check_failures(context.env.metrics->counter("quorate_backup_check_failures_total",
                                                   "CHECK BACKUP jobs that failed")),
       context_(context),
-      age_(context.env.metrics->counter("quorate_backup_recovery_point_age_seconds",
-                                        "Age of the cluster's newest backup; 0 if there is none")),
+      age_(context.env.metrics->counter(
+          "quorate_backup_recovery_point_age_seconds",
+          "Age of the cluster's newest backup to any URL; 0 if there is none")),
       scope_(*context.env.executor) {
   scope_.spawn(follow_recovery_point());
 }

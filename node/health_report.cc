@@ -97,11 +97,13 @@ class HealthReport {
   range::ReplicaRound round_;
   RangeCounts counts_;  // of the round so far
   Counter& nodes_ = gauge("quorate_nodes", "Nodes of the cluster that this node knows");
-  Counter& live_nodes_ = gauge("quorate_nodes_live", "Nodes that this node reaches, with itself");
+  Counter& live_nodes_ =
+      gauge("quorate_nodes_live", "Nodes that this node can reach, including itself");
   Counter& replicas_ = gauge("quorate_replicas", "Ranges with a replica on this node");
   Counter& leases_ = gauge("quorate_leases", "Ranges whose lease this node holds");
   Counter& under_replicated_ =
-      gauge("quorate_ranges_under_replicated", "Ranges leased here that lack a live voter");
+      gauge("quorate_ranges_under_replicated",
+            "Ranges whose lease this node holds and that have too few live replicas");
   Counter& without_quorum_ =
       gauge("quorate_ranges_without_quorum", "Ranges with a replica here and no live majority");
   Counter& connections_ = gauge("quorate_clients", "Open client connections");

@@ -11,7 +11,7 @@ using runtime::Task;
 Counter* finished_counter(runtime::Env& env) {
   return &env.metrics->counter(
       "quorate_client_transactions_total",
-      "Transaction blocks and statements outside of one that clients completed");
+      "Transactions that clients completed, including autocommit statements");
 }
 
 namespace {
@@ -120,9 +120,9 @@ SessionReactors::SessionReactors(runtime::Cores& cores, KvNode& kv, SqlInterface
       executor_(*kv.env().executor),
       in_use_(kv.env().metrics->counter(
           "quorate_session_reactors",
-          "Threads that sessions are spread over; 0: they share the store's")),
+          "Threads that run SQL sessions; 0 if sessions share the storage thread")),
       moves_(kv.env().metrics->counter("quorate_session_moves_total",
-                                       "Moves of sessions between reactors")),
+                                       "Moves of sessions between threads")),
       store_(executor_),
       scope_(executor_) {
   listener.host().options.seating = &seating_;

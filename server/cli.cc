@@ -335,9 +335,8 @@ void add_default_isolation(CLI::App& command, sql::SettingValues& settings) {
     return level;
   };
   command
-      .add_option_function<std::string>(
-          "--default-isolation", store,
-          "level of transactions that name none, unless ALTER SYSTEM sets one")
+      .add_option_function<std::string>("--default-isolation", store,
+                                        "default isolation level; ALTER SYSTEM overrides it")
       ->transform(CLI::IsMember({"serializable", "repeatable-read", "read-committed"},
                                 CLI::ignore_case, with_dashes))
       ->default_str("serializable");
@@ -370,9 +369,9 @@ void add_upgrade_flags(CLI::App* start, StartFlags& flags) {
                    "seconds that /health fails after SIGTERM before sessions are closed")
       ->capture_default_str();
   start
-      ->add_option(
-          "--drain-limit", flags.drain_limit,
-          "seconds that a stopping node waits for open transactions and for a quorum without it")
+      ->add_option("--drain-limit", flags.drain_limit,
+                   "seconds that a stopping node waits for open transactions, and for its ranges "
+                   "to have a quorum without it")
       ->capture_default_str();
   start
       ->add_option("--finalize-after", flags.finalize_after,
@@ -390,16 +389,16 @@ void add_restore_flags(CLI::App* start, RestoreFlags& flags) {
   CLI::Option* from =
       start
           ->add_option("--restore-from", flags.from,
-                       "URL of a backup that a new cluster restores first; for all its nodes")
+                       "URL of a backup to restore into a new cluster; give it to every node")
           ->check(given);
   start
       ->add_option("--restore-to", flags.to,
-                   "take the newest backup at or before this time; UTC unless it names a zone")
+                   "restore the latest state at or before this time (UTC unless it names a zone)")
       ->check(given)
       ->needs(from);
   start
       ->add_option("--passphrase-file", flags.passphrase_file,
-                   "file with the passphrase of that backup")
+                   "file with the passphrase of the backup to restore")
       ->needs(from);
 }
 
@@ -588,7 +587,7 @@ int run_command_line(int argc, char** argv) {
       ->check(address);
   start_command
       ->add_option("--locality", flags.locality,
-                   "where the node stands, widest tier first, as in region=eu,zone=eu-1. The "
+                   "location of the node, widest tier first, as in region=eu,zone=eu-1. The "
                    "replicas of a range are spread over localities")
       ->check(
           CLI::Validator([](std::string& text) { return range::check_locality(text).message(); },
@@ -596,7 +595,8 @@ int run_command_line(int argc, char** argv) {
   start_command->add_flag("--single", flags.single, "run a single-node cluster");
   start_command
       ->add_flag("--witness", flags.witness,
-                 "vote and keep the log, but no rows: the third node beside two machines")
+                 "run a tie-breaker for two data nodes: it votes and keeps the Raft log, but "
+                 "stores no rows")
       ->excludes("--single");
   start_command
       ->add_option("--join", flags.join, "RPC addresses of cluster nodes; may include this node")
@@ -615,7 +615,7 @@ int run_command_line(int argc, char** argv) {
   add_default_isolation(*start_command, flags.settings);
   start_command->add_flag("--audit", flags.audit, "log logins, DDL and changes of roles");
   start_command->add_flag("--insecure", flags.insecure,
-                          "listen beyond loopback without --hba and --certs");
+                          "allow addresses other than loopback without --hba and --certs");
   start_command
       ->add_option("--merge-after", flags.merge_after,
                    "seconds for which two small ranges must be quiet before they merge")
@@ -643,14 +643,16 @@ int run_command_line(int argc, char** argv) {
       ->check(CLI::Range(uint64_t{64} << 20, uint64_t{64} << 30))
       ->type_name("SIZE (256MB)");
   start_command
-      ->add_option("--cores", flags.cores,
-                   "most threads that sessions spread over; 1: they share the store's thread. "
-                   "Default: the cores that the process may use")
+      ->add_option(
+          "--cores", flags.cores,
+          "maximum number of threads for SQL sessions; with 1 they share the storage thread. "
+          "Default: the cores that the process may use")
       ->check(CLI::Range(1u, runtime::kCoresMax))
       ->envname("QUORATE_CORES");
   start_command
       ->add_option("--spread", flags.spread,
-                   "when sessions spread: auto (while that finishes more work), always, or shuffle "
+                   "when sessions use several threads: auto (while that raises throughput), "
+                   "always, or shuffle "
                    "(for tests: they move after each transaction)")
       ->check(CLI::IsMember({"auto", "always", "shuffle"}))
       ->envname("QUORATE_SPREAD")
@@ -659,7 +661,8 @@ int run_command_line(int argc, char** argv) {
   start_command->add_option("--log-level", flags.log_level, "debug, info, warning or error")
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}))
       ->capture_default_str();
-  start_command->add_option("--log-format", flags.log_format, "text, or json for one object a line")
+  start_command
+      ->add_option("--log-format", flags.log_format, "text, or json for one object per line")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
   start_command

@@ -592,7 +592,8 @@ runtime::Task<Status> LmdbEnv::write(std::function<Status(CheckpointWriter&)> fi
   room_ = outcome->room;
   // Not in the simulator, where nothing may depend on the host.
   if (env_.metrics != nullptr && options_.sync) {
-    env_.metrics->counter("quorate_checkpoint_bytes_total", "Bytes written to LMDB")
+    env_.metrics
+        ->counter("quorate_checkpoint_bytes_total", "Bytes written to LMDB, including snapshots")
         .add(outcome->bytes);
     env_.metrics
         ->counter("quorate_checkpoint_cpu_microseconds_total", "Processor time of writes to LMDB")

@@ -19,12 +19,12 @@ GcLimit::GcLimit(Client& client, runtime::Duration period, std::function<bool()>
       env_(client.env()),
       period_(period),
       is_short_of_space_(std::move(is_short_of_space)),
-      oldest_age_(env_.metrics->counter(
-          "quorate_oldest_protection_seconds",
-          "Age of the oldest timestamp that a job protects from garbage collection; 0: none")),
+      oldest_age_(env_.metrics->counter("quorate_oldest_protection_seconds",
+                                        "Age of the oldest timestamp that a job protects from "
+                                        "garbage collection; 0 if there is none")),
       ended_(env_.metrics->counter(
           "quorate_protections_ended_total",
-          "Protected timestamps that this node ended for their age or for lack of space")),
+          "Protected timestamps that this node released because of their age or a lack of space")),
       wanted_(*env_.executor),
       rests_(*env_.executor),
       scope_(*env_.executor) {

@@ -11,10 +11,12 @@ StorePort::StorePort(runtime::Env& env, RangeRouter& router, runtime::Inbox& sto
       store_(store),
       lock_(lock),
       planted_(planted),
-      calls_(env.metrics->counter("quorate_store_calls_total",
-                                  "Batches that session reactors sent to the store reactor")),
-      refusals_(env.metrics->counter("quorate_store_lock_refusals_total",
-                                     "Reads in place that did not get the store lock")) {}
+      calls_(
+          env.metrics->counter("quorate_store_calls_total",
+                               "Request batches that session threads sent to the storage thread")),
+      refusals_(env.metrics->counter(
+          "quorate_store_lock_refusals_total",
+          "Local reads that were sent to the storage thread because the store was locked")) {}
 
 void StorePort::drop_stale_copies() {
   const uint64_t version = router_.cache_version();

@@ -15,8 +15,9 @@ constexpr auto kSilenceLookEvery = std::chrono::seconds(1);
 IncomingSnapshots::IncomingSnapshots(runtime::Env& env, uint64_t bytes_per_second)
     : env_(env),
       rate_(*env.executor, bytes_per_second),
-      received_bytes_(env.metrics->counter("quorate_snapshot_received_bytes_total",
-                                           "Bytes of snapshots that this node has received")),
+      received_bytes_(
+          env.metrics->counter("quorate_snapshot_received_bytes_total",
+                               "Bytes of range snapshots received for new or lagging replicas")),
       scope_(*env.executor) {}
 
 void IncomingSnapshots::begin(const SnapshotChunk& first,

@@ -33,7 +33,7 @@ SnapshotSender::SnapshotSender(runtime::Env& env, Store& store, uint64_t bytes_p
       large_(*env.executor, kLargeAtOnce),
       small_(*env.executor, kSmallAtOnce),
       sent_bytes_(env.metrics->counter("quorate_snapshot_sent_bytes_total",
-                                       "Bytes of snapshots that this node has sent")) {}
+                                       "Bytes of range snapshots sent")) {}
 
 void SnapshotSender::send(RangeId range, raft::Message message) {
   if (under_way_.try_emplace({range, message.to}, 0).second)

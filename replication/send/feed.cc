@@ -29,9 +29,11 @@ Feed::Feed(sql::SessionContext& session, const History& history, Slot slot, Cons
       share_(std::min<size_t>(1024 * setting_number(session, "logical_decoding_work_mem"),
                               session.node.space.share_max)),
       transactions_(session.node.client.env().metrics->counter(
-          "quorate_replication_sent_transactions_total", "Transactions that slots have given out")),
-      bytes_(session.node.client.env().metrics->counter("quorate_replication_sent_bytes_total",
-                                                        "Bytes that slots have given out")) {
+          "quorate_replication_sent_transactions_total",
+          "Transactions that this node has decoded for replication slots")),
+      bytes_(session.node.client.env().metrics->counter(
+          "quorate_replication_sent_bytes_total",
+          "Bytes that this node has decoded for replication slots")) {
   session.runner.fill_exec(&exec_, {});
   exec_.system.catalog = nullptr;
   exec_.cancel = std::move(cancel);

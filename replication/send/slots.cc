@@ -73,8 +73,9 @@ Slots::Slots(range::RangeRouter& router, txn::Client& client, sql::CatalogManage
       count_(env_.metrics->counter("quorate_replication_slots", "The cluster's replication slots")),
       lost_(env_.metrics->counter("quorate_replication_slots_lost",
                                   "Replication slots that can no longer be read")),
-      lag_(env_.metrics->counter("quorate_replication_slot_lag_seconds",
-                                 "Age of the oldest position of a slot that is not lost")),
+      lag_(env_.metrics->counter(
+          "quorate_replication_slot_lag_seconds",
+          "Age of the oldest position among the slots that can still be read")),
       scope_(*env_.executor) {
   scope_.spawn(sql::run_periodically(&env_, {.name = "looking after replication slots",
                                              .interval = kSlotSweepInterval,

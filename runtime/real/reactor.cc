@@ -27,15 +27,16 @@ uint64_t this_thread_mark() {
 Reactor::Reactor(Metrics& metrics, Logger log, ReactorOptions options)
     : log_(std::move(log)),
       options_(options),
-      wakes_(metrics.counter("quorate_reactor_wakes_total", "Reactor wakeups")),
-      steps_(
-          metrics.counter("quorate_reactor_steps_total", "Reactor steps (ready tasks and timers)")),
+      wakes_(metrics.counter("quorate_reactor_wakes_total", "Wakeups of event loops")),
+      steps_(metrics.counter("quorate_reactor_steps_total",
+                             "Event loop steps (ready tasks and timers)")),
       stalls_(metrics.counter("quorate_reactor_stalls_total", "Steps that took over 1 ms")),
       remote_posts_(metrics.counter("quorate_reactor_hops_total", "Tasks posted by other threads")),
       allocations_(metrics.counter("quorate_reactor_allocations_total",
-                                   "Allocations (operator new) of the reactor's thread")),
-      long_steps_(metrics.counter("quorate_reactor_blocked_milliseconds_total",
-                                  "Processor time of the steps that used over 100 ms of it")),
+                                   "Memory allocations on event loop threads")),
+      long_steps_(metrics.counter(
+          "quorate_reactor_blocked_milliseconds_total",
+          "CPU time of steps that held a thread for over 100 ms; each is also logged")),
       // Other threads may post to it; its sockets take no locks.
       context_(std::make_unique<boost::asio::io_context>(BOOST_ASIO_CONCURRENCY_HINT_UNSAFE_IO)),
       poller_(options.portable_poller ? make_portable_poller(*context_)

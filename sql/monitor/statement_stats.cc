@@ -11,7 +11,9 @@ namespace {
 
 // See histogram_part() in node/http.cc.
 Counter& latency_counter(runtime::Env& env, const std::string& part) {
-  return env.metrics->counter("quorate_sql_statement_seconds/" + part, "Time that statements took");
+  return env.metrics->counter(
+      "quorate_sql_statement_seconds/" + part,
+      "Histogram of statement latency, with 11 bounds from 100 microseconds to 10 seconds");
 }
 
 }  // namespace
@@ -19,15 +21,14 @@ Counter& latency_counter(runtime::Env& env, const std::string& part) {
 StatementStats::StatementStats(runtime::Env& env)
     : env_(env),
       writers_(kWritersMax),
-      count_(env.metrics->counter("quorate_sql_statements_total", "Statements of clients")),
+      count_(env.metrics->counter("quorate_sql_statements_total", "Statements that clients ran")),
       micros_(latency_counter(env, "sum")),
       errors_(env.metrics->counter("quorate_sql_errors_total", "Statements that failed")),
-      retries_(env.metrics->counter("quorate_sql_retries_total",
-                                    "Statements run again without the client noticing")),
+      retries_(
+          env.metrics->counter("quorate_sql_retries_total", "Automatic retries of statements")),
       slow_count_(env.metrics->counter("quorate_sql_slow_statements_total",
                                        "Statements that reached quorate.slow_statement_time")),
-      planned_(env.metrics->counter("quorate_sql_plans_total",
-                                    "Queries planned because no cached plan served")) {
+      planned_(env.metrics->counter("quorate_sql_plans_total", "Plan cache misses")) {
   for (uint64_t micros : {100u, 300u, 1'000u, 3'000u, 10'000u, 30'000u, 100'000u, 300'000u,
                           1'000'000u, 3'000'000u, 10'000'000u}) {
     buckets_.emplace_back(micros, &latency_counter(env, fmt::format("{:010}", micros)));
