@@ -3,7 +3,7 @@
 
 One figure from one run says little on a shared machine. So all systems run side by side, idle ones idle, each
 round visits each system once (A B A B), the median of the rounds counts, and the servers' CPU time for one
-transaction, which noise moves least, stands beside the throughput. The result replaces the first section
+transaction, which noise moves least, stands beside the throughput. The result replaces the section "Short runs"
 of bench/RESULTS.md.
 """
 
@@ -25,6 +25,7 @@ import locked_pages
 import systems
 import workloads
 
+SECTION = "## Short runs"
 HEADING = ("| workload | clients | system | tx/s | | best | worst second | server CPU µs/tx | client CPU µs/tx | cores in use | ratio | |\n"
            + "|---" * 12 + "|")
 
@@ -47,7 +48,7 @@ def arguments():
     p.add_argument("--procedures", action="store_true", help="TPC-C as PL/pgSQL procedures")
     locked_pages.add_option(p)
     p.add_argument("--directory", default="", help="where the servers keep their data; default: a temporary one")
-    p.add_argument("--results", default=os.path.join(systems.TOP, "bench", "RESULTS.md"), help="output file, whose later sections stay; - for none")
+    p.add_argument("--results", default=os.path.join(systems.TOP, "bench", "RESULTS.md"), help="output file, whose other sections stay; - for none")
     return p.parse_args()
 
 
@@ -203,7 +204,7 @@ def report(running, chosen, clients, options, table, cgroup, started):
                 cpu = line.split(":", 1)[1].strip()
                 break
     lines = [
-        "# Side by side", "",
+        SECTION, "",
         f"`./dev bench compare {shlex.join(sys.argv[1:])}`".replace(" `", "`"), "",
         f"{started:%Y-%m-%d %H:%M} UTC, {os.cpu_count()} CPUs ({cpu}), Linux {platform.release()}; clients and all servers on this "
         f"machine; {systems_note(cgroup)}. Medians of {options.rounds} rounds of {options.seconds} s after {options.warmup} s of warm-up, systems alternating. "
@@ -217,15 +218,16 @@ def report(running, chosen, clients, options, table, cgroup, started):
     return "\n".join(lines) + "\n"
 
 
-def write_first_section(path, text):
-    """The sections after it come from other commands, and pages link to them."""
+def write_section(path: str, text: str) -> None:
+    """Replaces this command's section, or appends it. The other sections come from other commands."""
     old = ""
     if os.path.isfile(path):
         with open(path) as f:
             old = f.read()
-    _, heading, rest = old.partition("\n## ")
+    before, _, section = old.partition(SECTION + "\n")
+    _, heading, rest = section.partition("\n## ")
     with open(path, "w") as f:
-        f.write(text + heading + rest)
+        f.write(before + text + heading + rest)
 
 
 def systems_note(cgroup):
@@ -267,7 +269,7 @@ def main():
                         print(row(workload, c, s, running, table), flush=True)
         text = report(running, chosen, clients, options, table, cgroup, started)
         if options.results != "-":
-            write_first_section(options.results, text)
+            write_section(options.results, text)
             print(f"\nwritten: {options.results}")
         return 1 if any(cell.error for cell in table.values()) else 0
     finally:

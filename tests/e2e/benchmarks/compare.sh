@@ -8,11 +8,11 @@ command -v python3 >/dev/null && pgbench --version >/dev/null 2>&1 && ls /usr/li
   skip "needs python3, pgbench and a PostgreSQL server (cmake/debian-packages-test.txt)"
 results=$(mktemp)
 trap 'rm -f "$results"' EXIT
-printf '# Old\n\n## Other figures\n' >"$results"
+printf '# Results\n\n## Short runs\n\n### Old\n\n## Other figures\n' >"$results"
 python3 bench/compare/compare.py --systems pg,floor --only select-only --seconds 1 --rounds 2 --clients 2 --scale 1 --results "$results"
 grep -Eq '^\| pgbench select-only \| 2 \| pg \| [0-9,]+ ' "$results" || { echo "no figure for PostgreSQL"; exit 1; }
 grep -Eq '^\| pgbench select-only \| 2 \| floor \| [0-9,]+ .*× pg' "$results" || { echo "no floor beside it"; exit 1; }
-[ "$(grep '^#' "$results")" = $'# Side by side\n## Other figures' ] || { echo "not just the first section was replaced"; exit 1; }
+[ "$(grep '^#' "$results")" = $'# Results\n## Short runs\n## Other figures' ] || { echo "not just its own section was replaced"; exit 1; }
 python3 -B - <<'PYTHON'
 import argparse, sys
 sys.path.insert(0, "bench/compare")
