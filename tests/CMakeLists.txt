@@ -29,6 +29,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND QUORATE_SANITIZE STREQUAL "")
 endif()
 
 add_test(NAME soak_scheduler COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/soak/scheduler_test.py)
+add_test(NAME soak_jobs COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/soak/jobs_test.py ${CMAKE_BINARY_DIR})
 add_test(NAME lint_selection COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
 add_test(NAME skipped_summary COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/skipped_test.py)
 

@@ -1,8 +1,8 @@
 #!/bin/bash
 # Every planted bug of planted.txt against the workload that must show it: a line each as soon as it is known, the
-# whole table in the end, and the first seeds written into planted.txt. Not among the tests that run by themselves:
-# it needs a build of the preset `planted`, and takes about an hour of one core.
-#   cmake --preset planted && ninja -C build/planted quorate
+# whole table in the end. The seed in the last column is tried first. If it no longer shows the bug, the row's seeds are
+# searched, and the first that shows it is written into planted.txt. It needs a build of the preset `planted`:
+#   ./dev build --preset planted quorate
 #   tests/long/planted.sh --jobs 2
 # What is known stands in the results file: a run that was stopped goes on where it stopped. Ends with 1 where a plant
 # was not shown. A seed that fails without the plant too does not show it: that is a fault of the product.
@@ -30,11 +30,11 @@ dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 trap 'kill $(jobs -p) 2>/dev/null; exit 130' INT TERM
 
-# rule, plant, workload and seeds, a tab between them; those that were asked for.
+# rule, plant, workload, seeds and the recorded seed, a tab between them; those that were asked for.
 plants() {
-  grep -v '^#' "$list" | sed -E 's/ *\| */\t/g' | while IFS=$'\t' read -r rule plant workload seeds _; do
+  grep -v '^#' "$list" | sed -E 's/ *\| */\t/g' | while IFS=$'\t' read -r rule plant workload seeds recorded; do
     [ $# -gt 0 ] && [[ " $* " != *" $plant "* ]] && continue
-    printf '%s\t%s\t%s\t%s\n' "$rule" "$plant" "$workload" "$seeds"
+    printf '%s\t%s\t%s\t%s\t%s\n' "$rule" "$plant" "$workload" "$seeds" "$recorded"
   done
 }
 
@@ -48,12 +48,17 @@ seen_as() {
   echo "${kind//|/ }"
 }
 
+# campaign PLANT WORKLOAD SEEDS ends with 1 at the first seed that shows the bug.
+campaign() {
+  # shellcheck disable=SC2086  # --favor-fault may come with the workload
+  "$quorate" sim --seeds "$3" --scenario $2 --inject-bug "$1" --first --no-timeline --jobs 1 >"$dir/$1" 2>&1
+}
+
 # A line of the results: plant, workload, seed (- for none), runs, seen as.
 try() {
-  local plant=$1 workload=$2 seeds=$3 out=$dir/$1 seed runs kind
-  # shellcheck disable=SC2086  # --often may come with the workload
-  "$quorate" sim --seeds "$seeds" --scenario $workload --inject-bug "$plant" --first --no-timeline --jobs 1 \
-    >"$out" 2>&1
+  local plant=$1 workload=$2 seeds=$3 recorded=$4 out=$dir/$1 seed runs kind
+  { [ "$recorded" = - ] || campaign "$plant" "$workload" "$recorded..$recorded"; } &&
+    campaign "$plant" "$workload" "$seeds"
   case $? in
     0) seed=- kind="not shown" ;;
     1)
@@ -87,13 +92,13 @@ mapfile -t all < <(plants "$@")
 [ ${#all[@]} -gt 0 ] || { echo "no such plant in $list"; exit 2; }
 started=0
 for line in "${all[@]}"; do
-  IFS=$'\t' read -r rule plant workload seeds <<<"$line"
+  IFS=$'\t' read -r rule plant workload seeds recorded <<<"$line"
   [[ $seeds == *..* ]] || seeds=1..$seeds
   started=$((started + 1))
   [ -n "$(result_of "$plant")" ] && continue
   while [ "$(jobs -rp | wc -l)" -ge "$jobs" ]; do wait -n; done
   echo "$(date +%H:%M:%S) $started of ${#all[@]}: $plant by $workload $seeds" >&2
-  { try "$plant" "$workload" "$seeds"; line_of "$rule" "$plant" >&2; } &
+  { try "$plant" "$workload" "$seeds" "$recorded"; line_of "$rule" "$plant" >&2; } &
 done
 wait
 
@@ -101,11 +106,13 @@ shown=0
 echo "| rule broken | \`--inject-bug\` | seed | seen as |"
 echo "|---|---|---|---|"
 for line in "${all[@]}"; do
-  IFS=$'\t' read -r rule plant _ <<<"$line"
+  IFS=$'\t' read -r rule plant _ _ recorded <<<"$line"
   line_of "$rule" "$plant"
   seed=$(result_of "$plant" | cut -f3)
   [[ $seed =~ ^[0-9]+$ ]] && shown=$((shown + 1))
-  [ -z "$seed" ] || sed -i -E "s/^([^|]* \| $plant \| .*) \| [^|]*\$/\1 | $seed/" "$list"
+  # The soak runs this script several times at once.
+  [ -z "$seed" ] || [ "$seed" = "$recorded" ] ||
+    flock "$(dirname "$list")" sed -i -E "s/^([^|]* \| $plant \| .*) \| [^|]*\$/\1 | $seed/" "$list"
 done
 echo
 echo "$shown of ${#all[@]} planted bugs are shown."
