@@ -33,7 +33,7 @@ LEFT_OUT = re.compile("|".join([
     r'"inet".*-9223372036854775808',  # PostgreSQL negates this with an overflow
     r''':((.*[:.])?\.|[^']*\./)[^']*'::"(inet|cidr)"$''',  # PostgreSQL reads a missing octet in IPv6 as 0
     r''':[^']*[^:]:(/[^']*)?'::"(inet|cidr)"$''',  # and passes over a colon at its end
-    r''':(?=[^':]*\.)([^':]*\.)?0[0-9][^':]*'::"(inet|cidr)"$''',  # a padded octet in IPv6: see docs/sql/types.md
+    r''':(?=[^':]*\.)([^':]*\.)?0[0-9][^':]*'::"(inet|cidr)"$''',  # a padded octet in IPv6: see docs/sql/differences.md
 ]))
 # The value lies between the bounds. PostgreSQL rounds, and gives the bucket for values outside them.
 INSIDE_BOUNDS = "SELECT width_bucket(1.00, 12345678901234567890.123456789, -1.50, 2)"
