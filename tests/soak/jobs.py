@@ -18,7 +18,7 @@ SQL = ("sql/", "values/")
 SERVER = ("pgwire/", "node/", "server/")
 SIMULATOR = ("sim/", "check/")
 FIXTURE = "tests/e2e/fixture/"
-# What the scripts in each folder of tests/e2e are about, besides the server around it.
+# What the scripts in each folder of tests/e2e are about, besides the server. The default is STORE and SQL.
 SUBJECTS = {
     "backup": ("backup/", "objects/", "sql/jobs/", "sql/catalog/"),
     "benchmarks": ("bench/", "txn/", "range/"),
@@ -109,7 +109,7 @@ def touches_script(name: str) -> tuple[str, ...]:
     helpers = [entry for entry in sorted(glob.glob(f"{folder}/*"))
                if Path(entry).stem not in others or Path(entry).name in read(path)]
     return (*helpers, *ALSO_READS.get(name, ()), FIXTURE, "runtime/real/", *SERVER,
-            *SUBJECTS[os.path.basename(folder)])
+            *SUBJECTS.get(os.path.basename(folder), STORE + SQL))
 
 
 def comparisons() -> Iterator[Job]:
