@@ -28,4 +28,17 @@ for moments in "$root"/tests/stored/backup-*.txt; do
   node_kill 1
   rm -r "$cluster_dir/n1" "$cluster_dir/backups"
 done
+
+# Release 0.3 also left a backup of the data that stored_data.sh looks at.
+release=$root/tests/stored/231e283
+mkdir "$cluster_dir/backups"
+tar -xJf "$release/store.tar.xz" -C "$cluster_dir/backups" backup || fail "unpack the backup of $release"
+node_flags="--backup-dir $cluster_dir/backups --restore-from file://backup"
+cluster_start
+counts="SELECT count(*), sum(hashtext(c::text)) FROM counts c"
+run postgres -c "CHECK BACKUP 'file://backup'" -c "ATTACH BACKUP 'file://backup' AS old" >/dev/null
+expect "$(run postgres -c "SET search_path = old" -c "$counts")" "$(run postgres -c "$counts")" "the attached backup of $release"
+run postgres -c "DETACH BACKUP old" -c "ALTER SYSTEM SET statement_timeout = '5min'" # a backup does not hold these values
+(cd "$release" && psql -Xq -h 127.0.0.1 -p "$(sql_port 1)" -U postgres -d postgres -f look.sql 2>&1) |
+  diff "$release/expected.txt" - || fail "the restored backup of $release answers otherwise"
 echo "stored backups: $n moments passed"
