@@ -25,12 +25,12 @@ class Entry:
 
     @property
     def default(self) -> str:
-        found = re.search(r"(?<!\()=(.*)", self.value)
+        found = re.search(r"(?<!\()(?<!NAME)=(.*)", self.value)
         return found[1] if found else ""
 
     @property
     def placeholder(self) -> str:
-        found = re.search("HOST:PORT|FILE|DIR|SIZE", self.value) or re.match(r"\w+", self.value)
+        found = re.search(r"HOST:PORT|HOST\[:PORT]|NAME=VALUE|FILE|DIR|SIZE", self.value) or re.match(r"\w+", self.value)
         return "|".join(self.choices) or (found[0] if found else "")
 
 
