@@ -27,8 +27,8 @@ expect $? 130 "the exit code after Ctrl-C"
 unset 'node_pid[1]'
 healed "Ctrl-C"
 
-# README's walk and the page's tour fit between lessons.
-walk=$(awk '/^```/ { inside = $0 == "```sql"; next } inside && !/quorate\.(kill|start|transfer_lease)/' "$root/README.md")
+# The walk of getting-started.md and the page's tour fit between lessons.
+walk=$(awk '/^```/ { inside = $0 == "```sql"; next } inside && !/quorate\.(kill|start|transfer_lease)/' "$root/docs/getting-started.md")
 tour=$(sed -n '/^const CREATE_ACCOUNTS/,/`;$/p' "$root/page/live/tour.js" | sed 's/^const [A-Z_]* = `//; s/`;$//')
 for n in 1 2 3; do soon '^2$' sql $n 'SELECT count(*) FROM lesson_accounts'; done
 shows 'CREATE TABLE.*INSERT 0 100.*CREATE TABLE.*quorum of.*ALTER TABLE$' \

@@ -1,6 +1,6 @@
 #!/bin/bash
-# What README.md tells a newcomer to type, typed: its code blocks are taken from the file and run word for
-# word, in a directory of its own.
+# Types what README.md and docs/getting-started.md tell a newcomer to type. Their code blocks are taken from the files
+# and run word for word, in a scratch directory.
 set -u
 source "$(dirname "$0")/../fixture/script.bash"
 cd "$root" || exit 1
@@ -36,20 +36,22 @@ verify() {
   done
   [ -z "$out" ] || fail "quorate.verify(): $out"
 }
-# block N: the N-th code block.
-block() { awk -v want="$1" '/^```/ { inside = !inside; if (inside) n++; next } inside && n == want' README.md; }
-expect_block() { case "$(block "$1")" in *"$2"*) ;; *) fail "README's block $1 is not the one with \"$2\": this script follows its order" ;; esac }
+# block N: the N-th code block of the two pages.
+block() { awk -v want="$1" '/^```/ { inside = !inside; if (inside) n++; next } inside && n == want' README.md docs/getting-started.md; }
+expect_block() { case "$(block "$1")" in *"$2"*) ;; *) fail "block $1 is not the one with \"$2\": this script follows its order" ;; esac }
 expect_block 1 "./dev demo"
 expect_block 2 "CREATE TABLE wallets"
 expect_block 3 "quorate.kill(2)"
 expect_block 4 "SPLIT AT"
-expect_block 5 "build/quorate init"
+expect_block 5 "quorate init"
 expect_block 6 "bench tpcc load"
 expect_block 7 "quorate check"
 
-# README's commands say build/quorate: here, too, when another preset's build is tested. That has no ./dev demo.
-ln -s "$build" "$dir/build"
-demo=$(block 1)
+# The pages say build/quorate and build/demo/quorate. Both are the program under test. Another preset has no ./dev demo.
+mkdir -p "$dir/build/demo"
+ln -s "$build/quorate" "$dir/build/quorate"
+ln -s "$build/quorate" "$dir/build/demo/quorate"
+demo=$(block 1 | grep -o '^./dev demo')
 [ "$build" = "$root/build" ] || demo="cd $dir && build/quorate demo"
 
 # --- the demo: psql on a terminal, typed into ---
@@ -79,7 +81,7 @@ while read -r line; do
       [ "$out" = 3 ] || fail "$line: $out" ;;
   esac
 done < <(cd "$root" && block 5)
-[ "$n" = 3 ] || fail "README starts $n nodes"
+[ "$n" = 3 ] || fail "the page starts $n nodes"
 # kill -9 any of them and run the same command again.
 kill -9 "${pids[1]}"
 wait "${pids[1]}" 2>/dev/null
@@ -112,9 +114,9 @@ wait 2>/dev/null
 pids=()
 
 # --- a node alone, as the text says it ---
-alone=$(grep -o '`build/quorate start --data n1 --single`' "$root/README.md" | tr -d '`')
-[ -n "$alone" ] || fail "README does not tell how to start a node alone"
-mkdir alone && cd alone && ln -s "$build" build
+alone=$(grep -o '`build/demo/quorate start --data n1 --single`' "$root/docs/getting-started.md" | tr -d '`')
+[ -n "$alone" ] || fail "the page does not tell how to start a node alone"
+mkdir alone && cd alone && ln -s ../build build
 (exec $alone) >alone.log 2>&1 & pids=($!)
 for i in $(seq $((100 * slower))); do out=$(psql -h 127.0.0.1 -p 26257 -U postgres -XAtc 'SELECT 1' postgres 2>&1); [ "$out" = 1 ] && break; sleep 0.2; done
 [ "$out" = 1 ] || fail "$alone: $out"
