@@ -30,7 +30,8 @@ class Entry:
 
     @property
     def placeholder(self) -> str:
-        found = re.search(r"HOST:PORT|HOST\[:PORT]|NAME=VALUE|FILE|DIR|SIZE", self.value) or re.match(r"\w+", self.value)
+        found = re.search(r"HOST:PORT|HOST\[:PORT]|NAME=VALUE|FILE|DIR|SIZE", self.value)
+        found = found or re.match(r"\w+", self.value)
         return "|".join(self.choices) or (found[0] if found else "")
 
 
