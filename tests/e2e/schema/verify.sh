@@ -1,6 +1,6 @@
 #!/bin/bash
 # quorate.verify() names the damage in a cluster of release 0.2 (damaged/make.sh), before the upgrade is finalized.
-# The repairs of docs/operations.md leave nothing to find. Then rights, transactions and other sessions (verify.py).
+# The repairs of docs/verify.md leave nothing to find. Then rights, transactions and other sessions (verify.py).
 set -u
 source "$(dirname "$0")/../fixture/cluster.bash"
 needs python3

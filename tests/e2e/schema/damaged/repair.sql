@@ -1,4 +1,4 @@
--- The repairs of docs/operations.md for the findings of expected.txt.
+-- The repairs of docs/verify.md for the findings of expected.txt.
 SET client_min_messages = warning;
 
 -- Shared storage: copy out what belongs to each table, then drop.
