@@ -90,6 +90,7 @@ struct StartFlags {
   bool single = false, insecure = false;
   uint32_t merge_after = 600;                                             // seconds
   uint32_t replace_after = 300;                                           // seconds
+  uint32_t min_history = 0;                                               // seconds; 0: the default
   uint32_t finalize_after = 24 * 3600, drain_wait = 0, drain_limit = 30;  // seconds
   uint32_t newest = version_number(kNewestVersion);
   uint64_t sql_memory = runtime::machine_memory() / 4;
@@ -203,6 +204,10 @@ int start(const StartFlags& flags) {
   kv.single = flags.single;
   kv.upkeep.placement.merge_after = std::chrono::seconds(flags.merge_after);
   kv.upkeep.replace_after = std::chrono::seconds(flags.replace_after);
+  if (flags.min_history != 0) {
+    kv.upkeep.history = std::chrono::seconds(flags.min_history);
+    kv.upkeep.collect_every = kv.upkeep.history / 3;
+  }
   kv.upkeep.placement.locality = flags.locality;
   kv.witness = flags.witness;
   kv.newest = Version(flags.newest);
@@ -657,6 +662,11 @@ int run_command_line(int argc, char** argv) {
       ->check(CLI::IsMember({"auto", "always", "shuffle"}))
       ->envname("QUORATE_SPREAD")
       ->capture_default_str();
+  // For tests that wait for garbage collection, so --help leaves it out. Old versions are kept for
+  // this many seconds unless ALTER SYSTEM sets quorate.history. All nodes must have the same value.
+  start_command->add_option("--min-history", flags.min_history)
+      ->check(CLI::Range(1, 600))
+      ->group("");
   add_cpu_limit(*start_command, flags.cpu_limit);
   start_command->add_option("--log-level", flags.log_level, "debug, info, warning or error")
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}))

@@ -10,7 +10,9 @@ remove() { kill -9 "${node_pid[1]}" 2>/dev/null; umount -l "$cluster_dir/n1"; cl
 trap remove EXIT
 node_flags="--backup-dir $cluster_dir/backups"
 works() { out=$(sql "$1" "$2") || fail "$2: $out"; }
-for n in 1 2; do node_start $n && wait_sql $n; done
+node_flags="$node_flags $short_history" node_start 1
+node_start 2
+for n in 1 2; do wait_sql $n; done
 works 2 "CREATE TABLE big (id bigserial PRIMARY KEY, v text)"
 for _ in $(seq 8); do works 2 "INSERT INTO big (v) SELECT repeat(md5(g::text), 30) FROM generate_series(1, 50000) g"; done
 works 2 "CREATE TABLE small AS SELECT * FROM big LIMIT 20000"
@@ -19,7 +21,7 @@ node_kill 2
 
 refused 1 "RESTORE CLUSTER FROM 'file://b'" 53100 "no space left on its device"
 expect "$(sql 1 "SELECT state, to_regclass('big'), to_regclass('small') FROM quorate.jobs")" "failed||" "after the failure"
-# Pieces that have committed keep their space for half a minute.
+# Pieces that have committed keep their space until the history has passed.
 for _ in $(seq "$(within 40)"); do
   out=$(sql 1 "RESTORE TABLE small FROM 'file://b'") && break
   [[ $out == *"no space left on its device"* ]] || fail "RESTORE TABLE: $out"

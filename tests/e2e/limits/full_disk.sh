@@ -7,6 +7,7 @@ mkdir -p "$cluster_dir/n1"
 mount -t tmpfs -o size=400m quorate "$cluster_dir/n1" 2>/dev/null || skip "no tmpfs can be mounted here"
 remove() { kill -9 "${node_pid[1]}" 2>/dev/null; umount -l "$cluster_dir/n1"; cluster_remove; }
 trap remove EXIT
+node_flags=$short_history
 cluster_start
 sql 1 "CREATE TABLE big (id bigserial PRIMARY KEY, v text); CREATE TABLE small (a int PRIMARY KEY, b text)" || fail "create"
 sql 1 "INSERT INTO small SELECT g, g FROM generate_series(1, 1000) g" || fail "insert"
@@ -30,7 +31,7 @@ expect "$out" "" "many rows can be deleted"
 left() { df -k --output=avail "$cluster_dir/n1" | tail -1; }
 before=$(left)
 expect "$(sql 1 'TRUNCATE big')" "" "TRUNCATE"
-# Old versions are kept for half a minute.
+# The space returns when the history has passed.
 resumed=
 for i in $(seq "$(within 90)"); do
   case "$(sql 1 "INSERT INTO small VALUES (5000, 'x')")" in "") resumed=$i; break ;; esac

@@ -12,8 +12,9 @@ side_by_side=${SIDE_BY_SIDE:-$((count < 12 ? 4 : count < 200 ? 12 : 24))}
 pg_settings="-c fsync=off" source "$fixture/postgres.bash"
 NODES=1 source "$fixture/cluster.bash"
 trap 'pg_remove; cluster_remove' EXIT
-ports=()
+ports=() node_flags=$short_history
 for n in $(seq "$side_by_side"); do node_start "$n"; ports+=("$(sql_port "$n")"); done
 for n in $(seq "$side_by_side"); do wait_sql "$n"; done
-python3 -B random_migrations.py --postgres "$pg_port" --ports "${ports[@]}" --seed "$seed" --count "$count" "${@:3}" ||
+python3 -B random_migrations.py --postgres "$pg_port" --ports "${ports[@]}" --seed "$seed" --count "$count" \
+  --garbage-seconds $garbage_seconds "${@:3}" ||
   { grep -h -A12 -i 'check failed' "$cluster_dir"/*.log | head -40; grep -iE 'warn|error' "$cluster_dir"/*.log | tail -20; exit 1; }

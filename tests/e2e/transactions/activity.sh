@@ -3,6 +3,7 @@
 set -u
 source "$(dirname "$0")/../fixture/cluster.bash"
 needs python3
+node_flags=$short_history
 cluster_start
 wait_replicated
 python3 activity.py "$(sql_port 1),$(sql_port 2),$(sql_port 3)" || fail "activity.py"

@@ -2,6 +2,7 @@
 # ALTER SYSTEM SET quorate.history: all nodes keep the past that long, through schema changes and restarts.
 set -u
 source "$(dirname "$0")/../fixture/cluster.bash"
+node_flags=$short_history
 cluster_start
 wait_replicated
 refused() { # SQLSTATE STATEMENT...
@@ -42,8 +43,8 @@ done
 for n in 1 2 3; do node_kill $n; done
 for n in 1 2 3; do node_start $n; done
 for n in 1 2 3; do wait_sql $n; done
-# The default history, and a round of collection.
-sleep 45
+# Without the longer history, the old versions would be gone after this.
+sleep $garbage_seconds
 for t in $tables; do
   expect "$(sql 2 "BEGIN AS OF SYSTEM TIME '$moment'; SELECT sum(v) FROM $t; SET LOCAL enable_seqscan = off; SELECT id FROM $t WHERE v = 7" | xargs)" \
     "5050 7" "$t"
