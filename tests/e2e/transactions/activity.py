@@ -3,6 +3,7 @@
     activity.py PORT,PORT,...    one a node
 """
 
+import os
 import sys
 import time
 
@@ -20,7 +21,7 @@ def check(what, got, wanted):
 
 
 def becomes(what, ask, wanted, seconds=20):
-    until = time.time() + seconds
+    until = time.time() + seconds * int(os.environ.get("QUORATE_SLOWER", 1))
     while (got := ask()) != wanted and time.time() < until:
         time.sleep(0.1)
     check(what, got, wanted)
@@ -106,22 +107,21 @@ def outcomes():
 
 
 def space_comes_back():
+    """row_count is an estimate, and it includes the system's own rows. So no other table may be large yet."""
     a = Session(ports[0])
-    rows = lambda: a("SELECT sum(row_count)::int FROM quorate.ranges")[0][0]
+    rows = lambda: int(a("SELECT sum(row_count)::int FROM quorate.ranges")[0][0])
     a("CREATE TABLE large (a int PRIMARY KEY, b text)")
-    before = int(rows())
-    a("INSERT INTO large SELECT g, 'x' FROM generate_series(1, 3000) g")
-    check("rows of a table", int(rows()) >= before + 3000, True)
-    a("TRUNCATE large")
-    becomes("rows after TRUNCATE", lambda: int(rows()) < before + 100, True, 60)
-    a("INSERT INTO large SELECT g, 'x' FROM generate_series(1, 3000) g")
-    a("DROP TABLE large")
-    becomes("rows after DROP", lambda: int(rows()) < before + 100, True, 60)
+    for statement in "TRUNCATE large", "DROP TABLE large":
+        before = rows()
+        a("INSERT INTO large SELECT g, 'x' FROM generate_series(1, 3000) g")
+        check(f"rows before {statement}", rows() > before + 2000, True)
+        a(statement)
+        becomes(f"rows after {statement}", lambda: rows() < before + 500, True, 60)
     a.close()
 
 
+space_comes_back()
 sessions_of_a_node()
 a_join_of_many_rows()
 outcomes()
-space_comes_back()
 sys.exit(1 if failures else 0)
