@@ -60,6 +60,8 @@ struct RangeDescriptor {
     return id != other.id && generation > other.generation && span.contains(other.span.start);
   }
   std::string to_string() const;
+  // The nodes of the replicas, for people to read: "1, 2, 3 (witness)".
+  std::string nodes_text() const;
   template <class A>
   void serialize(A& a) {
     a(id, span, generation, replicas, next_replica);

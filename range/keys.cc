@@ -6,6 +6,31 @@
 
 namespace quorate::range {
 
+static std::string_view remark_on(ReplicaRole role) {
+  switch (role) {
+    case ReplicaRole::kVoter:
+      break;
+    case ReplicaRole::kLearner:
+      return " (learner)";
+    case ReplicaRole::kVoterIncoming:
+      return " (joining)";
+    case ReplicaRole::kVoterOutgoing:
+      return " (leaving)";
+    case ReplicaRole::kWitness:
+      return " (witness)";
+    case ReplicaRole::kNonVoter:
+      return " (read replica)";
+  }
+  return "";
+}
+
+std::string RangeDescriptor::nodes_text() const {
+  std::string out;
+  for (const ReplicaDescriptor& r : replicas)
+    out.append(out.empty() ? "" : ", ").append(r.node.to_string()).append(remark_on(r.role));
+  return out;
+}
+
 std::string RangeDescriptor::to_string() const {
   std::string out =
       "r" + id.to_string() + " " + span.to_string() + " gen " + std::to_string(generation) + " {";

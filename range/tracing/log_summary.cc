@@ -35,15 +35,6 @@ std::vector<uint64_t> changed_slots(BytesView before, BytesView after) {
   return slots;
 }
 
-std::string members_text(const RangeDescriptor& range) {
-  constexpr std::string_view kRoles[] = {"", "", " (learner)", " (joining)", " (leaving)"};
-  std::string text;
-  for (const ReplicaDescriptor& r : range.replicas)
-    text += fmt::format("{}{}{}", text.empty() ? "" : ", ", r.node.value,
-                        kRoles[static_cast<size_t>(r.role)]);
-  return "replicas are on nodes " + text;
-}
-
 // Takes entries in log order. An entry holds whole rows, so what it changed is found by comparing
 // each with its previous version, from an earlier entry or from the store.
 class EntryReader {
@@ -93,7 +84,7 @@ class EntryReader {
       name("split", "range " + split->right.id.to_string() + " splits off");
       out_.split_key = split->right.span.start;
     } else if (const auto* replicas = std::get_if<ReplicasTrigger>(&command.trigger)) {
-      name("replicas", members_text(replicas->descriptor));
+      name("replicas", "replicas are on nodes " + replicas->descriptor.nodes_text());
     } else if (const auto* merge = std::get_if<MergeTrigger>(&command.trigger)) {
       name("merge", merge_text(*merge));
     } else if (std::holds_alternative<GcTrigger>(command.trigger)) {
