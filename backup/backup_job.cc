@@ -21,7 +21,7 @@ class BackupRun {
     CO_RETURN_IF_ERROR(co_await job_.open());
     if (!decided()) CO_RETURN_IF_ERROR(co_await add_layer());
     CO_RETURN_IF_ERROR(co_await succeed());
-    if (context_.client.planted.orphans_listed_late) co_await remove_late();
+    if (context_.client.planted.has<"orphans_listed_late">()) co_await remove_late();
     co_return Status();
   }
 

@@ -183,7 +183,7 @@ runtime::Task<Status> ImageWriter::copy_piece(KeySpan* rest) {
   if (!rest->empty()) piece.span.end = rest->start;
 
   Result<std::vector<ObjectRef>> stored = co_await writer.finish(run_.cancel);
-  if (context_.client.planted.manifest_before_objects && !stored.ok())
+  if (context_.client.planted.has<"manifest_before_objects">() && !stored.ok())
     stored = std::vector<ObjectRef>();
   CO_ASSIGN_OR_RETURN(piece.objects, std::move(stored));  // safety: manifest-last
   co_return co_await record(std::move(piece));

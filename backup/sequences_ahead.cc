@@ -70,7 +70,8 @@ runtime::Task<Result<std::vector<Bytes>>> sequences_ahead(const Context* context
     keys.emplace_back(rows->key(i));
     values.emplace_back(rows->value(i));
   }
-  if (keys.empty() || context->client.planted.sequences_at_image_time) co_return std::move(values);
+  if (keys.empty() || context->client.planted.has<"sequences_at_image_time">())
+    co_return std::move(values);
   // Its timestamp moves above every block that has been handed out, whatever the clocks say.
   const auto txn = context->begin_reading(cancel);
   const txn::ReadOptions plain;

@@ -2,6 +2,7 @@
 """Runs ninja and shows how much time is left.
 
   progress.py BUILD_DIRECTORY JOBS [TARGET...]
+  progress.py --up-to-date BUILD_DIRECTORY TARGET...    builds nothing; exits with 0 if there is nothing to build
 
 Units differ widely in size, so the estimate counts bytes of source, not steps.
 """
@@ -24,15 +25,19 @@ def source_bytes(path: str) -> int:
         return sum(os.path.getsize(name) for name in re.findall(r'"(.*)"', f.read()))
 
 
-def pending_work(build: str, targets: list[str]) -> dict[str, int]:
-    """The size of each object file's source, for those that are out of date."""
+def dry_run(build: str, targets: list[str]) -> str:
     # A dry run of build.ninja itself would stop at the step that looks for new files.
     with open(os.path.join(build, "dry-run.ninja"), "w", encoding="utf-8") as f:
         f.write("include build.ninja\n")
-    dry = subprocess.run(["ninja", "-C", build, "-f", "dry-run.ninja", "-n", *targets], capture_output=True, text=True)
+    command = ["ninja", "-C", build, "-f", "dry-run.ninja", "-n", *targets]
+    return subprocess.run(command, capture_output=True, text=True).stdout
+
+
+def pending_work(build: str, targets: list[str]) -> dict[str, int]:
+    """The size of each object file's source, for those that are out of date."""
     with open(os.path.join(build, "compile_commands.json"), encoding="utf-8") as f:
         sources = {entry["command"].split(" -o ")[1].split()[0]: entry["file"] for entry in json.load(f)}
-    return {o: HEADER_BYTES + source_bytes(sources[o]) for o in STEP.findall(dry.stdout) if o in sources}
+    return {o: HEADER_BYTES + source_bytes(sources[o]) for o in STEP.findall(dry_run(build, targets)) if o in sources}
 
 
 def minutes(seconds: float) -> str:
@@ -40,6 +45,8 @@ def minutes(seconds: float) -> str:
 
 
 def main() -> int:
+    if sys.argv[1] == "--up-to-date":
+        return 0 if "no work to do" in dry_run(sys.argv[2], sys.argv[3:]) else 1
     build, jobs, *targets = sys.argv[1:]
     os.environ["NINJA_STATUS"] = "[%f/%t] "
     work = pending_work(build, targets)

@@ -1,4 +1,4 @@
-# Libraries, compiler flags, sanitizers and the precompiled header that all targets share.
+# The libraries, compiler flags and sanitizers that all targets share.
 
 find_package(Threads REQUIRED)
 find_package(absl REQUIRED)
@@ -17,13 +17,23 @@ pkg_check_modules(libpq REQUIRED IMPORTED_TARGET libpq)
 find_program(CCACHE ccache)
 if(CCACHE)
   # Without this sloppiness ccache refuses every file that uses a precompiled header.
+  # With relative paths a second checkout finds the first one's objects.
   # The tunable gives the compiler's heap huge pages, which makes it faster.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros
-                                  CCACHE_PCH_EXTSUM=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ${CCACHE})
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_PCH_EXTSUM=1
+                                  CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+                                  GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ${CCACHE})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_compile_options(-fpch-preprocess)
   endif()
 endif()
+# __FILE__ is a path from the top of the sources, whether or not ccache has made the compiler's paths relative.
+file(RELATIVE_PATH top_from_build ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR})
+add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/= -fmacro-prefix-map=${top_from_build}=)
+
+# A thin archive only names its objects, so an edit does not copy all the others.
+set(CMAKE_CXX_ARCHIVE_CREATE "<CMAKE_AR> qcsT <TARGET> <OBJECTS>")
+set(CMAKE_CXX_ARCHIVE_APPEND "${CMAKE_CXX_ARCHIVE_CREATE}")
+set(CMAKE_CXX_ARCHIVE_FINISH "")
 find_program(MOLD mold)
 if(MOLD)
   add_link_options(-fuse-ld=mold)
@@ -46,12 +56,16 @@ else()
   add_compile_options(-Wno-deprecated-declarations "SHELL:-Xclang -fno-pch-timestamp")
 endif()
 add_compile_definitions($<$<BOOL:${QUORATE_PLANTED_BUGS}>:QUORATE_PLANTED_BUGS>
-                        $<$<CONFIG:Debug>:QUORATE_DCHECK>)
+                        $<$<BOOL:${QUORATE_DCHECK}>:QUORATE_DCHECK>)
 # A sanitizer's first report ends its process. Tests read QUORATE_SLOWER where they have limits of time.
 set(QUORATE_SLOWER 1)
 set(QUORATE_TEST_ENVIRONMENT)
+if(CMAKE_BUILD_TYPE STREQUAL "Quick")
+  set(QUORATE_SLOWER 5)
+endif()
 if(QUORATE_SANITIZE STREQUAL "address")
-  add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
+  # All code counts the branches that it takes, for the fuzzers. libFuzzer's main comes with tests/fuzz alone.
+  add_compile_options(-fsanitize=address,undefined,fuzzer-no-link -fno-sanitize-recover=all -fno-omit-frame-pointer)
   # GCC defines it, Clang 19 does not.
   add_compile_definitions($<$<CXX_COMPILER_ID:Clang>:__SANITIZE_ADDRESS__=1>)
   add_link_options(-fsanitize=address,undefined)
@@ -67,26 +81,13 @@ elseif(QUORATE_SANITIZE STREQUAL "thread")
   add_link_options(-fsanitize=thread)
   set(QUORATE_SLOWER 10)
   set(QUORATE_TEST_ENVIRONMENT "TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1")
-elseif(QUORATE_SANITIZE STREQUAL "fuzzer")
-  # libFuzzer's main comes with tests/fuzz alone; everything else is watched for which branches it takes.
-  # Clang 19 does not define what GCC does where AddressSanitizer is on.
-  add_compile_options(-fsanitize=address,undefined,fuzzer-no-link -fno-sanitize-recover=all -fno-omit-frame-pointer
-                      -D__SANITIZE_ADDRESS__=1)
-  add_link_options(-fsanitize=address,undefined)
 elseif(NOT QUORATE_SANITIZE STREQUAL "")
-  message(FATAL_ERROR "QUORATE_SANITIZE is address, thread or fuzzer, not ${QUORATE_SANITIZE}")
+  message(FATAL_ERROR "QUORATE_SANITIZE is address or thread, not ${QUORATE_SANITIZE}")
 endif()
 list(APPEND QUORATE_TEST_ENVIRONMENT "QUORATE_SLOWER=${QUORATE_SLOWER}")
 
 # All code ends up in executables: -fPIE lets the compiler see through its own functions, which -fPIC forbids.
-# The same flags everywhere, so that all targets share one precompiled header.
+# The same flags everywhere, so that targets can share a precompiled header.
 set(CMAKE_POSITION_INDEPENDENT_CODE OFF)
 add_compile_options(-fPIE -pthread)
 add_link_options(-pie)
-add_library(pch OBJECT ${CMAKE_SOURCE_DIR}/cmake/pch.cc)
-target_precompile_headers(pch PRIVATE ${CMAKE_SOURCE_DIR}/cmake/pch.h)
-target_link_libraries(pch PRIVATE fmt::fmt spdlog::spdlog)
-if(CCACHE)
-  set_target_properties(pch PROPERTIES CXX_COMPILER_LAUNCHER
-                        "${CMAKE_SOURCE_DIR}/cmake/pch_launcher.sh;${CMAKE_CXX_COMPILER_LAUNCHER}")
-endif()

@@ -38,7 +38,8 @@ KvNode::KvNode(runtime::Env& env, KvNodeOptions options)
       clock_watch_(env, clock_, rpc_, options_.clock_patience, options_.planted),
       membership_(env, rpc_, options_.witness),
       scope_(*env.executor) {
-  if (options_.planted.trust_wall_clock) clock_.on_doubt = [this](auto) { clock_.trust(); };
+  if (options_.planted.has<"trust_wall_clock">())
+    clock_.on_doubt = [this](auto) { clock_.trust(); };
   clock_watch_.on_out = [this](bool out) { leave_leases(out); };
   clock_watch_.on_failure = [this](Status why) { report_failure(std::move(why)); };
   version_.on_refused = [this](Status why) {
@@ -410,7 +411,7 @@ Task<std::vector<TxnId>> KvNode::ended_here(std::vector<TxnId> txns) {
 }
 
 Task<std::vector<TxnId>> KvNode::ended_among(NodeId coordinator, std::vector<TxnId> txns) {
-  if (options_.planted.orphan_locks_stay) co_return std::vector<TxnId>();
+  if (options_.planted.has<"orphan_locks_stay">()) co_return std::vector<TxnId>();
   if (coordinator == identity_.node) co_return co_await ended_here(std::move(txns));
   std::vector<TxnId> ended;
   runtime::PeerId peer = cluster_->peer(coordinator);

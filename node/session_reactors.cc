@@ -264,7 +264,7 @@ Task<void> SessionReactors::stop_as_asked(int32_t pid, bool terminates) {
 
 Task<void> SessionReactors::drain(runtime::Instant deadline) {
   draining_ = true;
-  store_.planted_loss = kv_.options().planted.lose_hop_at_shutdown;
+  store_.planted_loss = kv_.options().planted.has<"lose_hop_at_shutdown">();
   co_await listener_.drain(std::max(runtime::Duration(0), deadline - executor_.now()));
   while (executor_.now() < deadline) {
     auto asking = ask_all([](Parts& p) { return p.client.background(); });

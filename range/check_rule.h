@@ -4,25 +4,11 @@
 // what follows from it, and a failed check would end the run before they could.
 #pragma once
 
-#include <cstring>
-#include <type_traits>
-
 #include "base/check.h"
 #include "base/planted.h"
 
-namespace quorate::range {
-
-inline bool any_planted(const PlantedBugs& planted) {
-  constexpr bool kCompiledOut = std::is_empty_v<PlantedBugs>;
-  static_assert(kCompiledOut || std::has_unique_object_representations_v<PlantedBugs>);
-  static constexpr PlantedBugs kNone{};
-  return !kCompiledOut && std::memcmp(&planted, &kNone, sizeof kNone) != 0;
-}
-
-}  // namespace quorate::range
-
-#define CHECK_RULE(rule, planted, cond)                                          \
-  do {                                                                           \
-    if (__builtin_expect(!(cond), 0) && !::quorate::range::any_planted(planted)) \
-      ::quorate::check_failed(__FILE__, __LINE__, #cond, "safety rule " rule);   \
+#define CHECK_RULE(rule, planted, cond)                                        \
+  do {                                                                         \
+    if (__builtin_expect(!(cond), 0) && !(planted).any())                      \
+      ::quorate::check_failed(__FILE__, __LINE__, #cond, "safety rule " rule); \
   } while (0)

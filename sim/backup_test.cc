@@ -293,17 +293,17 @@ TEST_F(BackupJob, removes_nothing_of_the_next_backup) {
 
 #ifdef QUORATE_PLANTED_BUGS
 TEST_F(BackupJob, planted_sequences_at_image_time) {
-  begin({.sequences_at_image_time = true});
+  begin(PlantedBugs::only("sequences_at_image_time"));
   EXPECT_FALSE(sequence_is_ahead_of_a_late_row("SELECT 1"));
 }
 
 TEST_F(BackupJob, planted_manifest_before_objects) {
-  begin({.manifest_before_objects = true});
+  begin(PlantedBugs::only("manifest_before_objects"));
   EXPECT_FALSE(outage_costs_no_row());
 }
 
 TEST_F(BackupJob, planted_orphans_listed_late) {
-  begin({.orphans_listed_late = true});
+  begin(PlantedBugs::only("orphans_listed_late"));
   EXPECT_FALSE(next_backup_keeps_its_objects());
 }
 #endif

@@ -343,24 +343,24 @@ TEST_F(ContinuousBackup, reports_only_what_is_written) {
 
 #ifdef QUORATE_PLANTED_BUGS
 TEST_F(ContinuousBackup, planted_log_sequences_behind) {
-  begin({.log_sequences_behind = true});
+  begin(PlantedBugs::only("log_sequences_behind"));
   follow();
   EXPECT_FALSE(sequence_is_ahead_of_a_late_row(1, "SELECT 1"));
 }
 
 TEST_F(ContinuousBackup, planted_protection_ahead_of_log) {
-  begin({.protection_ahead_of_log = true});
+  begin(PlantedBugs::only("protection_ahead_of_log"));
   EXPECT_FALSE(pause_leaves_no_gap());
 }
 
 TEST_F(ContinuousBackup, planted_running_layer_removed) {
   image_interval = std::chrono::seconds(5);
-  begin({.running_layer_removed = true});
+  begin(PlantedBugs::only("running_layer_removed"));
   EXPECT_FALSE(slow_image_is_whole());
 }
 
 TEST_F(ContinuousBackup, planted_point_before_manifest) {
-  begin({.point_before_manifest = true});
+  begin(PlantedBugs::only("point_before_manifest"));
   EXPECT_FALSE(reported_point_is_in_a_full_bucket());
 }
 #endif

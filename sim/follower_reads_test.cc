@@ -160,7 +160,7 @@ TEST_F(FollowerReadsTest, a_long_transaction_far_away_gets_past_closing_and_is_s
 #ifdef QUORATE_PLANTED_BUGS
 TEST_F(FollowerReadsTest, closing_past_intents_shows_half_a_transaction) {
   SimCluster::Options options;
-  options.node.planted.close_past_intents = true;
+  options.node.planted = PlantedBugs::only("close_past_intents");
   start(options);
   EXPECT_GT(torn_reads_beside_slow_commits(), 0);
 }

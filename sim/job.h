@@ -46,7 +46,6 @@ Result<Cut> cut_of(const Flags& flags);
 
 // False for a name that this build does not know; nothing is planted by an empty one.
 bool plant(const std::string& name, PlantedBugs& bugs);
-std::vector<std::string_view> planted_names();
 
 // `plan` is needed where the cut leaves faults out (learn_plan in shorten.h). It must outlive them.
 ScenarioOptions options_of(const Job& job, const Flags& flags, const Cut& cut,

@@ -252,7 +252,7 @@ TEST_F(Restore, pooled_ids_go_to_no_new_object) {
   };
   EXPECT_EQ(tables_after({}), "4");
 #ifdef QUORATE_PLANTED_BUGS
-  EXPECT_NE(tables_after({.oid_floor_ignored = true}), "4");
+  EXPECT_NE(tables_after(PlantedBugs::only("oid_floor_ignored")), "4");
 #endif
 }
 
@@ -506,7 +506,7 @@ TEST_F(PartialRestore, a_copy_has_its_own_sequence_and_statistics) {
     return run("SELECT most_common_vals FROM pg_stats WHERE attname = 'e'") == "{x}";
   }));
 #ifdef QUORATE_PLANTED_BUGS
-  EXPECT_NE(next_id({.default_keeps_oids = true}), "4");
+  EXPECT_NE(next_id(PlantedBugs::only("default_keeps_oids")), "4");
 #endif
 }
 

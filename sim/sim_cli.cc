@@ -37,7 +37,7 @@ bool print_lists(const Flags& flags) {
     for (const FaultKind& kind : fault_kinds()) fmt::print("{:22} {}\n", kind.name, kind.what);
   }
   if (flags.list_plants) {
-    for (std::string_view name : planted_names()) fmt::print("{}\n", name);
+    for (std::string_view name : PlantedBugs::names()) fmt::print("{}\n", name);
   }
   return flags.list_workloads || flags.list_faults || flags.list_plants;
 }

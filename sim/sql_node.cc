@@ -17,9 +17,11 @@ std::unique_ptr<runtime::SimCores> draw_cores(runtime::Env& env) {
 }
 
 bool breaks_leases_on_versions(const PlantedBugs& p) {
-  return p.lease_given_back_early || p.use_offline_tables || p.storage_id_reused ||
-         p.locked_table_not_taken || p.used_version_given_back || p.row_locks_forgotten ||
-         p.snapshot_past_lease || p.expired_version_renewed || p.doubt_gives_version_back;
+  return p.has<"lease_given_back_early">() || p.has<"use_offline_tables">() ||
+         p.has<"storage_id_reused">() || p.has<"locked_table_not_taken">() ||
+         p.has<"used_version_given_back">() || p.has<"row_locks_forgotten">() ||
+         p.has<"snapshot_past_lease">() || p.has<"expired_version_renewed">() ||
+         p.has<"doubt_gives_version_back">();
 }
 
 class SqlNode : public SimNode {

@@ -6,12 +6,13 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/testing/source_path.h"
 #include "sql/testing/client_session.h"
 
 namespace quorate::sql {
 namespace {
 
-constexpr const char* kScriptFolder = QUORATE_SOURCE_DIR "/tests/sqllogic";
+const std::string kScriptFolder = source_path("tests/sqllogic");
 
 struct Block {
   std::string sql, expected;

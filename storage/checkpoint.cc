@@ -26,8 +26,8 @@ class RowWriter {
             CheckpointOutput& output)
       : writer_(writer),
         thresholds_(*input.thresholds),
-        hides_damage_(input.planted.hide_damage),
-        misses_deletions_(input.planted.bucket_misses_deletion),
+        hides_damage_(input.planted.has<"hide_damage">()),
+        misses_deletions_(input.planted.has<"bucket_misses_deletion">()),
         buckets_(buckets),
         output_(output) {}
 

@@ -99,7 +99,7 @@ runtime::Task<Status> DurableLog::recover(LogCheckpoint checkpoint) {
 // What was damaged stays so, though the segment that shows it may go and be written over: without
 // its votes and what it has acknowledged the replica would look whole (safety: damaged-replica).
 Status DurableLog::recall_damage() {
-  if (options_.planted.forget_damage) return Status();
+  if (options_.planted.has<"forget_damage">()) return Status();
   std::vector<Bytes> outdated;
   for (auto it = locals_.lower_bound(Bytes(kDamagePrefix));
        it != locals_.end() && it->first.starts_with(kDamagePrefix); ++it) {
@@ -332,7 +332,7 @@ DurableLog::Changes DurableLog::changes_for_checkpoint() {
   out.batch = synced_batch_;
   for (RangeId range : dirty_groups_) {
     LogGroupMeta meta = groups_.at(range).meta;
-    if (options_.planted.log_vote_lost) meta.hard_state.clear();
+    if (options_.planted.has<"log_vote_lost">()) meta.hard_state.clear();
     out.groups.emplace(range, std::move(meta));
   }
   for (const Bytes& key : dirty_locals_) out.locals.emplace(key, local(key));

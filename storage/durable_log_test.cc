@@ -615,18 +615,15 @@ bool some_seed_notices(PlantedBugs planted) {
   return false;
 }
 TEST(PlantedBugs, a_recycled_record_that_is_accepted_is_noticed) {
-  PlantedBugs planted;
-  planted.log_recycled_record = true;
+  const PlantedBugs planted = PlantedBugs::only("log_recycled_record");
   EXPECT_TRUE(some_seed_notices(planted));
 }
 TEST(PlantedBugs, a_torn_tail_that_is_accepted_is_noticed) {
-  PlantedBugs planted;
-  planted.log_torn_tail = true;
+  const PlantedBugs planted = PlantedBugs::only("log_torn_tail");
   EXPECT_TRUE(some_seed_notices(planted));
 }
 TEST(PlantedBugs, a_vote_lost_with_its_segment_is_noticed) {
-  PlantedBugs planted;
-  planted.log_vote_lost = true;
+  const PlantedBugs planted = PlantedBugs::only("log_vote_lost");
   EXPECT_TRUE(some_seed_notices(planted));
 }
 #endif

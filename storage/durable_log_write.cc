@@ -99,7 +99,7 @@ runtime::Task<Status> DurableLog::write_batch(std::vector<LogRecord> records, ui
   BytesView bytes = encoder_.encode(id, records);
   CHECK(active->used + bytes.size() <= active->size);
   Status written = co_await write_and_sync(active, bytes);
-  if (!written.ok() && !options_.planted.sync_error_ignored) {
+  if (!written.ok() && !options_.planted.has<"sync_error_ignored">()) {
     MARK("storage: a sync of the log fails");
     // Never tried again (safety: sync-failed).
     fail(written);
@@ -294,7 +294,7 @@ runtime::Task<bool> DurableLog::evacuate(uint32_t slot) {
   std::map<RangeId, LogIndex> drop_to;
   for (auto [range, index] : entries_in(slot)) {
     const LogGroup& group = groups_.at(range);
-    if (index <= group.checkpointed || options_.planted.own_entries_dropped) {
+    if (index <= group.checkpointed || options_.planted.has<"own_entries_dropped">()) {
       drop_to[range] = index;
     } else {
       keep.emplace_back(range, index);

@@ -152,8 +152,7 @@ TEST(StoredChanges, agree_with_a_model_over_checkpoints_restarts_and_snapshots) 
 
 #ifdef QUORATE_PLANTED_BUGS
 TEST(StoredChanges, the_model_finds_a_bucket_that_misses_a_deletion) {
-  PlantedBugs planted;
-  planted.bucket_misses_deletion = true;
+  const PlantedBugs planted = PlantedBugs::only("bucket_misses_deletion");
   EXPECT_FALSE(changes_agree_with_model(1, planted));
 }
 #endif

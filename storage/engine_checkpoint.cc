@@ -53,7 +53,7 @@ runtime::Task<Status> EngineImpl::checkpoint_now() {
 
 runtime::Task<Status> EngineImpl::flush_all() {
   // First the one that rests or that a failure left frozen, then what is active now.
-  if (frozen_ != nullptr && !options_.planted.flush_only_resting)
+  if (frozen_ != nullptr && !options_.planted.has<"flush_only_resting">())
     CO_RETURN_IF_ERROR(co_await flush());
   co_return co_await flush();
 }
@@ -68,7 +68,7 @@ bool EngineImpl::log_covers(const Memtable& memtable) const {
 
 // A checkpoint covers only what this log has synced (safety: checkpoint-whole).
 runtime::Task<Status> EngineImpl::wait_for_log(std::shared_ptr<const Memtable> memtable) {
-  if (options_.planted.checkpoint_unsynced) co_return Status();
+  if (options_.planted.has<"checkpoint_unsynced">()) co_return Status();
   CO_RETURN_IF_ERROR(co_await log_->sync());
   while (!log_covers(*memtable)) {
     MARK("storage: a checkpoint waits for the log");
@@ -127,7 +127,7 @@ runtime::Task<Result<size_t>> EngineImpl::write_frozen() {
     part->rows_until = next = memtable->row_at(rank);
     const double share = 1 - kSweepShare - (next == nullptr ? 0 : kSealShare);
     pace_.step(share * share_done(rank, memtable->versioned_rows()), env_.executor->now());
-    if (next == nullptr || options_.planted.seal_before_rows) {
+    if (next == nullptr || options_.planted.has<"seal_before_rows">()) {
       part->seal = log_->changes_for_checkpoint();
       part->sweep_entries = std::min(sweep_left, part_sweep);
       sweep_left -= part->sweep_entries;

@@ -169,7 +169,7 @@ Status EngineImpl::apply_operations(BytesView operations) {
       const bool deleted =
           reader.op == WriteBatch::Op::kDeleteVersion || reader.op == WriteBatch::Op::kDelete;
       active_->put(reader.keyspace, reader.key, reader.ts, sequence_, reader.value, deleted);
-      if (reader.keyspace == Keyspace::kRow && !options_.planted.dead_span_uncut)
+      if (reader.keyspace == Keyspace::kRow && !options_.planted.has<"dead_span_uncut">())
         dead_.note_write(reader.key);
     }
   }
@@ -276,7 +276,8 @@ void EngineImpl::forget_dead_spans() {
 }
 
 void EngineImpl::set_gc_threshold(const KeySpan& span, Timestamp threshold) {
-  if (options_.planted.collect_beyond_threshold) threshold = threshold.add_micros(2'000'000);
+  if (options_.planted.has<"collect_beyond_threshold">())
+    threshold = threshold.add_micros(2'000'000);
   if (raises_)
     raises_->emplace_back(span, threshold);
   else

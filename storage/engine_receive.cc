@@ -135,8 +135,8 @@ runtime::Task<Status> EngineImpl::Receiver::make_place() {
   const PlantedBugs planted = store_.options_.planted;
   marked_ = true;
   CO_RETURN_IF_ERROR(co_await store_.mark_for_clearing(reserved_->range, reserved_->span));
-  CO_RETURN_IF_ERROR(
-      co_await store_.clear_span(reserved_->range, reserved_->span, !planted.in_place_unmarked));
+  CO_RETURN_IF_ERROR(co_await store_.clear_span(reserved_->range, reserved_->span,
+                                                !planted.has<"in_place_unmarked">()));
   row_spans_ = stored_spans(reserved_->range, reserved_->span);
   row_spans_.pop_back();
   co_return Status();
@@ -189,7 +189,7 @@ runtime::Task<Status> EngineImpl::Receiver::install(RangeId range, KeySpan span,
   Turn turn(store_.turn_);
   // What was applied here goes into the checkpoint before it is replaced there, so that no memtable
   // brings it back (safety: install-snapshot).
-  if (!in_place() && !planted.install_over_memtable)
+  if (!in_place() && !planted.has<"install_over_memtable">())
     CO_RETURN_IF_ERROR(co_await store_.flush_all());
   // A start replays what the log syncs later. The record that began this replica would empty its
   // log again (safety: checkpoint-whole).
@@ -201,7 +201,8 @@ runtime::Task<Status> EngineImpl::Receiver::install(RangeId range, KeySpan span,
       RETURN_IF_ERROR(w.remove(meta_clear_key(range)));
     } else {
       buckets.recount(span);
-      for (const StoredSpan& s : planted.install_keeps_rows ? std::vector<StoredSpan>() : spans)
+      for (const StoredSpan& s :
+           planted.has<"install_keeps_rows">() ? std::vector<StoredSpan>() : spans)
         RETURN_IF_ERROR(w.remove_span(s.start, s.end));
     }
     return move_in(w, prefix_, spans);

@@ -161,7 +161,7 @@ bool EngineImpl::write_stalled() const {
 // can apply what they held.
 bool EngineImpl::apply_stalled() const {
   if ((frozen_ == nullptr && !checkpointing_) || stalling_bytes() < 2 * options_.memtable_bytes ||
-      options_.planted.apply_without_limit)
+      options_.planted.has<"apply_without_limit">())
     return false;
   return !may_be_late() || active_->plain_bytes() >= 2 * plain_limit(options_) + large_growth_ ||
          stalling_bytes() + frozen_bytes() >=

@@ -74,7 +74,7 @@ runtime::Task<Status> EngineImpl::mark_for_clearing(RangeId range, KeySpan span)
   // What the memtables hold of the span goes into the checkpoint first, and dies there.
   CO_RETURN_IF_ERROR(co_await flush_all());
   // A sweep would take a row's tombstone away before its history has come.
-  if (!options_.planted.in_place_swept) thresholds_.forget(span);
+  if (!options_.planted.has<"in_place_swept">()) thresholds_.forget(span);
   auto mark = [range, span](CheckpointWriter& w, BucketEditor&) {
     return w.put(meta_clear_key(range), encode(span));
   };

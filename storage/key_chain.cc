@@ -168,7 +168,7 @@ class ChainWriter final : public CheckpointWriter {
     std::vector<Link> links;
     RETURN_IF_ERROR(pieces_.remove(cut_into_pieces(key, &links)));
     for (; !links.empty(); links.pop_back()) {
-      if (holds(links.back().node) && !planted_.drop_shared_piece) break;
+      if (holds(links.back().node) && !planted_.has<"drop_shared_piece">()) break;
       RETURN_IF_ERROR(pieces_.remove(links.back().stored));
     }
     return Status();

@@ -331,7 +331,7 @@ uint64_t find_tail(const std::map<uint64_t, FoundBatch>& batches, uint64_t check
   uint64_t tail = proven;
   for (auto it = batches.upper_bound(proven); it != batches.end(); ++it) {
     if (it->first != tail + 1) break;
-    if (!it->second.whole && !planted.log_torn_tail) break;
+    if (!it->second.whole && !planted.has<"log_torn_tail">()) break;
     tail = it->first;
   }
   return tail;
@@ -371,11 +371,11 @@ runtime::Task<Result<RecoveredLog>> recover_log(std::vector<RecoverySegment>* se
     }
   }
   std::vector<FoundBatch> stale;
-  if (planted.log_recycled_record) stale = found;
+  if (planted.has<"log_recycled_record">()) stale = found;
   std::map<uint64_t, FoundBatch> batches = by_number(std::move(found));
   const uint64_t checkpoint_batch = checkpoint.batch;
   uint64_t tail = find_tail(batches, checkpoint_batch, planted);
-  if (planted.log_recycled_record && revive_recycled(stale, batches, tail)) ++tail;
+  if (planted.has<"log_recycled_record">() && revive_recycled(stale, batches, tail)) ++tail;
   const uint64_t seen = batches.empty() ? 0 : batches.rbegin()->first;
   Replay replay(std::move(checkpoint), payload_bytes_max);
   RecoveredLog& result = replay.result();
@@ -397,7 +397,7 @@ runtime::Task<Result<RecoveredLog>> recover_log(std::vector<RecoverySegment>* se
     if (segment.first_batch == 0) segment.first_batch = number;
     segment.last_batch = number;
     segment.life = batch.id.life;
-    bool torn = !whole && number == tail && planted.log_torn_tail;
+    bool torn = !whole && number == tail && planted.has<"log_torn_tail">();
     if (!whole && !torn) {
       CO_RETURN_IF_ERROR(replay.lose(batch));
       continue;

@@ -10,6 +10,7 @@
 #include "backup/format/envelope.h"
 #include "backup/format/index.h"
 #include "backup/probe.h"
+#include "base/testing/source_path.h"
 #include "node/admin.h"
 #include "node/cancel_request.h"
 #include "node/catalog_notice.h"
@@ -32,7 +33,7 @@ namespace gpb = google::protobuf;
 using Field = gpb::FieldDescriptor;
 using Names = std::vector<std::string>;
 
-const std::filesystem::path kTop = QUORATE_SOURCE_DIR;
+const std::filesystem::path kTop = source_directory();
 
 template <class T>
 Result<Bytes> through(BytesView bytes) {

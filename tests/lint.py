@@ -143,10 +143,10 @@ def tidy(files: set[str], everything: set[str], build: Path) -> set[str]:
 
     with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         if len(units) <= 2:
-            options += ["-include", "cmake/pch.h"]
+            options += ["-include", "cmake/pch/libraries.h"]
         else:
             common = os.path.join(scratch, "common.pch")
-            if not run(["clang++-19", *options, "-fpch-instantiate-templates", "-xc++-header", "cmake/pch.h",
+            if not run(["clang++-19", *options, "-fpch-instantiate-templates", "-xc++-header", "cmake/pch/libraries.h",
                         "-o", common]):
                 return set()
             options += ["-include-pch", common]

@@ -95,7 +95,7 @@ Task<Result<BulkCommitter::Step>> BulkCommitter::stage() {
   std::vector<BatchResponse> answers =
       co_await runtime::when_all(channel_.node().sender.executor(), std::move(sends));
   Step step = Step::kStaged;
-  const bool early = channel_.node().options.bugs.runs_committed_early;
+  const bool early = channel_.node().options.bugs.has<"runs_committed_early">();
   for (BatchResponse& a : answers) {
     switch (a.outcome) {
       case Outcome::kOk:

@@ -98,7 +98,7 @@ Task<Result<ChangePage>> ChangeReader::next_page(CancelToken token) {
     CO_RETURN_IF_ERROR(co_await asking);
   }
   const PlantedBugs& planted = router_.store().options().planted;
-  if (holds_next_page() || (planted.changes_gap_skipped && !pages_.empty())) {
+  if (holds_next_page() || (planted.has<"changes_gap_skipped">() && !pages_.empty())) {
     ChangePage page = std::move(pages_.begin()->second);
     pages_.erase(pages_.begin());
     co_return std::move(page);

@@ -78,7 +78,7 @@ Task<Status> Committer::run() {
       MARK("txn: a commit outlives its view of the schema");
       co_return co_await end_unknown(fail_deadline());
     }
-    if (node.options.bugs.commit_resent_as_new)
+    if (node.options.bugs.has<"commit_resent_as_new">())
       attempt_ = first_attempt_ = node.sender.clock().now();
     std::vector<Part> parts;
     s = co_await group(&parts);
@@ -104,7 +104,7 @@ Task<Status> Committer::run() {
         // A range that has forgotten what it staged, since others committed it, can't be told from
         // one that refuses it, and what was sent may have been sent twice on the way. Whoever
         // committed it has written the record first.
-        if (staged_ && !node.options.bugs.attempt_unasked) {
+        if (staged_ && !node.options.bugs.has<"attempt_unasked">()) {
           Result<TxnRecord> record = co_await read_record(node, channel_.header, channel_.trace);
           if (!record.ok()) co_return co_await end_unknown(read_changed({}, step.need));
           if (record->status == TxnStatus::kCommitted) {
@@ -237,7 +237,7 @@ Task<Committer::Step> Committer::one_phase(std::vector<Part> parts, NodeId holde
   std::vector<range::CommitPart> others;
   Part anchor;
   for (Part& part : parts) {
-    if (channel_.node().options.bugs.refresh_skipped) part.request.refresh.clear();
+    if (channel_.node().options.bugs.has<"refresh_skipped">()) part.request.refresh.clear();
     spans.push_back(part.target.span);
     if (!part.request.writes.empty() && part.target.span.contains(anchor_))
       anchor = std::move(part);
@@ -288,7 +288,7 @@ Task<Committer::Step> Committer::stage(std::vector<Part> parts) {
     part.request.kind = anchors ? CommitKind::kStageAnchor : CommitKind::kStage;
     part.request.commit_ts = target_;
     if (anchors) part.request.all_keys = keys();
-    const bool in_doubt = one_phase_sent_ && !channel_.node().options.bugs.stage_in_doubt;
+    const bool in_doubt = one_phase_sent_ && !channel_.node().options.bugs.has<"stage_in_doubt">();
     if (anchors && in_doubt && !anchor_staged_) {
       MARK("txn: a commit of one range is split before its answer");
       step = co_await stage_anchor_first(part);
@@ -301,7 +301,7 @@ Task<Committer::Step> Committer::stage(std::vector<Part> parts) {
   std::vector<BatchResponse> answers =
       co_await runtime::when_all(channel_.node().sender.executor(), std::move(sends));
   step.kind = Step::kCommitted;
-  bool early = channel_.node().options.bugs.commit_answered_early;
+  bool early = channel_.node().options.bugs.has<"commit_answered_early">();
   for (BatchResponse& a : answers) {
     Step one = judge(a);
     if (early && one.kind != Step::kCommitted) continue;

@@ -132,7 +132,7 @@ TEST_F(CommitterTest, without_an_answer_of_the_record_nothing_is_staged_again) {
 #ifdef QUORATE_PLANTED_BUGS
 TEST_F(CommitterTest, who_does_not_ask_for_the_record_stages_again_what_others_have_committed) {
   NodeOptions options;
-  options.bugs.attempt_unasked = true;
+  options.bugs = PlantedBugs::only("attempt_unasked");
   start(options);
   router_.hook = [this](const BatchRequest& b, BatchResponse* r) { return end_by_others(&b, r); };
   (void)commit_both();

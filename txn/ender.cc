@@ -214,7 +214,7 @@ Task<Result<EndTxnResponse>> commit_record(NodeParts& node, TxnEnd* end) {
 }
 
 Task<void> finish_commit(NodeParts* node, TxnEnd end) {
-  if (node->options.bugs.resolve_before_record)
+  if (node->options.bugs.has<"resolve_before_record">())
     (void)co_await resolve_all(*node, &end, TxnStatus::kCommitted);
   Result<EndTxnResponse> said = co_await commit_record(*node, &end);
   if (said.ok() && said->status == TxnStatus::kAborted) {

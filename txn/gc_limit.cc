@@ -76,7 +76,7 @@ Task<Status> GcLimit::read() {
   const runtime::Duration history = std::chrono::seconds(settings.history);
   const Timestamp kept = runtime::earlier_by(now, std::max(history, client_.least_history));
   const Timestamp oldest = all.empty() ? now : std::min(now, all.front().at);
-  limit_ = client_.planted.protection_ignored ? kept : std::min(kept, oldest);
+  limit_ = client_.planted.has<"protection_ignored">() ? kept : std::min(kept, oldest);
   oldest_age_.set((now.micros() - oldest.micros()) / 1'000'000);
   MARK_IF(oldest < kept, "txn: a protection holds garbage collection back");
 

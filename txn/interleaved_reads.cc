@@ -54,7 +54,7 @@ Task<Result<RowSet>> scan_interleaved(Transaction* txn, ScanOptions options, Key
   constexpr uint32_t kSectionsPerStep = 64;
   KeySpan span = options.span;
   ScanOptions probing = options;
-  if (planted.probe_unnoted) probing.wait = WaitPolicy::kSkipLocked;
+  if (planted.has<"probe_unnoted">()) probing.wait = WaitPolicy::kSkipLocked;
   // Consecutive integers need no probe. After an empty section one is due.
   std::optional<keys::Section> section = keys::first_section(span, options.reverse);
   for (; !span.empty(); section.reset()) {

@@ -33,7 +33,7 @@ Bytes protection_key(const std::string& id) { return protection_prefix() + id + 
 Task<Status> protect(const Client* client, Transaction* txn, std::string id, Timestamp at) {
   CommitDeadline deadline;
   deadline.fixed = at.add_micros(client->least_history / std::chrono::microseconds(1));
-  if (!client->planted.protect_late) txn->set_deadline(std::move(deadline));
+  if (!client->planted.has<"protect_late">()) txn->set_deadline(std::move(deadline));
   ProtectionRow row;
   row.at = at;
   co_return txn->put(protection_key(id), encode(row), range::kAllColumns, std::nullopt);

@@ -144,7 +144,7 @@ Task<BatchResponse> RangeSender::send(BatchRequest batch, CancelToken token) {
   for (const Request& r : batch.requests) shapes.push_back(std::visit(ExpectedShape(), r));
   BatchResponse response = co_await router_.send(std::move(batch), std::move(token));
   const bool beyond = response.now && !clock_.update(response.now).ok();
-  if (beyond && reads && response.outcome != Outcome::kError && !bugs_.trust_wall_clock) {
+  if (beyond && reads && response.outcome != Outcome::kError && !bugs_.has<"trust_wall_clock">()) {
     // What is newest there may lie above all that this read has looked at.
     MARK("txn: an answer from a clock beyond the bound");
     response.outcome = Outcome::kError;

@@ -17,7 +17,7 @@ using runtime::Task;
 
 Task<Status> Refresher::prove(std::vector<ReadSpan> reads, Timestamp to, CancelToken token) {
   NodeParts& node = channel_.node();
-  if (node.options.bugs.refresh_skipped) co_return Status();
+  if (node.options.bugs.has<"refresh_skipped">()) co_return Status();
   std::erase_if(reads, [to](const ReadSpan& r) { return r.from >= to; });
   if (reads.empty()) co_return Status();
   ++channel_.stats.refreshes;

@@ -63,7 +63,8 @@ Task<Status> TransactionImpl::relieve() {
 }
 
 Task<Status> TransactionImpl::settle() {
-  const bool overtakes = channel_.node().options.bugs.stream_passes_buffer && !streamed_.empty();
+  const bool overtakes =
+      channel_.node().options.bugs.has<"stream_passes_buffer">() && !streamed_.empty();
   const uint64_t fixed = overtakes ? 1 : 0;
   streamed_.clear();
   if (runs_.empty()) co_return Status();
@@ -128,7 +129,7 @@ Task<Status> TransactionImpl::confirm_runs() {
 void TransactionImpl::undo_runs_above(uint64_t mark) {
   streamed_.clear();
   runs_.clear();
-  if (channel_.node().options.bugs.undone_runs_stay) return;
+  if (channel_.node().options.bugs.has<"undone_runs_stay">()) return;
   if (runs_.sent_after(mark)) {
     MARK("txn: runs are undone to a savepoint");
     channel_.header.own.undone.emplace_back(mark + 1, buffer_.sequence());

@@ -22,14 +22,15 @@ bool TransactionImpl::try_guess(std::span<const Bytes> keys, const ReadOptions& 
 
 // A trace is to show the wait for the commit before.
 bool TransactionImpl::asks_to_follow(const ReadOptions& options) {
-  if (follows_ && channel_.node().options.bugs.proposed_row_told) return true;
+  if (follows_ && channel_.node().options.bugs.has<"proposed_row_told">()) return true;
   if (!options.follows || channel_.trace) return false;
   return follows_ = true;
 }
 
 void TransactionImpl::note_proposed(const range::RowSet& rows) {
   channel_.node().counters.follows.add();
-  if (!channel_.node().options.bugs.proposed_row_told) guess_ = range::guess_of(rows.value(0));
+  if (!channel_.node().options.bugs.has<"proposed_row_told">())
+    guess_ = range::guess_of(rows.value(0));
 }
 
 }  // namespace quorate::txn

@@ -361,7 +361,7 @@ uint64_t TransactionImpl::savepoint() {
 
 Status TransactionImpl::rollback_to(uint64_t mark) {
   CHECK(state_ == State::kOpen || (state_ == State::kFailed && !commit_tried_));
-  if (!channel_.node().options.bugs.savepoint_keeps_writes)
+  if (!channel_.node().options.bugs.has<"savepoint_keeps_writes">())
     RETURN_IF_ERROR(buffer_.rollback_to(mark));
   undo_runs_above(mark);
   // What was read stays read: a conflict with it comes again at commit.
@@ -380,7 +380,7 @@ Task<void> TransactionImpl::unlock_since(uint64_t mark) {
   range::UndoneLocks undone;
   undone.spans = savepoint_log_.rollback_to(mark);
   if (undone.spans.empty()) co_return;
-  undone.savepoint = node.options.bugs.older_locks_released ? 0 : mark;
+  undone.savepoint = node.options.bugs.has<"older_locks_released">() ? 0 : mark;
   undone.last = buffer_.next_sequence() - 1;  // later statements have higher numbers
   for (const KeySpan& span : undone.spans) {
     auto at = locked_keys_.lower_bound(span.start);
@@ -427,7 +427,8 @@ CommitWork TransactionImpl::commit_work() {
     if (write == nullptr) {
       work.locked_reads.push_back(key);
       work.reads_locked_at.push_back(locked_at.packed);
-    } else if (locked.mode() != LockMode::kKeyShared && !channel_.node().options.bugs.half_row) {
+    } else if (locked.mode() != LockMode::kKeyShared &&
+               !channel_.node().options.bugs.has<"half_row">()) {
       write->base = locked.version;
       write->locked_at = locked_at;
     }
@@ -435,7 +436,7 @@ CommitWork TransactionImpl::commit_work() {
   if (std::ranges::all_of(work.reads_locked_at, std::logical_not<>())) work.reads_locked_at.clear();
   for (size_t i = 0; has_guessed() && i < work.writes.size(); ++i) {
     work.writes[i].guess = guess_;
-    if (channel_.node().options.bugs.guess_unverified) work.writes[i].base.reset();
+    if (channel_.node().options.bugs.has<"guess_unverified">()) work.writes[i].base.reset();
   }
   work.releases_early = follows_ || has_guessed();
   work.floor = floor_;

@@ -182,7 +182,7 @@ bool TransactionImpl::remembers() const {
 
 // Below SERIALIZABLE, the reads that check a constraint are still refreshed at commit.
 bool TransactionImpl::refreshes_check(const ReadOptions& options) {
-  if (channel_.node().options.bugs.checks_unproved) return false;
+  if (channel_.node().options.bugs.has<"checks_unproved">()) return false;
   return options.check && options_.isolation != Isolation::kSerializable && !options_.read_only;
 }
 
@@ -296,7 +296,7 @@ Status TransactionImpl::note_locked(const RowSet& rows, size_t row, const ReadOp
     if (locked.mode() == LockMode::kKeyShared) return Status();
     // A tombstone may have been collected meanwhile.
     if (locked.version == version || (!locked.present && version == Timestamp())) return Status();
-    if (channel_.node().options.bugs.write_past_lost_lock) {
+    if (channel_.node().options.bugs.has<"write_past_lost_lock">()) {
       locked.version = version;
       locked.read_ts = channel_.header.read_ts;  // or the commit would notice the gap
       return Status();
@@ -747,7 +747,7 @@ Task<Result<RowSet>> TransactionImpl::scan_range(ScanOptions options, KeySpan* r
     request.keys_only = options.keys_only;
     request.with_deleted = options.with_deleted;
     if (options.program != nullptr &&
-        (!buffer_.overlaps(here) || channel_.node().options.bugs.program_past_own_writes))
+        (!buffer_.overlaps(here) || channel_.node().options.bugs.has<"program_past_own_writes">()))
       request.program = *options.program;
     BatchResponse response = co_await channel_.send(target->id, target->generation,
                                                     one(std::move(request)), channel_.token);

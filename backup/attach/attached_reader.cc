@@ -107,7 +107,7 @@ Task<Result<std::shared_ptr<AttachedReader::OpenMoment>>> AttachedReader::open(
   CO_ASSIGN_OR_RETURN(out->store, context_.open(moment->url));
   const Folder folder = context_.folder(*out->store, moment->key);
   CO_ASSIGN_OR_RETURN(const auto manifest, co_await folder.newest_manifest(cancel));
-  const bool drifts = context_.client.planted.attached_moment_drifts;
+  const bool drifts = context_.client.planted.has<"attached_moment_drifts">();
   std::optional<Image> image;
   if (manifest) image = image_at(*manifest, drifts ? Timestamp::max() : moment->as_of);
   if (!image || image->as_of < moment->as_of)

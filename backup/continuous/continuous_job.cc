@@ -140,7 +140,7 @@ class ContinuousRun {
     job_.advance_manifest();
     CO_ASSIGN_OR_RETURN(std::optional<Leftovers> leftovers, co_await list_if_due());
     CO_RETURN_IF_ERROR(co_await job_.decide());
-    if (context_.client.planted.point_before_manifest)
+    if (context_.client.planted.has<"point_before_manifest">())
       CO_RETURN_IF_ERROR(co_await move_recovery_point());
     const Status confirmed = co_await job_.confirm();
     CO_RETURN_IF_ERROR(note_if_lost(confirmed));
@@ -157,7 +157,7 @@ class ContinuousRun {
     next_sweep_ = job_.manifest.number + context_.options.manifests_per_sweep;
     CO_ASSIGN_OR_RETURN(out, co_await list_leftovers(job_.folder(), &job_.manifest, run_.cancel));
     out->objects = images_.take_strays();
-    if (!context_.client.planted.running_layer_removed) {
+    if (!context_.client.planted.has<"running_layer_removed">()) {
       std::erase(out->layers, next_image().layer.id);
       std::erase(out->layers, merger_.unfinished());
     }
@@ -195,7 +195,7 @@ class ContinuousRun {
     const std::string id = protection_of(run_.claim.id);
     CO_ASSIGN_OR_RETURN(const bool moved,
                         co_await txn::advance_protection(txn, id, progress_.recovery_point));
-    if (moved && !context_.client.planted.protection_ahead_of_log) co_return Status();
+    if (moved && !context_.client.planted.has<"protection_ahead_of_log">()) co_return Status();
     co_return co_await txn::protect(&context_.client, txn, id, context_.client.now());
   }
 

@@ -108,7 +108,7 @@ runtime::Task<Result<Images::Scanned>> Images::scan() {
   ImageWriter writer(job_.context, job_.run, job_.folder(), out.layer, job_.plan.bytes_per_second,
                      progress_);
   CO_ASSIGN_OR_RETURN(out.layer.root, co_await writer.write());
-  if (job_.context.client.planted.running_layer_removed) co_return std::move(out);
+  if (job_.context.client.planted.has<"running_layer_removed">()) co_return std::move(out);
   auto stock = co_await take_stock(job_.folder(), out.layer, job_.run.cancel);
   if (stock.status().code() == StatusCode::kCorruption)
     co_return failed_precondition(stock.status().message(), sqlstate::kSnapshotTooOld);

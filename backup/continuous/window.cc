@@ -80,7 +80,8 @@ runtime::Task<Result<Log>> write_window(const Context* context, Folder folder, W
   std::vector<KeySpan> spans = saved_catalog();
   spans.push_back(saved_tables());
   for (const KeySpan& span : spans) {
-    const bool ahead = span == saved_sequences() && !context->client.planted.log_sequences_behind;
+    const bool ahead =
+        span == saved_sequences() && !context->client.planted.has<"log_sequences_behind">();
     auto logging = ahead ? log_sequences(context, window, &writer, cancel)
                          : log_span(context, span, window, &writer, cancel);
     CO_RETURN_IF_ERROR(co_await logging);

@@ -147,8 +147,8 @@ TEST(BackupPlant, block_unchecked_gives_a_wrong_row) {
   Bytes& object = backup.store.objects.at(backup.check().back().name);
   object.replace(object.find("apple"), 5, "ample");
   EXPECT_FALSE(backup.read(0).ok());
-  backup.folder =
-      Folder(backup.node.env(), backup.store, backup.folder.key(), {.block_unchecked = true});
+  backup.folder = Folder(backup.node.env(), backup.store, backup.folder.key(),
+                         PlantedBugs::only("block_unchecked"));
   EXPECT_EQ(backup.read(0)->at("a"), "ample");
 }
 #endif

@@ -95,7 +95,7 @@ class LogMerger {
 
   void copy(BytesView key, std::optional<BytesView> value) {
     const PlantedBugs& planted = source_.folder->planted();
-    if (planted.merge_drops_versions) {
+    if (planted.has<"merge_drops_versions">()) {
       if (format::version_prefix(key) == last_prefix_) return;
       last_prefix_ = format::version_prefix(key);
     }

@@ -125,7 +125,7 @@ TEST(BackupLogs, each_moment_of_a_random_history_equals_a_map) {
 
 #ifdef QUORATE_PLANTED_BUGS
 TEST(BackupPlant, merge_drops_versions_changes_the_past) {
-  DrawnHistory history(1, {.merge_drops_versions = true});
+  DrawnHistory history(1, PlantedBugs::only("merge_drops_versions"));
   int wrong = 0;
   for (uint64_t time : history.logged) {
     const Image image = history.backup.image(time);

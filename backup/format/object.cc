@@ -35,7 +35,8 @@ Result<std::vector<BlockPtr>> open_batch(const Folder& folder, const BlockBatch&
     if (rest.size() < block.stored_size) return corruption("its size is wrong");
     const std::span<char> stored = rest.first(block.stored_size);
     rest = rest.subspan(stored.size());
-    if (crc32c({stored.data(), stored.size()}) != block.checksum && !planted.block_unchecked)
+    if (crc32c({stored.data(), stored.size()}) != block.checksum &&
+        !planted.has<"block_unchecked">())
       return corruption("the checksum of a block is wrong");
     const std::optional<BytesView> compressed = cipher.open(i, stored);
     if (!compressed) return corruption("a block does not decrypt");

@@ -98,7 +98,7 @@ Task<Result<std::vector<std::string>>> publish_partial_restore(const Context* co
   sql::CatalogWriter writer(txn, context->catalog);
   CO_RETURN_IF_ERROR(writer.follow_node());
   CO_ASSIGN_OR_RETURN(RestoredObjects objects, restored_objects(saved->data, writer.data(), *plan));
-  if (context->client.planted.default_keeps_oids)
+  if (context->client.planted.has<"default_keeps_oids">())
     plant_old_defaults(plan->tables(saved->data), &objects);
   for (sql::TableDescriptor& table : objects.tables)
     table.storage = keys->new_storage(table.storage);

@@ -109,7 +109,7 @@ size_t found(ListWorkload w, uint64_t seeds) {
 
 TEST(PlantedBugs, refresh_skipped_is_found) {
   ListWorkload w;
-  w.bugs.refresh_skipped = true;
+  w.bugs = PlantedBugs::only("refresh_skipped");
   EXPECT_GT(found(w, 40), 0u);
 }
 
@@ -117,13 +117,13 @@ TEST(PlantedBugs, commit_resent_as_new_is_found) {
   ListWorkload w = lossy();
   w.faults.collect_records = 0.5;
   w.faults.lose_answer = 0.15;
-  w.bugs.commit_resent_as_new = true;
+  w.bugs = PlantedBugs::only("commit_resent_as_new");
   EXPECT_GT(found(w, 40), 0u);
 }
 
 TEST(PlantedBugs, commit_answered_early_is_found) {
   ListWorkload w = lossy();
-  w.bugs.commit_answered_early = true;
+  w.bugs = PlantedBugs::only("commit_answered_early");
   // The fake ranges may see it before the judge does.
   EXPECT_DEATH(CHECK_MSG(found(w, 40) == 0, "judged wrong"), "judged wrong|status == q.status");
 }

@@ -107,7 +107,7 @@ void Raft::on_heartbeat(const Message& m) {
   commit_to(proven_commit(log_, m));
   heal_if_proved();
   // An idle range sends no append that would show the difference.
-  if (log_.committed() < m.commit && !config_.planted.insist_on_match) tell_damage(m.from);
+  if (log_.committed() < m.commit && !config_.planted.has<"insist_on_match">()) tell_damage(m.from);
   Message answer = answer_to(m, MessageType::kHeartbeatResp);
   answer.index = m.index;
   answer.epoch = epoch_bound_to(m.from);
@@ -158,7 +158,7 @@ void Raft::on_vote_request(const Message& m) {
   if (damaged_) return;  // damaged-replica: grants nothing
   const bool free_to_vote = hard_.vote == m.from || (!hard_.vote && !leader_);
   const bool long_enough =
-      log_.up_to_date(m.index, m.log_term) || config_.planted.vote_for_shorter_log;
+      log_.up_to_date(m.index, m.log_term) || config_.planted.has<"vote_for_shorter_log">();
   const bool grant = (free_to_vote || (pre && m.term > hard_.term)) && long_enough;
   MARK_IF(free_to_vote && !long_enough, "raft: a vote is refused to a shorter log");
   Message answer = answer_to(m, pre ? MessageType::kPreVoteResp : MessageType::kVoteResp);

@@ -62,7 +62,7 @@ void Invariants::check_leader(const Raft& raft) {
     CHECK(pr.next <= raft.log_.last_index().next());
   }
   CHECK(has_prompt_quorum(raft));
-  const bool counts_synced = !raft.config_.planted.count_self_unsynced;
+  const bool counts_synced = !raft.config_.planted.has<"count_self_unsynced">();
   auto own = raft.progress_.find(raft.config_.self);
   CHECK(own == raft.progress_.end() || !counts_synced ||
         own->second.match <= raft.log_.stable_index());

@@ -40,7 +40,7 @@ LogIndex Raft::append_own(EntryType type, Payload payload) {
   const LogIndex index = entries.front().index;
   log_.append(std::move(entries));
   append_due_ = true;
-  if (config_.planted.count_self_unsynced) {
+  if (config_.planted.has<"count_self_unsynced">()) {
     progress_.at(config_.self).acknowledged(index);
     advance_commit();
   }
@@ -57,7 +57,7 @@ Refusal Raft::refusal(size_t payload_bytes) const {
   if (bytes > limits::kEntryBytesMax) return Refusal::kTooLarge;
   // One entry always goes, else a large one could never.
   if (uncommitted_bytes_ > 0 && uncommitted_bytes_ + bytes > config_.uncommitted_bytes_max &&
-      !config_.planted.propose_without_limit) {
+      !config_.planted.has<"propose_without_limit">()) {
     MARK("raft: too much is uncommitted");
     return Refusal::kTooMuchUncommitted;
   }
@@ -181,7 +181,7 @@ bool Raft::may_pace(ReplicaId id, const Progress& pr) const {
               !held_back_.contains(other) &&
               pacer->prefers(conf_.store_of(other), conf_.store_of(id));
   }
-  return prompt >= majority_of(conf_.voters.size()) || config_.planted.pace_the_quorum;
+  return prompt >= majority_of(conf_.voters.size()) || config_.planted.has<"pace_the_quorum">();
 }
 
 // Tells the pacer of a voter that holds `match` before a quorum does.
@@ -236,7 +236,7 @@ void Raft::on_append_rejection(const Message& m, Progress& pr) {
   const LogIndex hint = log_.last_with_term_at_most(m.hint, m.log_term);
   // Whose last batch was damaged can't tell it from one that a crash tore, and says nothing.
   const bool answers_probe = pr.state == Progress::State::kProbe && m.index == pr.next.prev() &&
-                             !config_.planted.insist_on_match;
+                             !config_.planted.has<"insist_on_match">();
   if (hint < pr.match && (m.damaged || answers_probe)) {
     MARK_IF(!m.damaged, "raft: a follower has lost what it had acknowledged and does not know");
     // damaged-replica: what it had acknowledged is gone. Our commit index stands: it was true then.
@@ -290,7 +290,7 @@ LogIndex Raft::quorum_index() const {
     return it == progress_.end() ? LogIndex() : it->second.match;
   };
   LogIndex agreed = quorum_value(conf_, match_of, log_.last_index());
-  if (config_.planted.learners_acknowledge) {
+  if (config_.planted.has<"learners_acknowledge">()) {
     std::vector<LogIndex> held;
     for (const auto& [id, store] : conf_.stores) held.push_back(match_of(id));
     std::sort(held.rbegin(), held.rend());
@@ -303,7 +303,7 @@ bool Raft::advance_commit() {
   const LogIndex agreed = quorum_index();
   if (agreed <= log_.committed()) return false;
   // Paper, figure 8: an entry of an earlier term on a majority may still be replaced.
-  if (log_.term(agreed) != hard_.term && !config_.planted.commit_older_terms) {
+  if (log_.term(agreed) != hard_.term && !config_.planted.has<"commit_older_terms">()) {
     MARK("raft: an entry of an earlier term is on a majority");
     return false;
   }

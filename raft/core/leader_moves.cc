@@ -17,18 +17,18 @@ namespace quorate::raft {
 // that the present support reaches that far.
 Proposed Raft::propose_conf_change(const ConfChange& change) {
   if (!leads()) return {Refusal::kNotLeader, {}, {}};
-  if (pending_conf_index_ > log_.applied() && !config_.planted.changes_at_once) {
+  if (pending_conf_index_ > log_.applied() && !config_.planted.has<"changes_at_once">()) {
     MARK("raft: a membership change comes beside another");
     return {Refusal::kConfChangePending, {}, {}};
   }
-  Result<ConfState> next = change_conf(conf_, change, config_.planted.skip_joint);
+  Result<ConfState> next = change_conf(conf_, change, config_.planted.has<"skip_joint">());
   if (!next.ok()) return {Refusal::kConfChangeInvalid, {}, {}};
   // It may enter a joint configuration that it leaves. Its successor finishes the change.
   if (!next->votes(config_.self)) {
     MARK("raft: a leader is to leave its range");
     return {Refusal::kMustHandOverFirst, {}, {}};
   }
-  if (support_until() < relied_on_ && !config_.planted.shrink_promise) {
+  if (support_until() < relied_on_ && !config_.planted.has<"shrink_promise">()) {
     MARK("raft: a membership change waits for support");
     return {Refusal::kSupportBelowPromise, {}, {}};
   }
@@ -45,7 +45,7 @@ Result<ConfState> Raft::apply_conf_change(const Entry& entry) {
   }
   ConfChange change;
   RETURN_IF_ERROR(decode(entry.data(), change));
-  ASSIGN_OR_RETURN(conf_, change_conf(conf_, change, config_.planted.skip_joint));
+  ASSIGN_OR_RETURN(conf_, change_conf(conf_, change, config_.planted.has<"skip_joint">()));
   conf_applied_ = entry.index;
   conf_changed();
   return conf_;
@@ -131,7 +131,7 @@ bool Raft::hand_over(Bytes blob) {
   m.commit = log_.committed();
   m.context = std::move(blob);
   send(std::move(m));
-  if (config_.planted.serve_after_hand_over) {
+  if (config_.planted.has<"serve_after_hand_over">()) {
     transferee_ = ReplicaId();
     stopped_serving_ = false;
   } else {

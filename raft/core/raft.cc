@@ -97,7 +97,7 @@ Raft::Raft(const Config& config, const Start& start, const LogStorage* storage,
   if (start.birth == Birth::kLeader) {
     CHECK(hard_.vote == config_.self && log_.last_index() == start.applied && !damaged_);
     become_leader();
-    if (config_.planted.child_for_anyone || config_.planted.newcomer_unbound) {
+    if (config_.planted.has<"child_for_anyone">() || config_.planted.has<"newcomer_unbound">()) {
       for (auto& [id, pr] : progress_)
         pr.accepted_epoch = support_->support_from(conf_.store_of(id)).epoch;
     }
@@ -335,7 +335,7 @@ HardState Raft::current_hard_state() const {
 bool Raft::hard_state_changed() const {
   return hard_.term != hard_handed_.term || hard_.vote != hard_handed_.vote ||
          hard_.binding != hard_handed_.binding ||
-         (hard_handed_.commit < conf_applied_ && !config_.planted.forget_change_committed);
+         (hard_handed_.commit < conf_applied_ && !config_.planted.has<"forget_change_committed">());
 }
 
 bool Raft::has_ready() const {
@@ -371,12 +371,12 @@ void Raft::collect_write(Ready& out) {
   log_.start_write(out.write, out.entries, out.snapshot);
   if (!hard_changed && hard_handed_.commit == log_.committed()) return;
   out.hard_state = hard_handed_ = current_hard_state();
-  if (config_.planted.forget_binding) out.hard_state->binding = LeaderBinding();
+  if (config_.planted.has<"forget_binding">()) out.hard_state->binding = LeaderBinding();
 }
 
 void Raft::collect_promises() {
   for (Message& m : std::exchange(promises_, {})) held_.push_back({last_write_, std::move(m)});
-  release_promises(config_.planted.promise_before_sync ? last_write_ : persisted_write_);
+  release_promises(config_.planted.has<"promise_before_sync">() ? last_write_ : persisted_write_);
 }
 
 void Raft::collect_committed(Ready& out) {

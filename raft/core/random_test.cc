@@ -80,9 +80,9 @@ TEST(RaftRandom, safe_and_live_with_fixed_members) {
 
 #ifdef QUORATE_PLANTED_BUGS
 // Check the checkers: each broken rule must turn some seed red.
-void expect_found(bool PlantedBugs::* bug, bool membership) {
+void expect_found(std::string_view bug, bool membership) {
   RandomCluster::Options options;
-  options.planted.*bug = true;
+  options.planted = PlantedBugs::only(bug);
   options.membership = membership;
   RandomCluster::Counts sum;
   for (uint64_t seed = 1; seed <= 3000; ++seed) {
@@ -95,12 +95,12 @@ void expect_found(bool PlantedBugs::* bug, bool membership) {
   ADD_FAILURE() << "no seed has found the planted bug";
 }
 
-TEST(RaftPlanted, promise_before_sync) { expect_found(&PlantedBugs::promise_before_sync, false); }
-TEST(RaftPlanted, count_self_unsynced) { expect_found(&PlantedBugs::count_self_unsynced, false); }
-TEST(RaftPlanted, ignore_support_epoch) { expect_found(&PlantedBugs::ignore_support_epoch, false); }
-TEST(RaftPlanted, vote_despite_support) { expect_found(&PlantedBugs::vote_despite_support, false); }
+TEST(RaftPlanted, promise_before_sync) { expect_found("promise_before_sync", false); }
+TEST(RaftPlanted, count_self_unsynced) { expect_found("count_self_unsynced", false); }
+TEST(RaftPlanted, ignore_support_epoch) { expect_found("ignore_support_epoch", false); }
+TEST(RaftPlanted, vote_despite_support) { expect_found("vote_despite_support", false); }
 TEST(RaftPlantedDeathTest, serve_after_hand_over) {
-  EXPECT_DEATH(expect_found(&PlantedBugs::serve_after_hand_over, false), "last_left");
+  EXPECT_DEATH(expect_found("serve_after_hand_over", false), "last_left");
 }
 #endif
 

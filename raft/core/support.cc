@@ -21,7 +21,7 @@ namespace quorate::raft {
 
 bool Raft::bound() const {
   const LeaderBinding& binding = hard_.binding;
-  if (config_.planted.vote_despite_support) return false;
+  if (config_.planted.has<"vote_despite_support">()) return false;
   return binding.epoch && binding.leader != config_.self &&
          support_->still_supports(binding.store, binding.epoch);
 }
@@ -31,7 +31,7 @@ bool Raft::bound() const {
 
 Timestamp Raft::promised_by(ReplicaId id) const {
   const SupportView::Promise promise = support_->support_from(conf_.store_of(id));
-  if (id == config_.self || config_.planted.ignore_support_epoch) return promise.until;
+  if (id == config_.self || config_.planted.has<"ignore_support_epoch">()) return promise.until;
   auto it = progress_.find(id);
   const bool counts = it != progress_.end() && it->second.accepted_epoch &&
                       it->second.accepted_epoch == promise.epoch;
@@ -63,7 +63,7 @@ void Raft::note_relied_on(Timestamp until) {
 
 bool Raft::may_serve() const {
   if (!leads() || stopped_serving_) return false;
-  return log_.applied() >= term_start_ || config_.planted.serve_before_own_term;
+  return log_.applied() >= term_start_ || config_.planted.has<"serve_before_own_term">();
 }
 
 void Raft::check_support() {
@@ -95,7 +95,7 @@ bool Raft::can_quiesce() const {
 // ---------------------------------------------------------------------------------------
 
 void Raft::start_release(Term led) {
-  if (config_.planted.never_release) return;
+  if (config_.planted.has<"never_release">()) return;
   released_term_ = led;
   unreleased_.clear();
   for (const auto& [id, store] : conf_.stores) {
@@ -147,7 +147,7 @@ void Raft::query_support() {
 }
 
 void Raft::on_support_query(const Message& m) {
-  if (m.log_term > hard_.term || config_.planted.never_release) return;
+  if (m.log_term > hard_.term || config_.planted.has<"never_release">()) return;
   if (leads() && m.log_term == hard_.term) {
     auto it = progress_.find(m.from);
     if (it != progress_.end()) {
@@ -168,7 +168,7 @@ void Raft::on_support_query(const Message& m) {
 void Raft::unbind_if_stopped(const Message& m) {
   LeaderBinding& binding = hard_.binding;
   const bool campaigns = m.type == MessageType::kPreVote || m.type == MessageType::kVote;
-  if (!campaigns || config_.planted.never_release) return;
+  if (!campaigns || config_.planted.has<"never_release">()) return;
   if (binding.leader == m.from && m.term > binding.term) {
     MARK("raft: the leader that we are bound to campaigns anew");
     binding.epoch = StoreEpoch();

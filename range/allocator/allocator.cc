@@ -155,7 +155,7 @@ runtime::Task<void> Allocator::send(TenurePtr tenure, NodeId to, placement::Orde
 // Reports can be old. So no range may have named the node for a round, and every leaseholder must
 // have reported since (safety: emptied-first).
 bool Allocator::is_emptied(Tenure& tenure, NodeId node) {
-  if (store_.options().planted.released_with_replicas) return true;
+  if (store_.options().planted.has<"released_with_replicas">()) return true;
   if (tenure.ranges.ranges_on(node) > 0) {
     tenure.unnamed.erase(node);
     return false;

@@ -10,8 +10,8 @@
 namespace quorate::range {
 namespace {
 
-constexpr runtime::Duration kAskEvery = std::chrono::milliseconds(100);
-constexpr runtime::Duration kAnswerTime = std::chrono::seconds(1);
+constexpr runtime::Duration kAskClocksEvery = std::chrono::milliseconds(100);
+constexpr runtime::Duration kClockAnswerTime = std::chrono::seconds(1);
 // How long an answer counts, in microseconds of the steady clock like all that follow.
 constexpr int64_t kFresh = 1'000'000;
 // Who has not answered for so long is not waited for. A lease is over by then.
@@ -89,7 +89,7 @@ runtime::Task<void> ClockWatch::watch() {
   for (;;) {
     ask_all();
     judge();
-    Status slept = co_await runtime::sleep_for(*env_.executor, kAskEvery);
+    Status slept = co_await runtime::sleep_for(*env_.executor, kAskClocksEvery);
     if (!slept.ok()) co_return;
     if (clock_.trusted() && steady() >= watch_until_) break;
     if (out_since_ && std::chrono::microseconds(steady() - *out_since_) > patience_) {
@@ -116,7 +116,7 @@ void ClockWatch::ask_all() {
 runtime::Task<void> ClockWatch::ask(runtime::PeerId peer) {
   const int64_t asked = steady();
   Bytes question = proto::encode(clock_.wall_micros());
-  const runtime::Instant deadline = env_.executor->now() + kAnswerTime;
+  const runtime::Instant deadline = env_.executor->now() + kClockAnswerTime;
   auto answer = co_await rpc_.call(peer, Method::kClock, std::move(question), deadline);
   const int64_t came = steady();
   uint64_t theirs = 0;
@@ -172,7 +172,7 @@ void ClockWatch::judge() {
   // A start serves nobody before others are there, so it may wait for one that knows.
   const bool starts = vouched_until_ < 0;
   if (starts && known == 1 && !peers_.empty() && now - fresh_from_ < kAlone) return;
-  if (2 * agree > known || planted_.clock_starts_anew) return agreed();
+  if (2 * agree > known || planted_.has<"clock_starts_anew">()) return agreed();
   if (2 * (known - differ) <= known) differs(std::move(times), known);
 }
 

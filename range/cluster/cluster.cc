@@ -143,8 +143,9 @@ void Cluster::settle_address(const NodeInfo& node) {
   if (node.address.empty()) return;
   for (const auto& [id, other] : nodes_) {
     if (id == node.id || other.address != node.address) continue;
-    const bool spoke = node.incarnation != 0 || planted_.silent_displaces;
-    const bool other_spoke = other.incarnation != 0 || id == self_.id || planted_.silent_displaces;
+    const bool spoke = node.incarnation != 0 || planted_.has<"silent_displaces">();
+    const bool other_spoke =
+        other.incarnation != 0 || id == self_.id || planted_.has<"silent_displaces">();
     const NodeId gone = spoke == other_spoke ? std::min(id, node.id) : spoke ? id : node.id;
     displaced_.insert(gone);
   }
@@ -283,7 +284,7 @@ bool Cluster::remember_peers() {
 bool Cluster::remember_homes() {
   std::vector<Identity::Home>& homes = identity_.homes;
   bool news = false;
-  if (planted_.forget_homes) return false;
+  if (planted_.has<"forget_homes">()) return false;
   for (const auto& [id, node] : nodes_) {
     if (id == self_.id || node.address.empty() || node.incarnation == 0 || displaced(id)) continue;
     auto home = std::find_if(homes.begin(), homes.end(),

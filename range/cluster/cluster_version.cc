@@ -129,7 +129,7 @@ runtime::Task<Result<Version>> ClusterVersion::admit(NodeInfo* node) {
   node->id = NodeId(id);
   const Bytes key = node_key(node->id.to_string()), record = to_message(*node).SerializeAsString();
   CO_RETURN_IF_ERROR(co_await system_.put(key, record, Timestamp()));
-  if (store_.options().planted.join_unfenced) co_return promised;
+  if (store_.options().planted.has<"join_unfenced">()) co_return promised;
   // Either this read sees the new version, or its finalizer sees the row (safety: version-join).
   promised = co_await check_newcomer(node);
   if (is_wrong_binary(promised.status())) {
@@ -193,7 +193,7 @@ runtime::Task<Status> ClusterVersion::raise(Version wanted, bool by_operator) {
   });
   CO_RETURN_IF_ERROR(co_await prepare);
   if (own_.gate().active(version)) co_return Status();
-  if (!store_.options().planted.finalize_without_promise)
+  if (!store_.options().planted.has<"finalize_without_promise">())
     CO_RETURN_IF_ERROR(co_await collect_promises(version));
   runtime::Task<Status> activate = update([number](pb::ClusterVersion& row) {
     row.set_active(std::max(row.active(), number));

@@ -61,7 +61,7 @@ runtime::Task<Status> Liveness::start() {
   // Start above the bound, and wait for the physical clock to be there: a logical clock that runs
   // ahead of every physical one, further with each quick restart, would break the order of real
   // time that clocks within their bound are promised (docs/dev/safety.md, "Clocks").
-  if (options_.planted.clock_starts_anew) clock_bound_ = Timestamp();
+  if (options_.planted.has<"clock_starts_anew">()) clock_bound_ = Timestamp();
   while (clock_bound_.micros() > clock_.physical_micros()) {
     MARK("range: a start waits for its clock");
     int64_t behind = static_cast<int64_t>(clock_bound_.micros() - clock_.physical_micros());
@@ -268,8 +268,8 @@ runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp un
     MARK("range: support is asked for in another epoch");
     co_return;
   }
-  if (epoch < promise.epoch ||
-      (epoch == promise.epoch && promise.withdrawn && !options_.planted.regrant_closed_epoch)) {
+  if (epoch < promise.epoch || (epoch == promise.epoch && promise.withdrawn &&
+                                !options_.planted.has<"regrant_closed_epoch">())) {
     send_(from, proto::encode(SupportFrame{
                     SupportKind::kClosed, options_.store, from, promise.epoch, {}, clock_.now()}));
     co_return;
@@ -285,7 +285,7 @@ runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp un
     (void)co_await runtime::sleep_for(*env_.executor, options_.step - into_step);
   }
   Status synced;
-  if (!options_.planted.grant_unsynced) synced = co_await log_.sync();
+  if (!options_.planted.has<"grant_unsynced">()) synced = co_await log_.sync();
   if (!synced.ok()) co_return;
   // Withdrawn or outdated while the log synced: what we would tell is no longer true.
   const Promise& now = promises_[from];

@@ -133,7 +133,8 @@ void NodeVersion::tell(pb::ClusterVersion* out) const {
 
 void NodeVersion::changed() {
   greeting_ = std::make_shared<const Bytes>(own_greeting().SerializeAsString());
-  const bool ungated = options_.planted.ungated_field && options_.newest >= Version::kFullCatalog;
+  const bool ungated =
+      options_.planted.has<"ungated_field">() && options_.newest >= Version::kFullCatalog;
   if (gate_.active(Version::kFullCatalog) || ungated) rpc_.announced = gate_.version();
   if (gate_.active(Version::kThirdRelease)) env_.network->allow_pieces();
 }

@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "base/testing/datadriven.h"
+#include "base/testing/source_path.h"
 #include "range/concurrency/latches.h"
 #include "range/concurrency/lock_table.h"
 #include "range/concurrency/timestamp_cache.h"
@@ -15,7 +16,6 @@ namespace quorate::range {
 namespace {
 
 using runtime::Task;
-using testing::Command;
 using namespace std::chrono_literals;
 
 uint64_t number(std::string_view text) {
@@ -70,7 +70,7 @@ struct LatchScript : ScriptWorld {
     self->tell(name, s);
   }
 
-  std::string handle(const Command& c) {
+  std::string handle(const testing::Command& c) {
     const std::string name = c.args.empty() ? "" : c.args[0].first;
     if (c.name == "enqueue") {
       std::vector<Latch> all;
@@ -118,7 +118,7 @@ struct LockScript : ScriptWorld {
     self->tell("T" + std::to_string(header.id.high), s);
   }
 
-  std::string handle(const Command& c) {
+  std::string handle(const testing::Command& c) {
     const std::string name = c.args.empty() ? "" : c.args[0].first;
     TxnHeader who = script_txn(number(name));
     who.own.upto = c.get_u64("statement", 0);
@@ -173,7 +173,7 @@ struct LockScript : ScriptWorld {
 struct ReadScript {
   TimestampCache cache{Timestamp(5)};
 
-  std::string handle(const Command& c) {
+  std::string handle(const testing::Command& c) {
     const ColumnSet columns = c.get_u64("columns", kAllColumns);
     const uint64_t by = c.get_u64("txn", 0);
     const TxnId txn{by, by};
@@ -202,9 +202,9 @@ struct ReadScript {
 
 template <class Script>
 void run(const char* folder) {
-  testing::run_scripts(std::string(QUORATE_SOURCE_DIR "/range/testdata/") + folder, [] {
+  testing::run_scripts(source_path("range/testdata/") + folder, [] {
     auto script = std::make_shared<Script>();
-    return [script](const Command& c) { return script->handle(c); };
+    return [script](const testing::Command& c) { return script->handle(c); };
   });
 }
 

@@ -18,7 +18,7 @@ namespace {
 constexpr size_t kStepsOfPageMax = 256;  // so that a long search answers within its patience
 
 bool may_use_list(Evaluation& e, Timestamp after) {
-  if (e.planted.changes_of_short_list) return true;
+  if (e.planted.has<"changes_of_short_list">()) return true;
   return after >= e.state.listed_above && e.context.written_keys().covers(after) &&
          !runtime::fires(e.context.env().faults, runtime::FaultPoint::kForgetCommits);
 }
@@ -100,7 +100,7 @@ Verdict eval_changes(Evaluation& e, const ChangesRequest& request, ChangesRespon
   const KeySpan& range = e.context.descriptor().span;
   const bool reads = request.after < e.read_ts;
   // In each step: a tombstone may go at any time (safety: gc-limit).
-  if (reads && e.below_gc_threshold(request.after) && !e.planted.changes_below_threshold)
+  if (reads && e.below_gc_threshold(request.after) && !e.planted.has<"changes_below_threshold">())
     return e.fail(changes_are_gone(e));
   if (request.span.empty()) return Verdict::kDone;
   if (!progress.begun) {
@@ -122,7 +122,8 @@ Verdict eval_changes(Evaluation& e, const ChangesRequest& request, ChangesRespon
     const Bytes& reached = progress.rest.end;
     resume_at(reached, *out.resume);
     if (reached == here.end) {
-      if (reached == request.span.end || e.planted.changes_end_at_border) out.resume.reset();
+      if (reached == request.span.end || e.planted.has<"changes_end_at_border">())
+        out.resume.reset();
       return Verdict::kDone;
     }
   }

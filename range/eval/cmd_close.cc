@@ -10,8 +10,9 @@ namespace quorate::range {
 
 Verdict close_span(Evaluation& e, const KeySpan& span) {
   // First, so that no further intent comes below it during a wait.
-  if (!e.planted.close_unnoted) e.state.reads.raise_low_water(e.read_ts);
-  return e.planted.close_past_intents ? Verdict::kDone : wait_for_intents(e, span, e.read_ts);
+  if (!e.planted.has<"close_unnoted">()) e.state.reads.raise_low_water(e.read_ts);
+  return e.planted.has<"close_past_intents">() ? Verdict::kDone
+                                               : wait_for_intents(e, span, e.read_ts);
 }
 
 Verdict eval_close(Evaluation& e, const CloseRequest& request, CloseResponse& out) {

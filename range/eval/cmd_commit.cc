@@ -26,7 +26,7 @@ Verdict consult_record(Evaluation& e, const CommitRequest& request, CommitRespon
   const TxnRecord& record = **found;
   switch (record.status) {
     case TxnStatus::kCommitted:
-      if (e.planted.commit_twice) return Verdict::kDone;
+      if (e.planted.has<"commit_twice">()) return Verdict::kDone;
       MARK("range: a commit is sent again");
       out.commit_ts = record.commit_ts;
       e.effects.unlocked.push_back(e.txn.id);
@@ -64,7 +64,7 @@ Verdict check_bounds(Evaluation& e, const CommitRequest& request, Timestamp ts) 
     MARK("range: a commit beyond its view of the schema");
     return e.fail(aborted("could not serialize access: a table definition changed concurrently"));
   }
-  if (ts > request.commit_ts && !e.planted.commit_above_proof) {
+  if (ts > request.commit_ts && !e.planted.has<"commit_above_proof">()) {
     MARK("range: a commit above what is proved elsewhere");
     e.need.forward(ts);
   }
@@ -98,7 +98,8 @@ void write_commit_record(Evaluation& e, const CommitRequest& request, Timestamp 
   record.heartbeat = ts;
   Bytes key = txn_record_key(e.txn.anchor, e.txn.id);
   e.writes.put(storage::Keyspace::kTxnRecord, key, encode(record));
-  if (request.only_copy || e.planted.spend_every_record) e.effects.spent_record = std::move(key);
+  if (request.only_copy || e.planted.has<"spend_every_record">())
+    e.effects.spent_record = std::move(key);
 }
 
 // They need no latch: only garbage collection touches them, which removes them too.

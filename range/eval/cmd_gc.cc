@@ -41,7 +41,7 @@ Verdict eval_gc(Evaluation& e, const GcRequest& request) {
     if (!record.ok()) return e.fail(record.status());
     const bool finished =
         record->status == TxnStatus::kCommitted || record->status == TxnStatus::kAborted;
-    const bool pointed_to = !record->keys.empty() && !e.planted.collect_unfinished;
+    const bool pointed_to = !record->keys.empty() && !e.planted.has<"collect_unfinished">();
     if (is_left_behind(*record, trigger.record_mark) &&
         e.state.left_behind.size() < kLeftBehindMax) {
       TxnId txn;

@@ -131,7 +131,7 @@ Result<std::optional<storage::Version>> with_same_keys(Evaluation& e, const GetV
     return none;
   ASSIGN_OR_RETURN(const std::optional<storage::Version> seen, e.view->get(key, e.read_ts));
   if (!is_row(seen)) return none;
-  const bool same = request.free_slots == kAllColumns || e.planted.changed_key_passed ||
+  const bool same = request.free_slots == kAllColumns || e.planted.has<"changed_key_passed">() ||
                     same_columns(seen->value, newest.value, ~request.free_slots, kAllColumns);
   return same ? seen : none;
 }
@@ -196,7 +196,7 @@ Verdict locking_get(Evaluation& e, const GetView& request, size_t at, GetRespons
   if (v != Verdict::kDone || answered) return v;
   auto found = e.view->newest(key);
   if (!found.ok()) return e.fail(found.status());
-  if (request.follows && !e.planted.proposed_row_missed)
+  if (request.follows && !e.planted.has<"proposed_row_missed">())
     out.proposed = e.state.proposed.overlay(key, &*found);
   MARK_IF(out.proposed, "range: a row is read from a proposal");
   const auto& version = *found;

@@ -75,7 +75,7 @@ Verdict eval_push(Evaluation& e, const PushRequest& request, PushResponse& out) 
     out.abandoned =
         coordinator_dead(e, request.txn) || long_ago(watched_since(e, request.txn, now, staged));
     MARK_IF(out.abandoned, "range: a staging is left alone");
-    if (out.abandoned && e.planted.abort_staged) {
+    if (out.abandoned && e.planted.has<"abort_staged">()) {
       out.record.status = TxnStatus::kAborted;
       e.writes.put(storage::Keyspace::kTxnRecord, txn_record_key(request.anchor, request.txn),
                    encode(out.record));

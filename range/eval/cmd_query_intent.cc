@@ -14,7 +14,7 @@ Verdict eval_query_intent(Evaluation& e, const QueryIntentRequest& request,
     out.found = *found && (*found)->txn == request.txn && (*found)->ts <= request.ts &&
                 (!request.attempt || (*found)->attempt == request.attempt);
   }
-  if (!out.found && !e.planted.recover_without_prevent) {
+  if (!out.found && !e.planted.has<"recover_without_prevent">()) {
     MARK("range: a missing write is prevented");
     e.state.reads.add(BytesView(request.key), request.ts, kAllColumns, TxnId());
   }

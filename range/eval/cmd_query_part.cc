@@ -10,7 +10,7 @@ Verdict eval_query_part(Evaluation& e, const QueryPartRequest& request, QueryInt
   // All ranges begin in the same term, so another's stamps would pass for it (safety: part-by-birth).
   const MergeState& merges = e.context.merge_state();
   if ((e.context.descriptor().span.start != request.range_start || merges.born > request.stamp) &&
-      !e.planted.part_asked_of_heir) {
+      !e.planted.has<"part_asked_of_heir">()) {
     MARK("range: a part is asked of a range that was absorbed");
     // Only the last range that was absorbed can lack its receipt.
     const std::optional<MergeReceipt>& last = merges.absorbing;
@@ -29,7 +29,7 @@ Verdict eval_query_part(Evaluation& e, const QueryPartRequest& request, QueryInt
   out.found = newest >= request.stamp;
   // Only a later lease has applied all that the term will ever commit.
   if (!out.found && e.context.lease(e.read_ts).term <= request.term &&
-      !e.planted.part_denied_early) {
+      !e.planted.has<"part_denied_early">()) {
     MARK("range: a part is asked for while it is under way");
     return e.fail(unavailable("a part of a commit is still under way"));
   }

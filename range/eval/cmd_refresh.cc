@@ -45,7 +45,7 @@ bool is_relevant(const ReadSpan& read, const std::optional<storage::Version>& ve
 // to `to`: nothing is in flight there that the view does not show.
 Result<bool> unchanged(Evaluation& e, const ReadSpan& read, Timestamp to, BytesView key) {
   CHECK_RULE("gc-threshold", e.planted, read.from >= e.context.gc_threshold());
-  if (e.planted.skip_compare) return true;
+  if (e.planted.has<"skip_compare">()) return true;
   if (read.mixed) {
     MARK("range: what was read with different columns can't be compared");
     return false;
@@ -121,8 +121,8 @@ Verdict prove_span(Evaluation& e, Rereads reads, Timestamp to, Progress& progres
                    std::optional<Bytes>* conflict) {
   const ReadSpan& read = *std::ranges::min_element(reads, {}, &ReadSpan::from);
   // Added first: nothing can land at or below `to` while a long walk lets others run.
-  if (!e.planted.refresh_unnoted) e.remember_read(read.span, to, read.columns);
-  if (read.from >= to || e.planted.skip_refresh) return Verdict::kDone;
+  if (!e.planted.has<"refresh_unnoted">()) e.remember_read(read.span, to, read.columns);
+  if (read.from >= to || e.planted.has<"skip_refresh">()) return Verdict::kDone;
   if (e.below_gc_threshold(read.from)) {
     MARK("range: a proof of versions that are gone");
     *conflict = read.span.start;
@@ -149,7 +149,7 @@ Verdict prove_span(Evaluation& e, Rereads reads, Timestamp to, Progress& progres
 
 Verdict wait_for_intents(Evaluation& e, const KeySpan& span, Timestamp to) {
   if (const RunRecord* run = staged_run(e, span, to)) return block_on_run(e, run->first, *run);
-  if (!e.look_for_intents() || e.planted.refresh_past_intents) return Verdict::kDone;
+  if (!e.look_for_intents() || e.planted.has<"refresh_past_intents">()) return Verdict::kDone;
   auto it = e.view->plains(storage::Keyspace::kIntent, span);
   for (; it->valid(); it->next()) {
     auto intent = parse_intent(it->value());

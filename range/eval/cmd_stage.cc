@@ -213,7 +213,7 @@ Verdict eval_stage(Evaluation& e, const CommitRequest& request, CommitResponse& 
   for (const RunRef& run : request.runs) {
     if (v = stage_run(e, request, run, &lowest); v != Verdict::kDone) return v;
   }
-  if (lowest > request.commit_ts && !e.planted.stage_below_reads) {
+  if (lowest > request.commit_ts && !e.planted.has<"stage_below_reads">()) {
     MARK("range: a staging below what others have read");
     e.need.forward(lowest);
     return Verdict::kDone;

@@ -19,7 +19,7 @@ Timestamp base_of(const Evaluation& e, const std::optional<storage::Version>& ve
 
 bool base_holds(const Evaluation& e, Timestamp base,
                 const std::optional<storage::Version>& newest) {
-  if (e.planted.ignore_lost_locks) return true;
+  if (e.planted.has<"ignore_lost_locks">()) return true;
   return base == base_of(e, newest) || (newest && newest->ts == base);
 }
 
@@ -37,7 +37,8 @@ Status check_space(Evaluation& e, bool grows) {
 }
 
 bool lock_has_gap(const Evaluation& e, const Bytes& key, Timestamp locked_at) {
-  if (!locked_at || e.planted.ignore_lost_locks || e.planted.lock_gap_unchecked) return false;
+  if (!locked_at || e.planted.has<"ignore_lost_locks">() || e.planted.has<"lock_gap_unchecked">())
+    return false;
   if (e.state.locks.holds_since(key, e.txn.id, locked_at)) return false;
   MARK("range: a lock that a later statement relied on was lost");
   return true;
@@ -114,7 +115,7 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, boo
       return e.block_on_lock(write.key, mode);
     }
   }
-  if (e.planted.lost_lock_trusted && !head && write.base && !keys::is_vital(write.key))
+  if (e.planted.has<"lost_lock_trusted">() && !head && write.base && !keys::is_vital(write.key))
     head = RowHead{*write.base, false};
   if (!staged && lock_has_gap(e, write.key, write.locked_at))
     return e.fail_at(write.key, concurrent_update(write.key));
@@ -130,14 +131,15 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, boo
   }
   if (*newest) lowest->forward((*newest)->ts.next());
   // Below it a later deletion may be gone, and this very write, committed and deleted since.
-  if (!e.planted.write_below_threshold) lowest->forward(e.context.gc_threshold().next());
+  if (!e.planted.has<"write_below_threshold">()) lowest->forward(e.context.gc_threshold().next());
   const ColumnSet changed = write.deleted ? kAllColumns : write.changed;
   lowest->forward(e.state.reads.floor(write.key, changed, e.txn.id, *lowest).next());
   return Verdict::kDone;
 }
 
 Verdict check_locked_read(Evaluation& e, const Bytes& key, Timestamp locked_at, Timestamp* lowest) {
-  if (!e.planted.ignore_lost_locks && !e.state.locks.holds(key, e.txn.id, LockMode::kKeyShared)) {
+  if (!e.planted.has<"ignore_lost_locks">() &&
+      !e.state.locks.holds(key, e.txn.id, LockMode::kKeyShared)) {
     MARK("range: a lock that a commit rests on is gone");
     return e.fail_at(key, concurrent_update(key));
   }
@@ -150,7 +152,7 @@ Verdict check_locked_read(Evaluation& e, const Bytes& key, Timestamp locked_at, 
 }
 
 void keep_locked_reads(Evaluation& e, const std::vector<Bytes>& keys, Timestamp ts) {
-  if (e.planted.forget_locked_reads) return;
+  if (e.planted.has<"forget_locked_reads">()) return;
   for (const Bytes& key : keys) e.state.reads.add(key, ts, kAllColumns, e.txn.id);
 }
 
@@ -186,8 +188,8 @@ Timestamp raise_perhaps(Evaluation& e, const CommitRows& request) {
 }
 
 bool records_may_be_gone(const Evaluation& e, Timestamp attempt, Timestamp earliest) {
-  const Timestamp asked = e.planted.forget_first_attempt ? attempt : earliest;
-  return asked <= e.context.record_mark() && !e.planted.ignore_record_mark;
+  const Timestamp asked = e.planted.has<"forget_first_attempt">() ? attempt : earliest;
+  return asked <= e.context.record_mark() && !e.planted.has<"ignore_record_mark">();
 }
 
 Status attempt_too_old() {

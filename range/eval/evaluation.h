@@ -131,7 +131,7 @@ struct Evaluation {
   }
   // Versions that a read at `ts` needs may have been collected (safety: gc-threshold).
   bool below_gc_threshold(Timestamp ts) const {
-    return ts < context.gc_threshold() && !planted.gc_threshold_unchecked;
+    return ts < context.gc_threshold() && !planted.has<"gc_threshold_unchecked">();
   }
   bool look_for_intents() const { return state.intents > 0 || state.intents_uncertain; }
   Verdict fail(Status s) {

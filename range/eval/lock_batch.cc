@@ -57,7 +57,7 @@ bool read_unchanged(Evaluation& e, std::span<const Bytes> keys, const KeySpan& s
     // The iterator gives a tombstone as an empty row.
     if (newest.deleted || newest.value.empty() || out.bytes() + newest.value.size() > bytes_max)
       return false;
-    if (newest.ts > e.read_ts && !e.planted.batch_locks_past_snapshot) return false;
+    if (newest.ts > e.read_ts && !e.planted.has<"batch_locks_past_snapshot">()) return false;
     if (out.size() == 1) out.reserve(keys.size(), std::min(keys.size() * out.bytes(), bytes_max));
     out.add(key, newest.value, newest.ts);
     if (rows != nullptr) rows->next();

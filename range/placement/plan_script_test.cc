@@ -21,6 +21,7 @@
 #include <sstream>
 
 #include "base/testing/datadriven.h"
+#include "base/testing/source_path.h"
 #include "range/keys.h"
 #include "range/placement/plan.h"
 #include "range/placement/policy_chooser.h"
@@ -188,7 +189,7 @@ std::string plan_of_script(const testing::Command& command) {
 }
 
 TEST(Plan, scripts) {
-  testing::run_scripts(QUORATE_SOURCE_DIR "/range/testdata/plan", [] { return plan_of_script; });
+  testing::run_scripts(source_path("range/testdata/plan"), [] { return plan_of_script; });
 }
 
 }  // namespace

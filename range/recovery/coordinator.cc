@@ -210,7 +210,7 @@ Task<Status> Coordinator::run_stage(std::vector<RecoveryStep> steps) {
 Task<Status> Coordinator::finish(std::vector<NodeId> lost, std::vector<RangeDescriptor> ranges) {
   CO_RETURN_IF_ERROR(co_await rebuild_directory(&system_, std::move(ranges)));
   CO_RETURN_IF_ERROR(co_await note_lost_receipts(&system_, store_.clock().now()));
-  if (store_.options().planted.recover_unfenced) co_return Status();
+  if (store_.options().planted.has<"recover_unfenced">()) co_return Status();
   for (const NodeId node : lost) CO_RETURN_IF_ERROR(co_await version_.remove(node));
   co_return Status();
 }

@@ -146,7 +146,7 @@ class Planner {
 
   // A better log holds the changes that a worse one has applied (safety: recover-whole-log).
   void nominate(Replicas worst_first, bool retires) {
-    if (in_.planted.recover_any_survivor) std::ranges::reverse(worst_first);
+    if (in_.planted.has<"recover_any_survivor">()) std::ranges::reverse(worst_first);
     uint64_t generation = 0;
     for (const ReplicaSurvey* replica : worst_first) {
       if (replica->busy) wait_for(*replica);
@@ -193,7 +193,7 @@ class Planner {
 
   // Any entry may have been acknowledged, but not a merge whose right range has thawed.
   LogIndex last_valid(const ReplicaSurvey& replica) const {
-    if (in_.planted.recover_drops_tail) return replica.applied;
+    if (in_.planted.has<"recover_drops_tail">()) return replica.applied;
     const LoggedMerge& merge = replica.merge;
     const auto has_thawed = [&](const ReplicaSurvey* right) {
       return std::max(right->logged_generation, right->descriptor.generation) > merge.generation;

@@ -7,7 +7,7 @@ namespace quorate::range::recovery {
 namespace {
 
 // Nodes 1 to 3 survive, and 7 to 9 are lost. All keys outside of [a, z) are served.
-class RecoveryPlan : public testing::Test {
+class RecoveryPlan : public ::testing::Test {
  protected:
   RecoveryPlan() {
     for (const uint64_t id : {1, 2, 3}) {

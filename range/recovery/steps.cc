@@ -48,7 +48,7 @@ Task<Status> restart_with(Store* store, const Replica* replica, std::vector<LogE
 // safety: recover-fenced
 Task<Status> fence(Store* store, RecoveryStep step) {
   NodeVersion& version = store->cluster().version();
-  if (!store->options().planted.recover_unfenced)
+  if (!store->options().planted.has<"recover_unfenced">())
     for (const NodeId node : step.lost) version.learn_removed(node);
   CO_RETURN_IF_ERROR(co_await version.save());
   for (const NodeId node : step.lost) {

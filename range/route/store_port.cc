@@ -57,7 +57,7 @@ runtime::Task<Result<RangeDescriptor>> StorePort::locate(Bytes key, runtime::Can
 }
 
 Router::Local StorePort::local(BytesView key) {
-  if (planted_.touch_from_outside) return router_.local(key);
+  if (planted_.has<"touch_from_outside">()) return router_.local(key);
   runtime::StoreLock::Hold hold = lock_.try_hold();
   if (!hold) {
     MARK("range: the store lock is refused");
@@ -80,7 +80,7 @@ runtime::Task<BatchResponse> StorePort::send(BatchRequest batch, runtime::Cancel
                   [router = &router_, batch = std::move(batch)](runtime::CancelToken t) mutable {
                     return router->send(std::move(batch), std::move(t));
                   });
-  if (planted_.lock_across_wait) return await_holding(std::move(call));
+  if (planted_.has<"lock_across_wait">()) return await_holding(std::move(call));
   return call;
 }
 

@@ -84,7 +84,7 @@ runtime::Task<Admitted> Admission::prefetch(runtime::CancelToken token) {
   error_ = token.status();
   if (!error_.ok()) co_return Admitted::kFailed;
   if (const Admitted now = check(); now != Admitted::kYes) co_return now;
-  if (first_.lease.planted.prefetch_admits && !writes_) co_return Admitted::kYes;
+  if (first_.lease.planted.has<"prefetch_admits">() && !writes_) co_return Admitted::kYes;
   co_return try_enter();
 }
 
@@ -120,8 +120,8 @@ void Admission::enqueue() {
   const TxnHeader& txn = batch_.txn;
   for (Claim* claim = &first_; claim != nullptr; claim = claim->next) {
     Lease& lease = claim->lease;
-    if (!writes_ &&
-        (lease.planted.read_past_latches || free_to_evaluate(lease.latches, batch_, read_ts_)))
+    if (!writes_ && (lease.planted.has<"read_past_latches">() ||
+                     free_to_evaluate(lease.latches, batch_, read_ts_)))
       continue;
     claim->guard =
         lease.latches.enqueue(latches_in(*claim), txn.id, txn.coordinator, follows_commits(batch_));
@@ -131,8 +131,9 @@ void Admission::enqueue() {
 bool Admission::latched(const Claim& claim) const {
   if (!claim.guard.valid() || claim.guard.granted()) return true;
   const PlantedBugs& planted = claim.lease.planted;
-  if (planted.write_past_latches && writes_ && claim.part == nullptr) return true;
-  return planted.split_in_flight && std::holds_alternative<SplitRequest>(batch_.requests[0]);
+  if (planted.has<"write_past_latches">() && writes_ && claim.part == nullptr) return true;
+  return planted.has<"split_in_flight">() &&
+         std::holds_alternative<SplitRequest>(batch_.requests[0]);
 }
 
 Admitted Admission::try_enter() {
@@ -164,7 +165,8 @@ runtime::Task<Admitted> Admission::enter(runtime::CancelToken token, BatchTrace*
     MARK("range: a write waits for a checkpoint");
     if (trace != nullptr) trace->stalled();
     storage::Engine& engine = first_.lease.context.engine();
-    const bool unlatched = first_.lease.planted.paced_write_unlatched && !engine.write_stalled();
+    const bool unlatched =
+        first_.lease.planted.has<"paced_write_unlatched">() && !engine.write_stalled();
     error_ = co_await engine.wait_for_pace(token, deadline_);
     // A store that has stopped meanwhile serves no lease: the write goes to another replica.
     if (!engine.health().ok()) co_return Admitted::kNoLease;

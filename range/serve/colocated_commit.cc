@@ -144,7 +144,7 @@ std::optional<BatchResponse> ColocatedCommit::evaluate() {
     return out;
   }
   for (Part& part : parts_) {
-    if (part.eval.planted.parts_unproved && &part != &parts_[0]) continue;
+    if (part.eval.planted.has<"parts_unproved">() && &part != &parts_[0]) continue;
     if (Verdict v = prove_reads(part.eval, part.rows, ts_); v != Verdict::kDone)
       return refuse(part, v);
   }
@@ -198,7 +198,7 @@ Task<BatchResponse> ColocatedCommit::propose() {
   for (Part& part : parts_) {
     if (part.rows.writes.empty()) part.claim.guard.release();
   }
-  if (parts_[0].eval.planted.answer_after_one_part) proposals.resize(1);
+  if (parts_[0].eval.planted.has<"answer_after_one_part">()) proposals.resize(1);
   const std::vector<Status> applied =
       co_await runtime::when_all(*context().env().executor, std::move(proposals));
   if (std::ranges::all_of(applied, &Status::ok)) {

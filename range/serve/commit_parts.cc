@@ -48,7 +48,7 @@ Status CommitParts::load() {
     RETURN_IF_ERROR(decode(it->value(), record));
     MARK("range: a lease begins with a part in doubt");
     Latches::Guard guard = lease_.latches.enqueue(latches_of(record), record.txn);
-    if (lease_.planted.part_unlatched) guard.release();
+    if (lease_.planted.has<"part_unlatched">()) guard.release();
     decide(std::move(record), std::move(guard));
   }
   return it->status();
@@ -95,7 +95,7 @@ Task<void> CommitParts::settle(PartRecord record, Latches::Guard guard) {
     const Result<bool> whole = co_await all_applied(record);
     if (lease_.closed) break;
     Status ended = whole.status();
-    if (whole.ok() && !*whole && !lease_.planted.part_never_undone) {
+    if (whole.ok() && !*whole && !lease_.planted.has<"part_never_undone">()) {
       ended = co_await undo(record);
     } else if (whole.ok()) {
       MARK("range: a part in doubt is committed");

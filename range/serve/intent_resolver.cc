@@ -94,7 +94,7 @@ Task<bool> IntentResolver::resolve_once(TxnId txn, const Resolution* resolution)
   Result<TxnRecord> record = co_await conflicts_.outcome(txn, anchor, waits, token);
   if (resolved_meanwhile(txn, *resolution)) co_return true;
   if (!record.ok() && !waits) co_return false;
-  if (lease_.planted.intents_stay) co_return false;
+  if (lease_.planted.has<"intents_stay">()) co_return false;
   if (!record.ok()) {
     MARK("range: the outcome of an intent's transaction is not found");
     context.env().log.info("r{}: could not determine the outcome of {}: {}",
@@ -106,7 +106,8 @@ Task<bool> IntentResolver::resolve_once(TxnId txn, const Resolution* resolution)
              record->status == TxnStatus::kCommitted || record->status == TxnStatus::kAborted);
   ResolveRequest resolve;
   resolve.txn = txn;
-  resolve.status = lease_.planted.resolve_as_aborted ? TxnStatus::kAborted : record->status;
+  resolve.status =
+      lease_.planted.has<"resolve_as_aborted">() ? TxnStatus::kAborted : record->status;
   resolve.commit_ts = record->commit_ts;
   std::set<Bytes> keys = resolution->keys;
   keys.insert(record->keys.begin(), record->keys.end());
@@ -141,7 +142,7 @@ Task<bool> IntentResolver::resolve_runs(TxnId txn, TxnStatus status, Timestamp c
 }
 
 void IntentResolver::sweep(Timestamp before) {
-  if (lease_.closed || lease_.planted.never_sweep) return;
+  if (lease_.closed || lease_.planted.has<"never_sweep">()) return;
   sweep_intents(before);
   // Its coordinator may live and have given up ending it. A long load may also be under way.
   for (const auto& [stored, run] : lease_.state.runs.runs()) {

@@ -6,7 +6,7 @@
 namespace quorate::range {
 namespace {
 
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 
 Bytes sampled_key(int n) { return "k" + std::to_string(1000 + n); }
 

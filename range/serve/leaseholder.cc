@@ -71,7 +71,7 @@ class LeaseholderImpl final : public Leaseholder {
   LeaseholderImpl(ReplicaContext& context, ConflictResolver& resolver, Timestamp low_water,
                   PlantedBugs planted)
       : lease_(context, low_water, planted), resolver_(resolver) {
-    if (lease_.planted.forget_reads) lease_.state.reads = TimestampCache(Timestamp());
+    if (lease_.planted.has<"forget_reads">()) lease_.state.reads = TimestampCache(Timestamp());
     count_intents();
   }
   ~LeaseholderImpl() override { intents_.abandon(); }
@@ -124,7 +124,7 @@ class LeaseholderImpl final : public Leaseholder {
   template <class KeyOrSpan>
   bool free_to_read(const KeyOrSpan& rows, Timestamp at) {
     return lease_.latches.free_to_read(LatchSpace::kRows, rows, at) ||
-           lease_.planted.read_past_latches;
+           lease_.planted.has<"read_past_latches">();
   }
   MutexLock join_readers(Evaluation& e, LockMode lock);
   bool open_in_place(Evaluation& e, NodeId gateway);
@@ -249,8 +249,9 @@ bool LeaseholderImpl::arrive(ServedBatch& batch) {
 // Safety, observed: only what was taken under this lease bounds the uncertainty.
 void LeaseholderImpl::set_uncertainty(Evaluation& e, const LeaseView& lease) {
   e.uncertainty = std::max(e.read_ts, e.txn.uncertainty);
-  if (lease_.planted.ignore_uncertainty) e.uncertainty = e.read_ts;
-  if (e.txn.observed && (e.txn.observed >= lease.start || lease_.planted.observed_before_lease))
+  if (lease_.planted.has<"ignore_uncertainty">()) e.uncertainty = e.read_ts;
+  if (e.txn.observed &&
+      (e.txn.observed >= lease.start || lease_.planted.has<"observed_before_lease">()))
     e.uncertainty = std::max(e.read_ts, std::min(e.uncertainty, e.txn.observed));
 }
 
@@ -618,7 +619,7 @@ Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
   } else {
     Admitted admitted = batch.admission.try_enter();
     if (admitted == Admitted::kMustWait) admitted = co_await batch.admission.enter(token, nullptr);
-    if (admitted == Admitted::kYes && !lease_.planted.split_again &&
+    if (admitted == Admitted::kYes && !lease_.planted.has<"split_again">() &&
         is_outdated_split(batch.request, lease_.context.descriptor())) {
       MARK("range: a split is outdated");
       batch.claim.guard.release();
@@ -691,7 +692,7 @@ std::unique_ptr<Leaseholder> LeaseholderImpl::split_off(ReplicaContext& right, B
              lease_.context.descriptor().span.end == at && right.descriptor().span.start == at);
   auto child = std::make_unique<LeaseholderImpl>(right, resolver_, lease_.state.reads.low_water(),
                                                  lease_.planted);
-  if (!lease_.planted.child_forgets_reads)
+  if (!lease_.planted.has<"child_forgets_reads">())
     child->lease_.state.reads = lease_.state.reads.part(right.descriptor().span);
   child->lease_.state.recent = lease_.state.recent.split_off(at);
   child->lease_.state.listed_above = lease_.state.listed_above;
@@ -721,7 +722,7 @@ Status LeaseholderImpl::import_locks(BytesView bytes) {
   RETURN_IF_ERROR(proto::decode(bytes, blob));
   // At or above every read that was served there.
   lease_.context.clock().forward(blob.clock);
-  if (!lease_.planted.forget_reads) lease_.state.reads.raise_low_water(blob.clock);
+  if (!lease_.planted.has<"forget_reads">()) lease_.state.reads.raise_low_water(blob.clock);
   MARK_IF(!blob.locks.empty(), "range: locks come with a lease");
   lease_.state.locks.import_held(blob.locks);
   return Status();

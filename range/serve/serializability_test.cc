@@ -559,28 +559,23 @@ bool found(PlantedBugs planted) {
   return false;
 }
 TEST(Serializability, planted_forget_reads_is_found) {
-  PlantedBugs p;
-  p.forget_reads = true;
+  const PlantedBugs p = PlantedBugs::only("forget_reads");
   EXPECT_TRUE(found(p));
 }
 TEST(Serializability, planted_skip_refresh_is_found) {
-  PlantedBugs p;
-  p.skip_refresh = true;
+  const PlantedBugs p = PlantedBugs::only("skip_refresh");
   EXPECT_TRUE(found(p));
 }
 TEST(Serializability, planted_commit_twice_is_found) {
-  PlantedBugs p;
-  p.commit_twice = true;
+  const PlantedBugs p = PlantedBugs::only("commit_twice");
   EXPECT_TRUE(found(p));
 }
 TEST(Serializability, planted_ignore_lost_locks_is_found) {
-  PlantedBugs p;
-  p.ignore_lost_locks = true;
+  const PlantedBugs p = PlantedBugs::only("ignore_lost_locks");
   EXPECT_TRUE(found(p));
 }
 TEST(Recovery, planted_recover_without_prevent_is_found) {
-  PlantedBugs p;
-  p.recover_without_prevent = true;
+  const PlantedBugs p = PlantedBugs::only("recover_without_prevent");
   EXPECT_EQ(stage_after_query(p), Outcome::kOk);
 }
 #endif

@@ -48,7 +48,7 @@ runtime::Task<Status> SharedProposals::propose(Command command) {
     MARK("range: commands share a proposal");
     entry->command.operations += command.operations;
     entry->command.clock.forward(command.clock);
-    if (planted_.sharer_answered_early) co_return Status();
+    if (planted_.has<"sharer_answered_early">()) co_return Status();
     (void)co_await entry->outcome.wait();
     co_return entry->outcome.get();
   }

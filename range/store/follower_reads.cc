@@ -68,8 +68,8 @@ runtime::Task<std::optional<BatchResponse>> FollowerReads::serve(const BatchRequ
 }
 
 bool FollowerReads::has_applied(const Replica& replica, const Closed& closed) const {
-  return closed.upto &&
-         (replica.applied() >= closed.index || store_.options().planted.follower_unapplied);
+  return closed.upto && (replica.applied() >= closed.index ||
+                         store_.options().planted.has<"follower_unapplied">());
 }
 
 // safety: follower-applied

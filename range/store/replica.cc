@@ -47,19 +47,6 @@ std::shared_ptr<const Bytes> with_stamp(RangeId range, LogIndex index, BytesView
   return std::make_shared<const Bytes>(Bytes(operations) + batch.bytes());
 }
 
-std::string members_text(const RangeDescriptor& descriptor) {
-  std::string out;
-  for (const ReplicaDescriptor& r : descriptor.replicas) {
-    out += (out.empty() ? "replicas on nodes " : ", ") + r.node.to_string();
-    if (r.role == ReplicaRole::kLearner) out += " (learner)";
-    if (r.role == ReplicaRole::kVoterIncoming) out += " (joining)";
-    if (r.role == ReplicaRole::kVoterOutgoing) out += " (leaving)";
-    if (r.role == ReplicaRole::kWitness) out += " (witness)";
-    if (r.role == ReplicaRole::kNonVoter) out += " (read replica)";
-  }
-  return out;
-}
-
 }  // namespace
 
 Replica::Replica(Store& store, ReplicaId id, RangeDescriptor descriptor, raft::ConfState conf)
@@ -88,7 +75,7 @@ storage::Space Replica::space() const {
   return group_ == nullptr ? own : room_of(*this, store_.cluster(), own);
 }
 bool Replica::coordinator_alive(NodeId node, uint64_t incarnation) const {
-  if (store_.options().planted.orphan_locks_stay) return true;
+  if (store_.options().planted.has<"orphan_locks_stay">()) return true;
   return store_.cluster().coordinator_alive(node, incarnation);
 }
 WrittenKeys& Replica::written_keys() { return store_.written_keys(); }
@@ -177,7 +164,7 @@ LeaseView Replica::look_at_lease(Timestamp ts) const {
   view.leaseholder_hint = leader_node();
   if (leaseholder_ == nullptr || handing_over_ || !core.may_serve() || core.term() != lease_term_)
     return view;
-  if (merges_.frozen && !store_.options().planted.frozen_serves)
+  if (merges_.frozen && !store_.options().planted.has<"frozen_serves">())
     return view;  // safety: merge-frozen
   const Timestamp until = core.lease_until();
   // Stasis: near T a clock within the bound of ours may have passed it already (docs/dev/safety.md, "Clocks").
@@ -189,7 +176,7 @@ LeaseView Replica::look_at_lease(Timestamp ts) const {
     return view;
   }
   const bool over = now.add_micros(clock.max_offset_micros()) >= until &&
-                    !store_.options().planted.serve_past_lease;
+                    !store_.options().planted.has<"serve_past_lease">();
   if (over || !store_.liveness().clock_within_bound()) {
     MARK("range: a lease near its end is not served");
     view.leaseholder_hint = NodeId();
@@ -208,7 +195,7 @@ LeaseView Replica::look_at_lease(Timestamp ts) const {
 }
 
 bool Replica::changing() const {
-  if (store_.options().planted.changes_at_once) return false;
+  if (store_.options().planted.has<"changes_at_once">()) return false;
   return change_term_ == group_->core().term() && change_index_ > applied();
 }
 
@@ -329,7 +316,8 @@ runtime::Task<Status> Replica::wait_applied(raft::Proposed proposed,
     slot->done.set(unavailable("write was dropped by a leader change"));
   }
   slot = pending;
-  if (store_.options().planted.propose_again) co_await propose_again_if_slow(pending, payload);
+  if (store_.options().planted.has<"propose_again">())
+    co_await propose_again_if_slow(pending, payload);
   runtime::Instant until = env().executor->now() + kProposalPatience;
   while (!(co_await pending->done.wait({}, until)).ok()) {
     // Who still leads will apply it, however slow disks are; its latches are held until then.
@@ -420,7 +408,7 @@ void Replica::apply_command(const raft::Entry& entry, const std::shared_ptr<cons
     if (merge != nullptr && merge->absorbed && !store_.holds_frozen(*merge->absorbed))
       return store_.stop_without_rows(range());
   }
-  if (conf == nullptr && store_.options().planted.gate_below_raft &&
+  if (conf == nullptr && store_.options().planted.has<"gate_below_raft">() &&
       store_.cluster().version().gate().active(kNewestVersion)) {
     const auto stamped = with_stamp(range(), entry.index, v.operations);
     engine().apply(range(), entry.index, stamped, *stamped);
@@ -453,7 +441,8 @@ void Replica::apply_trigger(const Command& command, LogIndex index) {
     group_->tell_commit();  // the child has no quorum until followers have applied this
   } else if (const auto* replicas = std::get_if<ReplicasTrigger>(&command.trigger)) {
     descriptor_ = replicas->descriptor;
-    if (leaseholder_ != nullptr) record_event("replicas", lease_term_, members_text(descriptor_));
+    if (leaseholder_ != nullptr)
+      record_event("replicas", lease_term_, "replicas on nodes " + descriptor_.nodes_text());
     changed_at_ = index;
   } else if (const auto* merge = std::get_if<MergeTrigger>(&command.trigger)) {
     changed_at_ = index;
@@ -483,7 +472,7 @@ void Replica::on_soft_state(const raft::SoftState& state) {
   if (state.role == raft::Role::kLeader && state.term != lease_term_ && state.term != kBirthTerm)
     record_event("elected", state.term, "won the election of term " + state.term.to_string());
   if (state.role == raft::Role::kLeader && store_.cluster().is_witness() &&
-      !store_.options().planted.witness_serves)
+      !store_.options().planted.has<"witness_serves">())
     store_.scope().spawn(pass_leadership_on(&store_, range(), state.term));
   take_lease_if_due();
 }
@@ -497,7 +486,7 @@ void Replica::inherit_lease(Replica& parent) {
 void Replica::take_lease_if_due() {
   const raft::Raft& core = group_->core();
   if (leaseholder_ != nullptr || handing_over_ || !core.leads() || !core.may_serve()) return;
-  if (store_.cluster().is_witness() && !store_.options().planted.witness_serves) return;
+  if (store_.cluster().is_witness() && !store_.options().planted.has<"witness_serves">()) return;
   CHECK_RULE("hand-over", planted(), core.term() > lease_term_);
   CHECK_RULE("child-lease", planted(), core.term() != kBirthTerm || adopted_ != nullptr);
   lease_term_ = core.term();
@@ -574,7 +563,7 @@ runtime::Task<Status> Replica::admin_split(SplitRequest request) {
   trigger.right.generation = trigger.left.generation;
   for (const auto& r : before.replicas) {
     const ReplicaRole role =
-        store_.options().planted.split_forgets_roles ? ReplicaRole::kVoter : r.role;
+        store_.options().planted.has<"split_forgets_roles">() ? ReplicaRole::kVoter : r.role;
     trigger.right.replicas.push_back({r.node, r.store, trigger.right.next_replica, role});
     trigger.right.next_replica = trigger.right.next_replica.next();
   }
@@ -587,7 +576,7 @@ runtime::Task<Status> Replica::admin_split(SplitRequest request) {
   put(range(), keys::RangeRecord::kDescriptor, encode(trigger.left));
   put(request.new_range, keys::RangeRecord::kDescriptor, encode(trigger.right));
   put(request.new_range, keys::RangeRecord::kConf, encode(conf_of(trigger.right)));
-  if (!store_.options().planted.child_forgets_mark)
+  if (!store_.options().planted.has<"child_forgets_mark">())
     put(request.new_range, keys::RangeRecord::kGc, encode(gc_));
   // A range that has the record may have absorbed one with this very start (safety: part-by-birth).
   if (has_merge_record_ || store_.cluster().version().gate().active(Version::kThirdRelease)) {

@@ -10,7 +10,7 @@
 namespace quorate::range {
 namespace {
 
-constexpr int kTriesMax = 20;
+constexpr int kChecksumTriesMax = 20;
 constexpr size_t kRowsAtOnce = 1000;
 constexpr auto kPause = std::chrono::milliseconds(100);
 
@@ -107,7 +107,7 @@ runtime::Task<Result<ReplicaChecksum>> try_once(Store* store, RangeId range) {
 
 runtime::Task<Result<ReplicaChecksum>> replica_checksum(Store* store, RangeId range) {
   Result<ReplicaChecksum> made(unavailable("no attempt was made"));
-  for (int n = 0; n < kTriesMax; ++n) {
+  for (int n = 0; n < kChecksumTriesMax; ++n) {
     made = co_await try_once(store, range);
     if (made.ok() || made.status().code() != StatusCode::kUnavailable) break;
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*store->env().executor, kPause));

@@ -44,7 +44,7 @@ void Replica::apply_merge(const MergeTrigger& step) {
     // It begins anew, as after a hand-over. This store has applied the freeze, so its clock has
     // passed all that the right range served (safety: merge-frozen).
     const std::shared_ptr<Leaseholder> left = std::move(leaseholder_);
-    const bool forgets = store_.options().planted.merge_forgets_reads;
+    const bool forgets = store_.options().planted.has<"merge_forgets_reads">();
     const Timestamp low_water = forgets ? lease_start_ : clock().now();
     leaseholder_ = Leaseholder::create(*this, store_.resolver(), low_water, planted());
     // Since both leases are here, all writes have gone by this store's clock (safety: observed).

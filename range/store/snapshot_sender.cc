@@ -88,7 +88,7 @@ runtime::Task<Status> SnapshotSender::copy_and_send(RangeId range, raft::Message
   if (!store_.cluster().alive(NodeId(chunk.to.value))) co_return unavailable("its node is down");
   const bool with_rows = !store_.cluster().is_witness(NodeId(chunk.to.value));
   if (with_rows && store_.cluster().is_witness() &&
-      !store_.options().planted.witness_sends_snapshot) {
+      !store_.options().planted.has<"witness_sends_snapshot">()) {
     MARK("range: a witness cannot bring a replica up to date");
     co_return unavailable("a witness has no rows to send");
   }
@@ -104,7 +104,7 @@ runtime::Task<Status> SnapshotSender::copy_and_send(RangeId range, raft::Message
   // Span and members must be those of the snapshot's index: a split in between would give away the
   // right half twice, or not at all.
   replica = store_.find(range);
-  if (!store_.options().planted.snapshot_unchecked &&
+  if (!store_.options().planted.has<"snapshot_unchecked">() &&
       (replica == nullptr || replica->changed_at() != changed || info.index < changed)) {
     MARK("range: a range has changed while it was copied");
     co_return unavailable("the range changed during snapshot creation");

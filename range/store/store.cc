@@ -194,7 +194,7 @@ runtime::Task<Status> Store::start_replica(RangeId range) {
     log.set_damaged(range);
   }
   for (const auto& damaged : log.damaged()) {
-    if (damaged.range != range || options_.planted.damaged_goes_on) continue;
+    if (damaged.range != range || options_.planted.has<"damaged_goes_on">()) continue;
     // Its extent may hold acknowledged entries and votes: it must not speak again under this id.
     MARK("range: a start finds a damaged replica");
     env_.log.error("r{}: replica {} is damaged; it stays down until it is replaced", range.value,
@@ -210,7 +210,7 @@ runtime::Task<Status> Store::start_replica(RangeId range) {
     co_return Status();
   }
   if (birth.parent && engine_->applied_index(birth.parent) < birth.parent_index &&
-      !options_.planted.child_before_parent) {
+      !options_.planted.has<"child_before_parent">()) {
     if (birth.parent_index != kNeverBorn && log.replica(birth.parent)) {
       MARK("range: a child waits for its parent after a start");
       unborn_[range] = birth;
@@ -250,7 +250,7 @@ runtime::Task<Status> Store::start_replica(RangeId range) {
     start.hard_state.commit = std::max(start.hard_state.commit, child.parent_index);
   start.hard_state.commit =
       std::max(std::min(start.hard_state.commit, log.last_index(range)), start.applied);
-  if (options_.planted.replay_all) start.hard_state.commit = log.last_index(range);
+  if (options_.planted.has<"replay_all">()) start.hard_state.commit = log.last_index(range);
   const bool alone =
       start.conf.voters.size() == 1 && start.conf.voters.contains(id) && !start.conf.joint();
   Replica& replica = add_replica(id, std::move(descriptor), start.conf);

@@ -153,7 +153,7 @@ void Store::write_tombstone(RangeId range, ReplicaId least) {
     birth.parent = RangeId();
     births_->put(child, birth);
   }
-  engine_->log().remove(range, options_.planted.forget_tombstone ? ReplicaId() : least);
+  engine_->log().remove(range, options_.planted.has<"forget_tombstone">() ? ReplicaId() : least);
   births_->remove(range);
   replica_changed(range);
 }
@@ -183,7 +183,7 @@ runtime::Task<void> Store::make_way(RangeId range, ReplicaId newer) {
 
 // Removals that a crash stopped between the tombstone and the data.
 void Store::finish_removals() {
-  if (options_.planted.removal_unfinished) return;
+  if (options_.planted.has<"removal_unfinished">()) return;
   std::vector<RangeDescriptor> unfinished;
   for (RangeId range : engine_->log().removed_ranges()) {
     const Result<std::optional<RangeDescriptor>> stored = stored_descriptor(range);
@@ -191,7 +191,7 @@ void Store::finish_removals() {
     MARK("range: a start goes on with a removal");
     if (!stored.ok())
       unfinished.push_back({range, KeySpan::point("")});
-    else if (options_.planted.absorbed_rows_cleared || !keep_rows_if_frozen(**stored))
+    else if (options_.planted.has<"absorbed_rows_cleared">() || !keep_rows_if_frozen(**stored))
       unfinished.push_back(**stored);
   }
   for (const RangeDescriptor& removed : unfinished) {

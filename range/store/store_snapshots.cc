@@ -52,7 +52,7 @@ runtime::Task<Status> Store::begin_snapshot(const SnapshotChunk* chunk) {
   }
   const bool holds_nothing = find(range) == nullptr && !damaged_spans_.contains(range) &&
                              !orphans_.contains(range) && !engine_->applied_index(range);
-  if (holds_nothing || options_.planted.in_place_unreserved) {
+  if (holds_nothing || options_.planted.has<"in_place_unreserved">()) {
     incoming_.begin(*chunk, engine_->receive_in_place(range, span));
   } else {
     CO_ASSIGN_OR_RETURN(auto writer, co_await engine_->receive_snapshot());
@@ -91,7 +91,7 @@ Status Store::span_free(RangeId range, const KeySpan& span) const {
     MARK("range: another snapshot has reserved keys of a snapshot");
     return unavailable("a snapshot of range " + other.to_string() + " overlaps it on this node");
   }
-  if (options_.planted.install_beside_parent) return Status();
+  if (options_.planted.has<"install_beside_parent">()) return Status();
   auto start = by_start_.upper_bound(span.start);
   if (start != by_start_.begin()) --start;
   for (; start != by_start_.end() && (span.end.empty() || start->first < span.end); ++start) {

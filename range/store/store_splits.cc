@@ -56,7 +56,7 @@ void Store::split_applied(Replica& parent, const SplitTrigger& trigger, LogIndex
   BirthRecord birth{
       1, trigger.right, conf_of(trigger.right), kBirthIndex, kBirthTerm, parent.range(), index};
   raft::Birth role = lead ? raft::Birth::kLeader : raft::Birth::kFollower;
-  if (options_.planted.child_for_anyone && !lead) unbind_child(hard, role);
+  if (options_.planted.has<"child_for_anyone">() && !lead) unbind_child(hard, role);
   storage::LogStore& log = engine_->log();
   log.reset(child_range, id, kBirthIndex, kBirthTerm);
   log.set_hard_state(child_range, id, encode(hard));

@@ -107,14 +107,15 @@ runtime::Task<void> Store::become_voter(StoreId asker, raft::Message asked) {
 
   raft::Start start;
   if (Bytes kept = log.hard_state(range);
-      here && !kept.empty() && !options_.planted.newcomer_votes_anew) {
+      here && !kept.empty() && !options_.planted.has<"newcomer_votes_anew">()) {
     MARK("range: a voter that was here before");
     if (!decode(kept, start.hard_state).ok()) co_return;
     start.hard_state.commit = LogIndex(0);
   } else {
     log.reset(range, self, LogIndex(0), Term(0));
     raft::LeaderBinding binding = known.binding;
-    if (binding.leader && binding.store != options_.id && !options_.planted.newcomer_unbound) {
+    if (binding.leader && binding.store != options_.id &&
+        !options_.planted.has<"newcomer_unbound">()) {
       // A later leader never counted this store. Its replica may be damaged and release nobody.
       binding.epoch = binding.term == kBirthTerm
                           ? liveness_->supported_epoch(binding.store).value_or(StoreEpoch())

@@ -43,7 +43,7 @@ Bytes range_records_of(BytesView operations) {
 }
 
 runtime::Task<void> pass_leadership_on(Store* store, RangeId range, Term term) {
-  if (store->options().planted.witness_stays_leader) co_return;
+  if (store->options().planted.has<"witness_stays_leader">()) co_return;
   for (runtime::Duration pause = kSuccessorLook;; pause = std::min(2 * pause, kSuccessorLookMax)) {
     (void)co_await runtime::sleep_for(*store->env().executor, pause);
     Replica* witness = store->find(range);

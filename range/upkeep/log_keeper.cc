@@ -21,7 +21,7 @@ void LogKeeper::truncate(const Replica& replica) {
   if (store_.cluster().is_witness()) return copies_.update(replica);
   storage::LogStore& log = store_.engine().log();
   const RangeId range = replica.range();
-  LogIndex upto = std::min(kept_after(replica), store_.options().planted.truncate_applied
+  LogIndex upto = std::min(kept_after(replica), store_.options().planted.has<"truncate_applied">()
                                                     ? replica.applied()
                                                     : store_.engine().checkpointed_index(range));
   if (store_.options().engine.log_held_bytes > 0) {

@@ -145,7 +145,8 @@ runtime::Task<Status> Merger::confirm(RangeDescriptor left, RangeDescriptor righ
   const runtime::Instant deadline = executor_.now() + kConfirmPatience;
   std::vector<std::pair<NodeId, std::shared_ptr<runtime::OneShot<Status>>>> answers;
   for (const ReplicaDescriptor& r : right.replicas) {
-    if (store_.options().planted.merge_without_all && r.store != store_.options().id) continue;
+    if (store_.options().planted.has<"merge_without_all">() && r.store != store_.options().id)
+      continue;
     answers.emplace_back(r.node, std::make_shared<runtime::OneShot<Status>>(executor_));
     const FreezeQuery query{r.store, left.id, right.id, left.generation, right.generation};
     questions_.spawn(ask_store(&store_, r.node, query, answers.back().second));
@@ -170,7 +171,7 @@ runtime::Task<Result<Bytes>> Merger::on_query(Bytes request) {
     if (executor_.now() >= deadline) co_return unavailable("its replicas are behind");
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor_, kFreezeLook));
   }
-  if (!store_.options().planted.ack_before_checkpoint)
+  if (!store_.options().planted.has<"ack_before_checkpoint">())
     CO_RETURN_IF_ERROR(co_await share_checkpoint());
   co_return Bytes();
 }
@@ -225,7 +226,7 @@ runtime::Task<Status> Merger::finish(RangeDescriptor left, MergeReceipt receipt)
 // The left range may have absorbed this one, finished, and split again at the same key. So the receipt
 // is read last.
 runtime::Task<Status> Merger::thaw(RangeDescriptor right, Freeze freeze) {
-  if (!store_.options().planted.thaw_unasked) {
+  if (!store_.options().planted.has<"thaw_unasked">()) {
     BatchRequest pass;
     pass.requests.emplace_back(
         MergeRequest{MergeStep::kPass, freeze.left_start, right.id, freeze.left_generation});

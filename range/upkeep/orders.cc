@@ -57,8 +57,8 @@ Status Orders::check(const Order& order) {
   if (replica == nullptr || replica->leaseholder() == nullptr)
     return unavailable("not the leaseholder");
   const RangeDescriptor& descriptor = replica->descriptor();
-  if (replica->conf().joint() ||
-      (descriptor.generation != order.generation && !store_.options().planted.order_unchecked)) {
+  if (replica->conf().joint() || (descriptor.generation != order.generation &&
+                                  !store_.options().planted.has<"order_unchecked">())) {
     MARK("range: an order is for another generation");
     return unavailable("the range has changed");
   }

@@ -57,8 +57,9 @@ Replicator::Standing Replicator::look(const Replica& replica) const {
       out.gone_is_damaged = damaged;
     }
   }
-  const PolicyMapPtr policies =
-      store_.options().planted.policy_undone ? plain_policies() : options_.placement.policies();
+  const PolicyMapPtr policies = store_.options().planted.has<"policy_undone">()
+                                    ? plain_policies()
+                                    : options_.placement.policies();
   out.wanted = voters_kept(policies.get(), descriptor.span, out.voters, options_.replicas);
   return out;
 }

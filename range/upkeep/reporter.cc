@@ -182,7 +182,8 @@ void Reporter::follow(const ReportAnswer& answer) {
   NodeInfo& self = cluster_.mutable_self();
   if (std::exchange(told_to_leave_, answer.leaving) != answer.leaving)
     self.leaving = answer.leaving;
-  const bool empty = store_.replicas().empty() || store_.options().planted.released_with_replicas;
+  const bool empty =
+      store_.replicas().empty() || store_.options().planted.has<"released_with_replicas">();
   if (answer.emptied && empty && on_emptied) on_emptied();
 }
 

@@ -139,13 +139,13 @@ runtime::Task<bool> Retirement::is_known(RangeDescriptor now, ReplicaId own) {
 runtime::Task<Status> Retirement::end_if_removed(RangeDescriptor now) {
   const ReplicaId own = store_.replica_id(now.id);
   if (!removes(now, own)) co_return Status();
-  if (store_.options().planted.removed_replica_stays) co_return Status();
+  if (store_.options().planted.has<"removed_replica_stays">()) co_return Status();
   const bool known = co_await is_known(now, own);
   // Another run may have removed it meanwhile, and the range may have put a new one here.
   if (store_.replica_id(now.id) != own) co_return Status();
   // Asks again soon: until it is gone, it keeps snapshots of its keys out.
   if (!known) looked_at_[now.id] = env_.executor->now() + -kAskEvery;
-  if (!known && !store_.options().planted.removed_leaves_at_once)
+  if (!known && !store_.options().planted.has<"removed_leaves_at_once">())
     co_return unavailable("not all voters have confirmed the removal");
   co_return co_await store_.remove_replica(now.id, own.next());
 }

@@ -158,7 +158,7 @@ void Upkeep::step() {
 
 std::vector<Replica*> Upkeep::to_look_at(std::vector<RangeId> in_turn) {
   std::vector<RangeId> ranges = std::move(in_turn);
-  if (store_.options().planted.idle_unvisited) ranges.clear();
+  if (store_.options().planted.has<"idle_unvisited">()) ranges.clear();
   ranges.insert(ranges.end(), busy_.begin(), busy_.end());
   for (const auto& [range, group] : store_.raft().awake()) ranges.push_back(range);
   std::ranges::sort(ranges);

@@ -73,7 +73,7 @@ class RowDecoder final : public Decoder {
     if (source == nullptr) return {};
     const StoredChange own{key, change.before, change.after};
     ASSIGN_OR_RETURN(const Versions rows, read(source, own));
-    if (rows.old && rows.now && !setup_.planted.updates_unordered)
+    if (rows.old && rows.now && !setup_.planted.has<"updates_unordered">())
       if (UniqueMoves moves = source->rows->moves(*rows.old, *rows.now, &eval_); !moves.empty())
         return hold(source, own, std::move(moves));
     return send(source, action, rows);
@@ -166,7 +166,7 @@ class RowDecoder final : public Decoder {
     const bool is_of_table = range::keys::parse_table_key(key, storage, index, rest);
     const auto found = is_of_table ? sources_.find(storage) : sources_.end();
     if (found == sources_.end() || index != found->second.table->indexes[0].id ||
-        (rewritten_.contains(storage) && !setup_.planted.rewrite_sent))
+        (rewritten_.contains(storage) && !setup_.planted.has<"rewrite_sent">()))
       return nullptr;
     ASSIGN_OR_RETURN(const bool wanted, sends(&found->second, action));
     return wanted ? &found->second : nullptr;

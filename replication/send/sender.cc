@@ -86,12 +86,13 @@ class Sender final : private Feed::Consumer {
     for (runtime::Duration pause = kWindowPauseLeast;;) {
       const runtime::Instant began = executor_.now();
       CO_ASSIGN_OR_RETURN(const Timestamp upto, co_await history_.closable());
-      if (session_.node.client.planted.keepalive_ahead) put_keepalive(upto);
+      if (session_.node.client.planted.has<"keepalive_ahead">()) put_keepalive(upto);
       CO_RETURN_IF_ERROR(co_await feed_.advance(upto));
       shown_.caught_up = true;
       put_keepalive(feed_.position());
       CO_RETURN_IF_ERROR(co_await flush());
-      if (session_.node.client.planted.slot_follows_sender) confirm(feed_.position().packed);
+      if (session_.node.client.planted.has<"slot_follows_sender">())
+        confirm(feed_.position().packed);
       pause = next_window_pause(pause, std::exchange(messages_of_window_, 0));
       CO_RETURN_IF_ERROR(co_await runtime::sleep_until(executor_, began + pause, token_));
     }

@@ -173,7 +173,7 @@ Task<Result<SlotHold>> Slots::create(Slot slot, int32_t pid, Token token) {
   for (int attempt = 1;; ++attempt) {
     CO_ASSIGN_OR_RETURN(slot.recovered, co_await recovery_mark(&router_, token));
     CO_ASSIGN_OR_RETURN(slot.position, co_await reach_present(&router_, token));
-    if (!client_.planted.slot_not_closed)
+    if (!client_.planted.has<"slot_not_closed">())
       CO_RETURN_IF_ERROR(co_await close_tables(&router_, slot.position, token));
     const Status done = co_await commit(hold, &slot, &body, token);
     if (done.ok()) co_return hold;
@@ -186,7 +186,8 @@ Task<Status> Slots::claim(SlotHold hold, Slot* row, Token token, txn::Transactio
   CO_ASSIGN_OR_RETURN(const std::vector<Slot> found, co_await read(txn, key, token));
   if (found.empty() || is_void(found[0], txn->read_timestamp())) co_return no_such_slot(row->name);
   *row = found[0];
-  if (row->holder && is_held(*row, txn->read_timestamp()) && !client_.planted.slot_shared) {
+  if (row->holder && is_held(*row, txn->read_timestamp()) &&
+      !client_.planted.has<"slot_shared">()) {
     co_return failed_precondition(
         fmt::format("replication slot \"{}\" is active for PID {}", row->name, row->holder->pid),
         sqlstate::kObjectInUse);

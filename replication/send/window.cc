@@ -167,7 +167,7 @@ Task<Result<uint64_t>> ChangeWindow::read(const Decoder* decoder, CatalogVersion
     if (catalog == earlier) continue;
     add({at, std::nullopt});
     const std::vector<sql::TablePtr> tables = decoder->tables(*catalog);
-    if (!exec_.client->planted.feed_misses_new_storage) all.add(tables);
+    if (!exec_.client->planted.has<"feed_misses_new_storage">()) all.add(tables);
     for (const sql::TablePtr& table : tables) {
       if (earlier->table(table->oid) == nullptr)
         CO_RETURN_IF_ERROR(co_await add_earlier_rows(table, at));

@@ -74,7 +74,7 @@ Status Applier::note(Bytes data) {
   if (kind == ChangeKind::kCommit) {
     arriving_->end = message_.end_lsn;
     arrived_.push_back(*std::exchange(arriving_, std::nullopt));
-    if (context_.services.client.planted.confirmed_before_commit)
+    if (context_.services.client.planted.has<"confirmed_before_commit">())
       receiver_.confirm(message_.end_lsn);
     return Status();
   }

@@ -141,7 +141,8 @@ Task<Status> ApplySession::store_state(const StateChange* change,
   session->block.begin_statement();
   const sql::SubscriptionRows rows(session->transaction.txn.get(), subscription_->oid);
   CO_ASSIGN_OR_RETURN(sql::SubscriptionState state, co_await rows.lock());
-  if (state.generation != generation_ && !context_.services.client.planted.applier_unfenced)
+  if (state.generation != generation_ &&
+      !context_.services.client.planted.has<"applier_unfenced">())
     co_return subscription_changed();
   state.pid = static_cast<int32_t>(key_.pid);
   (*change)(state);
@@ -151,7 +152,7 @@ Task<Status> ApplySession::store_state(const StateChange* change,
 }
 
 Task<Status> ApplySession::commit(const StateChange* change, const sql::SubscribedTable* copied) {
-  if (context_.services.client.planted.position_stored_apart)
+  if (context_.services.client.planted.has<"position_stored_apart">())
     CO_RETURN_IF_ERROR(co_await query("COMMIT"));
   const sql::SessionImpl::Work work =
       std::bind_front(&ApplySession::store_state, this, change, copied);

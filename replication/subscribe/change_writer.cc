@@ -28,7 +28,7 @@ Result<std::vector<ChangeWriter::Group>> ChangeWriter::group(
     if (subscribed == tables_.end()) continue;
     // safety: applied-once
     if (change.commit < subscribed->second.copied_at &&
-        !context_.services.client.planted.copy_applied_again)
+        !context_.services.client.planted.has<"copy_applied_again">())
       continue;
     own.kinds.insert(change.kind);
     own.changes.push_back(&change);

@@ -160,23 +160,23 @@ Task<bool> try_again(txn::Transaction* txn, Status failure) {
 }
 
 namespace {
-constexpr WorkloadKind kKinds[] = {{"bank", check::make_workload<Bank>},
-                                   {"register", check::make_workload<Register>},
-                                   {"append", check::make_workload<Append>},
-                                   {"load", check::make_workload<Load>},
-                                   {"overwrite", check::make_workload<Overwrite>},
-                                   {"upgrade", check::make_workload<Append>},
-                                   {"recover", check::make_workload<Inserts>},
-                                   {"protect", check::make_workload<ProtectedBank>},
-                                   {"follower-bank", check::make_workload<FollowerBank>},
-                                   {"changes", check::make_workload<Changes>}};
+constexpr WorkloadKind kKvWorkloads[] = {{"bank", check::make_workload<Bank>},
+                                         {"register", check::make_workload<Register>},
+                                         {"append", check::make_workload<Append>},
+                                         {"load", check::make_workload<Load>},
+                                         {"overwrite", check::make_workload<Overwrite>},
+                                         {"upgrade", check::make_workload<Append>},
+                                         {"recover", check::make_workload<Inserts>},
+                                         {"protect", check::make_workload<ProtectedBank>},
+                                         {"follower-bank", check::make_workload<FollowerBank>},
+                                         {"changes", check::make_workload<Changes>}};
 }  // namespace
 
-std::span<const WorkloadKind> kv_workload_kinds() { return kKinds; }
+std::span<const WorkloadKind> kv_workload_kinds() { return kKvWorkloads; }
 
 std::span<const WorkloadKind> all_workload_kinds() {
   static const std::vector<WorkloadKind> all = [] {
-    std::vector<WorkloadKind> kinds(std::begin(kKinds), std::end(kKinds));
+    std::vector<WorkloadKind> kinds(std::begin(kKvWorkloads), std::end(kKvWorkloads));
     for (const WorkloadKind& kind : check::sql_workload_kinds()) kinds.push_back(kind);
     kinds.push_back({"sql-backup", check::make_workload<SqlBackup>});
     kinds.push_back({"sql-feed", check::make_workload<SqlFeed>});

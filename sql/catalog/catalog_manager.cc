@@ -184,7 +184,7 @@ bool CatalogManager::has(Position wanted) const {
 
 CatalogPtr CatalogManager::snapshot() const {
   const View& now = view();
-  if (client_.planted.lease_outlived) return now.data;
+  if (client_.planted.has<"lease_outlived">()) return now.data;
   if (!now.data || client_.now() >= load_shared(now.data->lease_expiry())) return nullptr;
   return now.data;
 }

@@ -30,11 +30,11 @@ bool needs_no_lock_from_temporary(const CatalogData& data, Oid oid) {
 Status CatalogWriter::move_onto(std::shared_ptr<const CatalogData> newer) {
   // safety: oid-floor
   if (base_ != nullptr && newer->oid_floor() != base_->oid_floor() &&
-      !client_.planted.oid_floor_ignored) {
+      !client_.planted.has<"oid_floor_ignored">()) {
     if (!changes_.empty() || !own_oids_.empty()) return concurrent_schema_change();
     spare_oids_.clear();
   }
-  if (!changes_.empty() && !client_.planted.changes_overlap) {
+  if (!changes_.empty() && !client_.planted.has<"changes_overlap">()) {
     const Footprint theirs(*base_, *newer);
     for (const Change& c : changes_) {
       if (!c.footprint.conflicts_with(theirs)) continue;
@@ -92,7 +92,7 @@ TableUses CatalogWriter::tables_changed(size_t mark) const {
 }
 
 Task<Result<bool>> CatalogWriter::lock_changed(size_t mark) {
-  if (client_.planted.changes_overlap) co_return false;
+  if (client_.planted.has<"changes_overlap">()) co_return false;
   Footprint wanted;
   for (const Change& c : std::span(changes_).subspan(mark)) {
     if (!c.temporary) wanted.names.insert(c.footprint.names.begin(), c.footprint.names.end());

@@ -54,7 +54,7 @@ Task<Result<std::vector<NodeId>>> CatalogManager::nodes_before(uint64_t version,
 }
 
 Task<Status> CatalogManager::wait_until_known(uint64_t version, runtime::CancelToken token) {
-  if (!client_.active(Version::kThirdRelease) || client_.planted.answer_before_known)
+  if (!client_.active(Version::kThirdRelease) || client_.planted.has<"answer_before_known">())
     co_return Status();
   if (inbox_ != nullptr) {
     auto call = call_first(token, [version](CatalogManager& m, runtime::CancelToken t) {
@@ -96,7 +96,7 @@ Task<Result<Timestamp>> CatalogManager::wait_for_leases(uint64_t version,
     });
     co_return co_await call;
   }
-  if (client_.planted.change_waits_for_nobody) co_return client_.now();
+  if (client_.planted.has<"change_waits_for_nobody">()) co_return client_.now();
   for (int round = 0;; ++round) {
     Result<LeaseHolders::Found> found = co_await holders_.older_than(version, token);
     if (found.ok() && found->nodes.empty()) co_return found->at;

@@ -182,7 +182,7 @@ Status CatalogWriter::write_descriptors() {
   ChangeList list;
   list.version = new_version();
   for (const auto& [oid, descriptor] : last)
-    if (!descriptor.empty() || !client_.planted.drop_unlisted) list.objects.push_back(oid);
+    if (!descriptor.empty() || !client_.planted.has<"drop_unlisted">()) list.objects.push_back(oid);
   return txn_->put(catalog_store::change_list_key(list.version), encode(list), range::kAllColumns,
                    std::nullopt);
 }
@@ -190,7 +190,7 @@ Status CatalogWriter::write_descriptors() {
 // safety: own-storage
 Status CatalogWriter::write_garbage() {
   const auto refuse = [this](const TableDescriptor& t) {
-    if (client_.planted.storage_id_reused) return Status();
+    if (client_.planted.has<"storage_id_reused">()) return Status();
     return internal_error("table \"" + t.name + "\" would share its storage");
   };
   for (const Change& c : changes_) {
@@ -265,7 +265,7 @@ Result<Oid> CatalogWriter::allocate_oid() {
     oid = spare_oids_.back();
     spare_oids_.pop_back();
   } else if (side_by_side_) {
-    const Oid floor = client_.planted.oid_floor_ignored ? 0 : base_->oid_floor();
+    const Oid floor = client_.planted.has<"oid_floor_ignored">() ? 0 : base_->oid_floor();
     oid = manager_.oids().take(temporary_oids_, floor);
   } else if (head_.next_oid <= kObjectOidMax) {
     oid = head_.next_oid++;
@@ -277,7 +277,7 @@ Result<Oid> CatalogWriter::allocate_oid() {
 }
 
 Result<TableId> CatalogWriter::allocate_storage() {
-  if (client_.planted.storage_id_reused) return TableId(head_.next_oid);
+  if (client_.planted.has<"storage_id_reused">()) return TableId(head_.next_oid);
   ASSIGN_OR_RETURN(const Oid id, allocate_oid());
   return TableId(id);
 }

@@ -3,7 +3,7 @@
 // Value of a primary entry
 //
 //   byte     10 11 12: format 1 with offsets of 1, 2 or 4 bytes
-//   varint   n, the number of slots. Slot k is the k-th column, in order of id, that the primary
+//   varint   n, the number of slots. StoredSlot k is the k-th column, in order of id, that the primary
 //            key does not give back exactly; dropped columns keep their slot, new ones come last
 //   n bits   null bitmap in whole bytes, lowest bit first; 1 is null
 //   n × w    where each slot's bytes end, little-endian, counted from the end of this list
@@ -78,7 +78,7 @@ struct IndexLayout {
   }
 };
 
-struct Slot {
+struct StoredSlot {
   uint32_t slot = kNowhere;  // kNowhere: the key gives it
   Oid type = 0;
   Rep rep = Rep::kInt;
@@ -104,7 +104,7 @@ class RowPieces {
   // What is added must stay where it is until write().
   void add_null() { add(nullptr, 0); }
   void add(BytesView bytes) { add(bytes.empty() ? "" : bytes.data(), bytes.size()); }
-  void add(const Slot& slot, const Datum& v) {
+  void add(const StoredSlot& slot, const Datum& v) {
     if (v.is_null()) return add_null();
     if (slot.rep == Rep::kBytes) return add(v.as_bytes());
     add(next_->number, encode_number(slot.rep, slot.type, v, next_->number));
@@ -189,7 +189,7 @@ class RowCodecImpl final : public RowCodec {
     RowPieces pieces(stored_.size());
     auto next = columns.begin();
     for (uint32_t position : stored_) {
-      const Slot& s = slots_[position];
+      const StoredSlot& s = slots_[position];
       if (next != columns.end() && *next == position) {
         pieces.add(s, row[*next++]);
       } else if (s.slot >= view.count) {
@@ -251,7 +251,7 @@ class RowCodecImpl final : public RowCodec {
     if (!view.parse(value)) return corruption("row value of table " + table_->name);
     uint32_t key_columns = 0;
     for (uint32_t position : wanted) {
-      const Slot& s = slots_[position];
+      const StoredSlot& s = slots_[position];
       if (s.slot == kNowhere) {
         key_columns |= 1u << indexes_[0].ordinal[position];
       } else if (s.slot >= view.count) {
@@ -523,8 +523,8 @@ class RowCodecImpl final : public RowCodec {
 
   TablePtr table_;
   std::vector<IndexLayout> indexes_;
-  std::vector<Slot> slots_;       // by row position
-  std::vector<uint32_t> stored_;  // by slot: the row position
+  std::vector<StoredSlot> slots_;  // by row position
+  std::vector<uint32_t> stored_;   // by slot: the row position
   range::ColumnSet stored_set_ = 0;
 };
 

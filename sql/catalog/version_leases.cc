@@ -30,7 +30,7 @@ Task<Result<Timestamp>> VersionLeases::read_own_row(txn::Transaction* txn) {
   CO_ASSIGN_OR_RETURN(const range::RowSet row, co_await txn->get(std::move(key), {}));
   if (!former_) {
     NodeLease stored;
-    if (row.present(0) && !client_.planted.doubt_gives_version_back)
+    if (row.present(0) && !client_.planted.has<"doubt_gives_version_back">())
       CO_RETURN_IF_ERROR(decode(row.value(0), stored));
     former_ = std::move(stored);
   }
@@ -63,8 +63,8 @@ Task<Result<std::shared_ptr<const CatalogData>>> VersionLeases::renew(const Cata
   for (Held& h : held_) {
     if (h.version != row->head.version) {
       // The present version is in use until its successor stands in its place.
-      if (!is_needed(&h) || client_.planted.lease_given_back_early) continue;
-      if (!client_.planted.expired_version_renewed) {
+      if (!is_needed(&h) || client_.planted.has<"lease_given_back_early">()) continue;
+      if (!client_.planted.has<"expired_version_renewed">()) {
         if (h.term->expiry <= client_.now()) {
           MARK("sql: an old version of the catalog has expired");
           continue;

@@ -43,7 +43,7 @@ Task<Status> commit_block(CommandContext call, bool chain) {
   if (chain && !session.transaction.in_block()) co_return outside_of_block("COMMIT AND CHAIN");
   std::string_view tag = "COMMIT";
   if (session.transaction.block == Block::kFailed) {
-    if (!session.node.client.planted.failed_block_commits) tag = "ROLLBACK";
+    if (!session.node.client.planted.has<"failed_block_commits">()) tag = "ROLLBACK";
     co_await session.block.rollback_all();
   } else {
     if (session.transaction.block != Block::kExplicit)

@@ -25,7 +25,8 @@ Task<Status> CatalogVersions::need_catalog() {
     if (t_.by_locks) CO_RETURN_IF_ERROR(t_.writer->follow_node());
     s_.statement.hidden_indexes_of.clear();
     t_.catalog = t_.writer->snapshot();
-  } else if (t_.catalog == nullptr && t_.modes.as_of && !s_.node.client.planted.past_by_present) {
+  } else if (t_.catalog == nullptr && t_.modes.as_of &&
+             !s_.node.client.planted.has<"past_by_present">()) {
     Result<CatalogPtr> past = co_await past_catalog();
     if (!past.ok()) co_return past.status();
     t_.catalog = *past;
@@ -177,7 +178,7 @@ bool CatalogVersions::may_be_stale(const Status& failure) const {
 // one, what is missing in this one may exist: that is another error than its absence.
 Task<Result<bool>> CatalogVersions::catch_up() {
   const uint64_t before = t_.catalog->version();
-  if (!t_.by_locks && t_.statements > 0 && !s_.node.client.planted.used_version_given_back)
+  if (!t_.by_locks && t_.statements > 0 && !s_.node.client.planted.has<"used_version_given_back">())
     t_.used.keep(t_.catalog);
   drop_catalog();
   Status s = co_await s_.node.catalog.catch_up(s_.cancel);

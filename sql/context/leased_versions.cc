@@ -112,7 +112,7 @@ Status CatalogVersions::may_advance_leased(Timestamp from, Timestamp to) const {
 
 // Of the tables in all versions that the transaction has used.
 Status CatalogVersions::check_unchanged_until(Timestamp time) const {
-  if (s_.node.client.planted.snapshot_past_lease) return {};
+  if (s_.node.client.planted.has<"snapshot_past_lease">()) return {};
   const CatalogPtr present = s_.node.catalog.snapshot();
   if (present == nullptr || time >= load_shared(present->lease_expiry())) return outlived_lease();
   UsedVersions all = t_.used;
@@ -129,7 +129,7 @@ Task<Result<bool>> CatalogVersions::wait_for_tables(std::vector<Oid> used) {
     TablePtr t = t_.catalog->table(oid);
     if (!ours && t != nullptr && t->offline_until > s_.node.client.now()) waiting.push_back(oid);
   }
-  if (waiting.empty() || s_.node.client.planted.use_offline_tables) co_return false;
+  if (waiting.empty() || s_.node.client.planted.has<"use_offline_tables">()) co_return false;
   // The change waits until nobody uses an older version: we may not.
   if (t_.txn != nullptr && t_.statements > 0) {
     if (s_.in_routine()) t_.offline_tables = waiting;

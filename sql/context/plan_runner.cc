@@ -150,7 +150,7 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
       CO_RETURN_IF_ERROR(co_await s_.block.renew_snapshot());
     if (s.ok() && r.commits) {
       s = co_await s_.block.commit_txn();
-      if (s_.node.client.planted.autocommit_unchecked) s = Status();
+      if (s_.node.client.planted.has<"autocommit_unchecked">()) s = Status();
       from_commit = !s.ok();
     }
     if (guess != Guess::kNone && s_.transaction.txn != nullptr &&
@@ -176,7 +176,7 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
         (s_.transaction.in_block() && !s_.transaction.txn->can_restart(s) &&
          s_.transaction.offline_tables.empty()))
       co_return s;
-    if (!s_.node.client.planted.rows_sent_twice && !r.sink->rewind(mark)) co_return s;
+    if (!s_.node.client.planted.has<"rows_sent_twice">() && !r.sink->rewind(mark)) co_return s;
     ++s_.meter.cost.retries;
     if (s_.transaction.statements == 0) s_.usage.forget_attempt();
     s_.meter.measure_transaction();

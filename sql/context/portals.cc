@@ -162,7 +162,7 @@ Task<Status> Portals::fetch_rows(Portal* portal, uint64_t rows_max, ResultSink* 
 // read now, before a statement that changes something, or moves a READ COMMITTED snapshot.
 Task<Status> Portals::settle_portals(const Plan* next) {
   // While a routine runs, all but its caller have been read already.
-  if (s_.node.client.planted.cursor_goes_on || s_.in_routine()) co_return Status();
+  if (s_.node.client.planted.has<"cursor_goes_on">() || s_.in_routine()) co_return Status();
   bool moves = s_.transaction.txn->isolation() == txn::Isolation::kReadCommitted;
   if (next != nullptr && next->read_only && !next->calls_routines && !moves) co_return Status();
   for (auto& [name, portal] : open) {

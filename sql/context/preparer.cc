@@ -44,7 +44,8 @@ bool are_permanent_tables(const CatalogSnapshot& catalog, const TableUses& used)
 
 const std::string& Preparer::cache_prefix() {
   const std::string& settings = s_.settings.plan_fingerprint();
-  uint64_t version = s_.node.client.planted.stale_plans ? 0 : s_.transaction.catalog->version();
+  uint64_t version =
+      s_.node.client.planted.has<"stale_plans">() ? 0 : s_.transaction.catalog->version();
   // A plan over the past rests on today's privileges.
   if (s_.transaction.in_past) version += s_.present()->version() << 32;
   if (!s_.statement.hidden_indexes_of.empty()) version |= uint64_t{1} << 63;
@@ -58,7 +59,7 @@ const std::string& Preparer::cache_prefix() {
     prefix_version_ = version;
     prefix_fingerprint_ = settings;
     std::string who = settings;
-    if (!s_.node.client.planted.plans_of_any_role) who += std::to_string(prefix_role_);
+    if (!s_.node.client.planted.has<"plans_of_any_role">()) who += std::to_string(prefix_role_);
     who.push_back('\0');
     who += std::to_string(s_.state.database);
     who += s_.state.temporary_schema;
@@ -68,7 +69,7 @@ const std::string& Preparer::cache_prefix() {
     prefix_.assign(reinterpret_cast<const char*>(&number), sizeof number);
     if (const auto& data = static_cast<const CatalogData&>(*s_.transaction.catalog);
         version == data.version()) {
-      const std::string_view own = s_.node.client.planted.temporary_plans_kept
+      const std::string_view own = s_.node.client.planted.has<"temporary_plans_kept">()
                                        ? std::string_view()
                                        : s_.state.temporary_schema;
       version = data.last_changes().seen_by(data, s_.state.database, own);
@@ -130,8 +131,8 @@ PlanContext Preparer::plan_context(TableUses used) {
   c.index_joins = s_.settings.find("enable_nestloop") != "off";
   c.full_scans = s_.settings.find("enable_seqscan") != "off";
   c.statistics = [this](const TableDescriptor& t) { return s_.table_statistics(t); };
-  c.not_in_ignores_null = s_.node.client.planted.anti_join_ignores_null;
-  c.policy_not_rechecked = s_.node.client.planted.policy_not_rechecked;
+  c.not_in_ignores_null = s_.node.client.planted.has<"anti_join_ignores_null">();
+  c.policy_not_rechecked = s_.node.client.planted.has<"policy_not_rechecked">();
   return c;
 }
 
@@ -176,7 +177,7 @@ Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vect
   *used = std::move(context.used_tables);
   ASSIGN_OR_RETURN(const std::unique_ptr<Query> query, std::move(analyzed));
   notices = std::move(context.notices);
-  if (!s_.node.client.planted.reached_table_unlisted)
+  if (!s_.node.client.planted.has<"reached_table_unlisted">())
     RETURN_IF_ERROR(add_reached_tables(*s_.transaction.catalog, *query, used));
   s_.perhaps_fail_check();
   const TypeScope types(s_.eval.io);
@@ -222,7 +223,7 @@ Task<Result<StatementRef>> Preparer::make_statement(ParsedStatement parsed,
     }
     if (!made.ok() && !caught_up && s_.versions.may_be_stale(made.status())) {
       caught_up = true;
-      if (s_.transaction.statements > 0 && !s_.node.client.planted.used_version_given_back)
+      if (s_.transaction.statements > 0 && !s_.node.client.planted.has<"used_version_given_back">())
         before = s_.transaction.catalog;
       CO_ASSIGN_OR_RETURN(const bool newer, co_await s_.versions.catch_up());
       if (newer) continue;

@@ -35,7 +35,7 @@ bool TableLocks::try_lock(const TableUsesPtr& tables) {
   // A block may have got its catalog long ago.
   if (mark == 0 && t_.block != Block::kNone && s_.node.catalog.snapshot() == nullptr) return false;
   if (!t_.locks.try_lock(tables)) return false;
-  const bool current = s_.versions.is_newest() || s_.node.client.planted.stale_plan_locked;
+  const bool current = s_.versions.is_newest() || s_.node.client.planted.has<"stale_plan_locked">();
   if (current && !t_.locks.are_lost() && fit_before_start(*tables, nullptr) == Fit::kFits)
     return true;
   t_.locks.release_since(mark);
@@ -52,7 +52,8 @@ Task<Result<bool>> TableLocks::use(TableUsesPtr tables) {
     for (const TableUse& use : *tables)
       if (s_.node.catalog.newest()->stored_at(use.table) != known.stored_at(use.table))
         co_return concurrent_schema_change();
-  } else if (lacked && !s_.versions.is_newest() && !s_.node.client.planted.stale_plan_locked) {
+  } else if (lacked && !s_.versions.is_newest() &&
+             !s_.node.client.planted.has<"stale_plan_locked">()) {
     MARK("sql: a statement is planned again after its table locks");
     co_return true;
   }
@@ -109,7 +110,7 @@ Task<Status> TableLocks::wait_for_holders(TableUses tables) {
 TableLocks::Fit TableLocks::fit_of(const TableUses& tables, std::vector<Oid>* indexed) const {
   const Timestamp snapshot = t_.txn->read_timestamp();
   const auto& data = static_cast<const CatalogData&>(*t_.catalog);
-  if (snapshot >= data.published_at() || s_.node.client.planted.newer_storage_read)
+  if (snapshot >= data.published_at() || s_.node.client.planted.has<"newer_storage_read">())
     return Fit::kFits;
   const bool serializable = t_.txn->isolation() == txn::Isolation::kSerializable;
   Fit fit = Fit::kFits;
@@ -169,12 +170,13 @@ Status TableLocks::check_start(const Plan& plan) const {
   // safety: lock-before-use
   CHECK(t_.locks.holds(plan.tables) || t_.locks.missing(*plan.tables).empty());
   if (!t_.savepoints.empty() && t_.txn->isolation() != txn::Isolation::kReadCommitted &&
-      !s_.node.client.planted.released_table_unseen)
+      !s_.node.client.planted.has<"released_table_unseen">())
     t_.unseen.note_use_in_savepoint(*plan.tables);
   if (plan.partitions > 0 && t_.txn->isolation() != txn::Isolation::kReadCommitted) {
     // The transaction may have got a newer catalog since the plan was made.
-    const Timestamp known = s_.node.client.planted.plan_dated_at_start ? t_.catalog->published_at()
-                                                                       : plan.partitions_as_of;
+    const Timestamp known = s_.node.client.planted.has<"plan_dated_at_start">()
+                                ? t_.catalog->published_at()
+                                : plan.partitions_as_of;
     t_.unseen.note_parents(*t_.catalog, *plan.tables, known);
     RETURN_IF_ERROR(t_.unseen.check_parents(s_.node.catalog, t_.txn->read_timestamp()));
   }
@@ -195,7 +197,7 @@ const LeaseTermPtr& TableLocks::term() const {
 
 Status TableLocks::check_lease(Timestamp time) const {
   if (t_.locks.empty() || time < load_shared(term()->expiry) ||
-      s_.node.client.planted.lease_outlived)
+      s_.node.client.planted.has<"lease_outlived">())
     return {};
   return locks::locks_lost();
 }
@@ -230,7 +232,7 @@ Task<ActivityPtr> TableLocks::gather_waits() {
 Task<locks::Cycle> TableLocks::look_for_cycle() {
   const int32_t pid = s_.state.about.pid;
   const ActivityPtr before = co_await gather_waits();
-  if (s_.node.client.planted.table_waits_unseen &&
+  if (s_.node.client.planted.has<"table_waits_unseen">() &&
       std::ranges::count(before->waits, true, &RowLockRow::waiting) > 0)
     co_return locks::Cycle::kNone;
   if (find_cycle(*before, *before, pid) == locks::Cycle::kNone) co_return locks::Cycle::kNone;

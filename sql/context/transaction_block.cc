@@ -173,7 +173,8 @@ void TransactionBlock::show_modes() {
 // READ COMMITTED only a transaction that has read nothing can move its snapshot.
 Task<Status> TransactionBlock::renew_snapshot() {
   if (t_.changes_schema() || t_.modes.as_of || t_.txn->has_writes()) co_return Status();
-  if (t_.txn->has_locks() && !s_.node.client.planted.row_locks_forgotten) co_return Status();
+  if (t_.txn->has_locks() && !s_.node.client.planted.has<"row_locks_forgotten">())
+    co_return Status();
   for (const auto& entry : s_.portals.open)
     if (entry.second->execution != nullptr) co_return Status();
   const bool one_snapshot = t_.txn->isolation() != txn::Isolation::kReadCommitted;
@@ -262,7 +263,7 @@ Task<Status> TransactionBlock::seal(txn::CommitDeadline* deadline) {
       if (t_.locks.are_lost()) co_return locks::locks_lost();
     }
     const LeaseTermPtr& term = s_.tables.term();
-    if (!s_.node.client.planted.lease_outlived) deadline->renewed = {term, &term->expiry};
+    if (!s_.node.client.planted.has<"lease_outlived">()) deadline->renewed = {term, &term->expiry};
   }
   if (t_.txn->has_writes() && t_.txn->isolation() == txn::Isolation::kSerializable)
     CO_RETURN_IF_ERROR(
@@ -280,7 +281,8 @@ Task<Status> TransactionBlock::seal_leased(txn::CommitDeadline* deadline) {
     CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
     CO_RETURN_IF_ERROR(t_.used.resume(*t_.catalog));
   }
-  if (leased && !s_.node.client.planted.lease_outlived) *deadline = t_.used.deadline(t_.catalog);
+  if (leased && !s_.node.client.planted.has<"lease_outlived">())
+    *deadline = t_.used.deadline(t_.catalog);
   if (t_.taken) deadline->fixed = std::min(deadline->fixed, t_.taken->deadline());
   co_return t_.writer != nullptr ? seal_catalog(s_) : Status();
 }
@@ -301,7 +303,7 @@ Task<Status> TransactionBlock::commit_txn() {
   txn::CommitDeadline deadline;
   Task<Status> sealing = t_.by_locks ? seal(&deadline) : seal_leased(&deadline);
   CO_RETURN_IF_ERROR(co_await sealing);
-  if (planted.commit_below_catalog) deadline.after = Timestamp();
+  if (planted.has<"commit_below_catalog">()) deadline.after = Timestamp();
   const bool writes_rows = t_.writer == nullptr && t_.txn->has_writes();
   Status s;
   if (!t_.participants.empty()) s = co_await t_.participants.prepare(&deadline.fixed);
@@ -314,13 +316,14 @@ Task<Status> TransactionBlock::commit_txn() {
     s = co_await t_.txn->commit();
     t_.locks.end_commit(s);
   }
-  if (s.code() != StatusCode::kAmbiguous || planted.doubt_gives_version_back) doubt.resolve();
+  if (s.code() != StatusCode::kAmbiguous || planted.has<"doubt_gives_version_back">())
+    doubt.resolve();
   // safety: commit-above-catalog
   CHECK(!s.ok() || !writes_rows || !t_.catalog ||
         t_.txn->commit_timestamp() > t_.catalog->published_at());
   t_.participants.note_outcome(s);
   if (!s.ok() && s.code() != StatusCode::kAmbiguous) s_.statement.commit_untold = false;
-  if (s.code() == StatusCode::kAmbiguous && s_.node.client.planted.unknown_as_failed)
+  if (s.code() == StatusCode::kAmbiguous && s_.node.client.planted.has<"unknown_as_failed">())
     s = aborted(s.message());
   co_return s;
 }

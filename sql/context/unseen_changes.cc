@@ -42,7 +42,7 @@ bool UnseenChanges::may_lack_partition(const CatalogManager& catalog,
 Status UnseenChanges::check_parents(const CatalogManager& catalog, Timestamp snapshot) const {
   // It would also find a partition that the snapshot has moved past.
   const PlantedBugs& planted = catalog.client().planted;
-  if (planted.old_partitions_trusted || planted.new_partition_unseen) return {};
+  if (planted.has<"old_partitions_trusted">() || planted.has<"new_partition_unseen">()) return {};
   const CatalogData& newest = *catalog.newest();
   for (const auto& [parent, known] : parents_) {
     if (snapshot <= known || !has_newer_partitions(newest, parent, known)) continue;
@@ -84,7 +84,7 @@ Status UnseenChanges::check(const CatalogManager& catalog, const locks::Holder& 
        ++i)
     for (const TableUse& use : *holder.entries[i].tables)
       if (is_weak(use.mode) && has_newer_partitions(newest, use.table, snapshot) &&
-          !catalog.client().planted.new_partition_unseen)
+          !catalog.client().planted.has<"new_partition_unseen">())
         return partition_attached();
   if (used_.empty()) return {};
   const TableUses tables = released();

@@ -197,7 +197,7 @@ runtime::Task<Status> DeferredChecks::run_unique(const std::vector<size_t>* grou
   const Check& first = checks_[group->front()];
   const TablePtr table = tables->catalog->table(first.child);
   const auto index = std::ranges::find(table->indexes, first.constraint, &IndexDescriptor::oid);
-  if (index == table->indexes.end() || context->client->planted.deferred_unique_unchecked)
+  if (index == table->indexes.end() || context->client->planted.has<"deferred_unique_unchecked">())
     co_return Status();
   std::vector<Bytes> prefixes;
   for (size_t i : *group) prefixes.push_back(checks_[i].key);

@@ -74,7 +74,7 @@ runtime::Task<Result<Rival>> lasting_rival(ExecContext* context, const Exclusion
   for (int waits = 0; waits < kRivalWaitsMax; ++waits) {
     const PresentRows present(txn);
     CO_ASSIGN_OR_RETURN(Rival rival, co_await exclusion->find_conflict(txn, row, ignored));
-    if (!rival && proves && !context->client->planted.exclusion_unproved)
+    if (!rival && proves && !context->client->planted.has<"exclusion_unproved">())
       txn->keep_reads_as_checks();
     MARK_IF(!rival && waits > 0, "sql: the rival of a row has gone while it was waited for");
     if (!rival || rival->key == awaited) co_return std::move(rival);

@@ -158,7 +158,8 @@ runtime::Task<Status> GinSearch::read_range(Part* list) {
   range_bytes_ += list->bytes;
   list->always = !list->rest.empty();
   if (list->always) forget_rows(list);
-  if (context_.client != nullptr && context_.client->planted.gin_range_unsorted) co_return Status();
+  if (context_.client != nullptr && context_.client->planted.has<"gin_range_unsorted">())
+    co_return Status();
   std::sort(list->rows.begin(), list->rows.end(), CountedLess());
   if (node_.reverse) std::ranges::reverse(list->rows);
   co_return Status();

@@ -36,7 +36,8 @@ Status RowWriter::write_gin(KeyedRow old, KeyedRow row, const std::vector<bool>*
       if (key.ok() && !is_too_long_yet(context_.client, *key))
         RETURN_IF_ERROR(context_.txn->remove(*key, std::nullopt));
     }
-    bool omits = stays && context_.client != nullptr && context_.client->planted.gin_entry_missing;
+    bool omits =
+        stays && context_.client != nullptr && context_.client->planted.has<"gin_entry_missing">();
     for (uint64_t term : after) {
       if (stays && std::binary_search(before.begin(), before.end(), term)) continue;
       if (std::exchange(omits, false)) continue;

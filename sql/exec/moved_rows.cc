@@ -151,7 +151,8 @@ runtime::Task<Result<GoneRow>> search_moved_rows(ExecContext* context,
 
 Status mark_move(const ExecContext& context, BytesView key, RowMove move, BytesView new_key) {
   if (context.effects != nullptr) context.effects->note_row_moved(key);
-  if (!has_fine_locks(context) || context.client->planted.moved_row_skipped) return Status();
+  if (!has_fine_locks(context) || context.client->planted.has<"moved_row_skipped">())
+    return Status();
   Bytes marker = marker_key(key, move);
   RETURN_IF_ERROR(context.txn->remove(marker, std::nullopt));
   if (move != RowMove::kNewKey || marker.size() + kLinkClockBytes > limits::kKeyBytesMax)

@@ -162,7 +162,7 @@ class Aggregate : public Operator, PartialSink {
   }
 
   void find_groups(const RowBatch& batch) {
-    if (context_.client != nullptr && context_.client->planted.batch_groups_stale &&
+    if (context_.client != nullptr && context_.client->planted.has<"batch_groups_stale">() &&
         known_.size() > batch.rows())
       return;
     index_.find_all(batch, *integer_slot_, &known_);

@@ -263,7 +263,7 @@ class HashJoin : public Operator {
   }
 
   void find_matches() {
-    if (context_.client != nullptr && context_.client->planted.batch_numbers_stale &&
+    if (context_.client != nullptr && context_.client->planted.has<"batch_numbers_stale">() &&
         matches_.size() >= batch_.rows())
       return;
     keys_.find_all(batch_, *left_slot_, &matches_);

@@ -75,7 +75,8 @@ class TableScan : public Operator {
   void send_partials_to(PartialSink* sink) override { sink_ = sink; }
   void skip_beyond(const SortKey& key, const Datum& last) override {
     if (index_ == 0 && !node_.table->partition_key) up_to_ = test_up_to(node_, key, last);
-    if (up_to_ && context_.client != nullptr && context_.client->planted.top_scan_drops_ties)
+    if (up_to_ && context_.client != nullptr &&
+        context_.client->planted.has<"top_scan_drops_ties">())
       up_to_->accepts ^= range::ColumnTest::kEqual;
   }
 

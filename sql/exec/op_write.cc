@@ -313,7 +313,7 @@ class Insert : public WriteOperator {
       // A routine may have written the row since.
       if (!hit->locked_row.empty() && !context_.calls_routines) {
         const bool planted =
-            context_.client != nullptr && context_.client->planted.upsert_of_proposed_row;
+            context_.client != nullptr && context_.client->planted.has<"upsert_of_proposed_row">();
         const BytesView value = planted ? hit->value : hit->locked_row;
         co_return co_await update_existing(row, hit->key, value, hit->base);
       }

@@ -27,7 +27,7 @@ inline Datum new_row_id(const ExecContext& context) {
 
 // Appends its xmin. From cluster version 4.
 inline void sign_row(const ExecContext& context, Bytes* value) {
-  append_xmin(context.client->planted.xmin_repeated ? TxnId() : context.txn->id(), value);
+  append_xmin(context.client->planted.has<"xmin_repeated">() ? TxnId() : context.txn->id(), value);
 }
 
 }  // namespace quorate::sql

@@ -121,7 +121,8 @@ void RowSorter::clear() {
 
 bool RowSorter::is_among_first(std::span<const Datum> row) const {
   const std::optional<uint64_t> rank = rank_of(keys_[0], row[keys_[0].slot]);
-  const bool planted = context_.client != nullptr && context_.client->planted.top_rows_by_rank;
+  const bool planted =
+      context_.client != nullptr && context_.client->planted.has<"top_rows_by_rank">();
   if (rank && last_rank_ && (*rank != *last_rank_ || planted)) return *rank < *last_rank_;
   return compare_rows(keys_, row, rows_.row(bound_ - 1)) < 0;
 }

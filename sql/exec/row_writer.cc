@@ -402,7 +402,7 @@ runtime::Task<Status> RowWriter::update_row(std::span<const Datum> old,
     if (stays && e.index != 0 && b->value == e.value) continue;
     std::optional<Timestamp> base;
     if (e.probed) base = e.base;
-    const bool half = context_.client != nullptr && context_.client->planted.half_row;
+    const bool half = context_.client != nullptr && context_.client->planted.has<"half_row">();
     if (stays && e.index == 0 && !half) base = version;
     CO_RETURN_IF_ERROR(
         context_.txn->put(e.key, e.value, stays && !moved ? changed : range::kAllColumns, base));

@@ -78,7 +78,8 @@ std::optional<uint64_t> rank_of(const SortKey& key, const Datum& v, size_t offse
 
 runtime::Tie RowRanks::break_tie(uint64_t rank, Level* level) const {
   const SortKey& key = keys_[level->key];
-  const bool planted = context_.client != nullptr && context_.client->planted.equal_ranks_trusted;
+  const bool planted =
+      context_.client != nullptr && context_.client->planted.has<"equal_ranks_trusted">();
   if (rank == null_rank(key)) return runtime::Tie::kCompare;
   if (is_ranked_by_bytes(key.type.oid) && !planted) {
     // Text holds no zero byte, so one says that it has ended.

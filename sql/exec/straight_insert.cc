@@ -101,7 +101,7 @@ bool StraightRun::ask_for_parents(const ParentStep& step) {
     if (!step.codec->encode_prefix(0, key_values_, &add_key()).ok()) return false;
   }
   sort_keys();
-  if (context_->client->planted.straight_parent_unread) key_count_ = 0;
+  if (context_->client->planted.has<"straight_parent_unread">()) key_count_ = 0;
   options_ = parent_read_options(step, *context_);
   parents_asked_.push_back(key_count_);
   return true;

@@ -249,7 +249,7 @@ bool StraightRun::update_row(size_t i, std::span<const Datum> old, std::span<Dat
   Write& w = add_write();
   w.key = found_.key(i);
   w.changed = changed;
-  if (!planted.half_row) w.base = found_.ts(i);
+  if (!planted.has<"half_row">()) w.base = found_.ts(i);
   if (!write_->codec->splice(found_.value(i), plan_->assigned, row, &w.value)) return false;
   sign_row(*context_, &w.value);
   return std::ranges::all_of(
@@ -262,7 +262,7 @@ bool StraightRun::update_entry(uint32_t index, std::span<const Datum> old,
   if (std::ranges::none_of(write_->expressions.columns_read(index), changes)) return true;
   const size_t first = write_count_;
   if (!add_entry(index, row, false)) return false;
-  if (context_->client->planted.straight_entry_left) return true;
+  if (context_->client->planted.has<"straight_entry_left">()) return true;
   if (!add_entry(index, old, true)) return false;
   if (write_count_ < first + 2 || writes_[first].key != writes_[first + 1].key) return true;
   // The entry stays where it is.

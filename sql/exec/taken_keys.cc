@@ -9,7 +9,7 @@ namespace quorate::sql {
 namespace {
 
 // A larger row is read again when its turn comes, so that a batch does not hold many.
-constexpr size_t kKeptRowBytesMax = 16u << 10;
+constexpr size_t kTakenRowBytesMax = 16u << 10;
 
 struct ArbiterKey {
   size_t row;
@@ -60,7 +60,7 @@ runtime::Task<Status> RowWriter::read_entries(const std::vector<IndexEntry*>* en
     e.owner.clear();
     e.locked_row.clear();
     if (stays && e.index == 0 && options.scope == txn::LockScope::kAll &&
-        found.value(i).size() <= kKeptRowBytesMax)
+        found.value(i).size() <= kTakenRowBytesMax)
       e.locked_row = found.value(i);
     if (stays && e.index != 0)
       CO_RETURN_IF_ERROR(
@@ -139,7 +139,7 @@ runtime::Task<Status> RowWriter::skip_taken(std::vector<NewRow>* rows,
                         co_await keep_present(&context_, write_.codec.get(), &keys, options));
     CO_RETURN_IF_ERROR(co_await peek_keys(&context_, std::move(owners), options));
   }
-  options.check = !context_.client->planted.taken_key_unchecked;
+  options.check = !context_.client->planted.has<"taken_key_unchecked">();
   CO_RETURN_IF_ERROR(co_await keep_present(&context_, write_.codec.get(), &keys, options));
   MARK_IF(!keys.empty(), "sql: a taken key is found without a lock");
   for (const ArbiterKey& key : keys) count_arbiter(*key.entry, 0, 1);

@@ -164,7 +164,7 @@ TEST_F(JobRunnerTest, a_former_owner_commits_nothing) {
 
 #ifdef QUORATE_PLANTED_BUGS
 struct JobRunnerWithoutClaims : JobRunnerTest {
-  JobRunnerWithoutClaims() : JobRunnerTest({.ignore_job_claim = true}) {}
+  JobRunnerWithoutClaims() : JobRunnerTest(PlantedBugs::only("ignore_job_claim")) {}
 };
 TEST_F(JobRunnerWithoutClaims, a_step_is_made_twice) {
   EXPECT_EQ(result_with_stalled_owner(), "11");

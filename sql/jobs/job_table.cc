@@ -92,7 +92,8 @@ Task<Result<StoredJob>> with_job_progress(txn::Transaction* txn, JobRecord recor
 Task<Result<JobRecord>> claimed_record(txn::Transaction* txn, JobClaim claim) {
   CHECK(txn->isolation() == txn::Isolation::kSerializable);
   CO_ASSIGN_OR_RETURN(auto record, co_await find_unfinished_job(txn, claim.id));
-  if (!record || (record->claim != claim.number && !claim.client->planted.ignore_job_claim))
+  if (!record ||
+      (record->claim != claim.number && !claim.client->planted.has<"ignore_job_claim">()))
     co_return job_claim_lost(claim.id);
   co_return std::move(*record);
 }

@@ -142,7 +142,7 @@ class Backfiller {
       rest_.start = build->next;
       done_ = build->rows;
     }
-    skips_a_row_ = planted.resume_skips_rows;
+    skips_a_row_ = planted.has<"resume_skips_rows">();
   }
   // When all before the position has committed. A lost record only costs work.
   Task<void> checkpoint(txn::Client* client) {
@@ -401,7 +401,7 @@ Task<void> load_while_undisturbed(Backfiller* work, txn::Client* client,
     const Status loaded = co_await load_piece(work, txn.get(), client->env().executor, chunks);
     if (!loaded.ok()) {
       MARK("sql: a backfill gives up loading");
-      if (chunks == least || !client->planted.large_piece_skipped) work->go_back(before);
+      if (chunks == least || !client->planted.has<"large_piece_skipped">()) work->go_back(before);
       co_await txn->rollback();
       if (std::exchange(chunks, least) == least) co_return;
       MARK("sql: small pieces of an index follow a large one that failed");

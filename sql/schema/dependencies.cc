@@ -239,7 +239,7 @@ Status drop_dependents(CatalogWriter& w, DdlContext& c, const std::vector<Object
                        bool cascade) {
   const CatalogData& data = w.data();
   std::vector<Dependency> found = find_dependents(data, c, roots);
-  if (c.manager->client().planted.member_users_stay)
+  if (c.manager->client().planted.has<"member_users_stay">())
     std::erase_if(found, [](const Dependency& d) { return d.member != 0; });
   std::vector<Dependent> list;
   for (const Dependency& d : found) {
@@ -331,7 +331,7 @@ std::vector<Oid> tables_of_drop(const CatalogData& data, const DdlContext& c,
     const TablePtr t = data.table(part.object);
     if (!t || part.kind == PartKind::kForeignKey) return;
     const bool unused = t->composite || is_temporary_schema(data, t->schema) ||
-                        c.manager->client().planted.locked_table_not_taken;
+                        c.manager->client().planted.has<"locked_table_not_taken">();
     if (part.kind != PartKind::kWhole || !unused) out.push_back(t->oid);
   };
   const std::vector<ObjectPart> roots = whole_objects(data, objects);

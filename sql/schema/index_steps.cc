@@ -72,7 +72,7 @@ Task<Status> wait_for_writers(DdlContext* c, Oid table, uint64_t version) {
     const Result<Timestamp> free = co_await c->manager->wait_for_leases(version, c->cancel);
     co_return free.status();
   }
-  if (c->manager->client().planted.change_waits_for_nobody) co_return Status();
+  if (c->manager->client().planted.has<"change_waits_for_nobody">()) co_return Status();
   TableUses writers{{table, TableMode::kShare}};
   if (c->wait_for_holders) co_return co_await c->wait_for_holders(std::move(writers));
   locks::TransactionLocks own(c->manager->table_locks());
@@ -155,10 +155,10 @@ Task<Status> advance_index(DdlContext* c, IndexBuild* build) {
   const Oid table = build->table, index = build->index;
   const PlantedBugs planted = c->manager->client().planted;
   CO_RETURN_IF_ERROR(co_await wait_for_writers(c, table, 0));
-  if (!planted.index_without_write_only) {
+  if (!planted.has<"index_without_write_only">()) {
     auto writing = co_await set_state(c, table, index, SchemaState::kWriteOnly);
     if (!writing.ok()) co_return writing.status();
-    if (!planted.backfill_too_early)
+    if (!planted.has<"backfill_too_early">())
       CO_RETURN_IF_ERROR(co_await wait_for_writers(c, table, *writing));
   }
   CO_RETURN_IF_ERROR(co_await fill_index(c, build));
@@ -170,7 +170,7 @@ Task<Status> undo_index(DdlContext* c, const IndexBuild* build) {
   CatalogStep step = [c, build](CatalogWriter& w) -> Status {
     RETURN_IF_ERROR(end_index_job(*c, w, build->index));
     if (build->unfinished_in(w.data()) == nullptr) return {};
-    if (c->manager->client().planted.undo_keeps_index) return {};
+    if (c->manager->client().planted.has<"undo_keeps_index">()) return {};
     TableDescriptor t = *w.data().table(build->table);
     std::erase_if(t.indexes, [&](const IndexDescriptor& i) { return i.oid == build->index; });
     return w.put(std::move(t));

@@ -63,7 +63,7 @@ Task<Status> change_under_locks(const Ddl* ddl, CatalogWriter* w, DdlContext* c,
       if (stands) {
         w->txn()->begin_statement();
         const bool scans = waits_for_writers || !change->jobs.empty();
-        if (scans && !c->manager->client().planted.scan_before_wait)
+        if (scans && !c->manager->client().planted.has<"scan_before_wait">())
           CO_RETURN_IF_ERROR(
               co_await w->txn()->advance(std::max(granted_at(), w->data().published_at())));
         co_return co_await finish_change(&*change, w, c);

@@ -73,7 +73,7 @@ Task<Status> take_in_block(std::vector<Oid> tables, CatalogWriter* w, DdlContext
     CO_RETURN_IF_ERROR(co_await w->rebase(c->taken->version()));
   }
   CO_RETURN_IF_ERROR(co_await c->taken->wait_until_free(c));
-  if (c->manager->client().planted.scan_before_wait) co_return Status();
+  if (c->manager->client().planted.has<"scan_before_wait">()) co_return Status();
   co_return co_await w->txn()->advance(c->taken->free_since());
 }
 
@@ -185,7 +185,7 @@ Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
   std::vector<Oid> tables = tables_in_block(w->data(), *c, *ddl);
   c->taken->changes_schema |=
       !creates_temporary_relation(*ddl) && !std::holds_alternative<DropTemporary>(*ddl);
-  if (c->taken->changes_schema && !c->manager->client().planted.locked_table_not_taken)
+  if (c->taken->changes_schema && !c->manager->client().planted.has<"locked_table_not_taken">())
     tables.insert(tables.end(), c->taken->locked.begin(), c->taken->locked.end());
   CO_RETURN_IF_ERROR(co_await take_in_block(std::move(tables), w, c));
   CO_RETURN_IF_ERROR(co_await apply_offline(ddl, w, c));
@@ -193,7 +193,7 @@ Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
 }
 
 Task<Status> take_locked_tables(CatalogWriter* w, DdlContext* c) {
-  if (c->manager->client().planted.locked_table_not_taken) co_return Status();
+  if (c->manager->client().planted.has<"locked_table_not_taken">()) co_return Status();
   CO_RETURN_IF_ERROR(co_await take_in_block(c->taken->locked, w, c));
   co_return c->taken->clear_marks(*w);
 }

@@ -163,7 +163,7 @@ Task<Status> SequenceCache::take_once(SequencePtr sequence, int64_t wanted, Bloc
         MARK("sql: a block of a sequence may be lost");
         s = aborted("sequence block allocation has an unknown outcome");
       }
-      if (client_.planted.use_failed_block) s = Status();
+      if (client_.planted.has<"use_failed_block">()) s = Status();
       co_return s;
     }
   }

@@ -188,7 +188,8 @@ Status RoutineHost::subtransaction(const std::function<Status()>& work) {
   if (!done.ok() && routine::can_be_caught(done)) {
     s_.eval.journal.suspended = nullptr;
     s_.statement.awaited.clear();
-    Status undone = s_.node.client.planted.handler_keeps_writes ? Status() : savepoint(kRollbackTo);
+    Status undone =
+        s_.node.client.planted.has<"handler_keeps_writes">() ? Status() : savepoint(kRollbackTo);
     if (undone.ok()) undone = Fiber::wait(s_.versions.need_catalog());
     if (!undone.ok()) return aborted(undone.message(), undone.sqlstate());
   }

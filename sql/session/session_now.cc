@@ -117,7 +117,7 @@ bool SessionImpl::straight_now(const CachedStatement& statement, const Portal& p
   }
   result.reset(0);
   if (done) failed_now_ = run->apply();
-  if (!done || !failed_now_.ok() || s_.node.client.planted.prepared_write_twice) {
+  if (!done || !failed_now_.ok() || s_.node.client.planted.has<"prepared_write_twice">()) {
     CHECK(sink->rewind(mark));
     return false;
   }

@@ -66,7 +66,7 @@ Task<Status> ServerDefaults::write_once(txn::Client* client, txn::Transaction* t
                                         const Change* change) {
   CO_ASSIGN_OR_RETURN(const Bytes before, co_await read_settings_row(txn));
   SystemSettings row = decode_settings_row(before);
-  if (client->planted.settings_from_copy) row = known().row;
+  if (client->planted.has<"settings_from_copy">()) row = known().row;
   (*change)(&row);
   if (encode(row.values).size() > SystemSettings::kBytesMax)
     co_return resource_exhausted("the values of ALTER SYSTEM would exceed 64 kB",

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "base/testing/source_path.h"
 #include "tests/house/source_text.h"
 
 namespace quorate {
@@ -17,7 +18,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-const fs::path kTop = QUORATE_SOURCE_DIR;
+const fs::path kTop = source_directory();
 constexpr const char* kRooms[] = {
     "base", "runtime", "storage", "raft", "range", "txn",   "values",  "sql",    "pgwire",
     "node", "check",   "server",  "sim",  "bench", "tests", "objects", "backup", "replication"};

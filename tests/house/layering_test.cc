@@ -13,6 +13,8 @@
 #include <string>
 #include <vector>
 
+#include "base/testing/source_path.h"
+
 namespace quorate {
 namespace {
 
@@ -384,8 +386,8 @@ std::string joined(const Strings& lines) {
 }
 
 TEST(Layering, the_tree_keeps_the_plan) {
-  const Tree tree = read_tree(QUORATE_SOURCE_DIR);
-  ASSERT_GT(tree.size(), 10u) << "no sources under " QUORATE_SOURCE_DIR;
+  const Tree tree = read_tree(source_directory());
+  ASSERT_GT(tree.size(), 10u) << "no sources under " << source_directory();
   EXPECT_EQ(joined(Checker(tree).run()), "");
 }
 

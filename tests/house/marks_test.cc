@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "base/testing/source_path.h"
+
 namespace quorate {
 namespace {
 
@@ -21,7 +23,7 @@ const char* const kRoomsWithMarks[] = {"raft", "storage", "range", "txn", "sql",
 Tree read_rooms() {
   namespace fs = std::filesystem;
   Tree tree;
-  const fs::path top = QUORATE_SOURCE_DIR;
+  const fs::path top = source_directory();
   for (const char* room : kRoomsWithMarks) {
     for (const auto& entry : fs::recursive_directory_iterator(top / room)) {
       const fs::path ext = entry.path().extension();

@@ -1,6 +1,5 @@
-// Planted bugs (base/planted.h) are of use only where they are looked for: each has a place in the
-// code that it breaks, a name that `--plant` knows, and a line of tests/long/planted.txt with the
-// workload that must show it.
+// Planted bugs (base/planted.h) are of use only where they are looked for: each one in the code has a
+// line of tests/long/planted.txt with the workload that must show it, and each line has its bug.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -13,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "base/testing/source_path.h"
 #include "tests/house/source_text.h"
 
 namespace quorate {
@@ -22,12 +22,13 @@ namespace fs = std::filesystem;
 
 using Names = std::vector<std::string>;  // as they come: a name may be there twice
 
-fs::path top() { return QUORATE_SOURCE_DIR; }
+fs::path top() { return source_directory(); }
 
-Names switches_of(const std::string& header) {
-  const size_t begin = header.find("struct PlantedBugs");
-  return all_of(header.substr(std::min(begin, header.size())),
-                R"rx(QUORATE_PLANTED\(\s*(\w+)\s*\))rx");
+// A bug may be planted in several places.
+Names switches_of(const std::string& code) {
+  const Names uses = all_of(code, R"rx(\bhas<\s*"(\w+)">)rx");
+  const std::set<std::string> distinct(uses.begin(), uses.end());
+  return {distinct.begin(), distinct.end()};
 }
 
 struct Row {
@@ -69,7 +70,7 @@ Names differences(Names a, Names b) {
   return out;
 }
 
-// The code of the rooms, without the switches themselves and without tests.
+// The code of the rooms, without tests.
 std::string text_of_rooms() {
   std::string out;
   for (const char* room :
@@ -83,19 +84,11 @@ std::string text_of_rooms() {
   return out;
 }
 
-Names switches() { return switches_of(read_file(top() / "base/planted.h")); }
+Names switches() { return switches_of(text_of_rooms()); }
 std::vector<Row> rows() { return rows_of(read_file(top() / "tests/long/planted.txt")); }
 
-TEST(Plants, are_known_to_the_simulator) {
-  EXPECT_GT(switches().size(), 80u);
-  const std::string table = read_file(top() / "sim/job.cc");
-  const Names known = all_of(table, R"rx(\{"(\w+)",\s*&PlantedBugs::\w+\})rx");
-  EXPECT_EQ(differences(switches(), known), Names());
-  const Names fields = all_of(table, R"rx(\{"\w+",\s*&PlantedBugs::(\w+)\})rx");
-  EXPECT_EQ(known, fields);
-}
-
 TEST(Plants, are_listed_with_a_workload_that_there_is) {
+  EXPECT_GT(switches().size(), 80u);
   EXPECT_EQ(differences(switches(), plants_of(rows())), Names());
   const std::string kinds = read_file(top() / "sim/workloads/kv_workload.cc") +
                             read_file(top() / "check/workloads/sql_workloads.cc");
@@ -105,15 +98,8 @@ TEST(Plants, are_listed_with_a_workload_that_there_is) {
   }
 }
 
-TEST(Plants, break_something) {
-  const Names used = all_of(text_of_rooms(), R"rx((?:planted_?|bugs)\.(\w+)\b)rx");
-  const std::set<std::string> somewhere(used.begin(), used.end());
-  for (const std::string& name : switches()) EXPECT_TRUE(somewhere.contains(name)) << name;
-}
-
 TEST(Plants, that_are_missing_are_found) {
-  EXPECT_EQ(switches_of("struct PlantedBugs {\n  QUORATE_PLANTED(a);\n  QUORATE_PLANTED(\n  b);"),
-            (Names{"a", "b"}));
+  EXPECT_EQ(switches_of(R"(if (p.has<"b">() || p.has<"a">()) p.has<"b">();)"), (Names{"a", "b"}));
   EXPECT_EQ(differences({"a", "b"}, {"b", "a"}), Names());
   EXPECT_EQ(differences({"a", "b"}, {"a"}), Names{"b"});
   EXPECT_EQ(differences({"a"}, {"a", "b"}), Names{"b"});

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "base/testing/source_path.h"
+
 namespace quorate {
 namespace {
 
@@ -16,7 +18,7 @@ std::vector<std::string> data_members(const std::string& header, const std::stri
   const std::regex noise(R"(//.*|<[^(]*>(?=[ &*:])|<.*\)>| = [^,;]*|\{.*\})"),
       declared(R"((\w+)[,;])");
   const std::regex declaration(R"(  (?!using|friend|class|enum|struct|static)\w[^(]*; *)");
-  std::ifstream in(QUORATE_SOURCE_DIR "/sql/" + header);
+  std::ifstream in(source_path("sql/") + header);
   std::vector<std::string> members;
   bool inside = false;
   for (std::string line; std::getline(in, line);) {
@@ -30,7 +32,7 @@ std::vector<std::string> data_members(const std::string& header, const std::stri
 }
 
 void expect_named_in(const std::string& file, const std::vector<std::string>& members) {
-  std::ifstream in(QUORATE_SOURCE_DIR "/" + file);
+  std::ifstream in(source_path("") + file);
   const std::string text(std::istreambuf_iterator<char>(in), {});
   EXPECT_GT(members.size(), 5u);
   for (const std::string& member : members) {

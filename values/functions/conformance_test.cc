@@ -13,6 +13,7 @@
 
 #include <fstream>
 
+#include "base/testing/source_path.h"
 #include "values/functions/registry.h"
 #include "values/types/date_time.h"
 #include "values/types/text_io.h"
@@ -119,7 +120,7 @@ class Evaluator {
 };
 
 void run_file(const std::string& name) {
-  std::ifstream in(std::string(QUORATE_SOURCE_DIR) + "/values/functions/testdata/" + name);
+  std::ifstream in(source_path("values/functions/testdata/") + name);
   ASSERT_TRUE(in.good()) << name;
   Evaluator evaluator;
   std::string line;

@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "base/memory.h"
+#include "base/testing/source_path.h"
 #include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/scalar_io.h"
@@ -74,7 +75,7 @@ TEST(Regex, is_still_usable_after_a_cancel_at_any_point) {
 }
 
 TEST(Regex, matches_as_postgresql_does) {
-  std::ifstream in(QUORATE_SOURCE_DIR "/values/functions/testdata/regex.tsv");
+  std::ifstream in(source_path("values/functions/testdata/regex.tsv"));
   int count = 0;
   for (std::string line; std::getline(in, line); ++count) {
     const std::vector<std::string> c = regex_cells(line);

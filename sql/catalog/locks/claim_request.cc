@@ -148,7 +148,7 @@ Task<Status> ClaimRequest::look_at_leases(bool first) {
   if (!rows.ok()) co_return rows.status();
   for (const LeaseRow& row : *rows) {
     const LeaseId& lease = row.answer.lease;
-    if (client_.planted.new_lease_unasked &&
+    if (client_.planted.has<"new_lease_unasked">() &&
         Timestamp(lease.began).add_micros(5'000'000) > client_.now())
       continue;
     if (first) asked_[lease].heard = executor_.now();

@@ -34,7 +34,7 @@ Task<Status> LockLease::write_row(LeaseRow said) {
   const Bytes key = lease_key(id_);
   CO_ASSIGN_OR_RETURN(const range::RowSet row,
                       co_await catalog_store::get_row(txn.get(), key, txn::LockMode::kNone));
-  if (term_ != nullptr && !row.present(0) && !client_.planted.ended_lease_renewed) {
+  if (term_ != nullptr && !row.present(0) && !client_.planted.has<"ended_lease_renewed">()) {
     MARK("sql: a node finds its lease on table locks ended");
     term_ = nullptr;
     id_ = {};

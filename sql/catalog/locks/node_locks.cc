@@ -32,7 +32,7 @@ bool NodeLocks::has_expired(const LeaseRow& row, Timestamp now) const {
 // --- answering ---
 
 Task<Result<Answer>> NodeLocks::answer(uint64_t sequence) {
-  const bool stale = catalog_.client().planted.stale_answer;
+  const bool stale = catalog_.client().planted.has<"stale_answer">();
   if (!stale) CO_RETURN_IF_ERROR(co_await catalog_.follow_claims(sequence));
   if (!catalog_.uses_table_locks()) co_return unavailable("the node has no lease yet");
   // Each reactor goes by these claims or later ones. What it does not find in their way never will be.

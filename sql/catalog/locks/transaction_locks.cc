@@ -61,7 +61,7 @@ void TransactionLocks::drop_last() {
 
 bool TransactionLocks::is_closed() const {
   CatalogManager& catalog = reactor_.catalog();
-  return !catalog.client().planted.closed_table_used &&
+  return !catalog.client().planted.has<"closed_table_used">() &&
          std::ranges::any_of(catalog.claims()->list,
                              [this](const Claim& claim) { return holder_.waits_for(claim); });
 }
@@ -172,7 +172,7 @@ std::shared_ptr<runtime::Event> TransactionLocks::release_since(size_t mark) {
 
 void TransactionLocks::end_commit(const Status& outcome) {
   if (!std::exchange(committing_, false) || outcome.code() != StatusCode::kAmbiguous ||
-      reactor_.catalog().client().planted.locks_released_in_doubt)
+      reactor_.catalog().client().planted.has<"locks_released_in_doubt">())
     return;
   in_doubt_until_ = load_shared(holder_.term->expiry);
   reactor_.keep_until(holder_, in_doubt_until_);

@@ -97,7 +97,7 @@ std::shared_ptr<BackfillJob> reading_job(CatalogWriter& w, DdlContext& c, const 
 // `narrowed`: it is the default partition, and a sibling has come.
 Status prove_bounds(CatalogWriter& w, DdlContext& c, const TablePtr& partition, bool narrowed,
                     Change* all) {
-  if (c.manager->client().planted.attach_unchecked) return {};
+  if (c.manager->client().planted.has<"attach_unchecked">()) return {};
   for (const TablePtr& leaf : with_partitions(w.data(), partition)) {
     if (leaf->partition_key) continue;
     const auto job = reading_job(w, c, leaf);

@@ -107,7 +107,7 @@ Task<Result<Cycle>> NodeLocks::look_for_cycle(Claim claim, const WaitOptions* op
   if (!queues.ok()) co_return Cycle::kNone;
   const Cycle among_claims = find_cycle(*queues, claim);
   if (among_claims == Cycle::kDeadlock || !options->gather_waits ||
-      client_.planted.row_waits_unseen)
+      client_.planted.has<"row_waits_unseen">())
     co_return among_claims;
   const Activity before = co_await options->gather_waits();
   if (find_cycle(*queues, claim, row_waits(*queues, before, before)) == among_claims)
@@ -197,7 +197,7 @@ Task<void> NodeLocks::renew(std::shared_ptr<Lease> lease) {
     seen = last_number_;
     const Timestamp expiry = std::max(lease->expiry, client_.now().add_micros(kLeaseMicros));
     const Timestamp stored =
-        client_.planted.commit_after_lost_lock && lease->stored ? Timestamp() : expiry;
+        client_.planted.has<"commit_after_lost_lock">() && lease->stored ? Timestamp() : expiry;
     Task<Status> job = extend_lease(&client_, lease->id, stored, lease->expiry);
     const Status s = co_await runtime::contained(&client_.env(), work, std::move(job));
     if (s.ok()) {

@@ -69,7 +69,7 @@ Task<Status> NodeQueue::poll() {
   options.as_of = now;
   auto txn = client_.begin(options);
   txn->begin_statement();
-  const Timestamp from = client_.planted.notify_skips_late_commit
+  const Timestamp from = client_.planted.has<"notify_skips_late_commit">()
                              ? after.committed.add_micros(kCommitMicros)
                              : after.committed;
   CO_ASSIGN_OR_RETURN(const std::set<Position> found, co_await find_rows(txn.get(), from, after));

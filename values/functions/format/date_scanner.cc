@@ -282,7 +282,7 @@ class DateScanner {
   int64_t surplus_ = 0;  // characters skipped since the last field, less the pattern's literals
 };
 
-Status field_out_of_range(std::string_view text) {
+Status field_value_out_of_range(std::string_view text) {
   return invalid_argument(fmt::format("date/time field value out of range: \"{}\"", text),
                           sqlstate::kDatetimeFieldOverflow);
 }
@@ -331,7 +331,7 @@ Result<int64_t> scanned_days(const ScannedFields& f, std::string_view text) {
   }
   if (month < 1 || month > 12 || day < 1 ||
       day > (has_year ? days_in_month(year, static_cast<int>(month)) : 31))
-    return field_out_of_range(text);
+    return field_value_out_of_range(text);
   return days_from_civil(year, static_cast<int>(month), 1) + day - 1;
 }
 
@@ -363,7 +363,7 @@ Result<ScannedTimestamp> scan_timestamp(std::string_view text, std::string_view 
   const auto below = [](int64_t n, int64_t end) { return n >= 0 && n < end; };
   if (!below(hour, 24) || !below(minute, 60) || !below(second, 60) ||
       !below(micros, kMicrosPerSecond))
-    return field_out_of_range(text);
+    return field_value_out_of_range(text);
   if (!below(f.zone_hour, 16) || !below(f.zone_minute, 60))
     return invalid_argument(fmt::format("time zone displacement out of range: \"{}\"", text),
                             sqlstate::kInvalidTimeZoneDisplacement);

@@ -169,7 +169,7 @@ Rows string_to_table(EvalContext& ctx, Args a) {
   return Rows(std::make_unique<RowList>(std::move(fields)));
 }
 
-Result<Datum> quote_nullable(EvalContext& ctx, Args a) {
+Result<Datum> quote_nullable_any(EvalContext& ctx, Args a) {
   if (a[0].is_null()) return Datum::of_bytes("NULL");
   return find_function(kQuoteLiteral)->fn(ctx, a);
 }
@@ -200,7 +200,7 @@ constexpr FunctionInfo kTextFunctions[] = {
     {6160, "string_to_table", 25, {25, 25}, Volatility::kImmutable, false, nullptr, string_to_table},
     {6161, "string_to_table", 25, {25, 25, 25}, Volatility::kImmutable, false, nullptr, string_to_table},
     {6198, "unistr", 25, {25}, Volatility::kImmutable, true, unistr},
-    {1290, "quote_nullable", 25, {2283}, Volatility::kStable, false, quote_nullable, nullptr, 0, true},
+    {1290, "quote_nullable", 25, {2283}, Volatility::kStable, false, quote_nullable_any, nullptr, 0, true},
     {1713, "length", 23, {17, 19}, Volatility::kStable, true, encoded_length},
     // clang-format on
 };

@@ -1,4 +1,4 @@
-// What nearly every file includes, compiled once for all targets.
+// The libraries that nearly every file includes. See precompiled.cmake.
 #pragma once
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>

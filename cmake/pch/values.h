@@ -1,0 +1,13 @@
+// The headers that most units of values/ include. See precompiled.cmake.
+#pragma once
+
+#include "base/work_meter.h"
+#include "cmake/pch/libraries.h"
+#include "values/types/array.h"
+#include "values/types/date_time.h"
+#include "values/types/extended/type_ops.h"
+#include "values/types/json.h"
+#include "values/types/letters.h"
+#include "values/types/numeric.h"
+#include "values/types/text_io.h"
+#include "values/types/user_type.h"

@@ -1,0 +1,15 @@
+# The precompiled headers. Each layer of the program has one, cmake/pch/LAYER.h, and the target pch_LAYER.
+#
+# An edit of a header that a layer precompiles rebuilds the whole layer. So a layer lists only headers
+# that at least half of its units include anyway.
+foreach(layer libraries values range sql tests)
+  add_library(pch_${layer} OBJECT EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/cmake/pch/empty.cc)
+  target_include_directories(pch_${layer} PRIVATE ${CMAKE_SOURCE_DIR})
+  # Without an absolute path here, two checkouts can share the compiler cache.
+  target_precompile_headers(pch_${layer} PRIVATE <cmake/pch/${layer}.h>)
+  target_link_libraries(pch_${layer} PRIVATE fmt::fmt spdlog::spdlog)
+  if(CCACHE)
+    set_target_properties(pch_${layer} PROPERTIES CXX_COMPILER_LAUNCHER ${CMAKE_SOURCE_DIR}/cmake/pch/launcher.sh)
+  endif()
+endforeach()
+target_link_libraries(pch_tests PRIVATE GTest::gtest)
