@@ -12,7 +12,7 @@ set(QUORATE_QUICK_UNITS "raft/(core|driver)" "range/(serve|concurrency|eval|plac
                         "values/(types|search|types/.*)" "values/(functions|.*)"
                         "sql/(analyze|parse|plan|eval)" "sql/(catalog|catalog/locks|schema|jobs|statistics|verify)"
                         "sql/(exec|routine|context|session|settings)" "sql/(commands|.*)"
-                        "backup/(format|.*)|backup" "replication/(decode|.*)|replication" "node/(wire)|node" "sim/(workloads|.*)|sim")
+                        "backup/(format|.*)|backup" "replication/(decode|.*)|replication" "sim/(workloads|.*)|sim")
 # Files that are mostly a header-only library (Beast, CLI11): units of their own, not optimized.
 set(QUORATE_APART "^((node|objects)/http|check/check|.*[/_]cli)\\.cc$")
 

@@ -2,6 +2,9 @@
 file(GLOB sources CONFIGURE_DEPENDS house/*_test.cc)
 quorate_test(house_test ${sources})
 target_link_libraries(house_test PRIVATE base)
+# Its time goes to std::regex, which is compiled with it.
+target_compile_options(house_test PRIVATE -O2)
+set_target_properties(house_test PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 quorate_covers(house_test PATHS tests/house docs README.md tests/long/planted.txt NEEDS house_test)
 # These rooms are tested by another room's program.
 quorate_covers(sql_test PATHS tests/sqllogic NEEDS sql_test)
