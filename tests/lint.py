@@ -31,6 +31,7 @@ RELEASED = "446857d"
 RECORD = Path("tests/soak/result.txt")
 CONFIGURATION = (".clang-format", ".clang-tidy")
 SELF = "tests/lint.py"  # It holds the configuration of flake8 and mypy.
+LIBRARIES = "cmake/pch/libraries.h"  # The build includes it in every unit.
 PAGES = ("page/", "tests/e2e/demo/page/")
 PROGRAM_FOLDERS = ("tests", "tests/e2e/clients", "tests/micro")  # each file is a program of its own
 FLAKE8 = ["flake8", "--max-line-length=120"]
@@ -143,10 +144,10 @@ def tidy(files: set[str], everything: set[str], build: Path) -> set[str]:
 
     with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         if len(units) <= 2:
-            options += ["-include", "cmake/pch/libraries.h"]
+            options += ["-include", LIBRARIES]
         else:
             common = os.path.join(scratch, "common.pch")
-            if not run(["clang++-19", *options, "-fpch-instantiate-templates", "-xc++-header", "cmake/pch/libraries.h",
+            if not run(["clang++-19", *options, "-fpch-instantiate-templates", "-xc++-header", LIBRARIES,
                         "-o", common]):
                 return set()
             options += ["-include-pch", common]

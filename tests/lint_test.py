@@ -38,7 +38,7 @@ class LintTest(unittest.TestCase):
             shutil.copy(ROOT / name, name)
         write(".gitignore", "build/\n")
         write("build/compile_commands.json", '[{"command": "g++ -DONE=1 -o a.o -c a.cc"}]')
-        write("cmake/pch.h", "")
+        write(lint.LIBRARIES, "")
         write(lint.SELF, "")
         write("a/old.cc", BAD)
         self.enterContext(mock.patch.object(lint, "RELEASED", commit()))

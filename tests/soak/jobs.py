@@ -160,9 +160,9 @@ def applications() -> Iterator[Job]:
 def planted_bugs() -> Iterator[Job]:
     """A planted bug is touched by the folders of its code, and by the workloads and checkers that must find it."""
     rows = re.findall(r"^[^#|\n]+\| (\w+) \| (.*) \|", read("tests/long/planted.txt"), re.MULTILINE)
-    uses = git("grep", "-oE", r'(has<"|planted_?\.|bugs\.)\w+', "--", "*.cc", "*.h", ":!*_test.cc")
+    uses = git("grep", "-oE", r'has<"\w+">', "--", "*.cc", "*.h", ":!*_test.cc")
     for plant, search in rows:
-        folders = set(re.findall(rf"^(.*/).*\W{plant}$", uses, re.MULTILINE))
+        folders = set(re.findall(rf'^(.*/).*"{plant}">$', uses, re.MULTILINE))
         # With the comment, a change of the bug's row changes the command.
         yield Job(f"planted/{plant}",
                   f"tests/long/planted.sh --jobs 1 --results {{scratch}}/results {plant} # {search}",

@@ -43,6 +43,11 @@ class JobsTest(unittest.TestCase):
         for entry in {entry for job in self.jobs for entry in job.touched_by if "fuzz/corpus/" not in entry}:
             self.assertTrue(any(Path().glob(entry.rstrip("/") + "*")), f"no path begins with {entry}")
 
+    def test_each_planted_bug_is_touched_by_its_code(self):
+        for job in jobs.planted_bugs():
+            self.assertTrue([entry for entry in job.touched_by if not entry.startswith(("tests/", *jobs.SIMULATOR))],
+                            job.name)
+
     def test_the_tests_are_those_of_the_build(self):
         known = ctests("-C", "slow")
         run = {name for job in self.jobs for name in re.findall(r"-R '\^(\w+)\$'", job.command)}
