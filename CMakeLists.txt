@@ -64,10 +64,6 @@ quorate_program(quorate server/quorate_main.cc ${rooms})
 if(NOT QUORATE_SANITIZE)
   target_link_libraries(quorate PRIVATE jemalloc)
 endif()
-# What `./dev demo` builds where there is no release build: the same without `sim`, `check` and `bench`.
-quorate_program(quorate_server server/server_main.cc server)
-set_target_properties(quorate_server PROPERTIES EXCLUDE_FROM_ALL ON)
-target_link_libraries(quorate_server PRIVATE $<$<NOT:$<BOOL:${QUORATE_SANITIZE}>>:jemalloc>)
 # What `./dev tune` starts from. BOLT needs the relocations, and its output must not be stripped.
 quorate_program(quorate_for_tuning "server/quorate_main.cc;packaging/huge_pages.cc" ${rooms} jemalloc)
 set_target_properties(quorate_for_tuning PROPERTIES EXCLUDE_FROM_ALL ON)

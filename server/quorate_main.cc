@@ -1,5 +1,6 @@
 // The one binary. `bench`, `sim` and `check` are programs of their own rooms under one name.
 #include <fmt/format.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <cstring>
@@ -8,7 +9,6 @@
 #include "bench/bench_cli.h"
 #include "check/check.h"
 #include "runtime/real/memory_reserve.h"
-#include "runtime/real/open_files.h"
 #include "runtime/real/real_env.h"
 #include "runtime/real/signals.h"
 #include "runtime/real/tls_client.h"
@@ -61,10 +61,18 @@ int check_main(int argc, char** argv) {
   return code;
 }
 
+// The usual soft limit of 1,024 is less than a node's clients may take.
+void raise_open_file_limit() {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  limit.rlim_cur = std::max(limit.rlim_cur, std::min<rlim_t>(limit.rlim_max, 65'536));
+  (void)::setrlimit(RLIMIT_NOFILE, &limit);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
-  runtime::raise_open_file_limit();
+  raise_open_file_limit();
   if (argc > 1 && std::strcmp(argv[1], "bench") == 0) return bench::bench_main(argc - 1, argv + 1);
   if (argc > 1 && std::strcmp(argv[1], "sim") == 0) return sim::sim_main(argc - 1, argv + 1);
   if (argc > 1 && std::strcmp(argv[1], "check") == 0) return check_main(argc - 1, argv + 1);
