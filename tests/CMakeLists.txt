@@ -51,7 +51,7 @@ add_custom_target(e2e_programs DEPENDS quorate tpcc floor wire_client pqxx_clien
 math(EXPR e2e_timeout "600 * ${QUORATE_SLOWER}")
 # End-to-end scripts (e2e/README.md): real processes; a script that lacks what it needs leaves with 77.
 # These have limits of a second or a few, and nothing runs beside them.
-set(alone activity locks membership three_nodes)
+set(alone activity locks membership)
 # These take minutes. `./dev soak` runs them, and so does `./dev test -C slow`.
 set(slow cut_over round_trip subscription_gaps subscriptions subscriptions_18
          before_switch check full_history lost_disks many_large_rows postgres_subscriber restore_scripts tpcc_check tpcc_split upgrade_from_2)
@@ -73,6 +73,13 @@ foreach(f ${scripts})
     set_tests_properties(e2e_${name} PROPERTIES RUN_SERIAL ON)
   endif()
 endforeach()
+# A newcomer's first prompt comes from the quick build, whose units differ from the release's.
+add_test(NAME quick_demo COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/demo/readme.sh --demo-only)
+set_tests_properties(quick_demo PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900
+                     ENVIRONMENT "QUORATE_BUILD_DIR=${CMAKE_SOURCE_DIR}/build/quick;QUORATE_SLOWER=5")
+set_tests_properties(quick_demo e2e_readme PROPERTIES RESOURCE_LOCK default_ports)
+# ctest starts the costliest tests first, and a fresh clone has no times of earlier runs.
+set_tests_properties(e2e_demo_lessons e2e_psql_scripts e2e_examples e2e_readme e2e_clients PROPERTIES COST 100)
 
 # Fuzz targets (docs/dev/testing.md): a test that runs their kept inputs, and with AddressSanitizer a libFuzzer program.
 file(GLOB fuzz_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/*.cc)

@@ -16,7 +16,7 @@ step() { echo "$1"; "${@:2}" >"$work/$1.log" 2>&1 || fail "$1"; }
 
 cd "$work" || exit 1
 step clone git clone "file://$root" clone
-step build env -C clone ./dev build quorate
+step build env -C clone ./dev build --preset release quorate
 step install cmake --install clone/build --prefix "$work/prefix"
 step move mv clone clone.moved
 

@@ -3,7 +3,7 @@
 # hashes of their traces beside each other. Where they differ, a run depends on what no seed decides: the order in
 # which a compiler evaluates arguments, addresses, unordered containers, bytes that nobody wrote, assertions with effects.
 # Not among the tests that run by themselves: it needs several builds.
-#   tests/long/same_traces.sh build/quorate build/debug/quorate build/clang/quorate --seeds 1..6
+#   tests/long/same_traces.sh build/quorate build/quick/quorate --seeds 1..6
 # Ends with 1 and the list of what differs; `--trace` of such a seed in two builds, and diff, tell where it begins.
 set -u
 usage() {

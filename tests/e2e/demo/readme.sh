@@ -1,6 +1,7 @@
 #!/bin/bash
 # Types what README.md and docs/getting-started.md tell a newcomer to type. Their code blocks are taken from the files
 # and run word for word, in a scratch directory.
+#   readme.sh [--demo-only]
 set -u
 source "$(dirname "$0")/../fixture/script.bash"
 cd "$root" || exit 1
@@ -66,6 +67,7 @@ for line in 'CREATE TABLE' 'INSERT 0 2' 'COMMIT' ' *1 | Ada *| *70.00' ' *2 | Gr
 done
 grep -q '^ERROR' "$dir/demo.text" && fail "./dev demo shows an error"
 echo "demo: passed"
+[ "${1:-}" != --demo-only ] || exit 0
 
 # --- real processes ---
 cd "$dir" || exit 1
