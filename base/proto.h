@@ -23,7 +23,8 @@ Bytes encode(const T& value);
 template <class T>
 Status decode(BytesView in, T& value, Version known = kNewestVersion);
 
-// In `serialize`: a member that came with `version`. It stays zero until that version is active.
+// In `serialize`: a member that came with a Feature (base/feature.h). It stays zero until that is
+// active.
 template <class T>
 struct Since {
   Version version;

@@ -15,9 +15,12 @@ enum class Version : uint32_t {
   kThirdRelease = 4,  // what release 0.2 can't read
 };
 
-// This binary works in a cluster whose version is in this range.
-inline constexpr Version kOldestVersion = Version::kProtobuf;
+// This binary serves a cluster whose version is in this range. It migrates an older one to
+// kOldestVersion first (node/kv_node_migration.cc).
+inline constexpr Version kOldestVersion = Version::kThirdRelease;
 inline constexpr Version kNewestVersion = Version::kThirdRelease;
+// The release that brings a running cluster to kOldestVersion, for advice in errors.
+inline constexpr const char* kOldestRelease = "0.3";
 
 constexpr uint32_t version_number(Version version) { return static_cast<uint32_t>(version); }
 

@@ -80,12 +80,10 @@ Task<sql::Activity> ActivityService::gather(runtime::Executor& from, sql::Activi
 Task<sql::Activity> ActivityService::of_cluster(sql::ActivityRequest request,
                                                 runtime::CancelToken token) {
   std::vector<Task<sql::Activity>> asks;
-  const Version needed =
-      request.usage_of != 0 || request.usage_reset ? Version::kThirdRelease : Version::kFullCatalog;
   for (const auto& [id, info] : node_.cluster().nodes()) {
     if (id == node_.id())
       asks.push_back(of_this_node(request));
-    else if (node_.cluster().alive(id) && node_.txn().active(needed))
+    else if (node_.cluster().alive(id))
       asks.push_back(of_peer(id, proto::encode(request), token));
   }
   std::vector<sql::Activity> answers = co_await runtime::when_all(executor_, std::move(asks));
@@ -158,11 +156,6 @@ Task<Result<Bytes>> ActivityService::on_gather(Bytes request) {
   sql::ActivityRequest wanted;
   CO_RETURN_IF_ERROR(proto::decode(request, wanted));
   sql::Activity answer = co_await of_this_node(std::move(wanted));
-  if (!node_.txn().active(Version::kThirdRelease))
-    for (sql::SessionRow& session : answer.sessions) {
-      session.verifying.reset();
-      session.table_locks.clear();
-    }
   co_return proto::encode(answer);
 }
 

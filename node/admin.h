@@ -13,7 +13,6 @@ enum class AdminCommand : uint8_t {
   kVersion = 4,
   kHold = 5,
   kFinalize = 6,
-  // These need cluster version 4.
   kWaitBalanced = 7,
   kBalance = 8,
   kPause = 9,
@@ -30,6 +29,11 @@ constexpr AdminCommand last_value(AdminCommand) { return AdminCommand::kVerify; 
 constexpr bool is_of_recovery(AdminCommand command) {
   return command >= AdminCommand::kPlanRecovery && command <= AdminCommand::kVerify;
 }
+constexpr bool works_in_migration(AdminCommand command) {
+  using enum AdminCommand;
+  return command == kStatus || command == kRemove || command == kVersion || command == kHold ||
+         command == kFinalize;
+}
 
 struct AdminRequest {
   AdminCommand command = AdminCommand::kStatus;
@@ -39,9 +43,7 @@ struct AdminRequest {
   uint64_t snapshot_rate = 0;  // of kBalance, kPause and kResume; zero: it stays
   template <class A>
   void serialize(A& a) {
-    a(command, node, proto::since(Version::kThirdRelease, nodes),
-      proto::since(Version::kThirdRelease, accept_empty),
-      proto::since(Version::kThirdRelease, snapshot_rate));
+    a(command, node, nodes, accept_empty, snapshot_rate);
   }
 };
 
@@ -52,7 +54,7 @@ struct AdminReply {
   std::string await_at;
   template <class A>
   void serialize(A& a) {
-    a(text, pending, proto::since(Version::kThirdRelease, await_at));
+    a(text, pending, await_at);
   }
 };
 

@@ -1,7 +1,6 @@
 // SPLIT AT and UNSPLIT: borders between ranges that a user makes, which no merge takes away.
 #include <algorithm>
 
-#include "base/version_refusal.h"
 #include "node/cluster_view.h"
 #include "range/keys.h"
 
@@ -84,9 +83,8 @@ runtime::Task<Result<Bytes>> unpin_first(KvNode* node, KeySpan span) {
   }
 }
 
-void to_borders(KvNode& node, std::vector<Bytes>& keys) {
-  const size_t key_bytes_max = range::keys::written_bytes_max(node.txn().gate);
-  for (Bytes& key : keys) key = range::keys::split_point(std::move(key), key_bytes_max);
+void to_borders(std::vector<Bytes>& keys) {
+  for (Bytes& key : keys) key = range::keys::split_point(std::move(key));
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
 }
@@ -96,7 +94,7 @@ void to_borders(KvNode& node, std::vector<Bytes>& keys) {
 // From the greatest key down: the left half keeps its leaseholder, so no split waits for the one
 // before it to reach the followers. Range ids still rise with the keys.
 runtime::Task<Status> ClusterView::split_at(std::vector<Bytes> keys) {
-  to_borders(node_, keys);
+  to_borders(keys);
   uint64_t first_id = 0;
   for (size_t i = keys.size(); i-- > 0;) {
     CO_ASSIGN_OR_RETURN(const range::RangeDescriptor now,
@@ -107,7 +105,6 @@ runtime::Task<Status> ClusterView::split_at(std::vector<Bytes> keys) {
     }
     CO_RETURN_IF_ERROR(co_await make_border(&node_, keys[i], RangeId(first_id + i), false));
   }
-  if (!node_.txn().active(Version::kThirdRelease)) co_return Status();
   // This pins those that were there. And whoever asks next finds each range and its leaseholder.
   for (size_t i = keys.size(); i-- > 0;)
     CO_RETURN_IF_ERROR(co_await make_border(&node_, keys[i], RangeId(), true));
@@ -115,15 +112,12 @@ runtime::Task<Status> ClusterView::split_at(std::vector<Bytes> keys) {
 }
 
 runtime::Task<Status> ClusterView::split_unpinned(Bytes key) {
-  key = range::keys::split_point(std::move(key), range::keys::written_bytes_max(node_.txn().gate));
+  key = range::keys::split_point(std::move(key));
   return make_border(&node_, std::move(key), RangeId(), /*pins=*/false, /*may_merge=*/true);
 }
 
 runtime::Task<Status> ClusterView::unsplit(std::vector<Bytes> keys, KeySpan all) {
-  if (!node_.txn().active(Version::kThirdRelease)) {
-    co_return refused_before(Version::kThirdRelease, "UNSPLIT");
-  }
-  to_borders(node_, keys);
+  to_borders(keys);
   std::vector<KeySpan> spans(1, all);
   for (const Bytes& key : keys) spans.push_back(KeySpan::point(key));
   for (KeySpan& rest : spans) {

@@ -22,7 +22,6 @@ CancelForwarder::CancelForwarder(KvNode& node, pgwire::CancelRegistry& registry)
 
 // The client's request ends after this, so that it can't hit a later statement.
 runtime::Task<void> CancelForwarder::forward(pgwire::CancelKey key) {
-  if (!node_.txn().active(Version::kThirdRelease)) co_return;
   std::vector<NodeId> owners;  // more than one only among ids that are 2,000 apart
   for (const auto& [id, info] : node_.cluster().nodes())
     if (id != node_.id() && pgwire::CancelRegistry::is_of_node(key, id)) owners.push_back(id);

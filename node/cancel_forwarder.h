@@ -1,5 +1,5 @@
 // Carries cancel requests that came to the wrong node. The process id tells the right one, and only
-// that one knows the secret key. Needs cluster version 4; below it such a request is dropped.
+// that one knows the secret key.
 #pragma once
 
 #include "node/kv_node.h"

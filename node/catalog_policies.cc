@@ -4,9 +4,7 @@
 
 namespace quorate::node {
 
-range::PolicyMapPtr CatalogPolicies::now(const VersionGate& gate,
-                                         const sql::CatalogManager* catalog) {
-  if (!gate.may_be_active(Version::kThirdRelease)) return range::plain_policies();
+range::PolicyMapPtr CatalogPolicies::now(const sql::CatalogManager* catalog) {
   const sql::CatalogPtr leased = catalog != nullptr ? catalog->snapshot() : nullptr;
   if (leased == nullptr) return nullptr;
   if (std::exchange(version_, leased->version()) != leased->version())

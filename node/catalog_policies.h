@@ -10,7 +10,7 @@ class CatalogPolicies {
  public:
   // Null without a lease on the catalog: an old version might ask for too few replicas (safety:
   // policy-kept). `catalog` is null while the node starts.
-  range::PolicyMapPtr now(const VersionGate& gate, const sql::CatalogManager* catalog);
+  range::PolicyMapPtr now(const sql::CatalogManager* catalog);
 
  private:
   uint64_t version_ = 0;

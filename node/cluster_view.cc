@@ -157,7 +157,6 @@ runtime::Task<Result<std::vector<sql::NodeRow>>> ClusterView::nodes() {
 }
 
 runtime::Task<Result<std::vector<sql::EventRow>>> ClusterView::events() {
-  if (!node_.txn().active(Version::kFullCatalog)) co_return own_events(node_);
   std::vector<sql::EventRow> rows;
   for (Bytes& answer : co_await ask_all(range::Method::kEvents)) {
     std::vector<sql::EventRow> part;

@@ -48,13 +48,13 @@ sql::MoveRow row_of(const MoveRecord& move) {
 
 std::vector<sql::MoveRow> ClusterView::own_moves(KvNode& node) {
   std::vector<sql::MoveRow> rows;
+  if (!node.started()) return rows;  // it is finishing a migration
   for (const MoveRecord& move : node.upkeep().orders().moves()) rows.push_back(row_of(move));
   return rows;
 }
 
 runtime::Task<Result<std::vector<sql::MoveRow>>> ClusterView::moves() {
   std::vector<sql::MoveRow> rows;
-  if (!node_.txn().active(Version::kThirdRelease)) co_return rows;
   for (Bytes& answer : co_await ask_all(range::Method::kMoves)) {
     std::vector<sql::MoveRow> part;
     if (proto::decode(answer, part).ok()) rows.insert(rows.end(), part.begin(), part.end());

@@ -112,7 +112,6 @@ runtime::Task<void> ClusterView::ask_for_estimates() {
   runtime::Executor& executor = *node_.env().executor;
   while ((co_await runtime::sleep_for(executor, kEstimateStep)).ok()) {
     const std::map<TableId, Bytes> tables = std::exchange(*to_ask_.lock(), {});
-    if (!node_.txn().active(Version::kThirdRelease)) continue;
     for (const auto& [table, prefix] : tables) {
       const runtime::Instant began = executor.now();
       const Result<storage::SpanStats> size = co_await whole_size(&node_, prefix);
@@ -130,9 +129,7 @@ std::optional<uint64_t> ClusterView::local_bytes(BytesView prefix, runtime::Stor
   const auto hold = lock != nullptr ? lock->try_hold(runtime::StoreLock::Patience::kLong)
                                     : runtime::StoreLock::Hold();
   if (!runtime::may_read_store()) return std::nullopt;
-  // Before that version no other node can be asked.
-  if (node_.txn().active(Version::kThirdRelease) && !holds_span(node_.store(), stored_span(prefix)))
-    return std::nullopt;
+  if (!holds_span(node_.store(), stored_span(prefix))) return std::nullopt;
   return index_size(node_.store().engine(), prefix).bytes;
 }
 

@@ -34,7 +34,7 @@ KvNode::KvNode(runtime::Env& env, KvNodeOptions options)
       clock_(*env.clock, options_.max_clock_offset_micros, env.executor),
       rpc_(env),
       version_(env, rpc_,
-               {options_.version, options_.newest, options_.engine.directory, options_.planted}),
+               {options_.version, options_.oldest, options_.newest, options_.engine.directory}),
       clock_watch_(env, clock_, rpc_, options_.clock_patience, options_.planted),
       membership_(env, rpc_, options_.witness),
       scope_(*env.executor) {
@@ -98,7 +98,11 @@ Task<Result<range::Membership::Joined>> KvNode::find_place(std::optional<range::
     place = membership_.make_first();
   } else {
     range::NodeInfo self = self_info();
-    CO_ASSIGN_OR_RETURN(place, co_await membership_.join(options_.join, self, token));
+    Result<range::Membership::Joined> joined =
+        co_await membership_.join(options_.join, self, token);
+    // The refusal of an earlier release does not name the ways out.
+    if (range::is_wrong_binary(joined.status())) CO_RETURN_IF_ERROR(version_.earlier_release());
+    CO_ASSIGN_OR_RETURN(place, std::move(joined));
   }
   place.identity.peers = options_.join;
   CO_RETURN_IF_ERROR(co_await save_place(&place));
@@ -158,9 +162,12 @@ Task<Status> KvNode::start(runtime::CancelToken token) {
   if (known) CO_RETURN_IF_ERROR(co_await version_.load(known->cluster, known->node));
   const std::string& listen = options_.listen.empty() ? options_.address : options_.listen;
   CO_RETURN_IF_ERROR(env_.network->listen(listen, options_.address));
+  if (known) CO_RETURN_IF_ERROR(co_await check_no_earlier_release(&*known, token));
   CO_ASSIGN_OR_RETURN(range::Membership::Joined place,
                       co_await find_place(std::move(known), token));
   CO_RETURN_IF_ERROR(co_await open(std::move(place), token));
+  CO_RETURN_IF_ERROR(co_await migrate(token));
+  start_work();
   started_ = true;
   co_return Status();
 }
@@ -209,8 +216,7 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   CO_RETURN_IF_ERROR(co_await store_->open(std::move(checkpoint), *pusher_));
   CO_RETURN_IF_ERROR(co_await version_.store_opened());
   // The store's epoch is durable and greater in each life.
-  const uint64_t incarnation = store_->liveness().epoch().value;
-  cluster_->mutable_self().incarnation = incarnation;
+  cluster_->mutable_self().incarnation = store_->liveness().epoch().value;
   cluster_->mutable_self().started = clock_.now();
   cluster_->start();
   // The identity is saved before the first ranges: a crash in between leaves a first node without
@@ -221,9 +227,20 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
     CO_RETURN_IF_ERROR(co_await store_->bootstrap());
   }
 
+  router_->start();
+  cluster_version_ =
+      std::make_unique<range::ClusterVersion>(*store_, system(), options_.finalize_after);
+  membership_.serve(*cluster_, *cluster_version_);
+  if (!options_.join.empty() && place.nodes.empty() && !place.first)
+    scope_.spawn(confirm_cluster());
+  co_return Status();
+}
+
+// All that may store something which the binary's oldest version brought.
+void KvNode::start_work() {
   txn::NodeOptions txn_options = options_.txn;
   txn_options.node = identity_.node;
-  txn_options.incarnation = incarnation;
+  txn_options.incarnation = cluster_->mutable_self().incarnation;
   txn_options.bugs = options_.planted;
   txn_options.gate = &version_.gate();
   txn_ = std::make_unique<txn::NodeClient>(*router_, clock_, env_, txn_options);
@@ -237,10 +254,7 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   full_stores_ = std::make_unique<range::FullStores>(env_, *cluster_, *store_);
   closer_ = std::make_unique<range::Closer>(
       *store_, *router_, [this](Timestamp after) { return oldest_snapshot(after); });
-  router_->start();
   upkeep_->start();
-  cluster_version_ =
-      std::make_unique<range::ClusterVersion>(*store_, system(), options_.finalize_after);
   upkeep_->allocator().remove_node = [this](NodeId node) { return cluster_version_->remove(node); };
   upkeep_->reporter().on_emptied = [this] {
     if (on_emptied)
@@ -249,11 +263,7 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
       scope_.spawn(leave_when_emptied());
   };
   range::recovery::serve_steps(*store_, skip_oids);
-  membership_.serve(*cluster_, *cluster_version_);
-  if (!options_.join.empty() && place.nodes.empty() && !place.first)
-    scope_.spawn(confirm_cluster());
   scope_.spawn(detect_deadlocks());
-  co_return Status();
 }
 
 Task<void> KvNode::confirm_cluster() {

@@ -43,10 +43,11 @@ struct KvNodeOptions {
   std::string address;  // where other nodes reach this one, "host:port"
   std::string listen;   // where it listens for them; empty: at `address`
   std::string sql_address, http_address, version;
-  std::vector<std::string> join;    // nodes to ask for a place in their cluster
-  bool single = false;              // makes a cluster of its own without being told
-  bool witness = false;             // for the life of its data directory
-  Version newest = kNewestVersion;  // tests: behaves as the binary whose newest version this is
+  std::vector<std::string> join;  // nodes to ask for a place in their cluster
+  bool single = false;            // makes a cluster of its own without being told
+  bool witness = false;           // for the life of its data directory
+  // The simulator changes these to play the binary of another release.
+  Version oldest = kOldestVersion, newest = kNewestVersion;
   runtime::Duration finalize_after = std::chrono::hours(24);
   int64_t max_clock_offset_micros = 500'000;
   runtime::Duration clock_patience = std::chrono::seconds(60);  // with one that is beyond that
@@ -76,10 +77,16 @@ class KvNode {
   KvNode(const KvNode&) = delete;
 
   // Listens, finds its place (its own identity, or one that it is given when it joins, which may
-  // take until somebody runs `quorate init`), opens the store and serves. Once. An error: the node
-  // can't serve and is to be destroyed. Cancelling ends the wait for a place.
+  // take until somebody runs `quorate init`), opens the store, migrates a cluster of an older
+  // version and serves. Once. An error: the node can't serve and is to be destroyed. Cancelling
+  // ends the wait for a place or for the migration.
   runtime::Task<Status> start(runtime::CancelToken token);
   bool started() const { return started_; }
+  // While start() waits for a migration, an error that says what the migration waits for. During
+  // that time txn() and upkeep() do not exist yet.
+  Status migration() const;
+  // Called by start() when that wait begins; its error ends start(). May be empty.
+  std::function<Status()> on_migration;
   // `quorate init` by a call instead of a message.
   void init_here() { membership_.tell_to_be_first(); }
 
@@ -131,6 +138,13 @@ class KvNode {
                                                               std::string damage,
                                                               runtime::CancelToken token);
   runtime::Task<Status> open(range::Membership::Joined place, runtime::CancelToken token);
+  void start_work();
+
+  // kv_node_migration.cc
+  runtime::Task<Status> check_no_earlier_release(const range::Identity* known,
+                                                 runtime::CancelToken token);
+  runtime::Task<Status> migrate(runtime::CancelToken token);
+
   runtime::Task<void> confirm_cluster();
   void leave_leases(bool leave);
   runtime::Task<void> hand_over_leases();
@@ -153,6 +167,7 @@ class KvNode {
   range::ClockWatch clock_watch_;
   range::Membership membership_;
   range::Identity identity_;
+  bool migrating_ = false;
   bool started_ = false;
   bool failed_ = false;
   bool departing_ = false;

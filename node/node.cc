@@ -9,7 +9,6 @@
 #include "range/wire/rpc_methods.h"
 #include "runtime/contain.h"
 #include "runtime/sync.h"
-#include "sql/catalog/released_format.h"
 #include "sql/system/system_tables.h"
 
 namespace quorate::node {
@@ -48,7 +47,7 @@ KvNodeOptions Node::kv_options() {
   if (options_.cores != nullptr) kv.engine.session_reactors = options_.cores->limit();
   // The simulator may bring its own.
   if (auto& source = kv.upkeep.placement.policy_source; !source)
-    source = [this] { return policies_.now(kv_.cluster().version().gate(), catalog_.get()); };
+    source = [this] { return policies_.now(catalog_.get()); };
   return kv;
 }
 
@@ -99,8 +98,29 @@ Node::~Node() {
 
 Status Node::health() const {
   if (!kv_.clock().standing().ok()) return kv_.clock().standing();
+  RETURN_IF_ERROR(kv_.migration());
   if (restoring_ && serving()) return unavailable("the cluster is being restored from a backup");
   return serving() ? Status() : unavailable("not serving yet");
+}
+
+void Node::start_admin() {
+  if (admin_ != nullptr) return;
+  view_ = std::make_unique<ClusterView>(kv_);
+  admin_ = std::make_unique<Admin>(kv_, *view_);
+  admin_->leave = [this] { return leave(); };
+}
+
+// Until the node serves, a client is refused with the error of health().
+Status Node::listen_for_clients() {
+  if (listener_ != nullptr) return Status();
+  auto listener = std::make_unique<pgwire::PgListener>(env_, [this](sql::SessionOptions o) {
+    return open_session(health(), services_.get(), std::move(o));
+  });
+  listener->cancels().set_node(kv_.id());
+  listener->planted = options_.kv.planted;
+  RETURN_IF_ERROR(listener->listen(options_.sql_listen));
+  listener_ = std::move(listener);
+  return Status();
 }
 
 runtime::Task<Status> Node::start(runtime::CancelToken token) {
@@ -117,6 +137,11 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
     co_await page_.load_token();
     CO_RETURN_IF_ERROR(http_->listen(options_.http_listen));
   }
+  // A migration may wait for the operator, who needs the commands and the clients' error for that.
+  kv_.on_migration = [this] {
+    start_admin();
+    return listen_for_clients();
+  };
   CO_RETURN_IF_ERROR(co_await kv_.start(token));
   scope_.spawn(report_health(&kv_));
   sql::CatalogOptions catalog = options_.catalog;
@@ -125,12 +150,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   recovery_ = std::make_unique<RecoveryCommand>(kv_, *catalog_);
   CO_RETURN_IF_ERROR(co_await catalog_->start(token, kv_.cluster().nodes().size() == 1));
   if (catalog.notices) serve_catalog_notices(&kv_, catalog_.get());
-  view_ = std::make_unique<ClusterView>(kv_);
-  admin_ = std::make_unique<Admin>(kv_, *view_);
-  admin_->leave = [this] { return leave(); };
-  if (const sql::CatalogPtr now = catalog_->snapshot();
-      now != nullptr && !kv_.txn().active(Version::kFullCatalog) && sql::has_later_formats(*now))
-    kv_.cluster_version().finalize_soon(Version::kFullCatalog);
+  start_admin();
   // Temporary files end where the store would begin to spare its disk.
   sql::StatementSpace space = options_.space;
   const storage::EngineOptions& engine = options_.kv.engine;
@@ -150,13 +170,8 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
       kv_, SqlInterface::Parts{*view_, *activity_, *slots_, *jobs_, *backups_, *subscriber_,
                                options_.demo, options_.write_span});
   services_->server = server_.get();
-  auto listener = std::make_unique<pgwire::PgListener>(env_, [this](sql::SessionOptions o) {
-    return open_session(health(), services_.get(), std::move(o));
-  });
-  listener->cancels().set_node(kv_.id());
-  listener->planted = options_.kv.planted;
-  CO_RETURN_IF_ERROR(listener->listen(options_.sql_listen));
-  listener_ = std::move(listener);
+  CO_RETURN_IF_ERROR(listen_for_clients());
+  serving_ = true;
   services_->defaults->flags = with_address(options_.settings, sql_address());
   cancel_forwarder_ = std::make_unique<CancelForwarder>(kv_, listener_->cancels());
   page_.attach(*services_, *activity_, *listener_, *jobs_, *slots_);
@@ -234,6 +249,10 @@ runtime::Task<void> Node::leave_when_emptied() {
 runtime::Task<Result<Bytes>> Node::on_admin(Bytes request) {
   AdminRequest asked;
   CO_RETURN_IF_ERROR(proto::decode(request, asked));
+  if (const Status migration = kv_.migration(); !migration.ok()) {
+    if (!works_in_migration(asked.command)) co_return migration;
+    co_return co_await admin_->serve(std::move(asked));
+  }
   if (is_of_recovery(asked.command)) {
     if (recovery_ == nullptr) co_return unavailable("the node is starting; alone, that takes 30 s");
     AdminReply reply;

@@ -63,9 +63,10 @@ class Node {
   Node(const Node&) = delete;
 
   // Returns when clients are served; that may wait for `quorate init` at another node, for a
-  // quorum, or for `restore_from`.
+  // quorum, for a migration, or for `restore_from`. No part of the SQL layer exists before the
+  // binary's oldest cluster version is active.
   runtime::Task<Status> start(runtime::CancelToken token);
-  bool serving() const { return listener_ != nullptr; }
+  bool serving() const { return serving_; }
   // Ok while clients are served; else why they are not.
   Status health() const;
   // Lets clients finish, hands over the leases, writes a checkpoint. Bounded by `limit`; what is
@@ -81,6 +82,8 @@ class Node {
  private:
   KvNodeOptions kv_options();
   backup::Context backup_context();
+  void start_admin();
+  Status listen_for_clients();
   runtime::Task<Result<Bytes>> on_drain();
   runtime::Task<Result<Bytes>> on_admin(Bytes request);
   runtime::Task<void> wait_until_dispensable(runtime::Instant deadline);
@@ -98,7 +101,7 @@ class Node {
   std::unique_ptr<ClusterView> view_;
   std::unique_ptr<Admin> admin_;
   std::unique_ptr<RecoveryCommand> recovery_;
-  bool stopping_ = false, leaving_ = false;
+  bool serving_ = false, stopping_ = false, leaving_ = false;
   bool restoring_ = options_.restore_from.has_value();
   std::unique_ptr<replication::Slots> slots_;
   std::unique_ptr<sql::JobRunner> jobs_;

@@ -81,12 +81,12 @@ enum class WaitPolicy : uint8_t {
   // that are locked so afterwards; what they were before that is nothing to prove.
   kSkipLocked = 2,
   kPass = 3,  // waits until the lock could be had, and does not take it
-  // Of a get, from version 4. Waits once for the holders in its way, then reads as under the lock,
+  // Of a get. Waits once for the holders in its way, then reads as under the lock,
   // but does not take it.
   kPeek = 4,
 };
 
-// Which keys a locking get locks. From version 4.
+// Which keys a locking get locks.
 enum class LockScope : uint8_t {
   kAll = 0,
   kPresent = 1,  // a key without a row is neither locked nor waited for
@@ -232,9 +232,7 @@ struct GetRequest {
   GetView view() const { return {keys, columns, lock, wait, scope, free_slots, follows}; }
   template <class A>
   void serialize(A& a) {
-    a(keys, columns, lock, wait, proto::since(Version::kThirdRelease, scope),
-      proto::since(Version::kThirdRelease, free_slots),
-      proto::since(Version::kThirdRelease, follows));
+    a(keys, columns, lock, wait, scope, free_slots, follows);
   }
 };
 struct GetResponse {
@@ -246,7 +244,7 @@ struct GetResponse {
   bool proposed = false;  // see GetRequest::follows: the row may still be lost, and is only a guess
   template <class A>
   void serialize(A& a) {
-    a(rows, floor, proto::since(Version::kThirdRelease, proposed));
+    a(rows, floor, proposed);
   }
 };
 
@@ -263,9 +261,7 @@ struct ScanRequest {
   bool with_deleted = false;           // not with a lock: tombstones come as rows with empty values
   template <class A>
   void serialize(A& a) {
-    a(span, reverse, rows_max, bytes_max, columns, lock, wait, keys_only,
-      proto::since(Version::kFullCatalog, program),
-      proto::since(Version::kThirdRelease, with_deleted));
+    a(span, reverse, rows_max, bytes_max, columns, lock, wait, keys_only, program, with_deleted);
   }
 };
 struct ScanResponse {
@@ -274,7 +270,7 @@ struct ScanResponse {
   std::optional<ScanSummary> summary;  // of the request's program
   template <class A>
   void serialize(A& a) {
-    a(rows, resume, proto::since(Version::kFullCatalog, summary));
+    a(rows, resume, summary);
   }
 };
 
@@ -294,7 +290,7 @@ struct ReadSpan {
   std::vector<ColumnTest> tests = {};  // the reader has ignored rows that fail one of these
   template <class A>
   void serialize(A& a) {
-    a(span, from, columns, stored, mixed, proto::since(Version::kThirdRelease, tests));
+    a(span, from, columns, stored, mixed, tests);
   }
 };
 struct RefreshRequest {
@@ -314,7 +310,7 @@ struct RefreshResponse {
   }
 };
 
-// From version 4. Closes the batch's read timestamp: it is answered when all commits at or below it
+// Closes the batch's read timestamp: it is answered when all commits at or below it
 // are decided, and no later one lands there (safety: closed-is-final).
 struct CloseRequest {
   KeySpan span;
@@ -332,7 +328,7 @@ struct CloseResponse {
   }
 };
 
-// From version 4. Closes the batch's read timestamp likewise, and reads a page of the versions in
+// Closes the batch's read timestamp likewise, and reads a page of the versions in
 // (after, read_ts]. It is alone in its batch, and goes to the range of `span.start`; the span may
 // reach beyond. kUnavailable while a part is in doubt. kFailedPrecondition with 72000 if versions
 // above `after` may have been collected.
@@ -376,8 +372,7 @@ struct RowWrite {
   uint64_t guess = 0;
   template <class A>
   void serialize(A& a) {
-    a(key, deleted, value, changed, base, proto::since(Version::kThirdRelease, locked_at),
-      proto::since(Version::kThirdRelease, guess));
+    a(key, deleted, value, changed, base, locked_at, guess);
   }
 };
 
@@ -410,7 +405,7 @@ struct LayRunRequest {
   std::vector<HeldLock> locks;  // of its rows
   template <class A>
   void serialize(A& a) {
-    a(sequence, first, last, body, proto::since(Version::kThirdRelease, locks));
+    a(sequence, first, last, body, locks);
   }
 };
 struct LayRunResponse {
@@ -484,7 +479,7 @@ struct CommitPart : CommitRows {
   RangeId range;
   template <class A>
   void serialize(A& a) {
-    a(range, writes, refresh, locked_reads, proto::since(Version::kThirdRelease, reads_locked_at));
+    a(range, writes, refresh, locked_reads, reads_locked_at);
   }
 };
 
@@ -512,9 +507,7 @@ struct CommitRequest : CommitRows {
   template <class A>
   void serialize(A& a) {
     a(kind, attempt, first_attempt, writes, all_keys, refresh, runs, locked_reads, commit_ts,
-      deadline, proto::since(Version::kFullCatalog, others),
-      proto::since(Version::kThirdRelease, reads_locked_at),
-      proto::since(Version::kThirdRelease, releases_early));
+      deadline, others, reads_locked_at, releases_early);
   }
   Timestamp earliest_attempt() const { return first_attempt ? first_attempt : attempt; }
 };
@@ -667,7 +660,7 @@ struct UnlockRequest {
   std::optional<UndoneLocks> only;
   template <class A>
   void serialize(A& a) {
-    a(proto::since(Version::kThirdRelease, only));
+    a(only);
   }
 };
 
@@ -679,10 +672,10 @@ struct SplitRequest {
   bool may_merge = false;  // else the new border is pinned
   template <class A>
   void serialize(A& a) {
-    a(at, new_range, proto::since(Version::kThirdRelease, may_merge));
+    a(at, new_range, may_merge);
   }
 };
-// From version 4 (range/upkeep/merger.h).
+// See range/upkeep/merger.h.
 enum class MergeStep : uint8_t {
   kPin = 0,  // the range keeps its start
   kUnpin = 1,
@@ -754,7 +747,7 @@ using Response =
 enum class ReadFrom : uint8_t {
   kLeaseholder,
   kClosedReplica,    // also this node's replica, if the range is closed that far
-  kFollowedReplica,  // the same, and the node keeps closing the range. From version 4
+  kFollowedReplica,  // the same, and the node keeps closing the range
 };
 
 struct BatchRequest {
@@ -771,8 +764,7 @@ struct BatchRequest {
   ReadFrom read_from = ReadFrom::kLeaseholder;
   template <class A>
   void serialize(A& a) {
-    a(range, generation, now, txn, lock_timeout_ms, patience_ms, gateway, requests,
-      proto::since(Version::kFullCatalog, trace));
+    a(range, generation, now, txn, lock_timeout_ms, patience_ms, gateway, requests, trace);
   }
 };
 
@@ -802,8 +794,7 @@ struct BatchResponse {
   bool by_follower = false;  // not on the wire either: `store` does not hold the lease
   template <class A>
   void serialize(A& a) {
-    a(outcome, now, store, error, leaseholder, need, descriptors, responses, proposals,
-      proto::since(Version::kFullCatalog, trace));
+    a(outcome, now, store, error, leaseholder, need, descriptors, responses, proposals, trace);
   }
 };
 

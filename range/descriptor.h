@@ -17,7 +17,6 @@ enum class ReplicaRole : uint8_t {
   kLearner = 2,
   kVoterIncoming = 3,
   kVoterOutgoing = 4,
-  // Since cluster version 4.
   kWitness = 5,  // votes and keeps the log, but no rows (range/store/witness.h)
   kNonVoter = 6  // a read replica: a learner to Raft, for good
 };

@@ -46,25 +46,15 @@ std::string RangeDescriptor::to_string() const {
 
 namespace keys {
 
-size_t written_bytes_max(const VersionGate* gate) {
-  const bool may_be_long = gate == nullptr || gate->active(Version::kThirdRelease);
-  return may_be_long ? limits::kKeyBytesMax : limits::kOldKeyBytesMax;
-}
-
-size_t stored_bytes_max(const VersionGate* gate) {
-  const bool may_be_long = gate == nullptr || gate->may_be_active(Version::kThirdRelease);
-  return may_be_long ? limits::kKeyBytesMax : limits::kOldKeyBytesMax;
-}
-
 Bytes directory_key(BytesView start) {
   Bytes key(1, kDirectoryPrefix);
   put_ordered_bytes(start, key);
   return key;
 }
-Bytes split_point(Bytes key, size_t key_bytes_max) {
+Bytes split_point(Bytes key) {
   // A byte takes one or two there.
-  for (size_t size; (size = directory_key(key).size()) > key_bytes_max;)
-    key.resize(key.size() - (size - key_bytes_max + 1) / 2);
+  for (size_t size; (size = directory_key(key).size()) > limits::kKeyBytesMax;)
+    key.resize(key.size() - (size - limits::kKeyBytesMax + 1) / 2);
   return key;
 }
 KeySpan tables_span() { return KeySpan::prefix(BytesView(&kTablePrefix, 1)); }

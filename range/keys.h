@@ -13,7 +13,6 @@
 #include "base/ids.h"
 #include "base/span.h"
 #include "base/timestamp.h"
-#include "base/version.h"
 
 namespace quorate::range::keys {
 
@@ -23,15 +22,10 @@ inline constexpr char kTablePrefix = '\x10';
 inline constexpr char kInterleavedPrefix = '\x11';
 inline constexpr char kIndexFormPrefix = '\x12';  // never stored
 
-// The longest key that this node may write. `gate` is null where there is no cluster.
-size_t written_bytes_max(const VersionGate* gate);
-// The longest key that any node may have written: another may have heard of a version first.
-size_t stored_bytes_max(const VersionGate* gate);
-
 // The directory's row for the range that starts at `start`.
 Bytes directory_key(BytesView start);
 // The longest prefix of `key` at which a range can start: its directory key must not be too long.
-Bytes split_point(Bytes key, size_t key_bytes_max);
+Bytes split_point(Bytes key);
 KeySpan tables_span();
 Bytes system_key(BytesView name);  // e.g. "node/7"
 Bytes index_prefix(TableId table, IndexId index);

@@ -73,11 +73,6 @@ class ReplicaContext {
   // Is the coordinator's node alive with that epoch? (safety: orphan-locks)
   virtual bool coordinator_alive(NodeId node, uint64_t incarnation) const = 0;
   virtual const RangeLimits& limits() const = 0;
-  // False if no node can have heard of that cluster version yet.
-  virtual bool may_be_active(Version) const { return true; }
-  // Of a key that is written now. It never shrinks.
-  virtual size_t key_bytes_max() const { return limits::kKeyBytesMax; }
-  virtual size_t get_bytes_max() const { return limits().get_bytes; }
   // 53200 if one of the range's nodes could not apply so large a write (range/store/write_room.h).
   virtual Status check_write_room(size_t /*bytes*/) const { return Status(); }
 };

@@ -86,8 +86,6 @@ class Network {
     send(to, channel, std::move(payload));
   }
   virtual size_t queued_large_bytes(PeerId) const { return 0; }
-  // Every peer takes pieces from now on. Until then what fits a frame goes as one.
-  virtual void allow_pieces() {}
   // The handler runs on this network's executor; the payload is gone when it returns.
   virtual void receive(Channel channel, MessageHandler handler) = 0;
   // In a step of its own, on this network's executor.

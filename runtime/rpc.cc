@@ -11,15 +11,10 @@ namespace {
 
 constexpr size_t kRpcHeaderBytesMax = 1024;
 
-// `version` is the cluster's, as far as it is known.
-bool goes_in_pieces(const Bytes& body, Version version) {
-  return body.size() > limits::kLargeMessageBytes && version >= Version::kThirdRelease;
-}
+bool goes_in_pieces(const Bytes& body) { return body.size() > limits::kLargeMessageBytes; }
 
-Status check_size(const Bytes& body, Version version) {
-  const size_t most =
-      (goes_in_pieces(body, version) ? limits::kLargeMessageBytesMax : limits::kFrameBytesMax) -
-      kRpcHeaderBytesMax;
+Status check_size(const Bytes& body) {
+  const size_t most = limits::kLargeMessageBytesMax - kRpcHeaderBytesMax;
   if (body.size() <= most) return Status();
   return resource_exhausted("a message between nodes exceeds " + std::to_string(most) + " bytes");
 }
@@ -88,8 +83,8 @@ void Rpc::handle(RpcMethod method, RpcHandler handler) {
 Task<Result<Bytes>> Rpc::call(PeerId to, RpcMethod method, Bytes request, Instant deadline,
                               CancelToken token) {
   if (to == 0) co_return unavailable("the node's address is not known");
-  CO_RETURN_IF_ERROR(check_size(request, announced));
-  const bool in_pieces = goes_in_pieces(request, announced);
+  CO_RETURN_IF_ERROR(check_size(request));
+  const bool in_pieces = goes_in_pieces(request);
   if (!has_room(*env_.network, to, request.size(), in_pieces))
     CO_RETURN_IF_ERROR(
         co_await wait_for_room(&env_, to, request.size(), in_pieces, deadline, token));
@@ -123,7 +118,6 @@ void Rpc::on_request(PeerId from, BytesView frame) {
 
 Task<void> Rpc::serve(PeerId from, RpcRequestFrame request) {
   const RpcMethod method = request.method;
-  const Version version = std::max(announced, Version(request.cluster_version));
   RpcReplyFrame reply{request.id, {}, {}};
   auto found = handlers_.find(method);
   if (found == handlers_.end()) {
@@ -133,19 +127,18 @@ Task<void> Rpc::serve(PeerId from, RpcRequestFrame request) {
   } else {
     Result<Bytes> result = co_await found->second(from, std::move(request.body));
     if (result.ok()) {
-      reply.status = check_size(*result, version);
+      reply.status = check_size(*result);
       if (reply.status.ok()) reply.body = std::move(result).value();
     } else {
       reply.status = result.status();
       if (reply.status.code() == StatusCode::kCorruption) {
         env_.log.warning("request {} from {} (cluster version {}): {}", method,
-                         env_.network->address(from),
-                         std::max(request.cluster_version, version_number(Version::kProtobuf)),
+                         env_.network->address(from), request.cluster_version,
                          reply.status.message());
       }
     }
   }
-  const bool in_pieces = goes_in_pieces(reply.body, version);
+  const bool in_pieces = goes_in_pieces(reply.body);
   if (!has_room(*env_.network, from, reply.body.size(), in_pieces)) {
     const Instant deadline = env_.executor->now() + kReplyWaitMax;
     const Status room =

@@ -23,7 +23,7 @@ struct RpcRequestFrame {
   uint32_t cluster_version = 0;  // the sender's, for error messages
   template <class A>
   void serialize(A& a) {
-    a(id, method, body, proto::since(Version::kFullCatalog, cluster_version));
+    a(id, method, body, cluster_version);
   }
 };
 

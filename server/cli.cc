@@ -150,6 +150,11 @@ bool check_start_flags(const StartFlags& flags, const StartMessages& messages) {
         flag, listens);
     return false;
   }
+  if (flags.newest < version_number(kNewestVersion)) {
+    messages.tell(LogLevel::kWarning, "quorate: warning: ",
+                  fmt::format("--newest {} has no effect: cluster version {} is used", flags.newest,
+                              version_number(kNewestVersion)));
+  }
   if (!flags.advertise.empty() || !is_wildcard(flags.rpc)) return true;
   const std::string problem =
       fmt::format("--rpc {} is no address that other machines can connect to", flags.rpc);
@@ -210,7 +215,6 @@ int start(const StartFlags& flags) {
   }
   kv.upkeep.placement.locality = flags.locality;
   kv.witness = flags.witness;
-  kv.newest = Version(flags.newest);
   kv.finalize_after = std::chrono::seconds(flags.finalize_after);
   options.node.drain_wait = std::chrono::seconds(flags.drain_wait);
   options.node.keep_quorum = true;
@@ -384,8 +388,8 @@ void add_upgrade_flags(CLI::App* start, StartFlags& flags) {
       ->capture_default_str();
   start
       ->add_option("--newest", flags.newest,
-                   "for tests: act as a binary that knows no later cluster version")
-      ->check(CLI::Range(version_number(kOldestVersion), version_number(kNewestVersion)));
+                   "has no effect; accepted for scripts of earlier releases")
+      ->check(CLI::Range(2u, version_number(kNewestVersion)));
 }
 
 void add_restore_flags(CLI::App* start, RestoreFlags& flags) {
@@ -566,6 +570,7 @@ int inspect(const InspectFlags& flags) {
 int run_command_line(int argc, char** argv) {
   CLI::App app("Quorate: a distributed SQL database that speaks PostgreSQL's protocol", "quorate");
   app.require_subcommand(1);
+  app.set_version_flag("--version", fmt::format("quorate {}", kVersion), "print the version");
   app.footer(
       "Run quorate COMMAND --help for details. Other commands: `quorate bench` (TPC-C),\n`quorate "
       "check` (consistency checks on a live cluster), `quorate sim` (simulation).");

@@ -7,7 +7,7 @@ namespace quorate::server {
 
 int run_command_line(int argc, char** argv);
 
-inline constexpr const char* kVersion = "0.3.0-dev";
+inline constexpr const char* kVersion = "0.4.0-dev";
 inline constexpr const char* kDefaultSqlAddress = "127.0.0.1:26257";
 
 }  // namespace quorate::server

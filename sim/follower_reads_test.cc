@@ -246,24 +246,5 @@ TEST_F(FollowerReadsTest, a_read_replica_serves_until_it_is_removed) {
   EXPECT_FALSE(is_local(kSum, kFar));
 }
 
-TEST_F(FollowerReadsTest, the_setting_needs_version_4) {
-  SimCluster::Options options;
-  options.node.newest = Version::kFullCatalog;
-  start(options);
-  EXPECT_EQ(ask(kReader, "SET quorate.max_staleness = '5s'"), "ERROR 0A000");
-  EXPECT_EQ(ask(kReader, "SELECT set_config('Quorate.max_staleness', '5s', false)"), "ERROR 0A000");
-  EXPECT_EQ(ask(kReader, "SHOW quorate.max_staleness"), "0");
-  // A default does not keep its role from logging in.
-  run(kReader, "ALTER ROLE postgres SET quorate.max_staleness = '5s'");
-  clients[kReader] = std::make_unique<check::SqlClient>(cluster->node(kReader)->env());
-  const std::string address = sql_addresses(*cluster)[kReader];
-  ASSERT_TRUE(
-      cluster->run(kReader, clients[kReader]->connect(address, std::chrono::seconds(30))).ok());
-  EXPECT_EQ(ask(kReader, "SHOW quorate.max_staleness"), "5s");
-  EXPECT_EQ(ask(kReader, std::string(kSum) + " AS OF SYSTEM TIME '-1ms'"), "6");
-  EXPECT_EQ(ask(kReader, kSum), "6");
-  EXPECT_FALSE(follows());
-}
-
 }  // namespace
 }  // namespace quorate::sim

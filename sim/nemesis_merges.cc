@@ -36,7 +36,7 @@ bool has_logged_merge(const range::Replica* left) {
 }
 
 const range::Replica* left_of(node::KvNode* node, const Bytes& border) {
-  if (node == nullptr || !node->txn().active(Version::kThirdRelease)) return nullptr;
+  if (node == nullptr) return nullptr;
   for (const auto& [id, replica] : node->store().replicas())
     if (replica->descriptor().span.end == border) return replica.get();
   return nullptr;

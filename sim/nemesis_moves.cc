@@ -104,7 +104,7 @@ Task<void> Nemesis::run_split(Nemesis* nemesis, KvNode* node, Bytes at) {
   batch.range = where->id;
   batch.generation = where->generation;
   batch.now = node->clock().now();
-  const bool may_merge = *id % 2 == 0 && node->txn().active(Version::kThirdRelease);
+  const bool may_merge = *id % 2 == 0;
   batch.requests.emplace_back(range::SplitRequest{at, RangeId(*id), may_merge});
   (void)co_await node->router().send(std::move(batch), {});
   nemesis->perhaps_trouble(nemesis->leaseholder_of(at), std::chrono::milliseconds(200));

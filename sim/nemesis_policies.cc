@@ -39,8 +39,7 @@ void Nemesis::hide_allocator() {
 
 void Nemesis::change_policies() {
   node::KvNode* const node = cluster_.any();
-  if (!cluster_.options().has_own_policies || cluster_.policies() == nullptr || node == nullptr ||
-      !node->txn().active(Version::kThirdRelease))
+  if (!cluster_.options().has_own_policies || cluster_.policies() == nullptr || node == nullptr)
     return;
   const Bytes first = range::keys::table_prefix(range::keys::kFirstUserTable);
   std::set<Bytes> borders{first, Bytes(1, range::keys::kIndexFormPrefix)};

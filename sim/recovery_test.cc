@@ -246,14 +246,6 @@ TEST_F(RecoveryTest, the_mark_is_set_as_soon_as_a_revived_range_serves) {
   }
 }
 
-TEST_F(RecoveryTest, is_refused_below_cluster_version_4) {
-  SimCluster::Options options;
-  options.node.newest = Version::kFullCatalog;
-  form_with_rows(options);
-  lose({0, 2});
-  EXPECT_EQ(recover(), "recovery needs cluster version 4");
-}
-
 TEST_F(RecoveryTest, a_node_goes_back_to_an_older_catalog) {
   for (const bool restarts : {false, true}) {
     lost.clear();

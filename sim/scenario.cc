@@ -161,7 +161,7 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   n.txn.run_bytes = 100 + bulk.below(2'000);
   n.txn.load_bytes_max = 200 + bulk.below(4'000);
   if (options.workload.name == Upgrader::kWorkload) {
-    n.newest = Upgrader::old_version(copy.fork("release"));
+    o.next_binary = Upgrader::next_binary(copy.fork("release"));
     n.finalize_after = ms(random.below(10'000));
   }
   Random snapshots = copy.fork("snapshots");
@@ -175,7 +175,7 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   draw_placement(copy.fork("placement"), o);
   o.has_own_policies |= options.often == "policy";
   Random witnesses = copy.fork("witnesses");
-  if (n.newest >= Version::kThirdRelease && (witnesses.chance(0.2) || options.often == "witness")) {
+  if (witnesses.chance(0.2) || options.often == "witness") {
     o.witnesses = {2};
     if (o.nodes == 5 && witnesses.chance(0.5)) o.witnesses.insert(3);
     // So that a replica falls behind the witness's log.

@@ -40,7 +40,6 @@ SimCluster::SimCluster(runtime::SimWorld& world, Options options)
 size_t SimCluster::add_host() {
   auto slot = std::make_unique<Slot>();
   slot->host = options_.host_prefix + std::to_string(size() + 1);
-  slot->binary = options_.node.newest;
   slot->checkpoint = std::make_shared<storage::MapCheckpointDisk>();
   if (options_.lmdb) slot->lmdb = std::make_shared<storage::LmdbCheckpointDisk>();
   slots_.push_back(std::move(slot));
@@ -77,7 +76,8 @@ void SimCluster::start(size_t i) {
   slot.env = std::make_unique<SimNodeEnv>(world_, slot.host);
   node::KvNodeOptions options = options_.node;
   options.address = address_of(slot.host);
-  options.newest = slot.binary;
+  options.oldest = slot.binary.oldest;
+  options.newest = slot.binary.newest;
   options.witness = is_witness(i);
   if (options_.has_own_policies)
     options.upkeep.placement.policy_source = [this] { return policies_; };
@@ -118,7 +118,7 @@ Task<void> SimCluster::run_start(SimCluster* cluster, size_t i, SimNode* node) {
 // Called from inside the node: it goes in an event of its own.
 void SimCluster::failed(size_t i, const Status& why, bool starts) {
   world_.line(fmt::format("{} has failed: {}", host(i), why.to_string()));
-  if (range::is_wrong_binary(why)) binary(i) = kNewestVersion;
+  if (range::is_wrong_binary(why)) binary(i) = options_.next_binary;
   const uint64_t failed_incarnation = incarnation(i);
   const bool wipes = range::is_removed(why) || (starts && why.code() == StatusCode::kCorruption &&
                                                 slots_[i]->replaced_if_damaged);

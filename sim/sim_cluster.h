@@ -34,6 +34,12 @@ class SimNode {
   }
 };
 
+// The cluster versions that a node's binary serves.
+struct Binary {
+  Version oldest = kOldestVersion, newest = kNewestVersion;
+  bool operator==(const Binary&) const = default;
+};
+
 class SimCluster {
  public:
   using MakeNode = std::function<std::unique_ptr<SimNode>(runtime::Env&, node::KvNodeOptions)>;
@@ -49,6 +55,7 @@ class SimCluster {
     bool measures_steps = false;          // nodes are as busy as their steps say, at the least cost
     size_t clients = 0;  // that each node says it has: several keep log syncs off the executor
     std::string host_prefix = "n";
+    Binary next_binary;  // of the release that the workload `upgrade` goes to
   };
 
   SimCluster(runtime::SimWorld& world, Options options);
@@ -63,8 +70,8 @@ class SimCluster {
 
   void start(size_t i);  // nothing where it is up
   void start_all();
-  // The newest cluster version of the binary that it starts with. One that is refused is replaced.
-  Version& binary(size_t i) { return slots_[i]->binary; }
+  // The binary that it starts with. One that is refused is replaced by Options::next_binary.
+  Binary& binary(size_t i) { return slots_[i]->binary; }
   void kill(size_t i, runtime::SimCrash how);
   // Kills it and takes its disks away: what starts there next is a new node at the old address.
   void wipe(size_t i);
@@ -122,7 +129,7 @@ class SimCluster {
  private:
   struct Slot {
     std::string host;
-    Version binary = kNewestVersion;
+    Binary binary;
     std::shared_ptr<storage::MapCheckpointDisk> checkpoint;
     std::shared_ptr<storage::LmdbCheckpointDisk> lmdb;  // null: the model is used
     bool replaced_if_damaged = false;

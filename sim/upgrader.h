@@ -1,6 +1,9 @@
-// The operator of the workload `upgrade`. The cluster is born at the version of an earlier release.
-// Among all other faults it restarts nodes with the new binary and with the old one, holds and
-// finalizes, and lets a node of the old release ask to join at that very moment.
+// The operator of the workload `upgrade`. It takes the cluster to an imagined next release, whose
+// cluster version is one higher and brings nothing else. With some seeds that release runs beside
+// this one; with the others it serves only its own version, and must migrate.
+//
+// Among all other faults the operator restarts nodes with the new binary and with the old one, holds
+// and finalizes, and lets a node of the old release ask to join at that very moment.
 #pragma once
 
 #include <set>
@@ -12,28 +15,30 @@ namespace quorate::sim {
 class Upgrader {
  public:
   static constexpr std::string_view kWorkload = "upgrade";
-  static Version old_version(runtime::Random random);
+  static Binary next_binary(runtime::Random random);
   Upgrader(SimCluster& cluster, runtime::Random random)
-      : cluster_(cluster), random_(random), old_(cluster.binary(0)) {}
+      : cluster_(cluster), random_(random), old_(), next_(cluster.options().next_binary) {}
   ~Upgrader() { *alive_ = false; }
 
   void start() { step(); }
   // From now on it only goes forward, until done().
   void finish() { finishing_ = true; }
   bool done();
-  // What breaks version-promise or version-join now, or that a node could not read a request.
+  // What breaks version-promise, version-join or version-migrate now, or that a node could not read
+  // a request.
   std::string look();
 
  private:
   void step();
-  void restart(size_t i, Version newest);
+  node::KvNode* open_node(size_t i);
+  void restart(size_t i, Binary binary);
   void finalize(size_t i);
   runtime::Task<void> join_as_old(node::KvNode* node);
   runtime::Task<void> remove_visitors(node::KvNode* node);
 
   SimCluster& cluster_;
   runtime::Random random_;
-  const Version old_;
+  const Binary old_, next_;
   bool finishing_ = false;
   std::set<NodeId> visitors_;  // old nodes that were let in, and never start
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -10,6 +10,8 @@
 #include "backup/format/envelope.h"
 #include "backup/format/index.h"
 #include "backup/probe.h"
+#include "base/feature.h"
+#include "base/proto_codec.h"
 #include "base/testing/source_path.h"
 #include "node/admin.h"
 #include "node/cancel_request.h"
@@ -217,11 +219,22 @@ TEST_F(Contract, what_is_unknown_or_cut_off_is_refused) {
       << "too much memory";
 }
 
+constexpr Feature kLaterField{Version(version_number(kNewestVersion) + 1), "a later field"};
+
+struct WithLaterField {
+  uint64_t early = 0, later = 0;
+  template <class A>
+  void serialize(A& a) {
+    a(early, proto::since(kLaterField, later));
+  }
+};
+
 TEST_F(Contract, an_older_binary_refuses_a_later_field) {
-  runtime::RpcRequestFrame frame{1, 2, "x"};
-  EXPECT_TRUE(proto::decode(proto::encode(frame), frame, Version::kProtobuf).ok());
-  frame.cluster_version = 3;
-  EXPECT_FALSE(proto::decode(proto::encode(frame), frame, Version::kProtobuf).ok());
+  WithLaterField message{1, 0};
+  EXPECT_TRUE(proto::decode(proto::encode(message), message).ok());
+  EXPECT_FALSE(proto::decode(proto::encode(WithLaterField{1, 2}), message).ok());
+  EXPECT_TRUE(proto::decode(proto::encode(WithLaterField{1, 2}), message, kLaterField).ok());
+  EXPECT_EQ(message.later, 2u);
 }
 
 // Bytes cannot show two swapped members of one type, or one that the .proto lacks. Names do.

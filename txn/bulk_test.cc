@@ -29,7 +29,6 @@ class BulkTest : public testing::Test {
     options.commit_rows_max = 5;
     options.run_bytes = 300;
     options.load_bytes_max = 3'000;
-    options.gate = gate_;
     return std::make_unique<NodeClient>(by != nullptr ? *by : ranges_, ranges_.clock(),
                                         ranges_.replica(0).env(), options);
   }
@@ -90,7 +89,6 @@ class BulkTest : public testing::Test {
   }
   size_t runs() { return ranges_.engine().plains(storage::Keyspace::kRun).size(); }
 
-  const VersionGate* gate_ = nullptr;  // of the next client; none: the newest version
   range::LocalRanges ranges_;
   HookedRouter hooked_{ranges_};
   std::unique_ptr<NodeClient> client_;
@@ -376,13 +374,9 @@ TEST_F(BulkTest, its_record_lies_in_the_anchors_range_after_a_lock_on_a_prefix_o
   KeySpan rest;
   load_after([&](Transaction& t) { return t.get({"k"}, get); });
   load_after([&](Transaction& t) { return t.scan(scan, &rest); });
-  static const VersionGate kOld;
-  gate_ = &kOld;
-  client_ = make_client(1);
-  load_after([&](Transaction& t) { return t.scan(scan, &rest); });
 
   const auto& records = ranges_.engine().plains(storage::Keyspace::kTxnRecord);
-  ASSERT_EQ(records.size(), 30u);
+  ASSERT_EQ(records.size(), 20u);
   for (const auto& [key, record] : records) {
     Bytes anchor;
     TxnId txn;

@@ -4,7 +4,7 @@
 // message. A page is used only if it begins exactly where the last one ended. Where none does, as after
 // a lease move, the router finds the range (safety: changes-complete).
 //
-// On the store's reactor, from cluster version 4. Keys are in the stored form.
+// On the store's reactor. Keys are in the stored form.
 #pragma once
 
 #include <map>

@@ -180,10 +180,8 @@ Task<Status> Committer::raise(Timestamp need) {
 // The node that may take all parts in one request; zero: none. A trace follows one entry a request.
 NodeId Committer::common_leaseholder(const std::vector<Part>& parts) {
   NodeParts& node = channel_.node();
-  const VersionGate* gate = node.options.gate;
   if (declined_ || channel_.trace || !node.options.colocated_commits) return {};
   if (parts.size() > kColocatedPartsMax) return {};
-  if (gate != nullptr && !gate->active(Version::kFullCatalog)) return {};
   const NodeId holder = node.sender.likely_leaseholder(parts[0].target.id);
   for (size_t i = 1; i < parts.size(); ++i) {
     if (node.sender.likely_leaseholder(parts[i].target.id) != holder) return {};

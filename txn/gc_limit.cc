@@ -31,11 +31,7 @@ GcLimit::GcLimit(Client& client, runtime::Duration period, std::function<bool()>
   scope_.spawn(loop());
 }
 
-// From the promise on: another node may hear first that the version is active.
-bool GcLimit::applies() const { return client_.gate->may_be_active(Version::kThirdRelease); }
-
 Task<Timestamp> GcLimit::get() {
-  if (!applies()) co_return runtime::earlier_by(client_.now(), client_.least_history);
   const runtime::Instant now = env_.executor->now();
   if (rests_.is_set() && now - began_ >= period_ / kReadingsAPeriodMax) {
     began_ = now;
@@ -53,8 +49,7 @@ Task<void> GcLimit::loop() {
   for (Status last;;) {
     began_ = env_.executor->now();
     rests_.reset();
-    Status done;
-    if (applies()) done = co_await read();
+    const Status done = co_await read();
     MARK_IF(!done.ok(), "txn: the GC limit can't be read");
     if (!done.ok() && last.ok()) env_.log.info("garbage collection waits: {}", done.message());
     last = done;

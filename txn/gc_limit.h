@@ -29,7 +29,6 @@ class GcLimit {
   void stop() { scope_.cancel_all(); }
 
  private:
-  bool applies() const;
   runtime::Task<void> loop();
   runtime::Task<Status> read();
   runtime::Task<Status> end(Transaction* txn, std::string id, std::string_view reason);

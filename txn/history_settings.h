@@ -1,5 +1,5 @@
 // How long the cluster keeps old versions: what ALTER SYSTEM sets. One system row holds both
-// values, from cluster version 4.
+// values.
 #pragma once
 
 #include "base/shared.h"

@@ -3,7 +3,7 @@
 //
 // The cluster ends a protection after quorate.max_protection, and when space is short
 // (txn/gc_limit.h). A read that collection has overtaken fails with kAborted; it never has a gap.
-// All of this needs cluster version 4. `txn` is serializable and has begun a statement.
+// `txn` is serializable and has begun a statement.
 #pragma once
 
 #include <string>

@@ -256,11 +256,8 @@ Task<Status> RunWriter::send(bool all, WriteBuffer* numbers, uint64_t fixed) {
 Task<Status> RunWriter::begin(Bytes first_key) {
   NodeParts& node = channel_.node();
   TxnHeader& header = channel_.header;
-  // A locked key may be a prefix of a split key, which a row's is not. But a leaseholder of release
-  // 0.2 looks for the record where the lock has said (safety: true-anchor).
-  const VersionGate* gate = node.options.gate;
-  if (header.anchor.empty() || gate == nullptr || gate->active(Version::kThirdRelease))
-    header.anchor = std::move(first_key);
+  // A locked key may be a prefix of a split key, which a row's is not (safety: true-anchor).
+  header.anchor = std::move(first_key);
   begun_ = true;
   const Timestamp begun = node.sender.clock().now();
   Status beat = co_await keep_pending(node, header, begun);

@@ -1,6 +1,5 @@
 // What a traced transaction did, step by step (docs/explain.md). One trace may follow several
 // attempts. Its size is bounded; round trips are counted beyond that bound too.
-// Needs cluster version 3.
 #pragma once
 
 #include <memory>

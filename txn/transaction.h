@@ -77,10 +77,10 @@ struct ReadOptions {
   // The caller of a get asks for fewer keys itself where their rows are large (range/large_gets.h), and
   // so never holds them all.
   bool caller_splits = false;
-  // From version 4, of a locking get: see range::GetRequest.
+  // Of a locking get: see range::GetRequest.
   LockScope scope = LockScope::kAll;
   ColumnSet free_slots = 0;
-  // From version 4, under the conditions of allow_guess(): the row may come from a commit that is not
+  // Under the conditions of allow_guess(): the row may come from a commit that is not
   // durable yet, and is a guess then. The transaction's own commit releases the lock early.
   bool follows = false;
 };
@@ -91,12 +91,12 @@ struct ScanOptions : ReadOptions {
   uint64_t rows_max =
       0;  // of one chunk; 0: as many as the limits allow. A hint: the caller's LIMIT
   bool keys_only = false;
-  bool with_deleted = false;  // from version 4, of a read of the past: see range::ScanRequest
+  bool with_deleted = false;  // of a read of the past: see range::ScanRequest
   // For the leaseholder, if the transaction has no buffered write in its way. Rows may come back
   // unfiltered; the others are in `*summary`, which starts empty. Only scan() uses these.
   const range::ScanProgram* program = nullptr;
   range::ScanSummary* summary = nullptr;
-  // From version 4. The caller ignores rows that fail one of these, so they may come, change and go.
+  // The caller ignores rows that fail one of these, so they may come, change and go.
   const std::vector<range::ColumnTest>* tests = nullptr;
 };
 
@@ -169,7 +169,7 @@ class Transaction {
   // The same in place, of at most limits::kScanYieldRows rows. `rest` may be options.span.
   virtual bool try_scan(const ScanOptions&, KeySpan*, range::RowSet*) { return false; }
 
-  // From version 4, for a transaction that locks one row, writes it with that base, and commits.
+  // For a transaction that locks one row, writes it with that base, and commits.
   // try_get() may then give the row as this node's replica has it, without a lock. If it has, only a
   // successful commit shows that the row was right (safety: guess-verified). A refused one is kAborted,
   // with any SQLSTATE. Such a transaction does not restart().
@@ -206,9 +206,8 @@ class Transaction {
       uint64_t mark) = 0;  // undoes writes after the mark; the mark stays. Locks stay
   virtual void release(uint64_t mark) = 0;
   // Releases the locks that statements have taken since the mark, and forgets their checks. Those on
-  // system tables other than kObjectLocksTable stay, and all do below version 4.
-  // The caller has rolled back to the mark, or does so
-  // before it goes on. Waits for the ranges, for a second at most.
+  // system tables other than kObjectLocksTable stay. The caller has rolled back to the mark, or does
+  // so before it goes on. Waits for the ranges, for a second at most.
   virtual runtime::Task<void> unlock_since(uint64_t /*mark*/) { co_return; }
 
   // --- end ---

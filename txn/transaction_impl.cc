@@ -30,7 +30,7 @@ TransactionImpl::TransactionImpl(NodeParts& node, TxnOptions options)
     : options_(options),
       channel_(node),
       refresher_(channel_),
-      buffer_(node.options.buffer_bytes_max, node.options.gate),
+      buffer_(node.options.buffer_bytes_max),
       runs_(channel_),
       reads_(limits::kTxnReadSpansMax, limits::kTxnReadBytesMax),
       checks_(limits::kTxnReadSpansMax, limits::kTxnReadBytesMax) {
@@ -397,10 +397,8 @@ Task<void> TransactionImpl::unlock_since(uint64_t mark) {
 
 // What a later snapshot has read may rest on the lock, as a sum of a locked parent's children does.
 Timestamp TransactionImpl::relied_on_since(const Locked& locked) const {
-  const VersionGate* gate = channel_.node().options.gate;
   const bool relied_on = options_.isolation == Isolation::kReadCommitted &&
-                         locked.read_ts < std::max(channel_.header.read_ts, inner_read_ts_) &&
-                         (gate == nullptr || gate->active(Version::kThirdRelease));
+                         locked.read_ts < std::max(channel_.header.read_ts, inner_read_ts_);
   return relied_on ? locked.read_ts : Timestamp();
 }
 

@@ -186,8 +186,6 @@ class TransactionImpl : public Transaction {
   void note_span(KeySpan span, const ScanOptions& options, Timestamp at);
   // Before a locking read is sent: it may take its locks and its answer be lost.
   void note_lock_sent(RangeId range, const KeySpan& range_span, BytesView first_key, LockMode lock);
-  void note_scan_lock_sent(RangeId range, const KeySpan& range_span, BytesView start,
-                           LockMode lock);
   // Whether a rollback to a savepoint can undo a lock or check of the key.
   bool is_undoable(BytesView key);
   void log_lock(BytesView key);

@@ -82,14 +82,12 @@ bool passed_over(const ReadOptions& options, const RowSet& rows, size_t row) {
 }
 
 // No row has such a key.
-bool too_long(BytesView key, const VersionGate* gate) {
-  return key.size() > limits::kOldKeyBytesMax && key.size() > range::keys::stored_bytes_max(gate);
-}
+bool too_long(BytesView key) { return key.size() > limits::kKeyBytesMax; }
 
-// One byte more than any stored key has tells as much as a longer bound, which release 0.2 misreads.
-void shorten_bounds(KeySpan* span, const VersionGate* gate) {
+// One byte more than any stored key has tells as much as a longer bound.
+void shorten_bounds(KeySpan* span) {
   for (Bytes* bound : {&span->start, &span->end})
-    if (too_long(*bound, gate)) bound->resize(range::keys::stored_bytes_max(gate) + 1);
+    if (too_long(*bound)) bound->resize(limits::kKeyBytesMax + 1);
 }
 
 // Every lock and intent holds a copy of the anchor.
@@ -124,7 +122,7 @@ Task<Status> TransactionImpl::let_others_run() {
 }
 
 bool TransactionImpl::own_row(BytesView key, RowSet& out) const {
-  if (too_long(key, channel_.node().options.gate)) {
+  if (too_long(key)) {
     out.add_absent(key, Timestamp());
     return true;
   }
@@ -230,11 +228,8 @@ void TransactionImpl::note_span(KeySpan span, const ScanOptions& options, Timest
 // A block keeps its lock on the catalog, and on its transaction number, to its end.
 bool TransactionImpl::is_undoable(BytesView key) {
   if (!buffer_.has_savepoints()) return false;
-  if (range::keys::is_vital(key) &&
-      !key.starts_with(range::keys::table_prefix(range::keys::kObjectLocksTable)))
-    return false;
-  const VersionGate* gate = channel_.node().options.gate;
-  return gate == nullptr || gate->active(Version::kThirdRelease);
+  return !range::keys::is_vital(key) ||
+         key.starts_with(range::keys::table_prefix(range::keys::kObjectLocksTable));
 }
 
 void TransactionImpl::note_check(range::ReadSpan read) {
@@ -261,19 +256,6 @@ void TransactionImpl::note_lock_sent(RangeId range, const KeySpan& range_span, B
     if (known == range && span.contains(range_span)) return;
   }
   locked_ranges_.emplace_back(range, range_span);
-}
-
-// Below cluster version 4 runs keep the first lock's anchor. A scan's start may be a prefix of a
-// split key: the record's longer key would lie in another range (safety: true-anchor). With the id
-// behind it, it is the prefix of no key.
-void TransactionImpl::note_scan_lock_sent(RangeId range, const KeySpan& range_span, BytesView start,
-                                          LockMode lock) {
-  Bytes anchor;
-  if (is_exclusive(lock) && channel_.header.anchor.empty()) {
-    anchor.reserve(start.size() + sizeof(uint64_t));
-    put_ordered_u64(channel_.header.id.high, anchor.append(start));
-  }
-  note_lock_sent(range, range_span, anchor, lock);
 }
 
 Status TransactionImpl::note_locked(const RowSet& rows, size_t row, const ReadOptions& options) {
@@ -398,7 +380,7 @@ bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& op
 bool TransactionImpl::try_get_stored(std::span<const Bytes> keys, const ReadOptions& options,
                                      RowSet* out) {
   for (const Bytes& key : keys) {
-    if (too_long(key, channel_.node().options.gate)) return false;
+    if (too_long(key)) return false;
   }
   if (get_kept(keys, options, out)) return true;
   const auto is_own = [this](const Bytes& key) {
@@ -700,7 +682,7 @@ Task<Result<RowSet>> TransactionImpl::scan_stored(ScanOptions options, KeySpan* 
   if (must_yield()) CO_RETURN_IF_ERROR(co_await let_others_run());
   Status ready = usable(options.lock != LockMode::kNone);
   if (!ready.ok()) co_return ready;
-  shorten_bounds(&options.span, channel_.node().options.gate);
+  shorten_bounds(&options.span);
   RangeSender& sender = channel_.node().sender;
   if (std::optional<KeySpan> span = span_to_observe(options, sender.cached(options.span.start)))
     CO_RETURN_IF_ERROR(co_await observe(std::move(*span)));
@@ -733,7 +715,7 @@ Task<Result<RowSet>> TransactionImpl::scan_range(ScanOptions options, KeySpan* r
     if (!target.ok()) co_return target.status();
     KeySpan here = clip(options.span, target->span);
     if (options.lock != LockMode::kNone) {
-      note_scan_lock_sent(target->id, target->span, here.start, options.lock);
+      note_lock_sent(target->id, target->span, here.start, options.lock);
       log_lock(here);
     }
     Timestamp at = channel_.header.read_ts;
@@ -815,8 +797,7 @@ bool TransactionImpl::try_scan(const ScanOptions& options, KeySpan* rest, RowSet
     scan_.span.end = local.descriptor->span.end;
   }
   if (takes_lock(options)) {
-    note_scan_lock_sent(local.descriptor->id, local.descriptor->span, scan_.span.start,
-                        options.lock);
+    note_lock_sent(local.descriptor->id, local.descriptor->span, scan_.span.start, options.lock);
     log_lock(scan_.span);
   }
   scan_.reverse = options.reverse;

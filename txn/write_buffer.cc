@@ -25,21 +25,13 @@ Status WriteBuffer::remove(BytesView key, std::optional<Timestamp> base) {
 }
 
 Status WriteBuffer::check_sizes(BytesView key, BytesView value) const {
-  if (key.size() <= limits::kOldKeyBytesMax && value.size() <= limits::kOldValueBytesMax)
-    return Status();
-  const bool old = gate_ != nullptr && !gate_->active(quorate::Version::kThirdRelease);
-  if (old && key.size() > limits::kOldKeyBytesMax) {
-    return resource_exhausted("index row size " + std::to_string(key.size()) + " exceeds maximum " +
-                              std::to_string(limits::kOldKeyBytesMax));
-  }
   if (key.size() > limits::kKeyBytesMax) {
     return resource_exhausted("index row requires " + std::to_string(key.size()) +
                               " bytes, maximum size is " + std::to_string(limits::kKeyBytesMax));
   }
-  const size_t value_max = old ? limits::kOldValueBytesMax : limits::kValueBytesMax;
-  if (value.size() > value_max) {
+  if (value.size() > limits::kValueBytesMax) {
     return resource_exhausted("row is too big: size " + std::to_string(value.size()) +
-                              ", maximum size " + std::to_string(value_max));
+                              ", maximum size " + std::to_string(limits::kValueBytesMax));
   }
   return Status();
 }

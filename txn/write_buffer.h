@@ -19,7 +19,6 @@
 #include "base/memory_claim.h"
 #include "base/span.h"
 #include "base/status.h"
-#include "base/version.h"
 #include "range/api.h"
 
 namespace quorate::txn {
@@ -33,9 +32,7 @@ class WriteBuffer {
     Bytes value;
   };
 
-  // `gate` decides the limits of keys and values; null: those of the newest cluster version.
-  explicit WriteBuffer(size_t bytes_max, const VersionGate* gate = nullptr)
-      : gate_(gate), bytes_max_(bytes_max) {}
+  explicit WriteBuffer(size_t bytes_max) : bytes_max_(bytes_max) {}
   // 54000 where a key or a row is too large to be stored.
   Status check_sizes(BytesView key, BytesView value) const;
 
@@ -131,7 +128,6 @@ class WriteBuffer {
     return v.sequence > statement_ && (marks_.empty() || v.sequence > marks_.back());
   }
 
-  const VersionGate* gate_;
   const size_t bytes_max_;
   Rows rows_;
   Rows forgotten_;               // not freed yet

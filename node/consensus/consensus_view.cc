@@ -114,8 +114,7 @@ class ConsensusView final : public sql::ConsensusInfo {
   Task<Result<Bytes>> call(NodeId id, runtime::RpcMethod method, Bytes request, Duration limit,
                            CancelToken token) {
     if (id == node_.id()) co_return co_await answer(method, std::move(request), token);
-    if (!is_up(id) || !node_.txn().active(Version::kFullCatalog))
-      co_return unavailable("the node can't be asked");
+    if (!is_up(id)) co_return unavailable("the node can't be asked");
     auto calling = node_.rpc().call(node_.cluster().peer(id), method, std::move(request),
                                     executor_.now() + limit, token);
     co_return co_await calling;

@@ -166,8 +166,6 @@ runtime::Task<Result<std::string>> LivePage::feed(FeedRequest request) {
     if (needs_token()) out.set("token", token_);
     co_return out.text();
   }
-  if (!kv_.txn().active(Version::kFullCatalog))
-    co_return unavailable("the cluster's upgrade is not finalized");
   const runtime::PeerId peer = kv_.cluster().peer(NodeId(std::exchange(request.node, 0)));
   const runtime::Instant deadline = kv_.env().executor->now() + kRelayPatience;
   co_return co_await kv_.rpc().call(peer, range::Method::kFeed, proto::encode(request), deadline);

@@ -38,7 +38,6 @@ class MessageTap final : public runtime::Network {
   size_t queued_large_bytes(runtime::PeerId to) const override {
     return network_.queued_large_bytes(to);
   }
-  void allow_pieces() override { network_.allow_pieces(); }
   void receive(runtime::Channel channel, runtime::MessageHandler handler) override;
   runtime::PeerId peer(const std::string& address) override { return network_.peer(address); }
   std::string address(runtime::PeerId peer) const override { return network_.address(peer); }

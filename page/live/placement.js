@@ -15,7 +15,7 @@ function gauge(name, share, words, title) {
     element("small", {}, name), element("i", { style: `--share:${Math.min(100, Math.ceil(100 * share))}%` }), element("small", {}, words));
 }
 
-// A node of release 0.2 tells nothing of its store.
+// A node that has not reported on its store shows empty gauges.
 function gauges(store) {
   if (!store) return [gauge("CPU", 0, "–", false), gauge("disk", 0, "–", false)];
   const busy = store.capacity ? store.busy / store.capacity : 0;

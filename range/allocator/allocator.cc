@@ -62,9 +62,8 @@ runtime::Task<void> Allocator::loop() {
 
 void Allocator::follow_lease() {
   const Replica* replica = store_.find(kRange);
-  const bool runs = replica != nullptr && replica->leaseholder() != nullptr &&
-                    replica->group().core().leads() &&
-                    cluster_.version().gate().active(Version::kThirdRelease);
+  const bool runs =
+      replica != nullptr && replica->leaseholder() != nullptr && replica->group().core().leads();
   const Term term = runs ? replica->group().core().term() : Term();
   if (std::exchange(cluster_.mutable_self().allocator, term) == term) return;
   tenure_.reset();

@@ -1,6 +1,5 @@
 #include "range/allocator/calls.h"
 
-#include "base/version_refusal.h"
 #include "range/wire/rpc_methods.h"
 
 namespace quorate::range {
@@ -34,9 +33,6 @@ runtime::Task<Result<Bytes>> call_node(Store* store, NodeId node, runtime::RpcMe
 }
 
 runtime::Task<Result<AllocatorAnswer>> ask_allocator(Store* store, AllocatorRequest request) {
-  if (!store->cluster().version().gate().active(Version::kThirdRelease)) {
-    co_return refused_before(Version::kThirdRelease, "this");
-  }
   const NodeInfo* allocator = find_allocator(store->cluster());
   if (allocator == nullptr)
     co_return unavailable("no node runs the allocator, which needs a quorum of range 1");

@@ -201,14 +201,13 @@ void Cluster::gossip() {
   }
   pb::Gossip message = gossip_of(*this);
   message.set_clock(clock_.now().packed);
-  const bool new_gossip = version_.gate().active(Version::kThirdRelease);
-  if (new_gossip && misses_a_peer_) message.set_wants_all(true);
+  if (misses_a_peer_) message.set_wants_all(true);
   for (const NodeId id : displaced_) {
-    if (new_gossip && !nodes_.contains(id)) message.add_displaced(id.value);
+    if (!nodes_.contains(id)) message.add_displaced(id.value);
   }
   std::set<runtime::PeerId> chosen = std::exchange(wanting_all_, {});
   const Bytes whole = message.SerializeAsString();
-  if (peers.size() <= kFewPeers || !new_gossip) {
+  if (peers.size() <= kFewPeers) {
     for (runtime::PeerId to : peers) env_.network->send(to, runtime::Channel::kGossip, whole);
     return;
   }

@@ -38,10 +38,10 @@ struct NodeInfo {
   uint8_t space = 0;      // of its store's device: storage::Space
   Versions versions;
   bool leaving = false;  // being decommissioned
-  // Requests per second under its leases. Older releases do not tell.
+  // Requests per second under its leases. Absent until the node has measured them.
   std::optional<uint64_t> load;
   std::optional<uint64_t> write_bytes_max;  // under a limit on memory (range/store/write_room.h)
-  // For the allocator, since cluster version 4.
+  // For the allocator.
   std::string locality;          // "region=eu,zone=eu-1"
   uint64_t capacity = 0;         // microseconds a second that its store's thread may run
   std::optional<uint64_t> busy;  // and that it does

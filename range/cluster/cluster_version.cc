@@ -12,9 +12,11 @@ namespace quorate::range {
 namespace {
 
 constexpr auto kVersionStep = std::chrono::seconds(1);
+constexpr auto kMigrationStep = std::chrono::milliseconds(200);
 constexpr auto kPromisePatience = std::chrono::seconds(3);
 constexpr auto kRemindEvery = std::chrono::hours(1);
 constexpr int kVersionWritesMax = 20;
+constexpr const char* kNoQuorum = "a majority of the nodes must be running with this release";
 
 Bytes version_key() { return keys::system_key("version"); }
 Bytes node_key(std::string_view id) { return keys::system_key("node/").append(id); }
@@ -26,6 +28,13 @@ Status waits_for(const NodeInfo& node, std::string_view why) {
       .with_hint(fmt::format(
           "Start it with the new release. If it is gone for good, run `quorate node remove {}`.",
           node.id.value));
+}
+
+Status on_hold(const NodeInfo& self) {
+  return failed_precondition("the cluster version is on hold")
+      .with_hint(fmt::format(
+          "To go on, run `quorate cluster version --finalize --rpc {}`. This cannot be undone.",
+          self.address));
 }
 
 Status too_old(const NodeInfo& node) {
@@ -47,6 +56,7 @@ ClusterVersion::ClusterVersion(Store& store, SystemKv& system, runtime::Duration
       own_(cluster_.version()),
       system_(system),
       finalize_after_(finalize_after),
+      obstacle_(kNoQuorum),
       scope_(*env_.executor) {
   store_.rpc().handle(Method::kVersionPromise,
                       [this](runtime::PeerId, Bytes r) { return on_promise(std::move(r)); });
@@ -113,10 +123,8 @@ runtime::Task<Result<ClusterVersion::Report>> ClusterVersion::report() {
 
 runtime::Task<Result<Version>> ClusterVersion::check_newcomer(const NodeInfo* node) {
   CO_ASSIGN_OR_RETURN(Row row, co_await read());
-  CO_RETURN_IF_ERROR(check_binary(node->version, node->versions, Version(row.value.promised())));
-  CO_RETURN_IF_ERROR(check_binary(node->version, node->versions, Version(row.value.active())));
-  if (node->witness && Version(row.value.active()) < Version::kThirdRelease)
-    co_return unavailable("a witness needs cluster version 4: finalize the upgrade");
+  CO_RETURN_IF_ERROR(own_.check_peer(node->version, node->versions, Version(row.value.promised())));
+  CO_RETURN_IF_ERROR(own_.check_peer(node->version, node->versions, Version(row.value.active())));
   co_return Version(row.value.promised());
 }
 
@@ -184,9 +192,11 @@ runtime::Task<Status> ClusterVersion::raise(Version wanted, bool by_operator) {
     if (cluster_.alive(entry.first) && entry.second.versions.newest > own_.versions().newest)
       co_return too_old(now.nodes.at(cluster_.self()));
   }
+  const Status held = on_hold(cluster_.mutable_self());
+  if (now.held && !by_operator) co_return held;
   if (now.promised < version) CO_RETURN_IF_ERROR(check_ready(now.nodes, version));
-  runtime::Task<Status> prepare = update([number, by_operator](pb::ClusterVersion& row) {
-    if (row.held() && !by_operator) return failed_precondition("it is held");
+  runtime::Task<Status> prepare = update([number, by_operator, &held](pb::ClusterVersion& row) {
+    if (row.held() && !by_operator) return held;
     row.set_held(false);
     row.set_promised(std::max(row.promised(), number));
     return Status();
@@ -260,7 +270,20 @@ runtime::Task<Result<Bytes>> ClusterVersion::on_promise(Bytes request) {
   co_return answer.SerializeAsString();
 }
 
+runtime::Task<void> ClusterVersion::migrate() {
+  while (own_.must_migrate()) {
+    const Status raised = co_await raise(own_.versions().oldest, false);
+    if (!raised.ok())
+      obstacle_ = raised.code() == StatusCode::kFailedPrecondition
+                      ? raised.message() + ". " + raised.fields().hint
+                      : kNoQuorum;
+    Status slept = co_await runtime::sleep_for(*env_.executor, kMigrationStep);
+    if (!slept.ok()) co_return;
+  }
+}
+
 runtime::Task<void> ClusterVersion::loop() {
+  co_await migrate();
   const Version newest = own_.versions().newest;
   runtime::Instant all_new_since = env_.executor->now(), remind_at = all_new_since;
   while (!own_.gate().active(newest)) {
@@ -273,8 +296,6 @@ runtime::Task<void> ClusterVersion::loop() {
     if (!state.ok()) all_new_since = now;
     if (known->promised > known->active || (state.ok() && now - all_new_since >= finalize_after_))
       state = co_await raise(newest, false);
-    else if (known->active < soon_ && soon_ <= newest)
-      state = co_await raise(soon_, false);
     else if (state.ok())
       state = unavailable("waiting for --finalize-after or `quorate cluster version --finalize`");
     if (state.ok() || now < remind_at) continue;

@@ -4,7 +4,8 @@
 //   every node                   writes its promise, and names the nodes of its ranges
 //   row `version`: active V      gossip and greetings spread it, gates open
 //
-// The row is written conditionally, and any node carries on what another has begun.
+// The row is written conditionally, and any node carries on what another has begun. A migration
+// takes the same steps, to the binary's oldest version and without waiting for `finalize_after`.
 #pragma once
 
 #include "range/cluster/cluster.h"
@@ -18,8 +19,8 @@ class ClusterVersion {
  public:
   // Finalizes by itself when all nodes have known a newer version for `finalize_after`.
   ClusterVersion(Store& store, SystemKv& system, runtime::Duration finalize_after);
-  // Up to `version` it does not wait for that time.
-  void finalize_soon(Version version) { soon_ = version; }
+  // What the migration waits for, with advice for the operator, while NodeVersion::must_migrate().
+  const std::string& obstacle() const { return obstacle_; }
 
   struct Report {
     Version active = Version::kNone, promised = Version::kNone;
@@ -49,6 +50,7 @@ class ClusterVersion {
   runtime::Task<Result<Bytes>> ask(std::string address, Version version);
   runtime::Task<void> announce();
   runtime::Task<Result<Bytes>> on_promise(Bytes request);
+  runtime::Task<void> migrate();
   runtime::Task<void> loop();
 
   Store& store_;
@@ -57,7 +59,7 @@ class ClusterVersion {
   NodeVersion& own_;
   SystemKv& system_;
   runtime::Duration finalize_after_;
-  Version soon_ = Version::kNone;
+  std::string obstacle_;
   runtime::TaskScope scope_;
 };
 

@@ -67,12 +67,6 @@ runtime::Task<Result<Membership::Joined>> Membership::join(std::vector<std::stri
         pb::JoinAnswer a;
         CO_RETURN_IF_ERROR(parse(*answer, &a));
         const pb::Gossip& known = a.cluster();
-        // A node of release 0.2 knows no witnesses, and lets it in.
-        if (witness_ && Version(known.version().active()) < Version::kThirdRelease) {
-          co_return failed_precondition("a witness needs cluster version 4")
-              .with_hint("Run `quorate node remove " + std::to_string(a.node()) +
-                         "`, and finalize the upgrade.");
-        }
         Joined joined;
         if (witness_) joined.identity.format = Identity::kWitnessFormat;
         joined.identity.cluster = known.cluster();

@@ -12,8 +12,6 @@ Status removed_error(NodeId node) {
       .with_hint("To add the machine again, start it with an empty data directory.");
 }
 
-}  // namespace
-
 Status check_binary(std::string_view release, const Versions& binary, Version version) {
   if (version >= binary.oldest && version <= binary.newest) return Status();
   return failed_precondition(
@@ -25,6 +23,8 @@ Status check_binary(std::string_view release, const Versions& binary, Version ve
                                   : "upgrade to the release in between and finalize it first"),
       sqlstate::kFeatureNotSupported);
 }
+
+}  // namespace
 
 NodeVersion::NodeVersion(runtime::Env& env, runtime::Rpc& rpc, Options options)
     : env_(env), rpc_(rpc), options_(std::move(options)), writing_(*env.executor, 1) {
@@ -40,8 +40,21 @@ NodeVersion::~NodeVersion() {
   env_.network->receive(runtime::Channel::kRefusal, nullptr);
 }
 
+// The data of every earlier version opens.
 Status NodeVersion::check(Version version) const {
-  return check_binary(options_.release, versions(), version);
+  return check_binary(options_.release, versions(), std::max(version, options_.oldest));
+}
+
+Status NodeVersion::check_peer(std::string_view release, const Versions& binary,
+                               Version version) const {
+  if (version < options_.oldest && binary.oldest < options_.oldest) {
+    return failed_precondition(
+        fmt::format("the cluster is migrating to version {}, which release {} cannot take part in: "
+                    "start release {}",
+                    version_number(options_.oldest), release, options_.release),
+        sqlstate::kFeatureNotSupported);
+  }
+  return check_binary(release, binary, std::max(version, options_.oldest));
 }
 
 runtime::Task<Status> NodeVersion::load(std::string cluster, NodeId node) {
@@ -133,10 +146,7 @@ void NodeVersion::tell(pb::ClusterVersion* out) const {
 
 void NodeVersion::changed() {
   greeting_ = std::make_shared<const Bytes>(own_greeting().SerializeAsString());
-  const bool ungated =
-      options_.planted.has<"ungated_field">() && options_.newest >= Version::kFullCatalog;
-  if (gate_.active(Version::kFullCatalog) || ungated) rpc_.announced = gate_.version();
-  if (gate_.active(Version::kThirdRelease)) env_.network->allow_pieces();
+  rpc_.announced = gate_.version();
 }
 
 pb::Greeting NodeVersion::own_greeting() const {
@@ -156,7 +166,32 @@ Status NodeVersion::judge(const pb::Greeting& theirs) const {
   }
   if (removed(NodeId(theirs.node()))) return removed_error(NodeId(theirs.node()));
   const Versions binary = from_message(theirs.versions());
-  return check_binary(theirs.release(), binary, std::max(binary.active, gate_.version()));
+  return check_peer(theirs.release(), binary, std::max(binary.active, gate_.version()));
+}
+
+// The other node serves its clients and this one does not, so it is this one that stops.
+void NodeVersion::notice_earlier_release(runtime::PeerId from, const pb::Greeting& theirs) {
+  const Versions binary = from_message(theirs.versions());
+  if (!must_migrate() || binary.active >= options_.oldest || binary.oldest >= options_.oldest ||
+      removed(NodeId(theirs.node())))
+    return;
+  MARK("range: a node that must migrate meets an earlier release");
+  const uint32_t oldest = version_number(options_.oldest);
+  const std::string in_steps =
+      binary.newest < options_.oldest
+          ? fmt::format("upgrade node by node to release {} first, finalize there", kOldestRelease)
+          : "start the earlier release here again, finalize with it";
+  earlier_release_ =
+      failed_precondition(
+          fmt::format("node {} ({}) runs release {} at cluster version {}, and release {} runs "
+                      "beside an earlier one only from version {} on",
+                      theirs.node(), env_.network->address(from), theirs.release(),
+                      version_number(binary.active), options_.release, oldest))
+          .with_hint(fmt::format(
+              "Either stop all nodes and then start them all with this release, or {} (`quorate "
+              "cluster version --finalize`), and then upgrade node by node to this release.",
+              in_steps));
+  if (!cluster_.empty()) on_refused(earlier_release_);
 }
 
 bool NodeVersion::welcome(runtime::PeerId from, BytesView greeting) {
@@ -165,7 +200,9 @@ bool NodeVersion::welcome(runtime::PeerId from, BytesView greeting) {
   strangers_.erase(from);
   if (verdict.ok()) {
     // A node without a cluster is judged when it asks to join.
-    if (cluster_.empty() || theirs.cluster().empty()) return true;
+    if (theirs.cluster().empty()) return true;
+    if (cluster_.empty() || theirs.cluster() == cluster_) notice_earlier_release(from, theirs);
+    if (cluster_.empty()) return true;
     if (theirs.cluster() != cluster_) strangers_[from] = theirs.cluster();
     verdict = judge(theirs);
   }

@@ -8,7 +8,6 @@
 #include <string>
 
 #include "base/ids.h"
-#include "base/planted.h"
 #include "base/version.h"
 #include "runtime/rpc.h"
 
@@ -24,8 +23,7 @@ struct Versions {
   Version promised = Version::kNone, active = Version::kNone;
 };
 
-// Whether a binary may work in a cluster at `version`. The error tells its operator what to do.
-Status check_binary(std::string_view release, const Versions& binary, Version version);
+// Whether a node was refused because its binary does not know the cluster's version.
 inline bool is_wrong_binary(const Status& s) {
   return s.code() == StatusCode::kFailedPrecondition &&
          s.sqlstate() == sqlstate::kFeatureNotSupported;
@@ -42,9 +40,8 @@ class NodeVersion final : public runtime::Greeter {
   static constexpr const char* kFile = "version";
   struct Options {
     std::string release;
-    Version newest = kNewestVersion;
+    Version oldest = kOldestVersion, newest = kNewestVersion;
     std::string store_directory;
-    PlantedBugs planted;
   };
   NodeVersion(runtime::Env& env, runtime::Rpc& rpc, Options options);
   ~NodeVersion() override;
@@ -59,8 +56,16 @@ class NodeVersion final : public runtime::Greeter {
 
   const VersionGate& gate() const { return gate_; }
   Versions versions() const {
-    return {kOldestVersion, options_.newest, promised_, gate_.version()};
+    return {options_.oldest, options_.newest, promised_, gate_.version()};
   }
+  // Whether the cluster's version, as far as this node knows, is below the oldest that it serves.
+  bool must_migrate() const { return gate_.version() < options_.oldest; }
+  // Whether a node with this binary may work beside this one in a cluster at `version`. The error
+  // tells the other node's operator what to do.
+  Status check_peer(std::string_view release, const Versions& binary, Version version) const;
+  // An error once a node of an earlier release has greeted from a cluster that this binary would
+  // have to migrate (safety: version-migrate). It tells this node's operator what to do.
+  const Status& earlier_release() const { return earlier_release_; }
   bool removed(NodeId node) const { return removed_.contains(node); }
   // The active version and the removed nodes. Both only grow, so any copy may be merged.
   void learn(const pb::ClusterVersion& known);
@@ -73,7 +78,8 @@ class NodeVersion final : public runtime::Greeter {
 
   // The cluster that the peer's last greeting named, if that was another one.
   std::string other_cluster(runtime::PeerId peer) const;
-  // The node must stop: it was removed, or its binary is too old. May be called again.
+  // The node must stop: it was removed, its binary is too old, or earlier_release() is an error.
+  // May be called again.
   std::function<void(Status)> on_refused;
 
   std::shared_ptr<const Bytes> greeting() const override { return greeting_; }
@@ -84,6 +90,7 @@ class NodeVersion final : public runtime::Greeter {
   void changed();
   void activate(Version version);
   Status judge(const pb::Greeting& theirs) const;
+  void notice_earlier_release(runtime::PeerId from, const pb::Greeting& theirs);
   void on_refusal(runtime::PeerId from, BytesView frame);
   Status check(Version version) const;
 
@@ -95,6 +102,7 @@ class NodeVersion final : public runtime::Greeter {
   VersionGate gate_;
   Version promised_ = Version::kNone;
   std::set<NodeId> removed_;
+  Status earlier_release_;
   Bytes saved_;  // the file's content
   bool store_open_ = false, store_fenced_ = false;
   runtime::Semaphore writing_;

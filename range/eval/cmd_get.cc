@@ -289,7 +289,7 @@ Verdict eval_get(Evaluation& e, const GetView& request, GetResponse& out) {
   if (request.keys.size() > 1 && request.lock != LockMode::kNone && try_lock_batch(e, request, out))
     return Verdict::kDone;
   for (size_t at = 0; at < request.keys.size(); ++at) {
-    if (at > 0 && out.rows.bytes() > e.context.get_bytes_max()) return e.fail(get_too_large());
+    if (at > 0 && out.rows.bytes() > e.context.limits().get_bytes) return e.fail(get_too_large());
     if (at == 1) reserve_like_first(out.rows, request.keys.size());
     const Bytes& key = request.keys[at];
     Verdict v = request.lock == LockMode::kNone       ? plain_get(e, key, request, out.rows)

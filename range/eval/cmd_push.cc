@@ -45,7 +45,7 @@ Timestamp watched_since(Evaluation& e, const TxnId& txn, Timestamp now, Timestam
 }  // namespace
 
 Verdict eval_push(Evaluation& e, const PushRequest& request, PushResponse& out) {
-  // A node of release 0.2 can ask so, and would take the answer for an abort (safety: true-anchor).
+  // The sender would take the answer for an abort (safety: true-anchor).
   if (request.anchor.empty())
     return e.fail(internal_error("a push needs the transaction's anchor"));
   auto found = load_record(*e.view, request.anchor, request.txn);

@@ -157,18 +157,17 @@ void keep_locked_reads(Evaluation& e, const std::vector<Bytes>& keys, Timestamp 
 }
 
 Status check_limits(Evaluation& e, const CommitRows& request) {
-  const bool old = !e.context.may_be_active(Version::kThirdRelease);
-  const size_t key_max = old ? limits::kOldKeyBytesMax : limits::kKeyBytesMax;
-  const size_t value_max = old ? limits::kOldValueBytesMax : limits::kValueBytesMax;
   bool grows = false, changes = false;
   size_t bytes = 0;
   for (const RowWrite& w : request.writes) {
-    if (w.key.size() > key_max)
+    if (w.key.size() > limits::kKeyBytesMax)
       return resource_exhausted("a key of " + std::to_string(w.key.size()) +
-                                " bytes exceeds the maximum of " + std::to_string(key_max));
-    if (w.value.size() > value_max)
+                                " bytes exceeds the maximum of " +
+                                std::to_string(limits::kKeyBytesMax));
+    if (w.value.size() > limits::kValueBytesMax)
       return resource_exhausted("a row of " + std::to_string(w.value.size()) +
-                                " bytes exceeds the maximum of " + std::to_string(value_max));
+                                " bytes exceeds the maximum of " +
+                                std::to_string(limits::kValueBytesMax));
     bytes += w.key.size() + w.value.size();
     if (grows || keys::is_vital(w.key)) continue;
     changes = true;

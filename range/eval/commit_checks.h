@@ -22,7 +22,7 @@ void keep_locked_reads(Evaluation& e, const std::vector<Bytes>& keys, Timestamp 
 // while the transaction is open (safety: base-stays).
 Timestamp base_of(const Evaluation& e, const std::optional<storage::Version>& version);
 // False also where the base is gone: its row may have been deleted, and the tombstone collected.
-// Release 0.2 names every tombstone by its timestamp, which is accepted.
+// A tombstone's own timestamp is accepted as its base, too.
 bool base_holds(const Evaluation& e, Timestamp base, const std::optional<storage::Version>& newest);
 // In the simulator, now and then: what the first row's write must be above as if it had just been
 // read. Noted as such a read is, since what a range refuses, a copy that comes later must not find

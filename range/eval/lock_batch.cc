@@ -43,7 +43,7 @@ bool read_unchanged(Evaluation& e, std::span<const Bytes> keys, const KeySpan& s
   options.ts = Timestamp::max();
   options.with_deleted = true;
   auto rows = e.view->rows(options);
-  const size_t bytes_max = std::min<size_t>(kBatchBytesMax, e.context.get_bytes_max());
+  const size_t bytes_max = std::min<size_t>(kBatchBytesMax, e.context.limits().get_bytes);
   for (const Bytes& key : keys) {
     storage::Version newest;
     if (rows != nullptr && walk_to(*rows, key)) {

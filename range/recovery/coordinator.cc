@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "base/mark.h"
-#include "base/version_refusal.h"
 #include "range/allocator/calls.h"
 #include "range/keys.h"
 #include "range/recovery/steps.h"
@@ -86,8 +85,6 @@ Status check_losses(const std::vector<Loss>& losses, bool accept_empty) {
 
 // A survivor that has just started has heard of nobody.
 Task<Status> Coordinator::check_silent(std::vector<NodeId> lost) {
-  if (!store_.cluster().version().gate().active(Version::kThirdRelease))
-    co_return refused_before(Version::kThirdRelease, "recovery");
   std::vector<Task<Result<Bytes>>> probes;
   for (const NodeId node : lost) {
     const RecoveryStep nothing{StepKind::kReadLog, node};

@@ -53,7 +53,7 @@ bool has_commit(const BatchRequest& request) {
                      [](const Request& r) { return std::holds_alternative<CommitRequest>(r); });
 }
 
-// Release 0.2 refuses writes with this error while it hands a lease over. Nothing was proposed.
+// A leaseholder refuses writes with this error when it hands its lease over. Nothing was proposed.
 bool is_lease_moving(const BatchResponse& response) {
   return response.outcome == Outcome::kError && response.error.code() == StatusCode::kUnavailable &&
          response.error.message().ends_with("proposal refused: leadership is moving");

@@ -571,7 +571,7 @@ Bytes LeaseholderImpl::split_point(const Bytes& wanted) {
       wanted.empty() && prefix > span.start && !lease_.state.runs.crossed_by(prefix))
     at.resize(prefix.size());
   // The replica would shorten it too, and perhaps into a run.
-  at = keys::split_point(std::move(at), lease_.context.key_bytes_max());
+  at = keys::split_point(std::move(at));
   return lease_.state.runs.crossed_by(at) ? Bytes() : at;
 }
 

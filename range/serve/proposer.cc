@@ -7,11 +7,10 @@ namespace quorate::range {
 
 Status Proposer::check_size(const Evaluation& e) {
   constexpr size_t kBesideRowBytes = 1u << 20;
-  size_t most = limits::kOldValueBytesMax;
-  if (e.writes.bytes().size() > most && e.context.may_be_active(Version::kThirdRelease))
-    most = limits::kValueBytesMax + kBesideRowBytes;
-  if (e.writes.bytes().size() <= most) return Status();
-  return resource_exhausted("a commit to one range exceeds " + std::to_string(most) + " bytes");
+  constexpr size_t kCommandBytesMax = limits::kValueBytesMax + kBesideRowBytes;
+  if (e.writes.bytes().size() <= kCommandBytesMax) return Status();
+  return resource_exhausted("a commit to one range exceeds " + std::to_string(kCommandBytesMax) +
+                            " bytes");
 }
 
 Command Proposer::command_of(Evaluation& e, Term term) {

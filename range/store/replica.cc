@@ -1,5 +1,6 @@
 #include "range/store/replica.h"
 
+#include "base/feature.h"
 #include "base/mark.h"
 #include "range/check_rule.h"
 #include "range/interleaving.h"
@@ -40,6 +41,7 @@ Result<CommandView> view_command(BytesView encoded) {
 }
 
 // Planted bug gate_below_raft: an effect that the entry does not ask for.
+constexpr Feature kStampedEntries{Version(version_number(kNewestVersion) + 1), "a stamped entry"};
 std::shared_ptr<const Bytes> with_stamp(RangeId range, LogIndex index, BytesView operations) {
   storage::WriteBatch batch;
   batch.put(storage::Keyspace::kRange,
@@ -80,19 +82,6 @@ bool Replica::coordinator_alive(NodeId node, uint64_t incarnation) const {
 }
 WrittenKeys& Replica::written_keys() { return store_.written_keys(); }
 const RangeLimits& Replica::limits() const { return store_.options().limits; }
-bool Replica::may_be_active(Version version) const {
-  return store_.cluster().version().gate().may_be_active(version);
-}
-
-size_t Replica::key_bytes_max() const {
-  return keys::written_bytes_max(&store_.cluster().version().gate());
-}
-
-// A node of release 0.2 does not ask again, so it gets all that surely fits into a frame.
-size_t Replica::get_bytes_max() const {
-  if (store_.cluster().version().gate().active(Version::kThirdRelease)) return limits().get_bytes;
-  return limits::kFrameBytesMax - limits::kOldValueBytesMax - (1u << 20);
-}
 Status Replica::check_write_room(size_t bytes) const {
   return WriteRoom::check(store_.cluster(), descriptor_, bytes);
 }
@@ -125,10 +114,7 @@ void Replica::load_records() {
   auto record = view->plain(storage::Keyspace::kRange,
                             keys::range_record_key(range(), keys::RangeRecord::kGc));
   const Result<std::optional<MergeState>> merges = stored_merge_state(*view, range());
-  if (merges.ok()) {
-    has_merge_record_ = merges->has_value();
-    merges_ = merges->value_or(MergeState());
-  }
+  if (merges.ok()) merges_ = merges->value_or(MergeState());
   if (!record.ok() || !merges.ok()) {
     // Left by an earlier replica, where a snapshot is on its way that replaces it: a start has
     // looked at what it begins with.
@@ -409,7 +395,7 @@ void Replica::apply_command(const raft::Entry& entry, const std::shared_ptr<cons
       return store_.stop_without_rows(range());
   }
   if (conf == nullptr && store_.options().planted.has<"gate_below_raft">() &&
-      store_.cluster().version().gate().active(kNewestVersion)) {
+      store_.cluster().version().gate().active(kStampedEntries)) {
     const auto stamped = with_stamp(range(), entry.index, v.operations);
     engine().apply(range(), entry.index, stamped, *stamped);
   } else if (conf == nullptr && store_.cluster().is_witness()) {
@@ -544,7 +530,7 @@ runtime::Task<Status> Replica::admin_split(SplitRequest request) {
   if (const BytesView prefix = keys::through_prefix(at);
       request.at.empty() && !prefix.empty() && prefix > before.span.start)
     at.resize(prefix.size());
-  at = keys::split_point(std::move(at), key_bytes_max());
+  at = keys::split_point(std::move(at));
   if (at.empty() || at == before.span.start || !before.span.contains(at)) {
     co_return invalid_argument("range " + range().to_string() + " cannot be split at this key");
   }
@@ -578,11 +564,9 @@ runtime::Task<Status> Replica::admin_split(SplitRequest request) {
   put(request.new_range, keys::RangeRecord::kConf, encode(conf_of(trigger.right)));
   if (!store_.options().planted.has<"child_forgets_mark">())
     put(request.new_range, keys::RangeRecord::kGc, encode(gc_));
-  // A range that has the record may have absorbed one with this very start (safety: part-by-birth).
-  if (has_merge_record_ || store_.cluster().version().gate().active(Version::kThirdRelease)) {
-    put(request.new_range, keys::RangeRecord::kMerge,
-        encode(MergeState{.pinned = !request.may_merge, .born = trigger.clock}));
-  }
+  // The range may have absorbed one with this very start (safety: part-by-birth).
+  put(request.new_range, keys::RangeRecord::kMerge,
+      encode(MergeState{.pinned = !request.may_merge, .born = trigger.clock}));
   Command command;
   command.trigger = std::move(trigger);
   command.operations = batch.bytes();

@@ -79,9 +79,6 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   storage::Space space() const override;
   bool coordinator_alive(NodeId node, uint64_t incarnation) const override;
   const RangeLimits& limits() const override;
-  bool may_be_active(Version version) const override;
-  size_t key_bytes_max() const override;
-  size_t get_bytes_max() const override;
   Status check_write_room(size_t bytes) const override;
   Timestamp gc_threshold() const override { return gc_.threshold; }
   Timestamp record_mark() const override { return gc_.record_mark; }
@@ -144,7 +141,6 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   std::shared_ptr<runtime::Semaphore> pieces_turn_;  // one command at a time goes in pieces
   GcTrigger gc_;
   MergeState merges_;
-  bool has_merge_record_ = false;
   LogIndex changed_at_;
   Term change_term_;  // of the newest change of span or members proposed here, and its index
   LogIndex change_index_;

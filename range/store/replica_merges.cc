@@ -34,7 +34,6 @@ runtime::Task<Status> Replica::admin_merge(MergeRequest request) {
 void Replica::apply_merge(const MergeTrigger& step) {
   descriptor_ = step.descriptor;
   merges_ = step.state;
-  has_merge_record_ = true;
   group_->tell_commit();  // the next step waits for all stores
   if (!step.absorbed) return;
   load_records();

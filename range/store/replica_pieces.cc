@@ -21,8 +21,6 @@ runtime::Task<Status> Replica::propose(Command command) {
   const size_t bytes = command.operations.size();
   if (bytes <= limits().entry_bytes || !std::holds_alternative<std::monostate>(command.trigger))
     return propose_whole(std::move(command));
-  const bool may_cut = store_.cluster().version().gate().active(Version::kThirdRelease);
-  if (!may_cut && bytes <= limits::kOldValueBytesMax) return propose_whole(std::move(command));
   return propose_in_pieces(std::move(command));
 }
 
@@ -31,8 +29,6 @@ runtime::Task<Status> Replica::propose(Command command) {
 runtime::Task<Status> Replica::propose_in_pieces(Command command) {
   const Term evaluated_in = lease_term_;
   const std::string name = "range " + range().to_string();
-  if (!store_.cluster().version().gate().active(Version::kThirdRelease))
-    co_return unavailable(name + ": a write of this size needs cluster version 4");
   runtime::Executor& executor = *env().executor;
   if (pieces_turn_ == nullptr) pieces_turn_ = std::make_shared<runtime::Semaphore>(executor, 1);
   const std::shared_ptr<runtime::Semaphore> semaphore = pieces_turn_;

@@ -114,8 +114,7 @@ runtime::Task<Status> SnapshotSender::copy_and_send(RangeId range, raft::Message
       (replica == nullptr || copied_until(*replica, store_.cluster()) < info.index))
     co_return unavailable("the other replicas with rows are behind");
   // A small one is made again sooner than it is resumed.
-  const bool resumes = info.bytes >= store_.options().limits.large_snapshot_bytes &&
-                       store_.cluster().version().gate().active(Version::kThirdRelease);
+  const bool resumes = info.bytes >= store_.options().limits.large_snapshot_bytes;
   std::optional<uint64_t> cut_at;  // once a stream, or one of many chunks would never arrive
   if (runtime::fires(env_.faults, runtime::FaultPoint::kCutSnapshot))
     cut_at = env_.random->below(2 + 2 * info.bytes / store_.options().engine.snapshot_chunk_bytes);

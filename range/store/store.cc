@@ -79,7 +79,6 @@ runtime::Task<Result<Bytes>> Store::on_batch(Bytes encoded) {
     response = co_await serve(std::move(request), {});
     if (commit) refused_.note(*commit, response);
   }
-  if (!cluster_.version().gate().active(Version::kFullCatalog)) response.trace.clear();
   co_return proto::encode(response);
 }
 
@@ -133,6 +132,7 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
   storage::EngineOptions engine_options = options_.engine;
   engine_options.log_holds_all = cluster_.is_witness();
   if (cluster_.is_witness()) engine_options.large_memtable_bytes = 0;
+  // Checkpoints are written during a migration too, and the earlier release may come back then.
   engine_options.may_store_times = [this] {
     return cluster_.version().gate().may_be_active(Version::kThirdRelease);
   };
@@ -366,8 +366,7 @@ runtime::Task<BatchResponse> Store::serve(std::shared_ptr<const BatchRequest> re
     (void)co_await waiting;
     replica = find(range);
   }
-  const bool splits = sole_request<SplitRequest>(*request) != nullptr &&
-                      cluster_.version().gate().active(Version::kThirdRelease);
+  const bool splits = sole_request<SplitRequest>(*request) != nullptr;
   std::shared_ptr<Leaseholder> leaseholder = replica == nullptr ? nullptr : replica->leaseholder();
   if (leaseholder == nullptr) {
     response.outcome = Outcome::kNotLeaseholder;
@@ -424,8 +423,7 @@ runtime::Task<BatchResponse> Store::serve_write(std::shared_ptr<Leaseholder> lea
   BatchResponse response = co_await leaseholder->serve(request, token);
   const Replica* replica = find(request->range);
   if (response.outcome != Outcome::kOk || replica == nullptr || !replica->merge_state().pinned ||
-      !clear->span.contains(replica->descriptor().span.start) ||
-      !cluster_.version().gate().active(Version::kThirdRelease))
+      !clear->span.contains(replica->descriptor().span.start))
     co_return response;
   MARK("range: a border goes with its dropped table");
   BatchRequest unpin = *request;

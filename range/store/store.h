@@ -36,8 +36,7 @@ struct RangeStatus {
   LogIndex first;  // of the log, told by a witness
   template <class A>
   void serialize(A& a) {
-    a(descriptor, leads, leaseholder, term, applied, commit, last, bytes, rows, node,
-      proto::since(Version::kThirdRelease, first));
+    a(descriptor, leads, leaseholder, term, applied, commit, last, bytes, rows, node, first);
   }
 };
 

@@ -89,8 +89,7 @@ runtime::Task<void> Store::start_child(RangeId range, raft::HardState hard_state
   start.birth = birth;
   child->start(start);
   if (const raft::LeaderBinding& first = hard_state.binding;
-      birth == raft::Birth::kFollower && first.store != options_.id &&
-      cluster_.version().gate().active(Version::kThirdRelease))
+      birth == raft::Birth::kFollower && first.store != options_.id)
     raft_->send_stray(first.store, greeting_of_child(range, child->id(), first.leader));
 }
 

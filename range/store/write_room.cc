@@ -21,8 +21,7 @@ void WriteRoom::step(Cluster& cluster) {
   if (!runtime::address_space_is_limited()) return;
   if (!bytes_max_)
     bytes_max_ = std::max(kAlwaysTakenBytes, runtime::free_address_space() / kFreePerWrittenByte);
-  if (cluster.nodes().size() < 2 || !cluster.version().gate().active(Version::kThirdRelease))
-    return;
+  if (cluster.nodes().size() < 2) return;
   cluster.mutable_self().write_bytes_max = bytes_max_;
   (void)claim_.raise_to(kCopiesAtApply * std::min(*bytes_max_, limits::kValueBytesMax));
 }

@@ -15,9 +15,6 @@ Result<uint64_t> generation_of(const SystemKv::Entry& row) {
 
 runtime::Task<Status> publish(Store* store, SystemKv* system, RangeDescriptor descriptor) {
   const Bytes key = keys::directory_key(descriptor.span.start);
-  // Release 0.2 may have split at such a key.
-  if (key.size() > keys::written_bytes_max(&store->cluster().version().gate()))
-    co_return resource_exhausted("its first key exceeds the maximum below cluster version 4");
   const Timestamp before = store->clock().now();
   CO_ASSIGN_OR_RETURN(const SystemKv::Entry row, co_await system->get(key));
   CO_ASSIGN_OR_RETURN(const uint64_t known, generation_of(row));

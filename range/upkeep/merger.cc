@@ -83,8 +83,6 @@ runtime::Task<Status> Merger::merge(RangeId left_id, bool prepared) {
 // So that no range is frozen for a merge that will fail.
 Status Merger::check_ready(const Replica& left, const Replica& right) const {
   const Cluster& cluster = store_.cluster();
-  if (!cluster.version().gate().active(Version::kThirdRelease))
-    return unavailable("a merge needs cluster version 4");
   if (at_work_.contains(left.range()) || at_work_.contains(right.range()))
     return unavailable("another merge is under way");
   if (left.leaseholder()->run_bytes() > 0) return unavailable("a bulk load is under way");

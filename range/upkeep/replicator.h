@@ -1,6 +1,5 @@
-// Repairs the ranges that this store leads where no allocator does: below cluster version 4, and
-// while none answers. It knows nothing of spread or load. It carries out no policy, and undoes none
-// (safety: policy-kept).
+// Repairs the ranges that this store leads while no allocator answers. It knows nothing of spread or
+// load. It carries out no policy, and undoes none (safety: policy-kept).
 //
 //   too few usable voters ──► a learner on the node with the fewest ranges; it replaces one that is gone
 //   more voters than wanted ──► one leaves, those that are gone first

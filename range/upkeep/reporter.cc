@@ -34,10 +34,7 @@ Reporter::Reporter(Store& store, Retirement& retirement, MemberChanges& changes,
 
 void Reporter::start() { scope_.spawn(loop()); }
 
-bool Reporter::has_allocator() const {
-  return cluster_.version().gate().active(Version::kThirdRelease) &&
-         executor_.now() - answered_ < options_.patience;
-}
+bool Reporter::has_allocator() const { return executor_.now() - answered_ < options_.patience; }
 
 ReplicaReport Reporter::report_of(const Replica& leader, const ReplicaDescriptor& replica,
                                   Led& led) {
@@ -100,10 +97,6 @@ void Reporter::note_released(RangeId range) {
 
 void Reporter::describe_node() {
   const runtime::Instant now = executor_.now();
-  if (!cluster_.version().gate().active(Version::kThirdRelease)) {
-    answered_ = now;
-    return;
-  }
   NodeInfo& self = cluster_.mutable_self();
   self.locality = options_.locality;
   self.capacity = rounded(options_.cores * 1e6);

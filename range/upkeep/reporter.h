@@ -23,7 +23,7 @@ class Reporter {
   // Before gossip, which takes it from here.
   void describe_node();
 
-  // False below cluster version 4, and when none has answered for a while.
+  // False when none has answered for a while.
   bool has_allocator() const;
   // The allocator has decommissioned this node, and it holds no replica. Called until it has left.
   std::function<void()> on_emptied;

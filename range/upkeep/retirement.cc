@@ -222,7 +222,6 @@ runtime::Task<void> Retirement::end_after_own_removal(RangeId range) {
 }
 
 runtime::Task<void> Retirement::end_if_absorbed(RangeId range) {
-  if (!cluster_.version().gate().active(Version::kThirdRelease)) co_return;
   const Result<uint64_t> absorbed = co_await absorbed_at(&system_, range);
   if (!absorbed.ok() || !is_absorbed(store_.find(range), *absorbed)) co_return;
   MARK("range: a replica finds the receipt of its range");

@@ -13,7 +13,6 @@ constexpr auto kLookEvery = std::chrono::seconds(5);
 constexpr char kKeptDamagedKey[] = "kept-damaged";
 
 void save_kept_damaged(Store& store) {
-  if (!store.cluster().version().gate().active(Version::kThirdRelease)) return;
   const auto& kept = store.kept_damaged();
   store.engine().log().put_local(kKeptDamagedKey, kept.empty() ? Bytes() : encode(kept));
 }

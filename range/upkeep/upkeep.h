@@ -10,8 +10,8 @@
 //   leases       hands the lease over                                           traffic, load or space say so
 //   collections  collects versions and records   a request to clear rows        it may have garbage
 //
-// From cluster version 4 on the allocator places replicas and leases, and a store only reports and
-// obeys. The rules here for replicas, traffic and load hold where none answers.
+// The allocator places replicas and leases, and a store only reports and obeys.
+// The rules here for replicas, traffic and load hold where none answers.
 //
 // A step never waits. It finds what only time brings, measures load and truncates the logs. It looks
 // at the ranges that are awake in Raft or had something to do at the last step, and at a piece of the

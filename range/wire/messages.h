@@ -121,7 +121,7 @@ struct ChangePosition {
   }
 };
 
-// From version 4 (range/route/led_changes.h).
+// See range/route/led_changes.h.
 struct ChangesQuery {
   ChangePosition from;
   Bytes end;  // as of a KeySpan

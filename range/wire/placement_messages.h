@@ -1,5 +1,4 @@
-// What leaseholders, the allocator and operators tell each other (range/placement.proto). All of it
-// needs cluster version 4.
+// What leaseholders, the allocator and operators tell each other (range/placement.proto).
 #pragma once
 
 #include <string>

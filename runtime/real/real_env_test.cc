@@ -251,7 +251,6 @@ TEST(TcpNetwork, small_frames_overtake_large_messages_which_keep_their_order) {
   const std::string to = b.address();
   a.call([&] {
     Network& network = *a.env().network;
-    network.allow_pieces();
     network.send_large(network.peer(to), Channel::kGossip, larger);
     network.send_large(network.peer(to), Channel::kGossip, "behind");
     network.send(network.peer(to), Channel::kGossip, "small");

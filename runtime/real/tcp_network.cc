@@ -438,10 +438,7 @@ void TcpNetwork::send(PeerId to, Channel channel, Bytes payload) {
 
 void TcpNetwork::send_large(PeerId to, Channel channel, Bytes payload) {
   Peer& peer = *peers_.at(to - 1);
-  // Nothing above half a frame is sent so before some node has heard of cluster version 4.
-  const bool whole = !pieces_allowed_ && payload.size() <= limits::kFrameBytesMax / 2;
-  if ((whole && peer.large.empty()) || peer.address == advertised_)
-    return send(to, channel, std::move(payload));
+  if (peer.address == advertised_) return send(to, channel, std::move(payload));
   if (payload.size() > limits::kLargeMessageBytesMax ||
       peer.large_bytes + payload.size() > limits::kPeerLargeBytesMax) {
     frames_dropped_.add();

@@ -49,7 +49,6 @@ class TcpNetwork : public Network {
   size_t queued_bytes(PeerId to) const override;
   void send_large(PeerId to, Channel channel, Bytes payload) override;
   size_t queued_large_bytes(PeerId to) const override;
-  void allow_pieces() override { pieces_allowed_ = true; }
   void receive(Channel channel, MessageHandler handler) override;
   void on_loss(LossHandler handler) override { loss_handler_ = std::move(handler); }
   Result<std::unique_ptr<Listener>> listen_stream(const std::string& address) override;
@@ -99,7 +98,6 @@ class TcpNetwork : public Network {
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;
   std::vector<std::unique_ptr<Connection>> broken_;  // may be on the stack: freed at the turn's end
   uint64_t next_connection_ = 1;
-  bool pieces_allowed_ = false;
   TaskScope tasks_;  // accepting and dialling
 };
 

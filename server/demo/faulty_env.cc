@@ -27,7 +27,6 @@ class FaultyNetwork final : public runtime::Network, private runtime::Greeter {
   void send_large(PeerId to, Channel channel, Bytes payload) override {
     delay(to, {executor_.now(), channel, std::move(payload), true});
   }
-  void allow_pieces() override { real_.allow_pieces(); }
 
   size_t queued_large_bytes(PeerId to) const override {
     const size_t slot = slot_of(to);

@@ -19,10 +19,7 @@ Append::Append(Random random)
       lock_chance_(random.chance(0.5) ? 0.7 : 0.1),
       filler_(random.chance(0.15) ? 470 + random.below(1200) : 0) {}
 
-Task<Status> Append::setup(KvNode* node) {
-  if (!node->txn().active(Version::kThirdRelease)) filler_ = 0;
-  co_return Status();
-}
+Task<Status> Append::setup(KvNode*) { co_return Status(); }
 
 // Long keys differ at their start in groups of four, and within a group only at their end.
 Bytes Append::row(uint64_t n) const {

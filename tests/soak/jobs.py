@@ -76,6 +76,7 @@ def build(name: str, command: str) -> Job:
 RELEASE = build("release", "./dev build --preset release quorate tpcc")
 PLANTED = build("planted", "./dev build --preset planted quorate")
 LAST_RELEASE = build("released", "tests/soak/build_released.sh build/released")
+RELEASE_0_2 = build("released-0.2", "tests/soak/build_released.sh build/released-0.2 13bb8ef")
 ASAN = build("asan", "./dev build --preset asan all fuzzer")
 TSAN = build("tsan", "./dev build --preset tsan quorate wire_client " + " ".join(TSAN_PROGRAMS))
 GENERATED_HEADERS = build("generated", "./dev build --preset release cluster_proto")
@@ -172,6 +173,8 @@ def planted_bugs() -> Iterator[Job]:
 def upgrades() -> Iterator[Job]:
     yield Job("upgrade/rolling", "BENCHMARKS=1 tests/e2e/upgrade/upgrade.sh 2 build/released/quorate",
               touches_script("upgrade"), (RELEASE, LAST_RELEASE), alone=True)
+    yield Job("upgrade/migration", "ROUNDS=5 tests/e2e/upgrade/migration.sh build/released-0.2/quorate",
+              touches_script("migration"), (RELEASE, RELEASE_0_2))
 
 
 def ctest(preset: str, test: str) -> str:

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Keys of up to 8 kB: refused below cluster version 4, then written, searched, split at and read back from the checkpoint.
+# Keys of up to 8 kB: written, searched, split at and read back from the checkpoint.
 set -u
 source "$(dirname "$0")/../fixture/cluster.bash"
 restart_all() {
@@ -12,27 +12,11 @@ refused() { [[ "$(insist 1 "$1")" == "ERROR:  "$2 ]] || fail "$1: expected \"$2\
 # The key number $1: all share 3,000 bytes, and their lengths differ.
 key() { echo "(repeat('k', 3000) || lpad(($1)::text, 4, '0') || repeat('é', ($1) * 25))"; }
 
-node_flags="--newest 3"
 cluster_start
 wait_replicated
 expect "$(insist 1 "CREATE TABLE t (k text PRIMARY KEY, n int, u text UNIQUE, tags int[]);
   CREATE INDEX ON t (u DESC); CREATE INDEX ON t USING gin (tags); CREATE TABLE plain (v text);
   INSERT INTO t VALUES ('a', -1, 'a'), ('z', -2, 'z'); INSERT INTO plain VALUES (repeat('v', 600))")" "" "set-up"
-restart_all
-refused "INSERT INTO t VALUES (repeat('k', 600))" 'index row size * exceeds maximum 480 for index "t_pkey"'
-refused "UPDATE t SET u = repeat('k', 9000)" 'index row size * exceeds maximum 480 for index "t_u_key"'
-refused "INSERT INTO t VALUES (repeat('k', 468), 0, NULL, '{1}')" 'index row size * exceeds maximum 480 for index "t_*"'
-refused "CREATE INDEX early ON plain (v)" 'index row size * exceeds maximum 480 for index "early"'
-for node in 1 2; do
-  expect "$(insist $node "SELECT k FROM t WHERE k > repeat('k', 600) UNION ALL SELECT k FROM t WHERE k = repeat('k', 600)")" z "searches below version 4"
-done
-
-node_flags=
-restart_all
-for _ in $(seq "$(within 50)"); do "$quorate" cluster version --finalize --rpc "127.0.0.1:$(rpc_port 1)" >/dev/null 2>&1 && break; sleep 0.2; done
-for node in 1 2 3; do
-  for _ in $(seq "$(within 50)"); do grep -q "cluster version 4 is active" "$cluster_dir/n$node.log" && break; sleep 0.2; done
-done
 expect "$(insist 1 "CREATE INDEX ON plain (v)")" "" "an index on long values"
 expect "$(insist 1 "INSERT INTO t SELECT $(key g), g, NULL, ARRAY[g % 10] FROM generate_series(0, 40) g")" "" "long entries with two long parts"
 refused "UPDATE t SET u = k WHERE n = 40" 'index row requires * bytes, maximum size is 8191'

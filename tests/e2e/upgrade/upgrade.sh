@@ -1,24 +1,17 @@
 #!/bin/bash
-# upgrade.sh [ROUNDS [OLD_BINARY [FLAG...]]]
-# Three nodes under load and migrations go up and back ROUNDS times, one at a time, then up and final; then the old
-# binary is refused. Without OLD_BINARY the old one is this build with `--newest 3`. Release 0.1 cannot run beside a
-# later one: with it, all nodes are restarted together, without load.
+# upgrade.sh [ROUNDS [OLD_BINARY]]
+# Three nodes under load and schema changes go from the previous release to this build and back, ROUNDS times and one
+# node at a time. Then the upgrade is finalized, and nodes leave. Without OLD_BINARY this build plays both parts.
 # STATEMENT_LIMIT=2 fails on a statement slower than that.
 # BENCHMARKS=1 adds sysbench and TPC-C to the load.
-# With release 0.2 the machine must be quiet: its own clients get 57P03 or 08007 when a lease moves slowly.
 set -u
 rounds=${1:-1} old=${2:+$(realpath "$2")}
 source "$(dirname "$0")/../fixture/cluster.bash"
 needs_python psycopg2
-new=$quorate old_flags=${*:3} rolling=true
-[ -n "$old" ] || old=$new old_flags="--newest 3"
-"$old" start --help | grep -q finalize-after || rolling=false
-if [ -n "${BENCHMARKS:-}" ]; then
-  $rolling || fail "BENCHMARKS needs an old binary that can run beside this one"
-  source ./upgrade_benchmarks.bash
-fi
+new=$quorate old=${old:-$quorate}
+[ -z "${BENCHMARKS:-}" ] || source ./upgrade_benchmarks.bash
 
-start_old() { quorate=$old node_flags=$old_flags node_start "$1"; }
+start_old() { quorate=$old node_start "$1"; }
 start_new() { node_start "$1"; }
 admin() { "$new" "${@:2}" --rpc "127.0.0.1:$(rpc_port "$1")" --timeout "$(within 60)" 2>&1; }
 says() { case "$1" in *"$2"*) ;; *) fail "expected \"$2\", got \"$1\"" ;; esac; }
@@ -31,13 +24,7 @@ ends_with() { # NODE CODE [TEXT]
 stop() { kill -TERM "${node_pid[$1]}"; ends_with "$1" 0; }
 roll() {
   local n
-  if $rolling; then
-    for n in 1 2 3; do stop $n; "start_$1" $n; says "$(admin $n node wait)" "up to date"; done
-  else
-    for n in 1 2 3; do node_kill $n; done
-    for n in 1 2 3; do "start_$1" $n; done
-    for n in 1 2 3; do wait_sql $n; done
-  fi
+  for n in 1 2 3; do stop $n; "start_$1" $n; says "$(admin $n node wait)" "up to date"; done
 }
 check_until_stopped() {
   until [ -e "$cluster_dir/stop" ]; do
@@ -46,7 +33,7 @@ check_until_stopped() {
   done
 }
 # migrate NODE: rewrites, indexes and replaces the table that upgrade_load.py appends to, block after block on one
-# connection. Below cluster version 3 too, so with what release 0.1 has.
+# connection.
 migrations=0
 migrate() {
   local n=$((++migrations)) out try
@@ -63,68 +50,49 @@ SQL
       INSERT INTO copy$n SELECT * FROM journal; DROP TABLE journal; ALTER TABLE copy$n RENAME TO journal; COMMIT") && break
     [ "$try" -lt 20 ] && [[ $out == *"could not serialize"* ]] || fail "replacing the table through node $1: $out"
     echo "replacing the table through node $1: try $try failed"
-    # On a busy machine, readers at a leaseholder of release 0.2 can starve a large commit (decision 29).
-    [ "$n" -gt 1 ] || [ "$try" -lt 5 ] || sql "$1" "SELECT quorate.transfer_lease(range_id, node_id)
-      FROM quorate.ranges, quorate.nodes WHERE address = '127.0.0.1:$(rpc_port "$1")'" >/dev/null
   done
   sql "$1" "CREATE INDEX ON journal (n)" || fail "an index through node $1"
 }
 
-# What release 0.1 could not read is refused.
-check_version_2() {
-  local statement
-  for statement in "CREATE ROLE r" "CREATE TYPE e AS ENUM ('a')" \
-    "CREATE VIEW v AS SELECT 1" "COMMENT ON TABLE t$round IS 'c'" "CREATE TABLE u (a varbit)" \
-    "CREATE INDEX ON t$round (lower(a))" "CREATE TABLE u (a jsonb DEFAULT to_jsonb(random()))" \
-    "CREATE TABLE u (a int) PARTITION BY HASH (a)" "CREATE MATERIALIZED VIEW v AS SELECT 1" \
-    "CREATE TABLE u (a int UNIQUE DEFERRABLE)" "CREATE TABLE u (a numeric UNIQUE, b int REFERENCES u (a))" \
-    "CREATE TABLE u (j jsonb CHECK (j @? '\$.a'))" "CREATE TABLE u (j jsonb CHECK (j::int > 0))" \
-    "CREATE TABLE u (a numeric CHECK (gcd(a, 2) = 1))" "CREATE TABLE u (a int[] CHECK (a[1:2] <> a))" \
-    "ALTER TABLE t$round ALTER a SET DEFAULT '::1'::inet" "CREATE TABLE u (a int[]); CREATE INDEX ON u USING gin (a)" \
-    "EXPLAIN (ANALYZE, CONSENSUS) TABLE account"; do
-    says "$(sql 2 "$statement")" "needs cluster version 3"
-  done
-}
-
-# What release 0.2 has is made by the new binary, and used by the old one after going back.
-make_version_3() {
+# The new binary makes these, and the old one uses them after going back.
+make_objects() {
   sql 2 "CREATE ROLE r$round LOGIN PASSWORD 'p'; CREATE TYPE e$round AS ENUM ('a', 'b');
     CREATE TABLE p$round (a int PRIMARY KEY, e e$round, j jsonb) PARTITION BY HASH (a);
     CREATE TABLE p${round}_all PARTITION OF p$round FOR VALUES WITH (MODULUS 1, REMAINDER 0);
     CREATE INDEX ON p$round USING gin (j); INSERT INTO p$round VALUES (1, 'b', '[1]'); TRUNCATE p$round;
     INSERT INTO p$round VALUES (2, 'b', '[2]'); CREATE MATERIALIZED VIEW m$round AS SELECT a FROM p$round;
     CREATE FUNCTION f$round(n int) RETURNS e$round LANGUAGE sql SECURITY DEFINER RETURN (SELECT e FROM p$round WHERE a = n);
-    CREATE VIEW v$round AS SELECT f$round(a) FROM m$round; GRANT SELECT ON v$round TO r$round" || fail "objects of version 3"
+    CREATE VIEW v$round AS SELECT f$round(a) FROM m$round; GRANT SELECT ON v$round TO r$round" || fail "objects of the new binary"
 }
-use_version_3() {
-  expect "$(insist 3 "SELECT a FROM p$round WHERE j @> '[2]'; SET ROLE r$round; TABLE v$round")" $'2\nb' "objects of version 3"
+use_objects() {
+  expect "$(insist 3 "SELECT a FROM p$round WHERE j @> '[2]'; SET ROLE r$round; TABLE v$round")" $'2\nb' "objects of the new binary"
 }
 
-quorate=$old node_flags=$old_flags cluster_start
+quorate=$old cluster_start
 wait_replicated
-from=2
-! $rolling || from=$(sql 1 "SELECT max(active_version) FROM quorate.versions")
-to=4
+from=$(sql 1 "SELECT max(active_version) FROM quorate.versions")
 sql 1 "CREATE TABLE account (id int PRIMARY KEY, n int); INSERT INTO account SELECT generate_series(0, 199), 0" &&
   sql 1 "CREATE TABLE journal (client int, n bigint, PRIMARY KEY (client, n))" &&
   sql 1 "ALTER TABLE account SPLIT AT VALUES (100)" >/dev/null || fail "set-up"
-if $rolling; then
-  [ -z "${BENCHMARKS:-}" ] || benchmarks_start
-  /usr/bin/python3 upgrade_load.py "${STATEMENT_LIMIT:-inf}" "$(sql_port 1)" "$(sql_port 2)" "$(sql_port 3)" &
-  node_pid[load]=$!
-  check_until_stopped >"$cluster_dir/check.log" 2>&1 &
-  node_pid[check]=$!
-  sleep 1
-  stop 1; start_new 1
-  says "$(admin 1 node wait)" "up to date"
+[ -z "${BENCHMARKS:-}" ] || benchmarks_start
+/usr/bin/python3 upgrade_load.py "${STATEMENT_LIMIT:-inf}" "$(sql_port 1)" "$(sql_port 2)" "$(sql_port 3)" &
+node_pid[load]=$!
+check_until_stopped >"$cluster_dir/check.log" 2>&1 &
+node_pid[check]=$!
+sleep 1
+stop 1; start_new 1
+says "$(admin 1 node wait)" "up to date"
+to=$(sql 1 "SELECT max(newest_version) FROM quorate.versions")
+if [ "$to" != "$from" ]; then
   for n in 1 2; do says "$(admin $n cluster version --finalize)" "knows cluster versions only up to $from"; done
-  # What asks other nodes must work beside old ones.
-  for view in pg_stat_activity pg_locks quorate.{events,jobs,statements,transactions,contention,locks,ranges}; do
-    sql 1 "TABLE $view" >/dev/null || fail "$view beside old nodes"
-  done
-  # Through the new node, beside writers on the old ones.
-  migrate 1
 fi
+# What asks other nodes must work beside old ones.
+for view in pg_stat_activity pg_locks quorate.{events,jobs,statements,transactions,contention,locks,ranges}; do
+  sql 1 "TABLE $view" >/dev/null || fail "$view beside old nodes"
+done
+# Through the new node beside writers on the old ones, and the other way round.
+migrate 1
+migrate 2
 
 for round in $(seq "$rounds"); do
   roll new
@@ -132,44 +100,37 @@ for round in $(seq "$rounds"); do
   sql 1 "CREATE TABLE t$round (id serial PRIMARY KEY, a varchar(9) UNIQUE CHECK (length(a) > 0), b timestamptz DEFAULT now());
          INSERT INTO t$round (a) VALUES ('new')" || fail "a table that both releases know"
   sql 1 "CREATE DATABASE d$round" || fail "a database"
-  if [ "$from" = 2 ]; then check_version_2; else make_version_3; fi
+  make_objects
   migrate 2
-  # At version 2 hints are dropped. Statistics and the holders of a sequence must not mislead after the old binary has run.
+  # Statistics and the holders of a sequence must not mislead after the old binary has run.
   sql 1 "CREATE INDEX ON t$round (a varchar_pattern_ops) WITH (fillfactor = 50)" || fail "an index with hints"
   sql 1 "ANALYZE t$round; CREATE SEQUENCE s$round CACHE 10" || fail "ANALYZE and a sequence"
   expect "$(sql 1 "SELECT setval('s$round', 50), nextval('s$round')")" "50|51" "a block of a sequence"
   roll old
-  [ "$from" = 2 ] || use_version_3
+  use_objects
   expect "$(insist 3 "SELECT setval('s$round', 7)")" 7 "setval after going back"
   expect "$(insist 3 "INSERT INTO t$round (a) VALUES ('old'); SELECT count(*) FROM t$round")" 2 "after going back"
 done
 roll new
 says "$(admin 3 cluster version --finalize)" "cluster version $to"
 migrate 3
-[ "$from" = 2 ] || use_version_3
+use_objects
 expect "$(sql 1 "CREATE VIEW v AS SELECT sum(n) FROM account")$(sql 1 "TABLE v")" 0 "a view after finalizing"
-expect "$(sql 1 "SELECT nextval('s1'), count(*) > 0 FROM pg_stats WHERE tablename = 't1'")" \
-  "8|$([ "$from" = 2 ] && echo f || echo t)" "stale records"
+expect "$(sql 1 "SELECT nextval('s1'), count(*) > 0 FROM pg_stats WHERE tablename = 't1'")" "8|t" "stale records"
 expect "$(sql 2 "SELECT count(*) FROM quorate.versions WHERE newest_version = $to AND NOT is_held")" 3 quorate.versions
-if $rolling; then
-  touch "$cluster_dir/stop"
-  kill -TERM "${node_pid[load]}"
-  wait "${node_pid[load]}" || fail "the clients noticed"
-  wait "${node_pid[check]}" || fail "quorate check"
-  [ -z "${BENCHMARKS:-}" ] || benchmarks_check
-fi
+touch "$cluster_dir/stop"
+kill -TERM "${node_pid[load]}"
+wait "${node_pid[load]}" || fail "the clients noticed"
+wait "${node_pid[check]}" || fail "quorate check"
+[ -z "${BENCHMARKS:-}" ] || benchmarks_check
 
 says "$("$new" inspect --data "$cluster_dir/n3")" "promised: $to"
-stop 3; start_old 3
-if $rolling; then
-  ends_with 3 1 "the cluster is at $to: start a newer release"
-  start_old 4
-  ends_with 4 1 "the cluster is at $to: start a newer release"
-else
-  ends_with 3 1 "has format 2"
+if [ "$to" != "$from" ]; then
+  stop 3
+  for n in 3 4; do start_old $n; ends_with $n 1 "the cluster is at $to: start a newer release"; done
+  start_new 3
+  says "$(admin 3 node wait)" "up to date"
 fi
-start_new 3
-says "$(admin 3 node wait)" "up to date"
 
 # Node 4 takes over from node 1, then node 2 dies.
 says "$(admin 1 node decommission)" "Add a node first"
