@@ -40,8 +40,7 @@ runtime::Task<void> BackupMetrics::follow_recovery_point() {
   runtime::Executor& executor = *context_.env.executor;
   const runtime::CancelToken never;
   for (runtime::Instant next_look = executor.now();;) {
-    if (context_.client.active(Version::kThirdRelease) &&
-        (recovery_point_ || executor.now() >= next_look)) {
+    if (recovery_point_ || executor.now() >= next_look) {
       const auto txn = context_.begin_reading(never);
       auto reading = runtime::contained(&context_.env, "reading the recovery point",
                                         read_recovery_point(txn.get()));

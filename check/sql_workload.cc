@@ -46,14 +46,6 @@ std::string tell(const Result<SqlAnswer>& answer) {
   }
   return out;
 }
-bool needs_upgrade(const Status& failure) {
-  return failure.message().find("needs cluster version") != std::string::npos;
-}
-// As releases 0.1 and 0.2 do.
-bool lacks_verify(const Status& failure) {
-  return failure.sqlstate() == sqlstate::kUndefinedFunction &&
-         failure.message().find("quorate.verify") != std::string::npos;
-}
 
 constexpr std::string_view kGroup = "workload";  // of interleaved tables
 
@@ -113,7 +105,6 @@ Task<Result<SqlAnswer>> SqlWorkload::insist(SqlClient* client, std::string text)
       Result<SqlAnswer> answer = co_await client->query(text, kQueryPatience);
       if (answer.ok()) co_return std::move(answer);
       failure = answer.status();
-      if (needs_upgrade(failure) || lacks_verify(failure)) co_return failure;
       if (perhaps_done && is_duplicate(failure.sqlstate())) co_return SqlAnswer();
       if (!client->connected() || failure.code() == StatusCode::kAmbiguous) perhaps_done = true;
       const bool refused = failure.code() == StatusCode::kInvalidArgument;
@@ -180,24 +171,13 @@ Task<Status> SqlWorkload::setup() {
   std::vector<std::string> statements = tables();
   if (!plain_)
     for (std::string& split : splits()) statements.push_back(std::move(split));
+  for (std::string& statement : statements)
+    if (interleaves() && may_interleave(statement))
+      statement += fmt::format(" WITH (interleave = {})", kGroup);
+  for (std::string& statement : definitions()) statements.push_back(std::move(statement));
   for (const std::string& statement : statements) {
-    if (interleaves() && may_interleave(statement)) {
-      std::string with = fmt::format("{} WITH (interleave = {})", statement, kGroup);
-      const Result<SqlAnswer> made = co_await insist(&client, std::move(with));
-      if (made.ok()) continue;
-      if (!needs_upgrade(made.status())) co_return made.status().with_context(statement);
-      interleaves_ = false;
-    }
     Result<SqlAnswer> done = co_await insist(&client, statement);
     if (!done.ok()) co_return done.status().with_context(statement);
-  }
-  const std::vector<std::string> optional = routines();
-  for (const std::string& statement : optional) {
-    Result<SqlAnswer> done = co_await insist(&client, statement);
-    has_routines_ = done.ok();
-    if (done.ok()) continue;
-    if (needs_upgrade(done.status())) break;
-    co_return done.status().with_context(statement);
   }
   began_ = env().executor->now();
   if (plain_) co_return Status();
@@ -354,7 +334,6 @@ Task<Result<std::string>> SqlWorkload::verify(SqlClient* client) {
         "SELECT v.* FROM (SELECT oid FROM pg_class WHERE relkind IN ('r', 'm') AND relnamespace = "
         "current_schema()::regnamespace OFFSET 0) c, quorate.verify(c.oid) v LIMIT 3";
   const Result<SqlAnswer> found = co_await insist(client, std::move(text));
-  if (lacks_verify(found.status())) co_return std::string();
   if (!found.ok()) co_return found.status();
   if (found->rows.empty()) co_return std::string();
   co_return "quorate.verify(): " + tell(found);

@@ -100,9 +100,8 @@ class SqlWorkload : public Workload {
   virtual std::vector<std::string> table_names() const = 0;       // for splits
   virtual size_t key_columns() const { return 1; }                // small ints that keys begin with
   virtual runtime::Task<void> step(SqlClient* client, runtime::Random* random) = 0;
-  // DDL after tables(), which an older cluster version may refuse.
-  virtual std::vector<std::string> routines() const { return {}; }
-  bool has_routines() const { return has_routines_; }
+  // DDL after tables() and splits().
+  virtual std::vector<std::string> definitions() const { return {}; }
   // What is wrong, or nothing; a failure: the final state could not be read.
   virtual runtime::Task<Result<std::string>> judge(SqlClient* client) = 0;
 
@@ -146,7 +145,6 @@ class SqlWorkload : public Workload {
   bool asks_for_any_ = false;
   Level level_ = Level::kSerializable;
   bool plain_ = false;
-  bool has_routines_ = false;
   bool interleaves_ = false;  // its tables
   runtime::Instant began_;    // its tables are there since then
   uint64_t pause_most_micros_ = 40'000;

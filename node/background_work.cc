@@ -2,7 +2,6 @@
 
 #include "sql/jobs/periodic.h"
 #include "sql/schema/garbage.h"
-#include "sql/schema/offline_change.h"
 #include "sql/schema/temporary.h"
 #include "sql/services/job_kinds.h"
 #include "sql/services/txn_status.h"
@@ -53,13 +52,6 @@ void start_background_work(runtime::TaskScope* scope, sql::NodeServices* service
           .at_once = true,
           .until_done = true,
           .round = [catalog] { return sql::warn_of_shared_storage(catalog); }});
-  repeat({.name = "freeing abandoned tables",
-          .interval = kGarbageInterval,
-          .jitter = kGarbageJitter,
-          .round = [catalog] { return sql::free_abandoned(catalog); }});
-  repeat({.name = "switching to table locks", .interval = kOrphanInterval, .round = [catalog] {
-            return sql::switch_to_table_locks(catalog);
-          }});
   repeat({.name = "removing dropped tables",
           .interval = kGarbageInterval,
           .jitter = kGarbageJitter,

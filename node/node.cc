@@ -203,7 +203,7 @@ runtime::Task<void> Node::wait_until_dispensable(runtime::Instant deadline) {
   }
 }
 
-// So that schema changes need not wait until this node's leases expire. Without a quorum they do.
+// So that schema changes need not wait until this node's lease expires. Without a quorum they do.
 runtime::Task<void> Node::give_back_catalog() {
   const auto done = std::make_shared<runtime::Event>(*env_.executor);
   scope_.spawn(stop_catalog(&env_, catalog_.get(), done));

@@ -188,9 +188,9 @@ class Nemesis {
   void ask_newcomer(Newcomer n);
   void restart_newcomer(Newcomer n);
   void end_newcomer(const Newcomer& n);
-  // When the host's lease on an old version of the catalog expires. Zero: it has none.
-  Timestamp old_catalog_expiry(size_t i);
-  void await_old_catalog(std::function<void(size_t)> then);
+  // When the host's lease expires, if a claim waits for it. Otherwise zero.
+  Timestamp lock_holder_expiry(size_t i);
+  void await_lock_holder(std::function<void(size_t)> then);
   void pause_past_lease();
   void delay_commit();
   void delay_commit_of(size_t gateway, runtime::Duration length, bool starts_writer);

@@ -1,5 +1,5 @@
-// Sequences against a node that a schema change waits for: it holds a table, or an old version of the
-// catalog. The change scans as soon as that is given back, or the node's lease has expired.
+// Sequences against a node that a schema change waits for: it holds a table. The change scans as soon
+// as that is released, or the node's lease has expired.
 #include <fmt/format.h>
 
 #include "base/archive.h"
@@ -12,9 +12,9 @@
 namespace quorate::sim {
 
 namespace {
-constexpr auto kOldCatalogPatience = std::chrono::seconds(6);
-// Longer than a transaction that does not pause keeps a version.
-constexpr auto kOldCatalogKept = std::chrono::milliseconds(300);
+constexpr auto kLockHolderPatience = std::chrono::seconds(6);
+// Longer than a transaction that does not pause keeps a lock.
+constexpr auto kLockHolderKept = std::chrono::milliseconds(300);
 constexpr auto kLeaseMoves = std::chrono::milliseconds(50);
 constexpr auto kSplitEnds = std::chrono::milliseconds(500);
 constexpr auto kClogSlice = std::chrono::milliseconds(150);
@@ -36,24 +36,20 @@ Timestamp expiry_if_in_the_way(storage::ReadView& view, NodeId node) {
 }
 }  // namespace
 
-Timestamp Nemesis::old_catalog_expiry(size_t i) {
+Timestamp Nemesis::lock_holder_expiry(size_t i) {
   if (cluster_.node(i) == nullptr) return {};
-  const Bytes key = sql::catalog_store::lease_key(cluster_.node(i)->id());
+  const Bytes key = sql::locks::claims_key();
   for (size_t host = 0; host < cluster_.size(); ++host) {
     range::Replica* replica = replica_on(host, key);
     if (replica == nullptr || !replica->look_at_lease(Timestamp()).held) continue;
     const auto view = replica->engine().view();
-    if (const Timestamp expiry = expiry_if_in_the_way(*view, cluster_.node(i)->id())) return expiry;
-    const auto row = view->newest(key);
-    sql::NodeLease lease;
-    if (!row.ok() || !*row || !decode((*row)->value, lease).ok()) return {};
-    return lease.versions.size() > 1 ? lease.versions.front().second : Timestamp();
+    return expiry_if_in_the_way(*view, cluster_.node(i)->id());
   }
   return {};
 }
 
-// Begins a sequence, and goes on with a host that keeps an old version.
-void Nemesis::await_old_catalog(std::function<void(size_t)> then) {
+// Begins a sequence, and goes on with a host that holds a table that another node has claimed.
+void Nemesis::await_lock_holder(std::function<void(size_t)> then) {
   if (cluster_.options().make_node == nullptr || !begin_sequence()) return;
   struct Seen {
     std::map<size_t, runtime::Instant> since;  // by host
@@ -63,23 +59,23 @@ void Nemesis::await_old_catalog(std::function<void(size_t)> then) {
   const auto kept = [this, seen] {
     const runtime::Instant now = cluster_.world().now();
     for (seen->host = 0; seen->host < cluster_.size(); ++seen->host) {
-      if (!old_catalog_expiry(seen->host))
+      if (!lock_holder_expiry(seen->host))
         seen->since.erase(seen->host);
-      else if (now - seen->since.try_emplace(seen->host, now).first->second >= kOldCatalogKept)
+      else if (now - seen->since.try_emplace(seen->host, now).first->second >= kLockHolderKept)
         return true;
     }
     return false;
   };
-  await(kept, kOldCatalogPatience,
+  await(kept, kLockHolderPatience,
         [this, seen, then](bool found) { found ? then(seen->host) : end_sequence(); });
 }
 
 // The change goes ahead, and the node wakes with a transaction that is still open (safety:
 // lease-fence).
 void Nemesis::pause_past_lease() {
-  await_old_catalog([this, beyond = draw(500, 4'000)](size_t i) {
+  await_lock_holder([this, beyond = draw(500, 4'000)](size_t i) {
     const std::chrono::microseconds left(
-        static_cast<int64_t>(old_catalog_expiry(i).micros()) -
+        static_cast<int64_t>(lock_holder_expiry(i).micros()) -
         static_cast<int64_t>(cluster_.node(i)->clock().peek().micros()));
     // Its ranges need other leaseholders first. A wild clock may have dated the lease.
     const runtime::Duration length =
@@ -92,7 +88,7 @@ void Nemesis::pause_past_lease() {
 }
 
 // The node reaches the catalog but not the tables. It gives up on a commit, which arrives later
-// (safety: version-kept, doubt-holds).
+// (safety: doubt-holds).
 void Nemesis::delay_commit() {
   if (cluster_.options().make_node == nullptr || in_sequence_) return;
   const Bytes tables = range::keys::table_prefix(range::keys::kFirstUserTable);
@@ -101,7 +97,7 @@ void Nemesis::delay_commit() {
     later(kSplitEnds,
           [=, this, i = random_.below(cluster_.size())] { delay_commit_of(i, length, true); });
   } else {
-    await_old_catalog([this, length](size_t i) { delay_commit_of(i, length, false); });
+    await_lock_holder([this, length](size_t i) { delay_commit_of(i, length, false); });
   }
   if (const size_t i = leaseholder_of(tables); cluster_.node(i) != nullptr)
     cluster_.spawn(i, run_split(this, cluster_.node(i), tables));
@@ -132,7 +128,7 @@ void Nemesis::delay_commit_of(size_t gateway, runtime::Duration length, bool sta
   if (!starts_writer) return later(kLeaseMoves, clog);
   const auto written = std::make_shared<bool>(false);
   start_writer_(gateway, others[0], written);
-  await([written] { return *written; }, kOldCatalogPatience,
+  await([written] { return *written; }, kLockHolderPatience,
         [this, clog](bool ready) { ready ? clog() : end_sequence(); });
 }
 

@@ -49,8 +49,6 @@ class Restore : public ClusterFixture {
     options.node.planted = planted;
     lose_cluster(nodes, options);
     main = connect(0);
-    // Some simulated nodes switch late, and only then have pools of OIDs.
-    EXPECT_TRUE(soon([this] { return head().table_locks; }));
     world->run_for(Seconds(1));
   }
 

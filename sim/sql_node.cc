@@ -16,14 +16,6 @@ std::unique_ptr<runtime::SimCores> draw_cores(runtime::Env& env) {
   return std::make_unique<runtime::SimCores>(env, limit, random);
 }
 
-bool breaks_leases_on_versions(const PlantedBugs& p) {
-  return p.has<"lease_given_back_early">() || p.has<"use_offline_tables">() ||
-         p.has<"storage_id_reused">() || p.has<"locked_table_not_taken">() ||
-         p.has<"used_version_given_back">() || p.has<"row_locks_forgotten">() ||
-         p.has<"snapshot_past_lease">() || p.has<"expired_version_renewed">() ||
-         p.has<"doubt_gives_version_back">();
-}
-
 class SqlNode : public SimNode {
  public:
   SqlNode(runtime::Env& env, node::NodeOptions options)
@@ -90,10 +82,6 @@ node::NodeOptions draw_node_options(runtime::Env& env, node::KvNodeOptions optio
   }
   // Some nodes lag behind the others, as if all their notices were lost.
   o.catalog.notices = lease.chance(0.7);
-  // Some clusters begin as an upgraded one does, and switch to table locks under load, or never.
-  if (lease.chance(0.2))
-    o.catalog.switch_after = std::chrono::milliseconds(1 + lease.below(40'000));
-  if (breaks_leases_on_versions(options.planted)) o.catalog.switch_after = runtime::Duration::max();
   o.subscriber.stream_patience = o.subscriber.command_patience = std::chrono::seconds(15);
   o.subscriber.batch_bytes = size_t{256} << copy.fork("subscriber").below(12);
   draw_backup_sizes(copy.fork("backups"), o.backup);

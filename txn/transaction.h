@@ -43,7 +43,7 @@ struct Obstacle {
   NodeId node;
 };
 
-// Asked before a read moves the read timestamp (safety: read-within-lease). An error fails the read.
+// Asked before a read moves the read timestamp (safety: lease-fence). An error fails the read.
 class ReadFence {
  public:
   virtual Status may_advance(Timestamp from, Timestamp to) const = 0;

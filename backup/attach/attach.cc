@@ -132,11 +132,8 @@ class Attaching {
 
   Task<Status> publish(txn::Transaction* txn) {
     CO_RETURN_IF_ERROR(co_await context_.catalog.catch_up(cancel_));
-    if (!context_.catalog.uses_table_locks())
-      co_return unavailable("the cluster has not finished its upgrade yet");
     txn->begin_statement();
     sql::CatalogWriter writer(txn, context_.catalog);
-    CO_RETURN_IF_ERROR(writer.follow_node());
     CO_ASSIGN_OR_RETURN(const RestorePlan plan,
                         co_await make_restore_plan(txn, &saved_.data, &writer.data(), selection_));
     CO_RETURN_IF_ERROR(check_attached_names(writer.data(), request_, plan));

@@ -80,8 +80,6 @@ Task<Result<RestorePlan>> plan_partial_restore(const Context* context, txn::Tran
   CO_ASSIGN_OR_RETURN(Selection selection, selection_of(saved->data, *request));
   const auto present =
       std::static_pointer_cast<const sql::CatalogData>(context->catalog.last_known());
-  if (!present->uses_table_locks())
-    co_return unavailable("the cluster has not finished its upgrade yet");
   CO_ASSIGN_OR_RETURN(RestorePlan plan, co_await make_restore_plan(txn, &saved->data, present.get(),
                                                                    std::move(selection)));
   co_await runtime::yield(*context->env.executor);
@@ -96,7 +94,6 @@ Task<Result<std::vector<std::string>>> publish_partial_restore(const Context* co
                                                                const RestorePlan* plan,
                                                                const RestoredKeys* keys) {
   sql::CatalogWriter writer(txn, context->catalog);
-  CO_RETURN_IF_ERROR(writer.follow_node());
   CO_ASSIGN_OR_RETURN(RestoredObjects objects, restored_objects(saved->data, writer.data(), *plan));
   if (context->client.planted.has<"default_keeps_oids">())
     plant_old_defaults(plan->tables(saved->data), &objects);

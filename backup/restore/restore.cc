@@ -20,17 +20,6 @@ namespace {
 // The name of the piece that commits with the catalog. It holds the job's result, and sorts behind
 // those of the copy. Frozen: on disk.
 constexpr std::string_view kPublishedPiece = "published";
-// For the switch to table locks, which follows an upgrade.
-constexpr auto kSwitchPatience = std::chrono::minutes(1);
-
-Task<Status> wait_for_table_locks(const Context* context, runtime::CancelToken cancel) {
-  const runtime::Instant until = context->env.executor->now() + kSwitchPatience;
-  while (!context->catalog.uses_table_locks() && context->env.executor->now() < until) {
-    co_await context->catalog.wait_for_news(cancel);
-    CO_RETURN_IF_ERROR(cancel.status());
-  }
-  co_return Status();
-}
 
 struct NewRestore {
   const Context& context;
@@ -253,7 +242,6 @@ Task<Result<uint64_t>> start_restore_job(const Context* context, sql::RestoreReq
                       co_await find_image(context, request.location, request.as_of, cancel));
   CO_ASSIGN_OR_RETURN(const OpenImage source, OpenImage::open(*context, address));
   CO_ASSIGN_OR_RETURN(const ImageCatalog saved, co_await read_image_catalog(&source, cancel));
-  CO_RETURN_IF_ERROR(co_await wait_for_table_locks(context, cancel));
   NewRestore restore{*context, address, saved, request, only_first, cancel};
   const sql::TransactionBody create = std::bind_front(&NewRestore::create, &restore);
   const runtime::CancelToken never;

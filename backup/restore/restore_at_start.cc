@@ -1,7 +1,6 @@
 #include "backup/restore/restore_at_start.h"
 
 #include "backup/restore/restore.h"
-#include "base/version_refusal.h"
 
 namespace quorate::backup {
 
@@ -21,8 +20,6 @@ class FirstRestore {
       : context_(context), jobs_(jobs), cancel_(std::move(cancel)) {}
 
   Task<Status> run(const sql::RestoreRequest* request, bool may_start) {
-    if (!context_.client.active(Version::kThirdRelease))
-      co_return refused_before(Version::kThirdRelease, "a restore");
     for (int tries = 1;; ++tries) {
       CO_RETURN_IF_ERROR(co_await look());
       if (is_due() && may_start) {

@@ -69,7 +69,6 @@ Task<Status> RestoreTarget::begin() {
   CO_RETURN_IF_ERROR(co_await sql::catalog_store::lock_changes(txn_));
   CO_RETURN_IF_ERROR(co_await txn_->advance(manager_.client().now()));
   CO_ASSIGN_OR_RETURN(row_, co_await sql::catalog_store::read_head(txn_, txn::LockMode::kNone));
-  if (!row_.head.table_locks) co_return unavailable("the cluster has not finished its upgrade yet");
   CO_ASSIGN_OR_RETURN(present_, co_await manager_.load(txn_, row_));
   ++row_.head.version;
   co_return Status();

@@ -26,7 +26,7 @@ std::vector<std::string> SqlBank::tables() const {
 
 // pay() first orders more than the bank holds. The trigger has credited that amount when the CHECK
 // refuses the debit, so the total is wrong unless the exception handler undoes the credit.
-std::vector<std::string> SqlBank::routines() const {
+std::vector<std::string> SqlBank::definitions() const {
   return {R"(CREATE OR REPLACE FUNCTION book() RETURNS trigger LANGUAGE plpgsql AS $$
              BEGIN
                UPDATE accounts SET balance = balance + NEW.amount WHERE id = NEW.dst;
@@ -134,7 +134,7 @@ Task<void> SqlBank::transfer(SqlClient* client, Random* random) {
   transfers_.push_back(t);
   const bool lock = random->chance(lock_chance_);
   const bool at_once = random->chance(0.3);
-  TransferScript script(t, number, lock, at_once, has_routines() && number % 4 == 3);
+  TransferScript script(t, number, lock, at_once, number % 4 == 3);
   std::string begin = "BEGIN";
   const Status done = co_await transact(client, random, &script, std::move(begin));
   if (done.ok())

@@ -47,13 +47,13 @@ std::vector<std::string> SqlExtensions::tables() const {
           "CREATE TABLE club_notes (id int PRIMARY KEY)"};
 }
 
-std::vector<std::string> SqlExtensions::routines() const {
+std::vector<std::string> SqlExtensions::definitions() const {
   return {"CREATE EXTENSION IF NOT EXISTS citext",
           "ALTER TABLE club_members ALTER name TYPE citext"};
 }
 
 Task<void> SqlExtensions::step(SqlClient* client, Random* random) {
-  const bool looks = has_routines() && random->chance(0.2);
+  const bool looks = random->chance(0.2);
   Statements script(
       std::vector<std::string>(1, looks ? kExtensionFaults : draw_club_change(random)));
   std::string begin = random->chance(0.5) ? "BEGIN" : "BEGIN ISOLATION LEVEL READ COMMITTED";
@@ -63,7 +63,6 @@ Task<void> SqlExtensions::step(SqlClient* client, Random* random) {
 }
 
 Task<Result<std::string>> SqlExtensions::judge(SqlClient* client) {
-  if (!has_routines()) co_return std::string();
   std::string text = kExtensionFaults;
   const Result<SqlAnswer> read = co_await insist(client, std::move(text));
   if (!read.ok()) co_return read.status();

@@ -16,7 +16,7 @@ class SqlExtensions : public SqlWorkload {
 
  protected:
   std::vector<std::string> tables() const override;
-  std::vector<std::string> routines() const override;
+  std::vector<std::string> definitions() const override;
   std::vector<std::string> table_names() const override { return {"club_members"}; }
   runtime::Task<void> step(SqlClient* client, runtime::Random* random) override;
   runtime::Task<Result<std::string>> judge(SqlClient* client) override;

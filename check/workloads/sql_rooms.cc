@@ -31,7 +31,7 @@ std::vector<std::string> SqlRooms::splits() const {
   return {"ALTER TABLE bookings SPLIT AT VALUES (30), (1000000)"};
 }
 
-std::vector<std::string> SqlRooms::routines() const {
+std::vector<std::string> SqlRooms::definitions() const {
   return {"CREATE EXTENSION IF NOT EXISTS btree_gist",
           fmt::format("ALTER TABLE bookings DROP CONSTRAINT IF EXISTS apart, ADD CONSTRAINT apart "
                       "EXCLUDE USING gist (room WITH =, int4range(since, till) WITH &&){}",
@@ -59,12 +59,12 @@ static std::string booking_fault(const SqlAnswer& faults) {
 }
 
 Task<void> SqlRooms::step(SqlClient* client, Random* random) {
-  if (has_routines() && random->chance(0.01)) {
+  if (random->chance(0.01)) {
     std::string text = "REINDEX TABLE CONCURRENTLY bookings", input;
     (void)co_await once(client, std::move(text), std::move(input));
     co_return;
   }
-  const bool looks = has_routines() && random->chance(0.3);
+  const bool looks = random->chance(0.3);
   std::vector<std::string> texts(1, looks ? kRoomFaults : draw_write(*random));
   if (!looks && random->chance(0.2)) {
     texts.emplace_back("SAVEPOINT s");
@@ -81,7 +81,6 @@ Task<void> SqlRooms::step(SqlClient* client, Random* random) {
 }
 
 Task<Result<std::string>> SqlRooms::judge(SqlClient* client) {
-  if (!has_routines()) co_return std::string();
   std::string text = kRoomFaults;
   const Result<SqlAnswer> read = co_await insist(client, std::move(text));
   if (!read.ok()) co_return read.status();

@@ -16,7 +16,7 @@ class SqlRooms : public SqlWorkload {
  protected:
   std::vector<std::string> tables() const override;
   std::vector<std::string> splits() const override;
-  std::vector<std::string> routines() const override;
+  std::vector<std::string> definitions() const override;
   std::vector<std::string> table_names() const override { return {"bookings"}; }
   runtime::Task<void> step(SqlClient* client, runtime::Random* random) override;
   runtime::Task<Result<std::string>> judge(SqlClient* client) override;

@@ -55,8 +55,8 @@ std::vector<std::string> SqlSkew::tables() const {
 }
 
 // Indexes for prefixes of lexemes, for similarity and for bounds.
-std::vector<std::string> SqlSkew::routines() const {
-  if (hours_ % 3 != 2 || interleaves()) return {};
+std::vector<std::string> SqlSkew::definitions() const {
+  if (!searches_text()) return {};
   return {"CREATE EXTENSION IF NOT EXISTS pg_trgm", "CREATE EXTENSION IF NOT EXISTS btree_gin",
           fmt::format("CREATE INDEX ON doctors USING gin ({}, {} gin_trgm_ops)", kDutyLexeme,
                       kWardWord),
@@ -70,7 +70,7 @@ std::vector<std::string> SqlSkew::splits() const {
 }
 
 std::string SqlSkew::indexed(std::string_view column, uint64_t value) const {
-  if (has_routines()) {
+  if (searches_text()) {
     if (column == "on_call") return fmt::format("{} @@ '{}:*'", kDutyLexeme, value);
     if (column == "ward") return fmt::format("{0} % '{1}{1}{1}x'", kWardWord, value);
     return fmt::format("{0} BETWEEN {1}00 AND {1}99", kRoomHour, value);
@@ -210,7 +210,7 @@ std::vector<std::string> SqlSkew::questions(uint64_t first_wards) const {
   const std::string doctors = "SELECT ward, id, on_call, version FROM doctors WHERE ward ";
   // Updates sign doctors off, so those are the GIN entries that an update can miss.
   const std::string on_call =
-      uses_gin() || has_routines()
+      uses_gin() || searches_text()
           ? "EXCEPT SELECT ward, id FROM doctors WHERE " + indexed("on_call", 0)
           : "WHERE on_call = 1";
   return {doctors + fmt::format("< {} ORDER BY ward, id", first_wards),

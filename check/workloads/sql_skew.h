@@ -25,7 +25,8 @@ class SqlSkew : public SqlWorkload {
 
  protected:
   std::vector<std::string> tables() const override;
-  std::vector<std::string> routines() const override;
+  std::vector<std::string> definitions() const override;
+  bool searches_text() const { return hours_ % 3 == 2 && !interleaves(); }
   std::vector<std::string> splits() const override;
   std::vector<std::string> table_names() const override { return {"doctors", "bookings"}; }
   runtime::Task<void> step(SqlClient* client, runtime::Random* random) override;

@@ -50,7 +50,7 @@ std::vector<std::string> SqlTenants::splits() const {
   return {"ALTER TABLE documents SPLIT AT VALUES (3)"};
 }
 
-std::vector<std::string> SqlTenants::routines() const {
+std::vector<std::string> SqlTenants::definitions() const {
   return {"ALTER TABLE documents ENABLE ROW LEVEL SECURITY",
           "CREATE ROLE tenant0",
           "CREATE ROLE tenant1",
@@ -61,7 +61,7 @@ std::vector<std::string> SqlTenants::routines() const {
 }
 
 Task<void> SqlTenants::step(SqlClient* client, Random* random) {
-  if (!has_routines() || random->chance(0.3)) return hand_over(client, random);
+  if (random->chance(0.3)) return hand_over(client, random);
   if (next_hidden_ <= kDocuments && random->chance(0.01)) return hide_one(client);
   return work(client, random);
 }

@@ -18,7 +18,7 @@ class SqlTenants : public SqlWorkload {
  protected:
   std::vector<std::string> tables() const override;
   std::vector<std::string> splits() const override;
-  std::vector<std::string> routines() const override;
+  std::vector<std::string> definitions() const override;
   std::vector<std::string> table_names() const override { return {"documents", "members"}; }
   runtime::Task<void> step(SqlClient* client, runtime::Random* random) override;
   runtime::Task<Result<std::string>> judge(SqlClient* client) override;

@@ -4,7 +4,6 @@
 
 #include <charconv>
 
-#include "base/version_refusal.h"
 #include "replication/send/feed.h"
 #include "replication/send/positions.h"
 #include "replication/send/sender.h"
@@ -29,8 +28,7 @@ Status check_slot_use(const SessionContext& session) {
   const sql::RolePtr role = sql::find_role(*session.present(), session.roles.current());
   if (role == nullptr || !(role->superuser || role->replication))
     return sql::denied("must be superuser or replication role to use replication slots");
-  if (session.node.client.active(Version::kThirdRelease)) return Status();
-  return refused_before(Version::kThirdRelease, "a replication slot");
+  return Status();
 }
 
 Status check_slot_snapshot(const SessionContext& session, Command::Snapshot snapshot) {

@@ -257,7 +257,6 @@ Task<void> Slots::keep(SlotHold hold) {
 
 Task<Result<std::vector<Slot>>> Slots::list(Token token) {
   std::vector<Slot> slots;
-  if (!client_.active(Version::kThirdRelease)) co_return std::move(slots);
   const KeySpan all = all_slots();
   const Body body = [&](txn::Transaction* txn) { return into(&slots, read(txn, all, token)); };
   CO_RETURN_IF_ERROR(co_await sql::in_transaction(&client_, &body, token));
@@ -307,7 +306,6 @@ Task<Status> Slots::tidy(txn::Transaction* txn) {
 
 // Removes void slots and the protections of lost ones, and sets the metrics.
 Task<Status> Slots::sweep() {
-  if (!client_.active(Version::kThirdRelease)) co_return Status();
   const Body body = std::bind_front(&Slots::tidy, this);
   const Token never;
   co_return co_await sql::in_transaction(&client_, &body, never);

@@ -151,7 +151,7 @@ Task<Status> TableChanges::run_statement() {
   if (steps_.empty()) co_return Status();
   const sql::Plan& plan = target_.plan(steps_[0].change->kind);
   session_.block.begin_statement();
-  CO_RETURN_IF_ERROR(session_.versions.check_snapshot(plan));
+  CO_RETURN_IF_ERROR(session_.tables.check_start(plan));
   sql::ExecContext exec;
   session_.runner.fill_exec(&exec, {});
   exec.calls_routines = plan.calls_routines;

@@ -81,7 +81,7 @@ std::vector<std::string> SqlFeed::tables() const {
           fmt::format("INSERT INTO seats SELECT i, i, 0 FROM generate_series(1, {}) i", seats_)};
 }
 
-std::vector<std::string> SqlFeed::routines() const {
+std::vector<std::string> SqlFeed::definitions() const {
   return {"CREATE PUBLICATION feed FOR ALL TABLES", "ALTER TABLE seats REPLICA IDENTITY FULL",
           "ALTER TABLE tickets REPLICA IDENTITY FULL"};
 }
@@ -106,13 +106,13 @@ std::vector<std::string> SqlFeed::draw_writes(Random* random) const {
 }
 
 Task<void> SqlFeed::step(check::SqlClient* client, Random* random) {
-  if (has_routines() && !visiting_ && random->chance(0.1)) {
+  if (!visiting_ && random->chance(0.1)) {
     visiting_ = true;
     if (random_.chance(new_slot_chance_)) mirror_.reset();
     const Status done = co_await visit(0);
     count(env(), done, "a stream", slots_tried_);
     visiting_ = false;
-  } else if (has_routines() && random->chance(schema_chance_)) {
+  } else if (random->chance(schema_chance_)) {
     auto changing = once(client, kFeedSchemaChanges[random->below(std::size(kFeedSchemaChanges))]);
     (void)co_await changing;
   } else {
@@ -224,7 +224,6 @@ Task<Status> SqlFeed::visit(uint64_t until) {
 }
 
 Task<Result<std::string>> SqlFeed::judge(check::SqlClient* client) {
-  if (!has_routines()) co_return std::string();
   auto asking = insist(client, "SELECT pg_current_wal_lsn() - '0/0'");
   CO_ASSIGN_OR_RETURN(const check::SqlAnswer end, co_await asking);
   const auto until = static_cast<uint64_t>(check::sql_int(end.rows.at(0).at(0)));

@@ -17,7 +17,7 @@ class SqlFeed : public check::SqlWorkload {
 
  protected:
   std::vector<std::string> tables() const override;
-  std::vector<std::string> routines() const override;
+  std::vector<std::string> definitions() const override;
   std::vector<std::string> table_names() const override { return {"seats", "tickets"}; }
   runtime::Task<void> step(check::SqlClient* client, runtime::Random* random) override;
   runtime::Task<Result<std::string>> judge(check::SqlClient* client) override;

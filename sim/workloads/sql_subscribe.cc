@@ -68,7 +68,7 @@ std::vector<std::string> SqlSubscribe::tables() const {
                       purses_ - 1)};
 }
 
-std::vector<std::string> SqlSubscribe::routines() const {
+std::vector<std::string> SqlSubscribe::definitions() const {
   return {"CREATE PUBLICATION p FOR ALL TABLES", "ALTER TABLE entries REPLICA IDENTITY FULL",
           "SELECT pg_create_logical_replication_slot('s', 'pgoutput') WHERE NOT EXISTS (SELECT "
           "FROM pg_replication_slots)"};
@@ -156,7 +156,7 @@ Task<Status> SqlSubscribe::visit(SqlClient* source, Random* random) {
 }
 
 Task<void> SqlSubscribe::step(SqlClient* client, Random* random) {
-  if (has_routines() && random->chance(0.3) && !std::exchange(visiting_, true)) {
+  if (random->chance(0.3) && !std::exchange(visiting_, true)) {
     const Status visited = co_await visit(client, random);
     if (!visited.ok()) env().log.info("the subscriber's client fails: {}", visited.message());
     visiting_ = false;
@@ -190,7 +190,7 @@ Task<Result<std::string>> SqlSubscribe::judge(SqlClient* client) {
   const runtime::Instant deadline = env().executor->now() + kCatchUpLimit;
   const std::string kept =
       "SELECT 1 FROM pg_replication_slots WHERE slot_name = 's' AND wal_status <> 'lost'";
-  while (has_routines() && violation().empty()) {
+  while (violation().empty()) {
     const Status same = co_await compare(client);
     if (same.ok()) break;
     // A full disk or a recovery may cost the slot.

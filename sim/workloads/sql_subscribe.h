@@ -16,7 +16,7 @@ class SqlSubscribe : public check::SqlWorkload {
 
  protected:
   std::vector<std::string> tables() const override;
-  std::vector<std::string> routines() const override;
+  std::vector<std::string> definitions() const override;
   std::vector<std::string> table_names() const override { return {"purses", "entries"}; }
   runtime::Task<void> step(check::SqlClient* client, runtime::Random* random) override;
   runtime::Task<Result<std::string>> judge(check::SqlClient* client) override;

@@ -47,9 +47,6 @@ struct AnalyzeContext {
   // For constants: settings, time, and the catalog's names for regclass literals.
   const IoContext* io = nullptr;
 
-  // Whether all nodes can read an expression in its normal form (normal/normal_form.h).
-  bool stores_normal_forms = false;
-
   // In: the declared types of parameters (oid kUnknown or 0: to be inferred). Out: all of them.
   std::vector<Type> params;
   // Whether parameters beyond `params` may appear (Parse of the extended protocol, PREPARE). Where
@@ -64,8 +61,6 @@ struct AnalyzeContext {
   bool uncacheable = false;
   // Out: a policy may read other rows than the one that it tests. These must not be stale.
   bool policy_reads_tables = false;
-  // Out: the name of a built-in type or function that it uses and release 0.2 lacks, if any.
-  std::string_view later_builtin = {};
   // Out: notices and warnings in order.
   std::vector<Status> notices;
 };

@@ -82,7 +82,6 @@ Result<Type> Analyzer::type_name(const PgQuery__TypeName& t) {
     if (info == nullptr && name == lacking) return unsupported("type " + name, t.location);
   if (info == nullptr)
     return fail(sqlstate::kUndefinedObject, "type \"" + full + "\" does not exist", t.location);
-  if (is_search_type(info->oid)) context_.later_builtin = info->name;
   Type out{info->oid, -1};
   if (t.n_typmods > 0) {
     std::vector<int32_t> args;

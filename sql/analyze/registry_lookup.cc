@@ -2,7 +2,6 @@
 
 #include "sql/analyze/analyzer.h"
 #include "sql/catalog/extension.h"
-#include "sql/catalog/released_builtins.h"
 
 namespace quorate::sql {
 namespace {
@@ -11,13 +10,6 @@ namespace {
 // or without one. Not every operator has a place in the text. No other key is near these.
 int32_t reach_key(const ExtensionInfo& extension, bool qualified) {
   return INT32_MIN / 2 + static_cast<int32_t>(2 * extension.first_oid) + (qualified ? 1 : 0);
-}
-
-// The members of an extension wait with its CREATE EXTENSION.
-void note_if_later(AnalyzeContext& context, const FunctionInfo* function) {
-  if (function != nullptr && find_function(function->oid) == function &&
-      extension_of(function->oid) == nullptr && !release_2_has_function(function->oid))
-    context.later_builtin = function->name;
 }
 
 }  // namespace
@@ -82,7 +74,6 @@ Result<ResolvedFunction> RegistryLookup::function(std::string_view name, std::sp
                                                   bool variadic_call) const {
   Result<ResolvedFunction> r = resolve_function(name, args, variadic_call, visible(name));
   if (!r.ok()) return with_schema(r.status(), name);
-  note_if_later(context, r->function);
   RETURN_IF_ERROR(use(r->is_cast ? r->result : r->function->oid, name));
   return r;
 }
@@ -99,7 +90,6 @@ Result<ResolvedOperator> RegistryLookup::operation(std::string_view name, Oid le
                                                    Oid right) const {
   Result<ResolvedOperator> r = resolve_operator(name, left, right, visible(name));
   if (!r.ok()) return with_schema(r.status(), name);
-  note_if_later(context, r->function);
   RETURN_IF_ERROR(use(r->op->oid, name));
   return r;
 }

@@ -23,7 +23,7 @@ class CallRights {
  private:
   const RoleCatalog& source_;
   const SessionRoles& roles_;
-  // Weak: schema changes wait for their owners.
+  // Weak, so that an idle session keeps no old version in memory.
   std::weak_ptr<const CatalogSnapshot> catalog_, present_;
   std::set<std::tuple<Oid, Oid, Oid>> allowed_;  // routine, role, outer role
 };

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/status.h"
 #include "base/timestamp.h"
 #include "sql/catalog/descriptor.h"
 
@@ -18,10 +19,8 @@ class CatalogSnapshot {
  public:
   virtual ~CatalogSnapshot() = default;
   virtual uint64_t version() const = 0;
-  // Raised by each renewal while somebody holds this version: read it by load_shared().
+  // Of the node's lease. Each renewal raises it: read it by load_shared().
   virtual const Timestamp& lease_expiry() const = 0;
-  // Keeps the lease until its present expiry has passed, also if nobody holds the version any more.
-  virtual void prolong_lease() const = 0;
   // The commit timestamp of the version.
   virtual Timestamp published_at() const = 0;
   // Whether another table has the same storage. Only release 0.2 could make it so.
@@ -55,5 +54,9 @@ class CatalogSnapshot {
   virtual const std::map<Oid, ObjectPtr>& objects() const = 0;
 };
 using CatalogPtr = std::shared_ptr<const CatalogSnapshot>;
+
+inline Status concurrent_schema_change() {  // 40001
+  return aborted("could not serialize access due to a concurrent schema change");
+}
 
 }  // namespace quorate::sql

@@ -180,8 +180,7 @@ void CatalogData::set_attached_from(Oid partition, Timestamp earliest) {
   dates_[partition] = std::make_shared<const Dates>(std::move(known));
 }
 
-void CatalogData::set_published(uint64_t version, Timestamp at, bool table_locks) {
-  table_locks_ = table_locks;
+void CatalogData::set_published(uint64_t version, Timestamp at) {
   version_ = version;
   published_at_ = at;
   shared_storage_.clear();

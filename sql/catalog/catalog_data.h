@@ -22,9 +22,6 @@ class CatalogData final : public CatalogSnapshot {
     static constexpr Timestamp kNever = Timestamp::max();
     return lease_ ? lease_->expiry : kNever;
   }
-  void prolong_lease() const override {
-    if (lease_) lease_->prolonged = true;
-  }
   Timestamp published_at() const override { return published_at_; }
   bool shares_storage(const TableDescriptor& table) const override;
   const DatabaseDescriptor* database(std::string_view name) const override;
@@ -56,8 +53,6 @@ class CatalogData final : public CatalogSnapshot {
   Timestamp stored_at(Oid oid) const;
   // Those whose rows differ from the ones of an earlier version.
   std::vector<Oid> changed_since(const CatalogData& earlier) const;
-  // Whether the cluster has switched from leases on versions to table locks.
-  bool uses_table_locks() const { return table_locks_; }
   // When it rises, the ids below it may go to the objects of a backup.
   Oid oid_floor() const { return oid_floor_; }
   const LeaseTermPtr& lease() const { return lease_; }
@@ -79,7 +74,7 @@ class CatalogData final : public CatalogSnapshot {
   void set_attached_from(Oid partition, Timestamp earliest);
   void set_stored_at(Oid oid, Timestamp at);
   // After all descriptors of a stored version have been put.
-  void set_published(uint64_t version, Timestamp at, bool table_locks = false);
+  void set_published(uint64_t version, Timestamp at);
   void set_oid_floor(Oid floor) { oid_floor_ = floor; }
   void set_lease(std::shared_ptr<const LeaseTerm> lease) { lease_ = std::move(lease); }
   // Adds or replaces; the name may have changed.
@@ -109,7 +104,6 @@ class CatalogData final : public CatalogSnapshot {
   std::set<TableId> shared_storage_;                  // as published
   LastChanges last_changes_;
   LeaseTermPtr lease_;
-  bool table_locks_ = false;
   Oid oid_floor_ = 0;
   std::map<Oid, std::shared_ptr<const Dates>> dates_;  // of tables that were seen to change
   std::map<Oid, std::shared_ptr<const DatabaseDescriptor>> databases_;

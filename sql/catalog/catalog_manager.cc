@@ -3,6 +3,7 @@
 #include <absl/cleanup/cleanup.h>
 
 #include "base/mark.h"
+#include "sql/catalog/conversion.h"
 
 namespace quorate::sql {
 
@@ -29,16 +30,16 @@ CatalogManager::CatalogManager(txn::Client& client, CatalogManager& first, runti
 
 CatalogManager::~CatalogManager() = default;
 
-void CatalogManager::owe(Oid table, Timestamp until) {
+void CatalogManager::owe(Oid index, Timestamp until) {
   if (inbox_ == nullptr)
-    owed_.emplace(table, until);
+    owed_.emplace(index, until);
   else
-    inbox_->executor().post([first = &first_, table, until] { first->owe(table, until); });
+    inbox_->executor().post([first = &first_, index, until] { first->owe(index, until); });
 }
 
 namespace {
 
-Task<Status> bootstrap_once(txn::Client* client, bool table_locks) {
+Task<Status> bootstrap_once(txn::Client* client) {
   auto txn = client->begin({});
   txn->begin_statement();
   auto row = co_await catalog_store::read_head(txn.get(), txn::LockMode::kExclusive);
@@ -47,8 +48,7 @@ Task<Status> bootstrap_once(txn::Client* client, bool table_locks) {
     co_await txn->rollback();
     co_return Status();
   }
-  CO_RETURN_IF_ERROR(
-      catalog_store::bootstrap(txn.get(), !client->active(Version::kFullCatalog), table_locks));
+  CO_RETURN_IF_ERROR(catalog_store::bootstrap(txn.get()));
   co_return co_await txn->commit();
 }
 
@@ -89,10 +89,6 @@ void copy_pointer(const std::shared_ptr<const T>& from, std::shared_ptr<const T>
 
 // --- life ---
 
-bool CatalogManager::may_switch() const {
-  return client_.active(Version::kThirdRelease) && executor_.now() - made_ >= options_.switch_after;
-}
-
 Task<Status> CatalogManager::end_former_leases() {
   const runtime::CancelToken never;
   CO_ASSIGN_OR_RETURN(const auto rows, co_await locks::read_leases(&client_, never));
@@ -106,9 +102,12 @@ Task<Status> CatalogManager::end_former_leases() {
 }
 
 Task<Status> CatalogManager::start(runtime::CancelToken token, bool alone) {
-  if (alone) versions_.forget_former_life();
+  const ConversionOptions conversion{.ignored_node = alone ? node_ : NodeId(),
+                                     .max_clock_offset_micros = options_.max_clock_offset_micros,
+                                     .poll = options_.poll};
   for (;;) {
-    Status s = co_await bootstrap_once(&client_, may_switch());
+    Status s = co_await bootstrap_once(&client_);
+    if (s.ok()) s = co_await convert_catalog(&client_, conversion, token);
     if (s.ok() && alone) s = co_await end_former_leases();
     alone &= !s.ok();
     const Position any{.version = kAnyVersion};
@@ -124,23 +123,18 @@ Task<Status> CatalogManager::stop() {
   stopped_ = true;
   CO_RETURN_IF_ERROR(co_await updating_.acquire(1));
   const absl::Cleanup done = [this] { updating_.release(1); };
-  const Status ended = co_await node_locks_->lease().end();
-  const Status given_back = co_await versions_.give_back();
-  co_return ended.ok() ? given_back : ended;
+  co_return co_await node_locks_->lease().end();
 }
 
 Task<void> CatalogManager::run() {
   const runtime::CancelToken never;
-  runtime::Instant renew_at = executor_.now() + options_.renew;
   for (size_t round = 0;; ++round) {
     Status slept = co_await runtime::sleep_for(executor_, options_.poll);
     if (!slept.ok()) co_return;
     // Not every release of a claim comes with a notice.
-    const bool reads =
-        !uses_table_locks() || !claims()->list.empty() || round % polls_a_read() == 0;
+    const bool reads = !claims()->list.empty() || round % polls_a_read() == 0;
     const LeaseTermPtr lease = node_locks_->lease().term();
-    bool due = (!versions_.empty() && executor_.now() >= renew_at) || versions_.has_unused() ||
-               (lease != nullptr && lease != view_.term);
+    bool due = lease != nullptr && lease != view_.term;
     if (!due && reads) {
       Task<Result<Position>> reading = read_position(never, Timestamp());
       const Result<Position> now =
@@ -151,7 +145,6 @@ Task<void> CatalogManager::run() {
     Task<Status> updating = update({.version = kAnyVersion}, never);
     failure_ = co_await runtime::contained(&client_.env(), "the lease on the catalog",
                                            std::move(updating));
-    if (failure_.ok()) renew_at = executor_.now() + options_.renew;
   }
 }
 
@@ -266,13 +259,8 @@ Task<Status> CatalogManager::update(Position wanted, runtime::CancelToken token)
   CO_RETURN_IF_ERROR(co_await updating_.acquire(1, token));
   const absl::Cleanup done = [this] { updating_.release(1); };
   if (stopped_) co_return unavailable("the node is stopping");
-  if (has(wanted) && !versions_.has_unused()) co_return Status();
-  if (!versions_.switched() || !versions_.empty()) {
-    CO_ASSIGN_OR_RETURN(auto leased, co_await versions_.renew(view_.data.get()));
-    if (leased != nullptr) install(std::move(leased), view_.claims);
-  }
-  if (versions_.switched()) co_return co_await read_view(token);
-  co_return Status();
+  if (has(wanted)) co_return Status();
+  co_return co_await read_view(token);
 }
 
 Task<Status> CatalogManager::update_with_retries(Position wanted, runtime::CancelToken token) {

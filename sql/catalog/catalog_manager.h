@@ -6,9 +6,6 @@
 //
 // The store reactor's manager does the reading. That of a session reactor follows it: it has the same
 // view at every moment, and has the rest done by a call.
-//
-// Until a cluster has switched to table locks, which needs version 4, a node leases each version that
-// it uses (version_leases.h).
 #pragma once
 
 #include <atomic>
@@ -22,7 +19,6 @@
 #include "sql/catalog/locks/node_locks.h"
 #include "sql/catalog/locks/reactor_locks.h"
 #include "sql/catalog/oid_pool.h"
-#include "sql/catalog/version_leases.h"
 
 namespace quorate::sql {
 
@@ -32,8 +28,6 @@ struct CatalogOptions {
   runtime::Duration poll = std::chrono::milliseconds(100);
   int64_t max_clock_offset_micros = 0;
   bool notices = true;  // see lease_holders.h and locks/node_locks.h
-  // For tests: this node makes no switch to table locks for so long.
-  runtime::Duration switch_after{0};
 };
 
 class CatalogManager {
@@ -44,12 +38,13 @@ class CatalogManager {
   ~CatalogManager();
   CatalogManager(const CatalogManager&) = delete;
 
-  // Bootstraps a cluster that has no catalog, takes the first lease and begins to renew it.
+  // Bootstraps a cluster that has no catalog, or converts the catalog of an earlier release
+  // (conversion.h). Then takes the first lease and begins to renew it.
   // Repeats while the cluster is unavailable, until the token is cancelled.
   // `alone`: there is no other node, at which a commit of the former life could still arrive.
   runtime::Task<Status> start(runtime::CancelToken token = {}, bool alone = false);
-  // Once no session is left: gives back all leases but those of commits of unknown outcome. No
-  // snapshot can be had afterwards.
+  // Once no session is left: ends the lease, unless a commit's outcome is unknown. No snapshot
+  // can be had afterwards.
   runtime::Task<Status> stop();
 
   // --- the view. A reference holds until the next of these calls ---
@@ -66,7 +61,6 @@ class CatalogManager {
   };
   Known known() const;
   const CatalogData* newest() const { return view().data.get(); }
-  bool uses_table_locks() const { return newest() != nullptr && newest()->uses_table_locks(); }
   const locks::ClaimsPtr& claims() const { return view().claims; }
   const LeaseTermPtr& term() const { return view().term; }
   // Until the view has changed, or for a poll's time.
@@ -75,7 +69,7 @@ class CatalogManager {
   std::function<void()> on_new_version;
 
   // --- bringing it up to date ---
-  // Reads the head now, and renews the leases on versions.
+  // Reads the head now.
   runtime::Task<Status> refresh() { return update_with_retries({.version = kAnyVersion}, {}); }
   // Makes sure that the view has all that was committed up to now, and up to `after`.
   runtime::Task<Status> catch_up(runtime::CancelToken token = {}, Timestamp after = {});
@@ -95,27 +89,14 @@ class CatalogManager {
   // While no table is claimed, only one poll in so many reads the head. Notices bring the news.
   std::function<size_t()> polls_a_read = [] { return size_t{1}; };
   void notify_by(LeaseHolders::Send send) { holders_.send = std::move(send); }
-  // Waits until no node begins a statement on an older version (safety: known-before-answer). Below
-  // cluster version 4 it does not wait.
+  // Waits until no node begins a statement on an older version (safety: known-before-answer).
   runtime::Task<Status> wait_until_known(uint64_t version, runtime::CancelToken token);
-  // Waits until no transaction from before the switch to table locks is left.
-  runtime::Task<Status> wait_for_switch(runtime::CancelToken token);
   // Whether nothing of a node's present life is left: it has no live lease.
   runtime::Task<Result<bool>> gone(NodeId node);
 
-  // --- before the switch ---
-  bool may_switch() const;
-  // Waits until no live lease on a version before `version` is left anywhere. The caller holds no
-  // snapshot. Gives a time after all commits under those leases; zero if `until` came first.
-  runtime::Task<Result<Timestamp>> wait_for_leases(
-      uint64_t version, runtime::CancelToken token = {},
-      runtime::Instant until = runtime::Instant::never());
-  // Waits until none of these tables is held offline by another's schema change.
-  runtime::Task<Status> wait_online(std::vector<Oid> tables, runtime::CancelToken token = {});
-
-  // Tables that a schema change of this node holds until that time and could not give back:
-  // free_abandoned() does.
-  void owe(Oid table, Timestamp until);
+  // Index builds that have failed on this node and that their statements could not undo, each with
+  // the time at which it may be forgotten. The node undoes them in the background.
+  void owe(Oid index, Timestamp until);
   std::set<std::pair<Oid, Timestamp>>& owed() { return owed_; }
 
   // The temporary schemas of this node's open sessions, by name.
@@ -154,7 +135,7 @@ class CatalogManager {
   auto call_first(runtime::CancelToken token, Work work);
   runtime::Task<void> run();
   runtime::Task<Result<Position>> read_position(runtime::CancelToken token, Timestamp after);
-  // Does nothing if the node has that or something newer, and has no lease to give back.
+  // Does nothing if the node has that or something newer.
   runtime::Task<Status> update(Position wanted, runtime::CancelToken token);
   runtime::Task<Status> update_with_retries(Position wanted, runtime::CancelToken token);
   runtime::Task<Status> read_view(runtime::CancelToken token);
@@ -171,7 +152,6 @@ class CatalogManager {
   const Timestamp began_;
   const CatalogOptions options_;
   runtime::Executor& executor_;
-  const runtime::Instant made_ = executor_.now();
   CatalogManager& first_ = *this;
   runtime::Inbox* const inbox_ = nullptr;  // of a follower: the first one's
   mutable View view_;
@@ -183,12 +163,10 @@ class CatalogManager {
   bool stopped_ = false;
   uint64_t confirmed_ = 0;
   Timestamp polled_;  // when the head last named the installed version. Followers read it
-  std::atomic<bool> switch_complete_ = false;
   std::set<std::pair<Oid, Timestamp>> owed_;
   Guarded<std::set<std::string>> temporary_schemas_;
   OidPool oids_;
   Status failure_;  // why the last renewal failed; ok: it did not
-  VersionLeases versions_{client_, node_, options_.lease};
   LeaseHolders holders_{client_, node_};
   locks::ReactorLocks table_locks_{*this};
   std::unique_ptr<locks::NodeLocks> node_locks_;  // of the first one

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "sql/catalog/catalog_writer.h"
+#include "sql/catalog/locks/transaction_locks.h"
 #include "txn/testing/map_client.h"
 
 namespace quorate::sql {
@@ -10,19 +11,18 @@ namespace {
 
 using runtime::Task;
 
-constexpr CatalogOptions kBeforeSwitch{.switch_after = runtime::Duration::max()};
-
-Task<Status> add_schema(txn::Client* client, std::string name, uint64_t* version) {
-  auto txn = client->begin({});
+Task<Status> add_schema(CatalogManager* manager, std::string name, uint64_t* version) {
+  auto txn = manager->client().begin({});
   txn->begin_statement();
-  CatalogManager unstarted(*client, NodeId(9), kBeforeSwitch);
-  CatalogWriter writer(txn.get(), unstarted);
-  CO_RETURN_IF_ERROR(co_await writer.begin());
+  CatalogWriter writer(txn.get(), *manager);
+  const runtime::CancelToken never;
+  CO_RETURN_IF_ERROR(co_await writer.reserve_oids(false, never));
   SchemaDescriptor d;
   CO_ASSIGN_OR_RETURN(d.oid, writer.allocate_oid());
   d.database = kPostgresDatabase;
   d.name = std::move(name);
   CO_RETURN_IF_ERROR(writer.put(d));
+  CO_RETURN_IF_ERROR(co_await writer.prepare_commit());
   *version = writer.new_version();
   CO_RETURN_IF_ERROR(writer.seal());
   co_return co_await txn->commit();
@@ -34,7 +34,7 @@ Task<Status> wait_some(txn::MapClient* client, int ms) {
 
 TEST(CatalogManager, new_cluster_has_its_databases) {
   txn::MapClient client;
-  CatalogManager manager(client, NodeId(1), kBeforeSwitch);
+  CatalogManager manager(client, NodeId(1));
   ASSERT_TRUE(run_task(client.executor(), manager.start()).ok());
   CatalogPtr c = manager.snapshot();
   ASSERT_TRUE(c);
@@ -44,99 +44,38 @@ TEST(CatalogManager, new_cluster_has_its_databases) {
   EXPECT_GT(c->lease_expiry(), client.now());
 }
 
-TEST(CatalogManager, change_is_seen_by_all_nodes_and_waits_for_who_holds_the_old_version) {
+TEST(CatalogManager, change_is_seen_by_all_nodes) {
   txn::MapClient client;
-  CatalogManager a(client, NodeId(1), kBeforeSwitch), b(client, NodeId(2), kBeforeSwitch);
+  CatalogManager a(client, NodeId(1)), b(client, NodeId(2));
   ASSERT_TRUE(run_task(client.executor(), a.start()).ok());
   ASSERT_TRUE(run_task(client.executor(), b.start()).ok());
   CatalogPtr held = b.snapshot();
   uint64_t version = 0;
-  ASSERT_TRUE(run_task(client.executor(), add_schema(&client, "s", &version)).ok());
+  ASSERT_TRUE(run_task(client.executor(), add_schema(&a, "s", &version)).ok());
   ASSERT_TRUE(run_task(client.executor(), wait_some(&client, 500)).ok());
   EXPECT_NE(a.snapshot()->schema(kPostgresDatabase, "s"), nullptr);
   EXPECT_NE(b.snapshot()->schema(kPostgresDatabase, "s"), nullptr);
   EXPECT_EQ(held->schema(kPostgresDatabase, "s"), nullptr);
-
-  bool drained = false;
-  runtime::TaskScope scope(client.executor());
-  struct Waiter {
-    static Task<void> run(CatalogManager* m, uint64_t version, bool* drained) {
-      const Result<Timestamp> s = co_await m->wait_for_leases(version);
-      *drained = s.ok();
-    }
-  };
-  scope.spawn(Waiter::run(&a, version, &drained));
-  // The holder's lease goes on while it is used.
-  ASSERT_TRUE(run_task(client.executor(), wait_some(&client, 60'000)).ok());
-  EXPECT_FALSE(drained);
-  EXPECT_GT(held->lease_expiry(), client.now());
-  held.reset();
-  ASSERT_TRUE(run_task(client.executor(), wait_some(&client, 1'000)).ok());
-  EXPECT_TRUE(drained);
 }
 
-TEST(CatalogManager, node_that_died_keeps_nobody_waiting_beyond_its_lease) {
-  txn::MapClient client;
-  CatalogManager a(client, NodeId(1), kBeforeSwitch);
-  ASSERT_TRUE(run_task(client.executor(), a.start()).ok());
-  auto b = std::make_unique<CatalogManager>(client, NodeId(2), kBeforeSwitch);
-  ASSERT_TRUE(run_task(client.executor(), b->start()).ok());
-  b.reset();
-  uint64_t version = 0;
-  ASSERT_TRUE(run_task(client.executor(), add_schema(&client, "s", &version)).ok());
-  ASSERT_TRUE(run_task(client.executor(), a.wait_for_leases(version)).ok());
-}
-
-TEST(CatalogManager, expired_version_is_renewed_only_if_it_is_the_newest) {
-  for (const bool changes : {false, true}) {
-    txn::MapClient client;
-    CatalogOptions paused = kBeforeSwitch;
-    paused.poll = paused.renew = std::chrono::hours(1);
-    CatalogManager a(client, NodeId(1), paused);
-    ASSERT_TRUE(run_task(client.executor(), a.start()).ok());
-    const CatalogPtr held = a.snapshot();
-    ASSERT_TRUE(run_task(client.executor(), wait_some(&client, 13'000)).ok());
-    uint64_t version = 0;
-    ASSERT_TRUE(!changes || run_task(client.executor(), add_schema(&client, "s", &version)).ok());
-    ASSERT_TRUE(run_task(client.executor(), a.refresh()).ok());
-    EXPECT_EQ(held->lease_expiry() > client.now(), !changes);
-  }
-}
-
-TEST(CatalogManager, commit_of_unknown_outcome_keeps_its_version_until_its_deadline) {
-  txn::MapClient client;
-  CatalogManager a(client, NodeId(1), kBeforeSwitch);
-  ASSERT_TRUE(run_task(client.executor(), a.start()).ok());
-  const Timestamp deadline = a.snapshot()->lease_expiry();
-  {
-    const UsedVersions::Doubt unresolved(UsedVersions(), a.snapshot());
-  }
-  uint64_t version = 0;
-  ASSERT_TRUE(run_task(client.executor(), add_schema(&client, "s", &version)).ok());
-  const Result<Timestamp> free = run_task(client.executor(), a.wait_for_leases(version));
-  ASSERT_TRUE(free.ok());
-  EXPECT_GE(*free, deadline);
-  EXPECT_LT(*free, deadline.add_micros(1'000'000));
-}
-
-// Whether a change after a restart waits for the expiry of the former life's lease.
+// Whether a strong lock after a restart waits for the expiry of the former life's lease.
 bool waits_for_former_life(bool stops, bool in_doubt, bool alone) {
   txn::MapClient client;
-  auto node = std::make_unique<CatalogManager>(client, NodeId(1), kBeforeSwitch);
+  auto node = std::make_unique<CatalogManager>(client, NodeId(1));
   EXPECT_TRUE(run_task(client.executor(), node->start()).ok());
   const Timestamp expiry = node->snapshot()->lease_expiry();
-  if (in_doubt) node->snapshot()->prolong_lease();
+  if (in_doubt) node->term()->prolonged = true;
   if (stops) {
     EXPECT_TRUE(run_task(client.executor(), node->stop()).ok());
     EXPECT_EQ(node->snapshot(), nullptr);
   }
-  node = std::make_unique<CatalogManager>(client, NodeId(1), kBeforeSwitch);
+  node = std::make_unique<CatalogManager>(client, NodeId(1));
   EXPECT_TRUE(run_task(client.executor(), node->start({}, alone)).ok());
-  uint64_t version = 0;
-  EXPECT_TRUE(run_task(client.executor(), add_schema(&client, "s", &version)).ok());
-  const Result<Timestamp> free = run_task(client.executor(), node->wait_for_leases(version));
-  EXPECT_LT(*free, expiry.add_micros(1'000'000));
-  return *free >= expiry;
+  locks::TransactionLocks held(node->table_locks());
+  const locks::WaitOptions options;
+  const TableUses table{{kFirstUserOid, TableMode::kAccessExclusive}};
+  EXPECT_TRUE(run_task(client.executor(), held.lock(table, &options)).ok());
+  return client.now() >= expiry;
 }
 
 TEST(CatalogManager, restart_keeps_the_leases_under_which_a_commit_may_still_arrive) {
@@ -154,8 +93,7 @@ TEST(CatalogManager, reads_only_what_has_changed_while_the_lists_are_kept) {
     const CatalogPtr before = a.snapshot();
     uint64_t version = 0;
     for (uint64_t n = 0; n < changes; ++n)
-      ASSERT_TRUE(
-          run_task(client.executor(), add_schema(&client, std::to_string(n), &version)).ok());
+      ASSERT_TRUE(run_task(client.executor(), add_schema(&a, std::to_string(n), &version)).ok());
     ASSERT_TRUE(run_task(client.executor(), a.follow(version)).ok());
     EXPECT_EQ(a.snapshot()->schemas(kPostgresDatabase).size(), changes + 1);
     EXPECT_EQ(a.snapshot()->schema(kPublicSchema) == before->schema(kPublicSchema),
@@ -173,7 +111,7 @@ TEST(CatalogManager, change_is_known_once_each_node_has_confirmed_it_or_lost_its
     if (reachable) a.notify_by([&b](NodeId, uint64_t version) { return b.follow(version); });
     const CatalogPtr held = b.snapshot();
     uint64_t version = 0;
-    ASSERT_TRUE(run_task(client.executor(), add_schema(&client, "s", &version)).ok());
+    ASSERT_TRUE(run_task(client.executor(), add_schema(&a, "s", &version)).ok());
     ASSERT_TRUE(run_task(client.executor(), a.wait_until_known(version, {})).ok());
     EXPECT_EQ(b.last_known()->version() == version, reachable);
     EXPECT_EQ(client.now() < held->lease_expiry().add_micros(500'000), reachable);
@@ -182,11 +120,12 @@ TEST(CatalogManager, change_is_known_once_each_node_has_confirmed_it_or_lost_its
 
 TEST(CatalogManager, rolled_back_change_leaves_nothing) {
   txn::MapClient client;
-  CatalogManager a(client, NodeId(1), kBeforeSwitch);
+  CatalogManager a(client, NodeId(1));
   ASSERT_TRUE(run_task(client.executor(), a.start()).ok());
   uint64_t version = a.snapshot()->version(), other = 0;
+  ASSERT_TRUE(run_task(client.executor(), a.oids().reserve(&client, 100, false, {})).ok());
   client.fail_commits.push_back(aborted("planned"));
-  EXPECT_FALSE(run_task(client.executor(), add_schema(&client, "s", &other)).ok());
+  EXPECT_FALSE(run_task(client.executor(), add_schema(&a, "s", &other)).ok());
   ASSERT_TRUE(run_task(client.executor(), a.refresh()).ok());
   EXPECT_EQ(a.snapshot()->version(), version);
 }

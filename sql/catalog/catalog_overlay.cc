@@ -29,8 +29,7 @@ bool needs_no_lock_from_temporary(const CatalogData& data, Oid oid) {
 
 Status CatalogWriter::move_onto(std::shared_ptr<const CatalogData> newer) {
   // safety: oid-floor
-  if (base_ != nullptr && newer->oid_floor() != base_->oid_floor() &&
-      !client_.planted.has<"oid_floor_ignored">()) {
+  if (newer->oid_floor() != base_->oid_floor() && !client_.planted.has<"oid_floor_ignored">()) {
     if (!changes_.empty() || !own_oids_.empty()) return concurrent_schema_change();
     spare_oids_.clear();
   }
@@ -50,8 +49,7 @@ Status CatalogWriter::move_onto(std::shared_ptr<const CatalogData> newer) {
 
 Status CatalogWriter::follow_node() {
   auto newest = std::static_pointer_cast<const CatalogData>(manager_.last_known());
-  if (pinned || (begun_ && newest->version() <= base_->version())) return {};
-  begun_ = side_by_side_ = true;
+  if (pinned || newest->version() <= base_->version()) return {};
   return move_onto(std::move(newest));
 }
 
@@ -71,9 +69,7 @@ Status CatalogWriter::retry_from(size_t mark, size_t oids_mark) {
   return rollback_to(mark);
 }
 
-void CatalogWriter::give_back_oids() {
-  if (side_by_side_) manager_.oids().give_back(own_oids_);
-}
+void CatalogWriter::give_back_oids() { manager_.oids().give_back(own_oids_); }
 
 // --- locks ---
 
@@ -136,7 +132,6 @@ Task<Result<bool>> CatalogWriter::erase_own_rows() {
 }
 
 Task<Status> CatalogWriter::prepare_commit() {
-  CHECK(side_by_side_);
   const bool leaves_nothing = std::ranges::none_of(changes_, [this](const Change& c) {
     return c.writes() && (base(c.oid) || Outline(*data_, c.oid).exists);
   });
@@ -145,7 +140,7 @@ Task<Status> CatalogWriter::prepare_commit() {
     if (void_) co_return Status();
   }
   txn_->set_lock_timeout_ms(0);  // the turn is held only during commits
-  CO_RETURN_IF_ERROR(co_await lock());
+  CO_RETURN_IF_ERROR(co_await catalog_store::lock_changes(txn_));
   txn::TxnOptions options;
   options.read_only = true;
   const auto reader = client_.begin(options);

@@ -115,17 +115,6 @@ runtime::Task<Status> lock_changes(txn::Transaction* txn) {
   co_return rows.status();
 }
 
-runtime::Task<Status> lock_table(txn::Transaction* txn, Oid table, txn::LockMode mode,
-                                 txn::WaitPolicy wait) {
-  txn::ReadOptions options;
-  options.lock = mode;
-  options.wait = wait;
-  std::vector<Bytes> keys;
-  keys.push_back(oid_key(reserved_table::kTableLocks, table));
-  auto rows = co_await txn->get(std::move(keys), options);
-  co_return rows.status();
-}
-
 namespace {
 
 Status add_descriptors(const range::RowSet& rows, CatalogData* data) {
@@ -211,10 +200,11 @@ runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, HeadRow head, Cat
   }
   CatalogData data;
   if (complete) data = std::move(*earlier);
-  // Before the switch to table locks, a plan is bound to the version that was leased for it.
-  if (!complete || !data.uses_table_locks()) data.last_changes().note_for_all(head.head.version);
-  if (!complete) CO_RETURN_IF_ERROR(co_await add_all_descriptors(txn, &data));
-  data.set_published(head.head.version, head.base.value_or(Timestamp()), head.head.table_locks);
+  if (!complete) {
+    data.last_changes().note_for_all(head.head.version);
+    CO_RETURN_IF_ERROR(co_await add_all_descriptors(txn, &data));
+  }
+  data.set_published(head.head.version, head.base.value_or(Timestamp()));
   data.set_oid_floor(head.head.oid_floor);
   co_return std::move(data);
 }
@@ -277,7 +267,7 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
   }
 }
 
-Status bootstrap(txn::Transaction* txn, bool released_format, bool table_locks) {
+Status bootstrap(txn::Transaction* txn) {
   constexpr Oid kTemplatePublic = 2199;
   DatabaseDescriptor postgres, template1;
   postgres.oid = kPostgresDatabase;
@@ -291,12 +281,10 @@ Status bootstrap(txn::Transaction* txn, bool released_format, bool table_locks) 
   template_schema.database = kTemplate1Database;
   schema.name = template_schema.name = "public";
   schema.comment = template_schema.comment = "standard public schema";
-  if (released_format)
-    postgres.format = template1.format = schema.format = template_schema.format = 1;
   schema.ownership = template_schema.ownership = public_schema_ownership();
   CatalogHead head;
   head.version = 1;
-  if (table_locks) head.switch_to_table_locks();
+  head.use_table_locks();
   auto put = [&](Oid oid, const Bytes& value) {
     return txn->put(descriptor_key(oid), value, range::kAllColumns, Timestamp());
   };

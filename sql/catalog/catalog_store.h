@@ -5,13 +5,12 @@
 //             index 3, key: 4 bytes       value: ChangeList; the key is its version % kChangeListsKept
 //             index 4, one row:           the next OID that no node has reserved (oid_pool.h)
 //   table 2   key: oid, 4 bytes           value: kind byte, then the encoded descriptor
-//   table 3   key: node id, 8 bytes       value: NodeLease
+//   table 3   key: node id, 8 bytes       value: NodeLease; only earlier releases write it
 //   table 4   key: sequence's oid         value: SequenceState
 //             index 2, the same key       value: SequenceHolders
 //   table 5   key: table id, 8 bytes      value: empty; the table's rows are to be removed
 //   table 6   key: xid8, 8 bytes          value: TxnOutcome; see sql/services/txn_status.h
-//   table 7   key: table's oid, no row    its key is locked by LOCK TABLE, before the switch
-//             index 2 and 3, no rows      objects and names that a change locks (footprint.h)
+//   table 7   index 2 and 3, no rows      objects and names that a change locks (footprint.h)
 //             index 4 and 5               table locks (locks/claims.h)
 //
 // Schema changes commit one at a time under that lock, each on the whole catalog as of its version.
@@ -31,10 +30,10 @@ inline constexpr Oid kPostgresDatabase = 5, kTemplate1Database = 1, kPublicSchem
 struct CatalogHead {
   uint8_t format = 1;
   uint64_t version = 0;
-  Oid next_oid = kFirstUserOid;  // it stays as it is after the switch
-  // Since format 2, which needs cluster version 4. False: transactions lease versions instead.
+  Oid next_oid = kFirstUserOid;  // where the row of index 4 begins to count
+  // Since format 2. False: the catalog is still to be converted (conversion.h).
   bool table_locks = false;
-  // Since format 3, which only a restore writes, after the switch (backup/restore/restore_target.h).
+  // Since format 3, which only a restore writes (backup/restore/restore_target.h).
   Oid oid_floor = 0;      // no new object gets an id below it (safety: oid-floor)
   bool restored = false;  // the cluster has got the catalog of a backup
 
@@ -42,7 +41,7 @@ struct CatalogHead {
     format = 3;
     oid_floor = floor;
   }
-  void switch_to_table_locks() {
+  void use_table_locks() {
     format = 2;
     table_locks = true;
   }
@@ -54,8 +53,8 @@ struct CatalogHead {
   }
 };
 
-// The descriptors that a version has written or removed (safety: whole-change-list). From cluster
-// version 4. Where a list is missing, a node reads all descriptors.
+// The descriptors that a version has written or removed (safety: whole-change-list). Where a list is
+// missing, a node reads all descriptors.
 struct ChangeList {
   uint8_t format = 1;
   uint64_t version = 0;
@@ -67,7 +66,7 @@ struct ChangeList {
 };
 inline constexpr uint64_t kChangeListsKept = 64;
 
-// What a node may be using. An older version stays listed while a transaction there holds it.
+// The catalog versions that a node of an earlier release may be using (conversion.h).
 struct NodeLease {
   uint8_t format = 1;
   std::vector<std::pair<uint64_t, Timestamp>> versions;  // version, expiry
@@ -130,9 +129,6 @@ Result<HeadRow> head_in(const range::RowSet& rows);
 runtime::Task<Result<HeadRow>> read_head(txn::Transaction* txn, txn::LockMode lock);
 // Waits until nobody else changes schemas; held until the transaction ends.
 runtime::Task<Status> lock_changes(txn::Transaction* txn);
-// LOCK TABLE: waits for those who have locked the table so.
-runtime::Task<Status> lock_table(txn::Transaction* txn, Oid table, txn::LockMode mode,
-                                 txn::WaitPolicy wait);
 // All descriptors at the transaction's timestamp, without a lease. With an `earlier` stored version,
 // which it consumes, it reads only those that have changed since.
 runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, HeadRow head,
@@ -149,7 +145,7 @@ Bytes encode_descriptor(const ObjectDescriptor& d);
 Status decode_descriptor(BytesView value, CatalogData* into);
 
 // The rows of a new cluster: databases postgres and template1, their schemas public.
-Status bootstrap(txn::Transaction* txn, bool released_format = false, bool table_locks = false);
+Status bootstrap(txn::Transaction* txn);
 
 }  // namespace catalog_store
 }  // namespace quorate::sql

@@ -1,46 +1,15 @@
 #include "sql/catalog/catalog_writer.h"
 
-#include "base/mark.h"
 #include "base/sqlstate.h"
-#include "base/version_refusal.h"
-#include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
-#include "sql/catalog/key_conversion.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/privileges.h"
-#include "sql/catalog/released_format.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/text_search.h"
-#include "values/types/extended/snapshots.h"
 
 namespace quorate::sql {
 
 namespace {
-
-constexpr int kReadAttempts = 10;
-
-struct Newest {
-  catalog_store::HeadRow row;
-  CatalogData data;
-  std::vector<Garbage> garbage;
-};
-
-runtime::Task<Result<Newest>> read_newest(CatalogManager* manager) {
-  txn::TxnOptions options;
-  options.read_only = true;
-  auto reader = manager->client().begin(options);
-  reader->begin_statement();
-  auto row = co_await catalog_store::read_head(reader.get(), txn::LockMode::kNone);
-  if (!row.ok()) co_return row.status();
-  if (!row->present) co_return unavailable("the cluster has no catalog yet");
-  Newest out;
-  out.row = *row;
-  auto data = co_await manager->load(reader.get(), *row);
-  if (!data.ok()) co_return data.status();
-  out.data = std::move(data).value();
-  CO_ASSIGN_OR_RETURN(out.garbage, co_await list_garbage(reader.get()));
-  CO_RETURN_IF_ERROR(co_await reader->commit());
-  co_return std::move(out);
-}
 
 Status refused_for_attached(const std::string& verb, const SchemaDescriptor& schema) {
   return failed_precondition(
@@ -48,81 +17,16 @@ Status refused_for_attached(const std::string& verb, const SchemaDescriptor& sch
       sqlstate::kReadOnlySqlTransaction);
 }
 
-bool keeps_way_back(const txn::Client& client, const CatalogData& published) {
-  return !client.active(Version::kFullCatalog) && !has_later_formats(published);
-}
-
-// Whether a foreign key from or to `changed` joins types that release 0.1 can't compare.
-bool has_converted_key(const CatalogData& data, const TableDescriptor& changed) {
-  const auto find = [&](Oid oid) { return oid == changed.oid ? &changed : data.table(oid).get(); };
-  std::vector<Oid> children = changed.referenced_by;
-  children.push_back(changed.oid);
-  for (Oid oid : children) {
-    const TableDescriptor* child = find(oid);
-    if (child == nullptr) continue;
-    for (const ForeignKeyDescriptor& key : child->foreign_keys) {
-      const TableDescriptor* parent = find(key.referenced_table);
-      for (size_t i = 0; parent != nullptr && i < key.columns.size(); ++i)
-        if (KeyConversion(child->column(key.columns[i])->type,
-                          parent->column(key.referenced_columns[i])->type)
-                .needed())
-          return true;
-    }
-  }
-  return false;
-}
-
 }  // namespace
 
-runtime::Task<Status> CatalogWriter::lock() {
-  if (locked_ || lock_ == Lock::kHeldByBlock) co_return Status();
-  CO_RETURN_IF_ERROR(co_await catalog_store::lock_changes(txn_));
-  locked_ = true;
-  co_return Status();
-}
-
-runtime::Task<Status> CatalogWriter::begin() {
-  if (begun_) co_return Status();
-  CO_RETURN_IF_ERROR(co_await lock());
-  CO_RETURN_IF_ERROR(co_await load(std::nullopt));
-  if (expected_ != nullptr) {
-    CO_RETURN_IF_ERROR(expected_->check(*data_));
-  } else {
-    // An older snapshot would find a table empty that was rewritten during the wait for the lock.
-    CO_RETURN_IF_ERROR(co_await txn_->advance(head_base_));
-  }
-  begun_ = true;
-  co_return Status();
-}
-
-runtime::Task<Status> CatalogWriter::load(std::optional<uint64_t> version) {
-  Result<Newest> newest(unavailable("not read"));
-  for (int attempt = 0; attempt < kReadAttempts; ++attempt) {
-    newest = co_await read_newest(&manager_);
-    if (newest.ok() || newest.status().code() != StatusCode::kAborted) break;
-  }
-  if (!newest.ok()) co_return newest.status();
-  if (version && newest->row.head.version != *version) co_return concurrent_schema_change();
-  // Release 0.2 could give a table an id that the head had not reached.
-  uint64_t next_oid = std::max(head_.next_oid, newest->row.head.next_oid);
-  for (const auto& [storage, table] : newest->data.storage_users())
-    next_oid = std::max(next_oid, storage.value + 1);
-  for (const Garbage& g : newest->garbage) next_oid = std::max(next_oid, g.storage.value + 1);
-  head_ = newest->row.head;
-  head_.next_oid = static_cast<Oid>(next_oid);
-  garbage_ = std::move(newest->garbage);
-  head_base_ = newest->row.base.value_or(Timestamp());
-  base_ = std::make_shared<const CatalogData>(std::move(newest->data));
-  co_return replay();
-}
-
-runtime::Task<Status> CatalogWriter::rebase(uint64_t published) {
-  if (published < new_version()) co_return Status();
-  if (published > new_version()) {
-    MARK("sql: a block has lost the lock on schema changes");
-    co_return concurrent_schema_change();
-  }
-  co_return co_await load(published);
+CatalogWriter::CatalogWriter(txn::Transaction* txn, CatalogManager& manager)
+    : txn_(txn),
+      manager_(manager),
+      client_(manager.client()),
+      base_(std::static_pointer_cast<const CatalogData>(manager.last_known())),
+      data_(std::make_shared<CatalogData>(*base_)) {
+  head_.version = base_->version();
+  data_->set_lease(nullptr);
 }
 
 Status CatalogWriter::replay() {
@@ -142,9 +46,8 @@ Status CatalogWriter::replay() {
 }
 
 Status CatalogWriter::rollback_to(size_t mark) {
-  if (!begun_) return {};
   CHECK(mark <= changes_.size());
-  if (side_by_side_ && mark == changes_.size()) return {};
+  if (mark == changes_.size()) return {};
   changes_.resize(mark);
   return replay();
 }
@@ -154,12 +57,10 @@ bool CatalogWriter::is_own(Oid oid) const {
 }
 
 CatalogPtr CatalogWriter::snapshot() {
-  CHECK(begun_);
   if (!published_) published_ = std::make_shared<const CatalogData>(*data_);
   return published_;
 }
 
-// Only now, so that a table that this transaction has changed can still be taken offline beside it.
 Status CatalogWriter::write_descriptors() {
   std::map<Oid, BytesView> last;
   for (const Change& c : changes_)
@@ -178,7 +79,6 @@ Status CatalogWriter::write_descriptors() {
     }
     RETURN_IF_ERROR(txn_->put(key, descriptor, range::kAllColumns, base(oid)));
   }
-  if (!client_.active(Version::kThirdRelease)) return {};
   ChangeList list;
   list.version = new_version();
   for (const auto& [oid, descriptor] : last)
@@ -259,16 +159,13 @@ Status CatalogWriter::seal() {
 }
 
 Result<Oid> CatalogWriter::allocate_oid() {
-  CHECK(begun_);
   Oid oid = 0;
   if (!spare_oids_.empty()) {
     oid = spare_oids_.back();
     spare_oids_.pop_back();
-  } else if (side_by_side_) {
+  } else {
     const Oid floor = client_.planted.has<"oid_floor_ignored">() ? 0 : base_->oid_floor();
     oid = manager_.oids().take(temporary_oids_, floor);
-  } else if (head_.next_oid <= kObjectOidMax) {
-    oid = head_.next_oid++;
   }
   ran_out_ = oid == 0;
   if (ran_out_)
@@ -277,7 +174,7 @@ Result<Oid> CatalogWriter::allocate_oid() {
 }
 
 Result<TableId> CatalogWriter::allocate_storage() {
-  if (client_.planted.has<"storage_id_reused">()) return TableId(head_.next_oid);
+  if (client_.planted.has<"storage_id_reused">()) return TableId(kFirstUserOid);
   ASSIGN_OR_RETURN(const Oid id, allocate_oid());
   return TableId(id);
 }
@@ -295,52 +192,31 @@ std::set<Oid> CatalogWriter::changed_objects() const {
 }
 
 Status CatalogWriter::record(Oid oid, Bytes descriptor, const std::function<Status()>& apply) {
-  std::optional<Outline> before;
-  if (side_by_side_) before.emplace(*data_, oid);
+  const Outline before(*data_, oid);
   changes_.push_back({oid, std::move(descriptor)});
   published_.reset();
   RETURN_IF_ERROR(apply());
-  if (!side_by_side_) return {};
   const Outline after(*data_, oid);
-  changes_.back().footprint = Footprint(oid, *before, after);
-  changes_.back().temporary = before->temporary || after.temporary;
+  changes_.back().footprint = Footprint(oid, before, after);
+  changes_.back().temporary = before.temporary || after.temporary;
   return {};
 }
 
 template <class D>
 Status CatalogWriter::write(D d) {
-  CHECK(begun_);
   d.format = D::kFormat;
-  // A tablespace exists then, so cluster version 4 is active.
   if constexpr (std::is_same_v<D, TableDescriptor> || std::is_same_v<D, DatabaseDescriptor>) {
     if (d.has_tablespace()) d.format = D::kFormatWithTablespace;
   }
   if constexpr (std::is_same_v<D, TableDescriptor>) {
-    if (d.needs_newest_format() || has_unreleased_class(d) || uses_text_search(d)) {
-      if (!client_.active(Version::kThirdRelease))
-        return needs_version(Version::kThirdRelease, d.name);
+    if (d.needs_newest_format() || has_unreleased_class(d) || uses_text_search(d))
       d.format = D::kNewestFormat;
-    }
   }
   if constexpr (std::is_same_v<D, DatabaseDescriptor>) {
-    if (d.template_flag && !client_.active(Version::kThirdRelease))
-      return refused_before(Version::kThirdRelease, "IS_TEMPLATE");
     if (d.template_flag) d.format = D::kFormatWithTemplate;
   }
   if constexpr (std::is_same_v<D, SchemaDescriptor>) {
     if (!d.attachment.empty()) d.format = D::kFormatWithAttachment;
-  }
-  if (keeps_way_back(client_, *base_)) {
-    // Release 0.1 accepts a btree operator class and forgets it. All have the same order.
-    if constexpr (std::is_same_v<D, TableDescriptor>)
-      for (IndexDescriptor& index : d.indexes)
-        if (!is_gin(index))
-          for (IndexColumn& key : index.columns) key.operator_class = 0;
-    RETURN_IF_ERROR(use_released_format(d));
-    if constexpr (std::is_same_v<D, TableDescriptor>) {
-      RETURN_IF_ERROR(check_released_features(d, data_->table(d.oid).get()));
-      if (has_converted_key(*data_, d)) return needs_full_catalog(d.name);
-    }
   }
   return record(d.oid, catalog_store::encode_descriptor(d), [&] {
     data_->put(std::move(d));
@@ -352,18 +228,12 @@ Status CatalogWriter::put(TableDescriptor d) {
   const TablePtr old = data_->table(d.oid);
   if (old != nullptr) RETURN_IF_ERROR(check_attached_change(*old, d));
   if (!old || old->schema != d.schema) RETURN_IF_ERROR(check_takes_objects(*base_, d.schema));
-  for (const ColumnDescriptor& c : d.columns)
-    if (is_snapshot_type(c.type.oid) && !client_.active(Version::kThirdRelease))
-      return needs_version(Version::kThirdRelease, d.name);
   RETURN_IF_ERROR(check_interleave(d));
   RETURN_IF_ERROR(settle_index_tablespaces(*data_, &d));
   // Keys have two bytes for the id, and that of a dropped index is never used again.
   if (std::ranges::any_of(d.indexes, [](const auto& i) { return i.id >= kOtherPartitionMarkers; }))
     return resource_exhausted("table \"" + d.name + "\" has had too many indexes")
         .with_hint("Copy its rows into a new table.");
-  // The older format drops storage parameters, and this one tells where the rows are.
-  if (!interleave_name(d).empty() && keeps_way_back(client_, *base_))
-    return needs_full_catalog(d.name);
   d.version = new_version();
   if (creator_ && old == nullptr)
     d.ownership =
@@ -388,12 +258,6 @@ Status CatalogWriter::put(SchemaDescriptor d) {
 Status CatalogWriter::put(DatabaseDescriptor d) { return write(std::move(d)); }
 
 Status CatalogWriter::put(const ObjectDescriptor& d) {
-  CHECK(begun_);
-  if ((d.kind() == ObjectKind::kTablespace || d.kind() == ObjectKind::kTextSearch ||
-       is_user_range(d.oid) || (is_domain(d.oid) && is_snapshot_type(d.oid))) &&
-      !client_.active(Version::kThirdRelease))
-    return needs_version(Version::kThirdRelease, d.name);
-  if (keeps_way_back(client_, *base_)) return needs_full_catalog(d.name);
   if (const ObjectPtr old = data_->object(d.oid); !old || old->parent != d.parent)
     RETURN_IF_ERROR(check_takes_objects(*base_, d.parent));
   const std::unique_ptr<ObjectDescriptor> owned = d.clone();
@@ -418,7 +282,6 @@ SequenceState* CatalogWriter::own_sequence(Oid sequence) {
 }
 
 Status CatalogWriter::remove(Oid oid) {
-  CHECK(begun_);
   return record(oid, {}, [&] {
     data_->remove(oid);
     return Status();

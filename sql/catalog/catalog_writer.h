@@ -4,13 +4,8 @@
 // against. seal() writes them before the commit, which publishes new_version(); a rollback leaves
 // nothing.
 //
-// With table locks, transactions change the catalog side by side. Each keeps its changes on top of
+// Transactions change the catalog side by side. Each keeps its changes on top of
 // the node's newest version, locks their footprint, and takes its turn only in prepare_commit().
-//
-// Before the switch, begin() waits until nobody else changes schemas, and keeps others out until the
-// transaction ends. It reads the newest version beside the transaction: so that publications made
-// meanwhile on its behalf (tables taken offline, sql/schema) take nothing from under it; rebase()
-// follows them.
 //
 // Belongs to the session whose transaction it is; dies with it.
 #pragma once
@@ -20,16 +15,13 @@
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/footprint.h"
 #include "sql/catalog/storage_use.h"
-#include "sql/catalog/used_versions.h"
 
 namespace quorate::sql {
 
 class CatalogWriter {
  public:
-  // Who keeps others out: this transaction, or the block on whose behalf it publishes.
-  enum class Lock { kTake, kHeldByBlock };
-  CatalogWriter(txn::Transaction* txn, CatalogManager& manager, Lock lock = Lock::kTake)
-      : txn_(txn), manager_(manager), client_(manager.client()), lock_(lock) {}
+  // Begins on the node's newest version.
+  CatalogWriter(txn::Transaction* txn, CatalogManager& manager);
   CatalogWriter(const CatalogWriter&) = delete;
 
   // --- side by side (catalog_overlay.cc) ---
@@ -55,24 +47,10 @@ class CatalogWriter {
   // Waits for the turn to publish, and follows the newest version. Changes that come to nothing need
   // no turn.
   runtime::Task<Status> prepare_commit();
-  bool publishes() const { return begun_ && !void_; }
+  bool publishes() const { return !void_; }
   bool changes_only_temporary() const;
   // When the transaction has ended, and has certainly published nothing.
   void give_back_oids();
-
-  // --- before the switch ---
-  // What earlier statements of the transaction used: begin() fails with 40001 where another one's
-  // change of it was published meanwhile. Otherwise begin() moves the transaction past the version.
-  void expect(const UsedVersions* used) { expected_ = used; }
-  // Idempotent, both. 55P03 or a wait for another schema change, by the transaction's lock timeout.
-  runtime::Task<Status> lock();
-  runtime::Task<Status> begin();
-  bool begun() const { return begun_; }
-  // This version makes the switch.
-  void switch_to_table_locks() { head_.switch_to_table_locks(); }
-  // After a publication on this transaction's behalf: reads anew. 40001 if the lock was lost and
-  // another change came between.
-  runtime::Task<Status> rebase(uint64_t published);
 
   // --- changes ---
   const CatalogData& data() const { return *data_; }
@@ -137,7 +115,6 @@ class CatalogWriter {
   Status record(Oid oid, Bytes descriptor, const std::function<Status()>& apply);
   Status move_onto(std::shared_ptr<const CatalogData> newer);
   runtime::Task<Result<bool>> erase_own_rows();
-  runtime::Task<Status> load(std::optional<uint64_t> version);
   Status write_descriptors();
   Status write_garbage();
   Status write_sequences();
@@ -151,14 +128,11 @@ class CatalogWriter {
   txn::Transaction* txn_;
   CatalogManager& manager_;
   txn::Client& client_;
-  const Lock lock_;
   std::optional<Oid> creator_ = kPostgresRole;
-  bool locked_ = false, begun_ = false, sealed_ = false;
-  bool side_by_side_ = false, void_ = false;
+  bool sealed_ = false, void_ = false;
   std::vector<Oid> own_oids_, spare_oids_;  // the next spare one is the last
   bool temporary_oids_ = false, ran_out_ = false;
   Footprint footprint_locked_;
-  const UsedVersions* expected_ = nullptr;
   CatalogHead head_;
   Timestamp head_base_;
   std::vector<Garbage> garbage_;

@@ -28,7 +28,6 @@ class DatabaseCatalog final : public CatalogSnapshot {
 
   uint64_t version() const override { return all_.version(); }
   const Timestamp& lease_expiry() const override { return all_.lease_expiry(); }
-  void prolong_lease() const override { all_.prolong_lease(); }
   Timestamp published_at() const override { return all_.published_at(); }
   bool shares_storage(const TableDescriptor& t) const override { return all_.shares_storage(t); }
   const DatabaseDescriptor* database(std::string_view name) const override {

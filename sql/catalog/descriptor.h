@@ -254,7 +254,7 @@ struct PublicationEntry {
   }
 };
 
-// Tells TRUNCATE from a rewrite, since both give a table new storage. From cluster version 4.
+// Tells TRUNCATE from a rewrite, since both give a table new storage.
 struct Truncations {
   uint64_t count = 0;
   bool cascade = false, restart_identity = false;  // of the last one
@@ -329,9 +329,7 @@ struct TableDescriptor {
   // A table without PRIMARY KEY has a hidden int8 column "rowid" (id kRowidColumn, not in
   // `columns`) as its primary index: node-unique, ordered by time.
   bool hidden_rowid = false;
-  // A schema change holds the table for itself: until this time nobody else's statement may use it.
-  // The change commits before it, or not at all, so that nothing is held for ever; where the node
-  // that does it is gone, others give the table back before (sql/schema: free_abandoned).
+  // Earlier releases set these while a schema change held the table (conversion.h). Otherwise zero.
   Timestamp offline_until;
   NodeId offline_by;
   // A partitioned table has no rows of its own. Its `hidden_rowid` is always set: that column

@@ -391,7 +391,7 @@ TEST(CatalogFormats, values_of_its_own_tables) {
 
 TEST(CatalogFormats, table_locks) {
   CatalogHead head{.version = 2, .next_oid = 3};
-  head.switch_to_table_locks();
+  head.use_table_locks();
   expect_golden(head, "02020301");
   head.raise_oid_floor(4);
   head.restored = true;

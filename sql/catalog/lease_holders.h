@@ -1,8 +1,7 @@
 // The nodes with leases on the catalog, as a schema change sees them.
 //
-// Their rows are the truth. From cluster version 4 a notice makes a node do at once what its next
-// poll would do: lease the newest version, and give back unused ones. So a notice that is lost, late
-// or repeated only costs time.
+// Their lease rows (locks/claims.h) are the truth. A notice makes a node do at once what its next poll
+// would do: install the newest version. So a notice that is lost, late or repeated only costs time.
 #pragma once
 
 #include <functional>
@@ -22,19 +21,10 @@ class LeaseHolders {
 
   LeaseHolders(txn::Client& client, NodeId self);
 
-  struct Found {
-    std::vector<NodeId> nodes;  // this one too
-    Timestamp at;
-  };
-  // Those with a lease on a version before `version` that is live, or was `margin_micros` ago.
-  runtime::Task<Result<Found>> older_than(uint64_t version, runtime::CancelToken token,
-                                          int64_t margin_micros = 0);
-
   // In the background. A node that has yet to answer a notice gets no other.
   void notify(std::span<const NodeId> nodes, uint64_t version);
   // All that had a lease when the rows were last read.
   void notify_all(uint64_t version) { notify(live_, version); }
-  const std::vector<NodeId>& live() const { return live_; }
   void set_live(std::vector<NodeId> nodes) { live_ = std::move(nodes); }
   // Until no notice to one of them is under way.
   runtime::Task<void> wait_for_answers(std::vector<NodeId> nodes, runtime::CancelToken token,
@@ -49,7 +39,6 @@ class LeaseHolders {
   };
   runtime::Task<void> ask(NodeId node, uint64_t version);
 
-  txn::Client& client_;
   const NodeId self_;
   std::map<NodeId, Peer> peers_;
   std::vector<NodeId> live_;

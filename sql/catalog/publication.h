@@ -1,4 +1,4 @@
-// Publications of logical replication, and which tables they hold. From cluster version 4.
+// Publications of logical replication, and which tables they hold.
 //
 // A table that is listed by name keeps that entry itself: TableDescriptor::publications.
 #pragma once

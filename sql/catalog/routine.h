@@ -95,7 +95,7 @@ struct RoutineDescriptor : ObjectOf<RoutineDescriptor, ObjectKind::kRoutine> {
   // What stands in quotes, behind RETURN, or between BEGIN ATOMIC and END.
   std::string body;
   enum class Form : char { kQuoted = 'q', kReturn = 'r', kAtomic = 'a' } form = Form::kQuoted;
-  // Since format 2, which needs Version::kThirdRelease. For a body in the standard's form without it,
+  // Since format 2. For a body in the standard's form without it,
   // see sql/analyze/unbound_body.h.
   std::optional<BoundBody> bound;
   AggregateDefinition aggregate;

@@ -1,5 +1,5 @@
-// Tablespaces: named policies of placement (range/policy.h). They belong to the cluster, and need
-// cluster version 4. The built-in ones are stored only once they are changed.
+// Tablespaces: named policies of placement (range/policy.h). They belong to the cluster.
+// The built-in ones are stored only once they are changed.
 #pragma once
 
 #include "range/policy.h"

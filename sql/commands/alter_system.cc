@@ -1,5 +1,4 @@
 // ALTER SYSTEM (sql/settings/server_defaults.h, sql/settings/cluster_settings.h).
-#include "base/version_refusal.h"
 #include "sql/commands/handlers.h"
 #include "sql/services/configuration.h"
 #include "sql/settings/cluster_settings.h"
@@ -81,8 +80,6 @@ Task<Status> alter_system(CommandContext call, const SetStatement* s) {
     if (all) co_return denied("permission denied to perform ALTER SYSTEM RESET ALL");
     co_return denied("permission denied to set parameter \"" + s->name + "\"");
   }
-  if (!session.node.client.active(Version::kThirdRelease))
-    co_return refused_before(Version::kThirdRelease, "ALTER SYSTEM");
   if (all) {
     const ServerDefaults::Change clear = [](SystemSettings* row) { row->values.clear(); };
     CO_RETURN_IF_ERROR(co_await change_system_settings(&call.services, &clear));

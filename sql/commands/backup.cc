@@ -1,5 +1,4 @@
 // BACKUP, SHOW BACKUPS, CHECK BACKUP, RESTORE and ATTACH BACKUP (sql/context/backups.h).
-#include "base/version_refusal.h"
 #include "sql/commands/await_job.h"
 #include "sql/commands/dispatch.h"
 #include "sql/commands/handlers.h"
@@ -97,8 +96,6 @@ Result<Backups*> enter_backups(const CommandContext& call, const BackupStatement
   SessionContext& session = call.session;
   const std::string name(s.verb == BackupVerb::kShow ? "SHOW BACKUPS" : call.statement->tag);
   if (!session.rights().superuser()) return denied("must be superuser to run " + name);
-  if (!session.node.client.active(Version::kThirdRelease))
-    return refused_before(Version::kThirdRelease, name);
   RETURN_IF_ERROR(check_result_formats(call.formats.size(), backup_columns(s).size()));
   Backups* backups = session.node.server->backups();
   if (backups == nullptr) return unimplemented(name + " on this server");

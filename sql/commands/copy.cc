@@ -368,7 +368,7 @@ Task<Status> copy_from(CommandContext call, const CopyStatement* s) {
   if (!session.portals.open.empty())
     CO_RETURN_IF_ERROR(co_await session.portals.settle_portals(nullptr));
   session.block.begin_statement();
-  CO_RETURN_IF_ERROR(session.versions.check_snapshot(*plan));
+  CO_RETURN_IF_ERROR(session.tables.check_start(*plan));
 
   const bool binary = s->options.format == CopyOptions::Format::kBinary;
   CO_RETURN_IF_ERROR(co_await call.sink->copy_in_begin(binary, s->query->insert_columns.size()));

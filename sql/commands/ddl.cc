@@ -1,5 +1,4 @@
 // DDL, alone or in a block (sql/schema does it).
-#include "base/version_refusal.h"
 #include "sql/catalog/partition.h"
 #include "sql/commands/handlers.h"
 #include "sql/commands/schema_change.h"
@@ -61,10 +60,6 @@ Task<Status> create_schema_element(CommandContext call, const std::string* sql) 
   CO_ASSIGN_OR_RETURN(const ParsedStatement parsed, parse_one(*sql, nullptr));
   AnalyzeContext context = session.preparer.analyze_context();
   CO_ASSIGN_OR_RETURN(Statement bound, analyze_statement(parsed, context));
-  if (!context.later_builtin.empty() && !session.node.client.active(Version::kThirdRelease))
-    co_return refused_before(Version::kThirdRelease,
-                             "a definition with " + std::string(context.later_builtin));
-  context.catalog = nullptr;
   DdlContext c = session.ddl_context();
   const auto element = std::make_shared<CachedStatement>(*call.statement);
   element->parsed = parsed;
@@ -109,7 +104,7 @@ Task<Status> ddl(CommandContext call, const Ddl* analyzed) {
   const bool dropped_at_commit = table != nullptr && table->on_commit == OnCommit::kDrop;
   const bool fires = fires_truncate_triggers(*session.transaction.catalog, *d, c);
   bool met_trigger = false;
-  if (!fires && session.transaction.by_locks) stop_at_new_trigger(d, &c, &met_trigger);
+  if (!fires) stop_at_new_trigger(d, &c, &met_trigger);
   const auto* schema = std::get_if<CreateSchema>(d);
   const bool has_elements = schema != nullptr && !schema->elements.empty();
   const bool alone = call.commits && !has_elements && !fires && !dropped_at_commit &&

@@ -8,7 +8,6 @@
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/database.h"
-#include "sql/schema/offline_change.h"
 
 namespace quorate::sql::commands {
 
@@ -108,7 +107,6 @@ Task<Result<bool>> copy_template(CommandContext call, const Ddl* d, DdlContext* 
 
 Task<Status> alone_once(CommandContext call, const Ddl* d, DdlContext* c) {
   SessionContext& session = call.session;
-  if (!session.transaction.by_locks) co_return co_await fenced(call, c, execute_ddl(d, c));
   if (std::holds_alternative<CreateDatabase>(*d)) {
     CO_ASSIGN_OR_RETURN(const bool copied, co_await copy_template(call, d, c));
     if (copied) co_return Status();
@@ -131,8 +129,7 @@ Task<Status> ddl_alone(CommandContext call, const Ddl* d, DdlContext* c) {
   const DdlContext fresh = *c;
   for (int attempt = 1;; ++attempt) {
     const Status s = co_await alone_once(call, d, c);
-    if ((s.code() != StatusCode::kAborted && !met_switch(s)) || attempt == kAloneAttemptsMax)
-      co_return s;
+    if (s.code() != StatusCode::kAborted || attempt == kAloneAttemptsMax) co_return s;
     MARK("sql: a schema change runs again");
     *c = fresh;
     CO_RETURN_IF_ERROR(co_await pause_before_retry(*c));

@@ -1,7 +1,6 @@
 #include "sql/commands/dispatch.h"
 
 #include "base/defect.h"
-#include "base/version_refusal.h"
 #include "base/work_meter.h"
 #include "sql/analyze/reached_tables.h"
 #include "sql/auth/restricted.h"
@@ -27,26 +26,16 @@ Task<Result<Statement>> analyze_command(CommandContext call) {
   }
   Result<Statement> bound(Status(internal_error("not analyzed")));
   for (bool caught_up = false;;) {
-    TableUses used;
-    {
-      // Gone before a schema change runs: nobody may hold an older version of the catalog then.
-      AnalyzeContext context = session.preparer.analyze_context();
-      bound = interruptibly([&] { return analyze_statement(statement.parsed, context); });
-      used = std::move(context.used_tables);
-      if (bound.ok()) {
-        if (!context.later_builtin.empty() && std::holds_alternative<Ddl>(bound->body) &&
-            !session.node.client.active(Version::kThirdRelease))
-          co_return refused_before(Version::kThirdRelease,
-                                   "a definition with " + std::string(context.later_builtin));
-        for (const Status& s : context.notices) session.notice(call.sink, "NOTICE", s);
-      }
-    }
+    AnalyzeContext context = session.preparer.analyze_context();
+    bound = interruptibly([&] { return analyze_statement(statement.parsed, context); });
+    TableUses used = std::move(context.used_tables);
+    if (bound.ok())
+      for (const Status& s : context.notices) session.notice(call.sink, "NOTICE", s);
     // These plan their query themselves.
     if (bound.ok() && !session.transaction.modes.as_of &&
         (std::holds_alternative<CopyStatement>(bound->body) ||
          std::holds_alternative<ExplainStatement>(bound->body) ||
-         (session.transaction.by_locks &&
-          std::holds_alternative<CreateTableAsStatement>(bound->body)))) {
+         std::holds_alternative<CreateTableAsStatement>(bound->body))) {
       if (auto* copy = std::get_if<CopyStatement>(&bound->body)) {
         CO_RETURN_IF_ERROR(add_reached_tables(*session.transaction.catalog, *copy->query, &used));
         copy->tables = used;

@@ -75,7 +75,6 @@ Task<Status> explain(CommandContext call, const ExplainStatement* s) {
     AnalyzeContext context = session.preparer.analyze_context();
     Result<Statement> body = analyze_statement(s->body, context);
     if (!body.ok()) co_return body.status();
-    context.catalog = nullptr;
     auto* execute = std::get_if<ExecuteStatement>(&body->body);
     if (execute == nullptr) co_return unimplemented("EXPLAIN of this statement");
     ExecuteStatement named = *execute;

@@ -49,7 +49,6 @@ runtime::Task<Status> control_job(CommandContext call, const JobStatement* s);
 runtime::Task<Status> channel_statement(CommandContext call, const ChannelStatement* s);
 
 // lock_table.cc
-runtime::Task<Status> lock_leased_tables(CommandContext call, const LockTableStatement* s);
 bool hinders_others(const LockTableStatement& s);
 runtime::Task<Status> lock_tables(CommandContext call, const LockTableStatement* s);
 

@@ -1,5 +1,4 @@
 // PAUSE JOB, RESUME JOB and CANCEL JOB (sql/jobs/job_control.h).
-#include "base/version_refusal.h"
 #include "sql/commands/handlers.h"
 #include "sql/jobs/job_control.h"
 #include "sql/services/job_kinds.h"
@@ -10,8 +9,6 @@ using runtime::Task;
 
 Task<Status> control_job(CommandContext call, const JobStatement* s) {
   SessionContext& session = call.session;
-  if (!session.node.client.active(Version::kThirdRelease))
-    co_return refused_before(Version::kThirdRelease, call.statement->tag);
   JobOrder order;
   order.id = s->id;
   order.request = s->verb == JobStatement::Verb::kPause    ? JobRequest::kPause

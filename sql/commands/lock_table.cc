@@ -30,7 +30,8 @@ bool hinders_others(const LockTableStatement& s) {
 Task<Status> lock_tables(CommandContext call, const LockTableStatement* s) {
   SessionContext& session = call.session;
   TransactionState& t = session.transaction;
-  if (!t.by_locks || t.modes.as_of) co_return co_await lock_leased_tables(call, s);
+  // Nobody can change the past. Such a transaction is read-only, so the mode is a weak one.
+  if (t.modes.as_of) co_return co_await call.finish();
   // After a wait the names may mean other tables.
   bool took = false;
   const size_t mark = t.locks.mark();

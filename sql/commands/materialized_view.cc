@@ -2,7 +2,6 @@
 //
 // A plain refresh is a schema change: it holds the view and gives it new storage. A concurrent one is an ordinary transaction that replaces the rows.
 #include "range/keys.h"
-#include "sql/catalog/catalog_store.h"
 #include "sql/commands/handlers.h"
 #include "sql/commands/schema_change.h"
 #include "sql/schema/access/access.h"
@@ -77,12 +76,8 @@ Task<Status> empty_concurrently(SessionContext* session, const Ddl* d, TablePtr*
     CO_ASSIGN_OR_RETURN(view, view_to_refresh(context, std::get<RefreshView>(*d)));
     CO_RETURN_IF_ERROR(refresh_insert(*view, context).status());
     CO_RETURN_IF_ERROR(check_own_storage(*session->transaction.catalog, *view));
-    context.catalog = nullptr;
-    bool waited = false;
-    if (session->transaction.by_locks) {
-      TableUses own{{view->oid, TableMode::kExclusive}};
-      CO_ASSIGN_OR_RETURN(waited, co_await session->tables.lock(std::move(own)));
-    }
+    TableUses own{{view->oid, TableMode::kExclusive}};
+    CO_ASSIGN_OR_RETURN(bool waited, co_await session->tables.lock(std::move(own)));
     if (!waited) {
       CO_ASSIGN_OR_RETURN(waited, co_await session->versions.use_tables(context.used_tables));
     }
@@ -91,11 +86,6 @@ Task<Status> empty_concurrently(SessionContext* session, const Ddl* d, TablePtr*
   }
   CO_RETURN_IF_ERROR(co_await session->block.need_txn());
   CO_RETURN_IF_ERROR(co_await session->portals.settle_portals(nullptr));
-  session->block.begin_statement();
-  if (!session->transaction.by_locks)
-    CO_RETURN_IF_ERROR(co_await catalog_store::lock_table(session->transaction.txn.get(), view->oid,
-                                                          txn::LockMode::kExclusive,
-                                                          txn::WaitPolicy::kBlock));
   session->block.begin_statement();
   co_return co_await remove_all_entries(session->transaction.txn.get(), view->storage);
 }

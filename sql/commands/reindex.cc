@@ -1,7 +1,6 @@
 // REINDEX CONCURRENTLY, SCHEMA, DATABASE and SYSTEM: one table after another.
 #include "sql/schema/reindex.h"
 
-#include "base/version_refusal.h"
 #include "sql/catalog/storage_use.h"
 #include "sql/commands/dispatch.h"
 #include "sql/commands/handlers.h"
@@ -72,8 +71,6 @@ Task<Status> reindex(CommandContext call, const ReindexStatement* s) {
         form + (session.in_routine() ? " cannot be executed from a function"
                                      : " cannot run inside a transaction block"),
         sqlstate::kActiveSqlTransaction);
-  if (s->concurrently && !session.transaction.by_locks)
-    co_return refused_before(Version::kThirdRelease, form);
   CO_RETURN_IF_ERROR(session.rights().require_owner(*session.transaction.catalog, s->object));
   for (const Oid oid : s->tables) {
     CO_RETURN_IF_ERROR(co_await session.versions.need_catalog());

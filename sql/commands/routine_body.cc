@@ -35,7 +35,6 @@ Status check_routine_body(SessionContext& session, Statement* statement,
               .with_hint("Create it again with the search path that it was written for."));
     if (!done.ok()) return {};
   }
-  if (!session.node.client.active(Version::kThirdRelease)) r.bound.reset();
   if (r.bound) r.format = 2;
   const int32_t prefix = r.form == RoutineDescriptor::Form::kReturn ? std::ssize("SELECT") : 0;
   return from_body(done, std::max(0, body_position(parsed, r.body) - prefix));

@@ -3,15 +3,12 @@
 #include <absl/cleanup/cleanup.h>
 #include <fmt/format.h>
 
-#include "base/mark.h"
 #include "base/work_meter.h"
 #include "sql/analyze/reached_tables.h"
 #include "sql/catalog/partition.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/locked_change.h"
 #include "sql/schema/names.h"
-#include "sql/schema/offline_change.h"
-#include "sql/services/other_sessions.h"
 
 namespace quorate::sql::commands {
 
@@ -98,13 +95,6 @@ void check_each_attempt(DdlContext* c, std::function<Status(const CatalogData&)>
   };
 }
 
-void join_block(const CommandContext& call, DdlContext* c) {
-  c->taken = &call.session.block.taken();
-  c->blocks_older_transaction = [services = &call.services](Timestamp t) {
-    return blocks_older_transaction(services, t);
-  };
-}
-
 void tell_notices(const CommandContext& call, DdlContext* c) {
   for (const Status& n : std::exchange(c->notices, {})) {
     const bool warns =
@@ -134,57 +124,6 @@ Task<Status> ddl_under_locks(SessionContext* session, const Ddl* d, DdlContext* 
   co_return taken;
 }
 
-static Task<Status> ddl_taking_tables(CommandContext call, const Ddl* d, DdlContext* c) {
-  SessionContext& session = call.session;
-  join_block(call, c);
-  for (int attempt = 0;; ++attempt) {
-    session.block.begin_statement();
-    session.versions.give_back_catalog();
-    if (session.transaction.writer == nullptr) {
-      session.transaction.writer =
-          std::make_unique<CatalogWriter>(session.transaction.txn.get(), session.node.catalog);
-      // What earlier statements used must still be so when others are kept from changing it.
-      if (session.transaction.statements > 0)
-        session.transaction.writer->expect(&session.transaction.used);
-    }
-    Status s = co_await execute_ddl_in(d, session.transaction.writer.get(), c);
-    if (s.ok()) break;
-    // Taking a table offline changes the catalog under the transaction's snapshot, or must wait for
-    // another change: where the transaction has done nothing yet, it begins again.
-    std::vector<Oid> held = std::exchange(c->held_by_others, {});
-    const bool switched = met_switch(s);
-    const bool may_pass =
-        s.code() == StatusCode::kAborted &&
-        (!held.empty() || (attempt < 10 && session.transaction.txn->can_restart(s)));
-    const bool again = (switched || may_pass) && session.transaction.statements == 0 &&
-                       session.transaction.savepoints.empty();
-    // A transaction that has not begun to change the catalog may go on as an ordinary one.
-    if (again || !session.transaction.writer->begun() || switched)
-      session.transaction.writer.reset();
-    if (!again) co_return s;
-    c->notices.clear();
-    if (held.empty() && !switched) {
-      CO_RETURN_IF_ERROR(co_await session.transaction.txn->restart());
-      continue;
-    }
-    MARK("sql: a block gives way to another schema change");
-    co_await session.transaction.txn->rollback();
-    session.transaction.txn.reset();
-    CO_RETURN_IF_ERROR(co_await session.transaction.taken->give_back());
-    {
-      const WaitScope wait(session.statement.waiting, wait_event::kTableLock);
-      CO_RETURN_IF_ERROR(
-          co_await session.node.catalog.wait_online(std::move(held), session.cancel));
-    }
-    if (switched) CO_RETURN_IF_ERROR(co_await session.node.catalog.catch_up(session.cancel));
-    CO_RETURN_IF_ERROR(co_await session.block.need_txn());
-    if (session.transaction.by_locks) co_return co_await ddl_under_locks(&session, d, c);
-    attempt = 0;
-  }
-  session.block.end_statement();
-  co_return co_await session.versions.need_catalog();
-}
-
 Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext* c) {
   SessionContext& session = call.session;
   CO_RETURN_IF_ERROR(check_allowed_in_block(*d));
@@ -200,8 +139,7 @@ Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext* c) {
     CO_RETURN_IF_ERROR(check(static_cast<const CatalogData&>(*session.transaction.catalog)));
     check_each_attempt(c, check);
   }
-  if (session.transaction.by_locks) co_return co_await ddl_under_locks(&session, d, c);
-  co_return co_await ddl_taking_tables(call, d, c);
+  co_return co_await ddl_under_locks(&session, d, c);
 }
 
 Task<Result<uint64_t>> insert_rows(SessionContext* session, InsertAnalysis analyze_insert,
@@ -210,14 +148,10 @@ Task<Result<uint64_t>> insert_rows(SessionContext* session, InsertAnalysis analy
   while (rows == nullptr) {
     AnalyzeContext context = session->preparer.analyze_context();
     CO_ASSIGN_OR_RETURN(const std::unique_ptr<Query> insert, analyze_insert(context));
-    context.catalog = nullptr;
     TableUses& used = context.used_tables;
-    bool again = false;
-    if (session->transaction.by_locks) {
-      for (const auto& write : insert->writing_ctes)
-        CO_RETURN_IF_ERROR(add_reached_tables(*session->transaction.catalog, *write, &used));
-      CO_ASSIGN_OR_RETURN(again, co_await session->versions.use_tables(used));
-    }
+    for (const auto& write : insert->writing_ctes)
+      CO_RETURN_IF_ERROR(add_reached_tables(*session->transaction.catalog, *write, &used));
+    CO_ASSIGN_OR_RETURN(const bool again, co_await session->versions.use_tables(used));
     if (again) {
       CO_RETURN_IF_ERROR(co_await session->versions.need_catalog());
     } else {

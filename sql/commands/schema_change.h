@@ -7,8 +7,8 @@ namespace quorate::sql::commands {
 
 // As part of the session's transaction.
 runtime::Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext* c);
-// The part of it that comes after all checks, where the transaction goes by table locks. The session
-// has the catalog of the change afterwards, in which its names mean the same.
+// The part of it that comes after all checks. The session has the catalog of the change
+// afterwards, in which its names mean the same.
 runtime::Task<Status> ddl_under_locks(SessionContext* session, const Ddl* d, DdlContext* c);
 // Outside any transaction. It has committed when this returns.
 runtime::Task<Status> ddl_alone(CommandContext call, const Ddl* d, DdlContext* c);
@@ -21,8 +21,6 @@ void follow_catalog(const CommandContext& call, DdlContext* c, Ddl* d);
 // Runs `check` whenever the change is about to be made, so also after each wait: names may then mean
 // other tables. After follow_catalog().
 void check_each_attempt(DdlContext* c, std::function<Status(const CatalogData&)> check);
-// Lets `c` take tables for the session's transaction.
-void join_block(const CommandContext& call, DdlContext* c);
 void tell_notices(const CommandContext& call, DdlContext* c);
 using InsertAnalysis = std::function<Result<std::unique_ptr<Query>>(AnalyzeContext&)>;
 // Plans and runs the INSERT that fills a new table. Gives the number of rows.

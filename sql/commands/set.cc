@@ -58,7 +58,6 @@ Task<Status> set_variable(CommandContext call, const SetStatement* s) {
                   "SET LOCAL can only be used in transaction blocks");
       }
       CO_RETURN_IF_ERROR(set_value(session, *s));
-      CO_RETURN_IF_ERROR(check_staleness_setting(session, s->name));
       break;
     case Kind::kDefault:
       CO_RETURN_IF_ERROR(session.settings.reset(s->name, s->is_local));

@@ -5,7 +5,6 @@
 
 #include <fmt/ranges.h>
 
-#include "base/version_refusal.h"
 #include "sql/catalog/subscription.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/commands/dispatch.h"
@@ -183,7 +182,7 @@ Task<Status> SubscriptionCommand::store_tables(const SubscriptionRows* rows) {
 Task<Status> SubscriptionCommand::control_job(Oid subscription) {
   txn::Transaction* const txn = session_.transaction.txn.get();
   if (state_.job != 0 && (order_.enabled || order_.skip_lsn || order_.slot))
-    CO_RETURN_IF_ERROR(remove_job_request(session_.node.client, txn, state_.job));
+    CO_RETURN_IF_ERROR(remove_job_request(txn, state_.job));
   if (order_.enabled == false) state_.job = 0;
   if (order_.enabled != true) co_return Status();
   CO_ASSIGN_OR_RETURN(const auto old, co_await find_unfinished_job(txn, state_.job));
@@ -345,8 +344,6 @@ Task<Status> SubscriptionCommand::run() {
 }  // namespace
 
 Task<Status> change_subscription(CommandContext call, const SubscriptionStatement* s) {
-  if (!call.session.node.client.active(Version::kThirdRelease))
-    co_return refused_before(Version::kThirdRelease, call.statement->tag);
   SubscriptionCommand command(call, *s->order);
   CO_RETURN_IF_ERROR(co_await command.run());
   co_return co_await call.finish();

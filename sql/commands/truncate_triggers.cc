@@ -34,7 +34,7 @@ bool has_truncate_trigger(const TablePtr& table) {
 
 // After a wait the names may mean other tables.
 Status lock_emptied_tables(SessionContext& session, const Ddl& ddl, const DdlContext& c) {
-  for (bool lacked = session.transaction.by_locks; lacked;) {
+  for (bool lacked = true; lacked;) {
     const CatalogPtr catalog = session.transaction.catalog;
     TableUses wanted;
     for (const TablePtr& table : emptied_tables(*catalog, ddl, c))

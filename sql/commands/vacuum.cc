@@ -76,9 +76,8 @@ std::vector<TablePtr> tables_to_maintain(const CommandContext& call, const Vacuu
 
 Task<Status> analyze_tables(CommandContext call, std::vector<TablePtr> tables) {
   SessionContext& session = call.session;
-  if (!session.node.client.active(Version::kFullCatalog)) co_return Status();
   if (call.ends_transaction() && session.transaction.txn == nullptr)
-    session.versions.drop_catalog();  // schema changes need not wait
+    session.versions.drop_catalog();  // it may take long
   SampleOptions options;
   options.cancel = session.cancel;
   // What rests on a transaction's writes is committed or rolled back with them.

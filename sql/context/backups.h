@@ -1,6 +1,6 @@
 // What the backup statements ask of the node. backup/service.h answers, on the store's reactor.
 //
-// The caller has checked the role and the cluster version. An empty passphrase is none.
+// The caller has checked the role. An empty passphrase is none.
 #pragma once
 
 #include <optional>

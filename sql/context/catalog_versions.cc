@@ -21,8 +21,8 @@ Status CatalogVersions::check_connect(const DatabaseDescriptor& database) const 
 }
 
 Task<Status> CatalogVersions::need_catalog() {
-  if (t_.writer != nullptr && t_.writer->begun()) {
-    if (t_.by_locks) CO_RETURN_IF_ERROR(t_.writer->follow_node());
+  if (t_.writer != nullptr) {
+    CO_RETURN_IF_ERROR(t_.writer->follow_node());
     s_.statement.hidden_indexes_of.clear();
     t_.catalog = t_.writer->snapshot();
   } else if (t_.catalog == nullptr && t_.modes.as_of &&
@@ -39,7 +39,6 @@ Task<Status> CatalogVersions::need_catalog() {
     t_.catalog = std::move(*got);
   }
   if (meets_restore()) CO_RETURN_IF_ERROR(note_restore());
-  CO_RETURN_IF_ERROR(note_switch());
   t_.visible = t_.catalog;
   const DatabaseDescriptor* d = t_.catalog->database(s_.state.about.database);
   if (d == nullptr) {
@@ -59,7 +58,7 @@ Task<Status> CatalogVersions::need_catalog() {
 
 bool CatalogVersions::catalog_now() {
   if (t_.writer != nullptr || t_.catalog_unleased) return false;
-  if (t_.catalog != nullptr) return (t_.by_locks || t_.by_versions || t_.in_past) && !is_outdated();
+  if (t_.catalog != nullptr) return !is_outdated();
   if (t_.modes.as_of) return false;
   t_.catalog = s_.node.catalog.snapshot();
   const DatabaseDescriptor* d =
@@ -69,7 +68,7 @@ bool CatalogVersions::catalog_now() {
     return false;
   }
   t_.visible = t_.catalog;
-  return note_switch().ok();
+  return true;
 }
 
 void CatalogVersions::drop_catalog() {
@@ -77,7 +76,6 @@ void CatalogVersions::drop_catalog() {
   t_.visible.reset();
   t_.catalog_unleased = false;
   t_.in_past = false;
-  if (t_.txn == nullptr) t_.used.clear();
 }
 
 void CatalogVersions::leave_catalog() {
@@ -95,42 +93,20 @@ bool CatalogVersions::is_newest() const {
 }
 
 bool CatalogVersions::is_outdated() const {
-  if (!t_.by_locks || t_.catalog.get() == s_.node.catalog.newest()) return false;
+  if (t_.catalog.get() == s_.node.catalog.newest()) return false;
   if (t_.modes.as_of || t_.catalog_unleased || s_.statement.catalog_fixed) return false;
   return s_.statement.hidden_indexes_of.empty() || !is_newest();
-}
-
-// What a transaction has done before the switch stands under no table lock.
-Status CatalogVersions::note_switch() {
-  if (t_.by_locks || t_.in_past || t_.writer != nullptr) return {};
-  if (!static_cast<const CatalogData&>(*t_.catalog).uses_table_locks()) {
-    t_.by_versions = true;
-    return {};
-  }
-  if (t_.changes_schema() || (t_.statements > 0 && t_.by_versions)) {
-    MARK("sql: a transaction meets the switch to table locks");
-    drop_catalog();
-    return concurrent_schema_change();
-  }
-  t_.by_locks = true;
-  return {};
 }
 
 // --- what keeps a transaction's tables as they are ---
 
 Task<Result<bool>> CatalogVersions::use_tables(TableUses used) {
   if (t_.modes.as_of || used.empty()) co_return false;
-  if (t_.by_locks) {
-    normalize(&used);
-    co_return co_await s_.tables.use(std::make_shared<const TableUses>(std::move(used)));
-  }
-  std::vector<Oid> tables;
-  for (const TableUse& use : used) tables.push_back(use.table);
-  co_return co_await wait_for_tables(std::move(tables));
+  normalize(&used);
+  co_return co_await s_.tables.use(std::make_shared<const TableUses>(std::move(used)));
 }
 
 bool CatalogVersions::catalog_fits() const {
-  if (!t_.by_locks) return leased_version_fits();
   if (t_.catalog == nullptr || t_.modes.as_of || t_.catalog_unleased) return true;
   const Timestamp snapshot = t_.txn->read_timestamp();
   if (t_.statements == 0 && t_.catalog->published_at() > snapshot) return false;
@@ -139,7 +115,6 @@ bool CatalogVersions::catalog_fits() const {
 }
 
 Task<Status> CatalogVersions::fit_catalog() {
-  if (!t_.by_locks) co_return co_await fit_leased_version();
   if (t_.statements == 0) CO_RETURN_IF_ERROR(co_await t_.txn->advance(t_.catalog->published_at()));
   if (catalog_fits()) co_return Status();
   // The lease goes on, unless others have ended it.
@@ -148,18 +123,12 @@ Task<Status> CatalogVersions::fit_catalog() {
   co_return t_.locks.are_lost() ? locks::locks_lost() : Status();
 }
 
-Status CatalogVersions::check_snapshot(const Plan& plan) const {
-  return t_.by_locks ? s_.tables.check_start(plan) : check_leased_snapshot();
-}
-
 Status CatalogVersions::check_locks() const {
-  if (!t_.by_locks) return check_leased_locks();
   return t_.txn != nullptr && t_.txn->has_locks() ? s_.tables.check_lease(s_.node.client.now())
                                                   : Status();
 }
 
 Status CatalogVersions::may_advance(Timestamp from, Timestamp to) const {
-  if (!t_.by_locks) return may_advance_leased(from, to);
   RETURN_IF_ERROR(s_.tables.check_move(from));
   return s_.tables.check_lease(to);
 }
@@ -178,17 +147,10 @@ bool CatalogVersions::may_be_stale(const Status& failure) const {
 // one, what is missing in this one may exist: that is another error than its absence.
 Task<Result<bool>> CatalogVersions::catch_up() {
   const uint64_t before = t_.catalog->version();
-  if (!t_.by_locks && t_.statements > 0 && !s_.node.client.planted.has<"used_version_given_back">())
-    t_.used.keep(t_.catalog);
   drop_catalog();
   Status s = co_await s_.node.catalog.catch_up(s_.cancel);
   if (s.ok()) s = co_await need_catalog();
   if (!s.ok()) co_return s;
-  // Past an expired lease a table may have been rewritten, which an older snapshot finds empty.
-  if (!t_.by_locks && t_.txn != nullptr &&
-      (t_.txn->isolation() != txn::Isolation::kReadCommitted || s_.in_routine()) &&
-      s_.node.client.now() >= t_.used.deadline(t_.catalog).fixed)
-    t_.used.give_back(s_.state.database, s_.in_routine() || t_.txn->has_writes());
   co_return t_.catalog->version() > before;
 }
 

@@ -1,7 +1,7 @@
 // What sessions ask of replication slots. replication/send/feeds.h answers, on the session's reactor.
 //
 // A position is the last Timestamp of a microsecond, and as a number it is an LSN (replication/lsn.h).
-// The calls that take a session check its role and the cluster version.
+// The calls that take a session check its role.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,4 @@
-// The versions of the catalog by which a reactor's sessions have lately read the past. They have no
-// lease, so no schema change waits for them.
+// The versions of the catalog by which a reactor's sessions have lately read the past.
 #pragma once
 
 #include <deque>

@@ -74,7 +74,7 @@ void PlanRunner::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   exec->read_only = s_.transaction.is_read_only();
   exec->effects = this;
   exec->straight = straight;
-  exec->await_missing = [this, exec] { return await_missing(exec); };
+  exec->await_missing = [this] { return await_missing(); };
 }
 
 // restrict_nonsystem_relation_kind, by which pg_dump keeps from running the code of others.
@@ -93,7 +93,7 @@ Result<std::unique_ptr<Execution>> PlanRunner::start(const PlanRef& plan, ExecCo
   fill_exec(exec, params);
   if (read_only == ReadOnly::kIgnored) exec->read_only = false;
   RETURN_IF_ERROR(check_read_only(*plan, *exec));
-  RETURN_IF_ERROR(s_.versions.check_snapshot(*plan));
+  RETURN_IF_ERROR(s_.tables.check_start(*plan));
   if (s_.settings.typed().restricts_views)
     RETURN_IF_ERROR(check_uses_no_view(*plan, *s_.present()));
   if (s_.in_routine()) RETURN_IF_ERROR(check_no_view_is_filled(*plan, *s_.routines));
@@ -171,10 +171,8 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
     }
     if (s_.transaction.modes.as_of) co_return past_error(s_, std::move(s));
     if (s_.statement.irreversible_calls != irreversible_calls) co_return s;
-    // A block's first statement also waits for a table that one of its routines found offline.
     if (!may_retry(s, attempt) ||
-        (s_.transaction.in_block() && !s_.transaction.txn->can_restart(s) &&
-         s_.transaction.offline_tables.empty()))
+        (s_.transaction.in_block() && !s_.transaction.txn->can_restart(s)))
       co_return s;
     if (!s_.node.client.planted.has<"rows_sent_twice">() && !r.sink->rewind(mark)) co_return s;
     ++s_.meter.cost.retries;
@@ -199,7 +197,7 @@ PlanRunner::Guess PlanRunner::allowed_guess(const Invocation& r) {
   const bool allowed =
       r.commits && plan != nullptr && plan->lookup != nullptr && plan->root->write != nullptr &&
       t.txn == nullptr && t.statements == 0 && t.writer == nullptr &&
-      s_.settings.typed().guess_writes && s_.node.client.active(Version::kThirdRelease) &&
+      s_.settings.typed().guess_writes &&
       !runtime::fires(s_.node.client.env().faults, runtime::FaultPoint::kGeneralPath);
   if (!allowed) return Guess::kNone;
   return guess_pace_.take_turn() ? Guess::kProposalOrReplica : Guess::kProposal;
@@ -219,7 +217,7 @@ Status PlanRunner::judge_guess(Guess guess, Status outcome, bool from_commit) {
 
 Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, Guess guess,
                                        uint64_t* rows) {
-  // A read of the past holds no version of the catalog, which schema changes would wait for.
+  // A read of the past takes no table locks, which schema changes would wait for.
   if (r->statement->only_verifies && r->commits && s_.transaction.txn == nullptr &&
       !s_.transaction.modes.as_of) {
     s_.transaction.modes.as_of = s_.node.client.now();
@@ -301,19 +299,16 @@ Task<Status> PlanRunner::start_over(Status failure, int attempt, Invocation* r) 
   s_.portals.open.erase(std::string());
   s_.tracer.trace_retry(failure);
   s_.transaction.deferred.forget_checks();
-  s_.transaction.used.clear();
   s_.transaction.unseen = {};
   const WaitScope wait(s_.statement.waiting, wait_event::kRetry);
-  std::vector<Oid> offline = std::exchange(s_.transaction.offline_tables, {});
   bool restarted = false;
-  if (s_.transaction.txn != nullptr && s_.transaction.txn->can_restart(failure) &&
-      offline.empty()) {
+  if (s_.transaction.txn != nullptr && s_.transaction.txn->can_restart(failure)) {
     MARK("sql: a session runs its transaction again");
     const Status s = co_await s_.transaction.txn->restart();
     restarted = s.ok();
   }
   if (s_.transaction.txn != nullptr && !restarted) {
-    if (s_.transaction.in_block() && offline.empty()) co_return failure;
+    if (s_.transaction.in_block()) co_return failure;
     co_await s_.transaction.txn->rollback();
     s_.transaction.txn.reset();
   }
@@ -324,11 +319,7 @@ Task<Status> PlanRunner::start_over(Status failure, int attempt, Invocation* r) 
         std::chrono::microseconds(env.random->below(static_cast<uint64_t>(most)) + 100);
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env.executor, pause, s_.cancel));
   }
-  if (!offline.empty()) {
-    s_.versions.drop_catalog();
-    CO_RETURN_IF_ERROR(co_await s_.node.catalog.wait_online(std::move(offline), s_.cancel));
-  }
-  // A pause, or a wait for an advisory lock, may have left it with a catalog without a lease.
+  // The node's lease may have expired meanwhile.
   if (s_.transaction.catalog != nullptr &&
       s_.node.client.now() >= load_shared(s_.transaction.catalog->lease_expiry()))
     s_.versions.drop_catalog();
@@ -361,9 +352,7 @@ PlanRunner::Mark PlanRunner::mark_effects() const {
 bool PlanRunner::can_undo_effects(const Mark& mark) const {
   const Mark now = mark_effects();
   // A new snapshot must not be read by a plan whose tables may have been replaced.
-  if (s_.transaction.txn == nullptr || !s_.versions.catalog_fits() ||
-      (s_.transaction.writer == nullptr && s_.transaction.used.gave_back()))
-    return false;
+  if (s_.transaction.txn == nullptr || !s_.versions.catalog_fits()) return false;
   return now.irreversible_calls == mark.irreversible_calls &&
          now.schema_changes == mark.schema_changes && now.cursors == mark.cursors;
 }
@@ -412,38 +401,9 @@ Task<Status> PlanRunner::evaluate(const CompiledExpr* expr, std::span<const Datu
   }
 }
 
-// Before the switch to table locks:
-// The holder of a lock often changes schemas, which waits until no session uses an old version of
-// the catalog. So a session that waits for the lock keeps only a copy without a lease. If the
-// version has changed after the wait the copy stays, and no write can commit by it (40001). At READ
-// COMMITTED later statements, also those of routines, take the present version.
-Task<Status> PlanRunner::await_missing(ExecContext* exec) {
+Task<Status> PlanRunner::await_missing() {
   const Interruptible below(false);  // no exception may pass through txn/
-  bool copied = false;
-  s_.statement.before_lock_wait = [this, exec, &copied] {
-    if (s_.transaction.by_locks) return;
-    const auto* data = dynamic_cast<const CatalogData*>(s_.transaction.catalog.get());
-    if (data == nullptr || s_.transaction.writer != nullptr || s_.transaction.modes.as_of) return;
-    if (exec == nullptr || s_.in_routine()) release_catalogs();
-    s_.transaction.used.give_back(
-        s_.state.database, s_.transaction.txn != nullptr && s_.transaction.txn->has_writes());
-    auto copy = std::make_shared<CatalogData>(*data);
-    copy->set_lease(std::make_shared<LeaseTerm>());
-    s_.transaction.visible = s_.transaction.catalog = std::move(copy);
-    if (exec != nullptr) exec->system.catalog = s_.transaction.catalog;
-    copied = true;
-  };
-  const Status s = co_await s_.statement.awaited.finish();
-  s_.statement.before_lock_wait = nullptr;
-  const CatalogPtr leased = copied ? s_.node.catalog.snapshot() : nullptr;
-  if (leased != nullptr && leased->version() == s_.transaction.catalog->version()) {
-    s_.transaction.visible = s_.transaction.catalog = leased;
-    if (exec != nullptr) exec->system.catalog = leased;
-  }
-  // Also after a timeout, which a handler may catch.
-  if (copied && s_.in_routine() && s_.versions.replaced_during_wait())
-    CO_RETURN_IF_ERROR(co_await s_.versions.follow_replacement());
-  co_return s;
+  co_return co_await s_.statement.awaited.finish();
 }
 
 Result<Datum> PlanRunner::wait_in_place(AwaitedCalls::Key key, AwaitedCalls::Work work) {
@@ -452,27 +412,11 @@ Result<Datum> PlanRunner::wait_in_place(AwaitedCalls::Key key, AwaitedCalls::Wor
   AwaitedCalls& awaited = s_.statement.awaited;
   awaited.want(key, std::move(work));
   ++s_.eval.waits_in_place;
-  const Status done = runtime::Fiber::wait(await_missing(nullptr));
+  const Status done = runtime::Fiber::wait(await_missing());
   if (done.ok()) return awaited.take();
   // An operator takes kUnavailable for a call to be repeated. The work must not be.
   if (done.code() == StatusCode::kUnavailable) awaited.refuse(done);
   return done;
-}
-
-// A schema change waits until nobody holds an older version of the catalog: statements in progress
-// go on with a copy that has no lease.
-void PlanRunner::release_catalogs() {
-  if (s_.transaction.by_locks) return;
-  std::shared_ptr<CatalogData> copy;
-  const auto release = [&](ExecContext* exec) {
-    const auto* data = dynamic_cast<const CatalogData*>(exec->system.catalog.get());
-    if (data == nullptr || load_shared(data->lease_expiry()) == Timestamp::max()) return;
-    if (copy == nullptr) copy = std::make_shared<CatalogData>(*data);
-    copy->set_lease(nullptr);
-    exec->system.catalog = copy;
-  };
-  for (const auto& execution : s_.routines->executions) release(execution.second);
-  for (const auto& portal : s_.portals.open) release(&portal.second->exec);
 }
 
 // --- deferred checks ---
@@ -485,7 +429,7 @@ Task<Status> PlanRunner::run_deferred_checks(std::vector<Oid> constraints) {
   }
   // A partition may have been attached since the writes (safety: lock-before-use).
   TableUses attached;
-  for (bool again = s_.transaction.by_locks; again;) {
+  for (bool again = true; again;) {
     const TableUses read = s_.transaction.deferred.tables_read(*s_.transaction.catalog);
     std::ranges::copy(s_.transaction.locks.missing(read), std::back_inserter(attached));
     CO_ASSIGN_OR_RETURN(again, co_await s_.versions.use_tables(attached));

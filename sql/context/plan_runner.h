@@ -59,11 +59,10 @@ class PlanRunner final : public SessionEffects {
   void fill_exec(ExecContext* exec, std::span<const Datum> params);
   // An expression outside a plan.
   runtime::Task<Status> evaluate(const CompiledExpr* expr, std::span<const Datum> row, Datum* out);
-  // `exec`: of the statement that waits. Null: that is on a fiber, with those around it.
-  runtime::Task<Status> await_missing(ExecContext* exec);
+  // Does the work that a function has asked to wait for.
+  runtime::Task<Status> await_missing();
   // SessionContext::await() on a fiber.
   Result<Datum> wait_in_place(AwaitedCalls::Key key, AwaitedCalls::Work work);
-  void release_catalogs();
   // `constraints` empty: all.
   runtime::Task<Status> run_deferred_checks(std::vector<Oid> constraints);
   bool may_retry(const Status& failure, int attempt) const;

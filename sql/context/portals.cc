@@ -336,7 +336,7 @@ void Portals::drop_portals(bool committed) {
     bool stays = p.is_cursor && p.hold && (p.from_earlier_transaction || (committed && !p.failed));
     if (stays) {
       p.from_earlier_transaction = true;
-      // It has all its rows. Schema changes would wait for its version of the catalog.
+      // It has all its rows. It need not keep its version of the catalog in memory.
       p.exec.system.catalog = nullptr;
       p.execution.reset();
       ++it;

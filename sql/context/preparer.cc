@@ -93,7 +93,6 @@ AnalyzeContext Preparer::analyze_context() {
   c.reader = s_.roles.outer();
   c.row_security = s_.settings.find("row_security") != "off";
   c.io = &s_.eval.io;
-  c.stores_normal_forms = s_.node.client.active(Version::kThirdRelease);
   c.variables = s_.statement.variables;
   c.setting_value = [this](const std::string& name, const std::vector<std::string>& values) {
     return s_.setting_value(name, values);
@@ -109,7 +108,7 @@ constexpr double kAttachedRowsGuess = 100'000;
 
 PlanContext Preparer::plan_context(TableUses used) {
   PlanContext c;
-  if (s_.transaction.by_locks && !used.empty()) {
+  if (!used.empty()) {
     normalize(&used);
     c.tables = std::make_shared<const TableUses>(std::move(used));
   }
@@ -207,7 +206,6 @@ Task<Result<StatementRef>> Preparer::make_statement(ParsedStatement parsed,
   if (s_.transaction.block == Block::kFailed && !parsed.is_transaction_control()) {
     co_return in_failed_block();
   }
-  CatalogPtr before;
   const size_t locks_mark = s_.transaction.locks.mark();
   TableUsesPtr locked;
   for (bool caught_up = false;;) {
@@ -216,20 +214,15 @@ Task<Result<StatementRef>> Preparer::make_statement(ParsedStatement parsed,
     Result<StatementRef> made =
         interruptibly([&] { return make_now(parsed, params, infer, &used); });
     // The holder of a table may be adding the column that is missing.
-    if (!made.ok() && s_.transaction.by_locks && s_.versions.may_be_stale(made.status()) &&
-        !used.empty()) {
+    if (!made.ok() && s_.versions.may_be_stale(made.status()) && !used.empty()) {
       CO_ASSIGN_OR_RETURN(const bool lacked, co_await s_.tables.lock(used));
       if (lacked && !s_.versions.is_newest()) continue;
     }
     if (!made.ok() && !caught_up && s_.versions.may_be_stale(made.status())) {
       caught_up = true;
-      if (s_.transaction.statements > 0 && !s_.node.client.planted.has<"used_version_given_back">())
-        before = s_.transaction.catalog;
       CO_ASSIGN_OR_RETURN(const bool newer, co_await s_.versions.catch_up());
       if (newer) continue;
     }
-    // The newer version did not help, and in it the transaction's own tables may be offline.
-    if (!made.ok() && before != nullptr) s_.transaction.visible = s_.transaction.catalog = before;
     if (!made.ok()) co_return made;
     const PlanRef& plan = (*made)->plan;
     if (plan != nullptr && plan->tables != nullptr) {

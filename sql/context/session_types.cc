@@ -12,8 +12,7 @@ namespace quorate::sql {
 // Parameters are read before a transaction has a catalog, and rows may be sent after it.
 CatalogPtr SessionTypes::catalog() const {
   if (s_.transaction.visible != nullptr) return s_.transaction.visible;
-  if (s_.transaction.writer != nullptr && s_.transaction.writer->begun())
-    return s_.transaction.writer->snapshot();
+  if (s_.transaction.writer != nullptr) return s_.transaction.writer->snapshot();
   return s_.node.catalog.last_known();
 }
 

@@ -1,6 +1,5 @@
 #include "sql/context/staleness.h"
 
-#include "base/version_refusal.h"
 #include "sql/context/context.h"
 
 namespace quorate::sql {
@@ -9,9 +8,7 @@ namespace {
 // The node's newest catalog holds at the moment, so no acknowledged schema change is missed.
 std::optional<Timestamp> stale_moment(SessionContext& session, const CatalogManager::Known& known) {
   const DatabaseDescriptor* database = known.data->database(session.state.about.database);
-  if (!known.data->uses_table_locks() || database == nullptr ||
-      database->oid != session.state.database)
-    return std::nullopt;
+  if (database == nullptr || database->oid != session.state.database) return std::nullopt;
   txn::Client& client = session.node.client;
   const Timestamp oldest =
       std::max(client.now().add_micros(-1000 * session.settings.typed().max_staleness_ms),
@@ -22,7 +19,7 @@ std::optional<Timestamp> stale_moment(SessionContext& session, const CatalogMana
 
 bool may_begin_stale(const SessionContext& session) {
   const TransactionState& t = session.transaction;
-  if (t.txn != nullptr || t.changes_schema() || t.modes.as_of || t.locked_by_name ||
+  if (t.txn != nullptr || t.writer != nullptr || t.modes.as_of || t.locked_by_name ||
       session.in_routine())
     return false;
   const std::string& temporary = session.state.temporary_schema;
@@ -107,16 +104,8 @@ runtime::Task<Result<StatementRef>> make_confirmed(SessionContext* session, Pars
 }
 
 range::ReadFrom past_read_from(const SessionContext& session) {
-  if (!session.node.client.active(Version::kThirdRelease)) return range::ReadFrom::kLeaseholder;
   return session.settings.typed().max_staleness_ms > 0 ? range::ReadFrom::kFollowedReplica
                                                        : range::ReadFrom::kClosedReplica;
-}
-
-Status check_staleness_setting(const SessionContext& session, std::string_view name) {
-  if (name != "quorate.max_staleness" || session.settings.typed().max_staleness_ms == 0 ||
-      session.node.client.active(Version::kThirdRelease))
-    return Status();
-  return refused_before(Version::kThirdRelease, name);
 }
 
 }  // namespace quorate::sql

@@ -26,7 +26,5 @@ runtime::Task<Result<StatementRef>> make_confirmed(SessionContext* session, Pars
 
 // Closing pushes writers, so only a session with the setting makes its node follow ranges.
 range::ReadFrom past_read_from(const SessionContext& session);
-// After a setting was changed: 0A000 if it is this one, and cluster version 4 is not active.
-Status check_staleness_setting(const SessionContext& session, std::string_view name);
 
 }  // namespace quorate::sql

@@ -17,7 +17,6 @@
 #include "sql/catalog/catalog_writer.h"
 #include "sql/catalog/locks/transaction_locks.h"
 #include "sql/catalog/snapshot_catalog.h"
-#include "sql/catalog/used_versions.h"
 #include "sql/context/awaited_calls.h"
 #include "sql/context/participant.h"
 #include "sql/context/unseen_changes.h"
@@ -25,7 +24,6 @@
 #include "sql/exec/deferred_checks.h"
 #include "sql/monitor/wait_event.h"
 #include "sql/plan/cached_statement.h"
-#include "sql/schema/taken_tables.h"
 #include "sql/settings/settings.h"
 #include "sql/system/session_lists.h"
 #include "values/types/extended/tid.h"
@@ -101,10 +99,9 @@ struct TransactionState {
     return modes.read_only.value_or(false) || (txn != nullptr && txn->read_only());
   }
   bool shows_snapshot_catalog() const {
-    return by_locks && in_block() && is_read_only() && writer == nullptr && !modes.as_of &&
-           txn != nullptr && txn->isolation() != txn::Isolation::kReadCommitted;
+    return in_block() && is_read_only() && writer == nullptr && !modes.as_of && txn != nullptr &&
+           txn->isolation() != txn::Isolation::kReadCommitted;
   }
-  bool changes_schema() const { return writer != nullptr || (taken && !taken->empty()); }
   // Descriptors are written only at COMMIT.
   bool has_writes() const { return writer != nullptr || (txn != nullptr && txn->has_writes()); }
   // Its writes and row locks name the storage that the tables had.
@@ -125,16 +122,10 @@ struct TransactionState {
   bool catalog_unleased = false;          // see Preparer::choose_catalog()
   bool in_past = false;                   // `catalog` is that of AS OF SYSTEM TIME
   std::unique_ptr<CatalogWriter> writer;  // where it changes the catalog
-  bool by_locks = false;                  // its catalog is from after the switch to table locks
   locks::TransactionLocks locks;
   bool locked_by_name = false;  // it has run LOCK TABLE
   UnseenChanges unseen;
   SnapshotCatalog snapshot_catalog;
-  // Before the switch:
-  bool by_versions = false;            // it has had a catalog of that time
-  UsedVersions used;                   // those before `catalog`
-  std::unique_ptr<TakenTables> taken;  // set whenever `writer` is
-  std::vector<Oid> offline_tables;     // that made a routine's statement fail
 
   std::vector<StatisticsPtr> analyzed;  // for its own plans, the latest last
 
@@ -163,8 +154,6 @@ struct StatementState {
   ActivityPtr seen_activity;     // the cluster's sessions as it last read them
   std::weak_ptr<const VerifyProgress> verifying;
   std::vector<std::string> notices_told;  // by built-in functions
-  // Set while a function's work is awaited. Who is about to wait for a lock calls it.
-  std::function<void()> before_lock_wait;
 
   // --- of routines ---
   Variables* variables = nullptr;  // of the statement that is being analyzed

@@ -23,9 +23,7 @@ bool is_newer(const IndexDescriptor& index, const CatalogData& data, Oid table,
 
 }  // namespace
 
-bool TableLocks::apply() const {
-  return t_.by_locks && !t_.modes.as_of && !s_.statement.catalog_fixed;
-}
+bool TableLocks::apply() const { return !t_.modes.as_of && !s_.statement.catalog_fixed; }
 
 // --- statements ---
 

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "base/version_refusal.h"
 #include "sql/context/context.h"
 #include "sql/monitor/story.h"
 
@@ -34,8 +33,7 @@ bool has_written(const txn::Trace& trace) {
 Status check_traceable(const NodeContext& node) {
   if (node.server->consensus() == nullptr)
     return unimplemented("EXPLAIN (CONSENSUS) on this server");
-  if (node.client.active(Version::kFullCatalog)) return Status();
-  return refused_before(Version::kFullCatalog, "EXPLAIN (CONSENSUS)");
+  return Status();
 }
 
 void Tracer::attach_trace() {

@@ -4,7 +4,6 @@
 #include "sql/catalog/types.h"
 #include "sql/context/context.h"
 #include "sql/context/staleness.h"
-#include "sql/schema/offline_change.h"
 #include "sql/schema/published_tables.h"
 #include "values/types/user_oid.h"
 
@@ -101,11 +100,6 @@ void TransactionBlock::begin_explicit() {
   if (!std::exchange(t_.time_fixed, true)) s_.eval.io.transaction_micros = s_.eval.statement_micros;
 }
 
-TakenTables& TransactionBlock::taken() {
-  if (t_.taken == nullptr) t_.taken = std::make_unique<TakenTables>(&s_.node.catalog);
-  return *t_.taken;
-}
-
 Status TransactionBlock::check_modes(const TransactionModes& modes) const {
   const auto refused = [](const char* message) {
     return failed_precondition(message, sqlstate::kActiveSqlTransaction);
@@ -133,7 +127,7 @@ Status TransactionBlock::set_modes(const TransactionModes& modes) {
   if (t_.txn != nullptr && t_.statements == 0 && t_.savepoints.empty() &&
       (modes.isolation.value_or(t_.txn->isolation()) != t_.txn->isolation() ||
        (modes.read_only == false && t_.txn->read_only()))) {
-    if (t_.has_writes() || t_.changes_schema() || !s_.portals.open.empty())
+    if (t_.has_writes() || !s_.portals.open.empty())
       return failed_precondition("SET TRANSACTION must be called before any query",
                                  sqlstate::kActiveSqlTransaction);
     t_.txn.reset();
@@ -172,15 +166,12 @@ void TransactionBlock::show_modes() {
 // After a statement that took a lock: the next ones should see what its last holder committed. Above
 // READ COMMITTED only a transaction that has read nothing can move its snapshot.
 Task<Status> TransactionBlock::renew_snapshot() {
-  if (t_.changes_schema() || t_.modes.as_of || t_.txn->has_writes()) co_return Status();
-  if (t_.txn->has_locks() && !s_.node.client.planted.has<"row_locks_forgotten">())
-    co_return Status();
+  if (t_.writer != nullptr || t_.modes.as_of || t_.holds_rows()) co_return Status();
   for (const auto& entry : s_.portals.open)
     if (entry.second->execution != nullptr) co_return Status();
   const bool one_snapshot = t_.txn->isolation() != txn::Isolation::kReadCommitted;
   if (one_snapshot && t_.txn->stats().requests > 0) co_return Status();
   s_.versions.drop_catalog();
-  t_.used.clear();
   const Status s = co_await s_.versions.need_catalog();
   // Last, since a snapshot must not be older than its catalog.
   if (one_snapshot) t_.txn->renew_snapshot();
@@ -238,8 +229,7 @@ Task<Status> TransactionBlock::rollback_to_savepoint(size_t index) {
 
 static Status seal_catalog(const SessionContext& session) {
   CatalogWriter& writer = *session.transaction.writer;
-  if (writer.publishes() && session.node.client.active(Version::kThirdRelease))
-    RETURN_IF_ERROR(settle_written_tables(writer, session.usage.rows()));
+  if (writer.publishes()) RETURN_IF_ERROR(settle_written_tables(writer, session.usage.rows()));
   return writer.seal();
 }
 
@@ -273,20 +263,6 @@ Task<Status> TransactionBlock::seal(txn::CommitDeadline* deadline) {
   co_return Status();
 }
 
-Task<Status> TransactionBlock::seal_leased(txn::CommitDeadline* deadline) {
-  // A block that changes the catalog holds no lease: its commit rests on the catalog's head.
-  const bool leased = t_.writer == nullptr && t_.txn->has_writes();
-  if (!leased) CO_RETURN_IF_ERROR(s_.versions.check_locks());
-  if (leased && t_.used.gave_back()) {
-    CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
-    CO_RETURN_IF_ERROR(t_.used.resume(*t_.catalog));
-  }
-  if (leased && !s_.node.client.planted.has<"lease_outlived">())
-    *deadline = t_.used.deadline(t_.catalog);
-  if (t_.taken) deadline->fixed = std::min(deadline->fixed, t_.taken->deadline());
-  co_return t_.writer != nullptr ? seal_catalog(s_) : Status();
-}
-
 Task<Status> TransactionBlock::commit_txn() {
   if (!t_.participants.empty() && t_.participants.need_txn())
     CO_RETURN_IF_ERROR(co_await need_txn());
@@ -301,8 +277,7 @@ Task<Status> TransactionBlock::commit_txn() {
     CO_RETURN_IF_ERROR(co_await t_.participants.before_commit());
   const PlantedBugs& planted = s_.node.client.planted;
   txn::CommitDeadline deadline;
-  Task<Status> sealing = t_.by_locks ? seal(&deadline) : seal_leased(&deadline);
-  CO_RETURN_IF_ERROR(co_await sealing);
+  CO_RETURN_IF_ERROR(co_await seal(&deadline));
   if (planted.has<"commit_below_catalog">()) deadline.after = Timestamp();
   const bool writes_rows = t_.writer == nullptr && t_.txn->has_writes();
   Status s;
@@ -310,14 +285,11 @@ Task<Status> TransactionBlock::commit_txn() {
   t_.txn->set_deadline(std::move(deadline));
   s_.statement.commit_untold = t_.txn->has_writes();
   const WaitScope wait(s_.statement.waiting, wait_event::kCommit);
-  UsedVersions::Doubt doubt(t_.used, writes_rows && !t_.by_locks ? t_.catalog : nullptr);
   if (s.ok()) {
     if (t_.txn->has_writes()) t_.locks.begin_commit();
     s = co_await t_.txn->commit();
     t_.locks.end_commit(s);
   }
-  if (s.code() != StatusCode::kAmbiguous || planted.has<"doubt_gives_version_back">())
-    doubt.resolve();
   // safety: commit-above-catalog
   CHECK(!s.ok() || !writes_rows || !t_.catalog ||
         t_.txn->commit_timestamp() > t_.catalog->published_at());
@@ -346,7 +318,7 @@ Task<void> TransactionBlock::rollback_all() {
 }
 
 bool TransactionBlock::commit_in_place() {
-  if (t_.block != Block::kExplicit || t_.changes_schema() || t_.locks.has_claims()) return false;
+  if (t_.block != Block::kExplicit || t_.writer != nullptr || t_.locks.has_claims()) return false;
   if (!t_.participants.empty() && t_.participants.have_work()) return false;
   if (t_.unseen.has_parents()) return false;
   return t_.txn == nullptr || t_.txn->try_commit();
@@ -370,19 +342,7 @@ Task<void> TransactionBlock::publish(Ended* ended) {
 Task<void> TransactionBlock::end_transaction(bool committed) {
   if (t_.tracing != nullptr) co_await s_.tracer.notify_trace(committed);
   Ended ended = forget_transaction(committed);
-  if (ended.taken != nullptr) {
-    DdlContext c;
-    c.manager = &s_.node.catalog;
-    c.cancel = s_.cancel;
-    c.taken = ended.taken.get();
-    c.published = ended.published;
-    Task<Status> rest = committed ? finish_block(&c) : ended.taken->give_back();
-    // The change itself stands or is undone; what is left here is done in the background.
-    (void)co_await rest;
-    ended.taken.reset();
-  } else if (ended.published != 0) {
-    co_await publish(&ended);
-  }
+  if (ended.published != 0) co_await publish(&ended);
   if (ended.claims_gone != nullptr) co_await s_.tables.await_release(ended.claims_gone);
   if (ended.participants.empty()) co_return;
   co_await ended.participants.end(ended.how);
@@ -397,7 +357,6 @@ TransactionBlock::Ended TransactionBlock::forget_transaction(bool committed) {
   else
     s_.settings.rollback();
   Ended ended{.participants = std::move(t_.participants), .how = {.committed = committed}};
-  if (t_.changes_schema()) ended.taken = std::move(t_.taken);
   if (t_.writer != nullptr && committed && t_.writer->publishes()) {
     ended.published = t_.writer->new_version();
     ended.concerns_others = !t_.writer->changes_only_temporary();
@@ -472,7 +431,6 @@ Task<void> TransactionBlock::failed() {
     co_await t_.txn->unlock_since(last->mark);
   }
   if (!t_.participants.empty()) co_await t_.participants.rollback_to(marks);
-  if (!t_.by_locks) co_return;
   // Others may change these tables now.
   if (t_.writer != nullptr && last != nullptr) (void)t_.writer->rollback_to(last->catalog_mark);
   co_await s_.tables.release_since(last != nullptr ? last->locks_mark : 0);

@@ -7,7 +7,7 @@
 //   1. cursors WITH HOLD read their rest        1. the trace is told
 //   2. deferred triggers and checks             2. portals close, settings stay or are undone
 //   3. Participant::before_commit()             3. table locks go, and TransactionState
-//   4. the catalog's deadline, or its change    4. the schema change is published or undone
+//   4. the catalog's deadline, or its change    4. other nodes hear of the schema change
 //   5. Participant::prepare()                   5. Participant::end()
 //   6. the commit of txn/
 #pragma once
@@ -43,7 +43,6 @@ class TransactionBlock {
   void fix_modes();
   // Brings the settings that tell of the transaction up to date.
   void show_modes();
-  TakenTables& taken();
   runtime::Task<Status> renew_snapshot();
 
   // --- savepoints; `index` is in TransactionState::savepoints ---
@@ -76,7 +75,6 @@ class TransactionBlock {
   // What is left to do when the state is gone.
   struct Ended {
     Participants participants;
-    std::unique_ptr<TakenTables> taken;  // null: it has changed no schema
     TransactionEnd how;
     uint64_t published = 0;  // its version of the catalog
     bool concerns_others = false;
@@ -85,7 +83,6 @@ class TransactionBlock {
   Ended forget_transaction(bool committed);
   void forget_statements_of(const TransactionEnd& how);
   runtime::Task<Status> seal(txn::CommitDeadline* deadline);
-  runtime::Task<Status> seal_leased(txn::CommitDeadline* deadline);
   runtime::Task<void> publish(Ended* ended);
   void pass_on(Participants participants);
   void note_failure();

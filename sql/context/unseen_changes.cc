@@ -2,7 +2,6 @@
 
 #include "base/mark.h"
 #include "sql/catalog/catalog_manager.h"
-#include "sql/catalog/used_versions.h"
 
 namespace quorate::sql {
 namespace {

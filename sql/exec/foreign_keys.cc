@@ -143,7 +143,6 @@ Status check_match_full(const TableDescriptor& child, const std::string& schema,
 
 runtime::Task<Status> wait_for_child(ExecContext* context, const ChildStep* step,
                                      const std::vector<Datum>* values, Bytes key) {
-  if (!has_fine_locks(*context)) co_return Status();
   txn::ReadOptions options;
   options.lock = txn::LockMode::kKeyShared;
   options.wait = txn::WaitPolicy::kPeek;

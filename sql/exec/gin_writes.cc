@@ -33,8 +33,7 @@ Status RowWriter::write_gin(KeyedRow old, KeyedRow row, const std::vector<bool>*
       if (stays && std::binary_search(after.begin(), after.end(), term)) continue;
       const Result<Bytes> key = gin_key(table, i, term, old.key);
       // A key that is too long was never written.
-      if (key.ok() && !is_too_long_yet(context_.client, *key))
-        RETURN_IF_ERROR(context_.txn->remove(*key, std::nullopt));
+      if (key.ok()) RETURN_IF_ERROR(context_.txn->remove(*key, std::nullopt));
     }
     bool omits =
         stays && context_.client != nullptr && context_.client->planted.has<"gin_entry_missing">();
@@ -42,8 +41,6 @@ Status RowWriter::write_gin(KeyedRow old, KeyedRow row, const std::vector<bool>*
       if (stays && std::binary_search(before.begin(), before.end(), term)) continue;
       if (std::exchange(omits, false)) continue;
       ASSIGN_OR_RETURN(const Bytes key, gin_key(table, i, term, row.key));
-      if (is_too_long_yet(context_.client, key))
-        return old_key_too_long(key, table.indexes[i].name);
       RETURN_IF_ERROR(loads ? context_.txn->load(key, kGinValue, false)
                             : context_.txn->put(key, kGinValue, range::kAllColumns, std::nullopt));
     }

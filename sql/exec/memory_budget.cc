@@ -15,9 +15,8 @@ MemoryBudget::MemoryBudget(uint64_t bytes, Metrics* metrics) : bytes_(bytes) {
 }
 
 size_t MemoryBudget::value_limit(size_t own) const {
-  // However small the node's memory is, rows of 16 MiB can be worked on.
   const size_t most =
-      std::clamp<size_t>(bytes_, 4 * limits::kOldValueBytesMax, limits::kStatementBytesMax);
+      std::clamp<size_t>(bytes_, 4 * kAlwaysFittingRowBytes, limits::kStatementBytesMax);
   return own == 0 ? most : std::clamp(own, limits::kBatchBytesMax, most);
 }
 

@@ -30,6 +30,9 @@ inline constexpr size_t kTemporaryBlockBytes = 64u << 10;
 
 namespace quorate::sql {
 
+// However small the node's memory is, rows of this size can be worked on.
+inline constexpr size_t kAlwaysFittingRowBytes = 16u << 20;
+
 class MemoryBudget {
  public:
   // `metrics` may be null.

@@ -2,9 +2,7 @@
 
 #include "base/mark.h"
 #include "sql/catalog/index_keys.h"
-#include "sql/exec/index_span.h"
 #include "sql/exec/row_locks.h"
-#include "sql/plan/partition_tree.h"
 
 namespace quorate::sql {
 namespace {
@@ -110,49 +108,11 @@ runtime::Task<Result<std::optional<RowLink>>> next_link(ExecContext* context, By
   co_return std::move(first);
 }
 
-// Before cluster version 4 there are no markers. But a transaction that left no row in the table
-// has moved none, and a small table is searched for such rows.
-enum class GoneRow : uint8_t { kDeleted, kMayHaveMoved, kInOtherPartition, kUnknown };
-constexpr size_t kSearchedRowsMax = 2048;
-constexpr size_t kSearchRequestCost = 16;  // in rows
-// How often a statement starts over for rows of which that is not known. Without an end, a table
-// whose rows are deleted all the time would starve it.
-constexpr int kUnknownAttemptsMax = 3;
-
-runtime::Task<Result<GoneRow>> search_moved_rows(ExecContext* context,
-                                                 const PlanNode::LockTarget* target, BytesView key,
-                                                 Timestamp gone_at) {
-  const std::unique_ptr<txn::Transaction> past = read_as_of(*context, gone_at);
-  const PartitionTree* const tree = target->partitions.get();
-  const size_t own_leaf = tree != nullptr ? tree->leaf_of_key(key) : 0;
-  GoneRow fate = GoneRow::kDeleted;
-  size_t searched = 0;
-  for (size_t t = 0; t < (tree != nullptr ? tree->leaves().size() : 1); ++t) {
-    KeySpan rest = whole_index(tree != nullptr ? *tree->leaves()[t].table : *target->table, 0);
-    while (!rest.empty()) {
-      if (searched >= kSearchedRowsMax) co_return GoneRow::kUnknown;
-      txn::ScanOptions options;
-      options.span = rest;
-      options.keys_only = true;
-      options.rows_max = kSearchedRowsMax - searched;
-      CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await past->scan(std::move(options), &rest));
-      for (size_t i = 0; i < rows.size(); ++i) {
-        if (rows.ts(i) != gone_at) continue;
-        if (t == own_leaf) co_return GoneRow::kMayHaveMoved;
-        fate = GoneRow::kInOtherPartition;
-      }
-      searched += std::max(rows.size(), kSearchRequestCost);
-    }
-  }
-  co_return fate;
-}
-
 }  // namespace
 
 Status mark_move(const ExecContext& context, BytesView key, RowMove move, BytesView new_key) {
   if (context.effects != nullptr) context.effects->note_row_moved(key);
-  if (!has_fine_locks(context) || context.client->planted.has<"moved_row_skipped">())
-    return Status();
+  if (context.client->planted.has<"moved_row_skipped">()) return Status();
   Bytes marker = marker_key(key, move);
   RETURN_IF_ERROR(context.txn->remove(marker, std::nullopt));
   if (move != RowMove::kNewKey || marker.size() + kLinkClockBytes > limits::kKeyBytesMax)
@@ -166,18 +126,13 @@ Status mark_move(const ExecContext& context, BytesView key, RowMove move, BytesV
 runtime::Task<Status> check_cursor_row(ExecContext* context, const CursorPosition* cursor,
                                        std::optional<Timestamp> version) {
   if (version && *version <= cursor->snapshot) co_return Status();
-  // Without markers, any later version may be another row.
-  bool moved = version.has_value();
-  if (has_fine_locks(*context)) {
-    const Timestamp now = std::max(context->client->now(), version.value_or(Timestamp()));
-    range::RowSet rows;
-    for (const Bytes& key : cursor->keys) rows.add_absent(key, now);
-    rows.add_absent(cursor->keys.front(), Timestamp());  // fails if markers were collected
-    CO_ASSIGN_OR_RETURN(const std::vector<size_t> left,
-                        co_await read_markers(context, cursor->snapshot, &rows, true));
-    moved = !left.empty();
-  }
-  if (!moved) co_return Status();
+  const Timestamp now = std::max(context->client->now(), version.value_or(Timestamp()));
+  range::RowSet rows;
+  for (const Bytes& key : cursor->keys) rows.add_absent(key, now);
+  rows.add_absent(cursor->keys.front(), Timestamp());  // fails if markers were collected
+  CO_ASSIGN_OR_RETURN(const std::vector<size_t> left,
+                      co_await read_markers(context, cursor->snapshot, &rows, true));
+  if (left.empty()) co_return Status();
   co_return aborted("could not serialize access due to concurrent update")
       .with_hint("Declare the cursor FOR UPDATE, so that its row keeps its primary key.");
 }
@@ -189,31 +144,23 @@ runtime::Task<Status> check_not_in_other_partition(ExecContext* context,
   for (size_t i = 0; i < locked->size(); ++i)
     if (!locked->present(i) && locked->ts(i) > snapshot)
       gone.add_absent(locked->key(i), locked->ts(i));
-  if (gone.size() == 0 || !has_fine_locks(*context)) co_return Status();
+  if (gone.size() == 0) co_return Status();
   const Result<std::vector<size_t>> moved = co_await read_markers(context, snapshot, &gone, true);
   co_return moved.status();
 }
 
 MovedRows::MovedRows(ExecContext& context, Timestamp snapshot)
-    : context_(context), snapshot_(snapshot), has_markers_(has_fine_locks(context)) {}
+    : context_(context), snapshot_(snapshot) {}
 
 runtime::Task<Result<std::vector<size_t>>> MovedRows::find_moved(const PlanNode::LockTarget* target,
                                                                  const range::RowSet* locked) {
-  if (has_markers_)
-    co_return co_await read_markers(&context_, snapshot_, locked, is_partitioned(*target));
-  std::vector<size_t> found;
-  for (size_t i = 0; i < locked->size() && found.empty(); ++i) {
-    if (locked->present(i)) continue;
-    CO_ASSIGN_OR_RETURN(const bool moved, co_await guess(target, locked->key(i), locked->ts(i)));
-    if (moved) found.push_back(i);
-  }
-  co_return std::move(found);
+  return read_markers(&context_, snapshot_, locked, is_partitioned(*target));
 }
 
 runtime::Task<Result<std::optional<range::RowSet>>> MovedRows::follow(
     const PlanNode::LockTarget* target, Bytes key, Timestamp version, Timestamp last_read) {
   std::optional<range::RowSet> row;
-  if (!has_markers_ || ++followed_ > kFollowedRowsMax) co_return std::move(row);
+  if (++followed_ > kFollowedRowsMax) co_return std::move(row);
   const Bytes origin = key;
   const txn::ReadOptions options = row_lock_options(context_, target->mode, target->wait);
   RowLink last{snapshot_.next(), {}, {}};
@@ -251,24 +198,6 @@ runtime::Task<Result<bool>> MovedRows::is_new_to_statement(Bytes key, Bytes orig
   CO_ASSIGN_OR_RETURN(const range::RowSet before, co_await then->get(std::move(keys), {}));
   if ((before.present(0) || before.ts(0) > snapshot_) && key != origin) co_return false;
   co_return origins_.try_emplace(key, origin).first->second == origin;
-}
-
-runtime::Task<Result<bool>> MovedRows::guess(const PlanNode::LockTarget* target, BytesView key,
-                                             Timestamp gone_at) {
-  const std::pair<uint32_t, Timestamp> deletion(target->relation, gone_at);
-  if (target->relation == too_large_ || deletions_.contains(deletion)) co_return false;
-  CO_ASSIGN_OR_RETURN(const GoneRow fate,
-                      co_await search_moved_rows(&context_, target, key, gone_at));
-  if (fate == GoneRow::kInOtherPartition) co_return moved_to_other_partition();
-  if (fate == GoneRow::kDeleted) {
-    deletions_.insert(deletion);
-    co_return false;
-  }
-  if (fate == GoneRow::kUnknown && context_.attempt >= kUnknownAttemptsMax) {
-    too_large_ = target->relation;
-    co_return false;
-  }
-  co_return true;
 }
 
 }  // namespace quorate::sql

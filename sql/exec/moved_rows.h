@@ -6,10 +6,8 @@
 //
 //     marker | the writer's clock, 8 bytes, big-endian | the new key, if there is room for it
 //
-// Frozen: on disk, from cluster version 4.
+// Frozen: on disk.
 #pragma once
-
-#include <set>
 
 #include "sql/exec/execution.h"
 
@@ -33,8 +31,8 @@ class MovedRows {
  public:
   MovedRows(ExecContext& context, Timestamp snapshot);
 
-  // The positions of the keys that a row has left for another. Below version 4 at most one, which is
-  // a guess. 40001 if a row went to another partition.
+  // The positions of the keys that a row has left for another. 40001 if a row went to
+  // another partition.
   runtime::Task<Result<std::vector<size_t>>> find_moved(const PlanNode::LockTarget* target,
                                                         const range::RowSet* locked);
   // Locks such a row where it is now, and gives it, or its absence. Nothing: it can't be told from the
@@ -49,17 +47,11 @@ class MovedRows {
 
  private:
   runtime::Task<Result<bool>> is_new_to_statement(Bytes key, Bytes origin, Timestamp last_read);
-  runtime::Task<Result<bool>> guess(const PlanNode::LockTarget* target, BytesView key,
-                                    Timestamp gone_at);
 
   ExecContext& context_;
   const Timestamp snapshot_;
-  const bool has_markers_;
   std::map<Bytes, Bytes> origins_;  // of the rows that were followed, by their present keys
   size_t followed_ = 0;
-  // Without markers:
-  std::set<std::pair<uint32_t, Timestamp>> deletions_;  // of a relation: commits that moved no row
-  std::optional<uint32_t> too_large_;  // a relation whose gone rows count as deleted
 };
 
 }  // namespace quorate::sql

@@ -160,7 +160,7 @@ class TableScan : public Operator {
   std::optional<range::ScanProgram> make_program() const {
     std::optional<range::ScanProgram> program;
     if (context_.client == nullptr || context_.skips_damaged_rows ||
-        scan_.lock != range::LockMode::kNone || !context_.client->active(Version::kFullCatalog))
+        scan_.lock != range::LockMode::kNone)
       return program;
     const bool aggregates = sink_ != nullptr && !too_many_groups_ && sink_->takes_partials();
     if (node_.pushdown && (aggregates || !node_.pushdown->tests.empty()))

@@ -158,8 +158,7 @@ Task<Status> search_index(ExecContext* context, const ChildStep* step, const Key
 // Ends early, and serves no other key, once the first one has `enough`.
 Task<Status> search_table(ExecContext* context, const ChildStep* step, SoughtKeys* sought,
                           size_t enough, size_t bytes_max) {
-  std::vector<range::ColumnTest> tests;
-  if (has_fine_locks(*context)) tests = sought->tests();
+  std::vector<range::ColumnTest> tests = sought->tests();
   std::vector<Datum> row(step->codec->row_width());
   KeySpan rest = whole_index(*step->child, 0);
   count_read(*context, *step->child, 0, 1, 0);

@@ -25,7 +25,7 @@ inline Datum new_row_id(const ExecContext& context) {
   return Datum::of_int(static_cast<int64_t>(context.client->now().packed & INT64_MAX));
 }
 
-// Appends its xmin. From cluster version 4.
+// Appends its xmin.
 inline void sign_row(const ExecContext& context, Bytes* value) {
   append_xmin(context.client->planted.has<"xmin_repeated">() ? TxnId() : context.txn->id(), value);
 }

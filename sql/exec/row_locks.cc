@@ -11,7 +11,7 @@ txn::ReadOptions row_lock_options(const ExecContext& context, range::LockMode mo
   txn::ReadOptions options;
   options.lock = mode;
   options.wait = wait;
-  if (mode == range::LockMode::kNone || !has_fine_locks(context)) return options;
+  if (mode == range::LockMode::kNone) return options;
   if (context.txn->isolation() != txn::Isolation::kSerializable)
     options.scope = txn::LockScope::kPresent;
   options.free_slots = free_slots;

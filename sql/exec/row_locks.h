@@ -5,17 +5,12 @@
 
 namespace quorate::sql {
 
-// Whether all nodes know peeks, scopes of locks and the markers of moved rows.
-inline bool has_fine_locks(const ExecContext& context) {
-  return context.client != nullptr && context.client->active(Version::kThirdRelease);
-}
-
 // For the rows that a statement names or has found. At SERIALIZABLE a key without a row is locked too:
 // who inserts it would otherwise make this transaction fail.
 txn::ReadOptions row_lock_options(const ExecContext& context, range::LockMode mode,
                                   range::WaitPolicy wait, range::ColumnSet free_slots = 0);
 
-// For the unique keys of new rows: locks those that are free. Needs has_fine_locks().
+// For the unique keys of new rows: locks those that are free.
 txn::ReadOptions free_key_options(const RowCodec& codec);
 
 // See ScanLocks. Rows that are looked up by key count as scanned.

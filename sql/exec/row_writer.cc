@@ -6,7 +6,6 @@
 #include "range/keys.h"
 #include "sql/catalog/key_limit.h"
 #include "sql/catalog/privileges.h"
-#include "sql/catalog/released_builtins.h"
 #include "sql/exec/count_usage.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/deferred_checks.h"
@@ -110,15 +109,11 @@ Status RowWriter::check_row(std::span<const Datum> row) const {
 Status RowWriter::make_primary(std::span<const Datum> row, bool for_removal, IndexEntry* e) const {
   if (!for_removal) {
     RETURN_IF_ERROR(write_.codec->encode_primary(row, &e->key, &e->value));
-    if (const txn::Client* client = context_.client;
-        client != nullptr && client->active(Version::kThirdRelease))
-      sign_row(context_, &e->value);
-    else if (client != nullptr)
-      RETURN_IF_ERROR(check_release_2_reads(*write_.table, row));
+    sign_row(context_, &e->value);
     // Raft and the store copy a row several times, and can't fail for lack of memory.
     constexpr size_t kMemoryPerRowByte = 12;
     const size_t size = e->value.size();
-    if (size <= limits::kOldValueBytesMax || size > limits::kValueBytesMax ||
+    if (size <= kAlwaysFittingRowBytes || size > limits::kValueBytesMax ||
         size * kMemoryPerRowByte <= context_.memory.node_bytes())
       return Status();
     return value_too_large().with_detail(
@@ -159,15 +154,12 @@ Status RowWriter::make_entries(std::span<const Datum> row, bool for_removal,
     e.present = false;
     e.base = Timestamp();
     if (i == 0) {
-      const Status made_key = make_primary(row, for_removal, &e);
-      if (is_too_long_yet(context_.client, e.key)) return old_key_too_long(e.key, index.name);
-      RETURN_IF_ERROR(made_key);
+      RETURN_IF_ERROR(make_primary(row, for_removal, &e));
       e.probed = !table.hidden_rowid;
     } else {
       e.key.clear();
       auto entry =
           write_.expressions.encode(*write_.codec, i, row, context_.eval, &e.key, &e.value);
-      if (is_too_long_yet(context_.client, e.key)) entry = old_key_too_long(e.key, index.name);
       // A row whose entry can't be computed has none in an index that is still being built.
       if (!entry.ok() &&
           (!for_removal || index.state == SchemaState::kPublic || context_.cancel.cancelled()))

@@ -27,7 +27,7 @@ void trim_kept(std::vector<T>& list) {
 }  // namespace
 
 bool may_run_straight(const ExecContext& context) {
-  return has_fine_locks(context) && !context.instrument && !context.txn->needs_relief() &&
+  return !context.instrument && !context.txn->needs_relief() &&
          !runtime::fires(context.client->env().faults, runtime::FaultPoint::kGeneralPath);
 }
 

@@ -81,12 +81,11 @@ runtime::Task<Status> RowWriter::probe(std::vector<NewRow>* rows, txn::LockMode 
   }
   if (entries.empty()) co_return Status();
   txn::ReadOptions options;
-  options.lock = txn::LockMode::kExclusive;
-  options.check = true;
   const bool updates = existing != txn::LockMode::kNone;
-  if (updates && !secondary && has_fine_locks(context_)) {
+  if (updates && !secondary) {
     options.lock = existing;  // the key's lock is the row's, so one wait is enough
-  } else if (has_fine_locks(context_)) {
+    options.check = true;
+  } else {
     options = free_key_options(*write_.codec);
     if (updates) options.free_slots = 0;
   }
@@ -119,7 +118,6 @@ void RowWriter::count_arbiter(const IndexEntry& entry, uint64_t scans, uint64_t 
 
 runtime::Task<Status> RowWriter::skip_taken(std::vector<NewRow>* rows,
                                             std::span<const uint32_t> arbiters) {
-  if (!has_fine_locks(context_)) co_return Status();
   const NewestRows newest = see_newest();
   std::vector<ArbiterKey> keys;
   bool secondary = false;

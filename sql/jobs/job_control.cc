@@ -80,14 +80,12 @@ std::string_view job_state_name(JobRequest request) {
 
 Task<Result<JobRequest>> read_job_request(txn::Client* client, uint64_t id,
                                           runtime::CancelToken cancel) {
-  if (!client->active(Version::kThirdRelease)) co_return JobRequest::kRun;
   const auto txn = begin_reading_jobs(client, cancel);
   CO_ASSIGN_OR_RETURN(const StoredRequest stored, co_await get_job_request(txn.get(), id));
   co_return stored.request;
 }
 
-Status remove_job_request(const txn::Client& client, txn::Transaction* txn, uint64_t id) {
-  if (!client.active(Version::kThirdRelease)) return Status();
+Status remove_job_request(txn::Transaction* txn, uint64_t id) {
   return txn->remove(job_request_key(id), std::nullopt);
 }
 
@@ -99,7 +97,6 @@ Task<Status> pause_job(txn::Transaction* txn, uint64_t id) {
 }
 
 Task<Status> write_job_request(txn::Client* client, const JobOrder* order) {
-  CHECK(client->active(Version::kThirdRelease));
   const TransactionBody body = std::bind_front(write_request_in, order);
   co_return co_await in_transaction(client, &body, order->cancel);
 }

@@ -1,4 +1,4 @@
-// PAUSE JOB, RESUME JOB and CANCEL JOB, from cluster version 4 on.
+// PAUSE JOB, RESUME JOB and CANCEL JOB.
 //
 // A request is a row beside the job's record, which whoever runs the job polls. To pause a job is to
 // stop it as a crash would, so every kind can do it. A job may end before it sees a request.
@@ -28,7 +28,7 @@ std::string_view job_state_name(JobRequest request);
 runtime::Task<Result<JobRequest>> read_job_request(txn::Client* client, uint64_t id,
                                                    runtime::CancelToken cancel);
 // In the transaction that removes the job's record.
-Status remove_job_request(const txn::Client& client, txn::Transaction* txn, uint64_t id);
+Status remove_job_request(txn::Transaction* txn, uint64_t id);
 // By the job itself. A request to cancel it stays.
 runtime::Task<Status> pause_job(txn::Transaction* txn, uint64_t id);
 

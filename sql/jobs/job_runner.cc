@@ -86,7 +86,6 @@ class StoredJobs final : public JobKind {
 
   Task<Result<std::vector<Job>>> list(CatalogManager*) const override {
     std::vector<Job> jobs;
-    if (!client_.active(Version::kThirdRelease)) co_return std::move(jobs);
     const auto txn = begin_reading_jobs(&client_, {});
     CO_ASSIGN_OR_RETURN(const auto records, co_await unfinished_jobs(txn.get()));
     for (const JobRecord& record : records)

@@ -245,7 +245,6 @@ Task<Result<std::vector<JobRecord>>> unfinished_jobs(txn::Transaction* txn) {
 
 Task<Result<std::vector<StoredJob>>> recent_jobs(txn::Client* client, runtime::CancelToken cancel) {
   std::vector<StoredJob> jobs;
-  if (!client->active(Version::kThirdRelease)) co_return std::move(jobs);
   const TransactionBody body = std::bind_front(read_recent_jobs, &jobs);
   CO_RETURN_IF_ERROR(co_await in_transaction(client, &body, cancel));
   std::ranges::sort(jobs, {}, [](const StoredJob& job) { return job.record.id; });
@@ -323,7 +322,7 @@ Task<Status> end_job(txn::Transaction* txn, JobClaim claim, Bytes result) {
   job.progress.setback = Status();
   CO_RETURN_IF_ERROR(txn->remove(job_key(JobRows::kRecords, claim.id), std::nullopt));
   CO_RETURN_IF_ERROR(txn->remove(job_key(JobRows::kProgress, claim.id), std::nullopt));
-  CO_RETURN_IF_ERROR(remove_job_request(*claim.client, txn, claim.id));
+  CO_RETURN_IF_ERROR(remove_job_request(txn, claim.id));
   co_return put_job_row(txn, job_key(JobRows::kEnded, claim.id), job);
 }
 

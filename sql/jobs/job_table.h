@@ -1,4 +1,4 @@
-// Jobs that have no records of their own, from cluster version 4 on. job_runner.h runs them.
+// Jobs that have no records of their own. job_runner.h runs them.
 //
 //   kRunning ──► kSucceeded
 //      └──► kUndoing ──► kFailed or kCancelled

@@ -64,8 +64,8 @@ Result<std::string> Interpreter::raise_message(const Step& s) {
     }
     ASSIGN_OR_RETURN(const auto text, evaluate_text(s.arguments[next++]));
     out += text.value_or("<NULL>");
-    if (out.size() > limits::kOldValueBytesMax)
-      return resource_exhausted("message of RAISE is too long");
+    constexpr size_t kMessageBytesMax = 16u << 20;
+    if (out.size() > kMessageBytesMax) return resource_exhausted("message of RAISE is too long");
   }
   return out;
 }

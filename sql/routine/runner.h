@@ -63,7 +63,7 @@ class Runner final : public Routines {
   Result<std::shared_ptr<Program>> program(const RoutinePtr& r, const std::vector<Oid>& types,
                                            Oid trigger);
 
-  std::weak_ptr<const CatalogSnapshot> catalog_;  // weak: schema changes wait for its owners
+  std::weak_ptr<const CatalogSnapshot> catalog_;  // weak: an idle session keeps no old one
   std::string catalog_key_;                       // empty where the key does not tell
   uint64_t generation_ = 0, ticks_ = 0;
   std::map<std::tuple<Oid, Oid, std::vector<Oid>>, std::shared_ptr<Program>> programs_;

@@ -277,7 +277,7 @@ class Backfiller {
 
   Task<Status> load(txn::Transaction* txn, std::vector<Entry> entries) {
     for (const Entry& e : entries) {
-      CO_RETURN_IF_ERROR(naming_index(txn->load(e.key, e.value, e.unique), e.key));
+      CO_RETURN_IF_ERROR(txn->load(e.key, e.value, e.unique));
       loaded_bytes_ += e.key.size() + e.value.size();
     }
     Status s = co_await txn->relieve();
@@ -299,12 +299,6 @@ class Backfiller {
     while (index < job_->to->indexes.size() && job_->to->indexes[index].id != id) ++index;
     CHECK(index < job_->to->indexes.size());
     return index;
-  }
-
-  // The transaction knows the cluster version's limit of keys, but not the index's name.
-  Status naming_index(Status written, BytesView key) const {
-    if (written.ok() || !written.message().starts_with("index row size")) return written;
-    return old_key_too_long(key, job_->to->indexes[index_of(key)].name);
   }
 
   // What to say of an entry whose key another row has.
@@ -339,8 +333,7 @@ class Backfiller {
         }
         if (e.unique) co_return taken(e.key, e.value);
       }
-      CO_RETURN_IF_ERROR(
-          naming_index(txn->put(e.key, e.value, range::kAllColumns, rows->ts(i)), e.key));
+      CO_RETURN_IF_ERROR(txn->put(e.key, e.value, range::kAllColumns, rows->ts(i)));
     }
     co_return Status();
   }

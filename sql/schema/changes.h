@@ -1,4 +1,4 @@
-// Inside sql/schema: single steps on a CatalogWriter. They wait for nothing but what begin() did.
+// Inside sql/schema: single steps on a CatalogWriter. They wait for nothing.
 #pragma once
 
 #include "sql/schema/backfill.h"
@@ -110,8 +110,5 @@ runtime::Task<Status> advance_index_as_job(DdlContext* c, IndexBuild* build);
 runtime::Task<Status> undo_index(DdlContext* c, const IndexBuild* build);
 // The entry of CatalogManager::owed() for a build that failed and is still to be undone.
 std::pair<Oid, Timestamp> owed_build(const IndexBuild& build);
-
-// Checks the tables that `w` has changed (released_expressions.cc).
-Status check_released_expressions(CatalogWriter& w, const DdlContext& c);
 
 }  // namespace quorate::sql

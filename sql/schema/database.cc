@@ -1,6 +1,5 @@
 #include "sql/schema/database.h"
 
-#include "base/version_refusal.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/role.h"
 #include "sql/schema/access/steps.h"
@@ -26,20 +25,18 @@ bool is_as_created(const CatalogData& data, Oid database) {
   });
 }
 
-// Null: an empty one. Earlier releases take that for template1 too.
+// Null: an empty one.
 Result<const DatabaseDescriptor*> template_named(const CatalogData& data, const DdlContext& c,
                                                  const std::string& name) {
   const DatabaseDescriptor* const none = nullptr;
   const DatabaseDescriptor* const source = data.database(name);
   if (name == "template0") return none;
-  if (name == "template1" && (source == nullptr || !data.uses_table_locks())) return none;
+  if (name == "template1" && source == nullptr) return none;
   if (source == nullptr)
     return ddl_error(sqlstate::kInvalidCatalogName,
                      "template database \"" + name + "\" does not exist");
   if (!source->is_template() && !rights_in(data, c).acts_as(source->ownership.owner))
     return denied("permission denied to copy database \"" + name + "\"");
-  if (!data.uses_table_locks())
-    return refused_before(Version::kThirdRelease, "CREATE DATABASE ... TEMPLATE");
   return source;
 }
 

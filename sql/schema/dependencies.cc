@@ -330,8 +330,7 @@ std::vector<Oid> tables_of_drop(const CatalogData& data, const DdlContext& c,
   const auto add = [&](ObjectPart part) {
     const TablePtr t = data.table(part.object);
     if (!t || part.kind == PartKind::kForeignKey) return;
-    const bool unused = t->composite || is_temporary_schema(data, t->schema) ||
-                        c.manager->client().planted.has<"locked_table_not_taken">();
+    const bool unused = t->composite || is_temporary_schema(data, t->schema);
     if (part.kind != PartKind::kWhole || !unused) out.push_back(t->oid);
   };
   const std::vector<ObjectPart> roots = whole_objects(data, objects);

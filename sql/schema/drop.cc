@@ -1,5 +1,4 @@
 // DROP, TRUNCATE, RENAME.
-#include "base/version_refusal.h"
 #include "sql/analyze/analyze.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
@@ -217,8 +216,7 @@ Status truncate_tables(CatalogWriter& w, DdlContext& c, const Truncate& s) {
     TableDescriptor t = *w.data().table(oid);
     w.discard_storage(t);
     ASSIGN_OR_RETURN(t.storage, w.allocate_storage());
-    if (c.manager->client().active(Version::kThirdRelease))
-      t.truncations = {t.truncations.count + 1, s.cascade, s.restart_identity};
+    t.truncations = {t.truncations.count + 1, s.cascade, s.restart_identity};
     RETURN_IF_ERROR(w.put(std::move(t)));
     if (!s.restart_identity) continue;
     for (const auto& q : w.data().sequences(c.database)) {
@@ -239,12 +237,10 @@ Status rename_part(CatalogWriter& w, DdlContext& c, const Rename& s, const Table
       return ddl_error(sqlstate::kDuplicateColumn, "column \"" + s.new_name + "\" of relation \"" +
                                                        t.name + "\" already exists");
     // The columns of an index keep their names, and copies of it are named after them.
-    if (c.manager->client().active(Version::kThirdRelease)) {
-      const ColumnId renamed = t.column(std::string_view(s.old_part))->id;
-      for (IndexDescriptor& index : t.indexes)
-        for (IndexColumn& key : index.columns)
-          if (key.column == renamed && key.name.empty()) key.name = s.old_part;
-    }
+    const ColumnId renamed = t.column(std::string_view(s.old_part))->id;
+    for (IndexDescriptor& index : t.indexes)
+      for (IndexColumn& key : index.columns)
+        if (key.column == renamed && key.name.empty()) key.name = s.old_part;
     for (auto& column : t.columns)
       if (!column.dropped && column.name == s.old_part) column.name = s.new_name;
     RETURN_IF_ERROR(check_row_type_change(w.data(), c.database, t));
@@ -293,9 +289,6 @@ Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
     if (w.data().schema(c.database, s.new_name) != nullptr)
       return ddl_error(sqlstate::kDuplicateSchema, "schema \"" + s.new_name + "\" already exists");
     if (is_temporary_schema(d->name)) return unimplemented("renaming a temporary schema");
-    if (!extensions_in(w.data(), d->oid).empty() &&
-        !c.manager->client().active(Version::kThirdRelease))
-      return refused_before(Version::kThirdRelease, "renaming a schema that holds an extension");
     if (s.new_name.starts_with("pg_"))
       return ddl_error(sqlstate::kReservedName, "unacceptable schema name \"" + s.new_name + "\"")
           .with_detail("The prefix \"pg_\" is reserved for system schemas.");

@@ -1,6 +1,5 @@
 #include "sql/schema/extension.h"
 
-#include "base/version_refusal.h"
 #include "fmt/format.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/routine.h"
@@ -51,8 +50,6 @@ Status alter_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& s
   if (s.kind == ChangeExtension::Kind::kComment) {
     d.comment = s.comment;
   } else {
-    if (!c.manager->client().active(Version::kThirdRelease))
-      return refused_before(Version::kThirdRelease, "ALTER EXTENSION ... SET SCHEMA");
     ASSIGN_OR_RETURN(d.parent, extension_home(w.data(), c, s, *find_extension(d.name)));
   }
   return w.put(d);
@@ -76,8 +73,6 @@ Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& 
     return invalid_argument(
         fmt::format(R"(extension "{}" has no installation script nor update path for version "{}")",
                     name, s.version));
-  if (!info->released() && !c.manager->client().active(Version::kThirdRelease))
-    return refused_before(Version::kThirdRelease, "extension " + name);
   ExtensionDescriptor d;
   ASSIGN_OR_RETURN(d.parent, extension_home(w.data(), c, s, *info));
   d.name = name;

@@ -66,10 +66,9 @@ Task<Status> remove_table(txn::Client* client, const Garbage* table) {
 }  // namespace
 
 Task<Status> remove_garbage(CatalogManager* manager) {
-  CatalogPtr catalog = manager->last_known();
+  const CatalogPtr catalog = manager->last_known();
   const Timestamp published = catalog->published_at();
   const std::multimap<TableId, TablePtr> users = tables_by_storage(*catalog);
-  catalog = nullptr;  // schema changes would wait for it
   CO_ASSIGN_OR_RETURN(const std::vector<Garbage> list,
                       co_await garbage_up_to(&manager->client(), published));
   // A long history holds many dropped tables. Their ranges need not refuse each in every round.

@@ -13,7 +13,7 @@ namespace {
 
 constexpr int64_t kOwedBuildMicros = int64_t{7} * 86'400'000'000;
 
-// Holds no version of the catalog, which would keep schema changes waiting.
+// By the newest version of the catalog, since a build may last long.
 class NewestTypes final : public CatalogTypes {
  public:
   NewestTypes(const CatalogManager& manager, Oid database)
@@ -62,6 +62,8 @@ class IndexBuildJobs final : public JobKind {
  public:
   Task<Result<std::vector<Job>>> list(CatalogManager* manager) const override {
     std::vector<Job> jobs;
+    std::erase_if(manager->owed(),
+                  [now = manager->client().now()](const auto& o) { return o.second <= now; });
     if (const CatalogPtr now = manager->snapshot(); !now || !has_unfinished_index(*now))
       co_return std::move(jobs);
     const runtime::CancelToken never;
@@ -99,7 +101,7 @@ class IndexBuildJobs final : public JobKind {
   Task<Status> run(CatalogManager* manager, const Job* job,
                    runtime::CancelToken cancel) const override {
     CO_ASSIGN_OR_RETURN(IndexBuild build, as_build(*job));
-    CatalogPtr catalog = manager->last_known();
+    const CatalogPtr catalog = manager->last_known();
     const IndexDescriptor* index = build.unfinished_in(*catalog);
     if (index == nullptr || needs_session(*index))
       co_return failed_precondition("it can't go on without its session");
@@ -107,7 +109,6 @@ class IndexBuildJobs final : public JobKind {
                                      build.rows);
     const NewestTypes types(*manager,
                             catalog->schema(catalog->table(build.table)->schema)->database);
-    catalog = nullptr;
     EvalContext eval;
     eval.io.types = &types;
     DdlContext context;

@@ -20,13 +20,13 @@ IndexDescriptor* index_of(TableDescriptor& t, Oid oid) {
   return nullptr;
 }
 
-Status end_index_job(const DdlContext& c, CatalogWriter& w, Oid index) {
+Status end_index_job(CatalogWriter& w, Oid index) {
   RETURN_IF_ERROR(remove_index_build(w.txn(), index));
-  return remove_job_request(c.manager->client(), w.txn(), index);
+  return remove_job_request(w.txn(), index);
 }
 
-Task<Result<uint64_t>> set_state(DdlContext* c, Oid table, Oid index, SchemaState state) {
-  CatalogStep step = [c, table, index, state](CatalogWriter& w) -> Status {
+Task<Status> set_state(DdlContext* c, Oid table, Oid index, SchemaState state) {
+  CatalogStep step = [table, index, state](CatalogWriter& w) -> Status {
     TablePtr old = w.data().table(table);
     if (!old)
       return ddl_error(sqlstate::kUndefinedTable, "the table was dropped during CREATE INDEX");
@@ -35,10 +35,11 @@ Task<Result<uint64_t>> set_state(DdlContext* c, Oid table, Oid index, SchemaStat
     if (i == nullptr)
       return ddl_error(sqlstate::kUndefinedObject, "the index was dropped during CREATE INDEX");
     if (i->state != SchemaState::kPublic) i->state = state;
-    if (state == SchemaState::kPublic) RETURN_IF_ERROR(end_index_job(*c, w, index));
+    if (state == SchemaState::kPublic) RETURN_IF_ERROR(end_index_job(w, index));
     return w.put(std::move(t));
   };
-  co_return co_await publish(c, step);
+  const Result<uint64_t> version = co_await publish(c, step);
+  co_return version.status();
 }
 
 Task<Status> fill_index(DdlContext* c, IndexBuild* build) {
@@ -62,16 +63,8 @@ Task<Status> fill_index(DdlContext* c, IndexBuild* build) {
   co_return rows.status();
 }
 
-// Until all who write the table know its descriptor of that version; 0: the newest.
-Task<Status> wait_for_writers(DdlContext* c, Oid table, uint64_t version) {
-  if (!c->manager->uses_table_locks()) {
-    if (version == 0) {
-      const Result<uint64_t> settled = co_await settle(c);
-      co_return settled.status();
-    }
-    const Result<Timestamp> free = co_await c->manager->wait_for_leases(version, c->cancel);
-    co_return free.status();
-  }
+// Until all who write the table know its newest descriptor.
+Task<Status> wait_for_writers(DdlContext* c, Oid table) {
   if (c->manager->client().planted.has<"change_waits_for_nobody">()) co_return Status();
   TableUses writers{{table, TableMode::kShare}};
   if (c->wait_for_holders) co_return co_await c->wait_for_holders(std::move(writers));
@@ -114,9 +107,8 @@ Task<Status> build_index(const CreateIndex* s, DdlContext* c) {
   build.started = c->manager->client().now();
   build.node = c->manager->node();
   build.pid = c->pid;
-  if (c->manager->uses_table_locks())
-    CO_RETURN_IF_ERROR(
-        co_await c->manager->oids().reserve(&c->manager->client(), 1, false, c->cancel));
+  CO_RETURN_IF_ERROR(
+      co_await c->manager->oids().reserve(&c->manager->client(), 1, false, c->cancel));
   CatalogStep step = [&build, s, c](CatalogWriter& w) -> Status {
     RETURN_IF_ERROR(c->analyze_again(w));
     RETURN_IF_ERROR(begin_index(w, *c, *s, SchemaState::kDeleteOnly, &build.table, &build.index));
@@ -154,21 +146,19 @@ Task<Status> build_index(const CreateIndex* s, DdlContext* c) {
 Task<Status> advance_index(DdlContext* c, IndexBuild* build) {
   const Oid table = build->table, index = build->index;
   const PlantedBugs planted = c->manager->client().planted;
-  CO_RETURN_IF_ERROR(co_await wait_for_writers(c, table, 0));
+  CO_RETURN_IF_ERROR(co_await wait_for_writers(c, table));
   if (!planted.has<"index_without_write_only">()) {
-    auto writing = co_await set_state(c, table, index, SchemaState::kWriteOnly);
-    if (!writing.ok()) co_return writing.status();
+    CO_RETURN_IF_ERROR(co_await set_state(c, table, index, SchemaState::kWriteOnly));
     if (!planted.has<"backfill_too_early">())
-      CO_RETURN_IF_ERROR(co_await wait_for_writers(c, table, *writing));
+      CO_RETURN_IF_ERROR(co_await wait_for_writers(c, table));
   }
   CO_RETURN_IF_ERROR(co_await fill_index(c, build));
-  auto open = co_await set_state(c, table, index, SchemaState::kPublic);
-  co_return open.status();
+  co_return co_await set_state(c, table, index, SchemaState::kPublic);
 }
 
 Task<Status> undo_index(DdlContext* c, const IndexBuild* build) {
   CatalogStep step = [c, build](CatalogWriter& w) -> Status {
-    RETURN_IF_ERROR(end_index_job(*c, w, build->index));
+    RETURN_IF_ERROR(end_index_job(w, build->index));
     if (build->unfinished_in(w.data()) == nullptr) return {};
     if (c->manager->client().planted.has<"undo_keeps_index">()) return {};
     TableDescriptor t = *w.data().table(build->table);

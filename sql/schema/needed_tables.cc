@@ -13,39 +13,6 @@
 namespace quorate::sql {
 namespace {
 
-// What is renamed or replaced, and both ends of foreign keys that may go with a drop.
-void add_neighbours(const CatalogData& data, const DdlContext& c, const Ddl& ddl,
-                    std::vector<Oid>* tables) {
-  const auto add = [&](const ObjectName& name) {
-    TablePtr t = lookup_table(data, c, name);
-    if (t == nullptr) return;
-    for (const auto& key : t->foreign_keys) tables->push_back(key.referenced_table);
-    tables->insert(tables->end(), t->referenced_by.begin(), t->referenced_by.end());
-  };
-  if (const auto* s = std::get_if<DropObjects>(&ddl)) {
-    for (const auto& n : s->names) add(n);
-  } else if (const auto* s = std::get_if<AlterTable>(&ddl)) {
-    for (const auto& a : s->actions) {
-      if (std::holds_alternative<DropColumn>(a) || std::holds_alternative<DropConstraint>(a))
-        return add(s->name);
-    }
-  } else if (const auto* s = std::get_if<CreateView>(&ddl)) {
-    if (TablePtr t = lookup_table(data, c, s->name); t && t->view && s->replace)
-      tables->push_back(t->oid);
-  } else if (const auto* s = std::get_if<Comment>(&ddl)) {
-    size_t position = 0;
-    if (s->kind == Comment::Kind::kSchema || s->kind == Comment::Kind::kDatabase) return;
-    if (TablePtr t = lookup_table(data, c, s->name)) tables->push_back(t->oid);
-    if (TablePtr t = lookup_index(data, c, s->name, &position)) tables->push_back(t->oid);
-  } else if (const auto* s = std::get_if<Rename>(&ddl)) {
-    size_t position = 0;
-    TablePtr t = s->kind == Rename::Kind::kIndex ? lookup_index(data, c, s->name, &position)
-                                                 : lookup_table(data, c, s->name);
-    const bool of_table = s->kind != Rename::Kind::kSchema && s->kind != Rename::Kind::kDatabase;
-    if (of_table && t != nullptr) tables->push_back(t->oid);
-  }
-}
-
 bool may_rewrite(const TableDescriptor& t, const AlterAction& action) {
   if (const auto* a = std::get_if<AddColumn>(&action)) return !a->column.generated_sql.empty();
   if (const auto* a = std::get_if<DropConstraint>(&action)) return a->name == t.indexes[0].name;
@@ -74,23 +41,6 @@ std::vector<Oid> objects_named(const CatalogData& data, const DdlContext& c, con
     }
   }
   return out;
-}
-
-// A node of release 0.2 does not wait for a table that only a foreign key action writes. So the
-// tables whose changes can start such an action are taken too.
-void add_action_sources(const CatalogData& data, const DdlContext& c, std::vector<Oid>* tables) {
-  if (c.manager->client().active(Version::kThirdRelease)) return;
-  const auto writes = [](ForeignKeyAction a) {
-    return a != ForeignKeyAction::kNoAction && a != ForeignKeyAction::kRestrict;
-  };
-  for (size_t i = 0; i < tables->size(); ++i) {
-    for (const TablePtr& t : with_partitions(data, data.table((*tables)[i]))) {
-      for (const ForeignKeyDescriptor& key : t->foreign_keys)
-        if ((writes(key.on_delete) || writes(key.on_update)) &&
-            std::ranges::count(*tables, key.referenced_table) == 0)
-          tables->push_back(key.referenced_table);
-    }
-  }
 }
 
 }  // namespace
@@ -159,23 +109,6 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
   add_partition_tables(data, c, ddl, &out);
   std::sort(out.begin(), out.end());
   out.erase(std::unique(out.begin(), out.end()), out.end());
-  return out;
-}
-
-std::vector<Oid> tables_alone(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
-  std::vector<Oid> out = tables_of(data, c, ddl);
-  add_action_sources(data, c, &out);
-  return out;
-}
-
-std::vector<Oid> tables_in_block(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
-  std::vector<Oid> out = tables_of(data, c, ddl);
-  if (const auto* s = std::get_if<AccessChange>(&ddl))
-    for (Oid oid : tables_of_access(data, c, *s->statement)) out.push_back(oid);
-  if (const auto* s = std::get_if<CreateIndex>(&ddl))
-    if (const TablePtr t = lookup_table(data, c, s->table)) out.push_back(t->oid);
-  add_action_sources(data, c, &out);
-  add_neighbours(data, c, ddl, &out);
   return out;
 }
 

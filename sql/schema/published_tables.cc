@@ -1,6 +1,5 @@
 #include "sql/schema/published_tables.h"
 
-#include "base/version_refusal.h"
 #include "sql/analyze/ddl/publication.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/access/steps.h"
@@ -37,8 +36,6 @@ class PublicationChanger {
   using Kind = PublicationStatement::Kind;
 
   Status create() {
-    if (!c_.manager->client().active(Version::kThirdRelease))
-      return refused_before(Version::kThirdRelease, "CREATE PUBLICATION");
     RETURN_IF_ERROR(rights_.require(w_.data(), c_.database, privilege::kCreate));
     if ((s_.all_tables || !s_.schemas.empty()) && !rights_.superuser())
       return denied(fmt::format("must be superuser to create FOR {} publication",

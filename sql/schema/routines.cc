@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "sql/analyze/routine/statement.h"
-#include "sql/catalog/released_format.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
@@ -88,11 +87,6 @@ void bind_own_calls(RoutineDescriptor* r) {
 Status apply_routine_change(CatalogWriter& w, DdlContext& c, const CreateRoutine& s) {
   const CatalogData& data = w.data();
   RoutineDescriptor r = s.routine;
-  const bool has_snapshot =
-      is_snapshot_type(r.result) ||
-      std::ranges::any_of(r.parameters, [](const auto& p) { return is_snapshot_type(p.type); });
-  if ((r.is_class() || has_snapshot) && !c.manager->client().active(Version::kThirdRelease))
-    return needs_version(Version::kThirdRelease, r.name);
   r.parent = c.database;
   if (!r.is_cast()) {
     ASSIGN_OR_RETURN(const SchemaDescriptor* schema, creation_schema(data, c, s.name));

@@ -33,10 +33,7 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<CreateType>(&ddl)) return create_type(w, c, *s);
   if (const auto* s = std::get_if<RefreshView>(&ddl)) return empty_materialized_view(w, c, *s);
   if (const auto* s = std::get_if<Comment>(&ddl)) return set_comment(w, c, *s);
-  if (const auto* s = std::get_if<CreateTable>(&ddl)) {
-    RETURN_IF_ERROR(create_table(w, c, *s));
-    return check_released_expressions(w, c);
-  }
+  if (const auto* s = std::get_if<CreateTable>(&ddl)) return create_table(w, c, *s);
   if (const auto* s = std::get_if<DropObjects>(&ddl)) return drop_objects(w, c, *s);
   if (const auto* s = std::get_if<Truncate>(&ddl)) return truncate_tables(w, c, *s);
   if (const auto* s = std::get_if<CreateSchema>(&ddl)) return create_schema(w, c, *s);
@@ -159,7 +156,7 @@ Task<Status> finish_change(const Change* change, CatalogWriter* w, DdlContext* c
   }
   for (const TableDescriptor& t : change->tables) CO_RETURN_IF_ERROR(w->put(t));
   for (const TablePtr& old : change->garbage) w->discard_storage(*old);
-  co_return check_released_expressions(*w, *c);
+  co_return Status();
 }
 
 Task<void> make_known(DdlContext* c) {

@@ -7,8 +7,6 @@
 // CREATE INDEX outside a block is online instead, in transactions of its own: delete-only ->
 // write-only -> backfill in chunks -> public, each step published and waited for, while writes go on.
 // Another node finishes it if its own dies. One that fails is undone before its error is returned.
-//
-// A cluster that has not switched to table locks changes schemas as offline_change.h says.
 #pragma once
 
 #include "range/policy.h"
@@ -16,7 +14,6 @@
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/catalog_writer.h"
 #include "sql/jobs/job.h"
-#include "sql/schema/taken_tables.h"
 
 namespace quorate::sql {
 
@@ -61,15 +58,6 @@ struct DdlContext {
   // As TransactionLocks::wait_for_holders(), for the session.
   std::function<runtime::Task<Status>(TableUses)> wait_for_holders;
   uint64_t lock_timeout_ms = 0;
-
-  // --- before the switch ---
-  bool takes_tables_offline = false;
-  // Those of its block, or of the change if it is alone.
-  TakenTables* taken = nullptr;
-  // Whether a session whose transaction began before that time waits for a lock of this one.
-  std::function<runtime::Task<bool>(Timestamp)> blocks_older_transaction;
-  // Why a block's statement failed with 40001: it may wait for these once it has given up its lock.
-  std::vector<Oid> held_by_others;
 };
 
 // 25001 for a command that PostgreSQL refuses in a transaction block.

@@ -2,13 +2,11 @@
 
 #include <gtest/gtest.h>
 
-#include <deque>
-
 #include "runtime/sync.h"
+#include "sql/catalog/locks/transaction_locks.h"
 #include "sql/catalog/row_codec.h"
 #include "sql/schema/garbage.h"
-#include "sql/schema/offline_change.h"
-#include "txn/testing/map_client.h"
+#include "sql/testing/client_session.h"
 
 namespace quorate::sql {
 namespace {
@@ -17,20 +15,6 @@ using runtime::Task;
 
 class SchemaChanges : public testing::Test {
  protected:
-  SchemaChanges() : manager_(client_, NodeId(1), {.switch_after = runtime::Duration::max()}) {
-    EXPECT_TRUE(run_task(client_.executor(), manager_.start()).ok());
-  }
-
-  DdlContext ddl_context() {
-    DdlContext c;
-    c.manager = &manager_;
-    c.database = kPostgresDatabase;
-    c.database_name = "postgres";
-    c.search_path = {"public"};
-    c.user = "postgres";
-    c.taken = &taken_.emplace_back(&manager_);
-    return c;
-  }
   AnalyzeContext analyze_context() {
     AnalyzeContext c;
     c.catalog = manager_.snapshot();
@@ -40,22 +24,11 @@ class SchemaChanges : public testing::Test {
     c.user = "postgres";
     return c;
   }
-  Result<Ddl> bind(const std::string& sql) {
-    auto list = parse(sql);
-    if (!list.ok()) return list.status();
-    AnalyzeContext c = analyze_context();
-    auto s = analyze_statement((*list)[0], c);
-    if (!s.ok()) return s.status();
-    return std::move(std::get<Ddl>(s->body));
-  }
   Status ddl(const std::string& sql) {
-    auto bound = bind(sql);
-    if (!bound.ok()) return bound.status();
-    DdlContext c = ddl_context();
-    Status s = run_task(client_.executor(), execute_ddl(&*bound, &c));
+    const Answer answer = session_.run(sql);
     notices_.clear();
-    for (const auto& n : c.notices) notices_.push_back(n.message());
-    return s;
+    for (const Answer::Notice& n : answer.notices) notices_.push_back(n.status.message());
+    return answer.status;
   }
   std::string error(const std::string& sql) {
     Status s = ddl(sql);
@@ -118,9 +91,10 @@ class SchemaChanges : public testing::Test {
     return out;
   }
 
-  txn::MapClient client_;
-  CatalogManager manager_;
-  std::deque<TakenTables> taken_;
+  SessionNode node_;
+  txn::MapClient& client_ = node_.client;
+  CatalogManager& manager_ = node_.catalog;
+  ClientSession session_{node_};
   std::vector<std::string> notices_;
 };
 
@@ -148,7 +122,6 @@ TEST_F(SchemaChanges, sysbench_table_is_made_as_postgres_makes_it) {
   auto q = analyze((*list)[0], c);
   ASSERT_TRUE(q.ok()) << q.status().to_string();
   EXPECT_EQ((*q)->defaults.size(), 3u);
-  c.catalog.reset();
   ASSERT_EQ(error("DROP TABLE sbtest1"), "ok");
   EXPECT_FALSE(manager_.snapshot()->sequence(kPublicSchema, "sbtest1_id_seq"));
 }
@@ -169,9 +142,15 @@ TEST_F(SchemaChanges, index_on_a_filled_table_holds_every_row) {
   EXPECT_EQ(entries("t", 1), 1234u);
 }
 
-// Inserts as a session does: names by the newest snapshot, held until its transaction has ended.
+// Inserts as a session does: by the newest snapshot, under a lock on the table.
 Task<void> keep_writing(CatalogManager* manager, int64_t from, const bool* stop, int64_t* written) {
   for (int64_t v = from; !*stop; ++v) {
+    locks::TransactionLocks held(manager->table_locks());
+    const locks::WaitOptions options;
+    const TableUses use{
+        {manager->snapshot()->table(kPublicSchema, "t")->oid, TableMode::kRowExclusive}};
+    const Status locked = co_await held.lock(use, &options);
+    EXPECT_TRUE(locked.ok());
     CatalogPtr snapshot = manager->snapshot();
     TablePtr t = snapshot->table(kPublicSchema, "t");
     auto codec = RowCodec::create(t);
@@ -234,12 +213,11 @@ TEST_F(SchemaChanges, primary_key_on_a_filled_table_moves_its_rows) {
   EXPECT_NE(t->storage, before);
   EXPECT_FALSE(t->hidden_rowid);
   EXPECT_TRUE(t->columns[0].not_null);
-  EXPECT_FALSE(t->offline_until);
   EXPECT_EQ(entries("t", 0), 1100u);
   ASSERT_TRUE(run_task(client_.executor(), remove_garbage(&manager_)).ok());
 }
 
-TEST_F(SchemaChanges, failed_constraint_leaves_the_table_as_it_was_and_online) {
+TEST_F(SchemaChanges, failed_constraint_leaves_the_table_as_it_was) {
   ASSERT_EQ(error("CREATE TABLE t (a int, b text)"), "ok");
   fill("t", {1, 1, -5});
   EXPECT_EQ(error("ALTER TABLE t ADD PRIMARY KEY (a)"),
@@ -249,7 +227,6 @@ TEST_F(SchemaChanges, failed_constraint_leaves_the_table_as_it_was_and_online) {
   EXPECT_EQ(error("ALTER TABLE t ADD CHECK (a > 0)"),
             "23514 check constraint \"t_a_check\" of relation \"t\" is violated by some row");
   EXPECT_TRUE(table("t")->hidden_rowid);
-  EXPECT_FALSE(table("t")->offline_until);
 }
 
 TEST_F(SchemaChanges, foreign_key_is_proved_and_protects_its_parent) {
@@ -312,37 +289,17 @@ TEST_F(SchemaChanges, added_serial_column_numbers_the_rows_that_are_there) {
 }
 
 TEST_F(SchemaChanges, change_in_a_block_is_seen_by_it_alone_until_commit) {
-  auto txn = client_.begin({});
-  txn->begin_statement();
-  CatalogWriter writer(txn.get(), manager_);
-  DdlContext c = ddl_context();
-  auto bound = bind("CREATE TABLE t (a int PRIMARY KEY, b text)");
-  ASSERT_TRUE(bound.ok());
-  ASSERT_TRUE(run_task(client_.executor(), execute_ddl_in(&*bound, &writer, &c)).ok());
-  EXPECT_TRUE(writer.snapshot()->table(kPublicSchema, "t"));
+  ASSERT_EQ(error("BEGIN; CREATE TABLE t (a int PRIMARY KEY, b text); TABLE t"), "ok");
   EXPECT_FALSE(table("t"));
-  ASSERT_TRUE(writer.seal().ok());
-  ASSERT_TRUE(run_task(client_.executor(), txn->commit()).ok());
-  ASSERT_TRUE(run_task(client_.executor(), finish_block(&c)).ok());
+  ASSERT_EQ(error("COMMIT"), "ok");
   EXPECT_TRUE(table("t"));
 }
 
 TEST_F(SchemaChanges, rolled_back_truncate_gives_the_table_back) {
   ASSERT_EQ(error("CREATE TABLE t (a int PRIMARY KEY, b text)"), "ok");
   fill("t", {1, 2});
-  auto txn = client_.begin({});
-  txn->begin_statement();
-  CatalogWriter writer(txn.get(), manager_);
-  DdlContext c = ddl_context();
-  auto bound = bind("TRUNCATE t");
-  ASSERT_TRUE(bound.ok());
-  Status s = run_task(client_.executor(), execute_ddl_in(&*bound, &writer, &c));
-  ASSERT_TRUE(s.ok()) << s.to_string();
-  EXPECT_TRUE(table("t")->offline_until);
-  run_task(client_.executor(), txn->rollback());
-  ASSERT_TRUE(run_task(client_.executor(), c.taken->give_back()).ok());
-  EXPECT_FALSE(table("t")->offline_until);
-  EXPECT_EQ(entries("t", 0), 2u);
+  ASSERT_EQ(error("BEGIN; TRUNCATE t; ROLLBACK"), "ok");
+  EXPECT_EQ(ClientSession(node_).run("SELECT count(*) FROM t").rows.at(0), "2");
 }
 
 // Gives the table that storage, past the writer's check, as release 0.2 could.
@@ -351,11 +308,11 @@ Task<Status> share_storage(CatalogManager* manager, TablePtr table, TableId stor
   t.storage = storage;
   auto txn = manager->client().begin({});
   txn->begin_statement();
-  CatalogWriter writer(txn.get(), *manager);
-  CO_RETURN_IF_ERROR(co_await writer.begin());
-  CO_RETURN_IF_ERROR(writer.seal());
+  CO_ASSIGN_OR_RETURN(catalog_store::HeadRow row,
+                      co_await catalog_store::read_head(txn.get(), txn::LockMode::kNone));
+  ++row.head.version;
   CO_RETURN_IF_ERROR(
-      txn->remove(catalog_store::change_list_key(writer.new_version()), std::nullopt));
+      txn->put(catalog_store::head_key(), encode(row.head), range::kAllColumns, row.base));
   CO_RETURN_IF_ERROR(txn->put(catalog_store::descriptor_key(t.oid),
                               catalog_store::encode_descriptor(t), range::kAllColumns,
                               std::nullopt));
@@ -372,10 +329,10 @@ TEST_F(SchemaChanges, commit_is_refused_where_storage_would_be_shared) {
     auto txn = client_.begin({});
     txn->begin_statement();
     CatalogWriter writer(txn.get(), manager_);
-    ASSERT_TRUE(run_task(client_.executor(), writer.begin()).ok());
     TableDescriptor t = *table("b");
     t.storage = storage;
     ASSERT_TRUE(writer.put(t).ok());
+    ASSERT_TRUE(run_task(client_.executor(), writer.prepare_commit()).ok());
     EXPECT_EQ(writer.seal().message(), "table \"b\" would share its storage");
   }
 }
@@ -403,72 +360,6 @@ TEST_F(SchemaChanges, garbage_that_a_table_names_is_not_cleared) {
   fill("a", {1, 2});
   ASSERT_TRUE(run_task(client_.executor(), remove_garbage(&manager_)).ok());
   EXPECT_EQ(entries("a", 0), 2u);
-}
-
-TEST_F(SchemaChanges, new_table_passes_over_storage_that_is_ahead_of_the_head) {
-  ASSERT_EQ(error("CREATE TABLE a (x int)"), "ok");
-  const TableId ahead(table("a")->oid + 1);
-  ASSERT_TRUE(run_task(client_.executor(), share_storage(&manager_, table("a"), ahead)).ok());
-  ASSERT_EQ(error("CREATE TABLE b (x int)"), "ok");
-  EXPECT_NE(table("b")->storage, ahead);
-}
-
-Task<void> change(const Ddl* ddl, DdlContext* c) {
-  const Status s = co_await execute_ddl(ddl, c);
-  EXPECT_TRUE(s.ok()) << s.to_string();
-}
-
-TEST_F(SchemaChanges, change_that_finds_its_second_table_held_does_not_keep_its_first) {
-  ASSERT_EQ(error("CREATE TABLE a (x int)"), "ok");
-  ASSERT_EQ(error("CREATE TABLE b (x int)"), "ok");
-  auto one = bind("TRUNCATE b"), both = bind("TRUNCATE a, b");
-  ASSERT_TRUE(one.ok() && both.ok());
-  const Timestamp start = client_.now();
-  DdlContext first = ddl_context(), second = ddl_context();
-  runtime::TaskScope scope(client_.executor());
-  scope.spawn(change(&*one, &first));
-  scope.spawn(change(&*both, &second));
-  while (scope.size() > 0) ASSERT_TRUE(client_.executor().step());
-  EXPECT_LT(client_.now(), start.add_micros(60'000'000)) << "it waited for its own hold to expire";
-}
-
-TEST_F(SchemaChanges, block_does_not_wait_under_its_lock_for_a_table_that_another_holds) {
-  ASSERT_EQ(error("CREATE TABLE t (a int PRIMARY KEY, b text)"), "ok");
-  auto bound = bind("TRUNCATE t");
-  ASSERT_TRUE(bound.ok());
-  DdlContext first = ddl_context(), second = ddl_context();
-  Status s;
-  for (DdlContext* c : {&first, &second}) {
-    auto txn = client_.begin({});
-    txn->begin_statement();
-    CatalogWriter writer(txn.get(), manager_);
-    s = run_task(client_.executor(), execute_ddl_in(&*bound, &writer, c));
-    run_task(client_.executor(), txn->rollback());
-  }
-  EXPECT_EQ(s.sqlstate(), sqlstate::kSerializationFailure);
-  EXPECT_EQ(second.held_by_others, std::vector<Oid>{table("t")->oid});
-  EXPECT_TRUE(second.taken->empty());
-}
-
-// The commit that took it may have come to be after the node's new life had looked around.
-TEST_F(SchemaChanges, what_an_earlier_life_of_the_node_holds_is_given_back) {
-  ASSERT_EQ(error("CREATE TABLE t (a int PRIMARY KEY, b text)"), "ok");
-  auto txn = client_.begin({});
-  txn->begin_statement();
-  CatalogWriter writer(txn.get(), manager_);
-  DdlContext c = ddl_context();
-  auto bound = bind("TRUNCATE t");
-  ASSERT_TRUE(bound.ok());
-  (void)run_task(client_.executor(), execute_ddl_in(&*bound, &writer, &c));
-  run_task(client_.executor(), txn->rollback());
-  ASSERT_TRUE(table("t")->offline_until);
-  // This life's own block goes on.
-  ASSERT_TRUE(run_task(client_.executor(), free_abandoned(&manager_)).ok());
-  EXPECT_TRUE(table("t")->offline_until);
-  CatalogManager reborn(client_, NodeId(1));
-  ASSERT_TRUE(run_task(client_.executor(), reborn.start()).ok());
-  ASSERT_TRUE(run_task(client_.executor(), free_abandoned(&reborn)).ok());
-  EXPECT_FALSE(reborn.snapshot()->table(kPublicSchema, "t")->offline_until);
 }
 
 }  // namespace

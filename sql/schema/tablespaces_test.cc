@@ -85,18 +85,12 @@ TEST_F(TablespaceTest, an_interleaved_group_moves_as_one) {
 }
 
 TEST_F(TablespaceTest, the_clauses_of_release_0_2_store_nothing_new) {
-  VersionGate gate;
-  gate.raise(Version::kFullCatalog);
-  node.client.gate = &gate;
-  expect("CREATE TABLESPACE x LOCATION ''", "needs cluster version 4");
-  expect("GRANT CREATE ON TABLESPACE pg_default TO PUBLIC", "needs cluster version 4");
   expect("CREATE TABLE t TABLESPACE fast AS SELECT 1 AS a", "ignoring tablespace");
   expect("ALTER TABLE t ADD UNIQUE (a) USING INDEX TABLESPACE fast", "ignoring tablespace");
   s.set_up(
       "SET default_tablespace = pg_default; CREATE INDEX ON t (a); ALTER TABLE t SET TABLESPACE "
       "pg_default; ALTER INDEX t_a_key SET TABLESPACE pg_default");
   EXPECT_EQ(table("t")->format, 5);
-  node.client.gate = nullptr;
 }
 
 }  // namespace

@@ -12,7 +12,6 @@ const SchemaDescriptor* temporary_schema_of(const CatalogWriter& w, const DdlCon
   return w.data().schema(c.database, own_temporary_schema(c.search_path));
 }
 
-// Copies, since nobody may hold a version of the catalog while changing it.
 std::vector<SchemaDescriptor> all_temporary_schemas(const CatalogPtr& catalog) {
   std::vector<SchemaDescriptor> out;
   if (!catalog) return out;

@@ -54,7 +54,6 @@ SettingRow describe_setting(const SessionContext& session, const SettingInfo& in
 Task<Result<Datum>> reload_everywhere(SessionServices* services) {
   const NodeServices& node = services->node;
   if (node.auth.reload) CO_RETURN_IF_ERROR(node.auth.reload());
-  if (!node.client.active(Version::kThirdRelease)) co_return Datum::of_bool(true);
   const int64_t now = services->clock_micros();
   const ServerDefaults::Change change = [now](SystemSettings* row) {
     row->reloaded_at = std::max(now, row->reloaded_at + 1);

@@ -1,7 +1,6 @@
 // quorate.raft_log() and quorate.range_of().
 #include <fmt/format.h>
 
-#include "base/version_refusal.h"
 #include "range/interleaving.h"
 #include "sql/catalog/database_catalog.h"
 #include "sql/catalog/row_codec.h"
@@ -134,8 +133,6 @@ RowsResult raft_log(SessionServices& services, Args args) {
   if (session.node.server->consensus() == nullptr)
     return unimplemented("quorate.raft_log() on this server");
   if (!session.rights().superuser()) return denied("permission denied for function raft_log");
-  if (!session.node.client.active(Version::kFullCatalog))
-    return refused_before(Version::kFullCatalog, "quorate.raft_log()");
   ASSIGN_OR_RETURN(const Datum all,
                    session.await({"raft_log"}, read_raft_log(&session, args[0].as_int())));
   std::vector<Datum> values;

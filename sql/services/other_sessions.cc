@@ -67,31 +67,6 @@ Task<ActivityPtr> gather_activity(SessionServices* services, ActivityRequest req
   co_return found;
 }
 
-Task<bool> blocks_older_transaction(SessionServices* services, Timestamp before) {
-  ActivityRequest request;
-  request.sessions = true;
-  const ActivityPtr shown = services->session.statement.seen_activity;
-  const ActivityPtr activity = co_await gather_activity(services, request);
-  services->session.statement.seen_activity = shown;
-  const int64_t limit = static_cast<int64_t>(before.micros()) - kEpochMicros;
-  std::vector<int32_t> blockers{services->backend_pid()};
-  for (size_t i = 0; i < blockers.size(); ++i) {
-    for (const SessionRow& s : activity->sessions) {
-      if (std::ranges::count(s.blocked_by, blockers[i]) == 0 ||
-          std::ranges::count(blockers, s.pid) > 0)
-        continue;
-      blockers.push_back(s.pid);
-      const bool older = (s.xact_start != 0 ? s.xact_start : s.query_start) < limit;
-      // Who waits in the catalog, for a schema change or LOCK TABLE, has given its version back.
-      if (older && std::ranges::any_of(activity->waits, [&](const RowLockRow& wait) {
-            return wait.waiting && wait.txn == s.txn && !range::keys::is_vital(wait.key);
-          }))
-        co_return true;
-    }
-  }
-  co_return false;
-}
-
 // --- functions ---
 
 Task<Result<Datum>> ask_cluster(SessionServices* services, ActivityRequest request) {
@@ -118,7 +93,7 @@ Result<Datum> blocking_pids(SessionServices& services, Args args) {
                               other != nullptr ? other->blocked_by : std::vector<int32_t>());
 }
 
-// (pid, pids): whether it waits for one of them. A wait for a table that is offline names no session, and counts.
+// (pid, pids): whether it waits for one of them.
 Result<Datum> is_blocked_by(SessionServices& services, Args args) {
   const Array pids = Array::open(args[1]);
   if (std::ranges::any_of(pids.values, &Datum::is_null))
@@ -128,9 +103,7 @@ Result<Datum> is_blocked_by(SessionServices& services, Args args) {
   const auto blocks = [other](const Datum& pid) {
     return std::ranges::count(other->blocked_by, pid.as_int()) > 0;
   };
-  return Datum::of_bool((other->wait_event == wait_event::kTableLock.name &&
-                         !services.node.catalog.uses_table_locks()) ||
-                        std::ranges::any_of(pids.values, blocks));
+  return Datum::of_bool(std::ranges::any_of(pids.values, blocks));
 }
 
 Status may_signal(const SessionContext& session, Oid role, bool terminates) {

@@ -13,8 +13,4 @@ runtime::Task<ActivityPtr> gather_activity(SessionServices* services, ActivityRe
 // The same as the work of a function of type void.
 runtime::Task<Result<Datum>> ask_cluster(SessionServices* services, ActivityRequest request);
 
-// Whether a transaction that began before that time, and so holds a version of the catalog from
-// before it, waits for a row lock of the session, directly or through other sessions.
-runtime::Task<bool> blocks_older_transaction(SessionServices* services, Timestamp before);
-
 }  // namespace quorate::sql

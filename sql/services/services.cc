@@ -108,7 +108,6 @@ Result<std::string> SessionServices::set_setting(std::string_view name, std::str
   if (session.transaction.in_block()) session.block.fix_modes();
   RETURN_IF_ERROR(session.settings.set(name, value, local));
   ASSIGN_OR_RETURN(Settings::Shown shown, session.settings.show(name));
-  RETURN_IF_ERROR(check_staleness_setting(session, shown.name));
   if (shown.name == "transaction_isolation" && shown.value != level) {
     session.block.show_modes();
     return failed_precondition("SET TRANSACTION ISOLATION LEVEL must be called before any query",

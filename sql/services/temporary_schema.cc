@@ -53,7 +53,7 @@ Result<PlanRef> TemporaryTables::plan_emptying(const TableDescriptor& table) {
 
 Task<Status> TemporaryTables::before_commit() {
   if (!s_.transaction.has_writes()) co_return Status();
-  if (s_.transaction.writer != nullptr && s_.transaction.writer->begun()) {
+  if (s_.transaction.writer != nullptr) {
     s_.block.begin_statement();
     DdlContext c = s_.ddl_context();
     CO_RETURN_IF_ERROR(drop_at_commit(*s_.transaction.writer, c));

@@ -90,7 +90,7 @@ Status RoutineHost::breathe() {
   return s_.cancel.status();
 }
 
-Status RoutineHost::await_missing() { return Fiber::wait(s_.runner.await_missing(nullptr)); }
+Status RoutineHost::await_missing() { return Fiber::wait(s_.runner.await_missing()); }
 
 // --- nesting ---
 
@@ -107,8 +107,6 @@ Status RoutineHost::nested(const std::function<Status()>& work) {
     RETURN_IF_ERROR(Fiber::wait(s_.block.need_txn()));
     s_.block.begin_statement();
   }
-  if (s_.versions.replaced_during_wait())
-    RETURN_IF_ERROR(Fiber::wait(s_.versions.follow_replacement()));
   // The statement around counts as done, so that nothing inside starts the transaction again.
   ++s_.transaction.statements;
   ++levels_;
@@ -133,8 +131,7 @@ Status RoutineHost::during_schema_change(const std::function<Status()>& work) {
   Status done = nested(work);
   s_.statement.in_schema_change = false;
   if (alone && s_.transaction.txn != nullptr) {
-    if (s_.transaction.txn->has_writes() ||
-        !std::exchange(s_.transaction.offline_tables, {}).empty())
+    if (s_.transaction.txn->has_writes())
       done = unimplemented(
                  "a function that writes or reads the changed table during an online schema change")
                  .with_hint("Run the statement in a transaction block.");
@@ -200,7 +197,6 @@ Status RoutineHost::subtransaction(const std::function<Status()>& work) {
 Status RoutineHost::end_transaction(bool commit, bool chain) {
   const TransactionModes modes = s_.transaction.modes;
   const Block block = s_.transaction.block;
-  s_.runner.release_catalogs();
   Portals::Map kept;
   for (const std::string& name : runner.loop_cursors) kept.insert(s_.portals.open.extract(name));
   Status done;

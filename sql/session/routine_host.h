@@ -16,9 +16,7 @@ class RoutineHost final : public routine::Host {
   const CatalogPtr& catalog() const override { return s_.transaction.catalog; }
   AnalyzeContext analyze_context() override { return s_.preparer.analyze_context(); }
   const std::string& plan_key() override { return s_.preparer.cache_prefix(); }
-  bool key_tells_catalog() const override {
-    return s_.transaction.by_locks && catalog().get() == s_.node.catalog.newest();
-  }
+  bool key_tells_catalog() const override { return catalog().get() == s_.node.catalog.newest(); }
   std::optional<std::string> setting(std::string_view name) const override {
     return s_.settings.find(name);
   }

@@ -27,7 +27,7 @@ StatementRef outline_of(const StatementRef& statement) {
 bool SessionImpl::can_move() const {
   const TransactionState& t = s_.transaction;
   return !running_ && t.block == Block::kNone && t.txn == nullptr && !t.has_modes() &&
-         !t.changes_schema() && t.locks.empty() && !t.participants.have_work() &&
+         t.writer == nullptr && t.locks.empty() && !t.participants.have_work() &&
          s_.portals.open.empty() && services_.can_move();
 }
 

@@ -63,7 +63,7 @@ bool SessionImpl::query_now(const CachedStatement& statement, const Portal& port
   s_.meter.note_query(portal.prepared->text);
   if (!alone) {
     s_.block.begin_statement();
-    if (!s_.versions.check_snapshot(*statement.plan).ok()) return false;
+    if (!s_.tables.check_start(*statement.plan).ok()) return false;
   }
   const uint64_t mark = sink->mark();
   uint64_t rows = 0;
@@ -89,7 +89,7 @@ bool SessionImpl::straight_now(const CachedStatement& statement, const Portal& p
                                ResultSink* sink) {
   const Plan& plan = *statement.plan;
   const TransactionState& t = s_.transaction;
-  if (t.block != Block::kExplicit || t.txn == nullptr || !t.by_locks || plan.straight->draws ||
+  if (t.block != Block::kExplicit || t.txn == nullptr || t.in_past || plan.straight->draws ||
       t.txn->stats().remote_requests > 0 || !s_.versions.catalog_fits())
     return false;
   ExecContext exec;
@@ -105,7 +105,7 @@ bool SessionImpl::straight_now(const CachedStatement& statement, const Portal& p
   s_.client_text = portal.prepared->text;
   s_.meter.note_query(portal.prepared->text);
   s_.block.begin_statement();
-  if (!s_.versions.check_snapshot(plan).ok()) return false;
+  if (!s_.tables.check_start(plan).ok()) return false;
   const uint64_t mark = sink->mark();
   const StraightUse run(&straight_);
   RowBatch& result = s_.runner.batch;

@@ -13,13 +13,6 @@ class SessionTest : public testing::Test {
   ClientSession s{node};
 };
 
-// Before the switch to table locks.
-class LeasedVersionsTest : public testing::Test {
- protected:
-  SessionNode node{SIZE_MAX, {.switch_after = runtime::Duration::max()}};
-  ClientSession s{node};
-};
-
 TEST_F(SessionTest, discard_all_leaves_nothing_to_the_next_client) {
   (void)s.query("SET SESSION CHARACTERISTICS AS TRANSACTION READ ONLY");
   (void)s.query("SET TIME ZONE 'Asia/Tokyo'; SET app.shop = '7'; PREPARE p AS SELECT 1");
@@ -146,9 +139,9 @@ TEST_F(SessionTest, prepared_statements_and_cursors_are_listed) {
             "name:25|is_holdable:16|is_scrollable:16\nc|t|f\nSELECT 1\n");
 }
 
-TEST_F(LeasedVersionsTest, lock_table_waits_for_other_lockers_alone) {
-  ClientSession other(node);
-  (void)s.query("CREATE TABLE t (a int)");
+TEST_F(SessionTest, lock_table_needs_a_block_and_a_weak_mode_needs_no_write_access) {
+  s.set_up("CREATE TABLE t (a int)");
+  s.set_up("SELECT pg_sleep(1)");
   EXPECT_EQ(s.query("LOCK TABLE t"),
             "ERROR 25P01: LOCK TABLE can only be used in transaction blocks\n");
   EXPECT_EQ(s.query("BEGIN; LOCK TABLE t; INSERT INTO t VALUES (1); COMMIT"),
@@ -157,15 +150,8 @@ TEST_F(LeasedVersionsTest, lock_table_waits_for_other_lockers_alone) {
   EXPECT_EQ(s.query("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; LOCK TABLE t IN ACCESS SHARE "
                     "MODE; COMMIT"),
             "BEGIN\nLOCK TABLE\nCOMMIT\n");
-  EXPECT_NE(
-      s.query("BEGIN ISOLATION LEVEL READ COMMITTED; LOCK TABLE t; SHOW transaction_isolation; END")
-          .find("\nserializable\n"),
-      std::string::npos);
-  EXPECT_TRUE(
-      s.query("BEGIN ISOLATION LEVEL READ COMMITTED; TABLE t; LOCK TABLE t")
-          .ends_with(
-              "ERROR 0A000: LOCK TABLE after a query below SERIALIZABLE is not supported yet\n"));
-  (void)s.query("ROLLBACK");
+  EXPECT_EQ(s.query("BEGIN AS OF SYSTEM TIME '-1us'; LOCK TABLE t IN ACCESS SHARE MODE; COMMIT"),
+            "BEGIN\nLOCK TABLE\nCOMMIT\n");
 }
 
 TEST_F(SessionTest, a_savepoint_does_not_fix_the_modes_that_are_set_after_its_release) {
@@ -221,8 +207,7 @@ TEST_F(SessionTest, a_first_temporary_table_that_is_rolled_back_leaves_no_schema
   EXPECT_EQ(s.run("TABLE kept").rows.size(), 1u);
 }
 
-TEST_F(LeasedVersionsTest,
-       the_first_statement_of_a_block_waits_for_a_table_that_its_trigger_needs) {
+TEST_F(SessionTest, the_first_statement_of_a_block_waits_for_a_table_that_its_trigger_needs) {
   s.set_up(
       "CREATE TABLE t (a int); CREATE TABLE audit (a int); CREATE FUNCTION note() RETURNS trigger "
       "LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit VALUES (NEW.a); RETURN NEW; END'; "
@@ -238,62 +223,6 @@ TEST_F(LeasedVersionsTest,
   EXPECT_EQ(s.query("COMMIT"), "COMMIT\n");
   EXPECT_EQ(s.run("SELECT a FROM t UNION ALL TABLE audit").rows,
             (std::vector<std::string>{"7", "7"}));
-}
-
-TEST_F(LeasedVersionsTest,
-       read_committed_shows_no_old_rows_of_a_table_that_was_emptied_during_its_wait) {
-  s.set_up("CREATE TABLE t (a int); INSERT INTO t VALUES (1)");
-  ClientSession holder(node);
-  const auto wait_during = [&](const std::string& change) {
-    holder.set_up("SELECT pg_advisory_lock(1)");
-    s.set_up("BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO t VALUES (2)");
-    auto& executor = node.client.executor();
-    std::vector<runtime::Task<Answer>> both;
-    both.push_back(s.run_async("SELECT pg_advisory_xact_lock(1)"));
-    both.push_back(holder.run_async(change + "; COMMIT; SELECT pg_advisory_unlock(1)"));
-    (void)run_task(executor, runtime::when_all(executor, std::move(both)));
-  };
-  wait_during("TRUNCATE t");
-  EXPECT_NE(s.query("TABLE t").find("ERROR 40001"), std::string::npos);
-  s.set_up("ROLLBACK");
-
-  wait_during("CREATE TABLE other (a int)");
-  EXPECT_EQ(s.run("TABLE t").rows, std::vector<std::string>{"2"});
-  EXPECT_EQ(s.query("COMMIT"), "COMMIT\n");
-}
-
-TEST_F(LeasedVersionsTest, a_routine_reads_the_present_tables_after_its_wait_for_an_advisory_lock) {
-  s.set_up(R"(CREATE TABLE t (a int); CREATE TABLE kept (a int); INSERT INTO t VALUES (1);
-    CREATE FUNCTION total() RETURNS bigint LANGUAGE plpgsql AS
-      'BEGIN RETURN (SELECT sum(a) FROM t); END';
-    CREATE FUNCTION locked_total() RETURNS bigint LANGUAGE plpgsql AS
-      'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN total(); END';
-    SET default_transaction_isolation = 'read committed')");
-  ClientSession holder(node);
-  const auto during = [&](const std::string& change, const std::string& statement) {
-    holder.set_up("SELECT pg_advisory_lock(1)");
-    auto& executor = node.client.executor();
-    std::vector<runtime::Task<Answer>> both;
-    both.push_back(s.run_async(statement));
-    both.push_back(holder.run_async(change + "; COMMIT; SELECT pg_advisory_unlock(1)"));
-    const Answer got = run_task(executor, runtime::when_all(executor, std::move(both)))[0];
-    return got.status.ok() ? got.rows.at(0) : got.status.to_string();
-  };
-  const auto only = [](const char* a) {
-    return std::string("TRUNCATE t; INSERT INTO t VALUES (") + a + ")";
-  };
-  EXPECT_EQ(during(only("2"), "SELECT locked_total()"), "2");
-  EXPECT_EQ(during(only("3"), "SELECT total() WHERE pg_advisory_xact_lock(1) IS NOT NULL"), "3");
-  // The statement around was planned for the storage that is gone.
-  EXPECT_EQ(during(only("4"), "INSERT INTO t SELECT locked_total() RETURNING a"), "4");
-  EXPECT_EQ(s.run("SELECT total()").rows.at(0), "8");
-
-  s.set_up("BEGIN; INSERT INTO kept VALUES (1)");
-  EXPECT_EQ(during("CREATE TABLE other (a int)", "SELECT locked_total()"), "8");
-  EXPECT_EQ(s.query("COMMIT"), "COMMIT\n");
-  s.set_up("BEGIN; INSERT INTO t VALUES (1)");
-  EXPECT_NE(during(only("5"), "SELECT locked_total()").find("schema change"), std::string::npos);
-  s.set_up("ROLLBACK");
 }
 
 TEST_F(SessionTest, a_name_of_another_database_is_not_taken_for_a_local_one) {

@@ -52,7 +52,6 @@ void ServerDefaults::learn(Timestamp at, BytesView row) {
 }
 
 Task<Status> ServerDefaults::read(txn::Client* client, runtime::CancelToken cancel) {
-  if (!client->active(Version::kThirdRelease)) co_return Status();
   txn::TxnOptions options;
   options.read_only = true;
   const auto txn = client->begin(options);

@@ -1,6 +1,6 @@
 // The defaults that a node's flags and ALTER SYSTEM give to sessions.
 //
-// One system row holds those of ALTER SYSTEM, from cluster version 4. Its writer tells the nodes
+// One system row holds those of ALTER SYSTEM. Its writer tells the nodes
 // that it reaches, and each node also reads it now and then. A session takes the defaults at its
 // login, and again after each pg_reload_conf().
 #pragma once
@@ -46,7 +46,6 @@ class ServerDefaults {
 
   // Keeps the later one.
   void learn(Timestamp at, BytesView row);
-  // Does nothing below version 4.
   runtime::Task<Status> read(txn::Client* client, runtime::CancelToken cancel);
   // In a transaction of its own. 54000 above kBytesMax.
   runtime::Task<Status> write(txn::Client* client, const Change* change,

@@ -80,9 +80,7 @@ struct Renewal {
     co_return Status();
   }
 
-  // Holds no catalog snapshot while it waits, so no schema change waits for it.
   Task<Status> round() {
-    if (!catalog->client().active(Version::kFullCatalog)) co_return Status();
     runtime::Env& env = catalog->client().env();
     const std::vector<TablePtr> tables = permanent_tables(*catalog->last_known());
     std::multimap<double, TablePtr> due;  // the smallest first

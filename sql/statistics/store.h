@@ -3,7 +3,6 @@
 //   table 12   key: table id, time taken   value: TableStatistics
 //
 // Every writer adds a row of its own, so writers never conflict. A table's last row counts.
-// Nothing may be written before cluster version 3.
 #pragma once
 
 #include "sql/catalog/catalog_manager.h"

@@ -100,8 +100,8 @@ class ClientSession::Sink final : public ResultSink {
   std::vector<Message> messages_;
 };
 
-SessionNode::SessionNode(size_t share, CatalogOptions options)
-    : catalog(client, NodeId(1), options),
+SessionNode::SessionNode(size_t share)
+    : catalog(client, NodeId(1)),
       disk(client.executor()),
       services(client, catalog, {.share_max = share, .files = &disk}) {
   services.server = &server;

@@ -30,7 +30,7 @@ struct TestServer final : NodeInterface {
 
 struct SessionNode {
   // `share`: the bytes that a sort or hash table may hold before it spills to `disk`.
-  explicit SessionNode(size_t share = SIZE_MAX, CatalogOptions options = {});
+  explicit SessionNode(size_t share = SIZE_MAX);
   txn::MapClient client;
   CatalogManager catalog;
   TemporaryDisk disk;

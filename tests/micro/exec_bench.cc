@@ -62,6 +62,7 @@ struct Bench {
       if (second) params[0] = Datum::of_int(static_cast<int64_t>(i));
       ExecContext context;
       context.txn = txn;
+      context.client = &node.client;
       context.eval = &contexts->eval;
       context.executor = &node.client.executor();
       context.params = params;

@@ -171,7 +171,6 @@ std::optional<std::string> stored_expression(const Reader& reader, std::string_v
 
 std::string text_to_store(const Node* written, const AnalyzeContext& context,
                           const Subject& subject, std::string deparsed) {
-  if (!context.stores_normal_forms) return deparsed;
   const auto print = [&] {
     const Reader reader{context, {}};
     Printer p(reader, {.to_stored = true}, true);

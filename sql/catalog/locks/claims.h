@@ -1,4 +1,4 @@
-// The rows of table locks, in reserved table 7. From cluster version 4. Frozen: on disk.
+// The rows of table locks, in reserved table 7. Frozen: on disk.
 //
 //   index 4   one row        Claims
 //   index 5   key: LeaseId   LeaseRow

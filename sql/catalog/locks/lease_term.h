@@ -23,7 +23,7 @@ struct LeaseId {
 struct LeaseTerm {
   Timestamp expiry;                             // raised by each renewal: read it by load_shared()
   mutable std::atomic<bool> prolonged = false;  // set after a commit of unknown outcome
-  LeaseId id;                                   // zero for a lease on a version
+  LeaseId id;
 };
 using LeaseTermPtr = std::shared_ptr<const LeaseTerm>;
 

@@ -34,7 +34,7 @@ bool NodeLocks::has_expired(const LeaseRow& row, Timestamp now) const {
 Task<Result<Answer>> NodeLocks::answer(uint64_t sequence) {
   const bool stale = catalog_.client().planted.has<"stale_answer">();
   if (!stale) CO_RETURN_IF_ERROR(co_await catalog_.follow_claims(sequence));
-  if (!catalog_.uses_table_locks()) co_return unavailable("the node has no lease yet");
+  if (catalog_.term() == nullptr) co_return unavailable("the node has no lease yet");
   // Each reactor goes by these claims or later ones. What it does not find in their way never will be.
   const ClaimsPtr claims = catalog_.claims();
   Answer out{.lease = catalog_.term()->id};

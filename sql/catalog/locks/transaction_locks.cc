@@ -111,7 +111,6 @@ Task<Status> TransactionLocks::wait_until_open(const WaitOptions* options) {
 
 Task<Status> TransactionLocks::claim(TableUses tables, bool closes, const WaitOptions* options) {
   CatalogManager& catalog = reactor_.catalog();
-  CO_RETURN_IF_ERROR(co_await catalog.wait_for_switch(options->cancel));
   if (are_lost()) co_return locks_lost();
   const size_t before = mark();
   append({.tables = std::make_shared<const TableUses>(std::move(tables)),

@@ -17,9 +17,6 @@ Status authorize_ddl(const CatalogData& data, const DdlContext& c, const Ddl& dd
 Status authorize_ddl(CatalogWriter& w, const DdlContext& c, const Ddl& ddl);
 
 Status change_access(CatalogWriter& w, DdlContext& c, const AccessStatement& s);
-// The tables whose descriptors it may write.
-std::vector<Oid> tables_of_access(const CatalogData& data, const DdlContext& c,
-                                  const AccessStatement& s);
 // The tables that lose a column or an index by DROP OWNED ... CASCADE.
 std::vector<Oid> tables_cut_by(const CatalogData& data, const DdlContext& c,
                                const AccessStatement& s);

@@ -266,15 +266,4 @@ std::vector<Oid> tables_cut_by(const CatalogData& data, const DdlContext& c,
   return out;
 }
 
-std::vector<Oid> tables_of_access(const CatalogData& data, const DdlContext& c,
-                                  const AccessStatement& s) {
-  // A block takes these offline, which only their owner may cause.
-  const Rights rights = rights_in(data, c);
-  std::vector<Oid> out;
-  for (Oid oid : s.named)
-    if (const TablePtr t = data.table(oid); t && rights.acts_as(t->ownership.owner))
-      out.push_back(oid);
-  return out;
-}
-
 }  // namespace quorate::sql

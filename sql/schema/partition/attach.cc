@@ -1,5 +1,5 @@
-// A table becomes a partition, or stops being one. The parent is offline meanwhile, and with it
-// the whole tree: no node writes a row between its check and the new bound.
+// A table becomes a partition, or stops being one. The tables whose bounds change are locked
+// meanwhile, so no node writes a row between its check and the new bound.
 #include <fmt/format.h>
 
 #include "sql/analyze/normal/sameness.h"

@@ -142,7 +142,6 @@ Task<Result<bool>> NodeLocks::acquire(TicketPtr ticket, WaitOptions options) {
     CO_ASSIGN_OR_RETURN(const bool granted, co_await retry_step(ticket, step, options.cancel));
     if (ticket->lease->ended) co_return no_lease();
     if (granted || !options.waits) co_return granted;
-    if (step == Step::kEnqueue && options.before_wait) options.before_wait();
     step = Step::kPoll;
     if (executor_.now() >= give_up) {
       co_return deadline_exceeded("canceling statement due to lock timeout",

@@ -41,7 +41,6 @@ struct WaitOptions {
   std::function<runtime::Task<Activity>()> gather_waits;  // of the cluster; may be empty
   int64_t timeout_ms = 0;                                 // 0: none
   runtime::CancelToken cancel;
-  std::function<void()> before_wait;  // called once, if the lock is not free
 };
 
 class NodeLocks {

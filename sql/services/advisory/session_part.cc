@@ -66,7 +66,6 @@ Task<Result<Datum>> lock_for(SessionServices* services, SessionLocks::Request re
   options.waits = (kind & kWaits) != 0;
   options.timeout_ms = session.settings.typed().lock_timeout_ms;
   options.cancel = session.cancel;
-  options.before_wait = session.statement.before_lock_wait;
   options.holds_others = session.transaction.txn != nullptr && session.transaction.holds_rows();
   if (services->node.server->activity() != nullptr)
     options.gather_waits = [node = &services->node, cancel = session.cancel] {

@@ -4,7 +4,6 @@
     migrations.py PORT,PORT,PORT PID [CASE...]     PID: of the second node, which one case pauses
 
 Sessions a, b and c are at the three nodes. Where a case accepts an error, PostgreSQL has none.
-BEFORE_SWITCH=1 says that the cluster has no table locks yet.
 """
 
 import os
@@ -176,7 +175,7 @@ def a_block_that_waited_for_another_sees_its_rewrite(a: Session, b: Session, c: 
     do(a, "BEGIN", "ALTER TABLE t ALTER n TYPE bigint")
     do(b, "BEGIN ISOLATION LEVEL REPEATABLE READ")
     b.send("CREATE TABLE copy (id int)")
-    expect(b.waits(0.5 if "BEFORE_SWITCH" in os.environ else patience), "BEFORE_SWITCH" in os.environ)
+    expect(b.waits(patience), False)
     do(c, "BEGIN ISOLATION LEVEL REPEATABLE READ", "SAVEPOINT s")
     start_waiting(c, "SELECT id FROM t")
     a.send("COMMIT")
@@ -282,8 +281,7 @@ def foreign_keys_wait_for_the_tables_that_they_reach(a: Session, b: Session, c: 
              CREATE TABLE t (id int PRIMARY KEY, up int REFERENCES middle ON UPDATE CASCADE);
              INSERT INTO top VALUES (1); INSERT INTO middle VALUES (1); INSERT INTO t VALUES (1, 1); COMMIT""")
     do(a, "BEGIN", "CREATE INDEX ON t (up)")
-    if "BEFORE_SWITCH" not in os.environ:  # else top is offline too, for the sake of nodes of release 0.2
-        do(c, "UPDATE top SET n = 1")
+    do(c, "UPDATE top SET n = 1")
     start_waiting(b, "UPDATE top SET id = 7")
     do(a, "COMMIT")
     expect(done(b), "UPDATE 1")

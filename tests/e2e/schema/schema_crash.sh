@@ -7,11 +7,11 @@ cluster_start
 wait_replicated
 sql 1 "BEGIN; CREATE TABLE t (a int PRIMARY KEY, b text); INSERT INTO t SELECT g, repeat('x', 20) FROM generate_series(1, 100000) g; COMMIT" ||
   fail "a table is made and filled in one block"
-offline() { sql "$1" "SET statement_timeout = $(within 100); SELECT 1 FROM t WHERE a = 1" | grep -q "statement timeout"; }
+locked() { sql "$1" "SET statement_timeout = $(within 100); SELECT 1 FROM t WHERE a = 1" | grep -q "statement timeout"; }
 # change NODE: kills it once it holds the table for itself.
 change() {
   sql "$1" "ALTER TABLE t ADD COLUMN c float8 DEFAULT random()" >"$cluster_dir/change.out" 2>&1 &
-  for i in $(seq "$(within 50)"); do offline "$2" && break; done
+  for i in $(seq "$(within 50)"); do locked "$2" && break; done
   node_kill "$1"
 }
 free_within() { # NODE SECONDS WHAT

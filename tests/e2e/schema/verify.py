@@ -1,6 +1,5 @@
-"""quorate.verify() among other sessions: verify.py PORT,PORT,PORT COMMAND_THAT_FINALIZES..."""
+"""quorate.verify() among other sessions: verify.py PORT,PORT,PORT"""
 
-import subprocess
 import sys
 import threading
 import time
@@ -117,12 +116,7 @@ def long_run() -> None:
     run(a, "RESET statement_timeout")
     pid = a("SELECT pg_backend_pid()")[0][0]
     a.send(keys("slow"))
-    beside = Session(PORTS[0])
     shown = [["slow", "checking rows", "0", "1", "0"]]
-    becomes(lambda: beside(PROGRESS), shown)
-    same(b(PROGRESS), [])  # nothing new is sent between nodes yet
-    same(b(f"SELECT count(*) FROM pg_stat_activity WHERE pid = {pid}"), [["1"]])
-    subprocess.run(sys.argv[2:], check=True, stdout=subprocess.DEVNULL)
     becomes(lambda: b(PROGRESS), shown)
     # Schema changes do not wait for it.
     run(b, "ALTER TABLE slow ALTER id TYPE bigint", "DROP TABLE slow", f"SELECT pg_cancel_backend({pid})")

@@ -1,34 +1,18 @@
 #!/bin/bash
-# What text search does unlike PostgreSQL, or where that has no equal: the cluster version, other nodes, refusals, restores.
+# What text search does unlike PostgreSQL, or where that has no equal: names that users have taken, other nodes, refusals, restores.
 set -u
 source "$(dirname "$0")/../fixture/cluster.bash"
 source "$fixture/refusals.bash"
 needs pg_dump
 works() { out=$(sql 1 "$1") || fail "$1: $out"; }
-node_flags="--newest 3" cluster_start
+mkdir "$cluster_dir/backups"
+node_flags="--backup-dir $cluster_dir/backups"
+cluster_start
 works "CREATE TABLE page (id int PRIMARY KEY, body text); INSERT INTO page VALUES (1, 'cafés')"
-for definition in "CREATE VIEW v AS SELECT body @@ 'x' FROM page" "CREATE DOMAIN d AS tsquery[]" "CREATE EXTENSION pg_trgm" \
-  "CREATE INDEX ON page (to_tsvector('simple', body))" "CREATE SCHEMA s CREATE VIEW v AS SELECT * FROM ts_parse('default', 'x')"; do
-  refused 1 "$definition" 0A000 "needs cluster version 4"
-done
-for definition in "CREATE TABLE t AS SELECT to_tsvector('x')" "CREATE TEXT SEARCH CONFIGURATION c (COPY = simple)" \
-  "CREATE INDEX ON page USING hash (body)" "CREATE INDEX CONCURRENTLY ON page USING brin (id)" \
-  "CREATE FUNCTION f(pg_snapshot) RETURNS int LANGUAGE sql AS 'SELECT 1'" \
-  "CREATE TRIGGER t BEFORE INSERT ON page EXECUTE FUNCTION tsvector_update_trigger()"; do
-  refused 1 "$definition" 55000 "needs cluster version 4"
-done
 own="SET search_path = own;"
 works "CREATE SCHEMA own; $own CREATE DOMAIN tsvector AS text; CREATE FUNCTION to_tsvector(text) RETURNS tsvector RETURN upper(\$1)"
 expect "$(sql 1 "$own SELECT to_tsvector('b a')::tsvector" | tail -1)" "B A" "names that release 0.2 left free"
 
-mkdir "$cluster_dir/backups"
-node_flags="--backup-dir $cluster_dir/backups"
-for n in 1 2 3; do node_kill $n; node_start $n; done
-for n in 1 2 3; do wait_sql $n; done
-for _ in $(seq "$(within 30)"); do
-  "$quorate" cluster version --finalize --rpc "127.0.0.1:$(rpc_port 1)" >/dev/null 2>&1 && break
-  sleep 1
-done
 works "CREATE EXTENSION unaccent; CREATE TEXT SEARCH DICTIONARY stems (TEMPLATE = snowball, Language = english);
   CREATE TEXT SEARCH CONFIGURATION mine (COPY = simple)"
 expect "$(sql 2 "SELECT to_tsvector('mine', body) FROM page")" "'cafés':1" "a new configuration on another node"

@@ -4,7 +4,6 @@
     advisory.py PORT,PORT,PORT [PID]
 
 PID is the process of the third Quorate node. Without it, only what PostgreSQL 15 does too is tested.
-BEFORE_SWITCH=1 says that the cluster has no table locks yet.
 """
 
 import os
@@ -15,7 +14,6 @@ from pathlib import Path
 
 from sessions import Error, Session
 
-BEFORE_SWITCH = "BEFORE_SWITCH" in os.environ
 DONE, YES, NO = [[""]], [["t"]], [["f"]]
 
 
@@ -146,45 +144,6 @@ def rewrite_and_pay(session):
 OLD, READ_PAID, LOCK_GOT = [["100"]], "SELECT n FROM paid WHERE id = 1", "SELECT n FROM got WHERE id = 1 FOR SHARE"
 
 
-def rewrite_during_wait(a, b, c):
-    """The waiter does not go on by a row lock that is gone, nor see half of a transaction."""
-    wait = "SELECT pg_advisory_xact_lock(12)"
-    lock_paid = "PERFORM FROM paid WHERE id = 1 FOR UPDATE"
-    a("CREATE FUNCTION payments() RETURNS bigint STABLE LANGUAGE plpgsql "
-      "AS 'BEGIN RETURN (SELECT count(*) FROM paid); END'")
-    a(f"CREATE FUNCTION lock_paid() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN ({READ_PAID} FOR UPDATE); END'")
-    for begin, waits, steps in [
-        ("READ COMMITTED", f"{wait}, payments()", None),
-        ("READ COMMITTED", "SELECT n FROM paid WHERE id = (SELECT 1 FROM pg_advisory_xact_lock(12)) FOR UPDATE", None),
-        (f"SERIALIZABLE; {READ_PAID}", wait, [(f"{READ_PAID} FOR UPDATE", "40001")]),
-        (f"SERIALIZABLE; {READ_PAID} FOR UPDATE", wait, [("COMMIT", "40001")]),
-        (f"SERIALIZABLE; DECLARE late CURSOR FOR {READ_PAID} FOR UPDATE", wait, [("FETCH late", "40001")]),
-        (f"SERIALIZABLE; {READ_PAID}", wait, [(f"COPY ({READ_PAID} FOR UPDATE) TO STDOUT", "40001")]),
-        (f"SERIALIZABLE; {READ_PAID}", wait, [("SELECT lock_paid()", "40001")]),
-        (f"READ COMMITTED; {READ_PAID} FOR UPDATE", wait, [("UPDATE paid SET n = 101 WHERE id = 1", "40001")]),
-        ("READ COMMITTED", f"DO $$BEGIN {lock_paid}; PERFORM pg_advisory_xact_lock(12); PERFORM FROM got; END$$", None),
-        (f"READ COMMITTED; {READ_PAID}", wait, [(READ_PAID, [["70"]]), (LOCK_GOT, [["130"]])]),
-        (f"SERIALIZABLE; {READ_PAID}", wait, [(READ_PAID, OLD), (LOCK_GOT, "40001")]),
-        ("SERIALIZABLE", f"DO $$BEGIN PERFORM pg_advisory_xact_lock(12); PERFORM FROM ({LOCK_GOT}) g; END$$",
-         [(READ_PAID, [["70"]])]),
-        # A name that only the newer catalog has brings that catalog to the old snapshot.
-        (f"REPEATABLE READ; {READ_PAID}", wait, [("SELECT count(*) FROM paid LEFT JOIN newer ON true", "40001")]),
-    ]:
-        a("DROP TABLE IF EXISTS newer")
-        make_pair(a)
-        a("SELECT pg_advisory_lock(12)")
-        b(f"BEGIN ISOLATION LEVEL {begin}")
-        wait_in(b, waits, c)
-        rewrite_and_pay(a)
-        a("CREATE TABLE newer ()")
-        a("SELECT pg_advisory_unlock(12)")
-        result = b.result()
-        assert result == "40001" if steps is None else not isinstance(result, Error), (waits, result)
-        for text, wanted in steps or []:
-            check((begin, b(text)), (begin, wanted))
-        b("ROLLBACK")
-
-
 def rewrite_beside_waiter(a, b, c):
     """A table that the waiter has used stays as it is. No other one is found empty."""
     make_pair(a)
@@ -225,8 +184,7 @@ def rewrite_during_pause(a, b, c):
     finally:
         os.kill(int(sys.argv[2]), signal.SIGCONT)
     check(c(LOCK_GOT, 60), "40001")
-    check(other("SELECT paid.n + got.n FROM paid JOIN got USING (id) WHERE id = 2", 60),
-          "40001" if BEFORE_SWITCH else [["200"]])
+    check(other("SELECT paid.n + got.n FROM paid JOIN got USING (id) WHERE id = 2", 60), [["200"]])
     other.close()
 
 
@@ -260,8 +218,7 @@ def node_is_cut_off(a, b, c):
 
 tests: list = [queue_order, waits_end, deadlock, overtaking_ends_a_cycle, migration]
 if len(sys.argv) > 2:
-    tests += [snapshot_is_renewed, migration_in_savepoint,
-              rewrite_during_wait if BEFORE_SWITCH else rewrite_beside_waiter,
+    tests += [snapshot_is_renewed, migration_in_savepoint, rewrite_beside_waiter,
               other_waiters, rewrite_during_pause, leases_move, node_is_cut_off]
 for test in tests:
     opened = [Session(int(port)) for port in sys.argv[1].split(",")]

@@ -12,13 +12,6 @@ namespace oid {
 inline constexpr Oid kTxidSnapshot = 2970, kPgSnapshot = 5038;
 }  // namespace oid
 
-// Also an array of one, or a domain over it. Release 0.2 lacks them.
-inline bool is_snapshot_type(Oid type) {
-  for (const Oid t : {oid::kTxidSnapshot, oid::kPgSnapshot})
-    if (stored_as(type) == t || stored_as(type) == array_type(t)) return true;
-  return false;
-}
-
 struct SnapshotValue {
   uint64_t xmin = 0, xmax = 0;
   std::vector<uint64_t> running;  // ascending
