@@ -11,9 +11,10 @@ namespace quorate::limits {
 inline constexpr size_t kKeyBytesMax = 8191;
 // One row, and so one value of the store: a column of 64 MiB, and room for others.
 inline constexpr size_t kValueBytesMax = 65u << 20;
-// Both below cluster version 4. Release 0.2 hands keys to LMDB whole, which takes 511 bytes.
-inline constexpr size_t kOldKeyBytesMax = 480;
-inline constexpr size_t kOldValueBytesMax = 16u << 20;
+// A key up to this size is cheap enough to be copied into every lock and intent of a transaction.
+inline constexpr size_t kShortKeyBytesMax = 480;
+// A row above this size is unusually large, and budgets of memory treat it apart.
+inline constexpr size_t kLargeValueBytes = 16u << 20;
 // One frame between nodes; larger ones are a protocol error that costs the connection.
 inline constexpr size_t kFrameBytesMax = 64u << 20;
 // Bytes queued to one peer; beyond it one-way messages are dropped (Raft repeats) and calls fail at

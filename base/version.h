@@ -7,12 +7,12 @@
 
 namespace quorate {
 
+// The numbers are frozen: they are on disk and in backups. Code for something new does not name a
+// version, but a Feature (base/feature.h).
 enum class Version : uint32_t {
   kNone = 0,
-  kFirstRelease = 1,  // release 0.1
-  kProtobuf = 2,      // Protobuf between nodes; stores only what release 0.1 can read
-  kFullCatalog = 3,   // the descriptor formats, objects and types that release 0.1 lacks
-  kThirdRelease = 4,  // what release 0.2 can't read
+  kFirstRelease = 2,  // the stored data of release 0.1
+  kThirdRelease = 4,  // release 0.3
 };
 
 // This binary serves a cluster whose version is in this range. It migrates an older one to

@@ -120,7 +120,7 @@ runtime::Task<Result<size_t>> EngineImpl::write_frozen() {
     size_t rows = options_.checkpoint_rows;
     if (runtime::memory_is_short()) {
       rows = std::min(rows, 1 + memtable->rows() * kShortPartBytes / (memtable->bytes() + 1));
-      runtime::make_room(std::min(memtable->bytes(), limits::kOldValueBytesMax) +
+      runtime::make_room(std::min(memtable->bytes(), limits::kLargeValueBytes) +
                          2 * kShortPartBytes);
     }
     rank += rows;

@@ -154,7 +154,7 @@ void EngineImpl::apply(RangeId range, LogIndex index, std::shared_ptr<const Byte
   active_->applied[range] = index;
   const size_t growth = active_->bytes() - before;
   largest_growth_ = std::max(largest_growth_, growth);
-  if (growth > limits::kOldValueBytesMax) large_growth_ = std::max(large_growth_, growth);
+  if (growth > limits::kLargeValueBytes) large_growth_ = std::max(large_growth_, growth);
   if (memtable_full()) start_checkpoint();
 }
 

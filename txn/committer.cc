@@ -41,7 +41,7 @@ Committer::Committer(TxnChannel& channel, CommitWork work)
   bool written = at != work_.writes.end() && at->key == first && !first.empty();
   anchor_ = written ? first : work_.writes.front().key;
   // Every intent holds a copy of it.
-  if (anchor_.size() > limits::kOldKeyBytesMax)
+  if (anchor_.size() > limits::kShortKeyBytesMax)
     anchor_ = std::ranges::min_element(work_.writes, {}, [](const RowWrite& w) {
                 return w.key.size();
               })->key;

@@ -231,7 +231,7 @@ Task<Status> RunWriter::send(bool all, WriteBuffer* numbers, uint64_t fixed) {
     if (!begun_) {
       // Every later lock holds a copy of the anchor.
       const auto length = [](const Cut& c) {
-        return std::max(c.first.size(), limits::kOldKeyBytesMax);
+        return std::max(c.first.size(), limits::kShortKeyBytesMax);
       };
       Bytes anchor = std::ranges::min_element(cuts, {}, length)->first;
       CO_RETURN_IF_ERROR(co_await begin(std::move(anchor)));

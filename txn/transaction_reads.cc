@@ -91,7 +91,7 @@ void shorten_bounds(KeySpan* span) {
 }
 
 // Every lock and intent holds a copy of the anchor.
-bool is_long_anchor(BytesView key) { return key.size() > limits::kOldKeyBytesMax + 1; }
+bool is_long_anchor(BytesView key) { return key.size() > limits::kShortKeyBytesMax + 1; }
 
 // Of all rows of one get. A RowSet has offsets of 32 bits.
 Status check_get_bytes(size_t bytes) {

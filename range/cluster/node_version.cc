@@ -62,7 +62,7 @@ runtime::Task<Status> NodeVersion::load(std::string cluster, NodeId node) {
   auto kept = co_await env_.disk->read_file(kFile);
   if (kept.status().code() == StatusCode::kNotFound) {
     // Written by release 0.1, whose stored data is that of version 2.
-    file.set_active(version_number(Version::kProtobuf));
+    file.set_active(version_number(Version::kFirstRelease));
     file.set_promised(file.active());
   } else {
     CO_RETURN_IF_ERROR(kept.status());
@@ -114,7 +114,7 @@ runtime::Task<Status> NodeVersion::promise(Version version) {
   }
   promised_ = version;
   gate_.promise(version);
-  if (store_open_ && !store_fenced_ && version > Version::kProtobuf) {
+  if (store_open_ && !store_fenced_ && version > Version::kFirstRelease) {
     CO_RETURN_IF_ERROR(co_await storage::raise_format_file(&env_, options_.store_directory));
     store_fenced_ = true;
   }

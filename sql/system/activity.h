@@ -95,11 +95,8 @@ struct ActivityRequest {
   uint64_t settings_at = 0;
   template <class A>
   void serialize(A& a) {
-    a(sessions, locks, past_waits, statements, slow, writers, reset, reset_key,
-      proto::since(Version::kThirdRelease, usage_of),
-      proto::since(Version::kThirdRelease, usage_reset),
-      proto::since(Version::kThirdRelease, settings),
-      proto::since(Version::kThirdRelease, settings_at));
+    a(sessions, locks, past_waits, statements, slow, writers, reset, reset_key, usage_of,
+      usage_reset, settings, settings_at);
   }
 };
 
@@ -117,8 +114,7 @@ struct Activity {
   void merge(Activity other);
   template <class A>
   void serialize(A& a) {
-    a(sessions, locks, waits, statements, slow, writers, evictions, reset_at,
-      proto::since(Version::kThirdRelease, usage));
+    a(sessions, locks, waits, statements, slow, writers, evictions, reset_at, usage);
   }
 };
 

@@ -141,8 +141,7 @@ struct SessionRow {
   void serialize(A& a) {
     a(pid, role, user, database, application_name, client_addr, client_port, state, query,
       backend_start, xact_start, query_start, state_change, node_id, query_id, wait_event_type,
-      wait_event, isolation, txn, has_writes, tls, proto::since(Version::kThirdRelease, verifying),
-      proto::since(Version::kThirdRelease, table_locks));
+      wait_event, isolation, txn, has_writes, tls, verifying, table_locks);
   }
 };
 
