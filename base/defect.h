@@ -1,13 +1,14 @@
-// A defect of the program that a statement met: a check that failed, or an exception that nobody
-// expects. It costs that statement and its session; the node goes on.
+// A Defect reports a bug that a statement ran into: a failed check or an unexpected exception. It
+// ends that statement and its session, but not the node.
 //
-// Which failures are of this kind is told by the room (docs/dev/architecture.md, "When a check fails"):
-// sql/ and pgwire/ hold nothing that outlives their session, so a check there throws a Defect, and
-// so does one in base/ that they called. So does one in backup/, or a job would end each node that
-// takes it over. Everywhere else a failed check ends the process.
+// The source folder decides which failures are handled this way (docs/dev/architecture.md, "When a
+// check fails"). Code in sql/, values/ and pgwire/ holds no state that outlives a session, so a
+// failed check there throws a Defect, as does one in base/ that such code called. Checks in backup/
+// and replication/ throw too, because otherwise a job would crash every node that takes it over.
+// Anywhere else, a failed check ends the process.
 //
-// A Defect passes through the coroutines of those rooms (runtime/task.h) up to the connection, or
-// to the background job, whose work it was (runtime/contain.h).
+// A Defect propagates through the coroutines of these folders (runtime/task.h) to the connection or
+// the background job (runtime/contain.h) that started the work.
 #pragma once
 
 #include <exception>
@@ -21,21 +22,22 @@ namespace quorate {
 
 class Defect : public std::exception {
  public:
-  // "sql/exec/op_sort.cc:42", and what is wrong there. Takes the stack of its caller.
+  // `place` is a source location such as "sql/exec/op_sort.cc:42", and `text` says what went wrong
+  // there. Captures the caller's stack trace.
   Defect(std::string place, std::string text);
 
   const char* what() const noexcept override { return what_.c_str(); }  // "place: text"
   const std::string& place() const { return place_; }
   const std::string& text() const { return text_; }
-  // "function < its caller < ...", without inlined ones.
+  // The stack trace as "function < its caller < ...", without inlined functions.
   const std::string& stack() const { return stack_; }
 
  private:
   std::string place_, text_, what_, stack_;
 };
 
-// An ordinary error of a statement that is found where no Status can be given back: by a comparison
-// inside of a sort. Whoever runs the plan makes a Status of it again (sql/exec/execution.cc).
+// An ordinary SQL error, thrown from code that cannot return a Status, such as a comparison inside
+// a sort. The code that runs the plan converts it back to a Status (sql/exec/execution.cc).
 class Refusal : public std::exception {
  public:
   explicit Refusal(Status status) : status_(std::move(status)) {}
@@ -46,14 +48,14 @@ class Refusal : public std::exception {
   Status status_;
 };
 
-// Ends the process at once, as a failed check of the other rooms does.
+// Ends the process at once, as a failed check in the lower layers does.
 [[noreturn]] void end_process(std::string_view text);
 
-// "sql/exec/op_sort.cc:42" for a file as the compiler names it.
+// Formats a path from __FILE__ and a line as "sql/exec/op_sort.cc:42".
 std::string place_of(const char* file, int line);
-// Whether that file's failures cost a statement only.
+// Whether a failed check in this source file ends only the statement.
 bool is_statement_room(const char* file);
-// Whether the nearest caller that is not of base/ is of such a room; needs the program's symbols.
+// The same test for the nearest caller outside base/. It needs the program's debug symbols.
 bool called_by_statement_room();
 
 }  // namespace quorate

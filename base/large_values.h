@@ -1,8 +1,8 @@
-// The bytes of all large SQL values that live in this process, and a limit for them.
+// Counts the bytes of all large SQL values in this process, and enforces a limit on the total.
 //
-// A statement's own limit holds for one value and for what its operators store. It does not see
-// values that are only passing through: the columns of a wide row, or one row in each of many
-// operators. This limit ends such a statement before the system ends the node.
+// A statement's own memory limit covers single values and the rows that its operators store. It
+// misses values that are only passing through, such as the columns of a wide row, or one row in
+// each of many operators. This limit fails such a statement before the kernel kills the node.
 #pragma once
 
 #include <cstddef>
@@ -11,12 +11,12 @@
 
 namespace quorate::large_values {
 
-// None by default, so that simulated nodes don't affect each other.
+// There is no limit by default, so that simulated nodes in one process don't affect each other.
 void set_limit(size_t bytes);
-// 53200 if so many more would exceed the limit.
+// Fails with 53200 if allocating `bytes` more would exceed the limit.
 Status check_room(size_t bytes);
 
-// For any thread.
+// These two may be called from any thread.
 void add(size_t bytes);
 void remove(size_t bytes);
 

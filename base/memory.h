@@ -1,12 +1,14 @@
-// What happens when memory can't be had. Operator new, coroutine frames and values all come here.
+// Decides what happens when an allocation fails. Operator new, coroutine frames and SQL values all
+// allocate through this file.
 //
-//   inside an AllocationLimit   code that only computes for a statement: OutOfMemory is thrown, and
-//                               the statement ends with 53200
-//   elsewhere                   the node's reserve is given up piece by piece, so that Raft, storage
-//                               and commits go on; growing statements notice that and spill or end
+//   inside an AllocationLimit   The code only computes for a statement. OutOfMemory is thrown,
+//                               and the statement fails with 53200.
+//   elsewhere                   The node frees its reserve piece by piece, so that Raft, storage
+//                               and commits continue. Growing statements then spill or fail.
 //
-// A request too large for the reserve throws OutOfMemory anywhere. With the reserve used up it is
-// std::bad_alloc, which ends a session, or below sql/ the process (base/defect.h).
+// A request that is too large for the reserve throws OutOfMemory anywhere. Once the reserve is used
+// up, a failed allocation throws std::bad_alloc. That ends the session, or the process if it
+// happens in a layer below sql/ (base/defect.h).
 #pragma once
 
 #include <algorithm>
@@ -25,12 +27,12 @@ class OutOfMemory : public std::bad_alloc, public Refusal {
   const char* what() const noexcept override { return Refusal::what(); }
 };
 
-// 53200, without allocating.
+// Returns the error 53200 without allocating memory.
 Status out_of_memory();
-// 53200 for a value beyond an AllocationLimit.
+// Returns the error 53200 for a value that exceeds an AllocationLimit.
 Status value_too_large();
 
-// Smaller blocks are not held against a limit.
+// Allocations below this size are not checked against an AllocationLimit.
 inline constexpr size_t kLargeBlockBytes = 64u << 10;
 
 namespace memory_internal {
@@ -39,17 +41,18 @@ void recover();
 inline constinit std::atomic<bool> disturbed{false};
 }  // namespace memory_internal
 
-// As malloc, but never null. Given back by free.
+// Like malloc, but throws instead of returning null. Release the block with free.
 inline void* allocate_memory(size_t bytes) {
   void* const block = bytes < kLargeBlockBytes ? std::malloc(bytes) : nullptr;
   return block != nullptr ? block : memory_internal::allocate_slowly(bytes);
 }
 
-// While it lives, no block may be larger than `bytes` less the large values that were made since
-// and still live. Whoever opens one catches the Refusal. Never kept across a co_await.
+// Limits allocations in a scope. No single block may exceed `bytes`, minus the size of the large
+// values that were created in the scope and still exist. The code that opens the scope must catch
+// the Refusal. The scope must not span a co_await.
 class AllocationLimit {
  public:
-  // Only lets allocations fail.
+  // Sets no size limit, but still makes a failed allocation throw OutOfMemory.
   static constexpr size_t kAnySize = SIZE_MAX / 2;
 
   explicit AllocationLimit(size_t bytes)
@@ -58,11 +61,11 @@ class AllocationLimit {
   ~AllocationLimit() { room_ = outer_; }
   AllocationLimit(const AllocationLimit&) = delete;
 
-  // A large value has been made, or has gone.
+  // Report that a large value was created (take) or destroyed (give_back).
   static void take(size_t bytes);
   static void give_back(size_t bytes);
 
-  // For code that is called inside a limit and does more than compute.
+  // Suspends the limit, for code that is called inside one but must not be aborted halfway.
   class Lifted {
    public:
     Lifted() : room_(running_stack().allocation_room), outer_(std::exchange(room_, SIZE_MAX)) {}
@@ -79,7 +82,8 @@ class AllocationLimit {
   const size_t outer_;
 };
 
-// The Status or Result of `work` under that limit, or the Refusal that it has thrown.
+// Runs `work` under an AllocationLimit. Returns its result, or the Status of a Refusal that it
+// threw.
 template <class Work>
 auto within_limits(size_t bytes, Work work) -> decltype(work()) {
   try {
@@ -90,24 +94,25 @@ auto within_limits(size_t bytes, Work work) -> decltype(work()) {
   }
 }
 
-// Address space that the process holds back (runtime/real/memory_reserve.h). For any thread.
+// Address space that the process keeps for emergencies (runtime/real/memory_reserve.h).
+// Thread-safe.
 class MemoryReserve {
  public:
-  // Makes the allocator give what is free back to the system.
+  // Makes the allocator return its free memory to the operating system.
   virtual void purge() = 0;
-  // False if none is left.
+  // Frees one piece of the reserve. Returns false if none is left.
   virtual bool give_up_piece() = 0;
-  // True if it is whole again.
+  // Tries to allocate the freed pieces again. Returns true if the reserve is complete.
   virtual bool refill() = 0;
 
  protected:
   ~MemoryReserve() = default;
 };
-// Before there are other threads.
+// Must be called before other threads are started.
 void set_memory_reserve(MemoryReserve* reserve);
-// How many pieces have been given up so far.
+// How many pieces of the reserve have been freed so far.
 uint64_t reserve_uses();
-// Called when a statement has ended: what a failed one has freed refills the reserve.
+// Call after each statement. Refills the reserve from the memory that a failed statement has freed.
 inline void recover_memory() {
   if (memory_internal::disturbed.load(std::memory_order_relaxed)) memory_internal::recover();
 }

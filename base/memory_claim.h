@@ -1,8 +1,9 @@
-// Address space that is held back for work that has been admitted and can't fail any more, such as
-// the copies that Raft and the store make of a write. It costs no memory until it is used.
+// A MemoryClaim reserves address space for work that has been admitted and must not fail any more,
+// such as the copies that Raft and the store make of a write. It costs no memory until it is used.
 //
-// Allocations outside an AllocationLimit (base/memory.h) draw on all claims before the node's
-// reserve. Large ones inside one fail unless memory_is_to_spare(). For any thread.
+// When an allocation outside an AllocationLimit (base/memory.h) fails, it uses the space of all
+// claims first, and then the node's reserve. Large allocations inside an AllocationLimit fail
+// unless memory_is_to_spare(). Claims may be made on any thread.
 #pragma once
 
 #include <cstddef>
@@ -17,9 +18,11 @@ class MemoryClaim {
   ~MemoryClaim() { release(); }
   MemoryClaim(const MemoryClaim&) = delete;
 
-  // 53200 unless there is room for this and all other claims. It then stays as it was.
+  // Grows the claim to `bytes`. If there is no room beside the other claims, it fails with 53200
+  // and leaves the claim unchanged.
   Status raise_to(size_t bytes);
-  // Some work outlives its claim, so the largest ones stay until they have aged twice.
+  // Ends the claim. Some work outlives its claim, so the space of the largest released claim stays
+  // reserved until age_released() has been called twice.
   void release() {
     if (bytes_ != 0) give_back();
   }
@@ -31,16 +34,16 @@ class MemoryClaim {
   size_t bytes_ = 0;
 };
 
-// False while the claims or the reserve have been drawn on and can't be made whole. What is free
-// then is theirs.
+// Returns false while the claims or the reserve have been used and cannot be refilled. Any free
+// memory is then needed to refill them.
 bool memory_is_to_spare();
 
 namespace memory_internal {
-// As malloc, and once more after the allocator has given back what is free.
+// Like malloc, but after a failure it purges the allocator's free memory and tries once more.
 void* try_to_allocate(size_t bytes);
-// Frees about so much of what is claimed. False if nothing is left.
+// Frees about `bytes` of the claimed space. Returns false if none is left.
 bool draw_on_claims(size_t bytes);
-// True if the claims are whole.
+// Tries to allocate the claimed space again. Returns true if all active claims are covered.
 bool refill_claims();
 }  // namespace memory_internal
 

@@ -1,7 +1,7 @@
-// State that several reactors of a node use. docs/dev/architecture.md lists all of it.
+// Locks for state that several reactors of a node share. docs/dev/architecture.md lists that state.
 //
-// A lock is held for a moment and never across a wait, so the simulator's one thread never finds
-// one taken.
+// A lock is held only briefly and never across a co_await, so the simulator's single thread never
+// finds one locked.
 #pragma once
 
 #include <mutex>
@@ -18,7 +18,7 @@ inline void spin_pause() {
 #endif
 }
 
-// Spins briefly before it sleeps: a wake costs far more than what is done under it.
+// Spins briefly before it sleeps, because waking a thread costs far more than a critical section.
 class Mutex {
  public:
   void lock() {
@@ -37,7 +37,7 @@ class Mutex {
 
 class [[nodiscard]] MutexLock {
  public:
-  // Null: nothing is shared, and nothing locked.
+  // With a null mutex this does nothing, for state that is not shared.
   explicit MutexLock(Mutex* mutex) : mutex_(mutex) {
     if (mutex_ != nullptr) mutex_->lock();
   }
@@ -71,7 +71,7 @@ class Guarded {
   mutable T value_{};
 };
 
-// For a timestamp that one reactor raises while others read it.
+// Atomic access to a timestamp that one reactor advances while others read it.
 inline Timestamp load_shared(const Timestamp& t) {
   return Timestamp(__atomic_load_n(&t.packed, __ATOMIC_ACQUIRE));
 }

@@ -1,10 +1,11 @@
-// Recursion whose depth a client decides. Two rules keep it inside its stack:
+// Prevents stack overflow in recursion whose depth depends on a client's input. There are two
+// rules:
 //
-//   1. Parse trees, analyzed queries and plans have at most kTreeDepthMax levels. So a walk with
-//      small frames, or a destructor, fits into kStackMarginBytes.
+//   1. Parse trees, analyzed queries and plans have at most kTreeDepthMax levels. A traversal with
+//      small frames, or a destructor, therefore fits into kStackMarginBytes.
 //   2. Every other recursion calls check_stack() at each level.
 //
-// Both end in 54001.
+// A statement that exceeds either limit fails with 54001.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +22,8 @@ inline constexpr size_t kStackMarginBytes = 2u << 20;
 struct StackInfo {
   uintptr_t low = 0;
   size_t size = 0;
-  // See base/memory.h. It is kept here so that it is set aside with a fiber that waits.
+  // What remains of the current AllocationLimit (base/memory.h). It is stored with the stack, so
+  // that the limit of a suspended fiber does not apply to other code on the thread.
   size_t allocation_room = SIZE_MAX;
 };
 
@@ -35,7 +37,8 @@ StackInfo& find(uintptr_t frame);
 }
 }  // namespace stack_internal
 
-// Whoever maps a stack for this thread tells of it. It replaces those that were at its addresses.
+// Code that maps a new stack for this thread must register it. The new stack replaces any
+// registered stack at the same addresses.
 void register_stack(const void* low, size_t size);
 
 inline StackInfo& running_stack() {
@@ -44,7 +47,7 @@ inline StackInfo& running_stack() {
   return frame - last.low < last.size ? last : stack_internal::find(frame);
 }
 
-// Bytes below the caller's frame.
+// How many bytes of stack are left below the caller's frame.
 inline size_t stack_room() { return stack_internal::frame() - running_stack().low; }
 
 Status too_deep();

@@ -1,12 +1,15 @@
-// How code that only computes lets its thread go (docs/decisions/0027-long-statements.md).
+// Lets a long computation yield its thread and notice that it was cancelled
+// (docs/decisions/0027-long-statements.md).
 //
-// A loop whose length a client decides calls count_work(). Now and then that looks at the meter of
-// the running statement (sql/session/slices.h), which may
+// Any loop whose length depends on a client's input calls count_work(). From time to time, that
+// call checks the running statement's meter (sql/session/slices.h), which may do one of two things:
 //
-//   pause it: other sessions of the thread run, so hold no pointer into what sessions share;
-//   end it with a Refusal, if it is cancelled and inside an Interruptible scope.
+//   - Pause the statement. Other sessions of the thread then run, so the caller must not hold a
+//     pointer into state that sessions share.
+//   - Throw a Refusal, if the statement was cancelled and is inside an Interruptible scope.
 //
-// What cannot count, such as a call of a library, runs apart(). Without a meter all runs in place.
+// Code that cannot count its work, such as a library call, runs on another thread through apart().
+// If the thread has no meter, everything runs directly and without pauses.
 #pragma once
 
 #include <absl/functional/any_invocable.h>
@@ -29,12 +32,12 @@ inline constexpr size_t kWorkPerLook = 32'768;
 
 class WorkMeter {
  public:
-  // Gives the units until the next look.
+  // Checks whether to pause or cancel. Returns the units of work until the next check.
   virtual int64_t look() = 0;
   virtual void run_apart(absl::AnyInvocable<void()> work) = 0;
   virtual void discard(absl::AnyInvocable<void()> owner) = 0;
 
-  int64_t left = kWorkPerLook;  // while it is not the thread's meter
+  int64_t left = kWorkPerLook;  // saved here while another meter is installed
   bool interruptible = false;
 
  protected:
@@ -53,7 +56,7 @@ inline void count_work(size_t units) {
     work_internal::look();
 }
 
-// For sorts.
+// A comparator that counts its work, for sorting.
 struct CountedLess {
   template <class T>
   bool operator()(const T& a, const T& b) const {
@@ -62,7 +65,7 @@ struct CountedLess {
   }
 };
 
-// Makes it the thread's meter. Never kept across a wait.
+// Installs a meter for the thread during a scope. The scope must not span a co_await.
 class Metered {
  public:
   explicit Metered(WorkMeter* meter)
@@ -79,8 +82,8 @@ class Metered {
   const int64_t outer_left_;
 };
 
-// Says whether count_work() may throw. Whoever allows it catches the Refusal, and nothing in
-// between may need to clean up other than by destructors.
+// Sets whether count_work() may throw during a scope. Code that allows it must catch the Refusal,
+// and all code in between must clean up through destructors alone.
 class Interruptible {
  public:
   explicit Interruptible(bool allowed = true) : meter_(work_internal::meter) {
@@ -96,7 +99,7 @@ class Interruptible {
   bool before_ = false;
 };
 
-// The Status or Result of `work`, or why it was interrupted.
+// Runs `work` in an Interruptible scope. Returns its result, or the reason why it was interrupted.
 template <class Work>
 auto interruptibly(Work work) -> decltype(work()) {
   try {
@@ -107,8 +110,8 @@ auto interruptibly(Work work) -> decltype(work()) {
   }
 }
 
-// The result of `work`, computed on another thread while the statement pauses. An interrupted
-// statement does not wait for its end, so `work` must own all that it touches.
+// Runs `work` on another thread while the statement pauses, and returns its result. An interrupted
+// statement does not wait for `work` to finish, so `work` must own all data that it touches.
 template <class Work>
 auto apart(Work work) -> decltype(work()) {
   if (work_internal::meter == nullptr) return work();
@@ -120,7 +123,7 @@ auto apart(Work work) -> decltype(work()) {
   return std::move(**out);
 }
 
-// Destroys it on another thread, and does not pause. For destructors.
+// Destroys `garbage` on another thread. It never pauses, so destructors may call it.
 template <class T>
 void discard_apart(T garbage) {
   if (work_internal::meter != nullptr) work_internal::meter->discard([own = std::move(garbage)] {});
@@ -129,7 +132,7 @@ void discard_apart(T garbage) {
 // More bytes than this are copied in several steps.
 inline constexpr size_t kCopyStepBytes = 1u << 20;
 
-// `*out += bytes`, counted.
+// Appends `bytes` to `*out`, and counts the work.
 inline void append_counted(BytesView bytes, Bytes* out) {
   count_work(kByteWork + bytes.size());
   if (out->size() + bytes.size() > kCopyStepBytes)

@@ -1,6 +1,7 @@
-// A node's further reactors, which run connections, SQL and transaction coordinators
-// (docs/dev/architecture.md, "Threads"). This object belongs to the store reactor: it starts them, sends
-// connections to them, and asks all of them what concerns the whole node.
+// Manages a node's session reactors, the threads that run connections, SQL and transaction
+// coordinators (docs/dev/architecture.md, "Threads"). This object lives on the store reactor. It
+// starts the session reactors, moves connections to them, and collects node-wide information from
+// them.
 #pragma once
 
 #include <memory>
@@ -13,31 +14,32 @@
 
 namespace quorate::node {
 
-// For pgwire::ConnectionOptions::finished.
+// The counter of completed transactions, for pgwire::ConnectionOptions::finished.
 Counter* finished_counter(runtime::Env& env);
-// Cancels or terminates a session of this reactor. False: it is not here.
+// Cancels or terminates a session of this reactor. Returns false if the session is not here.
 bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates);
-// What one reactor has counted.
+// Answers a request for activity statistics from the counts of one reactor.
 sql::Activity answer_among(sql::NodeServices& services, const sql::ActivityRequest& request);
 
 class SessionReactors {
  public:
-  // The arguments are the store reactor's; it hooks itself into them.
+  // The arguments belong to the store reactor. The constructor installs its callbacks in them.
   SessionReactors(runtime::Cores& cores, KvNode& kv, SqlInterface& server,
                   sql::NodeServices& services, pgwire::PgListener& listener);
   ~SessionReactors();
   SessionReactors(const SessionReactors&) = delete;
 
-  // Of all reactors, the store's too, by pid.
+  // Lists the sessions of all reactors, including the store reactor, sorted by pid.
   runtime::Task<std::vector<sql::SessionRow>> sessions();
   // StatementStats::answer() of each session reactor.
   runtime::Task<std::vector<sql::Activity>> statements(const sql::ActivityRequest& request);
-  // Cancels or terminates a session, wherever it is. For any reactor.
+  // Cancels or terminates a session on whichever reactor it runs. Any reactor may call this.
   void stop_soon(int32_t pid, bool terminates);
-  // As PgListener::drain(), for all reactors; also waits for what runs behind their answers.
+  // Does PgListener::drain() on all reactors. It also waits for the work that continues after a
+  // client has its response.
   runtime::Task<void> drain(runtime::Instant deadline);
-  // Ends the reactors and all that runs on them, once the store's executor runs nothing any more.
-  // Then the listener is destroyed, and then this.
+  // Stops the reactors and everything that runs on them. Call it after the store's executor has
+  // stopped. Afterwards, destroy the listener first and then this object.
   void stop();
   uint64_t calls_under_way() const { return store_.under_way(); }
 
@@ -68,7 +70,7 @@ class SessionReactors {
   runtime::Executor& executor_;
   Counter &in_use_, &moves_;
   pgwire::Seating seating_;
-  // What pg_cancel_backend() and pg_terminate_backend() have under way: once a session at most.
+  // Pending pg_cancel_backend() and pg_terminate_backend() calls, at most one of each per session.
   Guarded<std::set<std::pair<int32_t, bool>>> stops_due_;
   runtime::Inbox store_;
   std::vector<std::unique_ptr<Reactor>> reactors_;  // by CoreId - 1

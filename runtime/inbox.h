@@ -1,10 +1,11 @@
-// Calls from one of a node's executors to another: one message there, one back.
+// Runs work on another executor of the same node. A call takes one message there and one back:
 //
 //   Task<Status> call = inbox.call(here, token, [key](CancelToken t) { return look_up(key, t); });
 //
-// The work owns its arguments, since it may outlive its caller, and either thread may destroy it
-// and its result. Cancelling the token, or destroying the caller, cancels the work's own token by a
-// further message; a caller that lives always waits for the answer. Bounded by the callers.
+// The work must own its arguments, because it may outlive its caller, and either thread may destroy
+// the work and its result. If the token is cancelled or the caller is destroyed, a further message
+// cancels the work's own token. A caller that still exists always waits for the answer. The inbox
+// has no limit of its own: each caller has one call in it.
 #pragma once
 
 #include <atomic>
@@ -20,7 +21,8 @@ class Inbox {
   explicit Inbox(Executor& executor) : executor_(executor), scope_(executor) {}
   Executor& executor() const { return executor_; }
 
-  // On `from`. `work` takes a CancelToken and gives a Task of a value.
+  // Must be called on the executor `from`. `work` takes a CancelToken and returns a Task of a
+  // value.
   template <class Work>
   std::invoke_result_t<Work, CancelToken> call(Executor& from, CancelToken token, Work work) {
     using T = decltype(work(token).await_resume());
@@ -36,7 +38,8 @@ class Inbox {
     });
   }
 
-  // Drops the work that runs. On its executor, which runs nothing afterwards.
+  // Destroys the work in progress. Call it on the inbox's executor, as the last thing that runs
+  // there.
   void close() { scope_.cancel_all(); }
   // Calls that were sent and have not arrived.
   uint64_t under_way() const { return under_way_.load(); }

@@ -1,8 +1,8 @@
-// Runs a task so that ordinary functions inside it can pause.
+// Runs a coroutine so that the ordinary functions that it calls can pause.
 //
-// Each step of the task runs on a stack that the thread lends it. A wait of the task gives the stack
-// back, unlike on a Fiber. Only a pause keeps it. The innermost coroutine of a wait is resumed by
-// its executor, and can't pause from there to its end.
+// Each step of the task runs on a stack that it borrows from the thread. Unlike a Fiber, the task
+// returns that stack when it waits with co_await, and keeps it only during a pause. After a wait,
+// the executor resumes the innermost coroutine directly, so that coroutine cannot pause any more.
 //
 //   const Pausable::Run run(&pausable, &task);
 //   while (!pausable.step()) co_await pausable.ready();
@@ -21,7 +21,8 @@ class Pausable {
   Pausable();
   Pausable(const Pausable&) = delete;
 
-  // One task at a time. The destructor unwinds the stack of one that still pauses.
+  // Attaches a task; only one may be attached at a time. If the task is still paused, the
+  // destructor unwinds its stack.
   class Run {
    public:
     template <class T>
@@ -38,14 +39,15 @@ class Pausable {
     Pausable* const pausable_;
   };
 
-  // Until the task ends (true), waits or pauses.
+  // Runs the task until it ends, waits or pauses. Returns true if it has ended.
   bool step();
-  // After step() gave false.
+  // After step() has returned false, waits until the task can continue.
   Task<void> ready();
 
-  // Whether the caller runs inside its task, and there is a stack for others to run on.
+  // Whether the caller runs inside the attached task, and another stack is available for other
+  // work.
   bool can_pause() const;
-  // Sets the caller's stack aside, with the fibers on it, until `wait` has ended.
+  // Suspends the caller's stack, including any fibers on it, until `wait` has finished.
   Status pause(Task<Status> wait);
 
   struct Stack;

@@ -1,13 +1,15 @@
-// Runs plan() (range/placement/plan.h) on the node that holds the lease of the system range.
+// The allocator decides where replicas and leases go. It runs plan() (range/placement/plan.h) on
+// the node that holds the lease of the system range.
 //
 //   leaseholders ── reports ──► RangeTable ─┐
 //   gossip ───────────────────► NodeTable ──┼─► plan() ── orders ──► leaseholders, which check them
 //   the catalog ──────────────► PolicyMap ──┤
 //   operators ── requests ────► the intent ─┘
 //
-// It stores only the intent. A successor is told of all ranges again, and finishes or cancels the
-// moves that it finds. Two allocators at once are safe (safety: order-checked). On the store's
-// executor.
+// It persists only the intent, which is what operators have requested (range/allocator/intent.h).
+// When the lease moves, the new allocator gets reports on all ranges again, and finishes or cancels
+// the moves in progress. It is safe for two allocators to run at once (safety: order-checked). All
+// methods run on the store's executor.
 #pragma once
 
 #include <memory>
@@ -28,16 +30,17 @@ class Allocator {
     uint64_t merge_bytes;
   };
 
-  // Takes its methods of the store's Rpc.
+  // Registers its handlers with the store's Rpc.
   Allocator(Store& store, SystemKv& system, Options options);
   void start();
-  // The lease of kRange has come here.
+  // Call when this node has acquired the lease of kRange.
   void wake() { wake_.set(); }
   // Removes a decommissioned node that is down, and so cannot leave by itself.
   std::function<runtime::Task<Status>(NodeId)> remove_node;
 
  private:
-  // What is known under one lease. Tasks share it, since they can outlast the lease.
+  // The allocator's state during one lease. Tasks share ownership, since they can outlast the
+  // lease.
   struct Tenure;
   using TenurePtr = std::shared_ptr<Tenure>;
 

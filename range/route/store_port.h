@@ -1,5 +1,6 @@
-// The router of a session reactor. Reads that need not wait are made in place under the store
-// lock; all else is a call to the node's router on the store reactor.
+// The Router that a session reactor uses. It serves local reads that need not wait on its own
+// thread, under the store lock. It forwards all other requests to the node's router on the store
+// reactor.
 #pragma once
 
 #include <map>
@@ -11,7 +12,7 @@ namespace quorate::range {
 
 class StorePort final : public Router {
  public:
-  // `env` is the session reactor's, `store` the store reactor's.
+  // `env` belongs to the session reactor, and `store` is the inbox of the store reactor.
   StorePort(runtime::Env& env, RangeRouter& router, runtime::Inbox& store, runtime::StoreLock& lock,
             PlantedBugs planted);
 
@@ -35,7 +36,7 @@ class StorePort final : public Router {
   runtime::StoreLock& lock_;
   const PlantedBugs planted_;
   Counter &calls_, &refusals_;
-  // Part of the router's cache at that version, by start key.
+  // Descriptors copied from the router's cache as of version_, by start key.
   std::map<Bytes, RangeDescriptor, std::less<>> copies_;
   struct Lease {
     NodeId holder;

@@ -1,9 +1,10 @@
-// Reads of the past from this store's replicas, without a lease.
+// Serves reads at past timestamps from this store's replicas, without holding their leases.
 //
-// A range is followed for a while after a read has asked for that. Its leaseholder then closes one
-// timestamp after another (range/upkeep/closer.h). Each answer is a fact about the range's log, so it
-// holds for whichever replica is here. Every step of a read checks it against that replica as it is then
-// (safety: follower-applied). So nothing here needs to hear of splits, merges, snapshots or removals.
+// After a read has asked for a range, the store follows that range for a while: it repeatedly asks
+// the leaseholder to close a timestamp (range/upkeep/closer.h). Each answer names a position in the
+// range's log, so it is valid for any replica. Every step of a read checks that position against
+// the current state of the local replica (safety: follower-applied). This class therefore needs no
+// notification of splits, merges, snapshots or removals.
 #pragma once
 
 #include <functional>
@@ -23,10 +24,10 @@ class FollowerReads {
 
   explicit FollowerReads(Store& store);
 
-  // Nothing: the leaseholder must be asked.
+  // Returns nothing if the batch has to go to the leaseholder instead.
   runtime::Task<std::optional<BatchResponse>> serve(const BatchRequest* batch);
-  // The newest time that all followed ranges serve, but for those that have not reached `oldest`.
-  // Nothing if none has. For any reactor.
+  // Returns the newest timestamp that all followed ranges can serve, ignoring ranges that have not
+  // reached `oldest`. Returns nothing if no range has reached it. Any reactor may call this.
   std::optional<Timestamp> closed_time(Timestamp oldest) const;
 
   // --- for the closer ---

@@ -1,8 +1,9 @@
-// Keeps closing the ranges that this store follows (range/store/follower_reads.h). It does nothing
-// while there is none.
+// Keeps advancing the closed timestamps of the ranges from which this store serves follower reads
+// (range/store/follower_reads.h). It does nothing while there is no such range.
 //
-// Closing pushes open transactions, which must then refresh their reads. So each round first asks all
-// nodes for their oldest recent snapshot, and stays below. Safety does not depend on the answers.
+// Closing a timestamp forces older open transactions to commit later, and so to refresh their
+// reads. To avoid that, each round first asks all nodes for their oldest recent snapshot, and
+// closes a timestamp below it. Safety does not depend on their answers.
 #pragma once
 
 #include <functional>
@@ -15,14 +16,16 @@ namespace quorate::range {
 class Closer {
  public:
   static constexpr int64_t kSparedMicros = 2'000'000;  // older snapshots are pushed
-  // The oldest snapshot above that time among the node's open transactions, or else its clock.
+  // Returns the oldest snapshot after the given time among the node's open transactions, or the
+  // current time if there is none.
   using OldestSnapshot = std::function<runtime::Task<Timestamp>(Timestamp)>;
 
   Closer(Store& store, RangeRouter& router, OldestSnapshot oldest_snapshot);
   ~Closer();
   Closer(const Closer&) = delete;
 
-  // The time that a round would close. kUnavailable while this node's clock is in doubt.
+  // Returns the timestamp that a round would close now. Fails with kUnavailable while this node's
+  // clock is in doubt.
   static runtime::Task<Result<Timestamp>> closable(Store* store);
 
  private:

@@ -1,13 +1,16 @@
-// A left range absorbs its right neighbor. Both are led here and have their voters on the same stores,
-// so no row is copied (docs/decisions/0040).
+// Merges a range with its right neighbor. This store must lead both, and their voters must be on
+// the same stores, so that no row has to be copied (docs/decisions/0040). The steps are:
 //
-//   freeze    the right range stops serving, under any lease             (safety: merge-frozen)
-//   confirm   every store has that freeze in its checkpoint              (safety: merge-confirmed)
-//   absorb    one entry of the left range, at the freeze's generation. It decides the merge
-//   finish    the directory is corrected and the receipt written
+//   freeze    The right range stops serving, even if its lease moves.     (safety: merge-frozen)
+//   confirm   Every store confirms that its checkpoint has that freeze.   (safety: merge-confirmed)
+//   absorb    One log entry of the left range commits the merge. It applies only at the
+//             descriptor generation that the freeze names.
+//   finish    The range directory is updated, and a receipt records the merge permanently.
 //
-// Or the right range thaws: the left one passes that generation without absorbing it, and after that
-// there is no receipt (safety: merge-decided-once). Any leaseholder finishes or thaws what it finds.
+// To abort a merge, the left range first moves past that generation, so that it can no longer
+// absorb its neighbor. If no receipt exists after that, the right range thaws and serves again
+// (safety: merge-decided-once). Any leaseholder that finds an unfinished merge finishes or aborts
+// it.
 #pragma once
 
 #include <set>
@@ -22,12 +25,14 @@ struct FreezeQuery;
 
 class Merger {
  public:
-  // Takes its method of the store's Rpc. The two ranges together must be below `bytes_max`.
+  // Registers its handler with the store's Rpc. Two ranges merge only if their combined size is
+  // below `bytes_max`.
   Merger(Store& store, SystemKv& system, const PlacementOptions& placement, uint64_t bytes_max);
 
-  // kDeadlineExceeded: the right range was frozen in vain, for a slow store.
+  // Fails with kDeadlineExceeded if the right range was frozen but a store did not confirm in time.
   runtime::Task<Status> merge(RangeId left, bool prepared = false);
-  // For a range that is led here: finishes or thaws, unless merge() is at work on it.
+  // Finishes or aborts an unfinished merge of a range that this store leads, unless merge() is
+  // still working on it.
   runtime::Task<Status> settle(RangeId range);
 
  private:

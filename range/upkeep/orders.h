@@ -13,7 +13,8 @@ namespace quorate::range {
 
 struct MoveRecord {
   enum class State : uint8_t { kRunning, kDone, kCanceled, kFailed };
-  // With its first order. A lease that moves by itself is kTransferLease.
+  // The order that started the move. A lease transfer that is not part of a replica's move is
+  // recorded as kTransferLease.
   placement::Order order;
   State state = State::kRunning;
   std::string detail;                  // why it did not finish
@@ -25,13 +26,13 @@ struct MoveRecord {
 class Orders {
  public:
   static constexpr size_t kEndedKept = 1000;
-  // Takes its method of the store's Rpc.
+  // Registers its handler with the store's Rpc.
   Orders(Store& store, SystemKv& system, MemberChanges& changes, Merger& merger,
          const PlacementOptions& options);
 
-  // Those that have ended, the oldest first, and then those that run.
+  // Returns the finished moves, oldest first, followed by the running ones.
   std::vector<MoveRecord> moves();
-  // An order for the range was carried out.
+  // Called after an order for the range has been carried out.
   std::function<void(RangeId)> on_done;
 
  private:

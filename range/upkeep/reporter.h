@@ -1,7 +1,8 @@
-// Tells the allocator of the ranges that this store leads, and gossip of this node's capacity.
+// Reports the ranges that this store leads to the allocator, and publishes this node's capacity
+// through gossip.
 //
-// A report leaves each round, and at once when members or leases have changed. Only what has
-// changed is in it, and a sample of the commits that this node has coordinated.
+// A report is sent in each round, and immediately when replicas or leases have changed. It contains
+// only what has changed, plus a sample of the commits that this node has coordinated.
 #pragma once
 
 #include "range/allocator/options.h"
@@ -20,18 +21,19 @@ class Reporter {
 
   void note(const Replica& leader, const RequestRates& rates, uint64_t bytes);
   void note_released(RangeId range);
-  // Before gossip, which takes it from here.
+  // Updates this node's locality and capacity. Call it before gossip, which sends them.
   void describe_node();
 
   // False when none has answered for a while.
   bool has_allocator() const;
-  // The allocator has decommissioned this node, and it holds no replica. Called until it has left.
+  // Called when this node is decommissioned and holds no more replicas, repeatedly until it has
+  // left.
   std::function<void()> on_emptied;
 
  private:
   struct Led {
     RangeReport report;
-    // Of its learner: how far it has come, and when that last changed.
+    // How far the range's learner has caught up, and when that last changed.
     std::tuple<ReplicaId, LogIndex, uint64_t> progress;
     runtime::Instant progressed;
   };

@@ -1,6 +1,7 @@
-// What the backup statements ask of the node. backup/service.h answers, on the store's reactor.
+// The interface through which SQL statements take, check and restore backups. backup/service.h
+// implements it on the store reactor.
 //
-// The caller has checked the role. An empty passphrase is none.
+// The caller must have checked the role's privileges. An empty passphrase means no encryption.
 #pragma once
 
 #include <optional>
@@ -27,7 +28,7 @@ struct BackupRequest {
   bool full = false;
   std::optional<int64_t> retention_micros;  // above 0
   uint64_t bytes_per_second = 0;            // 0: no limit
-  // The job goes on, and calls answer_job() once its first image can be restored.
+  // A continuous job keeps running. It calls answer_job() once its first image can be restored.
   bool continuous = false;
   int64_t period_micros = 5'000'000;  // 100 ms to an hour
 };
@@ -49,8 +50,8 @@ struct RestoreRequest {
 
   BackupLocation location;
   Oid role = 0;
-  // The last Timestamp of the microsecond that was named, so that a time which SHOW BACKUPS has
-  // shown is not before its backup. None: the newest.
+  // The time to restore to; if unset, the newest backup. It is the last Timestamp within the given
+  // microsecond, so that a time copied from SHOW BACKUPS is never before its backup.
   std::optional<Timestamp> as_of;
   Scope scope = Scope::kCluster;
   std::string database;                // of kDatabase: its name in the backup
@@ -88,8 +89,8 @@ struct ListedBackup {
   bool encrypted = false;
 };
 
-// Encoded, the result of each job (end_job(), answer_job()). Frozen: on disk.
-// A check that finds damage fails instead: XX001, with the objects' names in message and detail.
+// The result of a job, which end_job() and answer_job() store. Its encoding is on disk and frozen.
+// A check that finds damage has no outcome: it fails with XX001 and names the damaged objects.
 struct BackupOutcome {
   uint8_t format = 1;
   std::string kind;                  // of BACKUP: as in ListedBackup
@@ -107,21 +108,24 @@ struct BackupOutcome {
 class Backups {
  public:
   virtual ~Backups() = default;
-  // These create a job (sql/jobs/job_table.h) and give its id. What can be refused at once is: a wrong
-  // URL or passphrase. Once the job may have been created, they ignore `cancel`.
+  // These create a job (sql/jobs/job_table.h) and return its id. Errors that can be detected early,
+  // such as a wrong URL or passphrase, are returned at once. From the moment that the job may
+  // exist, they ignore `cancel`.
   virtual runtime::Task<Result<uint64_t>> start_backup(BackupRequest request,
                                                        runtime::CancelToken cancel) = 0;
   virtual runtime::Task<Result<uint64_t>> start_check(CheckBackupRequest request,
                                                       runtime::CancelToken cancel) = 0;
   virtual runtime::Task<Result<uint64_t>> start_restore(RestoreRequest request,
                                                         runtime::CancelToken cancel) = 0;
-  // No job: it commits a transaction of its own.
+  // Creates no job, but commits a transaction of its own.
   virtual runtime::Task<Result<AttachOutcome>> attach(AttachRequest request,
                                                       runtime::CancelToken cancel) = 0;
-  // CREATE DATABASE ... TEMPLATE, likewise. Gives warnings. After kAborted it may be tried again.
+  // Implements CREATE DATABASE ... TEMPLATE, also in a transaction of its own. Returns warnings for
+  // the client. The caller may retry after kAborted.
   virtual runtime::Task<Result<std::vector<std::string>>> copy_database(
       CopyDatabaseRequest request, runtime::CancelToken cancel) = 0;
-  // In the order to be shown. Without a location: those that this cluster has made.
+  // Returns the backups in display order. Without a location, lists those that this cluster has
+  // made.
   virtual runtime::Task<Result<std::vector<ListedBackup>>> list(
       std::optional<BackupLocation> location, runtime::CancelToken cancel) = 0;
 };

@@ -1,4 +1,5 @@
-// Running plans: the one place that starts them, rows to the sink, commit, retries.
+// Executes a session's plans. It starts every plan, sends the rows to the client's ResultSink,
+// commits implicit transactions, and retries after conflicts.
 #pragma once
 
 #include "sql/context/guess_pace.h"
@@ -10,7 +11,7 @@ namespace quorate::sql {
 
 class SessionContext;
 
-// Takes a plan's rows in place of the client. Each attempt of the statement calls it anew.
+// Consumes a plan's rows instead of the client. It is called again for each retry of the statement.
 class PlanReader {
  public:
   virtual bool counts_nodes() const { return false; }  // see ExecContext::instrument
@@ -39,31 +40,33 @@ class PlanRunner final : public SessionEffects {
   explicit PlanRunner(SessionContext& session) : s_(session) {}
   PlanRunner(const PlanRunner&) = delete;
 
-  // Runs a statement that has a plan, again where that is unseen, and tells its completion.
-  // With a reader it stops after the commit: the caller ends the transaction, and tells.
+  // Executes a planned statement and sends its command tag. Retries after a conflict if the client
+  // has received no output yet. With a reader it returns after the commit, and the caller must end
+  // the transaction and send the tag.
   runtime::Task<Status> run_plan(Invocation r, PlanReader* reader = nullptr);
-  // When the sink should be flushed.
+  // Flushes the sink to the client, unless the output has to be held back until the commit.
   runtime::Task<Status> send_output(ResultSink* sink);
 
-  // kIgnored is for what a commit does on behalf of earlier statements.
+  // kIgnored skips the read-only check, for work that a commit does on behalf of earlier
+  // statements.
   enum class ReadOnly : uint8_t { kChecked, kIgnored };
-  // Every plan of a session starts here, after TransactionBlock::begin_statement(). 25006 if it
-  // writes or locks and the transaction is read-only. `exec` outlives the execution.
+  // Starts a plan; call TransactionBlock::begin_statement() first. Fails with 25006 if the plan
+  // writes or locks in a read-only transaction. `exec` must outlive the execution.
   Result<std::unique_ptr<Execution>> start(const PlanRef& plan, ExecContext* exec,
                                            std::span<const Datum> params,
                                            ReadOnly read_only = ReadOnly::kChecked);
-  // A statement of its own whose rows nobody wants. Gives how many it has affected.
+  // Runs a plan as a separate statement and discards its rows. Returns the number of affected rows.
   runtime::Task<Result<uint64_t>> run_to_end(PlanRef plan, std::span<const Datum> params,
                                              ReadOnly read_only = ReadOnly::kChecked);
-  // For who uses the executor's parts without a plan.
+  // Fills in an ExecContext for code that uses parts of the executor without a plan.
   void fill_exec(ExecContext* exec, std::span<const Datum> params);
-  // An expression outside a plan.
+  // Evaluates an expression that is not part of a plan.
   runtime::Task<Status> evaluate(const CompiledExpr* expr, std::span<const Datum> row, Datum* out);
   // Does the work that a function has asked to wait for.
   runtime::Task<Status> await_missing();
   // SessionContext::await() on a fiber.
   Result<Datum> wait_in_place(AwaitedCalls::Key key, AwaitedCalls::Work work);
-  // `constraints` empty: all.
+  // Checks the given deferred constraints, or all of them if the list is empty.
   runtime::Task<Status> run_deferred_checks(std::vector<Oid> constraints);
   bool may_retry(const Status& failure, int attempt) const;
 
@@ -76,7 +79,7 @@ class PlanRunner final : public SessionEffects {
   runtime::Task<Status> send_notices() override;
 
   StraightRun* straight = nullptr;  // set by the session
-  bool holds_notices = false;       // a routine has raised one that may not have left
+  bool holds_notices = false;       // a routine's notice may not have been sent yet
   RowBatch batch;                   // of the statement that runs to its end; kept for its memory
 
  private:
@@ -91,7 +94,8 @@ class PlanRunner final : public SessionEffects {
   runtime::Task<Status> run_deferred_triggers(const std::vector<Oid>* constraints);
 
   SessionContext& s_;
-  // Of the statement that is a transaction by itself, and of those that its routines run.
+  // The scans of an autocommit statement, including those of the functions and procedures that it
+  // calls.
   struct OwnScans {
     ScanLocks locks;
     bool counted = false, writes = false;

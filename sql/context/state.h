@@ -1,7 +1,8 @@
-// What a session remembers, by how long it does.
+// The state of a session, divided by lifetime: the session, the transaction and the statement.
 //
-// Each struct ends as a whole, by destruction, so a new field needs no line anywhere else. Its place
-// alone decides whether it outlasts a COMMIT, and whether it follows the session to another reactor.
+// Each struct is reset by destroying it, so a new field needs no cleanup code. The struct that
+// holds a field decides whether it survives COMMIT, and whether it moves with the session to
+// another reactor.
 #pragma once
 
 #include <map>
@@ -44,18 +45,19 @@ struct PreparedStatement {
   std::string prefix;  // of the cache's key when `current` was made
 };
 
-// From login to disconnect. Between two transactions it may go to another reactor (safety:
-// session-move). So it holds nothing of its reactor, and no Datum: plans share those, and their
-// counts are not atomic. Times are in microseconds since 2000-01-01.
+// Lives from login to disconnect. Between two transactions it may move to another reactor
+// (safety: session-move). It must therefore not refer to its reactor's objects or hold a Datum:
+// plans share Datums, and their reference counts are not atomic. Times are in microseconds since
+// 2000-01-01.
 struct SessionState {
-  SessionRow about;  // what does not change of its row in pg_stat_activity
+  SessionRow about;  // the constant columns of its row in pg_stat_activity
   SessionDirectory::Listing listing;
   Oid database = 0;
   Oid oid_floor = 0;  // of the last catalog that it used
   Settings settings;
   int64_t reloaded_at = 0;  // the last pg_reload_conf() that they have followed
   RoleState roles;
-  // Their plans are replaced by outlines before a move.
+  // Before the session moves, each prepared statement's plan is replaced by an outline of it.
   std::map<std::string, std::shared_ptr<PreparedStatement>, std::less<>> prepared;
   std::string temporary_schema;  // empty: none yet
   bool temporary_schema_published = false;
@@ -86,15 +88,15 @@ struct Savepoint {
   std::optional<bool> read_only = {};
 };
 
-// Until the client's transaction commits or rolls back. `txn` may be replaced meanwhile, when the
-// first statement runs again.
+// Lives until the client's transaction commits or rolls back. `txn` may be replaced during that
+// time, when the first statement is retried.
 struct TransactionState {
   TransactionState(MemoryBudget* memory, locks::ReactorLocks* reactor)
       : deferred(memory), locks(*reactor) {}
 
   bool in_block() const { return block == Block::kExplicit || block == Block::kFailed; }
   bool has_modes() const { return modes.isolation || modes.read_only || modes.deferrable; }
-  // SET TRANSACTION may have made it so after it began.
+  // SET TRANSACTION can make a transaction read-only after it has begun.
   bool is_read_only() const {
     return modes.read_only.value_or(false) || (txn != nullptr && txn->read_only());
   }
@@ -104,7 +106,7 @@ struct TransactionState {
   }
   // Descriptors are written only at COMMIT.
   bool has_writes() const { return writer != nullptr || (txn != nullptr && txn->has_writes()); }
-  // Its writes and row locks name the storage that the tables had.
+  // Whether the transaction has writes or row locks, which refer to the tables' present storage.
   bool holds_rows() const { return txn->has_writes() || txn->has_locks(); }
 
   Block block = Block::kNone;
@@ -121,7 +123,7 @@ struct TransactionState {
   CatalogPtr visible;
   bool catalog_unleased = false;          // see Preparer::choose_catalog()
   bool in_past = false;                   // `catalog` is that of AS OF SYSTEM TIME
-  std::unique_ptr<CatalogWriter> writer;  // where it changes the catalog
+  std::unique_ptr<CatalogWriter> writer;  // set if it changes the catalog
   locks::TransactionLocks locks;
   bool locked_by_name = false;  // it has run LOCK TABLE
   UnseenChanges unseen;
@@ -132,25 +134,28 @@ struct TransactionState {
   std::shared_ptr<Tracing> tracing;
   uint64_t charged_round_trips = 0;  // of `txn`, to statements
 
-  // Begun by the first statement that needs one. Last, so that it is destroyed first.
+  // Started by the first statement that needs it. It is the last field, so that it is destroyed
+  // first.
   std::unique_ptr<txn::Transaction> txn;
 };
 
-// Until the client's next statement, or next message, begins. The statements inside a routine share
-// that of the client's.
+// Lives until the client's next statement or message begins. Statements inside a function or
+// procedure share the state of the client's statement that called it.
 struct StatementState {
-  // A commit that wrote has begun, and the client has not been told its end.
+  // A commit with writes has begun, and the client has not yet been told its outcome.
   bool commit_untold = false;
   const WaitEvent* waiting = nullptr;
   int64_t table_wait_began = 0;
-  // Tables whose newest indexes its catalog hides, since its snapshot is older. Sorted.
+  // The sorted tables whose newest indexes the statement must not use, because its snapshot is
+  // older.
   std::vector<Oid> hidden_indexes_of;
   bool catalog_fixed = false;  // it goes by definitions of its snapshot's time, without locks
   AwaitedCalls awaited;
-  // Counts what no rollback undoes, such as taking a session's lock: the statement is not run again.
+  // Counts effects that a rollback cannot undo, such as taking a session-level advisory lock. After
+  // such an effect, the statement is not retried.
   uint64_t irreversible_calls = 0;
   bool lock_taken = false;       // see TransactionBlock::renew_snapshot()
-  std::vector<Status> warnings;  // of functions, told at the end
+  std::vector<Status> warnings;  // raised by functions, sent when the statement ends
   ActivityPtr seen_activity;     // the cluster's sessions as it last read them
   std::weak_ptr<const VerifyProgress> verifying;
   std::vector<std::string> notices_told;  // by built-in functions
@@ -162,8 +167,8 @@ struct StatementState {
   std::string_view utility_tag;    // of its last statement without a plan
 };
 
-// Ends a state and begins the next one at the same address, which executions keep across the
-// COMMIT of a procedure.
+// Resets a state without changing its address. Running executions keep pointers to it across a
+// COMMIT inside a procedure.
 template <class State, class... Args>
 void renew(State& state, Args... args) {
   std::destroy_at(&state);

@@ -1,10 +1,12 @@
-// Runs a StraightPlan by plain calls, in memory that the session uses again
+// The fast path for simple statements by primary key. It executes a StraightPlan with plain
+// function calls instead of operators, and reuses the session's buffers
 // (docs/decisions/0060-straight-writes.md).
 //
 //   start() ──► kRead ──► resume() ──► ... ──► kReady ──► apply()
 //
-// Before apply() it only reads and locks, as operators would and in their order. So it declines
-// whatever is unusual, such as a violated constraint: operators then run the statement, and tell.
+// Until apply() it only reads and locks, in the same order as the operators would. It can therefore
+// decline anything unusual, such as a constraint violation. The operators then run the statement
+// and report the error.
 #pragma once
 
 #include "sql/exec/operator.h"
@@ -18,15 +20,16 @@ class StraightRun {
     kReady,
     kRead,  // keys() can't be read without a wait
     kDeclined,
-    kFailed,  // a volatile default has: error()
+    kFailed,  // a volatile default expression failed; see error()
   };
 
-  // `out` gets the result. Its values are valid until end(), which follows each start().
+  // `out` receives the result, whose values are valid until end(). Call end() after every start().
   Step start(const StraightPlan& plan, ExecContext& context, RowBatch* out);
   std::span<const Bytes> keys() const { return {keys_.data(), key_count_}; }
   const txn::ReadOptions& options() const { return options_; }
   Step resume(range::RowSet rows);
-  // An error is the statement's: some rows may have been written.
+  // Buffers the writes. An error fails the statement, because some rows may already have been
+  // written.
   Status apply();
   void end();
 
@@ -45,7 +48,7 @@ class StraightRun {
   };
 
   Step read();
-  // Uses found_. kRead: the next keys are set.
+  // Processes the rows in found_. Returns kRead if it has set further keys to read.
   Step take_found();
   bool evaluate(const CompiledExpr& e, std::span<const Datum> row, Datum* out);
   bool give(const std::vector<CompiledExpr>& exprs, std::span<const Datum> row);
@@ -82,7 +85,7 @@ class StraightRun {
   uint64_t rows_ = 0;
   size_t bytes_ = 0;  // read and computed
 
-  // Those beyond the counts keep their memory.
+  // Elements beyond key_count_ and write_count_ are unused, and are kept for their memory.
   std::vector<Bytes> keys_;
   std::vector<Write> writes_;
   size_t key_count_ = 0, write_count_ = 0;
@@ -97,13 +100,14 @@ class StraightRun {
 struct EndStraightRun {
   void operator()(StraightRun* run) const { run->end(); }
 };
-// Of one statement.
+// Calls end() when the statement is over.
 using StraightUse = std::unique_ptr<StraightRun, EndStraightRun>;
 
 // Whether this execution of a straight plan may take the straight path.
 bool may_run_straight(const ExecContext& context);
 
-// For a plan that writes: waits for the reads, and runs the operators where the run declines.
+// Makes the operator for a straight plan that writes. It waits for the reads, and falls back to the
+// ordinary operators if the StraightRun declines.
 OperatorPtr make_straight(const StraightPlan& plan, ExecContext& context);
 
 }  // namespace quorate::sql

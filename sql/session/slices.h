@@ -1,5 +1,5 @@
-// Runs the work of one connection, or of one background job, in slices of about a millisecond. It
-// is the meter that count_work() looks at (base/work_meter.h).
+// Runs the work of one connection or background job in time slices of about a millisecond, so that
+// it cannot monopolize its thread. It is the meter that count_work() checks (base/work_meter.h).
 #pragma once
 
 #include <functional>
@@ -14,10 +14,10 @@ namespace quorate::sql {
 
 class Slices final : private WorkMeter {
  public:
-  // `cancel` gives the token of what runs at the moment.
+  // `cancel` returns the cancellation token of the statement that is currently running.
   explicit Slices(runtime::Env& env, std::function<runtime::CancelToken()> cancel = nullptr);
 
-  // One task at a time. It outlives them.
+  // Runs one task at a time. This object must outlive the task.
   template <class T>
   runtime::Task<T> run(runtime::Task<T> task) {
     const runtime::Pausable::Run running(&pausable_, &task);
@@ -25,17 +25,19 @@ class Slices final : private WorkMeter {
     co_return task.await_resume();
   }
 
-  // For a fast path that can't pause: where it would have to, it is interrupted.
+  // Runs a fast path that cannot pause. If its time slice runs out, the work is interrupted
+  // instead.
   template <class Work>
   auto in_place(Work work) {
     const Metered metered(this);
     return work();
   }
 
-  // Between two messages: whether those before have used up the slice. Then await rest().
+  // Call between two client messages. If it returns true, the earlier messages have used up the
+  // slice, and the caller should await rest().
   bool is_due() { return (left -= kMessageWork) < 0 && is_used_up(); }
   runtime::Task<Status> rest();
-  // The thread has been free for others.
+  // Starts a new slice. Call it after other work has had a chance to run on the thread.
   void rested() {
     timed_ = false;
     left = work_per_look_;
@@ -58,14 +60,15 @@ class Slices final : private WorkMeter {
   const std::function<runtime::CancelToken()> cancel_;
   const int64_t work_per_look_;
   runtime::Pausable pausable_;
-  bool steps_ = false;  // else it runs in place
-  // The clock starts at the first look, so short statements never read it. Waits don't count.
+  bool steps_ = false;  // false inside in_place()
+  // Timing starts at the first look(), so short statements never read the clock. Time spent waiting
+  // does not count.
   bool timed_ = false, waits_ = false;
   runtime::Instant since_;
   runtime::Duration used_{0};  // before `since_`
 };
 
-// For a background job.
+// Runs a background job in time slices.
 runtime::Task<Status> in_slices(runtime::Env* env, runtime::Task<Status> job);
 
 }  // namespace quorate::sql
