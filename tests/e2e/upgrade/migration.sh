@@ -9,11 +9,12 @@ old=${1:+$(realpath "$1")}
 source "$(dirname "$0")/../fixture/cluster.bash"
 needs python3
 stored=$root/tests/stored/cluster-0.2
+source "$stored/addresses.bash"
 RANDOM=${SEED:=$$}
 
 admin() { "$quorate" "${@:2}" --rpc "127.0.0.1:$(rpc_port "$1")" 2>&1; }
 says() { [[ $1 == *"$2"* ]] || fail "expected \"$2\", got \"$1\""; }
-log_of() { cat "$cluster_dir/n$1.log"; }
+log_of() { cat "$cluster_dir/n$1.log" 2>&1; }
 soon_says() { # TEXT COMMAND...
   local end=$((SECONDS + $(within 60)))
   until [[ $("${@:2}") == *"$1"* ]]; do
@@ -98,7 +99,9 @@ has_migrated 1 2 3
 
 echo "with a node that is lost"
 unpack crashed
-start 1
+start 1 2
+soon_says 'run `quorate node remove 3`' sql 1 "SELECT 1"
+node_kill 2
 soon_says "a majority of the nodes must be running" sql 1 "SELECT 1"
 start 2
 soon_says 'run `quorate node remove 3`' sql 1 "SELECT 1"

@@ -5,8 +5,7 @@ old=$(realpath "${1:?usage: make.sh BINARY_OF_RELEASE_0.2}")
 source "$(dirname "$0")/../../e2e/fixture/cluster.bash"
 quorate=$old
 verify_at_end=  # the release lacks it
-# The directories remember these addresses, and nodes that start on them later try them. No other test listens there.
-rpc_port() { echo $((27100 + $1)); }
+source ./addresses.bash
 keep() { mkdir "$cluster_dir/$1" && cp -a "$cluster_dir"/n? "$cluster_dir/$1" || fail "copy the directories"; }
 
 # One after the other, so that directory N is node N.
