@@ -23,6 +23,10 @@ Bytes encode(const T& value);
 template <class T>
 Status decode(BytesView in, T& value, Version known = kNewestVersion);
 
+// How a message shows its fields to the encoder and the decoder (base/proto_codec.h).
+template <class T>
+struct Fields;
+
 // In `serialize`: a member that came with a Feature (base/feature.h). It stays zero until that is
 // active.
 template <class T>

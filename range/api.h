@@ -812,3 +812,8 @@ struct LockInfo {
 };
 
 }  // namespace quorate::range
+
+// Rows have an encoding of their own, in range/wire/messages.cc. With this declaration no other
+// unit can instantiate the general encoding in its place.
+template <>
+struct quorate::proto::Fields<quorate::range::RowSet>;
