@@ -45,7 +45,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow
                       -Wno-stringop-overread -Wno-array-bounds -Wno-dangling-pointer -Wno-free-nonheap-object
                       -Wno-mismatched-new-delete)
-  # It takes the sources of a joint unit (rooms.cmake) for headers.
+  # It takes the sources of a joint unit (units.cmake) for headers.
   add_compile_options(-Wno-subobject-linkage)
   # A large unit inlines as freely as its files would alone. The compiler collects its garbage late.
   add_compile_options(--param=inline-unit-growth=100 --param=ggc-min-heapsize=786432)
