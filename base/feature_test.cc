@@ -4,6 +4,8 @@
 
 #include <type_traits>
 
+#include "base/proto_codec.h"
+
 namespace quorate {
 namespace {
 
@@ -29,6 +31,24 @@ TEST(Feature, is_refused_by_name_until_its_version_is_active) {
             "an example needs cluster version " + std::to_string(version_number(kAfterOldest)));
   gate.raise(kAfterOldest);
   EXPECT_TRUE(gate.active(kExample));
+}
+
+constexpr Feature kLaterField{Version(version_number(kNewestVersion) + 1), "a later field"};
+
+struct WithLaterField {
+  uint64_t early = 0, later = 0;
+  template <class A>
+  void serialize(A& a) {
+    a(early, proto::since(kLaterField, later));
+  }
+};
+
+TEST(Feature, has_fields_that_an_older_binary_refuses) {
+  WithLaterField message{1, 0};
+  EXPECT_TRUE(proto::decode(proto::encode(message), message).ok());
+  EXPECT_FALSE(proto::decode(proto::encode(WithLaterField{1, 2}), message).ok());
+  EXPECT_TRUE(proto::decode(proto::encode(WithLaterField{1, 2}), message, kLaterField).ok());
+  EXPECT_EQ(message.later, 2u);
 }
 
 }  // namespace

@@ -58,11 +58,11 @@ TEST_F(RpcTest, answers_and_errors_come_back_whole) {
   EXPECT_EQ(call(77, "").status().code(), StatusCode::kUnavailable);
 }
 
-TEST_F(RpcTest, what_no_frame_can_hold_is_an_error) {
-  EXPECT_EQ(call(1, Bytes(limits::kFrameBytesMax, 'x')).status().sqlstate().view(), "54000");
+TEST_F(RpcTest, what_no_message_can_hold_is_an_error) {
+  EXPECT_EQ(call(1, Bytes(limits::kLargeMessageBytesMax, 'x')).status().sqlstate().view(), "54000");
   EXPECT_EQ(served, 0);
-  server.handle(3,
-                [this](PeerId, Bytes) { return echo(this, Bytes(limits::kFrameBytesMax, 'x')); });
+  server.handle(
+      3, [this](PeerId, Bytes) { return echo(this, Bytes(limits::kLargeMessageBytesMax, 'x')); });
   EXPECT_EQ(call(3, "").status().sqlstate().view(), "54000");
 }
 

@@ -10,8 +10,6 @@
 #include "backup/format/envelope.h"
 #include "backup/format/index.h"
 #include "backup/probe.h"
-#include "base/feature.h"
-#include "base/proto_codec.h"
 #include "base/testing/source_path.h"
 #include "node/admin.h"
 #include "node/cancel_request.h"
@@ -217,24 +215,6 @@ TEST_F(Contract, what_is_unknown_or_cut_off_is_refused) {
                    proto::encode(raft::RaftFrame{{}, {}, std::vector<raft::Message>(100'000)}))
                    .ok())
       << "too much memory";
-}
-
-constexpr Feature kLaterField{Version(version_number(kNewestVersion) + 1), "a later field"};
-
-struct WithLaterField {
-  uint64_t early = 0, later = 0;
-  template <class A>
-  void serialize(A& a) {
-    a(early, proto::since(kLaterField, later));
-  }
-};
-
-TEST_F(Contract, an_older_binary_refuses_a_later_field) {
-  WithLaterField message{1, 0};
-  EXPECT_TRUE(proto::decode(proto::encode(message), message).ok());
-  EXPECT_FALSE(proto::decode(proto::encode(WithLaterField{1, 2}), message).ok());
-  EXPECT_TRUE(proto::decode(proto::encode(WithLaterField{1, 2}), message, kLaterField).ok());
-  EXPECT_EQ(message.later, 2u);
 }
 
 // Bytes cannot show two swapped members of one type, or one that the .proto lacks. Names do.

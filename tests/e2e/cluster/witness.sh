@@ -47,7 +47,7 @@ expect_soon 1 "SELECT bool_and(is_met) FROM quorate.placement" t
 reader=$(id_of 4)
 of_t="range_id = quorate.range_of('t', 3000)"
 expect_soon 1 "SELECT count(*) > 0 FROM quorate.raft_log(quorate.range_of('t', 3000))
-  WHERE note LIKE 'replicas are on nodes %$witness (witness)%$reader (read replica)%'" t
+  WHERE description LIKE 'replicas are on nodes %$witness (witness)%$reader (read replica)%'" t
 expect "$(sql 1 "ALTER TABLE t SPLIT AT VALUES (3000)")" ""
 expect "$(sql 1 "SELECT cardinality(replicas), read_replicas FROM quorate.ranges WHERE $of_t")" "3|{$reader}"
 expect_soon 1 "SELECT count(checksum), count(DISTINCT checksum) FROM quorate.replica_checksums WHERE $of_t" "3|1"
