@@ -286,8 +286,10 @@ int as_client(const std::string& certs, Body body) {
   auto env = runtime::RealEnv::open(options);
   if (!env.ok()) return fail(env.status());
   Status outcome;
+  bool hung_up = false;
   {
     runtime::Rpc rpc((*env)->env());
+    rpc.on_loss = [&hung_up](runtime::PeerId, bool refused) { hung_up = !refused; };
     Status listening = (*env)->env().network->listen("127.0.0.1:0", "");
     runtime::TaskScope scope(*(*env)->env().executor);
     if (listening.ok()) {
@@ -299,7 +301,11 @@ int as_client(const std::string& certs, Body body) {
   }
   env->reset();
   std::filesystem::remove_all(directory);
-  return outcome.ok() ? 0 : fail(outcome);
+  if (outcome.ok()) return 0;
+  if (hung_up && certs.empty() && outcome.fields().hint.empty())
+    return fail(
+        Status(outcome).with_hint("If the node uses TLS, pass --certs or set QUORATE_CERTS."));
+  return fail(outcome);
 }
 
 struct ClientCall {

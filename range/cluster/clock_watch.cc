@@ -86,9 +86,14 @@ void ClockWatch::begin() {
 }
 
 runtime::Task<void> ClockWatch::watch() {
-  for (;;) {
+  for (bool told = false;;) {
     ask_all();
     judge();
+    const bool starts = vouched_until_ < 0 && !out_since_;
+    if (starts && steady() - fresh_from_ > kSilence && !std::exchange(told, true))
+      env_.log.warning(
+          "waiting up to {} s for another node to compare clocks with; start the other nodes",
+          kAlone / 1'000'000);
     Status slept = co_await runtime::sleep_for(*env_.executor, kAskClocksEvery);
     if (!slept.ok()) co_return;
     if (clock_.trusted() && steady() >= watch_until_) break;

@@ -21,13 +21,14 @@ constexpr const char* kNoQuorum = "a majority of the nodes must be running with 
 Bytes version_key() { return keys::system_key("version"); }
 Bytes node_key(std::string_view id) { return keys::system_key("node/").append(id); }
 
-Status waits_for(const NodeInfo& node, std::string_view why) {
+// The hint names this node, so that its command cannot go to another cluster on the default port.
+Status waits_for(const NodeInfo& node, std::string_view why, const NodeInfo& self) {
   return failed_precondition(fmt::format("node {} ({}) {}", node.id.value,
                                          node.address.empty() ? "address unknown" : node.address,
                                          why))
-      .with_hint(fmt::format(
-          "Start it with the new release. If it is gone for good, run `quorate node remove {}`.",
-          node.id.value));
+      .with_hint(fmt::format("Start it with the new release. If it is gone for good, run "
+                             "`quorate node remove {} --rpc {}`.",
+                             node.id.value, self.address));
 }
 
 Status on_hold(const NodeInfo& self) {
@@ -37,9 +38,11 @@ Status on_hold(const NodeInfo& self) {
           self.address));
 }
 
-Status too_old(const NodeInfo& node) {
-  return waits_for(node, fmt::format("knows cluster versions only up to {}",
-                                     version_number(node.versions.newest)));
+Status too_old(const NodeInfo& node, const NodeInfo& self) {
+  return waits_for(
+      node,
+      fmt::format("knows cluster versions only up to {}", version_number(node.versions.newest)),
+      self);
 }
 
 }  // namespace
@@ -175,11 +178,12 @@ Status ClusterVersion::check_ready(const std::map<NodeId, NodeInfo>& nodes, Vers
   std::set<std::string> answering;
   for (const auto& [id, node] : nodes) {
     if (!cluster_.alive(id) || !cluster_.reachable(id)) continue;
-    if (node.versions.newest < version) return too_old(node);
+    if (node.versions.newest < version) return too_old(node, cluster_.mutable_self());
     answering.insert(node.address);
   }
   for (const auto& [id, node] : nodes) {
-    if (!answering.contains(node.address)) return waits_for(node, "is down");
+    if (!answering.contains(node.address))
+      return waits_for(node, "is down", cluster_.mutable_self());
   }
   return Status();
 }
@@ -190,7 +194,7 @@ runtime::Task<Status> ClusterVersion::raise(Version wanted, bool by_operator) {
   const uint32_t number = version_number(version);
   for (const auto& entry : now.nodes) {
     if (cluster_.alive(entry.first) && entry.second.versions.newest > own_.versions().newest)
-      co_return too_old(now.nodes.at(cluster_.self()));
+      co_return too_old(now.nodes.at(cluster_.self()), cluster_.mutable_self());
   }
   const Status held = on_hold(cluster_.mutable_self());
   if (now.held && !by_operator) co_return held;
@@ -222,11 +226,12 @@ runtime::Task<Status> ClusterVersion::collect_promises(Version version) {
   for (const auto& [id, node] : now.nodes) open.push_back(id);
   for (size_t i = 0; i < open.size(); ++i) {
     const NodeInfo node = now.nodes.at(open[i]);
-    if (node.address.empty()) co_return waits_for(node, "is down");
+    if (node.address.empty()) co_return waits_for(node, "is down", cluster_.mutable_self());
     Result<Bytes> answer = co_await ask(node.address, version);
     if (!answer.ok()) {
       MARK("range: a cluster version waits for a promise");
-      co_return waits_for(node, "has not confirmed the version: " + answer.status().message());
+      co_return waits_for(node, "has not confirmed the version: " + answer.status().message(),
+                          cluster_.mutable_self());
     }
     pb::PromiseAnswer promise;
     CO_RETURN_IF_ERROR(parse(*answer, &promise));

@@ -52,7 +52,7 @@ QUORATE_CERTS=$d/certs cluster_start
 rpc=(--rpc "127.0.0.1:$(rpc_port 1)")
 for command in "node wait" "node status" "cluster version"; do ok "$quorate" $command "${rpc[@]}" --certs "$d/certs"; done
 refused "TLS: " "$quorate" node status "${rpc[@]}" --certs "$d/other" --timeout 1
-refused "quorate: " "$quorate" node status "${rpc[@]}" --timeout 1
+refused "pass --certs" "$quorate" node status "${rpc[@]}" --timeout 1
 
 # Clients. With --spread shuffle a session changes threads after each statement.
 client=(psql -XqAt -v ON_ERROR_STOP=1 -h 127.0.0.1 -p "$(sql_port 1)" -U postgres)

@@ -100,11 +100,11 @@ has_migrated 1 2 3
 echo "with a node that is lost"
 unpack crashed
 start 1 2
-soon_says 'run `quorate node remove 3`' sql 1 "SELECT 1"
+soon_says "quorate node remove 3 --rpc 127" sql 1 "SELECT 1"
 node_kill 2
 soon_says "a majority of the nodes must be running" sql 1 "SELECT 1"
 start 2
-soon_says 'run `quorate node remove 3`' sql 1 "SELECT 1"
+soon_says "quorate node remove 3 --rpc 127" sql 1 "SELECT 1"
 expect "$(promise_of 1)" "promised: 3" "while a node is down"
 says "$(admin 1 node remove 3)" "node 3 removed"
 has_migrated 1 2
