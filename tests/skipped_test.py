@@ -23,16 +23,17 @@ no ext4 here
 
 
 def dev_test(**scripts):
-    """The exit code, and the output from the summary on. Nothing is installed or built."""
+    """The exit code, and the summary of what was skipped. Nothing is installed or built."""
     with tempfile.TemporaryDirectory() as folder:
         top = Path(folder)
         for name in "bin", "build", "cmake", "tests":
             (top / name).mkdir()
-        for name in "dev", "tests/skipped.py":
+        for name in "dev", "tests/skipped.py", "tests/slowest.py":
             shutil.copy(ROOT / name, top / name)
-        for name in [*ROOT.glob("cmake/debian-packages*.txt"), ROOT / "cmake/progress.py"]:
+        for name in [*ROOT.glob("cmake/debian-packages*.txt"), ROOT / "cmake/progress.py", ROOT / "cmake/edited.py"]:
             (top / "cmake" / name.name).touch()
-        (top / "bin/cmake").symlink_to(shutil.which("true"))
+        for name in "cmake", "ninja":
+            (top / "bin" / name).symlink_to(shutil.which("true"))
         with open(top / "build/CTestTestfile.cmake", "w") as tests:
             for name, text in scripts.items():
                 (top / name).write_text(text)
@@ -40,7 +41,9 @@ def dev_test(**scripts):
                 print(f"set_tests_properties({name} PROPERTIES SKIP_RETURN_CODE 77)", file=tests)
         done = subprocess.run([top / "dev", "test"], capture_output=True, text=True, timeout=60,
                               env={"PATH": f"{top}/bin:{os.environ['PATH']}"})
-    lines = done.stdout.splitlines()
+    *lines, phases = done.stdout.splitlines()
+    assert phases.startswith("Minutes: installing"), done.stdout
+    assert ("Slowest tests:" in lines) == (len(scripts) > 1), done.stdout
     return done.returncode, lines[lines.index("Skipped:") + 1:] if "Skipped:" in lines else lines[-1:]
 
 
