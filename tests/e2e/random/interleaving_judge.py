@@ -163,12 +163,16 @@ def orders(reference: Trace, trace: Trace) -> Iterator[list[Event]]:
 
 
 def later_snapshots(trace: Trace) -> Iterator[list[Event]]:
-    """The statements with one transaction begun after a later commit, to which Quorate may have moved its snapshot."""
+    """The statements with one transaction begun after a later commit, to which Quorate may have moved its snapshot.
+
+    As in `orders`, the statements of other transactions that waited may also have started when their wait ended."""
     events = list(trace.events.values())
+    waited = {e.step: e.end + 0.25 for e in events if e.waited}
     for own, other in itertools.permutations(trace.transactions(), 2):
         if committed(other) and own[0].start < other[-1].end < own[-1].start:
             late = {e.step: max(e.start, other[-1].end + 0.5) for e in own}
-            yield sorted(events, key=lambda e: late.get(e.step, e.start))
+            for starts in [late, waited | late] if waited.keys() - late.keys() else [late]:
+                yield sorted(events, key=lambda e: starts.get(e.step, e.start))
 
 
 def after_wait(event: Event, trace: Trace) -> Step:
@@ -351,9 +355,14 @@ class Difference:
             p.answer == "23503" and not q.failed for p, q in self.pairs)
 
     def removes_parent_in_vain(self) -> bool:
-        """PostgreSQL refuses to remove a parent's key. Quorate's transaction gets 40001 at its COMMIT."""
-        refused = {e.step for t in self.trace.transactions() for e in t
-                   if t[-1].step.sql == "COMMIT" and t[-1].answer == "40001"}
+        """PostgreSQL refuses to remove a parent's key. Quorate's transaction gets 40001 at its COMMIT, or it rolls
+        back first, while the child that it overlooks is newer than its snapshot."""
+        transactions = self.trace.transactions()
+        children = [t[-1].end for t in transactions if committed(t) and any(
+            e.step.sql.startswith("INSERT INTO entry") or "SET account" in e.step.sql for e in lasting(t))]
+        refused = {e.step for t in transactions for e in t
+                   if t[-1].step.sql == "COMMIT" and t[-1].answer == "40001"
+                   or t[-1].step.sql == "ROLLBACK" and any(t[0].start < end <= self.now for end in children)}
         return self.schedule.level != LEVELS[0] and all(
             p.answer == "23503" and p.message.startswith("update or delete") and q.step in refused
             for p, q in self.pairs)
