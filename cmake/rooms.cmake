@@ -43,6 +43,16 @@ function(quorate_test name)
   set_tests_properties(${name} PROPERTIES ENVIRONMENT "${QUORATE_TEST_ENVIRONMENT}")
 endfunction()
 
+# Unoptimized tests take minutes, so they run as NAME, NAME.1, NAME.2 and so on, side by side.
+function(quorate_run_in_parts name)
+  set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT GTEST_TOTAL_SHARDS=4 GTEST_SHARD_INDEX=0)
+  foreach(part 1 2 3)
+    add_test(NAME ${name}.${part} COMMAND ${name} --gtest_brief=1)
+    set_property(TEST ${name}.${part} PROPERTY ENVIRONMENT ${QUORATE_TEST_ENVIRONMENT} GTEST_TOTAL_SHARDS=4
+                 GTEST_SHARD_INDEX=${part})
+  endforeach()
+endfunction()
+
 # Moves the entries of the list `from` that match into the list `into`.
 macro(quorate_take from pattern into)
   set(${into} ${${from}})
@@ -87,6 +97,9 @@ function(quorate_room name)
     quorate_test(${name}_test ${tests})
     target_link_libraries(${name}_test PRIVATE ${name}_testing ${R_PRIVATE_DEPS})
     quorate_covers(${name}_test PATHS ${name} NEEDS ${name}_test)
+    if(CMAKE_BUILD_TYPE STREQUAL "Quick")
+      quorate_run_in_parts(${name}_test)
+    endif()
   endif()
 endfunction()
 

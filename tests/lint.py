@@ -3,6 +3,7 @@
 
   lint.py BUILD_DIRECTORY               those that have changed since the whole lint last passed
   lint.py BUILD_DIRECTORY --all         all of them; this is the soak's job `lint`
+  lint.py BUILD_DIRECTORY --only FILE...   those of the given files; `./dev check` uses this
   lint.py BUILD_DIRECTORY --tidy-all    clang-tidy alone, on old files too
 
 C++: clang-format and clang-tidy (.clang-format, .clang-tidy); Python: flake8 and mypy, whose sources have
@@ -205,9 +206,12 @@ def lint_pages(files: set[str], everything: set[str], build: Path) -> set[str]:
     return files if run(command) else set()
 
 
-def lint(build: Path, whole: bool) -> int:
+def lint(build: Path, whole: bool, only: Optional[list[str]]) -> int:
     everything = lintable_files()
-    chosen, reason = (everything, "all") if whole else changed_files(everything)
+    if only is not None:
+        chosen, reason = everything.intersection(only), "as given"
+    else:
+        chosen, reason = (everything, "all") if whole else changed_files(everything)
     memory = build / "lint-passed.json"
     remembered: dict[str, str] = json.loads(memory.read_text("utf-8")) if memory.exists() else {}
     hashes = {file: content_hash(file) for file in chosen}
@@ -235,6 +239,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=Path)
     parser.add_argument("--all", action="store_true")
+    parser.add_argument("--only", nargs="*")
     parser.add_argument("--tidy-all", action="store_true")
     options = parser.parse_args()
     build = options.build.resolve()
@@ -245,7 +250,7 @@ def main() -> int:
     if not is_known(RELEASED):
         print(f"needs commit {RELEASED}, to tell new files from old ones: git fetch --unshallow")
         return 1
-    return lint(build, options.all)
+    return lint(build, options.all, options.only)
 
 
 if __name__ == "__main__":

@@ -32,7 +32,7 @@ def main() -> None:
     tests, targets = select(Path(build, "covers.txt").read_text(), [os.path.relpath(path) for path in paths])
     if tests:
         print(" ".join(targets))
-        print(f"^({'|'.join(tests)})$")
+        print(f"^({'|'.join(tests)})([.][0-9])?$")
 
 
 if __name__ == "__main__":
