@@ -12,6 +12,8 @@ for a in "$@"; do
   case $a in
     -o | -MF | -MT | -MQ) skip=$a ;;
     -c | -MD | -MMD) ;;
+    # With this option GCC would only name the precompiled header, and the checksum would miss every edit.
+    -fpch-preprocess) ;;
     # With this option, and the -Xclang before it, Clang would write the binary form again in place of the text.
     -emit-pch) unset 'preprocess[-1]' ;;
     *) preprocess+=("$a") ;;
