@@ -206,7 +206,7 @@ def lint_pages(files: set[str], everything: set[str], build: Path) -> set[str]:
     return files if run(command) else set()
 
 
-def lint(build: Path, whole: bool, only: Optional[list[str]]) -> int:
+def lint(build: Path, whole: bool, only: Optional[list[str]] = None) -> int:
     everything = lintable_files()
     if only is not None:
         chosen, reason = everything.intersection(only), "as given"
