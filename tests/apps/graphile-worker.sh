@@ -26,5 +26,5 @@ migrate "migrations" timeout 200 node_modules/.bin/graphile-worker -c "$URL" --s
 step "add, replace and remove a job in SQL" sql -c "SELECT graphile_worker.add_job('later', '{}', job_key => 'a', run_at => now() + '1 day')" \
   -c "SELECT graphile_worker.add_job('later', '[1]', job_key => 'a')" -c "SELECT graphile_worker.remove_job('a')"
 step "eight workers" timeout 200 node use.mjs
-step "no job is left" equal "$(sql -c 'SELECT count(*) FROM graphile_worker.jobs')" 0
+step "no job is left" equal "$(sql -c 'SELECT to_json(j) FROM graphile_worker._private_jobs j LIMIT 5')" ""
 finish
