@@ -11,14 +11,15 @@ namespace quorate {
 // version, but a Feature (base/feature.h).
 enum class Version : uint32_t {
   kNone = 0,
-  kFirstRelease = 2,  // the stored data of release 0.1
-  kThirdRelease = 4,  // release 0.3
+  kFirstRelease = 2,   // the stored data of release 0.1
+  kThirdRelease = 4,   // release 0.3
+  kFourthRelease = 5,  // release 0.4, which is still being written
 };
 
 // This binary serves a cluster whose version is in this range. It migrates an older one to
 // kOldestVersion first (node/kv_node_migration.cc).
 inline constexpr Version kOldestVersion = Version::kThirdRelease;
-inline constexpr Version kNewestVersion = Version::kThirdRelease;
+inline constexpr Version kNewestVersion = Version::kFourthRelease;
 // The release that brings a running cluster to kOldestVersion, for advice in errors.
 inline constexpr const char* kOldestRelease = "0.3";
 

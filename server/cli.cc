@@ -150,10 +150,10 @@ bool check_start_flags(const StartFlags& flags, const StartMessages& messages) {
         flag, listens);
     return false;
   }
-  if (flags.newest < version_number(kNewestVersion)) {
+  if (flags.newest < version_number(kOldestVersion)) {
     messages.tell(LogLevel::kWarning, "quorate: warning: ",
                   fmt::format("--newest {} has no effect: cluster version {} is used", flags.newest,
-                              version_number(kNewestVersion)));
+                              version_number(kOldestVersion)));
   }
   if (!flags.advertise.empty() || !is_wildcard(flags.rpc)) return true;
   const std::string problem =
