@@ -21,6 +21,7 @@ using range::LockInfo;
 using runtime::Task;
 
 constexpr runtime::Duration kHandOverTime = std::chrono::seconds(1);
+constexpr runtime::Duration kLockSweepInterval = std::chrono::seconds(1);
 
 Task<Result<Bytes>> call_locks(runtime::Rpc* rpc, runtime::PeerId peer, runtime::Instant deadline) {
   co_return co_await rpc->call(peer, range::Method::kLockWaits, Bytes(), deadline);
@@ -264,6 +265,7 @@ void KvNode::start_work() {
   };
   range::recovery::serve_steps(*store_, skip_oids);
   scope_.spawn(detect_deadlocks());
+  scope_.spawn(sweep_locks());
 }
 
 Task<void> KvNode::confirm_cluster() {
@@ -363,6 +365,7 @@ Task<Result<Bytes>> KvNode::on_locks() { co_return proto::encode(local_locks());
 // Only while something waits here: the victim of a circle waits at some node, and that node finds
 // the same circle as all others and ends the wait.
 Task<void> KvNode::detect_deadlocks() {
+  std::set<TxnId> blockers;
   for (;;) {
     Status slept = co_await runtime::sleep_for(*env_.executor, options_.deadlock_step);
     if (!slept.ok()) co_return;
@@ -376,11 +379,13 @@ Task<void> KvNode::detect_deadlocks() {
       report_failure(health);
       co_return;
     }
-    if (local_locks().empty()) {
-      blockers_.clear();
+    std::vector<range::TxnHeader> holders;
+    for (LockInfo& lock : local_locks()) holders.push_back(std::move(lock.holder));
+    if (holders.empty()) {
+      blockers.clear();
       continue;
     }
-    co_await drop_stray_locks();
+    co_await drop_stray_locks(std::move(holders), &blockers);
     std::vector<LockInfo> locks = co_await collect_locks();
     for (const range::Deadlock& deadlock : range::find_deadlocks(locks)) {
       const Status error = deadlock.error();
@@ -392,23 +397,41 @@ Task<void> KvNode::detect_deadlocks() {
   }
 }
 
-// A request that was long under way may take a lock after its transaction has ended, and nobody
-// would ever let that go. Coordinators are asked about those that stood in somebody's way twice.
-Task<void> KvNode::drop_stray_locks() {
-  std::map<NodeId, std::vector<TxnId>> asked;
-  std::set<TxnId> blockers;
-  for (const LockInfo& lock : local_locks()) {
-    const range::TxnHeader& holder = lock.holder;
-    if (!blockers.insert(holder.id).second || !blockers_.contains(holder.id)) continue;
-    if (holder.coordinator) asked[holder.coordinator].push_back(holder.id);
+// SKIP LOCKED and NOWAIT never wait for a lock, so the locks that nobody waits for are checked too.
+Task<void> KvNode::sweep_locks() {
+  std::set<TxnId> seen;
+  for (;;) {
+    Status slept = co_await runtime::sleep_for(*env_.executor, kLockSweepInterval);
+    if (!slept.ok() || options_.planted.has<"unawaited_locks_stay">()) co_return;
+    std::vector<range::TxnHeader> holders;
+    for (const auto& [range, replica] : store_->replicas()) {
+      if (const auto& leaseholder = replica->leaseholder())
+        std::ranges::move(leaseholder->lock_holders(), std::back_inserter(holders));
+    }
+    co_await drop_stray_locks(std::move(holders), &seen);
   }
-  blockers_ = std::move(blockers);
+}
+
+// A lock can outlive its transaction: the coordinator dies, its unlock is lost, or a delayed request
+// takes the lock after the end (safety: orphan-locks). Asks the coordinators about the holders that
+// the previous call with `seen` had too, and drops the locks of those that have ended.
+Task<void> KvNode::drop_stray_locks(std::vector<range::TxnHeader> holders, std::set<TxnId>* seen) {
+  std::map<TxnId, NodeId> coordinators;
+  for (const range::TxnHeader& holder : holders)
+    if (holder.coordinator) coordinators.emplace(holder.id, holder.coordinator);
+  const std::set<TxnId> before = std::exchange(*seen, {});
+  std::map<NodeId, std::vector<TxnId>> asked;
+  for (const auto& [txn, coordinator] : coordinators) {
+    seen->insert(seen->end(), txn);
+    if (before.contains(txn)) asked[coordinator].push_back(txn);
+  }
   for (const auto& [coordinator, txns] : asked) {
-    std::vector<TxnId> ended = co_await ended_among(coordinator, txns);
-    for (const TxnId& txn : ended) {
-      for (const auto& [range, replica] : store_->replicas()) {
-        if (auto leaseholder = replica->leaseholder()) leaseholder->drop_locks(txn);
-      }
+    const std::vector<TxnId> ended = co_await ended_among(coordinator, txns);
+    if (ended.empty()) continue;
+    MARK("node: the locks of an ended transaction are dropped");
+    for (const auto& [range, replica] : store_->replicas()) {
+      if (auto leaseholder = replica->leaseholder())
+        for (const TxnId& txn : ended) leaseholder->drop_locks(txn);
     }
   }
 }
@@ -425,7 +448,8 @@ Task<std::vector<TxnId>> KvNode::ended_among(NodeId coordinator, std::vector<Txn
   if (coordinator == identity_.node) co_return co_await ended_here(std::move(txns));
   std::vector<TxnId> ended;
   runtime::PeerId peer = cluster_->peer(coordinator);
-  if (peer == 0 || !cluster_->alive(coordinator)) co_return ended;  // its locks are orphans by that
+  if (!cluster_->alive(coordinator)) co_return std::move(txns);
+  if (peer == 0) co_return ended;
   const runtime::Instant deadline = env_.executor->now() + std::chrono::seconds(1);
   Result<Bytes> answer =
       co_await rpc_.call(peer, range::Method::kOpenTransactions, proto::encode(txns), deadline);

@@ -154,7 +154,9 @@ class KvNode {
   runtime::Task<Result<Bytes>> on_open(Bytes request);
   runtime::Task<Timestamp> oldest_snapshot(Timestamp after);
   runtime::Task<void> detect_deadlocks();
-  runtime::Task<void> drop_stray_locks();
+  runtime::Task<void> sweep_locks();
+  runtime::Task<void> drop_stray_locks(std::vector<range::TxnHeader> holders,
+                                       std::set<TxnId>* seen);
   runtime::Task<std::vector<TxnId>> ended_here(std::vector<TxnId> txns);
   runtime::Task<std::vector<TxnId>> ended_among(NodeId coordinator, std::vector<TxnId> txns);
   runtime::Task<std::vector<range::LockInfo>> collect_locks();
@@ -172,7 +174,6 @@ class KvNode {
   bool failed_ = false;
   bool departing_ = false;
   bool leaves_leases_ = false;  // told as draining, since its clock is out
-  std::set<TxnId> blockers_;    // held what others waited for when last looked
   // In the order in which each needs the ones before; the destructor says how they go.
   std::unique_ptr<range::Cluster> cluster_;
   std::unique_ptr<range::Store> store_;

@@ -243,6 +243,21 @@ const TxnHeader* LockTable::header_of(const TxnId& txn) const {
   return it == held_.end() ? packed_.header_of(txn) : &it->second.front()->find(txn)->txn;
 }
 
+std::vector<TxnHeader> LockTable::holders() const {
+  std::vector<TxnHeader> out = packed_.holders();
+  for (const auto& [txn, locks] : held_) out.push_back(*header_of(txn));
+  return out;
+}
+
+std::vector<Bytes> LockTable::staged_keys(const TxnId& txn) const {
+  std::vector<Bytes> out;
+  if (const auto it = held_.find(txn); it != held_.end()) {
+    for (const Lock* lock : it->second)
+      if (lock->find(txn)->staged) out.emplace_back(lock->key);
+  }
+  return out;
+}
+
 void LockTable::enqueue(Lock& lock, Waiter& waiter) {
   waiter.upgrade = lock.find(waiter.txn.id) != nullptr;
   waiter.since = executor_.now();

@@ -78,6 +78,10 @@ class LockTable {
 
   // What a transaction that holds something here said of itself; nullptr: it holds nothing.
   const TxnHeader* header_of(const TxnId& txn) const;
+  // Every transaction that holds a lock here, in no fixed order and perhaps twice.
+  std::vector<TxnHeader> holders() const;
+  // The keys on which the transaction's locks stand for intents.
+  std::vector<Bytes> staged_keys(const TxnId& txn) const;
 
   // Queues for the lock. ok: it may have been granted, the caller tries everything again. Else the
   // token's reason, abort_waits()' reason, kDeadlineExceeded at `deadline`, 55P03 after

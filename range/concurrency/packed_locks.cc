@@ -68,6 +68,12 @@ const TxnHeader* PackedLocks::header_of(const TxnId& txn) const {
   return &std::ranges::find_if(blocks_, is_own)->second.txn;
 }
 
+std::vector<TxnHeader> PackedLocks::holders() const {
+  std::vector<TxnHeader> out;
+  for (const auto& [txn, blocks] : counts_) out.push_back(*header_of(txn));
+  return out;
+}
+
 void PackedLocks::release_all(const TxnId& txn) {
   if (empty() || counts_.erase(txn) == 0) return;
   std::erase_if(blocks_, [&](const auto& entry) { return entry.second.txn.id == txn; });

@@ -44,6 +44,7 @@ class PackedLocks {
 
   // As those of LockTable.
   const TxnHeader* header_of(const TxnId& txn) const;
+  std::vector<TxnHeader> holders() const;
   void release_all(const TxnId& txn);
   void release_where(BytesView first, BytesView last, const TxnId& txn, const KeyTest& gone);
   std::optional<Bytes> held_by_others(BytesView first, BytesView last, const TxnId& txn,

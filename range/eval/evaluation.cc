@@ -1,5 +1,7 @@
 #include "range/eval/evaluation.h"
 
+#include <algorithm>
+
 #include "range/concurrency/written_keys.h"
 #include "range/interleaving.h"
 #include "runtime/fault_points.h"
@@ -12,6 +14,10 @@ void RangeState::unlock(const TxnId& txn) {
   if (locks.is_waiting(txn))
     locks.abort_waits(txn, aborted("the transaction released its locks while it waited for one"));
   locks.release_all(txn, false);
+}
+
+void RangeState::remove_ending(const TxnId& txn) {
+  if (const auto it = std::ranges::find(ending, txn); it != ending.end()) ending.erase(it);
 }
 
 Verdict Evaluation::lock(BytesView key, LockMode mode, WaitPolicy policy, bool* skipped,

@@ -40,7 +40,12 @@ struct RangeState {
         listed_above(low_water) {}
   // The transaction has ended here.
   void unlock(const TxnId& txn);
+  // The write for which the transaction was added to `ending` has been applied or has failed.
+  void remove_ending(const TxnId& txn);
   LockTable locks;
+  // The transactions whose locks go when a write that is in the log has been applied. A hand-over
+  // leaves their locks out, because nobody would release them at the next leaseholder.
+  std::vector<TxnId> ending;
   TimestampCache reads;
   RecentCommits recent;
   ProposedCommits proposed;

@@ -199,8 +199,10 @@ Task<BatchResponse> ColocatedCommit::propose() {
     if (part.rows.writes.empty()) part.claim.guard.release();
   }
   if (parts_[0].eval.planted.has<"answer_after_one_part">()) proposals.resize(1);
+  for (Part& part : parts_) part.eval.state.ending.push_back(batch_.txn.id);
   const std::vector<Status> applied =
       co_await runtime::when_all(*context().env().executor, std::move(proposals));
+  for (Part& part : parts_) part.eval.state.remove_ending(batch_.txn.id);
   if (std::ranges::all_of(applied, &Status::ok)) {
     MARK_IF(written_.size() > 1, "range: a colocated commit writes several ranges");
     for (Part* part : written_) {

@@ -107,7 +107,8 @@ class LeaseholderImpl final : public Leaseholder {
   bool abort_waits(TxnId victim, Status reason) override {
     return lease_.state.locks.abort_waits(victim, reason);
   }
-  void drop_locks(TxnId txn) override { lease_.state.locks.release_all(txn, false); }
+  std::vector<TxnHeader> lock_holders() const override { return lease_.state.locks.holders(); }
+  void drop_locks(TxnId txn) override;
   bool collecting() const override { return !lease_.state.collect_from.empty(); }
   bool has_leftovers() const override;
   RangeLoad take_load() override {
@@ -490,7 +491,9 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
   Task<Status> proposing =
       lease_.proposer.propose(std::move(command), batch.claim.guard, batch.eval.write_ts, entry);
   if (early) release_early(lease_, batch.shared, batch.claim.guard, batch.eval.write_ts);
+  for (const TxnId& id : batch.eval.effects.unlocked) lease_.state.ending.push_back(id);
   Status applied = co_await proposing;
+  for (const TxnId& id : batch.eval.effects.unlocked) lease_.state.remove_ending(id);
   if (early && (applied.ok() || applied.code() == StatusCode::kUnavailable))
     lease_.state.proposed.remove(batch.request);
   if (applied.ok()) {
@@ -710,10 +713,24 @@ std::unique_ptr<Leaseholder> LeaseholderImpl::split_off(ReplicaContext& right, B
   return child;
 }
 
+void LeaseholderImpl::drop_locks(TxnId txn) {
+  LockTable& locks = lease_.state.locks;
+  locks.release_all(txn, false);
+  if (lease_.closed) return;
+  for (const Bytes& key : locks.staged_keys(txn)) {
+    for (const TxnHeader& holder : locks.staged_holders(key, TxnId()))
+      if (holder.id == txn) intents_.meet(txn, holder.anchor, key);
+  }
+}
+
 Bytes LeaseholderImpl::export_locks() {
   HandOver blob;
   blob.clock = lease_.context.clock().now();
   blob.locks = lease_.state.locks.export_held();
+  const std::set<TxnId> ending(lease_.state.ending.begin(), lease_.state.ending.end());
+  const size_t left_out = std::erase_if(
+      blob.locks, [&](const LockTable::Exported& lock) { return ending.contains(lock.txn.id); });
+  MARK_IF(left_out > 0, "range: a lease is handed over while a lock's holder commits");
   return proto::encode(blob);
 }
 

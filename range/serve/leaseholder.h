@@ -105,8 +105,9 @@ class Leaseholder {
   virtual std::vector<LockUse> lock_uses(const LockQuery& query) const = 0;
   // Ends the waits of a deadlock's victim in this range with 40P01; false where it has none.
   virtual bool abort_waits(TxnId victim, Status reason) = 0;
-  // The transaction has ended: what a request that was long under way locked for it goes. Locks
-  // that stand for intents stay.
+  virtual std::vector<TxnHeader> lock_holders() const = 0;  // as LockTable::holders()
+  // The transaction has ended or its coordinator is gone. Releases its locks, and starts to resolve
+  // the intents for which some of them stand.
   virtual void drop_locks(TxnId txn) = 0;
   // Whether the last garbage collection stopped before the end and the next one goes on there.
   virtual bool collecting() const = 0;

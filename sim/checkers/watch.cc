@@ -300,6 +300,10 @@ std::string left_behind(SimCluster& cluster) {
         return fmt::format("r{} on {} keeps {} {}", id.value, cluster.host(i), what,
                            escape_bytes(key));
       };
+      if (const auto leaseholder = replica->leaseholder()) {
+        if (const auto locks = leaseholder->locks(); !locks.empty())
+          return found("a lock on", locks.front().key);
+      }
       if (auto it = view->plains(storage::Keyspace::kIntent, span); it->valid())
         return found("an intent at", it->key());
       if (auto it = view->plains(storage::Keyspace::kRun, span); it->valid())
