@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "check/index_beside_writers.h"
 #include "check/sql_workload.h"
 #include "check/workloads/sql_migrate.h"
 #include "runtime/sim/sim_fault_points.h"
@@ -259,6 +260,7 @@ class Scenario {
   std::string judge();
   std::string break_and_heal();
   std::string final_check();
+  std::string judge_online_builds();
   std::string lose_and_restore();
   void look();
   void serve();
@@ -486,6 +488,7 @@ std::string Scenario::final_check() {
     return "the idle cluster does not come to rest: " + missing;
   if (missing = crowded_range(cluster_); !missing.empty()) return "at rest, " + missing;
   if (missing = unmet_policy(cluster_); !missing.empty()) return "at rest, " + missing;
+  if (missing = judge_online_builds(); !missing.empty()) return missing;
   if (missing = await(left_behind, kHealLimit); !missing.empty())
     return "in the idle cluster " + missing;
   if (missing = await(unsettled_borders, kHealLimit); !missing.empty())
@@ -493,6 +496,24 @@ std::string Scenario::final_check() {
   if (!run_until([&] { return cluster_.unhealthy().empty(); }, kHealLimit))
     return "the idle cluster stays unhealthy: " + cluster_.unhealthy();
   return judge_agreement(cluster_);
+}
+
+// The limit leaves room for this seed's slow disks and links, and for its moves of leases.
+// sim/online_index_test.cc holds a quiet cluster to 100 ms.
+std::string Scenario::judge_online_builds() {
+  constexpr auto kLongestWait = std::chrono::seconds(2);
+  if (workload_->name() != "sql-schema" && workload_->name() != "sql-migrate") return {};
+  phase("indexes are built beside writers");
+  const std::vector<std::string> all = sql_addresses(cluster_);
+  std::vector<std::string> serving;
+  for (size_t i = 0; i < all.size(); ++i)
+    if (cluster_.node(i) != nullptr && !cluster_.is_witness(i)) serving.push_back(all[i]);
+  std::optional<Result<std::string>> wrong;
+  clients_->spawn(keep_result(
+      check::index_beside_writers(&outside_->env(), std::move(serving), kLongestWait), &wrong));
+  if (!run_until([&] { return wrong.has_value(); }, kCheckLimit)) return "an index build hangs";
+  if (!wrong) return {};
+  return wrong->ok() ? **wrong : "could not build indexes: " + wrong->status().to_string();
 }
 
 std::string Scenario::lose_and_restore() {

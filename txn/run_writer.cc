@@ -4,7 +4,6 @@
 
 #include "base/mark.h"
 #include "range/keys.h"
-#include "runtime/stepped_sort.h"
 #include "txn/ender.h"
 #include "txn/retry.h"
 
@@ -29,7 +28,6 @@ constexpr size_t kBeside = 4, kBesideBytes = 8u << 20;
 // runs (limits::kRangeRunsMax), so those of a very large load are bounded by their bytes alone.
 constexpr size_t kRunRowsMax = 2048, kShortRunsMax = 2000;
 constexpr size_t kPrefixBytes = 7;  // table and index, with the keyspace's own byte
-constexpr size_t kRowsAhead = 16;   // that are fetched from memory while a pile is cut
 constexpr auto kHeartbeat = std::chrono::seconds(1);
 // Longer than kRefusalPatience: the runs of many loads may compete for one range.
 constexpr auto kRunRefusalPatience = std::chrono::seconds(10);
@@ -49,34 +47,6 @@ Task<void> keep_alive(NodeParts* node, TxnHeader header, Timestamp begun) {
   }
 }
 
-// The order of a pile's rows, by their offsets, for runtime::ranked_sort().
-struct PileOrder {
-  using Level = size_t;  // bytes of the keys that are equal, beyond `shared`
-  BytesView rows;
-  size_t shared = 0;  // by all keys
-
-  BytesView key(uint32_t at) const {
-    RunRow row;
-    size_t end = 0;
-    CHECK(storage::parse_run_row(rows, at, row, &end));
-    return row.key;
-  }
-  std::optional<uint64_t> rank(uint32_t at, Level level) const {
-    return runtime::rank_of_bytes(key(at), shared + level);
-  }
-  static runtime::Tie break_tie(uint64_t /*rank*/, Level* level) {
-    constexpr size_t kRankedBytesMax = 32;
-    *level += sizeof(uint64_t);
-    return *level < kRankedBytesMax ? runtime::Tie::kRankAgain : runtime::Tie::kCompare;
-  }
-  bool before(uint32_t a, uint32_t b) const { return key(a) < key(b); }
-};
-
-Task<Status> let_others_run(runtime::Executor* executor) {
-  co_await runtime::yield(*executor);
-  co_return Status();
-}
-
 // A local range evaluates a run in its sender's step, so each run gets a step of its own.
 Task<Status> after_yields(runtime::Executor* executor, size_t yields, Task<Status> task) {
   for (size_t n = 0; n < yields; ++n) co_await runtime::yield(*executor);
@@ -94,22 +64,15 @@ void RunWriter::add(const RunRow& row) {
   const BytesView prefix = index_of(row.key);
   if (last_pile_ == nullptr || prefix != last_prefix_) {
     auto it = piles_.find(prefix);
-    if (it == piles_.end()) it = piles_.emplace(Bytes(prefix), Pile()).first;
+    if (it == piles_.end()) it = piles_.emplace(Bytes(prefix), RowPile()).first;
     last_pile_ = &it->second;
     last_prefix_ = it->first;
   }
-  Pile& pile = *last_pile_;
-  if (!pile.offsets.empty() && pile.sorted) {
-    RunRow before;
-    size_t end = 0;
-    CHECK(storage::parse_run_row(pile.rows, pile.last_at, before, &end));
-    if (before.key >= row.key) pile.sorted = false;
-  }
-  pile.last_at = pile.rows.size();
-  pile.offsets.push_back(static_cast<uint32_t>(pile.last_at));
-  storage::append_run_row(row, pile.rows);
-  piled_ += pile.rows.size() - pile.last_at;
-  if (pile.sorted && pile.rows.size() >= kBeside * run_bytes()) sorted_full_ = true;
+  RowPile& pile = *last_pile_;
+  const size_t before = pile.bytes();
+  pile.add(row);
+  piled_ += pile.bytes() - before;
+  if (pile.came_sorted() && pile.bytes() >= kBeside * run_bytes()) sorted_full_ = true;
 }
 
 void RunWriter::clear() {
@@ -139,34 +102,12 @@ bool RunWriter::sent_after(uint64_t sequence) const {
                      [&](const RunRef& r) { return r.sequence > sequence; });
 }
 
-// Of equal keys the one that came later stays behind.
-Task<Status> RunWriter::sort_pile(Pile* pile) {
-  runtime::Executor* executor = &channel_.node().sender.executor();
-  std::vector<runtime::Ranked> order;
-  order.reserve(pile->offsets.size());
-  PileOrder by_key{pile->rows};
-  BytesView shared = by_key.key(0);
-  for (uint32_t at : pile->offsets) {
-    order.push_back({0, at});
-    for (const BytesView key = by_key.key(at); !key.starts_with(shared);) shared.remove_suffix(1);
-    if (order.size() % runtime::kSortStepItems == 0) co_await runtime::yield(*executor);
-  }
-  by_key.shared = shared.size();
-  Task<Status> sorting =
-      runtime::ranked_sort(&order, by_key, [executor] { return let_others_run(executor); });
-  CO_RETURN_IF_ERROR(co_await sorting);
-  std::ranges::transform(order, pile->offsets.begin(), &runtime::Ranked::item);
-  co_return Status();
-}
-
 // Sorts the pile where it must, and cuts it into runs, one a step.
-Task<Status> RunWriter::cut_pile(Pile* pile, std::vector<Cut>* out, WriteBuffer* numbers,
+Task<Status> RunWriter::cut_pile(RowPile* pile, std::vector<Cut>* out, WriteBuffer* numbers,
                                  uint64_t fixed) {
   const size_t whole = run_bytes();
   const size_t rows_max = laid_.size() < kShortRunsMax ? kRunRowsMax : SIZE_MAX;
-  if (!pile->sorted) CO_RETURN_IF_ERROR(co_await sort_pile(pile));
-  RunRow row;
-  size_t end = 0;
+  CO_RETURN_IF_ERROR(co_await pile->sort(&channel_.node().sender.executor()));
   storage::RunBuilder builder;
   Cut cut;
   BytesView last;
@@ -178,16 +119,12 @@ Task<Status> RunWriter::cut_pile(Pile* pile, std::vector<Cut>* out, WriteBuffer*
     out->push_back(std::move(cut));
     cut = Cut();
   };
-  for (size_t i = 0; i < pile->offsets.size(); ++i) {
-    const uint32_t at = pile->offsets[i];
-    if (i + kRowsAhead < pile->offsets.size())
-      __builtin_prefetch(&pile->rows[pile->offsets[i + kRowsAhead]]);
-    CHECK(storage::parse_run_row(pile->rows, at, row, &end));
-    RunRow next;
-    size_t next_end = 0;
-    if (!pile->sorted && i + 1 < pile->offsets.size() &&
-        storage::parse_run_row(pile->rows, pile->offsets[i + 1], next, &next_end) &&
-        next.key == row.key) {
+  for (size_t i = 0; i < pile->size(); ++i) {
+    BytesView encoded;
+    const RunRow row = pile->row(i, &encoded);
+    const bool may_repeat = !pile->came_sorted() && i + 1 < pile->size();
+    if (const RunRow next = may_repeat ? pile->row(i + 1) : RunRow();
+        may_repeat && next.key == row.key) {
       if (next.absent && !row.deleted) {
         MARK("txn: a load has one key twice");
         taken_ = {Bytes(next.key), Bytes(next.value)};
@@ -196,22 +133,20 @@ Task<Status> RunWriter::cut_pile(Pile* pile, std::vector<Cut>* out, WriteBuffer*
       continue;
     }
     // A large row may fill a log entry alone.
-    if (builder.rows() > 0 && end - at > limits::kRunBytes) finish();
+    if (builder.rows() > 0 && encoded.size() > limits::kRunBytes) finish();
     if (builder.rows() == 0) {
       cut.first = row.key;
-      builder.reserve(0, std::max(std::min(whole, pile->rows.size()), end - at) + 1024);
+      builder.reserve(0, std::max(std::min(whole, pile->bytes()), encoded.size()) + 1024);
     }
-    builder.add(BytesView(pile->rows).substr(at, end - at));
+    builder.add(encoded);
     last = row.key;
     if (builder.bytes() < whole && builder.rows() < rows_max) continue;
     finish();
     co_await runtime::yield(channel_.node().sender.executor());
   }
   if (builder.rows() > 0) finish();
-  piled_ -= pile->rows.size();
-  pile->rows.clear();
-  pile->offsets.clear();
-  pile->sorted = true;
+  piled_ -= pile->bytes();
+  pile->clear();
   co_return Status();
 }
 
@@ -222,9 +157,9 @@ Task<Status> RunWriter::send(bool all, WriteBuffer* numbers, uint64_t fixed) {
     const bool everything = all || piled_ >= bytes_max();
     sorted_full_ = false;
     for (auto& entry : piles_) {
-      Pile& pile = entry.second;
-      const size_t least = pile.sorted ? kBeside * run_bytes() : bytes_max() / 4;
-      if (pile.offsets.empty() || (!everything && pile.rows.size() < least)) continue;
+      RowPile& pile = entry.second;
+      const size_t least = pile.came_sorted() ? kBeside * run_bytes() : bytes_max() / 4;
+      if (pile.size() == 0 || (!everything && pile.bytes() < least)) continue;
       CO_RETURN_IF_ERROR(co_await cut_pile(&pile, &cuts, numbers, fixed));
     }
     if (cuts.empty()) co_return Status();

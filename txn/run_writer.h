@@ -14,6 +14,7 @@
 #include "range/eval/records.h"
 #include "runtime/sync.h"
 #include "storage/run_body.h"
+#include "txn/row_pile.h"
 #include "txn/txn_channel.h"
 #include "txn/write_buffer.h"
 
@@ -56,19 +57,9 @@ class RunWriter {
   // Spans of all that may lie anywhere, undone or not.
   std::vector<KeySpan> spans() const;
 
- private:
-  // Rows of one index, encoded one behind the other.
-  struct Pile {
-    Bytes rows;
-    std::vector<uint32_t> offsets;
-    size_t last_at = 0;  // where the last row begins
-    bool sorted = true;
-  };
-
- public:
   // What was added and not sent, set aside.
   struct Piles {
-    std::map<Bytes, Pile, std::less<>> piles;
+    std::map<Bytes, RowPile, std::less<>> piles;
     size_t bytes = 0;
     bool sorted_full = false;
   };
@@ -84,16 +75,15 @@ class RunWriter {
   size_t bytes_max() const { return channel_.node().options.load_bytes_max; }
   size_t run_bytes() const { return channel_.node().options.run_bytes; }
   runtime::Task<Status> begin(Bytes first_key);
-  runtime::Task<Status> sort_pile(Pile* pile);
-  runtime::Task<Status> cut_pile(Pile* pile, std::vector<Cut>* out, WriteBuffer* numbers,
+  runtime::Task<Status> cut_pile(RowPile* pile, std::vector<Cut>* out, WriteBuffer* numbers,
                                  uint64_t fixed);
   runtime::Task<Status> lay(Cut cut);
   runtime::Task<Status> lay_parts(Cut cut, KeySpan range);
 
   TxnChannel& channel_;
-  std::map<Bytes, Pile, std::less<>> piles_;
+  std::map<Bytes, RowPile, std::less<>> piles_;
   std::map<Bytes, Timestamp> locks_;
-  Pile* last_pile_ = nullptr;
+  RowPile* last_pile_ = nullptr;
   Bytes last_prefix_;
   size_t piled_ = 0;
   bool sorted_full_ = false;

@@ -60,6 +60,9 @@ struct TxnOptions {
   Obstacle* obstacle = nullptr;      // kept up to date if given; outlives the transaction
   const ReadFence* fence = nullptr;  // likewise outlives it
   range::ReadFrom read_from = range::ReadFrom::kLeaseholder;  // with `as_of`
+  // For load_from() at READ COMMITTED: a base of zero means that the key has no row and has not been
+  // written since this time. The commit fails if the versions of that time may have been collected.
+  Timestamp began = {};
 };
 
 struct ReadOptions {
@@ -189,6 +192,8 @@ class Transaction {
   // there: where it `must_be_absent` and a row of that key is there, they fail with kAlreadyExists,
   // and taken() gives the key and the value of that row.
   virtual Status load(BytesView key, BytesView value, bool must_be_absent) = 0;
+  // The same for a row that was made from `base`, as in put().
+  virtual Status load_from(BytesView key, BytesView value, Timestamp base) = 0;
   // Between the batches of a statement that writes: what exceeds the memory of a transaction goes
   // to its ranges.
   virtual runtime::Task<Status> relieve() = 0;

@@ -18,11 +18,19 @@ std::pair<Bytes, Bytes> TransactionImpl::taken() const {
 }
 
 Status TransactionImpl::load(BytesView key, BytesView value, bool must_be_absent) {
-  if (range::keys::in_index_form(key))
-    return load(range::keys::stored_key(key), value, must_be_absent);
-  RETURN_IF_ERROR(may_write(key));
+  return load_row({key, value, false, must_be_absent, std::nullopt});
+}
+
+Status TransactionImpl::load_from(BytesView key, BytesView value, Timestamp base) {
+  return load_row({key, value, false, false, base});
+}
+
+Status TransactionImpl::load_row(RunRow row) {
+  Bytes stored;
+  if (range::keys::in_index_form(row.key)) row.key = stored = range::keys::stored_key(row.key);
+  RETURN_IF_ERROR(may_write(row.key));
   loading_ = true;
-  return pile({key, value, false, must_be_absent, std::nullopt});
+  return pile(row);
 }
 
 // With an empty buffer, this is as if each write were spilled at once (safety: streamed-writes). Below
@@ -167,7 +175,12 @@ Task<Status> TransactionImpl::commit_bulk() {
   state_ = State::kCommitting;
   CommitWork work = commit_work();
   std::vector<Bytes> staged_locks = work.locked_reads;
-  BulkCommitter committer(channel_, std::move(work), runs_.laid());
+  std::vector<range::RunRef> laid = runs_.laid();
+  // The runs keep others from these keys. So this proof only asks each of their ranges whether it
+  // still had all tombstones since `began` when it checked the bases (safety: online-fill).
+  for (size_t i = 0; options_.began && i < laid.size(); ++i)
+    work.reads.push_back({KeySpan::point(laid[i].first), options_.began});
+  BulkCommitter committer(channel_, std::move(work), std::move(laid));
   Status s = co_await committer.run();
   state_ = State::kOpen;
   if (s.code() == StatusCode::kAmbiguous) {

@@ -45,6 +45,7 @@ TransactionImpl::TransactionImpl(NodeParts& node, TxnOptions options)
   begin_attempt();
   // Ranges know a read of the past by this order.
   h.began = options_.as_of ? std::max(node.sender.clock().now(), h.read_ts.next()) : h.read_ts;
+  if (options_.began) h.began = options_.began;
   int64_t offset = node.sender.clock().max_offset_micros();
   h.uncertainty = options_.as_of ? h.read_ts : h.read_ts.add_micros(offset);
   // A commit takes the least timestamp that it can, often the one just above this snapshot.

@@ -73,6 +73,7 @@ class TransactionImpl : public Transaction {
   Status remove(BytesView key, std::optional<Timestamp> base) override;
 
   Status load(BytesView key, BytesView value, bool must_be_absent) override;
+  Status load_from(BytesView key, BytesView value, Timestamp base) override;
   runtime::Task<Status> relieve() override;
   bool needs_relief() const override;
   void stream_writes(TableId table) override;
@@ -176,6 +177,7 @@ class TransactionImpl : public Transaction {
   // Reads of local ranges never wait, so after some megabytes the next one lets others run first.
   bool must_yield() const { return bytes_since_yield_ >= kYieldBytes; }
   runtime::Task<Status> let_others_run();
+  Status load_row(storage::RunRow row);
   Status pile(const storage::RunRow& row);
   bool is_streamed(BytesView key) const { return !streamed_.empty() && key.starts_with(streamed_); }
   bool try_get_stored(std::span<const Bytes> keys, const ReadOptions& options, range::RowSet* out);

@@ -56,7 +56,10 @@ Verdict meet_others(Lay& l) {
       if (!l.run.find(it->key())) continue;
       auto intent = parse_intent(it->value());
       if (!intent.ok()) return e.fail(intent.status());
-      if (intent->txn != e.txn.id) return e.block_on_intent(it->key(), *intent);
+      if (intent->txn == e.txn.id) continue;
+      // Waits as for a lock, so that the lock timeout and the search for deadlocks apply.
+      e.state.locks.add_staged(it->key(), intent->header());
+      return e.block_on_lock(it->key(), LockMode::kExclusive);
     }
     if (!it->status().ok()) return e.fail(it->status());
   }

@@ -78,11 +78,12 @@ Status StoredTable::encode_prefix(size_t index, std::span<const Datum> row, Byte
   return codec->encode_prefix(index, values, key);
 }
 
-Status StoredTable::row_key_of(size_t index, BytesView key, BytesView value, Bytes* row_key) const {
-  if (!is_gin(table->indexes[index])) return codec->primary_key_of(index, key, value, row_key);
-  const size_t prefix = gin_prefix(*table, index, 0).size();
-  if (key.size() <= prefix) return corruption("entry of index " + table->indexes[index].name);
-  *row_key = primary_prefix(*table).append(key.substr(prefix));
+Status row_key_of_entry(const TableDescriptor& table, const RowCodec& codec, size_t index,
+                        BytesView key, BytesView value, Bytes* row_key) {
+  if (!is_gin(table.indexes[index])) return codec.primary_key_of(index, key, value, row_key);
+  const size_t prefix = gin_prefix(table, index, 0).size();
+  if (key.size() <= prefix) return corruption("entry of index " + table.indexes[index].name);
+  *row_key = primary_prefix(table).append(key.substr(prefix));
   return {};
 }
 

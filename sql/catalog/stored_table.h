@@ -9,6 +9,10 @@ namespace quorate::sql {
 // As SQL names it; without the schema if that is public.
 std::string shown_name(const CatalogSnapshot& catalog, const TableDescriptor& table);
 
+// The key of the row that an entry of a secondary index points to.
+Status row_key_of_entry(const TableDescriptor& table, const RowCodec& codec, size_t index,
+                        BytesView key, BytesView value, Bytes* row_key);
+
 class StoredTable {
  public:
   StoredTable(const CatalogSnapshot& catalog, TablePtr table, const IoContext& io);
@@ -23,8 +27,9 @@ class StoredTable {
   Status decode(BytesView key, BytesView value, std::vector<Datum>* row) const;
   // The row's values in the columns of an index without expressions, as the beginning of a key.
   Status encode_prefix(size_t index, std::span<const Datum> row, Bytes* key) const;
-  // The key of the row that an entry of a secondary index points to.
-  Status row_key_of(size_t index, BytesView key, BytesView value, Bytes* row_key) const;
+  Status row_key_of(size_t index, BytesView key, BytesView value, Bytes* row_key) const {
+    return row_key_of_entry(*table, *codec, index, key, value, row_key);
+  }
 
   // "(a, lower(b))=(1, x)" of a key of a B-tree index; in hex if it can't be decoded.
   std::string key_text(size_t index, BytesView key) const;

@@ -1,10 +1,6 @@
 // Reads all rows of a table and writes what a schema change needs of them, or proves that they keep
-// a new constraint.
-//
-// With a transaction of its caller (a change inside a block) everything belongs to that; otherwise
-// the work runs in chunks that are ordinary transactions, each repeated where it was aborted. A
-// chunk reads the entries it is about to write, so it meets every concurrent writer as any
-// transaction does.
+// a new constraint. All of it happens in the caller's transaction, which has locked writers out. online_fill.h fills
+// an index beside them.
 #pragma once
 
 #include "runtime/cancel.h"
@@ -47,18 +43,11 @@ struct BackfillJob {
   TablePtr detached;
   CatalogPtr before_detach;                          // where it is still a partition
   std::shared_ptr<const PartitionConstraint> bound;  // fails with `violation`
-  // Of an online index build: where to begin, and where progress is recorded.
-  IndexBuild* build = nullptr;
 };
 
-// Exactly one of `txn` and `client` is set. Gives the number of rows.
+// Gives the number of rows.
 runtime::Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> job,
-                                             txn::Transaction* txn, txn::Client* client,
-                                             runtime::CancelToken cancel);
-
-// Computes the entries, by key, that a stored row has in the job's indexes.
-using RowEntries = std::function<Result<std::map<Bytes, Bytes>>(BytesView key, BytesView value)>;
-RowEntries row_entries(std::shared_ptr<const BackfillJob> job);
+                                             txn::Transaction* txn, runtime::CancelToken cancel);
 
 // The value that row `at` (from 0) gets of a sequence which nobody has used. 2200H.
 Result<int64_t> numbered_value(const SequenceDescriptor& sequence, uint64_t at);

@@ -1,8 +1,10 @@
 // CREATE INDEX beside writes (safety: schema-steps).
 #include "base/mark.h"
 #include "sql/catalog/locks/transaction_locks.h"
+#include "sql/catalog/types.h"
 #include "sql/jobs/job_control.h"
 #include "sql/schema/access/access.h"
+#include "sql/schema/online_fill.h"
 #include "sql/schema/partition/partition.h"
 
 namespace quorate::sql {
@@ -55,12 +57,11 @@ Task<Status> fill_index(DdlContext* c, IndexBuild* build) {
   }
   if (!job->from) co_return unavailable("the schema lease has expired");
   job->to = job->from;
-  job->build = build;
   job->eval = c->eval;
   for (size_t i = 0; i < job->to->indexes.size(); ++i)
     if (job->to->indexes[i].oid == index) job->indexes.push_back(i);
-  auto rows = co_await run_backfill(job, nullptr, &c->manager->client(), c->cancel);
-  co_return rows.status();
+  if (job->indexes.empty()) co_return Status();  // it was dropped, which the next step reports
+  co_return co_await fill_online(job, build, &c->manager->client(), c->cancel);
 }
 
 // Until all who write the table know its newest descriptor.

@@ -5,8 +5,9 @@
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/stored_table.h"
 #include "sql/jobs/job_table.h"
-#include "sql/schema/backfill.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/index_entries.h"
+#include "sql/schema/online_fill.h"
 
 namespace quorate::sql {
 
@@ -33,8 +34,7 @@ class IndexMender {
     const TransactionBody prune = std::bind_front(&IndexMender::prune_chunk, this);
     for (rest_ = table_.span(index_); !rest_.empty(); rest_ = after_chunk_)
       CO_RETURN_IF_ERROR(co_await in_transaction(&client_, &prune, c_.cancel));
-    const Result<uint64_t> filled = co_await run_backfill(job_, nullptr, &client_, c_.cancel);
-    co_return filled.status();
+    co_return co_await fill_online(job_, nullptr, &client_, c_.cancel);
   }
 
  private:
@@ -58,7 +58,7 @@ class IndexMender {
           sum += entry_digest(rows.key(i), rows.value(i));
           continue;
         }
-        CO_ASSIGN_OR_RETURN(const auto entries, entries_(rows.key(i), rows.value(i)));
+        CO_ASSIGN_OR_RETURN(const auto entries, entries_.by_key(rows.key(i), rows.value(i)));
         for (const auto& entry : entries) sum += entry_digest(entry.first, entry.second);
       }
       co_await runtime::yield(*client_.env().executor);
@@ -83,7 +83,7 @@ class IndexMender {
     for (size_t i = 0; i < found.size(); ++i) {
       std::map<Bytes, Bytes> entries;
       if (rows.present(i)) {
-        CO_ASSIGN_OR_RETURN(entries, entries_(rows.key(i), rows.value(i)));
+        CO_ASSIGN_OR_RETURN(entries, entries_.by_key(rows.key(i), rows.value(i)));
       }
       const auto right = entries.find(Bytes(found.key(i)));
       if (right == entries.end())
@@ -99,7 +99,7 @@ class IndexMender {
   const std::shared_ptr<const BackfillJob> job_;
   const StoredTable table_;
   const size_t index_ = job_->indexes[0];
-  const RowEntries entries_ = row_entries(job_);
+  const IndexEntries entries_{job_};
   bool sound_ = false;
   KeySpan rest_, after_chunk_;
 };

@@ -149,7 +149,7 @@ Task<Status> finish_change(const Change* change, CatalogWriter* w, DdlContext* c
     auto job = change->jobs[i];
     if (i > 0) w->txn()->begin_statement();  // to see what the job before has written
     if (c->use_catalog) c->use_catalog(w->snapshot());
-    auto rows = co_await run_backfill(job, w->txn(), nullptr, c->cancel);
+    auto rows = co_await run_backfill(job, w->txn(), c->cancel);
     if (c->use_catalog) c->use_catalog(nullptr);
     if (!rows.ok()) co_return rows.status();
     if (*rows > 0) CO_RETURN_IF_ERROR(note_numbers(*w, *job, *rows));

@@ -133,6 +133,9 @@ class MapTransaction : public Transaction {
     }
     return buffer_.put(key, value, range::kAllColumns, std::nullopt);
   }
+  Status load_from(BytesView key, BytesView value, Timestamp base) override {
+    return put(key, value, range::kAllColumns, base);
+  }
   Task<Status> relieve() override { return settle(); }
   Task<Status> settle() override {
     co_await runtime::yield(*client_.env().executor);

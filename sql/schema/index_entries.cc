@@ -1,0 +1,90 @@
+#include "sql/schema/index_entries.h"
+
+#include "range/keys.h"
+#include "sql/catalog/gin.h"
+#include "sql/catalog/privileges.h"
+#include "sql/exec/routines.h"
+
+namespace quorate::sql {
+
+IndexEntries::IndexEntries(std::shared_ptr<const BackfillJob> job)
+    : job_(std::move(job)), codec_(RowCodec::create(job_->to)), decoded_(codec_->row_width()) {
+  for (uint32_t i = 0; i < codec_->row_width(); ++i) all_columns_.push_back(i);
+  const auto computes = [this](size_t i) { return job_->to->indexes[i].has_expressions(); };
+  if (context()->session != nullptr && std::ranges::any_of(job_->indexes, computes))
+    routines_ = dynamic_cast<Routines*>(context()->session->routines);
+}
+
+// Index expressions run as the table's owner. All others run as the caller, as in PostgreSQL.
+Status IndexEntries::add(std::span<const Datum> row, std::vector<Entry>* out) const {
+  if (routines_ == nullptr) return collect(row, out);
+  return routines_->restricted(job_->to->ownership.owner, [&] { return collect(row, out); });
+}
+
+Status IndexEntries::add_stored(BytesView key, BytesView value, std::vector<Entry>* out) const {
+  RETURN_IF_ERROR(codec_->decode_primary(key, value, all_columns_, decoded_));
+  return add(decoded_, out);
+}
+
+Result<std::map<Bytes, Bytes>> IndexEntries::by_key(BytesView key, BytesView value) const {
+  std::vector<Entry> entries;
+  RETURN_IF_ERROR(add_stored(key, value, &entries));
+  std::map<Bytes, Bytes> out;
+  for (Entry& e : entries) out.emplace(std::move(e.key), std::move(e.value));
+  return out;
+}
+
+Status IndexEntries::collect(std::span<const Datum> row, std::vector<Entry>* out) const {
+  const auto fitting = row.subspan(0, codec_->row_width());
+  for (size_t index : job_->indexes) {
+    if (is_gin(job_->to->indexes[index])) {
+      RETURN_IF_ERROR(collect_terms(index, fitting, out));
+      continue;
+    }
+    Entry e;
+    if (index == 0) {
+      RETURN_IF_ERROR(codec_->encode_primary(fitting, &e.key, &e.value));
+    } else {
+      ASSIGN_OR_RETURN(const auto made, job_->expressions.encode(*codec_, index, fitting, context(),
+                                                                 &e.key, &e.value));
+      if (made == TableExpressions::Entry::kNone) continue;
+    }
+    e.unique = job_->to->indexes[index].unique || index == 0;
+    out->push_back(std::move(e));
+  }
+  return {};
+}
+
+Status IndexEntries::collect_terms(size_t index, std::span<const Datum> row,
+                                   std::vector<Entry>* out) const {
+  ASSIGN_OR_RETURN(const GinTerms terms, job_->expressions.terms(*job_->to, index, row, context()));
+  Entry primary;
+  RETURN_IF_ERROR(codec_->encode_primary(row, &primary.key, &primary.value));
+  for (uint64_t term : terms) {
+    ASSIGN_OR_RETURN(Bytes key, gin_key(*job_->to, index, term, primary.key));
+    out->push_back({std::move(key), Bytes(kGinValue), false});
+  }
+  return {};
+}
+
+Status IndexEntries::duplicate(BytesView key, BytesView value) const {
+  const TableDescriptor& table = *job_->to;
+  TableId storage;
+  IndexId id;
+  BytesView rest;
+  CHECK(range::keys::parse_table_key(key, storage, id, rest));
+  size_t index = 0;
+  while (index < table.indexes.size() && table.indexes[index].id != id) ++index;
+  CHECK(index < table.indexes.size());
+  const std::string& name = table.indexes[index].name;
+  const IoContext& io = context()->io;
+  return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation,
+                "could not create unique index \"" + name + "\"")
+      .with_detail(may_show(io, table, 0)
+                       ? codec_->describe_key(index, key, value, io) + " is duplicated."
+                       : "Duplicate keys exist.")
+      .with_table(job_->schema, table.name)
+      .with_constraint(name);
+}
+
+}  // namespace quorate::sql
