@@ -156,7 +156,7 @@ Task<Status> TableChanges::run_statement() {
   session_.runner.fill_exec(&exec, {});
   exec.calls_routines = plan.calls_routines;
   const sql::ActiveExecution active(plan, exec);
-  sql::RowWriter writer(*plan.root->write, exec);
+  sql::RowWriter writer(*sql::written_by(*plan.root), exec);
   writer.begin_without_statement_triggers();
   exec_ = &exec;
   writer_ = &writer;

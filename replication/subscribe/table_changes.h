@@ -10,6 +10,7 @@
 #include "replication/subscribe/context.h"
 #include "replication/subscribe/target.h"
 #include "sql/exec/row_writer.h"
+#include "sql/plan/nodes/write.h"
 
 namespace quorate::replication {
 
@@ -49,7 +50,7 @@ class TableChanges {
   sql::SessionContext& session_;
   const Target& target_;
   const bool large_;
-  const sql::PlanNode& insert_ = *target_.plan(ChangeKind::kInsert).root;
+  const sql::InsertNode& insert_ = target_.plan(ChangeKind::kInsert).root->as<sql::InsertNode>();
   std::vector<uint32_t> all_columns_, defaulted_;
   bool only_inserts_ = false;
   size_t rows_at_once_ = 32;  // follows the size of the rows

@@ -4,6 +4,7 @@
 
 #include "replication/subscribe/publisher.h"
 #include "sql/catalog/subscription.h"
+#include "sql/plan/nodes/write.h"
 #include "values/functions/quote.h"
 
 namespace quorate::replication {
@@ -64,7 +65,7 @@ Task<Status> Target::make_plan(sql::SessionContext* session, ChangeKind kind) {
     CO_ASSIGN_OR_RETURN(statement.parsed, sql::parse_one(statement_text(kind), nullptr));
   }
   CO_ASSIGN_OR_RETURN(const sql::StatementRef made, co_await session->preparer.current(&statement));
-  CHECK(made->plan->root->write != nullptr);
+  CHECK(sql::written_by(*made->plan->root) != nullptr);
   calls_routines_ |= made->plan->calls_routines;
   co_return Status();
 }
@@ -89,7 +90,8 @@ Task<Status> Target::prepare(sql::SessionContext* session, sql::Oid table,
   }
   CO_RETURN_IF_ERROR(*planned);
   const sql::PlanRef& insert = statements_.at(ChangeKind::kInsert).current->plan;
-  if (insert != plain_) finder_ = std::make_unique<RowFinder>(*insert->root->write, identity_);
+  if (insert != plain_)
+    finder_ = std::make_unique<RowFinder>(*sql::written_by(*insert->root), identity_);
   plain_ = insert;
   co_return Status();
 }

@@ -175,7 +175,11 @@ Status Analyzer::define_cte(Cte* cte) {
   });
   const bool worth_keeping =
       q.recursive || c.ctematerialized == PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways;
-  if (!has_effects && (correlated || !worth_keeping)) return {};
+  if (!has_effects && (correlated || !worth_keeping)) {
+    if (!correlated && c.ctematerialized != PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever)
+      q.may_share = std::make_shared<SharedCte>(SharedCte{cte->name, false});
+    return {};
+  }
   q.shared = std::make_shared<SharedCte>(SharedCte{cte->name, correlated});
   if (correlated) scope_->query->correlated_ctes.push_back(q.shared);
   if (writes) scope_->query->writing_ctes.push_back(clone_query(q));

@@ -121,6 +121,7 @@ std::unique_ptr<Query> clone_query(const Query& q) {
   out->omitted_keys = q.omitted_keys;
   out->recursive = q.recursive;
   out->shared = q.shared;
+  out->may_share = q.may_share;
   out->correlated_ctes = q.correlated_ctes;
   for (const auto& cte : q.writing_ctes) out->writing_ctes.push_back(clone_query(*cte));
   if (q.left) out->left = clone_query(*q.left);

@@ -199,6 +199,8 @@ struct Query {
   bool recursive = false;  // `right` has a kWorkTable
 
   std::shared_ptr<const SharedCte> shared;  // this is a copy of that WITH query
+  // This is a copy of a WITH query that may run once for all its references, or once for each.
+  std::shared_ptr<const SharedCte> may_share;
   // Of this query's own WITH clause.
   std::vector<std::shared_ptr<const SharedCte>> correlated_ctes;
   std::vector<std::unique_ptr<Query>> writing_ctes;

@@ -7,6 +7,7 @@
 #include "sql/commands/copy_format.h"
 #include "sql/commands/handlers.h"
 #include "sql/exec/row_writer.h"
+#include "sql/plan/nodes/write.h"
 #include "values/types/binary_io.h"
 #include "values/types/text_io.h"
 
@@ -32,7 +33,7 @@ struct CopyBatch {
 
 // What a COPY FROM knows of its target.
 struct CopyTarget {
-  const PlanNode* node = nullptr;
+  const InsertNode* node = nullptr;
   std::vector<uint32_t> columns;  // of the table, one a field
   std::vector<Type> types;
   std::vector<bool> given;  // one a table column
@@ -153,7 +154,7 @@ Task<Status> copy_batch(CopyBatch* batch, RowWriter* writer, uint64_t* rows) {
 }
 
 // Columns that the data does not give have their defaults.
-Task<Status> copy_defaults(SessionContext* session, const PlanNode* node,
+Task<Status> copy_defaults(SessionContext* session, const InsertNode* node,
                            const std::vector<bool>* given, std::vector<Datum>* values) {
   const std::span<const Datum> no_row;
   for (size_t c = 0; c < given->size(); ++c) {
@@ -170,7 +171,7 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, const Plan* 
   SessionContext& session = call.session;
   const bool binary = s->options.format == CopyOptions::Format::kBinary;
   CopyTarget target;
-  target.node = plan->root.get();
+  target.node = &plan->root->as<InsertNode>();
   const TableDescriptor& table = *target.node->write->table;
   target.table = table.name;
   target.given.resize(table.columns.size());

@@ -7,6 +7,7 @@
 #include "runtime/sync.h"
 #include "sql/context/context.h"
 #include "sql/context/past.h"
+#include "sql/plan/nodes/write.h"
 #include "sql/plan/straight_plan.h"
 
 namespace quorate::sql {
@@ -22,7 +23,7 @@ constexpr uint64_t kHeldOutputMax = 16u << 20;
 // A routine would find such a view half filled. PostgreSQL shows its old rows.
 Status check_no_view_is_filled(const Plan& plan, const Routines& routines) {
   for (const auto& [outer, context] : routines.executions) {
-    const auto& write = outer->root->write;
+    const TableWrite* write = written_by(*outer->root);
     if (write && write->table->materialized && plan.tables != nullptr &&
         covers(*plan.tables, {write->table->oid, TableMode::kAccessShare}))
       return unimplemented("a function that reads the materialized view that it fills");
@@ -195,7 +196,7 @@ PlanRunner::Guess PlanRunner::allowed_guess(const Invocation& r) {
   const StraightPlan* plan = r.statement->plan->straight.get();
   const TransactionState& t = s_.transaction;
   const bool allowed =
-      r.commits && plan != nullptr && plan->lookup != nullptr && plan->root->write != nullptr &&
+      r.commits && plan != nullptr && plan->lookup != nullptr && plan->write != nullptr &&
       t.txn == nullptr && t.statements == 0 && t.writer == nullptr &&
       s_.settings.typed().guess_writes &&
       !runtime::fires(s_.node.client.env().faults, runtime::FaultPoint::kGeneralPath);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "sql/context/context.h"
+#include "sql/plan/nodes/lock.h"
 
 namespace quorate::sql {
 
@@ -31,8 +32,10 @@ bool locks_table(const PlanNode& root, Oid table) {
   const PlanNode* node = &root;
   while (node->kind != NodeKind::kLockRows && node->children.size() == 1)
     node = node->children[0].get();
-  return std::ranges::any_of(
-      node->locks, [table](const PlanNode::LockTarget& t) { return t.table->oid == table; });
+  const auto* locking = node->get_if<LockRowsNode>();
+  return locking != nullptr && std::ranges::any_of(locking->locks, [table](const LockTarget& t) {
+           return t.table->oid == table;
+         });
 }
 
 }  // namespace

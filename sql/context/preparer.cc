@@ -130,8 +130,10 @@ PlanContext Preparer::plan_context(TableUses used) {
   c.index_joins = s_.settings.find("enable_nestloop") != "off";
   c.full_scans = s_.settings.find("enable_seqscan") != "off";
   c.statistics = [this](const TableDescriptor& t) { return s_.table_statistics(t); };
-  c.not_in_ignores_null = s_.node.client.planted.has<"anti_join_ignores_null">();
-  c.policy_not_rechecked = s_.node.client.planted.has<"policy_not_rechecked">();
+  // SET has checked the names.
+  const auto rules = RuleSwitches::parse(s_.settings.find("quorate.disabled_rules").value_or(""));
+  if (rules.ok()) c.rules = *rules;
+  c.planted = s_.node.client.planted;
   return c;
 }
 

@@ -2,19 +2,21 @@
 #pragma once
 
 #include "sql/exec/execution.h"
+#include "sql/plan/nodes/scan.h"
 #include "sql/statistics/usage.h"
 
 namespace quorate::sql {
 
 // Whether the node reads its table from the beginning.
-inline bool is_sequential(const PlanNode& node) {
+inline bool is_sequential(const ScanNode& node) {
   const IndexRange& r = node.range;
-  return node.keys.empty() && r.index == 0 && r.equal.empty() && !r.lower && !r.upper &&
-         r.is_plain() && !node.reverse;
+  const auto* scan = node.get_if<TableScanNode>();
+  return scan != nullptr && r.index == 0 && r.equal.empty() && !r.lower && !r.upper &&
+         r.is_plain() && !scan->reverse;
 }
 
 // 0: none.
-inline Oid index_read_by(const PlanNode& node) {
+inline Oid index_read_by(const ScanNode& node) {
   return is_sequential(node) ? 0 : node.table->indexes[node.range.index].oid;
 }
 

@@ -109,7 +109,7 @@ class ExecutionImpl : public Execution {
   };
 
   OperatorPtr make_root() {
-    if (plan_->straight != nullptr && plan_->root->write != nullptr &&
+    if (plan_->straight != nullptr && plan_->straight->write != nullptr &&
         context_.straight != nullptr && may_run_straight(context_))
       return make_straight(*plan_->straight, context_);
     return make_operator(*plan_->root, context_, nullptr);

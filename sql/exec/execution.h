@@ -166,7 +166,7 @@ struct ExecContext {
   Routines* routines = nullptr;
   bool calls_routines = false;  // as the plan says
   uint64_t effects_met = 0;     // see Operator::effects()
-  uint64_t rows_written = 0;    // by the statement itself (PlanNode::counted)
+  uint64_t rows_written = 0;    // by the statement itself (WriteNode::counted)
   std::vector<Datum> init_values;
   WithState* with = nullptr;  // the Execution's, where its plan has shared WITH queries
   std::map<const PlanNode*, NodeCounters> counters;

@@ -7,6 +7,12 @@
 #include "base/stack.h"
 #include "base/work_meter.h"
 #include "sql/exec/count_usage.h"
+#include "sql/plan/nodes/aggregate.h"
+#include "sql/plan/nodes/compute.h"
+#include "sql/plan/nodes/join.h"
+#include "sql/plan/nodes/sort.h"
+#include "sql/plan/nodes/with.h"
+#include "sql/plan/nodes/write.h"
 #include "values/functions/quote.h"
 #include "values/types/json.h"
 
@@ -31,13 +37,18 @@ std::string_view join_prefix(JoinKind kind) {
   UNREACHABLE("join kind");
 }
 
-std::string on_table(const PlanNode& n) {
+JoinKind join_kind(const PlanNode& n) {
+  const auto* lookup = n.get_if<LookupJoinNode>();
+  return lookup != nullptr ? lookup->join : n.as<JoinNode>().join;
+}
+
+std::string on_table(const ScanNode& n) {
   std::string out = " on " + quoted_identifier(n.table->name);
   if (!n.label.empty() && n.label != n.table->name) out += " " + quoted_identifier(n.label);
   return out;
 }
 
-std::string scan_title(const PlanNode& n) {
+std::string scan_title(const TableScanNode& n) {
   const IndexDescriptor& index = n.table->indexes[n.range.index];
   if (is_sequential(n)) return "Seq Scan" + on_table(n);
   std::string name = n.covered && n.range.index != 0 ? "Index Only Scan" : "Index Scan";
@@ -46,13 +57,13 @@ std::string scan_title(const PlanNode& n) {
   return name + on_table(n);
 }
 
-std::string keyed_title(std::string name, const PlanNode& n) {
+std::string keyed_title(std::string name, const ScanNode& n) {
   const IndexDescriptor& index = n.table->indexes[n.range.index];
   if (!index.name.empty()) name += " using " + quoted_identifier(index.name);
   return name + on_table(n);
 }
 
-std::string set_title(const PlanNode& n) {
+std::string set_title(const SetOperationNode& n) {
   std::string name;
   switch (n.set_operation) {
     case SetOperation::kUnion:
@@ -81,13 +92,13 @@ std::string title(const PlanNode& n) {
     case NodeKind::kValues:
       return "Values Scan" + label;
     case NodeKind::kTableScan:
-      return scan_title(n);
+      return scan_title(n.as<TableScanNode>());
     case NodeKind::kPointGet:
-      return keyed_title("Point Get", n);
+      return keyed_title("Point Get", n.as<ScanNode>());
     case NodeKind::kAppend:
-      return n.sort.empty() ? "Append" : "Merge Append";
+      return n.as<AppendNode>().sort.empty() ? "Append" : "Merge Append";
     case NodeKind::kSystemScan:
-      return "System Scan on " + std::string(n.system_table->name());
+      return "System Scan on " + std::string(n.as<SystemScanNode>().system_table->name());
     case NodeKind::kFunctionScan:
       return "Function Scan" + label;
     case NodeKind::kFilter:
@@ -103,19 +114,21 @@ std::string title(const PlanNode& n) {
     case NodeKind::kDistinct:
       return "HashAggregate";
     case NodeKind::kAggregate:
-      return n.groups.empty() ? "Aggregate" : "HashAggregate";
+      return n.as<AggregateNode>().groups.empty() ? "Aggregate" : "HashAggregate";
     case NodeKind::kHashJoin:
-      if (!n.left_keys.empty()) return "Hash" + std::string(join_prefix(n.join)) + " Join";
+      if (!n.as<HashJoinNode>().left_keys.empty())
+        return "Hash" + std::string(join_prefix(join_kind(n))) + " Join";
       [[fallthrough]];  // each left row meets all right ones
     case NodeKind::kNestedLoop:
-      return "Nested Loop" + std::string(join_prefix(n.join)) +
-             (n.join == JoinKind::kInner ? "" : " Join");
+      return "Nested Loop" + std::string(join_prefix(join_kind(n))) +
+             (join_kind(n) == JoinKind::kInner ? "" : " Join");
     case NodeKind::kMergeJoin:
-      return "Merge" + std::string(join_prefix(n.join)) + " Join";
+      return "Merge" + std::string(join_prefix(join_kind(n))) + " Join";
     case NodeKind::kLookupJoin:
-      return keyed_title("Lookup" + std::string(join_prefix(n.join)) + " Join", n);
+      return keyed_title("Lookup" + std::string(join_prefix(join_kind(n))) + " Join",
+                         n.as<ScanNode>());
     case NodeKind::kSetOperation:
-      return set_title(n);
+      return set_title(n.as<SetOperationNode>());
     case NodeKind::kApply:
       return "SubPlan Apply";
     case NodeKind::kWindow:
@@ -131,13 +144,13 @@ std::string title(const PlanNode& n) {
     case NodeKind::kLockRows:
       return "LockRows";
     case NodeKind::kInsert:
-      return "Insert on " + quoted_identifier(n.write->table->name);
+      return "Insert on " + quoted_identifier(written_by(n)->table->name);
     case NodeKind::kUpdate:
-      return "Update on " + quoted_identifier(n.write->table->name);
+      return "Update on " + quoted_identifier(written_by(n)->table->name);
     case NodeKind::kMerge:
-      return "Merge on " + quoted_identifier(n.write->table->name);
+      return "Merge on " + quoted_identifier(written_by(n)->table->name);
     case NodeKind::kDelete:
-      return "Delete on " + quoted_identifier(n.write->table->name);
+      return "Delete on " + quoted_identifier(written_by(n)->table->name);
   }
   UNREACHABLE("plan node");
 }
@@ -185,7 +198,9 @@ class PlanOutline {
       else
         out.details.emplace_back(name, text);
     }
-    for (const SubPlan& sub : n.subplans) out.children.push_back(named(*sub.plan, "SubPlan"));
+    if (const auto* apply = n.get_if<ApplyNode>())
+      for (const SubPlan& sub : apply->subplans)
+        out.children.push_back(named(*sub.plan, "SubPlan"));
     out.tests_policy |= n.tests_policy;
     for (ShownNode& child : out.children)
       child.uncounted |= n.tests_policy && child.relationship != "Outer";
@@ -203,8 +218,9 @@ class PlanOutline {
     ShownNode out;
     out.node = &n;
     out.title = title(n);
-    if (n.cte_plan && ctes_.insert(n.cte_plan.get()).second) {
-      ShownNode& cte = out.children.emplace_back(of(*n.cte_plan));
+    const auto* scan = n.get_if<CteScanNode>();
+    if (scan != nullptr && ctes_.insert(scan->cte_plan.get()).second) {
+      ShownNode& cte = out.children.emplace_back(of(*scan->cte_plan));
       cte.relationship = "InitPlan";
       cte.subplan_name = "CTE " + n.label;
     }
@@ -220,7 +236,7 @@ class PlanOutline {
     if (n.kind == NodeKind::kHashJoin) {
       ShownNode kept;
       kept.top = n.children[1].get();
-      kept.title = n.left_keys.empty() ? "Materialize" : "Hash";
+      kept.title = n.as<HashJoinNode>().left_keys.empty() ? "Materialize" : "Hash";
       kept.relationship = std::exchange(out.children[1].relationship, "Outer");
       kept.children.push_back(std::move(out.children[1]));
       out.children[1] = std::move(kept);
@@ -344,7 +360,8 @@ void print_json_title(const ShownNode& s, PlanJson* json) {
   const PlanNode& n = *s.node;
   std::string type = s.title;
   for (const char* tail : {" on ", " using ", " Backward"}) type = type.substr(0, type.find(tail));
-  if (n.write) {
+  const TableWrite* write = written_by(n);
+  if (write != nullptr) {
     json->text("Node Type", "ModifyTable");
     json->text("Operation", type);
   } else if (type.ends_with("Aggregate")) {
@@ -353,14 +370,20 @@ void print_json_title(const ShownNode& s, PlanJson* json) {
   } else if (type.starts_with("Nested") || type.ends_with("Join")) {
     json->text("Node Type", type.starts_with("Nested") ? "Nested Loop"
                                                        : type.substr(0, type.find(' ')) + " Join");
-    json->text("Join Type", n.join == JoinKind::kInner ? "Inner" : join_prefix(n.join).substr(1));
+    json->text("Join Type",
+               join_kind(n) == JoinKind::kInner ? "Inner" : join_prefix(join_kind(n)).substr(1));
   } else {
     json->text("Node Type", type);
   }
-  if (type.starts_with("Index")) json->text("Scan Direction", n.reverse ? "Backward" : "Forward");
-  if (n.codec && type != "Seq Scan") json->text("Index Name", n.table->indexes[n.range.index].name);
-  if (n.codec || n.write) json->text("Relation Name", (n.write ? n.write->table : n.table)->name);
-  if (n.system_table != nullptr) json->text("Relation Name", n.system_table->name());
+  if (type.starts_with("Index"))
+    json->text("Scan Direction", n.as<TableScanNode>().reverse ? "Backward" : "Forward");
+  if (const auto* scan = n.get_if<ScanNode>()) {
+    if (type != "Seq Scan") json->text("Index Name", scan->table->indexes[scan->range.index].name);
+    json->text("Relation Name", scan->table->name);
+  }
+  if (write != nullptr) json->text("Relation Name", write->table->name);
+  if (const auto* scan = n.get_if<SystemScanNode>())
+    json->text("Relation Name", scan->system_table->name());
   if (!n.label.empty()) json->text("Alias", n.label);
 }
 

@@ -17,7 +17,8 @@ ExtentSearch::ExtentSearch(const TableDescriptor& table, ExtentIndex layout,
   std::ranges::reverse(probes_);
 }
 
-Result<std::unique_ptr<ExtentSearch>> ExtentSearch::open(const PlanNode& node, const Frame& frame) {
+Result<std::unique_ptr<ExtentSearch>> ExtentSearch::open(const TableScanNode& node,
+                                                         const Frame& frame) {
   const IndexDescriptor& index = node.table->indexes[node.range.index];
   ExtentIndex layout(*node.table, index);
   std::vector<ExtentProbe> probes(1, ExtentProbe(index.columns.size()));

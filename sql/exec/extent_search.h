@@ -5,7 +5,7 @@
 #pragma once
 
 #include "sql/catalog/extent_index.h"
-#include "sql/plan/plan.h"
+#include "sql/plan/nodes/scan.h"
 #include "txn/transaction.h"
 
 namespace quorate::sql {
@@ -14,7 +14,7 @@ class ExtentSearch {
  public:
   ExtentSearch(const TableDescriptor& table, ExtentIndex layout, std::vector<ExtentProbe> probes);
   // For the conditions of a table scan.
-  static Result<std::unique_ptr<ExtentSearch>> open(const PlanNode& node, const Frame& frame);
+  static Result<std::unique_ptr<ExtentSearch>> open(const TableScanNode& node, const Frame& frame);
 
   bool done() const { return windows_.empty() && probes_.empty(); }
   // The next primary keys, perhaps none.

@@ -10,12 +10,13 @@
 #include <deque>
 
 #include "sql/exec/execution.h"
+#include "sql/plan/nodes/scan.h"
 
 namespace quorate::sql {
 
 class GinSearch {
  public:
-  GinSearch(const PlanNode& node, ExecContext& context)
+  GinSearch(const TableScanNode& node, ExecContext& context)
       : node_(node), context_(context), held_(context.memory) {}
 
   Status open(const Frame& frame);
@@ -57,7 +58,7 @@ class GinSearch {
   runtime::Task<Status> read_from_position(Part* list);
   runtime::Task<Status> rest();
 
-  const PlanNode& node_;
+  const TableScanNode& node_;
   ExecContext& context_;
   HeldMemory held_;
   std::deque<Part> parts_;  // each before its own parts

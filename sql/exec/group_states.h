@@ -5,7 +5,7 @@
 #include <absl/container/flat_hash_set.h>
 #include <absl/container/inlined_vector.h>
 
-#include "sql/plan/plan.h"
+#include "sql/plan/nodes/aggregate.h"
 
 namespace quorate::sql {
 

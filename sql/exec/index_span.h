@@ -1,7 +1,7 @@
 // The keys that an IndexRange covers.
 #pragma once
 
-#include "sql/plan/plan.h"
+#include "sql/plan/nodes/scan.h"
 
 namespace quorate::sql {
 

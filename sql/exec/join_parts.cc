@@ -51,7 +51,7 @@ Task<Status> JoinParts::Side::finish() {
   co_return Status();
 }
 
-JoinParts::JoinParts(ExecContext& context, const PlanNode& join, uint32_t right_width)
+JoinParts::JoinParts(ExecContext& context, const HashJoinNode& join, uint32_t right_width)
     : context_(context),
       join_(join.join),
       keyed_(!join.right_keys.empty()),

@@ -8,13 +8,14 @@
 
 #include "sql/exec/operator.h"
 #include "sql/exec/temporary_rows.h"
+#include "sql/plan/nodes/join.h"
 
 namespace quorate::sql {
 
 class JoinParts {
  public:
   // `right_width` may be 0 where only keys count.
-  JoinParts(ExecContext& context, const PlanNode& join, uint32_t right_width);
+  JoinParts(ExecContext& context, const HashJoinNode& join, uint32_t right_width);
 
   // --- spreading: the right side, end_right(), the left side, end_left() ---
   // A full part is returned: `if (auto* part = parts.add_right(...)) co_await part->write()`.

@@ -69,7 +69,7 @@ runtime::Task<Result<std::vector<size_t>>> read_markers(ExecContext* context, Ti
   co_return std::move(moved);
 }
 
-bool is_partitioned(const PlanNode::LockTarget& target) {
+bool is_partitioned(const LockTarget& target) {
   return target.partitions != nullptr || target.table->partition_of != 0;
 }
 
@@ -152,13 +152,14 @@ runtime::Task<Status> check_not_in_other_partition(ExecContext* context,
 MovedRows::MovedRows(ExecContext& context, Timestamp snapshot)
     : context_(context), snapshot_(snapshot) {}
 
-runtime::Task<Result<std::vector<size_t>>> MovedRows::find_moved(const PlanNode::LockTarget* target,
+runtime::Task<Result<std::vector<size_t>>> MovedRows::find_moved(const LockTarget* target,
                                                                  const range::RowSet* locked) {
   return read_markers(&context_, snapshot_, locked, is_partitioned(*target));
 }
 
-runtime::Task<Result<std::optional<range::RowSet>>> MovedRows::follow(
-    const PlanNode::LockTarget* target, Bytes key, Timestamp version, Timestamp last_read) {
+runtime::Task<Result<std::optional<range::RowSet>>> MovedRows::follow(const LockTarget* target,
+                                                                      Bytes key, Timestamp version,
+                                                                      Timestamp last_read) {
   std::optional<range::RowSet> row;
   if (++followed_ > kFollowedRowsMax) co_return std::move(row);
   const Bytes origin = key;

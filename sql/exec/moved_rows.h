@@ -10,6 +10,7 @@
 #pragma once
 
 #include "sql/exec/execution.h"
+#include "sql/plan/nodes/lock.h"
 
 namespace quorate::sql {
 
@@ -33,13 +34,13 @@ class MovedRows {
 
   // The positions of the keys that a row has left for another. 40001 if a row went to
   // another partition.
-  runtime::Task<Result<std::vector<size_t>>> find_moved(const PlanNode::LockTarget* target,
+  runtime::Task<Result<std::vector<size_t>>> find_moved(const LockTarget* target,
                                                         const range::RowSet* locked);
   // Locks such a row where it is now, and gives it, or its absence. Nothing: it can't be told from the
   // statement's other rows, and the statement must start over. `last_read`: the statement has read
   // at no later time.
-  runtime::Task<Result<std::optional<range::RowSet>>> follow(const PlanNode::LockTarget* target,
-                                                             Bytes key, Timestamp version,
+  runtime::Task<Result<std::optional<range::RowSet>>> follow(const LockTarget* target, Bytes key,
+                                                             Timestamp version,
                                                              Timestamp last_read);
   bool may_have_moved(const range::RowSet& locked, size_t row) const {
     return !locked.present(row) || locked.ts(row) > snapshot_;

@@ -10,6 +10,7 @@
 #include "sql/exec/key_numbers.h"
 #include "sql/exec/keyed_rows.h"
 #include "sql/exec/pushdown.h"
+#include "sql/plan/nodes/aggregate.h"
 
 namespace quorate::sql {
 namespace {
@@ -91,10 +92,10 @@ class LateArguments {
   std::optional<size_t> last_group_;
 };
 
-class Aggregate : public Operator, PartialSink {
+class Aggregate : public OperatorOf<AggregateNode>, PartialSink {
  public:
-  Aggregate(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer), input_(make_operator(*node.children[0], context, outer)) {
+  Aggregate(const AggregateNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer), input_(make_operator(*node.children[0], context, outer)) {
     if (node.pushdown) input_->send_partials_to(this);
   }
 
@@ -480,7 +481,7 @@ class Aggregate : public Operator, PartialSink {
 }  // namespace
 
 OperatorPtr make_aggregate(const PlanNode& node, ExecContext& context, const Frame* outer) {
-  return std::make_unique<Aggregate>(node, context, outer);
+  return make_as<Aggregate>(node, context, outer);
 }
 
 }  // namespace quorate::sql

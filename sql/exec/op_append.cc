@@ -2,14 +2,15 @@
 #include <algorithm>
 
 #include "sql/exec/operator.h"
+#include "sql/plan/nodes/scan.h"
 #include "sql/plan/partition_tree.h"
 
 namespace quorate::sql {
 namespace {
 
-class Append : public Operator {
+class Append : public OperatorOf<AppendNode> {
  public:
-  using Operator::Operator;
+  using OperatorOf::OperatorOf;
 
   runtime::Task<Status> open() override {
     for (const Input& input : inputs_) unaccount(input.bytes);
@@ -129,7 +130,7 @@ class Append : public Operator {
 }  // namespace
 
 OperatorPtr make_append(const PlanNode& node, ExecContext& context, const Frame* outer) {
-  return std::make_unique<Append>(node, context, outer);
+  return make_as<Append>(node, context, outer);
 }
 
 }  // namespace quorate::sql

@@ -3,6 +3,7 @@
 #include "base/work_meter.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/subquery_guard.h"
+#include "sql/plan/nodes/compute.h"
 #include "values/types/array.h"
 
 namespace quorate::sql {
@@ -64,10 +65,10 @@ runtime::Task<Result<Datum>> run_subplan(const SubPlan& plan, ExecContext& conte
 namespace {
 
 // Appends the value of each sub-query to each row.
-class Apply : public Operator {
+class Apply : public OperatorOf<ApplyNode> {
  public:
-  Apply(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer), input_(make_operator(*node.children[0], context, outer)) {
+  Apply(const ApplyNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer), input_(make_operator(*node.children[0], context, outer)) {
     row_frame_ = base_;
     for (const SubPlan& sub : node.subplans) {
       sides_.emplace_back().root = make_operator(*sub.plan, context, &row_frame_);
@@ -211,7 +212,7 @@ class Apply : public Operator {
 }  // namespace
 
 OperatorPtr make_apply(const PlanNode& node, ExecContext& context, const Frame* outer) {
-  return std::make_unique<Apply>(node, context, outer);
+  return make_as<Apply>(node, context, outer);
 }
 
 }  // namespace quorate::sql

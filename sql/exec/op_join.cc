@@ -2,6 +2,7 @@
 #include "sql/exec/join_parts.h"
 #include "sql/exec/key_numbers.h"
 #include "sql/exec/keyed_rows.h"
+#include "sql/plan/nodes/join.h"
 
 namespace quorate::sql {
 namespace {
@@ -30,10 +31,10 @@ bool gives_alone(JoinKind kind, bool matched) {
 }
 
 // The inner plan runs anew for each outer row.
-class NestedLoop : public Operator {
+class NestedLoop : public OperatorOf<NestedLoopNode> {
  public:
-  NestedLoop(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer), left_(make_operator(*node.children[0], context, outer)) {
+  NestedLoop(const NestedLoopNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer), left_(make_operator(*node.children[0], context, outer)) {
     row_frame_ = base_;
     right_ = make_operator(*node.children[1], context, &row_frame_);
   }
@@ -115,10 +116,10 @@ class NestedLoop : public Operator {
 // The right side becomes a table by key; without keys each left row meets all of it. Where it
 // outgrows its share, both sides go to disk (join_parts.h), and the rows come part by part. Left,
 // semi and anti joins put them back into the left side's order, on which plans rely.
-class HashJoin : public Operator {
+class HashJoin : public OperatorOf<HashJoinNode> {
  public:
-  HashJoin(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer),
+  HashJoin(const HashJoinNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
         left_(make_operator(*node.children[0], context, outer)),
         right_(make_operator(*node.children[1], context, outer)),
         keys_only_(gives_left_only(node.join) && node.exprs.empty()),
@@ -479,8 +480,8 @@ class HashJoin : public Operator {
 }  // namespace
 
 OperatorPtr make_join(const PlanNode& node, ExecContext& context, const Frame* outer) {
-  if (node.kind == NodeKind::kNestedLoop) return std::make_unique<NestedLoop>(node, context, outer);
-  return std::make_unique<HashJoin>(node, context, outer);
+  if (node.kind == NodeKind::kNestedLoop) return make_as<NestedLoop>(node, context, outer);
+  return make_as<HashJoin>(node, context, outer);
 }
 
 }  // namespace quorate::sql

@@ -3,6 +3,7 @@
 #include "sql/exec/moved_rows.h"
 #include "sql/exec/routines.h"
 #include "sql/exec/row_locks.h"
+#include "sql/plan/nodes/lock.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {
@@ -21,10 +22,10 @@ bool identical_values(Type type, const Datum& a, const Datum& b) {
 // EvalPlanQual); one with a new key is followed, or else the statement starts over (safety:
 // changed-row). Above READ COMMITTED only SKIP LOCKED meets such rows: otherwise the transaction has
 // proved its reads, or has failed. No more rows are locked at a time than are asked for.
-class LockRows : public Operator {
+class LockRows : public OperatorOf<LockRowsNode> {
  public:
-  LockRows(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer),
+  LockRows(const LockRowsNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
         input_(make_operator(*node.children[0], context, outer)),
         snapshot_(context.txn->read_timestamp()) {}
   runtime::Task<Status> open() override {
@@ -112,8 +113,7 @@ class LockRows : public Operator {
   }
 
   // Rows row_ to `end` of the batch.
-  runtime::Task<Status> lock(const PlanNode::LockTarget& target, size_t end,
-                             std::vector<bool>* keep) {
+  runtime::Task<Status> lock(const LockTarget& target, size_t end, std::vector<bool>* keep) {
     std::vector<Bytes> keys;
     std::vector<size_t> places;
     std::vector<Datum> values(target.key_slots.size());
@@ -155,7 +155,7 @@ class LockRows : public Operator {
 
   // Rows under their new keys, by their positions among those that were locked.
   using Followed = std::map<size_t, std::shared_ptr<range::RowSet>>;
-  runtime::Task<Result<Followed>> follow_moved(const PlanNode::LockTarget* target,
+  runtime::Task<Result<Followed>> follow_moved(const LockTarget* target,
                                                const range::RowSet* rows) {
     Followed followed;
     bool suspect = false;
@@ -179,8 +179,8 @@ class LockRows : public Operator {
 
   // Puts the row as it was locked in the place of the one that was found. False for a row that the
   // transaction itself has changed since, which PostgreSQL passes over too.
-  bool take_locked(const PlanNode::LockTarget& target, std::span<const Datum> locked,
-                   Timestamp version, size_t place) {
+  bool take_locked(const LockTarget& target, std::span<const Datum> locked, Timestamp version,
+                   size_t place) {
     const std::span<Datum> row = batch_.row(place);
     bool changed = version > snapshot_;
     if (node_.with_version) {
@@ -268,7 +268,7 @@ class LockRows : public Operator {
 }  // namespace
 
 OperatorPtr make_lock_rows(const PlanNode& node, ExecContext& context, const Frame* outer) {
-  return std::make_unique<LockRows>(node, context, outer);
+  return make_as<LockRows>(node, context, outer);
 }
 
 }  // namespace quorate::sql

@@ -1,14 +1,15 @@
 #include "sql/exec/operator.h"
+#include "sql/plan/nodes/join.h"
 
 namespace quorate::sql {
 namespace {
 
 // Both sides ascend by their key, and only the first right row of a key counts: the planner has
 // made sure that this is enough. So it holds one batch of each side and nothing else.
-class MergeJoin : public Operator {
+class MergeJoin : public OperatorOf<MergeJoinNode> {
  public:
-  MergeJoin(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer),
+  MergeJoin(const MergeJoinNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
         left_(make_operator(*node.children[0], context, outer)),
         right_(make_operator(*node.children[1], context, outer)),
         left_slot_(*node.left_keys[0].plain_slot()),
@@ -92,7 +93,7 @@ class MergeJoin : public Operator {
 }  // namespace
 
 OperatorPtr make_merge_join(const PlanNode& node, ExecContext& context, const Frame* outer) {
-  return std::make_unique<MergeJoin>(node, context, outer);
+  return make_as<MergeJoin>(node, context, outer);
 }
 
 }  // namespace quorate::sql

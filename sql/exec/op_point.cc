@@ -2,6 +2,7 @@
 #include "sql/exec/count_usage.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/row_locks.h"
+#include "sql/plan/nodes/join.h"
 #include "values/types/array.h"
 
 namespace quorate::sql {
@@ -18,7 +19,7 @@ runtime::Task<Status> read_rows(txn::Transaction* txn, std::vector<Bytes> keys,
 
 // Rows by whole keys of a unique index, many at a time: one request a range for the index, one for
 // the rows.
-runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const PlanNode& node,
+runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const ScanNode& node,
                                                                  ExecContext& context,
                                                                  std::vector<Bytes> keys) {
   CO_RETURN_IF_ERROR(context.cancel.status());
@@ -78,9 +79,9 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const PlanNode&
   co_return rows;
 }
 
-class PointGet : public Operator {
+class PointGet : public OperatorOf<PointGetNode> {
  public:
-  using Operator::Operator;
+  using OperatorOf::OperatorOf;
 
   runtime::Task<Status> open() override {
     done_ = false;
@@ -158,10 +159,10 @@ class PointGet : public Operator {
 
 // For a batch of left rows: their keys, each once; the rows behind these; then the pairs, in the
 // left order.
-class LookupJoin : public Operator {
+class LookupJoin : public OperatorOf<LookupJoinNode> {
  public:
-  LookupJoin(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer), left_(make_operator(*node.children[0], context, outer)) {}
+  LookupJoin(const LookupJoinNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer), left_(make_operator(*node.children[0], context, outer)) {}
 
   runtime::Task<Status> open() override { return left_->open(); }
 
@@ -190,12 +191,12 @@ class LookupJoin : public Operator {
  private:
   Status make_keys(const RowBatch& left, std::vector<Bytes>* keys, std::vector<int64_t>* place) {
     std::map<Bytes, int64_t> known;
-    std::vector<Datum> values(node_.keys[0].size());
+    std::vector<Datum> values(node_.key.size());
     for (size_t r = 0; r < left.rows(); ++r) {
       Frame f = frame(left.row(r));
       bool null = false;
       for (size_t i = 0; i < values.size(); ++i) {
-        if (!node_.keys[0][i].eval(f, &values[i])) return f.error;
+        if (!node_.key[i].eval(f, &values[i])) return f.error;
         null |= values[i].is_null();
       }
       if (null) continue;
@@ -251,10 +252,10 @@ class LookupJoin : public Operator {
 }  // namespace
 
 OperatorPtr make_point_get(const PlanNode& node, ExecContext& context, const Frame* outer) {
-  return std::make_unique<PointGet>(node, context, outer);
+  return make_as<PointGet>(node, context, outer);
 }
 OperatorPtr make_lookup_join(const PlanNode& node, ExecContext& context, const Frame* outer) {
-  return std::make_unique<LookupJoin>(node, context, outer);
+  return make_as<LookupJoin>(node, context, outer);
 }
 
 }  // namespace quorate::sql

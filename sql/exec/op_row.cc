@@ -2,16 +2,19 @@
 
 #include "base/memory.h"
 #include "sql/exec/operator.h"
+#include "sql/plan/nodes/compute.h"
+#include "sql/plan/nodes/sort.h"
 #include "sql/plan/pushdown.h"
 #include "values/types/record.h"
 
 namespace quorate::sql {
 namespace {
 
-class Filter : public Operator {
+class Filter : public OperatorOf<FilterNode> {
  public:
-  Filter(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer), input_(make_operator(*node.children[0], context, outer)) {}
+  Filter(const FilterNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
+        input_(make_operator(*node.children[0], context, outer)) {}
   runtime::Task<Status> open() override {
     next_ = batch_.rows();
     return input_->open();
@@ -19,8 +22,9 @@ class Filter : public Operator {
   void send_partials_to(PartialSink* sink) override { input_->send_partials_to(sink); }
   // Any other condition may fail, or have an effect, on a row that is left out.
   void skip_beyond(const SortKey& key, const Datum& last) override {
-    const auto& pushed = input_->node().pushdown;
-    if (pushed && pushed->whole_filter == &node_) input_->skip_beyond(key, last);
+    const auto* scan = node_.children[0]->get_if<TableScanNode>();
+    if (scan != nullptr && scan->pushdown && scan->pushdown->whole_filter == &node_)
+      input_->skip_beyond(key, last);
   }
   void want(uint64_t rows) override { input_->want(rows); }
 
@@ -92,10 +96,11 @@ class Filter : public Operator {
 
 // Values of a batch's short strings stand in the input batch, which is replaced only with the
 // output.
-class Project : public Operator {
+class Project : public OperatorOf<ProjectNode> {
  public:
-  Project(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer), input_(make_operator(*node.children[0], context, outer)) {}
+  Project(const ProjectNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
+        input_(make_operator(*node.children[0], context, outer)) {}
   runtime::Task<Status> open() override {
     rest_.reset();
     return input_->open();
@@ -156,10 +161,11 @@ class Project : public Operator {
 
 // Set-returning functions in the select list run side by side; the shorter ones give nulls at their
 // end.
-class ProjectSet : public Operator {
+class ProjectSet : public OperatorOf<ProjectSetNode> {
  public:
-  ProjectSet(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer), input_(make_operator(*node.children[0], context, outer)) {}
+  ProjectSet(const ProjectSetNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
+        input_(make_operator(*node.children[0], context, outer)) {}
   runtime::Task<Status> open() override {
     next_ = 0;
     batch_.reset(0);
@@ -219,7 +225,7 @@ class ProjectSet : public Operator {
   Status start(std::span<const Datum> from) {
     row_.resize(from.size() + node_.calls.size());
     for (size_t i = 0; i < from.size(); ++i) row_[i] = from[i].own();
-    for (const PlanNode::SetCall& call : node_.calls) {
+    for (const SetCall& call : node_.calls) {
       Set& set = sets_.emplace_back();
       set.args.resize(call.args.size());
       Frame f = frame(row_);
@@ -262,10 +268,11 @@ class ProjectSet : public Operator {
   std::vector<Set> sets_;  // of the present row; empty: there is none
 };
 
-class Limit : public Operator {
+class Limit : public OperatorOf<LimitNode> {
  public:
-  Limit(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer), input_(make_operator(*node.children[0], context, outer)) {}
+  Limit(const LimitNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
+        input_(make_operator(*node.children[0], context, outer)) {}
 
   runtime::Task<Status> open() override {
     left_ = UINT64_MAX;
@@ -333,13 +340,13 @@ class Limit : public Operator {
 OperatorPtr make_row_operator(const PlanNode& node, ExecContext& context, const Frame* outer) {
   switch (node.kind) {
     case NodeKind::kFilter:
-      return std::make_unique<Filter>(node, context, outer);
+      return make_as<Filter>(node, context, outer);
     case NodeKind::kProject:
-      return std::make_unique<Project>(node, context, outer);
+      return make_as<Project>(node, context, outer);
     case NodeKind::kProjectSet:
-      return std::make_unique<ProjectSet>(node, context, outer);
+      return make_as<ProjectSet>(node, context, outer);
     default:
-      return std::make_unique<Limit>(node, context, outer);
+      return make_as<Limit>(node, context, outer);
   }
 }
 

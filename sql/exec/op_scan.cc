@@ -10,6 +10,7 @@
 #include "sql/exec/pushdown.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/small_batches.h"
+#include "sql/plan/nodes/scan.h"
 #include "sql/plan/pushdown.h"
 
 namespace quorate::sql {
@@ -20,9 +21,9 @@ constexpr size_t kChunkCost = 16;  // in rows
 constexpr size_t kManyGroups = 100;
 
 // Reads a part of an index in chunks, and the rows behind it where the index does not hold all.
-class TableScan : public Operator {
+class TableScan : public OperatorOf<TableScanNode> {
  public:
-  using Operator::Operator;
+  using OperatorOf::OperatorOf;
 
   runtime::Task<Status> open() override {
     chunk_.reset();
@@ -306,7 +307,7 @@ class TableScan : public Operator {
 }  // namespace
 
 OperatorPtr make_table_scan(const PlanNode& node, ExecContext& context, const Frame* outer) {
-  return std::make_unique<TableScan>(node, context, outer);
+  return make_as<TableScan>(node, context, outer);
 }
 
 }  // namespace quorate::sql

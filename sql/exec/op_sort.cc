@@ -1,15 +1,16 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "sql/exec/keyed_rows.h"
+#include "sql/plan/nodes/sort.h"
 
 namespace quorate::sql {
 namespace {
 
 // Rows of a single batch are sorted where they stand.
-class Sort : public Operator {
+class Sort : public OperatorOf<SortNode> {
  public:
-  Sort(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer),
+  Sort(const SortNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
         input_(make_operator(*node.children[0], context, outer)),
         sorter_(context, node.sort, node.width, context.sort_share,
                 node.bound.value_or(UINT64_MAX)) {}
@@ -64,10 +65,10 @@ class Sort : public Operator {
   RowSorter sorter_;  // of more
 };
 
-class Distinct : public Operator {
+class Distinct : public OperatorOf<DistinctNode> {
  public:
-  Distinct(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer),
+  Distinct(const DistinctNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
         input_(make_operator(*node.children[0], context, outer)),
         first_(context, node.width) {}
   runtime::Task<Status> open() override {
@@ -107,10 +108,10 @@ class Distinct : public Operator {
   FirstRows first_;
 };
 
-class Union : public Operator {
+class Union : public OperatorOf<SetOperationNode> {
  public:
-  Union(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer),
+  Union(const SetOperationNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
         left_(make_operator(*node.children[0], context, outer)),
         right_(make_operator(*node.children[1], context, outer)),
         first_(context, node.width) {}
@@ -136,7 +137,7 @@ class Union : public Operator {
         std::span<Datum> from = batch_.row(r);
         bool wanted = node_.set_all, null = false;
         if (!node_.set_all) {
-          hash_key(node_.distinct_types, from, &key_, &null);
+          hash_key(node_.types, from, &key_, &null);
           wanted = first_.add(key_, from);
         }
         if (wanted) std::move(from.begin(), from.end(), out->add().begin());
@@ -158,10 +159,10 @@ class Union : public Operator {
 // INTERSECT and EXCEPT by counting each row on the right, then going over the left. Where the
 // counts outgrow their share no keys are added to them: rows of others are brought together by key,
 // the right's as the number -1, and what is wanted waits until all is decided.
-class CountedSetOp : public Operator {
+class CountedSetOp : public OperatorOf<SetOperationNode> {
  public:
-  CountedSetOp(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer),
+  CountedSetOp(const SetOperationNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
         left_(make_operator(*node.children[0], context, outer)),
         right_(make_operator(*node.children[1], context, outer)) {}
 
@@ -219,7 +220,7 @@ class CountedSetOp : public Operator {
  private:
   void make_key(std::span<const Datum> row) {
     bool null = false;
-    hash_key(node_.distinct_types, row, &key_, &null);
+    hash_key(node_.types, row, &key_, &null);
   }
   void remember(int64_t count) {
     counts_.emplace(key_, count);
@@ -310,13 +311,13 @@ class CountedSetOp : public Operator {
 OperatorPtr make_sort(const PlanNode& node, ExecContext& context, const Frame* outer) {
   switch (node.kind) {
     case NodeKind::kSort:
-      return std::make_unique<Sort>(node, context, outer);
+      return make_as<Sort>(node, context, outer);
     case NodeKind::kDistinct:
-      return std::make_unique<Distinct>(node, context, outer);
+      return make_as<Distinct>(node, context, outer);
     default:
-      if (node.set_operation == SetOperation::kUnion)
-        return std::make_unique<Union>(node, context, outer);
-      return std::make_unique<CountedSetOp>(node, context, outer);
+      if (node.as<SetOperationNode>().set_operation == SetOperation::kUnion)
+        return make_as<Union>(node, context, outer);
+      return make_as<CountedSetOp>(node, context, outer);
   }
 }
 

@@ -1,15 +1,16 @@
 #include "fmt/format.h"
 #include "runtime/sync.h"
 #include "sql/exec/operator.h"
+#include "sql/plan/nodes/compute.h"
 #include "values/types/record.h"
 
 namespace quorate::sql {
 namespace {
 
 // One row of expressions, or none where the condition does not hold.
-class ResultRow : public Operator {
+class ResultRow : public OperatorOf<ResultNode> {
  public:
-  using Operator::Operator;
+  using OperatorOf::OperatorOf;
   runtime::Task<Status> open() override {
     done_ = false;
     co_return Status();
@@ -18,10 +19,7 @@ class ResultRow : public Operator {
     out->reset(node_.width);
     if (done_) co_return Status();
     done_ = true;
-    std::span<Datum> row = out->add();
-    for (size_t i = 0; i < node_.exprs.size(); ++i) {
-      CO_RETURN_IF_ERROR(co_await evaluate(node_.exprs[i], frame({}), &row[i]));
-    }
+    out->add();
     co_return Status();
   }
 
@@ -29,9 +27,9 @@ class ResultRow : public Operator {
   bool done_ = false;
 };
 
-class ValuesRows : public Operator {
+class ValuesRows : public OperatorOf<ValuesNode> {
  public:
-  using Operator::Operator;
+  using OperatorOf::OperatorOf;
   runtime::Task<Status> open() override {
     position_ = 0;
     co_return Status();
@@ -53,15 +51,15 @@ class ValuesRows : public Operator {
   size_t position_ = 0;
 };
 
-class FunctionRows : public Operator {
+class FunctionRows : public OperatorOf<FunctionScanNode> {
  public:
-  using Operator::Operator;
+  using OperatorOf::OperatorOf;
   runtime::Task<Status> open() override {
     generator_.reset();
     ordinal_ = 0;
     done_ = false;
     if (node_.calls.empty()) co_return Status();
-    const PlanNode::SetCall& call = node_.calls[0];
+    const SetCall& call = node_.calls[0];
     args_.assign(call.args.size(), Datum());
     bool null = false;
     for (size_t i = 0; i < args_.size(); ++i) {
@@ -158,10 +156,10 @@ class FunctionRows : public Operator {
 };
 
 // ROWS FROM: a row of each function, and nulls for those that have ended.
-class ZippedFunctionRows : public Operator {
+class ZippedFunctionRows : public OperatorOf<FunctionScanNode> {
  public:
-  ZippedFunctionRows(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer) {
+  ZippedFunctionRows(const FunctionScanNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer) {
     for (const PlanPtr& child : node.children)
       parts_.emplace_back().rows = make_operator(*child, context, outer);
   }
@@ -218,12 +216,12 @@ class ZippedFunctionRows : public Operator {
 OperatorPtr make_rows_source(const PlanNode& node, ExecContext& context, const Frame* outer) {
   switch (node.kind) {
     case NodeKind::kResult:
-      return std::make_unique<ResultRow>(node, context, outer);
+      return make_as<ResultRow>(node, context, outer);
     case NodeKind::kValues:
-      return std::make_unique<ValuesRows>(node, context, outer);
+      return make_as<ValuesRows>(node, context, outer);
     case NodeKind::kFunctionScan:
-      if (!node.children.empty()) return std::make_unique<ZippedFunctionRows>(node, context, outer);
-      return std::make_unique<FunctionRows>(node, context, outer);
+      if (!node.children.empty()) return make_as<ZippedFunctionRows>(node, context, outer);
+      return make_as<FunctionRows>(node, context, outer);
     default:
       return make_system_scan(node, context, outer);
   }

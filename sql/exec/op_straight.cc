@@ -8,7 +8,7 @@ namespace {
 class Straight final : public Operator {
  public:
   Straight(const StraightPlan& plan, ExecContext& context)
-      : Operator(*plan.root, context, nullptr), plan_(plan) {}
+      : Operator(context, nullptr), plan_(plan) {}
 
   runtime::Task<Status> open() override { co_return Status(); }
 
@@ -22,7 +22,7 @@ class Straight final : public Operator {
   // No routine is called meanwhile, so nobody else needs the session's StraightRun.
   runtime::Task<Status> run_once(RowBatch* out) {
     if (std::exchange(done_, true)) {
-      out->reset(node_.width);
+      out->reset(plan_.root->width);
       co_return Status();
     }
     StraightUse run(context_.straight);
@@ -53,7 +53,7 @@ class Straight final : public Operator {
 
   runtime::Task<Status> run_operators(RowBatch* out) {
     MARK("sql: the straight path leaves a statement to operators");
-    general_ = make_operator(node_, context_, nullptr);
+    general_ = make_operator(*plan_.root, context_, nullptr);
     Status s = co_await general_->open();
     if (s.ok()) s = co_await general_->next(out);
     context_.drawn_defaults.clear();

@@ -4,13 +4,14 @@
 
 #include "sql/catalog/snapshot_catalog.h"
 #include "sql/exec/operator.h"
+#include "sql/plan/nodes/scan.h"
 
 namespace quorate::sql {
 namespace {
 
-class SystemRows : public Operator {
+class SystemRows : public OperatorOf<SystemScanNode> {
  public:
-  using Operator::Operator;
+  using OperatorOf::OperatorOf;
 
   runtime::Task<Status> open() override {
     position_ = 0;
@@ -83,7 +84,7 @@ class SystemRows : public Operator {
 }  // namespace
 
 OperatorPtr make_system_scan(const PlanNode& node, ExecContext& context, const Frame* outer) {
-  return std::make_unique<SystemRows>(node, context, outer);
+  return make_as<SystemRows>(node, context, outer);
 }
 
 }  // namespace quorate::sql

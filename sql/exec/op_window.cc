@@ -5,6 +5,7 @@
 
 #include "sql/exec/kept_rows.h"
 #include "sql/exec/window_aggregate.h"
+#include "sql/plan/nodes/aggregate.h"
 
 namespace quorate::sql {
 namespace {
@@ -12,7 +13,7 @@ namespace {
 // One call's values for the rows of a partition, in their order.
 class WindowValues {
  public:
-  WindowValues(const WindowStep& window_step, const PlanNode& node, const PeerGroups& peers,
+  WindowValues(const WindowStep& window_step, const WindowNode& node, const PeerGroups& peers,
                ExecContext& context)
       : step(window_step),
         frames(step.call->frame, node.sort, peers, *context.eval),
@@ -119,10 +120,10 @@ class WindowValues {
   size_t buckets_ = 0, first_in_buckets_ = 0;
 };
 
-class WindowOperator : public Operator {
+class WindowOperator : public OperatorOf<WindowNode> {
  public:
-  WindowOperator(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer),
+  WindowOperator(const WindowNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
         input_(make_operator(*node.children[0], context, outer)),
         input_width_(node.children[0]->width),
         peer_(input_width_) {
@@ -251,7 +252,7 @@ class WindowOperator : public Operator {
 }  // namespace
 
 OperatorPtr make_window(const PlanNode& node, ExecContext& context, const Frame* outer) {
-  return std::make_unique<WindowOperator>(node, context, outer);
+  return make_as<WindowOperator>(node, context, outer);
 }
 
 }  // namespace quorate::sql

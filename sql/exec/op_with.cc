@@ -2,6 +2,7 @@
 #include <absl/container/flat_hash_set.h>
 
 #include "sql/exec/with_state.h"
+#include "sql/plan/nodes/with.h"
 
 namespace quorate::sql {
 namespace {
@@ -14,9 +15,9 @@ runtime::Task<Status> keep_batch(const RowBatch* batch, KeptRows* kept) {
   co_return Status();
 }
 
-class CteScan : public Operator {
+class CteScan : public OperatorOf<CteScanNode> {
  public:
-  using Operator::Operator;
+  using OperatorOf::OperatorOf;
   runtime::Task<Status> open() override {
     position_ = 0;
     co_return Status();
@@ -24,7 +25,7 @@ class CteScan : public Operator {
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
-    std::unique_ptr<WithState::Rows>& rows = context_.with->ctes[node_.ctes[0]];
+    std::unique_ptr<WithState::Rows>& rows = context_.with->ctes[node_.cte];
     if (rows == nullptr) {
       rows = std::make_unique<WithState::Rows>(context_, node_.width);
       rows->source = make_operator(*node_.cte_plan, context_, base_.outer);
@@ -50,10 +51,10 @@ class CteScan : public Operator {
 };
 
 // Each start is for another outer row: the WITH queries that depend on it run again.
-class CorrelatedWith : public Operator {
+class CorrelatedWith : public OperatorOf<WithNode> {
  public:
-  CorrelatedWith(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer), body_(make_operator(*node.children[0], context, outer)) {}
+  CorrelatedWith(const WithNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer), body_(make_operator(*node.children[0], context, outer)) {}
   runtime::Task<Status> open() override {
     for (uint32_t number : node_.ctes) context_.with->ctes[number].reset();
     return body_->open();
@@ -65,10 +66,10 @@ class CorrelatedWith : public Operator {
 };
 
 // All parts run, and all constraints are checked, before the first row leaves.
-class WritingWith : public Operator {
+class WritingWith : public OperatorOf<WithNode> {
  public:
-  WritingWith(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer),
+  WritingWith(const WithNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
         body_(make_operator(*node.children[0], context, outer)),
         result_(context, node.width) {}
 
@@ -111,10 +112,10 @@ struct RecursionFrame : Frame {
 };
 
 // Rows leave as they are found, so that a LIMIT ends a recursion that has no end of its own.
-class RecursiveUnion : public Operator {
+class RecursiveUnion : public OperatorOf<RecursiveUnionNode> {
  public:
-  RecursiveUnion(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer),
+  RecursiveUnion(const RecursiveUnionNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
         first_(make_operator(*node.children[0], context, outer)),
         step_(make_operator(*node.children[1], context, &frame_)) {
     frame_.outer = outer;
@@ -177,9 +178,9 @@ class RecursiveUnion : public Operator {
   Bytes key_;
 };
 
-class WorkTableScan : public Operator {
+class WorkTableScan : public OperatorOf<WorkTableScanNode> {
  public:
-  using Operator::Operator;
+  using OperatorOf::OperatorOf;
   runtime::Task<Status> open() override {
     position_ = 0;
     co_return Status();
@@ -204,14 +205,14 @@ class WorkTableScan : public Operator {
 OperatorPtr make_with(const PlanNode& node, ExecContext& context, const Frame* outer) {
   switch (node.kind) {
     case NodeKind::kCteScan:
-      return std::make_unique<CteScan>(node, context, outer);
+      return make_as<CteScan>(node, context, outer);
     case NodeKind::kRecursiveUnion:
-      return std::make_unique<RecursiveUnion>(node, context, outer);
+      return make_as<RecursiveUnion>(node, context, outer);
     case NodeKind::kWorkTableScan:
-      return std::make_unique<WorkTableScan>(node, context, outer);
+      return make_as<WorkTableScan>(node, context, outer);
     default:
-      if (node.children.size() > 1) return std::make_unique<WritingWith>(node, context, outer);
-      return std::make_unique<CorrelatedWith>(node, context, outer);
+      if (node.children.size() > 1) return make_as<WritingWith>(node, context, outer);
+      return make_as<CorrelatedWith>(node, context, outer);
   }
 }
 

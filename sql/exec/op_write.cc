@@ -4,16 +4,17 @@
 #include "sql/exec/row_locks.h"
 #include "sql/exec/row_writer.h"
 #include "sql/exec/with_state.h"
+#include "sql/plan/nodes/write.h"
 
 namespace quorate::sql {
 namespace {
 
 // The part that INSERT, UPDATE and DELETE share: all the work is done at the first call of next();
 // rows of RETURNING are handed out afterwards.
-class WriteOperator : public Operator {
+class WriteOperator : public OperatorOf<WriteNode> {
  public:
-  WriteOperator(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer),
+  WriteOperator(const WriteNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
         input_(make_operator(*node.children[0], context, outer)),
         writer_(*node.write, context),
         returned_(context, node.width) {}
@@ -112,16 +113,18 @@ class WriteOperator : public Operator {
 
  private:
   bool may_stream() const {
-    const bool loads = node_.kind == NodeKind::kInsert && node_.conflict == nullptr;
+    const bool loads =
+        node_.kind == NodeKind::kInsert && node_.as<InsertNode>().conflict == nullptr;
     return !loads && writer_.may_load() && !context_.calls_routines && !writer_.has_exclusions() &&
            !node_.write->partitions;
   }
 
   runtime::Task<Status> check_cursor(const RowBatch& found) {
+    const auto& change = node_.as<ChangeNode>();
     std::optional<Timestamp> version;
     if (found.rows() > 0)
-      version = Timestamp(static_cast<uint64_t>(found.row(0)[node_.version_slot].as_int()));
-    return check_cursor_row(&context_, &node_.cursor, version);
+      version = Timestamp(static_cast<uint64_t>(found.row(0)[change.version_slot].as_int()));
+    return check_cursor_row(&context_, &change.cursor, version);
   }
 
   // Check options concern the row that was written, so unique keys and ON CONFLICT come first.
@@ -152,13 +155,26 @@ class WriteOperator : public Operator {
   std::vector<std::vector<Datum>> to_check_;   // of this batch: see TableWrite::view_checks
   std::vector<std::vector<Datum>> to_return_;  // of this batch, where RETURNING may have to wait
   uint64_t position_ = 0;
-  bool at_cursor_ = !node_.cursor.keys.empty();  // and its row has not been checked
+  // The statement writes the row of a cursor, which has not been checked yet.
+  bool at_cursor_ = ChangeNode::includes(node_.kind) && !node_.as<ChangeNode>().cursor.keys.empty();
   bool done_ = false;
 };
 
-class Insert : public WriteOperator {
+// Gives the operator of one kind of write its own kind of node.
+template <class NodeType>
+class WriteOf : public WriteOperator {
  public:
-  using WriteOperator::WriteOperator;
+  using Node = NodeType;
+  WriteOf(const Node& node, ExecContext& context, const Frame* outer)
+      : WriteOperator(node, context, outer), node_(node) {}
+
+ protected:
+  const Node& node_;
+};
+
+class Insert : public WriteOf<InsertNode> {
+ public:
+  using WriteOf::WriteOf;
 
  private:
   runtime::Task<Status> write(RowBatch& batch) override {
@@ -291,7 +307,7 @@ class Insert : public WriteOperator {
 
   // True when the row met another one and ON CONFLICT has dealt with it.
   runtime::Task<Result<bool>> settle_conflict(NewRow& row) {
-    const PlanNode::Conflict& on = *node_.conflict;
+    const InsertNode::Conflict& on = *node_.conflict;
     if (on.do_nothing && writer_.has_exclusions() && taken_arbiter(row) == nullptr) {
       CO_ASSIGN_OR_RETURN(const bool excluded, co_await writer_.is_excluded(&row, on.arbiters));
       if (excluded) co_return true;
@@ -339,7 +355,7 @@ class Insert : public WriteOperator {
 
   runtime::Task<Result<bool>> update_existing(NewRow& row, BytesView key, BytesView value,
                                               Timestamp version) {
-    const PlanNode::Conflict& on = *node_.conflict;
+    const InsertNode::Conflict& on = *node_.conflict;
     const RowCodec& codec = *node_.write->codec;
     while (all_columns_.size() < codec.row_width()) all_columns_.push_back(all_columns_.size());
     std::vector<Datum> old(codec.row_width());
@@ -389,9 +405,9 @@ bool gives_rows_once(const PlanNode& node) {
   }
 }
 
-class Update : public WriteOperator {
+class Update : public WriteOf<UpdateNode> {
  public:
-  using WriteOperator::WriteOperator;
+  using WriteOf::WriteOf;
 
  private:
   runtime::Task<Status> write(RowBatch& batch) override {
@@ -421,9 +437,9 @@ class Update : public WriteOperator {
   const bool once_ = !one_of_several() && gives_rows_once(*node_.children[0]);
 };
 
-class Delete : public WriteOperator {
+class Delete : public WriteOf<DeleteNode> {
  public:
-  using WriteOperator::WriteOperator;
+  using WriteOf::WriteOf;
 
  private:
   runtime::Task<Status> write(RowBatch& batch) override {
@@ -445,9 +461,9 @@ class Delete : public WriteOperator {
 };
 
 // UPDATE and DELETE of a view that has INSTEAD OF triggers.
-class ViewWrite : public WriteOperator {
+class ViewWrite : public WriteOf<ChangeNode> {
  public:
-  using WriteOperator::WriteOperator;
+  using WriteOf::WriteOf;
 
  private:
   runtime::Task<Status> write(RowBatch& batch) override {
@@ -457,8 +473,9 @@ class ViewWrite : public WriteOperator {
       std::vector<Datum> old, row;
       for (uint32_t slot : node_.target_slots) old.push_back(f.row[slot]);
       if (update) row = old;
-      for (const auto& [column, e] : node_.assignments)
-        CO_RETURN_IF_ERROR(co_await evaluate(e, f, &row[column]));
+      if (update)
+        for (const auto& [column, e] : node_.as<UpdateNode>().assignments)
+          CO_RETURN_IF_ERROR(co_await evaluate(e, f, &row[column]));
       CO_RETURN_IF_ERROR(writer_.write_view(old, row));
       CO_RETURN_IF_ERROR(give_back(update ? row : old, f.row));
       if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
@@ -467,16 +484,16 @@ class ViewWrite : public WriteOperator {
   }
 };
 
-class Merge : public WriteOperator {
+class Merge : public WriteOf<MergeNode> {
  public:
-  using WriteOperator::WriteOperator;
+  using WriteOf::WriteOf;
 
  private:
   runtime::Task<Status> write(RowBatch& batch) override {
     for (size_t r = 0; r < batch.rows(); ++r) {
       const std::span<const Datum> row = batch.row(r);
       const Frame f = frame(row);
-      for (const PlanNode::MergeStep& step : node_.merge_steps) {
+      for (const MergeNode::Step& step : node_.merge_steps) {
         if (step.matched == row[node_.version_slot].is_null()) continue;
         Datum holds = Datum::of_bool(true);
         if (step.condition.valid()) CO_RETURN_IF_ERROR(co_await compute(step.condition, f, &holds));
@@ -490,7 +507,7 @@ class Merge : public WriteOperator {
     co_return co_await insert_gathered();
   }
 
-  runtime::Task<Status> act(const PlanNode::MergeStep* step, std::span<const Datum> row) {
+  runtime::Task<Status> act(const MergeNode::Step* step, std::span<const Datum> row) {
     std::vector<Datum> old(node_.write->codec->row_width());
     if (step->matched) {
       CO_RETURN_IF_ERROR(co_await insert_gathered());
@@ -533,17 +550,17 @@ class Merge : public WriteOperator {
 }  // namespace
 
 OperatorPtr make_write(const PlanNode& node, ExecContext& context, const Frame* outer) {
-  if (node.write->table->view && node.kind != NodeKind::kInsert)
-    return std::make_unique<ViewWrite>(node, context, outer);
+  if (written_by(node)->table->view && node.kind != NodeKind::kInsert)
+    return make_as<ViewWrite>(node, context, outer);
   switch (node.kind) {
     case NodeKind::kInsert:
-      return std::make_unique<Insert>(node, context, outer);
+      return make_as<Insert>(node, context, outer);
     case NodeKind::kMerge:
-      return std::make_unique<Merge>(node, context, outer);
+      return make_as<Merge>(node, context, outer);
     case NodeKind::kUpdate:
-      return std::make_unique<Update>(node, context, outer);
+      return make_as<Update>(node, context, outer);
     default:
-      return std::make_unique<Delete>(node, context, outer);
+      return make_as<Delete>(node, context, outer);
   }
 }
 

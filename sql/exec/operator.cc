@@ -7,8 +7,8 @@
 
 namespace quorate::sql {
 
-Operator::Operator(const PlanNode& node, ExecContext& context, const Frame* outer)
-    : node_(node), context_(context), held_(context.memory) {
+Operator::Operator(ExecContext& context, const Frame* outer)
+    : context_(context), held_(context.memory) {
   base_.outer = outer;
   base_.params = context.params;
   base_.context = context.eval;
@@ -49,9 +49,7 @@ namespace {
 class Measured final : public Operator {
  public:
   Measured(OperatorPtr inner, const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer),
-        inner_(std::move(inner)),
-        counters_(context.counters[&node]) {}
+      : Operator(context, outer), inner_(std::move(inner)), counters_(context.counters[&node]) {}
   runtime::Task<Status> open() override {
     ++counters_.loops;
     const runtime::Instant begun = context_.executor->now();

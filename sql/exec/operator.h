@@ -15,7 +15,7 @@ class PartialSink;  // sql/exec/pushdown.h
 
 class Operator {
  public:
-  Operator(const PlanNode& node, ExecContext& context, const Frame* outer);
+  Operator(ExecContext& context, const Frame* outer);
   virtual ~Operator() = default;
   // Starts, or starts again from the beginning (the outer row may have changed).
   virtual runtime::Task<Status> open() = 0;
@@ -29,7 +29,6 @@ class Operator {
   virtual void skip_beyond(const SortKey&, const Datum& /*last*/) {}
   // See Execution::read_ahead().
   virtual runtime::Task<Status> read_ahead() { co_return Status(); }
-  const PlanNode& node() const { return node_; }
 
   // NOWAIT's error names the relation, as PostgreSQL's does; others stay as they are.
   static Status of_relation(Status s, const TableDescriptor& table);
@@ -74,7 +73,6 @@ class Operator {
   Status account(size_t bytes) { return held_.need(bytes); }
   void unaccount(size_t bytes) { held_.remove(bytes); }
 
-  const PlanNode& node_;
   ExecContext& context_;
   Frame base_;
   HeldMemory held_;  // by this operator, until it ends or starts again
@@ -83,6 +81,23 @@ class Operator {
   size_t unrested_ = 0;
 };
 using OperatorPtr = std::unique_ptr<Operator>;
+
+// The base of the operator of one kind of node.
+template <class NodeType>
+class OperatorOf : public Operator {
+ public:
+  using Node = NodeType;
+  OperatorOf(const Node& node, ExecContext& context, const Frame* outer)
+      : Operator(context, outer), node_(node) {}
+
+ protected:
+  const Node& node_;
+};
+
+template <class Op>
+OperatorPtr make_as(const PlanNode& node, ExecContext& context, const Frame* outer) {
+  return std::make_unique<Op>(node.as<typename Op::Node>(), context, outer);
+}
 
 OperatorPtr make_operator(const PlanNode& node, ExecContext& context, const Frame* outer);
 

@@ -29,7 +29,7 @@ bool encode_test_values(const Pushdown::Test& test, const Frame& frame, std::vec
 
 }  // namespace
 
-std::optional<range::ScanProgram> scan_program(const PlanNode& scan, const Frame& frame,
+std::optional<range::ScanProgram> scan_program(const TableScanNode& scan, const Frame& frame,
                                                bool with_aggregates) {
   const Pushdown& pushed = *scan.pushdown;
   const auto slot = [&](ColumnId id) { return stored_slot(*scan.codec, id).value_or(UINT32_MAX); };
@@ -48,7 +48,7 @@ std::optional<range::ScanProgram> scan_program(const PlanNode& scan, const Frame
   return out;
 }
 
-std::optional<range::ColumnTest> test_up_to(const PlanNode& scan, const SortKey& key,
+std::optional<range::ColumnTest> test_up_to(const TableScanNode& scan, const SortKey& key,
                                             const Datum& last) {
   using range::ColumnTest;
   if (last.is_null() || key.order != nullptr || key.slot >= scan.columns.size() ||
@@ -67,7 +67,8 @@ std::optional<range::ColumnTest> test_up_to(const PlanNode& scan, const SortKey&
   return test;
 }
 
-Status deliver_partial(const PlanNode& scan, const range::PartialGroup& group, PartialSink* sink) {
+Status deliver_partial(const TableScanNode& scan, const range::PartialGroup& group,
+                       PartialSink* sink) {
   const auto damaged = [] { return corruption("partial aggregate from a leaseholder"); };
   const Pushdown& pushed = *scan.pushdown;
   if (sink == nullptr || group.values.size() != pushed.aggregates.size()) return damaged();

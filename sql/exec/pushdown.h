@@ -2,7 +2,7 @@
 // results.
 #pragma once
 
-#include "sql/plan/plan.h"
+#include "sql/plan/nodes/scan.h"
 
 namespace quorate::sql {
 
@@ -20,11 +20,12 @@ class PartialSink {
 };
 
 // Nothing if the values are too many or one fails. The plan's filter then does all the work.
-std::optional<range::ScanProgram> scan_program(const PlanNode& scan, const Frame& frame,
+std::optional<range::ScanProgram> scan_program(const TableScanNode& scan, const Frame& frame,
                                                bool with_aggregates);
 // Fails for rows of the primary index that come after `last`. Nothing if a leaseholder can't tell.
-std::optional<range::ColumnTest> test_up_to(const PlanNode& scan, const SortKey& key,
+std::optional<range::ColumnTest> test_up_to(const TableScanNode& scan, const SortKey& key,
                                             const Datum& last);
-Status deliver_partial(const PlanNode& scan, const range::PartialGroup& group, PartialSink* sink);
+Status deliver_partial(const TableScanNode& scan, const range::PartialGroup& group,
+                       PartialSink* sink);
 
 }  // namespace quorate::sql

@@ -4,6 +4,10 @@
 #include <set>
 
 #include "base/memory.h"
+#include "sql/plan/nodes/compute.h"
+#include "sql/plan/nodes/scan.h"
+#include "sql/plan/nodes/with.h"
+#include "sql/plan/nodes/write.h"
 #include "values/types/user_type.h"
 
 namespace quorate::sql {
@@ -37,11 +41,13 @@ void add_tables_written(const TableWrite& write, std::set<Oid>* out) {
 }
 
 void add_tables_used(const PlanNode& node, std::set<Oid>* out) {
-  if (node.table) out->insert(node.table->oid);
-  if (node.write) add_tables_written(*node.write, out);
-  if (node.cte_plan) add_tables_used(*node.cte_plan, out);
+  if (const auto* scan = node.get_if<ScanNode>()) out->insert(scan->table->oid);
+  if (const auto* append = node.get_if<AppendNode>()) out->insert(append->table->oid);
+  if (const TableWrite* write = written_by(node)) add_tables_written(*write, out);
+  if (const auto* scan = node.get_if<CteScanNode>()) add_tables_used(*scan->cte_plan, out);
   for (const PlanPtr& child : node.children) add_tables_used(*child, out);
-  for (const SubPlan& sub : node.subplans) add_tables_used(*sub.plan, out);
+  if (const auto* apply = node.get_if<ApplyNode>())
+    for (const SubPlan& sub : apply->subplans) add_tables_used(*sub.plan, out);
 }
 
 }  // namespace

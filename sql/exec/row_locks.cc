@@ -30,7 +30,7 @@ txn::ReadOptions free_key_options(const RowCodec& codec) {
 }
 
 // A row that may be written is locked so at once, or two such scans would deadlock.
-range::LockMode scan_lock_mode(const ExecContext& context, const PlanNode& node) {
+range::LockMode scan_lock_mode(const ExecContext& context, const ScanNode& node) {
   const ScanLocks* locks = context.scan_locks;
   if (locks == nullptr || !locks->wanted || is_attached(*node.table) ||
       locks->rows_scanned > context.rows_written + ScanLocks::kUnwrittenRowsMax)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "sql/exec/execution.h"
+#include "sql/plan/nodes/scan.h"
 
 namespace quorate::sql {
 
@@ -14,7 +15,7 @@ txn::ReadOptions row_lock_options(const ExecContext& context, range::LockMode mo
 txn::ReadOptions free_key_options(const RowCodec& codec);
 
 // See ScanLocks. Rows that are looked up by key count as scanned.
-range::LockMode scan_lock_mode(const ExecContext& context, const PlanNode& node);
+range::LockMode scan_lock_mode(const ExecContext& context, const ScanNode& node);
 inline void count_scanned(ExecContext& context, uint64_t rows) {
   if (context.scan_locks != nullptr) context.scan_locks->rows_scanned += rows;
 }

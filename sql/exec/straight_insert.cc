@@ -26,13 +26,14 @@ StraightRun::Step StraightRun::make_rows() {
     if (!insert_row(write_->table->hidden_rowid ? row : row.first(width - 1)))
       return Step::kDeclined;
     row.back() = Datum::of_int(0);
-    if (plan_->root->returning && !give(plan_->root->returning_exprs, row)) return Step::kDeclined;
+    if (plan_->write->returning && !give(plan_->write->returning_exprs, row))
+      return Step::kDeclined;
   }
   return ask_for_free_keys() ? Step::kRead : Step::kDeclined;
 }
 
 StraightRun::Step StraightRun::fill_row(std::span<Datum> row, std::span<Datum> given) {
-  const PlanNode& root = *plan_->root;
+  const auto& root = plan_->root->as<InsertNode>();
   for (size_t c = 0; c < root.insert_slots.size(); ++c) {
     if (const std::optional<uint32_t>& slot = root.insert_slots[c]) {
       row[c] = std::move(given[*slot]);

@@ -6,6 +6,7 @@
 #include "sql/exec/routines.h"
 #include "sql/exec/row_image.h"
 #include "sql/exec/row_locks.h"
+#include "sql/plan/nodes/compute.h"
 
 namespace quorate::sql {
 namespace {
@@ -34,7 +35,7 @@ bool may_run_straight(const ExecContext& context) {
 StraightRun::Step StraightRun::start(const StraightPlan& plan, ExecContext& context,
                                      RowBatch* out) {
   plan_ = &plan;
-  write_ = plan.root->write.get();
+  write_ = plan.write != nullptr ? plan.write->write.get() : nullptr;
   context_ = &context;
   out_ = out;
   out->reset(plan.root->width);
@@ -174,7 +175,7 @@ bool StraightRun::add_entry(uint32_t index, std::span<const Datum> row, bool rem
 // --- SELECT, UPDATE and DELETE ---
 
 bool StraightRun::ask_for_rows() {
-  const PlanNode& lookup = *plan_->lookup;
+  const PointGetNode& lookup = *plan_->lookup;
   for (const std::vector<CompiledExpr>& key : lookup.keys) {
     key_values_.resize(key.size());
     for (size_t i = 0; i < key.size(); ++i)
@@ -192,7 +193,7 @@ bool StraightRun::ask_for_rows() {
 
 // A row of values_ is one of the table, then one of the lookup.
 bool StraightRun::take_rows() {
-  const PlanNode& lookup = *plan_->lookup;
+  const PointGetNode& lookup = *plan_->lookup;
   stride_ = (write_ != nullptr ? lookup.columns.size() : lookup.codec->read_width()) + lookup.width;
   values_.resize(found_.size() * stride_);
   for (size_t i = 0; i < found_.size(); ++i) {
@@ -204,19 +205,19 @@ bool StraightRun::take_rows() {
 }
 
 bool StraightRun::select_row(size_t i) {
-  const PlanNode& lookup = *plan_->lookup;
+  const PointGetNode& lookup = *plan_->lookup;
   const std::span<Datum> stored = values_of(i);
   if (!lookup.codec->decode_primary(found_.key(i), found_.value(i), lookup.columns, stored).ok())
     return false;
   const bool projects = plan_->root != &lookup;
   const std::span<Datum> row = projects ? stored.last(lookup.width) : out_->add();
   for (size_t c = 0; c < lookup.columns.size(); ++c) row[c] = std::move(stored[lookup.columns[c]]);
-  return !projects || give(plan_->root->exprs, row);
+  return !projects || give(plan_->root->as<ProjectNode>().exprs, row);
 }
 
 // Columns that nothing reads stay null in both rows.
 bool StraightRun::change_row(size_t i) {
-  const PlanNode& root = *plan_->root;
+  const auto& root = plan_->root->as<ChangeNode>();
   const size_t columns = root.target_slots.size();
   const std::span<Datum> both = values_of(i);
   const std::span<Datum> row = both.first(columns), old = both.subspan(columns, columns);
@@ -238,7 +239,7 @@ bool StraightRun::change_row(size_t i) {
 
 bool StraightRun::update_row(size_t i, std::span<const Datum> old, std::span<Datum> row) {
   range::ColumnSet changed = 0;
-  for (const auto& [column, value] : plan_->root->assignments) {
+  for (const auto& [column, value] : plan_->root->as<UpdateNode>().assignments) {
     if (!evaluate(value, old, &row[column])) return false;
     if (!stored_alike(write_->table->columns[column].type, old[column], row[column]))
       changed |= range::column_bit(column);

@@ -4,7 +4,7 @@
 #include <array>
 #include <vector>
 
-#include "sql/plan/plan.h"
+#include "sql/plan/nodes/aggregate.h"
 
 namespace quorate::sql {
 

@@ -2,6 +2,11 @@
 
 #include <algorithm>
 
+#include "sql/plan/nodes/aggregate.h"
+#include "sql/plan/nodes/compute.h"
+#include "sql/plan/nodes/join.h"
+#include "sql/plan/nodes/with.h"
+
 namespace quorate::sql::cost {
 
 void add_up(PlanNode* node) {
@@ -13,19 +18,21 @@ void add_up(PlanNode* node) {
   }
   const PlanNode& first = n.children.empty() ? n : *n.children[0];
   n.startup_cost = first.startup_cost;
-  for (const SubPlan& sub : n.subplans) {
-    add_up(sub.plan.get());
-    n.cost += (kLoop + sub.plan->cost) * (sub.correlated ? first.rows : 1);
+  if (const auto* apply = n.get_if<ApplyNode>()) {
+    for (const SubPlan& sub : apply->subplans) {
+      add_up(sub.plan.get());
+      n.cost += (kLoop + sub.plan->cost) * (sub.correlated ? first.rows : 1);
+    }
   }
-  if (n.cte_plan && n.cte_plan->cost == 0) {
-    add_up(n.cte_plan.get());
-    n.cost += n.cte_plan->cost;
+  if (const auto* scan = n.get_if<CteScanNode>(); scan != nullptr && scan->cte_plan->cost == 0) {
+    add_up(scan->cte_plan.get());
+    n.cost += scan->cte_plan->cost;
   }
   switch (n.kind) {
     case NodeKind::kTableScan:
     case NodeKind::kPointGet:
       n.startup_cost = kSeek;
-      n.cost = kSeek + n.rows * (n.covered ? 1 : 1 + kFetch);
+      n.cost = kSeek + n.rows * (n.as<ScanNode>().covered ? 1 : 1 + kFetch);
       break;
     case NodeKind::kLookupJoin:
     case NodeKind::kLockRows:
@@ -38,14 +45,16 @@ void add_up(PlanNode* node) {
       const PlanNode& right = *n.children[1];
       n.startup_cost += right.cost + right.rows * kHashBuild;
       n.cost += right.rows * kHashBuild +
-                first.rows * (n.left_keys.empty() ? right.rows * kEvaluate : kHashProbe);
+                first.rows *
+                    (n.as<HashJoinNode>().left_keys.empty() ? right.rows * kEvaluate : kHashProbe);
       break;
     }
     case NodeKind::kSort:
       n.startup_cost = n.cost += sort(first.rows);
       break;
     case NodeKind::kAggregate:
-      n.startup_cost = n.cost += first.rows * (n.groups.empty() ? kEvaluate : kHashProbe);
+      n.startup_cost = n.cost +=
+          first.rows * (n.as<AggregateNode>().groups.empty() ? kEvaluate : kHashProbe);
       break;
     case NodeKind::kLimit:
       n.cost = n.startup_cost + (n.cost - n.startup_cost) * std::min(1.0, n.rows / first.rows);

@@ -124,7 +124,8 @@ Result<QueryPlanner::JoinOrder> QueryPlanner::order_from(const FromParts& parts,
 // Under a LIMIT: to join row by row and stop early. ORDER BY must then come from the first table.
 Result<QueryPlanner::JoinOrder> QueryPlanner::order_for_limit(const FromParts& parts,
                                                               JoinOrder best) const {
-  if (wish_.limit == 0 || parts.items.size() > kStartsTriedMax) return best;
+  if (wish_.limit == 0 || parts.items.size() > kStartsTriedMax || !enabled("join_for_limit"))
+    return best;
   const bool sorted = !wish_.order.empty();
   const double wanted = std::min(1.0, wish_.limit / best.rows);
   if (sorted) best.cost += cost::sort(best.rows);
@@ -138,7 +139,9 @@ Result<QueryPlanner::JoinOrder> QueryPlanner::order_for_limit(const FromParts& p
     start.rows = std::min(whole.rows, 2 * wish.limit);
     start.ordered = start.ordered || !sorted;
     ASSIGN_OR_RETURN(JoinOrder early, order_from(parts, i, start));
-    if (early.ordered && early.cost < best.cost) best = std::move(early);
+    if (!early.ordered || early.cost >= best.cost) continue;
+    MARK("sql: rule join_for_limit");
+    best = std::move(early);
   }
   return best;
 }

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "base/check.h"
 #include "sql/analyze/query.h"
 #include "sql/catalog/key_conversion.h"
 #include "sql/catalog/locks/modes.h"
@@ -25,30 +26,30 @@
 namespace quorate::sql {
 
 enum class NodeKind : uint8_t {
-  kResult,        // one row of `exprs`, or nothing where `filter` does not hold
-  kValues,        // rows of expressions
-  kTableScan,     // a range of an index, or all of it
-  kPointGet,      // whole keys of a unique index
-  kAppend,        // the partitions of a table; with `sort`, merged
-  kSystemScan,    // may leave out rows whose right_keys differ from the outer rows' left_keys
-  kFunctionScan,  // with children: their rows side by side
+  kResult,
+  kValues,
+  kTableScan,
+  kPointGet,
+  kAppend,
+  kSystemScan,
+  kFunctionScan,
   kFilter,
   kProject,
-  kProjectSet,  // with set-returning functions among exprs
+  kProjectSet,
   kSort,
   kLimit,
-  kDistinct,    // by hash; input order is kept
-  kAggregate,   // by hash; without groups: exactly one row
-  kNestedLoop,  // inner side once for each outer row, which it sees one level out
-  kHashJoin,    // the right side is the table
-  kMergeJoin,   // both sides ascend by one key; a left row has at most one match that counts
-  kLookupJoin,  // the right side's rows by whole keys computed from many left rows at a time
+  kDistinct,
+  kAggregate,
+  kNestedLoop,
+  kHashJoin,
+  kMergeJoin,
+  kLookupJoin,
   kSetOperation,
-  kApply,           // appends the values of correlated sub-queries to each row
-  kWindow,          // appends the values of window functions to sorted rows
-  kCteScan,         // the rows of a WITH query that runs once
-  kWith,            // a query, then the scans of its data-modifying WITH queries
-  kRecursiveUnion,  // the right side runs one level further in, once a round
+  kApply,
+  kWindow,
+  kCteScan,
+  kWith,
+  kRecursiveUnion,
   kWorkTableScan,
   kLockRows,
   kInsert,
@@ -57,73 +58,17 @@ enum class NodeKind : uint8_t {
   kMerge,
 };
 
-struct AppendStep;  // these three: sql/plan/partition_tree.h
-class PartitionConstraint;
+class PartitionConstraint;  // these two: sql/plan/partition_tree.h
 class PartitionTree;
-struct Pushdown;      // sql/plan/pushdown.h
 struct StraightPlan;  // sql/plan/straight_plan.h
 struct PlanNode;
 using PlanPtr = std::unique_ptr<PlanNode>;
-
-// One bound of an index column.
-struct KeyBound {
-  CompiledExpr value;  // of the column's type; null means that nothing matches
-  bool inclusive = true;
-};
-
-// The part of an index that is read: equal values for a prefix of its columns, then a range of the
-// next.
-struct IndexRange {
-  size_t index = 0;                 // position in table->indexes
-  std::vector<CompiledExpr> equal;  // null never matches
-  std::optional<KeyBound> lower, upper;
-  bool next_not_null = false;  // the column after `equal` is not null (col > x implies it)
-  // In place of bounds, that column is null, one of some values, or begins as a LIKE pattern does.
-  bool next_null = false;
-  std::vector<CompiledExpr> any_of;
-  CompiledExpr any_of_array, pattern;
-  bool optional = false;  // if the pattern has no prefix, the table is read instead
-  // Of a GIN index, in place of all the above: `column op value`.
-  struct Search {
-    size_t column = 0;  // of the index
-    SearchOperator op;
-    std::vector<CompiledExpr> values;  // alternatives
-    bool of_array = false;             // their elements are the alternatives
-  };
-  std::vector<Search> searches;
-  bool is_plain() const {
-    return !next_null && any_of.empty() && !any_of_array.valid() && !pattern.valid() &&
-           searches.empty();
-  }
-};
 
 struct SortKey {
   uint32_t slot = 0;
   Type type;
   bool descending = false, nulls_first = false;
   const Collation* order = nullptr;  // of text; null: by bytes
-};
-
-struct AggregateStep {
-  const AggregateInfo* info = nullptr;
-  std::vector<CompiledExpr> args;
-  std::vector<Type> arg_types;
-  Type result;
-  Oid collation = 0;  // see Expr::input_collation
-  CompiledExpr filter;
-  bool distinct = false;
-  std::vector<CompiledExpr> order_by;
-  std::vector<SortKey> order_keys;  // slots into order_by, followed by args
-  std::vector<int32_t> by_set;      // GROUPING(): its value for each grouping set
-};
-
-struct WindowStep {
-  std::shared_ptr<const WindowCall> call;
-  std::vector<CompiledExpr> args;
-  std::vector<Type> arg_types;
-  Type result;
-  Oid collation = 0;  // see Expr::input_collation
-  CompiledExpr filter, start_offset, end_offset;
 };
 
 enum class SubqueryKind : uint8_t { kScalar, kExists, kIn, kArray };
@@ -241,22 +186,31 @@ struct TableWrite {
   bool leaves_interrupt = false;  // a trigger may run between two inserted rows
 };
 
-// One part of a query's condition, to be tested again for a row that changed before it was locked
-// (safety: changed-row).
-struct Recheck {
-  CompiledExpr condition;
-  // In its place: whether this gives a row. It sees the locked row one level out.
-  PlanPtr query;
-  bool negated = false;
-  std::vector<uint32_t> uses;  // slots; if none has changed, the query is not run
-  bool is_volatile = false;    // it is run in any case
-  std::vector<std::pair<uint32_t, uint32_t>> copies;  // slots: from the query's row, to ours
-  // Of an outer join: where it fails, the row stays and these slots become null.
-  std::optional<std::vector<uint32_t>> nulls;
-};
-
+// What all kinds of nodes have. Each kind is a struct of its own in sql/plan/nodes/.
 struct PlanNode {
-  NodeKind kind = NodeKind::kResult;
+  virtual ~PlanNode() = default;
+
+  // `Node` is the struct of one kind, or the base of several. as() checks that the node is one.
+  template <class Node>
+  const Node* get_if() const {
+    return Node::includes(kind) ? static_cast<const Node*>(this) : nullptr;
+  }
+  template <class Node>
+  Node* get_if() {
+    return Node::includes(kind) ? static_cast<Node*>(this) : nullptr;
+  }
+  template <class Node>
+  const Node& as() const {
+    CHECK(Node::includes(kind));
+    return static_cast<const Node&>(*this);
+  }
+  template <class Node>
+  Node& as() {
+    CHECK(Node::includes(kind));
+    return static_cast<Node&>(*this);
+  }
+
+  const NodeKind kind;
   uint32_t width = 0;
   std::vector<Type> types;  // of the row
   std::vector<PlanPtr> children;
@@ -265,134 +219,17 @@ struct PlanNode {
   double startup_cost = 0, cost = 0;  // until the first row and the last: see cost.h
   std::string label;                  // alias of the relation, for EXPLAIN
   std::vector<std::string> notes;     // further lines of EXPLAIN: "Filter: (a > 1)"
+  bool tests_policy = false;          // so EXPLAIN does not tell how many rows came to it
 
-  std::vector<CompiledExpr> exprs;  // kResult, kProject
-  CompiledExpr filter;              // applied to what the node itself makes
-  bool tests_policy = false;        // so EXPLAIN does not tell how many rows came to it
+ protected:
+  explicit PlanNode(NodeKind of_kind) : kind(of_kind) {}
+};
 
-  // kValues, kFunctionScan, kProjectSet
-  std::vector<std::vector<CompiledExpr>> value_rows;
-  struct SetCall {
-    const FunctionInfo* function = nullptr;
-    std::vector<CompiledExpr> args;
-    std::vector<Type> arg_types;
-    Type result;
-    Oid collation = 0;  // see Expr::input_collation
-    uint32_t slot = 0;  // kProjectSet: where its value goes in the input row, extended
-  };
-  std::vector<SetCall> calls;
-  std::shared_ptr<const RowFields> fields;  // the function gives records, which have these columns
-  bool with_ordinality = false;
-
-  // kTableScan, kPointGet, kLookupJoin
-  TablePtr table;
-  std::shared_ptr<const RowCodec> codec;
-  std::vector<uint32_t> columns;  // positions in the row of the codec, one an output slot
-  IndexRange range;               // kTableScan
-  bool covered = false;           // the index alone gives the columns
-  bool reverse = false;
-  // kTableScan, kLockRows: how many rows will be asked for, where a LIMIT tells.
-  CompiledExpr rows_hint;
-  std::vector<std::vector<CompiledExpr>>
-      keys;                // kPointGet: one list of key values a row; kLookupJoin: one list
-  CompiledExpr key_array;  // kPointGet: keys[0] lacks its last value; each element gives one
-  range::ColumnSet used = range::kAllColumns;
-  range::LockMode lock = range::LockMode::kNone;
-  range::WaitPolicy wait = range::WaitPolicy::kBlock;
-  range::ColumnSet free_slots = 0;  // see range::GetRequest
-  bool with_version =
-      false;  // two further slots: the row's version (int) and whether it was found (bool)
-
-  const SystemTable* system_table = nullptr;
-  std::shared_ptr<const AppendStep> append;
-  std::shared_ptr<const Pushdown> pushdown;  // kTableScan, and the kAggregate that it works for
-
-  // kSort, kDistinct, kLimit (`sort`: WITH TIES)
-  std::vector<SortKey> sort;
-  std::vector<uint32_t> distinct_slots;
-  std::vector<Type> distinct_types;
-  CompiledExpr limit, offset;
-  std::optional<uint64_t>
-      bound;  // kSort: only the first so many rows are wanted (limit without parameter)
-
-  // kAggregate: groups first, then aggregates
-  std::vector<CompiledExpr> groups;
-  std::vector<Type> group_types;
-  std::vector<AggregateStep> aggregates;
-  std::vector<std::vector<uint32_t>>
-      omitted_keys;  // as Query's; the last group is the set's number
-
-  // kWindow; `sort` is the order inside a partition
-  std::vector<SortKey> partition;
-  std::vector<WindowStep> windows;
-
-  // Numbers of WITH queries. kCteScan: the one it reads; kWith: those that run again at each start.
-  std::vector<uint32_t> ctes;
-  std::shared_ptr<PlanNode> cte_plan;  // kCteScan
-  uint32_t recursion_level = 0;        // kWorkTableScan: how many frames out its kRecursiveUnion is
-
-  // joins
-  JoinKind join = JoinKind::kInner;
-  CompiledExpr condition;                           // over left row + right row
-  std::vector<CompiledExpr> left_keys, right_keys;  // kHashJoin, kMergeJoin
-  std::vector<Type> key_types;
-
-  SetOperation set_operation = SetOperation::kNone;
-  bool set_all = false;
-
-  std::vector<SubPlan> subplans;  // kApply: one appended slot each
-
-  // kLockRows: which slots hold the key columns is recomputed from the primary key's columns
-  struct LockTarget {
-    uint32_t relation = 0;
-    TablePtr table;
-    std::shared_ptr<const PartitionTree> partitions;
-    std::shared_ptr<const RowCodec> codec;
-    std::vector<uint32_t> key_slots;  // primary key's columns in the input row
-    std::vector<uint32_t> row_slots;  // where `columns` of the row stand in the input row
-    std::vector<uint32_t> columns;
-    range::LockMode mode = range::LockMode::kExclusive;
-    range::WaitPolicy wait = range::WaitPolicy::kBlock;
-    bool may_move = false;            // a row may meet the condition under another key too
-    range::ColumnSet free_slots = 0;  // see range::GetRequest
-  };
-  std::vector<LockTarget> locks;
-  std::vector<Recheck> rechecks;  // the whole condition, in order
-  bool keeps_unmatched = false;   // a row that fails stays, with a null version
-  bool locks_in_order = false;    // see txn::ReadOptions::in_order
-
-  // kInsert, kUpdate, kDelete
-  std::unique_ptr<TableWrite> write;
-  std::vector<std::optional<uint32_t>>
-      insert_slots;                           // for each table column: slot of the source row
-  std::vector<CompiledExpr> column_defaults;  // where there is no slot; invalid: null
-  std::vector<std::pair<uint32_t, CompiledExpr>> assignments;  // table column, over the input row
-  std::vector<uint32_t>
-      target_slots;  // UPDATE, DELETE: where the table's columns stand in the input row
-  uint32_t version_slot = 0;
-  CursorPosition cursor;
-  struct Conflict {
-    bool do_nothing = false;
-    std::vector<uint32_t> arbiters;                         // empty: any unique index
-    std::vector<std::pair<uint32_t, RowExpr>> assignments;  // over existing row + excluded row
-    RowExpr where;
-    Status refusal;                                      // see OnConflict
-    range::LockMode lock = range::LockMode::kExclusive;  // of the existing row
-  };
-  std::unique_ptr<Conflict> conflict;
-  // kMerge: a row is matched where its version is not null.
-  struct MergeStep {
-    bool matched = false;
-    std::optional<Command> command;  // none: DO NOTHING
-    RowExpr condition;
-    std::vector<std::pair<uint32_t, RowExpr>> assignments;
-  };
-  std::vector<MergeStep> merge_steps;
-  bool counted = false;  // its rows are what the statement's command tag counts
-  bool returning = false;
-  bool returns_xmin = false;  // that of the new row follows the input row
-  std::vector<CompiledExpr>
-      returning_exprs;  // over the new row (DELETE: the old one), then the input row
+// The base of the struct of one kind.
+template <NodeKind kKind, class Base = PlanNode>
+struct NodeOf : Base {
+  NodeOf() : Base(kKind) {}
+  static constexpr bool includes(NodeKind k) { return k == kKind; }
 };
 
 struct PlanColumn {

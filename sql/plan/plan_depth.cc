@@ -1,15 +1,19 @@
 #include "sql/plan/plan_depth.h"
 
 #include "base/stack.h"
+#include "sql/plan/nodes/compute.h"
+#include "sql/plan/nodes/with.h"
 
 namespace quorate::sql {
 namespace {
 
 uint32_t depth_of_plan(PlanNode& node) {
   if (node.depth != 0) return node.depth;
-  uint32_t below = node.cte_plan != nullptr ? depth_of_plan(*node.cte_plan) : 0;
+  const auto* scan = node.get_if<CteScanNode>();
+  uint32_t below = scan != nullptr ? depth_of_plan(*scan->cte_plan) : 0;
   for (const PlanPtr& child : node.children) below = std::max(below, depth_of_plan(*child));
-  for (const SubPlan& sub : node.subplans) below = std::max(below, depth_of_plan(*sub.plan));
+  if (const auto* apply = node.get_if<ApplyNode>())
+    for (const SubPlan& sub : apply->subplans) below = std::max(below, depth_of_plan(*sub.plan));
   return node.depth = below + 1;
 }
 

@@ -41,8 +41,7 @@ Result<Planned> QueryPlanner::add_filter(Planned input, const std::vector<const 
   if (conjuncts.empty()) return input;
   RETURN_IF_ERROR(add_system_keys(&input, conjuncts));
   RETURN_IF_ERROR(plan_subqueries(conjuncts, &input));
-  input.node = node_above(NodeKind::kFilter, std::move(input.node));
-  PlanNode& node = *input.node;
+  auto& node = put_above<FilterNode>(&input.node);
   node.rows = std::max(1.0, node.rows * estimator_.share(conjuncts, given_));
   for (const Expr* e : conjuncts) {
     ASSIGN_OR_RETURN(const bool listed, add_system_key_list(*e, input.layout, &node));
@@ -60,7 +59,7 @@ Result<Planned> QueryPlanner::plan_values(uint32_t relation) {
   Planned out;
   for (const auto& row : r.values) {
     Planned one;
-    one.node = make_node(NodeKind::kResult);
+    one.node = make_node<ResultNode>();
     std::vector<const Expr*> exprs;
     for (const ExprPtr& e : row) exprs.push_back(e.get());
     RETURN_IF_ERROR(plan_subqueries(exprs, &one));
@@ -72,22 +71,21 @@ Result<Planned> QueryPlanner::plan_values(uint32_t relation) {
     }
     PlanPtr node;
     if (!apart && out.node != nullptr && out.node->kind == NodeKind::kValues) {
-      out.node->value_rows.push_back(std::move(compiled));
+      out.node->as<ValuesNode>().value_rows.push_back(std::move(compiled));
       continue;
     }
     if (apart) {
-      node = make_node(NodeKind::kProject);
-      node->exprs = std::move(compiled);
+      node = make_node<ProjectNode>();
+      node->as<ProjectNode>().exprs = std::move(compiled);
       node->children.push_back(std::move(one.node));
     } else {
-      node = make_node(NodeKind::kValues);
-      node->value_rows.push_back(std::move(compiled));
+      node = make_node<ValuesNode>();
+      node->as<ValuesNode>().value_rows.push_back(std::move(compiled));
     }
     node->width = static_cast<uint32_t>(r.columns.size());
     for (const RelationColumn& c : r.columns) node->types.push_back(c.type);
     if (out.node != nullptr) {
-      auto both = make_node(NodeKind::kSetOperation);
-      both->set_operation = SetOperation::kUnion;
+      auto both = make_node<SetOperationNode>();
       both->set_all = true;
       both->width = node->width;
       both->types = node->types;
@@ -105,9 +103,9 @@ Result<Planned> QueryPlanner::plan_values(uint32_t relation) {
 
 Result<PlanPtr> QueryPlanner::plan_function(const Expr& function) {
   const ExprScope s = scope(nullptr, outer_);
-  auto node = make_node(NodeKind::kFunctionScan);
+  auto node = make_node<FunctionScanNode>();
   node->width = 1;
-  PlanNode::SetCall call;
+  SetCall call;
   call.function = function.function;
   call.result = function.type;
   call.collation = function.input_collation;
@@ -142,7 +140,7 @@ Result<Planned> QueryPlanner::plan_functions(uint32_t relation) {
   const Relation& r = query_.relations[relation];
   Planned out;
   if (r.rows_from) {
-    out.node = make_node(NodeKind::kFunctionScan);
+    out.node = make_node<FunctionScanNode>();
     for (const ExprPtr& function : r.function->args) {
       ASSIGN_OR_RETURN(PlanPtr part, plan_function(*function));
       out.node->children.push_back(std::move(part));
@@ -150,7 +148,7 @@ Result<Planned> QueryPlanner::plan_functions(uint32_t relation) {
   } else {
     ASSIGN_OR_RETURN(out.node, plan_function(*r.function));
   }
-  out.node->with_ordinality = r.with_ordinality;
+  out.node->as<FunctionScanNode>().with_ordinality = r.with_ordinality;
   out.node->rows = 100;
   give_all_columns(r, relation, &out);
   return out;
@@ -181,15 +179,15 @@ Result<Planned> QueryPlanner::plan_relation(uint32_t relation) {
     case Relation::Kind::kWorkTable: {
       const std::optional<Slot> round = s.find(*r.function);
       CHECK(round.has_value());
-      out.node = make_node(NodeKind::kWorkTableScan);
-      out.node->recursion_level = round->level;
+      out.node = make_node<WorkTableScanNode>();
+      out.node->as<WorkTableScanNode>().recursion_level = round->level;
       all_columns();
       return out;
     }
     case Relation::Kind::kValues:
       return plan_values(relation);
     case Relation::Kind::kFunction:
-      out.node = make_node(NodeKind::kResult);
+      out.node = make_node<ResultNode>();
       RETURN_IF_ERROR(plan_subqueries({r.function.get()}, &out));
       if (out.node->kind == NodeKind::kResult) return plan_functions(relation);
       return nested_loop(std::move(out), JoinKind::kInner,
@@ -329,7 +327,7 @@ Result<Planned> QueryPlanner::plan_from(std::vector<const Expr*> conjuncts) {
   where_ = std::move(conjuncts);
   if (query_.from == nullptr) {
     Planned p;
-    p.node = make_node(NodeKind::kResult);
+    p.node = make_node<ResultNode>();
     return add_filter(std::move(p), where_);
   }
   std::vector<const Expr*> conditions = where_;

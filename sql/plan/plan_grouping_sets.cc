@@ -6,18 +6,18 @@
 namespace quorate::sql {
 
 // After the keys are in `aggregate`; `layout` is that of its output.
-Status QueryPlanner::add_grouping_sets(Planned* input, PlanNode* aggregate, Layout* layout) {
+Status QueryPlanner::add_grouping_sets(Planned* input, AggregateNode* aggregate, Layout* layout) {
   if (query_.omitted_keys.empty()) return Status();
   const Type type{oid::kInt4, -1};
   Planned sets;
-  sets.node = make_node(NodeKind::kValues);
+  sets.node = make_node<ValuesNode>();
   sets.node->label = "grouping sets";
   sets.node->width = 1;
   sets.node->types.push_back(type);
   for (uint32_t i = 0; i < query_.omitted_keys.size(); ++i) {
     ASSIGN_OR_RETURN(CompiledExpr number,
                      compile(*make_const(type, Datum::of_int(i)), sets.layout));
-    sets.node->value_rows.push_back({number});
+    sets.node->as<ValuesNode>().value_rows.push_back({number});
   }
   ASSIGN_OR_RETURN(CompiledExpr number, slot_expr(input->node->width, type));
   ASSIGN_OR_RETURN(*input, hash_join(std::move(*input), std::move(sets), JoinKind::kInner, {}));

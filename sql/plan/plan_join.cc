@@ -18,11 +18,13 @@ struct Ascending {
   bool unique = false;
 };
 
-std::optional<Ascending> ascending_column(const PlanNode& n) {
-  if (n.kind == NodeKind::kFilter || n.kind == NodeKind::kLookupJoin ||
-      n.kind == NodeKind::kMergeJoin)
-    return ascending_column(*n.children[0]);
-  if (n.kind != NodeKind::kTableScan || !n.covered) return std::nullopt;
+std::optional<Ascending> ascending_column(const PlanNode& node) {
+  if (node.kind == NodeKind::kFilter || node.kind == NodeKind::kLookupJoin ||
+      node.kind == NodeKind::kMergeJoin)
+    return ascending_column(*node.children[0]);
+  if (node.kind != NodeKind::kTableScan) return std::nullopt;
+  const auto& n = node.as<TableScanNode>();
+  if (!n.covered) return std::nullopt;
   const IndexDescriptor& index = n.table->indexes[n.range.index];
   const size_t at = n.range.equal.size();
   if (at >= index.columns.size() || index.columns[at].descending != n.reverse) return std::nullopt;
@@ -73,17 +75,18 @@ Result<bool> QueryPlanner::semi_as_inner(const FromNode& node, FromParts* parts)
         keys.push_back(c);
     }
   }
-  if (keys.empty() || keys.size() != links.size()) return false;
+  if (keys.empty() || keys.size() != links.size() || !enabled("semi_join_as_inner")) return false;
   ASSIGN_OR_RETURN(Item item, make_item(*relation));
   ASSIGN_OR_RETURN(const bool pays, inner_side_leads(*parts, item, conditions));
   if (!pays) return false;
+  MARK("sql: rule semi_join_as_inner");
   Planned& p = item.planned;
   ASSIGN_OR_RETURN(p, plan_table(*relation, own, PathWish(), &left_over));
   ASSIGN_OR_RETURN(p, add_filter(std::move(p), left_over));
-  p.node = node_above(NodeKind::kDistinct, std::move(p.node));
+  auto& distinct = put_above<DistinctNode>(&p.node);
   for (const Expr* key : keys) {
-    p.node->distinct_slots.push_back(*p.layout.column(*relation, key->index));
-    p.node->distinct_types.push_back(key->type);
+    distinct.distinct_slots.push_back(*p.layout.column(*relation, key->index));
+    distinct.distinct_types.push_back(key->type);
   }
   item.relation.reset();
   item.rows = p.node->rows;
@@ -169,25 +172,25 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
 Result<bool> QueryPlanner::lookup_join(Planned* left, uint32_t relation, JoinKind kind,
                                        const std::vector<const Expr*>& conditions) {
   const Relation& r = query_.relations[relation];
-  if (!late_policy(relation).empty()) return false;
+  if (!late_policy(relation).empty() || !enabled("lookup_joins")) return false;
   ASSIGN_OR_RETURN(const TablePath found, best_path(relation, path_conditions(relation, conditions),
                                                     relations_with(left->layout)));
   const AccessPath& path = found.path;
   if (!path.unique || relation == lock_relation_ || r.table->partition_key) return false;
-  auto node = make_node(NodeKind::kLookupJoin);
+  MARK("sql: rule lookup_joins");
+  auto node = make_node<LookupJoinNode>();
   node->join = kind;
   node->table = r.table;
   node->codec = state_.context.codec(r.table);
   node->label = r.alias;
   node->range.index = path.index;
-  node->keys.emplace_back();
   node->tests_policy = r.policy != nullptr;
   std::vector<const Expr*> keyed, rest;
   split_conjuncts(r.policy.get(), &rest);
   rest.insert(rest.end(), conditions.begin(), conditions.end());
   for (const ColumnCondition* c : path.equal) {
     ASSIGN_OR_RETURN(CompiledExpr v, compile(*c->value, left->layout));
-    node->keys[0].push_back(std::move(v));
+    node->key.push_back(std::move(v));
     keyed.push_back(c->conjunct);
     std::erase(rest, c->conjunct);
   }
@@ -252,7 +255,11 @@ Result<PathWish> QueryPlanner::merge_wish(const Planned& left, uint32_t relation
 Result<Planned> QueryPlanner::hash_join(Planned left, Planned right, JoinKind kind,
                                         const std::vector<const Expr*>& conditions) {
   const bool merges = can_merge(left, right, kind, conditions);
-  auto node = make_node(merges ? NodeKind::kMergeJoin : NodeKind::kHashJoin);
+  std::unique_ptr<KeyedJoinNode> node;
+  if (merges)
+    node = make_node<MergeJoinNode>();
+  else
+    node = make_node<HashJoinNode>();
   std::vector<const Expr*> keys, rest;
   if (merges) {
     keys.push_back(conditions[0]);
@@ -319,7 +326,7 @@ Result<Planned> QueryPlanner::nested_loop(Planned left, JoinKind kind,
   outer_ = row.outer;
   given_ = given;
   if (!right.ok()) return right.status();
-  auto node = make_node(NodeKind::kNestedLoop);
+  auto node = make_node<NestedLoopNode>();
   node->join = kind;
   node->types = left.node->types;
   node->rows = left.node->rows * std::max(1.0, right->node->rows);
@@ -408,7 +415,7 @@ Result<Planned> QueryPlanner::join(Planned left, Item right, JoinKind kind,
     step.rows = std::max({step.rows, rows, kind == JoinKind::kFull ? right.rows : 1});
   }
   // Under a LIMIT, rows that need no sort are only joined until there are enough.
-  if (kind != JoinKind::kInner && !step.probes && wish_.limit > 0 &&
+  if (kind != JoinKind::kInner && !step.probes && wish_.limit > 0 && enabled("join_for_limit") &&
       (wish_.order.empty() || right.keeps_order)) {
     const double needed = 2 * wish_.limit * rows / step.rows;
     ASSIGN_OR_RETURN(const JoinStep few, next_step(needed, have, right, kind, conditions));

@@ -68,7 +68,7 @@ range::ColumnSet free_slots(const RowCodec& codec, range::LockMode mode) {
   return slots;
 }
 
-range::ColumnSet free_slots(const PlanNode::LockTarget& target) {
+range::ColumnSet free_slots(const LockTarget& target) {
   if (target.partitions == nullptr) return free_slots(*target.codec, target.mode);
   range::ColumnSet slots = range::kAllColumns;
   for (const PartitionLeaf& leaf : target.partitions->leaves())
@@ -77,7 +77,7 @@ range::ColumnSet free_slots(const PlanNode::LockTarget& target) {
 }
 
 bool looks_up_one_key(const PlanNode& node) {
-  return node.kind == NodeKind::kPointGet && node.keys.size() == 1 && !node.key_array.valid();
+  return node.kind == NodeKind::kPointGet && node.as<PointGetNode>().has_one_key();
 }
 
 bool reads_rows(const Expr& e) {
@@ -119,11 +119,13 @@ std::vector<uint32_t> unique_key_columns(const TableDescriptor& table) {
 
 bool lock_in_lookups(PlanNode* node, range::LockMode mode, range::WaitPolicy wait) {
   // A row can move between partitions and keep a primary key that only they have.
-  if (node->append && !node->table->indexes[0].primary) return false;
+  const auto* append = node->get_if<AppendNode>();
+  if (append != nullptr && !append->table->indexes[0].primary) return false;
   const std::vector<PlanNode*> scans = scans_of(node);
   for (const PlanNode* scan : scans)
-    if (scan->kind != NodeKind::kPointGet || scan->range.index != 0) return false;
-  for (PlanNode* scan : scans) {
+    if (scan->kind != NodeKind::kPointGet || scan->as<ScanNode>().range.index != 0) return false;
+  for (PlanNode* lookup : scans) {
+    auto* scan = &lookup->as<ScanNode>();
     scan->lock = mode;
     scan->wait = wait;
     scan->free_slots = free_slots(*scan->codec, mode);
@@ -166,8 +168,8 @@ Status QueryPlanner::lock_rows(Planned* p) {
   return add_lock_rows(query_.locks, p);
 }
 
-Result<PlanNode::LockTarget> QueryPlanner::lock_target(uint32_t relation, const Layout& layout) {
-  PlanNode::LockTarget target;
+Result<LockTarget> QueryPlanner::lock_target(uint32_t relation, const Layout& layout) {
+  LockTarget target;
   target.relation = relation;
   target.table = query_.relations[relation].table;
   const TableDescriptor& table = *target.table;
@@ -249,7 +251,7 @@ Result<Planned> QueryPlanner::plan_for_row(const ConditionPart& part, const Layo
         .with_hint("Its sub-queries that lock rows are nested too deeply.");
   const auto plan_part = [&]() -> Result<Planned> {
     if (part.subquery == nullptr)
-      return add_filter({make_node(NodeKind::kResult), {}}, {part.condition});
+      return add_filter({make_node<ResultNode>(), {}}, {part.condition});
     FromParts from;
     RETURN_IF_ERROR(flatten(*part.subquery->right, &from));
     split_conjuncts(part.condition, &from.conjuncts);
@@ -296,14 +298,13 @@ Result<Recheck> QueryPlanner::plan_recheck(const ConditionPart& part, const Layo
 }
 
 Status QueryPlanner::add_lock_rows(const std::vector<RowLock>& locks, Planned* p) {
-  p->node = node_above(NodeKind::kLockRows, std::move(p->node));
-  PlanNode& node = *p->node;
+  auto& node = put_above<LockRowsNode>(&p->node);
   node.locks_in_order = !query_.order_by.empty();
   std::vector<uint32_t> locked;
   for (const RowLock& lock : locks) {
     for (uint32_t relation : lock.relations) {
       if (query_.relations[relation].kind != Relation::Kind::kTable) continue;
-      ASSIGN_OR_RETURN(PlanNode::LockTarget target, lock_target(relation, p->layout));
+      ASSIGN_OR_RETURN(LockTarget target, lock_target(relation, p->layout));
       target.mode = lock.mode;
       target.wait = lock.wait;
       target.free_slots = free_slots(target);
@@ -313,7 +314,7 @@ Status QueryPlanner::add_lock_rows(const std::vector<RowLock>& locks, Planned* p
   }
   std::vector<const Expr*> policies;
   for (uint32_t relation : locked)
-    if (!state_.context.policy_not_rechecked)
+    if (!state_.context.planted.has<"policy_not_rechecked">())
       split_conjuncts(query_.relations[relation].policy.get(), &policies);
   std::vector<ConditionPart> parts;
   for (const Expr* e : policies) parts.push_back({e, nullptr, nullptr});
@@ -322,7 +323,7 @@ Status QueryPlanner::add_lock_rows(const std::vector<RowLock>& locks, Planned* p
   split_conjuncts(query_.where.get(), &conjuncts);
   for (const Expr* e : conjuncts) parts.push_back({e, nullptr, nullptr});
 
-  for (PlanNode::LockTarget& target : node.locks) {
+  for (LockTarget& target : node.locks) {
     const TableDescriptor& table = *target.table;
     const bool keyed = table.partition_key ? table.indexes[0].primary : !table.hidden_rowid;
     target.may_move = keyed ? !fixes_key(target.relation, parts, locked) : !!target.partitions;
@@ -352,7 +353,7 @@ Status QueryPlanner::keep_sort_keys(const Layout& found, const Layout& row, Plan
     const Expr& key = *query_.targets[item.target].expr;
     const std::optional<uint32_t> slot = found.computed_itself(key);
     if (!slot || p->layout.computed_itself(key)) continue;
-    Recheck& again = p->node->rechecks.emplace_back();
+    Recheck& again = p->node->as<LockRowsNode>().rechecks.emplace_back();
     again.uses = slots_used(key, row);
     ASSIGN_OR_RETURN(again.query, plan_value(key, row));
     again.copies = {{0, *slot}};

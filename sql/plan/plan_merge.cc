@@ -14,9 +14,9 @@ Result<RowExpr> QueryPlanner::row_expr(const Expr& e, const Layout& layout) {
   return out;
 }
 
-Status QueryPlanner::add_merge_steps(PlanNode* node, const Layout& layout) {
+Status QueryPlanner::add_merge_steps(MergeNode* node, const Layout& layout) {
   for (const MergeAction& action : query_.merge_actions) {
-    PlanNode::MergeStep& step = node->merge_steps.emplace_back();
+    MergeNode::Step& step = node->merge_steps.emplace_back();
     step.matched = action.matched;
     step.command = action.command;
     if (action.condition) {

@@ -23,13 +23,13 @@ TablePtr in_order_of_top(const PartitionLeaf& leaf) {
   return out;
 }
 
-PlanNode* scan_below(PlanNode* node) {
-  while (!node->table) node = node->children[0].get();
-  return node;
+ScanNode* scan_below(PlanNode* node) {
+  while (!ScanNode::includes(node->kind)) node = node->children[0].get();
+  return &node->as<ScanNode>();
 }
 
 // Undoes in_order_of_top().
-void read_as_stored(const PartitionLeaf& leaf, PlanNode* scan) {
+void read_as_stored(const PartitionLeaf& leaf, ScanNode* scan) {
   if (leaf.same_layout) return;
   scan->table = leaf.table;
   scan->codec = leaf.codec;
@@ -45,9 +45,11 @@ void read_as_stored(const PartitionLeaf& leaf, PlanNode* scan) {
 void add_version_slot(PlanNode* node) {
   node->types.push_back({oid::kInt8, -1});
   ++node->width;
-  if (!node->table) return add_version_slot(node->children[0].get());
-  node->with_version = true;
-  node->used = range::kAllColumns;
+  if (node->kind == NodeKind::kAppend) return;
+  auto* scan = node->get_if<ScanNode>();
+  if (scan == nullptr) return add_version_slot(node->children[0].get());
+  scan->with_version = true;
+  scan->used = range::kAllColumns;
 }
 
 }  // namespace
@@ -124,7 +126,7 @@ Status QueryPlanner::partition_filter(uint32_t relation, const PartitionTree& tr
 
 Status QueryPlanner::append_leaf(uint32_t relation, uint32_t at,
                                  const std::vector<const Expr*>& conjuncts, const PathWish& wish,
-                                 AppendStep* step, PlanNode* append) {
+                                 AppendStep* step, AppendNode* append) {
   const PartitionLeaf& leaf = step->tree->leaves()[at];
   const auto width = static_cast<uint32_t>(leaf.columns.size());
   const auto stored = [&](uint32_t c) {
@@ -178,8 +180,8 @@ Result<Planned> QueryPlanner::plan_partitions(uint32_t relation,
   const bool locked = relation == lock_relation_;
   auto step = std::make_shared<AppendStep>();
   ASSIGN_OR_RETURN(step->tree, partition_tree(r.table));
-  Planned out{make_node(NodeKind::kAppend), {}};
-  PlanNode& node = *out.node;
+  Planned out{make_node<AppendNode>(), {}};
+  auto& node = out.node->as<AppendNode>();
   node.table = r.table;
   node.label = r.alias;
   node.append = step;

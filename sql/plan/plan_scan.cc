@@ -10,7 +10,7 @@ constexpr size_t kOrBranchesMax = 32;
 constexpr double kFewValues = 20;
 
 // Gives the scan what the path asks of the index column after the equal ones.
-Status add_next_column(const AccessPath& path, const ExprScope& scope, PlanNode* node) {
+Status add_next_column(const AccessPath& path, const ExprScope& scope, ScanNode* node) {
   IndexRange& range = node->range;
   if (const ColumnCondition* c = path.spans) {
     range.next_null = c->is_null;
@@ -37,7 +37,7 @@ Status add_next_column(const AccessPath& path, const ExprScope& scope, PlanNode*
   return Status();
 }
 
-Status add_keys(const AccessPath& path, const ExprScope& scope, PlanNode* node) {
+Status add_keys(const AccessPath& path, const ExprScope& scope, ScanNode* node) {
   node->range.index = path.index;
   for (const ColumnCondition* c : path.searches) {
     IndexRange::Search& search = node->range.searches.emplace_back();
@@ -53,16 +53,16 @@ Status add_keys(const AccessPath& path, const ExprScope& scope, PlanNode* node) 
   for (const ColumnCondition* c : path.equal) {
     ASSIGN_OR_RETURN(node->range.equal.emplace_back(), scope.compile(*c->value));
   }
-  if (!path.unique && path.in_list == nullptr) return add_next_column(path, scope, node);
-  node->kind = NodeKind::kPointGet;
-  if (path.unique || path.in_list->array != nullptr) node->keys.push_back(node->range.equal);
+  auto* get = node->get_if<PointGetNode>();
+  if (get == nullptr) return add_next_column(path, scope, node);
+  if (path.unique || path.in_list->array != nullptr) get->keys.push_back(node->range.equal);
   if (path.unique) return Status();
   if (path.in_list->array != nullptr) {
-    ASSIGN_OR_RETURN(node->key_array, scope.compile(*path.in_list->array));
+    ASSIGN_OR_RETURN(get->key_array, scope.compile(*path.in_list->array));
   }
   for (const Expr* e : path.in_list->list) {
     ASSIGN_OR_RETURN(CompiledExpr v, scope.compile(*e));
-    node->keys.emplace_back(node->range.equal).push_back(std::move(v));
+    get->keys.emplace_back(node->range.equal).push_back(std::move(v));
   }
   return Status();
 }
@@ -194,14 +194,18 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
   const Relation& r = leaf_ != nullptr ? *leaf_ : query_.relations[relation];
   const AccessPath& path = found.path;
   Planned out;
-  out.node = make_node(NodeKind::kTableScan);
-  PlanNode& node = *out.node;
+  if (path.unique || path.in_list != nullptr) {
+    out.node = make_node<PointGetNode>();
+  } else {
+    out.node = make_node<TableScanNode>();
+    out.node->as<TableScanNode>().reverse = path.reverse;
+  }
+  auto& node = out.node->as<ScanNode>();
   node.table = r.table;
   node.codec = state_.context.codec(r.table);
   node.label = r.alias;
   node.columns = found.used;
   node.covered = path.covered;
-  node.reverse = path.reverse;
   if (skips_locked(relation)) node.wait = range::WaitPolicy::kSkipLocked;
   RETURN_IF_ERROR(add_keys(path, scope(nullptr, outer_), &node));
   std::vector<const Expr*> keyed, rest = conjuncts;
@@ -231,7 +235,8 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
   }
   ASSIGN_OR_RETURN(out, add_filter(std::move(out), rest));
   out.node->tests_policy = query_.relations[relation].policy != nullptr;
-  if (!rest.empty()) push_down_filter(out.node.get(), relation, rest, scope(nullptr, outer_));
+  if (!rest.empty() && enabled("scan_programs"))
+    push_down_filter(out.node.get(), relation, rest, scope(nullptr, outer_));
   if (node.kind == NodeKind::kTableScan && !rest.empty())
     out.node->rows = std::clamp(rows * estimator_.share(conjuncts, given_), 1.0, node.rows);
   return out;
@@ -263,6 +268,7 @@ Result<const Expr*> QueryPlanner::cheapest_or(uint32_t relation,
 Result<Planned> QueryPlanner::plan_or(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                                       const Expr* either) {
   Planned out;
+  MARK("sql: rule or_by_indexes");
   std::vector<ExprPtr> not_earlier;
   for (size_t i = 0; i < either->args.size(); ++i) {
     std::vector<const Expr*> mine = conjuncts;
@@ -275,9 +281,7 @@ Result<Planned> QueryPlanner::plan_or(uint32_t relation, const std::vector<const
       out = std::move(branch);
       continue;
     }
-    out.node = node_above(NodeKind::kSetOperation, std::move(out.node));
-    out.node->set_operation = SetOperation::kUnion;
-    out.node->set_all = true;
+    put_above<SetOperationNode>(&out.node).set_all = true;
     out.node->rows += branch.node->rows;
     out.node->children.push_back(std::move(branch.node));
   }
@@ -296,7 +300,8 @@ Result<Planned> QueryPlanner::plan_scans(uint32_t relation,
   for (const Expr* e : conjuncts) (depends_only_on(*e, known) ? mine : *left_over).push_back(e);
   ASSIGN_OR_RETURN(const TablePath found, best_path(relation, mine, given_, wish));
   note_params(relation, found);
-  if (!is_small(relation) && leaf_ == nullptr) {  // a partition has one scan
+  // A partition has one scan.
+  if (!is_small(relation) && leaf_ == nullptr && enabled("or_by_indexes")) {
     ASSIGN_OR_RETURN(const Expr* either,
                      cheapest_or(relation, mine, !wish.order.empty(), found.path.cost));
     if (either != nullptr) return plan_or(relation, mine, either);

@@ -15,8 +15,7 @@ struct ApplyStage {
 
 Status add_apply(ApplyStage stage, Planned* input) {
   if (stage.exprs.empty()) return Status();
-  input->node = node_above(NodeKind::kApply, std::move(input->node));
-  PlanNode& apply = *input->node;
+  auto& apply = put_above<ApplyNode>(&input->node);
   apply.subplans = std::move(stage.plans);
   for (const Expr* e : stage.exprs) {
     input->layout.add_computed(e, apply.width++);
@@ -162,10 +161,10 @@ Result<PlanPtr> QueryPlanner::plan_value(const Expr& e, const Layout& layout) {
   const RowScope row{&query_, &layout, outer_};
   QueryPlanner inner(state_, query_, &row, parents_);
   Planned one;
-  one.node = make_node(NodeKind::kResult);
+  one.node = make_node<ResultNode>();
   RETURN_IF_ERROR(inner.plan_subqueries({&e}, &one));
   ASSIGN_OR_RETURN(CompiledExpr value, inner.compile(e, one.layout));
-  PlanPtr plan = node_above(NodeKind::kProject, std::move(one.node));
+  auto plan = node_above<ProjectNode>(std::move(one.node));
   plan->exprs = {value};
   plan->types = {e.type};
   plan->width = 1;

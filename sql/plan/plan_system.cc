@@ -20,14 +20,15 @@ const Expr& below_casts(const Expr& e) {
 Planned QueryPlanner::plan_system_scan(uint32_t relation) {
   const Relation& r = query_.relations[relation];
   Planned out;
-  out.node = make_node(NodeKind::kSystemScan);
-  out.node->system_table = r.system_table;
+  out.node = make_node<SystemScanNode>();
+  auto& scan = out.node->as<SystemScanNode>();
+  scan.system_table = r.system_table;
   out.node->label = r.alias;
   // The largest catalog is joined last: column names alone match far too many of its rows.
   out.node->rows = r.system_table->name() == "pg_attribute" ? 3000 : 300;
   for (uint32_t c : used_columns_[relation]) {
     out.layout.add_column(relation, c, out.node->width++);
-    out.node->columns.push_back(c);
+    scan.columns.push_back(c);
     out.node->types.push_back(r.columns[c].type);
   }
   return out;
@@ -35,9 +36,10 @@ Planned QueryPlanner::plan_system_scan(uint32_t relation) {
 
 // The conditions stay in their filter: keys only spare it rows.
 Status QueryPlanner::add_system_keys(Planned* input, const std::vector<const Expr*>& conjuncts) {
-  PlanNode* scan = input->node.get();
-  while (scan->kind == NodeKind::kFilter) scan = scan->children[0].get();
-  if (scan->kind != NodeKind::kSystemScan || outer_ == nullptr) return Status();
+  PlanNode* below = input->node.get();
+  while (below->kind == NodeKind::kFilter) below = below->children[0].get();
+  auto* scan = below->get_if<SystemScanNode>();
+  if (scan == nullptr || outer_ == nullptr) return Status();
   const ExprScope inside = scope(&input->layout, nullptr), outside = scope(nullptr, outer_);
   for (const Expr* e : conjuncts) {
     for (size_t side = 0; side < 2 && is_equality(*e); ++side) {
@@ -59,7 +61,7 @@ Status QueryPlanner::add_system_keys(Planned* input, const std::vector<const Exp
 // (nspname = 'a' AND relname = 'b') OR ..., with a term for each table of an application, becomes
 // the filter's `keys`: the values that its `right_keys` may have. False: `e` has another form.
 Result<bool> QueryPlanner::add_system_key_list(const Expr& e, const Layout& layout,
-                                               PlanNode* filter) {
+                                               FilterNode* filter) {
   if (e.kind != ExprKind::kOr || !filter->keys.empty()) return false;
   const auto fits = [this](const Expr* test, const Expr* first) {
     if (!is_equality(*test)) return false;

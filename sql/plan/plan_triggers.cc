@@ -63,8 +63,7 @@ Result<PlanPtr> QueryPlanner::plan_view_write() {
   std::vector<const Expr*> conjuncts, exprs;
   split_conjuncts(query_.where.get(), &conjuncts);
   ASSIGN_OR_RETURN(Planned p, plan_from(conjuncts));
-  auto node = make_node(query_.command == Command::kUpdate ? NodeKind::kUpdate : NodeKind::kDelete);
-  ASSIGN_OR_RETURN(node->write, table_write(target));
+  ASSIGN_OR_RETURN(std::unique_ptr<ChangeNode> node, make_change_node());
   for (const Assignment& a : query_.assignments) exprs.push_back(a.expr.get());
   RETURN_IF_ERROR(plan_subqueries(exprs, &p));
   for (uint32_t i = 0; i < target.table->columns.size(); ++i) {
@@ -72,10 +71,7 @@ Result<PlanPtr> QueryPlanner::plan_view_write() {
     if (!slot) return internal_error("a target column is missing");
     node->target_slots.push_back(*slot);
   }
-  for (const Assignment& a : query_.assignments) {
-    ASSIGN_OR_RETURN(CompiledExpr c, compile(*a.expr, p.layout));
-    node->assignments.emplace_back(a.column, std::move(c));
-  }
+  RETURN_IF_ERROR(add_assignments(node.get(), p.layout));
   node->label = target.alias;
   const std::vector<Type> input_types = p.node->types;
   node->children.push_back(std::move(p.node));

@@ -109,13 +109,11 @@ Status QueryPlanner::windows(Planned* p) {
     }
     if (sort.size() > sorted.size() ||
         !std::equal(group.keys.begin(), group.keys.end(), sorted.begin())) {
-      p->node = node_above(NodeKind::kSort, std::move(p->node));
-      p->node->sort = sort;
+      put_above<SortNode>(&p->node).sort = sort;
       p->node->notes.push_back("Sort Key: " + note);
       sorted = group.keys;
     }
-    p->node = node_above(NodeKind::kWindow, std::move(p->node));
-    PlanNode& node = *p->node;
+    auto& node = put_above<WindowNode>(&p->node);
     const auto order = sort.begin() + static_cast<std::ptrdiff_t>(group.partition_keys);
     node.partition.assign(sort.begin(), order);
     node.sort.assign(order, sort.end());

@@ -22,9 +22,9 @@ Result<PlanPtr> QueryPlanner::plan_cte_scan(const Query& cte) {
     QueryPlanner planner(state_, cte, outer_, parents);
     ASSIGN_OR_RETURN(shared.plan, planner.plan_select());
   }
-  auto node = make_node(NodeKind::kCteScan);
+  auto node = make_node<CteScanNode>();
   node->label = cte.shared->name;
-  node->ctes = {shared.number};
+  node->cte = shared.number;
   node->cte_plan = shared.plan;
   node->types = shared.plan->types;
   node->width = shared.plan->width;
@@ -43,7 +43,7 @@ Result<PlanPtr> QueryPlanner::plan_select() {
   ASSIGN_OR_RETURN(PlanPtr body, reads ? plan_read() : plan_write());
   RETURN_IF_ERROR(check_plan_depth(*body));
   if (query_.correlated_ctes.empty() && query_.writing_ctes.empty()) return body;
-  PlanPtr node = node_above(NodeKind::kWith, std::move(body));
+  auto node = node_above<WithNode>(std::move(body));
   for (const auto& cte : query_.correlated_ctes)
     node->ctes.push_back(shared_plan_of(state_, *cte).number);
   // As in PostgreSQL, those that nobody reads run from the last to the first.

@@ -313,7 +313,7 @@ Result<CompiledExpr> QueryPlanner::column_default(const TablePtr& table, uint32_
 
 // RETURNING sees the row as written, then whatever the statement joined it with. With sub-queries
 // in it these rows are what the write gives, and the list is computed above it.
-Result<PlanPtr> QueryPlanner::add_returning(PlanPtr node, const Layout& input,
+Result<PlanPtr> QueryPlanner::add_returning(std::unique_ptr<WriteNode> node, const Layout& input,
                                             const std::vector<Type>& input_types) {
   node->counted = parents_.empty();
   if (query_.targets.empty()) return node;
@@ -357,7 +357,7 @@ Result<PlanPtr> QueryPlanner::add_returning(PlanPtr node, const Layout& input,
 
 Result<PlanPtr> QueryPlanner::plan_insert() {
   const Relation& target = query_.relations[query_.target];
-  auto node = make_node(NodeKind::kInsert);
+  auto node = make_node<InsertNode>();
   ASSIGN_OR_RETURN(node->write, table_write(target));
   const size_t columns = target.table->columns.size();
   node->insert_slots.resize(columns);
@@ -372,7 +372,7 @@ Result<PlanPtr> QueryPlanner::plan_insert() {
     for (uint32_t i = 0; i < query_.insert_columns.size(); ++i)
       node->insert_slots[query_.insert_columns[i]] = i;
   } else {
-    node->children.push_back(make_node(NodeKind::kResult));
+    node->children.push_back(make_node<ResultNode>());
   }
   Layout none;
   for (const Assignment& a : query_.defaults) {
@@ -385,7 +385,7 @@ Result<PlanPtr> QueryPlanner::plan_insert() {
   }
   if (query_.on_conflict) {
     const OnConflict& oc = *query_.on_conflict;
-    node->conflict = std::make_unique<PlanNode::Conflict>();
+    node->conflict = std::make_unique<InsertNode::Conflict>();
     node->conflict->do_nothing = oc.do_nothing;
     node->conflict->refusal = oc.refusal;
     node->conflict->arbiters = oc.arbiters;
@@ -411,17 +411,37 @@ Result<PlanPtr> QueryPlanner::plan_insert() {
   return add_returning(std::move(node), mark, {Type{oid::kXid, -1}});
 }
 
+Result<std::unique_ptr<ChangeNode>> QueryPlanner::make_change_node() {
+  std::unique_ptr<ChangeNode> node;
+  if (query_.command == Command::kMerge)
+    node = make_node<MergeNode>();
+  else if (query_.command == Command::kUpdate)
+    node = make_node<UpdateNode>();
+  else
+    node = make_node<DeleteNode>();
+  ASSIGN_OR_RETURN(node->write, table_write(query_.relations[query_.target]));
+  return node;
+}
+
+// The SET list of an UPDATE, or the actions of a MERGE.
+Status QueryPlanner::add_assignments(ChangeNode* node, const Layout& layout) {
+  if (auto* merge = node->get_if<MergeNode>()) return add_merge_steps(merge, layout);
+  for (const Assignment& a : query_.assignments) {
+    ASSIGN_OR_RETURN(CompiledExpr c, compile(*a.expr, layout));
+    node->as<UpdateNode>().assignments.emplace_back(a.column, std::move(c));
+  }
+  return Status();
+}
+
 Result<PlanPtr> QueryPlanner::plan_update_delete() {
   const Relation& target = query_.relations[query_.target];
   if (target.table->view) return plan_view_write();
-  const bool update = query_.command == Command::kUpdate;
   const bool merge = query_.command == Command::kMerge;
   lock_relation_ = query_.target;
   std::vector<const Expr*> conjuncts;
   split_conjuncts(query_.where.get(), &conjuncts);
   ASSIGN_OR_RETURN(Planned p, plan_from(conjuncts));
-  auto node = make_node(merge ? NodeKind::kMerge : update ? NodeKind::kUpdate : NodeKind::kDelete);
-  ASSIGN_OR_RETURN(node->write, table_write(target));
+  ASSIGN_OR_RETURN(std::unique_ptr<ChangeNode> node, make_change_node());
   const uint32_t columns = static_cast<uint32_t>(target.table->columns.size());
   const uint32_t row_width = columns + (target.table->hidden_rowid ? 1 : 0);
   for (uint32_t i = 0; i < row_width; ++i) {
@@ -440,21 +460,18 @@ Result<PlanPtr> QueryPlanner::plan_update_delete() {
       !lock_in_lookups(p.node.get(), mode, range::WaitPolicy::kBlock)) {
     const std::vector<RowLock> locks{{mode, range::WaitPolicy::kBlock, {query_.target}}};
     RETURN_IF_ERROR(add_lock_rows(locks, &p));
-    p.node->with_version = true;
-    p.node->version_slot = node->version_slot;
-    p.node->keeps_unmatched = merge;
+    auto& locking = p.node->as<LockRowsNode>();
+    locking.with_version = true;
+    locking.version_slot = node->version_slot;
+    locking.keeps_unmatched = merge;
   }
   std::vector<const Expr*> exprs;
   for (const Assignment& a : query_.assignments) exprs.push_back(a.expr.get());
   RETURN_IF_ERROR(plan_closed_subqueries(exprs));
   RETURN_IF_ERROR(plan_subqueries(exprs, &p));
-  for (const Assignment& a : query_.assignments) {
-    ASSIGN_OR_RETURN(CompiledExpr c, compile(*a.expr, p.layout));
-    node->assignments.emplace_back(a.column, std::move(c));
-  }
+  RETURN_IF_ERROR(add_assignments(node.get(), p.layout));
   node->label = target.alias;
   node->rows = p.node->rows;
-  RETURN_IF_ERROR(add_merge_steps(node.get(), p.layout));
   const std::vector<Type> input_types = p.node->types;
   node->children.push_back(std::move(p.node));
   return add_returning(std::move(node), p.layout, input_types);

@@ -74,23 +74,6 @@ std::optional<double> constant_number(const ExprPtr& e) {
 
 }  // namespace
 
-PlanPtr make_node(NodeKind kind, std::vector<PlanPtr> children) {
-  count_work(kCallWork);
-  auto node = std::make_unique<PlanNode>();
-  node->kind = kind;
-  node->children = std::move(children);
-  return node;
-}
-
-PlanPtr node_above(NodeKind kind, PlanPtr input) {
-  auto node = make_node(kind);
-  node->width = input->width;
-  node->types = input->types;
-  node->rows = input->rows;
-  node->children.push_back(std::move(input));
-  return node;
-}
-
 Result<CompiledExpr> slot_expr(uint32_t slot, Type type) {
   ExprPtr column = make_column(0, 0, type);
   Layout layout;
@@ -215,16 +198,17 @@ Result<Planned> QueryPlanner::plan_core() {
   split_conjuncts(query_.where.get(), &conjuncts);
   wish_relation_ = leading_table();
   wish_ = order_wish();
-  const bool extreme = extreme_of_index(&wish_);
+  const bool extreme = enabled("min_max_by_index") && extreme_of_index(&wish_);
   ASSIGN_OR_RETURN(Planned p, plan_from(std::move(conjuncts)));
   if (extreme && order_given_) {
-    auto first = make_node(NodeKind::kLimit);
+    MARK("sql: rule min_max_by_index");
+    auto first = make_node<LimitNode>();
     first->width = p.node->width;
     first->types = p.node->types;
     ExprPtr one = make_const({oid::kInt8, -1}, Datum::of_int(1));
     ASSIGN_OR_RETURN(first->limit, compile(*one, p.layout));
-    for (PlanNode* scan : scans_of(p.node.get()))
-      if (scan->kind == NodeKind::kTableScan) scan->rows_hint = first->limit;
+    for (PlanNode* node : scans_of(p.node.get()))
+      if (auto* scan = node->get_if<TableScanNode>()) scan->rows_hint = first->limit;
     first->children.push_back(std::move(p.node));
     p.node = std::move(first);
   }
@@ -245,7 +229,7 @@ Status QueryPlanner::aggregate(Planned* p) {
   inputs.insert(inputs.end(), calls.begin(), calls.end());
   RETURN_IF_ERROR(plan_subqueries(inputs, p));
   RETURN_IF_ERROR(compute_volatile_inputs(calls, p));
-  auto node = make_node(NodeKind::kAggregate);
+  auto node = make_node<AggregateNode>();
   Layout layout;
   for (const ExprPtr& g : query_.group_by) {
     ASSIGN_OR_RETURN(CompiledExpr c, compile(*g, p->layout));
@@ -300,7 +284,7 @@ Status QueryPlanner::aggregate(Planned* p) {
     note += (note.empty() ? "" : ", ") + describe(query_, *key, parents_);
   if (!note.empty()) node->notes.push_back("Group Key: " + note);
   node->children.push_back(std::move(p->node));
-  push_down_aggregates(node.get());
+  if (enabled("scan_programs")) push_down_aggregates(node.get());
   p->node = std::move(node);
   p->layout = std::move(layout);
   if (query_.having) {
@@ -319,22 +303,23 @@ Status QueryPlanner::project(Planned* p) {
     collect_sets(*t.expr, &sets);
   }
   RETURN_IF_ERROR(plan_subqueries(exprs, p));
-  auto node = make_node(sets.empty() ? NodeKind::kProject : NodeKind::kProjectSet);
+  auto node = make_node<ProjectNode>();
+  std::vector<SetCall> calls;
   Layout input = p->layout;
   uint32_t slot = p->node->width;
   for (const Expr* e : sets) {
-    PlanNode::SetCall call;
+    SetCall call;
     call.function = e->function;
     call.result = e->type;
     call.collation = e->input_collation;
-    call.slot = slot + static_cast<uint32_t>(node->calls.size());
+    call.slot = slot + static_cast<uint32_t>(calls.size());
     for (const ExprPtr& arg : e->args) {
       ASSIGN_OR_RETURN(CompiledExpr c, compile(*arg, input));
       call.args.push_back(std::move(c));
       call.arg_types.push_back(arg->type);
     }
     compiled_so_far().add(*call.function);
-    node->calls.push_back(std::move(call));
+    calls.push_back(std::move(call));
   }
   for (const Expr* e : sets) input.add_computed(e, slot++);
   bool identity = sets.empty() && query_.targets.size() == p->node->width;
@@ -347,14 +332,24 @@ Status QueryPlanner::project(Planned* p) {
   node->width = static_cast<uint32_t>(node->exprs.size());
   node->rows = p->node->rows * (sets.empty() ? 1 : 10);
   if (identity || (sets.empty() && narrow_scan(*node, p->node.get()))) return Status();
-  node->children.push_back(std::move(p->node));
-  p->node = std::move(node);
+  if (sets.empty()) {
+    node->children.push_back(std::move(p->node));
+    p->node = std::move(node);
+    return Status();
+  }
+  auto& expanding = put_above<ProjectSetNode>(&p->node);
+  expanding.calls = std::move(calls);
+  expanding.exprs = std::move(node->exprs);
+  expanding.types = node->types;
+  expanding.width = node->width;
+  expanding.rows = node->rows;
   return Status();
 }
 
 // Lets a scan give the columns of the projection above it, each once, in their order.
-bool QueryPlanner::narrow_scan(const PlanNode& projection, PlanNode* scan) {
-  if (scan->kind != NodeKind::kTableScan && scan->kind != NodeKind::kPointGet) return false;
+bool QueryPlanner::narrow_scan(const ProjectNode& projection, PlanNode* below) {
+  if (below->kind != NodeKind::kTableScan && below->kind != NodeKind::kPointGet) return false;
+  ScanNode* scan = &below->as<ScanNode>();
   if (scan->with_version) return false;
   std::vector<uint32_t> columns;
   for (const CompiledExpr& e : projection.exprs) {
@@ -372,7 +367,7 @@ bool QueryPlanner::narrow_scan(const PlanNode& projection, PlanNode* scan) {
 
 Status QueryPlanner::distinct(Planned* p) {
   if (!query_.distinct && query_.distinct_on.empty()) return Status();
-  auto node = make_node(NodeKind::kDistinct);
+  auto node = make_node<DistinctNode>();
   node->width = p->node->width;
   node->types = p->node->types;
   node->rows = std::max(1.0, p->node->rows / 2);
@@ -396,7 +391,9 @@ Status QueryPlanner::distinct(Planned* p) {
 }
 
 // `slots`: where each item of ORDER BY stands in the node's row.
-Status QueryPlanner::add_sort_keys(PlanNode* node, const std::vector<uint32_t>& slots) {
+Result<std::vector<SortKey>> QueryPlanner::sort_keys(PlanNode* node,
+                                                     const std::vector<uint32_t>& slots) {
+  std::vector<SortKey> keys;
   std::string note;
   for (size_t i = 0; i < slots.size(); ++i) {
     const SortItem& item = query_.order_by[i];
@@ -406,24 +403,24 @@ Status QueryPlanner::add_sort_keys(PlanNode* node, const std::vector<uint32_t>& 
                     "could not identify an ordering operator for type " + format_type(type))
           .with_hint("Use an explicit ordering operator or modify the query.");
     }
-    node->sort.push_back({slots[i], type, item.descending, item.nulls_first,
-                          order_of_collation(query_.targets[item.target].expr->collation)});
+    keys.push_back({slots[i], type, item.descending, item.nulls_first,
+                    order_of_collation(query_.targets[item.target].expr->collation)});
     note += (note.empty() ? "" : ", ") + describe(query_, *query_.targets[item.target].expr) +
             (item.descending ? " DESC" : "");
   }
   node->notes.push_back("Sort Key: " + note);
-  return Status();
+  return keys;
 }
 
 Status QueryPlanner::sort(Planned* p) {
   if (query_.order_by.empty() || order_given_) return Status();
-  auto node = make_node(NodeKind::kSort);
+  auto node = make_node<SortNode>();
   node->width = p->node->width;
   node->types = p->node->types;
   node->rows = p->node->rows;
   std::vector<uint32_t> slots;
   for (const SortItem& item : query_.order_by) slots.push_back(item.target);
-  RETURN_IF_ERROR(add_sort_keys(node.get(), slots));
+  ASSIGN_OR_RETURN(node->sort, sort_keys(node.get(), slots));
   auto limit = constant_number(query_.limit);
   auto offset = constant_number(query_.offset);
   if (limit && *limit >= 0 && (offset || !query_.offset) && query_.distinct_on.empty() &&
@@ -438,7 +435,7 @@ Status QueryPlanner::sort(Planned* p) {
 // The slots of the keys; those that are not in the row yet are appended to it.
 Result<std::vector<uint32_t>> QueryPlanner::append_keys(const std::vector<const Expr*>& keys,
                                                         Planned* p) {
-  auto row = make_node(NodeKind::kProject);
+  auto row = make_node<ProjectNode>();
   row->types = p->node->types;
   for (uint32_t i = 0; i < row->types.size(); ++i) {
     ASSIGN_OR_RETURN(CompiledExpr c, slot_expr(i, row->types[i]));
@@ -477,11 +474,11 @@ Status QueryPlanner::sort_before_locks(Planned* p) {
     keys.push_back(query_.targets[item.target].expr.get());
   RETURN_IF_ERROR(plan_subqueries(keys, p));
   ASSIGN_OR_RETURN(std::vector<uint32_t> slots, append_keys(keys, p));
-  auto node = make_node(NodeKind::kSort);
+  auto node = make_node<SortNode>();
   node->width = p->node->width;
   node->types = p->node->types;
   node->rows = p->node->rows;
-  RETURN_IF_ERROR(add_sort_keys(node.get(), slots));
+  ASSIGN_OR_RETURN(node->sort, sort_keys(node.get(), slots));
   node->children.push_back(std::move(p->node));
   p->node = std::move(node);
   order_given_ = true;
@@ -490,7 +487,7 @@ Status QueryPlanner::sort_before_locks(Planned* p) {
 
 Status QueryPlanner::limit(Planned* p) {
   if (!query_.limit && !query_.offset) return Status();
-  auto node = make_node(NodeKind::kLimit);
+  auto node = make_node<LimitNode>();
   node->width = p->node->width;
   node->types = p->node->types;
   node->rows = std::min(p->node->rows, constant_number(query_.limit).value_or(p->node->rows));
@@ -508,25 +505,28 @@ Status QueryPlanner::limit(Planned* p) {
   if (query_.with_ties) {
     std::vector<uint32_t> slots;
     for (const SortItem& item : query_.order_by) slots.push_back(item.target);
-    RETURN_IF_ERROR(add_sort_keys(node.get(), slots));
+    ASSIGN_OR_RETURN(node->sort, sort_keys(node.get(), slots));
   }
   // A scan right below need not read ahead of what is wanted, and no more rows need be locked.
   PlanNode* below = p->node.get();
   for (;;) {
     while (below->kind == NodeKind::kCteScan && node->limit.is_plain_input())
-      below = below->cte_plan.get();
-    if (below->kind == NodeKind::kLockRows && !query_.offset) below->rows_hint = node->limit;
+      below = below->as<CteScanNode>().cte_plan.get();
+    if (below->kind == NodeKind::kLockRows && !query_.offset)
+      below->as<LockRowsNode>().rows_hint = node->limit;
     if (below->kind != NodeKind::kProject && below->kind != NodeKind::kLockRows) break;
     below = below->children[0].get();
   }
-  for (PlanNode* scan : scans_of(below))
-    if (scan->kind == NodeKind::kTableScan && !query_.offset) scan->rows_hint = node->limit;
+  for (PlanNode* part : scans_of(below))
+    if (auto* scan = part->get_if<TableScanNode>(); scan != nullptr && !query_.offset)
+      scan->rows_hint = node->limit;
   // The same with an OFFSET, and below joins that take one row after the other.
   while (below->kind == NodeKind::kLookupJoin || below->kind == NodeKind::kNestedLoop)
     below = below->children[0].get();
-  if (below->kind == NodeKind::kTableScan && !below->rows_hint.valid() && wish_.limit > 0) {
+  auto* first = below->get_if<TableScanNode>();
+  if (first != nullptr && !first->rows_hint.valid() && wish_.limit > 0) {
     const auto wanted = static_cast<int64_t>(std::min(wish_.limit, 1e9));
-    ASSIGN_OR_RETURN(below->rows_hint,
+    ASSIGN_OR_RETURN(first->rows_hint,
                      compile(*make_const({oid::kInt8, -1}, Datum::of_int(wanted)), none));
   }
   node->children.push_back(std::move(p->node));
@@ -537,12 +537,19 @@ Status QueryPlanner::limit(Planned* p) {
 Result<Planned> QueryPlanner::plan_set_operation() {
   std::vector<const Query*> parents = parents_;
   parents.insert(parents.begin(), &query_);
-  auto node = make_node(query_.recursive ? NodeKind::kRecursiveUnion : NodeKind::kSetOperation);
+  PlanPtr node;
+  if (query_.recursive) {
+    node = make_node<RecursiveUnionNode>();
+    node->as<RecursiveUnionNode>().set_all = query_.set_all;
+  } else {
+    auto both = make_node<SetOperationNode>();
+    both->set_operation = query_.set_operation;
+    both->set_all = query_.set_all;
+    node = std::move(both);
+  }
   Layout work_table;
   work_table.add_column(0, 0, 0);
   const RowScope round{&query_, &work_table, outer_};
-  node->set_operation = query_.set_operation;
-  node->set_all = query_.set_all;
   for (const Query* side : {query_.left.get(), query_.right.get()}) {
     const bool repeats = query_.recursive && side == query_.right.get();
     QueryPlanner planner(state_, *side, repeats ? &round : outer_, parents);
@@ -553,8 +560,6 @@ Result<Planned> QueryPlanner::plan_set_operation() {
   if (query_.recursive) node->rows *= 10;
   node->width = node->children[0]->width;
   node->types = node->children[0]->types;
-  for (uint32_t i = 0; i < node->width; ++i) node->distinct_slots.push_back(i);
-  node->distinct_types = node->types;
   Planned p;
   for (uint32_t i = 0; i < node->width; ++i) p.layout.add_column(0, i, i);
   p.node = std::move(node);
@@ -581,7 +586,7 @@ Result<PlanPtr> QueryPlanner::plan_read() {
   size_t visible = 0;
   while (visible < query_.targets.size() && !query_.targets[visible].hidden) ++visible;
   if (visible < query_.targets.size()) {
-    auto node = make_node(NodeKind::kProject);
+    auto node = make_node<ProjectNode>();
     for (uint32_t i = 0; i < query_.targets.size(); ++i) {
       if (query_.targets[i].hidden) continue;
       ASSIGN_OR_RETURN(CompiledExpr c, slot_expr(i, p.node->types[i]));
@@ -600,9 +605,9 @@ Result<PlanPtr> QueryPlanner::plan_read() {
 static bool at_most_one_row(const PlanNode& node) {
   switch (node.kind) {
     case NodeKind::kPointGet:
-      return node.keys.size() == 1 && !node.key_array.valid();
+      return node.as<PointGetNode>().has_one_key();
     case NodeKind::kAggregate:
-      return node.groups.empty();
+      return node.as<AggregateNode>().groups.empty();
     case NodeKind::kResult:
       return true;
     case NodeKind::kProject:
@@ -618,13 +623,14 @@ static bool at_most_one_row(const PlanNode& node) {
 }
 
 static InPlace in_place(const Plan& plan) {
-  const PlanNode& node = *plan.root;
-  if (!plan.read_only || !plan.init_plans.empty() || node.with_version) return InPlace::kNo;
+  const auto* root = plan.root->get_if<ScanNode>();
+  if (root == nullptr || !plan.read_only || !plan.init_plans.empty() || root->with_version)
+    return InPlace::kNo;
+  const ScanNode& node = *root;
   const auto plain = [](const CompiledExpr& e) { return e.is_plain_input(); };
-  if (node.kind == NodeKind::kPointGet) {
-    const bool one = node.range.index == 0 && node.keys.size() == 1 && !node.key_array.valid();
-    return one && std::all_of(node.keys[0].begin(), node.keys[0].end(), plain) ? InPlace::kPoint
-                                                                               : InPlace::kNo;
+  if (const auto* get = node.get_if<PointGetNode>()) {
+    const bool one = node.range.index == 0 && get->has_one_key();
+    return one && std::ranges::all_of(get->keys[0], plain) ? InPlace::kPoint : InPlace::kNo;
   }
   if (node.kind != NodeKind::kTableScan || !node.covered || !node.range.is_plain())
     return InPlace::kNo;
@@ -651,14 +657,15 @@ static uint64_t repeatable_calls(const PlanNode& node) {
   };
   switch (node.kind) {
     case NodeKind::kResult:
+      break;
     case NodeKind::kProject:
-      add(node.exprs);
+      add(node.as<ProjectNode>().exprs);
       break;
     case NodeKind::kValues:
-      std::ranges::for_each(node.value_rows, add);
+      std::ranges::for_each(node.as<ValuesNode>().value_rows, add);
       break;
     case NodeKind::kInsert:
-      add(node.column_defaults);
+      add(node.as<InsertNode>().column_defaults);
       break;
     default:
       return 0;
@@ -668,7 +675,7 @@ static uint64_t repeatable_calls(const PlanNode& node) {
 }
 
 static Result<PlanRef> make_plan(const Query& written, const PlanContext& context) {
-  const std::unique_ptr<Query> rewritten = context.hash_joins ? rewrite(written, context) : nullptr;
+  const std::unique_ptr<Query> rewritten = rewrite(written, context);
   const Query& query = rewritten ? *rewritten : written;
   const CompiledCounts before = compiled_so_far();
   auto out = std::make_shared<Plan>();
@@ -682,8 +689,8 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
     out->partitions += std::max<size_t>(1, tree->leaves().size());
   for (const auto& [table, codec] : state.referenced_codecs)
     out->partitions += codec->table().partitions.size();
-  if (out->partitions > 0 && out->root->write)
-    for (const auto& other : out->root->write->others)
+  if (const TableWrite* write = written_by(*out->root); write != nullptr && out->partitions > 0)
+    for (const auto& other : write->others)
       out->partitions += other->children.size() / 4;  // a step is smaller than a scan
   if (out->partitions > 0) out->partitions_as_of = context.catalog->published_at();
   out->writes_in_with = state.writes_in_with;

@@ -1,7 +1,9 @@
 // From a bound query to a plan.
 #pragma once
 
+#include "base/planted.h"
 #include "sql/plan/plan.h"
+#include "sql/plan/rules.h"
 #include "sql/statistics/statistics.h"
 
 namespace quorate::sql {
@@ -19,10 +21,10 @@ struct PlanContext {
   bool hash_joins = true;
   // False: avoided where there is another way (enable_mergejoin, enable_nestloop, enable_seqscan).
   bool merge_joins = true, index_joins = true, full_scans = true;
-  bool for_cursor = false;            // rows are locked as they are fetched
-  bool not_in_ignores_null = false;   // a planted bug
-  bool policy_not_rechecked = false;  // likewise
-  TableUsesPtr tables;                // for Plan::tables
+  RuleSwitches rules;       // quorate.disabled_rules
+  bool for_cursor = false;  // rows are locked as they are fetched
+  PlantedBugs planted;
+  TableUsesPtr tables;  // for Plan::tables
 };
 
 Result<PlanRef> plan(const Query& query, const PlanContext& context);

@@ -16,9 +16,18 @@
 //   plan_partitions.cc partitioned tables
 #pragma once
 
+#include "base/mark.h"
+#include "base/work_meter.h"
 #include "sql/plan/access_path.h"
 #include "sql/plan/estimate.h"
 #include "sql/plan/guards.h"
+#include "sql/plan/nodes/aggregate.h"
+#include "sql/plan/nodes/compute.h"
+#include "sql/plan/nodes/join.h"
+#include "sql/plan/nodes/lock.h"
+#include "sql/plan/nodes/sort.h"
+#include "sql/plan/nodes/with.h"
+#include "sql/plan/nodes/write.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/planner.h"
 #include "sql/plan/scope.h"
@@ -197,7 +206,7 @@ class QueryPlanner {
   // plan_system.cc
   Planned plan_system_scan(uint32_t relation);
   Status add_system_keys(Planned* input, const std::vector<const Expr*>& conjuncts);
-  Result<bool> add_system_key_list(const Expr& e, const Layout& layout, PlanNode* filter);
+  Result<bool> add_system_key_list(const Expr& e, const Layout& layout, FilterNode* filter);
   Status plan_system_key_subqueries(Planned* left, const FromNode& right,
                                     const std::vector<const Expr*>& conditions);
 
@@ -206,7 +215,7 @@ class QueryPlanner {
   Status compute_once(const Expr& e, const Expr* filter, Planned* input);
 
   // plan_grouping_sets.cc
-  Status add_grouping_sets(Planned* input, PlanNode* aggregate, Layout* layout);
+  Status add_grouping_sets(Planned* input, AggregateNode* aggregate, Layout* layout);
   std::vector<int32_t> grouping_values(const Expr& call) const;
 
   // plan_lock.cc
@@ -215,7 +224,7 @@ class QueryPlanner {
   // Whether the relation's scans only find what SKIP LOCKED is then to lock.
   bool skips_locked(uint32_t relation) const;
   Status add_lock_rows(const std::vector<RowLock>& locks, Planned* p);
-  Result<PlanNode::LockTarget> lock_target(uint32_t relation, const Layout& layout);
+  Result<LockTarget> lock_target(uint32_t relation, const Layout& layout);
   void split_joins(const FromNode& node, const FromNode* nullable,
                    std::vector<ConditionPart>* parts) const;
   bool fixes_key(uint32_t relation, const std::vector<ConditionPart>& parts,
@@ -226,14 +235,14 @@ class QueryPlanner {
 
   // plan_merge.cc
   Result<RowExpr> row_expr(const Expr& e, const Layout& layout);
-  Status add_merge_steps(PlanNode* node, const Layout& layout);
+  Status add_merge_steps(MergeNode* node, const Layout& layout);
 
   // plan_partitions.cc
   Result<PartitionTreePtr> partition_tree(const TablePtr& table);
   Result<Planned> plan_partitions(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                                   PathWish wish, std::vector<const Expr*>* left_over);
   Status append_leaf(uint32_t relation, uint32_t at, const std::vector<const Expr*>& conjuncts,
-                     const PathWish& wish, AppendStep* step, PlanNode* append);
+                     const PathWish& wish, AppendStep* step, AppendNode* append);
   Status partition_filter(uint32_t relation, const PartitionTree& tree,
                           const std::vector<const Expr*>& conjuncts, PartitionFilter* filter);
   Status add_key_conditions(uint32_t relation, const TableDescriptor& level,
@@ -253,12 +262,12 @@ class QueryPlanner {
   Result<Planned> plan_core();
   Status aggregate(Planned* p);
   Status project(Planned* p);
-  static bool narrow_scan(const PlanNode& projection, PlanNode* scan);
+  static bool narrow_scan(const ProjectNode& projection, PlanNode* below);
   Status distinct(Planned* p);
   Status sort(Planned* p);
   Status limit(Planned* p);
   Status sort_before_locks(Planned* p);
-  Status add_sort_keys(PlanNode* node, const std::vector<uint32_t>& slots);
+  Result<std::vector<SortKey>> sort_keys(PlanNode* node, const std::vector<uint32_t>& slots);
   Result<Planned> plan_set_operation();
   std::optional<uint32_t> leading_table() const;
   PathWish order_wish() const;
@@ -268,8 +277,10 @@ class QueryPlanner {
   Result<PlanPtr> plan_insert();
   Result<PlanPtr> plan_update_delete();
   Result<PlanPtr> plan_view_write();
+  Result<std::unique_ptr<ChangeNode>> make_change_node();
+  Status add_assignments(ChangeNode* node, const Layout& layout);
   Status add_statement_triggers(TableWrite* write) const;
-  Result<PlanPtr> add_returning(PlanPtr node, const Layout& input,
+  Result<PlanPtr> add_returning(std::unique_ptr<WriteNode> node, const Layout& input,
                                 const std::vector<Type>& input_types);
   Result<std::unique_ptr<TableWrite>> table_write(const Relation& target);
   Status add_foreign_keys(TableWrite* write, TableWrite* root);
@@ -280,6 +291,7 @@ class QueryPlanner {
                                         std::optional<Type> type) const;
   Result<CompiledExpr> column_default(const TablePtr& table, uint32_t column) const;
 
+  bool enabled(std::string_view rule) const { return state_.context.rules.enabled(rule); }
   ExprScope scope(const Layout* layout, const RowScope* outer) const {
     return {&query_, layout, outer, &parents_, &state_.init_numbers};
   }
@@ -314,9 +326,27 @@ std::vector<uint32_t> unique_key_columns(const TableDescriptor& table);
 bool chooses_by_ctid(const Expr& e, const std::vector<uint32_t>& target);
 // The slot itself, as an expression.
 Result<CompiledExpr> slot_expr(uint32_t slot, Type type);
-PlanPtr make_node(NodeKind kind, std::vector<PlanPtr> children = {});
+template <class Node>
+std::unique_ptr<Node> make_node() {
+  count_work(kCallWork);
+  return std::make_unique<Node>();
+}
 // A node with the columns and the estimate of its input.
-PlanPtr node_above(NodeKind kind, PlanPtr input);
+template <class Node>
+std::unique_ptr<Node> node_above(PlanPtr input) {
+  auto node = make_node<Node>();
+  node->width = input->width;
+  node->types = input->types;
+  node->rows = input->rows;
+  node->children.push_back(std::move(input));
+  return node;
+}
+// Replaces `*plan` with such a node above it.
+template <class Node>
+Node& put_above(PlanPtr* plan) {
+  *plan = node_above<Node>(std::move(*plan));
+  return static_cast<Node&>(**plan);
+}
 // For EXPLAIN's lines. `parents`: enclosing queries, nearest first.
 std::string describe(const Query& query, const Expr& e, std::span<const Query* const> parents = {});
 

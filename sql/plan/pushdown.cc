@@ -1,5 +1,6 @@
 #include "sql/plan/pushdown.h"
 
+#include "base/mark.h"
 #include "sql/plan/access_path.h"
 #include "values/types/collation.h"
 
@@ -66,20 +67,20 @@ uint32_t accepted_orders(ComparisonKind kind, bool swapped) {
 }
 
 // The column at that position, if the values that the scan reads hold it.
-const ColumnDescriptor* stored_column(const PlanNode& scan, uint32_t position) {
+const ColumnDescriptor* stored_column(const TableScanNode& scan, uint32_t position) {
   const bool stored =
       scan.range.index == 0 && std::ranges::count(scan.codec->stored_positions(), position) > 0;
   return stored ? &scan.table->columns[position] : nullptr;
 }
 
-const ColumnDescriptor* stored_column(const PlanNode& scan, const CompiledExpr& e) {
+const ColumnDescriptor* stored_column(const TableScanNode& scan, const CompiledExpr& e) {
   const std::optional<uint32_t> slot = e.plain_slot();
   return slot && *slot < scan.columns.size() ? stored_column(scan, scan.columns[*slot]) : nullptr;
 }
 
 // Makes a test of one conjunct. Each function gives false where there is none.
 struct TestMaker {
-  const PlanNode& scan;
+  const TableScanNode& scan;
   uint32_t relation;
   const ExprScope& scope;
   Pushdown::Test test = {};
@@ -147,7 +148,7 @@ struct TestMaker {
   }
 };
 
-std::optional<Pushdown::Aggregate> partial_aggregate(const PlanNode& scan,
+std::optional<Pushdown::Aggregate> partial_aggregate(const TableScanNode& scan,
                                                      const AggregateStep& step) {
   if (step.info->ops.add_partial == nullptr || step.distinct || step.filter.valid() ||
       !step.order_by.empty() || !step.by_set.empty())
@@ -183,22 +184,25 @@ std::optional<uint32_t> stored_slot(const RowCodec& codec, ColumnId column) {
 
 void push_down_filter(PlanNode* filter, uint32_t relation,
                       const std::vector<const Expr*>& conjuncts, const ExprScope& scope) {
-  PlanNode& scan = *filter->children[0];
-  if (scan.kind != NodeKind::kTableScan) return;
+  if (filter->children[0]->kind != NodeKind::kTableScan) return;
+  auto& scan = filter->children[0]->as<TableScanNode>();
   Pushdown out;
   for (const Expr* e : conjuncts) {
     TestMaker maker{scan, relation, scope};
     if (maker.make(*e)) out.tests.push_back(std::move(maker.test));
   }
   if (out.tests.size() == conjuncts.size()) out.whole_filter = filter;
-  if (!out.tests.empty()) scan.pushdown = std::make_shared<Pushdown>(std::move(out));
+  if (out.tests.empty()) return;
+  MARK("sql: rule scan_programs");
+  scan.pushdown = std::make_shared<Pushdown>(std::move(out));
 }
 
-void push_down_aggregates(PlanNode* aggregate) {
+void push_down_aggregates(AggregateNode* aggregate) {
   PlanNode* input = aggregate->children[0].get();
-  PlanNode& scan = input->kind == NodeKind::kFilter ? *input->children[0] : *input;
-  if (scan.kind != NodeKind::kTableScan || !scan.covered || !aggregate->omitted_keys.empty())
-    return;
+  PlanNode& below = input->kind == NodeKind::kFilter ? *input->children[0] : *input;
+  if (below.kind != NodeKind::kTableScan) return;
+  auto& scan = below.as<TableScanNode>();
+  if (!scan.covered || !aggregate->omitted_keys.empty()) return;
   Pushdown out = scan.pushdown ? *scan.pushdown : Pushdown();
   if (input != &scan && input != out.whole_filter) return;
   for (const CompiledExpr& group : aggregate->groups) {

@@ -2,6 +2,8 @@
 // (range/scan_program.h). The plan keeps its own nodes for the rows that come back.
 #pragma once
 
+#include "sql/plan/nodes/aggregate.h"
+#include "sql/plan/nodes/scan.h"
 #include "sql/plan/plan.h"
 #include "sql/plan/scope.h"
 
@@ -36,6 +38,6 @@ std::optional<range::ValueForm> stored_form(Oid type);
 // `filter` was made of `conjuncts`; its input reads `relation`.
 void push_down_filter(PlanNode* filter, uint32_t relation,
                       const std::vector<const Expr*>& conjuncts, const ExprScope& scope);
-void push_down_aggregates(PlanNode* aggregate);
+void push_down_aggregates(AggregateNode* aggregate);
 
 }  // namespace quorate::sql

@@ -282,7 +282,7 @@ TEST(RandomJoins, answer_as_nested_loops_do) {
   for (uint64_t done = 0; done < queries;) {
     SessionNode node;
     ClientSession session(node), plain(node);
-    plain.set_up("SET enable_hashjoin = off");
+    plain.set_up("SET enable_hashjoin = off; SET quorate.disabled_rules = 'all'");
     // The planner is told all sorts of sizes, so that it takes all sorts of ways.
     for (const char* table : {"r0", "r1", "r2", "r3"})
       node.server.rows[table] = random.chance(0.5) ? 1000 : 1'000'000;

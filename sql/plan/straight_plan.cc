@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "sql/plan/nodes/compute.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -17,9 +19,8 @@ bool is_ordinary_table(const TableDescriptor& table) {
   return !table.view && !table.materialized && !table.partition_key && table.partition_of == 0;
 }
 
-bool is_straight_lookup(const PlanNode& node) {
-  return node.kind == NodeKind::kPointGet && node.range.index == 0 &&
-         is_ordinary_table(*node.table) && !node.filter.valid() && !node.key_array.valid() &&
+bool is_straight_lookup(const PointGetNode& node) {
+  return node.range.index == 0 && is_ordinary_table(*node.table) && !node.key_array.valid() &&
          node.wait == range::WaitPolicy::kBlock && node.free_slots == 0 &&
          node.keys.size() <= StraightPlan::kRowsMax &&
          std::ranges::all_of(node.keys, have_no_effect);
@@ -45,10 +46,10 @@ bool is_straight_table(const TableWrite& write, NodeKind kind) {
 }
 
 bool admit_select(const PlanNode& root, StraightPlan* out) {
-  const bool projects = root.kind == NodeKind::kProject;
-  out->lookup = projects ? root.children[0].get() : &root;
-  return have_no_effect(root.exprs) && is_straight_lookup(*out->lookup) &&
-         !out->lookup->with_version;
+  const auto* project = root.get_if<ProjectNode>();
+  out->lookup = (project != nullptr ? *root.children[0] : root).get_if<PointGetNode>();
+  return out->lookup != nullptr && (project == nullptr || have_no_effect(project->exprs)) &&
+         is_straight_lookup(*out->lookup) && !out->lookup->with_version;
 }
 
 // One read of the parent's primary key decides, and the statement does not write that.
@@ -57,36 +58,38 @@ bool is_straight_parent(const ParentStep& step) {
          step.deferral.deferrable == Deferrable::kNo && step.parent->oid != step.deferral.child;
 }
 
-bool admit_insert(const PlanNode& root, StraightPlan* out) {
+bool admit_insert(const InsertNode& root, StraightPlan* out) {
   const PlanNode& source = *root.children[0];
-  if (source.kind == NodeKind::kValues) out->values = source.value_rows;
-  if (source.kind == NodeKind::kResult) out->values = {&source.exprs, 1};
+  if (source.kind == NodeKind::kValues) out->values = source.as<ValuesNode>().value_rows;
+  static const std::vector<CompiledExpr> kNoValues;
+  if (source.kind == NodeKind::kResult) out->values = {&kNoValues, 1};
   const TableDescriptor& table = *root.write->table;
   for (uint32_t c = 0; c < table.columns.size(); ++c) out->assigned.push_back(c);
   for (uint32_t i = 1; i < table.indexes.size(); ++i) out->indexes.push_back(i);
   out->draws = !have_no_effect(root.column_defaults);
   return !out->values.empty() && out->values.size() <= StraightPlan::kRowsMax &&
-         std::ranges::all_of(out->values, have_no_effect) && !source.filter.valid() &&
-         root.conflict == nullptr && !root.condition.valid() &&
-         std::ranges::all_of(root.write->parents, is_straight_parent);
+         std::ranges::all_of(out->values, have_no_effect) && root.conflict == nullptr &&
+         !root.condition.valid() && std::ranges::all_of(root.write->parents, is_straight_parent);
 }
 
 // The input is the locked row in the table's order, then its version.
-bool admit_locked_rows(const PlanNode& root, StraightPlan* out) {
-  const PlanNode& lookup = *(out->lookup = root.children[0].get());
+bool admit_locked_rows(const ChangeNode& root, StraightPlan* out) {
+  out->lookup = root.children[0]->get_if<PointGetNode>();
+  if (out->lookup == nullptr) return false;
+  const PointGetNode& lookup = *out->lookup;
   const size_t columns = root.write->table->columns.size();
   return is_straight_lookup(lookup) && range::is_exclusive(lookup.lock) &&
          root.cursor.keys.empty() && lookup.columns.size() == columns &&
          lookup.columns == root.target_slots && std::ranges::is_sorted(lookup.columns);
 }
 
-bool admit_delete(const PlanNode& root, StraightPlan* out) {
+bool admit_delete(const DeleteNode& root, StraightPlan* out) {
   for (uint32_t i = 1; i < root.write->table->indexes.size(); ++i) out->indexes.push_back(i);
   return admit_locked_rows(root, out) && root.write->children.empty();
 }
 
 // No column of a unique or a foreign key is assigned.
-bool admit_update(const PlanNode& root, StraightPlan* out) {
+bool admit_update(const UpdateNode& root, StraightPlan* out) {
   const TableWrite& write = *root.write;
   for (const auto& [column, value] : root.assignments) {
     if (!has_no_effect(value)) return false;
@@ -108,7 +111,7 @@ bool admit_update(const PlanNode& root, StraightPlan* out) {
 }
 
 // What an UPDATE or DELETE needs of the stored row.
-std::vector<uint32_t> columns_to_decode(const PlanNode& root, const StraightPlan& plan) {
+std::vector<uint32_t> columns_to_decode(const WriteNode& root, const StraightPlan& plan) {
   const TableWrite& write = *root.write;
   const auto columns = static_cast<uint32_t>(write.table->columns.size());
   std::set<uint32_t> needed(plan.assigned.begin(), plan.assigned.end());
@@ -116,7 +119,8 @@ std::vector<uint32_t> columns_to_decode(const PlanNode& root, const StraightPlan
     for (uint32_t c = 0; c < columns; ++c)
       if (e.may_read(first_slot + c)) needed.insert(c);
   };
-  for (const auto& assignment : root.assignments) add(assignment.second, 0);
+  if (const auto* update = root.get_if<UpdateNode>())
+    for (const auto& assignment : update->assignments) add(assignment.second, 0);
   for (const CheckStep& check : write.checks) add(check.condition, 0);
   for (const CompiledExpr& e : root.returning_exprs) {
     add(e, 0);
@@ -128,13 +132,14 @@ std::vector<uint32_t> columns_to_decode(const PlanNode& root, const StraightPlan
   return {needed.begin(), needed.end()};
 }
 
-bool admit_write(const PlanNode& root, StraightPlan* out) {
+bool admit_write(const WriteNode& root, StraightPlan* out) {
   if (!is_straight_table(*root.write, root.kind) || !root.counted || root.returns_xmin ||
       !have_no_effect(root.returning_exprs))
     return false;
-  const bool admitted = (root.kind == NodeKind::kInsert && admit_insert(root, out)) ||
-                        (root.kind == NodeKind::kUpdate && admit_update(root, out)) ||
-                        (root.kind == NodeKind::kDelete && admit_delete(root, out));
+  const bool admitted =
+      (root.kind == NodeKind::kInsert && admit_insert(root.as<InsertNode>(), out)) ||
+      (root.kind == NodeKind::kUpdate && admit_update(root.as<UpdateNode>(), out)) ||
+      (root.kind == NodeKind::kDelete && admit_delete(root.as<DeleteNode>(), out));
   if (!admitted) return false;
   for (uint32_t c : out->assigned) {
     const ColumnDescriptor& column = root.write->table->columns[c];
@@ -149,11 +154,13 @@ bool admit_write(const PlanNode& root, StraightPlan* out) {
 std::shared_ptr<const StraightPlan> straight_plan(const Plan& plan) {
   const PlanNode& root = *plan.root;
   if (plan.calls_routines || plan.waits || !plan.init_plans.empty() || plan.shared_ctes != 0 ||
-      plan.partitions != 0 || root.filter.valid())
+      plan.partitions != 0)
     return nullptr;
   StraightPlan out;
   out.root = &root;
-  if (!(root.write != nullptr ? admit_write(root, &out) : admit_select(root, &out))) return nullptr;
+  out.write = root.get_if<WriteNode>();
+  if (!(out.write != nullptr ? admit_write(*out.write, &out) : admit_select(root, &out)))
+    return nullptr;
   return std::make_shared<const StraightPlan>(std::move(out));
 }
 

@@ -2,7 +2,8 @@
 // and SELECT, UPDATE and DELETE of a few rows by their primary keys.
 #pragma once
 
-#include "sql/plan/plan.h"
+#include "sql/plan/nodes/scan.h"
+#include "sql/plan/nodes/write.h"
 
 namespace quorate::sql {
 
@@ -11,7 +12,8 @@ struct StraightPlan {
   static constexpr size_t kRowsMax = 64;
 
   const PlanNode* root = nullptr;
-  const PlanNode* lookup = nullptr;                   // null: it inserts
+  const WriteNode* write = nullptr;                   // the root, unless the statement only reads
+  const PointGetNode* lookup = nullptr;               // null: it inserts
   std::span<const std::vector<CompiledExpr>> values;  // INSERT
   bool draws = false;                                 // INSERT: a default is volatile
   // Of the written table, ascending.

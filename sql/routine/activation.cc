@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/defect.h"
+#include "sql/plan/nodes/compute.h"
 
 namespace quorate::sql::routine {
 namespace {
@@ -36,12 +37,10 @@ class TransitionTable final : public SystemTable {
 };
 
 const CompiledExpr* simple_expression(const Plan& plan) {
-  const PlanNode& root = *plan.root;
-  const PlanNode& source = root.kind == NodeKind::kProject ? *root.children[0] : root;
-  const bool simple = plan.init_plans.empty() && plan.columns.size() == 1 &&
-                      root.exprs.size() == 1 && source.kind == NodeKind::kResult &&
-                      !source.filter.valid() && (&source == &root || source.exprs.empty());
-  return simple ? &root.exprs[0] : nullptr;
+  const auto* root = plan.root->get_if<ProjectNode>();
+  const bool simple = root != nullptr && plan.init_plans.empty() && plan.columns.size() == 1 &&
+                      root->exprs.size() == 1 && root->children[0]->kind == NodeKind::kResult;
+  return simple ? &root->exprs[0] : nullptr;
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 
 #include "runtime/cancel.h"
 #include "sql/exec/straight_run.h"
+#include "sql/plan/nodes/scan.h"
 #include "sql/services/services.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session.h"
@@ -97,8 +98,8 @@ class SessionImpl final : public Session {
   bool control_now(const CachedStatement& statement, std::string_view text, ResultSink* sink);
   bool read_now(const CachedStatement& statement, const Portal& portal, ResultSink* sink,
                 uint64_t* rows);
-  bool read_point_now(const PlanNode& node, const Frame& frame);
-  bool read_range_now(const PlanNode& node, const Frame& frame);
+  bool read_point_now(const PointGetNode& node, const Frame& frame);
+  bool read_range_now(const TableScanNode& node, const Frame& frame);
 
   // What a session must not lose belongs into the states of these two. The rest of this class stays
   // behind when it changes reactors.

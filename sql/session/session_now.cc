@@ -71,7 +71,7 @@ bool SessionImpl::query_now(const CachedStatement& statement, const Portal& port
     CHECK(sink->rewind(mark));
     return false;
   }
-  const PlanNode& node = *statement.plan->root;
+  const auto& node = statement.plan->root->as<ScanNode>();
   if (alone) {
     s_.usage.count_lone_read(*node.table, index_read_by(node), rows);
     s_.versions.leave_catalog();
@@ -121,7 +121,7 @@ bool SessionImpl::straight_now(const CachedStatement& statement, const Portal& p
     CHECK(sink->rewind(mark));
     return false;
   }
-  MARK_IF(plan.root->write != nullptr, "sql: a prepared write runs without a coroutine");
+  MARK_IF(plan.straight->write != nullptr, "sql: a prepared write runs without a coroutine");
   s_.block.end_statement();
   sink->complete(complete_tag(statement, run->rows()));
   s_.meter.cost.rows = run->rows();
@@ -161,13 +161,14 @@ bool SessionImpl::control_now(const CachedStatement& statement, std::string_view
 
 bool SessionImpl::read_now(const CachedStatement& statement, const Portal& portal, ResultSink* sink,
                            uint64_t* rows) {
-  const PlanNode& node = *statement.plan->root;
+  const auto& node = statement.plan->root->as<ScanNode>();
   Frame frame;
   frame.params = portal.params;
   frame.context = &s_.eval;
   now_rows_.clear();
-  const bool read = statement.plan->in_place == InPlace::kPoint ? read_point_now(node, frame)
-                                                                : read_range_now(node, frame);
+  const bool read = statement.plan->in_place == InPlace::kPoint
+                        ? read_point_now(node.as<PointGetNode>(), frame)
+                        : read_range_now(node.as<TableScanNode>(), frame);
   if (!read) return false;
   s_.runner.batch.reset(node.width);
   now_values_.resize(node.codec->read_width());
@@ -191,7 +192,7 @@ bool SessionImpl::read_now(const CachedStatement& statement, const Portal& porta
   return true;
 }
 
-bool SessionImpl::read_point_now(const PlanNode& node, const Frame& frame) {
+bool SessionImpl::read_point_now(const PointGetNode& node, const Frame& frame) {
   const std::vector<CompiledExpr>& key = node.keys[0];
   now_values_.resize(key.size());
   for (size_t i = 0; i < key.size(); ++i) {
@@ -207,7 +208,7 @@ bool SessionImpl::read_point_now(const PlanNode& node, const Frame& frame) {
 }
 
 // What fits into one chunk.
-bool SessionImpl::read_range_now(const PlanNode& node, const Frame& frame) {
+bool SessionImpl::read_range_now(const TableScanNode& node, const Frame& frame) {
   auto span = index_span(node.range, *node.codec, frame);
   if (!span.ok()) return false;
   if (!span->has_value()) return true;

@@ -146,6 +146,8 @@ constexpr SettingInfo kSettings[] = {
     text("plpgsql.extra_errors", "none", "Additional PL/pgSQL checks that raise errors."),
     text("plpgsql.extra_warnings", "none", "Additional PL/pgSQL checks that raise warnings."),
     fixed(integer("port", "5432", 1, 65535), kPostmaster),
+    planned(text("quorate.disabled_rules", "",
+                 "Optimizations that the planner must not use, by name, or all.")),
     boolean("quorate.guess_writes", "on",
             "Whether an autocommit write of one row may run optimistically, without first waiting "
             "for the row's lock."),

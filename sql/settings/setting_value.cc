@@ -6,6 +6,7 @@
 #include <cmath>
 #include <cstdlib>
 
+#include "sql/plan/rules.h"
 #include "sql/settings/settings.h"
 #include "values/functions/quote.h"
 #include "values/types/interval.h"
@@ -208,6 +209,12 @@ Result<std::string> read_relation_kinds(const SettingInfo& info, const std::stri
   return given;
 }
 
+Result<std::string> read_disabled_rules(const SettingInfo& info, const std::string& given) {
+  const Result<RuleSwitches> rules = RuleSwitches::parse(given);
+  if (rules.ok()) return given;
+  return invalid_value(info, given).with_detail(std::string(rules.status().message()));
+}
+
 Result<std::string> read_extra_checks(const SettingInfo& info, const std::string& given) {
   std::string list = lower(given);
   if (list == "all" || list == "none") return list;
@@ -234,6 +241,7 @@ Result<std::string> read_string(const SettingInfo& info, std::span<const std::st
   std::string given;
   for (const std::string& v : values) given += (given.empty() ? "" : ", ") + v;
   if (info.name.starts_with("plpgsql.extra_")) return read_extra_checks(info, given);
+  if (info.name == "quorate.disabled_rules") return read_disabled_rules(info, given);
   if (info.name == "DateStyle") return read_date_style(info, given, before);
   if (info.name == "restrict_nonsystem_relation_kind") return read_relation_kinds(info, given);
   if (values.size() > 1)

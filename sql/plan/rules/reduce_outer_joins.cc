@@ -1,8 +1,8 @@
 // An outer join whose rows of nulls a later condition refuses is an inner join, which may be done
-// in any order and by any index: see rewrite.h.
-#include "sql/analyze/query_walk.h"
-#include "sql/plan/rewrite.h"
-#include "sql/plan/scope.h"
+// in any order and by any index:
+//
+//   a LEFT JOIN b ON b.k = a.k WHERE b.x = 5
+#include "sql/plan/rules/rewrites.h"
 
 namespace quorate::sql {
 namespace {
@@ -72,8 +72,10 @@ void strengthen(FromNode& n, Relations refused) {
   const bool misses_right =
       (n.join == JoinKind::kLeft || n.join == JoinKind::kFull) && !meet(refused, right);
   if (n.join != JoinKind::kSemi && n.join != JoinKind::kAnti) {
+    const JoinKind written = n.join;
     n.join = misses_left ? (misses_right ? JoinKind::kFull : JoinKind::kRight)
                          : (misses_right ? JoinKind::kLeft : JoinKind::kInner);
+    MARK_IF(n.join != written, "sql: rule reduce_outer_joins");
   }
   const Relations here = n.condition ? refused_by(*n.condition) : Relations();
   Relations for_left = refused, for_right = refused;
@@ -103,7 +105,7 @@ void strengthen(FromNode& n, Relations refused) {
 
 }  // namespace
 
-void strengthen_joins(Query& q) {
+void reduce_outer_joins(Query& q, const PlanContext&) {
   if (q.from) strengthen(*q.from, q.where ? refused_by(*q.where) : Relations());
 }
 

@@ -1,0 +1,74 @@
+#include "sql/plan/rules.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include "sql/plan/rules/rewrites.h"
+
+namespace quorate::sql {
+namespace {
+
+constexpr Rule kRules[] = {
+    // --- Rewrites. Each is described in sql/plan/rules/NAME.cc. ---
+
+    {"simplify_exists", simplify_exists, Rule::kBeforeInnerQueries},
+    // It comes first because a sub-query that no outer join can null is easier to pull up.
+    {"reduce_outer_joins", reduce_outer_joins},
+    {"pull_up_subqueries", pull_up_subqueries},
+    {"reduce_outer_joins", reduce_outer_joins},
+    {"push_conditions", push_conditions},
+    {"semi_joins", semi_joins},
+    {"look_up_listed_rows", look_up_listed_rows},
+    {"subqueries_as_groups", subqueries_as_groups},
+
+    // --- Choices of the planner. ---
+
+    // The branches of an OR are read by an index each (plan_scan.cc).
+    {"or_by_indexes"},
+    // The leaseholder filters and aggregates the rows of a scan (pushdown.h).
+    {"scan_programs"},
+    // min() or max() reads one end of an index (planner.cc).
+    {"min_max_by_index"},
+
+    // A join by whole unique keys looks up many rows at a time (plan_join.cc).
+    {"lookup_joins"},
+    // The distinct keys of a semi join's inner side find the outer rows (plan_join.cc).
+    {"semi_join_as_inner"},
+    // Under a LIMIT, tables are joined row by row so that the query can stop early (join_order.cc).
+    {"join_for_limit"},
+};
+static_assert(std::size(kRules) <= RuleSwitches::kRulesMax);
+
+size_t position_of_rule(std::string_view name) {
+  return static_cast<size_t>(std::ranges::find(kRules, name, &Rule::name) - kRules);
+}
+
+}  // namespace
+
+std::span<const Rule> all_rules() { return kRules; }
+
+Result<RuleSwitches> RuleSwitches::parse(std::string_view disabled) {
+  RuleSwitches out;
+  while (!disabled.empty()) {
+    const size_t end = std::min(disabled.find(','), disabled.size());
+    std::string name;
+    for (const unsigned char c : disabled.substr(0, end))
+      if (std::isspace(c) == 0) name += static_cast<char>(std::tolower(c));
+    disabled.remove_prefix(std::min(end + 1, disabled.size()));
+    if (name == "all")
+      out.disabled_.set();
+    else if (const size_t at = position_of_rule(name); at < std::size(kRules))
+      out.disabled_.set(at);
+    else
+      return invalid_argument("There is no rule named \"" + name + "\".");
+  }
+  return out;
+}
+
+bool RuleSwitches::enabled(std::string_view name) const {
+  const size_t at = position_of_rule(name);
+  CHECK(at < std::size(kRules));
+  return !disabled_[at];
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,278 @@
+#include "sql/plan/rules/query_edit.h"
+
+#include "base/stack.h"
+#include "sql/analyze/query_walk.h"
+#include "sql/plan/scope.h"
+
+namespace quorate::sql {
+
+std::vector<ExprPtr> take_conjuncts(ExprPtr& e) {
+  std::vector<ExprPtr> out;
+  if (e == nullptr) return out;
+  if (e->kind != ExprKind::kAnd) {
+    out.push_back(std::move(e));
+    return out;
+  }
+  for (ExprPtr& arg : e->args) {
+    for (ExprPtr& part : take_conjuncts(arg)) out.push_back(std::move(part));
+  }
+  e.reset();
+  return out;
+}
+
+ExprPtr all_of(std::vector<ExprPtr> conditions) {
+  if (conditions.empty()) return nullptr;
+  if (conditions.size() == 1) return std::move(conditions[0]);
+  auto out = std::make_unique<Expr>();
+  out->kind = ExprKind::kAnd;
+  out->type = Type{oid::kBool, -1};
+  out->args = std::move(conditions);
+  return out;
+}
+
+std::vector<ExprPtr> take_conditions(Query& q) {
+  std::vector<ExprPtr> out;
+  const std::function<void(FromNode&)> take = [&](FromNode& n) {
+    if (n.relation || n.join != JoinKind::kInner) return;
+    take(*n.left);
+    take(*n.right);
+    for (ExprPtr& c : take_conjuncts(n.condition)) out.push_back(std::move(c));
+  };
+  if (q.from) take(*q.from);
+  for (ExprPtr& c : take_conjuncts(q.where)) out.push_back(std::move(c));
+  return out;
+}
+
+namespace {
+
+PlaceVisitor note_volatile(bool* found) {
+  return [found](ExprPtr& e, uint32_t) {
+    *found = *found || is_volatile_call(*e);
+    return !*found;
+  };
+}
+
+PlaceVisitor note_relations(uint32_t level, std::set<uint32_t>* out) {
+  return [level, out](ExprPtr& e, uint32_t depth) {
+    if (e->kind == ExprKind::kColumn && e->levels_up == depth + level) out->insert(e->relation);
+    return true;
+  };
+}
+
+}  // namespace
+
+bool is_volatile(ExprPtr& e) {
+  bool found = false;
+  visit_places(e, note_volatile(&found));
+  return found;
+}
+
+bool is_volatile(Query& q) {
+  bool found = false;
+  visit_places(q, note_volatile(&found));
+  return found;
+}
+
+std::set<uint32_t> relations_at(ExprPtr& e, uint32_t level) {
+  std::set<uint32_t> out;
+  visit_places(e, note_relations(level, &out));
+  return out;
+}
+
+std::set<uint32_t> relations_at(Query& q, uint32_t level) {
+  std::set<uint32_t> out;
+  visit_places(q, note_relations(level, &out));
+  return out;
+}
+
+void for_each_inner_query(Query& q, const std::function<void(Query&)>& visit) {
+  check_stack();
+  for (auto& cte : q.writing_ctes) visit(*cte);
+  for (Relation& r : q.relations) {
+    if (r.subquery) visit(*r.subquery);
+  }
+  for (auto* part : {&q.left, &q.right, &q.source}) {
+    if (*part) visit(**part);
+  }
+  visit_places(q, [&](ExprPtr& e, uint32_t depth) {
+    if (depth == 0 && e->subquery) visit(*e->subquery);
+    return depth == 0;
+  });
+}
+
+void for_each_query(Query& q, const std::function<void(Query&)>& visit) {
+  for_each_inner_query(q, [&](Query& inner) { for_each_query(inner, visit); });
+  visit(q);
+}
+
+bool chooses_rows(Query& q) {
+  return (q.command == Command::kSelect || q.command == Command::kValues) &&
+         q.set_operation == SetOperation::kNone && !q.has_aggregates && !q.has_windows &&
+         !q.has_set_returning && !q.limit && !q.offset && q.locks.empty() && !q.shared &&
+         q.correlated_ctes.empty() && q.writing_ctes.empty() && !is_volatile(q);
+}
+
+namespace {
+
+void move_leaves(FromNode& n, uint32_t offset) {
+  if (n.relation) *n.relation += offset;
+  if (n.left) move_leaves(*n.left, offset);
+  if (n.right) move_leaves(*n.right, offset);
+}
+
+}  // namespace
+
+void absorb(Query& q, Query& inner) {
+  const auto offset = static_cast<uint32_t>(q.relations.size());
+  visit_query(inner, [offset](Expr& e, uint32_t depth) {
+    if (e.kind != ExprKind::kColumn) return;
+    if (e.levels_up == depth)
+      e.relation += offset;
+    else if (e.levels_up > depth)
+      --e.levels_up;
+  });
+  if (inner.from) move_leaves(*inner.from, offset);
+  for (Relation& r : inner.relations) q.relations.push_back(std::move(r));
+  inner.relations.clear();
+}
+
+bool find_leaf(FromPtr& n, uint32_t relation, std::vector<FromPtr*>* path) {
+  path->push_back(&n);
+  if (n->relation ? *n->relation == relation
+                  : find_leaf(n->left, relation, path) || find_leaf(n->right, relation, path))
+    return true;
+  path->pop_back();
+  return false;
+}
+
+Position position_of(Query& q, const std::vector<FromPtr*>& path) {
+  Position out;
+  bool placed = false;
+  for (size_t i = path.size() - 1; i-- > 0;) {
+    FromNode& join = **path[i];
+    const bool left = path[i + 1] == &join.left;
+    bool here = join.join == JoinKind::kInner;  // whether its condition decides on our rows alone
+    if (join.join != JoinKind::kInner) out.inner_only = false;
+    switch (join.join) {
+      case JoinKind::kInner:
+        break;
+      case JoinKind::kLeft:
+      case JoinKind::kRight:
+        here = left == (join.join == JoinKind::kRight);
+        out.nullable = out.nullable || here;
+        break;
+      case JoinKind::kFull:
+        out.nullable = true;
+        placed = true;  // conditions can't pass, and have no place here
+        break;
+      case JoinKind::kSemi:
+      case JoinKind::kAnti:
+        here = !left;
+        break;
+    }
+    if (here && !placed) {
+      out.condition = &join.condition;
+      placed = true;
+    }
+  }
+  if (!placed) out.condition = &q.where;
+  return out;
+}
+
+void replace_column(ExprPtr& e, const Expr& meaning, uint32_t depth) {
+  ExprPtr out = clone(meaning);
+  if (e->collate != 0) copy_collation(*e, out.get());
+  out->location = e->location;
+  shift_levels(*out, depth);
+  e = std::move(out);
+}
+
+void add_conditions(ExprPtr& to, ExprPtr first, ExprPtr then) {
+  std::vector<ExprPtr> all;
+  for (ExprPtr* e : {&first, &to, &then}) {
+    for (ExprPtr& c : take_conjuncts(*e)) all.push_back(std::move(c));
+  }
+  to = all_of(std::move(all));
+}
+
+ExprPtr make_test(ExprKind kind, ExprPtr arg) {
+  auto out = std::make_unique<Expr>();
+  out->kind = kind;
+  out->type = Type{oid::kBool, -1};
+  out->args.push_back(std::move(arg));
+  return out;
+}
+
+ExprPtr make_comparison(const OperatorInfo* op, ExprPtr left, ExprPtr right) {
+  auto out = std::make_unique<Expr>();
+  out->kind = ExprKind::kCall;
+  out->type = Type{oid::kBool, -1};
+  out->op = op;
+  out->function = find_function(op->function);
+  out->args.push_back(std::move(left));
+  out->args.push_back(std::move(right));
+  return out;
+}
+
+FromPtr make_join(JoinKind kind, FromPtr left, FromPtr right, ExprPtr condition) {
+  auto out = std::make_unique<FromNode>();
+  out->join = kind;
+  out->left = std::move(left);
+  out->right = std::move(right);
+  out->condition = std::move(condition);
+  return out;
+}
+
+bool never_null(const Query& q, const Expr& e) {
+  const Expr* x = &e;
+  while (x->kind == ExprKind::kCast && x->cast.fn == nullptr) x = x->args[0].get();
+  if (x->kind == ExprKind::kConst) return !x->value.is_null();
+  if (x->kind != ExprKind::kColumn || x->levels_up != 0) return false;
+  const Relation& r = q.relations[x->relation];
+  if (r.kind != Relation::Kind::kTable) return false;
+  if (x->index < r.table->columns.size() && !r.table->columns[x->index].not_null) return false;
+  // An outer join gives nulls for rows that are missing.
+  const std::function<bool(const FromNode&)> whole = [&](const FromNode& n) {
+    if (n.relation) return true;
+    const bool left = subset({x->relation}, relations_in(*n.left));
+    const bool right = !left && subset({x->relation}, relations_in(*n.right));
+    if (left && (n.join == JoinKind::kRight || n.join == JoinKind::kFull)) return false;
+    if (right && (n.join == JoinKind::kLeft || n.join == JoinKind::kFull)) return false;
+    return left ? whole(*n.left) : !right || whole(*n.right);
+  };
+  return q.from != nullptr && whole(*q.from);
+}
+
+bool never_fails(const Expr& e) {
+  bool safe = true;
+  walk(e, [&](const Expr& x) {
+    switch (x.kind) {
+      case ExprKind::kConst:
+      case ExprKind::kParam:
+      case ExprKind::kColumn:
+      case ExprKind::kAnd:
+      case ExprKind::kOr:
+      case ExprKind::kNot:
+      case ExprKind::kIsNull:
+      case ExprKind::kIsNotNull:
+      case ExprKind::kCase:
+      case ExprKind::kCoalesce:
+      case ExprKind::kAggregate:
+        break;
+      case ExprKind::kCall:
+        safe = safe && x.op != nullptr && x.op->comparison >= ComparisonKind::kEqual &&
+               x.op->comparison <= ComparisonKind::kGreaterEqual;
+        break;
+      case ExprKind::kCast:
+        safe = safe && !x.coerce_length &&
+               (x.cast.fn == nullptr ||
+                (x.args[0]->type.oid == oid::kName && x.type.oid == oid::kText));
+        break;
+      default:
+        safe = false;
+    }
+  });
+  return safe;
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,98 @@
+// Each rule applies to an example, shows that by its mark, and leaves the plan alone when it is
+// switched off. Where a rule must not apply is tested in rewrite_test.cc.
+#include "sql/plan/rules.h"
+
+#include <gtest/gtest.h>
+
+#include "base/mark.h"
+#include "sql/testing/client_session.h"
+
+namespace quorate::sql {
+namespace {
+
+const std::map<std::string_view, std::string> kRuleExamples = {
+    {"simplify_exists", "SELECT * FROM a WHERE EXISTS (SELECT 1 FROM b WHERE b.k = a.k LIMIT 1)"},
+    {"reduce_outer_joins", "SELECT * FROM a LEFT JOIN b ON a.k = b.k WHERE b.id = 3"},
+    {"pull_up_subqueries",
+     "SELECT * FROM a JOIN (SELECT id, v FROM b) s ON s.id = a.v WHERE a.id = 1"},
+    {"push_conditions", "SELECT * FROM guarded WHERE id = 3"},
+    {"semi_joins", "SELECT * FROM a WHERE v NOT IN (SELECT v FROM b)"},
+    {"look_up_listed_rows", "SELECT * FROM a WHERE id IN (SELECT k FROM b ORDER BY id LIMIT 3)"},
+    {"subqueries_as_groups", "SELECT (SELECT count(*) FROM b WHERE b.v = a.v) FROM a"},
+
+    {"or_by_indexes", "SELECT * FROM a WHERE id = 1 OR k = 2"},
+    {"scan_programs", "SELECT id FROM a WHERE v = 1"},
+    {"min_max_by_index", "SELECT max(id) FROM a"},
+
+    {"lookup_joins", "SELECT * FROM a JOIN b ON b.id = a.v WHERE a.id = 1"},
+    {"semi_join_as_inner", "SELECT * FROM a WHERE id IN (SELECT v FROM b WHERE k = 1)"},
+    {"join_for_limit", "SELECT * FROM a JOIN b ON b.k = a.v ORDER BY a.id LIMIT 2"},
+};
+
+class Rules : public testing::Test {
+ protected:
+  Rules() {
+    session_.set_up(R"(
+        CREATE TABLE a (id int PRIMARY KEY, k int, v int NOT NULL);
+        CREATE TABLE b (id int PRIMARY KEY, k int, v int NOT NULL);
+        CREATE INDEX ON a (k);
+        CREATE INDEX ON b (k);
+        CREATE VIEW guarded WITH (security_barrier) AS SELECT * FROM a WHERE v > 0;
+        INSERT INTO a SELECT i, nullif(i % 4, 0), i % 7 FROM generate_series(1, 12) i;
+        INSERT INTO b SELECT i, nullif(i % 5, 0), i % 3 FROM generate_series(1, 9) i)");
+    node_.server.rows["a"] = node_.server.rows["b"] = 1e6;
+  }
+
+  // Runs the query, and tells whether the planner applied the rule to it.
+  bool applies(std::string_view rule, const std::string& sql, std::string* answer) {
+    const std::string name = "sql: rule " + std::string(rule);
+    const std::span<Mark> marks = all_marks();
+    const auto mark = std::ranges::find_if(marks, [&](const Mark& m) { return m.name == name; });
+    if (mark == marks.end()) return false;
+    mark->reached = false;
+    *answer = session_.run(sql).full_text(true);
+    return mark->reached;
+  }
+
+  SessionNode node_;
+  ClientSession session_{node_};
+};
+
+TEST_F(Rules, each_has_an_example_a_mark_and_a_switch) {
+  std::set<std::string_view> tested;
+  for (const Rule& rule : all_rules()) {
+    SCOPED_TRACE(rule.name);
+    ASSERT_TRUE(kRuleExamples.contains(rule.name));
+    const std::string sql = kRuleExamples.at(rule.name);
+    if (!tested.insert(rule.name).second) continue;
+    std::string with, without;
+    session_.set_up("RESET quorate.disabled_rules");
+    EXPECT_TRUE(applies(rule.name, sql, &with)) << session_.explain(sql);
+    EXPECT_FALSE(with.starts_with("ERROR")) << with;
+    session_.set_up("SET quorate.disabled_rules = " + std::string(rule.name));
+    EXPECT_FALSE(applies(rule.name, sql, &without));
+    EXPECT_EQ(with, without);
+  }
+}
+
+TEST_F(Rules, a_plan_made_without_a_rule_is_not_used_with_it) {
+  const std::string sql = kRuleExamples.at("semi_joins");
+  std::string answer;
+  session_.set_up("SET quorate.disabled_rules = 'all'");
+  EXPECT_FALSE(applies("semi_joins", sql, &answer));
+  session_.set_up("SET quorate.disabled_rules = ''");
+  EXPECT_TRUE(applies("semi_joins", sql, &answer));
+}
+
+TEST_F(Rules, the_setting_takes_a_list_of_known_names) {
+  session_.set_up("SET quorate.disabled_rules = semi_joins, lookup_joins");
+  session_.set_up("SET quorate.disabled_rules = ' Semi_Joins ,lookup_joins'");
+  EXPECT_EQ(session_.run("SET quorate.disabled_rules = 'semi_joins, none'").status.sqlstate(),
+            sqlstate::kInvalidParameterValue);
+  std::string answer;
+  for (const char* rule : {"semi_joins", "lookup_joins"})
+    EXPECT_FALSE(applies(rule, kRuleExamples.at(rule), &answer));
+}
+
+}  // namespace
+}  // namespace quorate::sql
