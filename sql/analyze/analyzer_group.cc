@@ -6,6 +6,7 @@ extern "C" {
 #include <set>
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/group_keys.h"
 #include "values/functions/library/special_calls.h"
 
 namespace quorate::sql {
@@ -215,25 +216,6 @@ std::string Analyzer::column_name(uint32_t relation, uint32_t column, bool quali
 
 namespace {
 
-// The relation's columns outside the groups follow from the groups where these hold its whole
-// primary key.
-bool key_is_grouped(const Query& q, uint32_t relation) {
-  const Relation& r = q.relations[relation];
-  if (!r.table || r.kind != Relation::Kind::kTable) return false;
-  const IndexDescriptor& primary = r.table->indexes[0];
-  if (!primary.primary) return false;
-  for (const auto& k : primary.columns) {
-    const auto found = std::find_if(q.group_by.begin(), q.group_by.end(), [&](const ExprPtr& g) {
-      return g->kind == ExprKind::kColumn && g->levels_up == 0 && g->relation == relation &&
-             r.table->columns[g->index].id == k.column;
-    });
-    if (found == q.group_by.end()) return false;
-    for (const auto& omitted : q.omitted_keys)
-      if (std::count(omitted.begin(), omitted.end(), found - q.group_by.begin()) > 0) return false;
-  }
-  return true;
-}
-
 // The first column of the query that stands outside aggregates and groups, or null. What is
 // dependent on a grouped key becomes a group of its own, which changes no group.
 class GroupCheck {
@@ -242,7 +224,7 @@ class GroupCheck {
   const Expr* find(Expr& e, uint32_t depth) {
     if (depth == 0) {
       for (const auto& g : q_.group_by)
-        if (same_expr(*g, e)) return nullptr;
+        if (same_expr(*g, e) || is_collated_copy(*g, e)) return nullptr;
       if (e.kind == ExprKind::kAggregate) return in_aggregate(e);
     }
     if (e.kind == ExprKind::kColumn && e.levels_up == depth) return column(e);

@@ -48,9 +48,17 @@ void Analyzer::replace_repeats(const std::vector<ExprPtr>& all_keys) {
     if (depth > 0) return false;
     if (std::ranges::any_of(keys, [&e](const Expr* key) { return same_expr(*key, *e); }))
       return false;
-    const auto key = std::ranges::find_if(keys, [&](const Expr* k) { return repeats(*k, *e); });
+    const auto key = std::ranges::find_if(keys, [&](const Expr* k) {
+      // A COLLATE clause may follow the repetition.
+      const Oid collate = std::exchange(e->collate, e->collate != 0 ? k->collate : 0);
+      const bool alike = repeats(*k, *e);
+      e->collate = collate;
+      return alike;
+    });
     if (key == keys.end()) return true;
-    e = clone(**key);
+    ExprPtr copy = clone(**key);
+    if (e->collate != 0) copy_collation(*e, copy.get());
+    e = std::move(copy);
     return false;
   };
   Query& q = *scope_->query;

@@ -171,6 +171,8 @@ void hash_key(std::span<const Type> types, std::span<const Datum> values, Bytes*
         out->append(reinterpret_cast<const char*>(&size), sizeof size).append(bytes);
         break;
       }
+      case oid::kVoid:
+        break;
       case oid::kInt2:
       case oid::kInt4:
       case oid::kInt8: {

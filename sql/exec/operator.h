@@ -122,7 +122,7 @@ class RowStore {
 };
 
 // A row's values as one string that is equal exactly for equal values (values/types/key_encoding.h).
-// *null: one of them is null.
+// *null: one of them is null. Values whose type is given as void are not compared.
 void hash_key(std::span<const Type> types, std::span<const Datum> values, Bytes* out, bool* null);
 int compare_rows(const std::vector<SortKey>& keys, std::span<const Datum> a,
                  std::span<const Datum> b);

@@ -2,6 +2,7 @@
 
 #include "base/memory.h"
 #include "base/work_meter.h"
+#include "sql/analyze/group_keys.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
@@ -49,6 +50,12 @@ ExprPtr moved_out(const Expr& call) {
     if (e.levels_up > depth) e.levels_up -= call.levels_up;
   });
   return out;
+}
+
+// A key of GROUP BY may be an AND itself. Its parts are not known after the aggregation.
+void split_having(const Expr& e, const Layout& groups, std::vector<const Expr*>* out) {
+  if (e.kind != ExprKind::kAnd || groups.computed(e)) return out->push_back(&e);
+  for (const ExprPtr& arg : e.args) split_having(*arg, groups, out);
 }
 
 void collect_sets(const Expr& e, std::vector<const Expr*>* out) {
@@ -233,7 +240,8 @@ Status QueryPlanner::aggregate(Planned* p) {
   Layout layout;
   for (const ExprPtr& g : query_.group_by) {
     ASSIGN_OR_RETURN(CompiledExpr c, compile(*g, p->layout));
-    if (hash_fn(g->type.oid) == nullptr) {
+    const bool dependent = is_dependent_key(query_, node->width);
+    if (!dependent && hash_fn(g->type.oid) == nullptr) {
       return {StatusCode::kInvalidArgument, sqlstate::kUndefinedFunction,
               "could not identify an equality operator for type " + format_type(g->type)};
     }
@@ -241,7 +249,7 @@ Status QueryPlanner::aggregate(Planned* p) {
     if (g->kind == ExprKind::kColumn && g->levels_up == 0)
       layout.add_column(g->relation, g->index, node->width - 1);
     node->groups.push_back(std::move(c));
-    node->group_types.push_back(g->type);
+    node->group_types.push_back(dependent ? Type{oid::kVoid} : g->type);  // see hash_key()
     node->types.push_back(g->type);
   }
   RETURN_IF_ERROR(add_grouping_sets(p, node.get(), &layout));
@@ -289,7 +297,7 @@ Status QueryPlanner::aggregate(Planned* p) {
   p->layout = std::move(layout);
   if (query_.having) {
     std::vector<const Expr*> conjuncts;
-    split_conjuncts(query_.having.get(), &conjuncts);
+    split_having(*query_.having, p->layout, &conjuncts);
     ASSIGN_OR_RETURN(*p, add_filter(std::move(*p), conjuncts));
   }
   return Status();

@@ -1,6 +1,7 @@
 #include "sql/plan/scope.h"
 
 #include "base/work_meter.h"
+#include "sql/analyze/group_keys.h"
 
 namespace quorate::sql {
 
@@ -39,6 +40,9 @@ std::optional<uint32_t> Layout::computed(const Expr& e) const {
   if (e.kind == ExprKind::kConst || e.kind == ExprKind::kParam) return std::nullopt;
   for (const auto& [known, slot] : computed_) {
     if (known->kind == e.kind && same_expr(*known, e)) return slot;
+  }
+  for (const auto& [known, slot] : computed_) {
+    if (is_collated_copy(*known, e)) return slot;
   }
   return std::nullopt;
 }

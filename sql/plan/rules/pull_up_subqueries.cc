@@ -58,6 +58,21 @@ bool can_pull_up(Query& inner, const std::vector<FromPtr*>& path, const Position
   return !elsewhere && std::includes(left.begin(), left.end(), used.begin(), used.end());
 }
 
+// Whether a sub-query above the aggregation of `q` names a column that relation `r` computes. It can
+// find the grouped value only as a column, since those that it was computed from are gone by then.
+bool subquery_names_computed_key(Query& q, uint32_t r) {
+  if (!q.has_aggregates) return false;
+  const Query& inner = *q.relations[r].subquery;
+  bool found = false;
+  const ExprVisitor look = [&](Expr& e, uint32_t depth) {
+    found |= depth > 0 && e.kind == ExprKind::kColumn && e.levels_up == depth && e.relation == r &&
+             inner.targets[e.index].expr->kind != ExprKind::kColumn;
+  };
+  for (Target& t : q.targets) visit_expr(*t.expr, look);
+  if (q.having) visit_expr(*q.having, look);
+  return found;
+}
+
 }  // namespace
 
 void pull_up_relation(Query& q, uint32_t r) {
@@ -67,7 +82,7 @@ void pull_up_relation(Query& q, uint32_t r) {
   if (q.relations.size() + q.relations[r].subquery->relations.size() > kTreeDepthMax) return;
   open_single_values(*q.relations[r].subquery);
   const Position at = position_of(q, path);
-  if (!can_pull_up(*q.relations[r].subquery, path, at)) return;
+  if (!can_pull_up(*q.relations[r].subquery, path, at) || subquery_names_computed_key(q, r)) return;
   const std::unique_ptr<Query> inner = std::move(q.relations[r].subquery);
   MARK("sql: rule pull_up_subqueries");
   absorb(q, *inner);

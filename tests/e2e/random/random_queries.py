@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""Prints random tables with nulls and indexes, and random queries and writes over them: joins, sub-queries and WITH.
+"""Prints random tables with nulls and indexes, and random queries and writes over them: joins, sub-queries, WITH
+and grouping.
 
     random_queries.py SEED COUNT
 """
 
 import random
 import sys
+
+from random_grouping import Grouping
 
 rng = random.Random(int(sys.argv[1]))
 pick = rng.choice
@@ -123,14 +126,17 @@ def write():
             "SELECT count(*), sum(id), sum(a) FROM w; ROLLBACK;")
 
 
-print("SET client_min_messages = warning; SET jit = off;")
+grouping = Grouping(rng)
+print("SET client_min_messages = warning; SET jit = off; SET timezone = 'UTC';")
+print(*grouping.types(), sep="\n")
 for n in range(int(sys.argv[2])):
     aliases = 0
     if n % 250 == 0:
         for table in LARGE + SMALL:
             make_table(table)
+        print(*grouping.tables(), sep="\n")
     if n % 250 in (50, 80):
         print(f"ANALYZE {pick(LARGE) if n % 250 == 50 else ', '.join(LARGE + SMALL)};")
     if n % 10 == 0:
         print(*(f"SET enable_{way} = {chance(0.85)};" for way in ("seqscan", "nestloop", "mergejoin")))
-    print(write() if chance(0.05) else query())
+    print(write() if chance(0.05) else grouping.query() if chance(0.3) else query())

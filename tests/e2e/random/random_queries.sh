@@ -1,5 +1,5 @@
 #!/bin/bash
-# Random joins, sub-queries and index conditions, with and without statistics, give what PostgreSQL gives.
+# Random joins, sub-queries, grouping and index conditions, with and without statistics, give what PostgreSQL gives.
 #
 #   random_queries.sh [SEED [COUNT]]
 set -u

@@ -1,0 +1,47 @@
+#include "sql/analyze/group_keys.h"
+
+#include <algorithm>
+
+namespace quorate::sql {
+namespace {
+
+bool is_table_column(const Query& q, const Expr& e, uint32_t relation, ColumnId id) {
+  const TableDescriptor& table = *q.relations[relation].table;
+  return e.kind == ExprKind::kColumn && e.levels_up == 0 && e.relation == relation &&
+         e.index < table.columns.size() && table.columns[e.index].id == id;
+}
+
+}  // namespace
+
+bool key_is_grouped(const Query& q, uint32_t relation) {
+  const Relation& r = q.relations[relation];
+  if (!r.table || r.kind != Relation::Kind::kTable) return false;
+  const IndexDescriptor& primary = r.table->indexes[0];
+  if (!primary.primary) return false;
+  for (const IndexColumn& c : primary.columns) {
+    const auto found = std::ranges::find_if(
+        q.group_by, [&](const ExprPtr& g) { return is_table_column(q, *g, relation, c.column); });
+    if (found == q.group_by.end()) return false;
+    for (const auto& omitted : q.omitted_keys)
+      if (std::ranges::count(omitted, found - q.group_by.begin()) > 0) return false;
+  }
+  return true;
+}
+
+bool is_dependent_key(const Query& q, uint32_t key) {
+  const Expr& e = *q.group_by[key];
+  if (e.kind != ExprKind::kColumn || e.levels_up != 0 || !key_is_grouped(q, e.relation))
+    return false;
+  return std::ranges::none_of(
+      q.relations[e.relation].table->indexes[0].columns,
+      [&](const IndexColumn& c) { return is_table_column(q, e, e.relation, c.column); });
+}
+
+bool is_collated_copy(const Expr& key, const Expr& e) {
+  if (e.collate == 0 || e.collate == key.collate || e.kind != key.kind) return false;
+  const ExprPtr copy = clone(e);
+  copy->collate = key.collate;
+  return same_expr(key, *copy);
+}
+
+}  // namespace quorate::sql
