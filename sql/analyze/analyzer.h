@@ -267,6 +267,15 @@ class Analyzer {
   // All columns of a table, with their names, as one value.
   Result<ExprPtr> whole_row(const ScopeItem& item, uint32_t levels, int32_t location);
 
+  // notation
+  // column_ref(), or t.f for f(t).
+  Result<ExprPtr> column_or_call(const PgQuery__ColumnRef& ref);
+  // field(), or (e).f for f(e).
+  Result<ExprPtr> field_or_call(ExprPtr e, Node* name);
+  // These two give null where the other meaning does not apply.
+  Result<ExprPtr> call_as_field(const PgQuery__FuncCall& f, std::vector<ExprPtr>* args);
+  Result<ExprPtr> field_as_call(Node* name, const Expr& argument, int32_t location);
+
   // rows
   Result<ExprPtr> field(ExprPtr row, const std::string& name);
   ExprPtr field_at(ExprPtr row, const RowFields& fields, size_t at);
@@ -369,8 +378,6 @@ class Analyzer {
   Result<ExprPtr> call_implementation(Oid function, ExprPtr left, ExprPtr right, int32_t location);
   // operation(), or an operator of a user.
   Result<ExprPtr> any_operation(const PgQuery__AExpr& e, ExprPtr left, ExprPtr right);
-  // column_ref(), or t.f for f(t).
-  Result<ExprPtr> column_or_call(const PgQuery__ColumnRef& ref);
   Result<ExprPtr> inline_block(const Node* n);
   Result<std::unique_ptr<Query>> call_statement(const Node* n);
 
@@ -608,6 +615,8 @@ const SystemTable* find_system(const AnalyzeContext& context, const std::string&
 std::string type_text(Type type);
 // Where ViewDefinition::constants has the column names of a ROWS FROM with several functions.
 int32_t rows_from_key(const PgQuery__RangeFunction& f);
+// Whether the call has the plain form f(x), which may stand for (x).f.
+bool may_select_field(const PgQuery__FuncCall& f);
 // The name that PostgreSQL gives a column without alias; "?column?" where there is none.
 std::string figure_column_name(const Node* n);
 bool is_window_function_name(std::string_view name);

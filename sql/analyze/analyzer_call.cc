@@ -320,6 +320,8 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
   scope_->place = before;
   ASSIGN_OR_RETURN(ExprPtr routine, routine_call(f, &args, false));
   if (routine) return routine;
+  ASSIGN_OR_RETURN(ExprPtr selected, call_as_field(f, &args));
+  if (selected) return selected;
   const bool registered = builtin || visible.extensions != 0;
   if (registered && !aggregate && (f.over != nullptr || is_window_function_name(name)))
     return window_call(f, name, std::move(args));

@@ -632,7 +632,7 @@ Result<ExprPtr> Analyzer::indirection(const Node* n) {
       return fail(sqlstate::kFeatureNotSupported, "row expansion via \"*\" is not supported here",
                   e->location);
     if (step->node_case == PG_QUERY__NODE__NODE_STRING) {
-      ASSIGN_OR_RETURN(e, field(std::move(e), string_of(step)));
+      ASSIGN_OR_RETURN(e, field_or_call(std::move(e), x.indirection[i]));
       continue;
     }
     e = as_base_type(std::move(e));

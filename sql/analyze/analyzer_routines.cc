@@ -470,27 +470,6 @@ Result<ExprPtr> Analyzer::any_operation(const PgQuery__AExpr& e, ExprPtr left, E
   return out;
 }
 
-Result<ExprPtr> Analyzer::column_or_call(const PgQuery__ColumnRef& ref) {
-  Result<ExprPtr> column = column_ref(ref);
-  if (ref.n_fields != 2 || column.status().sqlstate() != sqlstate::kUndefinedColumn ||
-      (new_view_ != nullptr && new_body_ == nullptr))
-    return column;
-  PgQuery__ColumnRef table = ref;
-  table.n_fields = 1;
-  std::vector<ExprPtr> args(1);
-  Result<ExprPtr> row = column_ref(table);
-  if (!row.ok()) return column;
-  args[0] = std::move(*row);
-  PgQuery__FuncCall f = PG_QUERY__FUNC_CALL__INIT;
-  f.n_funcname = f.n_args = 1;
-  f.funcname = ref.fields + 1;
-  f.args = ref.fields;
-  f.location = ref.location;
-  ASSIGN_OR_RETURN(ExprPtr e, routine_call(f, &args, false));
-  if (e) return e;
-  return column;
-}
-
 Result<ExprPtr> Analyzer::inline_block(const Node* n) {
   std::map<std::string, std::string> options;
   for (size_t i = 0; i < n->do_stmt->n_args; ++i) {

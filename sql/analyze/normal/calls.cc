@@ -163,6 +163,9 @@ std::string window_of_call(Printer& p, const PgQuery__WindowDef& w) {
 
 Term function_call(Printer& p, const PgQuery__FuncCall& f) {
   Terms args = expressions(p, {f.args, f.n_args});
+  if (may_select_field(f) && is_row_type(args[0].type.oid) &&
+      p.meanings.selects_field(f, args[0].type.oid))
+    return field(p, args[0], string_of(f.funcname[0]));
   for (size_t i = 0; f.agg_within_group && i < f.n_agg_order; ++i)
     args.push_back(expression(p, f.agg_order[i]->sort_by->node));
   const Callee callee = p.meanings.function(f, types_of(args));

@@ -194,6 +194,20 @@ Callee Meanings::function(const PgQuery__FuncCall& call, const std::vector<Oid>&
   return out;
 }
 
+bool Meanings::selects_field(const PgQuery__FuncCall& call, Oid type) {
+  Placeholder place;
+  Node* argument = place.stand_for(0);
+  PgQuery__FuncCall f = call;
+  f.args = &argument;
+  Node n = PG_QUERY__NODE__INIT;
+  n.node_case = PG_QUERY__NODE__NODE_FUNC_CALL;
+  n.func_call = &f;
+  // The placeholder lacks the field if the row has no named type, or if the field was renamed.
+  const Result<ExprPtr> e = bind_alone(analyzer_, n, {type});
+  return e.ok() ? (*e)->kind == ExprKind::kField
+                : e.status().sqlstate() == sqlstate::kUndefinedFunction;
+}
+
 Callee Meanings::operation(const OperatorUse& use, const std::vector<Oid>& types) {
   BareName name(use.name);
   PgQuery__AExpr bare = PG_QUERY__A__EXPR__INIT;

@@ -41,6 +41,8 @@ class Meanings {
   ExprPtr value(const Node* n, Type type = {});
   // `types`: of the arguments, and then of the keys of WITHIN GROUP.
   Callee function(const PgQuery__FuncCall& call, const std::vector<Oid>& types);
+  // Whether f(x) selects a field of x, which is a row of that type.
+  bool selects_field(const PgQuery__FuncCall& call, Oid type);
   Callee operation(const OperatorUse& use, const std::vector<Oid>& types);
 
   std::string type_name(Type type) const;

@@ -61,6 +61,7 @@ Term column_reference(Printer& p, Column* column);
 // Null if the level has none of that name.
 Column* find_column(const Level& level, const std::string& name);
 Term parameter(Printer& p, size_t number);
+Term field(Printer& p, const Term& row, const std::string& name);
 Term selection(Printer& p, const PgQuery__AIndirection& x);
 // An entry of a list; several for a *.
 Outputs spread(Printer& p, const Node* n);

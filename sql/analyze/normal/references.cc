@@ -72,6 +72,8 @@ Term whole_row(Printer& p, const Visible& v) {
           .source = &source};
 }
 
+}  // namespace
+
 Term field(Printer& p, const Term& row, const std::string& name) {
   if (row.shape == Shape::kWholeRow) return column_of(p, *row.source, name);
   const auto fields = row_fields(row);
@@ -82,6 +84,8 @@ Term field(Printer& p, const Term& row, const std::string& name) {
   return {Shape::kField, std::ranges::find(*fields, name, &RowField::name)->type,
           (chained ? row.text : in_parentheses(row.text)) + "." + quoted_identifier(name)};
 }
+
+namespace {
 
 Term subscripted(Printer& p, const Term& whole, NodeSpan steps) {
   Type type = base_type(whole.type);
