@@ -172,9 +172,7 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
       !mixes_row_types(left, columns)) {
     const bool writes = scope_->query != nullptr && scope_->query->command != Command::kSelect;
     const bool by_keys = compare_keys_for_ctid(&left, q.get(), writes && !all);
-    // The rows for IN are read again at each start of the query around it.
-    q = once(has_effects && scope_->parent != nullptr &&
-             scope_->query->command == Command::kSelect);
+    q = once();
     const auto guard = comparing_keys(&stored_, by_keys);
     ASSIGN_OR_RETURN(ExprPtr in,
                      in_subquery(std::move(left), std::move(q), s.location,

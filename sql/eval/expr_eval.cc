@@ -1,5 +1,7 @@
 #include "sql/eval/expr_eval.h"
 
+#include <absl/container/inlined_vector.h>
+
 #include "base/memory.h"
 #include "base/work_meter.h"
 #include "sql/catalog/routine.h"
@@ -86,11 +88,6 @@ bool eval_param(const Node& n, const Frame& f, Datum* out) {
   return true;
 }
 
-bool eval_init(const Node& n, const Frame& f, Datum* out) {
-  *out = f.init_values[n.slot.index];
-  return true;
-}
-
 bool eval_slot0(const Node& n, const Frame& f, Datum* out) {
   give(f.row[n.slot.index], out);
   return true;
@@ -110,6 +107,18 @@ bool eval_args(const Node& n, const Frame& f, Datum* values, bool* null) {
     if (!run(*n.args[i], f, &values[i])) return false;
     *null |= values[i].is_null();
   }
+  return true;
+}
+
+// Only IN has arguments.
+bool eval_subquery(const Node& n, const Frame& f, Datum* out) {
+  absl::InlinedVector<Datum, 2> left(n.args.size());
+  bool null = false;
+  if (!eval_args(n, f, left.data(), &null)) return false;
+  if (f.subqueries == nullptr) return fail(f, unimplemented("a sub-query in this place"));
+  Result<Datum> value = f.subqueries->evaluate(n.slot.index, f, {left.data(), left.size()});
+  if (!value.ok()) return fail(f, value.status());
+  *out = std::move(*value);
   return true;
 }
 
@@ -542,17 +551,18 @@ bool eval_to_domain(const Node& n, const Frame& f, Datum* out) {
 
 struct Compiler {
   const SlotFinder& find;
-  const std::function<std::optional<uint32_t>(const Expr&)>& find_init;
+  const SubqueryPlanner& plan_subquery;
   Status error;
   bool effects = false;
   uint64_t slots_read = 0;
-  bool volatile_routine = false;
+  bool volatile_routine = false, has_subquery = false;
   uint32_t seldom_waiting_calls = 0;
   size_t depth = 0;
 
   std::unique_ptr<Node> compile(const Expr& e);
   bool choose(const Expr& e, Node& n);
   bool choose_call(const Expr& e, Node& n);
+  bool choose_subquery(const Expr& e, Node& n);
   void fold(Node& n, const Expr& e);
 };
 
@@ -573,14 +583,6 @@ std::unique_ptr<Node> Compiler::compile(const Expr& e) {
     n->kind = ExprKind::kColumn;
     n->run = slot->level == 0 ? eval_slot0 : eval_slot;
     return n;
-  }
-  if (find_init) {
-    if (auto init = find_init(e)) {
-      n->slot.index = *init;
-      n->kind = ExprKind::kScalarSubquery;
-      n->run = eval_init;
-      return n;
-    }
   }
   if (stack_room() < kStackMarginBytes) {
     refuse(*this, too_deep());
@@ -626,6 +628,17 @@ bool Compiler::choose_call(const Expr& e, Node& n) {
       n.run = eval_compare_int;
     }
   }
+  return true;
+}
+
+bool Compiler::choose_subquery(const Expr& e, Node& n) {
+  if (!plan_subquery) return refuse(*this, unimplemented("a sub-query in this place"));
+  const Result<uint32_t> number = plan_subquery(e);
+  if (!number.ok()) return refuse(*this, number.status());
+  n.slot.index = *number;
+  n.run = eval_subquery;
+  has_subquery = true;
+  slots_read = ~uint64_t{0};
   return true;
 }
 
@@ -759,7 +772,7 @@ bool Compiler::choose(const Expr& e, Node& n) {
     case ExprKind::kExists:
     case ExprKind::kInSubquery:
     case ExprKind::kArraySubquery:
-      return refuse(*this, unimplemented("a sub-query in this place"));
+      return choose_subquery(e, n);
     case ExprKind::kAggregate:
       return refuse(*this, internal_error("an aggregate is not available where it is used"));
     case ExprKind::kWindow:
@@ -803,14 +816,14 @@ void Compiler::fold(Node& n, const Expr& e) {
 
 }  // namespace
 
-Result<CompiledExpr> CompiledExpr::compile(
-    const Expr& e, const SlotFinder& find,
-    const std::function<std::optional<uint32_t>(const Expr&)>& find_init) {
-  Compiler compiler{find, find_init, {}};
+Result<CompiledExpr> CompiledExpr::compile(const Expr& e, const SlotFinder& find,
+                                           const SubqueryPlanner& plan_subquery) {
+  Compiler compiler{find, plan_subquery, {}};
   auto root = compiler.compile(e);
   if (root == nullptr) return compiler.error;
   CompiledExpr out;
   out.slots_read_ = compiler.slots_read;
+  out.has_subquery_ = compiler.has_subquery;
   if (compiler.effects) {
     auto resumable = std::make_unique<Node>();
     resumable->run = eval_resumable;

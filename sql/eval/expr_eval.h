@@ -23,17 +23,17 @@ struct Slot {
   uint32_t index = 0;
 };
 using SlotFinder = std::function<std::optional<Slot>(const Expr&)>;
+// Plans a sub-query, and gives its number for Subqueries::evaluate().
+using SubqueryPlanner = std::function<Result<uint32_t>(const Expr&)>;
 
 class CompiledExpr {
  public:
   CompiledExpr() = default;
   // `find` is asked for each kColumn, kAggregate, kWindow, kSetReturning and sub-query (and first
   // for any node, so that a computed expression can be replaced by its slot); what it does not know
-  // is an error. Sub-queries that run once are asked for by `find_init`, giving their number among
-  // init_values.
-  static Result<CompiledExpr> compile(
-      const Expr& e, const SlotFinder& find,
-      const std::function<std::optional<uint32_t>(const Expr&)>& find_init = nullptr);
+  // is an error, except that sub-queries go to `plan_subquery`.
+  static Result<CompiledExpr> compile(const Expr& e, const SlotFinder& find,
+                                      const SubqueryPlanner& plan_subquery = nullptr);
 
   bool valid() const { return root_ != nullptr; }
   Type type() const;
@@ -46,6 +46,7 @@ class CompiledExpr {
   uint32_t seldom_waiting_calls() const { return seldom_waiting_calls_; }
   // Whether it calls a volatile routine, which must see what the statement did for earlier rows.
   bool needs_single_rows() const { return needs_single_rows_; }
+  bool has_subquery() const { return has_subquery_; }
   // The slot where the expression is nothing but a column of the frame's own row.
   std::optional<uint32_t> plain_slot() const;
   // Whether it may use that slot of the frame's own row.
@@ -63,6 +64,7 @@ class CompiledExpr {
   uint32_t seldom_waiting_calls_ = 0;
   bool may_wait_ = false;
   bool needs_single_rows_ = false;
+  bool has_subquery_ = false;
 };
 
 // What this thread has compiled. Expressions come into a plan on many ways: the planner compares

@@ -8,12 +8,26 @@
 
 namespace quorate::sql {
 
+struct Frame;
+
+// Runs the sub-queries of one execution of a plan (sql/exec/subquery_runner.h).
+class Subqueries {
+ public:
+  // Gives the value of the plan's sub-query `number` for the row of `frame`, and may wait for it.
+  // `left` is the left side of IN.
+  virtual Result<Datum> evaluate(uint32_t number, const Frame& frame,
+                                 std::span<const Datum> left) = 0;
+
+ protected:
+  ~Subqueries() = default;
+};
+
 // One level of rows. A sub-plan that runs for an outer row has that row's frame as `outer`.
 struct Frame {
   std::span<const Datum> row;
   const Frame* outer = nullptr;
-  std::span<const Datum> params;       // $1...
-  std::span<const Datum> init_values;  // results of sub-queries that run once (plan.h: InitPlan)
+  std::span<const Datum> params;  // $1...
+  Subqueries* subqueries = nullptr;
   EvalContext* context = nullptr;
   // The first error of an evaluation that gave false.
   mutable Status error;

@@ -7,8 +7,9 @@
 #include "sql/exec/operator.h"
 #include "sql/exec/routines.h"
 #include "sql/exec/straight_run.h"
-#include "sql/exec/subquery_guard.h"
+#include "sql/exec/subquery_runner.h"
 #include "sql/exec/with_state.h"
+#include "sql/plan/nodes/compute.h"
 
 namespace quorate::sql {
 namespace {
@@ -37,7 +38,11 @@ std::string_view refused_command(const Plan& plan) {
 class ExecutionImpl : public Execution {
  public:
   ExecutionImpl(PlanRef plan, ExecContext& context)
-      : plan_(std::move(plan)), context_(context), with_(share_ctes()), root_(make_root()) {}
+      : plan_(std::move(plan)),
+        context_(context),
+        with_(share_ctes()),
+        subqueries_(make_subquery_runner()),
+        root_(make_root()) {}
 
   runtime::Task<Status> next(RowBatch* out) override {
     try {
@@ -48,11 +53,11 @@ class ExecutionImpl : public Execution {
           open_ = true;
           CO_RETURN_IF_ERROR(check_read_only(*plan_, context_));
           note_start();
-          s = co_await run_init_plans();
-          if (s.ok()) s = co_await root_->open();
+          s = co_await root_->open();
         }
         if (s.ok()) s = context_.cancel.status();
         if (s.ok()) s = co_await root_->next(out);
+        if (subqueries_ != nullptr) s = subqueries_->judge(std::move(s));
         if (s.ok()) break;
         if (!start_over(s)) co_return s;
       }
@@ -73,11 +78,10 @@ class ExecutionImpl : public Execution {
     start_.reset();  // it would undo the statement that comes next
     try {
       const Interruptible scope;
-      if (!std::exchange(open_, true)) {
-        CO_RETURN_IF_ERROR(co_await run_init_plans());
-        CO_RETURN_IF_ERROR(co_await root_->open());
-      }
-      co_return co_await root_->read_ahead();
+      Status s;
+      if (!std::exchange(open_, true)) s = co_await root_->open();
+      if (s.ok()) s = co_await root_->read_ahead();
+      co_return subqueries_ != nullptr ? subqueries_->judge(std::move(s)) : s;
     } catch (const Refusal& refusal) {
       co_return refusal.status();
     }
@@ -137,6 +141,7 @@ class ExecutionImpl : public Execution {
     if (rows_ > 0 && !taken_back) return false;
     MARK("sql: a statement starts over");
     root_.reset();
+    subqueries_.reset();
     with_.reset();
     context_.txn->retry_statement();
     context_.effects->undo_effects(start_->effects);
@@ -145,6 +150,7 @@ class ExecutionImpl : public Execution {
     context_.rows_written = rows_ = 0;
     ++context_.attempt;
     with_ = share_ctes();
+    subqueries_ = make_subquery_runner();
     root_ = make_root();
     root_->want(wanted_);
     open_ = false;
@@ -161,37 +167,33 @@ class ExecutionImpl : public Execution {
     return state;
   }
 
-  // In order: a later one may use an earlier one's value.
-  runtime::Task<Status> run_init_plans() {
-    context_.init_values.assign(plan_->init_plans.size(), Datum());
-    for (size_t i = 0; i < plan_->init_plans.size(); ++i) {
-      const Frame no_row{
-          .params = context_.params, .init_values = context_.init_values, .context = context_.eval};
-      CO_ASSIGN_OR_RETURN(const bool wanted, is_wanted(plan_->init_plans[i], no_row));
-      if (!wanted) continue;
-      OperatorPtr root = make_operator(*plan_->init_plans[i].plan, context_, nullptr);
-      auto value = co_await run_subplan(plan_->init_plans[i], context_, *root);
-      if (!value.ok()) co_return value.status();
-      context_.init_values[i] = *value;
-    }
-    co_return Status();
+  std::unique_ptr<SubqueryRunner> make_subquery_runner() {
+    auto runner =
+        plan_->subplans.empty() ? nullptr : std::make_unique<SubqueryRunner>(*plan_, context_);
+    context_.subqueries = runner.get();
+    return runner;
   }
 
   PlanRef plan_;
   ExecContext& context_;
   std::unique_ptr<WithState> with_;
+  std::unique_ptr<SubqueryRunner> subqueries_;
   OperatorPtr root_;
   std::optional<Start> start_;  // where it may start over
   uint64_t rows_ = 0, wanted_ = UINT64_MAX;
   bool open_ = false, finished_ = false;
 };
 
-// Of a statement that calls routines or functions that wait, or runs inside a routine.
-class NestingExecution final : public ExecutionImpl {
+// Of a statement whose expressions may wait, or that runs inside a routine.
+class FiberExecution final : public ExecutionImpl {
  public:
-  NestingExecution(const PlanRef& plan, ExecContext& context)
-      : ExecutionImpl(plan, context), active_(std::in_place, *plan, context) {}
+  // `nests`: a routine may run inside it, or it inside a routine.
+  FiberExecution(const PlanRef& plan, ExecContext& context, bool nests)
+      : ExecutionImpl(plan, context) {
+    if (nests) active_.emplace(*plan, context);
+  }
   runtime::Task<Status> next(RowBatch* out) override { return on_fiber(step(out)); }
+  runtime::Task<Status> read_ahead() override { return on_fiber(ExecutionImpl::read_ahead()); }
 
  private:
   runtime::Task<Status> step(RowBatch* out) {
@@ -217,8 +219,13 @@ Status check_read_only(const Plan& plan, const ExecContext& context) {
 bool locks_as_fetched(const Plan& plan, bool limited) {
   if (plan.read_only || plan.calls_routines || plan.waits || plan.writes_in_with) return false;
   const PlanNode* node = plan.root.get();
-  while (node->kind == NodeKind::kProject || (limited && node->kind == NodeKind::kLimit))
+  while (node->kind == NodeKind::kProject || (limited && node->kind == NodeKind::kLimit)) {
+    // A sub-query above the locks must not see what later statements write.
+    const auto* project = node->get_if<ProjectNode>();
+    if (project != nullptr && std::ranges::any_of(project->exprs, &CompiledExpr::has_subquery))
+      return false;
     node = node->children[0].get();
+  }
   return node->kind == NodeKind::kLockRows;
 }
 
@@ -229,9 +236,10 @@ Status run_statement_again(ExecContext& context) {
 
 std::unique_ptr<Execution> Execution::create(PlanRef plan, ExecContext& context) {
   context.calls_routines = plan->calls_routines;
-  if (context.routines != nullptr &&
-      (plan->calls_routines || plan->waits || context.routines->depth > 0))
-    return std::make_unique<NestingExecution>(plan, context);
+  const bool nests = context.routines != nullptr &&
+                     (plan->calls_routines || plan->waits || context.routines->depth > 0);
+  if (nests || !plan->subplans.empty())
+    return std::make_unique<FiberExecution>(plan, context, nests);
   return std::make_unique<ExecutionImpl>(std::move(plan), context);
 }
 

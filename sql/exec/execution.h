@@ -164,11 +164,11 @@ struct ExecContext {
   SessionUsage* usage = nullptr;       // null: nothing is counted
   DeferredChecks* deferred = nullptr;  // of the transaction; null: nothing is deferred
   Routines* routines = nullptr;
-  bool calls_routines = false;  // as the plan says
-  uint64_t effects_met = 0;     // see Operator::effects()
-  uint64_t rows_written = 0;    // by the statement itself (WriteNode::counted)
-  std::vector<Datum> init_values;
-  WithState* with = nullptr;  // the Execution's, where its plan has shared WITH queries
+  bool calls_routines = false;       // as the plan says
+  uint64_t effects_met = 0;          // see Operator::effects()
+  uint64_t rows_written = 0;         // by the statement itself (WriteNode::counted)
+  Subqueries* subqueries = nullptr;  // the Execution's, where its plan has any
+  WithState* with = nullptr;         // the Execution's, where its plan has shared WITH queries
   std::map<const PlanNode*, NodeCounters> counters;
   bool skips_damaged_rows = false;
   bool instrument = false;  // EXPLAIN ANALYZE

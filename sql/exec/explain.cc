@@ -129,8 +129,6 @@ std::string title(const PlanNode& n) {
                          n.as<ScanNode>());
     case NodeKind::kSetOperation:
       return set_title(n.as<SetOperationNode>());
-    case NodeKind::kApply:
-      return "SubPlan Apply";
     case NodeKind::kWindow:
       return "WindowAgg";
     case NodeKind::kCteScan:
@@ -173,8 +171,9 @@ class PlanOutline {
  public:
   ShownNode of(const Plan& plan) {
     std::vector<ShownNode> first;
-    for (const SubPlan& sub : plan.init_plans) {
-      first.push_back(named(*sub.plan, "InitPlan"));
+    for (const auto& sub : plan.subplans) {
+      if (!sub->is_init_plan()) continue;
+      first.push_back(named(*sub->plan, "InitPlan"));
       first.back().subplan_name += fmt::format(" (returns ${})", first.size() - 1);
     }
     ShownNode root = of(*plan.root);
@@ -185,8 +184,7 @@ class PlanOutline {
  private:
   ShownNode of(const PlanNode& n) {
     check_stack();
-    const bool folded =
-        n.kind == NodeKind::kFilter || n.kind == NodeKind::kProject || n.kind == NodeKind::kApply;
+    const bool folded = n.kind == NodeKind::kFilter || n.kind == NodeKind::kProject;
     ShownNode out = folded ? of(*n.children[0]) : with_children(n);
     out.top = &n;
     out.filtered |= n.kind == NodeKind::kFilter;
@@ -198,9 +196,7 @@ class PlanOutline {
       else
         out.details.emplace_back(name, text);
     }
-    if (const auto* apply = n.get_if<ApplyNode>())
-      for (const SubPlan& sub : apply->subplans)
-        out.children.push_back(named(*sub.plan, "SubPlan"));
+    for (const SubPlan* sub : n.subplans) out.children.push_back(named(*sub->plan, "SubPlan"));
     out.tests_policy |= n.tests_policy;
     for (ShownNode& child : out.children)
       child.uncounted |= n.tests_policy && child.relationship != "Outer";

@@ -131,6 +131,14 @@ class HashJoin : public OperatorOf<HashJoinNode> {
     in_order_.reset();
     left_found_.clear();
     left_done_ = false;
+    // The right side of a semi or anti join is a sub-query, which runs only if there is a left row.
+    const bool left_first = gives_left_only(node_.join);
+    if (left_first) {
+      CO_RETURN_IF_ERROR(co_await left_->open());
+      CO_RETURN_IF_ERROR(co_await left_->next(&first_batch_.emplace()));
+      left_done_ = first_batch_->rows() == 0;
+      if (left_done_) co_return Status();
+    }
     CO_RETURN_IF_ERROR(co_await right_->open());
     for (RowBatch batch;;) {
       CO_RETURN_IF_ERROR(co_await right_->next(&batch));
@@ -150,7 +158,7 @@ class HashJoin : public OperatorOf<HashJoinNode> {
       }
       if (tired(batch.rows())) CO_RETURN_IF_ERROR(co_await breathe());
     }
-    CO_RETURN_IF_ERROR(co_await left_->open());
+    if (!left_first) CO_RETURN_IF_ERROR(co_await left_->open());
     if (parts_ != nullptr) {
       CO_RETURN_IF_ERROR(co_await spread_left());
       if (node_.join == JoinKind::kInner || node_.join == JoinKind::kFull) co_return Status();
@@ -172,7 +180,7 @@ class HashJoin : public OperatorOf<HashJoinNode> {
             if (out->rows() > 0) break;
             if (parts_ != nullptr)
               CO_RETURN_IF_ERROR(co_await read_left());
-            else
+            else if (!take_first_batch(&batch_))
               CO_RETURN_IF_ERROR(co_await left_->next(&batch_));
             row_ = 0;
             if (batch_.rows() == 0) {
@@ -217,6 +225,13 @@ class HashJoin : public OperatorOf<HashJoinNode> {
   };
 
   size_t table_width() const { return node_.children[1]->width; }
+
+  bool take_first_batch(RowBatch* out) {
+    if (!first_batch_) return false;
+    *out = std::move(*first_batch_);
+    first_batch_.reset();
+    return true;
+  }
 
   void clear_table() {
     table_.clear();
@@ -363,7 +378,7 @@ class HashJoin : public OperatorOf<HashJoinNode> {
     const bool needs_match = !gives_alone(node_.join, false);
     int64_t number = 0;
     for (RowBatch batch;;) {
-      CO_RETURN_IF_ERROR(co_await left_->next(&batch));
+      if (!take_first_batch(&batch)) CO_RETURN_IF_ERROR(co_await left_->next(&batch));
       if (batch.rows() == 0) break;
       for (size_t r = 0; r < batch.rows(); ++r) {
         bool null = false;
@@ -463,7 +478,8 @@ class HashJoin : public OperatorOf<HashJoinNode> {
   std::vector<uint32_t> next_;
   std::vector<bool> matched_;  // of a full join
   RowBatch batch_;
-  std::vector<Datum> values_, joined_;  // joined_: where the output has no place for the pair
+  std::optional<RowBatch> first_batch_;  // of the left side, if open() has read it
+  std::vector<Datum> values_, joined_;   // joined_: where the output has no place for the pair
   Bytes key_;
   uint32_t match_ = kNone;
   size_t row_ = 0, unmatched_ = 0;

@@ -10,6 +10,12 @@
 namespace quorate::sql {
 namespace {
 
+// How many rows an operator with these expressions computes at a time, if `wanted` are asked for.
+// A sub-query must not run for a row beyond a LIMIT.
+uint64_t rows_to_compute(const std::vector<CompiledExpr>& exprs, uint64_t wanted) {
+  return std::ranges::any_of(exprs, &CompiledExpr::has_subquery) ? wanted : UINT64_MAX;
+}
+
 class Filter : public OperatorOf<FilterNode> {
  public:
   Filter(const FilterNode& node, ExecContext& context, const Frame* outer)
@@ -26,7 +32,10 @@ class Filter : public OperatorOf<FilterNode> {
     if (scan != nullptr && scan->pushdown && scan->pushdown->whole_filter == &node_)
       input_->skip_beyond(key, last);
   }
-  void want(uint64_t rows) override { input_->want(rows); }
+  void want(uint64_t rows) override {
+    rows_max_ = rows_to_compute(node_.exprs, rows);
+    input_->want(rows);
+  }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
@@ -60,7 +69,7 @@ class Filter : public OperatorOf<FilterNode> {
         if (!all) continue;
         std::span<Datum> from = batch_.row(r), to = out->add();
         std::move(from.begin(), from.end(), to.begin());
-        if (single || effects() != effects_before) break;
+        if (single || effects() != effects_before || out->rows() >= rows_max_) break;
       }
     }
     co_return Status();
@@ -92,6 +101,7 @@ class Filter : public OperatorOf<FilterNode> {
   absl::flat_hash_set<Bytes> listed_;
   RowBatch batch_;
   size_t next_ = 0;  // in batch_
+  uint64_t rows_max_ = UINT64_MAX;
 };
 
 // Values of a batch's short strings stand in the input batch, which is replaced only with the
@@ -105,7 +115,10 @@ class Project : public OperatorOf<ProjectNode> {
     rest_.reset();
     return input_->open();
   }
-  void want(uint64_t rows) override { input_->want(rows); }
+  void want(uint64_t rows) override {
+    rows_max_ = rows_to_compute(node_.exprs, rows);
+    input_->want(rows);
+  }
   runtime::Task<Status> read_ahead() override { return input_->read_ahead(); }
   void skip_beyond(const SortKey& key, const Datum& last) override {
     SortKey below = key;
@@ -131,8 +144,8 @@ class Project : public OperatorOf<ProjectNode> {
     const uint64_t effects_before = effects();
     size_t bytes = 0;
     for (; next_ < batch->rows(); ++next_) {
-      const bool had_effects = single || effects() != effects_before;
-      if (bytes > limits::kBatchBytesMax || (had_effects && out->rows() > 0)) {
+      const bool enough = single || effects() != effects_before || out->rows() >= rows_max_;
+      if (bytes > limits::kBatchBytesMax || (enough && out->rows() > 0)) {
         rest_ = std::move(batch);
         break;
       }
@@ -157,6 +170,7 @@ class Project : public OperatorOf<ProjectNode> {
   OperatorPtr input_;
   std::shared_ptr<RowBatch> rest_;  // whose rows from next_ on did not fit into the last output
   size_t next_ = 0;
+  uint64_t rows_max_ = UINT64_MAX;
 };
 
 // Set-returning functions in the select list run side by side; the shorter ones give nulls at their
@@ -282,6 +296,7 @@ class Limit : public OperatorOf<LimitNode> {
         co_await bound(node_.limit, "LIMIT", sqlstate::kInvalidRowCountInLimitClause, &left_));
     CO_RETURN_IF_ERROR(co_await bound(node_.offset, "OFFSET",
                                       sqlstate::kInvalidRowCountInResultOffsetClause, &skip_));
+    if (left_ == 0) co_return Status();  // opening a sort or a join would already evaluate rows
     co_return co_await input_->open();
   }
   void want(uint64_t rows) override { wanted_ = rows; }

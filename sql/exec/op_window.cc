@@ -207,7 +207,6 @@ class WindowOperator : public OperatorOf<WindowNode> {
     co_return Status();
   }
 
-  // Offsets use no columns, but the values of their sub-queries may be in the row.
   Status set_offsets(const Frame& f) {
     for (WindowValues& call : calls_) {
       for (const bool end : {false, true}) {

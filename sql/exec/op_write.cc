@@ -30,9 +30,10 @@ class WriteOperator : public OperatorOf<WriteNode> {
         CO_RETURN_IF_ERROR(co_await input_->next(&batch));
         if (std::exchange(at_cursor_, false)) CO_RETURN_IF_ERROR(co_await check_cursor(batch));
         if (batch.rows() == 0) break;
-        if (one_of_several()) writer_.swap_keys(&context_.with->keys);
+        // A sub-query may have started this part in the middle of another one's batch.
+        RowWriter* const interrupted =
+            one_of_several() ? context_.with->give_keys_to(&writer_) : nullptr;
         CO_RETURN_IF_ERROR(co_await write(batch));
-        if (!to_check_.empty()) CO_RETURN_IF_ERROR(co_await check_views());
         for (const std::vector<Datum>& row : to_return_) {
           std::vector<Datum> values(node_.returning_exprs.size());
           const Frame f = frame(row);
@@ -42,7 +43,7 @@ class WriteOperator : public OperatorOf<WriteNode> {
           if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
         }
         to_return_.clear();
-        if (one_of_several()) writer_.swap_keys(&context_.with->keys);
+        if (one_of_several()) context_.with->give_keys_to(interrupted);
         CO_RETURN_IF_ERROR(co_await writer_.relieve());
         if (may_stream()) context_.txn->stream_writes(node_.write->table->storage);
         if (tired(kWriteCost * batch.rows())) CO_RETURN_IF_ERROR(co_await breathe());
@@ -70,11 +71,7 @@ class WriteOperator : public OperatorOf<WriteNode> {
                    const NewRow* written = nullptr) {
     if (writer_.skipped()) return Status();
     if (node_.counted) ++context_.rows_written;
-    RETURN_IF_ERROR(check_views_at_once(table_row));
-    if (!node_.write->view_checks.empty()) {
-      std::vector<Datum>& kept = to_check_.emplace_back();
-      for (const Datum& value : table_row) kept.push_back(value.own());
-    }
+    RETURN_IF_ERROR(check_views(table_row));
     if (!node_.returning) return Status();
     const size_t columns = node_.write->table->columns.size() + (node_.write->partitions ? 1 : 0);
     std::vector<Datum> row;
@@ -94,17 +91,6 @@ class WriteOperator : public OperatorOf<WriteNode> {
     }
     returned_.add(values);
     return Status();
-  }
-
-  runtime::Task<Status> compute(const RowExpr& e, const Frame& row, Datum* out) {
-    return e.plain.valid() ? evaluate(e.plain, row, out) : run_query(&e.query, row, out);
-  }
-
-  runtime::Task<Status> run_query(const SubPlan* query, Frame row, Datum* out) {
-    CO_RETURN_IF_ERROR(co_await breathe());
-    const OperatorPtr root = make_operator(*query->plan, context_, &row);
-    CO_ASSIGN_OR_RETURN(*out, co_await run_subplan(*query, context_, *root));
-    co_return Status();
   }
 
   OperatorPtr input_;
@@ -128,7 +114,7 @@ class WriteOperator : public OperatorOf<WriteNode> {
   }
 
   // Check options concern the row that was written, so unique keys and ON CONFLICT come first.
-  Status check_views_at_once(std::span<const Datum> row) {
+  Status check_views(std::span<const Datum> row) {
     for (const CheckStep& check : node_.write->checks) {
       if (!check.of_view) continue;
       Frame f = frame(row);
@@ -139,20 +125,6 @@ class WriteOperator : public OperatorOf<WriteNode> {
     return Status();
   }
 
-  runtime::Task<Status> check_views() {
-    for (const std::vector<Datum>& row : to_check_) {
-      const Frame f = frame(row);
-      for (const auto& check : node_.write->view_checks) {
-        Datum holds;
-        CO_RETURN_IF_ERROR(co_await compute(check.second, f, &holds));
-        if (holds.is_null() || !holds.as_bool()) co_return writer_.view_violation(check.first, row);
-      }
-    }
-    to_check_.clear();
-    co_return Status();
-  }
-
-  std::vector<std::vector<Datum>> to_check_;   // of this batch: see TableWrite::view_checks
   std::vector<std::vector<Datum>> to_return_;  // of this batch, where RETURNING may have to wait
   uint64_t position_ = 0;
   // The statement writes the row of a cursor, which has not been checked yet.
@@ -371,7 +343,7 @@ class Insert : public WriteOf<InsertNode> {
     Frame f = frame(both);
     if (on.where.valid()) {
       Datum holds;
-      CO_RETURN_IF_ERROR(co_await compute(on.where, f, &holds));
+      CO_RETURN_IF_ERROR(co_await evaluate(on.where, f, &holds));
       if (holds.is_null() || !holds.as_bool()) co_return true;
     }
     if (!writer_.first_touch(old)) co_return affected_twice();
@@ -380,7 +352,7 @@ class Insert : public WriteOf<InsertNode> {
     updated.values.reserve(old.size());
     for (const Datum& d : old) updated.values.push_back(d.own());
     for (const auto& [column, e] : on.assignments) {
-      CO_RETURN_IF_ERROR(co_await compute(e, f, &updated.values[column]));
+      CO_RETURN_IF_ERROR(co_await evaluate(e, f, &updated.values[column]));
     }
     CO_RETURN_IF_ERROR(co_await writer_.update(old, version, &updated));
     CO_RETURN_IF_ERROR(give_back(updated.values, updated_, &updated));
@@ -397,7 +369,6 @@ bool gives_rows_once(const PlanNode& node) {
     case NodeKind::kAppend:
       return true;
     case NodeKind::kFilter:
-    case NodeKind::kApply:
     case NodeKind::kLockRows:
       return gives_rows_once(*node.children[0]);
     default:
@@ -416,7 +387,7 @@ class Update : public WriteOf<UpdateNode> {
       std::span<const Datum> row = batch.row(r);
       for (size_t i = 0; i < old.size(); ++i) old[i] = row[node_.target_slots[i]];
       // Joined with several rows: the first one counts.
-      if (!once_ && !writer_.first_touch(old)) continue;
+      if (!once_ && !touches_late_ && !writer_.first_touch(old)) continue;
       const Timestamp version(static_cast<uint64_t>(row[node_.version_slot].as_int()));
       NewRow updated;
       updated.values = old;
@@ -426,6 +397,7 @@ class Update : public WriteOf<UpdateNode> {
         if (f.error.code() != StatusCode::kUnavailable) co_return f.error;
         CO_RETURN_IF_ERROR(co_await evaluate(e, f, &updated.values[column]));
       }
+      if (touches_late_ && !writer_.first_touch(old)) continue;
       CO_RETURN_IF_ERROR(co_await writer_.update(old, version, &updated));
       if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
       CO_RETURN_IF_ERROR(give_back(updated.values, row, &updated));
@@ -435,6 +407,10 @@ class Update : public WriteOf<UpdateNode> {
   }
 
   const bool once_ = !one_of_several() && gives_rows_once(*node_.children[0]);
+  // A sub-query in SET may start a WITH query that writes the same row. That one comes first.
+  const bool touches_late_ =
+      one_of_several() &&
+      std::ranges::any_of(node_.assignments, [](const auto& a) { return a.second.has_subquery(); });
 };
 
 class Delete : public WriteOf<DeleteNode> {
@@ -496,7 +472,8 @@ class Merge : public WriteOf<MergeNode> {
       for (const MergeNode::Step& step : node_.merge_steps) {
         if (step.matched == row[node_.version_slot].is_null()) continue;
         Datum holds = Datum::of_bool(true);
-        if (step.condition.valid()) CO_RETURN_IF_ERROR(co_await compute(step.condition, f, &holds));
+        if (step.condition.valid())
+          CO_RETURN_IF_ERROR(co_await evaluate(step.condition, f, &holds));
         if (holds.is_null() || !holds.as_bool()) continue;
         if (step.command) CO_RETURN_IF_ERROR(co_await act(&step, row));
         if (step.command && writer_.skipped()) --context_.rows_written;
@@ -524,7 +501,7 @@ class Merge : public WriteOf<MergeNode> {
     made.values = old;
     const Frame f = frame(row);
     for (const auto& [column, e] : step->assignments)
-      CO_RETURN_IF_ERROR(co_await compute(e, f, &made.values[column]));
+      CO_RETURN_IF_ERROR(co_await evaluate(e, f, &made.values[column]));
     ++context_.rows_written;
     if (!step->matched) {
       CO_RETURN_IF_ERROR(writer_.prepare(&made));

@@ -11,6 +11,7 @@ Operator::Operator(ExecContext& context, const Frame* outer)
     : context_(context), held_(context.memory) {
   base_.outer = outer;
   base_.params = context.params;
+  base_.subqueries = context.subqueries;
   base_.context = context.eval;
 }
 
@@ -112,8 +113,6 @@ OperatorPtr make_plain(const PlanNode& node, ExecContext& context, const Frame* 
       return make_join(node, context, outer);
     case NodeKind::kMergeJoin:
       return make_merge_join(node, context, outer);
-    case NodeKind::kApply:
-      return make_apply(node, context, outer);
     case NodeKind::kWindow:
       return make_window(node, context, outer);
     case NodeKind::kCteScan:

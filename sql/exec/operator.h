@@ -41,7 +41,6 @@ class Operator {
   Frame frame(std::span<const Datum> row) const {
     Frame f = base_;
     f.row = row;
-    f.init_values = context_.init_values;
     return f;
   }
   bool needs_single_rows(const std::vector<CompiledExpr>& exprs) const {
@@ -143,13 +142,9 @@ OperatorPtr make_sort(const PlanNode&, ExecContext&,
 OperatorPtr make_aggregate(const PlanNode&, ExecContext&, const Frame*);  // op_aggregate.cc
 OperatorPtr make_join(const PlanNode&, ExecContext&, const Frame*);       // op_join.cc
 OperatorPtr make_merge_join(const PlanNode&, ExecContext&, const Frame*);
-OperatorPtr make_apply(const PlanNode&, ExecContext&, const Frame*);      // op_apply.cc
 OperatorPtr make_window(const PlanNode&, ExecContext&, const Frame*);     // op_window.cc
 OperatorPtr make_with(const PlanNode&, ExecContext&, const Frame*);       // op_with.cc
 OperatorPtr make_lock_rows(const PlanNode&, ExecContext&, const Frame*);  // op_lock.cc
 OperatorPtr make_write(const PlanNode&, ExecContext&, const Frame*);      // op_write.cc
-
-// Runs a sub-query's plan and gives its value (SubPlan::kind); also op_apply.cc.
-runtime::Task<Result<Datum>> run_subplan(const SubPlan& plan, ExecContext& context, Operator& root);
 
 }  // namespace quorate::sql

@@ -1,29 +1,11 @@
 // Row-level security of the rows that a statement writes. They are tested after BEFORE triggers,
 // and before any constraint, whose error could tell of other rows.
-#include "runtime/fiber.h"
 #include "sql/catalog/privileges.h"
-#include "sql/exec/operator.h"
 #include "sql/exec/row_writer.h"
 #include "sql/plan/partition_tree.h"
 
 namespace quorate::sql {
 namespace {
-
-Result<bool> policy_holds(const RowExpr& condition, std::span<const Datum> row,
-                          ExecContext& context) {
-  Frame frame{
-      .params = context.params, .init_values = context.init_values, .context = context.eval};
-  frame.row = row;
-  if (condition.plain.valid()) {
-    const bool holds = condition.plain.holds(frame);
-    RETURN_IF_ERROR(frame.error);
-    return holds;
-  }
-  const OperatorPtr root = make_operator(*condition.query.plan, context, &frame);
-  ASSIGN_OR_RETURN(const Datum value,
-                   runtime::Fiber::wait(run_subplan(condition.query, context, *root)));
-  return !value.is_null() && value.as_bool();
-}
 
 Status policy_violation(const PolicyStep& step, const TableDescriptor& table) {
   return denied(fmt::format("{} row violates row-level security policy{}{} for table \"{}\"",
@@ -42,10 +24,13 @@ Status RowWriter::test_policies(PolicyRow which, std::span<const Datum> row) con
     routed.back() = leaf_->address({});  // for tableoid
     return router_->test_policies(which, routed);
   }
+  const Frame frame{.row = row,
+                    .params = context_.params,
+                    .subqueries = context_.subqueries,
+                    .context = context_.eval};
   for (const PolicyStep& step : write_.policies) {
-    if (step.row != which) continue;
-    ASSIGN_OR_RETURN(const bool holds, policy_holds(step.condition, row, context_));
-    if (!holds) return policy_violation(step, *write_.table);
+    if (step.row != which || step.condition.holds(frame)) continue;
+    return frame.error.ok() ? policy_violation(step, *write_.table) : frame.error;
   }
   return {};
 }

@@ -4,7 +4,6 @@
 #include <set>
 
 #include "base/memory.h"
-#include "sql/plan/nodes/compute.h"
 #include "sql/plan/nodes/scan.h"
 #include "sql/plan/nodes/with.h"
 #include "sql/plan/nodes/write.h"
@@ -46,8 +45,6 @@ void add_tables_used(const PlanNode& node, std::set<Oid>* out) {
   if (const TableWrite* write = written_by(node)) add_tables_written(*write, out);
   if (const auto* scan = node.get_if<CteScanNode>()) add_tables_used(*scan->cte_plan, out);
   for (const PlanPtr& child : node.children) add_tables_used(*child, out);
-  if (const auto* apply = node.get_if<ApplyNode>())
-    for (const SubPlan& sub : apply->subplans) add_tables_used(*sub.plan, out);
 }
 
 }  // namespace
@@ -61,7 +58,7 @@ bool Routines::uses_table(Oid table) const {
   std::set<Oid> used;
   for (const auto& [plan, context] : executions) {
     add_tables_used(*plan->root, &used);
-    for (const SubPlan& sub : plan->init_plans) add_tables_used(*sub.plan, &used);
+    for (const auto& sub : plan->subplans) add_tables_used(*sub->plan, &used);
   }
   return used.contains(table);
 }

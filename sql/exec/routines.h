@@ -1,7 +1,7 @@
 // What the executor needs of the routines of users (sql/routine).
 //
 // A routine is called like any function, and may wait in there. So a statement that can reach one
-// runs on a fiber (runtime/fiber.h), as does one with a function that waits. Others never do.
+// runs on a fiber (runtime/fiber.h), as does one with a sub-query or a function that waits.
 #pragma once
 
 #include "runtime/fiber.h"

@@ -24,6 +24,15 @@ struct WithState {
   bool writing = false;
   RowWriter::Keys keys;
   std::vector<RowWriter*> unfinished;
+  RowWriter* key_holder = nullptr;  // null: the keys are in `keys`
+
+  // Hands the keys to the writer that is about to write, or takes them back (null). Returns the
+  // writer that had them.
+  RowWriter* give_keys_to(RowWriter* writer) {
+    if (key_holder != nullptr) key_holder->swap_keys(&keys);
+    if (writer != nullptr) writer->swap_keys(&keys);
+    return std::exchange(key_holder, writer);
+  }
 };
 
 }  // namespace quorate::sql

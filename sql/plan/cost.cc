@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "sql/plan/nodes/aggregate.h"
-#include "sql/plan/nodes/compute.h"
 #include "sql/plan/nodes/join.h"
 #include "sql/plan/nodes/with.h"
 
@@ -18,11 +17,9 @@ void add_up(PlanNode* node) {
   }
   const PlanNode& first = n.children.empty() ? n : *n.children[0];
   n.startup_cost = first.startup_cost;
-  if (const auto* apply = n.get_if<ApplyNode>()) {
-    for (const SubPlan& sub : apply->subplans) {
-      add_up(sub.plan.get());
-      n.cost += (kLoop + sub.plan->cost) * (sub.correlated ? first.rows : 1);
-    }
+  for (const SubPlan* sub : n.subplans) {
+    add_up(sub->plan.get());
+    n.cost += (kLoop + sub->plan->cost) * (sub->correlated ? first.rows : 1);
   }
   if (const auto* scan = n.get_if<CteScanNode>(); scan != nullptr && scan->cte_plan->cost == 0) {
     add_up(scan->cte_plan.get());

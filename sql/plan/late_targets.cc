@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "sql/analyze/query_walk.h"
-#include "sql/plan/guards.h"
 #include "sql/plan/rewrite.h"
 #include "sql/plan/scope.h"
 

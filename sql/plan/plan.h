@@ -45,7 +45,6 @@ enum class NodeKind : uint8_t {
   kMergeJoin,
   kLookupJoin,
   kSetOperation,
-  kApply,
   kWindow,
   kCteScan,
   kWith,
@@ -73,24 +72,23 @@ struct SortKey {
 
 enum class SubqueryKind : uint8_t { kScalar, kExists, kIn, kArray };
 
-// A sub-query as a plan of its own.
+// The plan of a sub-query in an expression. It runs when the evaluation of the expression comes to
+// it, and sees the expression's row one level out (sql/exec/subquery_runner.h).
 struct SubPlan {
   SubqueryKind kind = SubqueryKind::kScalar;
   PlanPtr plan;
-  Type type;                // of the value
-  bool negated = false;     // kIn
-  bool correlated = false;  // refers to rows further out; otherwise it runs once an execution
-  std::vector<CompiledExpr> left;  // kIn: evaluated against the outer row
-  std::vector<const FunctionInfo*> equal;
-  std::vector<CompareFn> compare;
-  CompiledExpr guard;  // where it does not hold, the value is not used (guards.h)
-};
+  Type type;                       // of the value
+  bool negated = false;            // kIn
+  bool correlated = false;         // refers to rows further out; otherwise it runs at most once
+  std::vector<CompareFn> compare;  // kIn: one for each column
+  // The analyzer may copy a correlated sub-query that must run only once for a row, as in
+  // SET (a, b) = (SELECT ...). The copies have the same `original`, and `inputs` has the values of
+  // outer rows that each of them reads.
+  std::optional<uint32_t> original;
+  std::vector<Slot> inputs;
 
-// An expression whose sub-queries run only for the rows that it is evaluated for.
-struct RowExpr {
-  CompiledExpr plain;  // where it has none
-  SubPlan query;       // otherwise: gives its value, and sees the row one level out
-  bool valid() const { return plain.valid() || query.plan != nullptr; }
+  // EXPLAIN shows these at the top of the plan, and the others under a node.
+  bool is_init_plan() const { return !correlated && kind != SubqueryKind::kIn; }
 };
 
 // A constraint to be checked on rows that are written.
@@ -104,7 +102,7 @@ struct CheckStep {
 struct PolicyStep {
   PolicyRow row = PolicyRow::kInserted;
   std::string name;
-  RowExpr condition;
+  CompiledExpr condition;
 };
 
 // What is needed to check a foreign key later than at the end of the statement.
@@ -165,8 +163,6 @@ struct TableWrite {
   std::shared_ptr<const RowCodec> codec;
   TableExpressions expressions;
   std::vector<CheckStep> checks;
-  // WITH CHECK OPTION, by the view's name, where a condition has a sub-query: tested after the write.
-  std::vector<std::pair<std::string, RowExpr>> view_checks;
   std::vector<PolicyStep> policies;  // of the statement's own table
   std::vector<ParentStep> parents;
   std::vector<ChildStep> children;
@@ -214,6 +210,8 @@ struct PlanNode {
   uint32_t width = 0;
   std::vector<Type> types;  // of the row
   std::vector<PlanPtr> children;
+  // For EXPLAIN and costs: the sub-queries of this node or of those right below it, but for init plans.
+  std::vector<const SubPlan*> subplans;
   uint32_t depth = 0;                 // see plan_depth.h; 0: not measured yet
   double rows = 1;                    // estimate
   double startup_cost = 0, cost = 0;  // until the first row and the last: see cost.h
@@ -250,7 +248,8 @@ struct Plan {
   PlanPtr root;
   Command command = Command::kSelect;
   std::vector<PlanColumn> columns;  // of the result; empty where rows are only counted
-  std::vector<SubPlan> init_plans;  // run once, before the root, in order
+  // Of all sub-queries, by their numbers. A plan that has any needs a fiber.
+  std::vector<std::unique_ptr<SubPlan>> subplans;
   std::vector<Type> params;
   bool read_only = true;                          // writes nothing and locks nothing
   range::LockMode lock = range::LockMode::kNone;  // of a FOR UPDATE clause or its like

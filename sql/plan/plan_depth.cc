@@ -1,7 +1,6 @@
 #include "sql/plan/plan_depth.h"
 
 #include "base/stack.h"
-#include "sql/plan/nodes/compute.h"
 #include "sql/plan/nodes/with.h"
 
 namespace quorate::sql {
@@ -12,8 +11,7 @@ uint32_t depth_of_plan(PlanNode& node) {
   const auto* scan = node.get_if<CteScanNode>();
   uint32_t below = scan != nullptr ? depth_of_plan(*scan->cte_plan) : 0;
   for (const PlanPtr& child : node.children) below = std::max(below, depth_of_plan(*child));
-  if (const auto* apply = node.get_if<ApplyNode>())
-    for (const SubPlan& sub : apply->subplans) below = std::max(below, depth_of_plan(*sub.plan));
+  for (const SubPlan* sub : node.subplans) below = std::max(below, depth_of_plan(*sub->plan));
   return node.depth = below + 1;
 }
 

@@ -40,63 +40,41 @@ bool QueryPlanner::computable(const Expr& e, const Layout* available, const RowS
 Result<Planned> QueryPlanner::add_filter(Planned input, const std::vector<const Expr*>& conjuncts) {
   if (conjuncts.empty()) return input;
   RETURN_IF_ERROR(add_system_keys(&input, conjuncts));
-  RETURN_IF_ERROR(plan_subqueries(conjuncts, &input));
   auto& node = put_above<FilterNode>(&input.node);
   node.rows = std::max(1.0, node.rows * estimator_.share(conjuncts, given_));
-  for (const Expr* e : conjuncts) {
+  // As in PostgreSQL, a sub-query runs only for the rows that pass the cheaper conditions.
+  std::vector<const Expr*> in_order = conjuncts;
+  std::ranges::stable_partition(in_order, [this](const Expr* e) { return !runs_subquery(*e); });
+  for (const Expr* e : in_order) {
     ASSIGN_OR_RETURN(const bool listed, add_system_key_list(*e, input.layout, &node));
     if (listed) continue;
     ASSIGN_OR_RETURN(node.exprs.emplace_back(), compile(*e, input.layout));  // all must hold
   }
-  add_note("Filter", conjuncts, &node);
+  add_note("Filter", in_order, &node);
+  show_subplans_under(&node);
   return input;
 }
 
-// Rows of expressions; with sub-queries that must be run anew for a row, each row is a query of its
-// own.
+static void give_all_columns(const Relation& r, uint32_t relation, Planned* out) {
+  for (uint32_t i = 0; i < r.columns.size(); ++i) {
+    out->layout.add_column(relation, i, i);
+    out->node->types.push_back(r.columns[i].type);
+  }
+  out->node->width = static_cast<uint32_t>(r.columns.size());
+  out->node->label = r.alias;
+}
+
 Result<Planned> QueryPlanner::plan_values(uint32_t relation) {
   const Relation& r = query_.relations[relation];
   Planned out;
+  out.node = make_node<ValuesNode>();
   for (const auto& row : r.values) {
-    Planned one;
-    one.node = make_node<ResultNode>();
-    std::vector<const Expr*> exprs;
-    for (const ExprPtr& e : row) exprs.push_back(e.get());
-    RETURN_IF_ERROR(plan_subqueries(exprs, &one));
-    const bool apart = one.node->kind == NodeKind::kApply;
-    std::vector<CompiledExpr> compiled;
-    for (const Expr* e : exprs) {
-      ASSIGN_OR_RETURN(CompiledExpr c, compile(*e, one.layout));
-      compiled.push_back(std::move(c));
+    std::vector<CompiledExpr>& compiled = out.node->as<ValuesNode>().value_rows.emplace_back();
+    for (const ExprPtr& e : row) {
+      ASSIGN_OR_RETURN(compiled.emplace_back(), compile(*e, out.layout));
     }
-    PlanPtr node;
-    if (!apart && out.node != nullptr && out.node->kind == NodeKind::kValues) {
-      out.node->as<ValuesNode>().value_rows.push_back(std::move(compiled));
-      continue;
-    }
-    if (apart) {
-      node = make_node<ProjectNode>();
-      node->as<ProjectNode>().exprs = std::move(compiled);
-      node->children.push_back(std::move(one.node));
-    } else {
-      node = make_node<ValuesNode>();
-      node->as<ValuesNode>().value_rows.push_back(std::move(compiled));
-    }
-    node->width = static_cast<uint32_t>(r.columns.size());
-    for (const RelationColumn& c : r.columns) node->types.push_back(c.type);
-    if (out.node != nullptr) {
-      auto both = make_node<SetOperationNode>();
-      both->set_all = true;
-      both->width = node->width;
-      both->types = node->types;
-      both->children.push_back(std::move(out.node));
-      both->children.push_back(std::move(node));
-      node = std::move(both);
-    }
-    out.node = std::move(node);
   }
-  for (uint32_t i = 0; i < r.columns.size(); ++i) out.layout.add_column(relation, i, i);
-  out.node->label = r.alias;
+  give_all_columns(r, relation, &out);
   out.node->rows = static_cast<double>(r.values.size());
   return out;
 }
@@ -109,15 +87,15 @@ Result<PlanPtr> QueryPlanner::plan_function(const Expr& function) {
   call.function = function.function;
   call.result = function.type;
   call.collation = function.input_collation;
-  for (const ExprPtr& e : function.args) {
-    ASSIGN_OR_RETURN(CompiledExpr c, s.compile(*e));
-    call.args.push_back(std::move(c));
-    call.arg_types.push_back(e->type);
-  }
   if (call.function == nullptr || !call.function->returns_set()) {
     ASSIGN_OR_RETURN(CompiledExpr value, s.compile(function));
     node->exprs.push_back(std::move(value));
   } else {
+    for (const ExprPtr& e : function.args) {
+      ASSIGN_OR_RETURN(CompiledExpr c, s.compile(*e));
+      call.args.push_back(std::move(c));
+      call.arg_types.push_back(e->type);
+    }
     node->width = std::max(1u, static_cast<uint32_t>(call.function->columns.size()));
     compiled_so_far().add(*call.function);
     node->calls.push_back(std::move(call));
@@ -125,15 +103,6 @@ Result<PlanPtr> QueryPlanner::plan_function(const Expr& function) {
   node->fields = function.fields;
   if (node->fields) node->width = static_cast<uint32_t>(node->fields->size());
   return node;
-}
-
-static void give_all_columns(const Relation& r, uint32_t relation, Planned* out) {
-  for (uint32_t i = 0; i < r.columns.size(); ++i) {
-    out->layout.add_column(relation, i, i);
-    out->node->types.push_back(r.columns[i].type);
-  }
-  out->node->width = static_cast<uint32_t>(r.columns.size());
-  out->node->label = r.alias;
 }
 
 Result<Planned> QueryPlanner::plan_functions(uint32_t relation) {
@@ -187,11 +156,7 @@ Result<Planned> QueryPlanner::plan_relation(uint32_t relation) {
     case Relation::Kind::kValues:
       return plan_values(relation);
     case Relation::Kind::kFunction:
-      out.node = make_node<ResultNode>();
-      RETURN_IF_ERROR(plan_subqueries({r.function.get()}, &out));
-      if (out.node->kind == NodeKind::kResult) return plan_functions(relation);
-      return nested_loop(std::move(out), JoinKind::kInner,
-                         [&] { return plan_functions(relation); });
+      return plan_functions(relation);
     case Relation::Kind::kTable:
     case Relation::Kind::kJoin:
       break;
@@ -330,15 +295,6 @@ Result<Planned> QueryPlanner::plan_from(std::vector<const Expr*> conjuncts) {
     p.node = make_node<ResultNode>();
     return add_filter(std::move(p), where_);
   }
-  std::vector<const Expr*> conditions = where_;
-  const std::function<void(const FromNode&)> collect = [&](const FromNode& n) {
-    if (n.condition) conditions.push_back(n.condition.get());
-    if (n.left) collect(*n.left);
-    if (n.right) collect(*n.right);
-  };
-  collect(*query_.from);
-  for (const Relation& r : query_.relations) split_conjuncts(r.policy.get(), &conditions);
-  RETURN_IF_ERROR(plan_closed_subqueries(conditions));
   FromParts parts;
   RETURN_IF_ERROR(flatten(*query_.from, &parts));
   parts.conjuncts.insert(parts.conjuncts.end(), where_.begin(), where_.end());

@@ -297,7 +297,6 @@ Result<Planned> QueryPlanner::hash_join(Planned left, Planned right, JoinKind ki
   const std::vector<const Expr*> above =
       kind == JoinKind::kInner ? std::exchange(rest, {}) : std::vector<const Expr*>();
   for (const Expr* e : rest) {
-    if (runs_subquery(*e)) return unimplemented("a sub-query in this outer join's condition");
     ASSIGN_OR_RETURN(CompiledExpr c, compile(*e, out.layout));
     node->exprs.push_back(std::move(c));
   }

@@ -63,9 +63,7 @@ Status QueryPlanner::add_policy_checks(TableWrite* write) {
   for (uint32_t i = 0; i < table.columns.size() + table.hidden_rowid; ++i)
     row.add_column(query_.target, i, i);
   for (const PolicyCheck& check : query_.policy_checks) {
-    ASSIGN_OR_RETURN(RowExpr condition, row_expr(*check.condition, row));
-    // RowWriter waits for the sub-query, which takes a fiber.
-    if (!condition.plain.valid()) ++compiled_so_far().waiting_calls;
+    ASSIGN_OR_RETURN(CompiledExpr condition, compile(*check.condition, row));
     write->policies.push_back({check.row, check.name, std::move(condition)});
   }
   return {};

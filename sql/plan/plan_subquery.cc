@@ -1,39 +1,11 @@
-#include "sql/plan/plan_depth.h"
+// Sub-queries in expressions. Each is planned when the expression that holds it is compiled, so it
+// may stand wherever an expression does. An uncorrelated one has a single plan, and so a single
+// value, however often it is compiled: as a key, as a filter, or for each partition.
+#include "sql/analyze/query_walk.h"
 #include "sql/plan/planner_impl.h"
 
 namespace quorate::sql {
 namespace {
-
-// Each Apply node makes the plan deeper.
-constexpr size_t kApplyStagesMax = 8;
-
-// Sub-queries that run for each row, and go into one Apply node.
-struct ApplyStage {
-  std::vector<const Expr*> exprs;
-  std::vector<SubPlan> plans;
-};
-
-Status add_apply(ApplyStage stage, Planned* input) {
-  if (stage.exprs.empty()) return Status();
-  auto& apply = put_above<ApplyNode>(&input->node);
-  apply.subplans = std::move(stage.plans);
-  for (const Expr* e : stage.exprs) {
-    input->layout.add_computed(e, apply.width++);
-    apply.types.push_back(e->type);
-  }
-  return check_plan_depth(apply);
-}
-
-// Lets a sub-query that runs once use the value of an equal one.
-bool shares_init_plan(const Expr* e, PlanState& state) {
-  if (e->index <= INT32_MAX) return false;  // only those of SET (a, b) = (SELECT ...)
-  for (const auto& [known, number] : state.init_numbers) {
-    if (!same_expr(*known, *e)) continue;
-    state.init_numbers.emplace(e, number);
-    return true;
-  }
-  return false;
-}
 
 SubqueryKind kind_of(ExprKind k) {
   switch (k) {
@@ -48,126 +20,92 @@ SubqueryKind kind_of(ExprKind k) {
   }
 }
 
+bool refers_to_outer_rows(Query& q) {
+  bool found = false;
+  visit_places(q, [&found](ExprPtr& e, uint32_t depth) {
+    found |= e->levels_up > depth;
+    return !found;
+  });
+  return found;
+}
+
+// Where the values stand that the sub-query reads from outside, in the order of its text.
+std::optional<std::vector<Slot>> outer_inputs(Query& q, const ExprScope& scope) {
+  std::optional<std::vector<Slot>> inputs(std::in_place);
+  visit_places(q, [&](ExprPtr& e, uint32_t depth) {
+    if (!inputs || e->levels_up <= depth) return inputs.has_value();
+    const ExprPtr column = make_column(e->relation, e->index, e->type, e->levels_up - depth - 1);
+    const std::optional<Slot> slot = scope.find(e->kind == ExprKind::kColumn ? *column : *e);
+    if (slot)
+      inputs->push_back(*slot);
+    else
+      inputs.reset();
+    return false;
+  });
+  return inputs;
+}
+
 }  // namespace
 
-Result<SubPlan> QueryPlanner::plan_subquery(const Expr& e, const Planned& input, bool* correlated) {
-  SubPlan sub;
-  sub.kind = kind_of(e.kind);
-  sub.type = e.type;
-  sub.negated = e.negated;
-  RowScope row{&query_, &input.layout, outer_};
-  std::vector<const RowScope*> around;
-  for (const RowScope* s = outer_; s != nullptr; s = s->outer) around.push_back(s);
-  std::vector<bool> before;
-  for (const RowScope* s : around) {
-    before.push_back(s->used);
-    s->used = false;
+// The copies that the analyzer has made of a sub-query have a number in common. Any other is known
+// by its address and its location, since the address alone may have been that of a temporary copy.
+PlanState::Subquery& QueryPlanner::known_subquery(const Expr& e) const {
+  const auto [known, is_new] = state_.subqueries.try_emplace(
+      e.index != 0 ? std::tuple(&query_, INT64_MIN + e.index, e.kind)
+                   : std::tuple<const Query*, int64_t, ExprKind>(&*e.subquery, e.location, e.kind));
+  if (is_new) known->second.correlated = refers_to_outer_rows(*e.subquery);
+  return known->second;
+}
+
+Result<uint32_t> QueryPlanner::plan_subquery(const Expr& e, const ExprScope& scope) const {
+  PlanState::Subquery& known = known_subquery(e);
+  if (known.first_plan && !known.correlated) return *known.first_plan;
+  auto sub = std::make_unique<SubPlan>();
+  sub->kind = kind_of(e.kind);
+  sub->type = e.type;
+  sub->negated = e.negated;
+  sub->correlated = known.correlated;
+  for (const ExprPtr& arg : e.args) {
+    sub->compare.push_back(compare_fn(arg->type.oid));
+    if (sub->compare.back() == nullptr) return unimplemented("IN over a type without an order");
   }
+  const Layout no_columns;
+  const RowScope row{&query_, scope.layout != nullptr ? scope.layout : &no_columns, scope.outer};
   std::vector<const Query*> parents = parents_;
   parents.insert(parents.begin(), &query_);
-  QueryPlanner planner(state_, *e.subquery, &row, parents);
-  ASSIGN_OR_RETURN(sub.plan, planner.plan_select());
-  *correlated = row.used;
-  for (size_t i = 0; i < around.size(); ++i) {
-    *correlated = *correlated || around[i]->used;
-    around[i]->used = around[i]->used || before[i];
+  QueryPlanner planner(state_, *e.subquery, &row, std::move(parents));
+  ASSIGN_OR_RETURN(sub->plan, planner.plan_select());
+  const auto number = static_cast<uint32_t>(state_.subplans.size());
+  if (!known.first_plan) known.first_plan = number;
+  if (known.correlated && e.index != 0) {
+    if (std::optional<std::vector<Slot>> inputs = outer_inputs(*e.subquery, scope)) {
+      sub->original = known.first_plan;
+      sub->inputs = std::move(*inputs);
+    }
   }
-  sub.correlated = *correlated;
-  if (sub.kind != SubqueryKind::kIn) return sub;
-  for (const ExprPtr& arg : e.args) {
-    ASSIGN_OR_RETURN(CompiledExpr c, compile(*arg, input.layout));
-    CompareFn compare = compare_fn(arg->type.oid);
-    if (compare == nullptr) return unimplemented("IN over a type without an order");
-    sub.left.push_back(std::move(c));
-    sub.compare.push_back(compare);
-  }
-  return sub;
+  if (!sub->is_init_plan()) unshown_.push_back(sub.get());
+  state_.subplans.push_back(std::move(sub));
+  return number;
 }
 
 bool QueryPlanner::runs_subquery(const Expr& e) const {
-  if (e.subquery) return !state_.init_numbers.contains(&e);
+  if (e.subquery) return e.kind == ExprKind::kInSubquery || known_subquery(e).correlated;
   return std::any_of(e.args.begin(), e.args.end(),
                      [this](const ExprPtr& arg) { return arg && runs_subquery(*arg); });
 }
 
-Status QueryPlanner::plan_closed_subqueries(const std::vector<const Expr*>& exprs) {
-  const Layout none;
-  const SubqueryList found(exprs, none);
-  for (const SubqueryList::Entry& entry : found.entries()) {
-    const Expr* e = entry.expr;
-    bool closed = e->kind != ExprKind::kInSubquery && !state_.init_numbers.contains(e);
-    for (uint32_t up = 0; up <= parents_.size() && closed; ++up)
-      for_each_column(*e, up, [&](uint32_t, uint32_t) { closed = false; });
-    if (!closed || shares_init_plan(e, state_)) continue;
-    bool correlated = false;
-    ASSIGN_OR_RETURN(SubPlan sub, plan_subquery(*e, Planned(), &correlated));
-    RETURN_IF_ERROR(add_init_plan(entry, std::move(sub)));
-  }
-  return Status();
-}
-
-bool QueryPlanner::needs_unplanned(const Expr& e, const Layout& layout) const {
-  const SubqueryList inside({&e}, layout);
-  return std::ranges::any_of(inside.entries(), [this](const SubqueryList::Entry& entry) {
-    return !state_.init_numbers.contains(entry.expr);
-  });
-}
-
-Status QueryPlanner::add_init_plan(const SubqueryList::Entry& entry, SubPlan sub) {
-  const Layout no_row;
-  ASSIGN_OR_RETURN(sub.guard, compile_guard(entry.guard, scope(&no_row, nullptr)));
-  state_.init_numbers[entry.expr] = static_cast<uint32_t>(state_.init_plans.size());
-  state_.init_plans.push_back(std::move(sub));
-  return Status();
-}
-
-Status QueryPlanner::plan_subqueries(const std::vector<const Expr*>& exprs, Planned* input) {
-  const SubqueryList found(exprs, input->layout);
-  // The left sides of IN come first.
-  for (const SubqueryList::Entry& entry : found.entries())
-    for (const ExprPtr& arg : entry.expr->args)
-      RETURN_IF_ERROR(plan_subqueries({arg.get()}, input));
-  ApplyStage stage;
-  size_t stages = 1;
-  for (const SubqueryList::Entry& entry : found.entries()) {
-    const Expr* e = entry.expr;
-    if (state_.init_numbers.contains(e) || input->layout.computed(*e)) continue;
-    if (outer_ != nullptr && outer_->layout->computed_itself(*e)) continue;
-    const auto equal = [e](const Expr* other) { return same_expr(*other, *e); };
-    if (std::ranges::any_of(stage.exprs, equal)) continue;
-    // A guard sees the values of earlier nodes only.
-    const auto unplanned = [&](const Guard* g) {
-      return needs_unplanned(*g->operand, input->layout);
-    };
-    if (!stage.exprs.empty() && stages < kApplyStagesMax &&
-        std::ranges::any_of(nearest_conditions(entry.guard), unplanned)) {
-      RETURN_IF_ERROR(add_apply(std::exchange(stage, {}), input));
-      ++stages;
-    }
-    bool correlated = false;
-    ASSIGN_OR_RETURN(SubPlan sub, plan_subquery(*e, *input, &correlated));
-    if (!correlated && sub.kind != SubqueryKind::kIn) {
-      RETURN_IF_ERROR(add_init_plan(entry, std::move(sub)));
-      continue;
-    }
-    ASSIGN_OR_RETURN(sub.guard, compile_guard(entry.guard, scope(&input->layout, outer_)));
-    stage.plans.push_back(std::move(sub));
-    stage.exprs.push_back(e);
-  }
-  return add_apply(std::move(stage), input);
+void QueryPlanner::show_subplans_under(PlanNode* node) {
+  node->subplans.insert(node->subplans.end(), unshown_.begin(), unshown_.end());
+  unshown_.clear();
 }
 
 Result<PlanPtr> QueryPlanner::plan_value(const Expr& e, const Layout& layout) {
   const RowScope row{&query_, &layout, outer_};
-  QueryPlanner inner(state_, query_, &row, parents_);
-  Planned one;
-  one.node = make_node<ResultNode>();
-  RETURN_IF_ERROR(inner.plan_subqueries({&e}, &one));
-  ASSIGN_OR_RETURN(CompiledExpr value, inner.compile(e, one.layout));
-  auto plan = node_above<ProjectNode>(std::move(one.node));
-  plan->exprs = {value};
+  auto plan = node_above<ProjectNode>(make_node<ResultNode>());
+  ASSIGN_OR_RETURN(plan->exprs.emplace_back(), scope(nullptr, &row).compile(e));
   plan->types = {e.type};
   plan->width = 1;
+  show_subplans_under(plan.get());
   return plan;
 }
 

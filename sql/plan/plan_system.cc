@@ -105,12 +105,12 @@ Status QueryPlanner::plan_system_key_subqueries(Planned* left, const FromNode& r
   for (const Expr* e : conditions) {
     for (size_t side = 0; side < 2 && is_equality(*e); ++side) {
       const Expr& value = below_casts(*e->args[side]);
-      if (value.kind == ExprKind::kScalarSubquery &&
+      if (value.kind == ExprKind::kScalarSubquery && runs_subquery(value) &&
           !subset({*right.relation}, relations_of(value)))
         values.push_back(&value);
     }
   }
-  return plan_subqueries(values, left);
+  return values.empty() ? Status() : append_keys(values, left).status();
 }
 
 }  // namespace quorate::sql

@@ -60,12 +60,10 @@ Status QueryPlanner::add_statement_triggers(TableWrite* write) const {
 // UPDATE and DELETE read the view's rows like those of a sub-query, and lock nothing.
 Result<PlanPtr> QueryPlanner::plan_view_write() {
   const Relation& target = query_.relations[query_.target];
-  std::vector<const Expr*> conjuncts, exprs;
+  std::vector<const Expr*> conjuncts;
   split_conjuncts(query_.where.get(), &conjuncts);
   ASSIGN_OR_RETURN(Planned p, plan_from(conjuncts));
   ASSIGN_OR_RETURN(std::unique_ptr<ChangeNode> node, make_change_node());
-  for (const Assignment& a : query_.assignments) exprs.push_back(a.expr.get());
-  RETURN_IF_ERROR(plan_subqueries(exprs, &p));
   for (uint32_t i = 0; i < target.table->columns.size(); ++i) {
     const auto slot = p.layout.column(query_.target, i);
     if (!slot) return internal_error("a target column is missing");

@@ -93,7 +93,6 @@ Status QueryPlanner::windows(Planned* p) {
   if (groups.size() > kWindowNodesMax)
     return resource_exhausted("too many different windows in one query",
                               sqlstate::kStatementTooComplex);
-  RETURN_IF_ERROR(plan_subqueries(calls, p));
   ASSIGN_OR_RETURN(std::vector<uint32_t> slots, append_keys(keys, p));
   std::vector<WindowKey> sorted;
   for (const WindowGroup& group : groups) {

@@ -41,6 +41,7 @@ Result<PlanPtr> QueryPlanner::plan_select() {
           .with_hint("Use the REFRESH MATERIALIZED VIEW command.");
   const bool reads = query_.command == Command::kSelect || query_.command == Command::kValues;
   ASSIGN_OR_RETURN(PlanPtr body, reads ? plan_read() : plan_write());
+  show_subplans_under(body.get());
   RETURN_IF_ERROR(check_plan_depth(*body));
   if (query_.correlated_ctes.empty() && query_.writing_ctes.empty()) return body;
   auto node = node_above<WithNode>(std::move(body));

@@ -164,18 +164,11 @@ Result<std::unique_ptr<TableWrite>> QueryPlanner::table_write(const Relation& ta
   }
   std::sort(write->checks.begin(), write->checks.end(),
             [](const CheckStep& a, const CheckStep& b) { return a.name < b.name; });
-  const bool late = std::ranges::any_of(query_.view_checks,
-                                        [](const auto& c) { return has_subquery(*c.second); });
-  if (late && target.table->hidden_rowid) {
+  if (target.table->hidden_rowid) {
     const auto id = static_cast<uint32_t>(target.table->columns.size());
     row.add_column(query_.target, id, id);
   }
   for (const auto& [view, check] : query_.view_checks) {
-    if (late) {
-      ASSIGN_OR_RETURN(RowExpr condition, row_expr(*check, row));
-      write->view_checks.emplace_back(view, std::move(condition));
-      continue;
-    }
     ASSIGN_OR_RETURN(CompiledExpr c, compile(*check, row));
     write->checks.push_back({view, std::move(c), true});
   }
@@ -311,8 +304,7 @@ Result<CompiledExpr> QueryPlanner::column_default(const TablePtr& table, uint32_
   return table_expression(sql, table, c.type);
 }
 
-// RETURNING sees the row as written, then whatever the statement joined it with. With sub-queries
-// in it these rows are what the write gives, and the list is computed above it.
+// RETURNING sees the row as written, then whatever the statement joined it with.
 Result<PlanPtr> QueryPlanner::add_returning(std::unique_ptr<WriteNode> node, const Layout& input,
                                             const std::vector<Type>& input_types) {
   node->counted = parents_.empty();
@@ -328,31 +320,13 @@ Result<PlanPtr> QueryPlanner::add_returning(std::unique_ptr<WriteNode> node, con
   if (node->returns_xmin)
     layout.add_column(query_.target, xmin_position(table),
                       table_width + static_cast<uint32_t>(input_types.size()));
-  const bool above = std::any_of(query_.targets.begin(), query_.targets.end(),
-                                 [](const Target& t) { return has_subquery(*t.expr); });
-  if (!above) {
-    for (const Target& t : query_.targets) {
-      ASSIGN_OR_RETURN(CompiledExpr c, compile(*t.expr, layout));
-      node->returning_exprs.push_back(std::move(c));
-      node->types.push_back(t.expr->type);
-    }
-    node->width = static_cast<uint32_t>(node->returning_exprs.size());
-    return node;
-  }
-  for (const ColumnDescriptor& c : table.columns) node->types.push_back(c.type);
-  if (table.partition_key) node->types.push_back({oid::kBytea, -1});  // the address
-  node->types.insert(node->types.end(), input_types.begin(), input_types.end());
-  if (node->returns_xmin) node->types.push_back({oid::kXid, -1});
-  node->width = static_cast<uint32_t>(node->types.size());
-  for (uint32_t i = 0; i < node->width; ++i) {
-    ASSIGN_OR_RETURN(CompiledExpr c, slot_expr(i, node->types[i]));
+  for (const Target& t : query_.targets) {
+    ASSIGN_OR_RETURN(CompiledExpr c, compile(*t.expr, layout));
     node->returning_exprs.push_back(std::move(c));
+    node->types.push_back(t.expr->type);
   }
-  Planned p;
-  p.node = std::move(node);
-  p.layout = std::move(layout);
-  RETURN_IF_ERROR(project(&p));
-  return std::move(p.node);
+  node->width = static_cast<uint32_t>(node->returning_exprs.size());
+  return node;
 }
 
 Result<PlanPtr> QueryPlanner::plan_insert() {
@@ -398,11 +372,11 @@ Result<PlanPtr> QueryPlanner::plan_insert() {
     both.add_column(query_.target, xmin_position(*target.table),
                     static_cast<uint32_t>(2 * columns));
     for (const Assignment& a : oc.assignments) {
-      ASSIGN_OR_RETURN(RowExpr c, row_expr(*a.expr, both));
+      ASSIGN_OR_RETURN(CompiledExpr c, compile(*a.expr, both));
       node->conflict->assignments.emplace_back(a.column, std::move(c));
     }
     if (oc.where) {
-      ASSIGN_OR_RETURN(node->conflict->where, row_expr(*oc.where, both));
+      ASSIGN_OR_RETURN(node->conflict->where, compile(*oc.where, both));
     }
   }
   node->label = target.alias;
@@ -465,10 +439,6 @@ Result<PlanPtr> QueryPlanner::plan_update_delete() {
     locking.version_slot = node->version_slot;
     locking.keeps_unmatched = merge;
   }
-  std::vector<const Expr*> exprs;
-  for (const Assignment& a : query_.assignments) exprs.push_back(a.expr.get());
-  RETURN_IF_ERROR(plan_closed_subqueries(exprs));
-  RETURN_IF_ERROR(plan_subqueries(exprs, &p));
   RETURN_IF_ERROR(add_assignments(node.get(), p.layout));
   node->label = target.alias;
   node->rows = p.node->rows;

@@ -233,8 +233,6 @@ Status QueryPlanner::aggregate(Planned* p) {
     calls.push_back(state_.moved_aggregates.emplace_back(moved_out(*call)).get());
   std::vector<const Expr*> inputs;
   for (const ExprPtr& g : query_.group_by) inputs.push_back(g.get());
-  inputs.insert(inputs.end(), calls.begin(), calls.end());
-  RETURN_IF_ERROR(plan_subqueries(inputs, p));
   RETURN_IF_ERROR(compute_volatile_inputs(calls, p));
   auto node = make_node<AggregateNode>();
   Layout layout;
@@ -285,13 +283,13 @@ Status QueryPlanner::aggregate(Planned* p) {
   }
   uint32_t slot = node->width - static_cast<uint32_t>(nested.size());
   for (const Expr* call : nested) layout.add_computed(call, slot++);
-  inputs.resize(query_.group_by.size());
   node->rows = estimator_.groups(inputs, p->node->rows);
   std::string note;
   for (const Expr* key : inputs)
     note += (note.empty() ? "" : ", ") + describe(query_, *key, parents_);
   if (!note.empty()) node->notes.push_back("Group Key: " + note);
   node->children.push_back(std::move(p->node));
+  show_subplans_under(node.get());
   if (enabled("scan_programs")) push_down_aggregates(node.get());
   p->node = std::move(node);
   p->layout = std::move(layout);
@@ -305,12 +303,8 @@ Status QueryPlanner::aggregate(Planned* p) {
 
 // Makes a row of all targets, hidden ones too: their positions are the slots from here on.
 Status QueryPlanner::project(Planned* p) {
-  std::vector<const Expr*> exprs, sets;
-  for (const Target& t : query_.targets) {
-    exprs.push_back(t.expr.get());
-    collect_sets(*t.expr, &sets);
-  }
-  RETURN_IF_ERROR(plan_subqueries(exprs, p));
+  std::vector<const Expr*> sets;
+  for (const Target& t : query_.targets) collect_sets(*t.expr, &sets);
   auto node = make_node<ProjectNode>();
   std::vector<SetCall> calls;
   Layout input = p->layout;
@@ -480,7 +474,6 @@ Status QueryPlanner::sort_before_locks(Planned* p) {
   std::vector<const Expr*> keys;
   for (const SortItem& item : query_.order_by)
     keys.push_back(query_.targets[item.target].expr.get());
-  RETURN_IF_ERROR(plan_subqueries(keys, p));
   ASSIGN_OR_RETURN(std::vector<uint32_t> slots, append_keys(keys, p));
   auto node = make_node<SortNode>();
   node->width = p->node->width;
@@ -500,10 +493,6 @@ Status QueryPlanner::limit(Planned* p) {
   node->types = p->node->types;
   node->rows = std::min(p->node->rows, constant_number(query_.limit).value_or(p->node->rows));
   Layout none;
-  std::vector<const Expr*> exprs;
-  if (query_.limit) exprs.push_back(query_.limit.get());
-  if (query_.offset) exprs.push_back(query_.offset.get());
-  RETURN_IF_ERROR(plan_subqueries(exprs, p));
   if (query_.limit) {
     ASSIGN_OR_RETURN(node->limit, compile(*query_.limit, none));
   }
@@ -586,6 +575,7 @@ Result<PlanPtr> QueryPlanner::plan_read() {
     RETURN_IF_ERROR(lock_rows(&p));
   }
   RETURN_IF_ERROR(project(&p));
+  show_subplans_under(p.node.get());
   // DISTINCT ON takes the first of each group in the order asked for; DISTINCT needs no order.
   if (query_.distinct_on.empty()) RETURN_IF_ERROR(distinct(&p));
   RETURN_IF_ERROR(sort(&p));
@@ -623,7 +613,6 @@ static bool at_most_one_row(const PlanNode& node) {
     case NodeKind::kSort:
     case NodeKind::kLimit:
     case NodeKind::kLockRows:
-    case NodeKind::kApply:
       return at_most_one_row(*node.children[0]);
     default:
       return false;
@@ -632,7 +621,7 @@ static bool at_most_one_row(const PlanNode& node) {
 
 static InPlace in_place(const Plan& plan) {
   const auto* root = plan.root->get_if<ScanNode>();
-  if (root == nullptr || !plan.read_only || !plan.init_plans.empty() || root->with_version)
+  if (root == nullptr || !plan.read_only || !plan.subplans.empty() || root->with_version)
     return InPlace::kNo;
   const ScanNode& node = *root;
   const auto plain = [](const CompiledExpr& e) { return e.is_plain_input(); };
@@ -688,7 +677,7 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
   const CompiledCounts before = compiled_so_far();
   auto out = std::make_shared<Plan>();
   out->tables = context.tables;
-  PlanState state{context, {}, {}, true};
+  PlanState state{context};
   QueryPlanner planner(state, query, nullptr, {});
   const bool reads = query.command == Command::kSelect || query.command == Command::kValues;
   ASSIGN_OR_RETURN(out->root, planner.plan_select());
@@ -704,7 +693,7 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
   out->writes_in_with = state.writes_in_with;
   out->at_most_one_row = at_most_one_row(*out->root);
   out->command = query.command;
-  out->init_plans = std::move(state.init_plans);
+  out->subplans = std::move(state.subplans);
   out->read_only = reads && state.read_only;
   out->lock = state.lock;
   out->avoids_waits = state.avoids_waits;
@@ -718,10 +707,11 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
   out->decisive_params = std::move(state.decisive_params);
   out->estimated_params = std::move(state.estimated_params);
   cost::add_up(out->root.get());
-  for (const SubPlan& sub : out->init_plans) {
-    cost::add_up(sub.plan.get());
-    out->root->startup_cost += sub.plan->cost;
-    out->root->cost += sub.plan->cost;
+  for (const auto& sub : out->subplans) {
+    if (!sub->is_init_plan()) continue;
+    cost::add_up(sub->plan.get());
+    out->root->startup_cost += sub->plan->cost;
+    out->root->cost += sub->plan->cost;
   }
   out->costly = out->root->cost > cost::kWorthPlanning;
   if (reads || !query.targets.empty()) {

@@ -6,7 +6,7 @@
 //   plan_policies.cc   row-level security
 //   join_order.cc      the order and the methods of joins, by cost
 //   plan_join.cc       joins
-//   plan_subquery.cc   sub-queries in expressions: run once, or for each row
+//   plan_subquery.cc   sub-queries in expressions
 //   plan_volatile.cc   volatile inputs of an aggregation
 //   plan_window.cc     window functions
 //   plan_with.cc       WITH queries that run once
@@ -20,7 +20,6 @@
 #include "base/work_meter.h"
 #include "sql/plan/access_path.h"
 #include "sql/plan/estimate.h"
-#include "sql/plan/guards.h"
 #include "sql/plan/nodes/aggregate.h"
 #include "sql/plan/nodes/compute.h"
 #include "sql/plan/nodes/join.h"
@@ -43,9 +42,14 @@ struct Planned {
 // State shared by the planners of a statement's queries.
 struct PlanState {
   const PlanContext& context;
-  std::vector<SubPlan> init_plans;
-  std::map<const Expr*, uint32_t> init_numbers;
   bool read_only = true;
+  std::vector<std::unique_ptr<SubPlan>> subplans = {};  // see Plan
+  // What is known about each sub-query (plan_subquery.cc).
+  struct Subquery {
+    bool correlated = false;
+    std::optional<uint32_t> first_plan;  // in `subplans`
+  };
+  std::map<std::tuple<const Query*, int64_t, ExprKind>, Subquery> subqueries = {};
   struct SharedPlan {
     uint32_t number = 0;
     std::shared_ptr<PlanNode> plan;
@@ -70,6 +74,8 @@ class QueryPlanner {
   // The query's visible targets, in order; of a write, its RETURNING list.
   Result<PlanPtr> plan_select();
   Result<PlanPtr> plan_write();
+  // For ExprScope::compile(). Gives the position of the plan in Plan::subplans.
+  Result<uint32_t> plan_subquery(const Expr& e, const ExprScope& scope) const;
 
  private:
   // plan_from.cc
@@ -190,18 +196,13 @@ class QueryPlanner {
                               const std::function<Result<Planned>()>& plan_right);
 
   // plan_subquery.cc
-  // Makes plans for the sub-queries in `exprs`; those that need a row are appended to `input` by a
-  // kApply.
-  Status plan_subqueries(const std::vector<const Expr*>& exprs, Planned* input);
-  // Those that refer to no row around them run once, before everything: their values can be keys.
-  Status plan_closed_subqueries(const std::vector<const Expr*>& exprs);
-  // Whether a sub-query in it is still to be planned, for each row.
+  PlanState::Subquery& known_subquery(const Expr& e) const;
+  // Whether it has a sub-query that costs something for each row: a correlated one, or IN.
   bool runs_subquery(const Expr& e) const;
-  Result<SubPlan> plan_subquery(const Expr& e, const Planned& input, bool* correlated);
-  bool needs_unplanned(const Expr& e, const Layout& layout) const;
+  // Moves the sub-queries that were planned since the last call into PlanNode::subplans.
+  void show_subplans_under(PlanNode* node);
   // Gives one row with its value, and sees the row of `layout` one level out.
   Result<PlanPtr> plan_value(const Expr& e, const Layout& layout);
-  Status add_init_plan(const SubqueryList::Entry& entry, SubPlan sub);
 
   // plan_system.cc
   Planned plan_system_scan(uint32_t relation);
@@ -212,6 +213,7 @@ class QueryPlanner {
 
   // plan_volatile.cc
   Status compute_volatile_inputs(const std::vector<const Expr*>& calls, Planned* input);
+  bool must_compute_once(const Expr& e) const;
   Status compute_once(const Expr& e, const Expr* filter, Planned* input);
 
   // plan_grouping_sets.cc
@@ -234,7 +236,6 @@ class QueryPlanner {
   Result<Planned> plan_for_row(const ConditionPart& part, const Layout& row);
 
   // plan_merge.cc
-  Result<RowExpr> row_expr(const Expr& e, const Layout& layout);
   Status add_merge_steps(MergeNode* node, const Layout& layout);
 
   // plan_partitions.cc
@@ -293,7 +294,7 @@ class QueryPlanner {
 
   bool enabled(std::string_view rule) const { return state_.context.rules.enabled(rule); }
   ExprScope scope(const Layout* layout, const RowScope* outer) const {
-    return {&query_, layout, outer, &parents_, &state_.init_numbers};
+    return {&query_, layout, outer, &parents_, this};
   }
   Result<CompiledExpr> compile(const Expr& e, const Layout& layout) const {
     return scope(&layout, outer_).compile(e);
@@ -310,6 +311,7 @@ class QueryPlanner {
   std::vector<uint32_t> given_;  // relations of this query whose row stands further out, sorted
   bool order_given_ = false;     // the scan gives ORDER BY's order
   std::vector<const Expr*> keys_only_;  // conditions that the scan at hand must not test as filters
+  mutable std::vector<const SubPlan*> unshown_;  // see show_subplans_under()
   PathWish wish_;
   const Relation* leaf_ = nullptr;         // the partition that plan_scans() is to read instead
   std::optional<uint32_t> wish_relation_;  // whose path should give it

@@ -12,6 +12,7 @@ constexpr Rule kRules[] = {
     // --- Rewrites. Each is described in sql/plan/rules/NAME.cc. ---
 
     {"simplify_exists", simplify_exists, Rule::kBeforeInnerQueries},
+    {"drop_unused_subqueries", drop_unused_subqueries, Rule::kBeforeInnerQueries},
     // It comes first because a sub-query that no outer join can null is easier to pull up.
     {"reduce_outer_joins", reduce_outer_joins},
     {"pull_up_subqueries", pull_up_subqueries},

@@ -2,6 +2,7 @@
 
 #include "base/work_meter.h"
 #include "sql/analyze/group_keys.h"
+#include "sql/plan/planner_impl.h"
 
 namespace quorate::sql {
 
@@ -54,10 +55,7 @@ std::optional<Slot> ExprScope::find(const Expr& e) const {
   if (e.subquery || e.kind == ExprKind::kAggregate) {
     uint32_t level = 1;
     for (const RowScope* s = outer; s != nullptr; s = s->outer, ++level) {
-      if (auto slot = s->layout->computed_itself(e)) {
-        s->used = true;
-        return Slot{level, *slot};
-      }
+      if (auto slot = s->layout->computed_itself(e)) return Slot{level, *slot};
     }
   }
   if (e.kind != ExprKind::kColumn) return std::nullopt;
@@ -71,24 +69,16 @@ std::optional<Slot> ExprScope::find(const Expr& e) const {
   uint32_t level = 1;
   for (const RowScope* s = outer; s != nullptr; s = s->outer, ++level) {
     if (s->query != target) continue;
-    if (auto slot = s->layout->column(e.relation, e.index)) {
-      s->used = true;
-      return Slot{level, *slot};
-    }
+    if (auto slot = s->layout->column(e.relation, e.index)) return Slot{level, *slot};
   }
   return std::nullopt;
 }
 
 Result<CompiledExpr> ExprScope::compile(const Expr& e) const {
   SlotFinder finder = [this](const Expr& x) { return find(x); };
-  std::function<std::optional<uint32_t>(const Expr&)> init =
-      [this](const Expr& x) -> std::optional<uint32_t> {
-    if (init_plans == nullptr) return std::nullopt;
-    auto it = init_plans->find(&x);
-    if (it == init_plans->end()) return std::nullopt;
-    return it->second;
-  };
-  return CompiledExpr::compile(e, finder, init);
+  if (planner == nullptr) return CompiledExpr::compile(e, finder);
+  return CompiledExpr::compile(e, finder,
+                               [this](const Expr& x) { return planner->plan_subquery(x, *this); });
 }
 
 namespace {

@@ -37,8 +37,9 @@ struct RowScope {
   const Query* query = nullptr;
   const Layout* layout = nullptr;
   const RowScope* outer = nullptr;  // one frame further out
-  mutable bool used = false;        // something inside refers to it
 };
+
+class QueryPlanner;  // sql/plan/planner_impl.h
 
 // Finds columns of `query` in `layout` at level 0, and everything else in the scopes around it.
 // `parents`: the enclosing queries, nearest first.
@@ -47,7 +48,7 @@ struct ExprScope {
   const Layout* layout = nullptr;
   const RowScope* outer = nullptr;
   const std::vector<const Query*>* parents = nullptr;
-  const std::map<const Expr*, uint32_t>* init_plans = nullptr;
+  const QueryPlanner* planner = nullptr;  // of `query`, for its sub-queries; null: there are none
 
   std::optional<Slot> find(const Expr& e) const;
   Result<CompiledExpr> compile(const Expr& e) const;

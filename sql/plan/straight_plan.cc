@@ -33,15 +33,15 @@ bool is_straight_index(const IndexDescriptor& index) {
 
 // It names every member, so that a new one does not compile until it is admitted or excluded here.
 bool is_straight_table(const TableWrite& write, NodeKind kind) {
-  const auto& [table, schema, codec, expressions, checks, view_checks, policies, parents, children,
-               may_update, may_delete, others, remembers_rows, triggers, events, assigned, bound,
-               partitions, leaves, leaves_interrupt] = write;
+  const auto& [table, schema, codec, expressions, checks, policies, parents, children, may_update,
+               may_delete, others, remembers_rows, triggers, events, assigned, bound, partitions,
+               leaves, leaves_interrupt] = write;
   const auto is_given = [](const ColumnDescriptor& c) { return c.generated_sql.empty(); };
   return is_ordinary_table(*table) && std::ranges::all_of(table->columns, is_given) &&
          std::ranges::all_of(table->indexes, is_straight_index) &&
          std::ranges::all_of(checks, has_no_effect, &CheckStep::condition) &&
-         std::ranges::none_of(parents, &ParentStep::match_full) && view_checks.empty() &&
-         policies.empty() && triggers.empty() && (kind != NodeKind::kUpdate || may_update.ok()) &&
+         std::ranges::none_of(parents, &ParentStep::match_full) && policies.empty() &&
+         triggers.empty() && (kind != NodeKind::kUpdate || may_update.ok()) &&
          (kind != NodeKind::kDelete || may_delete.ok());
 }
 
@@ -153,7 +153,7 @@ bool admit_write(const WriteNode& root, StraightPlan* out) {
 
 std::shared_ptr<const StraightPlan> straight_plan(const Plan& plan) {
   const PlanNode& root = *plan.root;
-  if (plan.calls_routines || plan.waits || !plan.init_plans.empty() || plan.shared_ctes != 0 ||
+  if (plan.calls_routines || plan.waits || !plan.subplans.empty() || plan.shared_ctes != 0 ||
       plan.partitions != 0)
     return nullptr;
   StraightPlan out;

@@ -38,7 +38,7 @@ class TransitionTable final : public SystemTable {
 
 const CompiledExpr* simple_expression(const Plan& plan) {
   const auto* root = plan.root->get_if<ProjectNode>();
-  const bool simple = root != nullptr && plan.init_plans.empty() && plan.columns.size() == 1 &&
+  const bool simple = root != nullptr && plan.subplans.empty() && plan.columns.size() == 1 &&
                       root->exprs.size() == 1 && root->children[0]->kind == NodeKind::kResult;
   return simple ? &root->exprs[0] : nullptr;
 }

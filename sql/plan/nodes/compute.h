@@ -48,9 +48,4 @@ struct ProjectSetNode : NodeOf<NodeKind::kProjectSet> {
   std::vector<CompiledExpr> exprs;
 };
 
-// Appends the values of sub-queries to each row, one slot each.
-struct ApplyNode : NodeOf<NodeKind::kApply> {
-  std::vector<SubPlan> subplans;
-};
-
 }  // namespace quorate::sql

@@ -29,9 +29,9 @@ inline const TableWrite* written_by(const PlanNode& node) {
 struct InsertNode : NodeOf<NodeKind::kInsert, WriteNode> {
   struct Conflict {
     bool do_nothing = false;
-    std::vector<uint32_t> arbiters;                         // empty: any unique index
-    std::vector<std::pair<uint32_t, RowExpr>> assignments;  // over existing row + excluded row
-    RowExpr where;
+    std::vector<uint32_t> arbiters;                              // empty: any unique index
+    std::vector<std::pair<uint32_t, CompiledExpr>> assignments;  // over existing row + excluded row
+    CompiledExpr where;
     Status refusal;                                      // see OnConflict
     range::LockMode lock = range::LockMode::kExclusive;  // of the existing row
   };
@@ -65,8 +65,8 @@ struct MergeNode : NodeOf<NodeKind::kMerge, ChangeNode> {
   struct Step {
     bool matched = false;
     std::optional<Command> command;  // none: DO NOTHING
-    RowExpr condition;
-    std::vector<std::pair<uint32_t, RowExpr>> assignments;
+    CompiledExpr condition;
+    std::vector<std::pair<uint32_t, CompiledExpr>> assignments;
   };
   std::vector<Step> merge_steps;
 };

@@ -9,6 +9,9 @@
 namespace quorate::sql {
 namespace {
 
+// Each reference gets a copy, so stacked sub-queries could double an expression at every level.
+constexpr size_t kCopiedNodesMax = 64;
+
 bool only_inner_joins(const FromNode& n) {
   return n.relation ||
          (n.join == JoinKind::kInner && only_inner_joins(*n.left) && only_inner_joins(*n.right));
@@ -35,15 +38,12 @@ bool can_pull_up(Query& inner, const std::vector<FromPtr*>& path, const Position
     return false;
   if (!inner.from && !at.inner_only) return false;
   for (const Target& t : inner.targets) {
-    if (has_subquery(*t.expr)) return false;
-    // Each reference gets a copy, so stacked sub-queries could double an expression at every level.
-    constexpr size_t kCopiedNodesMax = 64;
     size_t nodes = 0;
     walk(*t.expr, [&nodes](const Expr&) { ++nodes; });
     if (nodes > kCopiedNodesMax) return false;
     // Nulls for a missing row must come out as nulls.
     const bool plain = t.expr->kind == ExprKind::kColumn && t.expr->levels_up == 0;
-    if (at.nullable && !plain) return false;
+    if (at.nullable && !plain && !(is_constant(*t.expr) && t.expr->value.is_null())) return false;
   }
   if (relations_at(inner, 1).empty()) return true;
   // LATERAL: what it refers to must be there where its conditions and columns will stand.
@@ -73,6 +73,32 @@ bool subquery_names_computed_key(Query& q, uint32_t r) {
   return found;
 }
 
+// Whether the sub-queries in the select list of relation `r` may take the places of its columns.
+// They then run only for the rows that `q` keeps. But a sub-query can be no key of a join or of a
+// group, so they may only go to the select list, and to WHERE if nothing is joined.
+bool subqueries_can_move(Query& q, uint32_t r) {
+  const std::vector<Target>& targets = q.relations[r].subquery->targets;
+  if (std::ranges::none_of(targets, [](const Target& t) { return has_subquery(*t.expr); }))
+    return true;
+  std::vector<size_t> uses(targets.size()), fitting(targets.size());
+  for_each_column(q, [&](uint32_t relation, uint32_t column) {
+    if (relation == r) ++uses[column];
+  });
+  const auto count_fitting = [&](const Expr& e) {
+    if (e.kind == ExprKind::kColumn && e.levels_up == 0 && e.relation == r) ++fitting[e.index];
+  };
+  for (const Target& t : q.targets) walk(*t.expr, count_fitting);
+  if (q.where && q.from->relation && relations_at(q.where, 1).empty())
+    walk(*q.where, count_fitting);
+  for (size_t i = 0; i < targets.size(); ++i) {
+    if (!has_subquery(*targets[i].expr)) continue;
+    size_t nodes = 0;
+    visit_expr(*targets[i].expr, [&nodes](Expr&, uint32_t) { ++nodes; });
+    if (uses[i] > fitting[i] || (uses[i] > 1 && nodes > kCopiedNodesMax)) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 void pull_up_relation(Query& q, uint32_t r) {
@@ -82,7 +108,9 @@ void pull_up_relation(Query& q, uint32_t r) {
   if (q.relations.size() + q.relations[r].subquery->relations.size() > kTreeDepthMax) return;
   open_single_values(*q.relations[r].subquery);
   const Position at = position_of(q, path);
-  if (!can_pull_up(*q.relations[r].subquery, path, at) || subquery_names_computed_key(q, r)) return;
+  if (!can_pull_up(*q.relations[r].subquery, path, at) || subquery_names_computed_key(q, r) ||
+      !subqueries_can_move(q, r))
+    return;
   const std::unique_ptr<Query> inner = std::move(q.relations[r].subquery);
   MARK("sql: rule pull_up_subqueries");
   absorb(q, *inner);

@@ -10,6 +10,7 @@
 namespace quorate::sql {
 
 void simplify_exists(Query& q, const PlanContext& context);
+void drop_unused_subqueries(Query& q, const PlanContext& context);
 void reduce_outer_joins(Query& q, const PlanContext& context);
 void pull_up_subqueries(Query& q, const PlanContext& context);
 void push_conditions(Query& q, const PlanContext& context);

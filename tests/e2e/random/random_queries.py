@@ -78,6 +78,9 @@ def subquery(r, tables, depth):
         f"{no}EXISTS (SELECT FROM {pick(tables)} {z} WHERE {link(z, r)} AND {simple(z)})",
         f"{member} {pick(tables)} {z} WHERE {where})", f"{member} {pick(tables)} {z} WHERE {where})",
         f"{member} {pick(SMALL)} {z} WHERE {z}.b = {r}.b)",
+        # These fail if they run for a row that does not need them.
+        f"CASE WHEN {r}.b > 0 THEN (SELECT 6 / {r}.b) > 1 ELSE {simple(r)} END",
+        f"coalesce({r}.b, pg_backend_pid() * 0, (SELECT id FROM t0)) < {constant()}",
         f"{r}.b < (SELECT {pick(['count', 'max'])}({z}.b) FROM {pick(SMALL)} {z} WHERE {link(z, r)})"])
 
 
