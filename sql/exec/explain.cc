@@ -177,6 +177,8 @@ class PlanOutline {
       first.back().subplan_name += fmt::format(" (returns ${})", first.size() - 1);
     }
     ShownNode root = of(*plan.root);
+    // Whether an init plan has run may tell that there is a row which a policy hides.
+    for (ShownNode& init : first) init.uncounted = tests_any_policy_;
     root.children.insert(root.children.begin(), first.begin(), first.end());
     return root;
   }
@@ -198,6 +200,7 @@ class PlanOutline {
     }
     for (const SubPlan* sub : n.subplans) out.children.push_back(named(*sub->plan, "SubPlan"));
     out.tests_policy |= n.tests_policy;
+    tests_any_policy_ |= n.tests_policy;
     for (ShownNode& child : out.children)
       child.uncounted |= n.tests_policy && child.relationship != "Outer";
     return out;
@@ -242,6 +245,7 @@ class PlanOutline {
 
   std::set<const PlanNode*> ctes_;  // shown already
   int subplans_ = 0;
+  bool tests_any_policy_ = false;
 };
 
 using PlanCounters = std::map<const PlanNode*, NodeCounters>;

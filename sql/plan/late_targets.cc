@@ -6,14 +6,13 @@
 
 #include "sql/analyze/query_walk.h"
 #include "sql/plan/rewrite.h"
-#include "sql/plan/scope.h"
 
 namespace quorate::sql {
 namespace {
 
 bool is_late_target(const Query& q, uint32_t target) {
   const Expr& e = *q.targets[target].expr;
-  return calls_volatile(e) && !has_subquery(e) &&
+  return calls_volatile(e) &&
          std::ranges::none_of(q.order_by, [=](const SortItem& s) { return s.target == target; });
 }
 
@@ -37,19 +36,20 @@ void postpone_late_targets(Query& q) {
   rows.kind = Relation::Kind::kSubquery;
   rows.subquery = std::make_unique<Query>();
   Query& inner = *rows.subquery;
-  const auto move_inside = [&](ExprPtr& e) {
-    ExprPtr column = make_column(0, static_cast<uint32_t>(rows.columns.size()), e->type);
+  const auto move_inside = [&](ExprPtr& e, uint32_t depth) {
+    ExprPtr column = make_column(0, static_cast<uint32_t>(rows.columns.size()), e->type, depth);
+    e->levels_up -= depth;
     copy_collation(*e, column.get());
     rows.columns.push_back({"?column?", e->type});
     inner.targets.emplace_back().expr = std::exchange(e, std::move(column));
   };
   for (uint32_t i = 0; i < q.targets.size(); ++i) {
     if (!is_late_target(q, i)) {
-      move_inside(q.targets[i].expr);
+      move_inside(q.targets[i].expr, 0);
       continue;
     }
-    visit_places(q.targets[i].expr, [&](ExprPtr& e, uint32_t) {
-      if (e->kind == ExprKind::kColumn && e->levels_up == 0) move_inside(e);
+    visit_places(q.targets[i].expr, [&](ExprPtr& e, uint32_t depth) {
+      if (e->kind == ExprKind::kColumn && e->levels_up == depth) move_inside(e, depth);
       return true;
     });
   }
