@@ -4,6 +4,7 @@
 #include "node/session_reactors.h"
 #include "pgwire/row_encoder.h"
 #include "runtime/sync.h"
+#include "sql/parse/passphrase.h"
 #include "sql/session/session.h"
 #include "sql/session/slices.h"
 

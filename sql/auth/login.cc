@@ -5,7 +5,6 @@
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/role.h"
-#include "sql/parse/passphrase.h"
 #include "values/types/date_time.h"
 #include "values/types/date_time_fields.h"
 
@@ -137,24 +136,6 @@ runtime::Task<Result<Oid>> authenticate(CatalogManager* manager, AuthConfig* con
 std::string logged_text(std::string_view text) {
   constexpr size_t kBytesMax = 2000;
   return fmt::format("{:?}", text.substr(0, kBytesMax));
-}
-
-std::string without_password(std::string text) {
-  text = without_passphrase(std::move(text));
-  const std::string upper = ascii_upper(text);
-  const auto word = [&](std::string_view wanted, size_t at) {
-    const auto letter = [&](size_t i) {
-      return i < upper.size() && (upper[i] == '_' || (upper[i] >= 'A' && upper[i] <= 'Z'));
-    };
-    while ((at = upper.find(wanted, at)) != upper.npos &&
-           (letter(at - 1) || letter(at + wanted.size())))
-      ++at;
-    return at;
-  };
-  const size_t verb = std::min(word("CREATE", 0), word("ALTER", 0));
-  const size_t noun = std::min({word("ROLE", verb), word("USER", verb), word("GROUP", verb)});
-  const size_t at = word("PASSWORD", noun);
-  return at == upper.npos ? text : text.substr(0, at) + "PASSWORD ********";
 }
 
 }  // namespace quorate::sql

@@ -55,7 +55,5 @@ Counter& failed_logins(runtime::Env& env);
 
 // Quoted and escaped, so that it can't break a line of the log.
 std::string logged_text(std::string_view text);
-// Cuts the text of statements where a role's password or a backup's passphrase may begin.
-std::string without_password(std::string text);
 
 }  // namespace quorate::sql

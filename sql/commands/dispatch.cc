@@ -99,6 +99,7 @@ Task<Status> analyze_and_run(CommandContext call) {
     CO_RETURN_IF_ERROR(check_restricted(bound, rules.stays_in_session));
   CO_RETURN_IF_ERROR(check_routine_body(session, &bound, statement.parsed));
   Status outcome = check_rules(call, rules);
+  std::exception_ptr ends_session;
   if (outcome.ok()) {
     Task<Status> work = row->run(call, &bound.body);
     if (rules.evaluates && has_routines(*session.transaction.catalog))
@@ -107,11 +108,12 @@ Task<Status> analyze_and_run(CommandContext call) {
       outcome = co_await work;
     } catch (const Refusal& refusal) {
       // A schema change or a commit that was left halfway is cleared up by the end of the session.
-      if (rules.audited || session.statement.commit_untold) throw;
+      if (rules.audited || session.statement.commit_untold) ends_session = std::current_exception();
       outcome = refusal.status();
     }
   }
   if (rules.audited) session.audit("statement", statement.parsed.text(), outcome);
+  if (ends_session) std::rethrow_exception(ends_session);
   co_return outcome;
 }
 

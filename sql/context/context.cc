@@ -5,6 +5,7 @@
 #include "runtime/fault_points.h"
 #include "sql/catalog/database_catalog.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/parse/logged_statement.h"
 #include "sql/system/text_search.h"
 #include "values/types/date_time.h"
 
@@ -225,8 +226,8 @@ void SessionContext::audit(std::string_view event, std::string_view text,
       logged_text(state.about.user), logged_text(state.about.database), state.about.client_addr,
       code.view(),
       text.empty() ? ""
-                   : fmt::format(" role={} statement={}", logged_text(current_user()),
-                                 logged_text(without_password(std::string(text)))));
+                   : fmt::format(" role={} statement={:?}", logged_text(current_user()),
+                                 logged_statement(text, LoggedComments::kDropped)));
 }
 
 int64_t SessionContext::clock_micros() const {

@@ -2,6 +2,7 @@
 
 #include "sql/context/context.h"
 #include "sql/exec/explain.h"
+#include "sql/parse/logged_statement.h"
 #include "sql/parse/passphrase.h"
 #include "sql/parse/statement_shape.h"
 
@@ -32,7 +33,9 @@ void StatementMeter::note_query(std::string_view text) {
   // Not in the middle of a character.
   while (size < text.size() && size > 0 && (static_cast<uint8_t>(text[size]) & 0xc0) == 0x80)
     --size;
-  s_.state.query.assign(text.substr(0, size));
+  const size_t secret = size < text.size() ? secret_of_long_body(text, size) : size;
+  s_.state.query.assign(text.substr(0, std::min(size, secret)));
+  if (secret < size) s_.state.query += kHiddenSecret;
   if (const int64_t idle = s_.eval.statement_micros - s_.state.state_change; idle > 0) {
     const Use kind = s_.transaction.in_block() ? Use::kIdleInBlockMicros : Use::kIdleMicros;
     s_.usage.of_database()[kind] += static_cast<uint64_t>(idle);
@@ -68,7 +71,9 @@ void StatementMeter::log_statement(std::string_view tag) {
   if (query_logged_ || level > s_.settings.typed().log_statements) return;
   query_logged_ = true;
   s_.node.client.env().log.info("session {}: statement: {}", s_.state.about.pid,
-                                without_password(s_.state.query));
+                                s_.client_text.empty()
+                                    ? without_password(s_.state.query)
+                                    : logged_statement(s_.client_text, LoggedComments::kKept));
 }
 
 void StatementMeter::measure_transaction() {

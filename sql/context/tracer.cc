@@ -4,6 +4,7 @@
 
 #include "sql/context/context.h"
 #include "sql/monitor/story.h"
+#include "sql/parse/passphrase.h"
 
 namespace quorate::sql {
 

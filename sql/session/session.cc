@@ -8,6 +8,7 @@
 #include "sql/context/past.h"
 #include "sql/context/staleness.h"
 #include "sql/parse/length.h"
+#include "sql/parse/passphrase.h"
 #include "sql/session/session_running.h"
 #include "values/types/date_time.h"
 #include "values/types/scalar_io.h"

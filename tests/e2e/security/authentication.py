@@ -104,15 +104,28 @@ def passwords(admin, theirs):
     same(verdict(OURS, "postgres", "secret"), "ok")
     same(verdict(OURS), 'password authentication failed for user "postgres"')
     run(admin, "ALTER ROLE wide SET log_statement = 'all'")
-    wide = connect(OURS, "wide", "secret")
+    wide, watcher = connect(OURS, "wide", "secret"), connect(OURS, "postgres", "secret")
+    run(admin, "CREATE EXTENSION IF NOT EXISTS pg_stat_statements")
     same(run(wide, "ALTER USER wide PASSWORD 'new-secret'"), [])
     same(run(admin, f"SELECT query FROM pg_stat_activity WHERE pid = {wide.get_backend_pid()}"),
          [("ALTER USER wide PASSWORD ********",)])
     same(verdict(OURS, "wide", "new-secret"), "ok")
     verdict(OURS, "two\nlines")
+    run(admin, "SET log_statement = 'all'; SET log_min_duration_statement = 0; SET quorate.slow_statement_time = 0")
+    body = "DECLARE p text := 'new-secret'; BEGIN" + " " * 2000 + "EXECUTE format('ALTER ROLE wide PASSWORD %L', p); END"
+    for text in (f"DO $${body}$$", f"CREATE PROCEDURE renew() LANGUAGE plpgsql AS $${body}$$", "CALL renew()",
+                 "/* create subscription connection = */ DROP PROCEDURE renew"):
+        same(run(admin, text), [])
+        for view in "pg_stat_activity", "pg_stat_statements", "quorate.slow_statements":
+            rows = run(watcher, f"SELECT query FROM {view}")
+            assert isinstance(rows, list) and rows and "secret" not in repr(rows), (view, rows)
+    run(admin, "RESET ALL; SELECT set_config('role', 'wide', true)")
     log = LOG.read_text()
     assert "secret" not in log and verifier not in log and "two\nlines" not in log
-    assert "audit: login refused" in log and 'statement="CREATE DATABASE ann"' in log
+    assert "audit: login refused" in log
+    for text in ("CREATE DATABASE ann", "ALTER ROLE wide PASSWORD ********", "DROP PROCEDURE renew",
+                 "CREATE PROCEDURE renew() LANGUAGE plpgsql AS ********", "SELECT set_config('role', 'wide', true)"):
+        assert f'statement="{text}"' in log, text
 
 
 def prepared_passwords(admin):
