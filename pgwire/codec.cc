@@ -300,8 +300,11 @@ void put_error(Bytes& out, char type, std::string_view severity, const Status& e
   put_field(out, 'c', f.column);
   put_field(out, 'd', f.type);
   put_field(out, 'n', f.constraint);
-  // Drivers recognize this error by the name of PostgreSQL's routine, and prepare again.
+  // Drivers recognize these errors by the name of PostgreSQL's routine, and prepare again.
   if (sql::is_changed_result(error)) put_field(out, 'R', "RevalidateCachedQuery");
+  if (error.sqlstate() == sqlstate::kInvalidSqlStatementName &&
+      error.message().starts_with("prepared statement "))
+    put_field(out, 'R', "FetchPreparedStatement");
   out.push_back('\0');
   end_message(out, at);
 }

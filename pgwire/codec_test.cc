@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "runtime/random.h"
+#include "sql/context/changed_result.h"
 
 namespace quorate::pgwire {
 namespace {
@@ -81,6 +82,18 @@ TEST(Codec, error_has_every_field) {
   put_error(out, 'E', "ERROR",
             invalid_argument("m").with_detail("d").with_hint("h").with_position(3));
   EXPECT_EQ(BytesView(out).substr(5), BytesView("SERROR\0VERROR\0C22023\0Mm\0Dd\0Hh\0P3\0\0", 34));
+}
+
+// Drivers that see this name report a stale prepared statement in place of the error.
+TEST(Codec, only_a_changed_result_names_the_routine_of_stale_plans) {
+  const auto is_stale_plan = [](const Status& error) {
+    Bytes out;
+    put_error(out, 'E', "ERROR", error);
+    return out.find("RRevalidateCachedQuery") != Bytes::npos;
+  };
+  EXPECT_TRUE(is_stale_plan(sql::changed_result()));
+  EXPECT_FALSE(
+      is_stale_plan(failed_precondition("cannot truncate", sqlstate::kFeatureNotSupported)));
 }
 
 }  // namespace

@@ -22,6 +22,8 @@ constexpr size_t kOutBytesMax = 256 * 1024;
 constexpr size_t kKeptBytesMax = 1024 * 1024;
 // What is read while a statement runs; the rest waits in the socket.
 constexpr size_t kAheadBytesMax = 1024 * 1024;
+// How long a notice waits for the end of its statement.
+constexpr runtime::Duration kNoticeDelay = std::chrono::milliseconds(100);
 // Of a statement's text, in the log.
 constexpr size_t kLoggedTextMax = 300;
 
@@ -77,6 +79,7 @@ Connection::Connection(runtime::Env& env, std::unique_ptr<runtime::Stream> strea
       scope_(*env.executor) {}
 
 Connection::~Connection() {
+  if (notice_timer_ != 0) env_.executor->cancel_timer(notice_timer_);
   if (key_.pid != 0) cancels_->release(key_);
 }
 
@@ -315,7 +318,43 @@ Task<Status> Connection::write_out() {
 Task<Status> Connection::begin_write() {
   flush_wanted_ = false;
   writes_since_ = ticks_;
+  if (sending_notices_) return write_after_notices();
+  settle_notices();
   return stream_->write(out_, CancelToken());
+}
+
+void Connection::schedule_notices() {
+  if (notice_timer_ != 0 || sending_notices_) return;
+  notice_timer_ = env_.executor->schedule_after(kNoticeDelay, [this] {
+    notice_timer_ = 0;
+    if (writes_since_ || notices_to_ <= left_bytes_ + sent_early_) return;
+    sending_notices_ = true;
+    scope_.spawn_now(send_notices());
+  });
+}
+
+// If the client is gone, the next ordinary write finds that out.
+Task<void> Connection::send_notices() {
+  const size_t end = notices_to_ - left_bytes_;
+  const Bytes part = out_.substr(sent_early_, end - sent_early_);
+  sent_early_ = end;
+  (void)co_await stream_->write(part, CancelToken());
+  sending_notices_ = false;
+  notices_sent_.wake_all();
+  if (notices_to_ > left_bytes_ + sent_early_) schedule_notices();
+}
+
+Task<Status> Connection::write_after_notices() {
+  while (sending_notices_) (void)co_await notices_sent_.wait();
+  settle_notices();
+  co_return co_await stream_->write(out_, CancelToken());
+}
+
+void Connection::settle_notices() {
+  if (notice_timer_ != 0) env_.executor->cancel_timer(std::exchange(notice_timer_, 0));
+  if (sent_early_ == 0) return;
+  out_.erase(0, sent_early_);
+  left_bytes_ += std::exchange(sent_early_, 0);
 }
 
 Status Connection::end_write(const Status& outcome) {
@@ -382,11 +421,7 @@ Task<bool> Connection::dispatch(Frame frame) {
         constexpr std::string_view kBindComplete("2\0\0\0\4", 5);
         if (sql::is_changed_result(s) && s.fields().where.empty() && out_.ends_with(kBindComplete))
           out_.resize(out_.size() - kBindComplete.size());
-        put_error(out_, 'E', "ERROR", s);
-        if (lost_sync_) {
-          fatal(violation("terminating connection because protocol synchronization was lost"));
-          co_return false;
-        }
+        if (!tell_error(s)) co_return false;
         skipping_ = true;
         flush_wanted_ = true;
       }
@@ -424,12 +459,7 @@ Task<void> Connection::query(BytesView body) {
       ending_ = true;
       co_return;
     }
-    put_error(out_, 'E', "ERROR", s);
-    if (lost_sync_) {
-      fatal(violation("terminating connection because protocol synchronization was lost"));
-      ending_ = true;
-      co_return;
-    }
+    if (!tell_error(s)) co_return;
   }
   ready();
 }
@@ -528,7 +558,7 @@ Status Connection::close(BytesView body) {
 Task<void> Connection::sync() {
   skipping_ = false;
   Status s = co_await session_->sync(this);
-  if (!s.ok() && !is_gone(s)) put_error(out_, 'E', "ERROR", s);
+  if (!s.ok() && !is_gone(s) && !tell_error(s)) co_return;
   ready();
 }
 
@@ -548,6 +578,19 @@ bool Connection::sync_follows() const {
   if (!now.ok() || !now->has_value()) return false;
   rest.remove_prefix((*now)->bytes);
   return !rest.empty() && rest[0] == 'S';
+}
+
+bool Connection::tell_error(const Status& error) {
+  if (!shutdown_.ok() && error.sqlstate() == sqlstate::kAdminShutdown) {
+    shutdown_ = error;  // run() sends it as FATAL
+    return false;
+  }
+  put_error(out_, 'E', "ERROR", error);
+  if (lost_sync_) {
+    fatal(violation("terminating connection because protocol synchronization was lost"));
+    ending_ = true;
+  }
+  return !lost_sync_ && !terminated_;
 }
 
 void Connection::fatal(const Status& error) {
@@ -577,6 +620,7 @@ void Connection::notice(std::string_view severity, const Status& notice) {
   if (notices_to_ != mark()) notices_from_ = mark();
   put_error(out_, 'N', severity, notice);
   notices_to_ = mark();
+  schedule_notices();
 }
 
 void Connection::parameter_status(std::string_view name, std::string_view value) {
@@ -587,11 +631,12 @@ bool Connection::should_flush() const { return out_.size() >= kOutBytesMax; }
 Task<Status> Connection::flush() { return write_out(); }
 
 bool Connection::rewind(uint64_t mark) {
-  if (mark < left_bytes_ && (mark < notices_from_ || left_bytes_ > notices_to_)) {
+  const uint64_t sent = left_bytes_ + sent_early_;
+  if (mark < sent && (mark < notices_from_ || sent > notices_to_)) {
     MARK("pgwire: a result has left and can't be taken back");
     return false;
   }
-  const uint64_t end = std::max(mark, left_bytes_);
+  const uint64_t end = std::max(mark, sent);
   out_.resize(end - left_bytes_);
   notices_to_ = std::min(notices_to_, end);
   notices_from_ = std::min(notices_from_, end);

@@ -10,6 +10,10 @@
 // one recv and one send, and a slow reader holds up only itself. Input is taken a message at a
 // time, so a client that does not wait for answers is held up by TCP.
 //
+// A notice does not wait for the end of a slow statement. After a short delay, a task beside the
+// statement sends the output up to the last notice. The delay lets a quick statement cost one send,
+// and be retried without the client seeing its notices twice.
+//
 // While a statement runs for long, tick() begins to read ahead: that is how a client that has gone
 // is noticed, and what it held is released. One that went without a word (power, a gateway that
 // forgot it) is found by the stream's keepalive.
@@ -114,6 +118,8 @@ class Connection final : private sql::ResultSink {
   bool put_notifications();
   runtime::Task<Status> fill_listening(runtime::CancelToken token);
   bool sync_follows() const;
+  // Sends the error of a message. False: the connection ends, and must not say that it is ready.
+  bool tell_error(const Status& error);
   void fatal(const Status& error);
 
   // --- bytes ---
@@ -124,6 +130,11 @@ class Connection final : private sql::ResultSink {
   // Its two halves.
   runtime::Task<Status> begin_write();
   Status end_write(const Status& outcome);
+  void schedule_notices();
+  runtime::Task<void> send_notices();
+  runtime::Task<Status> write_after_notices();
+  // Stops the timer, and removes from the buffer what send_notices() has sent.
+  void settle_notices();
 
   // --- sql::ResultSink ---
   void describe(const sql::ResultShape& shape) override;
@@ -163,7 +174,13 @@ class Connection final : private sql::ResultSink {
   size_t frame_bytes_ = 0;  // of the message being worked on, at in_at_; 0: it is in held_
   Bytes held_;              // the statement's own message while COPY reads further ones
   Bytes out_;
-  uint64_t left_bytes_ = 0;  // written to the stream so far
+  uint64_t left_bytes_ = 0;  // written to the stream and removed from out_ so far
+  // The start of out_ that send_notices() has sent. It stays there, because a paused statement may
+  // be in the middle of a message.
+  size_t sent_early_ = 0;
+  runtime::TimerId notice_timer_ = 0;
+  bool sending_notices_ = false;
+  runtime::WaitList notices_sent_{*env_.executor};
   // Marks between which the output is notices alone. A statement that runs again may repeat these.
   uint64_t notices_from_ = 0, notices_to_ = 0;
   bool flush_wanted_ = false;  // the client waits for what is in out_

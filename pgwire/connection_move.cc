@@ -6,7 +6,8 @@ namespace quorate::pgwire {
 
 bool Connection::depart() {
   move_due_ = false;
-  if (!session_->can_move() || !ahead_error_.ok() || leave_.cancelled()) return false;
+  if (!session_->can_move() || !ahead_error_.ok() || leave_.cancelled() || sending_notices_)
+    return false;
   auto* movable = dynamic_cast<runtime::MovableStream*>(stream_.get());
   if (movable == nullptr) return false;
   const std::optional<runtime::CoreId> to =
@@ -14,6 +15,7 @@ bool Connection::depart() {
   if (!to) return false;
   MARK("pgwire: a connection changes reactors");
   scope_.cancel_all();  // reading ahead
+  settle_notices();
   auto moved = std::make_unique<MovedConnection>();
   moved->to = *to;
   moved->ticket = ticket_;

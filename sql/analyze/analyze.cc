@@ -10,6 +10,23 @@ extern "C" {
 
 namespace quorate::sql {
 
+static void restore_unknown_fields(Expr* row) {
+  if (row->kind != ExprKind::kRow || row->type.oid != oid::kRecord) return;
+  for (const ExprPtr& field : row->args) {
+    if (field->untyped && field->type.oid == oid::kText) field->type = Type{oid::kUnknown};
+    restore_unknown_fields(field.get());
+  }
+}
+
+// The binary form of ROW('a') tells the client that its field has the type unknown. Wherever a row
+// is compared or used further, such a field is text.
+static void show_unknown_fields(Query* q) {
+  if (q->command != Command::kSelect || q->distinct || !q->group_by.empty()) return;
+  for (uint32_t i = 0; i < q->targets.size(); ++i)
+    if (std::ranges::count(q->order_by, i, &SortItem::target) == 0)
+      restore_unknown_fields(q->targets[i].expr.get());
+}
+
 Result<std::unique_ptr<Query>> analyze(const ParsedStatement& statement, AnalyzeContext& context) {
   return within_limits(AllocationLimit::kAnySize, [&]() -> Result<std::unique_ptr<Query>> {
     Analyzer a(statement, context);
@@ -20,6 +37,7 @@ Result<std::unique_ptr<Query>> analyze(const ParsedStatement& statement, Analyze
       forget_ambiguous_stars(&context.variables->new_body->names);
     }
     RETURN_IF_ERROR(a.finish_params(q.get()));
+    if (context.variables == nullptr) show_unknown_fields(q.get());
     return q;
   });
 }

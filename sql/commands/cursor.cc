@@ -72,9 +72,8 @@ Task<Status> fetch_from(CommandContext call, Portal* p, const FetchStatement* s)
   RowBatch batch;
   batch.reset(static_cast<uint32_t>(p->keyed->columns.size()));
   p->given = 0;
-  ResultShape shape = shape_of(*p->statement, p->formats);
-  if (!p->formats.empty() && call.extended) shape.formats = p->formats;
-  if (p->formats.empty() && call.extended) shape.formats = call.formats;
+  // The formats of a Bind message override DECLARE BINARY.
+  const ResultShape shape = shape_of(*p->statement, call.extended ? call.formats : p->formats);
   if (!s->move && call.describe) call.sink->describe(shape);
   for (int64_t at = first; step > 0 ? at <= last : at >= last; at += step) {
     if (at < 1 || at > rows()) continue;
@@ -174,6 +173,9 @@ Task<Status> fetch(CommandContext call, const FetchStatement* s) {
     co_return co_await call.finish(moved);
   }
   CO_RETURN_IF_ERROR(p->check_runnable());
+  if (!s->move)
+    CO_RETURN_IF_ERROR(
+        check_result_formats(call.formats.size(), p->statement->plan->columns.size()));
   p->used_at = session.node.client.now();
   // A transaction that runs again would not find it where it was.
   if (p->from_earlier_transaction) ++session.statement.irreversible_calls;

@@ -6,14 +6,13 @@
 
 namespace quorate::sql {
 
-// No other error has this class together with this SQLSTATE.
+inline constexpr std::string_view kChangedResult = "cached plan must not change result type";
+
 inline Status changed_result() {
-  return failed_precondition("cached plan must not change result type",
-                             sqlstate::kFeatureNotSupported);
+  return failed_precondition(std::string(kChangedResult), sqlstate::kFeatureNotSupported);
 }
 inline bool is_changed_result(const Status& s) {
-  return s.code() == StatusCode::kFailedPrecondition &&
-         s.sqlstate() == sqlstate::kFeatureNotSupported;
+  return s.sqlstate() == sqlstate::kFeatureNotSupported && s.message() == kChangedResult;
 }
 
 }  // namespace quorate::sql

@@ -30,6 +30,12 @@ Status check_no_view_is_filled(const Plan& plan, const Routines& routines) {
   }
   return {};
 }
+
+bool has_same_columns(const Plan& a, const Plan& b) {
+  return std::ranges::equal(a.columns, b.columns, [](const PlanColumn& x, const PlanColumn& y) {
+    return x.name == y.name && x.type == y.type;
+  });
+}
 }  // namespace
 
 ResultShape shape_of(const CachedStatement& s, std::span<const int16_t> formats) {
@@ -123,11 +129,11 @@ Task<Result<uint64_t>> PlanRunner::run_to_end(PlanRef plan, std::span<const Datu
 // --- the client's statements ---
 
 Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
-  const uint64_t mark = r.sink->mark();
+  uint64_t mark = r.sink->mark();
+  PlanRef described;  // set once the client has received its RowDescription
   const size_t settings_mark = s_.settings.mark();
   const Participants::Marks marks = s_.transaction.participants.mark();
   const uint64_t irreversible_calls = s_.statement.irreversible_calls;
-  holds_notices = holds_notices && s_.in_routine();
   const auto forget = [](OwnScans* scans) { *scans = {}; };
   const std::unique_ptr<OwnScans, decltype(forget)> scans(r.commits ? &scans_ : nullptr);
   if (scans) {
@@ -142,10 +148,10 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
     s_.statement.warnings.clear();
     s_.statement.awaited.clear();
     s_.statement.lock_taken = false;
-    uint64_t rows = 0;
+    uint64_t rows = 0, rows_mark = mark;
     bool from_commit = false;
     const Guess guess = attempt == 0 ? allowed_guess(r) : Guess::kNone;
-    Status s = co_await run_plan_once(&r, reader, guess, &rows);
+    Status s = co_await run_plan_once(&r, reader, guess, &rows, &rows_mark);
     if (s.ok()) s = s_.versions.check_locks(*r.statement->plan);
     if (s.ok() && !r.commits && s_.statement.lock_taken)
       CO_RETURN_IF_ERROR(co_await s_.block.renew_snapshot());
@@ -175,7 +181,13 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
     if (!may_retry(s, attempt) ||
         (s_.transaction.in_block() && !s_.transaction.txn->can_restart(s)))
       co_return s;
-    if (!s_.node.client.planted.has<"rows_sent_twice">() && !r.sink->rewind(mark)) co_return s;
+    if (!s_.node.client.planted.has<"rows_sent_twice">() && !r.sink->rewind(mark)) {
+      // A notice may have taken the RowDescription with it, but no row.
+      if (!r.sink->rewind(rows_mark)) co_return s;
+      described = r.statement->plan;
+      r.describe = false;
+      mark = rows_mark;
+    }
     ++s_.meter.cost.retries;
     if (s_.transaction.statements == 0) s_.usage.forget_attempt();
     s_.meter.measure_transaction();
@@ -186,8 +198,9 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
       if (s_.transaction.writer == nullptr) s_.versions.drop_catalog();
     }
     s_.transaction.participants.undo_statement(marks);
-    if (r.statement->plan->calls_routines) s_.undo_settings(settings_mark);
+    if (s_.settings.mark() != settings_mark) s_.undo_settings(settings_mark);
     CO_RETURN_IF_ERROR(co_await start_over(s, attempt, &r));
+    if (described != nullptr && !has_same_columns(*described, *r.statement->plan)) co_return s;
   }
 }
 
@@ -217,7 +230,7 @@ Status PlanRunner::judge_guess(Guess guess, Status outcome, bool from_commit) {
 }
 
 Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, Guess guess,
-                                       uint64_t* rows) {
+                                       uint64_t* rows, uint64_t* rows_mark) {
   // A read of the past takes no table locks, which schema changes would wait for.
   if (r->statement->only_verifies && r->commits && s_.transaction.txn == nullptr &&
       !s_.transaction.modes.as_of) {
@@ -249,7 +262,8 @@ Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, 
   ResultShape shape = shape_of(statement, r->formats);
   const bool gives_rows = statement.gives_rows();
   if (gives_rows && r->describe) r->sink->describe(shape);
-  exec.take_back_output = [sink = r->sink, mark = r->sink->mark()] { return sink->rewind(mark); };
+  *rows_mark = r->sink->mark();
+  exec.take_back_output = [sink = r->sink, mark = *rows_mark] { return sink->rewind(mark); };
   for (;;) {
     CO_RETURN_IF_ERROR(co_await execution->next(&batch));
     s_.perhaps_fail_check();
@@ -374,18 +388,6 @@ void PlanRunner::note_row_moved(BytesView old_key) {
 }
 
 // --- waiting ---
-
-// Not where a conflict is likely to make the whole statement run again, unseen.
-bool PlanRunner::has_notices_to_send() const {
-  const TransactionState& t = s_.transaction;
-  return holds_notices && s_.client != nullptr &&
-         (t.statements > 0 || t.txn->isolation() == txn::Isolation::kReadCommitted);
-}
-
-Task<Status> PlanRunner::send_notices() {
-  holds_notices = false;
-  return s_.client->flush();
-}
 
 Task<Status> PlanRunner::evaluate(const CompiledExpr* expr, std::span<const Datum> row,
                                   Datum* out) {

@@ -75,18 +75,16 @@ class PlanRunner final : public SessionEffects {
   bool can_undo_effects(const Mark& mark) const override;
   void undo_effects(const Mark& mark) override;
   void note_row_moved(BytesView old_key) override;
-  bool has_notices_to_send() const override;
-  runtime::Task<Status> send_notices() override;
 
   StraightRun* straight = nullptr;  // set by the session
-  bool holds_notices = false;       // a routine's notice may not have been sent yet
   RowBatch batch;                   // of the statement that runs to its end; kept for its memory
 
  private:
   // Where the row of a write may come from, besides the leaseholder's storage.
   enum class Guess : uint8_t { kNone, kProposal, kProposalOrReplica };
+  // `rows_mark` gets the sink's mark between the RowDescription and the first row.
   runtime::Task<Status> run_plan_once(const Invocation* r, PlanReader* reader, Guess guess,
-                                      uint64_t* rows);
+                                      uint64_t* rows, uint64_t* rows_mark);
   Guess allowed_guess(const Invocation& r);
   Status judge_guess(Guess guess, Status outcome, bool from_commit);
   bool holds_output(const ResultSink& sink);

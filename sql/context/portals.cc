@@ -70,6 +70,12 @@ Status Portals::check_room_for_portal(const Portal& added) const {
 // Without a sink the rows are skipped; the portal must not be done then.
 Task<Status> Portals::execute_some(Portal* portal, uint64_t rows_max, ResultSink* sink) {
   CO_RETURN_IF_ERROR(portal->check_runnable());
+  const Status done = co_await run_some(portal, rows_max, sink);
+  portal->failed = !done.ok();
+  co_return done;
+}
+
+Task<Status> Portals::run_some(Portal* portal, uint64_t rows_max, ResultSink* sink) {
   const CachedStatement& statement = *portal->statement;
   if (portal->done && portal->execution == nullptr) {
     sink->complete(complete_tag(statement, 0));
@@ -196,7 +202,7 @@ Task<Status> Portals::settle_portals(const Plan* next) {
 bool Portals::hold_locked_rows() const {
   return std::ranges::any_of(open, [](const auto& entry) {
     const Portal& p = *entry.second;
-    if (p.execution == nullptr || !(p.is_cursor || (p.kept && !p.done))) return false;
+    if (p.execution == nullptr || !(p.is_cursor || (p.kept && !p.done && !p.failed))) return false;
     return !p.statement->plan->read_only || p.statement->plan->calls_routines;
   });
 }
@@ -356,12 +362,14 @@ void Portals::drop_newer_than(uint64_t savepoint) {
   });
 }
 
-void Portals::drop_after_error(const Savepoint* last) {
-  std::erase_if(open, [last](const auto& entry) {
-    const Portal& p = *entry.second;
-    return !p.is_cursor ||
-           !(p.from_earlier_transaction || (last != nullptr && p.made_at_mark <= last->mark));
-  });
+void Portals::fail_after_error(const Savepoint* last) {
+  for (const auto& [name, p] : open) {
+    if (p->from_earlier_transaction || (last != nullptr && p->made_at_mark <= last->mark)) continue;
+    p->failed = true;
+    p->execution.reset();
+    p->rows.reset();
+    p->batch = {};
+  }
 }
 
 }  // namespace quorate::sql

@@ -86,10 +86,12 @@ class Portals {
   runtime::Task<Status> hold_cursors();
   void drop_portals(bool committed);
   void drop_newer_than(uint64_t savepoint);
-  // `last`: the block's newest savepoint, or null.
-  void drop_after_error(const Savepoint* last);
+  // Stops the portals that are newer than `last`, the block's newest savepoint, or all if that is
+  // null. They keep their names until the rollback.
+  void fail_after_error(const Savepoint* last);
 
  private:
+  runtime::Task<Status> run_some(Portal* portal, uint64_t rows_max, ResultSink* sink);
   runtime::Task<Status> next_batch(Portal* portal, uint64_t wanted);
   runtime::Task<Status> fetch_rows(Portal* portal, uint64_t rows_max, ResultSink* sink,
                                    ResultShape shape, bool* more);

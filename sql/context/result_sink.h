@@ -47,6 +47,7 @@ class ResultSink {
   virtual void empty_query() = 0;  // instead of complete()
 
   // --- at any time ---
+  // The notice reaches the client soon, also if the statement then waits.
   virtual void notice(std::string_view severity, const Status& notice) = 0;
   virtual void parameter_status(std::string_view name, std::string_view value) = 0;
 

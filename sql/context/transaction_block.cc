@@ -418,7 +418,8 @@ Task<void> TransactionBlock::failed() {
   t_.block = Block::kFailed;
   // ROLLBACK TO gives back what is older than its savepoint.
   const Savepoint* const last = t_.savepoints.empty() ? nullptr : &t_.savepoints.back();
-  s_.portals.drop_after_error(last);
+  s_.portals.fail_after_error(last);
+  s_.undo_settings(last != nullptr ? last->settings_mark : 0);
   const Participants::Marks marks =
       last != nullptr ? last->participant_marks : Participants::Marks{};
   // Nothing of it can be kept, so what it holds is given back at once.

@@ -127,9 +127,6 @@ class SessionEffects {
   virtual bool can_undo_effects(const Mark& mark) const = 0;
   virtual void undo_effects(const Mark& mark) = 0;
   virtual void note_row_moved(BytesView old_key) = 0;
-  // Before the statement may wait for another transaction.
-  virtual bool has_notices_to_send() const = 0;
-  virtual runtime::Task<Status> send_notices() = 0;
 };
 
 // Of all attempts of one statement that writes or locks at SERIALIZABLE. A long one beside writers would

@@ -36,8 +36,6 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const ScanNode&
   options.stored = primary ? node.codec->stored_columns() : 0;
   auto found = std::make_shared<range::RowSet>();
   if (!txn->try_get(keys, options, found.get())) {
-    if (locks && context.effects != nullptr && context.effects->has_notices_to_send())
-      CO_RETURN_IF_ERROR(co_await context.effects->send_notices());
     Status read = co_await read_rows(txn, std::move(keys), options, found.get());
     if (!read.ok()) co_return locks ? row_lock_error(read, *node.table, node.with_version) : read;
   }

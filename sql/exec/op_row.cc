@@ -16,6 +16,26 @@ uint64_t rows_to_compute(const std::vector<CompiledExpr>& exprs, uint64_t wanted
   return std::ranges::any_of(exprs, &CompiledExpr::has_subquery) ? wanted : UINT64_MAX;
 }
 
+// An error in one row's data comes after the earlier rows of its batch, as it would if rows were
+// computed one at a time. Other errors end the statement at once, as do those of expressions that
+// wait, call routines or run sub-queries, which may have stopped halfway through a change.
+class HeldError {
+ public:
+  // What next() returns after `failed` has given `error`. `out` has only whole rows.
+  Status hold(Status error, const CompiledExpr& failed, const RowBatch& out) {
+    if (out.rows() == 0 || failed.may_wait() || failed.has_subquery() ||
+        !error.sqlstate().view().starts_with("22"))
+      return error;
+    error_ = std::move(error);
+    return Status();
+  }
+  Status take() { return error_.ok() ? Status() : std::exchange(error_, Status()); }
+  void forget() { error_ = Status(); }
+
+ private:
+  Status error_;
+};
+
 class Filter : public OperatorOf<FilterNode> {
  public:
   Filter(const FilterNode& node, ExecContext& context, const Frame* outer)
@@ -23,6 +43,7 @@ class Filter : public OperatorOf<FilterNode> {
         input_(make_operator(*node.children[0], context, outer)) {}
   runtime::Task<Status> open() override {
     next_ = batch_.rows();
+    held_.forget();
     return input_->open();
   }
   void send_partials_to(PartialSink* sink) override { input_->send_partials_to(sink); }
@@ -39,6 +60,7 @@ class Filter : public OperatorOf<FilterNode> {
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
+    CO_RETURN_IF_ERROR(held_.take());
     const bool single = needs_single_rows(node_.exprs);
     while (out->rows() == 0) {
       if (next_ >= batch_.rows()) {
@@ -63,9 +85,9 @@ class Filter : public OperatorOf<FilterNode> {
             f.error = co_await evaluate(e, f, &v);
             all = f.error.ok() && !v.is_null() && v.as_bool();
           }
+          if (!f.error.ok()) co_return held_.hold(f.error, e, *out);
           if (!all) break;
         }
-        CO_RETURN_IF_ERROR(f.error);
         if (!all) continue;
         std::span<Datum> from = batch_.row(r), to = out->add();
         std::move(from.begin(), from.end(), to.begin());
@@ -98,6 +120,7 @@ class Filter : public OperatorOf<FilterNode> {
   }
 
   OperatorPtr input_;
+  HeldError held_;
   absl::flat_hash_set<Bytes> listed_;
   RowBatch batch_;
   size_t next_ = 0;  // in batch_
@@ -113,6 +136,7 @@ class Project : public OperatorOf<ProjectNode> {
         input_(make_operator(*node.children[0], context, outer)) {}
   runtime::Task<Status> open() override {
     rest_.reset();
+    held_.forget();
     return input_->open();
   }
   void want(uint64_t rows) override {
@@ -132,6 +156,7 @@ class Project : public OperatorOf<ProjectNode> {
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
+    CO_RETURN_IF_ERROR(held_.take());
     // The output's views may look into counted values of the input row: the batch is kept with it.
     std::shared_ptr<RowBatch> batch = std::move(rest_);
     if (batch == nullptr) {
@@ -153,7 +178,10 @@ class Project : public OperatorOf<ProjectNode> {
       Frame f = frame(batch->row(next_));
       for (size_t i = 0; i < node_.exprs.size(); ++i) {
         if (!node_.exprs[i].eval(f, &row[i])) {
-          if (f.error.code() != StatusCode::kUnavailable) co_return f.error;
+          if (f.error.code() != StatusCode::kUnavailable) {
+            out->drop_last();
+            co_return held_.hold(f.error, node_.exprs[i], *out);
+          }
           CO_RETURN_IF_ERROR(co_await evaluate(node_.exprs[i], f, &row[i]));
           f.error = Status();
         }
@@ -168,6 +196,7 @@ class Project : public OperatorOf<ProjectNode> {
 
  private:
   OperatorPtr input_;
+  HeldError held_;
   std::shared_ptr<RowBatch> rest_;  // whose rows from next_ on did not fit into the last output
   size_t next_ = 0;
   uint64_t rows_max_ = UINT64_MAX;
@@ -184,6 +213,7 @@ class ProjectSet : public OperatorOf<ProjectSetNode> {
     next_ = 0;
     batch_.reset(0);
     sets_.clear();
+    held_.forget();
     return input_->open();
   }
   // One row of the input may give all that is wanted.
@@ -191,6 +221,7 @@ class ProjectSet : public OperatorOf<ProjectSetNode> {
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
+    CO_RETURN_IF_ERROR(held_.take());
     while (!out->full()) {
       if (sets_.empty()) {
         if (next_ >= batch_.rows()) {
@@ -209,7 +240,8 @@ class ProjectSet : public OperatorOf<ProjectSetNode> {
         if (node_.exprs[c].may_wait()) {
           CO_RETURN_IF_ERROR(co_await evaluate(node_.exprs[c], f, &to[c]));
         } else if (!node_.exprs[c].eval(f, &to[c])) {
-          co_return f.error;
+          out->drop_last();
+          co_return held_.hold(f.error, node_.exprs[c], *out);
         }
         to[c] = to[c].own();
       }
@@ -276,6 +308,7 @@ class ProjectSet : public OperatorOf<ProjectSetNode> {
   }
 
   OperatorPtr input_;
+  HeldError held_;
   RowBatch batch_;
   size_t next_ = 0;  // in batch_
   std::vector<Datum> row_;

@@ -44,8 +44,6 @@ runtime::Task<Result<range::RowSet>> get_or_wait(ExecContext* context, std::vect
                                                  txn::ReadOptions options) {
   range::RowSet rows;
   if (keys.empty() || context->txn->try_get(keys, options, &rows)) co_return std::move(rows);
-  if (context->effects != nullptr && context->effects->has_notices_to_send())
-    CO_RETURN_IF_ERROR(co_await context->effects->send_notices());
   co_return co_await context->txn->get(std::move(keys), options);
 }
 

@@ -75,12 +75,7 @@ Status RoutineHost::notice(std::string_view severity, const Status& notice) {
     s_.client->notice(severity, notice);
   else
     s_.notice(s_.client, severity, notice);
-  // Notices wait in the buffer, so that a statement can be run again, but not for long.
-  constexpr int64_t kUntoldMicros = 200'000;
-  s_.runner.holds_notices = true;
-  const bool due =
-      s_.client->should_flush() || s_.clock_micros() - s_.eval.statement_micros > kUntoldMicros;
-  return due && runner.may_wait ? Fiber::wait(s_.client->flush()) : Status();
+  return s_.client->should_flush() && runner.may_wait ? Fiber::wait(s_.client->flush()) : Status();
 }
 
 Status RoutineHost::breathe() {

@@ -132,6 +132,9 @@ Status SessionImpl::bind_now(std::string_view portal_name, std::string_view stat
   portal->params.clear();
   portal->empty = prepared.empty;
   portal->prepared = found->second;
+  // Marks rise, so this one lies between those of the newest savepoint and of the next.
+  const std::vector<Savepoint>& savepoints = s_.transaction.savepoints;
+  portal->made_at_mark = savepoints.empty() ? 0 : savepoints.back().mark + 1;
 
   for (size_t i = 0; i < params.size(); ++i) {
     if (!params[i].bytes) {
@@ -215,6 +218,7 @@ Task<Result<Session::Description>> SessionImpl::describe_portal(std::string_view
   }
   Result<Description> d = co_await describe();
   if (!d.ok()) co_return d;
+  if (d->has_rows && s_.transaction.block == Block::kFailed) co_return in_failed_block();
   if (d->has_rows)
     CO_RETURN_IF_ERROR(check_result_formats(described_formats_.size(), d->shape.columns.size()));
   d->shape.formats = described_formats_;
@@ -255,6 +259,10 @@ Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bo
     sink->empty_query();
     co_return Status();
   }
+  if (s_.transaction.block == Block::kFailed &&
+      (portal->is_cursor || !portal->prepared->parsed.is_transaction_control()))
+    co_return in_failed_block();
+  CO_RETURN_IF_ERROR(portal->check_runnable());
   if (portal->is_cursor) co_return unimplemented("Execute of a cursor that SQL declared");
   if (!portal->started) {
     std::shared_ptr<PreparedStatement> prepared = portal->prepared;
@@ -266,8 +274,6 @@ Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bo
   // A pipeline up to its Sync is one transaction.
   if (!commits) s_.block.begin_implicit();
   const CachedStatement& statement = *portal->statement;
-  if (s_.transaction.block == Block::kFailed && statement.utility == nullptr)
-    co_return in_failed_block();
 
   // JDBC sends a row limit with each executeUpdate().
   bool to_end =
@@ -283,8 +289,9 @@ Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bo
     Status s = co_await run(r);
     if (own->name.empty()) {
       keep_as_spare(std::move(node));
-    } else if (s.ok() && s_.transaction.in_block()) {
+    } else if (s_.transaction.block != Block::kNone) {
       own->started = own->done = true;
+      own->failed = !s.ok();
       s_.portals.open.insert(std::move(node));
     }
     co_return s;

@@ -35,7 +35,8 @@ bool SessionImpl::execute_now(std::string_view name, uint64_t rows_max, bool com
   auto found = s_.portals.open.begin();
   if (!found->first.empty() || s_.settings.typed().trace_consensus) return false;
   Portal& portal = *found->second;
-  if (portal.started || portal.empty || portal.is_cursor || s_.settings.typed().logs())
+  if (portal.started || portal.empty || portal.is_cursor || portal.failed ||
+      s_.settings.typed().logs())
     return false;
   const CachedStatement* statement = s_.preparer.current_now(*portal.prepared);
   if (statement == nullptr) return false;

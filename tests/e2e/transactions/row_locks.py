@@ -404,6 +404,15 @@ def notices_come_before_a_wait(a, b, c):
             wire.query("COMMIT")
 
 
+def a_notice_does_not_prevent_a_retry(a, b, c):
+    """The notice takes the RowDescription with it, which must not come again."""
+    run(b, "BEGIN; UPDATE job SET n = 1 WHERE id = 1")
+    with Wire(a.port) as wire:
+        wire.query("UPDATE job SET n = n + 1 WHERE loud(id) AND id < 2 RETURNING n", b"N")
+        run(b, "COMMIT")
+        same(wire.until(b"TZ"), "2")
+
+
 def beside_updates(a, b, statement, rows, table="job"):
     """Its answer, and how many single rows were updated meanwhile."""
     updates = 0
@@ -520,12 +529,13 @@ CASES = {
     cursor_locks_what_it_fetched: LEVELS, cursor_tests_rows_again: [RC], cursors_share_a_queue: [RC, RR],
     portal_locks_what_it_gave: LEVELS, limit_locks_no_more: [RC], current_of_hits_no_other_row: [RC],
     current_of_a_changed_row: [RC], notices_come_before_a_wait: [RC], long_statements_end: [SERIALIZABLE],
+    a_notice_does_not_prevent_a_retry: [SERIALIZABLE],
     long_commands_end: [SERIALIZABLE], new_table_of_a_write_is_serializable: [SERIALIZABLE],
     copy_runs_again_after_a_schema_change: [SERIALIZABLE], write_with_a_row_limit_runs_again: [RC],
     later_partitioned_parent_counts: [RR], snapshot_stays: [RR], long_lookups_end: [SERIALIZABLE]}
 # PostgreSQL makes the delete wait, follows the cursor's row, and gives 40001.
 ONLY_HERE = [own_child_is_a_conflict, current_of_hits_no_other_row, long_statements_end, long_commands_end,
-             long_lookups_end, copy_runs_again_after_a_schema_change]
+             long_lookups_end, copy_runs_again_after_a_schema_change, a_notice_does_not_prevent_a_retry]
 
 observer = connect(0, RC)
 is_quorate = isinstance(observer("SELECT FROM quorate.nodes"), list)
