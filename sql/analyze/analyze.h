@@ -40,7 +40,7 @@ struct AnalyzeContext {
       const std::string& cursor, const TableDescriptor& table, CursorPosition* position)>
       current_row;
   Variables* variables = nullptr;  // of the routine that the statement stands in
-  // For a routine's SET clause: the setting's name and value as SHOW gives them.
+  // The name and value to store for a routine's SET clause. Without values: what SHOW gives.
   std::function<Result<std::pair<std::string, std::string>>(const std::string& name,
                                                             const std::vector<std::string>& values)>
       setting_value;

@@ -16,8 +16,10 @@ extern "C" {
 #include "sql/analyze/options.h"
 #include "sql/analyze/own_statements.h"
 #include "sql/analyze/subscription.h"
+#include "sql/catalog/name_list.h"
 #include "sql/catalog/privileges.h"
 #include "sql/parse/command_tag.h"
+#include "values/functions/quote.h"
 #include "values/types/interval.h"
 
 namespace quorate::sql {
@@ -150,11 +152,21 @@ Result<StatementBody> set_variable(const PgQuery__VariableSetStmt& s, Analyzer& 
         if (s.args[i]->node_case == PG_QUERY__NODE__NODE_TYPE_CAST) {
           ASSIGN_OR_RETURN(std::string text, interval_text(analyzer, *s.args[i]->type_cast));
           out.values.push_back(std::move(text));
+        } else if (std::string name;
+                   is_name_list_setting(out.name) && is_const_string(s.args[i], &name)) {
+          out.values.push_back(quoted_identifier(name));
         } else {
           out.values.push_back(value_text(s.args[i]));
         }
       }
       break;
+    case PG_QUERY__VARIABLE_SET_KIND__VAR_SET_CURRENT: {
+      const AnalyzeContext& context = analyzer.context();
+      if (!context.setting_value) return unimplemented("SET ... FROM CURRENT outside a session");
+      ASSIGN_OR_RETURN(auto current, context.setting_value(out.name, {}));
+      out.values.push_back(std::move(current.second));
+      break;
+    }
     case PG_QUERY__VARIABLE_SET_KIND__VAR_SET_DEFAULT:
     case PG_QUERY__VARIABLE_SET_KIND__VAR_RESET:
       out.kind = Kind::kDefault;
@@ -173,7 +185,7 @@ Result<StatementBody> set_variable(const PgQuery__VariableSetStmt& s, Analyzer& 
       RETURN_IF_ERROR(transaction_modes(s.args, s.n_args, &out.modes));
       break;
     default:
-      return unimplemented("SET ... FROM CURRENT");
+      return unimplemented("this kind of SET");
   }
   return StatementBody(std::move(out));
 }

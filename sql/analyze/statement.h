@@ -50,7 +50,7 @@ struct SetStatement {
     kConstraints       // SET CONSTRAINTS
   } kind = Kind::kValue;
   std::string name;                 // lower case as written: "search_path", "timezone"
-  std::vector<std::string> values;  // a list for search_path and its like
+  std::vector<std::string> values;  // names are quoted where sql/catalog/name_list.h says so
   bool is_local = false;
   bool is_system = false;  // ALTER SYSTEM
   TransactionModes modes;

@@ -17,7 +17,8 @@ void SessionRoles::log_in(const RoleDescriptor& role, const DatabaseDescriptor& 
   // One that has become invalid must not lock the role out.
   const auto apply = [this](const StoredSettings& stored, SettingSource source) {
     for (const auto& [name, value] : stored)
-      if (settings_.set(name, value, false).ok()) settings_.make_default(name, source);
+      if (settings_.set(name, value, false, SettingInput::kCatalog).ok())
+        settings_.make_default(name, source);
   };
   applying_stored_ = true;
   apply(database.settings, SettingSource::kDatabase);

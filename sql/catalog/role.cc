@@ -115,7 +115,7 @@ bool is_role_admin(const CatalogSnapshot& catalog, Oid member, Oid role) {
 
 bool is_superuser_setting(std::string_view name) {
   if (name == "log_parameter_max_length_on_error" || name == "wal_sender_timeout" ||
-      name == "wal_skip_threshold")
+      name == "wal_skip_threshold" || name == "quorate.max_staleness")
     return false;
   for (std::string_view prefix : {"log_",
                                   "track_",

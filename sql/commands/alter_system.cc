@@ -25,11 +25,13 @@ Status check_system_setting(const SettingInfo& info) {
 Result<std::string> system_value(SessionContext& session, const SetStatement& s,
                                  const SettingInfo* info) {
   if (info == nullptr || info->context == SettingContext::kUser) {
-    ASSIGN_OR_RETURN(const auto checked, session.setting_value(s.name, s.values));
-    if (info == nullptr || info->name != "DateStyle") return checked.second;
+    ASSIGN_OR_RETURN(Settings::Shown checked, session.settings.check(s.name, s.values));
+    RETURN_IF_ERROR(session.roles.check_setting(checked.name, &checked.value));
+    if (checked.name != "DateStyle") return checked.value;
   }
   // What a date style leaves open is the default's, not this session's.
-  ASSIGN_OR_RETURN(std::string value, canonical_setting(*info, s.values, ""));
+  ASSIGN_OR_RETURN(std::string value, canonical_setting(*info, s.values));
+  if (is_name_list_setting(info->name) && value == "\"\"") value.clear();
   // A number only tunes. Anything else asks for a feature, such as an archive.
   if (info->context == SettingContext::kUser || info->kind == SettingKind::kInt ||
       info->kind == SettingKind::kReal || value == session.settings.show(s.name)->value)

@@ -9,21 +9,31 @@ using runtime::Task;
 
 namespace {
 
-Status set_value(SessionContext& session, const SetStatement& s) {
-  if (s.name == "transaction_isolation" || s.name == "transaction_read_only") {
-    TransactionModes modes;
-    RETURN_IF_ERROR(session.settings.set(s.name, s.values, true));
-    std::string canonical = *session.settings.find(s.name);
-    if (s.name == "transaction_read_only")
-      modes.read_only = canonical == "on";
-    else
-      modes.isolation = canonical == "serializable"      ? range::Isolation::kSerializable
-                        : canonical == "repeatable read" ? range::Isolation::kRepeatableRead
-                                                         : range::Isolation::kReadCommitted;
-    modes.uncommitted = canonical == "read uncommitted";
-    return session.block.set_modes(modes);
+// SET, or RESET if `s` has no values.
+Status set_value(CommandContext& call, const SetStatement& s) {
+  SessionContext& session = call.session;
+  if (s.name != "transaction_isolation" && s.name != "transaction_read_only" &&
+      s.name != "transaction_deferrable")
+    return call.services.change_setting(s.name, s.values, s.is_local);
+  // These settings only show the transaction's modes.
+  ASSIGN_OR_RETURN(const Settings::Shown shown, s.values.empty()
+                                                    ? session.settings.show("default_" + s.name)
+                                                    : session.settings.check(s.name, s.values));
+  const std::string& value = shown.value;
+  TransactionModes modes;
+  if (s.name == "transaction_read_only") {
+    modes.read_only = value == "on";
+  } else if (s.name == "transaction_deferrable") {
+    modes.deferrable = value == "on";
+  } else {
+    modes.isolation = value == "serializable"      ? range::Isolation::kSerializable
+                      : value == "repeatable read" ? range::Isolation::kRepeatableRead
+                                                   : range::Isolation::kReadCommitted;
+    modes.uncommitted = value == "read uncommitted";
   }
-  return session.settings.set(s.name, s.values, s.is_local);
+  RETURN_IF_ERROR(session.block.set_modes(modes));
+  session.block.show_modes();
+  return Status();
 }
 
 Status set_characteristics(SessionContext& session, const TransactionModes& modes) {
@@ -53,14 +63,12 @@ Task<Status> set_variable(CommandContext call, const SetStatement* s) {
   if (session.transaction.in_block()) session.block.fix_modes();
   switch (s->kind) {
     case Kind::kValue:
+    case Kind::kDefault:
       if (s->is_local && alone) {
         call.warn(sqlstate::kNoActiveSqlTransaction,
                   "SET LOCAL can only be used in transaction blocks");
       }
-      CO_RETURN_IF_ERROR(set_value(session, *s));
-      break;
-    case Kind::kDefault:
-      CO_RETURN_IF_ERROR(session.settings.reset(s->name, s->is_local));
+      CO_RETURN_IF_ERROR(set_value(call, *s));
       break;
     case Kind::kResetAll:
       session.settings.reset_all();

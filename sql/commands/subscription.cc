@@ -132,7 +132,7 @@ Task<Status> SubscriptionCommand::describe() {
   after_.disable_on_error = order_.disable_on_error.value_or(after_.disable_on_error);
   if (order_.synchronous_commit) {
     const std::vector<std::string> value(1, *order_.synchronous_commit);
-    CO_RETURN_IF_ERROR(session_.setting_value("synchronous_commit", value));
+    CO_RETURN_IF_ERROR(session_.settings.check("synchronous_commit", value));
     after_.synchronous_commit = value[0];
   }
   if (order_.connection) CO_RETURN_IF_ERROR(co_await ask(Ask::kCheck));

@@ -65,27 +65,18 @@ void SessionContext::undo_settings(size_t mark) {
 
 Result<std::pair<std::string, std::string>> SessionContext::setting_value(
     const std::string& name, const std::vector<std::string>& values) {
-  const size_t mark = settings.mark();
-  if (!values.empty()) RETURN_IF_ERROR(settings.set(name, values, true));
-  const Result<Settings::Shown> shown = settings.show(name);
-  undo_settings(mark);
-  if (!shown.ok()) return shown.status();
-  return std::pair(std::string(shown->name), shown->value);
+  ASSIGN_OR_RETURN(const Settings::Shown shown,
+                   values.empty() ? settings.show(name) : settings.check_for_catalog(name, values));
+  if (!values.empty() && is_superuser_setting(shown.name) && !rights().superuser())
+    return denied(fmt::format("permission denied to set parameter \"{}\"", shown.name));
+  return std::pair(std::string(shown.name), shown.value);
 }
 
 Result<std::pair<std::string, std::string>> SessionContext::check_stored_setting(
-    const std::string& name, const std::vector<std::string>& values) const {
-  Settings trial = settings;
-  trial.guard = nullptr;
-  if (!values.empty())
-    RETURN_IF_ERROR(trial.set(name, values, false));
-  else if (!trial.show(name).ok())
-    RETURN_IF_ERROR(trial.set(name, "", false));
-  ASSIGN_OR_RETURN(const Settings::Shown shown, trial.show(name));
+    const std::string& name, const std::vector<std::string>& values) {
+  ASSIGN_OR_RETURN(const Settings::Shown shown, settings.check_for_catalog(name, values));
   if (shown.name == "session_authorization") return unimplemented("a stored session authorization");
-  // PostgreSQL keeps a value as it was written.
-  const bool as_given = values.size() == 1 && shown.name != "search_path";
-  return std::pair(std::string(shown.name), as_given ? values[0] : shown.value);
+  return std::pair(std::string(shown.name), shown.value);
 }
 
 // --- names ---

@@ -79,7 +79,7 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   // Takes the defaults of flags and of ALTER SYSTEM, unless a transaction is open.
   void take_server_defaults();
   void undo_settings(size_t mark);
-  // A SET clause's name and value as SHOW gives them. No values: FROM CURRENT.
+  // The name and value to store for a routine's SET clause. Without values: what SHOW gives.
   Result<std::pair<std::string, std::string>> setting_value(const std::string& name,
                                                             const std::vector<std::string>& values);
 
@@ -115,7 +115,7 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
 
  private:
   Result<std::pair<std::string, std::string>> check_stored_setting(
-      const std::string& name, const std::vector<std::string>& values) const;
+      const std::string& name, const std::vector<std::string>& values);
 };
 
 }  // namespace quorate::sql

@@ -145,6 +145,7 @@ Status TransactionBlock::set_modes(const TransactionModes& modes) {
 void TransactionBlock::fix_modes() {
   const Settings::Typed& t = s_.settings.typed();
   if (!t_.modes.read_only) t_.modes.read_only = t.default_read_only;
+  if (!t_.modes.deferrable) t_.modes.deferrable = t.default_deferrable;
   if (t_.modes.isolation) return;
   t_.modes.isolation = t_.txn != nullptr ? t_.txn->isolation() : t.default_isolation;
   t_.modes.uncommitted = t.default_uncommitted;

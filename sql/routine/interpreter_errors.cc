@@ -110,9 +110,7 @@ Status Interpreter::raise(const Step& s) {
 }
 
 Status Interpreter::check_assertion(const Step& s) {
-  if (const auto checks = host_.setting("plpgsql.check_asserts");
-      checks == "off" || checks == "false")
-    return {};
+  if (host_.setting("plpgsql.check_asserts") == "off") return {};
   ASSIGN_OR_RETURN(const bool passed, holds(s.sql));
   if (passed) return {};
   std::optional<std::string> message;

@@ -191,7 +191,7 @@ void Parser::options() {
                     print = setting("plpgsql.print_strict_params");
   if (conflict == "use_variable") p_.conflict = Variables::Conflict::kVariable;
   if (conflict == "use_column") p_.conflict = Variables::Conflict::kColumn;
-  p_.print_strict_params = print == "on" || print == "true";
+  p_.print_strict_params = print == "on";
   while (accept("#")) {
     if (accept("print_strict_params")) {
       p_.print_strict_params = accept("on");

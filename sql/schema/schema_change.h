@@ -29,7 +29,7 @@ struct DdlContext {
   int32_t pid = 0;
   std::optional<int64_t> sequence_value;  // ALTER SEQUENCE: the current one
   Oid role = kPostgresRole, session_role = kPostgresRole;
-  // The name and value to store for a setting; without values, its current one.
+  // The name and value to store for a setting. Without values, only the name counts.
   std::function<Result<std::pair<std::string, std::string>>(const std::string& name,
                                                             const std::vector<std::string>& values)>
       check_setting;

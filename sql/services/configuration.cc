@@ -3,8 +3,10 @@
 #include "sql/services/functions.h"
 #include "sql/services/other_sessions.h"
 #include "sql/settings/cluster_settings.h"
+#include "values/functions/quote.h"
 #include "values/types/array.h"
 #include "values/types/date_time.h"
+#include "values/types/date_time_fields.h"
 
 namespace quorate::sql {
 
@@ -45,8 +47,9 @@ SettingRow describe_setting(const SessionContext& session, const SettingInfo& in
   r.source = kSources[static_cast<size_t>(source)];
   r.choices = choices_of(info);
   if (info.kind == SettingKind::kInt || info.kind == SettingKind::kReal) {
-    r.min = fmt::format("{}", info.min);
-    r.max = fmt::format("{}", info.max);
+    const int digits = info.kind == SettingKind::kInt ? 10 : 6;
+    r.min = fmt::format("{:.{}g}", info.min, digits);
+    r.max = fmt::format("{:.{}g}", info.max, digits);
   }
   return r;
 }
@@ -82,7 +85,54 @@ Result<Datum> setting_flags(SessionServices&, Args args) {
   return Array::of(oid::kText, std::move(flags)).to_datum();
 }
 
+// A query is running, so its transaction keeps its isolation level and cannot become writable.
+Status change_mode_in_query(SessionContext& session, const std::string& name,
+                            std::span<const std::string> values) {
+  ASSIGN_OR_RETURN(const Settings::Shown wanted, values.empty()
+                                                     ? session.settings.show("default_" + name)
+                                                     : session.settings.check(name, values));
+  if (wanted.value == session.settings.find(name)) return Status();
+  if (name == "transaction_isolation")
+    return failed_precondition("SET TRANSACTION ISOLATION LEVEL must be called before any query",
+                               sqlstate::kActiveSqlTransaction);
+  if (name == "transaction_read_only" && wanted.value == "off")
+    return failed_precondition("transaction read-write mode must be set before any query",
+                               sqlstate::kActiveSqlTransaction);
+  TransactionModes& modes = session.transaction.modes;
+  (name == "transaction_read_only" ? modes.read_only : modes.deferrable) = wanted.value == "on";
+  session.block.show_modes();
+  return Status();
+}
+
+// A null value resets the setting.
+Result<Datum> set_config(SessionServices& services, Args args) {
+  SessionContext& session = services.session;
+  if (args[0].is_null())
+    return invalid_argument("SET requires parameter name", sqlstate::kNullValueNotAllowed);
+  const std::string name = ascii_lower(args[0].as_bytes());
+  std::vector<std::string> values;
+  if (!args[1].is_null()) values.emplace_back(args[1].as_bytes());
+  const bool local = !args[2].is_null() && args[2].as_bool();
+  // A new default is for later transactions.
+  if (name.starts_with("default_transaction_")) session.block.fix_modes();
+  const bool is_mode = name == "transaction_isolation" || name == "transaction_read_only" ||
+                       name == "transaction_deferrable";
+  const Status done = is_mode ? change_mode_in_query(session, name, values)
+                              : services.change_setting(args[0].as_bytes(), values, local);
+  if (session.node.auth.audit && (name == "role" || name == "session_authorization"))
+    session.audit("statement",
+                  fmt::format("SELECT set_config('{}', {}, {})", name,
+                              values.empty() ? "NULL" : quoted_literal(values[0]), local),
+                  done);
+  RETURN_IF_ERROR(done);
+  session.follow_settings();
+  ASSIGN_OR_RETURN(const std::string value, services.setting(name));
+  return Datum::of_bytes(value);
+}
+
 constexpr FunctionInfo kConfigurationFunctions[] = {
+    session_function<set_config>(2078, "set_config", oid::kText,
+                                 {oid::kText, oid::kText, oid::kBool}, {.strict = false}),
     session_function<setting_flags>(6240, "pg_settings_get_flags", oid::kTextArray, {oid::kText},
                                     {.volatility = Volatility::kStable}),
     waiting_function<reload_conf>(2621, "pg_reload_conf", oid::kBool, {}),
@@ -91,6 +141,14 @@ constexpr FunctionInfo kConfigurationFunctions[] = {
 };
 
 }  // namespace
+
+Status SessionServices::change_setting(std::string_view name, std::span<const std::string> values,
+                                       bool local) {
+  if (values.empty()) return session.settings.reset(name, local);
+  RETURN_IF_ERROR(session.settings.set(name, values, local));
+  if (ascii_lower(name) == "seed") set_seed(std::strtod(values[0].c_str(), nullptr));
+  return Status();
+}
 
 Task<Status> change_system_settings(SessionServices* services,
                                     const ServerDefaults::Change* change) {

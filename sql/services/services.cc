@@ -103,25 +103,9 @@ Result<std::string> SessionServices::setting(std::string_view name) {
 
 Result<std::string> SessionServices::set_setting(std::string_view name, std::string_view value,
                                                  bool local) {
-  const bool was_read_only = session.transaction.is_read_only();
-  const std::optional<std::string> level = session.settings.find("transaction_isolation");
-  if (session.transaction.in_block()) session.block.fix_modes();
-  RETURN_IF_ERROR(session.settings.set(name, value, local));
-  ASSIGN_OR_RETURN(Settings::Shown shown, session.settings.show(name));
-  if (shown.name == "transaction_isolation" && shown.value != level) {
-    session.block.show_modes();
-    return failed_precondition("SET TRANSACTION ISOLATION LEVEL must be called before any query",
-                               sqlstate::kActiveSqlTransaction);
-  }
-  if (shown.name == "transaction_read_only") {
-    if (was_read_only && shown.value != "on")
-      return failed_precondition("transaction read-write mode must be set before any query",
-                                 sqlstate::kActiveSqlTransaction);
-    session.transaction.modes.read_only = shown.value == "on";
-  }
-  if (shown.name == "default_transaction_read_only")
-    session.transaction.modes.read_only = was_read_only;
-  return std::move(shown.value);
+  const std::string text(value);
+  RETURN_IF_ERROR(change_setting(name, {&text, 1}, local));
+  return setting(name);
 }
 
 std::vector<SettingRow> SessionServices::settings() const { return list_settings(session); }

@@ -59,6 +59,10 @@ class SessionServices final : public CatalogSession, public SessionLists {
                                   bool local) override;
   Result<CatalogReader> catalog_reader() const override;
 
+  // --- configuration.cc ---
+  // SET, or RESET if there are no values. It is not for the modes of the transaction.
+  Status change_setting(std::string_view name, std::span<const std::string> values, bool local);
+
   // --- SessionLists ---
   std::vector<PreparedRow> prepared_statements() const override {
     return session.preparer.list_prepared();

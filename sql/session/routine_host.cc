@@ -146,7 +146,7 @@ Status RoutineHost::as_routine(const RoutineDescriptor& r, const std::function<S
   const size_t first = s_.settings.mark();
   Status done;
   for (const auto& [name, value] : r.settings)
-    if (done.ok()) done = s_.settings.set(name, value, true);
+    if (done.ok()) done = s_.settings.set(name, value, true, SettingInput::kCatalog);
   const size_t last = s_.settings.mark();
   follow_settings();
   if (done.ok()) done = work();

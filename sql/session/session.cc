@@ -111,7 +111,7 @@ Task<Status> SessionImpl::start(SessionOptions options, Oid role) {
   s_.audit("login", "", s);
   CO_RETURN_IF_ERROR(s);
   for (const auto& [name, value] : options.settings) {
-    CO_RETURN_IF_ERROR(s_.settings.set(name, value, false));
+    CO_RETURN_IF_ERROR(s_.settings.set(name, value, false, SettingInput::kStartup));
     s_.settings.make_default(name, SettingSource::kClient);
   }
   if (s_.node.auth.has_tls) s_.settings.force("ssl", "on");
@@ -370,6 +370,7 @@ void SessionImpl::report_settings(ResultSink* sink) const {
 
 void SessionImpl::tell_settings(ResultSink* sink) {
   if (!s_.settings.has_reports()) return;
+  s_.follow_settings();  // the next Bind reads its parameters by them
   // The next transaction's are those of the defaults.
   if (s_.transaction.block == Block::kNone) s_.block.show_modes();
   watch_client();

@@ -22,7 +22,7 @@ txn::HistorySettings::Field cluster_setting_field(std::string_view name) {
 Result<uint32_t> parse_cluster_setting(std::string_view name, std::span<const std::string> values) {
   SettingInfo info = cluster_setting_info(name);
   info.bare = true;
-  ASSIGN_OR_RETURN(const std::string seconds, canonical_setting(info, values, ""));
+  ASSIGN_OR_RETURN(const std::string seconds, canonical_setting(info, values));
   return static_cast<uint32_t>(std::stoul(seconds));
 }
 
@@ -34,7 +34,7 @@ Result<Settings::Shown> show_setting(const Settings& settings, const txn::Client
   if (seconds == 0) return shown;
   shown.value = std::to_string(seconds);
   // Outside of this release's bounds it stays a plain number.
-  const auto with_unit = canonical_setting(cluster_setting_info(shown.name), {&shown.value, 1}, "");
+  const auto with_unit = canonical_setting(cluster_setting_info(shown.name), {&shown.value, 1});
   if (with_unit.ok()) shown.value = *with_unit;
   return shown;
 }

@@ -11,7 +11,8 @@ namespace quorate::sql {
 txn::HistorySettings::Field cluster_setting_field(std::string_view name);
 // The roles and the modes of the running transaction, which have no default of the cluster either.
 inline bool outlasts_reset_all(std::string_view name) {
-  return name.starts_with("transaction_") || name == "role" || name == "session_authorization";
+  return name.starts_with("transaction_") || name == "role" || name == "session_authorization" ||
+         name == "seed";
 }
 // The seconds that `values` mean for such a setting. 22023.
 Result<uint32_t> parse_cluster_setting(std::string_view name, std::span<const std::string> values);

@@ -37,7 +37,7 @@ int64_t ServerDefaults::apply_to(Settings* settings) const {
   // This node may lack a time zone that the writer had.
   std::erase_if(row.values, [](const auto& entry) {
     const SettingInfo* info = find_setting(entry.first);
-    return info != nullptr && !canonical_setting(*info, {&entry.second, 1}, "").ok();
+    return info != nullptr && !canonical_setting(*info, {&entry.second, 1}).ok();
   });
   settings->set_server_defaults(flags, row.values);
   return row.reloaded_at;

@@ -1,11 +1,15 @@
 // Short forms for the rows of the two tables of settings.
 #pragma once
 
+#include <limits>
+
 #include "sql/settings/settings.h"
 
 namespace quorate::sql::setting_rows {
 
 inline constexpr double kIntMax = 2147483647;
+inline constexpr double kRealMax = std::numeric_limits<double>::max();
+inline constexpr const char* kNoNames = "|\"\"";  // for only(): both forms of an empty list
 inline constexpr auto kBool = SettingKind::kBool;
 inline constexpr auto kInt = SettingKind::kInt;
 inline constexpr auto kReal = SettingKind::kReal;

@@ -1,7 +1,8 @@
 // Values of settings: how they are read, checked and shown (PostgreSQL's guc.c, in words).
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <charconv>
 #include <cmath>
 #include <cstdlib>
@@ -10,6 +11,7 @@
 #include "sql/settings/settings.h"
 #include "values/functions/quote.h"
 #include "values/types/interval.h"
+#include "values/types/scalar_io.h"
 #include "values/types/text_encoding.h"
 #include "values/types/zone_text.h"
 
@@ -70,89 +72,168 @@ std::span<const UnitName> units_of(SettingUnit unit) {
 }
 
 std::string plain(const SettingInfo& info, double v) {
+  if (std::isinf(v)) return v > 0 ? "Infinity" : "-Infinity";
   return info.kind == SettingKind::kInt ? fmt::format("{}", v + 0.0) : fmt::format("{:g}", v);
 }
 
-Result<std::string> read_number(const SettingInfo& info, std::string_view given) {
-  std::string_view text = trim(given);
+// Removes a number from the front of `text`. As in C, an integer may be octal or hexadecimal.
+std::optional<double> take_number(const SettingInfo& info, std::string_view* text,
+                                  SettingInput input) {
   double v = 0;
-  const char* begin = text.data();
-  const char* end = begin + text.size();
-  if (begin != end && *begin == '+') ++begin;
-  auto [rest, error] = std::from_chars(begin, end, v);
-  if (error != std::errc() || !std::isfinite(v)) return invalid_value(info, given);
-  std::string_view unit = trim({rest, static_cast<size_t>(end - rest)});
-  std::span<const UnitName> units = units_of(info.unit);
-  if (!unit.empty()) {
-    bool known = false;
-    for (const UnitName& u : units) {
-      if (u.name != unit) continue;
-      v = v * u.size / unit_size(info.unit);
-      known = true;
-      break;
-    }
-    if (!known) {
-      Status s = invalid_value(info, given);
-      if (!units.empty() && !is_memory_unit(info.unit))
-        return std::move(s).with_hint(
-            "Valid units for this parameter are \"us\", \"ms\", \"s\", \"min\", \"h\", and \"d\".");
-      if (!units.empty())
-        return std::move(s).with_hint(
-            "Valid units for this parameter are \"B\", \"kB\", \"MB\", \"GB\", and \"TB\".");
-      return s;
-    }
+  if (input == SettingInput::kCatalog) {
+    if (text->starts_with('+')) text->remove_prefix(1);
+    const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), v);
+    text->remove_prefix(static_cast<size_t>(end - text->data()));
+    return error == std::errc() && std::isfinite(v) ? std::optional(v) : std::nullopt;
   }
-  if (info.kind == SettingKind::kInt) v = std::rint(v);
-  if (v < info.min || v > info.max) {
-    std::string_view base = base_unit(info.unit);
-    return invalid_argument(plain(info, v) + (base.empty() ? "" : " ") + std::string(base) +
-                            " is outside the valid range for parameter \"" +
-                            std::string(info.name) + "\" (" + plain(info, info.min) + " .. " +
-                            plain(info, info.max) + ")");
+  const std::string digits(*text);
+  char* end = nullptr;
+  errno = 0;
+  if (info.kind == SettingKind::kInt) v = static_cast<double>(std::strtol(digits.c_str(), &end, 0));
+  if (end == nullptr || *end == '.' || *end == 'e' || *end == 'E' || errno == ERANGE) {
+    errno = 0;
+    v = std::strtod(digits.c_str(), &end);
   }
-  if (v > 0 && !info.bare) {
-    const double amount = v * unit_size(info.unit);
-    for (const UnitName& u : units)
-      if (std::fmod(amount, u.size) == 0) return plain(info, amount / u.size) + std::string(u.name);
+  if (end == digits.c_str() || errno == ERANGE || std::isnan(v)) return std::nullopt;
+  text->remove_prefix(static_cast<size_t>(end - digits.c_str()));
+  return v;
+}
+
+// A fraction of a unit is rounded to a whole number of the next smaller unit.
+std::optional<double> convert_to_base_unit(const SettingInfo& info, double v, std::string_view unit,
+                                           SettingInput input) {
+  const std::span<const UnitName> units = units_of(info.unit);
+  const auto found = std::ranges::find(units, unit, &UnitName::name);
+  if (found == units.end()) return std::nullopt;
+  v = v * found->size / unit_size(info.unit);
+  if (found + 1 == units.end() || input == SettingInput::kCatalog) return v;
+  const double step = found[1].size / unit_size(info.unit);
+  return std::rint(v / step) * step;
+}
+
+std::string with_largest_unit(const SettingInfo& info, double v) {
+  const std::span<const UnitName> units = units_of(info.unit);
+  for (const UnitName& u : v > 0 && !info.bare ? units : std::span<const UnitName>()) {
+    const double amount = v * unit_size(info.unit) / u.size;
+    const double tolerance = info.kind == SettingKind::kReal ? 1e-8 : 0;
+    if (std::abs(std::rint(amount) / amount - 1) <= tolerance || &u == &units.back())
+      return plain(info, amount) + std::string(u.name);
   }
   return plain(info, v);
 }
 
-Result<std::string> read_choice(const SettingInfo& info, std::string_view given) {
-  std::string v = lower(given);
-  std::vector<std::string> choices = choices_of(info);
-  for (const std::string& c : choices)
-    if (c == v) return c;
-  // Words for on and off where the setting has these among others.
-  if (std::optional<bool> b = read_bool(v)) {
-    for (const std::string& c : choices)
-      if (c == (*b ? "on" : "off")) return c;
+Result<std::string> read_number(const SettingInfo& info, std::string_view given,
+                                SettingInput input) {
+  std::string_view text = trim(given);
+  std::optional<double> v = take_number(info, &text, input);
+  if (!v) return invalid_value(info, given);
+  if (!text.empty()) v = convert_to_base_unit(info, *v, trim(text), input);
+  if (!v && info.unit == SettingUnit::kNone) return invalid_value(info, given);
+  if (!v)
+    return invalid_value(info, given)
+        .with_hint(is_memory_unit(info.unit)
+                       ? R"(Valid units for this parameter are "B", "kB", "MB", "GB", and "TB".)"
+                       : R"(Valid units for this parameter are "us", "ms", "s", "min", "h", )"
+                         R"(and "d".)");
+  if (info.kind == SettingKind::kInt) v = std::rint(*v);
+  if (info.kind == SettingKind::kInt && (*v > INT32_MAX || *v < INT32_MIN))
+    return invalid_value(info, given).with_hint("Value exceeds integer range.");
+  if (*v < info.min || *v > info.max) {
+    std::string_view base = base_unit(info.unit);
+    return invalid_argument(plain(info, *v) + (base.empty() ? "" : " ") + std::string(base) +
+                            " is outside the valid range for parameter \"" +
+                            std::string(info.name) + "\" (" + plain(info, info.min) + " .. " +
+                            plain(info, info.max) + ")");
   }
-  std::string hint = "Available values: ";
-  for (size_t i = 0; i < choices.size(); ++i) hint += (i > 0 ? ", " : "") + choices[i];
-  return std::move(invalid_value(info, given)).with_hint(hint + ".");
+  return with_largest_unit(info, *v);
+}
+
+Result<std::string> read_choice(const SettingInfo& info, std::string_view given) {
+  const std::vector<std::string> choices = choices_of(info);
+  const bool is_level = info.choices.starts_with("debug5");
+  std::string v = lower(given);
+  // These spellings are accepted, but are not listed among the choices.
+  if (const std::optional<bool> b = read_bool(v)) v = *b ? "on" : "off";
+  if (v == "on" && info.name == "wal_compression") v = "pglz";
+  if (v == "debug" && is_level) v = "debug2";
+  if (v == "info" && is_level) return v;
+  for (const std::string& c : choices)
+    if (lower(c) == v) return c;
+  return invalid_value(info, given)
+      .with_hint(fmt::format("Available values: {}.", fmt::join(choices, ", ")));
+}
+
+// The parts that a DateStyle names.
+struct DateStyleParts {
+  std::optional<DateStyle> style;
+  std::optional<DateOrder> order;
+};
+
+// The error's message is the detail for the client.
+Result<DateStyleParts> date_style_parts(std::string_view text, const DateStyleParts& by_default) {
+  const auto words = split_identifiers(text);
+  if (!words) return invalid_argument("List syntax is invalid.");
+  DateStyleParts named, implied;
+  bool conflict = false;
+  const auto put = [&conflict](auto& slot, auto v) {
+    conflict |= slot.has_value() && *slot != v;
+    slot = v;
+  };
+  for (const std::string& written : *words) {
+    const std::string word = lower(written);
+    if (word == "iso") {
+      put(named.style, DateStyle::kIso);
+    } else if (word == "sql") {
+      put(named.style, DateStyle::kSql);
+    } else if (word.starts_with("postgres")) {
+      put(named.style, DateStyle::kPostgres);
+    } else if (word == "german") {
+      put(named.style, DateStyle::kGerman);
+      implied.order = DateOrder::kDmy;
+    } else if (word == "ymd") {
+      put(named.order, DateOrder::kYmd);
+    } else if (word == "dmy" || word.starts_with("euro")) {
+      put(named.order, DateOrder::kDmy);
+    } else if (word == "mdy" || word == "us" || word.starts_with("noneuro")) {
+      put(named.order, DateOrder::kMdy);
+    } else if (word == "default") {
+      implied = by_default;
+    } else {
+      return invalid_argument("Unrecognized key word: \"" + written + "\".");
+    }
+  }
+  if (conflict) return invalid_argument("Conflicting \"datestyle\" specifications.");
+  return DateStyleParts{named.style ? named.style : implied.style,
+                        named.order ? named.order : implied.order};
 }
 
 Result<std::string> read_date_style(const SettingInfo& info, std::string_view given,
-                                    const std::string& before) {
+                                    const SettingReading& reading) {
   DateStyle style = DateStyle::kIso;
   DateOrder order = DateOrder::kMdy;
-  std::string bad;
-  parse_date_style(before, &style, &order, &bad);
-  if (!parse_date_style(given, &style, &order, &bad)) {
-    Status s = invalid_value(info, given);
-    if (bad.empty()) return std::move(s).with_detail("Conflicting \"datestyle\" specifications.");
-    return std::move(s).with_detail("Unrecognized key word: \"" + bad + "\".");
-  }
+  parse_date_style(reading.reset, &style, &order);
+  const Result<DateStyleParts> parts = date_style_parts(given, {style, order});
+  if (!parts.ok()) return invalid_value(info, given).with_detail(parts.status().message());
+  parse_date_style(reading.current, &style, &order);
   static constexpr std::string_view kStyles[] = {"ISO", "Postgres", "SQL", "German"};
   static constexpr std::string_view kOrders[] = {"MDY", "DMY", "YMD"};
-  return std::string(kStyles[static_cast<size_t>(style)]) + ", " +
-         std::string(kOrders[static_cast<size_t>(order)]);
+  return fmt::format("{}, {}", kStyles[static_cast<size_t>(parts->style.value_or(style))],
+                     kOrders[static_cast<size_t>(parts->order.value_or(order))]);
+}
+
+// As in PostgreSQL 15, it has the length of a name and only printable ASCII characters.
+std::string read_application_name(std::string_view given) {
+  const Datum truncated = name_input(given);
+  std::string name(truncated.as_bytes());
+  std::ranges::replace_if(name, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+  return name;
 }
 
 Result<std::string> read_encoding(const SettingInfo& info, std::string_view given) {
   const Encoding* encoding = find_encoding(given);
   if (encoding == nullptr) return invalid_value(info, given);
+  // Old versions of JDBC ask for this spelling, and expect it back.
+  if (given == "UNICODE") return std::string(given);
   // Text that is ASCII alone is the same in both; COPY converts others by its option.
   if (encoding->is_utf8() || encoding->name == "SQL_ASCII") return std::string(encoding->name);
   return unimplemented("the client encoding " + std::string(given));
@@ -228,108 +309,40 @@ Result<std::string> read_extra_checks(const SettingInfo& info, const std::string
 }
 
 Result<std::string> read_string(const SettingInfo& info, std::span<const std::string> values,
-                                const std::string& before) {
-  if (info.name == "search_path") {
-    // One value may itself be a list (start-up parameters, set_config).
-    std::string joined;
-    for (const std::string& v : values)
-      joined += (joined.empty() ? "" : ", ") + (values.size() == 1 ? v : quoted_identifier(v));
-    if (!split_identifiers(joined))
-      return std::move(invalid_value(info, joined)).with_detail("List syntax is invalid.");
-    return joined;
+                                const SettingReading& reading) {
+  const std::string given = fmt::format("{}", fmt::join(values, ", "));
+  if (is_name_list_setting(info.name)) {
+    if (info.name == "search_path" && !split_identifiers(given))
+      return invalid_value(info, given).with_detail("List syntax is invalid.");
+    return given;
   }
-  std::string given;
-  for (const std::string& v : values) given += (given.empty() ? "" : ", ") + v;
   if (info.name.starts_with("plpgsql.extra_")) return read_extra_checks(info, given);
   if (info.name == "quorate.disabled_rules") return read_disabled_rules(info, given);
-  if (info.name == "DateStyle") return read_date_style(info, given, before);
+  if (info.name == "DateStyle") return read_date_style(info, given, reading);
   if (info.name == "restrict_nonsystem_relation_kind") return read_relation_kinds(info, given);
   if (values.size() > 1)
     return invalid_argument("SET " + std::string(info.name) + " takes only one argument");
+  if (info.name == "application_name") return read_application_name(given);
   if (info.name == "client_encoding") return read_encoding(info, given);
   if (info.name == "TimeZone") return read_time_zone(info, given);
   if (info.name == "quorate.traceparent" && !given.empty() && !TraceParent::parse(given))
     return std::move(invalid_value(info, given))
         .with_detail(
             "Expected 00-TRACE_ID-PARENT_ID-FLAGS with 32, 16 and 2 lowercase hex digits.");
-  if (info.name == "role" && lower(given) == "none") return std::string("none");
-  return given;
+  if (info.name != "role" && info.name != "session_authorization") return given;
+  if (info.name == "role" && reading.input == SettingInput::kCatalog && lower(given) == "none")
+    return std::string("none");
+  const Datum role = name_input(given);
+  return std::string(role.as_bytes());
 }
 
 }  // namespace
 
-bool parse_date_style(std::string_view text, DateStyle* style, DateOrder* order, std::string* bad) {
-  std::optional<DateStyle> new_style;
-  std::optional<DateOrder> new_order;
-  bool conflict = false;
-  auto put = [&](auto& slot, auto v) {
-    conflict |= slot.has_value() && *slot != v;
-    slot = v;
-  };
-  while (!text.empty()) {
-    size_t comma = text.find(',');
-    std::string word = lower(trim(text.substr(0, comma)));
-    text = comma == std::string_view::npos ? std::string_view() : text.substr(comma + 1);
-    if (word == "iso")
-      put(new_style, DateStyle::kIso);
-    else if (word == "sql")
-      put(new_style, DateStyle::kSql);
-    else if (word.starts_with("postgres"))
-      put(new_style, DateStyle::kPostgres);
-    else if (word == "german") {
-      put(new_style, DateStyle::kGerman);
-      if (!new_order) new_order = DateOrder::kDmy;
-    } else if (word == "ymd")
-      put(new_order, DateOrder::kYmd);
-    else if (word == "dmy" || word.starts_with("euro"))
-      put(new_order, DateOrder::kDmy);
-    else if (word == "mdy" || word == "us" || word.starts_with("noneuro"))
-      put(new_order, DateOrder::kMdy);
-    else if (word == "default") {
-      if (!new_style) new_style = DateStyle::kIso;
-      if (!new_order) new_order = DateOrder::kMdy;
-    } else {
-      *bad = word;
-      return false;
-    }
-  }
-  if (conflict) return false;
-  *style = new_style.value_or(*style);
-  *order = new_order.value_or(*order);
-  return true;
-}
-
-std::optional<std::vector<std::string>> split_identifiers(std::string_view list) {
-  std::vector<std::string> out;
-  std::string_view rest = trim(list);
-  if (rest.empty()) return out;
-  for (;;) {
-    std::string name;
-    if (rest.starts_with('"')) {
-      size_t i = 1;
-      for (;; ++i) {
-        if (i >= rest.size()) return std::nullopt;
-        if (rest[i] != '"') {
-          name.push_back(rest[i]);
-        } else if (i + 1 < rest.size() && rest[i + 1] == '"') {
-          name.push_back('"');
-          ++i;
-        } else {
-          break;
-        }
-      }
-      rest = trim(rest.substr(i + 1));
-    } else {
-      size_t end = rest.find_first_of(", \t\n\r");
-      name = lower(rest.substr(0, end));
-      if (name.empty()) return std::nullopt;
-      rest = end == std::string_view::npos ? std::string_view() : trim(rest.substr(end));
-    }
-    out.push_back(std::move(name));
-    if (rest.empty()) return out;
-    if (!rest.starts_with(',')) return std::nullopt;
-    rest = trim(rest.substr(1));
-  }
+void parse_date_style(std::string_view canonical, DateStyle* style, DateOrder* order) {
+  const Result<DateStyleParts> parts = date_style_parts(canonical, {});
+  if (!parts.ok()) return;
+  *style = parts->style.value_or(*style);
+  *order = parts->order.value_or(*order);
 }
 
 std::string_view base_unit(SettingUnit unit) { return kBaseUnits[static_cast<size_t>(unit)].name; }
@@ -338,7 +351,7 @@ std::string in_base_unit(const SettingInfo& info, std::string_view canonical) {
   if (info.unit == SettingUnit::kNone) return std::string(canonical);
   SettingInfo bare = info;
   bare.bare = true;
-  const Result<std::string> number = read_number(bare, canonical);
+  const Result<std::string> number = read_number(bare, canonical, SettingInput::kCatalog);
   return number.ok() ? *number : std::string(canonical);
 }
 
@@ -369,8 +382,8 @@ bool is_done_here(const SettingInfo& info, std::string_view canonical) {
 }
 
 Result<std::string> canonical_setting(const SettingInfo& info, std::span<const std::string> values,
-                                      const std::string& before) {
-  if (info.kind == SettingKind::kString) return read_string(info, values, before);
+                                      const SettingReading& reading) {
+  if (info.kind == SettingKind::kString) return read_string(info, values, reading);
   if (values.size() != 1)
     return invalid_argument("SET " + std::string(info.name) + " takes only one argument");
   switch (info.kind) {
@@ -383,7 +396,7 @@ Result<std::string> canonical_setting(const SettingInfo& info, std::span<const s
     }
     case SettingKind::kInt:
     case SettingKind::kReal:
-      return read_number(info, values[0]);
+      return read_number(info, values[0], reading.input);
     case SettingKind::kEnum:
       return read_choice(info, values[0]);
     case SettingKind::kString:

@@ -1,6 +1,7 @@
 #include "sql/settings/settings.h"
 
 #include <absl/container/flat_hash_map.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <charconv>
@@ -74,9 +75,25 @@ Status unknown(std::string_view name) {
   return not_found("unrecognized configuration parameter \"" + std::string(name) + "\"");
 }
 
+Status cannot_be_placed(std::string_view name) {
+  if (name.find('.') == std::string_view::npos) return unknown(name);
+  return invalid_argument("invalid configuration parameter name \"" + std::string(name) + "\"",
+                          sqlstate::kInvalidName)
+      .with_detail(
+          "Custom parameter names must be two or more simple identifiers separated by dots.");
+}
+
+// PostgreSQL still accepts the former names of two settings.
+std::string_view present_setting_name(std::string_view name) {
+  if (same_name(name, "sort_mem")) return "work_mem";
+  if (same_name(name, "vacuum_mem")) return "maintenance_work_mem";
+  return same_name(name, "time zone") ? "TimeZone" : name;
+}
+
 }  // namespace
 
 const SettingInfo* find_setting(std::string_view name) {
+  name = present_setting_name(name);
   for (const std::span<const SettingInfo> table : {all_settings(), unused_settings()})
     for (const SettingInfo& info : table)
       if (same_name(info.name, name)) return &info;
@@ -108,8 +125,7 @@ Settings::Settings() {
 
 std::optional<size_t> Settings::index(std::string_view name) const {
   if (const auto found = places().find(name); found != places().end()) return found->second;
-  // PostgreSQL's own shorthand of SET TIME ZONE and the grammar's names.
-  if (same_name(name, "time zone")) name = "TimeZone";
+  name = present_setting_name(name);
   std::span<const SettingInfo> table = all_settings();
   for (size_t i = 0; i < table.size(); ++i)
     if (same_name(table[i].name, name)) return i;
@@ -139,7 +155,7 @@ std::string_view Settings::name_of(size_t at) const {
   return at < known ? all_settings()[at].name : std::string_view(custom_[at - known]);
 }
 
-Status Settings::check_changeable(size_t at) const {
+Status Settings::check_changeable(size_t at, SettingInput input) const {
   if (info_of(at) == nullptr) return Status();
   const SettingInfo& info = *info_of(at);
   std::string name(info.name);
@@ -150,7 +166,7 @@ Status Settings::check_changeable(size_t at) const {
     return failed_precondition("parameter \"" + name + "\" cannot be changed now",
                                sqlstate::kCantChangeRuntimeParam)
         .with_hint(is_custom_name(name) ? "ALTER SYSTEM sets it for the whole cluster." : "");
-  if (info.context == SettingContext::kBackend)
+  if (info.context == SettingContext::kBackend && input != SettingInput::kStartup)
     return failed_precondition("parameter \"" + name + "\" cannot be set after connection start",
                                sqlstate::kCantChangeRuntimeParam);
   if (info.context == SettingContext::kPostmaster)
@@ -160,43 +176,56 @@ Status Settings::check_changeable(size_t at) const {
   return Status();
 }
 
-Status Settings::set(std::string_view name, std::span<const std::string> values, bool local) {
+Result<Settings::Shown> Settings::check(std::string_view name, std::span<const std::string> values,
+                                        SettingInput input) {
   const std::optional<size_t> at = place(name);
-  if (!at && name.find('.') != std::string_view::npos)
-    return invalid_argument("invalid configuration parameter name \"" + std::string(name) + "\"",
-                            sqlstate::kInvalidName)
-        .with_detail(
-            "Custom parameter names must be two or more simple identifiers separated by dots.");
-  if (!at) return unknown(name);
-  RETURN_IF_ERROR(check_changeable(*at));
-  std::string v;
-  if (const SettingInfo* known = info_of(*at)) {
-    const SettingInfo& info = *known;
-    ASSIGN_OR_RETURN(v, canonical_setting(info, values, values_[*at].current));
-    if (!is_done_here(info, v)) return unimplemented(std::string(info.name) + " = " + v);
-    if (guard != nullptr) RETURN_IF_ERROR(guard->check_setting(info.name, &v));
-    if (info.name == "session_authorization") change(*index("role"), "none", local);
-  } else {
-    for (const std::string& one : values) v += (v.empty() ? "" : ", ") + one;
+  if (!at) return cannot_be_placed(name);
+  RETURN_IF_ERROR(check_changeable(*at, input));
+  const SettingInfo* info = info_of(*at);
+  if (info == nullptr || values.empty())
+    return Shown{name_of(*at), fmt::format("{}", fmt::join(values, ", "))};
+  const SettingReading reading{values_[*at].current, values_[*at].initial, input};
+  ASSIGN_OR_RETURN(std::string v, canonical_setting(*info, values, reading));
+  if (!is_done_here(*info, v)) return unimplemented(std::string(info->name) + " = " + v);
+  return Shown{info->name, std::move(v)};
+}
+
+Result<Settings::Shown> Settings::check_for_catalog(std::string_view name,
+                                                    std::span<const std::string> values) {
+  if (values.empty()) return place(name) ? show(name) : cannot_be_placed(name);
+  ASSIGN_OR_RETURN(Shown meant, check(name, values));
+  if (meant.name == "seed") return unimplemented("a stored seed");
+  for (const std::string& text : {fmt::format("{}", fmt::join(values, ", ")), meant.value}) {
+    const Result<Shown> read = check(name, {&text, 1}, SettingInput::kCatalog);
+    if (read.ok() && read->value == meant.value) return Shown{meant.name, text};
   }
-  change(*at, std::move(v), local);
+  return unimplemented(fmt::format("storing {} = {}", meant.name, meant.value));
+}
+
+Status Settings::set(std::string_view name, std::span<const std::string> values, bool local,
+                     SettingInput input) {
+  ASSIGN_OR_RETURN(Shown checked, check(name, values, input));
+  const size_t at = *index(checked.name);
+  if (guard != nullptr && info_of(at) != nullptr)
+    RETURN_IF_ERROR(guard->check_setting(checked.name, &checked.value));
+  if (checked.name == "seed") return Status();  // it has no value to show
+  if (checked.name == "session_authorization") change(*index("role"), "none", local);
+  change(at, std::move(checked.value), local);
   return Status();
 }
 
 Status Settings::reset(std::string_view name, bool local) {
-  const std::optional<size_t> at = place(name);
-  if (!at) return unknown(name);
-  RETURN_IF_ERROR(check_changeable(*at));
-  if (guard != nullptr) RETURN_IF_ERROR(guard->check_setting(name_of(*at), nullptr));
-  if (name_of(*at) == "session_authorization") change(*index("role"), "none", local);
-  change_back(*at, local);
+  ASSIGN_OR_RETURN(const Shown checked, check(name, {}));
+  if (guard != nullptr) RETURN_IF_ERROR(guard->check_setting(checked.name, nullptr));
+  if (checked.name == "session_authorization") change_back(*index("role"), local);
+  change_back(*index(checked.name), local);
   return Status();
 }
 
 void Settings::reset_all() {
   for (size_t i = 0; i < values_.size(); ++i) {
     if (outlasts_reset_all(name_of(i)) || !check_changeable(i).ok()) continue;
-    if (values_[i].current != values_[i].initial || values_[i].is_set) change_back(i, false);
+    if (values_[i].current_is_set || values_[i].is_set) change_back(i, false);
   }
 }
 
@@ -206,7 +235,7 @@ void Settings::make_default(std::string_view name, SettingSource source) {
   Value& v = values_[*at];
   v.initial = v.session;
   v.source = source;
-  v.is_set = false;
+  v.is_set = v.current_is_set = false;
 }
 
 void Settings::set_server_defaults(const SettingValues& flags, const SettingValues& system) {
@@ -258,7 +287,7 @@ SettingSource Settings::source(std::string_view name) const {
   const std::optional<size_t> at = index(name);
   if (!at) return SettingSource::kDefault;
   const Value& v = values_[*at];
-  return v.is_set || v.current != v.session ? SettingSource::kSession : v.source;
+  return v.current_is_set ? SettingSource::kSession : v.source;
 }
 
 std::string Settings::reset_value(const SettingInfo& info) const {
@@ -268,6 +297,7 @@ std::string Settings::reset_value(const SettingInfo& info) const {
 
 void Settings::commit() {
   for (const Change& c : log_) {
+    values_[c.at].current_is_set = values_[c.at].is_set;
     if (values_[c.at].current == values_[c.at].session) continue;
     values_[c.at].current = values_[c.at].session;
     apply(c.at);
@@ -279,12 +309,16 @@ void Settings::take_back(size_t first, size_t last) {
   for (size_t i = last; i-- > first;) {
     const Change c = std::move(log_[i]);
     const auto rest = log_.erase(log_.begin() + static_cast<ptrdiff_t>(i));
-    if (const auto later = std::ranges::find(rest, log_.end(), c.at, &Change::at);
-        later != log_.end())
+    const auto later = std::ranges::find(rest, log_.end(), c.at, &Change::at);
+    if (later != log_.end()) {
       later->current = c.current;
+      later->current_is_set = c.current_is_set;
+    }
+    const auto for_session = [&c](const Change& other) { return other.at == c.at && !other.local; };
+    if (std::any_of(later, log_.end(), for_session)) continue;
     Value& v = values_[c.at];
-    const std::string& restored = v.session == c.session ? c.current : v.session;
-    if (std::exchange(v.current, restored) != restored) apply(c.at);
+    v.current_is_set = c.current_is_set;
+    if (std::exchange(v.current, c.current) != c.current) apply(c.at);
   }
 }
 
@@ -293,6 +327,7 @@ void Settings::rollback_to(size_t mark) {
     Change& c = log_.back();
     values_[c.at].session = std::move(c.session);
     values_[c.at].is_set = c.is_set;
+    values_[c.at].current_is_set = c.current_is_set;
     bool differs = values_[c.at].current != c.current;
     values_[c.at].current = std::move(c.current);
     size_t at = c.at;
@@ -322,7 +357,8 @@ std::vector<std::pair<std::string_view, std::string>> Settings::reported() const
 
 void Settings::change(size_t at, std::string value, bool local) {
   Value& v = values_[at];
-  log_.push_back({at, v.current, v.session, v.is_set});
+  log_.push_back({at, v.current, v.session, v.is_set, v.current_is_set, local});
+  v.current_is_set = true;
   v.is_set |= !local;
   if (!local) v.session = value;
   if (v.current == value) return;
@@ -332,6 +368,7 @@ void Settings::change(size_t at, std::string value, bool local) {
 
 void Settings::change_back(size_t at, bool local) {
   change(at, values_[at].initial, local);
+  values_[at].current_is_set = false;
   if (!local) values_[at].is_set = false;
 }
 
@@ -348,8 +385,7 @@ void Settings::apply(size_t at) {
 void Settings::apply_typed(std::string_view name, const std::string& v) {
   Typed& t = typed_;
   if (name == "DateStyle") {
-    std::string bad;
-    parse_date_style(v, &t.io.date_style, &t.io.date_order, &bad);
+    parse_date_style(v, &t.io.date_style, &t.io.date_order);
   } else if (name == "IntervalStyle") {
     t.io.interval_style = v == "postgres_verbose" ? IntervalStyle::kPostgresVerbose
                           : v == "sql_standard"   ? IntervalStyle::kSqlStandard

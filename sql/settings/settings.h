@@ -16,6 +16,7 @@
 
 #include "range/api.h"
 #include "runtime/keep_alive.h"
+#include "sql/catalog/name_list.h"
 #include "sql/monitor/trace_span.h"
 #include "values/types/io_context.h"
 #include "values/types/time_zone.h"
@@ -45,6 +46,14 @@ enum class SettingSource : uint8_t {
   kRoleInDatabase,
   kClient,
   kSession
+};
+// Who gives a value.
+enum class SettingInput : uint8_t {
+  kStatement,
+  kStartup,  // the client's first message, which may also give settings of SettingContext::kBackend
+  // The catalog: a role, database or routine. These values are read as release 0.3 read them:
+  // numbers are decimal and are rounded only to the base unit, and "none" is no role in any case.
+  kCatalog
 };
 // Canonical names and values.
 using SettingValues = std::map<std::string, std::string>;
@@ -93,12 +102,14 @@ class Settings {
   Settings();
   SettingGuard* guard = nullptr;  // null: everything is allowed
 
-  // 42704, 22023, 55P02 with PostgreSQL's messages. `values` are joined as a list. `local` needs a
-  // transaction.
-  Status set(std::string_view name, std::span<const std::string> values, bool local);
-  Status set(std::string_view name, std::string_view value, bool local) {
+  // 42704, 22023, 55P02 with PostgreSQL's messages. `values` are joined with commas; names in them
+  // are already quoted (sql/catalog/name_list.h). `local` needs a transaction.
+  Status set(std::string_view name, std::span<const std::string> values, bool local,
+             SettingInput input = SettingInput::kStatement);
+  Status set(std::string_view name, std::string_view value, bool local,
+             SettingInput input = SettingInput::kStatement) {
     std::string v(value);
-    return set(name, std::span<const std::string>(&v, 1), local);
+    return set(name, std::span<const std::string>(&v, 1), local, input);
   }
   Status reset(std::string_view name, bool local);
   void reset_all();
@@ -118,6 +129,14 @@ class Settings {
   std::optional<std::string> find(std::string_view name) const;
   SettingSource source(std::string_view name) const;
   std::string reset_value(const SettingInfo& info) const;
+
+  // What SHOW would give after set(), or the error of set(). Without values it checks as reset()
+  // does, and gives only the name. It changes no value and does not ask the guard.
+  Result<Shown> check(std::string_view name, std::span<const std::string> values,
+                      SettingInput input = SettingInput::kStatement);
+  // The same, but with the value that the catalog should store. That is the value as written, as in
+  // PostgreSQL, unless SettingInput::kCatalog would read it differently.
+  Result<Shown> check_for_catalog(std::string_view name, std::span<const std::string> values);
 
   // --- transactions ---
   void begin() { log_.clear(); }
@@ -176,12 +195,14 @@ class Settings {
   struct Change {
     size_t at;
     std::string current, session;
-    bool is_set;
+    bool is_set, current_is_set;
+    bool local;  // the change itself; the other fields are from before it
   };
   struct Value {
     std::string current, session, initial;
     SettingSource source = SettingSource::kDefault;  // of `initial`
     bool is_set = false;                             // `session` is from SET
+    bool current_is_set = false;                     // `current` is from SET or SET LOCAL
   };
   std::optional<size_t> index(std::string_view name) const;
   // Makes room for an unused or custom one.
@@ -193,7 +214,7 @@ class Settings {
   void apply(size_t at);
   void apply_typed(std::string_view name, const std::string& v);
   void make_fingerprint();
-  Status check_changeable(size_t at) const;
+  Status check_changeable(size_t at, SettingInput input = SettingInput::kStatement) const;
 
   std::vector<Value> values_;  // of all_settings(), then of unused and custom ones
   std::vector<std::string> custom_;
@@ -205,19 +226,20 @@ class Settings {
   std::shared_ptr<const TimeZone> zone_;
 };
 
+struct SettingReading {
+  std::string_view current = {}, reset = {};  // for the parts that a DateStyle leaves open
+  SettingInput input = SettingInput::kStatement;
+};
 // The canonical text of a value, or PostgreSQL's error.
 Result<std::string> canonical_setting(const SettingInfo& info, std::span<const std::string> values,
-                                      const std::string& before);
+                                      const SettingReading& reading = {});
 // A canonical value as pg_settings has it: "1s" is "1000".
 std::string in_base_unit(const SettingInfo& info, std::string_view canonical);
 std::string_view base_unit(SettingUnit unit);
 std::vector<std::string> choices_of(const SettingInfo& info);
 // Whether SettingInfo::only has it.
 bool is_done_here(const SettingInfo& info, std::string_view canonical);
-// A list of identifiers as search_path holds them: quotes are read, the rest is folded to lower
-// case. nullopt: malformed.
-std::optional<std::vector<std::string>> split_identifiers(std::string_view list);
-// "iso, mdy" and what it says.
-bool parse_date_style(std::string_view text, DateStyle* style, DateOrder* order, std::string* bad);
+// What a canonical DateStyle says.
+void parse_date_style(std::string_view canonical, DateStyle* style, DateOrder* order);
 
 }  // namespace quorate::sql

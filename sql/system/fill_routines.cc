@@ -1,5 +1,6 @@
 // pg_proc and pg_aggregate for the routines of users, pg_trigger, and their information_schema views.
 #include "sql/analyze/routines.h"
+#include "sql/catalog/name_list.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
@@ -244,7 +245,8 @@ void add_user_procedures(const Source& s, Rows* out) {
       if (p.mode == ParameterMode::kVariadic) variadic = variadic_element(p.type);
       if (!p.default_sql.empty()) defaults += (with_default++ > 0 ? ", " : "") + p.default_sql;
     }
-    for (const auto& [name, value] : r->settings) settings.push_back(text(name + "=" + value));
+    for (const auto& [name, value] : r->settings)
+      settings.push_back(text(stored_setting_text(name, value)));
     const bool quoted = r->form == RoutineDescriptor::Form::kQuoted;
     out->add({num(r->oid),
               text(r->name),

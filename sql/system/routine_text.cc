@@ -3,6 +3,7 @@
 
 #include "sql/analyze/normal/normal_form.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/name_list.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/definitions.h"
 #include "sql/system/io_functions.h"
@@ -50,21 +51,10 @@ std::string body_text(const CatalogView& view, const RoutineDescriptor& r) {
 
 // The elements of search_path are quoted one by one.
 std::string setting_text(const std::string& name, const std::string& value) {
-  if (name != "search_path") return plain_literal(value);
-  std::vector<std::string> parts(1);
-  bool quoted = false;
-  for (size_t i = 0; i < value.size(); ++i) {
-    if (value[i] == '"' && quoted && value[i + 1] == '"')
-      parts.back() += value[++i];
-    else if (value[i] == '"')
-      quoted = !quoted;
-    else if (!quoted && value[i] == ',')
-      parts.emplace_back();
-    else if (quoted || value[i] != ' ')
-      parts.back() += value[i];
-  }
-  for (std::string& part : parts) part = plain_literal(part);
-  return fmt::format("{}", fmt::join(parts, ", "));
+  auto names = is_name_list_setting(name) ? split_identifiers(value) : std::nullopt;
+  if (!names || names->empty()) return plain_literal(value);
+  for (std::string& one : *names) one = plain_literal(one);
+  return fmt::format("{}", fmt::join(*names, ", "));
 }
 
 Status no_function_text(std::string_view aggregate) {

@@ -123,6 +123,7 @@ def comparisons() -> Iterator[Job]:
     yield job("interleavings", "{seed} 1000", "sql/", "txn/", "range/", "tests/e2e/random/interleaving_", alone=True)
     yield job("queries", "{seed} 20000", "sql/")
     yield job("policies", "{seed} 10000", "sql/")
+    yield job("settings", "{seed} 2000", "sql/", "pgwire/")
     yield job("published", "{seed} 20", "replication/")
     yield job("writes", "{seed} 5000", "sql/")
     yield job("definitions", "{seed} 8000", "sql/analyze/", "values/")

@@ -45,16 +45,6 @@ Result<Datum> current_setting(EvalContext& ctx, Args a) {
   if (!r.ok()) return r.status();
   return Datum::of_bytes(*r);
 }
-Result<Datum> set_config(EvalContext& ctx, Args a) {
-  if (a[0].is_null())
-    return invalid_argument("SET requires parameter name", sqlstate::kNullValueNotAllowed);
-  const Datum empty = Datum::of_bytes("");
-  const Datum& value = a[1].is_null() ? empty : a[1];
-  Result<std::string> r = ctx.session->set_setting(a[0].as_bytes(), value.as_bytes(),
-                                                   !a[2].is_null() && a[2].as_bool());
-  if (!r.ok()) return r.status();
-  return Datum::of_bytes(*r);
-}
 
 Result<Datum> type_of(EvalContext& ctx, Args) {
   return Datum::of_int(ctx.arg_types.empty() ? oid::kUnknown : ctx.arg_types[0].oid);
@@ -111,7 +101,6 @@ constexpr FunctionInfo kSystemFunctions[] = {
     {2026, "pg_backend_pid", 23, {}, Volatility::kStable, true, backend_pid},
     {2077, "current_setting", 25, {25}, Volatility::kStable, true, current_setting},
     {3294, "current_setting", 25, {25, 16}, Volatility::kStable, true, current_setting},
-    {2078, "set_config", 25, {25, 25, 16}, Volatility::kVolatile, false, set_config},
     {1619, "pg_typeof", 2206, {2276}, Volatility::kStable, false, type_of, nullptr, 0, true},
     {1081, "format_type", 25, {26, 23}, Volatility::kStable, false, format_type_of},
     {3432, "gen_random_uuid", 2950, {}, Volatility::kVolatile, true, random_uuid},

@@ -320,8 +320,6 @@ class AccessAnalyzer {
     if (who != nullptr) RETURN_IF_ERROR(keep(role(*who), &out.role));
     if (!where.empty()) RETURN_IF_ERROR(keep(database(where), &out.database));
     out.name = text_of(set->name);
-    out.from_current = set->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_SET_CURRENT;
-    if (out.from_current) return {};
     Node node = *parsed_.node();
     node.node_case = PG_QUERY__NODE__NODE_VARIABLE_SET_STMT;
     node.variable_set_stmt = set;

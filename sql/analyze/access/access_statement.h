@@ -40,7 +40,6 @@ struct StoreSetting {
   Oid role = 0, database = 0;       // 0: all
   std::string name;                 // empty: RESET ALL
   std::vector<std::string> values;  // empty: RESET
-  bool from_current = false;
 };
 struct AlterDatabase {
   Oid database = 0;

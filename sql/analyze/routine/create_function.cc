@@ -204,20 +204,20 @@ void RoutineAnalyzer::add_dependencies(RoutineDescriptor* r) {
 }
 
 Status RoutineAnalyzer::set_clause(const Node* n, RoutineDescriptor* r) {
-  SetStatement set;
-  set.name = text_of(n->variable_set_stmt->name);
-  if (n->variable_set_stmt->kind != PG_QUERY__VARIABLE_SET_KIND__VAR_SET_CURRENT) {
-    ASSIGN_OR_RETURN(const Statement s, analyze_statement(parsed_.inner(n), context_));
-    set = std::get<SetStatement>(s.body);
-  }
-  std::erase_if(r->settings, [&](const auto& s) {
-    return set.kind == SetStatement::Kind::kResetAll ||
-           upper_keyword(s.first) == upper_keyword(set.name);
-  });
-  if (set.kind != SetStatement::Kind::kValue) return {};
-  if (!context_.setting_value || set.name.starts_with("transaction_"))
+  ASSIGN_OR_RETURN(const Statement statement, analyze_statement(parsed_.inner(n), context_));
+  const auto& set = std::get<SetStatement>(statement.body);
+  if (set.kind == SetStatement::Kind::kResetAll) r->settings.clear();
+  if (set.kind != SetStatement::Kind::kValue && set.kind != SetStatement::Kind::kDefault) return {};
+  const bool resets = set.kind == SetStatement::Kind::kDefault;
+  if (!context_.setting_value || (!resets && set.name.starts_with("transaction_")))
     return unimplemented("this SET clause");
-  ASSIGN_OR_RETURN(r->settings.emplace_back(), context_.setting_value(set.name, set.values));
+  auto clause = context_.setting_value(set.name, set.values);
+  if (!resets) RETURN_IF_ERROR(clause.status());
+  const std::string name = upper_keyword(clause.ok() ? clause->first : set.name);
+  auto at = std::ranges::find(r->settings, name,
+                              [](const auto& stored) { return upper_keyword(stored.first); });
+  if (at != r->settings.end()) at = r->settings.erase(at);
+  if (!resets) r->settings.insert(at, std::move(*clause));
   return {};
 }
 

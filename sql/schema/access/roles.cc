@@ -149,7 +149,7 @@ Status change_settings(const CatalogWriter& w, const DdlContext& c, const StoreS
   auto at = std::find_if(list->begin(), list->end(),
                          [&](const auto& e) { return e.first == entry.first; });
   if (at != list->end()) at = list->erase(at);
-  if (s.from_current || !s.values.empty()) list->insert(at, entry);
+  if (!s.values.empty()) list->insert(at, entry);
   return {};
 }
 

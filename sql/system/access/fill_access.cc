@@ -1,6 +1,7 @@
 // The catalogs of roles and privileges.
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/language.h"
+#include "sql/catalog/name_list.h"
 #include "sql/catalog/subscription.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/system/access/access.h"
@@ -22,7 +23,7 @@ Datum text_list(const std::vector<std::string>& list) {
 
 Datum config(const StoredSettings& settings) {
   std::vector<std::string> list;
-  for (const auto& [name, value] : settings) list.push_back(name + "=" + value);
+  for (const auto& [name, value] : settings) list.push_back(stored_setting_text(name, value));
   return text_list(list);
 }
 

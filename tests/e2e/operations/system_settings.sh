@@ -36,7 +36,9 @@ for idle in shared_buffers random_page_cost; do
 done
 expect "$(session 1 "SHOW shared_buffers" "SELECT name FROM pg_file_settings WHERE NOT applied")" "128MB shared_buffers"
 expect "$(session 1 '\set VERBOSITY sqlstate' "ALTER SYSTEM SET archive_mode = on" "ALTER SYSTEM SET array_nulls = off" \
-  "ALTER SYSTEM SET application_name = '$(printf %070000d 0)'")" "ERROR:  0A000 ERROR:  0A000 ERROR:  54000"
+  "ALTER SYSTEM SET dynamic_library_path = '$(printf %070000d 0)'")" "ERROR:  0A000 ERROR:  0A000 ERROR:  54000"
+expect "$(session 1 "ALTER SYSTEM SET search_path = 'Acme', public")$(session 1 "SHOW search_path" "ALTER SYSTEM RESET search_path")" \
+  '"Acme", public'
 
 # A node that was down has the values before its first session. They override its flag.
 node_kill 3

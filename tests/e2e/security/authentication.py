@@ -112,7 +112,7 @@ def passwords(admin, theirs):
     same(verdict(OURS, "wide", "new-secret"), "ok")
     verdict(OURS, "two\nlines")
     run(admin, "SET log_statement = 'all'; SET log_min_duration_statement = 0; SET quorate.slow_statement_time = 0")
-    body = "DECLARE p text := 'new-secret'; BEGIN" + " " * 2000 + "EXECUTE format('ALTER ROLE wide PASSWORD %L', p); END"
+    body = f"DECLARE p text := 'new-secret'; BEGIN{' ' * 2000}EXECUTE format('ALTER ROLE wide PASSWORD %L', p); END"
     for text in (f"DO $${body}$$", f"CREATE PROCEDURE renew() LANGUAGE plpgsql AS $${body}$$", "CALL renew()",
                  "/* create subscription connection = */ DROP PROCEDURE renew"):
         same(run(admin, text), [])

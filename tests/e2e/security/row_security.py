@@ -92,11 +92,11 @@ def the_past() -> None:
         policy(condition)
         gives(past, wanted)
     policy(LISTED)
-    ok(ann, "RESET ROLE; SET quorate.max_staleness = '1min'; SET ROLE ann")
+    ok(ann, "SET quorate.max_staleness = '1min'")
     gives(COUNT, 30)
     ok(admin, "DELETE FROM member")
     gives(COUNT, 0)
-    ok(ann, "RESET ROLE; RESET quorate.max_staleness; SET ROLE ann")
+    ok(ann, "RESET quorate.max_staleness")
 
 
 def backups() -> None:
