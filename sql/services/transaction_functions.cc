@@ -77,6 +77,13 @@ Result<Datum> xact_status(SessionServices& services, Args args) {
   return services.session.await({"pg_xact_status", xid}, read_xact_status(&services.session, xid));
 }
 
+// Another node's clock may be ahead, and the snapshot must have what has committed there.
+Task<Result<Datum>> fix_snapshot(txn::Transaction* open) {
+  CO_RETURN_IF_ERROR(co_await open->observe_all_nodes());
+  open->fix_read_timestamp();
+  co_return Datum::of_bytes(fmt::format("{:016X}", open->read_timestamp().packed)).own();
+}
+
 // A snapshot's identifier is its timestamp. The exporting transaction keeps its versions alive.
 Result<Datum> export_snapshot(SessionServices& services, Args) {
   txn::Transaction* open = services.session.transaction.txn.get();
@@ -84,8 +91,7 @@ Result<Datum> export_snapshot(SessionServices& services, Args) {
       open->isolation() == range::Isolation::kReadCommitted)
     return unimplemented("pg_export_snapshot() in a read-write or READ COMMITTED transaction")
         .with_hint("Use BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY.");
-  open->fix_read_timestamp();
-  return Datum::of_bytes(fmt::format("{:016X}", open->read_timestamp().packed));
+  return services.session.await({"pg_export_snapshot"}, fix_snapshot(open));
 }
 
 constexpr FunctionInfo kTransactionFunctions[] = {
@@ -99,7 +105,7 @@ constexpr FunctionInfo kTransactionFunctions[] = {
                                       {.volatility = Volatility::kStable}),
     waiting_function<xact_status>(3360, "txid_status", oid::kText, {oid::kInt8}),
     waiting_function<xact_status>(5066, "pg_xact_status", oid::kText, {oid::kXid8}),
-    session_function<export_snapshot>(3809, "pg_export_snapshot", oid::kText, {}),
+    waiting_function<export_snapshot>(3809, "pg_export_snapshot", oid::kText, {}),
 };
 
 }  // namespace
