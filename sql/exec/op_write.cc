@@ -24,6 +24,7 @@ class WriteOperator : public OperatorOf<WriteNode> {
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     if (!done_) {
+      if (one_of_several()) writer_.share_triggers(&context_.with->triggers);
       CO_RETURN_IF_ERROR(writer_.begin());
       for (RowBatch batch;;) {
         CO_RETURN_IF_ERROR(context_.cancel.status());

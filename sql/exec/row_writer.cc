@@ -492,6 +492,7 @@ runtime::Task<Status> RowWriter::finish(std::span<RowWriter* const> later_parts)
   for (bool first = true; first || std::ranges::any_of(parts, has_actions); first = false) {
     for (RowWriter* part : parts) {
       const NewestRows newest(acts ? part->forget_keys() : nullptr);
+      CO_RETURN_IF_ERROR(part->fire_before_actions());
       // An action may still mend a row whose parent is missing.
       const bool checks = first && !(writes && part->rows_may_change());
       for (size_t i = 0; checks && i <= part->writers_.size(); ++i)
@@ -513,6 +514,7 @@ runtime::Task<Status> RowWriter::finish(std::span<RowWriter* const> later_parts)
   }
   for (RowWriter* part : parts) {
     const NewestRows newest(parts.size() > 1 ? context_.txn : nullptr);
+    CO_RETURN_IF_ERROR(part->fire_before_actions());  // those for which no action was due
     if (part->triggers_) CO_RETURN_IF_ERROR(part->finish_triggers());
   }
   co_return Status();

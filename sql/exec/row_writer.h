@@ -51,6 +51,10 @@ class RowWriter {
   RowWriter(const TableWrite& write, ExecContext& context) : RowWriter(write, context, nullptr) {}
   RowWriter(const RowWriter&) = delete;
 
+  // For a part of a WITH, before begin().
+  void share_triggers(TableTriggers::Statements* with) {
+    if (triggers_) triggers_->join(with);
+  }
   // Fires the BEFORE STATEMENT triggers.
   Status begin() { return triggers_ ? triggers_->begin(write_.events, write_.assigned) : Status(); }
   void begin_without_statement_triggers() {
@@ -161,6 +165,7 @@ class RowWriter {
   Status check_unchanged(TriggerEvent event, std::span<const Datum> old);
   Status before_row(TriggerEvent event, std::span<const Datum> old, std::span<Datum> row);
   Status after_row(TriggerEvent event, std::span<const Datum> old, std::span<const Datum> row);
+  Status fire_before_actions();
   Status finish_triggers();
 
   RowWriter& top() { return top_ != nullptr ? *top_ : *this; }

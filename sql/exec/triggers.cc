@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sql/exec/deferred_checks.h"
+#include "sql/exec/row_image.h"
 #include "sql/exec/row_writer.h"
 #include "sql/plan/partition_tree.h"
 
@@ -14,6 +15,12 @@ TableTriggers::TableTriggers(const TableWrite& write, ExecContext& context)
       width_(static_cast<uint32_t>(write.table->columns.size())),
       queue_(context, 2 * width_ + 2),
       held_(context.memory) {}
+
+void TableTriggers::join(Statements* statements) {
+  const auto [shared, is_first] = statements->emplace(write_.table->oid, statement_);
+  statement_ = shared->second;
+  if (!is_first) ++statement_->other_parts;
+}
 
 bool TableTriggers::interrupts_inserts() const {
   return std::ranges::any_of(write_.triggers, [](const TriggerStep& s) {
@@ -40,8 +47,8 @@ Result<bool> TableTriggers::applies(const TriggerStep& step, TriggerEvent event,
 }
 
 TriggerCall TableTriggers::call(const TriggerStep& step, TriggerEvent event, Row old, Row row) {
-  return {write_.table.get(), step.trigger,      event,     old, row,
-          &old_rows_[event],  &new_rows_[event], &assigned_};
+  return {write_.table.get(),           step.trigger, event, old, row, &statement_->old_rows[event],
+          &statement_->new_rows[event], &assigned_};
 }
 
 Status TableTriggers::fire_statement(TriggerTiming timing, TriggerEvent event) {
@@ -74,9 +81,9 @@ Status TableTriggers::begin(uint8_t events, const std::vector<uint32_t>& assigne
   using enum TriggerEvent;
   set_assigned(assigned);
   for (const TriggerEvent event : {kInsert, kUpdate, kDelete, kTruncate})
-    if (events & ~begun_ & static_cast<uint8_t>(event))
+    if (events & ~statement_->begun & static_cast<uint8_t>(event))
       RETURN_IF_ERROR(fire_statement(TriggerTiming::kBefore, event));
-  begun_ |= events;
+  statement_->begun |= events;
   return {};
 }
 
@@ -103,6 +110,19 @@ Status TableTriggers::keep(Row row, TriggerCall::Rows* rows) {
   return held_.need(2 * bytes);  // a scan copies them
 }
 
+// In PostgreSQL a foreign key is a trigger with such a name, and triggers fire in the order of names.
+bool TableTriggers::precedes_action(const TriggerDescriptor& trigger, TriggerEvent event, Row old,
+                                    Row row) const {
+  if (event == TriggerEvent::kInsert || trigger.name >= "RI_ConstraintTrigger_a") return false;
+  const auto changes = [&](uint32_t c) {
+    return event == TriggerEvent::kDelete ||
+           !stored_alike(write_.table->columns[c].type, old[c], row[c]);
+  };
+  return std::ranges::any_of(write_.children, [&](const ChildStep& step) {
+    return std::ranges::any_of(step.parent_columns, changes);
+  });
+}
+
 Status TableTriggers::after(TriggerEvent event, Row old, Row row) {
   bool keeps_old = false, keeps_new = false;
   for (const TriggerStep& step : write_.triggers) {
@@ -127,11 +147,15 @@ Status TableTriggers::after(TriggerEvent event, Row old, Row row) {
     }
     entry.push_back(Datum::of_int(&step - write_.triggers.data()));
     entry.push_back(Datum::of_int(static_cast<int64_t>(event)));
-    queue_.add(entry);
-    if (queue_.full()) RETURN_IF_ERROR(runtime::Fiber::wait(queue_.relieve()));
+    const bool early = precedes_action(t, event, old, row);
+    if (early && before_actions_ == nullptr)
+      before_actions_ = std::make_unique<KeptRows>(context_, 2 * width_ + 2);
+    KeptRows& queue = early ? *before_actions_ : queue_;
+    queue.add(entry);
+    if (queue.full()) RETURN_IF_ERROR(runtime::Fiber::wait(queue.relieve()));
   }
-  if (keeps_old) RETURN_IF_ERROR(keep(old, &old_rows_[event]));
-  return keeps_new ? keep(row, &new_rows_[event]) : Status();
+  if (keeps_old) RETURN_IF_ERROR(keep(old, &statement_->old_rows[event]));
+  return keeps_new ? keep(row, &statement_->new_rows[event]) : Status();
 }
 
 Status TableTriggers::follow(TableTriggers* partition) {
@@ -150,13 +174,29 @@ Status TableTriggers::fire_rows(uint64_t end) {
     batch.reset(2 * width_ + 2);
     RETURN_IF_ERROR(runtime::Fiber::wait(end == queue_.rows() ? queue_.read(fired_, &batch)
                                                               : queue_.give(fired_, &batch)));
-    for (size_t i = 0; i < batch.rows(); ++i) {
-      const Row entry = batch.row(i);
-      const TriggerStep& step = write_.triggers[static_cast<size_t>(entry[2 * width_].as_int())];
-      const auto event = static_cast<TriggerEvent>(entry.back().as_int());
-      RETURN_IF_ERROR(context_.routines->fire(
-          call(step, event, entry.first(width_), entry.subspan(width_, width_)), {}));
-    }
+    RETURN_IF_ERROR(fire_entries(batch));
+  }
+  return {};
+}
+
+Status TableTriggers::fire_entries(const RowBatch& batch) {
+  for (size_t i = 0; i < batch.rows(); ++i) {
+    const Row entry = batch.row(i);
+    const TriggerStep& step = write_.triggers[static_cast<size_t>(entry[2 * width_].as_int())];
+    const auto event = static_cast<TriggerEvent>(entry.back().as_int());
+    RETURN_IF_ERROR(context_.routines->fire(
+        call(step, event, entry.first(width_), entry.subspan(width_, width_)), {}));
+  }
+  return {};
+}
+
+Status TableTriggers::fire_before_actions() {
+  const std::unique_ptr<KeptRows> queue = std::move(before_actions_);
+  RowBatch batch;
+  for (uint64_t fired = 0; queue != nullptr && fired < queue->rows(); fired += batch.rows()) {
+    batch.reset(2 * width_ + 2);
+    RETURN_IF_ERROR(runtime::Fiber::wait(queue->read(fired, &batch)));
+    RETURN_IF_ERROR(fire_entries(batch));
   }
   return {};
 }
@@ -165,8 +205,12 @@ Status TableTriggers::finish() {
   using enum TriggerEvent;
   for (const auto& [partition, end] : partitions_) RETURN_IF_ERROR(partition->fire_rows(end));
   RETURN_IF_ERROR(fire_rows(queue_.rows()));
+  if (statement_->other_parts > 0) {
+    --statement_->other_parts;
+    return {};
+  }
   for (const TriggerEvent event : {kTruncate, kDelete, kUpdate, kInsert})
-    if (begun_ & static_cast<uint8_t>(event))
+    if (statement_->begun & static_cast<uint8_t>(event))
       RETURN_IF_ERROR(fire_statement(TriggerTiming::kAfter, event));
   return {};
 }
@@ -250,6 +294,12 @@ Status RowWriter::after_row(TriggerEvent event, std::span<const Datum> old,
 
 Status RowWriter::write_view(std::span<const Datum> old, std::span<Datum> row) {
   return triggers_ ? before_row(static_cast<TriggerEvent>(write_.events), old, row) : Status();
+}
+
+Status RowWriter::fire_before_actions() {
+  for (size_t i = 0; triggers_ && i <= writers_.size(); ++i)
+    RETURN_IF_ERROR(writer_at(i).triggers_->fire_before_actions());
+  return {};
 }
 
 Status RowWriter::finish_triggers() {

@@ -23,6 +23,7 @@ struct WithState {
   // changed once, and foreign keys are checked after the last part.
   bool writing = false;
   RowWriter::Keys keys;
+  TableTriggers::Statements triggers;
   std::vector<RowWriter*> unfinished;
   RowWriter* key_holder = nullptr;  // null: the keys are in `keys`
 

@@ -111,3 +111,39 @@ update above set amount = 7;
 copy totals from stdin;
 8	9
 \.
+
+-- Triggers whose names sort before those of foreign keys see the rows that an action will change.
+CREATE TABLE ord_p (id int PRIMARY KEY, v int);
+CREATE TABLE ord_c (id int PRIMARY KEY, p int REFERENCES ord_p ON DELETE CASCADE ON UPDATE CASCADE);
+CREATE TABLE ord_g (p int REFERENCES ord_c ON DELETE SET NULL);
+INSERT INTO ord_p SELECT i, 0 FROM generate_series(1, 6) i;
+INSERT INTO ord_c VALUES (10, 1), (20, 2);
+INSERT INTO ord_g VALUES (10), (10);
+CREATE FUNCTION ord_count() RETURNS trigger LANGUAGE plpgsql AS $$
+DECLARE n int;
+BEGIN
+  EXECUTE format('SELECT count(*) FROM %I WHERE p = $1', TG_ARGV[0]) INTO n USING OLD.id;
+  RAISE NOTICE '% % %: % children', TG_NAME, TG_OP, TG_TABLE_NAME, n;
+  RETURN NULL;
+END $$;
+CREATE TRIGGER "Archive" AFTER DELETE OR UPDATE ON ord_p FOR EACH ROW EXECUTE FUNCTION ord_count('ord_c');
+CREATE TRIGGER "Archive" AFTER DELETE ON ord_c FOR EACH ROW EXECUTE FUNCTION ord_count('ord_g');
+DELETE FROM ord_p WHERE id = 1;
+CREATE TRIGGER later AFTER DELETE OR UPDATE ON ord_p FOR EACH ROW EXECUTE FUNCTION ord_count('ord_c');
+UPDATE ord_p SET v = 1 WHERE id IN (2, 3);
+UPDATE ord_p SET id = 7 WHERE id = 2;
+DROP TABLE ord_g, ord_c;
+DROP FUNCTION ord_count CASCADE;
+-- The parts of a WITH fire a table's statement triggers once, with the rows of all.
+CREATE FUNCTION ord_rows() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+  IF TG_WHEN = 'BEFORE' THEN RAISE NOTICE 'before %', TG_OP;
+  ELSE RAISE NOTICE 'after %: %', TG_OP, (SELECT array_agg(id ORDER BY id) FROM gone); END IF;
+  RETURN NULL;
+END $$;
+CREATE TRIGGER b BEFORE DELETE ON ord_p EXECUTE FUNCTION ord_rows();
+CREATE TRIGGER a AFTER DELETE ON ord_p REFERENCING OLD TABLE AS gone EXECUTE FUNCTION ord_rows();
+WITH x AS (DELETE FROM ord_p WHERE id = 3), y AS (DELETE FROM ord_p WHERE id = 4) DELETE FROM ord_p WHERE id = 5;
+WITH x AS (INSERT INTO ord_p VALUES (8, 0)) DELETE FROM ord_p WHERE id = 6;
+DROP TABLE ord_p;
+DROP FUNCTION ord_rows;
