@@ -6,9 +6,11 @@
 #include "node/background_work.h"
 #include "node/catalog_service.h"
 #include "node/health_report.h"
+#include "node/sequence_service.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/contain.h"
 #include "runtime/sync.h"
+#include "sql/services/ordered_sequences.h"
 #include "sql/system/system_tables.h"
 
 namespace quorate::node {
@@ -156,6 +158,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   const storage::EngineOptions& engine = options_.kv.engine;
   space.disk_kept_free += engine.disk_reserve_bytes + 2 * engine.segment_bytes;
   services_ = std::make_unique<sql::NodeServices>(kv_.txn(), *catalog_, space);
+  serve_sequences(&kv_, &services_->sequences.ordered().server());
   services_->auth = options_.auth;
   if (options_.kv.witness) options_.jobs.takes_over = false;
   jobs_ = std::make_unique<sql::JobRunner>(*catalog_, options_.jobs);

@@ -23,6 +23,7 @@
 #include "runtime/rpc_frames.h"
 #include "server/inspect.h"
 #include "sql/catalog/locks/claims.h"
+#include "sql/services/sequence_messages.h"
 #include "sql/system/activity.h"
 #include "tests/house/source_text.h"
 
@@ -78,6 +79,8 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"CancelRequest", through<node::CancelRequest>},
     {"CatalogNotice", through<node::CatalogNotice>},
     {"ClaimsQuestion", through<node::ClaimsQuestion>},
+    {"SequenceRequest", through<sql::SequenceRequest>},
+    {"SequenceValues", through<sql::SequenceValues>},
     {"SizeRequest", through<node::SizeRequest>},
     {"BackupProbe", through<backup::Probe>},
     {"BackupProbeAnswer", through<backup::ProbeAnswer>},
@@ -334,6 +337,7 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kCancel = 65",
                         "kCatalog = 66",
                         "kClaims = 67",
+                        "kSequence = 68",
                         "kReport = 70",
                         "kOrder = 71",
                         "kAllocator = 72",

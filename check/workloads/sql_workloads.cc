@@ -21,6 +21,7 @@
 #include "check/workloads/sql_random.h"
 #include "check/workloads/sql_rooms.h"
 #include "check/workloads/sql_schema.h"
+#include "check/workloads/sql_sequence.h"
 #include "check/workloads/sql_skew.h"
 #include "check/workloads/sql_snapshots.h"
 #include "check/workloads/sql_stale.h"
@@ -88,6 +89,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-extensions", make_workload<SqlExtensions>},
       {"sql-chain", make_workload<SqlChain>},
       {"sql-prepared", make_prepared},
+      {"sql-sequence", make_workload<SqlSequence>},
   };
   return kKinds;
 }

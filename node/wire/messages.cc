@@ -7,6 +7,7 @@
 #include "node/index_size.h"
 #include "node/page/feed_request.h"
 #include "sql/catalog/locks/claims.h"
+#include "sql/services/sequence_messages.h"
 #include "sql/system/activity.h"
 
 namespace quorate {
@@ -19,6 +20,8 @@ QUORATE_MESSAGE(node::CancelRequest);
 QUORATE_MESSAGE(node::CatalogNotice);
 QUORATE_MESSAGE(node::ClaimsQuestion);
 QUORATE_MESSAGE(sql::locks::Answer);
+QUORATE_MESSAGE(sql::SequenceRequest);
+QUORATE_MESSAGE(sql::SequenceValues);
 QUORATE_MESSAGE(node::FeedRequest);
 QUORATE_MESSAGE(node::SizeRequest);
 QUORATE_MESSAGE(node::SizeAnswer);

@@ -39,6 +39,7 @@ struct Method {
     kCancel = 65,           // a forwarded cancel request
     kCatalog = 66,          // a new version of the catalog
     kClaims = 67,           // which claims on tables a node's transactions stand in the way of
+    kSequence = 68,         // values of a sequence, and the state of a node's block of them
     kReport = 70,           // a leaseholder tells the allocator of its ranges
     kOrder = 71,            // the allocator's order to a leaseholder
     kAllocator = 72,        // an operator's request to the allocator

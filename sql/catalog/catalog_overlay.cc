@@ -1,4 +1,5 @@
 // CatalogWriter's changes on top of a catalog that others change too (safety: side-by-side).
+#include "base/archive.h"
 #include "base/mark.h"
 #include "range/keys.h"
 #include "sql/catalog/catalog_writer.h"
@@ -14,6 +15,22 @@ namespace {
 constexpr Oid kOidsForStatement = 8;
 // A table with more entries that is dropped by the transaction that made it becomes garbage.
 constexpr size_t kErasedEntriesMax = 2000;
+
+// The lock that keeps nextval() out during a change (safety: sequence-locked). A sequence that is
+// dropped with its table needs none, because the table is locked.
+TableMode mode_of_sequence_change(SequenceDescriptor before, const CatalogData& data,
+                                  bool restarts) {
+  const SequencePtr after = data.sequence(before.oid);
+  if (after == nullptr) {
+    const bool with_table = before.owner_table != 0 && data.table(before.owner_table) == nullptr;
+    return with_table ? TableMode::kNone : TableMode::kAccessExclusive;
+  }
+  before.format = after->format;
+  before.comment = after->comment;
+  before.ownership.acl = after->ownership.acl;
+  return restarts || encode(before) != encode(*after) ? TableMode::kShareRowExclusive
+                                                      : TableMode::kNone;
+}
 
 // Whether only the session that has it can change it, or it is a role.
 bool needs_no_lock_from_temporary(const CatalogData& data, Oid oid) {
@@ -82,8 +99,13 @@ void CatalogWriter::foresee(const TableDescriptor& d) {
 
 TableUses CatalogWriter::tables_changed(size_t mark) const {
   TableUses out;
-  for (const Change& c : std::span(changes_).subspan(mark))
+  for (const Change& c : std::span(changes_).subspan(mark)) {
     out.insert(out.end(), c.footprint.tables.begin(), c.footprint.tables.end());
+    if (const SequencePtr before = base_->sequence(c.oid))
+      if (const TableMode mode = mode_of_sequence_change(*before, *data_, c.restart.has_value());
+          mode != TableMode::kNone)
+        out.push_back({c.oid, mode});
+  }
   return out;
 }
 

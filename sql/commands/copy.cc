@@ -6,6 +6,7 @@
 #include "base/work_meter.h"
 #include "sql/commands/copy_format.h"
 #include "sql/commands/handlers.h"
+#include "sql/exec/row_group.h"
 #include "sql/exec/row_writer.h"
 #include "sql/plan/nodes/write.h"
 #include "values/types/binary_io.h"
@@ -197,6 +198,7 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, const Plan* 
   NewRow loaded;  // its memory serves one row after the other
   bool ended = false;
   size_t input_bytes = 0;  // since the last batch
+  RowGroup group(exec.row_group, singly ? 1 : RowGroup::kUnknownRows);
   while (!ended) {
     Result<std::optional<BytesView>> piece = co_await call.sink->copy_in_read();
     if (!piece.ok()) {

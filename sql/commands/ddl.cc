@@ -3,6 +3,7 @@
 #include "sql/commands/handlers.h"
 #include "sql/commands/schema_change.h"
 #include "sql/commands/truncate_triggers.h"
+#include "sql/exec/row_group.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
 #include "sql/system/placement_check.h"
@@ -118,6 +119,9 @@ Task<Status> ddl(CommandContext call, const Ddl* analyzed) {
       CO_ASSIGN_OR_RETURN(c.sequence_value, co_await call.services.sequences.settle_sequence(q));
     }
   }
+  // A new column's default is evaluated for each existing row.
+  RowGroup group(&session.runner.row_group,
+                 std::holds_alternative<AlterTable>(*d) ? RowGroup::kUnknownRows : 1);
   if (alone) {
     s = co_await ddl_alone(call, d, &c);
   } else {

@@ -5,6 +5,7 @@
 #include "runtime/fault_points.h"
 #include "sql/catalog/database_catalog.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/exec/row_group.h"
 #include "sql/parse/logged_statement.h"
 #include "sql/system/text_search.h"
 #include "values/types/date_time.h"
@@ -34,6 +35,7 @@ void SessionContext::close() {
 }
 
 Result<Datum> SessionContext::await(AwaitedCalls::Key key, AwaitedCalls::Work work) {
+  if (runner.row_group != nullptr && key.function != "nextval") runner.row_group->dissolve();
   if (runtime::Fiber::inside() && routines->may_wait && !statement.awaited.is_recorded(key))
     return runner.wait_in_place(key, std::move(work));
   return statement.awaited.call(key, std::move(work));

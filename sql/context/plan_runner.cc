@@ -81,6 +81,7 @@ void PlanRunner::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   exec->read_only = s_.transaction.is_read_only();
   exec->effects = this;
   exec->straight = straight;
+  exec->row_group = &row_group;
   exec->await_missing = [this] { return await_missing(); };
 }
 

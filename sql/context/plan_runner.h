@@ -69,6 +69,7 @@ class PlanRunner final : public SessionEffects {
   // Checks the given deferred constraints, or all of them if the list is empty.
   runtime::Task<Status> run_deferred_checks(std::vector<Oid> constraints);
   bool may_retry(const Status& failure, int attempt) const;
+  RowGroup* row_group = nullptr;  // the rows that are being evaluated together, if any
 
   // --- SessionEffects: what is undone in the session when an execution starts over ---
   Mark mark_effects() const override;

@@ -103,6 +103,30 @@ Task<Status> TableLocks::wait_for_holders(TableUses tables) {
   co_return co_await t_.locks.wait_for_holders(std::move(tables), &options);
 }
 
+// --- sequences ---
+
+bool TableLocks::try_lock_sequence(const TableUsesPtr& sequence) {
+  if (s_.node.client.planted.has<"sequence_not_locked">()) return true;
+  return s_.node.catalog.snapshot() != nullptr && !t_.locks.are_lost() &&
+         (t_.locks.holds(sequence) || t_.locks.try_lock(sequence));
+}
+
+Task<Status> TableLocks::lock_sequence(TableUsesPtr sequence) {
+  if (try_lock_sequence(sequence)) co_return Status();
+  CO_RETURN_IF_ERROR(co_await confirm_lease());
+  const locks::WaitOptions options = wait_options(false);
+  const WaitScope wait(s_.statement.waiting, wait_event::kTableLock);
+  co_return co_await t_.locks.lock(*sequence, &options);
+}
+
+Task<Status> TableLocks::confirm_lease() {
+  if (s_.node.catalog.snapshot() == nullptr) {
+    const Result<CatalogPtr> live = co_await s_.node.catalog.acquire(s_.cancel);
+    if (!live.ok()) co_return live.status();
+  }
+  co_return t_.locks.are_lost() ? locks::locks_lost() : Status();
+}
+
 // --- snapshots that are older than a definition ---
 
 TableLocks::Fit TableLocks::fit_of(const TableUses& tables, std::vector<Oid>* indexed) const {

@@ -27,6 +27,12 @@ class TableLocks {
   // Only locks. True: the transaction lacked some.
   runtime::Task<Result<bool>> lock(TableUses tables, bool nowait = false);
   runtime::Task<Status> wait_for_holders(TableUses tables);
+  // Lock a sequence in the middle of a statement, which is not planned again. False: call
+  // lock_sequence().
+  bool try_lock_sequence(const TableUsesPtr& sequence);
+  runtime::Task<Status> lock_sequence(TableUsesPtr sequence);
+  // Waits for an expired lease to be renewed. Fails with 40001 if the locks were lost with it.
+  runtime::Task<Status> confirm_lease();
   // For a plan that starts. 40001 where its snapshot does not fit its tables.
   Status check_start(const Plan& plan) const;
   // 40001 unless the locks count at that time.

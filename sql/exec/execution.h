@@ -21,6 +21,8 @@
 
 namespace quorate::sql {
 
+class RowGroup;
+
 // Rows, one after another in one vector.
 class RowBatch {
  public:
@@ -152,6 +154,7 @@ struct ExecContext {
   txn::Client* client = nullptr;  // its clock, which never repeats, gives hidden row ids
   // Awaits what an expression found missing (a sequence's next values): see SessionFunctions.
   std::function<runtime::Task<Status>()> await_missing;
+  RowGroup** row_group = nullptr;  // where the session looks for one (sql/exec/row_group.h)
   StatementMemory memory;
   // What an operator may hold before it goes on in temporary files (work_mem; for hash tables with
   // hash_mem_multiplier). Without files it holds what the memory above allows.

@@ -2,6 +2,7 @@
 
 #include "base/memory.h"
 #include "sql/exec/operator.h"
+#include "sql/exec/row_group.h"
 #include "sql/plan/nodes/compute.h"
 #include "sql/plan/nodes/sort.h"
 #include "sql/plan/pushdown.h"
@@ -168,8 +169,12 @@ class Project : public OperatorOf<ProjectNode> {
     const bool single = needs_single_rows(node_.exprs);
     const uint64_t effects_before = effects();
     size_t bytes = 0;
+    RowGroup group(context_.row_group,
+                   single ? 1 : std::min<size_t>(batch->rows() - next_, rows_max_));
     for (; next_ < batch->rows(); ++next_) {
-      const bool enough = single || effects() != effects_before || out->rows() >= rows_max_;
+      // A group that has drawn values has waited for nothing else.
+      const bool had_effects = effects() != effects_before && group.values == nullptr;
+      const bool enough = single || had_effects || out->rows() >= rows_max_;
       if (bytes > limits::kBatchBytesMax || (enough && out->rows() > 0)) {
         rest_ = std::move(batch);
         break;
@@ -222,10 +227,12 @@ class ProjectSet : public OperatorOf<ProjectSetNode> {
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     CO_RETURN_IF_ERROR(held_.take());
+    RowGroup group(context_.row_group, context_.calls_routines ? 1 : RowGroup::kUnknownRows);
     while (!out->full()) {
       if (sets_.empty()) {
         if (next_ >= batch_.rows()) {
           if (out->rows() > 0) break;
+          RowGroup apart(context_.row_group, 1);  // the input may lock rows
           CO_RETURN_IF_ERROR(co_await input_->next(&batch_));
           next_ = 0;
           if (batch_.rows() == 0) break;

@@ -1,6 +1,7 @@
 #include "fmt/format.h"
 #include "runtime/sync.h"
 #include "sql/exec/operator.h"
+#include "sql/exec/row_group.h"
 #include "sql/plan/nodes/compute.h"
 #include "values/types/record.h"
 
@@ -36,6 +37,8 @@ class ValuesRows : public OperatorOf<ValuesNode> {
   }
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
+    const size_t rows = std::min(node_.value_rows.size() - position_, RowBatch::kRows);
+    RowGroup group(context_.row_group, context_.calls_routines ? 1 : rows);
     for (; position_ < node_.value_rows.size() && !out->full(); ++position_) {
       const auto& exprs = node_.value_rows[position_];
       if (out->rows() > 0 && needs_single_rows(exprs)) break;

@@ -1,4 +1,5 @@
 #include "base/mark.h"
+#include "sql/exec/row_group.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/straight_run.h"
 
@@ -26,7 +27,15 @@ class Straight final : public Operator {
       co_return Status();
     }
     StraightUse run(context_.straight);
+    std::optional<RowGroup> group(std::in_place, context_.row_group,
+                                  plan_.draws ? plan_.values.size() : 1);
     Step step = run->start(plan_, context_, out);
+    while (step == Step::kWait) {
+      CO_RETURN_IF_ERROR(context_.cancel.status());
+      CO_RETURN_IF_ERROR(co_await context_.await_missing());
+      step = run->resume_after_wait();
+    }
+    group.reset();
     while (step == Step::kRead) {
       std::vector<Bytes> keys(run->keys().begin(), run->keys().end());
       const txn::ReadOptions options = run->options();

@@ -1,6 +1,7 @@
 #include "sql/catalog/xmin.h"
 #include "sql/exec/kept_rows.h"
 #include "sql/exec/moved_rows.h"
+#include "sql/exec/row_group.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/row_writer.h"
 #include "sql/exec/with_state.h"
@@ -169,6 +170,7 @@ class Insert : public WriteOf<InsertNode> {
   runtime::Task<Status> write_together(RowBatch& batch) {
     std::vector<NewRow> rows(batch.rows());
     Status refused;  // of a later row: the errors of those before it come first
+    std::optional<RowGroup> group(std::in_place, context_.row_group, batch.rows());
     for (size_t r = 0; r < batch.rows(); ++r) {
       rows[r].values.resize(node_.write->codec->row_width());
       for (size_t c = 0; c < node_.insert_slots.size(); ++c) {
@@ -199,6 +201,7 @@ class Insert : public WriteOf<InsertNode> {
           CO_RETURN_IF_ERROR(node_.conflict->refusal);
       }
     }
+    group.reset();
     if (writer_.skipped() || node_.write->table->view) co_return Status();
     // A statement that has written so many rows is a load.
     if (written_ > kLoadAfterRows && node_.conflict == nullptr && writer_.may_load()) {
@@ -384,6 +387,7 @@ class Update : public WriteOf<UpdateNode> {
  private:
   runtime::Task<Status> write(RowBatch& batch) override {
     std::vector<Datum> old(node_.target_slots.size());
+    RowGroup group(context_.row_group, context_.calls_routines ? 1 : batch.rows());
     for (size_t r = 0; r < batch.rows(); ++r) {
       std::span<const Datum> row = batch.row(r);
       for (size_t i = 0; i < old.size(); ++i) old[i] = row[node_.target_slots[i]];

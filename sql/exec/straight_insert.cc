@@ -19,9 +19,21 @@ StraightRun::Step StraightRun::make_rows() {
     for (const CompiledExpr& value : plan_->values[r])
       if (!evaluate(value, {}, given++)) return Step::kDeclined;
   }
-  for (size_t r = 0; r < rows_; ++r) {
-    const std::span<Datum> row = values_of(r).first(width);
-    if (const Step step = fill_row(row, values_of(r).subspan(width)); step != Step::kReady)
+  next_row_ = next_column_ = 0;
+  return fill_rows();
+}
+
+StraightRun::Step StraightRun::resume_after_wait() {
+  frame_.error = Status();
+  const Step step = fill_rows();
+  return step == Step::kRead ? read() : step;
+}
+
+StraightRun::Step StraightRun::fill_rows() {
+  const size_t width = write_->table->columns.size() + 1;
+  for (; next_row_ < rows_; ++next_row_, next_column_ = 0) {
+    const std::span<Datum> row = values_of(next_row_).first(width);
+    if (const Step step = fill_row(row, values_of(next_row_).subspan(width)); step != Step::kReady)
       return step;
     if (!insert_row(write_->table->hidden_rowid ? row : row.first(width - 1)))
       return Step::kDeclined;
@@ -34,16 +46,17 @@ StraightRun::Step StraightRun::make_rows() {
 
 StraightRun::Step StraightRun::fill_row(std::span<Datum> row, std::span<Datum> given) {
   const auto& root = plan_->root->as<InsertNode>();
-  for (size_t c = 0; c < root.insert_slots.size(); ++c) {
+  for (size_t& c = next_column_; c < root.insert_slots.size(); ++c) {
     if (const std::optional<uint32_t>& slot = root.insert_slots[c]) {
       row[c] = std::move(given[*slot]);
     } else if (const CompiledExpr& value = root.column_defaults[c]; value.valid()) {
       const bool fits = evaluate(value, {}, &row[c]);
       if (value.may_wait() && error().ok()) drawn_.push_back(row[c].own());
       if (fits) continue;
-      // One that must wait goes on where it stopped, when the operator evaluates it.
-      const bool failed = !error().ok() && error().code() != StatusCode::kUnavailable;
-      return failed && value.may_wait() ? Step::kFailed : Step::kDeclined;
+      if (error().ok() || !value.may_wait()) return Step::kDeclined;
+      // After the wait, the expression goes on where it stopped.
+      const bool waits = error().code() == StatusCode::kUnavailable && context_->await_missing;
+      return waits ? Step::kWait : Step::kFailed;
     }
   }
   return Step::kReady;

@@ -19,6 +19,7 @@ class StraightRun {
   enum class Step : uint8_t {
     kReady,
     kRead,  // keys() can't be read without a wait
+    kWait,  // a default expression needs ExecContext::await_missing()
     kDeclined,
     kFailed,  // a volatile default expression failed; see error()
   };
@@ -28,6 +29,7 @@ class StraightRun {
   std::span<const Bytes> keys() const { return {keys_.data(), key_count_}; }
   const txn::ReadOptions& options() const { return options_; }
   Step resume(range::RowSet rows);
+  Step resume_after_wait();
   // Buffers the writes. An error fails the statement, because some rows may already have been
   // written.
   Status apply();
@@ -70,6 +72,7 @@ class StraightRun {
 
   // --- straight_insert.cc ---
   Step make_rows();
+  Step fill_rows();
   Step fill_row(std::span<Datum> row, std::span<Datum> given);
   bool insert_row(std::span<Datum> row);
   bool ask_for_free_keys();
@@ -93,6 +96,7 @@ class StraightRun {
   range::RowSet found_;
   std::vector<Datum> values_;  // stride_ for each row
   size_t stride_ = 0;
+  size_t next_row_ = 0, next_column_ = 0;  // what fill_rows() computes next
   std::vector<Datum> key_values_, drawn_;
   std::vector<size_t> parents_asked_;  // how many keys, for each foreign key so far
 };

@@ -5,6 +5,7 @@
 #include "base/memory.h"
 #include "base/work_meter.h"
 #include "runtime/fiber.h"
+#include "sql/exec/row_group.h"
 #include "values/types/array.h"
 
 namespace quorate::sql {
@@ -154,6 +155,9 @@ Result<Datum> SubqueryRunner::run_and_wait(uint32_t number, const Frame& frame,
   if (failure_.ok()) {
     State& state = state_of(number);
     state.row = frame;
+    // A value of a sequence that is requested after a row lock must also be drawn after it.
+    if (plan_.lock != range::LockMode::kNone && context_.row_group && *context_.row_group)
+      (*context_.row_group)->dissolve();
     // The limit and the journal are those of the expression that asks.
     const AllocationLimit::Lifted lifted;
     CallJournal journal = std::exchange(context_.eval->journal, {});

@@ -2,6 +2,7 @@
 
 #include "sql/analyze/routine/statement.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/sequence_feature.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/key_partners.h"
@@ -74,6 +75,9 @@ LockPlan::LockPlan(CatalogWriter& w, const DdlContext& c, const Ddl& ddl) : w_(w
     const TablePtr old = s->replace ? lookup_table(data, c, s->name) : nullptr;
     if (old != nullptr && old->view && rights_in(data, c).acts_as(old->ownership.owner))
       add(old->oid, kAccessExclusive);
+  } else if (const auto* s = std::get_if<AlterSequence>(&ddl)) {
+    if (const SequencePtr sequence = lookup_sequence(data, c, s->name))
+      add(sequence->oid, kShareRowExclusive);
   } else if (const auto* s = std::get_if<Rename>(&ddl)) {
     const bool of_table = s->kind != Rename::Kind::kSchema && s->kind != Rename::Kind::kDatabase;
     if (const TablePtr t = of_table ? lookup_table(data, c, s->name) : nullptr)
@@ -85,8 +89,10 @@ LockPlan::LockPlan(CatalogWriter& w, const DdlContext& c, const Ddl& ddl) : w_(w
 
 void LockPlan::add(Oid table, TableMode mode) {
   const TablePtr t = w_.published().table(table);
-  if (t == nullptr) return;
-  const SchemaDescriptor* schema = w_.published().schema(t->schema);
+  const SequencePtr sequence =
+      c_.manager->client().active(kOrderedSequences) ? w_.published().sequence(table) : nullptr;
+  if (t == nullptr && sequence == nullptr) return;
+  const SchemaDescriptor* schema = w_.published().schema(t ? t->schema : sequence->schema);
   if (schema->name != own_temporary_schema(c_.search_path)) tables_.push_back({table, mode});
 }
 

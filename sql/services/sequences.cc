@@ -1,73 +1,19 @@
 #include "sql/services/sequences.h"
 
-#include "base/archive.h"
 #include "base/mark.h"
 #include "runtime/sync.h"
+#include "sql/catalog/sequence_feature.h"
+#include "sql/services/ordered_sequences.h"
 
 namespace quorate::sql {
 namespace {
 
 using runtime::Task;
 
-constexpr int kSequenceAttemptsMax = 50;
 // Blocks of dropped sequences go when a node has this many.
 constexpr size_t kSequenceBlocksMax = 65536;
 // A setval() waits too if another one may still be waiting. Covers the offset of clocks.
 constexpr int64_t kContestedMicros = 2'000'000;
-
-struct Row {
-  SequenceState state;
-  std::optional<Timestamp> base;
-  SequenceHolders holders;
-  Timestamp holders_base;
-};
-
-std::unique_ptr<txn::Transaction> begin_sequence_txn(txn::Client& client,
-                                                     const runtime::CancelToken& cancel,
-                                                     std::optional<Timestamp> as_of = {}) {
-  txn::TxnOptions options;
-  options.as_of = as_of;
-  auto txn = client.begin(options);
-  txn->begin_statement();
-  txn->set_cancel(cancel);
-  return txn;
-}
-
-Task<Result<Row>> read_row(txn::Transaction* txn, Oid sequence,
-                           txn::LockMode lock = txn::LockMode::kExclusive) {
-  std::vector<Bytes> keys;
-  keys.push_back(catalog_store::sequence_key(sequence));
-  keys.push_back(catalog_store::sequence_holders_key(sequence));
-  txn::ReadOptions options;
-  options.lock = lock;
-  Result<range::RowSet> rows = co_await txn->get(std::move(keys), options);
-  if (!rows.ok()) co_return rows.status();
-  if (rows->size() == 0 || !rows->present(0)) co_return not_found("the sequence has no row");
-  Row out;
-  CO_RETURN_IF_ERROR(decode(rows->value(0), out.state));
-  out.base = rows->ts(0);
-  if (rows->present(1)) CO_RETURN_IF_ERROR(decode(rows->value(1), out.holders));
-  out.holders_base = rows->ts(1);
-  co_return out;
-}
-
-Status write_row(txn::Transaction* txn, Oid sequence, const Row& row) {
-  return txn->put(catalog_store::sequence_key(sequence), encode(row.state), range::kAllColumns,
-                  row.base);
-}
-
-Status write_holders(txn::Transaction* txn, Oid sequence, const Row& row) {
-  return txn->put(catalog_store::sequence_holders_key(sequence), encode(row.holders),
-                  range::kAllColumns, row.holders_base);
-}
-
-Status at_the_end(const SequenceDescriptor& s) {
-  bool up = s.increment > 0;
-  return Status(StatusCode::kFailedPrecondition, sqlstate::kSequenceGeneratorLimitExceeded,
-                "nextval: reached " + std::string(up ? "maximum" : "minimum") +
-                    " value of sequence \"" + s.name + "\" (" + std::to_string(up ? s.max : s.min) +
-                    ")");
-}
 
 // As many values as are used while a block is trusted, if `used` took `time`; at most twice as many.
 int64_t block_length(int64_t used, runtime::Duration time) {
@@ -78,27 +24,15 @@ int64_t block_length(int64_t used, runtime::Duration time) {
 
 }  // namespace
 
-Status check_sequence_bounds(const SequenceDescriptor& s, int64_t value) {
-  if (value >= s.min && value <= s.max) return Status();
-  return Status(StatusCode::kInvalidArgument, sqlstate::kNumericValueOutOfRange,
-                "setval: value " + std::to_string(value) + " is out of bounds for sequence \"" +
-                    s.name + "\" (" + std::to_string(s.min) + ".." + std::to_string(s.max) + ")");
-}
+SequenceCache::SequenceCache(txn::Client& client, NodeId node, SequenceCache* first)
+    : client_(client),
+      node_(node),
+      blocks_(first != nullptr ? first->blocks_ : std::make_shared<Guarded<Blocks>>()),
+      ordered_(first != nullptr ? first->ordered_
+                                : std::make_shared<OrderedSequences>(client, node)) {}
 
-Result<int64_t> advance_sequence(const SequenceDescriptor& s, SequenceState* state,
-                                 int64_t* wanted) {
-  __int128 first =
-      state->is_called ? __int128{state->last_value} + s.increment : __int128{state->last_value};
-  if (first > s.max || first < s.min) {
-    if (!s.cycle) return at_the_end(s);
-    first = s.increment > 0 ? s.min : s.max;
-  }
-  __int128 room = s.increment > 0 ? (__int128{s.max} - first) / s.increment + 1
-                                  : (first - __int128{s.min}) / -__int128{s.increment} + 1;
-  if (room < *wanted) *wanted = static_cast<int64_t>(room);
-  state->last_value = static_cast<int64_t>(first + (__int128{*wanted} - 1) * __int128{s.increment});
-  state->is_called = true;
-  return static_cast<int64_t>(first);
+bool SequenceCache::is_ordered(const SequenceDescriptor& sequence) const {
+  return sequence.cache == 1 && client_.active(kOrderedSequences);
 }
 
 std::optional<int64_t> SequenceCache::next(const SequenceDescriptor& sequence,
@@ -120,8 +54,8 @@ Task<Result<std::optional<int64_t>>> SequenceCache::confirm(SequencePtr sequence
   const uint64_t number = blocks_->lock()->of[sequence->oid].number;
   const runtime::Instant began = client_.env().executor->now();
   const auto txn = begin_sequence_txn(client_, cancel);
-  CO_ASSIGN_OR_RETURN(const Row row,
-                      co_await read_row(txn.get(), sequence->oid, txn::LockMode::kNone));
+  CO_ASSIGN_OR_RETURN(const SequenceRow row,
+                      co_await read_sequence_row(txn.get(), sequence->oid, txn::LockMode::kNone));
   const auto blocks = blocks_->lock();
   Block& b = blocks->of[sequence->oid];
   if (b.number == number && b.epoch != row.holders.epoch) b.left = b.length = 0;
@@ -140,7 +74,8 @@ Task<Result<std::optional<int64_t>>> SequenceCache::confirm(SequencePtr sequence
 Task<Status> SequenceCache::take_once(SequencePtr sequence, int64_t wanted, Block* out,
                                       runtime::CancelToken cancel) {
   auto txn = begin_sequence_txn(client_, cancel);
-  Result<Row> row = co_await read_row(txn.get(), sequence->oid);
+  Result<SequenceRow> row =
+      co_await read_sequence_row(txn.get(), sequence->oid, txn::LockMode::kExclusive);
   Status s = row.status();
   if (row.ok()) {
     int64_t count = wanted;
@@ -152,10 +87,10 @@ Task<Status> SequenceCache::take_once(SequencePtr sequence, int64_t wanted, Bloc
       out->length = wanted;
       out->increment = sequence->increment;
       out->epoch = row->holders.epoch;
-      s = write_row(txn.get(), sequence->oid, *row);
+      s = write_sequence_state(txn.get(), sequence->oid, *row);
       if (s.ok() && count > 1 && std::ranges::count(row->holders.nodes, node_) == 0) {
         row->holders.nodes.push_back(node_);
-        s = write_holders(txn.get(), sequence->oid, *row);
+        s = write_sequence_holders(txn.get(), sequence->oid, *row);
       }
       if (s.ok()) s = co_await client_.commit_until_cancelled(std::move(txn), cancel);
       // Not known whether these values are taken: then others are.
@@ -219,7 +154,8 @@ Task<Result<int64_t>> SequenceCache::take(SequencePtr sequence, uint64_t catalog
 Task<Status> SequenceCache::set_once(SequencePtr sequence, int64_t value, bool is_called,
                                      bool* contested, runtime::CancelToken cancel) {
   auto txn = begin_sequence_txn(client_, cancel);
-  CO_ASSIGN_OR_RETURN(Row row, co_await read_row(txn.get(), sequence->oid));
+  CO_ASSIGN_OR_RETURN(SequenceRow row, co_await read_sequence_row(txn.get(), sequence->oid,
+                                                                  txn::LockMode::kExclusive));
   row.state.last_value = value;
   row.state.is_called = is_called;
   SequenceHolders& holders = row.holders;
@@ -228,8 +164,8 @@ Task<Status> SequenceCache::set_once(SequencePtr sequence, int64_t value, bool i
   if (!holders.nodes.empty()) holders.contested = holders.epoch;
   holders.nodes.clear();
   *contested = holders.contested && holders.epoch < holders.contested.add_micros(kContestedMicros);
-  CO_RETURN_IF_ERROR(write_row(txn.get(), sequence->oid, row));
-  CO_RETURN_IF_ERROR(write_holders(txn.get(), sequence->oid, row));
+  CO_RETURN_IF_ERROR(write_sequence_state(txn.get(), sequence->oid, row));
+  CO_RETURN_IF_ERROR(write_sequence_holders(txn.get(), sequence->oid, row));
   co_return co_await client_.commit_until_cancelled(std::move(txn), cancel);
 }
 
@@ -251,6 +187,8 @@ Task<Status> SequenceCache::set(SequencePtr sequence, int64_t value, bool is_cal
 }
 
 Task<Status> SequenceCache::give_back(SequencePtr sequence, runtime::CancelToken cancel) {
+  if (is_ordered(*sequence))
+    co_return co_await ordered_->release(*client_.env().executor, sequence->oid, cancel);
   Block b;
   {
     const auto blocks = blocks_->lock();
@@ -261,12 +199,13 @@ Task<Status> SequenceCache::give_back(SequencePtr sequence, runtime::CancelToken
   // As in PostgreSQL, what CACHE has reserved is lost.
   if (b.left == 0 || sequence->cache > 1) co_return Status();
   auto txn = begin_sequence_txn(client_, cancel);
-  CO_ASSIGN_OR_RETURN(Row row, co_await read_row(txn.get(), sequence->oid));
+  CO_ASSIGN_OR_RETURN(SequenceRow row, co_await read_sequence_row(txn.get(), sequence->oid,
+                                                                  txn::LockMode::kExclusive));
   const int64_t last = b.next - b.increment;
   if (row.holders.epoch == b.epoch &&
       last + __int128{b.left} * b.increment == row.state.last_value) {
     row.state.last_value = last;
-    CO_RETURN_IF_ERROR(write_row(txn.get(), sequence->oid, row));
+    CO_RETURN_IF_ERROR(write_sequence_state(txn.get(), sequence->oid, row));
   }
   co_return co_await client_.commit_until_cancelled(std::move(txn), cancel);
 }
@@ -275,10 +214,19 @@ Task<Result<SequenceState>> SequenceCache::state(SequencePtr sequence,
                                                  std::optional<Timestamp> as_of,
                                                  runtime::CancelToken cancel) {
   const auto txn = begin_sequence_txn(client_, cancel);
-  CO_ASSIGN_OR_RETURN(Row row, co_await read_row(txn.get(), sequence->oid, txn::LockMode::kNone));
+  CO_ASSIGN_OR_RETURN(SequenceRow row,
+                      co_await read_sequence_row(txn.get(), sequence->oid, txn::LockMode::kNone));
   if (as_of && row.holders.epoch > *as_of) {
     const auto past = begin_sequence_txn(client_, cancel, as_of);
-    CO_ASSIGN_OR_RETURN(row, co_await read_row(past.get(), sequence->oid, txn::LockMode::kNone));
+    CO_ASSIGN_OR_RETURN(
+        row, co_await read_sequence_row(past.get(), sequence->oid, txn::LockMode::kNone));
+    co_return row.state;
+  }
+  if (is_ordered(*sequence) && row.state.is_called) {
+    CO_ASSIGN_OR_RETURN(
+        const std::optional<int64_t> last,
+        co_await ordered_->last_value(*client_.env().executor, sequence->oid, row.version, cancel));
+    row.state.last_value = last.value_or(row.state.last_value);
     co_return row.state;
   }
   // Where this node has the newest block, it knows how much of it is unused.

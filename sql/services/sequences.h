@@ -1,31 +1,25 @@
-// Sequences' values: handed out from blocks that a node takes from the sequence's row.
+// A node's access to sequences. Those with CACHE 1 draw their values through OrderedSequences. For
+// the others, and for all before kOrderedSequences is active, each node takes blocks of its own from
+// the sequence's row (sql/services/sequence_row.h).
 //
-// The row (sql/catalog/catalog_store.h, SequenceState) holds the last value that any node has
-// taken; taking a block is a transaction of its own, so that nextval() of a transaction that rolls
-// back leaves a gap and nobody waits for anybody's end. The first block of a sequence that has been
-// quiet has one value (or the sequence's CACHE), so that small use counts 1, 2, 3 as in PostgreSQL;
-// further blocks grow with the rate of use, up to kBlockMax. A node that stops leaves a gap. So does
-// one that finds, every kBlockTrust, that another node has taken a later block: values that are
-// drawn further apart than that ascend.
+// Such a block has the sequence's CACHE values, or up to kBlockMax if the node uses them quickly. A
+// node that stops leaves a gap. With CACHE 1, so does a node that finds, every kBlockTrust, that
+// another node has taken a later block.
 //
-// setval() and RESTART begin a new epoch (SequenceHolders). A node reads the epoch again before it uses a block that it last confirmed kBlockTrust ago, or under an older catalog. So setval() waits that long where another node may hold a block, and a schema change need not wait.
+// setval() and RESTART begin a new epoch (SequenceHolders). A node reads the epoch again before it
+// uses a block that it last confirmed kBlockTrust ago, or under an older catalog. So setval() waits
+// that long where another node may hold a block, and a schema change need not wait.
 #pragma once
 
 #include <map>
 #include <optional>
 
 #include "base/shared.h"
-#include "sql/catalog/catalog_store.h"
-#include "txn/transaction.h"
+#include "sql/services/sequence_row.h"
 
 namespace quorate::sql {
 
-// The value after `state`, and how many of `*wanted` there are from it on; moves `state` to the
-// last of them. 2200H at the end.
-Result<int64_t> advance_sequence(const SequenceDescriptor& s, SequenceState* state,
-                                 int64_t* wanted);
-// 22003 for a value that setval() must refuse.
-Status check_sequence_bounds(const SequenceDescriptor& s, int64_t value);
+class OrderedSequences;
 
 class SequenceCache {
  public:
@@ -33,11 +27,12 @@ class SequenceCache {
   static constexpr runtime::Duration kBlockTrust = std::chrono::milliseconds(250);
 
   // `first`: that of another reactor of the node, whose blocks this one uses too.
-  SequenceCache(txn::Client& client, NodeId node, SequenceCache* first = nullptr)
-      : client_(client),
-        node_(node),
-        blocks_(first != nullptr ? first->blocks_ : std::make_shared<Guarded<Blocks>>()) {}
+  SequenceCache(txn::Client& client, NodeId node, SequenceCache* first = nullptr);
   SequenceCache(const SequenceCache&) = delete;
+
+  // Whether the sequence draws from ordered(). If not, it draws with next() and take().
+  bool is_ordered(const SequenceDescriptor& sequence) const;
+  OrderedSequences& ordered() { return *ordered_; }
 
   // The next reserved value; nullopt: call take().
   std::optional<int64_t> next(const SequenceDescriptor& sequence, uint64_t catalog_version);
@@ -51,7 +46,8 @@ class SequenceCache {
   // If it was set or restarted after `as_of`, as it was then: it must not be behind that time's rows.
   runtime::Task<Result<SequenceState>> state(SequencePtr sequence, std::optional<Timestamp> as_of,
                                              runtime::CancelToken cancel);
-  // Drops this node's block. That leaves no gap if it was the last one taken.
+  // Drops this node's block, or the newest block of an ordered sequence. That leaves no gap if it
+  // was the last one taken.
   runtime::Task<Status> give_back(SequencePtr sequence, runtime::CancelToken cancel);
 
  private:
@@ -88,6 +84,7 @@ class SequenceCache {
   txn::Client& client_;
   const NodeId node_;
   const std::shared_ptr<Guarded<Blocks>> blocks_;
+  const std::shared_ptr<OrderedSequences> ordered_;
 };
 
 }  // namespace quorate::sql

@@ -2,7 +2,9 @@
 
 #include "sql/catalog/database_catalog.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/exec/row_group.h"
 #include "sql/services/functions.h"
+#include "sql/services/ordered_sequences.h"
 #include "values/functions/row_list.h"
 #include "values/types/array.h"
 
@@ -25,6 +27,61 @@ class NewSequences final : public Participant {
 
  private:
   SessionSequences& sequences_;
+};
+
+constexpr size_t kKeptSequenceLocksMax = 1024;
+
+// The values of ordered sequences that were drawn for the rows of a RowGroup.
+class GroupValues final : public RowGroup::Values {
+ public:
+  using Drawn = OrderedSequences::Drawn;
+  GroupValues(OrderedSequences& node, runtime::Executor& executor)
+      : node_(node), executor_(executor) {}
+  ~GroupValues() override {
+    for (const auto& [sequence, kept] : kept_)
+      if (kept.rest.values.count > 0) node_.give_back(executor_, sequence, kept.rest);
+  }
+
+  // Null if the session evaluates a single row.
+  static GroupValues* of(SessionContext& session, OrderedSequences& node) {
+    RowGroup* const group = session.runner.row_group;
+    if (group == nullptr || group->rows == 1) return nullptr;
+    if (group->values == nullptr)
+      group->values = std::make_unique<GroupValues>(node, *session.node.client.env().executor);
+    auto* const values = static_cast<GroupValues*>(group->values.get());
+    values->rows_ = static_cast<int64_t>(group->rows);
+    return values;
+  }
+
+  // How many values to draw. Where the number of rows is unknown, each request doubles the total.
+  int64_t wanted(Oid sequence) {
+    const int64_t drawn = kept_[sequence].drawn;
+    const int64_t count = rows_ != RowGroup::kUnknownRows ? rows_ - drawn % rows_ : drawn;
+    return std::clamp<int64_t>(count, 1, OrderedSequences::kDrawMax);
+  }
+  // Gives the first of the values, and keeps the others.
+  int64_t keep(const SequenceDescriptor& s, const Drawn& drawn) {
+    Kept& kept = kept_[s.oid];
+    kept = {.rest = drawn, .increment = s.increment, .drawn = kept.drawn + drawn.values.count};
+    return *pop(s.oid);
+  }
+  std::optional<int64_t> pop(Oid sequence) {
+    Kept& kept = kept_[sequence];
+    SequenceValues& rest = kept.rest.values;
+    if (rest.count == 0) return std::nullopt;
+    return static_cast<int64_t>(rest.last - __int128{--rest.count} * kept.increment);
+  }
+
+ private:
+  struct Kept {
+    Drawn rest;
+    int64_t increment = 0;
+    int64_t drawn = 0;  // how many values the group has drawn in all
+  };
+  OrderedSequences& node_;
+  runtime::Executor& executor_;
+  int64_t rows_ = 0;
+  std::map<Oid, Kept> kept_;
 };
 
 }  // namespace
@@ -67,6 +124,52 @@ void SessionSequences::forget(Oid sequence) {
   if (values_.last && values_.last->first == sequence) values_.last.reset();
 }
 
+// --- locks (safety: sequence-locked) ---
+
+const TableUsesPtr& SessionSequences::lock_of(Oid sequence) {
+  if (locks_.size() > kKeptSequenceLocksMax) locks_.clear();
+  TableUsesPtr& lock = locks_[sequence];
+  if (lock == nullptr)
+    lock = std::make_shared<const TableUses>(1, TableUse{sequence, TableMode::kRowExclusive});
+  return lock;
+}
+
+// The statement's catalog may be older than the lock.
+Result<SequencePtr> SessionSequences::newest_definition(SequencePtr s) const {
+  const TransactionState& t = s_.transaction;
+  const CatalogData* const newest = s_.node.catalog.newest();
+  if (t.visible.get() == newest) return s;
+  if (t.writer != nullptr &&
+      t.writer->data().sequence(s->oid) != t.writer->published().sequence(s->oid))
+    return s;
+  if (SequencePtr now = newest->sequence(s->oid)) return now;
+  return not_found("could not open relation with OID " + std::to_string(s->oid),
+                   sqlstate::kUndefinedTable);
+}
+
+Task<Result<SequencePtr>> SessionSequences::lock(SequencePtr s) {
+  const TableUsesPtr lock = lock_of(s->oid);
+  CO_RETURN_IF_ERROR(co_await s_.tables.lock_sequence(lock));
+  co_return newest_definition(std::move(s));
+}
+
+// --- values ---
+
+Result<std::optional<int64_t>> SessionSequences::try_take(const SequencePtr& seen) {
+  GroupValues* const group =
+      node_.is_ordered(*seen) ? GroupValues::of(s_, node_.ordered()) : nullptr;
+  if (const std::optional<int64_t> kept = group != nullptr ? group->pop(seen->oid) : std::nullopt)
+    return kept;
+  const std::optional<int64_t> none;
+  if (!s_.tables.try_lock_sequence(lock_of(seen->oid))) return none;
+  ASSIGN_OR_RETURN(const SequencePtr s, newest_definition(seen));
+  if (!node_.is_ordered(*s)) return node_.next(*s, s_.node.catalog.newest()->version());
+  const int64_t count = group != nullptr ? group->wanted(s->oid) : 1;
+  const auto drawn = node_.ordered().try_draw(s_.node.client, *s, count);
+  if (!drawn) return none;
+  return std::optional(group != nullptr ? group->keep(*s, *drawn) : drawn->values.last);
+}
+
 Result<int64_t> SessionSequences::next_value(Oid oid) {
   ASSIGN_OR_RETURN(const SequencePtr s, sequence(oid));
   RETURN_IF_ERROR(check_writable(*s, "nextval"));
@@ -76,7 +179,7 @@ Result<int64_t> SessionSequences::next_value(Oid oid) {
     int64_t one = 1;
     ASSIGN_OR_RETURN(v, advance_sequence(*s, own, &one));
   } else if (!s_.statement.awaited.is_recorded(key)) {
-    v = node_.next(*s, s_.transaction.visible->version());
+    ASSIGN_OR_RETURN(v, try_take(s));
   }
   if (!v) {
     ASSIGN_OR_RETURN(const Datum taken, s_.await(key, take(s)));
@@ -87,9 +190,22 @@ Result<int64_t> SessionSequences::next_value(Oid oid) {
   return *v;
 }
 
-Task<Result<Datum>> SessionSequences::take(SequencePtr s) {
-  const uint64_t version = s_.present()->version();
-  CO_ASSIGN_OR_RETURN(const int64_t value, co_await node_.take(s, version, s_.cancel));
+Task<Result<Datum>> SessionSequences::take(SequencePtr seen) {
+  CO_ASSIGN_OR_RETURN(const SequencePtr s, co_await lock(seen));
+  int64_t value = 0;
+  if (node_.is_ordered(*s)) {
+    OrderedSequences& ordered = node_.ordered();
+    GroupValues* const group = node_.is_ordered(*seen) ? GroupValues::of(s_, ordered) : nullptr;
+    const int64_t count = group != nullptr ? group->wanted(s->oid) : 1;
+    CO_ASSIGN_OR_RETURN(const OrderedSequences::Drawn drawn,
+                        co_await ordered.draw(*s_.node.client.env().executor, s, count, s_.cancel));
+    value = group != nullptr ? group->keep(*s, drawn) : drawn.values.last;
+  } else {
+    const uint64_t version = s_.node.catalog.newest()->version();
+    CO_ASSIGN_OR_RETURN(value, co_await node_.take(s, version, s_.cancel));
+  }
+  // The value counts only if the lock has lasted through the wait.
+  CO_RETURN_IF_ERROR(co_await s_.tables.confirm_lease());
   co_return Datum::of_int(value);
 }
 
@@ -108,6 +224,7 @@ Result<int64_t> SessionSequences::setval(Oid oid, int64_t value, bool is_called)
 }
 
 Task<Result<Datum>> SessionSequences::set(SequencePtr s, int64_t value, bool is_called) {
+  CO_ASSIGN_OR_RETURN(s, co_await lock(s));
   CO_RETURN_IF_ERROR(co_await node_.set(s, value, is_called, s_.cancel));
   co_return void_value();
 }

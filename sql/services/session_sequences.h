@@ -1,9 +1,13 @@
 // Sequences as one session uses them: nextval(), setval(), and what currval() remembers.
+//
+// nextval() and setval() lock their sequence in ROW EXCLUSIVE mode until the transaction ends, and
+// then use its newest definition (safety: sequence-locked).
 #pragma once
 
 #include <map>
 #include <optional>
 
+#include "sql/catalog/locks/modes.h"
 #include "sql/services/sequences.h"
 #include "values/types/type.h"
 
@@ -42,12 +46,18 @@ class SessionSequences {
   SequenceState* own_sequence(Oid oid) const;
   Status check_writable(const SequenceDescriptor& s, std::string_view function) const;
   void note(Oid sequence, int64_t value);
-  runtime::Task<Result<Datum>> take(SequencePtr s);
+  const TableUsesPtr& lock_of(Oid sequence);
+  Result<SequencePtr> newest_definition(SequencePtr s) const;
+  runtime::Task<Result<SequencePtr>> lock(SequencePtr s);
+  // Nothing: call take().
+  Result<std::optional<int64_t>> try_take(const SequencePtr& seen);
+  runtime::Task<Result<Datum>> take(SequencePtr seen);
   runtime::Task<Result<Datum>> set(SequencePtr s, int64_t value, bool is_called);
 
   SequenceCache& node_;
   SessionContext& s_;
   Values& values_;
+  std::map<Oid, TableUsesPtr> locks_;  // kept so that a call allocates nothing for its lock
 };
 
 }  // namespace quorate::sql

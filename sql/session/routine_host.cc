@@ -5,6 +5,7 @@
 #include "sql/analyze/routine/statement.h"
 #include "sql/commands/dispatch.h"
 #include "sql/commands/handlers.h"
+#include "sql/exec/row_group.h"
 #include "sql/services/verify_tables.h"
 
 namespace quorate::sql {
@@ -141,6 +142,7 @@ Status RoutineHost::during_schema_change(const std::function<Status()>& work) {
 }
 
 Status RoutineHost::as_routine(const RoutineDescriptor& r, const std::function<Status()>& work) {
+  if (r.volatility == 'v' && s_.runner.row_group != nullptr) s_.runner.row_group->dissolve();
   const SessionRoles::Switch role(s_.roles, r.security_definer ? r.ownership.owner : 0);
   if (r.settings.empty()) return work();
   const size_t first = s_.settings.mark();

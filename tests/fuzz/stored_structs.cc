@@ -33,6 +33,7 @@
 #include "sql/catalog/tablespace.h"
 #include "sql/context/backups.h"
 #include "sql/jobs/job_table.h"
+#include "sql/services/sequence_messages.h"
 #include "sql/system/cluster_info.h"
 #include "storage/log_format.h"
 #include "storage/log_group.h"
@@ -216,6 +217,8 @@ constexpr SeededReader kSeededReaders[] = {
     kRecord<backup::RestoreSpecification>,
     kRecord<backup::CopiedPiece>,
     kRecord<backup::AttachedSource>,
+    kMessage<sql::SequenceRequest>,
+    kMessage<sql::SequenceValues>,
 };
 
 }  // namespace

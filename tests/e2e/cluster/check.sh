@@ -44,7 +44,7 @@ else
     sql "$victim" "DROP SCHEMA IF EXISTS quorate_check CASCADE" >/dev/null 2>&1
   done
 fi
-for workload in sql-append sql-bank sql-chain sql-copy sql-counter sql-guard sql-keys sql-queue sql-random sql-skew sql-tpcc; do
+for workload in sql-append sql-bank sql-chain sql-copy sql-counter sql-guard sql-keys sql-queue sql-random sql-sequence sql-skew sql-tpcc; do
   committed=$(sed -n "s/^$workload: no violations; \([0-9]*\) transactions.*/\1/p" "$out")
   [ "${committed:-0}" -ge 10 ] || { cat "$out"; fail "$workload: ${committed:-no} transactions committed"; }
 done

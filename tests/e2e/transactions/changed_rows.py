@@ -427,10 +427,7 @@ def large_transactions() -> None:
 
 def ids_ascend() -> None:
     first("SELECT count(nextval('ids')) FROM generate_series(1, 300)")
-    drawn = []
-    for s in (second, first, watcher, first):
-        drawn.append(int(text(s("SELECT nextval('ids')"))))
-        time.sleep(0.3)
+    drawn = [int(text(s("SELECT nextval('ids')"))) for s in (second, first, watcher, first)]
     check("ids ascend", str(drawn), str(sorted(drawn)))
 
 

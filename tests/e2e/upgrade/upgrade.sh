@@ -112,7 +112,13 @@ for round in $(seq "$rounds"); do
   expect "$(insist 3 "INSERT INTO t$round (a) VALUES ('old'); SELECT count(*) FROM t$round")" 2 "after going back"
 done
 roll new
+# Each node has a block of its own when the version changes. No id may come twice, and later ones are in order.
+sql 1 "CREATE TABLE drawn (id serial PRIMARY KEY, turn int)" || fail "a table of ids"
+for n in 1 2 3; do sql $n "INSERT INTO drawn (turn) SELECT 0 FROM generate_series(1, 300)" || fail "ids before finalizing"; done
 says "$(admin 3 cluster version --finalize)" "cluster version $to"
+expect_soon 1 "SELECT min(active_version) FROM quorate.versions" "$to"
+for turn in $(seq 9); do sql $((turn % 3 + 1)) "INSERT INTO drawn (turn) VALUES ($turn)" || fail "ids after finalizing"; done
+expect "$(sql 1 "SELECT string_agg(turn::text, '' ORDER BY id) FROM drawn WHERE turn > 0")" 123456789 "the order of ids"
 migrate 3
 use_objects
 expect "$(sql 1 "CREATE VIEW v AS SELECT sum(n) FROM account")$(sql 1 "TABLE v")" 0 "a view after finalizing"
