@@ -6,6 +6,7 @@
 #include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/pages.h"
 
 namespace quorate::node {
 namespace {
@@ -147,14 +148,14 @@ runtime::Task<Result<uint64_t>> ClusterView::index_bytes(std::vector<Bytes> pref
     std::vector<runtime::Task<Result<storage::SpanStats>>> asks;
     for (; !prefixes.empty() && asks.size() < kIndexesAtOnce; prefixes.pop_back()) {
       if (const std::optional<uint64_t> here = local_bytes(prefixes.back()))
-        sum += *here;
+        sum += sql::in_whole_pages(*here);
       else
         asks.push_back(whole_size(&node_, std::move(prefixes.back())));
     }
     auto sizes = co_await runtime::when_all(*node_.env().executor, std::move(asks));
     for (const Result<storage::SpanStats>& size : sizes) {
       CO_RETURN_IF_ERROR(size.status());
-      sum += size->bytes;
+      sum += sql::in_whole_pages(size->bytes);
     }
   }
   co_return sum;

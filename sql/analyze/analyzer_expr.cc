@@ -749,7 +749,8 @@ Result<ExprPtr> Analyzer::expr(const Node* n) {
       }
       if (is_not) return negation(std::move(args[0]), b.location);
       int32_t location = args[0]->location;
-      return conjunction(is_and ? ExprKind::kAnd : ExprKind::kOr, std::move(args), location);
+      return with_ctid_search(
+          conjunction(is_and ? ExprKind::kAnd : ExprKind::kOr, std::move(args), location));
     }
     case PG_QUERY__NODE__NODE_FUNC_CALL:
       return func_call(*n->func_call);

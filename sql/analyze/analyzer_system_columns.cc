@@ -6,6 +6,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/ctid.h"
+#include "sql/analyze/ctid_ranges.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/catalog/row_codec.h"
 
@@ -119,7 +120,18 @@ Result<ExprPtr> Analyzer::find_system_column(const Scope& s, uint32_t levels,
 
 Result<ExprPtr> Analyzer::with_ctid_search(Result<ExprPtr> comparison) {
   // A definition stays as it was written.
-  if (!comparison.ok() || new_view_ != nullptr || !open_views_.empty() ||
+  if (!comparison.ok() || new_view_ != nullptr || (*comparison)->type.oid != oid::kBool)
+    return comparison;
+  const FindCtid find_ctid = [this](const Expr& e) -> const Expr* {
+    if (e.kind != ExprKind::kColumn) return is_ctid(e) ? &e : nullptr;
+    const Scope* s = scope_;
+    for (uint32_t i = 0; s != nullptr && i < e.levels_up; ++i) s = s->parent;
+    if (s == nullptr || s->query == nullptr || e.relation >= s->query->relations.size())
+      return nullptr;
+    return ctid_behind(s->query->relations[e.relation], e);
+  };
+  comparison = compare_with_pages(std::move(*comparison), find_ctid);
+  if (!open_views_.empty() ||
       (scope_ != nullptr && scope_->place != Place::kWhere && scope_->place != Place::kJoin))
     return comparison;
   // An array would be searched for each row. IN is a join.
@@ -130,6 +142,9 @@ Result<ExprPtr> Analyzer::with_ctid_search(Result<ExprPtr> comparison) {
     if (writes || scope_->parent == nullptr) {
       std::unique_ptr<Query> q = std::move(e.args[1]->subquery);
       e.args.pop_back();
+      if (!q->has_aggregates && !q->distinct && q->set_operation == SetOperation::kNone &&
+          q->targets[0].expr->kind == ExprKind::kCast)
+        q->targets[0].expr = without_page_positions(*e.args[0], std::move(q->targets[0].expr));
       const auto guard = comparing_keys(&stored_, compare_keys_for_ctid(&e.args, q.get(), writes));
       return in_subquery(std::move(e.args), std::move(q), e.location);
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sql/analyze/ctid_ranges.h"
 #include "sql/catalog/stored_values.h"
 #include "values/types/array.h"
 #include "values/types/extended/tid.h"
@@ -21,11 +22,7 @@ Result<Datum> require_known_tids(EvalContext& context, std::span<const Datum> ar
                                       ? std::vector<Datum>{args[0]}
                                       : Array::open(args[0]).values;
   for (const Datum& tid : tids)
-    if (!tid.is_null() && is_unknown_alias(tid))
-      return invalid_argument("ctid " + to_text(Type{oid::kTid, -1}, tid, context.io) +
-                                  " is not known in this session",
-                              sqlstate::kObjectNotInPrerequisiteState)
-          .with_hint("Pass back the whole of ctid::text, or use the primary key.");
+    if (!tid.is_null() && is_unknown_alias(tid)) return unknown_ctid_error(tid, context.io);
   return args[0];
 }
 
@@ -90,6 +87,13 @@ ExprPtr make_ctid(const TableDescriptor& table, uint32_t relation) {
 
 bool is_ctid(const Expr& e) { return e.kind == ExprKind::kCall && e.function == &kCtid; }
 
+Status unknown_ctid_error(const Datum& tid, const IoContext& io) {
+  return invalid_argument(
+             "ctid " + to_text(Type{oid::kTid, -1}, tid, io) + " is not known in this session",
+             sqlstate::kObjectNotInPrerequisiteState)
+      .with_hint("Pass back the whole of ctid::text, or use the primary key.");
+}
+
 bool compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q, bool keeps_ctid) {
   if (left->size() != 1 || !is_ctid(*left->front()) || !is_ctid(*q->targets[0].expr) ||
       q->has_aggregates || q->distinct)
@@ -124,6 +128,8 @@ Result<ExprPtr> search_by_ctid(ExprPtr comparison, const MakeEquality& equal) {
   const bool by_key = plain_equality && is_plain_tid(*e.args[1]);
   for (ExprPtr& value : std::span(e.args).subspan(1)) {
     const Oid type = value->type.oid;
+    if (e.kind != ExprKind::kCall && !e.negated && e.op->comparison == ComparisonKind::kEqual)
+      value = without_page_positions(*e.args[0], std::move(value));
     value = call_on_tid(kKnownTids, type, std::move(value));
   }
   if (!by_key) return comparison;

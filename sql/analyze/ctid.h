@@ -9,6 +9,8 @@ namespace quorate::sql {
 
 ExprPtr make_ctid(const TableDescriptor& table, uint32_t relation);
 bool is_ctid(const Expr& e);
+// 55000, for an alias that the session does not know.
+Status unknown_ctid_error(const Datum& tid, const IoContext& io);
 
 // For ctid IN (SELECT ctid ...); leaves others alone, and returns false. A write keeps the ctids
 // behind the keys, because they tell the planner what to do with a row that has changed.

@@ -1,8 +1,11 @@
-// pg_relation_size() and its like: estimates of the bytes of one replica.
+// pg_relation_size() and its like: estimates of the bytes of one replica, in whole pages for each
+// index.
 #include <absl/hash/hash.h>
 
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/pages.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/storage_use.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/services/functions.h"
 #include "sql/system/catalog_functions.h"
@@ -96,10 +99,37 @@ Result<Prefixes> tablespace_prefixes(const CatalogReader& r, Args a) {
   return Prefixes(std::move(out));
 }
 
-runtime::Task<Result<Datum>> sum_of_sizes(SessionContext* session, std::vector<Bytes> prefixes) {
+// An estimate misses the transaction's own rows, and those that the replica has not applied yet.
+runtime::Task<Result<bool>> sees_a_row(txn::Transaction* txn, Bytes prefix) {
+  for (KeySpan rest = KeySpan::prefix(prefix); !rest.empty();) {
+    txn::ScanOptions options;
+    options.span = rest;
+    options.columns = 0;
+    options.rows_max = 1;
+    options.keys_only = true;
+    CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await txn->scan(std::move(options), &rest));
+    if (rows.size() > 0) co_return true;
+  }
+  co_return false;
+}
+
+// `rows` is the prefix of a table whose size may be 0 only if it is empty, or else nothing.
+runtime::Task<Result<Datum>> sum_of_sizes(SessionContext* session, std::vector<Bytes> prefixes,
+                                          Bytes rows) {
   auto asking = session->node.server->index_bytes(std::move(prefixes), session->cancel);
-  CO_ASSIGN_OR_RETURN(const uint64_t bytes, co_await asking);
+  CO_ASSIGN_OR_RETURN(uint64_t bytes, co_await asking);
+  if (bytes == 0 && !rows.empty() && session->transaction.txn != nullptr) {
+    CO_ASSIGN_OR_RETURN(const bool has_rows,
+                        co_await sees_a_row(session->transaction.txn.get(), rows));
+    if (has_rows) bytes = kPageBytes;
+  }
   co_return Datum::of_int(static_cast<int64_t>(bytes));
+}
+
+// The prefix of the rows of the table that the first argument names. Empty if it stores none.
+Bytes stored_rows(const SessionContext& session, Args args) {
+  const TablePtr table = session.present()->table(oid_of(args[0]));
+  return table != nullptr && has_storage(*table) ? primary_prefix(*table) : Bytes();
 }
 
 template <auto kPrefixes>
@@ -108,13 +138,15 @@ Result<Datum> stored_size(SessionServices& services, Args args) {
   ASSIGN_OR_RETURN(Prefixes prefixes, system::call_with_catalog<kPrefixes>(session.eval, args));
   if (!prefixes) return Datum::null();
   const AwaitedKey key{"pg_relation_size", absl::HashOf(*prefixes)};
+  const Bytes rows =
+      kPrefixes == &relation_prefixes<SizeOf::kTable> ? stored_rows(session, args) : Bytes();
   uint64_t sum = 0;
   for (const Bytes& prefix : *prefixes) {
     const std::optional<uint64_t> here = session.node.server->local_bytes(prefix);
     // A repeated evaluation must take what was recorded for it.
-    if (!here || session.statement.awaited.is_recorded(key))
-      return session.await(key, sum_of_sizes(&session, *prefixes));
-    sum += *here;
+    if (!here || (*here == 0 && !rows.empty()) || session.statement.awaited.is_recorded(key))
+      return session.await(key, sum_of_sizes(&session, *prefixes, rows));
+    sum += in_whole_pages(*here);
   }
   return Datum::of_int(static_cast<int64_t>(sum));
 }

@@ -1,5 +1,8 @@
 // pg_class, pg_attribute and the other tables and views that list relations.
+#include <cmath>
+
 #include "sql/catalog/index_method.h"
+#include "sql/catalog/pages.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/system/access/access.h"
@@ -88,12 +91,23 @@ Datum own_tablespace_name(const Source& s, const Relation& r) {
   return t ? text(t->name) : null();
 }
 
+// A table has at least one page even without statistics, because it may have rows.
+int64_t estimated_pages(const Relation& r, const TableStatistics* known) {
+  if (!r.table || r.index != nullptr || r.table->view || r.table->composite ||
+      r.table->partition_key)
+    return 0;
+  double bytes = 0;
+  for (size_t i = 0; known != nullptr && i < known->columns.size(); ++i)
+    bytes += known->rows * known->columns[i].width;
+  return static_cast<int64_t>(std::clamp<double>(std::ceil(bytes / kPageBytes), 1, INT32_MAX));
+}
+
 void fill_class(const Source& s, Rows* out) {
   for (const Relation& r : view_of(s).relations()) {
     ClassFacts f = class_facts(r);
-    if (r.table && (r.index == nullptr || !r.index->partial()))
-      if (const StatisticsPtr known = statistics_of(s, *r.table))
-        f.tuples = static_cast<float>(known->rows);
+    const bool has_all_rows = r.table && (r.index == nullptr || !r.index->partial());
+    const StatisticsPtr known = has_all_rows ? statistics_of(s, *r.table) : nullptr;
+    if (known != nullptr) f.tuples = static_cast<float>(known->rows);
     out->add({num(r.oid),
               text(r.name),
               num(r.schema),
@@ -103,7 +117,7 @@ void fill_class(const Source& s, Rows* out) {
               num(f.am),
               num(r.kind == 'v' || r.system != nullptr || relkind(r) != r.kind ? 0 : r.oid),
               num(own_tablespace(r)),
-              num(0),
+              num(estimated_pages(r, known.get())),
               real(f.tuples),
               num(0),
               num(0),

@@ -107,6 +107,21 @@ Bytes key_of_tid(const Datum& tid) {
 
 bool is_unknown_alias(const Datum& tid) { return number_of_tid(tid.as_bytes()) / kPlainKeys == 1; }
 
+bool TidPair::may_be_row() const { return offset >= 1 && offset <= kOffsets; }
+
+bool TidPair::is_among_aliases() const {
+  return block >= kPlainKeys / kOffsets && block < 2 * kPlainKeys / kOffsets - 1;
+}
+
+std::optional<TidPair> pair_of_tid(const Datum& tid) {
+  if (tid.as_bytes().size() != kPlainTidBytes) return std::nullopt;
+  const uint64_t bits = from_big_endian(tid.as_bytes());
+  return TidPair{static_cast<uint32_t>(bits >> 16), static_cast<uint32_t>(bits & UINT16_MAX)};
+}
+
+Datum least_tid() { return Datum::of_bytes(Bytes(kPlainTidBytes, '\0')); }
+Datum greatest_tid() { return Datum::of_bytes(Bytes(kPlainTidBytes, '\xff')); }
+
 uint64_t TidAliases::give(BytesView tid) {
   uint64_t alias = usual_alias(tid);
   auto found = known_.find(alias);

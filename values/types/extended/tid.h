@@ -22,6 +22,21 @@ Bytes key_of_tid(const Datum& tid);
 // Whether it is an alias that the session did not know when it was read.
 bool is_unknown_alias(const Datum& tid);
 
+// A plain tid.
+struct TidPair {
+  uint32_t block = 0, offset = 0;
+  // Whether keys or aliases have this offset. If not, it can only be the boundary of a page.
+  bool may_be_row() const;
+  // Whether aliases have this block. Their last one does not count, because clients use it as "no
+  // upper bound".
+  bool is_among_aliases() const;
+};
+// Nothing for a long tid.
+std::optional<TidPair> pair_of_tid(const Datum& tid);
+// The tids of all keys lie strictly between these two.
+Datum least_tid();
+Datum greatest_tid();
+
 // The aliases that a session has given out. No two of them are equal.
 class TidAliases {
  public:
