@@ -17,6 +17,9 @@ std::string draw_tenant_statement(Random& random) {
   const int64_t id = random.between(1, kMovingDocuments);
   const std::string texts[] = {
       "SELECT id, tenant FROM documents",
+      // This divides by zero for a document of the other tenant.
+      ("SELECT * FROM (SELECT DISTINCT id, tenant FROM documents) d "
+       "WHERE 1 / (current_user = 'tenant' || tenant)::int = 1"),
       fmt::format("SELECT id, tenant FROM documents WHERE id = {} FOR UPDATE", id),
       fmt::format("SELECT id, tenant FROM documents WHERE id <= {} ORDER BY id FOR SHARE", id),
       fmt::format("UPDATE documents SET editor = current_user WHERE id = {} RETURNING id, tenant",
@@ -99,7 +102,10 @@ Task<void> SqlTenants::work(SqlClient* client, Random* random) {
   const std::set<int64_t> hidden = hidden_;
   Statements script(texts);
   // What it has seen counts even if it fails later.
-  (void)co_await transact(client, random, &script, std::move(begin));
+  const Status done = co_await transact(client, random, &script, std::move(begin));
+  if (done.sqlstate() == sqlstate::kDivisionByZero)
+    find(fmt::format("a condition of tenant {} has met a hidden row in {}", tenant, texts[1]),
+         script.trail);
   for (const auto& row : script.answers[1].rows) {
     const int64_t id = sql_int(row.at(0));
     if (sql_int(row.at(1)) != tenant || hidden.contains(id))

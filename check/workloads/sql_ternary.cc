@@ -30,6 +30,11 @@ std::string expand_ternary(std::string_view text, Random* random, int depth = 0)
        {"UPDATE #T SET a = #V, s = #V || 'x' WHERE id = #N", "UPDATE #T SET b = #V WHERE id = #N",
         "INSERT INTO #T VALUES (#N, #V, #V, #V) ON CONFLICT DO NOTHING",
         "DELETE FROM #T WHERE id = #N AND a < #N", "ANALYZE #T"}},
+      {'S',
+       {"(SELECT * FROM #T ORDER BY id LIMIT 5)",
+        "(SELECT max(id) AS id, a, min(b) AS b FROM #T GROUP BY a)",
+        "(SELECT id, a, b FROM #T UNION SELECT b, id, a FROM #T)",
+        "(SELECT rank() OVER (PARTITION BY a ORDER BY id) AS id, a, b FROM #T)"}},
       {'B', {"on", "off"}},
   };
   std::string out;
@@ -65,6 +70,16 @@ std::string pushdown_query(Random* random) {
       expand_ternary("WHERE b #O #N GROUP BY b", random));
 }
 
+// Gives a row if WHERE counts other rows than FILTER does. The planner may move the condition of the
+// first query into the sub-query, and drop its join. It can do neither in the second.
+std::string rewrite_query(Random* random) {
+  const std::string from = expand_ternary("FROM #S x LEFT JOIN #T y ON y.#C = x.#C", random);
+  return fmt::format(
+      "SELECT 1 WHERE (SELECT count(*) {0} WHERE {1}) <> "
+      "(SELECT count(coalesce(y.id, 0)) FILTER (WHERE {1}) {0})",
+      from, expand_ternary("x.#C #O #N", random));
+}
+
 }  // namespace
 
 std::vector<std::string> SqlTernary::tables() const {
@@ -89,7 +104,8 @@ Task<void> SqlTernary::step(SqlClient* client, Random* random) {
   std::vector<std::string> texts;
   texts.push_back(expand_ternary(writes ? "#W" : "SET LOCAL enable_seqscan = #B", random));
   texts.push_back(writes ? expand_ternary("#W", random) : ternary_query(random));
-  if (writes && random->chance(0.3)) texts.push_back(pushdown_query(random));
+  if (writes && random->chance(0.3))
+    texts.push_back(random->chance(0.5) ? pushdown_query(random) : rewrite_query(random));
   Statements script(texts);
   const std::string begin = begin_view(!writes);
   const Status done = co_await transact(client, random, &script, begin);
@@ -101,7 +117,9 @@ Task<void> SqlTernary::step(SqlClient* client, Random* random) {
 Task<Result<std::string>> SqlTernary::judge(SqlClient* client) {
   Random random(1);
   for (int i = 0; i < 5; ++i) {
-    const std::string query = i == 0 ? pushdown_query(&random) : ternary_query(&random);
+    const std::string query = i == 0   ? pushdown_query(&random)
+                              : i == 1 ? rewrite_query(&random)
+                                       : ternary_query(&random);
     CO_ASSIGN_OR_RETURN(const SqlAnswer answer, co_await insist(client, query));
     if (!answer.rows.empty()) co_return "the parts are not the whole: " + query;
   }

@@ -13,6 +13,7 @@
 #include "sql/parse/lift.h"
 #include "sql/parse/passphrase.h"
 #include "sql/parse/statement_shape.h"
+#include "sql/plan/rules/inline_functions.h"
 
 namespace quorate::sql {
 
@@ -32,6 +33,12 @@ Status check_same_result(const CachedStatement* before, const CachedStatement& n
                  now.plan->columns.begin(), now.plan->columns.end(), same))
     return Status();
   return changed_result();
+}
+
+RuleSwitches rule_switches(const Settings& settings) {
+  // SET has checked the names.
+  const auto rules = RuleSwitches::parse(settings.find("quorate.disabled_rules").value_or(""));
+  return rules.ok() ? *rules : RuleSwitches();
 }
 
 bool are_permanent_tables(const CatalogSnapshot& catalog, const TableUses& used) {
@@ -130,9 +137,7 @@ PlanContext Preparer::plan_context(TableUses used) {
   c.index_joins = s_.settings.find("enable_nestloop") != "off";
   c.full_scans = s_.settings.find("enable_seqscan") != "off";
   c.statistics = [this](const TableDescriptor& t) { return s_.table_statistics(t); };
-  // SET has checked the names.
-  const auto rules = RuleSwitches::parse(s_.settings.find("quorate.disabled_rules").value_or(""));
-  if (rules.ok()) c.rules = *rules;
+  c.rules = rule_switches(s_.settings);
   c.planted = s_.node.client.planted;
   return c;
 }
@@ -178,6 +183,11 @@ Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vect
   *used = std::move(context.used_tables);
   ASSIGN_OR_RETURN(const std::unique_ptr<Query> query, std::move(analyzed));
   notices = std::move(context.notices);
+  if (rule_switches(s_.settings).enabled("inline_functions"))
+    RETURN_IF_ERROR(within_limits(AllocationLimit::kAnySize, [&] {
+      inline_functions(*query, context, used);
+      return Status();
+    }));
   if (!s_.node.client.planted.has<"reached_table_unlisted">())
     RETURN_IF_ERROR(add_reached_tables(*s_.transaction.catalog, *query, used));
   s_.perhaps_fail_check();

@@ -84,7 +84,7 @@ void JoinParts::make_pairs(int depth) {
   for (const auto& part : right_.parts) rows += part->rows();
   for (size_t i = left_.parts.size(); i-- > 0;) {
     Pair p{std::move(left_.parts[i]), std::move(right_.parts[i]), depth};
-    if (p.left->rows() == 0 && join_ != JoinKind::kFull) continue;
+    if (p.left->rows() == 0 && join_ != JoinKind::kFull && join_ != JoinKind::kRight) continue;
     if (p.right->rows() == 0 && !left_alone) continue;
     // To spread these once more would change nothing.
     if (p.right->rows() == rows) p.depth = kDepthMax;

@@ -24,6 +24,10 @@ void put(std::span<const Datum> from, std::span<Datum> to) {
 // Semi and anti joins give rows of the left side alone: those with a match, or those without.
 bool gives_left_only(JoinKind kind) { return kind == JoinKind::kSemi || kind == JoinKind::kAnti; }
 
+bool keeps_unmatched_right(JoinKind kind) {
+  return kind == JoinKind::kRight || kind == JoinKind::kFull;
+}
+
 // Whether a left row is given by itself, without (or whatever) its match.
 bool gives_alone(JoinKind kind, bool matched) {
   if (matched) return kind == JoinKind::kSemi;
@@ -147,7 +151,8 @@ class HashJoin : public OperatorOf<HashJoinNode> {
       for (size_t r = 0; r < batch.rows(); ++r) {
         bool null = false;
         CO_RETURN_IF_ERROR(make_key(node_.right_keys, batch.row(r), &null));
-        if (null && node_.join != JoinKind::kFull) continue;  // can't match, and nobody misses it
+        // It cannot match, and nobody misses it.
+        if (null && !keeps_unmatched_right(node_.join)) continue;
         if (parts_ != nullptr) {
           TemporaryRows* full = parts_->add_right(null ? nullptr : &key_, stored(batch.row(r)));
           if (full != nullptr) CO_RETURN_IF_ERROR(co_await full->write());
@@ -161,10 +166,10 @@ class HashJoin : public OperatorOf<HashJoinNode> {
     if (!left_first) CO_RETURN_IF_ERROR(co_await left_->open());
     if (parts_ != nullptr) {
       CO_RETURN_IF_ERROR(co_await spread_left());
-      if (node_.join == JoinKind::kInner || node_.join == JoinKind::kFull) co_return Status();
+      if (node_.join == JoinKind::kInner || keeps_unmatched_right(node_.join)) co_return Status();
       co_return co_await put_in_order();
     }
-    if (node_.join == JoinKind::kFull) matched_.assign(table_.rows(), false);
+    if (keeps_unmatched_right(node_.join)) matched_.assign(table_.rows(), false);
     co_return Status();
   }
 
@@ -204,7 +209,7 @@ class HashJoin : public OperatorOf<HashJoinNode> {
         in_row_ = false;
         ++row_;
       }
-      if (left_done_ && node_.join == JoinKind::kFull) {
+      if (left_done_ && keeps_unmatched_right(node_.join)) {
         for (; unmatched_ < table_.rows() && !out->full(); ++unmatched_) {
           if (!matched_[unmatched_])
             put(table_.row(unmatched_), out->add().subspan(node_.width - table_width()));
@@ -421,7 +426,7 @@ class HashJoin : public OperatorOf<HashJoinNode> {
     CO_RETURN_IF_ERROR(co_await load_block());
     if (first && !last_block_ && node_.join != JoinKind::kInner)
       left_found_.assign(parts_->left_count(), false);
-    if (node_.join == JoinKind::kFull) matched_.assign(table_.rows(), false);
+    if (keeps_unmatched_right(node_.join)) matched_.assign(table_.rows(), false);
     parts_->restart_left();
     left_number_ = 0;
     left_done_ = false;
@@ -476,7 +481,7 @@ class HashJoin : public OperatorOf<HashJoinNode> {
   std::vector<uint32_t> matches_;  // by that slot: the first ones of batch_'s rows
   size_t tried_ = 0;               // pairs, by join_some()
   std::vector<uint32_t> next_;
-  std::vector<bool> matched_;  // of a full join
+  std::vector<bool> matched_;  // of a right or full join
   RowBatch batch_;
   std::optional<RowBatch> first_batch_;  // of the left side, if open() has read it
   std::vector<Datum> values_, joined_;   // joined_: where the output has no place for the pair

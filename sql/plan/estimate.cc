@@ -181,12 +181,46 @@ void Estimator::weigh(uint32_t relation, ColumnCondition* c) const {
   }
 }
 
+// Join conditions that cover a unique key of several columns match one row of its table, however
+// few values each column has. Takes them out of the list, and gives their share.
+double Estimator::take_key_joins(std::vector<const Expr*>* conjuncts,
+                                 const std::vector<uint32_t>& given) const {
+  std::map<uint32_t, std::map<ColumnId, const Expr*>> joined;
+  for (const Expr* e : *conjuncts) {
+    for (size_t side = 0; side < 2 && is_equality(*e); ++side) {
+      const Expr* c = table_column(*e->args[side]);
+      if (c == nullptr || subset({c->relation}, given) ||
+          c->index >= table(c->relation)->columns.size())
+        continue;
+      const std::vector<uint32_t> others = relations_of(*e->args[1 - side]);
+      if (!others.empty() && !subset({c->relation}, others))
+        joined[c->relation][table(c->relation)->columns[c->index].id] = e;
+    }
+  }
+  double product = 1;
+  for (const auto& entry : joined) {
+    const auto is_joined = [&](const IndexColumn& c) {
+      return entry.second.contains(c.column) &&
+             std::ranges::count(*conjuncts, entry.second.at(c.column)) > 0;
+    };
+    for (const IndexDescriptor& index : table(entry.first)->indexes) {
+      if (!index.unique || index.partial() || index.columns.size() < 2 ||
+          !std::ranges::all_of(index.columns, is_joined))
+        continue;
+      for (const IndexColumn& c : index.columns) std::erase(*conjuncts, entry.second.at(c.column));
+      product /= rows(entry.first);
+    }
+  }
+  return product;
+}
+
 double Estimator::share(const std::vector<const Expr*>& conjuncts,
                         const std::vector<uint32_t>& given) const {
   check_stack();
-  double product = 1;
+  std::vector<const Expr*> rest = conjuncts;
+  double product = rest.size() > 1 ? take_key_joins(&rest, given) : 1;
   std::map<std::pair<uint32_t, uint32_t>, ColumnCondition> open_ranges;
-  for (const Expr* e : conjuncts) {
+  for (const Expr* e : rest) {
     uint32_t relation = 0;
     const auto key_of = [&](const Expr& x) -> std::optional<uint32_t> {
       const Expr* c = table_column(x);

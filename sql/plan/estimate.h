@@ -1,5 +1,6 @@
 // How many rows the tables of a query have, and what share of rows its conditions let through.
-// From statistics where there are any, else from fixed guesses. Columns count as independent.
+// From statistics where there are any, else from fixed guesses. Columns count as independent,
+// unless they are those of a unique key.
 #pragma once
 
 #include "sql/plan/access_path.h"
@@ -40,6 +41,8 @@ class Estimator {
   const ColumnStatistics* statistics_of(uint32_t relation, uint32_t column) const;
   const Expr* table_column(const Expr& e) const;  // null: it is none
   std::optional<double> distinct(const Expr& e) const;
+  double take_key_joins(std::vector<const Expr*>* conjuncts,
+                        const std::vector<uint32_t>& given) const;
   double equality_share(const Expr& a, const Expr& b) const;
   double other_share(const Expr& e, const std::vector<uint32_t>& given) const;
 

@@ -1,4 +1,4 @@
-// In which order inner joins are done, and whether by index. No node is made here.
+// In which order inner and left joins are done, and whether by index. No node is made here.
 #include "base/work_meter.h"
 #include "sql/plan/cost.h"
 #include "sql/plan/planner_impl.h"
@@ -33,7 +33,7 @@ Result<QueryPlanner::JoinStep> QueryPlanner::first_step(const Item& item,
   count_work(kCallWork + query_.relations.size());
   const std::vector<const Expr*> own = conditions_of(item, given_, conjuncts);
   JoinStep step;
-  step.cost = item.rows;
+  step.cost = std::max(item.rows, item.whole.cost);
   step.rows = std::max(1.0, item.rows * estimator_.share(own, given_));
   if (!item.is_table()) return step;
   ASSIGN_OR_RETURN(const TablePath found,
@@ -54,8 +54,11 @@ Result<QueryPlanner::JoinStep> QueryPlanner::next_step(
   step.linked = !links.empty();
   step.rows = std::max(1.0, rows * alone.rows * estimator_.share(links, given_));
   const bool hashed = std::ranges::any_of(links, [](const Expr* e) { return is_equality(*e); });
+  const KeyedQuery* by_key =
+      kind != JoinKind::kFull ? keyed_query(item, have, conditions) : nullptr;
   // Of catalogs and functions only sizes are known: the smallest comes next.
-  if (std::ranges::count(query_.relations, Relation::Kind::kTable, &Relation::kind) == 0) {
+  if (by_key == nullptr && item.whole.rows_read == 0 &&
+      std::ranges::count(query_.relations, Relation::Kind::kTable, &Relation::kind) == 0) {
     step.cost = item.rows;
     step.rows = hashed ? std::max(rows, item.rows) : rows * item.rows;
     return step;
@@ -63,6 +66,12 @@ Result<QueryPlanner::JoinStep> QueryPlanner::next_step(
   const double built = kind == JoinKind::kInner ? std::min(rows, alone.rows) : alone.rows;
   step.cost = alone.cost + built * cost::kHashBuild +
               (hashed ? (rows + alone.rows - built) * cost::kHashProbe : rows * alone.rows);
+  if (by_key != nullptr) {
+    const double runs = rows * (cost::kLoop + by_key->once.cost);
+    step.rows = std::min(step.rows, rows * by_key->once.rows);
+    step.probes = state_.context.index_joins && runs < step.cost;
+    if (step.probes) step.cost = runs;
+  }
   if (!item.is_table() || kind == JoinKind::kFull) return step;
   const uint32_t relation = *item.relation;
   ASSIGN_OR_RETURN(const TablePath found,
@@ -76,8 +85,15 @@ Result<QueryPlanner::JoinStep> QueryPlanner::next_step(
   step.rows = std::min(step.rows, rows * path.rows);
   const bool batched = path.unique && relation != lock_relation_ &&
                        !estimator_.table(relation)->partition_key && late_policy(relation).empty();
+  // Without statistics a value is guessed to have a fixed share of the table, but a join key rather
+  // has as many rows as the sizes of the two tables suggest.
+  double search = path.cost;
+  if (!estimator_.analyzed(relation) && search > cost::kSeek) {
+    const double found_rows = std::max(1.0, item.rows * estimator_.share(links, given_));
+    search = cost::kSeek + (search - cost::kSeek) * std::min(1.0, found_rows / path.rows);
+  }
   const double probes =
-      rows * (batched ? cost::kLookup * (path.index == 0 ? 1 : 2) : cost::kLoop + path.cost);
+      rows * (batched ? cost::kLookup * (path.index == 0 ? 1 : 2) : cost::kLoop + search);
   // Lookups read no more than they need, so they meet fewer writers. Only statistics and many
   // rows outweigh that.
   const bool preferred = batched && kind != JoinKind::kSemi && kind != JoinKind::kAnti &&
@@ -87,18 +103,44 @@ Result<QueryPlanner::JoinStep> QueryPlanner::next_step(
   return step;
 }
 
+// The left join of a nullable item, without the conditions that come after it.
+Result<QueryPlanner::JoinStep> QueryPlanner::nullable_step(double rows,
+                                                           const std::vector<uint32_t>& have,
+                                                           const Item& item) const {
+  JoinStep step{.cost = rows * cost::kSeek, .rows = rows, .probes = true};
+  if (!item.by_row && item.nullable->relation) {
+    ASSIGN_OR_RETURN(step, next_step(rows, have, item, JoinKind::kLeft, item.on));
+  } else if (!item.by_row) {
+    step.cost = item.whole.cost + item.rows * cost::kHashBuild + rows * cost::kHashProbe;
+    const double runs = item.searched ? rows * (cost::kLoop + item.searched->cost) : HUGE_VAL;
+    step.probes = runs < step.cost;
+    step.cost = std::min(step.cost, runs);
+    if (item.searched) step.rows *= item.searched->rows;
+  }
+  step.linked = true;
+  step.rows = std::max(step.rows, rows);
+  return step;
+}
+
 // Always the join that costs least and leaves the fewest rows.
 Result<QueryPlanner::JoinOrder> QueryPlanner::order_from(const FromParts& parts, size_t first,
                                                          JoinStep last) const {
   const std::vector<Item>& items = parts.items;
   JoinOrder order{.items = {first}, .cost = last.cost, .ordered = last.ordered};
   std::vector<uint32_t> have = merged(given_, items[first].relations);
+  std::vector<bool> joined(items.size());
+  joined[first] = true;
   while (order.items.size() < items.size()) {
     const double rows = last.rows;
     size_t best = items.size();
+    std::optional<size_t> nullable;  // left joins keep their order among themselves
     double least = 0;
     for (size_t i = 0; i < items.size(); ++i) {
-      if (std::ranges::count(order.items, i) > 0 || !subset(items[i].needs, have)) continue;
+      if (joined[i] || !subset(items[i].needs, have)) continue;
+      if (items[i].nullable != nullptr) {
+        if (!nullable && subset(items[i].after, have)) nullable = i;
+        continue;
+      }
       ASSIGN_OR_RETURN(const JoinStep step,
                        next_step(rows, have, items[i], JoinKind::kInner,
                                  conditions_of(items[i], have, parts.conjuncts)));
@@ -110,11 +152,25 @@ Result<QueryPlanner::JoinOrder> QueryPlanner::order_from(const FromParts& parts,
       least = score;
       last = step;
     }
+    if (nullable) {
+      const Item& item = items[*nullable];
+      ASSIGN_OR_RETURN(JoinStep step, nullable_step(rows, have, item));
+      const double score = step.cost + step.rows;
+      step.rows = std::max(
+          1.0, step.rows * estimator_.share(conditions_of(item, have, parts.conjuncts), given_));
+      // However cheap it is, it waits for an inner join that leaves it fewer rows.
+      if (best == items.size() || !last.linked || (score < least && step.rows <= last.rows)) {
+        best = *nullable;
+        least = score;
+        last = step;
+      }
+    }
     if (best == items.size())
       return internal_error("a lateral relation refers to one that is never joined");
     order.items.push_back(best);
+    joined[best] = true;
     order.cost += least;
-    order.ordered = order.ordered && last.probes;
+    order.ordered = order.ordered && (last.probes || items[best].nullable != nullptr);
     have = merged(std::move(have), items[best].relations);
   }
   order.rows = last.rows;
@@ -131,7 +187,9 @@ Result<QueryPlanner::JoinOrder> QueryPlanner::order_for_limit(const FromParts& p
   if (sorted) best.cost += cost::sort(best.rows);
   for (size_t i = 0; i < parts.items.size(); ++i) {
     const Item& item = parts.items[i];
-    if (!item.is_table() || (wish_relation_ && item.relation != wish_relation_)) continue;
+    if (!item.is_table() || item.nullable != nullptr ||
+        (wish_relation_ && item.relation != wish_relation_))
+      continue;
     ASSIGN_OR_RETURN(const JoinStep whole, first_step(item, parts.conjuncts));
     PathWish wish = wish_;
     wish.limit = std::max(1.0, whole.rows * wanted);
@@ -147,12 +205,11 @@ Result<QueryPlanner::JoinOrder> QueryPlanner::order_for_limit(const FromParts& p
 }
 
 // With statistics each item is tried as the first. On guesses, the one that is cheapest to read.
-Result<QueryPlanner::JoinOrder> QueryPlanner::choose_order(const FromParts& parts) const {
+Result<QueryPlanner::JoinOrder> QueryPlanner::cheapest_order(const FromParts& parts) const {
   const std::vector<Item>& items = parts.items;
   std::vector<std::pair<size_t, JoinStep>> starts;
   for (size_t i = 0; i < items.size(); ++i) {
-    if (!subset(items[i].needs, given_)) continue;
-    if (items.size() == 1) return JoinOrder{.items = {0}, .ordered = true};
+    if (items[i].nullable != nullptr || !subset(items[i].needs, given_)) continue;
     ASSIGN_OR_RETURN(JoinStep step, first_step(items[i], parts.conjuncts));
     step.ordered = false;
     starts.emplace_back(i, step);
@@ -168,10 +225,30 @@ Result<QueryPlanner::JoinOrder> QueryPlanner::choose_order(const FromParts& part
     ASSIGN_OR_RETURN(JoinOrder order, order_from(parts, first, step));
     if (best.items.empty() || order.cost < best.cost) best = std::move(order);
   }
-  return order_for_limit(parts, std::move(best));
+  return best;
 }
 
-// Whether the few rows of a semi join's inner table had better find those of an outer one by index.
+Result<QueryPlanner::JoinOrder> QueryPlanner::choose_order(const FromParts& parts) const {
+  const std::vector<Item>& items = parts.items;
+  const auto is_inner = [&](size_t i) { return items[i].nullable == nullptr; };
+  JoinOrder written;
+  for (size_t i = 0; i < items.size(); ++i) written.items.push_back(i);
+  const auto inner = static_cast<size_t>(std::ranges::count_if(written.items, is_inner));
+  written.ordered = inner == 1;
+  if (subset(items[0].needs, given_) &&
+      (inner == 1 || (inner < items.size() && !enabled("reorder_outer_joins"))))
+    return written;
+  ASSIGN_OR_RETURN(JoinOrder best, cheapest_order(parts));
+  ASSIGN_OR_RETURN(best, order_for_limit(parts, std::move(best)));
+  size_t last_inner = 0;
+  for (size_t i : best.items) {
+    if (is_inner(i)) last_inner = std::max(last_inner, i);
+    MARK_IF(!is_inner(i) && last_inner > i, "sql: rule reorder_outer_joins");
+  }
+  return best;
+}
+
+// Whether the few rows of a semi join's inner side had better find those of an outer table by index.
 Result<bool> QueryPlanner::inner_side_leads(const FromParts& parts, const Item& inner,
                                             const std::vector<const Expr*>& conditions) const {
   ASSIGN_OR_RETURN(const JoinStep start, first_step(inner, conditions));
@@ -180,13 +257,14 @@ Result<bool> QueryPlanner::inner_side_leads(const FromParts& parts, const Item& 
   all.insert(all.end(), conditions.begin(), conditions.end());
   double from_inner = HUGE_VAL, from_outer = HUGE_VAL;
   for (const Item& item : parts.items) {
+    if (item.nullable != nullptr) continue;
     const bool wished = item.is_table() && item.relation == wish_relation_;
     PathWish wish = wished ? wish_ : PathWish();
     wish.limit *= std::max(1.0, item.rows / start.rows);
     ASSIGN_OR_RETURN(const JoinStep alone, first_step(item, parts.conjuncts, wish));
     from_outer =
         std::min(from_outer, alone.cost + std::min(start.cost, alone.cost * cost::kLookup));
-    if (!item.is_table() || is_small(*item.relation)) continue;
+    if (item.is_table() ? is_small(*item.relation) : !item.subquery) continue;
     ASSIGN_OR_RETURN(const JoinStep step, next_step(start.rows, have, item, JoinKind::kInner,
                                                     conditions_of(item, have, all)));
     if (step.probes) from_inner = std::min(from_inner, start.cost + step.cost);

@@ -123,6 +123,21 @@ Result<Planned> QueryPlanner::plan_functions(uint32_t relation) {
   return out;
 }
 
+Result<Planned> QueryPlanner::plan_inner_query(uint32_t relation, const Query& inner) {
+  Planned out;
+  if (inner.shared) {
+    ASSIGN_OR_RETURN(out.node, plan_cte_scan(inner));
+  } else {
+    std::vector<const Query*> parents = parents_;
+    parents.insert(parents.begin(), &query_);
+    QueryPlanner planner(state_, inner, outer_, parents);
+    ASSIGN_OR_RETURN(out.node, planner.plan_select());
+  }
+  for (uint32_t i = 0; i < query_.relations[relation].columns.size(); ++i)
+    out.layout.add_column(relation, i, i);
+  return out;
+}
+
 // Everything that is not a table with paths to choose from.
 Result<Planned> QueryPlanner::plan_relation(uint32_t relation) {
   const Relation& r = query_.relations[relation];
@@ -133,18 +148,8 @@ Result<Planned> QueryPlanner::plan_relation(uint32_t relation) {
     case Relation::Kind::kSystemTable:
       return plan_system_scan(relation);
     case Relation::Kind::kSubquery:
-    case Relation::Kind::kCte: {
-      if (r.subquery->shared) {
-        ASSIGN_OR_RETURN(out.node, plan_cte_scan(*r.subquery));
-      } else {
-        std::vector<const Query*> parents = parents_;
-        parents.insert(parents.begin(), &query_);
-        QueryPlanner planner(state_, *r.subquery, outer_, parents);
-        ASSIGN_OR_RETURN(out.node, planner.plan_select());
-      }
-      for (uint32_t i = 0; i < r.columns.size(); ++i) out.layout.add_column(relation, i, i);
-      return out;
-    }
+    case Relation::Kind::kCte:
+      return plan_inner_query(relation, *r.subquery);
     case Relation::Kind::kWorkTable: {
       const std::optional<Slot> round = s.find(*r.function);
       CHECK(round.has_value());
@@ -183,6 +188,10 @@ Result<QueryPlanner::Item> QueryPlanner::make_item(uint32_t relation) {
   }
   ASSIGN_OR_RETURN(item.planned, plan_relation(relation));
   item.rows = item.planned.node->rows;
+  if (r.subquery && !r.subquery->shared && query_.relations.size() > 1) {
+    item.subquery = relation;
+    item.whole = estimate_of(item.planned.node.get());
+  }
   return item;
 }
 
@@ -204,16 +213,26 @@ Status QueryPlanner::flatten(const FromNode& node, FromParts* parts) {
       parts->reductions.push_back(&node);
       return flatten(*node.left, parts);
     case JoinKind::kLeft:
-    case JoinKind::kRight:
+    case JoinKind::kRight: {
+      // (a LEFT JOIN b) JOIN c equals (a JOIN c) LEFT JOIN b, if what c asks of b is tested last.
+      const bool mirrored = node.join == JoinKind::kRight;
+      RETURN_IF_ERROR(flatten(mirrored ? *node.right : *node.left, parts));
+      ASSIGN_OR_RETURN(Item item,
+                       nullable_item(mirrored ? *node.left : *node.right, node.condition.get()));
+      parts->items.push_back(std::move(item));
+      return Status();
+    }
     case JoinKind::kFull:
       break;
   }
   if (std::vector<uint32_t> needs = lateral_needs(node); !subset(needs, given_)) {
     parts->items.push_back(
-        {.relations = relations_in(node), .needs = std::move(needs), .outer_join = &node});
+        {.relations = relations_in(node), .needs = std::move(needs), .full_join = &node});
     return Status();
   }
-  ASSIGN_OR_RETURN(Item item, plan_outer_join(node));
+  Item item{.relations = relations_in(node)};
+  ASSIGN_OR_RETURN(item.planned, plan_full_join(node));
+  item.rows = item.planned.node->rows;
   parts->items.push_back(std::move(item));
   return Status();
 }
@@ -228,76 +247,53 @@ std::vector<uint32_t> QueryPlanner::lateral_needs(const FromNode& side) const {
   return {used.begin(), used.end()};
 }
 
-Result<QueryPlanner::Item> QueryPlanner::plan_outer_join(const FromNode& node) {
+Result<QueryPlanner::Item> QueryPlanner::nullable_item(const FromNode& side,
+                                                       const Expr* condition) {
+  std::vector<uint32_t> after = lateral_needs(side);
+  const bool by_row = !after.empty() || (condition != nullptr && runs_subquery(*condition));
+  Item item;
+  if (side.relation && !by_row) {
+    ASSIGN_OR_RETURN(item, make_item(*side.relation));
+  }
+  item.relations = relations_in(side);
+  item.nullable = &side;
+  item.by_row = by_row;
+  split_conjuncts(condition, &item.on);
+  if (condition != nullptr) after = merged(std::move(after), relations_of(*condition));
+  std::ranges::set_difference(after, item.relations, std::back_inserter(item.after));
+  if (!side.relation && !by_row) RETURN_IF_ERROR(estimate_nested_join(&item));
+  return item;
+}
+
+// Each side is planned by itself: no condition from outside can pass a full join.
+Result<Planned> QueryPlanner::plan_full_join(const FromNode& node) {
   check_stack();
-  const bool mirrored = node.join == JoinKind::kRight;
-  const FromNode& other_side = mirrored ? *node.left : *node.right;
-  const JoinKind kind = node.join == JoinKind::kFull ? JoinKind::kFull : JoinKind::kLeft;
+  FromParts first, second;
+  RETURN_IF_ERROR(flatten(*node.right, &second));
+  RETURN_IF_ERROR(flatten(*node.left, &first));
+  ASSIGN_OR_RETURN(Planned left, join_items(std::move(first)));
+  Item right;
+  if (second.items.size() == 1 && second.conjuncts.empty() && second.reductions.empty()) {
+    right = std::move(second.items[0]);
+  } else {
+    right.relations = relations_in(*node.right);
+    ASSIGN_OR_RETURN(right.planned, join_items(std::move(second)));
+    right.rows = right.planned.node->rows;
+  }
   std::vector<const Expr*> conditions;
   split_conjuncts(node.condition.get(), &conditions);
-  // Whether the other side must be run for each row.
-  const bool by_row =
-      kind == JoinKind::kLeft && (!lateral_needs(other_side).empty() ||
-                                  std::any_of(conditions.begin(), conditions.end(),
-                                              [this](const Expr* e) { return runs_subquery(*e); }));
-  // WHERE's conditions on the preserved side alone may be applied before the join; on the other
-  // side they decide on its nulls too.
-  std::vector<const Expr*> where = std::exchange(where_, {});
-  FromParts other;
-  if (!by_row) RETURN_IF_ERROR(flatten(other_side, &other));
-  if (kind == JoinKind::kLeft) where_.swap(where);
-  FromParts preserved;
-  RETURN_IF_ERROR(flatten(mirrored ? *node.right : *node.left, &preserved));
-  Item out;
-  for (const Item& i : preserved.items) out.relations = merged(out.relations, i.relations);
-  if (kind == JoinKind::kLeft) {
-    for (const Expr* e : where_) {
-      const std::vector<uint32_t> used = relations_of(*e);
-      const bool here = !runs_subquery(*e) && !used.empty() && subset(used, out.relations);
-      (here ? preserved.conjuncts : where).push_back(e);
-    }
-    where_.clear();
-  }
-  ASSIGN_OR_RETURN(Planned left, join_items(std::move(preserved)));
-  const bool ordered = order_given_ && kind == JoinKind::kLeft;
-  if (by_row) {
-    RETURN_IF_ERROR(plan_system_key_subqueries(&left, other_side, conditions));
-    ASSIGN_OR_RETURN(out.planned, nested_loop(std::move(left), kind, [&]() -> Result<Planned> {
-                       RETURN_IF_ERROR(flatten(other_side, &other));
-                       other.conjuncts.insert(other.conjuncts.end(), conditions.begin(),
-                                              conditions.end());
-                       return join_items(std::move(other));
-                     }));
-  } else {
-    Item right;
-    if (other.items.size() == 1 && other.conjuncts.empty() && other.reductions.empty()) {
-      right = std::move(other.items[0]);
-    } else {
-      right.relations = relations_in(other_side);
-      ASSIGN_OR_RETURN(right.planned, join_items(std::move(other)));
-      right.rows = right.planned.node->rows;
-    }
-    right.keeps_order = ordered;
-    ASSIGN_OR_RETURN(out.planned, join(std::move(left), std::move(right), kind, conditions));
-  }
-  where_ = std::move(where);
-  out.relations = merged(out.relations, relations_in(other_side));
-  out.rows = out.planned.node->rows;
-  // One row may have become several: only an order by its own columns is kept.
-  order_given_ = ordered && !wish_.order.empty();
-  return out;
+  return join(std::move(left), std::move(right), JoinKind::kFull, conditions);
 }
 
 Result<Planned> QueryPlanner::plan_from(std::vector<const Expr*> conjuncts) {
-  where_ = std::move(conjuncts);
   if (query_.from == nullptr) {
     Planned p;
     p.node = make_node<ResultNode>();
-    return add_filter(std::move(p), where_);
+    return add_filter(std::move(p), conjuncts);
   }
   FromParts parts;
   RETURN_IF_ERROR(flatten(*query_.from, &parts));
-  parts.conjuncts.insert(parts.conjuncts.end(), where_.begin(), where_.end());
+  parts.conjuncts.insert(parts.conjuncts.end(), conjuncts.begin(), conjuncts.end());
   return join_items(std::move(parts));
 }
 

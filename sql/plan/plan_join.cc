@@ -1,6 +1,8 @@
 // The nodes of joins.
+#include "sql/plan/cost.h"
 #include "sql/plan/plan_depth.h"
 #include "sql/plan/planner_impl.h"
+#include "sql/plan/rules/query_edit.h"
 
 namespace quorate::sql {
 namespace {
@@ -59,36 +61,58 @@ std::vector<uint32_t> QueryPlanner::relations_with(const Layout& layout) const {
 // then come first. False: that is not possible, or does not pay.
 Result<bool> QueryPlanner::semi_as_inner(const FromNode& node, FromParts* parts) {
   constexpr size_t kItemsMax = 32;  // choosing their order takes time in the cube of their number
-  const std::optional<uint32_t> relation = node.right->relation;
-  if (node.join != JoinKind::kSemi || !relation || parts->items.size() >= kItemsMax ||
-      query_.relations[*relation].kind != Relation::Kind::kTable)
+  if (node.join != JoinKind::kSemi || parts->items.size() >= kItemsMax ||
+      !enabled("semi_join_as_inner"))
     return false;
-  std::vector<const Expr*> conditions, own, links, keys, left_over;
+  const std::vector<uint32_t> inside = relations_in(*node.right);
+  std::vector<const Expr*> conditions, own, links, keys;
   split_conjuncts(node.condition.get(), &conditions);
-  for (const Expr* e : conditions)
-    (subset(relations_of(*e), {*relation}) ? own : links).push_back(e);
+  for (const Expr* e : conditions) (subset(relations_of(*e), inside) ? own : links).push_back(e);
+  const auto is_inside = [&](uint32_t r) { return std::ranges::binary_search(inside, r); };
   for (const Expr* e : links) {
     for (size_t i = 0; i < 2 && is_hashable(*e); ++i) {
       const Expr* c = plain_column(*e->args[i]);
-      if (c != nullptr && c->relation == relation &&
-          !subset({*relation}, relations_of(*e->args[1 - i])))
-        keys.push_back(c);
+      if (c != nullptr && is_inside(c->relation) &&
+          std::ranges::none_of(relations_of(*e->args[1 - i]), is_inside))
+        keys.push_back(e->args[i].get());
     }
   }
-  if (keys.empty() || keys.size() != links.size() || !enabled("semi_join_as_inner")) return false;
-  ASSIGN_OR_RETURN(Item item, make_item(*relation));
-  ASSIGN_OR_RETURN(const bool pays, inner_side_leads(*parts, item, conditions));
-  if (!pays) return false;
-  MARK("sql: rule semi_join_as_inner");
+  if (keys.empty() || keys.size() != links.size()) return false;
+
+  Item item{.relations = inside};
   Planned& p = item.planned;
-  ASSIGN_OR_RETURN(p, plan_table(*relation, own, PathWish(), &left_over));
-  ASSIGN_OR_RETURN(p, add_filter(std::move(p), left_over));
+  if (node.right->relation && query_.relations[inside[0]].kind == Relation::Kind::kTable) {
+    ASSIGN_OR_RETURN(const Item table, make_item(inside[0]));
+    ASSIGN_OR_RETURN(const bool pays, inner_side_leads(*parts, table, conditions));
+    if (!pays) return false;
+    std::vector<const Expr*> left_over;
+    ASSIGN_OR_RETURN(p, plan_table(inside[0], own, PathWish(), &left_over));
+    ASSIGN_OR_RETURN(p, add_filter(std::move(p), left_over));
+  } else {
+    // Only its plan tells how many rows it has.
+    const auto is_large = [this](const Item& i) {
+      return i.nullable == nullptr &&
+             (i.is_table() ? !is_small(*i.relation) : i.whole.rows_read > cost::kSmallTableRows);
+    };
+    if (std::ranges::none_of(parts->items, is_large) || !lateral_needs(*node.right).empty() ||
+        !may_try_a_plan())
+      return false;
+    FromParts side;
+    RETURN_IF_ERROR(flatten(*node.right, &side));
+    side.conjuncts.insert(side.conjuncts.end(), own.begin(), own.end());
+    ASSIGN_OR_RETURN(p, join_items(std::move(side)));
+    item.rows = p.node->rows;
+    item.whole = estimate_of(p.node.get());
+    ASSIGN_OR_RETURN(const bool pays, inner_side_leads(*parts, item, links));
+    if (!pays) return false;
+  }
+  MARK("sql: rule semi_join_as_inner");
   auto& distinct = put_above<DistinctNode>(&p.node);
   for (const Expr* key : keys) {
-    distinct.distinct_slots.push_back(*p.layout.column(*relation, key->index));
+    const Expr& column = *plain_column(*key);
+    distinct.distinct_slots.push_back(*p.layout.column(column.relation, column.index));
     distinct.distinct_types.push_back(key->type);
   }
-  item.relation.reset();
   item.rows = p.node->rows;
   parts->items.push_back(std::move(item));
   parts->conjuncts.insert(parts->conjuncts.end(), links.begin(), links.end());
@@ -108,7 +132,11 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
     const std::vector<uint32_t> known = merged(have, given_);
     std::vector<const Expr*> mine, rest;
     for (const Expr* e : conjuncts) {
-      (subset(relations_of(*e), known) && !runs_subquery(*e) ? mine : rest).push_back(e);
+      const std::vector<uint32_t> used = relations_of(*e);
+      // random() < 0.5 is for each joined row to pass.
+      const bool waits =
+          runs_subquery(*e) || (used.empty() && items.size() > 1 && calls_volatile(*e));
+      (subset(used, known) && !waits ? mine : rest).push_back(e);
     }
     conjuncts = rest;
     return mine;
@@ -127,14 +155,17 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
   } else {
     if (start.relation) {
       ASSIGN_OR_RETURN(current, plan_relation(*start.relation));
-      order_given_ = false;
+    } else if (start.full_join != nullptr) {
+      ASSIGN_OR_RETURN(current, plan_full_join(*start.full_join));
     } else {
       current = std::move(start.planned);
     }
+    order_given_ = false;
     ASSIGN_OR_RETURN(current, add_filter(std::move(current), mine));
   }
   // All of them keep the order of the rows that come from the left.
-  const bool ordered = order_given_ && order.ordered;
+  // One row may become several, so only an order by its own columns is kept.
+  const bool ordered = order_given_ && order.ordered && (items.size() == 1 || !wish_.order.empty());
   const auto reduce_by_ready = [&]() -> Status {
     std::vector<const FromNode*> later;
     for (const FromNode* node : parts.reductions) {
@@ -157,10 +188,18 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
   RETURN_IF_ERROR(reduce_by_ready());
   for (size_t i = 1; i < items.size(); ++i) {
     Item next = std::move(items[order.items[i]]);
-    next.keeps_order = order.ordered;
-    have = merged(have, next.relations);
-    mine = take_for(have);
-    ASSIGN_OR_RETURN(current, join(std::move(current), std::move(next), JoinKind::kInner, mine));
+    if (next.nullable != nullptr) {
+      next.keeps_order = ordered;
+      ASSIGN_OR_RETURN(current, add_filter(std::move(current), take_for(have)));
+      have = merged(have, next.relations);
+      ASSIGN_OR_RETURN(current, join_nullable(std::move(current), std::move(next)));
+      ASSIGN_OR_RETURN(current, add_filter(std::move(current), take_for(have)));
+    } else {
+      next.keeps_order = order.ordered;
+      have = merged(have, next.relations);
+      mine = take_for(have);
+      ASSIGN_OR_RETURN(current, join(std::move(current), std::move(next), JoinKind::kInner, mine));
+    }
     RETURN_IF_ERROR(reduce_by_ready());
   }
   if (!parts.reductions.empty()) return internal_error("semi join refers to a missing relation");
@@ -230,8 +269,8 @@ Result<bool> QueryPlanner::lookup_join(Planned* left, uint32_t relation, JoinKin
 // Whether both ascend by the sides of the first condition, and one right row a key is enough.
 bool QueryPlanner::can_merge(const Planned& left, const Planned& right, JoinKind kind,
                              const std::vector<const Expr*>& conditions) const {
-  return state_.context.merge_joins && kind != JoinKind::kFull && !conditions.empty() &&
-         merge_partner(left, *conditions[0]) != nullptr &&
+  return state_.context.merge_joins && kind != JoinKind::kFull && kind != JoinKind::kRight &&
+         !conditions.empty() && merge_partner(left, *conditions[0]) != nullptr &&
          merge_partner(right, *conditions[0]) != nullptr &&
          (ascending_column(*right.node)->unique ||
           (gives_left_only(kind) && conditions.size() == 1));
@@ -358,11 +397,15 @@ Result<Planned> QueryPlanner::join_by_row(Planned left, const Item& right, JoinK
     if (right.is_table()) {
       rest.clear();
       ASSIGN_OR_RETURN(inner, plan_table(*right.relation, conditions, PathWish(), &rest));
-    } else if (right.outer_join != nullptr) {
-      std::vector<const Expr*> where = std::exchange(where_, {});
-      ASSIGN_OR_RETURN(Item joined, plan_outer_join(*right.outer_join));
-      where_ = std::move(where);
-      inner = std::move(joined.planned);
+    } else if (right.full_join != nullptr) {
+      ASSIGN_OR_RETURN(inner, plan_full_join(*right.full_join));
+    } else if (right.subquery) {
+      MARK("sql: rule push_join_keys");
+      const KeyedQuery* keyed = keyed_query(right, given_, conditions);
+      ASSIGN_OR_RETURN(
+          inner, plan_inner_query(*right.subquery,
+                                  keyed != nullptr ? *keyed->query
+                                                   : *query_.relations[*right.subquery].subquery));
     } else {
       ASSIGN_OR_RETURN(inner, plan_relation(*right.relation));
     }
@@ -370,38 +413,91 @@ Result<Planned> QueryPlanner::join_by_row(Planned left, const Item& right, JoinK
   });
 }
 
+// An inner join gives its rows in any order. So does a left join that is done as a right join.
+bool QueryPlanner::hashes_left_side(const Planned& left, const Planned& right, JoinKind kind,
+                                    bool keeps_order) const {
+  const bool may_swap = kind == JoinKind::kInner || (kind == JoinKind::kLeft && !keeps_order);
+  if (!may_swap || right.node->rows <= cost::kSmallTableRows ||
+      2 * left.node->rows > right.node->rows || !enabled("hash_smaller_side"))
+    return false;
+  MARK("sql: rule hash_smaller_side");
+  return true;
+}
+
 // Reads the right side once.
 Result<Planned> QueryPlanner::join_whole(Planned left, Item right, JoinKind kind,
                                          const std::vector<const Expr*>& conditions) {
-  if (!right.is_table())
-    return hash_join(std::move(left), std::move(right.planned), kind, conditions);
   std::vector<const Expr*> own, rest, left_over;
   const std::vector<uint32_t> known = merged(given_, right.relations);
   for (const Expr* e : conditions) {
     // A full join gives the rows too that its condition refuses.
-    (kind != JoinKind::kFull && subset(relations_of(*e), known) ? own : rest).push_back(e);
+    const bool alone = kind != JoinKind::kFull && subset(relations_of(*e), known);
+    const bool early =
+        right.is_table() || gives_left_only(kind) ||
+        (right.subquery && !runs_subquery(*e) && !calls_volatile(*e) && fails_for_no_row(*e));
+    (alone && early ? own : rest).push_back(e);
   }
-  ASSIGN_OR_RETURN(const PathWish wish,
-                   merge_wish(left, *right.relation, path_conditions(*right.relation, own), rest));
-  ASSIGN_OR_RETURN(Planned inner, plan_table(*right.relation, own, wish, &left_over));
+  Planned inner;
+  if (right.is_table()) {
+    ASSIGN_OR_RETURN(const PathWish wish, merge_wish(left, *right.relation,
+                                                     path_conditions(*right.relation, own), rest));
+    ASSIGN_OR_RETURN(inner, plan_table(*right.relation, own, wish, &left_over));
+  } else {
+    ASSIGN_OR_RETURN(inner, add_filter(std::move(right.planned), own));
+  }
   if (gives_left_only(kind)) {
     ASSIGN_OR_RETURN(inner, add_filter(std::move(inner), left_over));
   } else {
     rest.insert(rest.end(), left_over.begin(), left_over.end());
   }
-  // The hash table is made of the smaller side.
-  if (kind == JoinKind::kInner && !is_small(*right.relation) &&
-      !can_merge(left, inner, kind, rest) &&
-      (can_merge(inner, left, kind, rest) || left.node->rows < inner.node->rows))
-    std::swap(left, inner);
-  return hash_join(std::move(left), std::move(inner), kind, rest);
+  if (can_merge(left, inner, kind, rest))
+    return hash_join(std::move(left), std::move(inner), kind, rest);
+  const bool swaps = kind == JoinKind::kInner && right.is_table()
+                         ? !is_small(*right.relation) && (can_merge(inner, left, kind, rest) ||
+                                                          left.node->rows < inner.node->rows)
+                         : hashes_left_side(left, inner, kind, right.keeps_order);
+  if (!swaps) return hash_join(std::move(left), std::move(inner), kind, rest);
+  return hash_join(std::move(inner), std::move(left),
+                   kind == JoinKind::kLeft ? JoinKind::kRight : kind, rest);
+}
+
+Result<Planned> QueryPlanner::join_nullable(Planned left, Item right) {
+  RETURN_IF_ERROR(check_plan_depth(*left.node));
+  const FromNode& side = *right.nullable;
+  std::vector<const Expr*> on = right.on;
+  const auto plan_side = [&](const std::vector<const Expr*>& conditions) -> Result<Planned> {
+    FromParts parts;
+    RETURN_IF_ERROR(flatten(side, &parts));
+    parts.conjuncts.insert(parts.conjuncts.end(), conditions.begin(), conditions.end());
+    return join_items(std::move(parts));
+  };
+  if (!right.by_row && !side.relation) {
+    double rows = left.node->rows;
+    if (wish_.limit > 0 && (wish_.order.empty() || right.keeps_order))
+      rows = std::min(rows, 2 * wish_.limit);
+    ASSIGN_OR_RETURN(const JoinStep step, nullable_step(rows, relations_with(left.layout), right));
+    MARK_IF(step.probes, "sql: rule search_nested_joins");
+    right.by_row = step.probes;
+  }
+  if (right.by_row) {
+    RETURN_IF_ERROR(plan_system_key_subqueries(&left, side, on));
+    return nested_loop(std::move(left), JoinKind::kLeft, [&] { return plan_side(on); });
+  }
+  if (!side.relation) {
+    std::vector<const Expr*> own;
+    for (const Expr* e : std::exchange(on, {}))
+      (depends_only_on(*e, right.relations) && fails_for_no_row(*e) ? own : on).push_back(e);
+    ASSIGN_OR_RETURN(right.planned, plan_side(own));
+    right.rows = right.planned.node->rows;
+  }
+  return join(std::move(left), std::move(right), JoinKind::kLeft, on);
 }
 
 Result<Planned> QueryPlanner::join(Planned left, Item right, JoinKind kind,
                                    const std::vector<const Expr*>& conditions) {
   RETURN_IF_ERROR(check_plan_depth(*left.node));
   const std::vector<uint32_t> have = relations_with(left.layout);
-  // An outer join is planned by itself, before what stands beside it in FROM is joined.
+  // A full join is planned by itself, before what stands beside it in FROM is joined.
   if (kind != JoinKind::kInner && !subset(right.needs, have))
     return unimplemented("a LATERAL reference to a relation outside its outer join");
   const double rows = left.node->rows;
@@ -438,7 +534,8 @@ Result<Planned> QueryPlanner::reduce(Planned left, const FromNode& node, bool or
                               have = relations_with(left.layout);
   bool probe = false;
   for (uint32_t relation : inside) {
-    if (query_.relations[relation].kind != Relation::Kind::kTable) continue;
+    const Relation& r = query_.relations[relation];
+    if (r.kind != Relation::Kind::kTable && !(node.right->relation && r.subquery)) continue;
     ASSIGN_OR_RETURN(Item item, make_item(relation));
     item.keeps_order = ordered;
     if (node.right->relation) return join(std::move(left), std::move(item), node.join, conditions);

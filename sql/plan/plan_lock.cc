@@ -260,7 +260,6 @@ Result<Planned> QueryPlanner::plan_for_row(const ConditionPart& part, const Layo
   const RowScope around{&query_, &row, outer_};
   const std::vector<uint32_t> given = std::exchange(given_, relations_with(row));
   const bool ordered = order_given_;
-  where_.clear();
   outer_ = &around;
   ++state_.recheck_depth;
   Result<Planned> planned = plan_part();

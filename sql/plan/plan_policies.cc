@@ -41,6 +41,12 @@ Result<Planned> QueryPlanner::plan_table(uint32_t relation,
   const CatalogSnapshot& catalog = *state_.context.catalog;
   const std::vector<uint32_t> known = merged(given_, {relation});
   const std::vector<const Expr*> late = late_policy(relation);
+  if (state_.context.planted.has<"condition_past_policy">() && !late.empty()) {
+    ASSIGN_OR_RETURN(Planned all, plan_scans(relation, conjuncts, wish, left_over));
+    std::vector<const Expr*> policy;
+    split_conjuncts(query_.relations[relation].policy.get(), &policy);
+    return add_filter(std::move(all), policy);
+  }
   std::vector<const Expr*> mine, above;
   for (const Expr* e : conjuncts) (depends_only_on(*e, known) ? mine : *left_over).push_back(e);
   for (const Expr* e : mine)

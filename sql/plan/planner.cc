@@ -65,10 +65,12 @@ void collect_sets(const Expr& e, std::vector<const Expr*>* out) {
   }
 }
 
-// The relation's leaf, if only inner joins lie above it.
+// The relation's leaf, if all joins above it can go through its rows in their order.
 const FromNode* inner_leaf(const FromNode& n, uint32_t relation) {
   if (n.relation) return n.relation == relation ? &n : nullptr;
-  if (n.join != JoinKind::kInner) return nullptr;
+  if (n.join == JoinKind::kFull) return nullptr;
+  if (n.join != JoinKind::kInner)
+    return inner_leaf(n.join == JoinKind::kRight ? *n.right : *n.left, relation);
   const FromNode* left = inner_leaf(*n.left, relation);
   return left != nullptr ? left : inner_leaf(*n.right, relation);
 }

@@ -6,6 +6,7 @@
 //   plan_policies.cc   row-level security
 //   join_order.cc      the order and the methods of joins, by cost
 //   plan_join.cc       joins
+//   trial_plan.cc      what a join would cost if its right side ran for each row
 //   plan_subquery.cc   sub-queries in expressions
 //   plan_volatile.cc   volatile inputs of an aggregation
 //   plan_window.cc     window functions
@@ -30,6 +31,7 @@
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/planner.h"
 #include "sql/plan/scope.h"
+#include "sql/plan/trial_plan.h"
 
 namespace quorate::sql {
 
@@ -62,6 +64,8 @@ struct PlanState {
   std::map<Oid, std::shared_ptr<const RowCodec>> referenced_codecs = {};
   range::LockMode lock = range::LockMode::kNone;  // see Plan
   bool avoids_waits = false;
+  uint32_t trial_plans = 0;
+  std::vector<std::unique_ptr<Query>> keyed_queries = {};  // see KeyedQuery
   uint32_t recheck_depth = 0, nested_rechecks = 0;
 };
 
@@ -80,16 +84,27 @@ class QueryPlanner {
  private:
   // plan_from.cc
   struct Item {
-    Planned planned;                       // where it is planned already (sub-queries, outer joins)
-    std::optional<uint32_t> relation;      // a table that still may choose its path
-    std::vector<uint32_t> relations;       // all that it holds, sorted
-    std::vector<uint32_t> needs;           // LATERAL: relations beside it that it refers to, sorted
-    const FromNode* outer_join = nullptr;  // one with `needs`: planned once these are there
+    Planned planned;                      // where it is planned already (sub-queries, full joins)
+    std::optional<uint32_t> relation;     // a table that still may choose its path
+    std::vector<uint32_t> relations;      // all that it holds, sorted
+    std::vector<uint32_t> needs;          // LATERAL: relations beside it that it refers to, sorted
+    const FromNode* full_join = nullptr;  // one with `needs`: planned once these are there
     double rows = 1;
-    bool keeps_order = false;  // it must be joined in the order of the rows before it
+    bool keeps_order = false;          // it must be joined in the order of the rows before it
+    std::optional<uint32_t> subquery;  // `planned` is that of this relation's query
+    PlanEstimate whole;                // of computing a sub-query or a nested join once
+
+    // The nullable side of a left join. It is never first, and is joined by the conditions `on`
+    // once the relations `after` (sorted) are there. All other conditions on it come after the join.
+    const FromNode* nullable = nullptr;
+    std::vector<const Expr*> on;
+    std::vector<uint32_t> after;
+    bool by_row = false;                   // it must be computed for each row
+    std::optional<PlanEstimate> searched;  // a nested join, for one row
+
     bool is_table() const { return relation && needs.empty(); }
   };
-  // Inner joins in any order, and the semi and anti joins that their rows must pass.
+  // Inner and left joins in any order, and the semi and anti joins that their rows must pass.
   struct FromParts {
     std::vector<Item> items;
     std::vector<const Expr*> conjuncts;
@@ -97,10 +112,12 @@ class QueryPlanner {
   };
   Result<Planned> plan_from(std::vector<const Expr*> conjuncts);
   Status flatten(const FromNode& node, FromParts* parts);
-  Result<Item> plan_outer_join(const FromNode& node);
+  Result<Item> nullable_item(const FromNode& side, const Expr* condition);
+  Result<Planned> plan_full_join(const FromNode& node);
   std::vector<uint32_t> lateral_needs(const FromNode& side) const;
   Result<Item> make_item(uint32_t relation);
   Result<Planned> plan_relation(uint32_t relation);
+  Result<Planned> plan_inner_query(uint32_t relation, const Query& inner);
   Result<PlanPtr> plan_function(const Expr& function);
   Result<Planned> plan_functions(uint32_t relation);
   Result<Planned> plan_values(uint32_t relation);
@@ -166,11 +183,26 @@ class QueryPlanner {
                               const PathWish& wish = {}) const;
   Result<JoinStep> next_step(double rows, const std::vector<uint32_t>& have, const Item& item,
                              JoinKind kind, const std::vector<const Expr*>& conditions) const;
+  Result<JoinStep> nullable_step(double rows, const std::vector<uint32_t>& have,
+                                 const Item& item) const;
+  Result<JoinOrder> cheapest_order(const FromParts& parts) const;
   Result<JoinOrder> order_from(const FromParts& parts, size_t first, JoinStep last) const;
   Result<JoinOrder> order_for_limit(const FromParts& parts, JoinOrder best) const;
   Result<JoinOrder> choose_order(const FromParts& parts) const;
   Result<bool> inner_side_leads(const FromParts& parts, const Item& inner,
                                 const std::vector<const Expr*>& conditions) const;
+
+  // trial_plan.cc
+  // A sub-query of FROM with the keys of a join moved inside it, to run for each outer row.
+  struct KeyedQuery {
+    const Query* query = nullptr;
+    PlanEstimate once;
+  };
+  // Null: no key of these conditions lets the item use an index.
+  const KeyedQuery* keyed_query(const Item& item, const std::vector<uint32_t>& have,
+                                const std::vector<const Expr*>& conditions) const;
+  Status estimate_nested_join(Item* item);
+  bool may_try_a_plan() const;  // each call uses up some of the statement's allowance
 
   // plan_join.cc
   Result<Planned> join_items(FromParts parts);
@@ -187,6 +219,9 @@ class QueryPlanner {
                  const std::vector<const Expr*>& conditions) const;
   Result<Planned> join(Planned left, Item right, JoinKind kind,
                        const std::vector<const Expr*>& conditions);
+  Result<Planned> join_nullable(Planned left, Item right);
+  bool hashes_left_side(const Planned& left, const Planned& right, JoinKind kind,
+                        bool keeps_order) const;
   Result<Planned> reduce(Planned left, const FromNode& node, bool ordered);
   Result<bool> lookup_join(Planned* left, uint32_t relation, JoinKind kind,
                            const std::vector<const Expr*>& conditions);
@@ -306,8 +341,8 @@ class QueryPlanner {
   std::vector<const Query*> parents_;
   Estimator estimator_{query_, state_.context};
   mutable std::map<const Expr*, std::vector<uint32_t>> relations_of_;  // of conjuncts
-  std::map<uint32_t, std::set<uint32_t>> used_columns_;                // by relation
-  std::vector<const Expr*> where_;                                     // conjuncts of WHERE
+  mutable std::map<std::pair<uint32_t, std::vector<const Expr*>>, KeyedQuery> keyed_queries_;
+  std::map<uint32_t, std::set<uint32_t>> used_columns_;  // by relation
   std::vector<uint32_t> given_;  // relations of this query whose row stands further out, sorted
   bool order_given_ = false;     // the scan gives ORDER BY's order
   std::vector<const Expr*> keys_only_;  // conditions that the scan at hand must not test as filters

@@ -88,11 +88,8 @@ std::unique_ptr<Query> rewrite(const Query& query, const PlanContext& context) {
   if (is_plain_insert(query)) return nullptr;
   std::unique_ptr<Query> out = clone_query(query);
   // The rewrites don't keep an aggregate of an outer query with that query.
-  bool outer_aggregates = false;
-  visit_query(*out, [&](Expr& e, uint32_t) {
-    outer_aggregates |= e.kind == ExprKind::kAggregate && e.levels_up > 0;
-  });
-  if (outer_aggregates) return nullptr;
+  if (has_outer_aggregates(*out)) return nullptr;
+  run_rules(Rule::kFirst, *out, context);
   rewrite_in_place(*out, context);
   for_each_query(*out, [&](Query& q) { run_rules(Rule::kLast, q, context); });
   return out;

@@ -11,16 +11,25 @@ namespace {
 constexpr Rule kRules[] = {
     // --- Rewrites. Each is described in sql/plan/rules/NAME.cc. ---
 
+    // The session runs it before all others, since it needs the analyzer (inline_functions.h).
+    {"inline_functions"},
+    {"share_with_queries", share_with_queries, Rule::kFirst},
     {"simplify_exists", simplify_exists, Rule::kBeforeInnerQueries},
     {"drop_unused_subqueries", drop_unused_subqueries, Rule::kBeforeInnerQueries},
     // It comes first because a sub-query that no outer join can null is easier to pull up.
     {"reduce_outer_joins", reduce_outer_joins},
     {"pull_up_subqueries", pull_up_subqueries},
     {"reduce_outer_joins", reduce_outer_joins},
+    {"remove_left_joins", remove_left_joins},
+    {"left_join_as_anti", left_join_as_anti},
     {"push_conditions", push_conditions},
-    {"semi_joins", semi_joins},
     {"look_up_listed_rows", look_up_listed_rows},
+    {"semi_joins", semi_joins},
     {"subqueries_as_groups", subqueries_as_groups},
+    {"push_conditions", push_correlated_conditions, Rule::kLast},
+    // These go by estimates, which are only right once views have been merged into their readers.
+    {"policy_subqueries_as_keys", policy_subqueries_as_keys, Rule::kLast},
+    {"hashed_exists", hashed_exists, Rule::kLast},
 
     // --- Choices of the planner. ---
 
@@ -37,6 +46,14 @@ constexpr Rule kRules[] = {
     {"semi_join_as_inner"},
     // Under a LIMIT, tables are joined row by row so that the query can stop early (join_order.cc).
     {"join_for_limit"},
+    // Inner joins may come before a left join that is written before them (join_order.cc).
+    {"reorder_outer_joins"},
+    // The nullable side of a left join, if it is a join itself, runs for each row (plan_from.cc).
+    {"search_nested_joins"},
+    // A view or sub-query that is not pulled up runs for each join key (trial_plan.cc).
+    {"push_join_keys"},
+    // The hash table is made of the smaller side, whichever side that is (plan_join.cc).
+    {"hash_smaller_side"},
 };
 static_assert(std::size(kRules) <= RuleSwitches::kRulesMax);
 

@@ -20,6 +20,7 @@ struct Query;
 
 struct Rule {
   enum Stage : uint8_t {
+    kFirst,               // once, for the whole statement
     kBeforeInnerQueries,  // for a query of any command
     kAfterInnerQueries,   // for SELECT, UPDATE and DELETE; it may run again on its own result
     kLast,                // for every query of the statement, once all have their final shape

@@ -1,5 +1,5 @@
 // Each rule applies to an example, shows that by its mark, and leaves the plan alone when it is
-// switched off. Where a rule must not apply is tested in rewrite_test.cc.
+// switched off. Where a rule must not apply is tested in rules/rewrites_test.cc.
 #include "sql/plan/rules.h"
 
 #include <gtest/gtest.h>
@@ -11,6 +11,13 @@ namespace quorate::sql {
 namespace {
 
 const std::map<std::string_view, std::string> kRuleExamples = {
+    {"inline_functions", "SELECT * FROM a_of(1) WHERE id = 5"},
+    {"share_with_queries", "WITH n AS (SELECT v, count(*) FROM a GROUP BY v) SELECT * FROM n, n m"},
+    {"remove_left_joins", "SELECT a.v FROM a LEFT JOIN b ON b.id = a.k"},
+    {"left_join_as_anti", "SELECT a.id FROM a LEFT JOIN b ON b.k = a.v WHERE b.id IS NULL"},
+    {"policy_subqueries_as_keys", "SELECT * FROM read_by_reader"},
+    {"hashed_exists",
+     "SELECT id FROM a WHERE v > 4 OR EXISTS (SELECT FROM b WHERE b.k = a.k AND b.id = 2)"},
     {"simplify_exists", "SELECT * FROM a WHERE EXISTS (SELECT 1 FROM b WHERE b.k = a.k LIMIT 1)"},
     {"drop_unused_subqueries", "SELECT id FROM (SELECT id, (SELECT a.k) FROM a LIMIT 3) s"},
     {"reduce_outer_joins", "SELECT * FROM a LEFT JOIN b ON a.k = b.k WHERE b.id = 3"},
@@ -27,6 +34,13 @@ const std::map<std::string_view, std::string> kRuleExamples = {
 
     {"lookup_joins", "SELECT * FROM a JOIN b ON b.id = a.v WHERE a.id = 1"},
     {"semi_join_as_inner", "SELECT * FROM a WHERE id IN (SELECT v FROM b WHERE k = 1)"},
+    {"reorder_outer_joins",
+     "SELECT * FROM a LEFT JOIN b ON b.k = a.v JOIN b c ON c.v = a.k WHERE c.id = 1"},
+    {"search_nested_joins",
+     "SELECT * FROM a LEFT JOIN (b JOIN a c ON c.id = b.v) ON b.k = a.v WHERE a.id = 1"},
+    {"push_join_keys",
+     "SELECT * FROM a JOIN (SELECT k, sum(v) FROM b GROUP BY k) s ON s.k = a.v WHERE a.id = 1"},
+    {"hash_smaller_side", "SELECT * FROM a LEFT JOIN b ON b.v = a.v WHERE a.id IN (1, 6)"},
     {"join_for_limit", "SELECT * FROM a JOIN b ON b.k = a.v ORDER BY a.id LIMIT 2"},
 };
 
@@ -39,6 +53,13 @@ class Rules : public testing::Test {
         CREATE INDEX ON a (k);
         CREATE INDEX ON b (k);
         CREATE VIEW guarded WITH (security_barrier) AS SELECT * FROM a WHERE v > 0;
+        CREATE FUNCTION a_of(int) RETURNS SETOF a STABLE LANGUAGE sql AS 'SELECT * FROM a WHERE k = $1';
+        CREATE ROLE reader;
+        GRANT SELECT ON a, b TO reader;
+        ALTER TABLE a ENABLE ROW LEVEL SECURITY;
+        CREATE POLICY listed ON a USING (k IN (SELECT k FROM b WHERE id = 1));
+        CREATE VIEW read_by_reader AS TABLE a;
+        ALTER VIEW read_by_reader OWNER TO reader;
         INSERT INTO a SELECT i, nullif(i % 4, 0), i % 7 FROM generate_series(1, 12) i;
         INSERT INTO b SELECT i, nullif(i % 5, 0), i % 3 FROM generate_series(1, 9) i)");
     node_.server.rows["a"] = node_.server.rows["b"] = 1e6;

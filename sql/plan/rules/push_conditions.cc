@@ -1,46 +1,271 @@
-// Repeats WHERE's silent conditions inside views with a security barrier, where they can use indexes.
+// A condition on a view or sub-query that can't be pulled up moves inside it, where it can use an
+// index and spares the work on all other rows:
+//
+//   SELECT * FROM (SELECT k, count(*) FROM t GROUP BY k) s WHERE k = 7
+//   SELECT * FROM (SELECT k, count(*) FROM t WHERE k = 7 GROUP BY k) s
+//
+// It passes GROUP BY, DISTINCT, DISTINCT ON and windows if it keeps or drops each group, or each
+// partition, as a whole. It goes into every branch of a set operation. A condition in HAVING moves
+// to WHERE in the same way.
+//
+// Nothing passes LIMIT, OFFSET, grouping sets, volatile calls or row locks, or enters a WITH query
+// that runs once. Only silent conditions pass a security barrier (safety: row-security). A
+// condition that can fail goes only where it meets no row that it would not have met outside.
+#include "base/stack.h"
 #include "sql/plan/leakproof.h"
+#include "sql/plan/rewrite.h"
 #include "sql/plan/rules/rewrites.h"
 
 namespace quorate::sql {
 namespace {
 
-// A condition on plain columns of relation `r` alone, as one of its query; or null.
-ExprPtr moved_inside(const Expr& condition, uint32_t r, const Query& inner) {
+// Each reference to a column gets a copy of its expression.
+constexpr size_t kPushedTargetNodesMax = 64;
+
+// Whether equal values of the type are the same in every respect, which 1.0 and 1.00 are not.
+bool equal_means_same(Oid type) {
+  constexpr Oid kExact[] = {oid::kBool,      oid::kInt2,       oid::kInt4,    oid::kInt8,
+                            oid::kOid,       oid::kText,       oid::kVarchar, oid::kName,
+                            oid::kBytea,     oid::kUuid,       oid::kDate,    oid::kTime,
+                            oid::kTimestamp, oid::kTimestamptz};
+  return is_enum(type) || std::ranges::count(kExact, type) > 0;
+}
+
+// Whether the node treats equal values of that argument alike, because it only compares them.
+bool only_compares(const Expr& e, size_t arg) {
+  const Oid type = e.args[arg]->type.oid;
+  if (e.kind == ExprKind::kIsNull || e.kind == ExprKind::kIsNotNull) return true;
+  return e.op != nullptr && e.op->comparison >= ComparisonKind::kEqual &&
+         e.op->comparison <= ComparisonKind::kGreaterEqual &&
+         (arg == 0 ? e.op->left : e.op->right) == type;
+}
+
+// Rows with equal keys, of which a query makes one or which it looks at together.
+struct Grouping {
+  std::vector<const Expr*> keys;
+  // GROUP BY of a primary key: a column that is no key has one value in each group.
+  bool other_columns_depend = false;
+
+  // Whether the expression has the same value for all rows of a group.
+  bool decides(const Expr& e, bool only_compared = false) const {
+    check_stack();
+    if (relations_of(e).empty()) return true;
+    if (std::ranges::any_of(keys, [&](const Expr* key) { return same_expr(*key, e); }))
+      return only_compared || equal_means_same(e.type.oid);
+    if (e.kind == ExprKind::kColumn) return other_columns_depend;
+    for (size_t i = 0; i < e.args.size(); ++i) {
+      if (e.args[i] && !decides(*e.args[i], only_compares(e, i))) return false;
+    }
+    return true;
+  }
+};
+
+bool passes_group_by(const Expr& condition, const Query& q) {
+  if (q.group_by.empty() || !q.omitted_keys.empty()) return false;
+  Grouping groups{.other_columns_depend = true};
+  for (const ExprPtr& key : q.group_by) groups.keys.push_back(key.get());
+  return groups.decides(condition);
+}
+
+// `condition` is one of `q` itself.
+bool passes_groupings(const Expr& condition, const Query& q) {
+  if (q.has_aggregates && !passes_group_by(condition, q)) return false;
+  std::vector<Grouping> all;
+  const bool compares_rows = q.set_operation != SetOperation::kNone &&
+                             (q.set_operation != SetOperation::kUnion || !q.set_all);
+  if (!q.distinct_on.empty()) {
+    all.emplace_back();
+    for (uint32_t target : q.distinct_on) all.back().keys.push_back(q.targets[target].expr.get());
+  } else if (q.distinct || compares_rows) {
+    all.emplace_back();
+    for (const Target& t : q.targets) all.back().keys.push_back(t.expr.get());
+  }
+  for (const Target& t : q.targets) {
+    walk(*t.expr, [&](const Expr& e) {
+      if (e.kind != ExprKind::kWindow) return;
+      all.emplace_back();
+      for (size_t i = e.window->partition_at(); i < e.window->order_at(); ++i)
+        all.back().keys.push_back(e.args[i].get());
+    });
+  }
+  return std::ranges::all_of(all, [&](const Grouping& g) { return g.decides(condition); });
+}
+
+bool is_computed_from_one_row(const Expr& e) {
+  bool plain = true;
+  walk(e, [&](const Expr& x) {
+    plain = plain && !x.subquery && x.kind != ExprKind::kAggregate && x.kind != ExprKind::kWindow &&
+            x.kind != ExprKind::kSetReturning;
+  });
+  return plain;
+}
+
+// The condition as one of `inner`, which is the query of `relation`; or null.
+ExprPtr moved_inside(const Expr& condition, uint32_t relation, const Query& inner) {
   ExprPtr out = clone(condition);
   bool fits = true;
-  visit_places(out, [&](ExprPtr& e, uint32_t) {
-    if (e->kind != ExprKind::kColumn) return true;
-    fits = fits && e->levels_up == 0 && e->relation == r &&
-           inner.targets[e->index].expr->kind == ExprKind::kColumn;
-    if (fits) replace_column(e, *inner.targets[e->index].expr, 0);
+  visit_places(out, [&](ExprPtr& e, uint32_t depth) {
+    if (e->kind != ExprKind::kColumn || e->levels_up < depth) return fits;
+    if (e->levels_up > depth || e->relation != relation) {
+      ++e->levels_up;
+      return false;
+    }
+    const Expr& target = *inner.targets[e->index].expr;
+    fits = fits && depth == 0 && is_computed_from_one_row(target) &&
+           count_nodes(target) <= kPushedTargetNodesMax;
+    if (fits) replace_column(e, target, 0);
     return false;
   });
   return fits ? std::move(out) : nullptr;
 }
 
+// Whether each row that passes the last condition of WHERE leaves a trace in the result.
+bool where_decides_alone(const Query& q) {
+  return (!q.from || q.from->relation) && !q.having && !q.has_set_returning &&
+         (!q.where || !has_subquery(*q.where));
+}
+
+bool uses_outer_rows(ExprPtr& e) {
+  bool found = false;
+  visit_expr(*e, [&](Expr& x, uint32_t depth) { found |= x.levels_up > depth; });
+  return found;
+}
+
+class ConditionPusher {
+ public:
+  // What holds on the way down to a query.
+  struct Way {
+    bool may_fail = false;  // the condition would meet all of that query's rows outside too
+    bool behind_barrier = false;
+  };
+
+  ConditionPusher(const PlanContext& context, bool correlated)
+      : context_(context), correlated_(correlated) {}
+
+  // True: all rows of `inner` meet the condition now. Otherwise some branches may have it.
+  bool push(const Expr& condition, uint32_t relation, Query& inner, Way way) {
+    check_stack();
+    const bool limited = inner.limit || (inner.offset && !inner.barrier);
+    if (inner.shared || inner.recursive ||
+        (limited && !context_.planted.has<"condition_past_limit">()))
+      return false;
+    ExprPtr moved = moved_inside(condition, relation, inner);
+    if (!moved || !passes_groupings(*moved, inner)) return false;
+    way.behind_barrier |= inner.barrier && !context_.planted.has<"condition_past_policy">();
+    if (inner.set_operation != SetOperation::kNone) {
+      way.may_fail = way.may_fail && inner.set_operation == SetOperation::kUnion;
+      const bool left = push(*moved, 0, *inner.left, way);
+      return push(*moved, 0, *inner.right, way) && left;
+    }
+    if (way.behind_barrier && !is_silent(*moved, *context_.catalog)) return false;
+    if (!fails_for_no_row(*moved) && !(way.may_fail && where_decides_alone(inner))) return false;
+    std::vector<const Expr*> present;
+    split_conjuncts(inner.where.get(), &present);
+    if (std::ranges::any_of(present, [&](const Expr* e) { return same_expr(*e, *moved); }))
+      return true;
+    add_conditions(inner.where, nullptr, std::move(moved));
+    if (std::ranges::count(changed_, &inner) == 0) changed_.push_back(&inner);
+    return true;
+  }
+
+  // Lets the new conditions work in their queries. False: there are none.
+  bool finish() {
+    for (Query* q : changed_) {
+      apply_rules(*q, context_);
+      if (correlated_ && context_.rules.enabled("push_conditions"))
+        push_correlated_conditions(*q, context_);
+    }
+    return !changed_.empty();
+  }
+
+ private:
+  const PlanContext& context_;
+  const bool correlated_;  // the conditions refer to outer rows
+  std::vector<Query*> changed_;
+};
+
+// The places whose conditions on the relation alone decide whether its rows count, from the inside
+// out. They end where an outer join may give nulls in place of its row.
+std::vector<ExprPtr*> filters_of(Query& q, uint32_t relation) {
+  std::vector<FromPtr*> path;
+  std::vector<ExprPtr*> out;
+  if (!find_leaf(q.from, relation, &path)) return out;
+  for (size_t i = path.size() - 1; i-- > 0;) {
+    FromNode& join = **path[i];
+    if (join.join == JoinKind::kFull) return out;
+    const bool leads = path[i + 1] == (join.join == JoinKind::kRight ? &join.right : &join.left);
+    if (join.join == JoinKind::kInner || (join.join == JoinKind::kSemi && leads)) {
+      out.push_back(&join.condition);
+    } else if (!leads) {
+      out.push_back(&join.condition);
+      return out;
+    }
+  }
+  out.push_back(&q.where);
+  return out;
+}
+
+void push_into_relation(Query& q, uint32_t relation, bool correlated, const PlanContext& context) {
+  Query& inner = *q.relations[relation].subquery;
+  ConditionPusher pusher(context, correlated);
+  std::optional<bool> is_pure;
+  // A condition that stays outside may be what keeps a later one from failing.
+  bool all_moved = true;
+  for (ExprPtr* place : filters_of(q, relation)) {
+    std::vector<ExprPtr> kept;
+    for (ExprPtr& c : take_conjuncts(*place)) {
+      const bool is_own =
+          relations_of(*c) == std::vector<uint32_t>{relation} && uses_outer_rows(c) == correlated;
+      if (is_own && !is_pure) is_pure = !has_effects(inner);
+      if (is_own && *is_pure && !has_effects(c) && pusher.push(*c, relation, inner, {all_moved}))
+        continue;
+      // So may a join.
+      all_moved = false;
+      kept.push_back(std::move(c));
+    }
+    *place = all_of(std::move(kept));
+  }
+  if (pusher.finish()) MARK("sql: rule push_conditions");
+}
+
+void move_having_to_where(Query& q) {
+  if (!q.having || is_volatile(q)) return;
+  std::vector<ExprPtr> kept;
+  for (ExprPtr& c : take_conjuncts(q.having)) {
+    if (is_computed_from_one_row(*c) && passes_group_by(*c, q) && fails_for_no_row(*c))
+      add_conditions(q.where, nullptr, std::move(c));
+    else
+      kept.push_back(std::move(c));
+  }
+  q.having = all_of(std::move(kept));
+}
+
 }  // namespace
 
 void push_conditions(Query& q, const PlanContext& context) {
-  for (uint32_t r = 0; r < q.relations.size() && q.from; ++r) {
-    Query* const inner = q.relations[r].subquery.get();
-    if (inner == nullptr || !inner->barrier || !inner->distinct_on.empty()) continue;
-    ExprPtr offset = std::move(inner->offset);
-    const bool plain = chooses_rows(*inner);
-    inner->offset = std::move(offset);
-    std::vector<FromPtr*> path;
-    if (!plain || !find_leaf(q.from, r, &path) || position_of(q, path).nullable) continue;
-    std::vector<const Expr*> conditions;
-    split_conjuncts(q.where.get(), &conditions);
-    std::vector<ExprPtr> passed;
-    for (const Expr* e : conditions)
-      if (ExprPtr moved = is_silent(*e, *context.catalog) ? moved_inside(*e, r, *inner) : nullptr)
-        passed.push_back(std::move(moved));
-    if (passed.empty()) continue;
-    MARK("sql: rule push_conditions");
-    add_conditions(inner->where, nullptr, all_of(std::move(passed)));
-    push_conditions(*inner, context);
+  if (!q.from) return;
+  move_having_to_where(q);
+  for (uint32_t r = 0; r < q.relations.size(); ++r) {
+    if (q.relations[r].subquery) push_into_relation(q, r, false, context);
   }
+}
+
+// Until the end, a condition on an outer row stays where it can become the condition of a join.
+void push_correlated_conditions(Query& q, const PlanContext& context) {
+  const bool reads = q.command == Command::kSelect && q.from;
+  for (uint32_t r = 0; reads && r < q.relations.size(); ++r) {
+    if (q.relations[r].subquery) push_into_relation(q, r, true, context);
+  }
+}
+
+std::unique_ptr<Query> with_conditions(const Query& inner, uint32_t relation,
+                                       const std::vector<const Expr*>& conditions,
+                                       const PlanContext& context) {
+  std::unique_ptr<Query> out = clone_query(inner);
+  if (has_effects(*out) || has_outer_aggregates(*out)) return nullptr;
+  ConditionPusher pusher(context, true);
+  for (const Expr* e : conditions) pusher.push(*e, relation, *out, {});
+  return pusher.finish() ? std::move(out) : nullptr;
 }
 
 }  // namespace quorate::sql

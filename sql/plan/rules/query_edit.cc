@@ -2,7 +2,10 @@
 
 #include "base/stack.h"
 #include "sql/analyze/query_walk.h"
+#include "sql/catalog/gin.h"
+#include "sql/plan/access_path.h"
 #include "sql/plan/scope.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 
@@ -273,6 +276,164 @@ bool never_fails(const Expr& e) {
     }
   });
   return safe;
+}
+
+namespace {
+
+// Of this node alone, whose arguments are known not to fail.
+bool node_never_fails(const Expr& e) {
+  switch (e.kind) {
+    case ExprKind::kColumn:
+    case ExprKind::kAnd:
+    case ExprKind::kOr:
+    case ExprKind::kNot:
+    case ExprKind::kIsNull:
+    case ExprKind::kIsNotNull:
+    case ExprKind::kIsTrue:
+    case ExprKind::kIsNotTrue:
+    case ExprKind::kIsFalse:
+    case ExprKind::kIsNotFalse:
+    case ExprKind::kCase:
+    case ExprKind::kCoalesce:
+      return true;
+    case ExprKind::kCast: {
+      const Oid from = e.args[0]->type.oid, to = e.type.oid;
+      const bool widens = (from == oid::kInt2 && to == oid::kInt4) ||
+                          ((from == oid::kInt2 || from == oid::kInt4) && to == oid::kInt8);
+      return !e.coerce_length && !is_domain(to) && element_type(to) == 0 &&
+             (e.cast.fn == nullptr || widens);
+    }
+    case ExprKind::kCall:
+    case ExprKind::kInList:
+    case ExprKind::kAnyOf:
+    case ExprKind::kAllOf:
+    case ExprKind::kDistinct:
+    case ExprKind::kNotDistinct: {
+      if (e.op == nullptr || e.op->comparison == ComparisonKind::kNone ||
+          e.input_collation == kConflictingCollation)
+        return false;
+      // A pattern can be invalid, and a date may not fit a timestamp.
+      if (e.op->comparison > ComparisonKind::kGreaterEqual) return relations_of(*e.args[1]).empty();
+      return std::ranges::none_of(e.args, [&](const ExprPtr& arg) {
+        const Oid type = arg->type.oid;
+        return (is_row_type(type) || element_type(type) != 0 ||
+                (type == oid::kDate && e.op->left != e.op->right)) &&
+               !relations_of(*arg).empty();
+      });
+    }
+    default:
+      return false;
+  }
+}
+
+bool writes_or_locks(Query& top) {
+  bool found = false;
+  for_each_query(top, [&](Query& q) {
+    found |= !q.locks.empty() || (q.command != Command::kSelect && q.command != Command::kValues);
+  });
+  return found;
+}
+
+}  // namespace
+
+bool fails_for_no_row(const Expr& e) {
+  check_stack();
+  if (node_never_fails(e) &&
+      std::ranges::all_of(e.args, [](const ExprPtr& arg) { return fails_for_no_row(*arg); }))
+    return true;
+  return relations_of(e).empty();
+}
+
+bool has_effects(Query& q) { return is_volatile(q) || writes_or_locks(q); }
+
+bool has_effects(ExprPtr& e) {
+  bool found = false;
+  visit_places(e, [&](ExprPtr& x, uint32_t depth) {
+    if (depth == 0)
+      found = found || is_volatile_call(*x) || (x->subquery && has_effects(*x->subquery));
+    return depth == 0 && !found;
+  });
+  return found;
+}
+
+bool has_outer_aggregates(Query& q) {
+  bool found = false;
+  visit_query(
+      q, [&](Expr& e, uint32_t) { found |= e.kind == ExprKind::kAggregate && e.levels_up > 0; });
+  return found;
+}
+
+bool is_closed(Query& q) {
+  bool closed = true;
+  visit_query(q, [&](Expr& e, uint32_t depth) { closed = closed && e.levels_up <= depth; });
+  return closed;
+}
+
+size_t count_nodes(const Expr& e) {
+  size_t nodes = 0;
+  walk(e, [&nodes](const Expr&) { ++nodes; });
+  return nodes;
+}
+
+std::optional<size_t> inner_side(Expr& e) {
+  if (e.kind != ExprKind::kCall || e.op == nullptr || e.args.size() != 2 ||
+      e.op->comparison != ComparisonKind::kEqual || has_subquery(e) ||
+      !hashes_alike(e.args[0]->type, e.args[1]->type))
+    return std::nullopt;
+  for (size_t side = 0; side < 2; ++side) {
+    ExprPtr &mine = e.args[side], &other = e.args[1 - side];
+    if (!relations_at(mine, 0).empty() && relations_at(mine, 1).empty() &&
+        relations_at(other, 0).empty() && !relations_at(other, 1).empty())
+      return side;
+  }
+  return std::nullopt;
+}
+
+bool is_indexed(const Query& q, const Expr& key) {
+  if (key.kind != ExprKind::kColumn || q.relations[key.relation].kind != Relation::Kind::kTable)
+    return false;
+  const TableDescriptor& table = *q.relations[key.relation].table;
+  return std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& i) {
+    return i.state == SchemaState::kPublic && !i.partial() && is_btree(i) &&
+           key.index < table.columns.size() && i.columns[0].column == table.columns[key.index].id;
+  });
+}
+
+bool names_one_row(const Query& q, uint32_t relation, const std::vector<const Expr*>& conditions) {
+  if (q.relations[relation].kind != Relation::Kind::kTable) return false;
+  const TableDescriptor& table = *q.relations[relation].table;
+  const auto is_value = [relation](const Expr& v) { return !subset({relation}, relations_of(v)); };
+  std::set<ColumnId> fixed;
+  for (const Expr* e : conditions) {
+    const auto c = column_condition(*e, relation, table, is_value);
+    if (c && !c->is_list() && c->kind == ComparisonKind::kEqual)
+      fixed.insert(table.columns[c->column].id);
+  }
+  return std::ranges::any_of(table.indexes, [&](const IndexDescriptor& i) {
+    return i.unique && !i.partial() && i.state == SchemaState::kPublic &&
+           std::ranges::all_of(i.columns,
+                               [&](const IndexColumn& c) { return fixed.contains(c.column); });
+  });
+}
+
+FromPtr make_leaf(uint32_t relation) {
+  auto leaf = std::make_unique<FromNode>();
+  leaf->relation = relation;
+  return leaf;
+}
+
+std::vector<size_t> count_uses(const Query& q) {
+  std::vector<size_t> uses(q.relations.size());
+  for_each_column(q, [&](uint32_t relation, uint32_t) { ++uses[relation]; });
+  return uses;
+}
+
+size_t own_uses(const Query& q, const FromNode& join, uint32_t relation) {
+  size_t uses = 0;
+  const auto count = [&](uint32_t r, uint32_t) { uses += r == relation ? 1 : 0; };
+  if (join.condition) for_each_column(*join.condition, 0, count);
+  for_each_column(q.relations[relation], count);
+  return uses;
 }
 
 }  // namespace quorate::sql

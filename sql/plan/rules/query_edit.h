@@ -35,14 +35,37 @@ bool is_volatile(ExprPtr& e);
 bool is_volatile(Query& q);
 // Whether it raises no error for any row, so that it may be computed for rows nobody asked for.
 bool never_fails(const Expr& e);
+// The same, but a part without columns of the query itself counts as a given value: if that fails,
+// no row is to blame.
+bool fails_for_no_row(const Expr& e);
+// Whether it has a volatile call, a row lock or a write at any depth, so that it matters how often
+// it runs and for which rows.
+bool has_effects(Query& q);
+bool has_effects(ExprPtr& e);
+// Whether an aggregate stands in a sub-query of the query that it belongs to.
+bool has_outer_aggregates(Query& q);
+// Whether it refers to no query around it.
+bool is_closed(Query& q);
+size_t count_nodes(const Expr& e);  // outside its sub-queries
+// Of an equality between a sub-query's own row and the row around it: which argument is its own.
+std::optional<size_t> inner_side(Expr& e);
 // Whether the expression is surely not null in the rows of `q`.
 bool never_null(const Query& q, const Expr& e);
 // The relations of the query `level` queries further out that are referred to.
 std::set<uint32_t> relations_at(ExprPtr& e, uint32_t level);
 std::set<uint32_t> relations_at(Query& q, uint32_t level);
 
+// --- keys ---
+
+// Whether `key` is a column of a table, and an index finds the rows of one value of it.
+bool is_indexed(const Query& q, const Expr& key);
+// Whether the relation is a table, and the conditions equate each column of one of its unique keys
+// with a value that does not depend on its row.
+bool names_one_row(const Query& q, uint32_t relation, const std::vector<const Expr*>& conditions);
+
 // --- FROM ---
 
+FromPtr make_leaf(uint32_t relation);
 FromPtr make_join(JoinKind kind, FromPtr left, FromPtr right, ExprPtr condition);
 // Appends the nodes from `n` down to the relation's leaf. False: it is not there.
 bool find_leaf(FromPtr& n, uint32_t relation, std::vector<FromPtr*>* path);
@@ -56,6 +79,11 @@ struct Position {
 };
 
 Position position_of(Query& q, const std::vector<FromPtr*>& path);
+
+// For each relation of the query, how often its columns are named.
+std::vector<size_t> count_uses(const Query& q);
+// How often an outer join's condition, and the policy of the relation itself, name its columns.
+size_t own_uses(const Query& q, const FromNode& join, uint32_t relation);
 
 // --- queries ---
 

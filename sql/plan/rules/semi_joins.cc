@@ -3,7 +3,9 @@
 //   WHERE EXISTS (...), x IN (...)            a semi join
 //   WHERE NOT EXISTS (...), x NOT IN (...)    an anti join
 //
-// It stays a sub-query if it has volatile functions, LIMIT, row locks or aggregates.
+// It stays a sub-query if it has volatile functions or row locks. With LIMIT, aggregates or a set
+// operation, only an IN that does not refer to the outer row is joined.
+#include "sql/analyze/ctid.h"
 #include "sql/plan/rules/rewrites.h"
 
 namespace quorate::sql {
@@ -26,6 +28,17 @@ Sublink sublink_of(ExprPtr& condition) {
   return out;
 }
 
+// x IN (SELECT k FROM t GROUP BY k ...) becomes x IN (SELECT k FROM (SELECT k FROM t GROUP BY k ...)),
+// which is of the shape that can be joined. Without a reference to `q`, the inner query runs once.
+void wrap_listed_values(Expr& in) {
+  Query& inner = *in.subquery;
+  const bool plain = inner.from && chooses_rows(inner) && inner.distinct_on.empty();
+  if (plain || !relations_at(inner, 1).empty() || has_effects(inner) ||
+      std::ranges::any_of(in.args, [](const ExprPtr& arg) { return is_ctid(*arg); }))
+    return;
+  in.subquery = wrap_query(std::move(in.subquery));
+}
+
 // Makes the condition, which stands above `from`, a semi or anti join of `from`. `more` gets what
 // the sub-query says about rows of `from` alone.
 bool join_sublink(Query& q, FromPtr& from, ExprPtr& condition, std::vector<ExprPtr>* more,
@@ -33,8 +46,9 @@ bool join_sublink(Query& q, FromPtr& from, ExprPtr& condition, std::vector<ExprP
   if (q.relations.size() >= kJoinedRelationsMax) return false;
   const Sublink link = sublink_of(condition);
   if (link.e == nullptr) return false;
-  Query& inner = *link.e->subquery;
   const bool in = link.e->kind == ExprKind::kInSubquery;
+  if (in && !link.negated) wrap_listed_values(*link.e);
+  Query& inner = *link.e->subquery;
   if (!inner.from || !chooses_rows(inner) || (in && !inner.distinct_on.empty())) return false;
   bool joinable = true;
   // NOT IN over nulls: a comparison that is unknown excludes the row as an equal one does.

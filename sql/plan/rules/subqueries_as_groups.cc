@@ -6,8 +6,6 @@
 //
 // The same goes for an EXISTS that did not become a semi join. All groups are computed, so nothing
 // in the sub-query may be able to fail.
-#include "sql/catalog/gin.h"
-#include "sql/plan/access_path.h"
 #include "sql/plan/rules/rewrites.h"
 
 namespace quorate::sql {
@@ -31,31 +29,6 @@ struct Link {
   ExprPtr condition;
   size_t inner_side = 0;
 };
-
-std::optional<size_t> inner_side(Expr& e) {
-  if (e.kind != ExprKind::kCall || e.op == nullptr || e.args.size() != 2 ||
-      e.op->comparison != ComparisonKind::kEqual || has_subquery(e) ||
-      !hashes_alike(e.args[0]->type, e.args[1]->type))
-    return std::nullopt;
-  for (size_t side = 0; side < 2; ++side) {
-    ExprPtr &mine = e.args[side], &other = e.args[1 - side];
-    if (!relations_at(mine, 0).empty() && relations_at(mine, 1).empty() &&
-        relations_at(other, 0).empty() && !relations_at(other, 1).empty())
-      return side;
-  }
-  return std::nullopt;
-}
-
-// Whether an index finds the rows of one key: running for each row then costs little.
-bool is_indexed(const Query& q, const Expr& key) {
-  if (key.kind != ExprKind::kColumn || q.relations[key.relation].kind != Relation::Kind::kTable)
-    return false;
-  const TableDescriptor& table = *q.relations[key.relation].table;
-  return std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& i) {
-    return i.state == SchemaState::kPublic && !i.partial() && is_btree(i) &&
-           key.index < table.columns.size() && i.columns[0].column == table.columns[key.index].id;
-  });
-}
 
 bool is_plain_aggregate(const Query& q) {
   return q.command == Command::kSelect && q.set_operation == SetOperation::kNone &&
@@ -141,9 +114,8 @@ ExprPtr join_groups(Query& q, Expr& e) {
   inner.distinct = false;
   groups.subquery = std::move(e.subquery);
   q.relations.push_back(std::move(groups));
-  auto leaf = std::make_unique<FromNode>();
-  leaf->relation = relation;
-  q.from = make_join(JoinKind::kLeft, std::move(q.from), std::move(leaf), all_of(std::move(on)));
+  q.from =
+      make_join(JoinKind::kLeft, std::move(q.from), make_leaf(relation), all_of(std::move(on)));
   q.from->for_subquery = true;
   copy_collation(e, value.get());
   return value;
@@ -153,23 +125,9 @@ ExprPtr join_groups(Query& q, Expr& e) {
 // groups.
 bool is_point(Query& q) {
   if (!q.from || !q.from->relation) return false;
-  const uint32_t relation = *q.from->relation;
-  if (q.relations[relation].kind != Relation::Kind::kTable) return false;
-  const TableDescriptor& table = *q.relations[relation].table;
   std::vector<const Expr*> conditions;
   split_conjuncts(q.where.get(), &conditions);
-  std::set<ColumnId> fixed;
-  for (const Expr* e : conditions) {
-    auto c = column_condition(*e, relation, table,
-                              [](const Expr& v) { return relations_of(v).empty(); });
-    if (c && !c->is_list() && c->kind == ComparisonKind::kEqual)
-      fixed.insert(table.columns[c->column].id);
-  }
-  return std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& i) {
-    return i.unique && !i.partial() &&
-           std::all_of(i.columns.begin(), i.columns.end(),
-                       [&](const IndexColumn& c) { return fixed.contains(c.column); });
-  });
+  return names_one_row(q, *q.from->relation, conditions);
 }
 
 }  // namespace

@@ -1,0 +1,256 @@
+#include "sql/plan/rules/inline_functions.h"
+
+#include "base/stack.h"
+#include "sql/analyze/depth.h"
+#include "sql/analyze/routines.h"
+#include "sql/plan/rules/rewrites.h"
+
+namespace quorate::sql {
+namespace {
+
+// These bound the size and the depth that a statement can gain.
+constexpr size_t kInlinedCallsMax = 100, kInlinedNestingMax = 8, kInlinedDepthMax = 50;
+constexpr size_t kInlinedArgumentNodesMax = 64;
+constexpr uint32_t kNumbersPerBody = INT32_MAX / (kInlinedCallsMax + 1);
+
+// Makes the inputs of a function the parameters $1, $2 and so on of its body.
+class InputsAsParameters final : public Variables {
+ public:
+  InputsAsParameters(const RoutineDescriptor& routine, const Expr& call)
+      : routine_(routine), call_(call) {
+    conflict = Conflict::kColumn;
+    if (routine.form != RoutineDescriptor::Form::kQuoted) standard_body = &routine;
+  }
+
+  Result<ExprPtr> find(std::span<const std::string> name) override {
+    if (name.size() == 2 && name[0] == (routine_.bound ? routine_.bound->routine : routine_.name))
+      name = name.subspan(1);
+    uint32_t input = 0;
+    for (const RoutineParameter& p : routine_.parameters) {
+      if (!p.is_input()) continue;
+      if (name.size() == 1 && (name[0] == p.name || name[0] == "$" + std::to_string(input + 1))) {
+        ExprPtr e = make_expr(ExprKind::kParam,
+                              is_polymorphic(p.type) ? call_.args[input]->type.oid : p.type);
+        e->index = input;
+        return e;
+      }
+      ++input;
+    }
+    return ExprPtr();
+  }
+  std::optional<std::vector<std::string>> fields(std::span<const std::string>) override {
+    return std::nullopt;
+  }
+  std::string cursor(const std::string& name) override { return name; }
+  const SystemTable* transition_table(std::string_view) override { return nullptr; }
+  Status add_output(const Expr&, const std::string&) override { return unimplemented("CALL here"); }
+
+ private:
+  const RoutineDescriptor& routine_;
+  const Expr& call_;
+};
+
+// The last argument of a call names the routine.
+std::span<ExprPtr> inputs_of(Expr& call) {
+  return std::span(call.args).first(call.args.size() - 1);
+}
+
+// An argument is computed wherever the body names it, perhaps never.
+bool can_be_copied(const ExprPtr& argument) {
+  bool plain = count_nodes(*argument) <= kInlinedArgumentNodesMax &&
+               !is_row_type(stored_as(argument->type.oid));
+  walk(*argument, [&](const Expr& x) {
+    plain = plain && !x.subquery && !is_volatile_call(x) && x.collation == 0 &&
+            x.kind != ExprKind::kAggregate && x.kind != ExprKind::kWindow &&
+            x.kind != ExprKind::kSetReturning;
+  });
+  return plain;
+}
+
+// Whether the body gives exactly this, so that the call would convert nothing.
+bool gives_as_declared(const Expr& e, Type declared) {
+  return e.type.oid == declared.oid &&
+         (declared.typmod == -1 || declared.typmod == e.type.typmod) && e.collation == 0 &&
+         !is_row_type(stored_as(declared.oid));
+}
+
+bool is_one_expression(const Query& q) {
+  return q.relations.empty() && !q.where && q.targets.size() == 1 && !q.has_aggregates &&
+         !q.has_windows && !q.has_set_returning && !q.limit && !q.offset &&
+         !has_subquery(*q.targets[0].expr);
+}
+
+// Puts the call's arguments in place of the parameters. `deeper`: the body becomes a sub-query.
+void bind_arguments(Query& body, Expr& call, bool deeper) {
+  visit_places(body, [&](ExprPtr& e, uint32_t depth) {
+    e->location = -1;  // it is one in another text
+    if (e->kind != ExprKind::kParam) return true;
+    replace_column(e, *call.args[e->index], depth + (deeper ? 1 : 0));
+    return false;
+  });
+}
+
+class FunctionInliner {
+ public:
+  FunctionInliner(AnalyzeContext& context, TableUses* used) : context_(context), used_(used) {}
+
+  void visit(Query& top) {
+    for_each_query(top, [this](Query& q) {
+      for (Relation& r : q.relations) inline_rows(r);
+      const PlaceVisitor each = [this](ExprPtr& e, uint32_t depth) {
+        return depth == 0 && !inline_value(e);
+      };
+      // The select list of a grouped query must go on matching its keys.
+      visit_places(q.where, each);
+      for (Relation& r : q.relations) visit_places(r.policy, each);
+      if (q.from) visit_joins(*q.from, each);
+      if (q.has_aggregates || q.command != Command::kSelect) return;
+      for (Target& t : q.targets) visit_places(t.expr, each);
+    });
+  }
+
+ private:
+  struct Body {
+    RoutinePtr routine;
+    std::unique_ptr<Query> query;
+    AnalyzeContext analysis;
+  };
+
+  static void visit_joins(FromNode& n, const PlaceVisitor& each) {
+    if (n.relation) return;
+    visit_places(n.condition, each);
+    visit_joins(*n.left, each);
+    visit_joins(*n.right, each);
+  }
+
+  std::optional<Body> body_of(Expr& call) {
+    const Oid oid = called_routine(call);
+    const RoutinePtr r = oid != 0 ? find_routine(*context_.catalog, oid) : nullptr;
+    if (r == nullptr || r->routine_kind != RoutineKind::kFunction ||
+        r->language != Language::kSql || r->volatility == 'v' || r->security_definer ||
+        r->leakproof || !r->settings.empty() || (r->strict && !inputs_of(call).empty()) ||
+        !std::ranges::all_of(inputs_of(call), can_be_copied) ||
+        std::ranges::count(open_, oid) > 0 || open_.size() >= kInlinedNestingMax ||
+        ++calls_ > kInlinedCallsMax)
+      return std::nullopt;
+    const auto statements = parse(r->statements());
+    if (!statements.ok() || statements->size() != 1) return std::nullopt;
+    const ParsedStatement& parsed = statements->front();
+    if (!parsed.is_query() || parsed.is_call() || parsed.tag() != "SELECT" ||
+        !parsed.as_of().empty())
+      return std::nullopt;
+    Body body{r, nullptr, context_};
+    InputsAsParameters inputs(*r, call);
+    body.analysis.variables = &inputs;
+    body.analysis.params.clear();
+    body.analysis.infer_params = false;
+    body.analysis.used_tables.clear();
+    auto query = analyze(parsed, body.analysis);
+    body.analysis.variables = nullptr;
+    // A constant such as 'now' would keep the whole statement out of the cache.
+    if (!query.ok() || has_effects(**query) || has_outer_aggregates(**query) ||
+        (body.analysis.uncacheable && !context_.uncacheable) ||
+        !check_depth(**query, kTreeDepthMax - kInlinedDepthMax).ok())
+      return std::nullopt;
+    body.query = std::move(*query);
+    // Sub-queries with the same number count as copies of each other, and each analysis starts at 1.
+    visit_query(*body.query, [this](Expr& e, uint32_t) {
+      if (e.subquery && e.index != 0) e.index += static_cast<uint32_t>(calls_) * kNumbersPerBody;
+    });
+    return body;
+  }
+
+  // The statement takes over what the body needs, and the body's own calls are inlined.
+  void adopt(Body& body) {
+    MARK("sql: rule inline_functions");
+    used_->insert(used_->end(), body.analysis.used_tables.begin(), body.analysis.used_tables.end());
+    context_.policy_reads_tables |= body.analysis.policy_reads_tables;
+    open_.push_back(body.routine->oid);
+    visit(*body.query);
+    open_.pop_back();
+  }
+
+  void inline_rows(Relation& r) {
+    if (r.kind != Relation::Kind::kFunction || r.rows_from || r.with_ordinality ||
+        r.function->kind != ExprKind::kSetReturning)
+      return;
+    std::optional<Body> body = body_of(*r.function);
+    if (!body) return;
+    size_t column = 0;
+    for (const Target& t : body->query->targets) {
+      if (t.hidden) continue;
+      if (column == r.columns.size() || r.columns[column].collation != 0 ||
+          !gives_as_declared(*t.expr, r.columns[column++].type))
+        return;
+    }
+    // A WITH query that runs once must not come to depend on a row. Inside another body, any
+    // argument may still turn into a column.
+    bool varies = !open_.empty(), shares = false;
+    for (const ExprPtr& input : inputs_of(*r.function))
+      varies |= find_kind(*input, ExprKind::kColumn) != nullptr;
+    for_each_query(*body->query, [&](Query& q) { shares |= q.shared != nullptr; });
+    if (column != r.columns.size() || (varies && shares)) return;
+    adopt(*body);
+    bind_arguments(*body->query, *r.function, true);
+    r.kind = Relation::Kind::kSubquery;
+    r.subquery = std::move(body->query);
+    r.function.reset();
+  }
+
+  // An index or a partition key serves only an expression that is written like its own.
+  bool is_in_a_key(Oid routine) const {
+    const auto calls_it = [&](const std::string& sql) {
+      return std::ranges::count(routines_called(sql), routine) > 0;
+    };
+    return std::ranges::any_of(*used_, [&](const TableUse& use) {
+      const TablePtr table = context_.catalog->table(use.table);
+      if (table == nullptr) return false;
+      if (table->partition_key && std::ranges::any_of(table->partition_key->columns, calls_it,
+                                                      &PartitionColumn::expression_sql))
+        return true;
+      return std::ranges::any_of(table->indexes, [&](const IndexDescriptor& index) {
+        return calls_it(index.predicate_sql) ||
+               std::ranges::any_of(index.columns, calls_it, &IndexColumn::expression_sql);
+      });
+    });
+  }
+
+  bool inline_value(ExprPtr& call) {
+    // Without a table there are no rows to save calls for.
+    if (call->kind != ExprKind::kCall || used_->empty() || called_routine(*call) == 0 ||
+        call->collation != 0 || is_in_a_key(called_routine(*call)))
+      return false;
+    std::optional<Body> body = body_of(*call);
+    if (!body || !is_one_expression(*body->query) ||
+        !gives_as_declared(*body->query->targets[0].expr, call->type))
+      return false;
+    adopt(*body);
+    bind_arguments(*body->query, *call, false);
+    // A column or a cast would bring a type modifier that the call does not have.
+    ExprPtr& value = body->query->targets[0].expr;
+    if (value->type != call->type) return false;
+    copy_collation(*call, value.get());
+    value->location = call->location;
+    call = std::move(value);
+    return true;
+  }
+
+  AnalyzeContext& context_;
+  TableUses* used_;
+  std::vector<Oid> open_;  // the functions whose bodies are being visited
+  size_t calls_ = 0;
+};
+
+}  // namespace
+
+void inline_functions(Query& statement, AnalyzeContext& context, TableUses* used) {
+  // Calls in a read of the past are checked against today's functions when they run.
+  if (context.present != nullptr || context.new_table != 0 || context.catalog == nullptr) return;
+  bool calls = false;
+  visit_query(statement, [&](Expr& e, uint32_t) { calls = calls || called_routine(e) != 0; });
+  if (!calls) return;
+  FunctionInliner(context, used).visit(statement);
+  normalize(used);
+}
+
+}  // namespace quorate::sql

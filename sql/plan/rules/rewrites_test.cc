@@ -1,0 +1,363 @@
+// Where each rule that moves conditions or joins applies, and where it must not. Every query is also
+// answered with all rules off, and the two answers must be the same.
+#include <gtest/gtest.h>
+
+#include "base/mark.h"
+#include "sql/testing/client_session.h"
+
+namespace quorate::sql {
+namespace {
+
+class RuleLimits : public testing::Test {
+ protected:
+  explicit RuleLimits(size_t share = SIZE_MAX) : node_(share) {
+    session_.set_up(R"(
+        CREATE TABLE a (id int PRIMARY KEY, k int, v int NOT NULL, n numeric);
+        CREATE TABLE b (id int PRIMARY KEY, k int, v int NOT NULL);
+        CREATE INDEX ON a (k);
+        CREATE INDEX ON b (k);
+        INSERT INTO a SELECT i, nullif(i % 4, 0), i % 7, round(i % 2, i % 3) FROM generate_series(1, 12) i;
+        INSERT INTO b SELECT i, nullif(i % 5, 0), i % 3 FROM generate_series(1, 9) i;
+        CREATE ROLE reader;
+        GRANT SELECT ON a, b TO reader)");
+    node_.server.rows["a"] = node_.server.rows["b"] = 1e6;
+  }
+
+  std::string answer(const std::string& sql) {
+    session_.set_up("BEGIN");
+    const std::string text =
+        session_.run(sql).full_text(sql.find("ORDER BY 1") == std::string::npos);
+    session_.set_up("ROLLBACK");
+    return text;
+  }
+  std::string answer_without_rules(const std::string& sql) {
+    session_.set_up("SET quorate.disabled_rules = 'all'");
+    const std::string text = answer(sql);
+    session_.set_up("RESET quorate.disabled_rules");
+    return text;
+  }
+
+  void check(std::string_view rule, bool applies, const std::vector<std::string>& queries) {
+    const std::string name = "sql: rule " + std::string(rule);
+    const std::span<Mark> marks = all_marks();
+    const auto mark = std::ranges::find_if(marks, [&](const Mark& m) { return m.name == name; });
+    ASSERT_NE(mark, marks.end());
+    for (const std::string& sql : queries) {
+      mark->reached = false;
+      const std::string with = answer(sql);
+      const bool applied = mark->reached;
+      EXPECT_EQ(applied, applies) << sql << "\n" << session_.explain(sql);
+      EXPECT_EQ(with.find("ERROR"), std::string::npos) << sql << "\n" << with;
+      EXPECT_EQ(with, answer_without_rules(sql)) << sql << "\n" << session_.explain(sql);
+    }
+  }
+  void applies(std::string_view rule, const std::vector<std::string>& queries) {
+    check(rule, true, queries);
+  }
+  void stays(std::string_view rule, const std::vector<std::string>& queries) {
+    check(rule, false, queries);
+  }
+
+  void expect_plan(const std::string& sql, std::string_view present, std::string_view absent) {
+    const std::string plan = session_.explain(sql);
+    EXPECT_NE(plan.find(present), std::string::npos) << sql << "\n" << plan;
+    EXPECT_EQ(plan.find(absent), std::string::npos) << sql << "\n" << plan;
+  }
+
+  SessionNode node_;
+  ClientSession session_{node_};
+};
+
+TEST_F(RuleLimits, conditions_on_whole_groups_move_inside) {
+  applies(
+      "push_conditions",
+      {"SELECT * FROM (SELECT k, count(*) FROM a GROUP BY k) s WHERE k = 1",
+       "SELECT * FROM (SELECT k, count(*) FROM a GROUP BY k) s WHERE k IS NULL",
+       "SELECT * FROM (SELECT k, count(*) FROM a GROUP BY k) s WHERE k = (SELECT min(k) FROM b)",
+       "SELECT c FROM (SELECT n, count(*) c FROM a GROUP BY n) s WHERE n = 1",
+       "SELECT * FROM (SELECT DISTINCT k, v FROM a) s WHERE v < 3",
+       "SELECT * FROM (SELECT DISTINCT ON (k) k, id FROM a ORDER BY k, id) s WHERE k = 2",
+       "SELECT * FROM (SELECT k, rank() OVER (PARTITION BY k ORDER BY id) FROM a) s WHERE k = 2",
+       "SELECT * FROM (SELECT k FROM a UNION ALL SELECT v FROM b UNION ALL VALUES (1), (2)) s "
+       "WHERE k = 1",
+       "SELECT * FROM (SELECT v FROM a EXCEPT ALL SELECT k FROM b) s WHERE v > 2",
+       "SELECT * FROM (SELECT k FROM a UNION ALL (SELECT k FROM b ORDER BY id LIMIT 3)) s WHERE k "
+       "= 1",
+       "SELECT * FROM (SELECT k FROM a UNION SELECT k FROM b) s WHERE 6 / k = 3",
+       "SELECT * FROM b LEFT JOIN (SELECT DISTINCT k FROM a) s ON s.k = b.v AND s.k > 1",
+       "SELECT (SELECT c FROM (SELECT k, count(*) c FROM a GROUP BY k) s WHERE s.k = b.v) FROM b"});
+  expect_plan("SELECT * FROM (SELECT k FROM a UNION SELECT k FROM b) s WHERE k = 1", "b_k_idx",
+              "Seq Scan");
+  // Inside the view, this condition would compute it again for each row.
+  expect_plan(
+      "SELECT * FROM a WHERE EXISTS (SELECT FROM (SELECT v FROM b GROUP BY v) s WHERE s.v = a.v)",
+      "Semi Join", "SubPlan");
+  expect_plan("SELECT k, sum(v) FROM a GROUP BY k HAVING k = 1 AND sum(v) > 0", "a_k_idx",
+              "Seq Scan");
+}
+
+TEST_F(RuleLimits, conditions_that_would_change_a_group_stay_outside) {
+  stays(
+      "push_conditions",
+      {"SELECT * FROM (SELECT k, count(*) c FROM a GROUP BY k) s WHERE c = 3",
+       "SELECT * FROM (SELECT 1 AS one, count(*) FROM a) s WHERE one = 2",
+       "SELECT * FROM (SELECT k, count(*) FROM a GROUP BY ROLLUP (k)) s WHERE k IS NULL",
+       "SELECT c FROM (SELECT n, count(*) c FROM a GROUP BY n) s WHERE n::text = '1.0'",
+       "SELECT * FROM (SELECT n FROM a UNION SELECT 1) s WHERE scale(n) = 2",
+       "SELECT * FROM (SELECT DISTINCT ON (k) k, id FROM a ORDER BY k, id) s WHERE id > 4",
+       "SELECT * FROM (SELECT id, rank() OVER (PARTITION BY k ORDER BY id) FROM a) s WHERE id > 4",
+       "SELECT * FROM (SELECT k, count(*) OVER (PARTITION BY k), count(*) OVER () m FROM a) s "
+       "WHERE k = 1",
+       "SELECT * FROM (SELECT * FROM a ORDER BY id LIMIT 4) s WHERE k = 1",
+       "SELECT * FROM (SELECT * FROM a ORDER BY id OFFSET 4) s WHERE k = 1",
+       "SELECT * FROM (SELECT DISTINCT k FROM a WHERE random() < 2) s WHERE k = 1",
+       "SELECT * FROM (SELECT DISTINCT k FROM a) s WHERE k < 2 + random() * 0",
+       "SELECT * FROM b LEFT JOIN (SELECT DISTINCT k FROM a) s ON s.k = b.v WHERE s.k IS NULL",
+       "SELECT * FROM (SELECT DISTINCT k FROM a) s LEFT JOIN b ON s.k = b.v AND s.k > 1",
+       "SELECT * FROM (SELECT DISTINCT k FROM a) s FULL JOIN b ON s.k = b.v AND s.k > 1",
+       "WITH s AS MATERIALIZED (SELECT * FROM a) SELECT * FROM s, s t WHERE s.k = 1",
+       "WITH RECURSIVE s (i) AS (SELECT 1 UNION SELECT i + 1 FROM s WHERE i < 5) SELECT * FROM s "
+       "WHERE i > 2"});
+}
+
+TEST_F(RuleLimits, a_condition_that_can_fail_meets_no_further_rows) {
+  stays("push_conditions",
+        {"SELECT * FROM (SELECT v FROM a GROUP BY v HAVING v * count(*) > 0) s WHERE 6 / v = 3",
+         "SELECT * FROM (SELECT DISTINCT a.v FROM a JOIN b ON b.k = a.v) s WHERE 6 / v = 3",
+         "SELECT * FROM (SELECT k FROM a EXCEPT SELECT v FROM b) s WHERE 6 / k = 2",
+         "SELECT * FROM (SELECT v, max(v) m FROM a GROUP BY v) s WHERE m > 0 AND 6 / v = 3"});
+}
+
+TEST_F(RuleLimits, only_silent_conditions_meet_hidden_rows) {
+  session_.set_up(R"(
+      CREATE VIEW guarded WITH (security_barrier) AS
+        SELECT k, v FROM a WHERE v + 0 > 0 UNION ALL SELECT k, v FROM b WHERE v + 0 > 0;
+      CREATE VIEW quotients WITH (security_barrier) AS SELECT 6 / v AS q FROM a WHERE v + 0 > 0)");
+  applies("push_conditions", {"SELECT * FROM guarded WHERE k = 1"});
+  applies("push_join_keys", {"SELECT * FROM b JOIN guarded g ON g.k = b.v WHERE b.id = 1"});
+  stays("push_conditions",
+        {"SELECT * FROM guarded WHERE 6 / v = 3", "SELECT * FROM quotients WHERE q = 3"});
+  session_.set_up(R"(ALTER TABLE a ENABLE ROW LEVEL SECURITY;
+                     CREATE POLICY p ON a USING (v IN (SELECT k FROM b)); SET ROLE reader)");
+  applies("push_conditions", {"SELECT * FROM (SELECT DISTINCT v FROM a) s WHERE 6 / v = 3"});
+}
+
+TEST_F(RuleLimits, join_keys_move_inside_where_an_index_serves_them) {
+  const std::string totals = " (SELECT k, sum(v) AS total FROM b GROUP BY k) s ";
+  applies(
+      "push_join_keys",
+      {"SELECT * FROM a LEFT JOIN" + totals + "ON s.k = a.v WHERE a.id IN (1, 6, 7)",
+       "SELECT * FROM" + totals + "JOIN a ON s.k = a.v + 1 WHERE a.id = 1",
+       "SELECT * FROM a WHERE id IN (1, 6) AND NOT EXISTS (SELECT FROM" + totals +
+           "WHERE s.k = a.v)",
+       "SELECT * FROM a JOIN (SELECT k FROM a UNION ALL SELECT k FROM b) s ON s.k = a.v WHERE a.id "
+       "= 2",
+       // The later rows must not see what the statement has written to the earlier ones.
+       "UPDATE b SET v = total FROM" + totals + "WHERE s.k = b.k AND b.id IN (1, 6) RETURNING v"});
+  stays(
+      "push_join_keys",
+      {"SELECT * FROM a JOIN" + totals + "ON s.k = a.v",
+       "SELECT * FROM a JOIN" + totals + "ON s.total = a.v WHERE a.id = 1",
+       "SELECT * FROM a FULL JOIN" + totals + "ON s.k = a.v AND a.id = 1",
+       "SELECT * FROM a JOIN (SELECT v, count(*) FROM b GROUP BY v) s ON s.v = a.v WHERE a.id = 1",
+       "SELECT * FROM a JOIN (SELECT k FROM b ORDER BY id LIMIT 3) s ON s.k = a.v WHERE a.id = 4"});
+}
+
+TEST_F(RuleLimits, inner_joins_pass_left_joins) {
+  applies("reorder_outer_joins",
+          {"SELECT * FROM a LEFT JOIN b ON b.k = a.v JOIN b c ON c.v = a.k WHERE c.id = 1",
+           "SELECT * FROM b RIGHT JOIN a ON b.k = a.v AND a.id > 4 JOIN b c ON c.v = a.k WHERE "
+           "c.id = 2",
+           "SELECT * FROM a LEFT JOIN b ON b.k = a.v JOIN b c ON c.v = a.k AND coalesce(b.v, 1) = "
+           "c.k WHERE c.id = 1",
+           "SELECT * FROM a LEFT JOIN b ON b.k = a.v LEFT JOIN a d ON d.id = b.v JOIN b c ON c.v = "
+           "a.k WHERE c.id = 1",
+           "SELECT * FROM a LEFT JOIN b ON b.k = a.v WHERE a.k IN (SELECT v FROM b WHERE id = 1)"});
+  stays(
+      "reorder_outer_joins",
+      {"SELECT * FROM a FULL JOIN b ON b.k = a.v JOIN b c ON c.v = coalesce(a.k, 1) WHERE c.id = 1",
+       "SELECT * FROM a LEFT JOIN (b JOIN b c ON c.v = b.k AND c.id = 1) ON b.k = a.v"});
+  expect_plan(
+      "SELECT * FROM a LEFT JOIN b ON b.k = a.v JOIN b c ON c.id = a.k ORDER BY a.id LIMIT 3",
+      "Left Join", "Sort");
+  stays("search_nested_joins",
+        {"SELECT * FROM a LEFT JOIN (b JOIN a c ON c.id = b.v) ON b.k = a.v",
+         "SELECT * FROM a LEFT JOIN (b JOIN a c ON c.v = b.v) ON b.k = a.v WHERE a.id = 1"});
+}
+
+TEST_F(RuleLimits, a_left_join_goes_only_if_it_changes_nothing) {
+  session_.set_up(R"(
+      CREATE TABLE c (x int, y int, z int UNIQUE DEFERRABLE, w int, PRIMARY KEY (x, y));
+      CREATE UNIQUE INDEX ON c (w) WHERE w > 1;
+      INSERT INTO c VALUES (1, 1, 1, 1), (1, 2, 2, 1))");
+  applies("remove_left_joins",
+          {"SELECT a.id FROM b RIGHT JOIN a ON b.id = a.k AND b.v > 0",
+           "SELECT a.id FROM a LEFT JOIN c ON x = a.k AND y = 2",
+           "SELECT a.id FROM a LEFT JOIN (SELECT k, count(*) FROM b GROUP BY k) s ON s.k = a.v",
+           "SELECT a.id FROM a LEFT JOIN (SELECT DISTINCT k, v FROM b) s ON s.k = a.v AND s.v = 1",
+           "SELECT a.id FROM a LEFT JOIN b ON b.id = a.k FOR UPDATE OF a"});
+  expect_plan("SELECT a.id FROM a LEFT JOIN b ON b.id = a.k LEFT JOIN b d ON d.id = b.v", "Scan",
+              "Join");
+  stays(
+      "remove_left_joins",
+      {"SELECT a.id FROM a LEFT JOIN b ON b.k = a.k",
+       "SELECT a.id FROM a LEFT JOIN b ON b.id = b.k + 0",
+       "SELECT a.id FROM a LEFT JOIN b ON b.id = a.k OR b.id = a.v",
+       "SELECT a.id FROM a LEFT JOIN b ON b.id = a.v WHERE b.k IS DISTINCT FROM 1",
+       "SELECT (SELECT b.v) FROM a LEFT JOIN b ON b.id = a.k",
+       "SELECT a.id FROM a FULL JOIN b ON b.id = a.k", "SELECT a.id FROM a LEFT JOIN c ON x = a.k",
+       "SELECT a.id FROM a LEFT JOIN c ON z = a.k", "SELECT a.id FROM a LEFT JOIN c ON w = a.k",
+       "SELECT a.id FROM a LEFT JOIN (SELECT k, v FROM b GROUP BY k, v) s ON s.k = a.v",
+       "SELECT a.id FROM a LEFT JOIN (SELECT k, generate_series(1, 2) FROM b GROUP BY k) s ON s.k "
+       "= a.v",
+       "SELECT a.id FROM a LEFT JOIN (SELECT k FROM b GROUP BY GROUPING SETS (k, k)) s ON s.k = "
+       "a.v"});
+}
+
+TEST_F(RuleLimits, a_left_join_is_an_anti_join_only_if_null_means_no_match) {
+  applies("left_join_as_anti",
+          {"SELECT a.id FROM a LEFT JOIN b ON b.k = a.v AND a.id > 2 WHERE b.k IS NULL",
+           "SELECT a.id FROM b RIGHT JOIN a ON b.k < a.v WHERE b.v IS NULL"});
+  stays("left_join_as_anti",
+        {"SELECT a.id FROM a LEFT JOIN b ON b.v = a.v WHERE b.k IS NULL",
+         "SELECT a.id, b.v FROM a LEFT JOIN b ON b.k = a.v WHERE b.id IS NULL",
+         "SELECT a.id FROM a LEFT JOIN b ON b.k = a.v WHERE b.id IS NULL OR a.id = 1",
+         "SELECT c.id FROM b c LEFT JOIN (a LEFT JOIN b ON b.k = a.v) ON a.id = c.id WHERE b.id IS "
+         "NULL"});
+}
+
+TEST_F(RuleLimits, any_closed_subquery_can_lead_a_semi_join) {
+  applies("semi_join_as_inner",
+          {"SELECT * FROM a WHERE k IN (SELECT v FROM b WHERE id IN (1, 4, 5) GROUP BY v, id)",
+           "SELECT * FROM a WHERE k IN (SELECT v FROM b WHERE id = 1 UNION ALL SELECT 1)",
+           "SELECT * FROM a WHERE k IN (SELECT c.v FROM b JOIN b c ON c.id = b.k WHERE b.id IN (1, "
+           "6))"});
+  stays("semi_joins",
+        {"SELECT * FROM a WHERE k NOT IN (SELECT k FROM b GROUP BY k)",
+         "SELECT * FROM a WHERE k IN (SELECT max(k) FROM b WHERE b.v = a.v)",
+         "SELECT * FROM a WHERE k IN (SELECT k FROM b WHERE random() < 2 GROUP BY k)"});
+}
+
+TEST_F(RuleLimits, exists_is_hashed_if_its_keys_are_few) {
+  const std::string keyed = "EXISTS (SELECT FROM b WHERE b.k = a.k AND b.id IN (1, 5, 7)";
+  applies("hashed_exists", {"SELECT id FROM a WHERE v = 1 OR NOT " + keyed + ")",
+                            "SELECT id, " + keyed + " AND a.v = b.v) FROM a"});
+  stays("hashed_exists",
+        {"SELECT " + keyed + ") FROM a WHERE id = 1", "SELECT " + keyed + " AND b.v < a.v) FROM a",
+         "SELECT EXISTS (SELECT FROM b WHERE b.k = a.k AND b.id IN (1, 5) AND 6 / (b.id - 5) < 0) "
+         "FROM a",
+         "SELECT EXISTS (SELECT FROM b WHERE b.k = a.k) FROM a"});
+}
+
+TEST_F(RuleLimits, a_policy_lists_its_keys) {
+  session_.set_up(R"(
+      ALTER TABLE a ENABLE ROW LEVEL SECURITY;
+      CREATE POLICY p ON a USING (EXISTS (SELECT FROM b WHERE b.k = a.k AND b.id IN (1, 5, 6)));
+      GRANT UPDATE ON a TO reader; SET ROLE reader)");
+  applies("policy_subqueries_as_keys", {"SELECT id FROM a", "UPDATE a SET v = 0 RETURNING id"});
+  expect_plan("SELECT v FROM a", "a_k_idx", "Seq Scan");
+  stays("policy_subqueries_as_keys", {"SELECT id FROM a WHERE id = 1"});
+  session_.set_up("RESET ROLE; CREATE POLICY q ON a USING (v = 2); SET ROLE reader");
+  stays("policy_subqueries_as_keys", {"SELECT v FROM a"});
+  applies("hashed_exists", {"SELECT k FROM a"});
+}
+
+TEST_F(RuleLimits, a_with_query_that_groups_runs_once) {
+  const std::string counts = "(SELECT k, count(*) c FROM a GROUP BY k) ";
+  applies("share_with_queries",
+          {"WITH n AS " + counts + "SELECT * FROM n WHERE k = (SELECT max(k) FROM n)"});
+  stays("share_with_queries",
+        {"WITH n AS " + counts + "SELECT * FROM n WHERE k = 1",
+         "WITH n AS NOT MATERIALIZED " + counts + "SELECT * FROM n, n m",
+         "WITH n AS (TABLE a) SELECT * FROM n JOIN n m ON m.id = n.k WHERE n.id = 1",
+         "SELECT (WITH n AS (SELECT count(*) c FROM a WHERE a.k = b.k) SELECT n.c + m.c FROM n, n "
+         "m) FROM b"});
+}
+
+TEST_F(RuleLimits, simple_sql_functions_are_inlined) {
+  const auto define = [&](const std::string& head, const std::string& body) {
+    session_.set_up("CREATE FUNCTION " + head + " LANGUAGE sql AS $$" + body + "$$");
+  };
+  const std::string rows = "SELECT * FROM a WHERE k = $1";
+  define("plain(int) RETURNS SETOF a STABLE", rows);
+  define("nested(k int) RETURNS TABLE (i int) STABLE",
+         "SELECT id FROM plain(nested.k) WHERE k > 0 ORDER BY id LIMIT 2");
+  define("counted(int) RETURNS SETOF int8 STABLE",
+         "WITH n AS (SELECT count(*) c FROM a WHERE v = $1) TABLE n UNION ALL TABLE n");
+  define("is_low(x int) RETURNS bool IMMUTABLE", "SELECT x < 2");
+  define("down(i int) RETURNS SETOF int STABLE",
+         "SELECT i UNION ALL SELECT d FROM (SELECT i - 1 WHERE i > 0 OFFSET 0) s (j), down(j) d");
+  applies("inline_functions",
+          {"SELECT * FROM plain(1)", "SELECT * FROM b, nested(b.v)",
+           "SELECT * FROM b, counted(b.k)", "SELECT p.* FROM b LEFT JOIN plain(b.v) p ON p.id > 4",
+           "SELECT * FROM down(3)", "SELECT id, is_low(k) FROM a WHERE NOT is_low(v)"});
+  define("tops() RETURNS SETOF int STABLE",
+         "SELECT id FROM b WHERE (SELECT max(k) FROM b) BETWEEN id AND id + 1");
+  applies("inline_functions",
+          {"SELECT * FROM tops() t WHERE (SELECT min(k) FROM b) BETWEEN 0 AND t - 2"});
+  define("changing(int) RETURNS SETOF a VOLATILE", rows);
+  define("definer(int) RETURNS SETOF a STABLE SECURITY DEFINER", rows);
+  define("with_setting(int) RETURNS SETOF a STABLE SET work_mem = '1MB'", rows);
+  define("if_given(int) RETURNS SETOF int STABLE STRICT", "SELECT 1");
+  define("rounded() RETURNS SETOF int STABLE", "SELECT n FROM a");
+  define("two() RETURNS SETOF int STABLE", "SELECT 1; SELECT 2");
+  define("kept(int) RETURNS SETOF a STABLE", "WITH s AS MATERIALIZED (" + rows + ") TABLE s");
+  define("first_of(int) RETURNS int STABLE", "SELECT id FROM a WHERE k = $1 ORDER BY id");
+  session_.set_up("CREATE INDEX ON b (is_low(v))");
+  stays("inline_functions",
+        {"SELECT * FROM changing(1)", "SELECT * FROM definer(1)", "SELECT * FROM with_setting(1)",
+         "SELECT * FROM if_given(NULL)", "SELECT * FROM rounded()", "SELECT * FROM two()",
+         "SELECT * FROM b, kept(b.v)", "SELECT * FROM plain(1) WITH ORDINALITY",
+         "SELECT * FROM plain((1 + random() * 0)::int)", "SELECT first_of(k) FROM b",
+         "SELECT id FROM b WHERE is_low(v) = true"});
+}
+
+TEST_F(RuleLimits, an_inlined_function_keeps_its_privileges_and_can_be_replaced) {
+  const std::string define =
+      "CREATE OR REPLACE FUNCTION f() RETURNS SETOF int STABLE LANGUAGE sql AS ";
+  const std::string call = "SELECT count(*) FROM f()";
+  session_.set_up(define + "'SELECT id FROM a'; SET ROLE reader");
+  const auto after = [&](const std::string& change) {
+    session_.set_up("RESET ROLE; " + change + "; SET ROLE reader");
+    const Answer got = session_.run(call);
+    return got.status.ok() ? got.rows.at(0) : std::string(got.status.sqlstate().view());
+  };
+  EXPECT_EQ(after("SELECT"), "12");
+  EXPECT_EQ(after(define + "'SELECT id FROM b'"), "9");
+  EXPECT_EQ(after("ALTER TABLE b ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON b USING (id < 3)"),
+            "2");
+  EXPECT_EQ(after("REVOKE EXECUTE ON FUNCTION f FROM PUBLIC"), "42501");
+  EXPECT_EQ(after("GRANT EXECUTE ON FUNCTION f TO PUBLIC"), "2");
+  EXPECT_EQ(after("REVOKE SELECT ON b FROM reader"), "42501");
+}
+
+TEST_F(RuleLimits, a_join_on_a_key_of_two_columns_expects_one_row_each) {
+  session_.set_up(R"(
+      CREATE TABLE pairs (x int, y int, PRIMARY KEY (x, y));
+      CREATE TABLE uses (x int, y int);
+      INSERT INTO pairs SELECT i % 50, i / 4 FROM generate_series(1, 200) i;
+      INSERT INTO uses SELECT x, y FROM pairs, generate_series(1, 3);
+      ANALYZE pairs, uses)");
+  node_.server.rows["pairs"] = 200;
+  node_.server.rows["uses"] = 600;
+  const std::string top =
+      session_.run("EXPLAIN SELECT * FROM uses JOIN pairs USING (x, y)").rows.at(0);
+  EXPECT_NE(top.find(" rows=600 "), std::string::npos) << top;
+}
+
+class RuleLimitsOnDisk : public RuleLimits {
+ protected:
+  RuleLimitsOnDisk() : RuleLimits(256) {}
+};
+
+TEST_F(RuleLimitsOnDisk, a_right_join_keeps_the_rows_without_a_match) {
+  session_.set_up("INSERT INTO a SELECT i, nullif(i % 40, 0), 9 FROM generate_series(13, 100) i");
+  node_.server.rows["a"] = 1000;
+  const std::string sql = "SELECT a.id, b.id FROM a LEFT JOIN b ON b.v = a.k AND b.id <> a.id";
+  applies("hash_smaller_side", {sql});
+  expect_plan(sql, "Hash Right Join", "Left");
+  stays("hash_smaller_side", {sql + " ORDER BY 1"});
+}
+
+}  // namespace
+}  // namespace quorate::sql
