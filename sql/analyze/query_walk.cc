@@ -12,8 +12,9 @@ void visit_from(FromNode& n, const PlaceVisitor& visit, uint32_t depth) {
   if (n.right) visit_from(*n.right, visit, depth);
 }
 
-void visit_relation(Relation& r, const PlaceVisitor& visit, uint32_t depth) {
-  if (r.subquery) visit_places(*r.subquery, visit, depth + 1);
+void visit_relation(Relation& r, const PlaceVisitor& visit, uint32_t depth,
+                    const QueryVisitor& inner) {
+  if (r.subquery) inner(*r.subquery);
   visit_places(r.function, visit, depth);
   visit_places(r.policy, visit, depth);
   for (auto& row : r.values)
@@ -44,9 +45,10 @@ void visit_places(ExprPtr& e, const PlaceVisitor& visit, uint32_t depth) {
   if (e && visit(e, depth)) visit_inside(*e, visit, depth);
 }
 
-void visit_places(Query& q, const PlaceVisitor& visit, uint32_t depth) {
+static void visit_parts(Query& q, const PlaceVisitor& visit, uint32_t depth,
+                        const QueryVisitor& inner) {
   check_stack();
-  for (auto& r : q.relations) visit_relation(r, visit, depth);
+  for (auto& r : q.relations) visit_relation(r, visit, depth, inner);
   if (q.from) visit_from(*q.from, visit, depth);
   visit_places(q.where, visit, depth);
   for (auto& t : q.targets) visit_places(t.expr, visit, depth);
@@ -54,10 +56,10 @@ void visit_places(Query& q, const PlaceVisitor& visit, uint32_t depth) {
   visit_places(q.having, visit, depth);
   visit_places(q.limit, visit, depth);
   visit_places(q.offset, visit, depth);
-  for (auto& cte : q.writing_ctes) visit_places(*cte, visit, depth + 1);
-  if (q.left) visit_places(*q.left, visit, depth + 1);
-  if (q.right) visit_places(*q.right, visit, depth + 1);
-  if (q.source) visit_places(*q.source, visit, depth + 1);
+  for (auto& cte : q.writing_ctes) inner(*cte);
+  if (q.left) inner(*q.left);
+  if (q.right) inner(*q.right);
+  if (q.source) inner(*q.source);
   for (auto& a : q.assignments) visit_places(a.expr, visit, depth);
   for (auto& a : q.defaults) visit_places(a.expr, visit, depth);
   for (auto& [name, e] : q.checks) visit_places(e, visit, depth);
@@ -72,6 +74,26 @@ void visit_places(Query& q, const PlaceVisitor& visit, uint32_t depth) {
     for (auto& a : q.on_conflict->assignments) visit_places(a.expr, visit, depth);
     visit_places(q.on_conflict->where, visit, depth);
   }
+}
+
+void visit_places(Query& q, const PlaceVisitor& visit, uint32_t depth) {
+  visit_parts(q, visit, depth,
+              [&visit, depth](Query& inner) { visit_places(inner, visit, depth + 1); });
+}
+
+void for_each_inner_query(Query& q, const QueryVisitor& visit) {
+  PlaceVisitor look = [&](ExprPtr& e, uint32_t) {
+    if (!e->subquery) return true;
+    visit(*e->subquery);
+    for (ExprPtr& arg : e->args) visit_places(arg, look);
+    return false;
+  };
+  visit_parts(q, look, 0, visit);
+}
+
+void for_each_query(Query& q, const QueryVisitor& visit) {
+  for_each_inner_query(q, [&visit](Query& inner) { for_each_query(inner, visit); });
+  visit(q);
 }
 
 void visit_expr(Expr& e, const ExprVisitor& visit, uint32_t depth) {

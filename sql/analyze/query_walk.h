@@ -22,6 +22,12 @@ using PlaceVisitor = std::function<bool(ExprPtr&, uint32_t depth)>;
 void visit_places(Query& q, const PlaceVisitor& visit, uint32_t depth = 0);
 void visit_places(ExprPtr& e, const PlaceVisitor& visit, uint32_t depth = 0);
 
+using QueryVisitor = std::function<void(Query&)>;
+// Visits the queries that stand directly in `q`, in FROM, in expressions or elsewhere.
+void for_each_inner_query(Query& q, const QueryVisitor& visit);
+// Visits all queries inside `q` at any depth, inner ones first, and then `q` itself.
+void for_each_query(Query& q, const QueryVisitor& visit);
+
 // Adds `delta` to the levels of all columns that belong to queries around `q`: after `q` was put
 // that many queries deeper.
 void shift_outer_levels(Query& q, uint32_t delta);

@@ -22,6 +22,20 @@ namespace {
 // Each reference to a column gets a copy of its expression.
 constexpr size_t kPushedTargetNodesMax = 64;
 
+// The rules run again on each query that gets a condition, so the time to move the conditions of
+// a stack of views grows with the cube of its height.
+constexpr size_t kPushedLevelsMax = 32;
+
+bool is_higher_than(const Query& q, size_t levels) {
+  check_stack();
+  if (q.left) return is_higher_than(*q.left, levels) || is_higher_than(*q.right, levels);
+  return std::ranges::any_of(q.relations, [levels](const Relation& r) {
+    return r.subquery && (levels == 0 || is_higher_than(*r.subquery, levels - 1));
+  });
+}
+
+bool takes_conditions(Query& q) { return !is_higher_than(q, kPushedLevelsMax) && !has_effects(q); }
+
 // Whether equal values of the type are the same in every respect, which 1.0 and 1.00 are not.
 bool equal_means_same(Oid type) {
   constexpr Oid kExact[] = {oid::kBool,      oid::kInt2,       oid::kInt4,    oid::kInt8,
@@ -208,7 +222,7 @@ std::vector<ExprPtr*> filters_of(Query& q, uint32_t relation) {
 void push_into_relation(Query& q, uint32_t relation, bool correlated, const PlanContext& context) {
   Query& inner = *q.relations[relation].subquery;
   ConditionPusher pusher(context, correlated);
-  std::optional<bool> is_pure;
+  std::optional<bool> is_open;
   // A condition that stays outside may be what keeps a later one from failing.
   bool all_moved = true;
   for (ExprPtr* place : filters_of(q, relation)) {
@@ -216,8 +230,8 @@ void push_into_relation(Query& q, uint32_t relation, bool correlated, const Plan
     for (ExprPtr& c : take_conjuncts(*place)) {
       const bool is_own =
           relations_of(*c) == std::vector<uint32_t>{relation} && uses_outer_rows(c) == correlated;
-      if (is_own && !is_pure) is_pure = !has_effects(inner);
-      if (is_own && *is_pure && !has_effects(c) && pusher.push(*c, relation, inner, {all_moved}))
+      if (is_own && !is_open) is_open = takes_conditions(inner);
+      if (is_own && *is_open && !has_effects(c) && pusher.push(*c, relation, inner, {all_moved}))
         continue;
       // So may a join.
       all_moved = false;
@@ -262,7 +276,7 @@ std::unique_ptr<Query> with_conditions(const Query& inner, uint32_t relation,
                                        const std::vector<const Expr*>& conditions,
                                        const PlanContext& context) {
   std::unique_ptr<Query> out = clone_query(inner);
-  if (has_effects(*out) || has_outer_aggregates(*out)) return nullptr;
+  if (!takes_conditions(*out) || has_outer_aggregates(*out)) return nullptr;
   ConditionPusher pusher(context, true);
   for (const Expr* e : conditions) pusher.push(*e, relation, *out, {});
   return pusher.finish() ? std::move(out) : nullptr;

@@ -88,26 +88,6 @@ std::set<uint32_t> relations_at(Query& q, uint32_t level) {
   return out;
 }
 
-void for_each_inner_query(Query& q, const std::function<void(Query&)>& visit) {
-  check_stack();
-  for (auto& cte : q.writing_ctes) visit(*cte);
-  for (Relation& r : q.relations) {
-    if (r.subquery) visit(*r.subquery);
-  }
-  for (auto* part : {&q.left, &q.right, &q.source}) {
-    if (*part) visit(**part);
-  }
-  visit_places(q, [&](ExprPtr& e, uint32_t depth) {
-    if (depth == 0 && e->subquery) visit(*e->subquery);
-    return depth == 0;
-  });
-}
-
-void for_each_query(Query& q, const std::function<void(Query&)>& visit) {
-  for_each_inner_query(q, [&](Query& inner) { for_each_query(inner, visit); });
-  visit(q);
-}
-
 bool chooses_rows(Query& q) {
   return (q.command == Command::kSelect || q.command == Command::kValues) &&
          q.set_operation == SetOperation::kNone && !q.has_aggregates && !q.has_windows &&

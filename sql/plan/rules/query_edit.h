@@ -87,10 +87,6 @@ size_t own_uses(const Query& q, const FromNode& join, uint32_t relation);
 
 // --- queries ---
 
-// Visits the queries that stand directly in `q`, in FROM, in expressions or elsewhere.
-void for_each_inner_query(Query& q, const std::function<void(Query&)>& visit);
-// Visits all queries inside `q` at any depth, inner ones first, and then `q` itself.
-void for_each_query(Query& q, const std::function<void(Query&)>& visit);
 // Whether it is a plain SELECT or VALUES without LIMIT, row locks and volatile functions, whose
 // rows are those that its FROM and WHERE give (each once, where DISTINCT asks for it).
 bool chooses_rows(Query& q);
