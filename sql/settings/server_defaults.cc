@@ -33,13 +33,17 @@ Task<Result<Bytes>> read_settings_row(txn::Transaction* txn) {
 }  // namespace
 
 int64_t ServerDefaults::apply_to(Settings* settings) const {
-  SystemSettings row = known().row;
-  // This node may lack a time zone that the writer had.
-  std::erase_if(row.values, [](const auto& entry) {
-    const SettingInfo* info = find_setting(entry.first);
-    return info != nullptr && !canonical_setting(*info, {&entry.second, 1}).ok();
-  });
-  settings->set_server_defaults(flags, row.values);
+  const SystemSettings row = known().row;
+  SettingValues values;
+  for (const auto& [name, stored] : row.values) {
+    // An earlier release may not have known the setting, and stored its value as written.
+    const SettingInfo* info = find_setting(name);
+    const Result<std::string> value =
+        info != nullptr ? canonical_setting(*info, {&stored, 1}) : Result<std::string>(stored);
+    // This node may lack a time zone that the writer had.
+    if (value.ok()) values.emplace(name, *value);
+  }
+  settings->set_server_defaults(flags, values);
   return row.reloaded_at;
 }
 
