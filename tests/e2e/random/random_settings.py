@@ -192,8 +192,9 @@ class History:
         # A style and an order from different sources add up in Quorate, while PostgreSQL takes one source.
         if at_login and s.name == "DateStyle":
             values = ["SQL, DMY", "German, YMD", "Postgres, Euro", "x"]
-        if at_login and s.name.startswith("plpgsql."):
-            values = s.valid  # PostgreSQL checks them only when it loads the language.
+        # The servers check these at different times: at the login, or at their first use.
+        if at_login and s.name.startswith(("plpgsql.", "default_text_search_config")):
+            values = s.valid
         value = self.rng.choice(values)
         if stored and (len(value) > 63 or s.kind in ("integer", "real") and RESPELLED.search(value)):
             self.catalogs_agree = False
@@ -424,6 +425,8 @@ def main() -> int:
     share_defaults(theirs, ours, list(settings.values()))
     for s in settings.values():
         try_values(theirs, ours, s, differences)
+    for text in differences[:100]:
+        print(text, flush=True)
     admins = [Session(port, database="histories") for port in ports]
     for admin in admins:
         for schema in map(identifier, SCHEMAS):
@@ -440,15 +443,12 @@ def main() -> int:
                 ended_early += 1
         except Difference as difference:
             differences.append("\n".join([f"-- history {seed}", *history.log, f"-- differs at: {difference}"]))
+            print(differences[-1], flush=True)
         steps += len(history.log)
         history.clean_up()
-    for text in differences[:100]:
-        print(text)
-    if ended_early > 10 + args.count / 4:
-        differences.append("too many histories ended early")
     print(f"random settings: {sum(len(s.values) for s in settings.values())} values of {len(settings)} settings, "
           f"{steps} steps in {args.count} histories ({ended_early} ended early), {len(differences)} differences")
-    return 1 if differences else 0
+    return 1 if differences or ended_early > 10 + args.count / 4 else 0
 
 
 if __name__ == "__main__":
