@@ -154,6 +154,7 @@ bool ExprMatcher::follows(const Expr& condition, const Expr& predicate) const {
   if (predicate.kind == ExprKind::kOr)
     return std::ranges::any_of(predicate.args,
                                [&](const ExprPtr& part) { return follows(condition, *part); });
+  if (proof_ != nullptr && proof_(*this, condition, predicate)) return true;
   // A row can be compared and still have null fields.
   if (predicate.kind == ExprKind::kIsNotNull && !is_row_type(predicate.args[0]->type.oid)) {
     const auto tested = [&](const ExprPtr& arg) { return same(*arg, *predicate.args[0]); };

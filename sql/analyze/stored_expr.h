@@ -20,9 +20,13 @@ void add_columns_read(const Expr& e, std::set<uint32_t>* positions);
 // Compares expressions of a query, in which the table is `relation`, with stored ones. False means "not proved".
 class ExprMatcher {
  public:
+  // A further way to prove a predicate from one condition, neither of which is an AND or an OR.
+  using Proof = bool (*)(const ExprMatcher&, const Expr& condition, const Expr& predicate);
+
   // With `assumed`, a parameter matches any constant and its number is added there: the answer then says what might be proved if its value were known.
-  explicit ExprMatcher(uint32_t relation, std::set<uint32_t>* assumed = nullptr)
-      : relation_(relation), assumed_(assumed) {}
+  explicit ExprMatcher(uint32_t relation, std::set<uint32_t>* assumed = nullptr,
+                       Proof proof = nullptr)
+      : relation_(relation), assumed_(assumed), proof_(proof) {}
 
   bool same(const Expr& given, const Expr& stored) const;
   // Whether `predicate` is true for every row for which all `conditions` are.
@@ -34,6 +38,7 @@ class ExprMatcher {
 
   uint32_t relation_;
   std::set<uint32_t>* assumed_;
+  Proof proof_;
 };
 
 }  // namespace quorate::sql

@@ -6,6 +6,7 @@
 #include "sql/auth/restricted.h"
 #include "sql/commands/command_table.h"
 #include "sql/commands/schema_change.h"
+#include "sql/context/plan_choice.h"
 
 namespace quorate::sql::commands {
 
@@ -131,6 +132,10 @@ Task<Status> run_statement(CommandContext call) {
   if (!session.in_routine()) session.meter.measure(call.statement);
   if (session.settings.typed().log_statements > 0) session.meter.log_statement(call.statement->tag);
   if (call.statement->plan == nullptr) return run_command(std::move(call));
+  if (call.statement->plan->custom != nullptr) {
+    call.statement = statement_for_values(session, std::move(call.statement), call.params);
+    if (!session.in_routine()) session.meter.measure(call.statement);
+  }
   return session.runner.run_plan(std::move(static_cast<Invocation&>(call)));
 }
 

@@ -1,8 +1,12 @@
 // EXPLAIN, also with CONSENSUS (docs/explain.md).
 #include "sql/exec/explain.h"
 
+#include <strings.h>
+
 #include "sql/commands/handlers.h"
+#include "sql/context/plan_choice.h"
 #include "sql/context/staleness.h"
+#include "sql/parse/shape_scanner.h"
 
 namespace quorate::sql::commands {
 
@@ -29,6 +33,53 @@ Task<void> add_consensus(SessionContext* session, const ExplainStatement* s, boo
   }
   for (size_t at = 0; at < story.size(); at += lines->back().size() + 1)
     lines->push_back(story.substr(at, story.find('\n', at) - at));
+}
+
+// The statement inside the text of an EXPLAIN. Empty if it begins with a parenthesis.
+std::string_view explained_text(std::string_view explain) {
+  const auto is_option = [](std::string_view word) {
+    return std::ranges::any_of(std::array{"explain", "analyze", "analyse", "verbose"},
+                               [word](std::string_view option) {
+                                 return word.size() == option.size() &&
+                                        strncasecmp(word.data(), option.data(), word.size()) == 0;
+                               });
+  };
+  bool in_options = false, had_options = false;
+  for (ShapeScanner token(explain); token.next();) {
+    if (in_options) {
+      in_options = token.text != ")";
+    } else if (token.text == "(") {
+      if (std::exchange(had_options, true)) break;
+      in_options = true;
+    } else if (token.kind != ShapeScanner::kSpace && !is_option(token.text)) {
+      return explain.substr(static_cast<size_t>(token.text.data() - explain.data()));
+    }
+  }
+  return {};
+}
+
+// A query that a client sends by itself shares a generic plan with those that differ only in their
+// literals. If that is what would run, and its steps differ from those of `*target`, it replaces
+// `*target`. Otherwise `*target` is the same plan, and shows the literals.
+Task<void> use_shared_plan(CommandContext call, StatementRef* target, std::vector<Datum>* params) {
+  SessionContext& session = call.session;
+  const ParsedStatement& explain = call.statement->parsed;
+  if (call.extended || session.in_routine() || session.transaction.block == Block::kImplicit ||
+      !explain.as_of().empty() || !params->empty())
+    co_return;
+  const std::string_view text = explained_text(explain.source());
+  Result<std::vector<ParsedStatement>> parsed = parse(text);
+  if (!parsed.ok() || parsed->size() != 1 || !parsed->front().is_query()) co_return;
+  Result<StatementRef> shared = session.preparer.find_simple(text);
+  if (*shared == nullptr)
+    shared = co_await session.preparer.simple_statement(text, parsed->front());
+  if (!shared.ok() || !session.preparer.literal_params(text, **shared).ok()) co_return;
+  std::vector<Datum> literals;
+  for (const Datum& value : session.preparer.literals()) literals.push_back(value.own());
+  StatementRef runs = statement_for_values(session, *shared, literals);
+  if (have_same_steps(*runs->plan, *(*target)->plan)) co_return;
+  *target = std::move(runs);
+  *params = std::move(literals);
 }
 
 // Runs a plan for its counters.
@@ -71,6 +122,8 @@ Task<Status> explain(CommandContext call, const ExplainStatement* s) {
     if (!made.ok()) co_return made.status();
     target = *made;
     params.assign(call.params.begin(), call.params.end());
+    target = statement_for_values(session, std::move(target), params);
+    co_await use_shared_plan(call, &target, &params);
   } else {
     AnalyzeContext context = session.preparer.analyze_context();
     Result<Statement> body = analyze_statement(s->body, context);
@@ -81,7 +134,7 @@ Task<Status> explain(CommandContext call, const ExplainStatement* s) {
     Result<StatementRef> made =
         co_await execute_target(&session, &named, &params, call.ends_transaction());
     if (!made.ok()) co_return made.status();
-    target = *made;
+    target = statement_for_values(session, *made, params);
   }
   ExplainOptions options{.analyze = s->analyze,
                          .costs = s->costs,

@@ -32,6 +32,8 @@ class PlanCache {
   void put(std::string_view key, StatementRef statement);
   // A number for a text of settings, the same for the same text while it is in use.
   uint32_t intern(const std::string& settings);
+  // A number that no other call returns, for keys.
+  uint64_t next_number() { return ++numbers_; }
   void clear();
   size_t size() const { return entries_.size(); }
   uint64_t hits() const { return hits_; }
@@ -46,7 +48,7 @@ class PlanCache {
   std::map<std::string, uint32_t> interned_;
   uint32_t next_interned_ = 1;
   size_t partitions_ = 0;
-  uint64_t hits_ = 0;
+  uint64_t hits_ = 0, numbers_ = 0;
 };
 
 // Codecs of table versions; bounded.

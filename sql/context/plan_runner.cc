@@ -7,6 +7,7 @@
 #include "runtime/sync.h"
 #include "sql/context/context.h"
 #include "sql/context/past.h"
+#include "sql/context/plan_choice.h"
 #include "sql/plan/nodes/write.h"
 #include "sql/plan/straight_plan.h"
 
@@ -348,7 +349,7 @@ Task<Status> PlanRunner::start_over(Status failure, int attempt, Invocation* r) 
         co_await s_.preparer.make_statement(r->statement->parsed, std::move(params), false);
     if (!made.ok()) co_return made.status();
     if ((*made)->plan == nullptr) co_return failure;  // COPY of a table has no query
-    r->statement = *made;
+    r->statement = statement_for_values(s_, *made, r->params);
   }
   co_return Status();
 }

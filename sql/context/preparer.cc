@@ -10,6 +10,7 @@
 #include "sql/context/context.h"
 #include "sql/context/literals.h"
 #include "sql/context/past.h"
+#include "sql/context/plan_choice.h"
 #include "sql/parse/lift.h"
 #include "sql/parse/passphrase.h"
 #include "sql/parse/statement_shape.h"
@@ -139,6 +140,9 @@ PlanContext Preparer::plan_context(TableUses used) {
   c.statistics = [this](const TableDescriptor& t) { return s_.table_statistics(t); };
   c.rules = rule_switches(s_.settings);
   c.planted = s_.node.client.planted;
+  const std::string seed(s_.settings.find("quorate.plan_seed").value_or("0"));
+  c.cost_seed = std::strtoull(seed.c_str(), nullptr, 10);
+  c.clock = &s_.eval;
   return c;
 }
 
@@ -181,7 +185,7 @@ Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vect
   context.infer_params = infer;
   Result<std::unique_ptr<Query>> analyzed = analyze(parsed, context);
   *used = std::move(context.used_tables);
-  ASSIGN_OR_RETURN(const std::unique_ptr<Query> query, std::move(analyzed));
+  ASSIGN_OR_RETURN(std::unique_ptr<Query> query, std::move(analyzed));
   notices = std::move(context.notices);
   if (rule_switches(s_.settings).enabled("inline_functions"))
     RETURN_IF_ERROR(within_limits(AllocationLimit::kAnySize, [&] {
@@ -204,6 +208,7 @@ Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vect
       compiled_so_far().volatile_calls == before.volatile_calls && !context.policy_reads_tables &&
       !used->empty() && are_permanent_tables(*s_.transaction.catalog, *used);
   out->params = std::move(context.params);
+  allow_custom_plans(s_, *out->plan, std::move(query), out->params.size());
   s_.node.statements.count_planned();
   out->reusable = !context.uncacheable;
   out->cacheable = !context.uncacheable && s_.transaction.writer == nullptr &&
@@ -313,15 +318,6 @@ Task<Result<StatementRef>> Preparer::simple_statement(std::string_view text,
       made = co_await make_statement(std::move(shareable->statement), std::move(types), false);
       if (!made.ok() || !kept.empty() || (*made)->plan->decisive_params.empty()) break;
       for (uint32_t param : (*made)->plan->decisive_params) kept.push_back(lifted[param]);
-    }
-    // A costly statement is planned for its own literals, if statistics can tell them apart.
-    if (made.ok() && !(*made)->plan->estimated_params.empty()) {
-      std::vector<Type> none;
-      Result<StatementRef> exact = co_await make_statement(parsed, std::move(none), false);
-      if (exact.ok() && ((*exact)->plan->costly || (*made)->plan->costly)) {
-        made = std::move(exact);
-        lifted.clear();
-      }
     }
     bool shared = made.ok();
     if (!shared) {

@@ -9,6 +9,7 @@
 #include "sql/exec/straight_run.h"
 #include "sql/exec/subquery_runner.h"
 #include "sql/exec/with_state.h"
+#include "sql/plan/custom_plans.h"
 #include "sql/plan/nodes/compute.h"
 
 namespace quorate::sql {
@@ -64,6 +65,8 @@ class ExecutionImpl : public Execution {
     } catch (const Refusal& refusal) {
       co_return refusal.status();
     }
+    if (context_.rows_scanned > CustomPlans::kRowsWorthPlanning && plan_->custom != nullptr)
+      plan_->custom->wanted = true;
     rows_ += out->rows();
     finished_ = out->rows() == 0 || (plan_->at_most_one_row && rows_ > 0);
     co_return Status();

@@ -166,6 +166,7 @@ struct ExecContext {
   Routines* routines = nullptr;
   bool calls_routines = false;       // as the plan says
   uint64_t effects_met = 0;          // see Operator::effects()
+  uint64_t rows_scanned = 0;         // and keys that were looked up
   uint64_t rows_written = 0;         // by the statement itself (WriteNode::counted)
   Subqueries* subqueries = nullptr;  // the Execution's, where its plan has any
   WithState* with = nullptr;         // the Execution's, where its plan has shared WITH queries

@@ -108,12 +108,13 @@ std::string title(const PlanNode& n) {
     case NodeKind::kProjectSet:
       return "ProjectSet";
     case NodeKind::kSort:
-      return "Sort";
+      return n.as<SortNode>().presorted.empty() ? "Sort" : "Incremental Sort";
     case NodeKind::kLimit:
       return "Limit";
     case NodeKind::kDistinct:
       return "HashAggregate";
     case NodeKind::kAggregate:
+      if (!n.as<AggregateNode>().presorted.empty()) return "GroupAggregate";
       return n.as<AggregateNode>().groups.empty() ? "Aggregate" : "HashAggregate";
     case NodeKind::kHashJoin:
       if (!n.as<HashJoinNode>().left_keys.empty())
@@ -189,7 +190,7 @@ class PlanOutline {
     const bool folded = n.kind == NodeKind::kFilter || n.kind == NodeKind::kProject;
     ShownNode out = folded ? of(*n.children[0]) : with_children(n);
     out.top = &n;
-    out.filtered |= n.kind == NodeKind::kFilter;
+    out.filtered |= n.kind == NodeKind::kFilter && !n.as<FilterNode>().once;
     for (const std::string& note : n.notes) {
       const std::string name = note.substr(0, note.find(": "));
       const std::string text = note.substr(std::min(note.size(), name.size() + 2));

@@ -10,6 +10,7 @@
 #include "sql/exec/key_numbers.h"
 #include "sql/exec/keyed_rows.h"
 #include "sql/exec/pushdown.h"
+#include "sql/exec/sorted_runs.h"
 #include "sql/plan/nodes/aggregate.h"
 
 namespace quorate::sql {
@@ -94,8 +95,8 @@ class LateArguments {
 
 class Aggregate : public OperatorOf<AggregateNode>, PartialSink {
  public:
-  Aggregate(const AggregateNode& node, ExecContext& context, const Frame* outer)
-      : OperatorOf(node, context, outer), input_(make_operator(*node.children[0], context, outer)) {
+  Aggregate(const AggregateNode& node, ExecContext& context, const Frame* outer, OperatorPtr input)
+      : OperatorOf(node, context, outer), input_(std::move(input)) {
     if (node.pushdown) input_->send_partials_to(this);
   }
 
@@ -481,7 +482,10 @@ class Aggregate : public OperatorOf<AggregateNode>, PartialSink {
 }  // namespace
 
 OperatorPtr make_aggregate(const PlanNode& node, ExecContext& context, const Frame* outer) {
-  return make_as<Aggregate>(node, context, outer);
+  const auto& groups = node.as<AggregateNode>();
+  return by_sorted_runs(node, groups.presorted, context, outer, [&](OperatorPtr input) {
+    return std::make_unique<Aggregate>(groups, context, outer, std::move(input));
+  });
 }
 
 }  // namespace quorate::sql

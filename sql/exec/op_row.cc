@@ -128,6 +128,35 @@ class Filter : public OperatorOf<FilterNode> {
   uint64_t rows_max_ = UINT64_MAX;
 };
 
+// A filter whose conditions are the same for all rows.
+class OneTimeFilter : public OperatorOf<FilterNode> {
+ public:
+  OneTimeFilter(const FilterNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
+        input_(make_operator(*node.children[0], context, outer)) {}
+
+  runtime::Task<Status> open() override {
+    for (const CompiledExpr& e : node_.exprs) {
+      Datum value;
+      CO_RETURN_IF_ERROR(co_await evaluate(e, frame({}), &value));
+      holds_ = !value.is_null() && value.as_bool();
+      if (!holds_) co_return Status();
+    }
+    co_return co_await input_->open();
+  }
+  void want(uint64_t rows) override { input_->want(rows); }
+
+  runtime::Task<Status> next(RowBatch* out) override {
+    out->reset(node_.width);
+    if (!holds_) co_return Status();
+    co_return co_await input_->next(out);
+  }
+
+ private:
+  OperatorPtr input_;
+  bool holds_ = false;
+};
+
 // Values of a batch's short strings stand in the input batch, which is replaced only with the
 // output.
 class Project : public OperatorOf<ProjectNode> {
@@ -144,6 +173,7 @@ class Project : public OperatorOf<ProjectNode> {
     rows_max_ = rows_to_compute(node_.exprs, rows);
     input_->want(rows);
   }
+  void skip(uint64_t rows) override { input_->skip(rows); }
   runtime::Task<Status> read_ahead() override { return input_->read_ahead(); }
   void skip_beyond(const SortKey& key, const Datum& last) override {
     SortKey below = key;
@@ -337,7 +367,9 @@ class Limit : public OperatorOf<LimitNode> {
     CO_RETURN_IF_ERROR(co_await bound(node_.offset, "OFFSET",
                                       sqlstate::kInvalidRowCountInResultOffsetClause, &skip_));
     if (left_ == 0) co_return Status();  // opening a sort or a join would already evaluate rows
-    co_return co_await input_->open();
+    CO_RETURN_IF_ERROR(co_await input_->open());
+    if (node_.scan_skips && !context_.skips_damaged_rows) input_->skip(std::exchange(skip_, 0));
+    co_return Status();
   }
   void want(uint64_t rows) override { wanted_ = rows; }
 
@@ -395,6 +427,7 @@ class Limit : public OperatorOf<LimitNode> {
 OperatorPtr make_row_operator(const PlanNode& node, ExecContext& context, const Frame* outer) {
   switch (node.kind) {
     case NodeKind::kFilter:
+      if (node.as<FilterNode>().once) return make_as<OneTimeFilter>(node, context, outer);
       return make_as<Filter>(node, context, outer);
     case NodeKind::kProject:
       return make_as<Project>(node, context, outer);

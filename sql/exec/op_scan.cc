@@ -1,3 +1,5 @@
+#include <cmath>
+
 #include "base/limits.h"
 #include "base/mark.h"
 #include "range/large_gets.h"
@@ -29,7 +31,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     chunk_.reset();
     unfetched_.clear();
     up_to_.reset();
-    position_ = 0;
+    position_ = skip_ = 0;
     Frame f = frame({});
     CO_RETURN_IF_ERROR(find_spans(f));
     count_use(1, 0);
@@ -42,14 +44,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     scan_.columns = node_.used;
     scan_.wait = node_.wait;
     scan_.stored = index_ == 0 ? node_.codec->stored_columns() : 0;
-    chunk_rows_ = wants_small_batches(context_.client) ? 2 : kFirstChunk;
-    if (node_.rows_hint.valid()) {
-      Datum hint;
-      if (node_.rows_hint.eval(f, &hint) && !hint.is_null() && hint.as_int() >= 0) {
-        chunk_rows_ =
-            std::max<uint64_t>(1, std::min<uint64_t>(hint.as_int(), limits::kScanRowsMax));
-      }
-    }
+    chunk_rows_ = first_chunk_rows(f);
     scratch_.assign(node_.codec->read_width(), Datum());
     co_return Status();
   }
@@ -73,6 +68,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     co_return Status();
   }
 
+  void skip(uint64_t rows) override { skip_ = rows; }
   void send_partials_to(PartialSink* sink) override { sink_ = sink; }
   void skip_beyond(const SortKey& key, const Datum& last) override {
     if (index_ == 0 && !node_.table->partition_key) up_to_ = test_up_to(node_, key, last);
@@ -82,6 +78,22 @@ class TableScan : public OperatorOf<TableScanNode> {
   }
 
  private:
+  uint64_t first_chunk_rows(const Frame& f) const {
+    const uint64_t usual = wants_small_batches(context_.client) ? 2 : kFirstChunk;
+    if (!node_.goal.limit.valid()) return usual;
+    double rows = 0;
+    for (const CompiledExpr* e : {&node_.goal.limit, &node_.goal.offset}) {
+      Datum value;
+      if (!e->valid()) continue;
+      if (!e->eval(f, &value) || value.is_null() || value.as_int() < 0) return usual;
+      rows += static_cast<double>(value.as_int());
+    }
+    // The factor is an estimate, and must not make the read larger than usual.
+    rows =
+        std::min(std::ceil(rows * node_.goal.factor), std::max(rows, static_cast<double>(usual)));
+    return static_cast<uint64_t>(std::clamp(rows, 1.0, static_cast<double>(limits::kScanRowsMax)));
+  }
+
   Status find_spans(const Frame& f) {
     index_ = node_.range.index;
     covered_ = node_.covered;
@@ -147,10 +159,12 @@ class TableScan : public OperatorOf<TableScanNode> {
       chunk_ = index_chunk_;
       co_return Status();
     }
-    std::vector<Bytes> keys(index_chunk_->size());
+    const size_t skipped = std::min<uint64_t>(skip_, index_chunk_->size());
+    skip_ -= skipped;
+    std::vector<Bytes> keys(index_chunk_->size() - skipped);
     for (size_t i = 0; i < keys.size(); ++i) {
-      CO_RETURN_IF_ERROR(node_.codec->primary_key_of(index_, index_chunk_->key(i),
-                                                     index_chunk_->value(i), &keys[i]));
+      CO_RETURN_IF_ERROR(node_.codec->primary_key_of(index_, index_chunk_->key(skipped + i),
+                                                     index_chunk_->value(skipped + i), &keys[i]));
     }
     if (try_fetch(keys)) co_return Status();
     unfetched_ = std::move(keys);
@@ -297,6 +311,7 @@ class TableScan : public OperatorOf<TableScanNode> {
   size_t index_ = 0;
   bool covered_ = false, done_ = false;
   uint64_t chunk_rows_ = kFirstChunk;
+  uint64_t skip_ = 0;  // index entries whose rows are not wanted
   std::shared_ptr<range::RowSet> index_chunk_, chunk_;
   size_t position_ = 0;
   std::vector<Bytes> unfetched_;  // keys of the rows behind the index chunk

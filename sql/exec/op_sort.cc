@@ -1,6 +1,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "sql/exec/keyed_rows.h"
+#include "sql/exec/sorted_runs.h"
 #include "sql/plan/nodes/sort.h"
 
 namespace quorate::sql {
@@ -9,9 +10,9 @@ namespace {
 // Rows of a single batch are sorted where they stand.
 class Sort : public OperatorOf<SortNode> {
  public:
-  Sort(const SortNode& node, ExecContext& context, const Frame* outer)
+  Sort(const SortNode& node, ExecContext& context, const Frame* outer, OperatorPtr input)
       : OperatorOf(node, context, outer),
-        input_(make_operator(*node.children[0], context, outer)),
+        input_(std::move(input)),
         sorter_(context, node.sort, node.width, context.sort_share,
                 node.bound.value_or(UINT64_MAX)) {}
 
@@ -311,7 +312,10 @@ class CountedSetOp : public OperatorOf<SetOperationNode> {
 OperatorPtr make_sort(const PlanNode& node, ExecContext& context, const Frame* outer) {
   switch (node.kind) {
     case NodeKind::kSort:
-      return make_as<Sort>(node, context, outer);
+      return by_sorted_runs(
+          node, node.as<SortNode>().presorted, context, outer, [&](OperatorPtr input) {
+            return std::make_unique<Sort>(node.as<SortNode>(), context, outer, std::move(input));
+          });
     case NodeKind::kDistinct:
       return make_as<Distinct>(node, context, outer);
     default:

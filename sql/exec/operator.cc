@@ -69,6 +69,7 @@ class Measured final : public Operator {
   }
   void send_partials_to(PartialSink* sink) override { inner_->send_partials_to(sink); }
   void want(uint64_t rows) override { inner_->want(rows); }
+  void skip(uint64_t rows) override { inner_->skip(rows); }
 
  private:
   void count_since(runtime::Instant begun) {

@@ -25,6 +25,8 @@ class Operator {
   virtual void send_partials_to(PartialSink*) {}
   // From now on a call of next() need give no more than so many rows (at least 1), and locks no more.
   virtual void want(uint64_t /*rows*/) {}
+  // After open(): leaves out the first so many rows. Only for a LimitNode with `scan_skips`.
+  virtual void skip(uint64_t /*rows*/) { UNREACHABLE("an operator that cannot skip rows"); }
   // Until open(), rows that come after `last` in this order may be left out.
   virtual void skip_beyond(const SortKey&, const Datum& /*last*/) {}
   // See Execution::read_ahead().

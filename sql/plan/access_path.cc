@@ -5,7 +5,11 @@
 
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/extent_index.h"
+#include "sql/plan/conditions.h"
 #include "sql/plan/cost.h"
+#include "sql/plan/implied_keys.h"
+#include "sql/plan/implied_predicates.h"
+#include "sql/plan/rules/simplify.h"
 #include "values/types/array.h"
 #include "values/types/collation.h"
 #include "values/types/extended/type_ops.h"
@@ -55,21 +59,6 @@ const Expr* strip(const Expr* e) {
   return e;
 }
 
-ComparisonKind swapped(ComparisonKind k) {
-  switch (k) {
-    case ComparisonKind::kLess:
-      return ComparisonKind::kGreater;
-    case ComparisonKind::kLessEqual:
-      return ComparisonKind::kGreaterEqual;
-    case ComparisonKind::kGreater:
-      return ComparisonKind::kLess;
-    case ComparisonKind::kGreaterEqual:
-      return ComparisonKind::kLessEqual;
-    default:
-      return k;
-  }
-}
-
 bool indexable(ComparisonKind k) {
   return k == ComparisonKind::kEqual ||
          (k >= ComparisonKind::kLess && k <= ComparisonKind::kGreaterEqual);
@@ -92,35 +81,44 @@ uint32_t position(const TableDescriptor& table, ColumnId id) {
   return static_cast<uint32_t>(table.columns.size());  // the hidden row id
 }
 
-// Whether the index columns after the equal prefix give the wished order, forwards or backwards.
-bool gives_order(const TableDescriptor& table, const IndexDescriptor& index, size_t prefix,
-                 const PathWish& wish, const std::vector<ColumnCondition>& conditions,
-                 bool* reverse) {
-  if (wish.order.empty()) return false;
-  size_t at = prefix;
+// How many of the keys give the wished order, forwards or backwards; nullopt if they do not. The
+// first `unique_keys` of them are a unique key, if that is not 0.
+std::optional<size_t> keys_for_order(const TableDescriptor& table, std::span<const IndexKey> keys,
+                                     size_t unique_keys, const PathWish& wish,
+                                     const std::vector<ColumnCondition>& conditions,
+                                     bool* reverse) {
+  if (wish.order.empty()) return std::nullopt;
+  // A column with one value orders nothing, and neither does one that has come before.
+  std::set<uint32_t> settled, not_null;
+  for (const ColumnCondition& c : conditions) {
+    if (c.is_null || (c.kind == ComparisonKind::kEqual && !c.is_list())) settled.insert(c.column);
+    if (!c.is_null) not_null.insert(c.column);
+  }
+  const auto has_no_nulls = [&](const IndexKey& key) {
+    return not_null.contains(key.column) ||
+           (key.column < table.columns.size() && table.columns[key.column].not_null);
+  };
+  // Nulls may repeat in a unique index.
+  if (unique_keys > 0 && !std::ranges::all_of(keys.first(unique_keys), has_no_nulls))
+    unique_keys = 0;
+  size_t at = 0, needed = 0;
   std::optional<bool> backwards;
-  // A whole unique key orders rows entirely: what follows it in the wish changes nothing. (Nulls
-  // may repeat in it.)
-  bool one_row_a_key = index.unique;
-  for (const auto& o : wish.order) {
-    // A column with one value orders nothing.
-    if (find(conditions, o.column, true, false) != nullptr) continue;
-    if (at >= index.columns.size()) {
-      if (!one_row_a_key || !backwards) return false;
-      break;
-    }
-    const IndexColumn& c = index.columns[at++];
-    if (c.column == 0 || position(table, c.column) != o.column) return false;
-    const bool flip = c.descending != o.descending;
-    const uint32_t p = position(table, c.column);
-    const bool not_null = p < table.columns.size() && table.columns[p].not_null;
-    if (!not_null && (c.nulls_first != o.nulls_first) != flip) return false;
-    one_row_a_key &= not_null;
-    if (backwards && *backwards != flip) return false;
+  for (const PathWish::Order& o : wish.order) {
+    if (settled.contains(o.column)) continue;
+    while (at < keys.size() && settled.contains(keys[at].column)) ++at;
+    // A whole unique key orders rows entirely: what follows it in the wish changes nothing.
+    if (unique_keys > 0 && at >= unique_keys) break;
+    if (at == keys.size() || keys[at].column != o.column) return std::nullopt;
+    const IndexKey& key = keys[at];
+    const bool flip = key.descending != o.descending;
+    if (!has_no_nulls(key) && (key.nulls_first != o.nulls_first) != flip) return std::nullopt;
+    if (backwards && *backwards != flip) return std::nullopt;
     backwards = flip;
+    settled.insert(o.column);
+    needed = ++at;
   }
   *reverse = backwards.value_or(false);
-  return true;
+  return needed;
 }
 
 // The share of the path's rows that the conditions it does not decide let through.
@@ -137,18 +135,20 @@ double narrow_next(const std::vector<ColumnCondition>& conditions, uint32_t colu
                    AccessPath* path) {
   for (const ColumnCondition& c : conditions) {
     if (c.column != column) continue;
-    const ColumnCondition*& best = c.is_lower()   ? path->lower
-                                   : c.is_upper() ? path->upper
-                                                  : path->spans;
+    const ColumnCondition*& best = c.is_lower()    ? path->lower
+                                   : c.is_upper()  ? path->upper
+                                   : c.is_not_null ? path->not_null
+                                                   : path->spans;
     if (best == nullptr || c.share < best->share) best = &c;
   }
-  double share = 1;
+  if (path->lower != nullptr || path->upper != nullptr) path->not_null = nullptr;
+  double share = path->not_null != nullptr ? path->not_null->share : 1;
   if (path->lower != nullptr && path->upper != nullptr)
     share = share_between(*path->lower, *path->upper);
   else if (path->lower != nullptr || path->upper != nullptr)
     share = (path->lower != nullptr ? path->lower : path->upper)->share;
   if (spans && path->spans != nullptr && path->spans->share <= share) {
-    path->lower = path->upper = nullptr;
+    path->lower = path->upper = path->not_null = nullptr;
     return path->spans->share;
   }
   path->spans = nullptr;
@@ -173,37 +173,87 @@ double path_cost(const AccessPath& path, double table_rows,
   return total - 0.01 * static_cast<double>(keys.size());
 }
 
+// Takes whole keys from an OR whose branches each fix all of `keys`, as (a, b) IN (...) does.
+bool take_listed_keys(const std::vector<ColumnCondition>& conditions,
+                      std::span<const IndexKey> keys, AccessPath* path) {
+  for (const ColumnCondition& list : conditions) {
+    if (list.column != keys[0].column || !list.is_list() || !list.branches) continue;
+    std::vector<std::vector<const Expr*>> listed;
+    bool exact = true;
+    for (const KeyBranch& branch : *list.branches) {
+      std::vector<const Expr*> values;
+      for (const IndexKey& key : keys)
+        if (const ColumnCondition* c = equality_in(branch, key.column)) values.push_back(c->value);
+      if (values.size() < keys.size()) break;
+      exact = exact && branch.complete && branch.conditions.size() == keys.size();
+      listed.push_back(std::move(values));
+    }
+    if (listed.size() < list.branches->size()) continue;
+    path->in_list = &list;
+    path->listed_keys = std::move(listed);
+    path->keys_exact = exact;
+    return true;
+  }
+  return false;
+}
+
+// Chooses the conditions that narrow what is read of a B-tree, and returns their share. `keys` are
+// those that a search can use, and the first `own` of them belong to the index itself.
+double narrow_keys(const std::vector<ColumnCondition>& conditions, std::span<const IndexKey> keys,
+                   size_t own, bool unique, const PathWish& wish, AccessPath* path) {
+  double share = 1;
+  size_t at = 0;
+  const auto take_equalities = [&](std::vector<const ColumnCondition*>* out) {
+    for (; at < keys.size(); ++at) {
+      const ColumnCondition* c = find(conditions, keys[at].column, true, false);
+      if (c == nullptr) break;
+      // A column of the primary key may be in the index twice.
+      if (std::ranges::count(keys.first(at), c->column, &IndexKey::column) == 0) share *= c->share;
+      out->push_back(c);
+    }
+  };
+  take_equalities(&path->equal);
+  if (at == keys.size()) return share;
+  if (unique && at + 1 == own) path->in_list = find(conditions, keys[at].column, false, true);
+  if (path->in_list != nullptr || (unique && take_listed_keys(conditions, keys.subspan(at), path)))
+    return share;
+  share *= narrow_next(conditions, keys[at].column, wish.spans && at < own, path);
+  const ColumnCondition* const list = path->spans;
+  if (list != nullptr && list->kind != ComparisonKind::kLike && wish.keys_after_list) {
+    ++at;
+    take_equalities(&path->equal_after);
+    if (at < keys.size()) share *= narrow_next(conditions, keys[at].column, false, path);
+    path->spans = list;
+  }
+  const bool bounded = path->lower != nullptr || path->upper != nullptr;
+  path->uses_suffix = at + (bounded ? 1 : 0) > own;
+  return share;
+}
+
 AccessPath path_over(const TableDescriptor& table, const RowCodec& codec, size_t number,
                      double table_rows, const std::vector<ColumnCondition>& conditions,
                      const PathWish& wish) {
   const IndexDescriptor& index = table.indexes[number];
+  const bool key_unique = index.unique || number == 0;
+  const size_t own = index.columns.size();
+  const std::vector<IndexKey> keys = index_keys(table, number, wish.key_suffix);
   AccessPath path;
   path.index = number;
-  size_t i = 0;
-  double selectivity = index.partial() ? 0.1 : 1;
-  const auto key_at = [&](size_t k) {
-    const ColumnId id = index.columns[k].column;
-    return id == 0 ? expression_column(number, k) : position(table, id);
-  };
-  for (; i < index.columns.size(); ++i) {
-    const ColumnCondition* c = find(conditions, key_at(i), true, false);
-    if (c == nullptr) break;
-    path.equal.push_back(c);
-    selectivity *= c->share;
-  }
-  const bool key_unique = index.unique || number == 0;
-  if (i < index.columns.size()) {
-    const uint32_t next = key_at(i);
-    if (key_unique && i + 1 == index.columns.size())
-      path.in_list = find(conditions, next, false, true);
-    if (path.in_list == nullptr) selectivity *= narrow_next(conditions, next, wish.spans, &path);
-  }
-  path.unique = key_unique && i == index.columns.size();
-  path.rows = path.unique ? 1 : std::max(1.0, table_rows * selectivity);
+  // A unique index has the primary key in its entry's key only where one of its columns is null.
+  const double share =
+      narrow_keys(conditions, std::span(keys).first(key_unique ? own : keys.size()), own,
+                  key_unique, wish, &path);
+  path.unique = key_unique && path.equal.size() == own;
+  path.rows = path.unique ? 1 : std::max(1.0, table_rows * share * (index.partial() ? 0.1 : 1));
   if (path.in_list != nullptr) path.rows = std::max(1.0, path.in_list->list_size());
   path.covered = number == 0 || (!wish.whole_rows && codec.index_covers(number, wish.used));
-  path.ordered =
-      path.in_list == nullptr && gives_order(table, index, i, wish, conditions, &path.reverse);
+  if (path.in_list == nullptr && !path.unique) {
+    const size_t unique_keys = key_unique ? own : keys.size() > own ? keys.size() : 0;
+    const std::optional<size_t> needed =
+        keys_for_order(table, keys, unique_keys, wish, conditions, &path.reverse);
+    path.ordered = needed.has_value();
+    path.uses_suffix |= needed > own;
+  }
   if (path.unique) path.ordered = true;
   path.cost = path_cost(path, table_rows, conditions, wish);
   return path;
@@ -232,7 +282,9 @@ AccessPath search_over(const TableDescriptor& table, size_t number, double table
     share *= between;
   }
   path.rows = std::max(1.0, table_rows * share);
-  path.ordered = gives_order(table, table.indexes[0], 0, wish, conditions, &path.reverse);
+  const std::vector<IndexKey> primary = index_keys(table, 0, false);
+  path.ordered =
+      keys_for_order(table, primary, primary.size(), wish, conditions, &path.reverse).has_value();
   path.cost = path_cost(path, table_rows, conditions, wish) + cost::kSeek + sorted;
   return path;
 }
@@ -335,8 +387,23 @@ double ColumnCondition::list_size() const {
 
 std::vector<const ColumnCondition*> AccessPath::conditions() const {
   std::vector<const ColumnCondition*> out = searches.empty() ? equal : searches;
-  for (const ColumnCondition* c : {in_list, spans, lower, upper})
+  for (const ColumnCondition* c : {in_list, spans})
     if (c != nullptr) out.push_back(c);
+  out.insert(out.end(), equal_after.begin(), equal_after.end());
+  for (const ColumnCondition* c : {lower, upper, not_null})
+    if (c != nullptr) out.push_back(c);
+  return out;
+}
+
+std::vector<IndexKey> index_keys(const TableDescriptor& table, size_t index, bool suffix) {
+  std::vector<IndexKey> out;
+  for (const IndexColumn& c : table.indexes[index].columns) {
+    const uint32_t column =
+        c.column == 0 ? expression_column(index, out.size()) : position(table, c.column);
+    out.push_back({column, c.descending, c.nulls_first});
+  }
+  if (suffix && index != 0 && !table.hidden_rowid && table.indexes[0].primary)
+    std::ranges::copy(index_keys(table, 0, false), std::back_inserter(out));
   return out;
 }
 
@@ -348,6 +415,19 @@ double share_between(const ColumnCondition& a, const ColumnCondition& b) {
 const Expr* plain_column(const Expr& e) {
   const Expr* c = strip(&e);
   return c->kind == ExprKind::kColumn && c->levels_up == 0 ? c : nullptr;
+}
+
+const Expr* extreme_column(const Expr& aggregate, const TableDescriptor& table) {
+  const std::string_view name = aggregate.aggregate->info->name;
+  if ((name != "min" && name != "max") || aggregate.aggregate->filter || aggregate.args.size() != 1)
+    return nullptr;
+  const Expr& argument = *aggregate.args[0];
+  const Expr* column = plain_column(argument);
+  // Of the casts that keep a value, only that of varchar to text surely keeps its order.
+  if (column == nullptr || (column != &argument && argument.type.oid != oid::kText) ||
+      column->index >= table.columns.size() || order_of_collation(argument.collation) != nullptr)
+    return nullptr;
+  return column;
 }
 
 bool is_equality(const Expr& e) {
@@ -416,7 +496,7 @@ std::optional<ColumnCondition> key_condition(
         column = nullptr;
         continue;
       }
-      c.kind = side == 0 ? conjunct.op->comparison : swapped(conjunct.op->comparison);
+      c.kind = side == 0 ? conjunct.op->comparison : commuted(conjunct.op->comparison);
       c.value = &other;
       break;
     }
@@ -463,9 +543,9 @@ std::optional<ColumnCondition> key_condition(
 Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
                                    const std::vector<const Expr*>& conjuncts,
                                    const std::function<bool(const Expr&)>& usable,
-                                   const CatalogPtr& catalog) {
+                                   const CatalogPtr& catalog, bool by_order) {
   IndexMatches out;
-  const ExprMatcher exact(relation);
+  const ExprMatcher exact(relation), ordered(relation, nullptr, follows_by_order);
   for (size_t i = 1; i < table->indexes.size(); ++i) {
     const IndexDescriptor& index = table->indexes[i];
     if (index.state != SchemaState::kPublic) continue;
@@ -473,10 +553,21 @@ Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
     const ExprMatcher hopeful(relation, &assumed);
     if (index.partial()) {
       ASSIGN_OR_RETURN(ExprPtr predicate, bind_stored(index.predicate_sql, table, catalog));
-      if (exact.implies(conjuncts, *predicate))
+      // The conjuncts may have been simplified.
+      ExprPtr simple = clone(*predicate);
+      fold_condition(simple);
+      factor_condition(simple);
+      const auto proves = [&](const ExprMatcher& matcher) {
+        return matcher.implies(conjuncts, *predicate) || matcher.implies(conjuncts, *simple);
+      };
+      if (proves(exact)) {
         out.implied.insert(i);
-      else if (!hopeful.implies(conjuncts, *predicate))
+      } else if (by_order && proves(ordered)) {
+        out.implied.insert(i);
+        out.implied_by_order.insert(i);
+      } else if (!proves(hopeful)) {
         continue;
+      }
     }
     for (size_t k = 0; k < index.columns.size(); ++k) {
       const IndexColumn& column = index.columns[k];
@@ -509,6 +600,7 @@ Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
 AccessPath choose_path(const TableDescriptor& table, const RowCodec& codec, double table_rows,
                        const std::vector<ColumnCondition>& conditions, const PathWish& wish) {
   AccessPath best = path_over(table, codec, 0, table_rows, conditions, wish);
+  best.cost *= cost::noise(wish.cost_seed, table.oid, 0);
   for (size_t i = 1; i < table.indexes.size(); ++i) {
     if (table.indexes[i].state != SchemaState::kPublic) continue;
     if (table.indexes[i].partial() && !wish.implied.contains(i)) continue;
@@ -518,6 +610,7 @@ AccessPath choose_path(const TableDescriptor& table, const RowCodec& codec, doub
                       : searched ? search_over(table, i, table_rows, conditions, wish)
                                  : path_over(table, codec, i, table_rows, conditions, wish);
     if (searched && path.searches.empty()) continue;
+    path.cost *= cost::noise(wish.cost_seed, table.oid, i);
     // One row for certain is better than one by an estimate.
     if (std::pair(!path.unique, path.cost) < std::pair(!best.unique, best.cost))
       best = std::move(path);

@@ -8,6 +8,8 @@ namespace quorate::sql {
 // The share of rows that a condition lets through, where nothing is known.
 inline constexpr double kEqualShare = 0.02, kOtherShare = 0.3;
 
+struct KeyBranch;  // sql/plan/implied_keys.h
+
 // A condition on one column: `column op value`, where the value does not depend on the table's own
 // row.
 struct ColumnCondition {
@@ -19,6 +21,7 @@ struct ColumnCondition {
   const Expr* array = nullptr;    // = ANY (array)
   bool is_list() const { return !list.empty() || array != nullptr; }
   bool is_null = false;                  // IS NULL
+  bool is_not_null = false;              // IS NOT NULL
   std::optional<SearchOperator> search;  // of a GIN index; `column` is an expression_column()
   bool is_lower() const {
     return kind == ComparisonKind::kGreater || kind == ComparisonKind::kGreaterEqual;
@@ -27,6 +30,13 @@ struct ColumnCondition {
     return kind == ComparisonKind::kLess || kind == ComparisonKind::kLessEqual;
   }
   double list_size() const;
+
+  // All but kWritten only follow from the conjunct (implied_keys.h).
+  enum class Origin : uint8_t { kWritten, kTest, kDate, kOr } origin = Origin::kWritten;
+  bool exact = true;                           // the conjunct holds for all rows that satisfy it
+  std::shared_ptr<const Expr> own_value = {};  // `value`, if that is no part of the query
+  // Of an OR. For a list all its branches; for a bound those in which the column may equal it.
+  std::shared_ptr<const std::vector<KeyBranch>> branches = {};
 
   double share = kEqualShare;  // of the table's rows that satisfy it
   // kAverage: from statistics, but the value is not known yet.
@@ -38,6 +48,9 @@ struct ColumnCondition {
 double share_between(const ColumnCondition& a, const ColumnCondition& b);
 // The column of the query itself that `e` is, apart from relabelling; or null.
 const Expr* plain_column(const Expr& e);
+// If the aggregate is min() or max() of a column of the table, in an order that an index could
+// have: that column. Otherwise null.
+const Expr* extreme_column(const Expr& aggregate, const TableDescriptor& table);
 bool is_equality(const Expr& e);
 // Containment, a match of full text, or similarity: few rows pass these.
 bool is_search(const OperatorInfo& op);
@@ -50,6 +63,14 @@ inline uint32_t expression_column(size_t index, size_t key) {
   return static_cast<uint32_t>((index + 1) << 11 | key);
 }
 
+// One of the columns by which the entries of a B-tree are ordered.
+struct IndexKey {
+  uint32_t column = 0;  // as ColumnCondition's
+  bool descending = false, nulls_first = false;
+};
+// The index's own keys. With `suffix`, those of the primary key follow, which order its ties.
+std::vector<IndexKey> index_keys(const TableDescriptor& table, size_t index, bool suffix);
+
 // What a path must give besides rows.
 struct PathWish {
   // Columns in the wanted order; empty: any order.
@@ -58,13 +79,15 @@ struct PathWish {
     bool descending;
     bool nulls_first;
   };
-  std::vector<Order> order;
-  double limit = 0;            // rows wanted when known; 0: all
-  std::vector<uint32_t> used;  // positions in the codec's row that must be given
-  bool whole_rows = false;     // the primary entry is needed whatever the index covers
-  std::set<size_t> implied;    // partial indexes that have all the wanted rows
-  bool spans = false;          // AccessPath::spans may be used
+  std::vector<Order> order = {};
+  double limit = 0;                 // rows wanted when known; 0: all
+  std::vector<uint32_t> used = {};  // positions in the codec's row that must be given
+  bool whole_rows = false;          // the primary entry is needed whatever the index covers
+  std::set<size_t> implied = {};    // partial indexes that have all the wanted rows
+  bool spans = false;               // AccessPath::spans may be used
   bool avoids_full_scan = false;
+  bool key_suffix = false, keys_after_list = false;  // the rules of these names are on
+  uint64_t cost_seed = 0;                            // see cost::noise()
 };
 
 struct AccessPath {
@@ -73,13 +96,20 @@ struct AccessPath {
   const ColumnCondition* in_list =
       nullptr;                             // on the column after `equal`, making several whole keys
   const ColumnCondition* spans = nullptr;  // on that column: another list, LIKE or IS NULL
+  // In place of the values of `in_list`: those of all columns after `equal`, one list a key.
+  std::vector<std::vector<const Expr*>> listed_keys;
+  std::vector<const ColumnCondition*> equal_after;  // on the columns after a list or IS NULL
+  // These three are on the next column after all of the above.
   const ColumnCondition* lower = nullptr;
   const ColumnCondition* upper = nullptr;
+  const ColumnCondition* not_null = nullptr;
   std::vector<const ColumnCondition*> searches;  // of a GIN index
   bool unique = false;                           // at most one row
   bool ordered = false;                          // gives the wished order
   bool reverse = false;
   bool covered = false;
+  bool uses_suffix = false;  // of the primary key behind the index's own columns
+  bool keys_exact = false;   // `listed_keys` are all that their conjunct asks for
   double rows = 0, cost = 0;
   std::vector<const ColumnCondition*> conditions() const;  // all of the above
 };
@@ -102,11 +132,12 @@ struct IndexMatches {
   std::set<size_t> implied;                 // see PathWish
   std::vector<ColumnCondition> conditions;  // on expressions, and searches
   std::set<uint32_t> decisive_params;       // see Plan
+  std::set<size_t> implied_by_order;        // those of `implied` that needed follows_by_order()
 };
 Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
                                    const std::vector<const Expr*>& conjuncts,
                                    const std::function<bool(const Expr&)>& usable,
-                                   const CatalogPtr& catalog);
+                                   const CatalogPtr& catalog, bool by_order);
 
 AccessPath choose_path(const TableDescriptor& table, const RowCodec& codec, double table_rows,
                        const std::vector<ColumnCondition>& conditions, const PathWish& wish);

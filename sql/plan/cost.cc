@@ -2,11 +2,18 @@
 
 #include <algorithm>
 
+#include "runtime/random.h"
 #include "sql/plan/nodes/aggregate.h"
 #include "sql/plan/nodes/join.h"
+#include "sql/plan/nodes/sort.h"
 #include "sql/plan/nodes/with.h"
 
 namespace quorate::sql::cost {
+
+double noise(uint64_t seed, uint64_t subject, uint64_t choice) {
+  if (seed == 0) return 1;
+  return std::pow(1000, 2 * runtime::Random(seed << 40 ^ subject << 12 ^ choice).uniform() - 1);
+}
 
 void add_up(PlanNode* node) {
   PlanNode& n = *node;
@@ -47,11 +54,12 @@ void add_up(PlanNode* node) {
       break;
     }
     case NodeKind::kSort:
-      n.startup_cost = n.cost += sort(first.rows);
+      n.cost += sort(first.rows);
+      if (n.as<SortNode>().presorted.empty()) n.startup_cost = n.cost;
       break;
     case NodeKind::kAggregate:
-      n.startup_cost = n.cost +=
-          first.rows * (n.as<AggregateNode>().groups.empty() ? kEvaluate : kHashProbe);
+      n.cost += first.rows * (n.as<AggregateNode>().groups.empty() ? kEvaluate : kHashProbe);
+      if (n.as<AggregateNode>().presorted.empty()) n.startup_cost = n.cost;
       break;
     case NodeKind::kLimit:
       n.cost = n.startup_cost + (n.cost - n.startup_cost) * std::min(1.0, n.rows / first.rows);

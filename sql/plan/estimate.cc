@@ -5,6 +5,7 @@
 #include "base/stack.h"
 #include "base/work_meter.h"
 #include "sql/catalog/partition.h"
+#include "sql/plan/conditions.h"
 #include "sql/plan/cost.h"
 #include "sql/plan/scope.h"
 #include "values/types/array.h"
@@ -151,7 +152,8 @@ void Estimator::weigh(uint32_t relation, ColumnCondition* c) const {
   const std::optional<double> values = distinct(relation, c->column);
   const Distribution d{*column, values.value_or(1)};
   if (c->is_null) c->share = column->null_share;
-  if (c->is_null || !values) return;
+  if (c->is_not_null) c->share = d.not_null();
+  if (c->is_null || c->is_not_null || !values) return;
   // An estimate must not tell which values the hidden rows have.
   if (query_.relations[relation].policy) {
     c->basis = ColumnCondition::Basis::kAverage;
@@ -159,9 +161,10 @@ void Estimator::weigh(uint32_t relation, ColumnCondition* c) const {
       c->share = std::min(1.0, d.equal(type, std::nullopt) * (c->is_list() ? c->list_size() : 1));
     return;
   }
-  const std::optional<Datum> value = constant_value(*(c->value != nullptr   ? c->value
-                                                      : c->array != nullptr ? c->array
-                                                                            : c->list[0]));
+  const Expr& given = *(c->value != nullptr   ? c->value
+                        : c->array != nullptr ? c->array
+                                              : c->list[0]);
+  const std::optional<Datum> value = likely_value(given, context_.clock);
   c->basis = value ? ColumnCondition::Basis::kValue : ColumnCondition::Basis::kAverage;
   c->not_null_share = d.not_null();
   c->closed_share = std::min(0.005, kUnknownRangeRows / rows(relation));
@@ -214,6 +217,33 @@ double Estimator::take_key_joins(std::vector<const Expr*>* conjuncts,
   return product;
 }
 
+// After a = 5 and b = 5, the condition a = b removes no more rows.
+bool Estimator::joins_fixed_columns(const Expr& e) const {
+  if (!is_equality(e)) return false;
+  const Expr *a = plain_column(*e.args[0]), *b = plain_column(*e.args[1]);
+  if (a == nullptr || b == nullptr) return false;
+  if (!fixed_) {
+    fixed_.emplace();
+    std::vector<const Expr*> conditions;
+    split_conjuncts(query_.where.get(), &conditions);
+    for (std::vector<const FromNode*> joins = {query_.from.get()}; !joins.empty();) {
+      const FromNode* n = joins.back();
+      joins.pop_back();
+      if (n == nullptr) continue;
+      split_conjuncts(n->condition.get(), &conditions);
+      joins.insert(joins.end(), {n->left.get(), n->right.get()});
+    }
+    for (const Expr* c : conditions) {
+      for (size_t side = 0; side < 2 && is_equality(*c); ++side) {
+        const Expr* column = plain_column(*c->args[side]);
+        if (column != nullptr && relations_of(*c->args[1 - side]).empty())
+          fixed_->emplace(column->relation, column->index);
+      }
+    }
+  }
+  return fixed_->contains({a->relation, a->index}) && fixed_->contains({b->relation, b->index});
+}
+
 double Estimator::share(const std::vector<const Expr*>& conjuncts,
                         const std::vector<uint32_t>& given) const {
   check_stack();
@@ -221,6 +251,7 @@ double Estimator::share(const std::vector<const Expr*>& conjuncts,
   double product = rest.size() > 1 ? take_key_joins(&rest, given) : 1;
   std::map<std::pair<uint32_t, uint32_t>, ColumnCondition> open_ranges;
   for (const Expr* e : rest) {
+    if (joins_fixed_columns(*e)) continue;
     uint32_t relation = 0;
     const auto key_of = [&](const Expr& x) -> std::optional<uint32_t> {
       const Expr* c = table_column(x);

@@ -43,6 +43,7 @@ class Estimator {
   std::optional<double> distinct(const Expr& e) const;
   double take_key_joins(std::vector<const Expr*>* conjuncts,
                         const std::vector<uint32_t>& given) const;
+  bool joins_fixed_columns(const Expr& e) const;
   double equality_share(const Expr& a, const Expr& b) const;
   double other_share(const Expr& e, const std::vector<uint32_t>& given) const;
 
@@ -50,6 +51,8 @@ class Estimator {
   const PlanContext& context_;
   mutable std::map<uint32_t, Facts> facts_;
   std::map<uint32_t, Facts> partitions_;
+  // The columns, by relation and position, that a condition equates with a constant.
+  mutable std::optional<std::set<std::pair<uint32_t, uint32_t>>> fixed_;
 };
 
 }  // namespace quorate::sql

@@ -66,6 +66,7 @@ Result<QueryPlanner::JoinStep> QueryPlanner::next_step(
   const double built = kind == JoinKind::kInner ? std::min(rows, alone.rows) : alone.rows;
   step.cost = alone.cost + built * cost::kHashBuild +
               (hashed ? (rows + alone.rows - built) * cost::kHashProbe : rows * alone.rows);
+  step.cost *= cost::noise(state_.context.cost_seed, item.relations[0], have.size());
   if (by_key != nullptr) {
     const double runs = rows * (cost::kLoop + by_key->once.cost);
     step.rows = std::min(step.rows, rows * by_key->once.rows);

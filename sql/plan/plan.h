@@ -59,6 +59,7 @@ enum class NodeKind : uint8_t {
 
 class PartitionConstraint;  // these two: sql/plan/partition_tree.h
 class PartitionTree;
+struct CustomPlans;   // sql/plan/custom_plans.h
 struct StraightPlan;  // sql/plan/straight_plan.h
 struct PlanNode;
 using PlanPtr = std::unique_ptr<PlanNode>;
@@ -264,9 +265,10 @@ struct Plan {
   std::shared_ptr<const StraightPlan> straight;  // may be null
   // Parameters that, as constants, might let another index be used.
   std::set<uint32_t> decisive_params;
-  // Those for which statistics could only give an average.
+  // Those whose values might lead to a better plan in another way, as by statistics.
   std::set<uint32_t> estimated_params;
-  bool costly = false;         // planning it again costs little beside running it
+  bool costly = false;                          // planning it again costs little beside running it
+  mutable std::shared_ptr<CustomPlans> custom;  // null: it runs for all values
   TableUsesPtr tables;         // to be locked before it runs. Null: none that others can use
   Timestamp partitions_as_of;  // those that were attached later are not in it
 };

@@ -3,6 +3,7 @@
 
 #include "base/stack.h"
 #include "sql/analyze/stored_expr.h"
+#include "sql/plan/implied_keys.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/planner_impl.h"
 
@@ -88,15 +89,23 @@ Status QueryPlanner::add_key_conditions(uint32_t relation, const TableDescriptor
       if (e->kind == ExprKind::kIsNull && !is_row_type(base_type(column.type.oid)) &&
           key_of(*e->args[0]))
         filter->conditions[level.oid].push_back({k, ComparisonKind::kNone, {}, false});
-      auto found = column.column != 0 ? column_condition(*e, relation, *top, usable)
-                                      : key_condition(*e, key_of, usable);
-      if (!found || found->column != key->index) continue;
-      PartitionFilter::Condition condition{k, found->kind, {}, found->array != nullptr};
-      if (found->list.empty()) found->list.push_back(condition.array ? found->array : found->value);
-      for (const Expr* value : found->list) {
-        ASSIGN_OR_RETURN(condition.values.emplace_back(), scope(nullptr, outer_).compile(*value));
+      std::vector<ColumnCondition> all;
+      if (column.column == 0) {
+        if (auto c = key_condition(*e, key_of, usable)) all.push_back(std::move(*c));
+      } else if (e->kind != ExprKind::kOr) {
+        add_column_conditions(*e, relation, *top, usable, state_.context.rules, &all);
       }
-      filter->conditions[level.oid].push_back(std::move(condition));
+      for (ColumnCondition& found : all) {
+        const bool compares =
+            found.kind == ComparisonKind::kEqual || found.is_lower() || found.is_upper();
+        if (!compares || found.column != key->index) continue;
+        PartitionFilter::Condition condition{k, found.kind, {}, found.array != nullptr};
+        if (found.list.empty()) found.list.push_back(condition.array ? found.array : found.value);
+        for (const Expr* value : found.list) {
+          ASSIGN_OR_RETURN(condition.values.emplace_back(), scope(nullptr, outer_).compile(*value));
+        }
+        filter->conditions[level.oid].push_back(std::move(condition));
+      }
     }
   }
   return {};

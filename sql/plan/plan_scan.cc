@@ -1,5 +1,6 @@
 // The nodes that read one table.
 #include "sql/plan/cost.h"
+#include "sql/plan/implied_keys.h"
 #include "sql/plan/planner_impl.h"
 #include "sql/plan/pushdown.h"
 
@@ -9,8 +10,27 @@ namespace {
 constexpr size_t kOrBranchesMax = 32;
 constexpr double kFewValues = 20;
 
+// Adds a row comparison's bounds on the key columns after the first, as far as they narrow the same
+// end of the span. `at` is the position of `bound` among the keys.
+Status add_ties(const ColumnCondition& bound, const ScanNode& node, size_t at, bool suffix,
+                const ExprScope& scope, KeyBound* out) {
+  const std::vector<IndexKey> keys = index_keys(
+      *node.table, node.range.index, suffix && !node.table->indexes[node.range.index].unique);
+  const bool starts = bound.is_lower() != keys[at].descending;
+  std::shared_ptr<const std::vector<KeyBranch>> tied = bound.branches;
+  while (++at < keys.size()) {
+    const auto tie = common_bound(*tied, keys[at].column, starts != keys[at].descending);
+    if (!tie) break;
+    ASSIGN_OR_RETURN(out->ties.emplace_back(), scope.compile(*tie->value));
+    tied = tie->branches;
+  }
+  out->inclusive = !tied->empty();
+  return Status();
+}
+
 // Gives the scan what the path asks of the index column after the equal ones.
-Status add_next_column(const AccessPath& path, const ExprScope& scope, ScanNode* node) {
+Status add_next_column(const AccessPath& path, bool suffix, const ExprScope& scope,
+                       ScanNode* node) {
   IndexRange& range = node->range;
   if (const ColumnCondition* c = path.spans) {
     range.next_null = c->is_null;
@@ -26,18 +46,25 @@ Status add_next_column(const AccessPath& path, const ExprScope& scope, ScanNode*
                        !node->table->indexes[path.index].partial();
     }
   }
+  for (const ColumnCondition* c : path.equal_after) {
+    ASSIGN_OR_RETURN(range.equal_after.emplace_back(), scope.compile(*c->value));
+  }
+  range.next_not_null = path.not_null != nullptr;
+  const size_t at = path.equal.size() + (path.spans != nullptr ? 1 + path.equal_after.size() : 0);
   for (const ColumnCondition* bound : {path.lower, path.upper}) {
     if (bound == nullptr) continue;
     ASSIGN_OR_RETURN(CompiledExpr v, scope.compile(*bound->value));
     const bool inclusive =
         bound->kind == ComparisonKind::kGreaterEqual || bound->kind == ComparisonKind::kLessEqual;
-    (bound == path.lower ? range.lower : range.upper) = KeyBound{std::move(v), inclusive};
+    std::optional<KeyBound>& end = bound == path.lower ? range.lower : range.upper;
+    end = KeyBound{std::move(v), inclusive};
+    if (bound->branches) RETURN_IF_ERROR(add_ties(*bound, *node, at, suffix, scope, &*end));
     range.next_not_null = true;
   }
   return Status();
 }
 
-Status add_keys(const AccessPath& path, const ExprScope& scope, ScanNode* node) {
+Status add_keys(const AccessPath& path, bool suffix, const ExprScope& scope, ScanNode* node) {
   node->range.index = path.index;
   for (const ColumnCondition* c : path.searches) {
     IndexRange::Search& search = node->range.searches.emplace_back();
@@ -54,7 +81,14 @@ Status add_keys(const AccessPath& path, const ExprScope& scope, ScanNode* node) 
     ASSIGN_OR_RETURN(node->range.equal.emplace_back(), scope.compile(*c->value));
   }
   auto* get = node->get_if<PointGetNode>();
-  if (get == nullptr) return add_next_column(path, scope, node);
+  if (get == nullptr) return add_next_column(path, suffix, scope, node);
+  for (const std::vector<const Expr*>& values : path.listed_keys) {
+    std::vector<CompiledExpr>& key = get->keys.emplace_back(node->range.equal);
+    for (const Expr* e : values) {
+      ASSIGN_OR_RETURN(key.emplace_back(), scope.compile(*e));
+    }
+  }
+  if (!path.listed_keys.empty()) return Status();
   if (path.unique || path.in_list->array != nullptr) get->keys.push_back(node->range.equal);
   if (path.unique) return Status();
   if (path.in_list->array != nullptr) {
@@ -101,10 +135,21 @@ std::optional<ColumnCondition> rowid_condition(const Expr& conjunct, uint32_t re
   return key_condition(conjunct, key_of, usable);
 }
 
-void add_params(const Expr& e, std::set<uint32_t>* out) {
-  walk(e, [out](const Expr& x) {
-    if (x.kind == ExprKind::kParam) out->insert(x.index);
-  });
+// Whether every row that the path finds by `c` passes its conjunct.
+bool decides_conjunct(const AccessPath& path, const ColumnCondition& c) {
+  if (&c == path.in_list && !path.listed_keys.empty()) return path.keys_exact;
+  return c.exact && c.kind != ComparisonKind::kLike && !c.search;
+}
+
+void mark_rules_of(const AccessPath& path) {
+  for (const ColumnCondition* c : path.conditions()) {
+    MARK_IF(c->origin == ColumnCondition::Origin::kTest, "sql: rule keys_from_tests");
+    MARK_IF(c->origin == ColumnCondition::Origin::kDate, "sql: rule keys_across_date_types");
+    MARK_IF(c->origin == ColumnCondition::Origin::kOr, "sql: rule keys_from_or");
+  }
+  MARK_IF(path.spans != nullptr && path.conditions().back() != path.spans,
+          "sql: rule keys_after_list");
+  MARK_IF(path.uses_suffix, "sql: rule key_suffix");
 }
 
 }  // namespace
@@ -123,6 +168,9 @@ PathWish QueryPlanner::complete_wish(uint32_t relation, PathWish wish) const {
   const TableDescriptor& table = *estimator_.table(relation);
   wish.avoids_full_scan = !state_.context.full_scans;
   wish.spans = !is_small(relation);
+  wish.key_suffix = enabled("key_suffix");
+  wish.keys_after_list = enabled("keys_after_list");
+  wish.cost_seed = state_.context.cost_seed;
   if (relation == lock_relation_) {
     if (uses_xmin(relation)) wish.used.push_back(xmin_position(table));
     for (uint32_t i = 0; i < table.columns.size() + table.hidden_rowid; ++i) wish.used.push_back(i);
@@ -144,33 +192,45 @@ Result<QueryPlanner::TablePath> QueryPlanner::best_path(uint32_t relation,
   PathWish wish = complete_wish(relation, base_wish);
   TablePath out;
   for (const Expr* e : conjuncts) {
-    auto c = column_condition(*e, relation, *table, usable, true);
-    if (!c && table->hidden_rowid) c = rowid_condition(*e, relation, *table, usable);
-    if (!c) continue;
-    if (rows > cost::kSmallTableRows) estimator_.weigh(relation, &*c);
-    out.conditions.push_back(std::move(*c));
+    add_column_conditions(*e, relation, *table, usable, state_.context.rules, &out.conditions);
+    if (auto c = table->hidden_rowid ? rowid_condition(*e, relation, *table, usable) : std::nullopt)
+      out.conditions.push_back(std::move(*c));
   }
+  for (ColumnCondition& c : out.conditions)
+    if (rows > cost::kSmallTableRows) estimator_.weigh(relation, &c);
   out.path = choose_path(*table, *codec, rows, out.conditions, wish);
   const auto needs_match = [](const IndexDescriptor& i) {
     return i.has_expressions() || !is_btree(i);
   };
   if (!out.path.unique && std::ranges::any_of(table->indexes, needs_match)) {
     ASSIGN_OR_RETURN(IndexMatches found,
-                     match_indexes(table, relation, conjuncts, usable, state_.context.catalog));
+                     match_indexes(table, relation, conjuncts, usable, state_.context.catalog,
+                                   enabled("implied_predicates")));
     for (ColumnCondition& c : found.conditions) share_estimate(out.conditions, &c);
     out.conditions.insert(out.conditions.end(), found.conditions.begin(), found.conditions.end());
     wish.implied = std::move(found.implied);
     state_.decisive_params.merge(found.decisive_params);
     out.path = choose_path(*table, *codec, rows, out.conditions, wish);
+    MARK_IF(found.implied_by_order.contains(out.path.index), "sql: rule implied_predicates");
   }
   out.used = std::move(wish.used);
   return Result<TablePath>(std::move(out));
 }
 
 // Tells the plan cache which parameters, if their values were known, might lead to another plan.
-void QueryPlanner::note_params(uint32_t relation, const TablePath& found) {
+void QueryPlanner::note_params(uint32_t relation, const TablePath& found,
+                               const std::vector<const Expr*>& conjuncts) {
   if (found.path.unique || found.path.in_list != nullptr || is_small(relation)) return;
   const TableDescriptor& table = *estimator_.table(relation);
+  // A value may turn any other condition into one on a column, or prove the predicate of an index.
+  const bool partial = std::ranges::any_of(table.indexes, &IndexDescriptor::partial);
+  const std::vector<const ColumnCondition*> keys = found.path.conditions();
+  for (const Expr* e : conjuncts) {
+    const auto c = std::ranges::find(found.conditions, e, &ColumnCondition::conjunct);
+    const bool is_key = std::ranges::count(keys, e, &ColumnCondition::conjunct) > 0;
+    if (c == found.conditions.end() || !c->exact || (partial && !is_key))
+      add_params(*e, &state_.estimated_params);
+  }
   const auto leads_index = [&](const ColumnCondition& c) {
     const auto leads = [&](const IndexDescriptor& index) {
       return c.column < table.columns.size() && is_btree(index) &&
@@ -207,12 +267,13 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
   node.columns = found.used;
   node.covered = path.covered;
   if (skips_locked(relation)) node.wait = range::WaitPolicy::kSkipLocked;
-  RETURN_IF_ERROR(add_keys(path, scope(nullptr, outer_), &node));
+  RETURN_IF_ERROR(add_keys(path, enabled("key_suffix"), scope(nullptr, outer_), &node));
   std::vector<const Expr*> keyed, rest = conjuncts;
   for (const ColumnCondition* c : path.conditions()) {
-    keyed.push_back(c->conjunct);
-    if (c->kind != ComparisonKind::kLike && !c->search) std::erase(rest, c->conjunct);
+    if (std::ranges::count(keyed, c->conjunct) == 0) keyed.push_back(c->conjunct);
+    if (decides_conjunct(path, *c)) std::erase(rest, c->conjunct);
   }
+  mark_rules_of(path);
   for (const Expr* e : keys_only_) std::erase(rest, e);
   add_note("Index Cond", keyed, &node);
   const double rows = estimator_.rows(relation);
@@ -237,8 +298,14 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
   out.node->tests_policy = query_.relations[relation].policy != nullptr;
   if (!rest.empty() && enabled("scan_programs"))
     push_down_filter(out.node.get(), relation, rest, scope(nullptr, outer_));
-  if (node.kind == NodeKind::kTableScan && !rest.empty())
-    out.node->rows = std::clamp(rows * estimator_.share(conjuncts, given_), 1.0, node.rows);
+  if (node.kind != NodeKind::kTableScan || rest.empty()) return out;
+  // Few rows within a derived bound fail the conjunct that it comes from.
+  const size_t tested = rest.size();
+  for (const ColumnCondition* bound : {path.lower, path.upper})
+    if (bound != nullptr) std::erase(rest, bound->conjunct);
+  const double passed = rest.size() < tested ? node.rows * estimator_.share(rest, given_)
+                                             : rows * estimator_.share(conjuncts, given_);
+  out.node->rows = std::clamp(passed, 1.0, node.rows);
   return out;
 }
 
@@ -299,7 +366,7 @@ Result<Planned> QueryPlanner::plan_scans(uint32_t relation,
   std::vector<const Expr*> mine;
   for (const Expr* e : conjuncts) (depends_only_on(*e, known) ? mine : *left_over).push_back(e);
   ASSIGN_OR_RETURN(const TablePath found, best_path(relation, mine, given_, wish));
-  note_params(relation, found);
+  note_params(relation, found, mine);
   // A partition has one scan.
   if (!is_small(relation) && leaf_ == nullptr && enabled("or_by_indexes")) {
     ASSIGN_OR_RETURN(const Expr* either,

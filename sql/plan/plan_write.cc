@@ -414,7 +414,7 @@ Result<PlanPtr> QueryPlanner::plan_update_delete() {
   lock_relation_ = query_.target;
   std::vector<const Expr*> conjuncts;
   split_conjuncts(query_.where.get(), &conjuncts);
-  ASSIGN_OR_RETURN(Planned p, plan_from(conjuncts));
+  ASSIGN_OR_RETURN(Planned p, plan_where(conjuncts));
   ASSIGN_OR_RETURN(std::unique_ptr<ChangeNode> node, make_change_node());
   const uint32_t columns = static_cast<uint32_t>(target.table->columns.size());
   const uint32_t row_width = columns + (target.table->hidden_rowid ? 1 : 0);

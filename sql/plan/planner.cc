@@ -11,6 +11,7 @@
 #include "sql/plan/planner_impl.h"
 #include "sql/plan/pushdown.h"
 #include "sql/plan/rewrite.h"
+#include "sql/plan/row_goals.h"
 #include "sql/plan/straight_plan.h"
 #include "values/functions/quote.h"
 #include "values/types/collation.h"
@@ -159,46 +160,30 @@ std::optional<uint32_t> QueryPlanner::leading_table() const {
   return n->relation;
 }
 
-// ORDER BY as an order of that table's columns, where it is that.
-PathWish QueryPlanner::order_wish() const {
-  PathWish wish;
-  if (query_.distinct || query_.has_aggregates || query_.has_set_returning || query_.has_windows)
-    return wish;
-  for (const SortItem& item : query_.order_by) {
-    const Expr& e = *query_.targets[item.target].expr;
-    if (e.kind != ExprKind::kColumn || e.levels_up != 0 || e.relation != wish_relation_)
-      return PathWish();
-    if (order_of_collation(e.collation) != nullptr) return PathWish();  // indexes go by bytes
-    wish.order.push_back({e.index, item.descending, item.nulls_first});
-  }
-  auto limit = constant_number(query_.limit);
-  constexpr double kGuessedLimit = 100;
-  if (query_.limit && !constant_value(*query_.limit)) limit = kGuessedLimit;
-  if (limit) wish.limit = std::max(1.0, *limit + constant_number(query_.offset).value_or(0));
-  return wish;
-}
-
 // SELECT min(c) or max(c) alone: the first or the last entry of an index that begins with what is
 // fixed, then c.
-bool QueryPlanner::extreme_of_index(PathWish* wish) const {
+bool QueryPlanner::extreme_of_index(std::vector<const Expr*>* conjuncts) {
   if (!query_.has_aggregates || !query_.group_by.empty() || query_.having ||
-      query_.relations.size() != 1)
+      query_.relations.size() != 1 || query_.relations[0].kind != Relation::Kind::kTable)
     return false;
   std::vector<const Expr*> found;
   for (const Target& t : query_.targets) collect_aggregates(*t.expr, &found);
   if (found.size() != 1 || !aggregates_in_subqueries(query_).empty()) return false;
-  const Expr& e = *found[0];
-  const bool min = e.aggregate->info->name == "min", max = e.aggregate->info->name == "max";
-  if ((!min && !max) || e.aggregate->filter || e.args.size() != 1) return false;
-  const Expr& column = *e.args[0];
-  if (column.kind != ExprKind::kColumn || column.levels_up != 0 ||
-      order_of_collation(column.collation) != nullptr)
-    return false;
-  const Relation& r = query_.relations[0];
-  if (r.kind != Relation::Kind::kTable || column.index >= r.table->columns.size()) return false;
-  if (!r.table->columns[column.index].not_null) return false;
-  wish->order.push_back({column.index, max, max});
-  wish->limit = 1;
+  const TableDescriptor& table = *query_.relations[0].table;
+  const Expr* column = extreme_column(*found[0], table);
+  if (column == nullptr) return false;
+  if (const ColumnDescriptor& stored = table.columns[column->index]; !stored.not_null) {
+    const auto has_it = [&](const IndexDescriptor& index) {
+      return std::ranges::count(index.columns, stored.id, &IndexColumn::column) > 0;
+    };
+    if (is_row_type(stored_as(stored.type.oid)) || std::ranges::none_of(table.indexes, has_it))
+      return false;
+    extreme_not_null_ = make_expr(ExprKind::kIsNotNull, oid::kBool, clone(*column));
+    conjuncts->push_back(extreme_not_null_.get());
+  }
+  const bool max = found[0]->aggregate->info->name == "max";
+  wish_.order.push_back({column->index, max, max});
+  wish_.limit = 1;
   return true;
 }
 
@@ -206,22 +191,18 @@ Result<Planned> QueryPlanner::plan_core() {
   std::vector<const Expr*> conjuncts;
   split_conjuncts(query_.where.get(), &conjuncts);
   wish_relation_ = leading_table();
-  wish_ = order_wish();
-  const bool extreme = enabled("min_max_by_index") && extreme_of_index(&wish_);
-  ASSIGN_OR_RETURN(Planned p, plan_from(std::move(conjuncts)));
-  if (extreme && order_given_) {
+  ASSIGN_OR_RETURN(OrderWish wish, order_wish(conjuncts));
+  wish_ = std::move(wish.path);
+  const bool extreme = enabled("min_max_by_index") && extreme_of_index(&conjuncts);
+  ASSIGN_OR_RETURN(Planned p, plan_where(std::move(conjuncts)));
+  if (extreme && std::exchange(order_given_, false)) {
     MARK("sql: rule min_max_by_index");
-    auto first = make_node<LimitNode>();
-    first->width = p.node->width;
-    first->types = p.node->types;
-    ExprPtr one = make_const({oid::kInt8, -1}, Datum::of_int(1));
-    ASSIGN_OR_RETURN(first->limit, compile(*one, p.layout));
-    for (PlanNode* node : scans_of(p.node.get()))
-      if (auto* scan = node->get_if<TableScanNode>()) scan->rows_hint = first->limit;
-    first->children.push_back(std::move(p.node));
-    p.node = std::move(first);
+    auto& first = put_above<LimitNode>(&p.node);
+    first.rows = 1;
+    ASSIGN_OR_RETURN(first.limit,
+                     compile(*make_const({oid::kInt8, -1}, Datum::of_int(1)), p.layout));
   }
-  if (query_.has_aggregates) order_given_ = false;
+  note_given_order(wish.items, *p.node);
   return p;
 }
 
@@ -290,9 +271,10 @@ Status QueryPlanner::aggregate(Planned* p) {
   for (const Expr* key : inputs)
     note += (note.empty() ? "" : ", ") + describe(query_, *key, parents_);
   if (!note.empty()) node->notes.push_back("Group Key: " + note);
+  add_presorted_keys(*p, node.get());
   node->children.push_back(std::move(p->node));
   show_subplans_under(node.get());
-  if (enabled("scan_programs")) push_down_aggregates(node.get());
+  if (node->presorted.empty() && enabled("scan_programs")) push_down_aggregates(node.get());
   p->node = std::move(node);
   p->layout = std::move(layout);
   if (query_.having) {
@@ -425,6 +407,7 @@ Status QueryPlanner::sort(Planned* p) {
   std::vector<uint32_t> slots;
   for (const SortItem& item : query_.order_by) slots.push_back(item.target);
   ASSIGN_OR_RETURN(node->sort, sort_keys(node.get(), slots));
+  add_presorted_keys(node.get());
   auto limit = constant_number(query_.limit);
   auto offset = constant_number(query_.offset);
   if (limit && *limit >= 0 && (offset || !query_.offset) && query_.distinct_on.empty() &&
@@ -482,6 +465,7 @@ Status QueryPlanner::sort_before_locks(Planned* p) {
   node->types = p->node->types;
   node->rows = p->node->rows;
   ASSIGN_OR_RETURN(node->sort, sort_keys(node.get(), slots));
+  add_presorted_keys(node.get());
   node->children.push_back(std::move(p->node));
   p->node = std::move(node);
   order_given_ = true;
@@ -506,7 +490,11 @@ Status QueryPlanner::limit(Planned* p) {
     for (const SortItem& item : query_.order_by) slots.push_back(item.target);
     ASSIGN_OR_RETURN(node->sort, sort_keys(node.get(), slots));
   }
-  // A scan right below need not read ahead of what is wanted, and no more rows need be locked.
+  // With their values, a sort keeps only the rows that are wanted.
+  for (const Expr* e : {query_.limit.get(), query_.offset.get()})
+    if (e != nullptr && p->node->rows > cost::kSmallTableRows)
+      add_params(*e, &state_.estimated_params);
+  // No more rows need be locked than are wanted.
   PlanNode* below = p->node.get();
   for (;;) {
     while (below->kind == NodeKind::kCteScan && node->limit.is_plain_input())
@@ -515,18 +503,6 @@ Status QueryPlanner::limit(Planned* p) {
       below->as<LockRowsNode>().rows_hint = node->limit;
     if (below->kind != NodeKind::kProject && below->kind != NodeKind::kLockRows) break;
     below = below->children[0].get();
-  }
-  for (PlanNode* part : scans_of(below))
-    if (auto* scan = part->get_if<TableScanNode>(); scan != nullptr && !query_.offset)
-      scan->rows_hint = node->limit;
-  // The same with an OFFSET, and below joins that take one row after the other.
-  while (below->kind == NodeKind::kLookupJoin || below->kind == NodeKind::kNestedLoop)
-    below = below->children[0].get();
-  auto* first = below->get_if<TableScanNode>();
-  if (first != nullptr && !first->rows_hint.valid() && wish_.limit > 0) {
-    const auto wanted = static_cast<int64_t>(std::min(wish_.limit, 1e9));
-    ASSIGN_OR_RETURN(first->rows_hint,
-                     compile(*make_const({oid::kInt8, -1}, Datum::of_int(wanted)), none));
   }
   node->children.push_back(std::move(p->node));
   p->node = std::move(node);
@@ -601,8 +577,7 @@ Result<PlanPtr> QueryPlanner::plan_read() {
   return std::move(p.node);
 }
 
-// Whether the node can be seen to give one row at most.
-static bool at_most_one_row(const PlanNode& node) {
+bool at_most_one_row(const PlanNode& node) {
   switch (node.kind) {
     case NodeKind::kPointGet:
       return node.as<PointGetNode>().has_one_key();
@@ -716,6 +691,7 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
     out->root->cost += sub->plan->cost;
   }
   out->costly = out->root->cost > cost::kWorthPlanning;
+  RETURN_IF_ERROR(set_row_goals(out.get(), context.rules));
   if (reads || !query.targets.empty()) {
     for (const Target& t : query.targets) {
       if (!t.hidden)

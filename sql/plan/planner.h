@@ -21,8 +21,10 @@ struct PlanContext {
   bool hash_joins = true;
   // False: avoided where there is another way (enable_mergejoin, enable_nestloop, enable_seqscan).
   bool merge_joins = true, index_joins = true, full_scans = true;
-  RuleSwitches rules;       // quorate.disabled_rules
-  bool for_cursor = false;  // rows are locked as they are fetched
+  RuleSwitches rules;            // quorate.disabled_rules
+  uint64_t cost_seed = 0;        // quorate.plan_seed: see cost::noise()
+  EvalContext* clock = nullptr;  // for estimates with now() and the time zone; may be null
+  bool for_cursor = false;       // rows are locked as they are fetched
   PlantedBugs planted;
   TableUsesPtr tables;  // for Plan::tables
 };

@@ -1,6 +1,8 @@
 // The planner's parts; sql/plan/planner.h is what others use.
 //
 //   planner.cc         a query: FROM, WHERE, aggregation, targets, DISTINCT, ORDER BY, LIMIT
+//   plan_where.cc      conditions that are tested once
+//   plan_order.cc      the order that an index should give, so that a LIMIT stops early
 //   plan_from.cc       relations, outer joins
 //   plan_scan.cc       the scans of one table
 //   plan_policies.cc   row-level security
@@ -144,13 +146,34 @@ class QueryPlanner {
   // `known`: the relations whose columns may be keys, sorted.
   Result<TablePath> best_path(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                               const std::vector<uint32_t>& known, const PathWish& wish = {}) const;
-  void note_params(uint32_t relation, const TablePath& found);
+  void note_params(uint32_t relation, const TablePath& found,
+                   const std::vector<const Expr*>& conjuncts);
   Result<Planned> plan_path(uint32_t relation, const TablePath& found,
                             const std::vector<const Expr*>& conjuncts);
   Result<const Expr*> cheapest_or(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                                   bool sorted, double limit) const;
   Result<Planned> plan_or(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                           const Expr* either);
+
+  // plan_where.cc
+  Result<Planned> plan_where(std::vector<const Expr*> conjuncts);
+  void note_join_params();
+
+  // plan_order.cc
+  struct OrderKey {
+    const Expr* column;
+    PathWish::Order order;
+    size_t items;  // of ORDER BY, up to this key
+  };
+  struct OrderWish {
+    PathWish path = {};
+    size_t items = 0;  // of ORDER BY, which path.order stands for
+  };
+  std::vector<OrderKey> order_keys() const;
+  Result<OrderWish> order_wish(const std::vector<const Expr*>& where) const;
+  void note_given_order(size_t items, const PlanNode& rows);
+  void add_presorted_keys(SortNode* node) const;
+  void add_presorted_keys(const Planned& input, AggregateNode* node) const;
 
   // plan_policies.cc
   // The rows of a table that its policy lets through.
@@ -306,8 +329,7 @@ class QueryPlanner {
   Result<std::vector<SortKey>> sort_keys(PlanNode* node, const std::vector<uint32_t>& slots);
   Result<Planned> plan_set_operation();
   std::optional<uint32_t> leading_table() const;
-  PathWish order_wish() const;
-  bool extreme_of_index(PathWish* wish) const;
+  bool extreme_of_index(std::vector<const Expr*>* conjuncts);
 
   // plan_write.cc
   Result<PlanPtr> plan_insert();
@@ -348,11 +370,18 @@ class QueryPlanner {
   std::vector<const Expr*> keys_only_;  // conditions that the scan at hand must not test as filters
   mutable std::vector<const SubPlan*> unshown_;  // see show_subplans_under()
   PathWish wish_;
+  // The order that the rows of FROM have, and how many items of ORDER BY that is.
+  std::vector<PathWish::Order> presorted_;
+  size_t presorted_items_ = 0;
+  ExprPtr extreme_not_null_;               // a conjunct of extreme_of_index()
   const Relation* leaf_ = nullptr;         // the partition that plan_scans() is to read instead
   std::optional<uint32_t> wish_relation_;  // whose path should give it
   uint32_t lock_relation_ = ~0u;           // UPDATE, DELETE: all its columns and version are wanted
 };
 
+// Whether the node can be seen to give one row at most.
+bool at_most_one_row(const PlanNode& node);
+void add_params(const Expr& e, std::set<uint32_t>* out);
 // The children of a kAppend; of another node, itself.
 std::vector<PlanNode*> scans_of(PlanNode* node);
 // Where the node only looks up primary keys, makes it lock the rows.

@@ -19,10 +19,17 @@ constexpr Rule kRules[] = {
     // It comes first because a sub-query that no outer join can null is easier to pull up.
     {"reduce_outer_joins", reduce_outer_joins},
     {"pull_up_subqueries", pull_up_subqueries},
+    {"fold_conditions", fold_conditions},
+    {"factor_or", factor_or},
     {"reduce_outer_joins", reduce_outer_joins},
     {"remove_left_joins", remove_left_joins},
     {"left_join_as_anti", left_join_as_anti},
+    {"restrict_by_or", restrict_by_or},
+    {"propagate_constants", propagate_constants},
     {"push_conditions", push_conditions},
+    {"split_extremes", split_extremes},
+    {"limit_union_branches", limit_union_branches},
+    {"postpone_subqueries", postpone_subqueries},
     {"look_up_listed_rows", look_up_listed_rows},
     {"semi_joins", semi_joins},
     {"subqueries_as_groups", subqueries_as_groups},
@@ -33,12 +40,33 @@ constexpr Rule kRules[] = {
 
     // --- Choices of the planner. ---
 
+    // A condition without columns is tested once, before anything is read (plan_where.cc).
+    {"one_time_filters"},
+    // An index serves a boolean column and IS NOT NULL; a comparison of a date with a timestamp; and
+    // what all branches of an OR say about a column, as in a row comparison (implied_keys.h).
+    {"keys_from_tests"},
+    {"keys_across_date_types"},
+    {"keys_from_or"},
+    // An index's columns after one with a list or IS NULL narrow the scan too (access_path.cc).
+    {"keys_after_list"},
+    // The primary key behind an index's own columns gives bounds and order (access_path.cc).
+    {"key_suffix"},
+    // A partial index serves conditions that are narrower than its predicate (implied_predicates.h).
+    {"implied_predicates"},
     // The branches of an OR are read by an index each (plan_scan.cc).
     {"or_by_indexes"},
     // The leaseholder filters and aggregates the rows of a scan (pushdown.h).
     {"scan_programs"},
     // min() or max() reads one end of an index (planner.cc).
     {"min_max_by_index"},
+    // Under a LIMIT, an index gives the first keys of ORDER BY and only their ties are sorted; and
+    // GROUP BY and DISTINCT return each group as soon as it has ended (plan_order.cc).
+    {"sort_within_ties"},
+    {"ordered_groups"},
+    // A scan begins with as many rows as are likely to be needed, and does not fetch those that an
+    // OFFSET skips (row_goals.h).
+    {"row_goals"},
+    {"offset_in_index"},
 
     // A join by whole unique keys looks up many rows at a time (plan_join.cc).
     {"lookup_joins"},

@@ -23,11 +23,30 @@ const std::map<std::string_view, std::string> kRuleExamples = {
     {"reduce_outer_joins", "SELECT * FROM a LEFT JOIN b ON a.k = b.k WHERE b.id = 3"},
     {"pull_up_subqueries",
      "SELECT * FROM a JOIN (SELECT id, v FROM b) s ON s.id = a.v WHERE a.id = 1"},
+    {"fold_conditions", "SELECT * FROM a WHERE NOT (k IS NULL)"},
+    {"factor_or", "SELECT * FROM a, b WHERE a.k = b.k AND a.v = 1 OR a.k = b.k AND b.v = 2"},
+    {"restrict_by_or", "SELECT * FROM a, b WHERE a.k = 1 AND b.k = 2 OR a.k = 3 AND b.k = 4"},
+    {"propagate_constants", "SELECT * FROM a JOIN b ON a.k = b.k WHERE a.k = 1"},
+    {"split_extremes", "SELECT min(k), max(id) FROM a"},
+    {"limit_union_branches", "SELECT k FROM a UNION ALL SELECT k FROM b ORDER BY 1 LIMIT 2"},
+    {"postpone_subqueries",
+     "SELECT id, (SELECT count(*) FROM b WHERE b.k = a.k) FROM a ORDER BY v, id LIMIT 2"},
     {"push_conditions", "SELECT * FROM guarded WHERE id = 3"},
     {"semi_joins", "SELECT * FROM a WHERE v NOT IN (SELECT v FROM b)"},
     {"look_up_listed_rows", "SELECT * FROM a WHERE id IN (SELECT k FROM b ORDER BY id LIMIT 3)"},
     {"subqueries_as_groups", "SELECT (SELECT count(*) FROM b WHERE b.v = a.v) FROM a"},
 
+    {"one_time_filters", "SELECT * FROM a WHERE current_user = 'postgres'"},
+    {"keys_from_tests", "SELECT k FROM a WHERE k IS NOT NULL"},
+    {"keys_across_date_types", "SELECT * FROM days WHERE day < now()"},
+    {"keys_from_or", "SELECT * FROM a WHERE (k, id) > (2, 5) ORDER BY k, id LIMIT 2"},
+    {"keys_after_list", "SELECT * FROM a WHERE k IN (1, 2) AND id > 5"},
+    {"key_suffix", "SELECT * FROM a ORDER BY k, id LIMIT 2"},
+    {"implied_predicates", "SELECT day FROM days WHERE day > '2021-01-01' AND n > 9"},
+    {"sort_within_ties", "SELECT * FROM a ORDER BY k, v, id LIMIT 2"},
+    {"ordered_groups", "SELECT k, count(*) FROM a GROUP BY k ORDER BY k LIMIT 2"},
+    {"row_goals", "SELECT * FROM a ORDER BY id LIMIT 2"},
+    {"offset_in_index", "SELECT * FROM a ORDER BY k, id LIMIT 2 OFFSET 2"},
     {"or_by_indexes", "SELECT * FROM a WHERE id = 1 OR k = 2"},
     {"scan_programs", "SELECT id FROM a WHERE v = 1"},
     {"min_max_by_index", "SELECT max(id) FROM a"},
@@ -52,6 +71,8 @@ class Rules : public testing::Test {
         CREATE TABLE b (id int PRIMARY KEY, k int, v int NOT NULL);
         CREATE INDEX ON a (k);
         CREATE INDEX ON b (k);
+        CREATE TABLE days (day date PRIMARY KEY, n int);
+        CREATE INDEX ON days (day, n) WHERE n > 0;
         CREATE VIEW guarded WITH (security_barrier) AS SELECT * FROM a WHERE v > 0;
         CREATE FUNCTION a_of(int) RETURNS SETOF a STABLE LANGUAGE sql AS 'SELECT * FROM a WHERE k = $1';
         CREATE ROLE reader;

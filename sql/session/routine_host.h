@@ -3,6 +3,7 @@
 
 #include "sql/auth/call_rights.h"
 #include "sql/commands/command_context.h"
+#include "sql/context/plan_choice.h"
 #include "sql/routine/runner.h"
 
 namespace quorate::sql {
@@ -42,7 +43,7 @@ class RoutineHost final : public routine::Host {
   }
   Result<std::unique_ptr<Execution>> start(const PlanRef& plan, ExecContext* exec,
                                            std::span<const Datum> params) override {
-    return s_.runner.start(plan, exec, params);
+    return s_.runner.start(plan_for_values(s_, plan, params), exec, params);
   }
   Result<routine::UtilityResult> run_utility(const ParsedStatement& parsed,
                                              Variables* names) override;

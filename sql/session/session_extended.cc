@@ -3,6 +3,7 @@
 #include "base/work_meter.h"
 #include "sql/commands/dispatch.h"
 #include "sql/context/error_details.h"
+#include "sql/context/plan_choice.h"
 #include "sql/context/prepared_moment.h"
 #include "sql/parse/length.h"
 #include "sql/session/session_impl.h"
@@ -296,6 +297,8 @@ Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bo
     }
     co_return s;
   }
+  if (!portal->started)
+    portal->statement = statement_for_values(s_, std::move(portal->statement), portal->params);
   s_.meter.measure(portal->statement);
   s_.meter.cost.resumed = portal->started;
   co_return co_await s_.portals.execute_some(portal, rows_max, sink);

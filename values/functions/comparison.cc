@@ -5,6 +5,7 @@
 #include "values/types/array.h"
 #include "values/types/compare.h"
 #include "values/types/date_time.h"
+#include "values/types/moment_order.h"
 #include "values/types/numeric.h"
 #include "values/types/record.h"
 
@@ -124,15 +125,9 @@ enum class Moment : uint8_t { kDate, kLocal, kUtc };
 
 template <Moment kFrom, bool kToUtc>
 int64_t widen(EvalContext& ctx, const Datum& v) {
-  int64_t micros = v.as_int();
-  if (kFrom == Moment::kDate) {
-    if (is_infinite_date(micros)) return micros > 0 ? kTimestampInfinity : kTimestampMinusInfinity;
-    // A date beyond timestamp's range is later than all timestamps.
-    if (__builtin_mul_overflow(micros, kMicrosPerDay, &micros)) return kTimestampInfinity - 1;
-  }
-  if (kFrom == Moment::kUtc || !kToUtc) return micros;
-  Result<int64_t> utc = timestamptz_of_timestamp(micros, ctx.io.time_zone);
-  return utc.ok() ? *utc : micros;
+  const int64_t micros = kFrom == Moment::kDate ? midnight_for_comparison(v.as_int()) : v.as_int();
+  return kFrom == Moment::kUtc || !kToUtc ? micros
+                                          : instant_for_comparison(micros, ctx.io.time_zone);
 }
 
 template <Moment kLeft, Moment kRight, class Test>

@@ -28,6 +28,8 @@ struct AggregateNode : NodeOf<NodeKind::kAggregate> {
   std::vector<AggregateStep> aggregates;
   // As in Query. If there are any, the last group is the number of the grouping set.
   std::vector<std::vector<uint32_t>> omitted_keys;
+  // Slots of the input by which it is ordered, and in which the rows of a group are equal.
+  std::vector<SortKey> presorted;
   std::shared_ptr<const Pushdown> pushdown;  // the scan below gives partial aggregates
 };
 

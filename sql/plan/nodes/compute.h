@@ -32,6 +32,7 @@ struct FunctionScanNode : NodeOf<NodeKind::kFunctionScan> {
 
 struct FilterNode : NodeOf<NodeKind::kFilter> {
   std::vector<CompiledExpr> exprs;  // all must hold; they are tested in this order
+  bool once = false;                // they use no slot, and are tested before the input is opened
   // If there are `keys`, the values of `right_keys` must be one of them (plan_system.cc).
   std::vector<CompiledExpr> right_keys;
   std::vector<Type> key_types;

@@ -12,10 +12,18 @@ struct Pushdown;    // sql/plan/pushdown.h
 struct KeyBound {
   CompiledExpr value;  // of the column's type; null means that nothing matches
   bool inclusive = true;
+  // Of a row comparison: bounds on the following key columns, for entries that equal it so far.
+  std::vector<CompiledExpr> ties = {};
+};
+
+// About (limit + offset) * factor rows will be asked of a scan (row_goals.h).
+struct RowGoal {
+  CompiledExpr limit = {}, offset = {};
+  double factor = 1;
 };
 
 // The part of an index that is read: equal values for a prefix of its columns, then a range of the
-// next.
+// next. In an index that is not unique, the primary key's columns follow its own.
 struct IndexRange {
   size_t index = 0;                 // position in table->indexes
   std::vector<CompiledExpr> equal;  // null never matches
@@ -25,6 +33,8 @@ struct IndexRange {
   bool next_null = false;
   std::vector<CompiledExpr> any_of;
   CompiledExpr any_of_array, pattern;
+  // After a null or a list, the following columns equal these. The bounds are then on the next one.
+  std::vector<CompiledExpr> equal_after;
   bool optional = false;  // if the pattern has no prefix, the table is read instead
   // Of a GIN index, in place of all the above: `column op value`.
   struct Search {
@@ -62,7 +72,7 @@ struct ScanNode : PlanNode {
 // Reads a range of an index, or all of it.
 struct TableScanNode : NodeOf<NodeKind::kTableScan, ScanNode> {
   bool reverse = false;
-  CompiledExpr rows_hint;  // how many rows will be asked for, where a LIMIT tells
+  RowGoal goal;
   std::shared_ptr<const Pushdown> pushdown;
 };
 

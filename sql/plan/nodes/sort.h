@@ -7,12 +7,14 @@ namespace quorate::sql {
 
 struct SortNode : NodeOf<NodeKind::kSort> {
   std::vector<SortKey> sort;
-  std::optional<uint64_t> bound;  // only the first so many rows are wanted
+  std::optional<uint64_t> bound;   // only the first so many rows are wanted
+  std::vector<SortKey> presorted;  // the first of `sort`, by which its input is ordered already
 };
 
 struct LimitNode : NodeOf<NodeKind::kLimit> {
   CompiledExpr limit, offset;
   std::vector<SortKey> sort;  // of WITH TIES
+  bool scan_skips = false;    // the scan below skips the offset: see Operator::skip()
 };
 
 // Keeps the first row of each key, in the order of its input.

@@ -1,0 +1,134 @@
+// Which order a query asks of its leading table, so that it can stop at its LIMIT.
+//
+// That is all of ORDER BY or, under a LIMIT, its first items: the rows that tie in these are then
+// sorted, or grouped, run by run (sql/exec/sorted_runs.h).
+#include "sql/plan/planner_impl.h"
+#include "values/types/collation.h"
+
+namespace quorate::sql {
+namespace {
+
+constexpr double kGuessedLimit = 100;
+// No more prefixes of a long ORDER BY are tried.
+constexpr size_t kOrderPrefixMax = 8;
+// A shorter prefix needs a sort, so it must be clearly cheaper.
+constexpr double kShorterPrefixGain = 0.7;
+
+// To read a larger share of the rows by an index saves nothing over one sort of all of them.
+constexpr double kRunsShareMax = 0.25;
+
+// How many rows LIMIT and OFFSET ask for together. 0: all.
+double rows_wanted(const Query& q) {
+  if (!q.limit) return 0;
+  const std::optional<Datum> limit = constant_value(*q.limit);
+  if (limit && limit->is_null()) return 0;
+  const std::optional<Datum> offset = q.offset ? constant_value(*q.offset) : std::nullopt;
+  return std::max(1.0,
+                  (limit ? static_cast<double>(limit->as_int()) : kGuessedLimit) +
+                      (offset && !offset->is_null() ? static_cast<double>(offset->as_int()) : 0));
+}
+
+}  // namespace
+
+// The first items of ORDER BY that are columns of the leading table. Without ORDER BY, groups may
+// come in the order of any of their keys.
+std::vector<QueryPlanner::OrderKey> QueryPlanner::order_keys() const {
+  const auto is_key = [this](const Expr& e) {
+    return e.kind == ExprKind::kColumn && e.levels_up == 0 && e.relation == wish_relation_ &&
+           order_of_collation(e.collation) == nullptr;  // indexes go by bytes
+  };
+  std::vector<OrderKey> out;
+  if (query_.order_by.empty() && !query_.group_by.empty() && is_key(*query_.group_by[0]))
+    out.push_back({query_.group_by[0].get(), {query_.group_by[0]->index, false, false}, 0});
+  for (size_t i = 0; i < query_.order_by.size(); ++i) {
+    const SortItem& item = query_.order_by[i];
+    const Expr& e = *query_.targets[item.target].expr;
+    if (is_key(e))
+      out.push_back({&e, {e.index, item.descending, item.nulls_first}, i + 1});
+    else if (!is_stable(e))
+      break;
+    else if (!out.empty())
+      out.back().items = i + 1;  // a constant orders nothing
+  }
+  return out;
+}
+
+Result<QueryPlanner::OrderWish> QueryPlanner::order_wish(
+    const std::vector<const Expr*>& where) const {
+  if (query_.has_set_returning || query_.has_windows || !query_.omitted_keys.empty())
+    return OrderWish();
+  const double limit = rows_wanted(query_);
+  const bool groups = query_.distinct || query_.has_aggregates;
+  if (!groups && query_.order_by.empty()) return OrderWish{{.limit = limit}};
+  const std::vector<OrderKey> keys = order_keys();
+  if (keys.empty() || (groups && (limit == 0 || !enabled("ordered_groups")))) return OrderWish();
+
+  const auto first_keys = [&](size_t count) {
+    OrderWish out{{.limit = limit}, keys[count - 1].items};
+    for (const OrderKey& key : std::span(keys).first(count)) out.path.order.push_back(key.order);
+    return out;
+  };
+  const auto is_whole = [this](const OrderWish& w) { return w.items == query_.order_by.size(); };
+  OrderWish best = first_keys(keys.size());
+  if (groups || !is_whole(best)) best = OrderWish();
+  if (limit == 0 || (keys.size() == 1 && !best.path.order.empty())) return best;
+
+  const uint32_t relation = *wish_relation_;
+  std::vector<const Expr*> own = where, columns;
+  std::erase_if(own, [&](const Expr* e) { return !depends_only_on(*e, {relation}); });
+  own = path_conditions(relation, own);
+  const double rows = std::max(1.0, estimator_.rows(relation) * estimator_.share(own, given_));
+  for (const OrderKey& key : keys) columns.push_back(key.column);
+  double least = HUGE_VAL;
+  for (size_t count = keys.size(); count > 0; count = std::min(count - 1, kOrderPrefixMax)) {
+    OrderWish wish = first_keys(count);
+    if (!is_whole(wish) && !enabled("sort_within_ties")) break;
+    columns.resize(count);
+    const double ties = rows / estimator_.groups(columns, rows);
+    if (groups)
+      wish.path.limit = (limit + 1) * ties;
+    else if (!is_whole(wish))
+      wish.path.limit += ties;
+    const bool by_runs = groups || !is_whole(wish);
+    if (by_runs && wish.path.limit > rows * kRunsShareMax && state_.context.full_scans) continue;
+    ASSIGN_OR_RETURN(const TablePath found, best_path(relation, own, given_, wish.path));
+    if (!found.path.ordered || found.path.cost >= least * kShorterPrefixGain) continue;
+    least = found.path.cost;
+    best = std::move(wish);
+  }
+  return best;
+}
+
+// Called when the rows of FROM have been planned, in the order of `wish_` if `order_given_`. From
+// here on `order_given_` tells whether ORDER BY needs no sort.
+void QueryPlanner::note_given_order(size_t items, const PlanNode& rows) {
+  if (!order_given_ || wish_.order.empty()) {
+    order_given_ = order_given_ && !query_.has_aggregates;
+    return;
+  }
+  MARK_IF(query_.distinct || query_.has_aggregates, "sql: rule ordered_groups");
+  if (at_most_one_row(rows)) return;
+  presorted_ = wish_.order;
+  presorted_items_ = items;
+  order_given_ = items == query_.order_by.size();
+}
+
+void QueryPlanner::add_presorted_keys(SortNode* node) const {
+  if (presorted_items_ == 0) return;
+  MARK("sql: rule sort_within_ties");
+  std::string note;
+  for (size_t i = 0; i < presorted_items_; ++i) {
+    node->presorted.push_back(node->sort[i]);
+    note += (i > 0 ? ", " : "") + describe(query_, *query_.targets[query_.order_by[i].target].expr);
+  }
+  node->notes.push_back("Presorted Key: " + note);
+}
+
+void QueryPlanner::add_presorted_keys(const Planned& input, AggregateNode* node) const {
+  for (const PathWish::Order& key : presorted_) {
+    const uint32_t slot = *input.layout.column(*wish_relation_, key.column);
+    node->presorted.push_back({slot, input.node->types[slot], key.descending, key.nulls_first});
+  }
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,163 @@
+// Decides the parts of WHERE and ON that are the same for all rows, and moves NOT inwards, so that
+// what remains can use an index:
+//
+//   7 IS NULL OR id = 7                                id = 7
+//   CASE WHEN 'a' = '' THEN true ELSE s = 'a' END      s = 'a'
+//   id = coalesce(7, id)                               id = 7
+//   NOT (a IS NULL OR a < 5)                           a IS NOT NULL AND a >= 5
+//
+// Values are not folded here, because the key of an expression index must match as it is written.
+#include "base/stack.h"
+#include "sql/plan/conditions.h"
+#include "sql/plan/rules/rewrites.h"
+#include "sql/plan/rules/simplify.h"
+
+namespace quorate::sql {
+namespace {
+
+ExprPtr truth_constant(bool value) { return make_const({oid::kBool, -1}, Datum::of_bool(value)); }
+
+bool is_truth_constant(const Expr& e, bool value) {
+  return is_constant(e) && !e.value.is_null() && e.value.as_bool() == value;
+}
+
+class ConditionFolder {
+ public:
+  // Returns a condition that is true exactly where `e` is true, or with `negated` where it is false.
+  ExprPtr fold(ExprPtr e, bool negated) {
+    check_stack();
+    switch (e->kind) {
+      case ExprKind::kAnd:
+      case ExprKind::kOr:
+        return fold_parts(std::move(e), negated);
+      case ExprKind::kNot:
+        return fold(std::move(e->args[0]), !negated);
+      case ExprKind::kIsTrue:
+        if (negated) break;
+        changed = true;
+        return fold(std::move(e->args[0]), false);
+      case ExprKind::kCase:
+        if (decide_case(e)) return fold(std::move(e), negated);
+        break;
+      default:
+        break;
+    }
+    return fold_test(std::move(e), negated);
+  }
+
+  bool changed = false;
+
+ private:
+  ExprPtr fold_parts(ExprPtr e, bool negated) {
+    changed |= negated;
+    const bool any = (e->kind == ExprKind::kOr) != negated;
+    e->kind = any ? ExprKind::kOr : ExprKind::kAnd;
+    for (ExprPtr& arg : std::exchange(e->args, {})) {
+      ExprPtr part = fold(std::move(arg), negated);
+      changed |= is_constant(*part);
+      if (is_truth_constant(*part, any)) return part;
+      if (part->kind == e->kind)
+        std::ranges::move(part->args, std::back_inserter(e->args));
+      else if (!is_constant(*part))
+        e->args.push_back(std::move(part));
+    }
+    if (e->args.empty()) return truth_constant(!any);
+    return e->args.size() == 1 ? std::move(e->args[0]) : std::move(e);
+  }
+
+  // Puts the branch that is certain to be taken in the place of the CASE.
+  bool decide_case(ExprPtr& e) {
+    size_t taken = 0;
+    for (; taken + 1 < e->args.size(); taken += 2) {
+      const std::optional<Datum> when = known_value(*e->args[taken]);
+      if (!when) return false;
+      if (when->is_null() || !when->as_bool()) continue;
+      ++taken;
+      break;
+    }
+    ExprPtr branch =
+        taken < e->args.size() ? std::move(e->args[taken]) : make_const(e->type, Datum::null());
+    e = std::move(branch);
+    return changed = true;
+  }
+
+  void decide_coalesce(ExprPtr& e) {
+    if (e->kind != ExprKind::kCoalesce) return;
+    const std::optional<Datum> first = known_value(*e->args[0]);
+    if (!first || first->is_null()) return;
+    ExprPtr value = std::move(e->args[0]);
+    e = std::move(value);
+    changed = true;
+  }
+
+  // With a value that is not null, IS NOT DISTINCT FROM is true exactly where = is.
+  void make_equality(Expr& e) {
+    if (e.op == nullptr || is_row_type(e.args[0]->type.oid)) return;
+    const auto is_value = [](const ExprPtr& arg) {
+      const std::optional<Datum> value = known_value(*arg);
+      return value && !value->is_null();
+    };
+    if (std::ranges::none_of(e.args, is_value)) return;
+    e.kind = ExprKind::kCall;
+    changed = true;
+  }
+
+  ExprPtr fold_test(ExprPtr e, bool negated) {
+    if (const std::optional<Datum> value = known_value(*e)) {
+      changed |= !is_constant(*e);
+      return truth_constant(!value->is_null() && value->as_bool() != negated);
+    }
+    if (e->kind == (negated ? ExprKind::kDistinct : ExprKind::kNotDistinct)) {
+      make_equality(*e);
+      negated = negated && e->kind != ExprKind::kCall;
+    }
+    if (is_comparison(*e)) {
+      for (ExprPtr& arg : e->args) {
+        decide_coalesce(arg);
+        if (!is_constant(*arg) || !arg->value.is_null() || !e->function->strict) continue;
+        changed = true;
+        return truth_constant(false);
+      }
+    }
+    if (!negated) return e;
+    if (!invert(*e)) return make_expr(ExprKind::kNot, oid::kBool, std::move(e));
+    changed = true;
+    return e;
+  }
+
+  // Turns a test into its opposite, if there is one.
+  static bool invert(Expr& e) {
+    if (e.kind == ExprKind::kIsNull || e.kind == ExprKind::kIsNotNull) {
+      // A row with some null fields is neither.
+      if (is_row_type(stored_as(e.args[0]->type.oid))) return false;
+      e.kind = e.kind == ExprKind::kIsNull ? ExprKind::kIsNotNull : ExprKind::kIsNull;
+      return true;
+    }
+    const OperatorInfo* opposite = is_comparison(e) ? find_operator(e.op->negator) : nullptr;
+    const FunctionInfo* function =
+        opposite != nullptr ? find_function(opposite->function) : nullptr;
+    if (function == nullptr) return false;
+    e.op = opposite;
+    e.function = function;
+    return true;
+  }
+};
+
+}  // namespace
+
+bool fold_condition(ExprPtr& condition) {
+  // Copies of a volatile call, as in BETWEEN, share one result only within one conjunct.
+  if (is_volatile(condition)) return false;
+  ConditionFolder folder;
+  condition = folder.fold(std::move(condition), false);
+  return folder.changed;
+}
+
+void fold_conditions(Query& q, const PlanContext&) {
+  for_each_condition(q, [](ExprPtr& condition) {
+    MARK_IF(fold_condition(condition), "sql: rule fold_conditions");
+  });
+  if (q.where && is_truth_constant(*q.where, true)) q.where.reset();
+}
+
+}  // namespace quorate::sql

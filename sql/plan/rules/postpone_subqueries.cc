@@ -1,0 +1,87 @@
+// Runs the sub-queries and stored functions of a select list only for the rows that LIMIT returns:
+//
+//   SELECT a, (SELECT ... t.k ...) FROM t ORDER BY b LIMIT 3
+//   SELECT a, (SELECT ... s.k ...) FROM (SELECT a, k, b FROM t ORDER BY b LIMIT 3) s ORDER BY b
+#include "sql/analyze/routines.h"
+#include "sql/plan/rewrite.h"
+#include "sql/plan/rules/rewrites.h"
+
+namespace quorate::sql {
+namespace {
+
+// Whether the target is expensive, is not needed for the order, and can be computed from columns.
+bool is_worth_postponing(Query& q, uint32_t target) {
+  if (std::ranges::count(q.order_by, target, &SortItem::target) > 0) return false;
+  ExprPtr& e = q.targets[target].expr;
+  bool expensive = false, movable = true;
+  walk(*e, [&](const Expr& x) {
+    expensive |= x.subquery != nullptr || (x.kind == ExprKind::kCall && called_routine(x) != 0);
+    // Above an aggregation, an expression may stand for a group key whose columns are gone.
+    if (q.has_aggregates) movable &= x.kind != ExprKind::kColumn && (!x.subquery || x.index == 0);
+    movable &= x.kind != ExprKind::kAggregate && x.kind != ExprKind::kWindow;
+  });
+  return expensive && movable && !relations_at(e, 0).empty();
+}
+
+// Everything but the select list becomes that of `inner`.
+void move_clauses(Query& q, Query& inner) {
+  inner.relations.swap(q.relations);
+  inner.from = std::exchange(q.from, std::make_unique<FromNode>());
+  inner.where = std::move(q.where);
+  inner.group_by.swap(q.group_by);
+  inner.having = std::move(q.having);
+  inner.has_aggregates = std::exchange(q.has_aggregates, false);
+  inner.has_windows = std::exchange(q.has_windows, false);
+  inner.limit = std::move(q.limit);
+  inner.offset = std::move(q.offset);
+  inner.with_ties = std::exchange(q.with_ties, false);
+  inner.order_by = q.order_by;
+  for (SortItem& item : inner.order_by) item.target = q.targets[item.target].expr->index;
+  shift_outer_levels(inner, 1);
+}
+
+}  // namespace
+
+void postpone_subqueries(Query& q, const PlanContext& context) {
+  if (q.command != Command::kSelect || !q.from || !q.limit || (q.order_by.empty() && !q.offset) ||
+      q.set_operation != SetOperation::kNone || q.distinct || !q.distinct_on.empty() ||
+      !q.omitted_keys.empty() || q.has_set_returning || !q.locks.empty() ||
+      !q.correlated_ctes.empty())
+    return;
+  std::vector<bool> late;
+  for (uint32_t i = 0; i < q.targets.size(); ++i) late.push_back(is_worth_postponing(q, i));
+  if (std::ranges::count(late, true) == 0 || is_volatile(q)) return;
+  MARK("sql: rule postpone_subqueries");
+
+  Relation rows;
+  rows.kind = Relation::Kind::kSubquery;
+  rows.alias = "limited";
+  rows.subquery = std::make_unique<Query>();
+  Query& inner = *rows.subquery;
+  // `e` stands `depth` queries inside q.
+  const auto move_inside = [&](ExprPtr& e, uint32_t depth, std::string name) {
+    ExprPtr column = make_column(0, static_cast<uint32_t>(rows.columns.size()), e->type, depth);
+    copy_collation(*e, column.get());
+    e->levels_up -= depth;
+    rows.columns.push_back({std::move(name), e->type});
+    inner.targets.emplace_back().expr = std::exchange(e, std::move(column));
+  };
+  for (uint32_t i = 0; i < q.targets.size(); ++i) {
+    if (!late[i]) {
+      move_inside(q.targets[i].expr, 0, q.targets[i].name);
+      continue;
+    }
+    visit_places(q.targets[i].expr, [&](ExprPtr& e, uint32_t depth) {
+      if (e->kind != ExprKind::kColumn || e->levels_up != depth) return true;
+      const std::vector<RelationColumn>& columns = q.relations[e->relation].columns;
+      move_inside(e, depth, e->index < columns.size() ? columns[e->index].name : "?column?");
+      return false;
+    });
+  }
+  move_clauses(q, inner);
+  q.from->relation = 0;
+  q.relations.push_back(std::move(rows));
+  apply_rules(inner, context);
+}
+
+}  // namespace quorate::sql

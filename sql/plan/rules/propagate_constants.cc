@@ -1,0 +1,143 @@
+// A column that is joined to a fixed column is fixed too:
+//
+//   a JOIN b ON b.k = a.k WHERE a.k = 5           WHERE also gets b.k = 5
+//   a LEFT JOIN b ON b.k = a.k WHERE a.k = 5      ON also gets b.k = 5
+//
+// The new condition can choose an index or a partition of b, or move into b if that is a view.
+#include <map>
+
+#include "base/stack.h"
+#include "sql/plan/access_path.h"
+#include "sql/plan/conditions.h"
+#include "sql/plan/rules/rewrites.h"
+
+namespace quorate::sql {
+namespace {
+
+bool is_integer_type(Oid type) {
+  return type == oid::kInt2 || type == oid::kInt4 || type == oid::kInt8;
+}
+
+// Equality across other types need not be transitive: two local times may be the same instant.
+bool is_transitive_equality(const Expr& e) {
+  if (!is_equality(e) || !cannot_fail(e)) return false;
+  const Oid left = e.args[0]->type.oid, right = e.args[1]->type.oid;
+  return left == right || (is_integer_type(left) && is_integer_type(right));
+}
+
+class ConstantPropagation {
+ public:
+  explicit ConstantPropagation(const Query& q) : query_(q) {}
+
+  // Notes the columns that these conditions fix. They hold for every row of the query.
+  void learn(const std::vector<const Expr*>& conditions) {
+    for (const Expr* e : conditions) {
+      for (size_t side = 0; side < 2 && is_transitive_equality(*e); ++side) {
+        const Expr* column = plain_column(*e->args[side]);
+        const Expr& value = *e->args[1 - side];
+        if (column != nullptr && relations_of(value).empty())
+          fixed_.emplace(key_of(*column), &value);
+      }
+    }
+  }
+  bool knows_any() const { return !fixed_.empty(); }
+
+  // The conditions that follow for columns of `targets` from equalities among `conditions`.
+  std::vector<ExprPtr> derive(const std::vector<const Expr*>& conditions,
+                              const std::vector<uint32_t>& targets) {
+    std::vector<ExprPtr> out;
+    for (size_t before = SIZE_MAX; std::exchange(before, out.size()) != out.size();) {
+      for (const Expr* e : conditions) {
+        for (size_t side = 0; side < 2 && is_transitive_equality(*e); ++side)
+          if (ExprPtr derived = derive_one(*e, side, targets)) out.push_back(std::move(derived));
+      }
+    }
+    MARK_IF(!out.empty(), "sql: rule propagate_constants");
+    return out;
+  }
+
+  // Adds to the ON of outer, semi and anti joins. That takes matches only from rows whose fixed
+  // column has another value, and WHERE removes these rows in any case.
+  void enter_joins(FromNode& n) {
+    check_stack();
+    if (n.relation) return;
+    enter_joins(*n.left);
+    enter_joins(*n.right);
+    if (n.join == JoinKind::kInner || n.join == JoinKind::kFull || !n.condition) return;
+    std::vector<const Expr*> conditions;
+    split_conjuncts(n.condition.get(), &conditions);
+    const std::vector<uint32_t> matched =
+        relations_in(n.join == JoinKind::kRight ? *n.left : *n.right);
+    // What this join fixes does not hold for the rows that it leaves without a match.
+    ConstantPropagation here = *this;
+    here.learn(conditions);
+    add_conditions(n.condition, nullptr, all_of(here.derive(conditions, matched)));
+  }
+
+ private:
+  using ColumnKey = std::pair<uint32_t, uint32_t>;  // the relation, and its column
+  static ColumnKey key_of(const Expr& column) { return {column.relation, column.index}; }
+
+  ExprPtr derive_one(const Expr& equality, size_t side, const std::vector<uint32_t>& targets) {
+    const Expr* source = plain_column(*equality.args[side]);
+    const Expr* target = plain_column(*equality.args[1 - side]);
+    if (source == nullptr || target == nullptr || !fixed_.contains(key_of(*source)) ||
+        fixed_.contains(key_of(*target)) || !subset({target->relation}, targets))
+      return nullptr;
+    // A join from one row already looks up the other table by that value.
+    const TablePtr& table = query_.relations[target->relation].table;
+    if (table && !table->partition_key && is_one_row(source->relation)) return nullptr;
+
+    const Expr& value = *fixed_.at(key_of(*source));
+    ExprPtr out = clone(equality);
+    if (value.type.oid != out->args[side]->type.oid) {
+      if (!is_integer_type(value.type.oid) || !is_integer_type(target->type.oid)) return nullptr;
+      out->op = find_operator("=", side == 0 ? value.type.oid : target->type.oid,
+                              side == 0 ? target->type.oid : value.type.oid);
+      out->function = find_function(out->op->function);
+    }
+    out->args[side] = clone(value);
+    fixed_.emplace(key_of(*target), &value);
+    return out;
+  }
+
+  bool is_one_row(uint32_t relation) const {
+    const TablePtr& table = query_.relations[relation].table;
+    const auto is_fixed = [&](const IndexColumn& key) {
+      const ColumnDescriptor* column = table->column(key.column);
+      return column != nullptr &&
+             fixed_.contains({relation, static_cast<uint32_t>(column - table->columns.data())});
+    };
+    return table && std::ranges::any_of(table->indexes, [&](const IndexDescriptor& index) {
+             return index.unique && !index.partial() &&
+                    std::ranges::all_of(index.columns, is_fixed);
+           });
+  }
+
+  const Query& query_;
+  std::map<ColumnKey, const Expr*> fixed_;  // to that value
+};
+
+void add_inner_join_conditions(const FromNode& n, std::vector<const Expr*>* out) {
+  check_stack();
+  if (n.relation || n.join != JoinKind::kInner) return;
+  add_inner_join_conditions(*n.left, out);
+  add_inner_join_conditions(*n.right, out);
+  split_conjuncts(n.condition.get(), out);
+}
+
+}  // namespace
+
+void propagate_constants(Query& q, const PlanContext&) {
+  if (!q.from || q.from->relation) return;
+  std::vector<const Expr*> conditions;
+  add_inner_join_conditions(*q.from, &conditions);
+  split_conjuncts(q.where.get(), &conditions);
+  ConstantPropagation propagation(q);
+  propagation.learn(conditions);
+  if (!propagation.knows_any()) return;
+  add_conditions(q.where, nullptr, all_of(propagation.derive(conditions, relations_in(*q.from))));
+  propagation.enter_joins(*q.from);
+}
+
+}  // namespace quorate::sql
