@@ -74,6 +74,7 @@ def build(name: str, command: str) -> Job:
 
 
 RELEASE = build("release", "./dev build --preset release quorate tpcc")
+SQL_TEST = build("sql_test", "./dev build --preset release sql_test")
 PLANTED = build("planted", "./dev build --preset planted quorate")
 LAST_RELEASE = build("released", "tests/soak/build_released.sh build/released")
 RELEASE_0_2 = build("released-0.2", "tests/soak/build_released.sh build/released-0.2 13bb8ef")
@@ -122,6 +123,9 @@ def comparisons() -> Iterator[Job]:
     yield job("migrations", "{seed} 500", "sql/", "txn/", "tests/e2e/random/migration_", alone=True)
     yield job("interleavings", "{seed} 1000", "sql/", "txn/", "range/", "tests/e2e/random/interleaving_", alone=True)
     yield job("queries", "{seed} 20000", "sql/")
+    yield Job("random/plans",
+              "QUORATE_SEED={seed} QUORATE_QUERIES=10000 build/sql_test --gtest_filter='RandomPlans.*'",
+              ("sql/plan/", "sql/exec/", "sql/context/", "sql/testing/"), (SQL_TEST,))
     yield job("policies", "{seed} 10000", "sql/")
     yield job("settings", "{seed} 2000", "sql/", "pgwire/")
     yield job("published", "{seed} 20", "replication/")
