@@ -7,6 +7,7 @@
 #include "base/mark.h"
 #include "base/proto.h"
 #include "node/catalog_recovery.h"
+#include "range/cluster/store_history.h"
 #include "range/concurrency/deadlock.h"
 #include "range/recovery/steps.h"
 #include "range/upkeep/closer.h"
@@ -299,6 +300,7 @@ void KvNode::report_failure(Status failure) {
 Task<Status> KvNode::drain(runtime::Instant deadline) {
   leaves_leases_ = false;
   cluster_->mutable_self().draining = true;
+  store_->history().save_seen();  // the process may end before the next renewal of liveness
   while (txn_->background() > 0 && env_.executor->now() < deadline) {
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, std::chrono::milliseconds(20)));
   }

@@ -51,6 +51,7 @@ constexpr FaultKind kKinds[] = {
     {"zone-outage", "all nodes of a zone crash or are cut off together"},
     {"policy", "some keys get other numbers of replicas, nodes or leases"},
     {"witness", "a leaseholder crashes while only a witness has its newest entries"},
+    {"old-copy", "a node starts from a backup or a snapshot of its disks (once per run)"},
     {"spread", "splits and lease transfers before anything breaks", true},
     {"lossy", "messages are dropped, duplicated and delayed throughout the run", true},
     {"skew", "clocks differ and drift from the start", true},

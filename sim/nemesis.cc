@@ -225,6 +225,7 @@ void Nemesis::act_once() {
       {cluster_.options().localities.empty() ? 0 : profile_.crashes / 5, &Nemesis::lose_zone},
       {cluster_.options().has_own_policies ? profile_.moves / 3 : 0, &Nemesis::change_policies},
       {cluster_.options().witnesses.empty() ? 0 : profile_.crashes / 2, &Nemesis::need_witness},
+      {profile_.crashes / 16, &Nemesis::copy_disks},
   };
   const Random before = random_;
   double total = 0;

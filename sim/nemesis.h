@@ -15,6 +15,7 @@
 //   nemesis_policies.cc changes of placement policies
 //   nemesis_catalog.cc  sequences against a node that a schema change waits for
 //   nemesis_newcomer.cc a sequence that makes a store vote in a range without its rows
+//   nemesis_old_copy.cc a sequence that starts a node from an old copy of its disks
 //   nemesis_plan.cc     a run with some of another run's faults
 #pragma once
 
@@ -166,6 +167,11 @@ class Nemesis {
   void rot_checkpoint();
   void rot_checkpoint_when_spared(size_t i, int tries);
   void turn_bits_when_spared(size_t i, NodeId node, uint64_t incarnation, bool tail, int tries);
+  struct OldCopy;
+  void copy_disks();
+  void await_informed_peers(std::shared_ptr<OldCopy> old);
+  bool peers_are_informed(OldCopy& old);
+  void start_from_copy(const OldCopy& old);
   void stall_checkpoint();
   void fail_checkpoints(size_t i, runtime::Instant until);
   void slow_disk();

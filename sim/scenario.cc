@@ -162,9 +162,12 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   n.txn.run_bytes = 100 + bulk.below(2'000);
   n.txn.load_bytes_max = 200 + bulk.below(4'000);
   if (options.workload.name == Upgrader::kWorkload) {
+    o.binary = kPreviousBinary;
     o.next_binary = Upgrader::next_binary(copy.fork("release"));
     n.finalize_after = ms(random.below(10'000));
   }
+  // Peers that know a store's history refuse it before Raft has to cope with its lost tail.
+  if (options.often == "rot-tail" && o.make_node == nullptr) o.binary = kPreviousBinary;
   Random snapshots = copy.fork("snapshots");
   // Mostly none, or hardly a snapshot would be sent.
   n.engine.log_held_bytes = snapshots.chance(0.3) ? n.engine.log_retained_bytes * 2 : 0;

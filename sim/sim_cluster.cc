@@ -4,6 +4,8 @@
 
 #include <map>
 
+#include "range/cluster/store_history.h"
+
 namespace quorate::sim {
 
 using runtime::SimCrash;
@@ -40,6 +42,7 @@ SimCluster::SimCluster(runtime::SimWorld& world, Options options)
 size_t SimCluster::add_host() {
   auto slot = std::make_unique<Slot>();
   slot->host = options_.host_prefix + std::to_string(size() + 1);
+  slot->binary = options_.binary;
   slot->checkpoint = std::make_shared<storage::MapCheckpointDisk>();
   if (options_.lmdb) slot->lmdb = std::make_shared<storage::LmdbCheckpointDisk>();
   slots_.push_back(std::move(slot));
@@ -57,7 +60,7 @@ std::vector<std::string> SimCluster::hosts() const {
 }
 
 node::KvNode* SimCluster::node(size_t i) {
-  SimNode* node = slots_[i]->node.get();
+  SimNode* node = slots_[i]->informed.empty() ? slots_[i]->node.get() : nullptr;
   return node != nullptr && node->kv().started() ? &node->kv() : nullptr;
 }
 
@@ -120,8 +123,13 @@ void SimCluster::failed(size_t i, const Status& why, bool starts) {
   world_.line(fmt::format("{} has failed: {}", host(i), why.to_string()));
   if (range::is_wrong_binary(why)) binary(i) = options_.next_binary;
   const uint64_t failed_incarnation = incarnation(i);
-  const bool wipes = range::is_removed(why) || (starts && why.code() == StatusCode::kCorruption &&
-                                                slots_[i]->replaced_if_damaged);
+  Slot& slot = *slots_[i];
+  bool wipes = range::is_removed(why) ||
+               (starts && why.code() == StatusCode::kCorruption && slot.replaced_if_damaged);
+  if (range::is_old_copy(why)) {
+    wipes = slot.replaced_if_damaged || !slot.informed.empty();
+    slot.refused = !wipes;
+  }
   world_.after(std::chrono::microseconds(10), [this, i, failed_incarnation, wipes] {
     if (!up(i) || incarnation(i) != failed_incarnation) return;
     if (wipes)
@@ -149,11 +157,12 @@ void SimCluster::wipe(size_t i) {
   machine(i).disk().wipe();
   slots_[i]->checkpoint = std::make_shared<storage::MapCheckpointDisk>();
   if (slots_[i]->lmdb != nullptr) slots_[i]->lmdb->put_back({});
-  slots_[i]->replaced_if_damaged = false;
+  slots_[i]->replaced_if_damaged = slots_[i]->refused = false;
+  slots_[i]->informed.clear();
 }
 
 SimCluster::Copy SimCluster::copy(size_t i) {
-  CHECK(!up(i));
+  CHECK(!up(i) || !options_.lmdb);
   const storage::LmdbCheckpointDisk* lmdb = slots_[i]->lmdb.get();
   return {machine(i).disk().image(), *slots_[i]->checkpoint,
           lmdb == nullptr ? Bytes() : lmdb->image()};
@@ -163,6 +172,7 @@ void SimCluster::put_back(size_t i, const Copy& copy) {
   CHECK(!up(i));
   world_.line(host(i) + " gets an old copy of its disk");
   machine(i).disk().restore(*copy.disk);
+  slots_[i]->refused = false;
   slots_[i]->checkpoint = std::make_shared<storage::MapCheckpointDisk>(copy.checkpoint);
   if (slots_[i]->lmdb != nullptr) slots_[i]->lmdb->put_back(copy.lmdb);
 }

@@ -7,7 +7,7 @@
 // Sessions of workloads run on a node's executor in its life's scope, so they die with it. A node
 // whose store fails is killed by the cluster, as its process would end, and comes back after a
 // moment, as under a supervisor; so does one that fails to start. One that was removed comes back
-// with empty disks, as a new node.
+// with empty disks, as a new node, and so does one whose old copy was expected to be refused.
 #pragma once
 
 #include <functional>
@@ -39,6 +39,8 @@ struct Binary {
   Version oldest = kOldestVersion, newest = kNewestVersion;
   bool operator==(const Binary&) const = default;
 };
+// This build as `--newest` makes it play the previous release.
+inline constexpr Binary kPreviousBinary{kOldestVersion, kOldestVersion};
 
 class SimCluster {
  public:
@@ -55,6 +57,7 @@ class SimCluster {
     bool measures_steps = false;          // nodes are as busy as their steps say, at the least cost
     size_t clients = 0;  // that each node says it has: several keep log syncs off the executor
     std::string host_prefix = "n";
+    Binary binary;       // that hosts begin with
     Binary next_binary;  // of the release that the workload `upgrade` goes to
   };
 
@@ -75,10 +78,11 @@ class SimCluster {
   void kill(size_t i, runtime::SimCrash how);
   // Kills it and takes its disks away: what starts there next is a new node at the old address.
   void wipe(size_t i);
-  // When it can't start since its store is damaged it gets new disks, as an operator would give it.
-  // Holds until then.
+  // When it can't start since its store is damaged, or stops since the damage took its last writes,
+  // it gets new disks, as an operator would give it. Holds until then.
   void replace_if_damaged(size_t i) { slots_[i]->replaced_if_damaged = true; }
-  // What a backup of its directory would be, taken and put back while it is down.
+  // What a backup of its directory would be, or a snapshot if it is up. It is put back while it is
+  // down. With LMDB it is also taken only then.
   struct Copy {
     std::shared_ptr<const runtime::SimDisk::Image> disk;
     storage::MapCheckpointDisk checkpoint;
@@ -88,6 +92,14 @@ class SimCluster {
   storage::MapCheckpointDisk& checkpoint(size_t i) { return *slots_[i]->checkpoint; }
   Copy copy(size_t i);
   void put_back(size_t i, const Copy& copy);
+  // The host has an old copy, and these stores have durably seen it further. Until it is refused and
+  // gets new disks, node() gives null for it.
+  void expect_refusal(size_t i, std::set<StoreId> informed) {
+    slots_[i]->informed = std::move(informed);
+  }
+  const std::set<StoreId>& informed_of_old_copy(size_t i) const { return slots_[i]->informed; }
+  // Whether the node on these disks was refused as an old copy, although nothing expected that.
+  bool refused_as_old_copy(size_t i) const { return slots_[i]->refused; }
   bool is_witness(size_t i) const { return options_.witnesses.contains(i); }
   bool up(size_t i) const { return slots_[i]->env != nullptr; }
   // Null while it is down or has not found its place yet.
@@ -133,6 +145,8 @@ class SimCluster {
     std::shared_ptr<storage::MapCheckpointDisk> checkpoint;
     std::shared_ptr<storage::LmdbCheckpointDisk> lmdb;  // null: the model is used
     bool replaced_if_damaged = false;
+    std::set<StoreId> informed;
+    bool refused = false;
     std::unique_ptr<runtime::SimNodeEnv> env;
     std::unique_ptr<SimNode> node;
     std::unique_ptr<runtime::TaskScope> sessions;  // goes first

@@ -68,7 +68,7 @@ runtime::Task<Status> DurableLog::recover(LogCheckpoint checkpoint) {
   if (recovered.torn_batch != 0) {
     env_.log.info("truncated torn batch {} from the log", recovered.torn_batch);
   }
-  synced_batch_ = recovered.last_batch;
+  synced_batch_ = batches_.recovered = batches_.durable = recovered.last_batch;
   next_batch_ = recovered.last_batch + 1;
   log_start_ = recovered.log_start;
   for (auto& [range, group] : groups_) {

@@ -85,6 +85,7 @@ class DurableLog : public LogStore {
   std::vector<RangeId> ranges() const override;
   std::vector<RangeId> removed_ranges() const override;
   LogIndex durable_index(RangeId range) const override;
+  Batches batches() const override { return batches_; }
   std::vector<DamagedReplica> damaged() const override;
   void set_damaged(RangeId range) override;
   void set_sync_place(runtime::SyncPlace place) override { place_ = place; }
@@ -175,6 +176,7 @@ class DurableLog : public LogStore {
   uint64_t position_ = 0;
   uint64_t next_batch_ = 1;
   uint64_t synced_batch_ = 0;
+  Batches batches_;
   uint64_t log_start_ = 1;
   uint64_t checkpoint_batch_ = 0;
   bool writing_ = false;

@@ -82,6 +82,13 @@ class LogStore {
   // The last index of the range's log that is synced and not replaced since.
   virtual LogIndex durable_index(RangeId range) const = 0;
 
+  // Batches are numbered consecutively over the whole life of the store, restarts included.
+  struct Batches {
+    uint64_t recovered = 0;  // the last one that was found at open
+    uint64_t durable = 0;    // that one, or the last synced one since then that has records
+  };
+  virtual Batches batches() const = 0;
+
   // --- damage found at open, until mended by an append at or below it, a reset or a removal ---
   virtual std::vector<DamagedReplica> damaged() const = 0;  // sorted by range
   // What the engine holds of the range's replica is damaged: it is gone, as one of whose log an

@@ -2,7 +2,6 @@
 
 #include "base/archive.h"
 #include "base/mark.h"
-#include "raft/driver/raft_frame.h"
 #include "runtime/fault_points.h"
 #include "runtime/sync.h"
 
@@ -209,6 +208,7 @@ void MultiRaft::receive(BytesView bytes) {
     MARK("raft: a frame for a store that was here before");
     return;
   }
+  if (admits && !admits(frame)) return;
   for (Message& m : frame.messages) {
     if (Status s = clock_.update(m.clock); !s.ok()) {
       // Whose clock that is, this node finds out now (on_doubt), and goes by the right time when
@@ -231,7 +231,8 @@ void MultiRaft::receive(BytesView bytes) {
 void MultiRaft::send_stray(StoreId to, Message message) {
   if (failed_) return;
   message.clock = clock_.now();
-  send_(to, proto::encode(RaftFrame{options_.store, to, {std::move(message)}}));
+  RaftFrame frame{options_.store, to, {std::move(message)}};
+  send_(frame);
 }
 
 void MultiRaft::wake_groups_with(StoreId peer) {
@@ -393,12 +394,12 @@ bool MultiRaft::flush_outbox() {
       replicates |= !m.entries.empty();
       frame.messages.push_back(std::move(m));
       if (bytes >= kFrameEntryBytes) {
-        send_(to, proto::encode(frame));
+        send_(frame);
         frame.messages.clear();
         bytes = 0;
       }
     }
-    if (!frame.messages.empty()) send_(to, proto::encode(frame));
+    if (!frame.messages.empty()) send_(frame);
   }
   if (replicates && options_.pace > runtime::Duration::zero() &&
       !std::exchange(pacer_.running, true))

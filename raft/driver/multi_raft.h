@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "raft/core/raft.h"
+#include "raft/driver/raft_frame.h"
 #include "runtime/env.h"
 #include "runtime/hlc.h"
 #include "runtime/task.h"
@@ -107,8 +108,8 @@ class Group {
 
 class MultiRaft {
  public:
-  // Frames to the raft channel of a peer store; drops what has no address.
-  using Send = std::function<void(StoreId to, Bytes frame)>;
+  // Frames to the raft channel of a peer store; drops what has no address. It may complete the frame.
+  using Send = std::function<void(RaftFrame& frame)>;
   struct Options {
     StoreId store;
     runtime::Duration tick = std::chrono::milliseconds(100);
@@ -127,6 +128,8 @@ class MultiRaft {
 
   // One frame of a peer store. Messages for groups that are not here go to `unknown`.
   void receive(BytesView frame);
+  // Asked before the messages of a frame are read; false drops them. Null: always true.
+  std::function<bool(const RaftFrame& frame)> admits;
   std::function<void(StoreId from, Message message)> unknown;
   // Whether several clients wait for this executor: then log syncs go to a helper thread. Where few
   // do, as on a follower, a sync in place spares two wakes (docs/decisions/0001). Null: always.

@@ -5,6 +5,7 @@
 #include "range/cluster/cluster.h"
 #include "range/cluster/liveness.h"
 #include "range/cluster/node_version.h"
+#include "range/cluster/store_history.h"
 #include "range/wire/messages.h"
 #include "storage/testing/store_world.h"
 
@@ -41,7 +42,10 @@ TEST(NodeFormats, liveness) {
                                               "0900000000000000"
                                               "00"));
   runtime::Hlc clock(*w.env->env().clock, 250'000);
-  Liveness liveness(w.env->env(), w.log(), clock, {.store = StoreId(1)}, [](StoreId, Bytes) {});
+  const VersionGate gate;
+  StoreHistory history(w.env->env(), w.log(), gate);
+  Liveness liveness(w.env->env(), w.log(), history, clock, {.store = StoreId(1)},
+                    [](StoreId, Bytes) {});
   liveness.on_change = [](StoreId) {};
   ASSERT_TRUE(w.env->run(liveness.start()).ok());
   EXPECT_EQ(liveness.supported_epoch(StoreId(2)), StoreEpoch(5));
@@ -63,8 +67,12 @@ TEST(NodeFormats, clock_bound_and_the_mark_of_an_old_copy) {
   storage::testing::StoreWorld w(1);
   ASSERT_TRUE(w.open().ok());
   runtime::Hlc clock(*w.env->env().clock, 250'000);
-  const auto start = [&] {
-    Liveness liveness(w.env->env(), w.log(), clock, {.store = StoreId(1)}, [](StoreId, Bytes) {});
+  const auto start = [&]() -> Status {
+    const VersionGate gate;
+    StoreHistory history(w.env->env(), w.log(), gate);
+    RETURN_IF_ERROR(w.env->run(history.start(false)));
+    Liveness liveness(w.env->env(), w.log(), history, clock, {.store = StoreId(1)},
+                      [](StoreId, Bytes) {});
     liveness.on_change = [](StoreId) {};
     return w.env->run(liveness.start());
   };
@@ -76,6 +84,22 @@ TEST(NodeFormats, clock_bound_and_the_mark_of_an_old_copy) {
   EXPECT_GT(clock.now(), bound);
   w.log().put_local("outdated", "1");
   EXPECT_FALSE(start().ok());
+}
+
+TEST(NodeFormats, timelines_and_what_was_seen_of_peers) {
+  storage::testing::StoreWorld w(1);
+  ASSERT_TRUE(w.open().ok());
+  w.log().put_local("timelines", bytes_of_hex("010700"));  // timeline 7, from batch 0 on
+  w.log().put_local("seen", bytes_of_hex("01020905"));     // store 2 on timeline 9, at batch 5
+  VersionGate gate;
+  gate.raise(raft::kStoreHistories);
+  StoreHistory history(w.env->env(), w.log(), gate);
+  ASSERT_TRUE(w.env->run(history.start(false)).ok());
+  EXPECT_TRUE(to_hex(w.log().local("timelines")).starts_with("020700"));
+  EXPECT_EQ(history.stamp(StoreId(2)).seen, (raft::LogPosition{9, 5}));
+  EXPECT_TRUE(history.admit(StoreId(2), {.own = {9, 6}, .seen = {7, 0}}));
+  history.save_seen();
+  EXPECT_EQ(to_hex(w.log().local("seen")), "01020906");
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include "base/archive.h"
 #include "base/mark.h"
 #include "range/check_rule.h"
+#include "range/cluster/store_history.h"
 #include "range/wire/messages.h"
 #include "runtime/sync.h"
 
@@ -11,6 +12,8 @@ namespace {
 
 // A support epoch has the store's restart count in the high bits, withdrawals in the low ones.
 constexpr int kIncarnationShift = 24;
+// More restarts than a store is assumed to have made after a copy of it was taken.
+constexpr uint64_t kIncarnationsSkipped = 1 << 20;
 // With more peers than this, the renewals of one step share a sync.
 constexpr size_t kPeersSyncedSingly = 7;
 
@@ -20,16 +23,16 @@ int64_t micros(runtime::Duration d) {
 Bytes promise_key(StoreId peer) { return "support/" + peer.to_string(); }
 constexpr BytesView kEpochKey = "epoch";
 constexpr BytesView kClockKey = "clock";
-constexpr BytesView kOutdatedKey = "outdated";  // this disk is an old copy: never again
 constexpr BytesView kPeersKey =
     "supported";  // the stores with a promise_key, since local keys can't be listed
 
 }  // namespace
 
-Liveness::Liveness(runtime::Env& env, storage::LogStore& log, runtime::Hlc& clock, Options options,
-                   Send send)
+Liveness::Liveness(runtime::Env& env, storage::LogStore& log, StoreHistory& history,
+                   runtime::Hlc& clock, Options options, Send send)
     : env_(env),
       log_(log),
+      history_(history),
       clock_(clock),
       options_(options),
       send_(std::move(send)),
@@ -38,11 +41,10 @@ Liveness::Liveness(runtime::Env& env, storage::LogStore& log, runtime::Hlc& cloc
 bool Liveness::has_restarted() const { return epoch_.value >> kIncarnationShift > 1; }
 
 runtime::Task<Status> Liveness::start() {
-  if (!log_.local(kOutdatedKey).empty()) co_return outdated();
   uint64_t incarnation = 0;
   if (Bytes kept = log_.local(kEpochKey); !kept.empty())
     CO_RETURN_IF_ERROR(decode(kept, incarnation));
-  ++incarnation;
+  incarnation += history_.awaits_recovery() ? kIncarnationsSkipped : 1;
   epoch_ = StoreEpoch(incarnation << kIncarnationShift);
   log_.put_local(kEpochKey, encode(incarnation));
   if (Bytes kept = log_.local(kClockKey); !kept.empty())
@@ -155,6 +157,7 @@ runtime::Task<void> Liveness::renew() {
   stage_clock_bound();
   const Timestamp staged = clock_bound_staged_;
   const runtime::Instant began = env_.executor->now();
+  history_.save_seen();  // in the same batch
   Status synced = co_await log_.sync();
   if (!synced.ok()) co_return;  // the store is stopping
   clock_bound_ = staged;
@@ -178,9 +181,13 @@ runtime::Task<void> Liveness::renew() {
 void Liveness::ask(StoreId peer) {
   StoreEpoch& epoch = asked_with_[peer];
   if (epoch < epoch_) epoch = epoch_;
-  const Timestamp now = clock_.now();
-  send_(peer, proto::encode(SupportFrame{SupportKind::kAsk, options_.store, peer, epoch,
-                                         now.add_micros(micros(options_.support)), now}));
+  send(SupportKind::kAsk, peer, epoch, clock_.now().add_micros(micros(options_.support)));
+}
+
+void Liveness::send(SupportKind kind, StoreId to, StoreEpoch epoch, Timestamp until) {
+  if (!history_.standing().ok()) return;
+  send_(to, proto::encode(SupportFrame{kind, options_.store, to, epoch, until, clock_.now(),
+                                       history_.stamp(to)}));
 }
 
 void Liveness::receive(BytesView bytes) {
@@ -193,6 +200,7 @@ void Liveness::receive(BytesView bytes) {
     MARK("range: a promise for a store that was here before");
     return;  // for one that was at this address before
   }
+  if (!history_.admit(frame.from, frame.history)) return;
   if (Status s = clock_.update(frame.clock); !s.ok()) {
     MARK("range: a promise from a clock that is out of bounds");
     env_.log.warning("liveness message from s{} rejected: {}", frame.from.value, s.message());
@@ -219,9 +227,7 @@ void Liveness::receive(BytesView bytes) {
         MARK("range: word of a later life comes to the later life");
         break;
       }
-      MARK("range: a store is an old copy");
-      env_.log.error("s{} has seen a later incarnation of this store", frame.from.value);
-      scope_.spawn(give_up());
+      history_.give_up(frame.from);
       break;
     case SupportKind::kClosed:
       if (frame.epoch < asked_with_[frame.from]) break;
@@ -230,21 +236,6 @@ void Liveness::receive(BytesView bytes) {
       ask(frame.from);
       break;
   }
-}
-
-Status Liveness::outdated() {
-  return failed_precondition(
-             "the data directory is an old copy: the cluster has seen a later incarnation of this "
-             "node")
-      .with_hint(
-          "Remove the directory and restart the node. The cluster will replace its replicas.");
-}
-
-// A restart would raise the epoch to where nobody could tell any more.
-runtime::Task<void> Liveness::give_up() {
-  log_.put_local(kOutdatedKey, "1");
-  (void)co_await log_.sync();
-  if (on_outdated) on_outdated(outdated());
 }
 
 runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp until) {
@@ -257,10 +248,9 @@ runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp un
       epoch.value >> kIncarnationShift == promise.epoch.value >> kIncarnationShift;
   if (epoch.value >> kIncarnationShift < promise.epoch.value >> kIncarnationShift) {
     // Late, or from a store that has lost a life it had lived: an old copy of its disk. The asker
-    // knows which (safety: damaged-replica).
+    // knows which (safety: old-copy).
     MARK("range: support is asked for in an earlier life");
-    send_(from, proto::encode(SupportFrame{
-                    SupportKind::kOutdated, options_.store, from, epoch, {}, clock_.now()}));
+    send(SupportKind::kOutdated, from, epoch, {});
     co_return;
   }
   if (!promise.withdrawn &&
@@ -270,8 +260,7 @@ runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp un
   }
   if (epoch < promise.epoch || (epoch == promise.epoch && promise.withdrawn &&
                                 !options_.planted.has<"regrant_closed_epoch">())) {
-    send_(from, proto::encode(SupportFrame{
-                    SupportKind::kClosed, options_.store, from, promise.epoch, {}, clock_.now()}));
+    send(SupportKind::kClosed, from, promise.epoch, {});
     co_return;
   }
   const bool new_epoch = epoch != promise.epoch || promise.withdrawn;
@@ -297,8 +286,7 @@ runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp un
     view_.set_supports(from, epoch);
     on_change(from);
   }
-  send_(from, proto::encode(SupportFrame{SupportKind::kGranted, options_.store, from, epoch,
-                                         promise.until, clock_.now()}));
+  send(SupportKind::kGranted, from, epoch, promise.until);
 }
 
 runtime::Task<void> Liveness::withdraw_expired() {

@@ -26,6 +26,9 @@
 
 namespace quorate::range {
 
+class StoreHistory;
+enum class SupportKind : uint8_t;
+
 class Liveness {
  public:
   struct Options {
@@ -38,8 +41,8 @@ class Liveness {
   };
   using Send = std::function<void(StoreId to, Bytes frame)>;
 
-  Liveness(runtime::Env& env, storage::LogStore& log, runtime::Hlc& clock, Options options,
-           Send send);
+  Liveness(runtime::Env& env, storage::LogStore& log, StoreHistory& history, runtime::Hlc& clock,
+           Options options, Send send);
 
   // Raises the epoch, takes the durable promises back into force, and waits until the physical
   // clock has reached the durable bound: at most the horizon. Before any group starts.
@@ -48,8 +51,6 @@ class Liveness {
   void receive(BytesView frame);
   // Called when an epoch began or ended, or support for us lapsed: quiet groups must look again.
   std::function<void(StoreId peer)> on_change;
-  // A peer remembers a later life of this store than this one: the store must stop.
-  std::function<void(Status)> on_outdated;
 
   const raft::SupportView& view() const { return view_; }
   StoreEpoch epoch() const { return epoch_; }  // of this life of the store
@@ -77,8 +78,7 @@ class Liveness {
   runtime::Task<void> renew();
   runtime::Task<void> withdraw_expired();
   runtime::Task<void> grant(StoreId from, StoreEpoch epoch, Timestamp until);
-  static Status outdated();
-  runtime::Task<void> give_up();
+  void send(SupportKind kind, StoreId to, StoreEpoch epoch, Timestamp until);
   void ask(StoreId peer);
   void notice_lapses();
   void stage_clock_bound();
@@ -86,6 +86,7 @@ class Liveness {
 
   runtime::Env& env_;
   storage::LogStore& log_;
+  StoreHistory& history_;
   runtime::Hlc& clock_;
   const Options options_;
   Send send_;

@@ -2,6 +2,7 @@
 
 #include "base/mark.h"
 #include "range/check_rule.h"
+#include "range/cluster/store_history.h"
 #include "range/concurrency/written_keys.h"
 #include "range/eval/latch_plan.h"
 #include "range/keys.h"
@@ -62,6 +63,9 @@ Store::Store(runtime::Env& env, runtime::Hlc& clock, runtime::Rpc& rpc, Cluster&
   rpc_.handle(Method::kVoter, [this](runtime::PeerId, Bytes request) {
     return on_voter_query(std::move(request));
   });
+  rpc_.handle(Method::kHistory, [this](runtime::PeerId, Bytes request) {
+    return on_history_query(std::move(request));
+  });
   rpc_.handle(Method::kBatch,
               [this](runtime::PeerId, Bytes request) { return on_batch(std::move(request)); });
 }
@@ -118,6 +122,7 @@ Store::~Store() {
   replicas_.clear();
   raft_.reset();
   liveness_.reset();
+  history_.reset();
 }
 
 void Store::send_to_store(StoreId to, runtime::Channel channel, Bytes frame) {
@@ -140,32 +145,31 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
                       co_await storage::Engine::open(env_, engine_options, std::move(checkpoint)));
   written_keys_ = std::make_unique<WrittenKeys>(*env_.executor, options_.limits.written_key_bytes);
   births_ = std::make_unique<Births>(engine_->log());
+  CO_RETURN_IF_ERROR(co_await open_history());
   Liveness::Options liveness_options = options_.liveness;
   liveness_options.store = options_.id;
   liveness_options.planted = options_.planted;
   liveness_ = std::make_unique<Liveness>(
-      env_, engine_->log(), clock_, liveness_options, [this](StoreId to, Bytes frame) {
+      env_, engine_->log(), *history_, clock_, liveness_options, [this](StoreId to, Bytes frame) {
         send_to_store(to, runtime::Channel::kLiveness, std::move(frame));
       });
   liveness_->on_change = [this](StoreId peer) {
     if (raft_ != nullptr) raft_->wake_groups_with(peer);
   };
-  liveness_->on_outdated = [this](Status why) {
-    if (on_failure) on_failure(std::move(why));
-  };
-  CO_RETURN_IF_ERROR(co_await liveness_->start());
+  CO_RETURN_IF_ERROR(co_await start_liveness_and_ask_peers());
   raft::MultiRaft::Options raft_options{options_.id, options_.raft_tick, options_.raft_pace};
   raft_ = std::make_unique<raft::MultiRaft>(
       env_, engine_->log(), clock_, liveness_->view(), raft_options,
-      [this](StoreId to, Bytes frame) {
-        send_to_store(to, runtime::Channel::kRaft, std::move(frame));
-      },
+      [this](raft::RaftFrame& frame) { send_raft_frame(frame); },
       [this](Status s) {
         if (s.code() == StatusCode::kCorruption)
           scope_.spawn(stop_damaged(std::move(s)));
         else if (on_failure)
           on_failure(s);
       });
+  raft_->admits = [this](const raft::RaftFrame& frame) {
+    return history_->admit(frame.from, frame.history) && !history_->awaits_recovery();
+  };
   raft_->crowded = crowded;
   raft_->apply_stalled = [this] { return engine_->apply_stalled(); };
   raft_->wait_for_room = [this] { return engine_->wait_for_room({}, runtime::Instant::never()); };
@@ -173,6 +177,7 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
   for (RangeId range : engine_->log().ranges()) CO_RETURN_IF_ERROR(co_await start_replica(range));
   finish_removals();
   raft_->start();
+  if (history_->awaits_recovery()) scope_.spawn(await_recovery());
   co_return Status();
 }
 

@@ -25,6 +25,8 @@
 
 namespace quorate::range {
 
+class StoreHistory;
+
 struct RangeStatus {
   RangeDescriptor descriptor;
   bool leads = false;
@@ -107,6 +109,7 @@ class Store {
   storage::Engine& engine() { return *engine_; }
   WrittenKeys& written_keys() { return *written_keys_; }
   Cluster& cluster() { return cluster_; }
+  StoreHistory& history() { return *history_; }
   Liveness& liveness() { return *liveness_; }
   raft::MultiRaft& raft() { return *raft_; }
   runtime::Rpc& rpc() { return rpc_; }
@@ -170,6 +173,13 @@ class Store {
   Replica& add_replica(ReplicaId id, RangeDescriptor descriptor, raft::ConfState conf);
   runtime::Task<void> reap_retired();
   void send_to_store(StoreId to, runtime::Channel channel, Bytes frame);
+  // store_old_copies.cc
+  runtime::Task<Status> open_history();
+  runtime::Task<Status> start_liveness_and_ask_peers();
+  runtime::Task<Status> compare_histories(Identity::Home peer);
+  runtime::Task<Result<Bytes>> on_history_query(Bytes request);
+  void send_raft_frame(raft::RaftFrame& frame);
+  runtime::Task<void> await_recovery();
   // store_splits.cc
   runtime::Task<void> start_recovered_child(RangeId range);
   runtime::Task<void> start_child(RangeId range, raft::HardState hard_state, raft::Birth birth);
@@ -211,6 +221,7 @@ class Store {
   std::unique_ptr<storage::Engine> engine_;
   std::unique_ptr<WrittenKeys> written_keys_;
   std::unique_ptr<Births> births_;
+  std::unique_ptr<StoreHistory> history_;
   std::unique_ptr<Liveness> liveness_;
   PeerStores peers_;
   std::unique_ptr<raft::MultiRaft> raft_;

@@ -15,9 +15,10 @@ struct SupportFrame {
   StoreId from, to;
   StoreEpoch epoch;
   Timestamp until, clock;
+  raft::HistoryStamp history;
   template <class A>
   void serialize(A& a) {
-    a(kind, from, to, epoch, until, clock);
+    a(kind, from, to, epoch, until, clock, proto::since(raft::kStoreHistories, history));
   }
 };
 

@@ -49,6 +49,7 @@ struct Method {
     kClosable = 76,         // up to which time closing pushes no transaction of a node
     kLedChanges = 77,       // the changes in the ranges that a node leads
     kRecoveryStep = 80,     // a step of `quorate cluster recover`
+    kHistory = 81,          // a starting store and a peer compare what they have seen of each other
     kBackupProbe = 90,      // whether a node sees an object in a folder for backups
   };
 };

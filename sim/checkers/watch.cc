@@ -62,6 +62,7 @@ void Watch::look() {
   if (std::string wrong = limits_.look(); !wrong.empty()) report(std::move(wrong));
   if (std::string wrong = membership_.look(); !wrong.empty()) report(std::move(wrong));
   if (std::string wrong = placement_.look(); !wrong.empty()) report(std::move(wrong));
+  if (std::string wrong = old_copies_.look(); !wrong.empty()) report(std::move(wrong));
   if (std::string wrong = replication_.look(); !wrong.empty()) report(std::move(wrong));
 }
 

@@ -15,6 +15,7 @@
 //  - no move costs a range a voter (placement.h);
 //  - no leader is stuck on a follower (replication.h);
 //  - after a disk fault, replicas agree on old versions (old_versions.h);
+//  - an old copy of a disk takes no part, and nothing else is taken for one (old_copies.h);
 //  - what nodes keep in memory (limits_watch.h).
 #pragma once
 
@@ -24,6 +25,7 @@
 #include "sim/checkers/elections.h"
 #include "sim/checkers/limits_watch.h"
 #include "sim/checkers/membership.h"
+#include "sim/checkers/old_copies.h"
 #include "sim/checkers/old_versions.h"
 #include "sim/checkers/placement.h"
 #include "sim/checkers/replication.h"
@@ -84,6 +86,7 @@ class Watch {
   LimitsWatch limits_;
   Replication replication_{cluster_};
   PlacementWatch placement_{cluster_};
+  OldCopies old_copies_{cluster_};
   OldVersions old_versions_{cluster_};
   std::map<NodeId, ClockSeen> clocks_;
   std::map<RangeId, RangeSeen> ranges_;
