@@ -33,7 +33,7 @@ TEST(Feature, is_refused_by_name_until_its_version_is_active) {
   EXPECT_TRUE(gate.active(kExample));
 }
 
-constexpr Feature kLaterField{Version(version_number(kNewestVersion) + 1), "a later field"};
+constexpr Feature kLaterField{kAfterOldest, "a later field"};
 
 struct WithLaterField {
   uint64_t early = 0, later = 0;
@@ -45,8 +45,8 @@ struct WithLaterField {
 
 TEST(Feature, has_fields_that_an_older_binary_refuses) {
   WithLaterField message{1, 0};
-  EXPECT_TRUE(proto::decode(proto::encode(message), message).ok());
-  EXPECT_FALSE(proto::decode(proto::encode(WithLaterField{1, 2}), message).ok());
+  EXPECT_TRUE(proto::decode(proto::encode(message), message, kOldestVersion).ok());
+  EXPECT_FALSE(proto::decode(proto::encode(WithLaterField{1, 2}), message, kOldestVersion).ok());
   EXPECT_TRUE(proto::decode(proto::encode(WithLaterField{1, 2}), message, kLaterField).ok());
   EXPECT_EQ(message.later, 2u);
 }

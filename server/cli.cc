@@ -151,9 +151,10 @@ bool check_start_flags(const StartFlags& flags, const StartMessages& messages) {
     return false;
   }
   if (flags.newest < version_number(kOldestVersion)) {
-    messages.tell(LogLevel::kWarning, "quorate: warning: ",
-                  fmt::format("--newest {} has no effect: cluster version {} is used", flags.newest,
-                              version_number(kOldestVersion)));
+    messages.tell(
+        LogLevel::kWarning, "quorate: warning: ",
+        fmt::format("--newest {} is older than this release serves: cluster version {} is used",
+                    flags.newest, version_number(kOldestVersion)));
   }
   if (!flags.advertise.empty() || !is_wildcard(flags.rpc)) return true;
   const std::string problem =
@@ -215,6 +216,7 @@ int start(const StartFlags& flags) {
   }
   kv.upkeep.placement.locality = flags.locality;
   kv.witness = flags.witness;
+  kv.newest = std::max(Version(flags.newest), kOldestVersion);
   kv.finalize_after = std::chrono::seconds(flags.finalize_after);
   options.node.drain_wait = std::chrono::seconds(flags.drain_wait);
   options.node.keep_quorum = true;
@@ -394,7 +396,9 @@ void add_upgrade_flags(CLI::App* start, StartFlags& flags) {
       ->capture_default_str();
   start
       ->add_option("--newest", flags.newest,
-                   "has no effect; accepted for scripts of earlier releases")
+                   "the newest cluster version that this node accepts; 4 keeps the way back to "
+                   "release 0.3 open, and lower numbers count as 4")
+      ->capture_default_str()
       ->check(CLI::Range(2u, version_number(kNewestVersion)));
 }
 

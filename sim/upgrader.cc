@@ -16,8 +16,8 @@ runtime::Task<void> operator_does(node::KvNode* node, std::string_view what,
 }  // namespace
 
 Binary Upgrader::next_binary(runtime::Random random) {
-  const auto next = Version(version_number(kNewestVersion) + 1);
-  return {random.chance(0.4) ? next : kNewestVersion, next};
+  const auto next = Version(version_number(kOldestVersion) + 1);
+  return {random.chance(0.4) ? next : kOldestVersion, next};
 }
 
 // Null unless the node serves or waits for a migration.

@@ -1,6 +1,7 @@
-// The operator of the workload `upgrade`. It takes the cluster to an imagined next release, whose
-// cluster version is one higher and brings nothing else. With some seeds that release runs beside
-// this one; with the others it serves only its own version, and must migrate.
+// The operator of the workload `upgrade`. It takes the cluster from kOldestVersion to the version
+// after it, which is an imagined one without features if this binary has none. With some seeds the
+// new binary runs beside the old one; with the others it serves only its own version, and must
+// migrate.
 //
 // Among all other faults the operator restarts nodes with the new binary and with the old one, holds
 // and finalizes, and lets a node of the old release ask to join at that very moment.
@@ -17,7 +18,10 @@ class Upgrader {
   static constexpr std::string_view kWorkload = "upgrade";
   static Binary next_binary(runtime::Random random);
   Upgrader(SimCluster& cluster, runtime::Random random)
-      : cluster_(cluster), random_(random), old_(), next_(cluster.options().next_binary) {}
+      : cluster_(cluster),
+        random_(random),
+        old_(cluster.options().binary),
+        next_(cluster.options().next_binary) {}
   ~Upgrader() { *alive_ = false; }
 
   void start() { step(); }

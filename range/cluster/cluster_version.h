@@ -29,8 +29,11 @@ class ClusterVersion {
   };
   runtime::Task<Result<Report>> report();
 
-  // Raises the version to this binary's newest, held or not. An error names who is in the way.
-  runtime::Task<Status> finalize() { return raise(own_.versions().newest, true); }
+  // Raises the version to this binary's newest, held or not. An error names who is in the way. During
+  // a migration it goes only to the oldest, which keeps the way back to the previous release.
+  runtime::Task<Status> finalize() {
+    return raise(own_.must_migrate() ? own_.versions().oldest : own_.versions().newest, true);
+  }
   // Keeps the version until finalize(). Fails once promises are being collected.
   runtime::Task<Status> hold();
   // The node is refused from now on, its replicas are replaced, and no version waits for it.

@@ -42,7 +42,9 @@ NodeVersion::~NodeVersion() {
 
 // The data of every earlier version opens.
 Status NodeVersion::check(Version version) const {
-  return check_binary(options_.release, versions(), std::max(version, options_.oldest));
+  Status known = check_binary(options_.release, versions(), std::max(version, options_.oldest));
+  if (known.ok() || version > kNewestVersion) return known;
+  return std::move(known).with_hint("This release knows that version: start it without --newest.");
 }
 
 Status NodeVersion::check_peer(std::string_view release, const Versions& binary,

@@ -41,7 +41,7 @@ Result<CommandView> view_command(BytesView encoded) {
 }
 
 // Planted bug gate_below_raft: an effect that the entry does not ask for.
-constexpr Feature kStampedEntries{Version(version_number(kNewestVersion) + 1), "a stamped entry"};
+constexpr Feature kStampedEntries{Version(version_number(kOldestVersion) + 1), "a stamped entry"};
 std::shared_ptr<const Bytes> with_stamp(RangeId range, LogIndex index, BytesView operations) {
   storage::WriteBatch batch;
   batch.put(storage::Keyspace::kRange,

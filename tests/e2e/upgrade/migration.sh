@@ -3,6 +3,7 @@
 # Three nodes that release 0.2 left (tests/stored/cluster-0.2) migrate to this build: under kill -9, on hold, and with a
 # node that is lost. Beside a running node of 0.2 this build refuses to start. With the real binary, that release is the
 # running node, and it must serve again after the refusal and after the hold.
+# The migration ends at cluster version 4. The cluster then goes on to version 5, unless --newest holds it back.
 # ROUNDS=N repeats the part with kill -9, and SEED=N repeats its choices.
 set -u
 old=${1:+$(realpath "$1")}
@@ -136,10 +137,18 @@ for round in $(seq "${ROUNDS:-1}"); do
 done
 
 echo "--newest"
-kill -TERM "${node_pid[1]}"
-wait "${node_pid[1]}"
-node_flags="--newest 3" node_start 1
+restart() { kill -TERM "${node_pid[1]}"; wait "${node_pid[1]}"; node_flags=$1 node_start 1; }
+restart "--newest 3"
 wait_sql 1
-says "$(log_of 1)" "--newest 3 has no effect: cluster version 4 is used"
+says "$(log_of 1)" "--newest 3 is older than this release serves: cluster version 4 is used"
+expect_soon 2 "SELECT min(newest_version) FROM quorate.versions" 4
+soon_says "knows cluster versions only up to 4" admin 2 cluster version --finalize
+restart ""
+wait_sql 1
+expect_soon 2 "SELECT min(newest_version) FROM quorate.versions" 5
+soon_says "cluster version 5"$'\n' admin 2 cluster version --finalize
+expect "$(insist 1 "TABLE total")" "301|45150" "the rows at version 5"
+restart "--newest 4"
+soon_says "start it without --newest" log_of 1
 expect "$("$quorate" --version)" "$("$quorate" version)" "--version"
 echo "migration: passed"

@@ -1,17 +1,23 @@
 #!/bin/bash
 # upgrade.sh [ROUNDS [OLD_BINARY]]
 # Three nodes under load and schema changes go from the previous release to this build and back, ROUNDS times and one
-# node at a time. Then the upgrade is finalized, and nodes leave. Without OLD_BINARY this build plays both parts.
+# node at a time. Then the upgrade is finalized, and nodes leave. Without OLD_BINARY this build plays the old
+# one with --newest.
 # STATEMENT_LIMIT=2 fails on a statement slower than that.
 # BENCHMARKS=1 adds sysbench and TPC-C to the load.
 set -u
 rounds=${1:-1} old=${2:+$(realpath "$2")}
 source "$(dirname "$0")/../fixture/cluster.bash"
 needs_python psycopg2
+previous=4 # the cluster version of the previous release
+mkdir "$cluster_dir/backups"
+node_flags="--backup-dir $cluster_dir/backups"
+old_flags=$node_flags
+[ -n "$old" ] || old_flags+=" --newest $previous"
 new=$quorate old=${old:-$quorate}
 [ -z "${BENCHMARKS:-}" ] || source ./upgrade_benchmarks.bash
 
-start_old() { quorate=$old node_start "$1"; }
+start_old() { quorate=$old node_flags=$old_flags node_start "$1"; }
 start_new() { node_start "$1"; }
 admin() { "$new" "${@:2}" --rpc "127.0.0.1:$(rpc_port "$1")" --timeout "$(within 60)" 2>&1; }
 says() { case "$1" in *"$2"*) ;; *) fail "expected \"$2\", got \"$1\"" ;; esac; }
@@ -67,10 +73,22 @@ make_objects() {
 use_objects() {
   expect "$(insist 3 "SELECT a FROM p$round WHERE j @> '[2]'; SET ROLE r$round; TABLE v$round")" $'2\nb' "objects of the new binary"
 }
+# back_up FOLDER VERSION: a release refuses a backup whose header names a cluster version that it does not know.
+back_up() {
+  local out
+  out=$(sql 1 "BACKUP INTO 'file://$1'") || fail "a backup: $out"
+  expect "$(od -An -tu1 -j5 -N1 "$cluster_dir/backups/$1"/*/key | xargs)" $previous "the version of the key of $1"
+  expect "$(od -An -tu1 -j5 -N1 "$cluster_dir/backups/$1"/*/manifest/* | xargs)" "$2" "the version of the manifest of $1"
+}
+restore_backup() {
+  local out
+  out=$(sql 3 "CHECK BACKUP 'file://$1'" && sql 3 "RESTORE DATABASE d$round FROM 'file://$1' INTO $2") || fail "backup $1: $out"
+}
 
-quorate=$old cluster_start
+quorate=$old node_flags=$old_flags cluster_start
 wait_replicated
 from=$(sql 1 "SELECT max(active_version) FROM quorate.versions")
+expect "$from" $previous "the version of the previous release"
 sql 1 "CREATE TABLE account (id int PRIMARY KEY, n int); INSERT INTO account SELECT generate_series(0, 199), 0" &&
   sql 1 "CREATE TABLE journal (client int, n bigint, PRIMARY KEY (client, n))" &&
   sql 1 "ALTER TABLE account SPLIT AT VALUES (100)" >/dev/null || fail "set-up"
@@ -106,8 +124,10 @@ for round in $(seq "$rounds"); do
   sql 1 "CREATE INDEX ON t$round (a varchar_pattern_ops) WITH (fillfactor = 50)" || fail "an index with hints"
   sql 1 "ANALYZE t$round; CREATE SEQUENCE s$round CACHE 10" || fail "ANALYZE and a sequence"
   expect "$(sql 1 "SELECT setval('s$round', 50), nextval('s$round')")" "50|51" "a block of a sequence"
+  back_up "held$round" "$from"
   roll old
   use_objects
+  restore_backup "held$round" "by_old$round"
   expect "$(insist 3 "SELECT setval('s$round', 7)")" 7 "setval after going back"
   expect "$(insist 3 "INSERT INTO t$round (a) VALUES ('old'); SELECT count(*) FROM t$round")" 2 "after going back"
 done
@@ -121,6 +141,8 @@ for turn in $(seq 9); do sql $((turn % 3 + 1)) "INSERT INTO drawn (turn) VALUES 
 expect "$(sql 1 "SELECT string_agg(turn::text, '' ORDER BY id) FROM drawn WHERE turn > 0")" 123456789 "the order of ids"
 migrate 3
 use_objects
+back_up final "$to"
+restore_backup "held$round" by_new
 expect "$(sql 1 "CREATE VIEW v AS SELECT sum(n) FROM account")$(sql 1 "TABLE v")" 0 "a view after finalizing"
 expect "$(sql 1 "SELECT nextval('s1'), count(*) > 0 FROM pg_stats WHERE tablename = 't1'")" "8|t" "stale records"
 expect "$(sql 2 "SELECT count(*) FROM quorate.versions WHERE newest_version = $to AND NOT is_held")" 3 quorate.versions
