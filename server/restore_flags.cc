@@ -13,7 +13,7 @@ Result<Timestamp> parse_restore_to(const std::string& text) {
   const bool has_year = text.find_first_not_of("0123456789") == 4;
   const Result<sql::Datum> parsed = sql::timestamp_input(text, -1, true, sql::IoContext());
   if (has_year && parsed.ok()) {
-    if (Result<Timestamp> end = sql::end_of_moment(parsed->as_int()); end.ok()) return end;
+    if (Result<Timestamp> at = sql::timestamp_of_moment(parsed->as_int()); at.ok()) return at;
   }
   return invalid_argument("--restore-to: \"" + text +
                           "\" is no time such as \"2027-01-05 10:00:00+00\"");

@@ -58,8 +58,11 @@ runtime::Task<Status> log_span(const Context* context, KeySpan span, Window wind
 
 runtime::Task<Result<Timestamp>> choose_window_end(const Context* context,
                                                    runtime::CancelToken cancel) {
-  return runtime::until_cancelled(
+  auto choosing = runtime::until_cancelled(
       *context->env.executor, txn::ChangeReader::choose_upto(&context->router), std::move(cancel));
+  // That is the last Timestamp of the microsecond before the closable one.
+  CO_ASSIGN_OR_RETURN(const Timestamp upto, co_await choosing);
+  co_return upto.next();
 }
 
 runtime::Task<Status> keep_closing(const Context* context, runtime::CancelToken cancel) {

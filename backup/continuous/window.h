@@ -10,7 +10,8 @@ struct Window {
   Timestamp after, upto;
 };
 
-// Where a window may end now: with a whole microsecond, as AS OF SYSTEM TIME names them.
+// Where a window may end now. It is the first Timestamp of a microsecond, so that AS OF SYSTEM TIME
+// can name the end of the backup (safety: one-moment).
 runtime::Task<Result<Timestamp>> choose_window_end(const Context* context,
                                                    runtime::CancelToken cancel);
 

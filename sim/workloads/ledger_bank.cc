@@ -208,15 +208,18 @@ int64_t LedgerBank::draw_telling_moment(Random* random, int64_t from, int64_t to
   return moments.empty() ? random->between(from, to) : moments[random->below(moments.size())];
 }
 
-// The ledger only grows. This holds whatever the clocks do.
+// The ledger only grows, and one moment has one ledger (safety: one-moment). This holds whatever the
+// clocks do.
 std::string LedgerBank::judge_by_noted(const std::set<size_t>& booked, int64_t moment) const {
   for (const auto& [then, ledger] : noted_) {
-    const bool earlier = then <= moment;
-    for (const size_t n : earlier ? ledger : booked) {
-      if (!(earlier ? booked : ledger).contains(n))
-        return fmt::format("entry {} is {}, unlike in the cluster as of {}", n,
-                           earlier ? "missing" : "there", shown_time(then));
-    }
+    const auto unlike = [time = then](size_t entry, const char* state) {
+      return fmt::format("entry {} is {}, unlike in the cluster as of {}", entry, state,
+                         shown_time(time));
+    };
+    for (const size_t n : ledger)
+      if (then <= moment && !booked.contains(n)) return unlike(n, "missing");
+    for (const size_t n : booked)
+      if (then >= moment && !ledger.contains(n)) return unlike(n, "there");
   }
   return {};
 }

@@ -15,8 +15,7 @@ constexpr char kCountTables[] = "SELECT count(*) FROM pg_tables WHERE schemaname
 
 sql::RestoreRequest SqlBackup::drawn_restore() const {
   sql::RestoreRequest request{.location = {Bucket::url(drawn_folder_), passphrase_}};
-  if (names_time_)
-    request.as_of = Timestamp::from_micros(static_cast<uint64_t>(drawn_moment_) + 1).prev();
+  if (names_time_) request.as_of = Timestamp::from_micros(static_cast<uint64_t>(drawn_moment_));
   return request;
 }
 

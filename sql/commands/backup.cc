@@ -131,7 +131,9 @@ Result<std::optional<Timestamp>> moment_in_backup(const SessionContext& session,
   std::optional<Timestamp> moment;
   if (!s.as_of) return moment;
   ASSIGN_OR_RETURN(const int64_t micros, moment_of(session, *s.as_of));
-  ASSIGN_OR_RETURN(moment, end_of_moment(micros));
+  ASSIGN_OR_RETURN(moment, timestamp_of_moment(micros));
+  if (session.node.client.planted.has<"backup_moment_later">())
+    moment = moment->add_micros(1).prev();
   return moment;
 }
 

@@ -59,12 +59,12 @@ Result<int64_t> moment_of(const SessionContext& session, std::string_view text) 
   return moment.as_int();
 }
 
-Result<Timestamp> end_of_moment(int64_t micros) {
+Result<Timestamp> timestamp_of_moment(int64_t micros) {
   if (micros <= -kEpochMicros) return bad_moment("the timestamp is too far in the past");
   const uint64_t since_1970 = static_cast<uint64_t>(micros) + kEpochMicros;
   if (since_1970 >= Timestamp::max().micros())
     return bad_moment("the timestamp is too far in the future");
-  return Timestamp::from_micros(since_1970 + 1).prev();
+  return Timestamp::from_micros(since_1970);
 }
 
 Status bad_moment(std::string message) {
@@ -102,10 +102,10 @@ Status set_as_of(SessionContext& session, const ParsedStatement& parsed, MomentP
   }
   ASSIGN_OR_RETURN(const std::string text, moment_text(parsed.as_of(), params));
   ASSIGN_OR_RETURN(const int64_t micros, moment_of(session, text));
-  if (micros <= -kEpochMicros) return bad_moment("the timestamp is too far in the past");
-  // A Timestamp ends in 2112, and would wrap around.
-  const auto moment = Timestamp::from_micros(
-      std::min(static_cast<uint64_t>(micros) + kEpochMicros, Timestamp::max().micros()));
+  // A Timestamp ends in 2112. Later times get the same error as any other in the future.
+  constexpr int64_t kLastMoment =
+      static_cast<int64_t>(Timestamp::max().micros()) - kEpochMicros - 1;
+  ASSIGN_OR_RETURN(const Timestamp moment, timestamp_of_moment(std::min(micros, kLastMoment)));
   if (moment >= session.node.client.now()) return bad_moment("the timestamp is in the future");
   withdraw_stale(session);
   session.transaction.modes.as_of = moment;

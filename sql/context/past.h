@@ -29,8 +29,9 @@ Status look_back(SessionContext& session, const ParsedStatement& parsed,
 Status past_error(const SessionContext& session, Status failure);
 // What AS OF SYSTEM TIME says, in microseconds since 2000-01-01.
 Result<int64_t> moment_of(const SessionContext& session, std::string_view text);
-// The last Timestamp of such a microsecond. 22023 if there is none.
-Result<Timestamp> end_of_moment(int64_t micros);
+// The Timestamp that such a time stands for, in the cluster and in backups alike: the first of its
+// microsecond (safety: one-moment). 22023 if there is none.
+Result<Timestamp> timestamp_of_moment(int64_t micros);
 // 22023.
 Status bad_moment(std::string message);
 
