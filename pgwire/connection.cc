@@ -180,6 +180,7 @@ Task<void> Connection::serve() {
 }
 
 void Connection::tick() {
+  if (session_ != nullptr && !ending_) session_->end_if_database_dropped();
   const bool same_message =
       session_ != nullptr && session_->is_running() && messages_ == messages_at_tick_ && !copying_;
   messages_at_tick_ = messages_;

@@ -162,6 +162,10 @@ TEST(RestoreFormat, is_frozen) {
             "010175016e0170016f0173010164010161017a020301680405060000000000000000000000000000000000"
             "000700000000000000080200090a00000000"
             "00000000");
+  backup::RestoreSpecification partial{.plan = backup::RestorePlan{.found_schemas = {{"s", 7}}}};
+  const std::string first_format = to_hex(encode(partial));
+  partial.format = 2;
+  EXPECT_EQ(to_hex(encode(partial)), "02" + first_format.substr(2) + "01017307");
   EXPECT_EQ(to_hex(encode(backup::CopiedPiece{.span = {"a", "b"}, .rows = 2})), "010161016202");
 }
 
@@ -298,11 +302,26 @@ TEST_F(Restore, built_in_objects_are_replaced_also_the_database_of_the_session) 
   run("DROP SCHEMA public; CREATE SCHEMA public");
   run("ALTER ROLE postgres PASSWORD 'here'; ALTER ROLE postgres SET work_mem = '7MB'");
   run(restore);
-  expect_error("SELECT * FROM pg_class", "3D000");
+  expect_error("SELECT * FROM pg_class", "57P01");
   main = connect(0, {.database = "shop"});
   EXPECT_EQ(tables(), "t");
   EXPECT_NE(run("SHOW work_mem"), "7MB");
   EXPECT_EQ(run("SELECT rolpassword IS NULL FROM pg_authid WHERE oid = 10"), "f");
+}
+
+TEST_F(Restore, a_session_does_not_move_to_a_database_that_gets_the_id_of_its_own) {
+  move_to(1);
+  run("CREATE DATABASE shop");
+  const std::string oid = run("SELECT oid FROM pg_database WHERE datname = 'shop'");
+  run(back_up);
+  move_to(1);
+  main = connect(0, {.database = "template1"});
+  run("DROP DATABASE postgres");
+  run("CREATE DATABASE postgres");
+  ASSERT_EQ(run("SELECT oid FROM pg_database WHERE datname = 'postgres'"), oid);
+  main = connect(0);
+  run(restore);
+  expect_error("SELECT current_database()", "57P01");
 }
 
 TEST_F(Restore, leaves_out_what_was_dropped_temporary_or_half_done) {
@@ -506,6 +525,37 @@ TEST_F(PartialRestore, a_copy_has_its_own_sequence_and_statistics) {
 #ifdef QUORATE_PLANTED_BUGS
   EXPECT_NE(next_id(PlantedBugs::only("default_keeps_oids")), "4");
 #endif
+}
+
+TEST_F(PartialRestore, keeps_to_its_schema_role_and_tablespace_while_names_are_swapped) {
+  fill();
+  run("CREATE SCHEMA a; CREATE SCHEMA b; CREATE ROLE a; CREATE ROLE b");
+  run("CREATE TABLESPACE a LOCATION ''");
+  run("CREATE TABLESPACE b LOCATION ''");
+  run("ALTER TABLE t OWNER TO a; ALTER TABLE t SET TABLESPACE a");
+  run(back_up);
+  move_to(1);
+  run("CREATE SCHEMA a; CREATE SCHEMA b; CREATE ROLE a; CREATE ROLE b");
+  run("CREATE TABLESPACE a LOCATION ''");
+  run("CREATE TABLESPACE b LOCATION ''");
+  const std::string job = stalled(restore_table("t, woven", "INTO SCHEMA a"));
+  for (const char* kind : {"SCHEMA", "ROLE", "TABLESPACE"})
+    run(fmt::format("ALTER {0} a RENAME TO former; ALTER {0} b RENAME TO a", kind));
+  bucket->faults.outage = false;
+  expect_state(job, "succeeded");
+  EXPECT_EQ(run("SELECT concat_ws(' ', schemaname, tableowner, tablespace) FROM pg_tables WHERE "
+                "tablename = 't'"),
+            "former former former");
+}
+
+TEST_F(PartialRestore, fails_if_its_schema_is_replaced) {
+  fill();
+  run(back_up);
+  move_to(1);
+  run("CREATE SCHEMA a");
+  const std::string job = stalled(restore_table("t, woven", "INTO SCHEMA a"));
+  run("DROP SCHEMA a; CREATE SCHEMA a");
+  expect_failure(job, "was dropped during the restore");
 }
 
 TEST_F(PartialRestore, uses_live_types_and_functions_only_while_they_fit) {

@@ -16,9 +16,18 @@ ClusterNames::ClusterNames(const sql::CatalogData& saved, const sql::CatalogData
       heir_(sql::find_role(present, plan.selection.role) ? plan.selection.role
                                                          : sql::kPostgresRole) {}
 
+// 0 if the plan has no OID for it.
+Oid ClusterNames::planned(Oid saved) const {
+  return plan_.numbers.has(saved) ? plan_.numbers(saved) : 0;
+}
+
 Oid ClusterNames::role(Oid saved) {
+  if (const sql::RolePtr here = sql::find_role(present_, planned(saved))) return here->oid;
   const std::string name = sql::role_name(saved_, saved);
-  if (const sql::RolePtr here = sql::find_role(present_, name)) return here->oid;
+  // One that was created meanwhile will do, but not one that stands for another of the backup.
+  if (const sql::RolePtr here = sql::find_role(present_, name);
+      here && !plan_.numbers.gives(here->oid))
+    return here->oid;
   if (missed_.insert(saved).second)
     notices_.push_back(fmt::format(
         "role \"{}\" does not exist: its privileges are left out, and its objects go to \"{}\"",
@@ -29,7 +38,11 @@ Oid ClusterNames::role(Oid saved) {
 Oid ClusterNames::tablespace(Oid saved) {
   const sql::TablespacePtr old = sql::find_tablespace(saved_, saved);
   if (old == nullptr || plan_.selection.bare) return 0;
-  if (const auto here = sql::tablespace_named(present_, old->name); here.ok()) return (*here)->oid;
+  if (const Oid here = planned(saved); here != 0 && sql::find_tablespace(present_, here))
+    return here;
+  if (const auto here = sql::tablespace_named(present_, old->name);
+      here.ok() && !plan_.numbers.gives((*here)->oid))
+    return (*here)->oid;
   if (missed_.insert(saved).second)
     notices_.push_back("tablespace \"" + old->name + "\" does not exist: the default is used");
   return 0;
@@ -71,7 +84,7 @@ std::vector<sql::ObjectPtr> ClusterNames::roles_in_new_database() {
                   [&](const auto& d) { return d.database != source || !d.applies(saved_); });
     const bool has_settings = old->settings.contains(source);
     if ((defaults.empty() && !has_settings) || role(old->oid) == 0) continue;
-    auto here = std::make_shared<sql::RoleDescriptor>(*sql::find_role(present_, old->name));
+    auto here = std::make_shared<sql::RoleDescriptor>(*sql::find_role(present_, role(old->oid)));
     // Those of dropped copies would pile up.
     std::erase_if(here->default_acls, [this](const auto& d) { return !d.applies(present_); });
     if (has_settings) here->settings[database] = old->settings.at(source);

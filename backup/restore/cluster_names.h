@@ -1,4 +1,5 @@
-// Roles and tablespaces belong to the cluster. Restored objects find them by name.
+// Roles and tablespaces belong to the cluster. Restored objects find them by the names that
+// they had when the restore began, and then keep to them through renames (safety: bound-by-oid).
 #pragma once
 
 #include "backup/restore/restore_plan.h"
@@ -25,6 +26,7 @@ class ClusterNames {
 
  private:
   sql::Oid owner(sql::Oid saved);
+  sql::Oid planned(sql::Oid saved) const;
 
   const sql::CatalogData& saved_;
   const sql::CatalogData& present_;

@@ -5,6 +5,7 @@
 #include "backup/restore/renumbered_descriptors.h"
 #include "backup/restore/restore_copy.h"
 #include "backup/saved_keys.h"
+#include "base/feature.h"
 #include "range/route/receipts.h"
 #include "sql/catalog/storage_use.h"
 #include "sql/catalog/temporary_schema.h"
@@ -17,6 +18,8 @@ using runtime::Task;
 
 namespace {
 
+constexpr Feature kRestoreKeepsItsSchemas{Version::kFourthRelease,
+                                          "a restore that follows renamed schemas"};
 // The name of the piece that commits with the catalog. It holds the job's result, and sorts behind
 // those of the copy. Frozen: on disk.
 constexpr std::string_view kPublishedPiece = "published";
@@ -47,6 +50,7 @@ struct NewRestore {
     CO_RETURN_IF_ERROR(co_await check_other_restores(txn));
     CO_RETURN_IF_ERROR(co_await context.catalog.catch_up(cancel));
     CO_ASSIGN_OR_RETURN(out->plan, co_await plan_partial_restore(&context, txn, &saved, &request));
+    if (context.client.active(kRestoreKeepsItsSchemas)) out->format = 2;
     out->storage.first = out->plan->first_storage;
     out->storage.groups =
         RestoredKeys(out->plan->tables(saved.data), TableId(out->storage.first)).groups();

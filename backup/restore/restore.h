@@ -25,6 +25,7 @@ struct RestoreSpecification {
   template <class A>
   void serialize(A& a) {
     a(format, source, storage, recovered, plan);
+    if (format >= 2 && plan) a(plan->found_schemas);
   }
 };
 

@@ -9,6 +9,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/tablespace.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
 
@@ -27,7 +28,7 @@ class RestorePlanner {
 
   Result<RestorePlan> make() {
     if (wanted_.bare) numbers_.keep_object_values();
-    match_roles_and_schemas();
+    match_by_name();
     take_selected();
     counterparts_ = find_counterparts(saved_, present_, plan_);
     RETURN_IF_ERROR(take_needed());
@@ -49,12 +50,15 @@ class RestorePlanner {
     return old != nullptr ? present_.schema(wanted_.target, old->name) : nullptr;
   }
 
-  void match_roles_and_schemas() {
+  void match_by_name() {
     numbers_.set(wanted_.source, whole() ? next_++ : wanted_.target);
     if (wanted_.bare) return;
     for (const sql::SchemaDescriptor* old : saved_.schemas(wanted_.source))
       if (const sql::SchemaDescriptor* here = schema_here(old->oid))
         numbers_.set(old->oid, here->oid);
+    for (const sql::TablespacePtr& old : sql::all_tablespaces(saved_))
+      if (const auto here = sql::tablespace_named(present_, old->name); here.ok())
+        numbers_.set(old->oid, (*here)->oid);
     for (const sql::RolePtr& role : sql::all_roles(saved_)) {
       const sql::RolePtr here = sql::find_role(present_, role->name);
       numbers_.set(role->oid, here != nullptr ? here->oid : next_++);
@@ -145,6 +149,8 @@ class RestorePlanner {
       const std::string name = plan_.schema_name(*old);
       const bool taken = parents.contains(old->oid) || (whole() && name == old->name);
       if (taken) plan_.schemas.emplace(name, next_++);
+      if (const sql::SchemaDescriptor* here = present_.schema(wanted_.target, name); taken && here)
+        plan_.found_schemas.emplace(name, here->oid);
       if (!numbers_.has(old->oid) && !wanted_.bare)
         numbers_.set(old->oid, taken && name == old->name ? plan_.schemas[name] : next_++);
     }

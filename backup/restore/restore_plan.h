@@ -38,6 +38,9 @@ struct RestorePlan {
   std::map<std::string, sql::Oid> schemas;  // that take copies, with an OID in case they are new
   Renumbering numbers;
   sql::Oid first_storage = 0;  // one id for each of tables() is reserved from here on
+  // Those of `schemas` that the cluster had when the plan was made. They take the copies whatever
+  // they are called by then. RestoreSpecification stores them, since its format 2.
+  std::map<std::string, sql::Oid> found_schemas;
   template <class A>
   void serialize(A& a) {
     a(selection, copied, reused, schemas, numbers, first_storage);

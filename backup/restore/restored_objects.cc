@@ -123,6 +123,12 @@ class ObjectMaker {
 
   Status add_schema(const std::string& name, Oid oid) {
     const sql::SchemaDescriptor* here = present_.schema(database_, name);
+    if (const auto found = plan_.found_schemas.find(name); found != plan_.found_schemas.end()) {
+      here = present_.schema(found->second);
+      if (here == nullptr)
+        return not_found("schema \"" + name + "\" was dropped during the restore",
+                         sqlstate::kInvalidSchemaName);
+    }
     schemas_[name] = here != nullptr ? here->oid : oid;
     if (here != nullptr) return sql::check_takes_objects(present_, here->oid);
     sql::SchemaDescriptor& d = out_.schemas.emplace_back();

@@ -85,7 +85,7 @@ Status answer_identity(SessionContext& session, uint64_t system, Timestamp posit
   return answer_command(session, {{"systemid", Datum::of_bytes(std::to_string(system))},
                                   {"timeline", Datum::of_int(1), sql::oid::kInt4},
                                   {"xlogpos", Datum::of_bytes(lsn_text(position.packed))},
-                                  {"dbname", Datum::of_bytes(session.state.about.database)}});
+                                  {"dbname", Datum::of_bytes(session.database_name())}});
 }
 
 class ChangeRows final : public Feed::Consumer {
@@ -149,7 +149,7 @@ class ReactorFeeds final : public sql::Feeds {
     slot.name = wanted.name;
     slot.plugin = wanted.plugin;
     slot.temporary = wanted.temporary;
-    slot.database = session->state.database;
+    slot.database = session->state.own_database;
     slot.catalog_version = session->present()->version();
     ++session->statement.irreversible_calls;
     auto creating =
@@ -227,7 +227,7 @@ class ReactorFeeds final : public sql::Feeds {
   Task<Result<SlotHold>> acquire_to_read(SessionContext* session, std::string name) const {
     CO_ASSIGN_OR_RETURN(const SlotHold hold, co_await acquire(session, name, kBusySlotPatience));
     const Slot slot = hold->lock()->slot;
-    if (slot.database != session->state.database) {
+    if (slot.database != session->state.own_database) {
       co_return failed_precondition(
           fmt::format("replication slot \"{}\" was not created in this database", name));
     }

@@ -25,6 +25,9 @@ constexpr const char* kSubscriberChanges[] = {
     "ALTER TABLE purses DROP COLUMN IF EXISTS note",
     "CREATE INDEX IF NOT EXISTS by_amount ON entries (amount)",
     "DROP INDEX IF EXISTS by_amount"};
+constexpr std::string_view kSwapDatabaseNames =
+    "ALTER DATABASE subscriber RENAME TO swapping; ALTER DATABASE twin RENAME TO subscriber; ALTER "
+    "DATABASE swapping RENAME TO twin";
 constexpr std::string_view kEnabledSubscription = "SELECT 1 FROM pg_subscription WHERE subenabled";
 constexpr std::string_view kAllSubscribedRows =
     "SELECT id, code, amount FROM purses UNION ALL SELECT purse, NULL, amount FROM entries ORDER "
@@ -50,7 +53,11 @@ Task<Result<bool>> applies_while_disabled(SqlClient* copy) {
   co_return enabled.rows.empty() && before.rows != after.rows;
 }
 
-check::SqlLogin subscriber_login() { return {.database = "subscriber"}; }
+Task<Result<std::string>> oid_of_own_database(SqlClient* client) {
+  auto asking = ask_once(client, "SELECT oid FROM pg_database WHERE datname = current_database()");
+  CO_ASSIGN_OR_RETURN(const SqlAnswer found, co_await asking);
+  co_return found.rows.empty() ? "none" : found.rows[0].at(0).value();
+}
 
 }  // namespace
 
@@ -111,10 +118,25 @@ std::vector<std::string> SqlSubscribe::draw_writes(Random* random) const {
                       amount, count)};
 }
 
-Task<Status> SqlSubscribe::reach(SqlClient* source, SqlClient* copy) {
-  if (steps_done_ == 0)
+Task<Result<check::SqlLogin>> SqlSubscribe::subscriber_login(SqlClient* source) {
+  check::SqlLogin there{.database = "subscriber"};
+  if (subscriber_oid_.empty()) {
     CO_RETURN_IF_ERROR(co_await make_unless_made(source, "CREATE DATABASE subscriber"));
+    co_return there;
+  }
+  const std::string text = "SELECT datname FROM pg_database WHERE oid = " + subscriber_oid_;
+  CO_ASSIGN_OR_RETURN(const SqlAnswer found, co_await ask_once(source, text));
+  if (found.rows.empty()) co_return unavailable("the node does not know the subscriber");
+  there.database = found.rows[0].at(0).value();
+  co_return there;
+}
+
+Task<Status> SqlSubscribe::reach(SqlClient* source, SqlClient* copy) {
   CO_RETURN_IF_ERROR(co_await copy->connect(source->address(), kSubscriberPatience));
+  CO_ASSIGN_OR_RETURN(const std::string reached, co_await oid_of_own_database(copy));
+  if (subscriber_oid_.empty()) subscriber_oid_ = reached;
+  // A swap whose client has left may still arrive.
+  if (reached != subscriber_oid_) co_return unavailable("the names were swapped before the login");
   const std::vector<std::string> steps = subscriber_steps();
   for (; steps_done_ < steps.size(); ++steps_done_)
     CO_RETURN_IF_ERROR(co_await make_unless_made(copy, steps[steps_done_]));
@@ -140,11 +162,23 @@ Task<Status> SqlSubscribe::inspect(SqlClient* copy) {
   co_return Status();
 }
 
+// The other database has the same tables, so a subscription that went there would meet no error.
+Task<Status> SqlSubscribe::swap_names(SqlClient* source, SqlClient* copy) {
+  CO_RETURN_IF_ERROR(co_await make_unless_made(source, "CREATE DATABASE twin TEMPLATE subscriber"));
+  CO_RETURN_IF_ERROR(co_await ask_once(source, kSwapDatabaseNames));
+  CO_ASSIGN_OR_RETURN(const std::string now, co_await oid_of_own_database(copy));
+  if (now != subscriber_oid_)
+    violated(fmt::format("a session has moved from database {} to {}", subscriber_oid_, now));
+  co_return Status();
+}
+
 Task<Status> SqlSubscribe::visit(SqlClient* source, Random* random) {
-  SqlClient copy(env(), subscriber_login());
+  CO_ASSIGN_OR_RETURN(const check::SqlLogin there, co_await subscriber_login(source));
+  SqlClient copy(env(), there);
   CO_RETURN_IF_ERROR(co_await reach(source, &copy));
   CO_RETURN_IF_ERROR(co_await inspect(&copy));
   if (!random->chance(change_chance_)) co_return Status();
+  if (random->chance(0.25)) co_return co_await swap_names(source, &copy);
   if (ready_ && random->chance(0.4)) {
     CO_ASSIGN_OR_RETURN(const bool applies, co_await applies_while_disabled(&copy));
     if (applies && real_time()) violated("a disabled subscription has changed rows");
@@ -170,7 +204,8 @@ Task<void> SqlSubscribe::step(SqlClient* client, Random* random) {
 Task<Status> SqlSubscribe::compare(SqlClient* source) {
   const std::string all_rows(kAllSubscribedRows);
   CO_ASSIGN_OR_RETURN(const SqlAnswer wanted, co_await insist(source, all_rows));
-  SqlClient copy(env(), subscriber_login());
+  CO_ASSIGN_OR_RETURN(const check::SqlLogin there, co_await subscriber_login(source));
+  SqlClient copy(env(), there);
   CO_RETURN_IF_ERROR(co_await reach(source, &copy));
   CO_RETURN_IF_ERROR(co_await inspect(&copy));
   CO_ASSIGN_OR_RETURN(const SqlAnswer damage,

@@ -174,6 +174,7 @@ struct CreateDatabase {
 struct DropDatabase {
   std::string name;
   bool if_exists = false;
+  bool force = false;
 };
 struct CreateSequence {
   ObjectName name;

@@ -5,7 +5,6 @@
 #include <list>
 #include <memory>
 #include <optional>
-#include <string>
 
 #include "base/shared.h"
 
@@ -16,7 +15,7 @@ class SessionDirectory {
   struct Entry {
     int32_t pid = 0;
     uint32_t role = 0;  // that logged in
-    std::string database;
+    uint32_t database = 0;
   };
   // Keeps its entry listed. It may outlive the directory.
   using Listing = std::shared_ptr<const Entry>;

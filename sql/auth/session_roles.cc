@@ -3,15 +3,40 @@
 #include <fmt/format.h>
 #include <strings.h>
 
+#include "base/archive.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/tablespace.h"
 
 namespace quorate::sql {
 
+namespace {
+
+// What the name in a value of "role" or "session_authorization" meant when it was set.
+struct RoleMeaning {
+  Oid oid = 0;
+  bool superuser = false;
+  template <class A>
+  void serialize(A& a) {
+    a(oid, superuser);
+  }
+};
+
+std::string role_setting_value(const RoleDescriptor& role) {
+  return with_meaning(role.name, encode(RoleMeaning{role.oid, role.superuser}));
+}
+
+// `otherwise` if the setting names no role.
+RoleMeaning role_in_setting(const Settings& settings, std::string_view name,
+                            RoleMeaning otherwise) {
+  RoleMeaning found;
+  return decode(settings.meaning(name), found).ok() ? found : otherwise;
+}
+
+}  // namespace
+
 void SessionRoles::log_in(const RoleDescriptor& role, const DatabaseDescriptor& database) {
   state_.login = role.oid;
-  state_.session_names[role.name] = {role.oid, role.superuser};
-  settings_.force("session_authorization", role.name);
+  settings_.force("session_authorization", role_setting_value(role));
   roles_changed();
 
   // One that has become invalid must not lock the role out.
@@ -66,14 +91,13 @@ Status SessionRoles::check_setting(std::string_view setting, std::string* value)
     return denied("permission denied to set role \"" + *value + "\"");
   if (!of_role && role->oid != state_.login && !Rights(*catalog, 0, state_.login).superuser())
     return denied("permission denied to set session authorization \"" + *value + "\"");
-  (of_role ? state_.role_names : state_.session_names)[*value] = {role->oid, role->superuser};
+  *value = role_setting_value(*role);
   return {};
 }
 
 void SessionRoles::roles_changed() {
-  const RoleState::Named session = state_.session_names[*settings_.find("session_authorization")];
-  const std::string role = *settings_.find("role");
-  const RoleState::Named outer = role == "none" ? session : state_.role_names[role];
+  const RoleMeaning session = role_in_setting(settings_, "session_authorization", {});
+  const RoleMeaning outer = role_in_setting(settings_, "role", session);
   state_.session = session.oid;
   state_.outer = outer.oid;
   settings_.force("is_superuser", outer.superuser ? "on" : "off");

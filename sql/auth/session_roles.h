@@ -1,10 +1,10 @@
 // The roles of a session: who logged in, SET SESSION AUTHORIZATION, SET ROLE, SECURITY DEFINER.
 //
 // The settings "session_authorization" and "role" hold the names, so that transactions undo them.
-// This class checks their changes and follows them.
+// Each value also holds the OID that its name meant when it was set, because another role may get
+// that name later (safety: bound-by-oid). This class checks their changes and follows them.
 #pragma once
 
-#include <map>
 #include <utility>
 
 #include "sql/catalog/privileges.h"
@@ -25,13 +25,7 @@ class RoleCatalog {
 
 // The part of the roles that outlasts a statement.
 struct RoleState {
-  struct Named {
-    Oid oid = 0;
-    bool superuser = false;
-  };
   Oid login = kPostgresRole, session = kPostgresRole, outer = kPostgresRole;
-  // What each name meant when it was set.
-  std::map<std::string, Named> session_names, role_names;
 };
 
 class SessionRoles final : public SettingGuard {

@@ -11,11 +11,11 @@ Task<Status> channel_statement(CommandContext call, const ChannelStatement* s) {
   session.block.begin_implicit();
   notify::SessionChannels& channels = notify::in_transaction(call.services);
   if (s->kind == ChannelStatement::Kind::kListen) {
-    CO_RETURN_IF_ERROR(channels.listen(session.state.database, s->channel));
+    CO_RETURN_IF_ERROR(channels.listen(session.state.own_database, s->channel));
   } else if (s->kind == ChannelStatement::Kind::kUnlisten) {
     CO_RETURN_IF_ERROR(channels.unlisten(s->channel));
   } else {
-    const notify::Notification n{session.state.database, session.state.about.pid, s->channel,
+    const notify::Notification n{session.state.own_database, session.state.about.pid, s->channel,
                                  s->payload};
     CO_RETURN_IF_ERROR(channels.notify(n));
   }

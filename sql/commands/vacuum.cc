@@ -56,7 +56,7 @@ std::vector<TablePtr> tables_to_maintain(const CommandContext& call, const Vacuu
       if (!part->partition_key) tables.push_back(part);
   const Rights rights = session.rights();
   const bool owns_all = rights.acts_as(
-      session.transaction.catalog->database(session.state.about.database)->ownership.owner);
+      database_by_oid(*session.transaction.catalog, session.state.database)->ownership.owner);
   std::erase_if(tables, [&](const TablePtr& t) {
     if (is_other_temporary_schema(session.search_path(),
                                   session.transaction.catalog->schema(t->schema)->name) ||

@@ -10,6 +10,10 @@ namespace quorate::sql {
 
 using runtime::Task;
 
+static Status no_such_database(const std::string& name) {
+  return not_found("database \"" + name + "\" does not exist", sqlstate::kInvalidCatalogName);
+}
+
 Status CatalogVersions::check_connect(const DatabaseDescriptor& database) const {
   if (!database.allow_connections)
     return failed_precondition("database \"" + database.name +
@@ -38,21 +42,13 @@ Task<Status> CatalogVersions::need_catalog() {
     s_.statement.hidden_indexes_of.clear();
     t_.catalog = std::move(*got);
   }
-  if (meets_restore()) CO_RETURN_IF_ERROR(note_restore());
+  Status found = follow_database();
+  if (found.ok() && t_.in_past) found = choose_past_database();
+  if (!found.ok()) {
+    drop_catalog();
+    co_return found;
+  }
   t_.visible = t_.catalog;
-  const DatabaseDescriptor* d = t_.catalog->database(s_.state.about.database);
-  if (d == nullptr) {
-    drop_catalog();
-    co_return not_found("database \"" + s_.state.about.database + "\" does not exist",
-                        sqlstate::kInvalidCatalogName);
-  }
-  // It was dropped and made again. The right to connect was checked for the old one.
-  const bool replaced = s_.state.database != 0 && d->oid != s_.state.database && !t_.in_past;
-  if (Status s = replaced ? check_connect(*d) : Status(); !s.ok()) {
-    drop_catalog();
-    co_return s;
-  }
-  s_.state.database = d->oid;
   co_return check_temporary_schema();
 }
 
@@ -61,9 +57,10 @@ bool CatalogVersions::catalog_now() {
   if (t_.catalog != nullptr) return !is_outdated();
   if (t_.modes.as_of) return false;
   t_.catalog = s_.node.catalog.snapshot();
-  const DatabaseDescriptor* d =
-      t_.catalog == nullptr ? nullptr : t_.catalog->database(s_.state.about.database);
-  if (d == nullptr || d->oid != s_.state.database || meets_restore()) {
+  const auto* data = static_cast<const CatalogData*>(t_.catalog.get());
+  const DatabaseDescriptor* d = data == nullptr ? nullptr : data->database(s_.state.about.database);
+  if (d == nullptr || d->oid != s_.state.own_database || d->oid != s_.state.database ||
+      data->oid_floor() > s_.state.oid_floor) {
     drop_catalog();
     return false;
   }
@@ -76,6 +73,7 @@ void CatalogVersions::drop_catalog() {
   t_.visible.reset();
   t_.catalog_unleased = false;
   t_.in_past = false;
+  s_.state.database = s_.state.own_database;
 }
 
 void CatalogVersions::leave_catalog() {
@@ -154,7 +152,7 @@ Task<Result<bool>> CatalogVersions::catch_up() {
   co_return t_.catalog->version() > before;
 }
 
-Task<Result<CatalogPtr>> CatalogVersions::load_past_catalog() {
+Task<Result<CatalogPtr>> CatalogVersions::past_catalog() {
   PastCatalogs& kept = s_.node.past_catalogs;
   if (const CatalogManager::Known known = s_.node.catalog.known();
       known.data->published_at() <= *t_.modes.as_of && *t_.modes.as_of <= known.until)
@@ -168,6 +166,8 @@ Task<Result<CatalogPtr>> CatalogVersions::load_past_catalog() {
   auto row = co_await catalog_store::read_head(txn.get(), txn::LockMode::kNone);
   if (!row.ok()) co_return past_error(s_, row.status());
   if (!row->present) co_return bad_moment("the timestamp is too far in the past");
+  MARK_IF(row->head.version != s_.node.catalog.newest()->version(),
+          "sql: the past is read by a catalog of its time");
   if (CatalogPtr same = kept.find(row->head.version)) co_return same;
   auto loaded = co_await catalog_store::load(txn.get(), *row);
   if (!loaded.ok()) co_return past_error(s_, loaded.status());
@@ -175,36 +175,63 @@ Task<Result<CatalogPtr>> CatalogVersions::load_past_catalog() {
   co_return kept.keep(std::move(*loaded));
 }
 
-Task<Result<CatalogPtr>> CatalogVersions::past_catalog() {
-  CO_ASSIGN_OR_RETURN(const CatalogPtr loaded, co_await load_past_catalog());
-  const CatalogPtr known = s_.node.catalog.last_known();
-  // The name may have been another database's.
-  const DatabaseDescriptor* then = loaded->database(s_.state.about.database);
-  const DatabaseDescriptor* now = known->database(s_.state.about.database);
-  if (then != nullptr && (now == nullptr || now->oid != then->oid) &&
-      !Rights(*known, 0, s_.roles.outer()).superuser())
-    co_return denied_in_past("database", then->name);
-  MARK_IF(known->version() != loaded->version(), "sql: the past is read by a catalog of its time");
-  co_return loaded;
+// --- the session's database (safety: bound-by-oid) ---
+
+const DatabaseDescriptor* CatalogVersions::own_database_in(const CatalogData& catalog) const {
+  const SessionState& state = s_.state;
+  const DatabaseDescriptor* named = catalog.database(state.about.database);
+  if (named != nullptr && named->oid == state.own_database) return named;
+  if (named != nullptr && s_.node.client.planted.has<"database_by_name">()) return named;
+  // On the other side of a RESTORE CLUSTER, the same OID may be another database's.
+  if (catalog.oid_floor() != state.oid_floor) return nullptr;
+  return database_by_oid(catalog, state.own_database);
 }
 
-bool CatalogVersions::meets_restore() const {
-  return static_cast<const CatalogData&>(*t_.catalog).oid_floor() > s_.state.oid_floor;
+Status CatalogVersions::follow_database() {
+  SessionState& state = s_.state;
+  const CatalogPtr newest = t_.in_past ? s_.node.catalog.last_known() : nullptr;
+  const auto& present = static_cast<const CatalogData&>(t_.in_past ? *newest : *t_.catalog);
+  const bool logs_in = state.own_database == 0;
+  const DatabaseDescriptor* own =
+      logs_in ? present.database(state.about.database) : own_database_in(present);
+  if (own == nullptr)
+    return logs_in ? no_such_database(state.about.database)
+                   : end_session("the database of this session was dropped");
+  if (present.oid_floor() > state.oid_floor) RETURN_IF_ERROR(note_restore(present));
+  state.database = state.own_database = own->oid;
+  if (state.about.database != own->name) {
+    MARK("sql: a session follows the rename of its database");
+    state.about.database = own->name;
+  }
+  return {};
+}
+
+// If the session's database did not exist yet, a superuser reads the one that had its name. That is
+// how the rows of a dropped database are got back.
+Status CatalogVersions::choose_past_database() {
+  if (own_database_in(static_cast<const CatalogData&>(*t_.catalog)) != nullptr) return {};
+  const DatabaseDescriptor* namesake = t_.catalog->database(s_.state.about.database);
+  if (namesake == nullptr) return no_such_database(s_.state.about.database);
+  if (!Rights(*s_.node.catalog.last_known(), 0, s_.roles.outer()).superuser())
+    return denied_in_past("database", namesake->name);
+  s_.state.database = namesake->oid;
+  return {};
 }
 
 // A restore finds only built-in roles. The id of any other may be a restored role's now (safety:
 // oid-floor).
-Status CatalogVersions::note_restore() {
+Status CatalogVersions::note_restore(const CatalogData& present) {
   const SessionRow& about = s_.state.about;
-  const bool logs_in = s_.state.database == 0 && role_name(*t_.catalog, about.role) == about.user;
-  if (logs_in || about.role < kFirstUserOid) {
-    s_.state.oid_floor = static_cast<const CatalogData&>(*t_.catalog).oid_floor();
-    return {};
-  }
-  drop_catalog();
+  const bool logs_in = s_.state.own_database == 0 && role_name(present, about.role) == about.user;
+  if (!logs_in && std::max({about.role, s_.roles.session(), s_.roles.outer()}) >= kFirstUserOid)
+    return end_session("the role of this session was dropped before RESTORE CLUSTER");
+  s_.state.oid_floor = present.oid_floor();
+  return {};
+}
+
+Status CatalogVersions::end_session(std::string why) {
   if (s_.terminate) s_.terminate();
-  return failed_precondition("the role of this session was dropped before RESTORE CLUSTER",
-                             sqlstate::kAdminShutdown);
+  return failed_precondition(std::move(why), sqlstate::kAdminShutdown);
 }
 
 // Other nodes drop the schema if this one is cut off for long. The session must not go on then:
@@ -213,10 +240,8 @@ Status CatalogVersions::check_temporary_schema() {
   if (t_.modes.as_of || !s_.state.temporary_schema_published ||
       t_.catalog->schema(s_.state.database, s_.state.temporary_schema) != nullptr)
     return Status();
-  if (s_.terminate) s_.terminate();
-  return failed_precondition(
-      "the temporary tables of this session were dropped while its node was unreachable",
-      sqlstate::kAdminShutdown);
+  return end_session(
+      "the temporary tables of this session were dropped while its node was unreachable");
 }
 
 }  // namespace quorate::sql

@@ -15,7 +15,9 @@ class CatalogVersions final : public txn::ReadFence {
   CatalogVersions(SessionContext& session, TransactionState& state) : s_(session), t_(state) {}
   CatalogVersions(const CatalogVersions&) = delete;
 
-  // Sets TransactionState::catalog, or brings it up to date. 3D000 where the database is gone.
+  // Sets TransactionState::catalog, or brings it up to date. The first call binds the session to
+  // the database that the client named, or fails with 3D000. Once that database is dropped, the
+  // call ends the session with 57P01.
   runtime::Task<Status> need_catalog();
   // The same without a wait. False: call the other.
   bool catalog_now();
@@ -26,6 +28,9 @@ class CatalogVersions final : public txn::ReadFence {
   bool is_newest() const;
   // Whether the session's role may connect to this database of the transaction's catalog.
   Status check_connect(const DatabaseDescriptor& database) const;
+  // The session's database in any version of the catalog, whatever its name is there. Null if that
+  // version does not have it.
+  const DatabaseDescriptor* own_database_in(const CatalogData& catalog) const;
   bool may_be_stale(const Status& failure) const;
   runtime::Task<Result<bool>> catch_up();
   // Before a statement uses the tables. True: take the catalog anew, and analyze again.
@@ -45,10 +50,11 @@ class CatalogVersions final : public txn::ReadFence {
 
  private:
   runtime::Task<Result<CatalogPtr>> past_catalog();
-  runtime::Task<Result<CatalogPtr>> load_past_catalog();
+  Status follow_database();
+  Status choose_past_database();
   Status check_temporary_schema();
-  bool meets_restore() const;
-  Status note_restore();
+  Status note_restore(const CatalogData& present);
+  Status end_session(std::string why);
   bool is_outdated() const;
 
   SessionContext& s_;

@@ -83,6 +83,12 @@ Result<std::pair<std::string, std::string>> SessionContext::check_stored_setting
 
 // --- names ---
 
+std::string SessionContext::database_name() const {
+  const CatalogPtr catalog = transaction.visible != nullptr ? transaction.visible : present();
+  const DatabaseDescriptor* d = versions.own_database_in(static_cast<const CatalogData&>(*catalog));
+  return d != nullptr ? d->name : state.about.database;
+}
+
 std::vector<std::string> SessionContext::search_path() const {
   std::vector<std::string> path = settings.typed().search_path;
   for (std::string& s : path)

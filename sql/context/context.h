@@ -84,6 +84,8 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
                                                             const std::vector<std::string>& values);
 
   // --- names ---
+  // The name of the session's database in the catalog that the statement sees.
+  std::string database_name() const;
   // With "$user" replaced and the temporary schema in its place, for the analyzer.
   std::vector<std::string> search_path() const;
   std::vector<std::string> current_schemas(bool implicit) const;

@@ -7,8 +7,7 @@ namespace {
 
 // The node's newest catalog holds at the moment, so no acknowledged schema change is missed.
 std::optional<Timestamp> stale_moment(SessionContext& session, const CatalogManager::Known& known) {
-  const DatabaseDescriptor* database = known.data->database(session.state.about.database);
-  if (database == nullptr || database->oid != session.state.database) return std::nullopt;
+  if (session.versions.own_database_in(*known.data) == nullptr) return std::nullopt;
   txn::Client& client = session.node.client;
   const Timestamp oldest =
       std::max(client.now().add_micros(-1000 * session.settings.typed().max_staleness_ms),

@@ -50,8 +50,14 @@ struct PreparedStatement {
 // plans share Datums, and their reference counts are not atomic. Times are in microseconds since
 // 2000-01-01.
 struct SessionState {
-  SessionRow about;  // the constant columns of its row in pg_stat_activity
+  // Who logged in, and from where. `about.database` is the name that its database had when the
+  // session last took a catalog.
+  SessionRow about;
   SessionDirectory::Listing listing;
+  // The database that it logged in to. It never changes (safety: bound-by-oid).
+  Oid own_database = 0;
+  // The database whose objects its statements name. It is another only while a superuser reads a
+  // time at which `own_database` did not exist.
   Oid database = 0;
   Oid oid_floor = 0;  // of the last catalog that it used
   Settings settings;

@@ -4,6 +4,7 @@
 #include "sql/catalog/role.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/subscriptions.h"
 #include "sql/schema/tablespaces.h"
 
 namespace quorate::sql {
@@ -72,6 +73,15 @@ Status create_database(CatalogWriter& w, DdlContext& c, const CreateDatabase& s)
   ASSIGN_OR_RETURN(schema.oid, w.allocate_oid());
   RETURN_IF_ERROR(w.put(std::move(made.descriptor)));
   return w.put(std::move(schema));
+}
+
+Status check_database_droppable(const CatalogData& data, const DdlContext& c,
+                                const DatabaseDescriptor& database) {
+  if (database.oid == c.database)
+    return ddl_error(sqlstate::kObjectInUse, "cannot drop the currently open database");
+  if (database.template_flag.value_or(database.oid == kTemplate1Database))
+    return ddl_error(sqlstate::kWrongObjectType, "cannot drop a template database");
+  return check_no_subscription_in(data, database);
 }
 
 }  // namespace quorate::sql

@@ -13,4 +13,8 @@ struct NewDatabase {
 Result<NewDatabase> describe_database(const CatalogData& data, const DdlContext& c,
                                       const CreateDatabase& s);
 
+// Whether anything forbids DROP DATABASE, apart from privileges. Other sessions in it do not.
+Status check_database_droppable(const CatalogData& data, const DdlContext& c,
+                                const DatabaseDescriptor& database);
+
 }  // namespace quorate::sql

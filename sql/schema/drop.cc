@@ -2,6 +2,7 @@
 #include "sql/analyze/analyze.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/database.h"
 #include "sql/schema/dependencies.h"
 #include "sql/schema/extension.h"
 #include "sql/schema/partition/partition.h"
@@ -168,11 +169,7 @@ Status drop_database(CatalogWriter& w, DdlContext& c, const DropDatabase& s) {
     notice(&c, message + ", skipping");
     return {};
   }
-  if (d->oid == c.database)
-    return ddl_error(sqlstate::kObjectInUse, "cannot drop the currently open database");
-  if (d->template_flag.value_or(d->oid == kTemplate1Database))
-    return ddl_error(sqlstate::kWrongObjectType, "cannot drop a template database");
-  RETURN_IF_ERROR(check_no_subscription_in(w.data(), *d));
+  RETURN_IF_ERROR(check_database_droppable(w.data(), c, *d));
   Oid oid = d->oid;
   for (const auto& t : w.data().tables(oid)) {
     w.discard_storage(*t);

@@ -131,20 +131,24 @@ Result<Datum> stop_remote_backend(SessionServices& services, int64_t pid, bool t
   return Datum::of_bool(true);
 }
 
+bool stop_local_backend(SessionServices& services, int32_t pid, bool terminates) {
+  for (SessionHandle* s : services.node.sessions) {
+    if (s->activity().pid != pid) continue;
+    if (terminates) return s->terminate();
+    s->cancel(cancelled());
+    return true;
+  }
+  services.node.server->stop_session(pid, terminates);
+  return true;
+}
+
 template <bool kTerminates>
 Result<Datum> stop_backend(SessionServices& services, Args args) {
   const int64_t pid = args[0].as_int();
   const std::optional<SessionDirectory::Entry> listed = services.node.directory.find(pid);
   if (!listed) return stop_remote_backend(services, pid, kTerminates);
   RETURN_IF_ERROR(may_signal(services.session, listed->role, kTerminates));
-  for (SessionHandle* s : services.node.sessions) {
-    if (s->activity().pid != pid) continue;
-    if (kTerminates) return Datum::of_bool(s->terminate());
-    s->cancel(cancelled());
-    return Datum::of_bool(true);
-  }
-  services.node.server->stop_session(listed->pid, kTerminates);
-  return Datum::of_bool(true);
+  return Datum::of_bool(stop_local_backend(services, listed->pid, kTerminates));
 }
 
 // (userid, dbid, queryid)
@@ -172,6 +176,19 @@ constexpr FunctionInfo kOtherSessionFunctions[] = {
 };
 
 }  // namespace
+
+Task<void> terminate_sessions_in(SessionServices* services, std::string database) {
+  const ActivityRequest request{.sessions = true};
+  const ActivityPtr found = co_await gather_activity(services, request);
+  for (const SessionRow& other : found->sessions) {
+    if (other.database != database) continue;
+    if (other.node_id == services->node.catalog.node().value)
+      stop_local_backend(*services, other.pid, true);
+    else
+      services->node.server->activity()->signal(NodeId(other.node_id),
+                                                {other.pid, other.role, true});
+  }
+}
 
 std::span<const FunctionInfo> other_session_functions() { return kOtherSessionFunctions; }
 

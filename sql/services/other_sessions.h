@@ -13,4 +13,8 @@ runtime::Task<ActivityPtr> gather_activity(SessionServices* services, ActivityRe
 // The same as the work of a function of type void.
 runtime::Task<Result<Datum>> ask_cluster(SessionServices* services, ActivityRequest request);
 
+// Terminates the cluster's sessions in the database of this name. It checks no privileges, and does
+// not wait until they have ended.
+runtime::Task<void> terminate_sessions_in(SessionServices* services, std::string database);
+
 }  // namespace quorate::sql

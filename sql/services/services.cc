@@ -91,8 +91,19 @@ double SessionServices::random_double() {
                               : node.client.env().random->uniform();
 }
 
+// A session outlives its role. No text may stand in for the name then: it would be stored in rows.
+static std::string name_of_own_role(const SessionContext& session, Oid role) {
+  const RolePtr found = find_role(*session.present(), role);
+  if (found == nullptr) throw Refusal(not_found("invalid role OID: " + std::to_string(role)));
+  return found->name;
+}
+
+std::string SessionServices::current_user() {
+  return name_of_own_role(session, session.roles.current());
+}
+
 std::string SessionServices::session_user() {
-  return role_name(*session.present(), session.roles.session());
+  return name_of_own_role(session, session.roles.session());
 }
 
 Result<std::string> SessionServices::setting(std::string_view name) {

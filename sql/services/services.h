@@ -44,8 +44,8 @@ class SessionServices final : public CatalogSession, public SessionLists {
   uint64_t random_u64() override { return session.random_u64(); }
   void set_seed(double seed) override;
   double random_double() override;
-  std::string current_database() override { return session.state.about.database; }
-  std::string current_user() override { return session.current_user(); }
+  std::string current_database() override { return session.database_name(); }
+  std::string current_user() override;
   std::string session_user() override;
   std::vector<std::string> current_schemas(bool implicit) override {
     return session.current_schemas(implicit);

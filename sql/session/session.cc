@@ -94,7 +94,6 @@ Task<Status> SessionImpl::start(SessionOptions options, Oid role) {
   about.tls = options.channel.details;
   about.backend_start = s_.state.state_change = s_.clock_micros();
   s_.state.replication = options.replication;
-  s_.state.listing = s_.node.directory.add({options.backend_pid, role, options.database});
   if (s_.node.auth.without_lease) s_.transaction.catalog = s_.node.catalog.last_known();
   Status s = co_await s_.versions.need_catalog();
   // Another node may just have created the database.
@@ -102,6 +101,7 @@ Task<Status> SessionImpl::start(SessionOptions options, Oid role) {
     s = co_await s_.node.catalog.catch_up();
     if (s.ok()) s = co_await s_.versions.need_catalog();
   }
+  s_.state.listing = s_.node.directory.add({options.backend_pid, role, s_.state.own_database});
   // A node that has just started must not serve by other defaults than the cluster's.
   if (s.ok() && !s_.node.defaults->known().at &&
       (!s_.node.auth.without_lease || s_.node.catalog.snapshot() != nullptr))
@@ -137,7 +137,7 @@ Status SessionImpl::admit() {
     const int32_t of_role =
         s_.node.directory.count([&](const auto& s) { return s.role == role->oid; });
     const int32_t of_database =
-        s_.node.directory.count([&](const auto& s) { return s.database == database.name; });
+        s_.node.directory.count([&](const auto& s) { return s.database == database.oid; });
     if (role->connection_limit >= 0 && of_role > role->connection_limit)
       return resource_exhausted("too many connections for role \"" + role->name + "\"",
                                 sqlstate::kTooManyConnections);
@@ -294,8 +294,27 @@ bool SessionImpl::terminate() {
   return true;
 }
 
+// A statement may finish: it can be the RESTORE CLUSTER that has replaced the database.
+void SessionImpl::end_if_database_dropped() {
+  if (running_ || !s_.terminate) return;
+  if (s_.versions.own_database_in(*s_.node.catalog.newest()) != nullptr) return;
+  s_.node.client.env().log.info("session {}: its database was dropped", s_.state.about.pid);
+  s_.terminate();
+}
+
+// Its role and database may have been renamed or dropped since the session's last statement.
+void SessionImpl::describe_names(SessionRow* row) const {
+  if (s_.state.own_database == 0) return;
+  const CatalogData& catalog = *s_.node.catalog.newest();
+  const DatabaseDescriptor* database = s_.versions.own_database_in(catalog);
+  row->database = database != nullptr ? database->name : "";
+  const RolePtr role = find_role(catalog, row->role);
+  row->user = role != nullptr ? role->name : "";
+}
+
 SessionRow SessionImpl::activity() const {
   SessionRow row = s_.state.about;
+  describe_names(&row);
   const Datum application = name_input(s_.settings.find("application_name").value_or(""));
   row.application_name = application.as_bytes();
   if (running_)

@@ -113,6 +113,10 @@ class Session : public SessionHandle {
   // Whether a commit that wrote has begun whose end the client has not been told.
   virtual bool commit_untold() const = 0;
 
+  // Call it periodically. An idle client, such as one that listens, would otherwise never learn
+  // that its database is gone.
+  virtual void end_if_database_dropped() = 0;
+
   // --- LISTEN ---
   virtual bool is_listening() const = 0;
   // Null: none has arrived, or a transaction is open.

@@ -63,6 +63,7 @@ class SessionImpl final : public Session {
   bool is_running() const override { return running_; }
   runtime::CancelToken running_token() const override;
   bool terminate() override;
+  void end_if_database_dropped() override;
   SessionRow activity() const override;
   runtime::Duration idle_limit() const override;
   Status idle_error() const override;
@@ -82,6 +83,7 @@ class SessionImpl final : public Session {
                                  Running& running);
   void tell_settings(ResultSink* sink);
   void watch_client();
+  void describe_names(SessionRow* row) const;
   void describe_work(SessionRow* row) const;
 
   // --- session_extended.cc ---

@@ -269,9 +269,24 @@ void Settings::force(std::string_view name, std::string value) {
   apply(*at);
 }
 
+// No text from a client has a zero byte, so that separates the two.
+std::string with_meaning(std::string_view value, std::string_view meaning) {
+  return std::string(value).append(1, '\0').append(meaning);
+}
+
+static std::string without_meaning(const std::string& value) {
+  return value.substr(0, value.find('\0'));
+}
+
+std::string_view Settings::meaning(std::string_view name) const {
+  const std::string_view value = values_[index(name).value()].current;
+  const size_t separator = value.find('\0');
+  return separator == value.npos ? std::string_view() : value.substr(separator + 1);
+}
+
 Result<Settings::Shown> Settings::show(std::string_view name) const {
   std::optional<size_t> at = index(name);
-  if (at) return Shown{name_of(*at), values_[*at].current};
+  if (at) return Shown{name_of(*at), without_meaning(values_[*at].current)};
   const SettingInfo* info = find_setting(name);
   if (info == nullptr) return unknown(name);
   return Shown{info->name, std::string(info->initial)};
@@ -280,7 +295,7 @@ Result<Settings::Shown> Settings::show(std::string_view name) const {
 std::optional<std::string> Settings::find(std::string_view name) const {
   std::optional<size_t> at = index(name);
   if (!at) return std::nullopt;
-  return values_[*at].current;
+  return without_meaning(values_[*at].current);
 }
 
 SettingSource Settings::source(std::string_view name) const {
@@ -292,7 +307,7 @@ SettingSource Settings::source(std::string_view name) const {
 
 std::string Settings::reset_value(const SettingInfo& info) const {
   const std::optional<size_t> at = index(info.name);
-  return at ? values_[*at].initial : std::string(info.initial);
+  return at ? without_meaning(values_[*at].initial) : std::string(info.initial);
 }
 
 void Settings::commit() {
@@ -341,7 +356,8 @@ std::vector<std::pair<std::string_view, std::string>> Settings::take_reports() {
   std::vector<std::pair<std::string_view, std::string>> out;
   std::span<const SettingInfo> table = all_settings();
   for (size_t i = 0; i < table.size(); ++i) {
-    if (changed_[i] && table[i].reported) out.emplace_back(table[i].name, values_[i].current);
+    if (changed_[i] && table[i].reported)
+      out.emplace_back(table[i].name, without_meaning(values_[i].current));
     changed_[i] = false;
   }
   return out;
@@ -351,7 +367,7 @@ std::vector<std::pair<std::string_view, std::string>> Settings::reported() const
   std::vector<std::pair<std::string_view, std::string>> out;
   std::span<const SettingInfo> table = all_settings();
   for (size_t i = 0; i < table.size(); ++i)
-    if (table[i].reported) out.emplace_back(table[i].name, values_[i].current);
+    if (table[i].reported) out.emplace_back(table[i].name, without_meaning(values_[i].current));
   return out;
 }
 

@@ -86,12 +86,16 @@ std::span<const SettingInfo* const> listed_settings();
 // In both tables, without regard to case. Null: unknown, or an application's own.
 const SettingInfo* find_setting(std::string_view name);
 
+// A value that names an object, together with what that name means now. The meaning stays with the
+// value through RESET and rollbacks. Only Settings::meaning() gives it, and no client sees it.
+std::string with_meaning(std::string_view value, std::string_view meaning);
+
 // Decides who may change what.
 class SettingGuard {
  public:
   virtual ~SettingGuard() = default;
   // `value` is null for RESET.
-  // It may qualify a name in the value.
+  // It may qualify a name in the value, or attach a meaning to the value.
   virtual Status check_setting(std::string_view name, std::string* value) = 0;
   // After "role" or "session_authorization" has changed, also by a rollback.
   virtual void roles_changed() = 0;
@@ -127,6 +131,8 @@ class Settings {
   };
   Result<Shown> show(std::string_view name) const;
   std::optional<std::string> find(std::string_view name) const;
+  // What with_meaning() has attached to the current value. Empty: nothing.
+  std::string_view meaning(std::string_view name) const;
   SettingSource source(std::string_view name) const;
   std::string reset_value(const SettingInfo& info) const;
 

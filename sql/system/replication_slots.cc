@@ -42,7 +42,8 @@ runtime::Task<Status> fill_replication_slots(SystemTableContext context, Rows* o
   co_return Status();
 }
 
-void add_slot_stream(int32_t pid, const SlotStream& s, bool visible, Rows* out) {
+void add_slot_stream(const CatalogSnapshot& catalog, int32_t pid, const SlotStream& s, bool visible,
+                     Rows* out) {
   const auto lsn = [](uint64_t v) { return v == 0 ? null() : lsn_value(v); };
   // The age of that position when the client reported it.
   const auto lag = [&s](uint64_t v) {
@@ -52,7 +53,9 @@ void add_slot_stream(int32_t pid, const SlotStream& s, bool visible, Rows* out) 
   std::string host = s.address;
   std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
   const Result<Datum> address = input_text(Type{oid::kInet}, host, IoContext());
-  Row row = {num(pid), num(s.role), text(s.user), text(s.application)};
+  const RolePtr role = find_role(catalog, s.role);
+  Row row = {num(pid), num(s.role), role != nullptr ? text(role->name) : null(),
+             text(s.application)};
   for (const Datum& value :
        {address.ok() ? *address : null(), null(), num(s.port), num(s.started), null(),
         text(s.caught_up ? "streaming" : "catchup"), lsn(s.sent), lsn(s.written), lsn(s.flushed),
@@ -68,7 +71,7 @@ runtime::Task<Status> fill_stat_replication(SystemTableContext context, Rows* ou
   const bool visible = rights_of(context.eval).acts_as(kReadAllStatsRole);
   for (const ReplicationSlot& s : slots) {
     if (s.holder && s.holder->stream)
-      add_slot_stream(s.holder->pid, *s.holder->stream, visible, out);
+      add_slot_stream(*context.catalog, s.holder->pid, *s.holder->stream, visible, out);
   }
   co_return Status();
 }

@@ -14,7 +14,7 @@ class StageContexts {
   explicit StageContexts(NodeServices& node)
       : session_(node, {}), services_(node, session_, nullptr, {}) {
     session_.transaction.visible = analyze.catalog = plan.catalog = node.catalog.snapshot();
-    session_.state.database = analyze.database = kPostgresDatabase;
+    session_.state.own_database = session_.state.database = analyze.database = kPostgresDatabase;
     session_.state.about.database = analyze.database_name = "postgres";
     session_.state.about.user = analyze.user = "postgres";
     eval.session = &services_;

@@ -57,8 +57,10 @@ Result<std::optional<Ddl>> DdlAnalyzer::run() {
     case PG_QUERY__NODE__NODE_CREATEDB_STMT:
       return wrap(create_database(*n.createdb_stmt));
     case PG_QUERY__NODE__NODE_DROPDB_STMT:
-      return std::optional<Ddl>(
-          DropDatabase{text_of(n.dropdb_stmt->dbname), n.dropdb_stmt->missing_ok != 0});
+      // The grammar knows no other option than FORCE.
+      return std::optional<Ddl>(DropDatabase{text_of(n.dropdb_stmt->dbname),
+                                             n.dropdb_stmt->missing_ok != 0,
+                                             n.dropdb_stmt->n_options > 0});
     default:
       return std::optional<Ddl>();
   }

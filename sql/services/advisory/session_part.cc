@@ -48,7 +48,7 @@ constexpr unsigned kWaits = 1, kShared = 2, kXact = 4;
 SessionLocks::Request request_of(const SessionContext& session, Args args, unsigned kind) {
   SessionLocks::Request request;
   request.shared = (kind & kShared) != 0;
-  request.name.database = session.state.database;
+  request.name.database = session.state.own_database;
   request.name.parts = static_cast<uint32_t>(args.size());
   request.name.key = static_cast<uint64_t>(args[0].as_int());
   if (args.size() == 2)

@@ -41,7 +41,7 @@ Result<Datum> send_notification(SessionServices& services, Args args) {
   const auto text = [](const Datum& d) { return d.is_null() ? "" : std::string(d.as_bytes()); };
   const SessionState& state = services.session.state;
   RETURN_IF_ERROR(in_transaction(services).notify(
-      {state.database, state.about.pid, text(args[0]), text(args[1])}));
+      {state.own_database, state.about.pid, text(args[0]), text(args[1])}));
   return void_value();
 }
 
