@@ -24,7 +24,8 @@ constexpr size_t kFindingsShown = 20;  // of a database
 
 constexpr char kWhatMayBeMissing[] =
     "In these ranges, commits after the last entry are lost, although they were acknowledged.\n"
-    "A transaction that wrote several ranges may be left half done. One that failed may appear.";
+    "A transaction that wrote several ranges may be left half done. One that failed may appear.\n"
+    "A recovery invalidates replication slots, pauses subscriptions, and ends index builds.";
 constexpr char kWhatCatalogMayMiss[] =
     "\nThe catalog is among them: the last schema changes may be undone, and sequences may repeat "
     "values.";

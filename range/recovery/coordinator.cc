@@ -6,6 +6,7 @@
 #include "range/allocator/calls.h"
 #include "range/keys.h"
 #include "range/recovery/steps.h"
+#include "range/recovery_mark.h"
 #include "range/route/receipts.h"
 #include "range/upkeep/directory.h"
 #include "range/wire/rpc_methods.h"

@@ -4,6 +4,7 @@
 #include "range/eval/records.h"
 #include "range/keys.h"
 #include "range/recovery/plan.h"
+#include "range/recovery_mark.h"
 #include "range/route/receipts.h"
 #include "range/store/store_internal.h"
 

@@ -4,6 +4,7 @@
 
 #include "base/crc32c.h"
 #include "range/keys.h"
+#include "range/recovery_mark.h"
 
 namespace quorate::range {
 namespace {
@@ -43,8 +44,6 @@ runtime::Task<Status> write_receipt(SystemKv* system, MergeReceipt receipt) {
 runtime::Task<Result<uint64_t>> absorbed_at(SystemKv* system, RangeId range) {
   return read_receipt_row<uint64_t>(system, receipt_key(range));
 }
-
-Bytes recovery_mark_key() { return keys::system_key("recovery-mark"); }
 
 runtime::Task<Status> mark_recovery(SystemKv* system, Timestamp now) {
   return put_if_other(system, recovery_mark_key(), encode(now));

@@ -22,7 +22,6 @@ runtime::Task<Status> note_lost_receipts(SystemKv* system, Timestamp until);
 // Whether an absorbed range has applied the part. That range must have its receipt.
 runtime::Task<Result<bool>> part_in_receipt(SystemKv* system, QueryPartRequest query);
 
-Bytes recovery_mark_key();
 runtime::Task<Status> mark_recovery(SystemKv* system, Timestamp now);
 // The mark; zero: there has been no recovery. If it is the same before and after some reads, no
 // commit was lost between them.

@@ -23,10 +23,10 @@ Status naming_transaction(const Status& error, Lsn commit) {
 
 Applier::Applier(const SubscriberContext& context, ApplySession& session, pgwire::Client& client,
                  const sql::SubscriptionState& state, sql::SubscribedTables tables,
-                 ApplyProgress* progress)
+                 sql::SubscribedNames names, ApplyProgress* progress)
     : context_(context),
       session_(session),
-      writer_(context, session, std::move(tables)),
+      writer_(context, session, std::move(tables), std::move(names)),
       receiver_(client, context.options.batch_bytes, state.position),
       progress_(progress),
       skip_lsn_(state.skip_lsn),

@@ -20,7 +20,7 @@ class Applier {
   // The client's stream has begun at the state's position.
   Applier(const SubscriberContext& context, ApplySession& session, pgwire::Client& client,
           const sql::SubscriptionState& state, sql::SubscribedTables tables,
-          ApplyProgress* progress);
+          sql::SubscribedNames names, ApplyProgress* progress);
 
   // Ends only with an error. After a conflict all transactions before that one are applied.
   // `log_end` is where the publisher's log ended when the stream began.

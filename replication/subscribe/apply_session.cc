@@ -2,6 +2,7 @@
 
 #include "pgwire/cancel_registry.h"
 #include "runtime/sync.h"
+#include "sql/jobs/last_recovery.h"
 
 namespace quorate::replication {
 
@@ -22,7 +23,13 @@ constexpr std::pair<const char*, const char*> kApplySettings[] = {
     {"lock_timeout", "0"},
     {"log_statement", "none"}};
 
-Task<Status> become_replica(sql::SessionContext* session) {
+// A session logs in by name, so it may miss its database.
+Status database_renamed_at_login() {
+  return unavailable("the database was renamed while the subscription started");
+}
+
+Task<Status> become_replica(sql::Oid database, sql::SessionContext* session) {
+  if (session->state.own_database != database) co_return database_renamed_at_login();
   CO_RETURN_IF_ERROR(co_await session->versions.need_catalog());
   const sql::SessionRoles::Switch as_superuser(session->roles, sql::kPostgresRole);
   for (const auto& setting : kApplySettings)
@@ -77,10 +84,11 @@ class ApplySession::Sink final : public sql::ResultSink {
 Status subscription_changed() { return cancelled("the subscription has changed"); }
 
 ApplySession::ApplySession(const SubscriberContext& context, sql::SubscriptionPtr subscription,
-                           uint64_t generation, runtime::CancelSource* stop)
+                           uint64_t generation, Timestamp recovered, runtime::CancelSource* stop)
     : context_(context),
       subscription_(std::move(subscription)),
       generation_(generation),
+      recovered_(recovered),
       stop_(stop),
       key_(context.pids->reserve()),
       sink_(std::make_unique<Sink>()) {
@@ -106,8 +114,10 @@ Task<Status> ApplySession::open() {
     own->session_->cancel(own->stop_->token().status());
   };
   (void)on_stop_.hook(stop_->token(), cancel, this);
-  CO_RETURN_IF_ERROR(co_await session_->start(options, subscription_->ownership.owner));
-  const sql::SessionImpl::Work work = become_replica;
+  const Status started = co_await session_->start(options, subscription_->ownership.owner);
+  if (started.sqlstate() == sqlstate::kInvalidCatalogName) co_return database_renamed_at_login();
+  CO_RETURN_IF_ERROR(started);
+  const sql::SessionImpl::Work work = std::bind_front(become_replica, subscription_->parent);
   co_return co_await session_->run_work(&work, sink_.get());
 }
 
@@ -144,6 +154,9 @@ Task<Status> ApplySession::store_state(const StateChange* change,
   if (state.generation != generation_ &&
       !context_.services.client.planted.has<"applier_unfenced">())
     co_return subscription_changed();
+  CO_ASSIGN_OR_RETURN(const Timestamp recovered,
+                      co_await sql::last_recovery(&context_.services.client, sink_->cancel));
+  if (recovered != recovered_) co_return unavailable("the cluster has been recovered");
   state.pid = static_cast<int32_t>(key_.pid);
   (*change)(state);
   if (copied != nullptr) CO_RETURN_IF_ERROR(rows.put(*copied));

@@ -16,17 +16,18 @@ class ApplySession {
  public:
   using StateChange = std::function<void(sql::SubscriptionState&)>;
 
-  // `generation`: the state's when this worker started. Its statements end with `stop`, which
-  // pg_terminate_backend() cancels.
+  // `generation` and `recovered` are the state's generation and sql::last_recovery() when this
+  // worker started. Its statements end with `stop`, which pg_terminate_backend() cancels.
   ApplySession(const SubscriberContext& context, sql::SubscriptionPtr subscription,
-               uint64_t generation, runtime::CancelSource* stop);
+               uint64_t generation, Timestamp recovered, runtime::CancelSource* stop);
   ~ApplySession();
   runtime::Task<Status> open();
 
   // These begin a transaction unless one is open. COPY FROM STDIN reads what `source` is sent.
   runtime::Task<Status> run(std::string text, pgwire::Client* source = nullptr);
   runtime::Task<Status> run(const sql::SessionImpl::Work* work);
-  // With a change of the state, and only if that is still of this generation (safety: applied-once).
+  // With a change of the state, and only if that is still of this generation (safety: applied-once)
+  // and the cluster has not been recovered meanwhile.
   runtime::Task<Status> commit(const StateChange* change,
                                const sql::SubscribedTable* copied = nullptr);
   runtime::Task<Status> rollback();
@@ -41,6 +42,7 @@ class ApplySession {
   const SubscriberContext& context_;
   const sql::SubscriptionPtr subscription_;
   const uint64_t generation_;
+  const Timestamp recovered_;
   runtime::CancelSource* const stop_;
   const pgwire::CancelKey key_;
   const std::unique_ptr<Sink> sink_;

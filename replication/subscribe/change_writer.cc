@@ -11,6 +11,16 @@ namespace quorate::replication {
 
 using runtime::Task;
 
+// The job retries, as it does while a table is missing.
+static Status target_replaced(const Target& target) {
+  return unavailable(
+             "logical replication target relation \"" + target.name() + "\" has been replaced",
+             sqlstate::kObjectNotInPrerequisiteState)
+      .with_detail(
+          "Give the name back to the subscribed table, or subscribe the new one with ALTER "
+          "SUBSCRIPTION ... REFRESH PUBLICATION.");
+}
+
 Result<std::vector<ChangeWriter::Group>> ChangeWriter::group(
     Changes changes, bool keeps_order, const sql::SessionContext& session) const {
   std::vector<Group> groups;
@@ -21,6 +31,9 @@ Result<std::vector<ChangeWriter::Group>> ChangeWriter::group(
     const auto [place, is_new] = places.try_emplace(target, groups.size());
     if (is_new) {
       ASSIGN_OR_RETURN(sql::TablePtr table, target->find_table(session));
+      if (!tables_.contains(table->oid) &&
+          names_.tables.contains({target->remote.schema, target->remote.name}))
+        return target_replaced(*target);
       groups.push_back({target, std::move(table)});
     }
     Group& own = groups[place->second];

@@ -2,6 +2,7 @@
 //
 // Between two truncations they are sorted by table, unless their order across tables may matter.
 // Those of tables that are not subscribed are dropped, and so are those that a table's copy has.
+// It is an error if such a table has taken the name of one that is subscribed.
 #pragma once
 
 #include "replication/subscribe/apply_session.h"
@@ -14,8 +15,11 @@ class ChangeWriter {
   using Changes = std::span<const ReceivedChange>;
 
   ChangeWriter(const SubscriberContext& context, ApplySession& session,
-               sql::SubscribedTables tables)
-      : context_(context), session_(session), tables_(std::move(tables)) {}
+               sql::SubscribedTables tables, sql::SubscribedNames names)
+      : context_(context),
+        session_(session),
+        tables_(std::move(tables)),
+        names_(std::move(names)) {}
 
   // `large`: their transaction does not fit into memory.
   runtime::Task<Status> write(Changes changes, bool large);
@@ -36,6 +40,7 @@ class ChangeWriter {
   const SubscriberContext& context_;
   ApplySession& session_;
   const sql::SubscribedTables tables_;
+  const sql::SubscribedNames names_;
 };
 
 }  // namespace quorate::replication

@@ -1,7 +1,10 @@
 #include "replication/subscribe/worker.h"
 
+#include "replication/send/positions.h"
 #include "replication/subscribe/errors.h"
 #include "runtime/contain.h"
+#include "sql/jobs/last_recovery.h"
+#include "values/functions/quote.h"
 
 namespace quorate::replication {
 
@@ -10,12 +13,22 @@ using runtime::Task;
 constexpr runtime::Duration kSubscriptionLookInterval = std::chrono::milliseconds(200);
 constexpr uint64_t kLooksPerProgress = 5;
 
+// If an earlier release has stored none, the names that the tables have now must do.
+Task<Status> SubscriptionWorker::read_names(const sql::SubscriptionRows* rows) {
+  CO_ASSIGN_OR_RETURN(names_, co_await rows->names());
+  if (!names_.tables.empty() || !client_.active(sql::kSubscribedNames)) co_return Status();
+  const sql::CatalogPtr catalog = context_.services.catalog.last_known();
+  for (const auto& entry : tables_) names_.add(*catalog, entry.first);
+  co_return rows->put(names_);
+}
+
 // The new generation stops the commits of any earlier worker (safety: applied-once).
 Task<Status> SubscriptionWorker::take_over(txn::Transaction* txn) {
   const sql::SubscriptionRows rows(txn, oid_);
   CO_ASSIGN_OR_RETURN(state_, co_await rows.lock());
   if (state_.job != job_.claim.id) co_return Status();
   CO_ASSIGN_OR_RETURN(tables_, co_await rows.tables());
+  CO_RETURN_IF_ERROR(co_await read_names(&rows));
   CO_ASSIGN_OR_RETURN(const sql::StoredJob stored, co_await sql::claimed_job(txn, job_.claim));
   earlier_ = stored.progress;
   // This tells the runner that the job has no end.
@@ -82,7 +95,29 @@ Task<Status> SubscriptionWorker::check_slot(Publisher* publisher) {
           "(slot_name = ...).");
 }
 
+// A recovery may have lost a table's rows and kept the position, so that the publisher would never
+// send them again (safety: recover-marked).
+Status SubscriptionWorker::check_recovery() const {
+  const sql::CatalogPtr catalog = context_.services.catalog.last_known();
+  for (const auto& [oid, subscribed] : tables_) {
+    const sql::TablePtr table = catalog->table(oid);
+    if (table == nullptr || subscribed.version >= recovered_) continue;
+    const std::string name = sql::quoted_identifier(subscription_->name);
+    return failed_precondition(fmt::format("table \"{}.{}\" may lack changes, because {}",
+                                           catalog->schema(table->schema)->name, table->name,
+                                           kLostByRecovery))
+        .with_detail(
+            fmt::format("Run DROP SUBSCRIPTION {0}, truncate its tables, and create it again. To "
+                        "go on with the "
+                        "tables as they are, run ALTER SUBSCRIPTION {0} SET (slot_name = '{1}').",
+                        name, state_.slot));
+  }
+  return Status();
+}
+
 Task<Status> SubscriptionWorker::work() {
+  CO_ASSIGN_OR_RETURN(recovered_, co_await sql::last_recovery(&client_, job_.cancel));
+  CO_RETURN_IF_ERROR(check_recovery());
   runtime::TaskScope scope(*context_.env.executor);
   scope.spawn(watch());
   const runtime::CancelToken stop = stop_.token();
@@ -93,7 +128,7 @@ Task<Status> SubscriptionWorker::work() {
   Publisher publisher(context_, about, stop);
   CO_RETURN_IF_ERROR(co_await publisher.connect());
   CO_RETURN_IF_ERROR(co_await publisher.log_end(state_.position));
-  ApplySession session(context_, subscription_, state_.generation, &stop_);
+  ApplySession session(context_, subscription_, state_.generation, recovered_, &stop_);
   CO_RETURN_IF_ERROR(co_await session.open());
   for (auto& entry : tables_)
     if (entry.second.needs_copy)
@@ -101,7 +136,7 @@ Task<Status> SubscriptionWorker::work() {
   CO_RETURN_IF_ERROR(co_await check_slot(&publisher));
   CO_ASSIGN_OR_RETURN(const Lsn log_end, co_await publisher.log_end(state_.position));
   CO_RETURN_IF_ERROR(co_await publisher.begin_stream(state_.position, subscription_->binary));
-  Applier applier(context_, session, publisher.client(), state_, tables_, &progress_);
+  Applier applier(context_, session, publisher.client(), state_, tables_, names_, &progress_);
   co_return co_await applier.run(log_end, stop);
 }
 
@@ -125,6 +160,10 @@ Task<Status> SubscriptionWorker::look() {
   const sql::ObjectPtr described = context_.services.catalog.last_known()->object(oid_);
   altered_ = now.generation != state_.generation || described == nullptr ||
              described->ownership.owner != subscription_->ownership.owner;
+  // An idle subscription commits nothing, so no commit would find this out.
+  CO_ASSIGN_OR_RETURN(const Timestamp recovered,
+                      co_await sql::last_recovery(&client_, job_.cancel));
+  altered_ |= recovered != recovered_;
   co_return Status();
 }
 

@@ -22,7 +22,9 @@ class SubscriptionWorker {
 
  private:
   runtime::Task<Status> take_over(txn::Transaction* txn);
+  runtime::Task<Status> read_names(const sql::SubscriptionRows* rows);
   runtime::Task<Status> work();
+  Status check_recovery() const;
   runtime::Task<Status> copy_table(ApplySession* session, Publisher* publisher,
                                    sql::SubscribedTable* table);
   runtime::Task<Status> check_slot(Publisher* publisher);
@@ -37,7 +39,9 @@ class SubscriptionWorker {
   const sql::Oid oid_;
   sql::SubscriptionPtr subscription_;
   sql::SubscriptionState state_;  // at the start
+  Timestamp recovered_;           // sql::last_recovery() at the start
   sql::SubscribedTables tables_;
+  sql::SubscribedNames names_;
   sql::JobProgress earlier_;
   ApplyProgress progress_;
   std::string copying_;  // the table's name

@@ -85,6 +85,7 @@ class SubscriptionCommand {
   Task<Status> list_tables();
   Task<Status> store(bool removes);
   Task<Status> store_tables(const SubscriptionRows* rows);
+  Task<Status> accept_gaps(const SubscriptionRows* rows);
   Task<Status> control_job(Oid subscription);
   Task<Status> commit_if_alone();
 
@@ -98,6 +99,7 @@ class SubscriptionCommand {
   SubscriptionState state_;
   uint64_t slot_start_ = 0;  // if this statement has created the slot
   std::set<Oid> tables_;     // that are published
+  SubscribedNames names_;
   std::vector<PublishedName> sequences_;
 };
 
@@ -162,6 +164,7 @@ Task<Status> SubscriptionCommand::list_tables() {
     CO_ASSIGN_OR_RETURN(const TablePtr table, subscribed_table(*session_.transaction.catalog,
                                                                database_, name.schema, name.name));
     tables_.insert(table->oid);
+    names_.add(*session_.transaction.catalog, table->oid);
   }
   co_return Status();
 }
@@ -175,6 +178,14 @@ Task<Status> SubscriptionCommand::store_tables(const SubscriptionRows* rows) {
     const SubscribedTable added{.table = table, .needs_copy = order_.copy_data};
     if (!stored.contains(table)) CO_RETURN_IF_ERROR(rows->put(added));
   }
+  co_return session_.node.client.active(kSubscribedNames) ? rows->put(names_) : Status();
+}
+
+// Whoever names the slot accepts that changes are missing, also those that a recovery has lost.
+Task<Status> SubscriptionCommand::accept_gaps(const SubscriptionRows* rows) {
+  session_.block.begin_statement();  // it may have waited for the state's lock
+  CO_ASSIGN_OR_RETURN(const SubscribedTables stored, co_await rows->tables());
+  for (const auto& entry : stored) CO_RETURN_IF_ERROR(rows->put(entry.second));
   co_return Status();
 }
 
@@ -216,6 +227,8 @@ Task<Status> SubscriptionCommand::store(bool removes) {
   state_.slot = order_.slot.value_or(state_.slot);
   state_.skip_lsn = order_.skip_lsn.value_or(state_.skip_lsn);
   CO_RETURN_IF_ERROR(co_await control_job(oid));
+  if (order_.kind == Kind::kAlter && order_.slot && !order_.slot->empty())
+    CO_RETURN_IF_ERROR(co_await accept_gaps(&rows));
   if (order_.refresh || removes) CO_RETURN_IF_ERROR(co_await store_tables(&rows));
   co_return removes ? rows.remove(state_) : rows.put(state_);
 }

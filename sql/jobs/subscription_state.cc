@@ -9,7 +9,12 @@ namespace quorate::sql {
 
 using runtime::Task;
 
-constexpr uint8_t kSubscriptionStates = 1, kSubscribedTables = 2;
+constexpr uint8_t kSubscriptionStates = 1, kSubscribedTables = 2, kSubscribedNameLists = 3;
+
+void SubscribedNames::add(const CatalogSnapshot& catalog, Oid table) {
+  if (const TablePtr found = catalog.table(table))
+    tables[{catalog.schema(found->schema)->name, found->name}] = table;
+}
 
 Bytes SubscriptionRows::key(uint8_t index, Oid table) const {
   Bytes out = range::keys::index_prefix(reserved_table::kSubscriptions, IndexId(index));
@@ -37,10 +42,25 @@ Task<Result<SubscribedTables>> SubscriptionRows::tables() const {
     for (size_t i = 0; i < found.size(); ++i) {
       SubscribedTable row;
       CO_RETURN_IF_ERROR(decode(found.value(i), row));
+      row.version = found.ts(i);
       out[row.table] = row;
     }
   }
   co_return std::move(out);
+}
+
+Task<Result<SubscribedNames>> SubscriptionRows::names() const {
+  std::vector<Bytes> keys(1, key(kSubscribedNameLists));
+  const txn::ReadOptions plain;
+  CO_ASSIGN_OR_RETURN(const range::RowSet found, co_await txn_->get(std::move(keys), plain));
+  SubscribedNames out;
+  if (found.present(0)) CO_RETURN_IF_ERROR(decode(found.value(0), out));
+  co_return std::move(out);
+}
+
+Status SubscriptionRows::put(const SubscribedNames& names) const {
+  if (names.tables.empty()) return txn_->remove(key(kSubscribedNameLists), std::nullopt);
+  return txn_->put(key(kSubscribedNameLists), encode(names), range::kAllColumns, std::nullopt);
 }
 
 Status SubscriptionRows::put(const SubscriptionState& state) const {

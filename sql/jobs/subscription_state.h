@@ -2,6 +2,7 @@
 //
 //   1  subscription          its SubscriptionState
 //   2  subscription, table   a SubscribedTable
+//   3  subscription          its SubscribedNames, since kSubscribedNames
 //
 // No backup holds them. So a restored subscription has the default state: disabled, without a slot.
 // Whoever writes any of these rows rewrites the first, as read under its lock. That makes them safe
@@ -10,8 +11,9 @@
 
 #include <map>
 
+#include "base/feature.h"
+#include "sql/catalog/catalog.h"
 #include "txn/transaction.h"
-#include "values/types/type.h"
 
 namespace quorate::sql {
 
@@ -46,8 +48,29 @@ struct SubscribedTable {
   void serialize(A& a) {
     a(format, table, needs_copy, copied_at);
   }
+
+  // Of the row, as read. The row is written when the table is subscribed, when it is copied, and
+  // when a user accepts a gap. A later recovery may have lost applied changes.
+  Timestamp version;
 };
 using SubscribedTables = std::map<Oid, SubscribedTable>;
+
+inline constexpr Feature kSubscribedNames{Version::kFourthRelease,
+                                          "the names of subscribed tables"};
+
+// The publisher names a table in each change. These are the names under which the tables were
+// subscribed, so that the worker notices when another table has taken one (safety: bound-by-oid).
+struct SubscribedNames {
+  uint8_t format = 1;
+  std::map<std::pair<std::string, std::string>, Oid> tables;  // by schema and name
+  template <class A>
+  void serialize(A& a) {
+    a(format, tables);
+  }
+
+  // Under its present name, unless it has been dropped.
+  void add(const CatalogSnapshot& catalog, Oid table);
+};
 
 // The rows of one subscription, in the present statement of a transaction.
 class SubscriptionRows {
@@ -59,11 +82,15 @@ class SubscriptionRows {
   runtime::Task<Result<SubscriptionState>> lock() const { return get(txn::LockMode::kExclusive); }
   // Also those that have been dropped since.
   runtime::Task<Result<SubscribedTables>> tables() const;
+  // Empty if an earlier release has subscribed the tables.
+  runtime::Task<Result<SubscribedNames>> names() const;
 
   Status put(const SubscriptionState& state) const;
   Status remove(const SubscriptionState& state) const;
   Status put(const SubscribedTable& table) const;
   Status remove(const SubscribedTable& table) const;
+  // Removes the row if there are no names.
+  Status put(const SubscribedNames& names) const;
 
  private:
   runtime::Task<Result<SubscriptionState>> get(txn::LockMode lock) const;

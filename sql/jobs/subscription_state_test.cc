@@ -11,6 +11,7 @@ TEST(SubscriptionFormat, is_frozen) {
   EXPECT_EQ(encode(SubscriptionState{1, 2, 3, "s", true, 4, 5, 3, 7, 4, 5, 11, 12}),
             "\1\2\3\1s\1\4\5\6\7\10\12\13\14");
   EXPECT_EQ(encode(SubscribedTable{1, 2, true, 3}), "\1\2\1\3");
+  EXPECT_EQ(encode(SubscribedNames{1, {{{"s", "t"}, 2}}}), "\1\1\1s\1t\2");
   SubscriptionDescriptor d;
   d.connection = "c";
   d.publications.emplace_back("p");

@@ -2,8 +2,10 @@
 // session. What could go wrong: it goes on while paused, never wakes, or leaves its index behind.
 #include <gtest/gtest.h>
 
+#include "base/archive.h"
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
+#include "range/recovery_mark.h"
 #include "sql/jobs/job_control.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/schema_change.h"
@@ -26,6 +28,14 @@ Task<Result<Bytes>> stored_request(txn::Client* client, uint64_t id) {
   const txn::ReadOptions options;
   CO_ASSIGN_OR_RETURN(const range::RowSet found, co_await txn->get(std::move(keys), options));
   co_return found.present(0) ? Bytes(found.value(0)) : Bytes();
+}
+
+Task<Status> mark_a_recovery(txn::Client* client) {
+  const auto txn = client->begin({});
+  txn->begin_statement();
+  CO_RETURN_IF_ERROR(txn->put(range::recovery_mark_key(), encode(client->now()), range::kAllColumns,
+                              std::nullopt));
+  co_return co_await txn->commit();
 }
 
 class JobControlTest : public testing::Test {
@@ -56,6 +66,16 @@ class JobControlTest : public testing::Test {
   runtime::TaskScope scope{node.client.executor()};
   std::string id;
 };
+
+// The recovery may have lost entries that the build has written.
+TEST_F(JobControlTest, a_build_fails_if_the_cluster_is_recovered_meanwhile) {
+  ASSERT_TRUE(run_task(node.client.executor(), mark_a_recovery(&node.client)).ok());
+  holder.set_up("COMMIT");
+  wait();
+  ASSERT_TRUE(built.has_value());
+  EXPECT_EQ(indexes(), "NULL");
+  EXPECT_EQ(admin.query("CREATE INDEX i ON t (a)"), "CREATE INDEX\n");
+}
 
 TEST_F(JobControlTest, a_paused_build_waits_until_it_is_resumed) {
   EXPECT_EQ(admin.query("PAUSE JOB " + id), "PAUSE JOB\n");

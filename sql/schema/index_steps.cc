@@ -3,6 +3,7 @@
 #include "sql/catalog/locks/transaction_locks.h"
 #include "sql/catalog/types.h"
 #include "sql/jobs/job_control.h"
+#include "sql/jobs/last_recovery.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/online_fill.h"
 #include "sql/schema/partition/partition.h"
@@ -62,6 +63,15 @@ Task<Status> fill_index(DdlContext* c, IndexBuild* build) {
     if (job->to->indexes[i].oid == index) job->indexes.push_back(i);
   if (job->indexes.empty()) co_return Status();  // it was dropped, which the next step reports
   co_return co_await fill_online(job, build, &c->manager->client(), c->cancel);
+}
+
+// A recovery may have lost entries that the build counts as written.
+Task<Status> check_not_recovered(DdlContext* c, const IndexBuild* build) {
+  CO_ASSIGN_OR_RETURN(const Timestamp recovered,
+                      co_await last_recovery(&c->manager->client(), c->cancel));
+  if (recovered <= build->started) co_return Status();
+  co_return failed_precondition("the cluster was recovered during CREATE INDEX")
+      .with_hint("Create the index again.");
 }
 
 // Until all who write the table know its newest descriptor.
@@ -154,6 +164,7 @@ Task<Status> advance_index(DdlContext* c, IndexBuild* build) {
       CO_RETURN_IF_ERROR(co_await wait_for_writers(c, table));
   }
   CO_RETURN_IF_ERROR(co_await fill_index(c, build));
+  CO_RETURN_IF_ERROR(co_await check_not_recovered(c, build));
   co_return co_await set_state(c, table, index, SchemaState::kPublic);
 }
 

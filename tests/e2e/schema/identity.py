@@ -1,0 +1,199 @@
+"""What could go wrong: whatever knows a database or a role by name goes on, without an error, in the
+next one that gets the name. The names change through another node than the session's."""
+
+import os
+import sys
+import time
+
+from sessions import Error, Session
+
+FIRST, SECOND, THIRD = map(int, sys.argv[1].split(","))
+PATIENCE = 30 * int(os.environ.get("QUORATE_SLOWER", "1"))
+admin = Session(FIRST)
+
+
+def works(session, *texts):
+    for text in texts:
+        result = session(text, PATIENCE)
+        assert not isinstance(result, Error), f"{text}: {result}"
+    return result
+
+
+def expect(session, text, wanted):
+    """`wanted` is the single row with | between its values, or the SQLSTATE."""
+    result = session(text, PATIENCE)
+    seen = result.state if isinstance(result, Error) else " ".join("|".join(row) for row in result)
+    assert seen == wanted, f"{text}: {result}, not {wanted}"
+
+
+def expect_soon(session, text, wanted):
+    end = time.time() + PATIENCE
+    while time.time() < end and session(text, PATIENCE) != [[wanted]]:
+        time.sleep(0.1)
+    expect(session, text, wanted)
+
+
+def expect_ended(session):
+    for _ in range(2):
+        try:
+            result = session("SELECT 1", PATIENCE)
+        except RuntimeError:
+            return
+        assert isinstance(result, Error) and result.state in ("57P01", "08006"), f"the session goes on: {result}"
+
+
+def swap(kind, one, other):
+    works(admin, f"ALTER {kind} {one} RENAME TO swapping; ALTER {kind} {other} RENAME TO {one};"
+                 f"ALTER {kind} swapping RENAME TO {other}")
+
+
+def pid_of(session):
+    return works(session, "SELECT pg_backend_pid()")[0][0]
+
+
+def create_shop(name):
+    works(admin, f"CREATE DATABASE {name}")
+    session = Session(FIRST, database=name)
+    works(session, f"CREATE TABLE t (n int PRIMARY KEY); CREATE TABLE label AS SELECT '{name}' AS made_as;"
+                   "GRANT ALL ON t, label TO PUBLIC")
+    return session
+
+
+def sessions_stay_in_their_database():
+    one, two = create_shop("one"), create_shop("two")
+    works(admin, "CREATE USER clerk", "CREATE DATABASE small CONNECTION LIMIT 1")
+    block, idle, silent = (Session(SECOND, database="one") for _ in range(3))
+    silent_pid = pid_of(silent)
+    works(idle, "PREPARE p AS SELECT made_as, current_database() FROM label", "EXECUTE p",
+          "CREATE TEMP TABLE mine AS SELECT 7", "LISTEN news", "SELECT pg_advisory_lock(1)")
+    works(block, "BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO t VALUES (1)")
+    before = works(admin, "SELECT clock_timestamp()")[0][0]
+    swap("DATABASE", "one", "two")
+
+    works(block, "INSERT INTO t VALUES (2)", "COMMIT")
+    expect(one, "TABLE t ORDER BY n", "1 2")
+    expect(two, "TABLE t", "")
+    expect(idle, "EXECUTE p", "one|two")
+    idle.send_extended("SELECT made_as, current_database() FROM two.public.label")
+    assert idle.result(PATIENCE) == [["one", "two"]]
+    expect(idle, "TABLE one.public.label", "0A000")
+    expect(idle, "TABLE mine", "7")
+    expect(idle, f"SELECT made_as FROM label AS OF SYSTEM TIME '{before}'", "one")
+    expect(two, "SELECT pg_try_advisory_lock(1)", "t")
+    expect(one, "SELECT pg_try_advisory_lock(1)", "f")
+    works(two, "NOTIFY news, 'of the other'")
+    works(one, "NOTIFY news, 'of its own'")
+    assert idle.notification(PATIENCE) == "of its own"
+    expect(admin, "SELECT a.datname, d.datname FROM pg_stat_activity a JOIN pg_database d ON d.oid = datid "
+                  f"WHERE pid = {silent_pid}", "two|two")
+    expect(admin, "SELECT numbackends FROM pg_stat_database WHERE datname = 'two'", "4")
+    works(silent, "VACUUM")
+
+    only = Session(SECOND, user="clerk", database="small")
+    works(admin, "ALTER DATABASE small RENAME TO tiny")
+    try:
+        Session(SECOND, user="clerk", database="tiny")
+        raise AssertionError("a rename has lifted the connection limit")
+    except RuntimeError as refusal:
+        assert "too many connections" in str(refusal), refusal
+    for session in (one, two, block, idle, silent, only):
+        session.close()
+
+
+def sessions_end_with_their_database():
+    create_shop("gone").close()
+    eager, listener = Session(SECOND, database="gone"), Session(THIRD, database="gone")
+    listener_pid = pid_of(listener)
+    works(listener, "LISTEN news")
+    before = works(admin, "SELECT clock_timestamp()")[0][0]
+    works(admin, "DROP DATABASE gone", "CREATE DATABASE gone")
+    expect_ended(eager)
+    expect_soon(admin, f"SELECT count(*) FROM pg_stat_activity WHERE pid = {listener_pid}", "0")
+    expect_ended(listener)
+
+    # A superuser can still read the dropped database, and is back in the new one afterwards.
+    heir, rival = Session(SECOND, database="gone"), Session(FIRST, database="gone")
+    works(heir, f"BEGIN AS OF SYSTEM TIME '{before}'", "SELECT pg_advisory_lock(2)")
+    expect(heir, "TABLE label", "gone")
+    works(heir, "COMMIT")
+    expect(heir, "TABLE label", "42P01")
+    expect(rival, "SELECT pg_try_advisory_lock(2)", "f")
+
+    works(heir, "CREATE TABLE t (n int)", "BEGIN; INSERT INTO t VALUES (1)")
+    works(rival, "BEGIN; INSERT INTO t VALUES (2)")
+    expect(Session(FIRST, user="clerk"), "DROP DATABASE gone WITH (FORCE)", "42501")
+    works(heir, "INSERT INTO t VALUES (3)")
+    works(admin, "DROP DATABASE gone WITH (FORCE)")
+    expect_ended(heir)
+    expect_ended(rival)
+
+
+def sessions_keep_their_role():
+    works(admin, "CREATE USER ann SUPERUSER; CREATE ROLE bob; CREATE ROLE red; CREATE ROLE blue")
+    ann = Session(SECOND, user="ann")
+    ann_pid = pid_of(ann)
+    works(ann, "SET ROLE red")
+    swap("ROLE", "red", "blue")
+    expect(ann, "SELECT current_user, current_setting('role')", "blue|red")
+    works(ann, "BEGIN; SET LOCAL ROLE red")
+    expect(ann, "SELECT current_user", "red")
+    works(ann, "ROLLBACK")
+    expect(ann, "SELECT current_user", "blue")
+    works(ann, "SET ROLE red")
+    expect(ann, "SELECT current_user", "red")
+    works(admin, "DROP ROLE red; CREATE ROLE red")
+    expect(ann, "SELECT current_user", "42704")
+    works(ann, "SET ROLE red")
+    expect(ann, "SELECT current_user", "red")
+
+    swap("ROLE", "ann", "bob")
+    expect(admin, f"SELECT usename FROM pg_stat_activity WHERE pid = {ann_pid}", "bob")
+    works(ann, "SET SESSION AUTHORIZATION ann")
+    expect(ann, "SELECT session_user, current_setting('is_superuser')", "ann|off")
+    works(ann, "RESET SESSION AUTHORIZATION")
+    expect(ann, "SELECT session_user, current_setting('is_superuser')", "bob|on")
+    works(admin, "DROP ROLE bob; CREATE ROLE bob SUPERUSER")
+    expect(ann, "SELECT session_user", "42704")
+    expect(ann, "SELECT count(*) FROM pg_authid", "42501")
+    expect(admin, f"SELECT usename IS NULL FROM pg_stat_activity WHERE pid = {ann_pid}", "t")
+
+
+def replication_stays_in_its_databases():
+    source, copy, other = create_shop("source"), create_shop("copy"), create_shop("other")
+    works(source, "INSERT INTO t VALUES (1); CREATE PUBLICATION p FOR TABLE t")
+    works(copy, f"CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port={THIRD} dbname=source' PUBLICATION p")
+    works(source, "INSERT INTO t VALUES (2)")
+    expect_soon(copy, "SELECT count(*) FROM t", "2")
+    expect_soon(admin, "SELECT state FROM pg_stat_replication", "streaming")
+    swap("DATABASE", "copy", "other")
+    works(source, "INSERT INTO t VALUES (3)")
+    expect_soon(copy, "SELECT count(*) FROM t", "3")
+    works(copy, "ALTER SUBSCRIPTION s DISABLE", "ALTER SUBSCRIPTION s ENABLE")
+    works(source, "INSERT INTO t VALUES (4)")
+    expect_soon(copy, "SELECT count(*) FROM t", "4")
+    expect(other, "TABLE t", "")
+
+    # Changes wait while another schema has the name, and none is dropped.
+    works(copy, "ALTER SCHEMA public RENAME TO former; CREATE SCHEMA public; CREATE TABLE t (n int PRIMARY KEY)")
+    works(source, "INSERT INTO t VALUES (5)")
+    expect_soon(admin, "SELECT count(*) FROM quorate.jobs WHERE error LIKE '%public.t%has been replaced%'", "1")
+    works(copy, "DROP SCHEMA public CASCADE; ALTER SCHEMA former RENAME TO public")
+    expect_soon(copy, "SELECT count(*) FROM t", "5")
+    works(copy, "DROP TABLE t; CREATE TABLE t (n int PRIMARY KEY)")
+    works(source, "INSERT INTO t VALUES (6)")
+    works(copy, "ALTER SUBSCRIPTION s REFRESH PUBLICATION")
+    works(source, "INSERT INTO t VALUES (7)")
+    expect_soon(copy, "SELECT count(*) FROM t", "7")
+    expect_soon(admin, "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'", "1")
+
+    swap("DATABASE", "source", "copy")
+    works(other, "INSERT INTO t VALUES (-1)")
+    works(source, "INSERT INTO t VALUES (8)")
+    expect_soon(copy, "SELECT sum(n) FROM t", "36")
+    expect(admin, "SELECT database FROM pg_replication_slots WHERE slot_name = 's'", "copy")
+
+
+for test in (sessions_stay_in_their_database, sessions_end_with_their_database, sessions_keep_their_role,
+             replication_stays_in_its_databases):
+    print("---", test.__name__, flush=True)
+    test()
