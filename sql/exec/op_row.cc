@@ -3,6 +3,7 @@
 #include "base/memory.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/row_group.h"
+#include "sql/exec/set_rows.h"
 #include "sql/plan/nodes/compute.h"
 #include "sql/plan/nodes/sort.h"
 #include "sql/plan/pushdown.h"
@@ -301,8 +302,8 @@ class ProjectSet : public OperatorOf<ProjectSetNode> {
   }
 
   struct Set {
-    std::vector<Datum> args;             // which the rows may look into
-    std::unique_ptr<RowGenerator> rows;  // null: it has ended
+    std::vector<Datum> args;        // which the rows may look into
+    std::unique_ptr<SetRows> rows;  // null: it has ended
   };
 
   Status start(std::span<const Datum> from) {
@@ -322,7 +323,8 @@ class ProjectSet : public OperatorOf<ProjectSetNode> {
       context_.eval->result_type = call.result;
       context_.eval->result_fields = nullptr;
       context_.eval->collation = call.collation;
-      ASSIGN_OR_RETURN(set.rows, call.function->set_fn(*context_.eval, set.args));
+      ASSIGN_OR_RETURN(set.rows,
+                       SetRows::start(*call.function, set.args, *context_.eval, context_.memory));
     }
     return Status();
   }

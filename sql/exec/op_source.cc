@@ -2,6 +2,7 @@
 #include "runtime/sync.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/row_group.h"
+#include "sql/exec/set_rows.h"
 #include "sql/plan/nodes/compute.h"
 #include "values/types/record.h"
 
@@ -77,10 +78,10 @@ class FunctionRows : public OperatorOf<FunctionScanNode> {
     context_.eval->result_type = call.result;
     context_.eval->result_fields = node_.fields.get();
     context_.eval->collation = call.collation;
-    auto made = call.function->set_fn(*context_.eval, args_);
+    auto made = SetRows::start(*call.function, args_, *context_.eval, context_.memory);
     if (made.status().code() == StatusCode::kUnavailable && context_.await_missing) {
       CO_RETURN_IF_ERROR(co_await context_.await_missing());
-      made = call.function->set_fn(*context_.eval, args_);
+      made = SetRows::start(*call.function, args_, *context_.eval, context_.memory);
       context_.eval->session->settled();
     }
     if (!made.ok()) co_return made.status();
@@ -152,7 +153,7 @@ class FunctionRows : public OperatorOf<FunctionScanNode> {
     return {};
   }
 
-  std::unique_ptr<RowGenerator> generator_;
+  std::unique_ptr<SetRows> generator_;
   std::vector<Datum> args_;
   int64_t ordinal_ = 0;
   bool done_ = false;

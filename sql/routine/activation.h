@@ -13,6 +13,7 @@ class RowSet final : public RowGenerator {
   RowSet(Host& host, uint32_t width);
   Status add(std::span<const Datum> row);
   Result<bool> next(std::vector<Datum>* row) override;
+  bool waits() const override { return true; }
 
  private:
   ExecContext context_;

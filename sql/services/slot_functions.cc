@@ -76,6 +76,7 @@ class SlotChanges final : public RowGenerator {
     return wait(feeds.read_slot(&session_, std::move(reading), &rows_));
   }
 
+  bool waits() const override { return true; }
   Result<bool> next(std::vector<Datum>* row) override {
     if (given_ == rows_.rows()) return false;
     if (in_batch_ == batch_.rows()) {

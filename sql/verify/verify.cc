@@ -78,6 +78,7 @@ class Findings final : public RowGenerator {
     v_.progress->tables_total = request_.tables.size();
   }
 
+  bool waits() const override { return true; }
   Result<bool> next(std::vector<Datum>* row) override {
     while (v_.unsent.empty()) {
       if (begun_ && v_.progress->tables_done == request_.tables.size()) {

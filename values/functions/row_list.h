@@ -20,6 +20,11 @@ class RowList final : public RowGenerator {
     at_ += width_;
     return true;
   }
+  size_t kept_bytes() const override {
+    size_t bytes = values_.capacity() * sizeof(Datum);
+    for (const Datum& value : values_) bytes += value.heap_bytes();
+    return bytes;
+  }
 
  private:
   std::vector<Datum> values_;

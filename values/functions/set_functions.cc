@@ -114,6 +114,7 @@ class Elements final : public RowGenerator {
     set_row(row, array_.values[at_++].own());
     return true;
   }
+  size_t kept_bytes() const override { return array_.values.capacity() * sizeof(Datum); }
 
  private:
   Datum source_;  // what the elements look into

@@ -125,12 +125,29 @@ RowsResult list_token_types(EvalContext&, Args a) {
 
 constexpr OutColumn kTokenColumns[] = {{"tokid", kInt4}, {"token", kText}};
 
+// A row for each token of a text. The text is parsed only as far as rows are read.
+class TokenRows final : public RowGenerator {
+ public:
+  using RowOfToken = std::function<std::vector<Datum>(Token)>;
+  TokenRows(const Datum& text, RowOfToken row_of) : text_(text.own()), row_of_(std::move(row_of)) {}
+
+  Result<bool> next(std::vector<Datum>* row) override {
+    const std::optional<Token> token = tokens_.next();
+    if (token) *row = row_of_(*token);
+    return token.has_value();
+  }
+
+ private:
+  const Datum text_;
+  Tokenizer tokens_{text_.as_bytes()};
+  RowOfToken row_of_;
+};
+
 RowsResult list_tokens(EvalContext&, Args a) {
   RETURN_IF_ERROR(check_parser(a[0]));
-  std::vector<Datum> out;
-  for (Tokenizer tokens(a[1].as_bytes()); const std::optional<Token> t = tokens.next();)
-    out.insert(out.end(), {Datum::of_int(static_cast<int>(t->type)), Datum::of_bytes(t->text)});
-  return rows_of(std::move(out), kTokenColumns);
+  return RowsResult(std::make_unique<TokenRows>(a[1], [](Token t) {
+    return std::vector{Datum::of_int(static_cast<int>(t.type)), Datum::of_bytes(t.text)};
+  }));
 }
 
 constexpr Oid kRegdictionaryArray = 3770;
@@ -141,23 +158,27 @@ constexpr OutColumn kDebugColumns[] = {{"alias", kText},
                                        {"dictionary", kRegdictionary},
                                        {"lexemes", kTextArray}};
 
-RowsResult explain_tokens(EvalContext&, Configuration& configuration, Args a) {
-  std::vector<Datum> out;
-  for (Tokenizer tokens(a[0].as_bytes()); const std::optional<Token> t = tokens.next();) {
-    std::vector<Datum> asked;
-    Datum answering, lexemes;
-    for (const Oid oid : configuration.dictionaries_for(t->type)) {
-      asked.push_back(Datum::of_int(oid));
-      if (!lexemes.is_null()) continue;
-      lexemes = lexeme_array(configuration.dictionary(oid), t->text);
-      if (!lexemes.is_null()) answering = asked.back();
-    }
-    const TokenName& name = token_names()[static_cast<size_t>(t->type) - 1];
-    out.insert(out.end(),
-               {Datum::view(name.alias), Datum::view(name.description), Datum::of_bytes(t->text),
-                Array::of(kRegdictionary, asked).to_datum(), answering, lexemes});
+std::vector<Datum> explain_token(Configuration& configuration, Token t) {
+  std::vector<Datum> asked;
+  Datum answering, lexemes;
+  for (const Oid oid : configuration.dictionaries_for(t.type)) {
+    asked.push_back(Datum::of_int(oid));
+    if (!lexemes.is_null()) continue;
+    lexemes = lexeme_array(configuration.dictionary(oid), t.text);
+    if (!lexemes.is_null()) answering = asked.back();
   }
-  return rows_of(std::move(out), kDebugColumns);
+  const TokenName& name = token_names()[static_cast<size_t>(t.type) - 1];
+  return {Datum::view(name.alias),
+          Datum::view(name.description),
+          Datum::of_bytes(t.text),
+          Array::of(kRegdictionary, asked).to_datum(),
+          answering,
+          lexemes};
+}
+
+RowsResult explain_tokens(EvalContext&, Configuration& configuration, Args a) {
+  return RowsResult(std::make_unique<TokenRows>(
+      a[0], [configuration](Token t) mutable { return explain_token(configuration, t); }));
 }
 
 constexpr FunctionInfo kDocumentFunctions[] = {

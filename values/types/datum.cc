@@ -13,15 +13,16 @@ Datum Datum::share(BytesView v) {
   CHECK(v.size() < UINT32_MAX);
   const bool large = v.size() >= kLargeBlockBytes;
   // Only code inside an AllocationLimit expects a refusal.
-  if (large && running_stack().allocation_room != SIZE_MAX) {
-    if (Status room = large_values::check_room(v.size()); !room.ok())
-      throw OutOfMemory(std::move(room));
+  const size_t room = running_stack().allocation_room;
+  if (v.size() > room) throw OutOfMemory(value_too_large());
+  if (large && room != SIZE_MAX) {
+    if (Status on_node = large_values::check_room(v.size()); !on_node.ok())
+      throw OutOfMemory(std::move(on_node));
   }
   auto* block = static_cast<Shared*>(allocate_memory(sizeof(Shared) + v.size()));
-  if (large) {
-    AllocationLimit::take(v.size());
-    large_values::add(v.size());
-  }
+  // Small values count too, because one call can make any number of them.
+  AllocationLimit::take(v.size());
+  if (large) large_values::add(v.size());
   block->references = 1;
   Datum d(Kind::kShared);
   d.word_.body.size = static_cast<uint32_t>(v.size());
@@ -36,10 +37,8 @@ Datum Datum::share(BytesView v) {
 
 void Datum::release_shared() {
   if (--word_.body.shared->references != 0) return;
-  if (word_.body.size >= kLargeBlockBytes) {
-    AllocationLimit::give_back(word_.body.size);
-    large_values::remove(word_.body.size);
-  }
+  AllocationLimit::give_back(word_.body.size);
+  if (word_.body.size >= kLargeBlockBytes) large_values::remove(word_.body.size);
   std::free(word_.body.shared);
 }
 

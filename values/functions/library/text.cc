@@ -4,8 +4,8 @@
 #include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/functions/families.h"
-#include "values/functions/row_list.h"
 #include "values/types/array.h"
+#include "values/types/find_bytes.h"
 #include "values/types/letters.h"
 #include "values/types/numeric.h"
 #include "values/types/scalar_io.h"
@@ -17,7 +17,7 @@ namespace {
 using Args = std::span<const Datum>;
 using Rows = Result<std::unique_ptr<RowGenerator>>;
 
-constexpr Oid kStringToArray = 376, kQuoteLiteral = 1285, kConvertFrom = 1714;
+constexpr Oid kQuoteLiteral = 1285, kConvertFrom = 1714;
 
 // After the backslash.
 Result<uint32_t> take_unicode_escape(BytesView& s) {
@@ -158,16 +158,46 @@ Result<Datum> pg_size_bytes(EvalContext& ctx, Args a) {
       .with_hint(R"(Valid units are "bytes", "kB", "MB", "GB", "TB", and "PB".)");
 }
 
-Rows string_to_table(EvalContext& ctx, Args a) {
-  ASSIGN_OR_RETURN(const Datum array, find_function(kStringToArray)->fn(ctx, a));
-  std::vector<Datum> fields;
-  if (!array.is_null()) fields = Array::open(array).values;
-  for (Datum& field : fields) {
-    count_work(kByteWork);
-    field = field.own();
+// The fields of string_to_array(), one at a time.
+class SeparatedFields final : public RowGenerator {
+ public:
+  explicit SeparatedFields(Args a)
+      : text_(a[0].own()),
+        separator_(a[1].own()),
+        null_text_(a.size() > 2 ? a[2].own() : Datum::null()),
+        rest_(text_.is_null() ? BytesView() : text_.as_bytes()),
+        ended_(rest_.empty()) {}
+
+  Result<bool> next(std::vector<Datum>* row) override {
+    if (ended_) return false;
+    const BytesView field = separator_.is_null() ? take_character() : take_field();
+    const bool null = !null_text_.is_null() && field == null_text_.as_bytes();
+    row->assign(1, null ? Datum::null() : Datum::of_bytes(field));
+    return true;
   }
-  return Rows(std::make_unique<RowList>(std::move(fields)));
-}
+
+ private:
+  BytesView take_character() {
+    const BytesView field = rest_.substr(0, next_character(rest_, 0));
+    rest_.remove_prefix(field.size());
+    ended_ = rest_.empty();
+    return field;
+  }
+  BytesView take_field() {
+    const BytesView separator = separator_.as_bytes();
+    const size_t end = separator.empty() ? BytesView::npos : find_bytes(rest_, separator);
+    const BytesView field = rest_.substr(0, end);
+    ended_ = end == BytesView::npos;
+    if (!ended_) rest_.remove_prefix(end + separator.size());
+    return field;
+  }
+
+  const Datum text_, separator_, null_text_;
+  BytesView rest_;  // of text_
+  bool ended_;
+};
+
+Rows string_to_table(EvalContext&, Args a) { return Rows(std::make_unique<SeparatedFields>(a)); }
 
 Result<Datum> quote_nullable_any(EvalContext& ctx, Args a) {
   if (a[0].is_null()) return Datum::of_bytes("NULL");
