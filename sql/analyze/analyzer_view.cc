@@ -171,6 +171,10 @@ void Analyzer::note_star(const ScopeItem& item, int32_t location) {
 Result<Datum> Analyzer::read_literal(Type type, const std::string& text, int32_t location) {
   const bool user = is_user_type(type.oid);
   if (user && stored_) return read_stored_constant(type.oid, text);
+  // A definition was checked when it was made, and does not depend on its reader's xmloption.
+  if ((stored_ || bound_names() != nullptr) &&
+      (type.oid == oid::kXml || type.oid == array_type(oid::kXml)))
+    return input_text(type, text, IoContext());
   if (bound_names() != nullptr) {
     const auto& constants = bound_names()->constants;
     const auto bound = constants.find(location);

@@ -235,7 +235,8 @@ constexpr SettingInfo kSettings[] = {
     integer("work_mem", "64MB", 64, kIntMax, kKb,
             "Memory for a sort or hash table before it spills to temporary files."),
     choice("xmlbinary", "base64", "base64 hex"),
-    choice("xmloption", "content", "content document"),
+    planned(choice("xmloption", "content", "content document",
+                   "Whether xml input may be a fragment or must be a document.")),
 };
 
 }  // namespace

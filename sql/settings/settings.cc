@@ -409,6 +409,8 @@ void Settings::apply_typed(std::string_view name, const std::string& v) {
                                                   : IntervalStyle::kPostgres;
   } else if (name == "bytea_output") {
     t.io.bytea_output = v == "escape" ? ByteaOutput::kEscape : ByteaOutput::kHex;
+  } else if (name == "xmloption") {
+    t.io.xml_option = v == "document" ? XmlOption::kDocument : XmlOption::kContent;
   } else if (name == "extra_float_digits") {
     t.io.extra_float_digits = static_cast<int>(milliseconds(v));
   } else if (name == "TimeZone") {

@@ -254,6 +254,9 @@ Status send_binary(Type type, const Datum& v, const IoContext& io, Bytes& out) {
     case oid::kAclItem:
       return invalid_argument("no binary output function available for type aclitem",
                               sqlstate::kUndefinedFunction);
+    case oid::kXml:
+      output_text(type, v, io, out);
+      return {};
     default:
       break;
   }

@@ -19,6 +19,9 @@ enum class DateStyle : uint8_t { kIso, kPostgres, kSql, kGerman };
 enum class DateOrder : uint8_t { kMdy, kDmy, kYmd };
 enum class IntervalStyle : uint8_t { kPostgres, kPostgresVerbose, kSqlStandard, kIso8601 };
 enum class ByteaOutput : uint8_t { kHex, kEscape };
+// A session checks xml by its setting xmloption. The texts of the catalog are read unchecked, because
+// releases up to 0.3 stored any text.
+enum class XmlOption : uint8_t { kUnchecked, kContent, kDocument };
 
 // Names of catalog objects, for the reg* types. Lookups may not block: the session resolves against
 // the catalog version that its statement uses.
@@ -38,6 +41,7 @@ struct IoContext {
   DateOrder date_order = DateOrder::kMdy;
   IntervalStyle interval_style = IntervalStyle::kPostgres;
   ByteaOutput bytea_output = ByteaOutput::kHex;
+  XmlOption xml_option = XmlOption::kUnchecked;
   int extra_float_digits = 1;
   size_t memory_limit = limits::kStatementBytesMax;  // for computing one value (base/memory.h)
   const TimeZone* time_zone = nullptr;               // not owned; null: UTC

@@ -15,6 +15,7 @@
 #include "values/types/scalar_io.h"
 #include "values/types/search/ts_vector.h"
 #include "values/types/user_type.h"
+#include "values/types/xml.h"
 
 namespace quorate::sql {
 namespace {
@@ -88,8 +89,9 @@ Result<Datum> input_text(Type type, std::string_view text, const IoContext& io) 
     case oid::kRefcursor:
     case oid::kUnknown:
     case oid::kCstring:
-    case oid::kXml:
       return Datum::of_bytes(text);
+    case oid::kXml:
+      return xml_input(text, io.xml_option);
     case oid::kVarchar:
     case oid::kBpchar:
       return length_coercion(io, type, false, Datum::of_bytes(text));
@@ -185,6 +187,8 @@ void output_text(Type type, const Datum& v, const IoContext& io, Bytes& out) {
     case oid::kBpchar:
       append_counted(v.as_bytes(), &out);
       return;
+    case oid::kXml:
+      return xml_output(v.as_bytes(), out);
     case oid::kChar:
       return char_output(v.as_bytes(), out);
     case oid::kBytea:
