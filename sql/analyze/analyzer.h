@@ -377,7 +377,21 @@ class Analyzer {
   // Of an operator or a cast; `left` may be null.
   Result<ExprPtr> call_implementation(Oid function, ExprPtr left, ExprPtr right, int32_t location);
   // operation(), or an operator of a user.
-  Result<ExprPtr> any_operation(const PgQuery__AExpr& e, ExprPtr left, ExprPtr right);
+  Result<ExprPtr> any_operation(const std::string& name, ExprPtr left, ExprPtr right,
+                                int32_t location, const std::string& schema);
+  // The operators of users that fit these operands best; `left` is 0 for a prefix operator. Gives
+  // nothing if a built-in operator is meant.
+  Result<std::vector<RoutineMatch>> user_operators(const std::string& name, Oid left, Oid right,
+                                                   int32_t location, const std::string& schema);
+  Result<bool> means_user_operator(const std::string& name, Oid left, Oid right, int32_t location,
+                                   const std::string& schema = {});
+  // For a `form` that can use only built-in operators: 0A000 if a user's operator is meant.
+  Status refuse_user_operator(std::string_view form, const std::string& name, Oid left, Oid right,
+                              int32_t location, const std::string& schema = {});
+  // The operator that a `form` such as LIKE or BETWEEN stands for. A view cannot record a user's
+  // operator there, so that is refused.
+  Result<ExprPtr> implied_operation(std::string_view form, const std::string& name, ExprPtr left,
+                                    ExprPtr right, int32_t location);
   Result<ExprPtr> inline_block(const Node* n);
   Result<std::unique_ptr<Query>> call_statement(const Node* n);
 

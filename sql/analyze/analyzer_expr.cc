@@ -194,14 +194,14 @@ Result<ExprPtr> Analyzer::a_expr(const PgQuery__AExpr& e) {
       }
       ASSIGN_OR_RETURN(ExprPtr right, expr(e.rexpr));
       // -5 is a constant, as the grammar makes it where it can.
-      return any_operation(e, std::move(left), std::move(right));
+      return any_operation(name, std::move(left), std::move(right), e.location, schema);
     }
     case PG_QUERY__A__EXPR__KIND__AEXPR_LIKE:
     case PG_QUERY__A__EXPR__KIND__AEXPR_ILIKE:
     case PG_QUERY__A__EXPR__KIND__AEXPR_SIMILAR: {
       ASSIGN_OR_RETURN(ExprPtr left, expr(e.lexpr));
       ASSIGN_OR_RETURN(ExprPtr right, expr(e.rexpr));
-      return operation(name, std::move(left), std::move(right), e.location);
+      return implied_operation("LIKE", name, std::move(left), std::move(right), e.location);
     }
     case PG_QUERY__A__EXPR__KIND__AEXPR_OP_ANY:
     case PG_QUERY__A__EXPR__KIND__AEXPR_OP_ALL: {
@@ -217,6 +217,8 @@ Result<ExprPtr> Analyzer::a_expr(const PgQuery__AExpr& e) {
     case PG_QUERY__A__EXPR__KIND__AEXPR_NULLIF: {
       ASSIGN_OR_RETURN(ExprPtr left, expr(e.lexpr));
       ASSIGN_OR_RETURN(ExprPtr right, expr(e.rexpr));
+      RETURN_IF_ERROR(
+          refuse_user_operator("NULLIF", "=", left->type.oid, right->type.oid, e.location));
       ASSIGN_OR_RETURN(ExprPtr out, operation("=", std::move(left), std::move(right), e.location));
       if (out->type.oid != oid::kBool)
         return fail(sqlstate::kDatatypeMismatch, "NULLIF requires = operator to yield boolean",
@@ -243,7 +245,9 @@ Result<ExprPtr> Analyzer::between(const PgQuery__AExpr& e) {
   auto compare = [&](const char* op, const Node* bound) -> Result<ExprPtr> {
     ASSIGN_OR_RETURN(ExprPtr left, expr(e.lexpr));
     ASSIGN_OR_RETURN(ExprPtr right, expr(bound));
-    return operation(op, std::move(left), std::move(right), e.location);
+    ASSIGN_OR_RETURN(ExprPtr test, implied_operation("BETWEEN", op, std::move(left),
+                                                     std::move(right), e.location));
+    return coerce_bool(std::move(test), "AND");
   };
   auto both = [&](const char* low_op, const char* high_op, const Node* low, const Node* high,
                   ExprKind kind) -> Result<ExprPtr> {
@@ -336,11 +340,23 @@ Result<ExprPtr> Analyzer::in_list(const PgQuery__AExpr& e) {
   auto common = common_type("IN", types);
   bool unified = common.ok();
   for (const auto& i : items) unified = unified && can_coerce(*i, *common, CastContext::kImplicit);
+  // A user's operator is called for each item.
+  const std::string name = negated ? "<>" : "=";
+  if (unified && !items.empty()) {
+    const Oid compared = items.size() > 1 ? *common : items[0]->type.oid;
+    ASSIGN_OR_RETURN(const bool of_user,
+                     means_user_operator(name, left->type.oid, compared, e.location));
+    unified = !of_user;
+    for (size_t i = 0; of_user && items.size() > 1 && i < items.size(); ++i) {
+      ASSIGN_OR_RETURN(items[i], coerce_argument(std::move(items[i]), Type{compared, -1}));
+    }
+  }
   if (!unified) std::ranges::move(std::exchange(items, {}), std::inserter(alone, alone.begin()));
   for (ExprPtr& i : alone) {
     ASSIGN_OR_RETURN(ExprPtr operand, repeat(*left));
     ASSIGN_OR_RETURN(i,
-                     operation(negated ? "<>" : "=", std::move(operand), std::move(i), e.location));
+                     implied_operation("IN", name, std::move(operand), std::move(i), e.location));
+    ASSIGN_OR_RETURN(i, coerce_bool(std::move(i), "IN"));
   }
   const ExprKind joined_by = negated ? ExprKind::kAnd : ExprKind::kOr;
   if (items.empty()) return conjunction(joined_by, std::move(alone), e.location);
@@ -377,6 +393,8 @@ Result<ExprPtr> Analyzer::any_all(const std::string& name, ExprPtr left, ExprPtr
   if (element == 0)
     return fail(sqlstate::kWrongObjectType, "op ANY/ALL (array) requires array on right side",
                 location);
+  RETURN_IF_ERROR(
+      refuse_user_operator("ANY or ALL", name, left->type.oid, element, location, schema));
   auto op = registry(schema, location).operation(name, left->type.oid, element);
   if (!op.ok()) return at(op.status(), location);
   if (op->result != oid::kBool)
@@ -407,6 +425,8 @@ Result<ExprPtr> Analyzer::distinct(const PgQuery__AExpr& e, bool negated) {
                   e.location);
     if (left.empty()) return make_const(kBoolType, Datum::of_bool(negated));
     for (size_t i = 0; i < left.size(); ++i) {
+      RETURN_IF_ERROR(refuse_user_operator("IS DISTINCT FROM", "=", left[i]->type.oid,
+                                           right[i]->type.oid, e.location));
       ASSIGN_OR_RETURN(left[i],
                        operation("=", std::move(left[i]), std::move(right[i]), e.location));
       left[i]->kind = negated ? ExprKind::kNotDistinct : ExprKind::kDistinct;
@@ -425,6 +445,8 @@ Result<ExprPtr> Analyzer::distinct(const PgQuery__AExpr& e, bool negated) {
     test->args.push_back(std::move(arg));
     return test;
   }
+  RETURN_IF_ERROR(
+      refuse_user_operator("IS DISTINCT FROM", "=", left->type.oid, right->type.oid, e.location));
   ASSIGN_OR_RETURN(ExprPtr out, operation("=", std::move(left), std::move(right), e.location));
   if (out->type.oid != oid::kBool)
     return fail(sqlstate::kDatatypeMismatch,
@@ -441,6 +463,9 @@ Result<ExprPtr> Analyzer::row_compare(const std::string& name, std::vector<ExprP
     return fail(sqlstate::kSyntaxError, "unequal number of entries in row expressions", location);
   if (left.empty())
     return fail(sqlstate::kFeatureNotSupported, "cannot compare rows of zero length", location);
+  for (size_t i = 0; i < left.size(); ++i)
+    RETURN_IF_ERROR(refuse_user_operator("a comparison of rows", name, left[i]->type.oid,
+                                         right[i]->type.oid, location, schema));
   if (name == "=" || name == "<>") {
     std::vector<ExprPtr> parts;
     for (size_t i = 0; i < left.size(); ++i) {
@@ -493,7 +518,8 @@ Result<ExprPtr> Analyzer::case_expr(const PgQuery__CaseExpr& c) {
     ASSIGN_OR_RETURN(ExprPtr when, expr(w.expr));
     if (tested) {
       ASSIGN_OR_RETURN(ExprPtr operand, repeat(*tested));
-      ASSIGN_OR_RETURN(when, operation("=", std::move(operand), std::move(when), w.location));
+      ASSIGN_OR_RETURN(
+          when, implied_operation("CASE", "=", std::move(operand), std::move(when), w.location));
     }
     ASSIGN_OR_RETURN(when, coerce_bool(std::move(when), "CASE/WHEN"));
     ASSIGN_OR_RETURN(ExprPtr result, expr(w.result));

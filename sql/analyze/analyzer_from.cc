@@ -441,7 +441,9 @@ Status Analyzer::join_using(const PgQuery__JoinExpr& j, std::vector<ScopeItem>& 
     note_dependency(l->table_oid, l->number);
     note_dependency(r->table_oid, r->number);
     for (const ScopeColumn* c : {l, r}) access.need(c->access, privilege::kSelect, c->number);
-    ASSIGN_OR_RETURN(ExprPtr same, operation("=", clone(*l->expr), clone(*r->expr), -1));
+    ASSIGN_OR_RETURN(ExprPtr same,
+                     implied_operation("USING", "=", clone(*l->expr), clone(*r->expr), -1));
+    ASSIGN_OR_RETURN(same, coerce_bool(std::move(same), "JOIN/USING"));
     conditions.push_back(std::move(same));
     ExprPtr a = clone(*l->expr), b = clone(*r->expr);
     ASSIGN_OR_RETURN(Type type, unify("JOIN/USING", {&a, &b}));

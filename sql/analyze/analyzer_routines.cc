@@ -417,17 +417,16 @@ Result<ExprPtr> Analyzer::call_implementation(Oid function, ExprPtr left, ExprPt
   return bind_routine(*m, std::move(args), location);
 }
 
-Result<ExprPtr> Analyzer::any_operation(const PgQuery__AExpr& e, ExprPtr left, ExprPtr right) {
-  const std::string name = string_of(e.name[e.n_name - 1]),
-                    schema = e.n_name > 1 ? string_of(e.name[e.n_name - 2]) : "";
-  ASSIGN_OR_RETURN(const auto operators, routines_named(schema, name, e.location, true));
-  if (operators.empty())
-    return operation(name, std::move(left), std::move(right), e.location, schema);
-  const auto operands = [&](Oid l, Oid r) {
-    return left ? std::vector<Oid>{l, r} : std::vector<Oid>{r};
+Result<std::vector<RoutineMatch>> Analyzer::user_operators(const std::string& name, Oid left,
+                                                           Oid right, int32_t location,
+                                                           const std::string& schema) {
+  std::vector<RoutineMatch> matches, chosen;
+  ASSIGN_OR_RETURN(const auto operators, routines_named(schema, name, location, true));
+  if (operators.empty()) return chosen;
+  const auto operands = [](Oid l, Oid r) {
+    return l != 0 ? std::vector<Oid>{l, r} : std::vector<Oid>{r};
   };
-  const std::vector<Oid> given = operands(left ? left->type.oid : 0, right->type.oid);
-  std::vector<RoutineMatch> matches;
+  const std::vector<Oid> given = operands(left, right);
   const auto add_own = [&](bool early) {
     for (const RoutinePtr& r : operators)
       if (r->parameters.size() == given.size() &&
@@ -435,28 +434,42 @@ Result<ExprPtr> Analyzer::any_operation(const PgQuery__AExpr& e, ExprPtr left, E
         add_match({r, r->input_types(), {}}, &matches);
   };
   add_own(true);
-  for (const OperatorInfo* o : operators_named(name, registry(schema, e.location).visible(name)))
-    if (bound_names() == nullptr && (o->left != 0) == (left != nullptr))
+  for (const OperatorInfo* o : operators_named(name, registry(schema, location).visible(name)))
+    if (bound_names() == nullptr && (o->left != 0) == (left != 0))
       add_match({nullptr, operands(o->left, o->right), {}}, &matches);
   add_own(false);
-  // A literal beside a typed operand is first tried as that operand's type.
-  std::vector<Oid> assumed = given;
-  std::ranges::replace(assumed, oid::kUnknown,
-                       base_type(given[0] == oid::kUnknown ? given.back() : given[0]));
   std::vector<std::vector<Oid>> signatures;
   for (const RoutineMatch& m : matches) signatures.push_back(m.types);
-  const auto best =
-      choose_signature(signatures, std::ranges::count(signatures, assumed) > 0 ? assumed : given);
-  if (std::ranges::all_of(best, [&](size_t i) { return matches[i].routine == nullptr; }))
-    return operation(name, std::move(left), std::move(right), e.location, schema);
+  // A literal beside a typed operand is first tried as that operand's type, then as its base type.
+  const Oid typed = given[0] == oid::kUnknown ? given.back() : given[0];
+  std::vector<Oid> assumed;
+  for (const Oid type : {typed, base_type(typed)}) {
+    assumed = given;
+    std::ranges::replace(assumed, oid::kUnknown, type);
+    if (std::ranges::count(signatures, assumed) > 0) break;
+  }
+  for (const size_t best :
+       choose_signature(signatures, std::ranges::count(signatures, assumed) > 0 ? assumed : given))
+    chosen.push_back(matches[best]);
+  if (std::ranges::all_of(chosen, [](const RoutineMatch& m) { return m.routine == nullptr; }))
+    chosen.clear();
+  return chosen;
+}
+
+Result<ExprPtr> Analyzer::any_operation(const std::string& name, ExprPtr left, ExprPtr right,
+                                        int32_t location, const std::string& schema) {
+  ASSIGN_OR_RETURN(const auto best, user_operators(name, left ? left->type.oid : 0, right->type.oid,
+                                                   location, schema));
+  if (best.empty()) return operation(name, std::move(left), std::move(right), location, schema);
+  std::vector<Oid> given{right->type.oid};
+  if (left) given.insert(given.begin(), left->type.oid);
   if (best.size() != 1)
     return fail(
-        best.empty() ? sqlstate::kUndefinedFunction : sqlstate::kAmbiguousFunction,
-        fmt::format("operator {}: {}{}{} {}", best.empty() ? "does not exist" : "is not unique",
-                    left ? format_type(given[0]) + " " : "", schema.empty() ? "" : schema + ".",
-                    name, format_type(given.back())),
-        e.location);
-  const RoutineMatch& m = matches[best[0]];
+        sqlstate::kAmbiguousFunction,
+        fmt::format("operator is not unique: {}{}{} {}", left ? format_type(given[0]) + " " : "",
+                    schema.empty() ? "" : schema + ".", name, format_type(given.back())),
+        location);
+  const RoutineMatch& m = best[0];
   std::vector<Oid> settled;
   RETURN_IF_ERROR(settle_signature(m.types, given, m.routine->result, &settled));
   if (left) {
@@ -464,10 +477,37 @@ Result<ExprPtr> Analyzer::any_operation(const PgQuery__AExpr& e, ExprPtr left, E
   }
   ASSIGN_OR_RETURN(right, assign(std::move(right), Type{settled.back(), -1}, ""));
   ASSIGN_OR_RETURN(ExprPtr out, call_implementation(m.routine->implementation, std::move(left),
-                                                    std::move(right), e.location));
-  use_routine(m.routine->oid, e.location);
-  note_polymorphic_casts(new_view_, e.location, m.types, given, settled);
+                                                    std::move(right), location));
+  use_routine(m.routine->oid, location);
+  note_polymorphic_casts(new_view_, location, m.types, given, settled);
   return out;
+}
+
+Result<bool> Analyzer::means_user_operator(const std::string& name, Oid left, Oid right,
+                                           int32_t location, const std::string& schema) {
+  // A stored text keeps the meaning that it had when it was created.
+  if (stored_ || bound_names() != nullptr) return false;
+  ASSIGN_OR_RETURN(const auto best, user_operators(name, left, right, location, schema));
+  return best.size() == 1;
+}
+
+Status Analyzer::refuse_user_operator(std::string_view form, const std::string& name, Oid left,
+                                      Oid right, int32_t location, const std::string& schema) {
+  ASSIGN_OR_RETURN(const bool meant, means_user_operator(name, left, right, location, schema));
+  if (!meant) return {};
+  return unsupported(fmt::format("the user-defined operator {} in {}", name, form), location)
+      .with_hint("Write the comparison with the operator itself.");
+}
+
+Result<ExprPtr> Analyzer::implied_operation(std::string_view form, const std::string& name,
+                                            ExprPtr left, ExprPtr right, int32_t location) {
+  const Oid l = left->type.oid, r = right->type.oid;
+  ASSIGN_OR_RETURN(const bool meant, means_user_operator(name, l, r, location));
+  if (!meant) return operation(name, std::move(left), std::move(right), location);
+  if (new_view_ != nullptr)
+    return refuse_user_operator(fmt::format("{} of a view or an SQL-standard body", form), name, l,
+                                r, location);
+  return any_operation(name, std::move(left), std::move(right), location, "");
 }
 
 Result<ExprPtr> Analyzer::inline_block(const Node* n) {

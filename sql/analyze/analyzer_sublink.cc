@@ -214,6 +214,8 @@ Result<ExprPtr> Analyzer::in_subquery(std::vector<ExprPtr> left, std::unique_ptr
   for (size_t i = 0; i < left.size(); ++i) {
     Oid right = columns[i]->expr->type.oid;
     if (is_read_as_tid(right, left[i]->type.oid)) right = oid::kTid;
+    RETURN_IF_ERROR(refuse_user_operator("IN with a sub-query", "=", left[i]->type.oid, right,
+                                         location, schema));
     auto resolved = registry(schema, location).operation("=", left[i]->type.oid, right);
     if (!resolved.ok()) return at(resolved.status(), location);
     op = resolved->op;
