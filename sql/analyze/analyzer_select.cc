@@ -5,6 +5,7 @@ extern "C" {
 
 #include "base/stack.h"
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/xmin_uses.h"
 #include "sql/catalog/attachment.h"
 
 namespace quorate::sql {
@@ -100,7 +101,9 @@ Result<std::unique_ptr<Query>> Analyzer::select(const PgQuery__SelectStmt& s,
   if (s.into_clause != nullptr) return unsupported("SELECT INTO in a sub-query or a set operation");
   if (s.op != PG_QUERY__SET_OPERATION__SETOP_NONE) return set_operation(s);
   if (s.n_values_lists > 0) return values(s);
-  return plain_select(s, resolve_unknowns);
+  ASSIGN_OR_RETURN(auto q, plain_select(s, resolve_unknowns));
+  if (bound_names() == nullptr) RETURN_IF_ERROR(check_xmin_uses(*q));
+  return q;
 }
 
 Status Analyzer::target_list(Node* const* nodes, size_t n, std::vector<Target>* out, Place place) {
