@@ -46,8 +46,17 @@ class SessionRoles final : public SettingGuard {
   Oid outer() const { return state_.outer; }
   // Of the current role.
   Rights rights() const;
-  // As Switch, for who undoes it by another call with the result.
-  Oid exchange_definer(Oid role) { return std::exchange(definer_, role); }
+  // A foreign key's action runs as the table's owner. Give the result to end_key_action().
+  Oid begin_key_action(Oid owner) {
+    if (key_actions_++ == 0) cause_of_key_action_ = current();
+    return std::exchange(definer_, owner);
+  }
+  void end_key_action(Oid before) {
+    if (--key_actions_ == 0) cause_of_key_action_ = 0;
+    definer_ = before;
+  }
+  // The role whose statement has set off the running action, and will read its errors. 0: none runs.
+  Oid cause_of_key_action() const { return cause_of_key_action_; }
 
   // Makes a role the current one while it lives, and forbids SET ROLE. Role 0 changes nothing.
   class Switch {
@@ -85,8 +94,8 @@ class SessionRoles final : public SettingGuard {
   const RoleCatalog& catalog_;
   Settings& settings_;
   RoleState& state_;
-  Oid definer_ = 0;
-  int restrictions_ = 0;
+  Oid definer_ = 0, cause_of_key_action_ = 0;
+  int restrictions_ = 0, key_actions_ = 0;
   bool applying_stored_ = false;
 };
 

@@ -192,6 +192,10 @@ CatalogPtr SessionContext::present() const {
 }
 
 bool SessionContext::may_read(const TableDescriptor& table, ColumnId column) const {
+  if (const Oid cause = roles.cause_of_key_action(); cause != 0) {
+    const Rights reader(*present(), database_oid(), cause);
+    if (!reader.reads_all_of(table, column)) return false;
+  }
   if (!transaction.in_past) return rights().reads_all_of(table, column);
   const TablePtr now = present()->table(table.oid);
   const ColumnDescriptor* c = now ? now->column(column) : nullptr;

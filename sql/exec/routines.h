@@ -29,7 +29,8 @@ class Routines : public RoutineCalls {
   // False if the function returned null. Else its row is put into `result`, if that has room.
   virtual Result<bool> fire(const TriggerCall& call, std::span<Datum> result) = 0;
   // See RunsAsOwner. Gives what restores the role.
-  virtual Oid switch_role(Oid role) = 0;
+  virtual Oid begin_key_action(Oid owner) = 0;
+  virtual void end_key_action(Oid before) = 0;
   // Runs an owner's expressions for another role, as that owner. Their functions can leave nothing
   // in the session (SessionRoles::Restriction).
   virtual Status restricted(Oid owner, const std::function<Status()>& work) = 0;
@@ -50,9 +51,9 @@ class RunsAsOwner {
  public:
   RunsAsOwner(Routines* routines, const TableDescriptor& table)
       : routines_(routines),
-        before_(routines != nullptr ? routines->switch_role(table.ownership.owner) : 0) {}
+        before_(routines != nullptr ? routines->begin_key_action(table.ownership.owner) : 0) {}
   ~RunsAsOwner() {
-    if (routines_ != nullptr) routines_->switch_role(before_);
+    if (routines_ != nullptr) routines_->end_key_action(before_);
   }
   RunsAsOwner(const RunsAsOwner&) = delete;
 

@@ -38,7 +38,8 @@ class Host {
   // Runs `work` with the routine's SET clauses and role.
   virtual Status as_routine(const RoutineDescriptor& r, const std::function<Status()>& work) = 0;
   // As those of Routines.
-  virtual Oid switch_role(Oid role) = 0;
+  virtual Oid begin_key_action(Oid owner) = 0;
+  virtual void end_key_action(Oid before) = 0;
   virtual Status restricted(Oid owner, const std::function<Status()>& work) = 0;
   // 42501 unless the role may call the routine. Role 0: the current one.
   virtual Status may_call(const RoutineDescriptor& r, Oid role) = 0;

@@ -22,7 +22,8 @@ class Runner final : public Routines {
   Status read_query(std::string_view sql, std::span<const Oid> types, const Status& mismatch,
                     const RowReader& read) override;
   int32_t trigger_depth() const override;
-  Oid switch_role(Oid role) override { return host.switch_role(role); }
+  Oid begin_key_action(Oid owner) override { return host.begin_key_action(owner); }
+  void end_key_action(Oid before) override { host.end_key_action(before); }
   Status restricted(Oid owner, const std::function<Status()>& work) override {
     return host.restricted(owner, work);
   }

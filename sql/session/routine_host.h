@@ -27,7 +27,8 @@ class RoutineHost final : public routine::Host {
   Status await_missing() override;
   Status nested(const std::function<Status()>& work) override;
   Status as_routine(const RoutineDescriptor& r, const std::function<Status()>& work) override;
-  Oid switch_role(Oid role) override { return s_.roles.exchange_definer(role); }
+  Oid begin_key_action(Oid owner) override { return s_.roles.begin_key_action(owner); }
+  void end_key_action(Oid before) override { s_.roles.end_key_action(before); }
   Status restricted(Oid owner, const std::function<Status()>& work) override;
   Status may_call(const RoutineDescriptor& r, Oid role) override {
     return call_rights_.check(s_.transaction.visible, s_.transaction.in_past, r, role);

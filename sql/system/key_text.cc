@@ -49,7 +49,8 @@ bool may_hold(const KeySpan& span, const TableDescriptor& table) {
 
 }  // namespace
 
-KeyText::KeyText(const CatalogSnapshot& catalog, Oid database, const Rights& reader) {
+KeyText::KeyText(const CatalogSnapshot& catalog, Oid database, const Rights& reader)
+    : shows_unknown_(reader.superuser()) {
   for (const DatabaseDescriptor* d : catalog.databases()) {
     for (const TablePtr& table : catalog.tables(d->oid)) {
       if (table->view || table->composite || is_attached(*table)) continue;
@@ -94,6 +95,10 @@ std::string KeyText::tables_in(const KeySpan& span) const {
   return out;
 }
 
+std::string KeyText::unknown_tail(BytesView rest) const {
+  return shows_unknown_ || rest.empty() ? hex_tail(rest) : "/...";
+}
+
 std::string KeyText::key(BytesView key) const {
   if (key.empty()) return "";
   TableId table;
@@ -110,12 +115,12 @@ std::string KeyText::key(BytesView key) const {
                column_values(*named->table, i, rest);
       }
     }
-    return "/" + table.to_string() + "/" + index.to_string() + hex_tail(rest);
+    return "/" + table.to_string() + "/" + index.to_string() + unknown_tail(rest);
   }
   const BytesView tail = key.substr(1);
   switch (key[0]) {
     case keys::kDirectoryPrefix:
-      return "/directory" + hex_tail(tail);
+      return "/directory" + unknown_tail(tail);
     case keys::kSystemPrefix:
       return "/system" + (tail.empty() ? std::string() : "/" + escape_bytes(tail));
     case keys::kTablePrefix: {
@@ -123,7 +128,7 @@ std::string KeyText::key(BytesView key) const {
       for (const auto& [id, named] : tables_) {
         if (keys::table_prefix(id) == key) return "/" + named.name;
       }
-      return "/tables/" + to_hex(tail);
+      return "/tables" + unknown_tail(tail);
     }
     case keys::kInterleavedPrefix:
       for (const auto& [id, named] : tables_)
@@ -136,7 +141,7 @@ std::string KeyText::key(BytesView key) const {
         return "/interleave/" + std::string(interleave_name(t)) +
                column_values(t, t.indexes[0], key.substr(group.size()));
       }
-      return "/interleave" + hex_tail(tail);
+      return "/interleave" + unknown_tail(tail);
     default:
       return "\\x" + to_hex(key);
   }

@@ -34,6 +34,11 @@ class KeyText {
     bool hidden = false;
   };
   const Named* find(BytesView key) const;
+  // Bytes that belong to no table of the catalog. A range boundary outlives the storage that it was
+  // taken from, so they may be the key of a hidden row in a table that was rewritten or dropped.
+  std::string unknown_tail(BytesView rest) const;
+
+  bool shows_unknown_;
   std::map<TableId, Named> tables_;
 };
 

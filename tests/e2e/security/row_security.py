@@ -81,6 +81,32 @@ def keys_stay_hidden() -> None:
         assert "/2777" in str(ok(admin, f"TABLE quorate.{view}")), view
         assert "/2777" not in str(ok(ann, f"TABLE quorate.{view}")), view
     ok(admin, "ROLLBACK")
+    # A boundary outlives the storage of a rewritten table. Its key then has no table, and is shown in hexadecimal.
+    ok(admin, "CREATE TABLE word (w text PRIMARY KEY); ALTER TABLE word ENABLE ROW LEVEL SECURITY")
+    ok(admin, "ALTER TABLE word SPLIT AT VALUES ('secret')")
+    ok(admin, "REINDEX TABLE word")
+    assert b"secret".hex() in str(ok(admin, "TABLE quorate.ranges"))
+    assert b"secret".hex() not in str(ok(ann, "TABLE quorate.ranges"))
+    ok(admin, "DROP TABLE word")
+
+
+def key_actions_show_no_hidden_row() -> None:
+    """An action runs as the table's owner, and so do its triggers, but the caller reads its errors."""
+    ok(admin, """CREATE TABLE folder (id int PRIMARY KEY); INSERT INTO folder VALUES (1), (2), (3);
+      CREATE TABLE note (folder int NOT NULL REFERENCES folder ON DELETE SET NULL ON UPDATE CASCADE CHECK (folder < 9),
+        body text, UNIQUE (body));
+      INSERT INTO note VALUES (1, 'secret 1'), (2, 'secret 2');
+      CREATE FUNCTION copy_note() RETURNS trigger LANGUAGE plpgsql AS
+        'BEGIN IF NEW.folder = 5 THEN INSERT INTO note VALUES (3, NEW.body); END IF; RETURN NEW; END';
+      CREATE TRIGGER copy_note BEFORE UPDATE ON note FOR EACH ROW EXECUTE FUNCTION copy_note();
+      ALTER TABLE note ENABLE ROW LEVEL SECURITY; GRANT ALL ON folder, note TO ann""")
+    for statement, state in [("DELETE FROM folder WHERE id = 1", "23502"),
+                             ("UPDATE folder SET id = 9 WHERE id = 1", "23514"),
+                             ("UPDATE folder SET id = 5 WHERE id = 2", "23505")]:
+        shown, hidden = admin(statement), ann(statement)
+        assert shown == state and "secret" in shown.detail, (statement, shown)
+        assert hidden == state and "secret" not in (hidden.detail or ""), (statement, hidden.detail)
+    ok(admin, "DROP TABLE note, folder; DROP FUNCTION copy_note")
 
 
 def the_past() -> None:
@@ -134,5 +160,6 @@ ok(ann, "SET ROLE ann; SET app.t = 1")
 gives(COUNT, 3000)
 ok(admin, f"ALTER TABLE doc ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON doc TO ann USING ({OWN})")
 gives(COUNT, 30)
-for case in (plans, counts_tell_nothing, changed_rows, keys_stay_hidden, the_past, backups):
+for case in (plans, counts_tell_nothing, changed_rows, keys_stay_hidden, key_actions_show_no_hidden_row, the_past,
+             backups):
     case()
