@@ -3,6 +3,7 @@
 #include "sql/jobs/periodic.h"
 #include "sql/schema/garbage.h"
 #include "sql/schema/temporary.h"
+#include "sql/schema/text_rules.h"
 #include "sql/services/job_kinds.h"
 #include "sql/services/txn_status.h"
 #include "sql/services/usage_functions.h"
@@ -52,6 +53,11 @@ void start_background_work(runtime::TaskScope* scope, sql::NodeServices* service
           .at_once = true,
           .until_done = true,
           .round = [catalog] { return sql::warn_of_shared_storage(catalog); }});
+  repeat({.name = "looking for indexes of other libraries",
+          .interval = kGarbageInterval,
+          .at_once = true,
+          .until_done = true,
+          .round = [catalog] { return sql::warn_of_changed_text_rules(catalog); }});
   repeat({.name = "removing dropped tables",
           .interval = kGarbageInterval,
           .jitter = kGarbageJitter,

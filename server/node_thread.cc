@@ -5,6 +5,7 @@
 #include "storage/damage.h"
 #include "storage/lmdb_env.h"
 #include "storage/lmdb_usage.h"
+#include "values/search/fingerprints.h"
 
 namespace quorate::server {
 
@@ -15,6 +16,7 @@ NodeThread::~NodeThread() {
 }
 
 Status NodeThread::open() {
+  sql::library_fingerprints();  // now, so that no statement holds up a reactor for it
   ASSIGN_OR_RETURN(auto env, runtime::RealEnv::open(options_.env));
   ASSIGN_OR_RETURN(auto stores, open_object_storage(env->env(), options_.storage));
   {

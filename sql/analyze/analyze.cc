@@ -68,6 +68,7 @@ Result<std::vector<ExprPtr>> analyze_execute_args(const ExecuteStatement& statem
                 location)
           .with_hint("You will need to rewrite or cast the expression.");
     if (!cast.ok()) return cast.status();
+    RETURN_IF_ERROR(a.settle_collations(none, cast->get()));
     out.push_back(std::move(cast).value());
   }
   return out;

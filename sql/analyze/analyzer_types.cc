@@ -338,9 +338,22 @@ Result<Oid> Analyzer::collation_clause(const PgQuery__CollateClause& c, Oid type
   return found->oid();
 }
 
+// A stored expression is bound without a session, so its table tells the database.
+static bool has_ascii_letters(const AnalyzeContext& context, const Query& q) {
+  if (context.catalog == nullptr) return false;
+  Oid in = context.database;
+  if (in == 0 && !q.relations.empty() && q.relations[0].table != nullptr)
+    if (const SchemaDescriptor* schema = context.catalog->schema(q.relations[0].table->schema))
+      in = schema->database;
+  const DatabaseDescriptor* database = context.catalog->database(in);
+  return database != nullptr && database->ascii_letters;
+}
+
 Status Analyzer::settle_collations(Query& q, Expr* e) const {
   RETURN_IF_ERROR(e != nullptr ? check_depth(*e) : check_depth(q));
-  const auto mismatch = e != nullptr ? assign_collations(*e, q) : assign_collations(q);
+  const bool ascii = has_ascii_letters(context_, q);
+  const auto mismatch =
+      e != nullptr ? assign_collations(*e, q, ascii) : assign_collations(q, ascii);
   if (!mismatch) return {};
   Status s = fail(sqlstate::kCollationMismatch, mismatch->message, mismatch->location);
   if (mismatch->is_explicit) return s;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/stack.h"
+#include "values/search/fingerprints.h"
 #include "values/types/collation.h"
 
 namespace quorate::sql {
@@ -30,6 +31,8 @@ std::string name_of(Oid collation) {
 
 class Assigner {
  public:
+  explicit Assigner(bool ascii_letters) : ascii_letters_(ascii_letters) {}
+
   // False where a mismatch was found.
   bool query(Query& q);
   bool expr_of(Query& q, Expr& e) {
@@ -84,6 +87,7 @@ class Assigner {
   bool sorted(Query& q, uint32_t target, const Found& f);
   Oid column(const Expr& e) const;
 
+  const bool ascii_letters_;
   std::vector<Query*> queries_;  // outermost first
 };
 
@@ -145,6 +149,9 @@ bool Assigner::expr(Expr& e, Found* around) {
   Found inner;
   if (!inputs(e, &inner)) return false;
   e.input_collation = inner.settled();
+  if (ascii_letters_ && e.input_collation == kDefaultCollation && e.function != nullptr &&
+      uses_letters(*e.function))
+    e.input_collation = kCCollation;
   const TypeInfo* type = find_type(e.type.oid);
   Found result;
   if (type != nullptr && type->collation != 0) {
@@ -282,14 +289,14 @@ std::string column_collation(const Expr& e) {
   return std::string(collation->name());
 }
 
-std::optional<CollationMismatch> assign_collations(Query& q) {
-  Assigner a;
+std::optional<CollationMismatch> assign_collations(Query& q, bool ascii_letters) {
+  Assigner a(ascii_letters);
   a.query(q);
   return a.mismatch;
 }
 
-std::optional<CollationMismatch> assign_collations(Expr& e, Query& q) {
-  Assigner a;
+std::optional<CollationMismatch> assign_collations(Expr& e, Query& q, bool ascii_letters) {
+  Assigner a(ascii_letters);
   a.expr_of(q, e);
   return a.mismatch;
 }

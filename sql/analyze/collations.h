@@ -13,9 +13,10 @@ struct CollationMismatch {
   int32_t location = -1;
   bool is_explicit = false;
 };
-std::optional<CollationMismatch> assign_collations(Query& q);
+// With `ascii_letters`, the database's, functions that depend on letters take "C" for the default.
+std::optional<CollationMismatch> assign_collations(Query& q, bool ascii_letters);
 // The same for an expression over the relations of `q`.
-std::optional<CollationMismatch> assign_collations(Expr& e, Query& q);
+std::optional<CollationMismatch> assign_collations(Expr& e, Query& q, bool ascii_letters);
 // For a new column that holds the expression. Empty: the default one.
 std::string column_collation(const Expr& e);
 

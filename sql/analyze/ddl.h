@@ -130,7 +130,7 @@ struct CreateIndex {
     Oid operator_class = 0;
     std::string expression_sql;  // empty: `name` is a column's
     Parameters class_options = {};
-    std::string excluded_by = {};
+    std::string excluded_by = {}, collation = {};
   };
   std::vector<Column> columns;
   std::vector<std::string> included;
@@ -170,6 +170,7 @@ struct CreateDatabase {
   std::string tablespace;
   std::string source = "template1";
   bool allow_connections = true, is_template = false;
+  std::string collate, ctype;  // the locales as written; empty: the template's
 };
 struct DropDatabase {
   std::string name;

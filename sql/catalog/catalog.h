@@ -27,6 +27,7 @@ class CatalogSnapshot {
   virtual bool shares_storage(const TableDescriptor& table) const = 0;
 
   virtual const DatabaseDescriptor* database(std::string_view name) const = 0;
+  virtual const DatabaseDescriptor* database(Oid oid) const = 0;
   virtual const SchemaDescriptor* schema(Oid database, std::string_view name) const = 0;
   virtual const SchemaDescriptor* schema(Oid oid) const = 0;
   // nullptr: there is none. System tables (pg_catalog, information_schema, quorate) are not here:

@@ -16,6 +16,11 @@ const DatabaseDescriptor* CatalogData::database(std::string_view name) const {
   return oid == 0 ? nullptr : databases_.at(oid).get();
 }
 
+const DatabaseDescriptor* CatalogData::database(Oid oid) const {
+  const auto it = databases_.find(oid);
+  return it == databases_.end() ? nullptr : it->second.get();
+}
+
 const SchemaDescriptor* CatalogData::schema(Oid database, std::string_view name) const {
   Oid oid = find(schema_names_, database, name);
   return oid == 0 ? nullptr : schemas_.at(oid).get();

@@ -25,6 +25,7 @@ class CatalogData final : public CatalogSnapshot {
   Timestamp published_at() const override { return published_at_; }
   bool shares_storage(const TableDescriptor& table) const override;
   const DatabaseDescriptor* database(std::string_view name) const override;
+  const DatabaseDescriptor* database(Oid oid) const override;
   const SchemaDescriptor* schema(Oid database, std::string_view name) const override;
   const SchemaDescriptor* schema(Oid oid) const override;
   TablePtr table(Oid schema, std::string_view name) const override;

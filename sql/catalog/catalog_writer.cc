@@ -209,11 +209,13 @@ Status CatalogWriter::write(D d) {
     if (d.has_tablespace()) d.format = D::kFormatWithTablespace;
   }
   if constexpr (std::is_same_v<D, TableDescriptor>) {
-    if (d.needs_newest_format() || has_unreleased_class(d) || uses_text_search(d))
-      d.format = D::kNewestFormat;
+    if (d.needs_third_release_format() || has_unreleased_class(d) || uses_text_search(d))
+      d.format = D::kThirdReleaseFormat;
+    if (d.needs_newest_format()) d.format = D::kNewestFormat;
   }
   if constexpr (std::is_same_v<D, DatabaseDescriptor>) {
     if (d.template_flag) d.format = D::kFormatWithTemplate;
+    if (d.ascii_letters) d.format = D::kFormatWithCtype;
   }
   if constexpr (std::is_same_v<D, SchemaDescriptor>) {
     if (!d.attachment.empty()) d.format = D::kFormatWithAttachment;

@@ -100,6 +100,7 @@ class CatalogWriter {
   Status rollback_to(size_t mark);
 
   txn::Transaction* txn() { return txn_; }
+  bool active(Feature feature) const { return client_.active(feature); }
 
  private:
   struct Change {

@@ -33,6 +33,7 @@ class DatabaseCatalog final : public CatalogSnapshot {
   const DatabaseDescriptor* database(std::string_view name) const override {
     return all_.database(name);
   }
+  const DatabaseDescriptor* database(Oid oid) const override { return all_.database(oid); }
   const SchemaDescriptor* schema(Oid in, std::string_view name) const override {
     return all_.schema(in, name);
   }

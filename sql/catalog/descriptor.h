@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/archive.h"
+#include "base/feature.h"
 #include "base/ids.h"
 #include "base/timestamp.h"
 #include "sql/catalog/object.h"
@@ -63,9 +64,29 @@ struct IndexColumn {
   std::string name;               // of the expression, in pg_attribute
   Parameters class_options = {};  // since format 7
   std::string excluded_by = {};   // EXCLUDE: the name of its operator. Since format 7
+  // The name after COLLATE; empty: the key's own collation. It is one that sorts by bytes, so it
+  // changes no entry. Since format 8
+  std::string collation = {};
   template <class A>
   void serialize(A& a) {
     a(column, descending, nulls_first);
+  }
+};
+
+inline constexpr Feature kIndexCollations{Version::kFourthRelease, "COLLATE in an index"};
+inline constexpr Feature kDatabaseCtype{Version::kFourthRelease, "LC_CTYPE 'C'"};
+inline constexpr Feature kTextRules{
+    Version::kFourthRelease, "an index that depends on another version of libstemmer or ICU"};
+
+// What keys were computed with from text (sql/analyze/text_rules.h). The default stands for all that
+// earlier releases built.
+struct TextRules {
+  uint64_t letters = 0, icu_locales = 0, stemmers = 0;  // values/search/fingerprints.h
+  bool ascii_letters = false;                           // as in DatabaseDescriptor
+  friend bool operator==(const TextRules&, const TextRules&) = default;
+  template <class A>
+  void serialize(A& a) {
+    a(letters, icu_locales, stemmers, ascii_letters);
   }
 };
 
@@ -90,7 +111,8 @@ struct IndexDescriptor {
   // Of a partition: the index that this is attached to. The index of a partitioned table is
   // kWriteOnly until each partition has one attached.
   Oid parent = 0;
-  Oid tablespace = 0;  // 0: its table's. Since format 6
+  Oid tablespace = 0;    // 0: its table's. Since format 6
+  TextRules built_with;  // since format 8
 
   bool excludes() const { return !columns.empty() && !columns[0].excluded_by.empty(); }
   bool declared_unique() const { return unique || (deferrable != Deferrable::kNo && !excludes()); }
@@ -312,7 +334,8 @@ enum class OnCommit : char { kPreserveRows = 'p', kDeleteRows = 'r', kDrop = 'd'
 struct TableDescriptor {
   static constexpr uint8_t kFormat = 5;
   static constexpr uint8_t kFormatWithTablespace = 6;  // written only where there is one
-  static constexpr uint8_t kNewestFormat = 7;          // written only where it is needed
+  static constexpr uint8_t kThirdReleaseFormat = 7;    // written only where it is needed
+  static constexpr uint8_t kNewestFormat = 8;          // likewise
   uint8_t format = kFormat;
   Oid oid = 0;      // and TableId of its keys, unless TRUNCATE gave it a new one:
   TableId storage;  // the id in keys; never reused
@@ -406,9 +429,23 @@ struct TableDescriptor {
       for (auto& i : indexes)
         for (auto& c : i.columns) a(c.class_options, c.excluded_by);
     if (format >= 7) a(of_type, hints.statistics, publications, truncations);
+    if (format >= 8) {
+      for (auto& i : indexes) {
+        a(i.built_with);
+        for (auto& c : i.columns) a(c.collation);
+      }
+    }
   }
 
   bool needs_newest_format() const {
+    for (const auto& i : indexes) {
+      if (i.built_with != TextRules()) return true;
+      for (const auto& c : i.columns)
+        if (!c.collation.empty()) return true;
+    }
+    return false;
+  }
+  bool needs_third_release_format() const {
     for (const auto& i : indexes)
       if (i.excludes()) return true;
     return of_type != 0 || !hints.statistics.empty() || row_security.is_set() ||
@@ -497,6 +534,7 @@ struct DatabaseDescriptor {
   static constexpr uint8_t kFormat = 3;
   static constexpr uint8_t kFormatWithTablespace = 4;  // written only where there is one
   static constexpr uint8_t kFormatWithTemplate = 5;    // written only with `template_flag`
+  static constexpr uint8_t kFormatWithCtype = 6;       // written only with `ascii_letters`
   uint8_t format = kFormat;
   Oid oid = 0;
   std::string name;
@@ -507,6 +545,9 @@ struct DatabaseDescriptor {
   bool allow_connections = true;
   Oid tablespace = 0;                 // 0: pg_default
   std::optional<bool> template_flag;  // none: by its name
+  // LC_CTYPE is C: in the default collation only ASCII letters have a case or a class.
+  bool ascii_letters = false;
+  const char* ctype() const { return ascii_letters ? "C" : "C.UTF-8"; }
   bool is_template() const {
     return template_flag.value_or(name == "template1" || name == "template0");
   }
@@ -521,6 +562,7 @@ struct DatabaseDescriptor {
     if (format >= 3) a(ownership, settings, connection_limit, allow_connections);
     if (format >= 4) a(tablespace);
     if (format >= 5) a(template_flag);
+    if (format >= 6) a(ascii_letters);
   }
 };
 

@@ -351,11 +351,25 @@ TEST(CatalogFormats, row_security) {
                                      .roles = {7},
                                      .filter = query(),
                                      .comment = "c"});
-  EXPECT_TRUE(t.needs_newest_format());
+  EXPECT_TRUE(t.needs_third_release_format());
   const Bytes stored =
       bytes_of_hex("0100010901707701010701") + encode(query()) + bytes_of_hex("0001630153");
   EXPECT_EQ(to_hex(encode(in_format(7, t)).substr(encode(in_format(6, t)).size(), stored.size())),
             to_hex(stored));
+}
+
+TEST(CatalogFormats, rules_for_text) {
+  TableDescriptor t;
+  IndexDescriptor& index = t.indexes.emplace_back();
+  index.columns.emplace_back();
+  EXPECT_FALSE(t.needs_newest_format());
+  index.built_with = {1, 2, 3, true};
+  index.columns[0].collation = "C";
+  EXPECT_TRUE(t.needs_newest_format());
+  EXPECT_EQ(to_hex(encode(in_format(8, t)).substr(encode(in_format(7, t)).size())), "010203010143");
+  DatabaseDescriptor d;
+  d.ascii_letters = true;
+  EXPECT_EQ(to_hex(encode(in_format(6, d)).substr(encode(in_format(5, d)).size())), "01");
 }
 
 TEST(CatalogFormats, names_in_stored_expressions) {

@@ -42,9 +42,7 @@ bool DefaultAcl::applies(const CatalogSnapshot& catalog) const {
 }
 
 const DatabaseDescriptor* database_by_oid(const CatalogSnapshot& catalog, Oid database) {
-  for (const DatabaseDescriptor* d : catalog.databases())
-    if (d->oid == database) return d;
-  return nullptr;
+  return catalog.database(database);
 }
 
 RolePtr find_role(const CatalogSnapshot& catalog, Oid role) {

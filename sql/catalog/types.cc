@@ -67,8 +67,9 @@ Type base_type(const CatalogSnapshot& catalog, Type type) {
   return type;
 }
 
-TablePtr domain_row(Type base) {
+TablePtr domain_row(Type base, Oid schema) {
   auto table = std::make_shared<TableDescriptor>();
+  table->schema = schema;
   ColumnDescriptor& column = table->columns.emplace_back();
   column.id = 1;
   column.name = "value";

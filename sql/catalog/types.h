@@ -49,7 +49,8 @@ TypeName name_of_type(const CatalogSnapshot& catalog, Oid database, Oid type);
 // The type below all domains.
 Type base_type(const CatalogSnapshot& catalog, Type type);
 // A table whose only column is VALUE.
-TablePtr domain_row(Type base);
+// `schema` tells whose LC_CTYPE applies if a check is to be evaluated.
+TablePtr domain_row(Type base, Oid schema = 0);
 // The column's default, or its domain's. For a domain it is never empty: null must be checked too.
 std::string effective_default(const CatalogSnapshot& catalog, const ColumnDescriptor& column);
 

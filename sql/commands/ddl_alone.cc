@@ -101,6 +101,7 @@ Task<Result<bool>> copy_template(CommandContext call, const Ddl* d, DdlContext* 
   session.versions.drop_catalog();
   const CopyDatabaseRequest request{made.source, made.descriptor};
   CO_ASSIGN_OR_RETURN(const auto notices, co_await backups->copy_database(request, session.cancel));
+  for (const std::string& text : made.warnings) notice(c, text, sqlstate::kWarning);
   for (const std::string& text : notices) notice(c, text, sqlstate::kWarning);
   (void)co_await session.node.catalog.catch_up(session.cancel);  // it exists in any case
   co_return true;

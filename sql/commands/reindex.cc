@@ -1,6 +1,7 @@
 // REINDEX CONCURRENTLY, SCHEMA, DATABASE and SYSTEM: one table after another.
 #include "sql/schema/reindex.h"
 
+#include "sql/analyze/text_rules.h"
 #include "sql/catalog/storage_use.h"
 #include "sql/commands/dispatch.h"
 #include "sql/commands/handlers.h"
@@ -43,7 +44,12 @@ Task<Status> reindex_table(CommandContext call, const ReindexStatement* s, Table
   AlterTable alter;
   alter.name = {"", session.transaction.catalog->schema(table->schema)->name, table->name};
   alter.if_exists = true;
-  if (s->concurrently) {
+  // Only a rewrite can change the rules for text, because all writers must follow at the same moment.
+  const bool outdated = !check_table_rules(session.transaction.catalog, table).ok();
+  if (s->concurrently && outdated)
+    call.inform("table \"" + table->name +
+                "\" is locked and rewritten, because its rules for text have changed");
+  if (s->concurrently && !outdated) {
     const Result<TablePtr> mended = co_await mend_indexes(&session, &s->rebuild, table->oid, c);
     session.transaction.locks.release_since(0);
     if (!mended.ok() || *mended == nullptr) co_return mended.status();
@@ -77,7 +83,7 @@ Task<Status> reindex(CommandContext call, const ReindexStatement* s) {
     const TablePtr table = session.transaction.catalog->table(oid);
     if (table == nullptr || !has_storage(*table)) continue;
     DdlContext c = session.ddl_context();
-    if (has_indexes_to_rebuild(*table, &c)) {
+    if (has_indexes_to_rebuild(*session.transaction.catalog, *table, &c)) {
       CO_RETURN_IF_ERROR(co_await reindex_table(call, s, table, &c));
       tell_notices(call, &c);
     } else if (oid == s->object) {

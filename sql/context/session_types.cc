@@ -52,7 +52,8 @@ Result<std::shared_ptr<const SessionTypes::Constraints>> SessionTypes::constrain
   }
   out->not_null |= type->not_null;
   for (const CheckDescriptor& c : type->checks) {
-    ASSIGN_OR_RETURN(const ExprPtr e, bind_stored(c.expression_sql, domain_row(type->base), now));
+    ASSIGN_OR_RETURN(const ExprPtr e,
+                     bind_stored(c.expression_sql, domain_row(type->base, type->parent), now));
     ASSIGN_OR_RETURN(CompiledExpr compiled, compile_over_row(*e));
     out->checks.emplace_back(c.name, std::move(compiled));
   }

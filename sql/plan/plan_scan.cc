@@ -3,6 +3,7 @@
 #include "sql/plan/implied_keys.h"
 #include "sql/plan/planner_impl.h"
 #include "sql/plan/pushdown.h"
+#include "sql/plan/searched_rules.h"
 
 namespace quorate::sql {
 namespace {
@@ -213,6 +214,8 @@ Result<QueryPlanner::TablePath> QueryPlanner::best_path(uint32_t relation,
     out.path = choose_path(*table, *codec, rows, out.conditions, wish);
     MARK_IF(found.implied_by_order.contains(out.path.index), "sql: rule implied_predicates");
   }
+  RETURN_IF_ERROR(check_searched_rules(state_.context.catalog, table, relation, conjuncts,
+                                       out.conditions, out.path));
   out.used = std::move(wish.used);
   return Result<TablePath>(std::move(out));
 }

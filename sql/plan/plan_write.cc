@@ -1,4 +1,5 @@
 #include "sql/analyze/analyze.h"
+#include "sql/analyze/text_rules.h"
 #include "sql/catalog/types.h"
 #include "sql/plan/identity_checks.h"
 #include "sql/plan/planner_impl.h"
@@ -89,6 +90,7 @@ Result<ParentStep> parent_step(const TableDescriptor& child, const ForeignKeyDes
   auto index = index_position(*parent, fk.referenced_index);
   if (!index) return internal_error("the index behind foreign key " + fk.name + " is gone");
   step.index = *index;
+  RETURN_IF_ERROR(check_index_rules(context.catalog, parent, *index));
   for (const IndexColumn& c : parent->indexes[*index].columns) {
     for (size_t i = 0; i < fk.referenced_columns.size(); ++i) {
       if (fk.referenced_columns[i] != c.column) continue;
@@ -116,6 +118,7 @@ ChildStep child_step(const TableDescriptor& parent, TablePtr child, const Foreig
   for (size_t i = 0; i < child->indexes.size() && !step.index; ++i) {
     const IndexDescriptor& index = child->indexes[i];
     if (index.state != SchemaState::kPublic || index.columns.size() < fk.columns.size()) continue;
+    if (!check_index_rules(context.catalog, child, i).ok()) continue;
     if (index.partial() || !is_btree(index)) continue;
     std::vector<ColumnId> prefix;
     for (size_t k = 0; k < fk.columns.size(); ++k) prefix.push_back(index.columns[k].column);
@@ -149,6 +152,7 @@ ChildStep child_step(const TableDescriptor& parent, TablePtr child, const Foreig
 }
 
 Result<std::unique_ptr<TableWrite>> QueryPlanner::table_write(const Relation& target) {
+  RETURN_IF_ERROR(check_table_rules(state_.context.catalog, target.table));
   auto write = std::make_unique<TableWrite>();
   write->table = target.table;
   const SchemaDescriptor* schema = state_.context.catalog->schema(target.table->schema);
@@ -268,6 +272,7 @@ Result<const TableWrite*> QueryPlanner::action_target(TablePtr table, TableWrite
   for (const auto& other : root->others) {
     if (other->table->oid == table->oid) return other.get();
   }
+  RETURN_IF_ERROR(check_table_rules(state_.context.catalog, table));
   root->others.push_back(std::make_unique<TableWrite>());
   TableWrite* write = root->others.back().get();
   write->table = table;

@@ -1,5 +1,6 @@
 // ALTER TABLE on a table that nobody else uses.
 #include "sql/analyze/stored_expr.h"
+#include "sql/analyze/text_rules.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/stored_names.h"
@@ -12,6 +13,7 @@
 #include "sql/schema/reindex.h"
 #include "sql/schema/routines.h"
 #include "sql/schema/tablespaces.h"
+#include "sql/schema/text_rules.h"
 #include "sql/schema/typed_tables.h"
 #include "sql/schema/types.h"
 #include "values/types/text_io.h"
@@ -83,6 +85,7 @@ class Alteration {
       }
     }
     RETURN_IF_ERROR(check_generated_columns(w_, t_));
+    if (rewrites_) RETURN_IF_ERROR(adopt_text_rules());
     auto to = std::make_shared<const TableDescriptor>(t_);
     auto job = std::make_shared<BackfillJob>();
     auto from = std::make_shared<TableDescriptor>(*old_);
@@ -120,6 +123,27 @@ class Alteration {
   }
 
  private:
+  // A rewrite computes all keys with this node's rules for text, so stored columns must follow.
+  Status adopt_text_rules() {
+    for (uint32_t at = 0; at < old_->columns.size(); ++at) {
+      const ColumnDescriptor& column = t_.columns[at];
+      const bool converted = std::ranges::count(converted_, at, &Conversion::first) > 0;
+      if (column.dropped || converted || check_column_rules(before_, old_, at).ok()) continue;
+      if (column.generated_sql.empty()) {
+        notice(&c_,
+               "column \"" + column.name + "\" of table \"" + t_.name +
+                   "\" keeps words that were computed by other rules; compute it again with UPDATE",
+               sqlstate::kWarning);
+        continue;
+      }
+      ASSIGN_OR_RETURN(const ExprPtr e,
+                       bind_stored(old_->columns[at].generated_sql, old_, before_, column.type));
+      ASSIGN_OR_RETURN(CompiledExpr value, compile_over_row(*e));
+      converted_.emplace_back(at, std::move(value));
+    }
+    return record_text_rules(w_, &t_);
+  }
+
   // Adds a job for the keys of `child` that are new, or whose values change at either end.
   Status prove_foreign_keys(const TablePtr& child, const TablePtr& altered, Change* out) const {
     const auto converts = [&](const std::vector<ColumnId>& columns) {
@@ -196,7 +220,7 @@ class Alteration {
   }
   Status run(const SetTablespace& a) { return set_tablespace(w_.data(), c_, a, &t_); }
   Status run(const RebuildTable& a) {
-    if (t_.partition_key || !has_indexes_to_rebuild(t_, &c_)) return {};
+    if (t_.partition_key || !has_indexes_to_rebuild(w_.data(), t_, &c_)) return {};
     for (IndexDescriptor& index : t_.indexes) index.state = SchemaState::kPublic;
     rewrite();
     for (const SetTablespace& move : moves_of_rebuild(a, t_)) RETURN_IF_ERROR(run(move));
@@ -305,7 +329,7 @@ class Alteration {
     KeyDefinition key{k.primary, k.name.empty() ? k.using_index : k.name};
     for (const IndexColumn& c : index->columns) {
       key.columns.push_back(t_.column(c.column)->name);
-      if (c.descending || c.nulls_first || c.operator_class != 0)
+      if (c.descending || c.nulls_first || c.operator_class != 0 || !c.collation.empty())
         return unfit("index " + name + " column number " + std::to_string(key.columns.size()) +
                      " does not have default sorting behavior");
     }
@@ -626,7 +650,8 @@ class Alteration {
   const CatalogTypeScope types_{&w_.data(), c_.database, c_.search_path};
   std::vector<size_t> not_null_;
   std::vector<ColumnNumbers> numbered_;
-  std::vector<std::pair<uint32_t, CompiledExpr>> computed_, converted_;
+  using Conversion = std::pair<uint32_t, CompiledExpr>;
+  std::vector<Conversion> computed_, converted_;
   std::set<size_t> retyped_;
   std::vector<Oid> new_keys_;
   std::vector<ForeignKeyDefinition> column_references_;  // not added yet

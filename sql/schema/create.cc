@@ -8,6 +8,7 @@
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/tablespaces.h"
 #include "sql/schema/temporary.h"
+#include "sql/schema/text_rules.h"
 #include "sql/schema/typed_tables.h"
 #include "sql/schema/types.h"
 
@@ -206,6 +207,7 @@ Status add_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const KeyD
   }
   index.nulls_not_distinct = key.nulls_not_distinct;
   RETURN_IF_ERROR(bind_index(w, *t, &index));
+  RETURN_IF_ERROR(record_text_rules(w, *t, &index));
   if (key.primary && t->primary_key() != nullptr)
     return ddl_error(sqlstate::kInvalidTableDefinition,
                      "multiple primary keys for table \"" + t->name + "\" are not allowed",
@@ -250,6 +252,7 @@ Status add_plain_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, cons
                     column.expression_sql};
     key.class_options = column.class_options;
     key.excluded_by = column.excluded_by;
+    if (w.active(kIndexCollations)) key.collation = column.collation;
     add_distinct_name(column.name, &names);
     if (column.expression_sql.empty()) {
       ASSIGN_OR_RETURN(key.column, id_of(column.name));
@@ -265,6 +268,7 @@ Status add_plain_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, cons
   index.predicate_sql = s.predicate_sql;
   index.nulls_not_distinct = s.nulls_not_distinct;
   RETURN_IF_ERROR(bind_index(w, *t, &index));
+  RETURN_IF_ERROR(record_text_rules(w, *t, &index));
   if (index.excludes()) {
     ASSIGN_OR_RETURN(index.name, name_of_key(w.data(), *t, s.name, joined(names), "excl"));
   } else {
@@ -461,6 +465,7 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
   RETURN_IF_ERROR(check_generated_columns(w, t));
   t.partition_key = s.partition_key;
   RETURN_IF_ERROR(settle_partitioned(w.data(), &t));
+  RETURN_IF_ERROR(record_text_rules(w, &t));
   return w.put(std::move(t));
 }
 

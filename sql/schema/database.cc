@@ -41,6 +41,26 @@ Result<const DatabaseDescriptor*> template_named(const CatalogData& data, const 
   return source;
 }
 
+bool is_c_locale(const std::string& name) { return name == "C" || name == "POSIX"; }
+
+// Every locale other than C has the letters of Unicode.
+Status choose_ctype(const CreateDatabase& s, const DdlContext& c, NewDatabase* made) {
+  bool& ascii_letters = made->descriptor.ascii_letters;
+  if (s.ctype.empty() || is_c_locale(s.ctype) == ascii_letters) return {};
+  if (!c.manager->client().active(kDatabaseCtype)) {
+    made->warnings.push_back("LC_CTYPE 'C' has no effect until the upgrade is finalized");
+    return {};
+  }
+  if (made->source != 0)
+    return invalid_argument("new LC_CTYPE (" + s.ctype +
+                            ") is incompatible with the LC_CTYPE of the template database (" +
+                            std::string(made->descriptor.ctype()) + ")")
+        .with_hint(
+            "Use the same LC_CTYPE as in the template database, or use template0 as template.");
+  ascii_letters = !ascii_letters;
+  return {};
+}
+
 }  // namespace
 
 Result<NewDatabase> describe_database(const CatalogData& data, const DdlContext& c,
@@ -58,12 +78,20 @@ Result<NewDatabase> describe_database(const CatalogData& data, const DdlContext&
   if (source != nullptr) d.tablespace = source->tablespace;
   RETURN_IF_ERROR(set_tablespace(data, c, s.tablespace, &d));
   if (source != nullptr && !is_as_created(data, source->oid)) out.source = source->oid;
+  if (source != nullptr) d.ascii_letters = source->ascii_letters;
+  RETURN_IF_ERROR(choose_ctype(s, c, &out));
+  // Earlier releases accepted any locale, and dumps from PostgreSQL name one, so this is no error.
+  if (!s.collate.empty() && !is_c_locale(s.collate) && !s.collate.starts_with("C."))
+    out.warnings.push_back("database \"" + s.name +
+                           "\" sorts and compares text by its bytes, not by the locale \"" +
+                           s.collate + "\"; write COLLATE where the order matters");
   return out;
 }
 
 Status create_database(CatalogWriter& w, DdlContext& c, const CreateDatabase& s) {
   ASSIGN_OR_RETURN(NewDatabase made, describe_database(w.data(), c, s));
   if (made.source != 0) return changed_since_analysis();
+  for (const std::string& text : made.warnings) notice(&c, text, sqlstate::kWarning);
   ASSIGN_OR_RETURN(made.descriptor.oid, w.allocate_oid());
   SchemaDescriptor schema;
   schema.database = made.descriptor.oid;

@@ -8,6 +8,7 @@ namespace quorate::sql {
 struct NewDatabase {
   DatabaseDescriptor descriptor;  // without its OID
   Oid source = 0;                 // 0: there is nothing to copy
+  std::vector<std::string> warnings;
 };
 // Checks the names, and that the role may copy the template.
 Result<NewDatabase> describe_database(const CatalogData& data, const DdlContext& c,

@@ -8,6 +8,7 @@
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/subscriptions.h"
 #include "sql/schema/temporary.h"
+#include "sql/schema/text_rules.h"
 #include "sql/schema/types.h"
 #include "values/functions/quote.h"
 
@@ -213,6 +214,7 @@ Status truncate_tables(CatalogWriter& w, DdlContext& c, const Truncate& s) {
     TableDescriptor t = *w.data().table(oid);
     w.discard_storage(t);
     ASSIGN_OR_RETURN(t.storage, w.allocate_storage());
+    RETURN_IF_ERROR(record_text_rules(w, &t));
     t.truncations = {t.truncations.count + 1, s.cascade, s.restart_identity};
     RETURN_IF_ERROR(w.put(std::move(t)));
     if (!s.restart_identity) continue;

@@ -8,6 +8,7 @@
 #include "sql/schema/changes.h"
 #include "sql/schema/exclusion.h"
 #include "values/types/btree_classes.h"
+#include "values/types/collation.h"
 #include "values/types/compare.h"
 #include "values/types/key_encoding.h"
 
@@ -50,6 +51,17 @@ Status settle_operator_class(Oid type, IndexColumn* key) {
   }
   if (usual != nullptr && usual->type == named->type) return {};
   return wrong_class(named->name, type);
+}
+
+// The key's own collation is not kept, so that the index follows a change of the column's.
+Status settle_key_collation(Oid type, Oid own, IndexColumn* key) {
+  if (key->collation.empty()) return {};
+  if (type_info(type).collation == 0)
+    return ddl_error(sqlstate::kDatatypeMismatch,
+                     "collations are not supported by type " + format_type(type));
+  if (find_collation(key->collation)->oid() == (own != 0 ? own : type_info(type).collation))
+    key->collation.clear();
+  return {};
 }
 
 Status settle_index_class(const CatalogSnapshot& catalog, const TableDescriptor& t,
@@ -99,12 +111,17 @@ Status bind_index(CatalogWriter& w, const TableDescriptor& t, IndexDescriptor* i
   }
   for (IndexColumn& key : index->columns) {
     if (key.column == kRowidColumn) continue;
+    Oid collation = 0;
     if (key.column == 0) {
       ASSIGN_OR_RETURN(ExprPtr e, bind_stored(key.expression_sql, shape, w.snapshot()));
       if (!is_immutable(*e))
         return invalid_definition("functions in index expression must be marked IMMUTABLE");
       key.type = e->type;
+      collation = e->collation;
+    } else if (const Collation* declared = find_collation(t.column(key.column)->collation)) {
+      collation = declared->oid();
     }
+    RETURN_IF_ERROR(settle_key_collation(indexed_type(t, key), collation, &key));
     const IndexMethod method = index_method(*index);
     RETURN_IF_ERROR(method == IndexMethod::kBtree
                         ? settle_operator_class(indexed_type(t, key), &key)

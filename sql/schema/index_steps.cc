@@ -1,5 +1,6 @@
 // CREATE INDEX beside writes (safety: schema-steps).
 #include "base/mark.h"
+#include "sql/analyze/text_rules.h"
 #include "sql/catalog/locks/transaction_locks.h"
 #include "sql/catalog/types.h"
 #include "sql/jobs/job_control.h"
@@ -53,6 +54,10 @@ Task<Status> fill_index(DdlContext* c, IndexBuild* build) {
     job->from = now ? now->table(table) : nullptr;
     if (job->from) {
       job->schema = now->schema(job->from->schema)->name;
+      // Another node may have begun the build.
+      for (size_t i = 0; i < job->from->indexes.size(); ++i)
+        if (job->from->indexes[i].oid == index)
+          CO_RETURN_IF_ERROR(check_index_rules(now, job->from, i));
       CO_ASSIGN_OR_RETURN(job->expressions, TableExpressions::compile(job->from, now));
     }
   }

@@ -4,6 +4,7 @@
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
 #include "sql/schema/statistics_objects.h"
+#include "sql/schema/text_rules.h"
 
 namespace quorate::sql {
 
@@ -38,6 +39,7 @@ Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor inde
     if (!index_name_taken(w.data(), *t, index.name)) break;
   }
   ASSIGN_OR_RETURN(index.oid, w.allocate_oid());
+  RETURN_IF_ERROR(record_text_rules(w, *t, &index));
   index.parent = 0;
   index.constraint_comment.clear();
   index.hints.clustered = index.hints.replica_identity = false;

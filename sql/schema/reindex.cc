@@ -2,6 +2,7 @@
 
 #include "range/interleaving.h"
 #include "runtime/sync.h"
+#include "sql/analyze/text_rules.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/stored_table.h"
 #include "sql/jobs/job_table.h"
@@ -106,8 +107,10 @@ class IndexMender {
 
 }  // namespace
 
-bool has_indexes_to_rebuild(const TableDescriptor& table, DdlContext* c) {
-  if (!table.hidden_rowid || table.indexes.size() > 1) return true;
+bool has_indexes_to_rebuild(const CatalogSnapshot& catalog, const TableDescriptor& table,
+                            DdlContext* c) {
+  if (!table.hidden_rowid || table.indexes.size() > 1 || has_other_text_rules(catalog, table))
+    return true;
   notice(c, "table \"" + table.name + "\" has no indexes to reindex");
   return false;
 }
@@ -131,6 +134,7 @@ void tell_rebuilt(const RebuildTable& how, const TableDescriptor& table, DdlCont
 }
 
 Task<Status> mend_index(DdlContext* c, CatalogPtr catalog, TablePtr table, size_t index) {
+  CO_RETURN_IF_ERROR(check_index_rules(catalog, table, index));
   const auto job = std::make_shared<BackfillJob>();
   job->from = job->to = table;
   job->schema = catalog->schema(table->schema)->name;

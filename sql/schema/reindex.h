@@ -10,7 +10,8 @@
 namespace quorate::sql {
 
 // If not, `c` gets a notice.
-bool has_indexes_to_rebuild(const TableDescriptor& table, DdlContext* c);
+bool has_indexes_to_rebuild(const CatalogSnapshot& catalog, const TableDescriptor& table,
+                            DdlContext* c);
 // For the options TABLESPACE and VERBOSE.
 std::vector<SetTablespace> moves_of_rebuild(const RebuildTable& how, const TableDescriptor& table);
 void tell_rebuilt(const RebuildTable& how, const TableDescriptor& table, DdlContext* c);

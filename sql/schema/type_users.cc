@@ -126,9 +126,10 @@ Result<Change> prove_domain(CatalogWriter& w, DdlContext& c, const TypeDescripto
     for (Oid type = d.type.oid; type != domain.oid;
          type = type_descriptor(w.data(), type)->base.oid)
       if (!is_domain(type)) return type_is_stored(domain.name, column);
-    ASSIGN_OR_RETURN(const ExprPtr e, bind_stored(check != nullptr ? check->expression_sql
-                                                                   : "value IS DISTINCT FROM NULL",
-                                                  domain_row(domain.base), w.snapshot()));
+    ASSIGN_OR_RETURN(
+        const ExprPtr e,
+        bind_stored(check != nullptr ? check->expression_sql : "value IS DISTINCT FROM NULL",
+                    domain_row(domain.base, domain.parent), w.snapshot()));
     visit_expr(*e, [&](Expr& x, uint32_t) {
       if (x.kind == ExprKind::kColumn) x.index = column.at;
     });

@@ -1,6 +1,7 @@
 // CREATE [OR REPLACE] VIEW, and the schema changes of materialized views.
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
+#include "sql/schema/text_rules.h"
 
 namespace quorate::sql {
 namespace {
@@ -74,6 +75,7 @@ Status empty_materialized_view(CatalogWriter& w, DdlContext& c, const RefreshVie
   TableDescriptor t = *old;
   w.discard_storage(t);
   ASSIGN_OR_RETURN(t.storage, w.allocate_storage());
+  RETURN_IF_ERROR(record_text_rules(w, &t));
   t.populated = s.with_data;
   return w.put(std::move(t));
 }

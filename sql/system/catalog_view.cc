@@ -218,6 +218,7 @@ static std::string index_clauses(const CatalogView& view, const TableDescriptor&
     const IndexColumn& c = index.columns[i];
     if (i > 0) out += ", ";
     out += index_column_definition(view, table, index, i + 1, style);
+    if (!c.collation.empty()) out += " COLLATE " + quoted_identifier(c.collation);
     out += class_clause(view, table, c);
     if (c.descending) out += " DESC";
     if (c.nulls_first != c.descending) out += c.nulls_first ? " NULLS FIRST" : " NULLS LAST";

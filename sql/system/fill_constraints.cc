@@ -40,7 +40,8 @@ void add_index(const TableDescriptor& t, const IndexDescriptor& index, Rows* out
     const BtreeClass* cls =
         c.operator_class != 0 ? find_btree_class(c.operator_class) : btree_class_of(type);
     const ColumnDescriptor* column = t.column(c.column);
-    collations.push_back(collation_of(type, column != nullptr ? column->collation : ""));
+    const bool own = c.collation.empty() && column != nullptr;
+    collations.push_back(collation_of(type, own ? column->collation : c.collation));
     if (const IndexClass* other = class_of(t, c))
       classes.push_back(other->oid);
     else

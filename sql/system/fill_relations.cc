@@ -34,7 +34,7 @@ void fill_database(const Source& s, Rows* out) {
   for (const DatabaseDescriptor* d : s.catalog.databases()) {
     out->add({num(d->oid), text(d->name), num(d->ownership.owner), num(6), letter('c'),
               flag(d->is_template()), flag(d->allow_connections), num(d->connection_limit), num(0),
-              num(0), num(tablespace_of_database(s.catalog, d->oid)), text("C"), text("C.UTF-8"),
+              num(0), num(tablespace_of_database(s.catalog, d->oid)), text("C"), text(d->ctype()),
               null(), null(), acl_datum(s.catalog, d->ownership.acl)});
   }
 }
@@ -225,19 +225,21 @@ Attribute class_attribute(const Relation& r, const IndexColumn& key, int64_t num
 
 void index_attributes(const Relation& r, Rows* out) {
   int64_t number = 0;
-  const auto add_column = [&](ColumnId id, const std::string& former_name) {
-    if (const ColumnDescriptor* c = r.table->column(id))
-      add_attribute({r.oid, former_name.empty() ? c->name : former_name, c->type, ++number}, out);
+  const auto of_column = [&](ColumnId id, const std::string& former_name) {
+    const ColumnDescriptor& c = *r.table->column(id);
+    Attribute a{r.oid, former_name.empty() ? c.name : former_name, c.type, ++number};
+    a.collation = c.collation;
+    return a;
   };
   for (const IndexColumn& key : r.index->columns) {
-    if (index_method(*r.index) != IndexMethod::kBtree)
-      add_attribute(class_attribute(r, key, ++number), out);
-    else if (key.column == 0)
-      add_attribute({r.oid, key.name, key.type, ++number}, out);
-    else
-      add_column(key.column, key.name);
+    if (key.column == kRowidColumn) continue;
+    Attribute a = index_method(*r.index) != IndexMethod::kBtree ? class_attribute(r, key, ++number)
+                  : key.column == 0 ? Attribute{r.oid, key.name, key.type, ++number}
+                                    : of_column(key.column, key.name);
+    if (!key.collation.empty() && type_info(a.type.oid).collation != 0) a.collation = key.collation;
+    add_attribute(a, out);
   }
-  for (ColumnId id : r.index->included) add_column(id, "");
+  for (ColumnId id : r.index->included) add_attribute(of_column(id, ""), out);
 }
 
 void fill_attribute(const Source& s, Rows* out) {

@@ -35,7 +35,7 @@ Status RowRules::add_domains(uint32_t column) {
       return invalid_argument("type with OID " + std::to_string(type) + " does not exist");
     if (domain->not_null) not_null_.insert(column);
     for (const CheckDescriptor& check : domain->checks)
-      RETURN_IF_ERROR(add_condition(check, domain_row(domain->base), column));
+      RETURN_IF_ERROR(add_condition(check, domain_row(domain->base, domain->parent), column));
     type = domain->base.oid;
   }
   return {};

@@ -18,6 +18,12 @@ bool in_unicode_14(char32_t c) {
   return age[0] != 0 && age[0] <= 14;
 }
 
+// Later versions of Unicode add case pairs, also for old characters. Stored keys must not follow.
+char32_t mapped_in_unicode_14(char32_t c, UChar32 by_icu) {
+  const auto mapped = static_cast<char32_t>(by_icu);
+  return mapped == c || (in_unicode_14(c) && in_unicode_14(mapped)) ? mapped : c;
+}
+
 // Letters that Unicode 15 added to these classes, though the characters are older.
 bool is_later_letter(char32_t c) {
   constexpr char32_t kLater[] = {0x0c04, 0x0f82, 0x0f83, 0x11080, 0x11081};
@@ -125,14 +131,14 @@ void put_character(char32_t c, std::string& out) {
 
 char32_t lower_character(char32_t c, Alphabet alphabet) {
   if (c < kAsciiEnd) return static_cast<char32_t>(to_lower(static_cast<char>(c)));
-  return alphabet == Alphabet::kAscii ? c
-                                      : static_cast<char32_t>(u_tolower(static_cast<UChar32>(c)));
+  if (alphabet == Alphabet::kAscii) return c;
+  return mapped_in_unicode_14(c, u_tolower(static_cast<UChar32>(c)));
 }
 
 char32_t upper_character(char32_t c, Alphabet alphabet) {
   if (c < kAsciiEnd) return c >= 'a' && c <= 'z' ? c - 32 : c;
-  return alphabet == Alphabet::kAscii ? c
-                                      : static_cast<char32_t>(u_toupper(static_cast<UChar32>(c)));
+  if (alphabet == Alphabet::kAscii) return c;
+  return mapped_in_unicode_14(c, u_toupper(static_cast<UChar32>(c)));
 }
 
 bool is_in_class(LetterClass k, char32_t c, Alphabet alphabet) {

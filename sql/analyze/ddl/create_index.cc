@@ -124,22 +124,34 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s, Table
                                                    parameters_of(method->method)));
   for (size_t i = 0; i < s.n_index_params; ++i) {
     const PgQuery__IndexElem& e = *s.index_params[i]->index_elem;
-    // Entries stand in the order of bytes, whatever collation the column has.
-    for (size_t k = 0; k < e.n_collation; ++k) {
-      const Collation* wanted = find_collation(string_of(e.collation[k]));
-      if (k + 1 == e.n_collation && (wanted == nullptr || !wanted->by_bytes()))
-        return a_.unsupported("an index in the order of a collation other than \"C\"");
-    }
     CreateIndex::Column c;
     c.name = text_of(e.name);
-    if (e.expr != nullptr) {
-      ASSIGN_OR_RETURN(ExprPtr key, bind(e.expr, Place::kIndexExpression, oid::kText));
-      c.name = figure_column_name(e.expr);
+    // Entries stand in the order of bytes, whatever collation the column has.
+    if (e.n_collation > 0) {
+      PgQuery__CollateClause clause = PG_QUERY__COLLATE_CLAUSE__INIT;
+      std::tie(clause.collname, clause.n_collname) = std::pair(e.collation, e.n_collation);
+      clause.location = -1;
+      ASSIGN_OR_RETURN(const Oid collation, a_.collation_clause(clause, oid::kText));
+      if (order_of_collation(collation) != nullptr)
+        return a_.unsupported("an index in the order of a collation other than \"C\"");
+      c.collation = find_collation(collation)->name();
+    }
+    if (const Node* written = e.expr; written != nullptr) {
+      ASSIGN_OR_RETURN(ExprPtr key, bind(written, Place::kIndexExpression, oid::kText));
+      c.name = figure_column_name(written);
       if (c.name == "?column?") c.name = "expr";
+      // (a COLLATE "C") means a COLLATE "C".
+      if (written->node_case == PG_QUERY__NODE__NODE_COLLATE_CLAUSE &&
+          order_of_collation(key->collate) == nullptr) {
+        if (c.collation.empty()) c.collation = find_collation(key->collate)->name();
+        while (written->node_case == PG_QUERY__NODE__NODE_COLLATE_CLAUSE)
+          written = written->collate_clause->arg;
+        ASSIGN_OR_RETURN(key, bind(written, Place::kIndexExpression, oid::kText));
+      }
       if (key->kind != ExprKind::kColumn || key->collate != 0) {
         ASSIGN_OR_RETURN(c.expression_sql, storable(*key, table));
         c.expression_sql =
-            normal::text_to_store(e.expr, a_.context(), normal::key_of(*table), c.expression_sql);
+            normal::text_to_store(written, a_.context(), normal::key_of(*table), c.expression_sql);
       }
     }
     c.descending = e.ordering == PG_QUERY__SORT_BY_DIR__SORTBY_DESC;

@@ -50,6 +50,8 @@ Result<CreateDatabase> DdlAnalyzer::create_database(const PgQuery__CreatedbStmt&
     if (!encoding.empty() && encoding != "utf8" && encoding != "utf-8" && encoding != "unicode")
       return a_.unsupported("CREATE DATABASE ... ENCODING " + value);
     if (name == "tablespace") out.tablespace = value;
+    if (name == "lc_collate" || (name == "locale" && out.collate.empty())) out.collate = value;
+    if (name == "lc_ctype" || (name == "locale" && out.ctype.empty())) out.ctype = value;
     if (name == "connection_limit") {
       const int64_t limit = integer(d.arg).value_or(-1);
       if (limit < -1 || limit > INT32_MAX)

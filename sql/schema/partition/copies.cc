@@ -19,7 +19,7 @@ bool same_definition(CatalogWriter& w, const TableDescriptor& parent, const Inde
   };
   const auto same_key = [&](const IndexColumn& x, const IndexColumn& y) {
     return same(x.expression_sql, y.expression_sql) && x.operator_class == y.operator_class &&
-           x.excluded_by == y.excluded_by &&
+           x.excluded_by == y.excluded_by && x.collation == y.collation &&
            (x.column == 0 || same_columns(parent, {x.column}, t)[0] == y.column);
   };
   return a.unique == b.unique && a.deferrable == b.deferrable &&
