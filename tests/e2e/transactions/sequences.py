@@ -102,14 +102,18 @@ def rows_of_a_statement_share_a_request():
 
 
 def a_row_that_has_waited_draws_anew():
-    do(a, "CREATE SEQUENCE w; SELECT pg_advisory_lock(2)")
-    b.send("SELECT pg_advisory_xact_lock(i), nextval('w') FROM generate_series(1, 3) i")
-    while do(a, "SELECT FROM pg_locks WHERE locktype = 'advisory' AND NOT granted") == []:
-        time.sleep(0.05)
-    between = draw(a, "w")
-    do(a, "SELECT pg_advisory_unlock(2)")
-    first, second, third = (int(row[1]) for row in b.result())
-    assert first < between < second < third, (first, between, second, third)
+    do(a, "CREATE SEQUENCE w; CREATE TABLE turns (i int PRIMARY KEY); INSERT INTO turns VALUES (1), (2), (3)")
+    do(a, "CREATE FUNCTION take_turn(n int) RETURNS int LANGUAGE sql AS 'SELECT i FROM turns WHERE i = n FOR UPDATE'")
+    do(b, "SET default_transaction_isolation = 'read committed'")
+    for lock in ("pg_advisory_xact_lock(n)", "take_turn(n)", "(SELECT i FROM turns WHERE i = n FOR UPDATE)"):
+        do(a, f"BEGIN; SELECT {lock} FROM (VALUES (2)) v (n)")
+        b.send(f"SELECT {lock}, nextval('w') FROM generate_series(1, 3) n")
+        while do(c, "SELECT FROM pg_locks WHERE NOT granted") == []:
+            time.sleep(0.05)
+        between = draw(a, "w")
+        do(a, "COMMIT")
+        first, second, third = (int(row[1]) for row in b.result())
+        assert first < between < second < third, (lock, first, between, second, third)
 
 
 def a_cache_gives_each_node_a_block():

@@ -58,6 +58,13 @@ SELECT pg_relation_size('fresh');
 INSERT INTO fresh VALUES ('a', 1);
 SELECT pg_relation_size('fresh'), walk('fresh', 1, 'ctid >= at($1, 0) AND ctid < at($2, 0)');
 ROLLBACK;
+-- An empty range reads no row, or a walk would read the table once for each range.
+BEGIN;
+SELECT seq_tup_read + coalesce(idx_tup_fetch, 0) AS before FROM pg_stat_xact_user_tables WHERE relname = 'keyless' \gset
+SELECT count(*) FROM keyless WHERE ctid >= '(100,0)' AND ctid < '(200,0)';
+UPDATE keyless SET n = 0 WHERE n > 0 AND ctid BETWEEN at(100, 0) AND at(199, 65535);
+SELECT seq_tup_read + coalesce(idx_tup_fetch, 0) - :before AS rows_read FROM pg_stat_xact_user_tables WHERE relname = 'keyless';
+COMMIT;
 -- Comparisons with the ctids of rows keep their order: paging, buckets, and deleting duplicates.
 SELECT ctid AS middle FROM sparse ORDER BY ctid OFFSET 40 LIMIT 1 \gset
 SELECT count(*) FROM sparse WHERE ctid > '(0,0)' AND ctid <= :'middle';
