@@ -135,8 +135,9 @@ class HashJoin : public OperatorOf<HashJoinNode> {
     in_order_.reset();
     left_found_.clear();
     left_done_ = false;
-    // The right side of a semi or anti join is a sub-query, which runs only if there is a left row.
-    const bool left_first = gives_left_only(node_.join);
+    // Without a left row no sub-query of the right side must run. That of a semi or anti join is one.
+    const bool left_first = gives_left_only(node_.join) ||
+                            (node_.join == JoinKind::kLeft && context_.subqueries != nullptr);
     if (left_first) {
       CO_RETURN_IF_ERROR(co_await left_->open());
       CO_RETURN_IF_ERROR(co_await left_->next(&first_batch_.emplace()));
@@ -163,6 +164,9 @@ class HashJoin : public OperatorOf<HashJoinNode> {
       }
       if (tired(batch.rows())) CO_RETURN_IF_ERROR(co_await breathe());
     }
+    // No left row is needed if none can match and none is given alone.
+    left_done_ = next_.empty() && parts_ == nullptr && !gives_alone(node_.join, false);
+    if (left_done_) co_return Status();
     if (!left_first) CO_RETURN_IF_ERROR(co_await left_->open());
     if (parts_ != nullptr) {
       CO_RETURN_IF_ERROR(co_await spread_left());
