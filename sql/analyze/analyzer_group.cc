@@ -226,6 +226,8 @@ class GroupCheck {
       for (const auto& g : q_.group_by)
         if (same_expr(*g, e) || is_collated_copy(*g, e)) return nullptr;
       if (e.kind == ExprKind::kAggregate) return in_aggregate(e);
+      // A whole row keeps the columns that a grouping set leaves out.
+      if (!q_.omitted_keys.empty() && is_dependent_row(q_, e)) q_.group_by.push_back(clone(e));
     }
     if (e.kind == ExprKind::kColumn && e.levels_up == depth) return column(e);
     for (auto& a : e.args)

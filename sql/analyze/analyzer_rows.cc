@@ -135,6 +135,12 @@ ExprPtr Analyzer::field_at(ExprPtr row, const RowFields& fields, size_t at) {
   if (const TablePtr t = context_.catalog->table(defining_object(base_type(row->type.oid))))
     if (const ColumnDescriptor* c = t->column(std::string_view(fields[at].name)))
       note_dependency(t->oid, c->id);
+  // Where an outer join found no row (see whole_row()), its columns are null too.
+  if (row->kind == ExprKind::kCase && row->fields && row->fields == row->args.back()->fields &&
+      row->args.size() == 3 && row->args[0]->whole_value) {
+    ExprPtr columns = std::move(row->args.back());
+    row = std::move(columns);
+  }
   if (row->kind == ExprKind::kRow && at < row->args.size()) return std::move(row->args[at]);
   const int32_t location = row->location;
   ExprPtr e = row_node(ExprKind::kField, fields[at].type, location, std::move(row));

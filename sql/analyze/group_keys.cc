@@ -28,8 +28,18 @@ bool key_is_grouped(const Query& q, uint32_t relation) {
   return true;
 }
 
+bool is_dependent_row(const Query& q, const Expr& e) {
+  if (e.kind != ExprKind::kRow || !e.fields || e.args.empty()) return false;
+  const uint32_t relation = e.args[0]->relation;
+  const auto is_its_column = [relation](const ExprPtr& arg) {
+    return arg->kind == ExprKind::kColumn && arg->levels_up == 0 && arg->relation == relation;
+  };
+  return std::ranges::all_of(e.args, is_its_column) && key_is_grouped(q, relation);
+}
+
 bool is_dependent_key(const Query& q, uint32_t key) {
   const Expr& e = *q.group_by[key];
+  if (is_dependent_row(q, e)) return true;
   if (e.kind != ExprKind::kColumn || e.levels_up != 0 || !key_is_grouped(q, e.relation))
     return false;
   return std::ranges::none_of(

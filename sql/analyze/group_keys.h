@@ -9,7 +9,10 @@ namespace quorate::sql {
 // then have the same values in the relation's other columns.
 bool key_is_grouped(const Query& q, uint32_t relation);
 
-// Whether the key at that position of Query::group_by is such another column. It does not have to
+// Whether `e` is the whole row of such a relation.
+bool is_dependent_row(const Query& q, const Expr& e);
+
+// Whether the key at that position of Query::group_by is such a column or row. It does not have to
 // be compared, so its type needs no equality.
 bool is_dependent_key(const Query& q, uint32_t key);
 

@@ -36,6 +36,7 @@ class ValuesRows : public OperatorOf<ValuesNode> {
     position_ = 0;
     co_return Status();
   }
+  void want(uint64_t rows) override { wanted_ = rows; }
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     const size_t rows = std::min(node_.value_rows.size() - position_, RowBatch::kRows);
@@ -43,6 +44,7 @@ class ValuesRows : public OperatorOf<ValuesNode> {
     for (; position_ < node_.value_rows.size() && !out->full(); ++position_) {
       const auto& exprs = node_.value_rows[position_];
       if (out->rows() > 0 && needs_single_rows(exprs)) break;
+      if (out->rows() >= wanted_ && std::ranges::any_of(exprs, &CompiledExpr::has_subquery)) break;
       std::span<Datum> row = out->add();
       for (size_t i = 0; i < exprs.size(); ++i) {
         CO_RETURN_IF_ERROR(co_await evaluate(exprs[i], frame({}), &row[i]));
@@ -53,6 +55,7 @@ class ValuesRows : public OperatorOf<ValuesNode> {
 
  private:
   size_t position_ = 0;
+  uint64_t wanted_ = UINT64_MAX;
 };
 
 class FunctionRows : public OperatorOf<FunctionScanNode> {

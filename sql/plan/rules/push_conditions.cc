@@ -244,6 +244,9 @@ void push_into_relation(Query& q, uint32_t relation, bool correlated, const Plan
 
 void move_having_to_where(Query& q) {
   if (!q.having || is_volatile(q)) return;
+  // The parts of a key that is an AND are not known after the aggregation.
+  if (std::ranges::any_of(q.group_by, [](const ExprPtr& g) { return g->kind == ExprKind::kAnd; }))
+    return;
   std::vector<ExprPtr> kept;
   for (ExprPtr& c : take_conjuncts(q.having)) {
     if (is_computed_from_one_row(*c) && passes_group_by(*c, q) && fails_for_no_row(*c))

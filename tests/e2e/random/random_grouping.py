@@ -129,8 +129,8 @@ class Grouping:
         keys = [v if self.chance(0.7) else self.compute(v) for v in self.rng.sample(values, self.pick([1, 2, 3]))]
         keys = [k for k in keys if k.type not in WITHOUT_EQUALITY]
         clause = ", ".join(k.sql for k in keys)
-        # PostgreSQL 15 runs a sub-query that repeats a key again, also for the sets that leave the key out.
-        if keys and "SELECT" not in clause and self.chance(0.2):
+        # PostgreSQL 15 may compute a repeated expression again, also for the sets that leave it out.
+        if keys and all(map(is_column, keys)) and self.chance(0.3):
             clause = f"{self.pick(['ROLLUP', 'CUBE'])} ({clause})"
         if by_key:
             clause = ", ".join([f"r.{name}" for name in self.key] + [clause] * bool(keys))
