@@ -177,8 +177,8 @@ Task<Status> SqlSubscribe::visit(SqlClient* source, Random* random) {
   SqlClient copy(env(), there);
   CO_RETURN_IF_ERROR(co_await reach(source, &copy));
   CO_RETURN_IF_ERROR(co_await inspect(&copy));
+  if (random->chance(0.08)) co_return co_await swap_names(source, &copy);
   if (!random->chance(change_chance_)) co_return Status();
-  if (random->chance(0.25)) co_return co_await swap_names(source, &copy);
   if (ready_ && random->chance(0.4)) {
     CO_ASSIGN_OR_RETURN(const bool applies, co_await applies_while_disabled(&copy));
     if (applies && real_time()) violated("a disabled subscription has changed rows");
