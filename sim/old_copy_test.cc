@@ -129,7 +129,6 @@ TEST_F(OldCopyTest, a_start_waits_for_a_slow_peer_that_knows_better) {
   form_with_rows();
   leave_only_a_informed();
   pass(2'000);
-  link(kB, kC, true);
   world->network().clog(cluster->host(kA), cluster->host(kC), Ms(300));
   EXPECT_TRUE(is_refused_at_start(kC));
 }
@@ -209,8 +208,6 @@ TEST_F(OldCopyTest, a_cluster_is_recovered_from_snapshots_of_different_moments) 
   }
   write("lost");
   for (size_t n = 1; n <= 5; ++n) put_back((last + n) % 5, copies[n - 1]);
-  cluster->start(last);
-  cluster->start((last + 1) % 5);
   for (size_t host = 0; host < 5; ++host) signal_recovery(host);
   cluster->start_all();
   pass(15'000);
@@ -218,7 +215,9 @@ TEST_F(OldCopyTest, a_cluster_is_recovered_from_snapshots_of_different_moments) 
   const Status recovered = recover({}, kA);
   ASSERT_TRUE(recovered.ok()) << recovered.to_string();
   expect_rows("new");
-  for (size_t host = 0; host < 5; ++host) restart(host);
+  for (size_t host = 0; host < 5; ++host) stop(host);
+  cluster->start_all();
+  expect_rows("new");
   write("later");
   expect_rows("later");
 }

@@ -227,6 +227,7 @@ void DurableLog::mend(RangeId range, LogIndex from) {
 }
 
 void DurableLog::stage(LogRecord record) {
+  if (options_.planted.has<"position_unsynced">()) batches_.durable = next_batch_;
   staged_bytes_ += record.bytes_max();
   staged_.push_back(std::move(record));
   ++staged_sequence_;

@@ -98,7 +98,6 @@ runtime::Task<Status> DurableLog::write_batch(std::vector<LogRecord> records, ui
   BatchIdentity id{active->life, active->used, number, log_start_, synced_batch_, 0};
   BytesView bytes = encoder_.encode(id, records);
   CHECK(active->used + bytes.size() <= active->size);
-  if (options_.planted.has<"position_unsynced">()) batches_.durable = number;
   Status written = co_await write_and_sync(active, bytes);
   if (!written.ok() && !options_.planted.has<"sync_error_ignored">()) {
     MARK("storage: a sync of the log fails");
@@ -112,7 +111,7 @@ runtime::Task<Status> DurableLog::write_batch(std::vector<LogRecord> records, ui
   synced_batch_ = number;
   synced_sequence_ = sequence;
   last_batch_empty_ = records.empty();
-  if (!records.empty()) batches_.durable = number;
+  if (!records.empty()) batches_.durable = std::max(batches_.durable, number);
   ++stats_.syncs;
   stats_.batches_bytes += bytes.size();
   if (syncs_counter_ != nullptr) {
