@@ -45,7 +45,7 @@ CREATE INDEX t_c ON t (c);
 CREATE INDEX t_c ON t (c);
 CREATE INDEX IF NOT EXISTS t_c ON t (c);
 CREATE INDEX CONCURRENTLY t_ce ON t (c, e);
-CREATE UNIQUE INDEX t_cu ON t (c);
+CREATE UNIQUE INDEX t_cu ON t (c) WHERE c = 1 OR a < 3;
 SELECT count(*) FROM t WHERE c = 3;
 DROP INDEX t_ce;
 DROP INDEX t_ce;
