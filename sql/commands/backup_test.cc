@@ -155,7 +155,7 @@ TEST_F(BackupStatements, complete_their_names_by_the_session) {
 
   EXPECT_EQ(s.prepared("ATTACH BACKUP 'u' AS OF SYSTEM TIME '2000-01-01' AS old"),
             "as_of:1184|tables:20\n2000-01-01 00:00:00.000001+00|2\nATTACH BACKUP\n");
-  EXPECT_EQ(server.attached.as_of, IdleBackups::kTime.prev());
+  EXPECT_EQ(server.attached.as_of, IdleBackups::kTime.add_micros(-1));
   EXPECT_EQ(server.attached.database + server.attached.name, "postgresold");
   s.set_up("ATTACH BACKUP 'u' AS old WITH (database = 'd', passphrase = 'p')");
   EXPECT_EQ(server.attached.database + server.attached.location.passphrase, "dp");
@@ -179,7 +179,7 @@ TEST_F(BackupStatements, can_be_prepared) {
   EXPECT_EQ(s.prepared("CHECK BACKUP 'u'"), "job_id:20|objects:20|bytes:20\n1|3|4\nCHECK BACKUP\n");
   EXPECT_EQ(s.prepared("RESTORE CLUSTER FROM 'u' AS OF SYSTEM TIME '2000-01-01' WITH (detached)"),
             "job_id:20\n2\nRESTORE\n");
-  EXPECT_EQ(server.restore.as_of, IdleBackups::kTime.prev());
+  EXPECT_EQ(server.restore.as_of, IdleBackups::kTime.add_micros(-1));
   EXPECT_NE(s.prepared("SHOW BACKUPS").find("encrypted:16\nown|"), std::string::npos);
   EXPECT_NE(s.prepared("SHOW BACKUPS IN 'u' WITH (passphrase 'p')").find("\nup|"),
             std::string::npos);
