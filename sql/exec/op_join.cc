@@ -2,6 +2,7 @@
 #include "sql/exec/join_parts.h"
 #include "sql/exec/key_numbers.h"
 #include "sql/exec/keyed_rows.h"
+#include "sql/plan/nodes/compute.h"
 #include "sql/plan/nodes/join.h"
 
 namespace quorate::sql {
@@ -32,6 +33,14 @@ bool keeps_unmatched_right(JoinKind kind) {
 bool gives_alone(JoinKind kind, bool matched) {
   if (matched) return kind == JoinKind::kSemi;
   return kind == JoinKind::kLeft || kind == JoinKind::kFull || kind == JoinKind::kAnti;
+}
+
+// Whether a filter in the plan has a sub-query.
+bool filters_by_subquery(const PlanNode& node) {
+  const auto* filter = node.get_if<FilterNode>();
+  return (filter != nullptr && std::ranges::any_of(filter->exprs, &CompiledExpr::has_subquery)) ||
+         std::ranges::any_of(node.children,
+                             [](const PlanPtr& n) { return filters_by_subquery(*n); });
 }
 
 // The inner plan runs anew for each outer row.
@@ -136,8 +145,7 @@ class HashJoin : public OperatorOf<HashJoinNode> {
     left_found_.clear();
     left_done_ = false;
     // Without a left row no sub-query of the right side must run. That of a semi or anti join is one.
-    const bool left_first = gives_left_only(node_.join) ||
-                            (node_.join == JoinKind::kLeft && context_.subqueries != nullptr);
+    const bool left_first = gives_left_only(node_.join) || right_tests_subquery_;
     if (left_first) {
       CO_RETURN_IF_ERROR(co_await left_->open());
       CO_RETURN_IF_ERROR(co_await left_->next(&first_batch_.emplace()));
@@ -475,6 +483,9 @@ class HashJoin : public OperatorOf<HashJoinNode> {
   OperatorPtr left_, right_;
   // Where any match will do, one row a key is enough, and nothing of it but the key.
   const bool keys_only_;
+  const bool right_tests_subquery_ = context_.subqueries != nullptr &&
+                                     !keeps_unmatched_right(node_.join) &&
+                                     filters_by_subquery(*node_.children[1]);
   RowStore table_;
   KeyNumbers keys_;
   std::vector<Chain> chains_;  // by key
