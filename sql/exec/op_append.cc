@@ -1,6 +1,7 @@
 // Reads the partitions that pruning leaves: one after another, or merged in the order that all give.
 #include <algorithm>
 
+#include "base/mark.h"
 #include "sql/exec/operator.h"
 #include "sql/plan/nodes/scan.h"
 #include "sql/plan/partition_tree.h"
@@ -25,15 +26,33 @@ class Append : public OperatorOf<AppendNode> {
       if (child != step_.children.end() && child->leaf == leaf)
         inputs_.emplace_back().child = static_cast<size_t>(child - step_.children.begin());
     }
+    merges_ = !node_.sort.empty() && inputs_.size() > 1;
+    if (merges_ && bounds_give_order()) {
+      MARK("sql: partitions are read in the order of their bounds");
+      merges_ = false;
+      if (node_.sort[0].descending) std::ranges::reverse(inputs_);
+    }
     co_return Status();
   }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
-    return node_.sort.empty() || inputs_.size() == 1 ? concatenate(out) : merge(out);
+    return merges_ ? merge(out) : concatenate(out);
   }
 
  private:
+  // Whether the first sort key is what the table is partitioned by, in ranges. Then a partition is
+  // read only when the earlier ones have run out. A default partition may have rows of any range.
+  bool bounds_give_order() const {
+    const PartitionKey& key = *node_.table->partition_key;
+    const PartitionColumn& by = key.columns[0];
+    const uint32_t sorted = node_.columns[node_.sort[0].slot];
+    const PartitionLeaf& last = step_.tree->leaves()[step_.children[inputs_.back().child].leaf];
+    return key.strategy == PartitionStrategy::kRange && key.columns.size() == 1 &&
+           step_.tree->levels().size() == 1 && by.collation == 0 && by.operator_class == 0 &&
+           by.column == node_.table->columns[sorted].id && !last.table->bound.is_default;
+  }
+
   struct Input {
     size_t child = 0;
     OperatorPtr scan;
@@ -121,6 +140,7 @@ class Append : public OperatorOf<AppendNode> {
 
   const AppendStep& step_ = *node_.append;
   std::vector<Input> inputs_;
+  bool merges_ = false;
   size_t started_ = 0;
   std::vector<Input*> heap_;
   Input* drained_ = nullptr;  // is read again only if more rows are asked for

@@ -58,13 +58,14 @@ class NestedLoop : public OperatorOf<NestedLoopNode> {
     in_row_ = false;
     return left_->open();
   }
+  void want(uint64_t rows) override { wanted_ = rows; }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     out->pin_input(batch_);
     const uint64_t effects_before = effects();
     while (!out->full() && out->pinned_bytes() < batch_.pinned_bytes() + kInnerBytesMax) {
-      if (out->rows() > 0 && effects() != effects_before) break;
+      if (out->rows() > 0 && (out->rows() >= wanted_ || effects() != effects_before)) break;
       if (!in_row_) {
         if (row_ >= batch_.rows()) {
           if (out->rows() > 0) break;
@@ -124,6 +125,7 @@ class NestedLoop : public OperatorOf<NestedLoopNode> {
   std::vector<Datum> joined_;  // where the output has no place for the pair
   size_t row_ = 0;
   bool in_row_ = false, matched_ = false;
+  uint64_t wanted_ = UINT64_MAX;
 };
 
 // The right side becomes a table by key; without keys each left row meets all of it. Where it

@@ -44,7 +44,10 @@ class TableScan : public OperatorOf<TableScanNode> {
     scan_.columns = node_.used;
     scan_.wait = node_.wait;
     scan_.stored = index_ == 0 ? node_.codec->stored_columns() : 0;
-    chunk_rows_ = first_chunk_rows(f);
+    goal_left_ = goal_rows(f);
+    chunk_rows_ = goal_left_ > 0 ? std::min<uint64_t>(goal_left_, limits::kScanRowsMax)
+                  : wants_small_batches(context_.client) ? 2
+                                                         : kFirstChunk;
     scratch_.assign(node_.codec->read_width(), Datum());
     co_return Status();
   }
@@ -78,20 +81,28 @@ class TableScan : public OperatorOf<TableScanNode> {
   }
 
  private:
-  uint64_t first_chunk_rows(const Frame& f) const {
-    const uint64_t usual = wants_small_batches(context_.client) ? 2 : kFirstChunk;
-    if (!node_.goal.limit.valid()) return usual;
+  // 0: there is no goal.
+  uint64_t goal_rows(const Frame& f) const {
+    if (!node_.goal.limit.valid()) return 0;
     double rows = 0;
     for (const CompiledExpr* e : {&node_.goal.limit, &node_.goal.offset}) {
       Datum value;
       if (!e->valid()) continue;
-      if (!e->eval(f, &value) || value.is_null() || value.as_int() < 0) return usual;
+      if (!e->eval(f, &value) || value.is_null() || value.as_int() < 0) return 0;
       rows += static_cast<double>(value.as_int());
     }
     // The factor is an estimate, and must not make the read larger than usual.
-    rows =
-        std::min(std::ceil(rows * node_.goal.factor), std::max(rows, static_cast<double>(usual)));
-    return static_cast<uint64_t>(std::clamp(rows, 1.0, static_cast<double>(limits::kScanRowsMax)));
+    rows = std::min(std::ceil(rows * node_.goal.factor), std::max<double>(rows, kFirstChunk));
+    return static_cast<uint64_t>(std::clamp(rows, 1.0, 1e18));
+  }
+
+  // Chunks end where the goal does. A goal that was too small has often missed only a few rows.
+  void choose_next_chunk() {
+    const uint64_t growth = goal_left_ > 0 ? 2 : 4;
+    // A chunk may end early, at a range's border, and an offset must still be skipped in full.
+    goal_left_ -= std::min<uint64_t>(goal_left_, skip_ > 0 ? index_chunk_->size() : chunk_rows_);
+    chunk_rows_ = std::min<uint64_t>(goal_left_ > 0 ? goal_left_ : chunk_rows_ * growth,
+                                     limits::kScanRowsMax);
   }
 
   Status find_spans(const Frame& f) {
@@ -153,7 +164,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     if (scan_.span.empty())
       next_span();
     else
-      chunk_rows_ = std::min<uint64_t>(chunk_rows_ * 4, limits::kScanRowsMax);
+      choose_next_chunk();
     position_ = 0;
     if (covered_) {
       chunk_ = index_chunk_;
@@ -311,7 +322,8 @@ class TableScan : public OperatorOf<TableScanNode> {
   size_t index_ = 0;
   bool covered_ = false, done_ = false;
   uint64_t chunk_rows_ = kFirstChunk;
-  uint64_t skip_ = 0;  // index entries whose rows are not wanted
+  uint64_t goal_left_ = 0;  // rows, with those of the next chunk
+  uint64_t skip_ = 0;       // index entries whose rows are not wanted
   std::shared_ptr<range::RowSet> index_chunk_, chunk_;
   size_t position_ = 0;
   std::vector<Bytes> unfetched_;  // keys of the rows behind the index chunk

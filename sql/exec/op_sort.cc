@@ -77,6 +77,7 @@ class Distinct : public OperatorOf<DistinctNode> {
     ended_ = false;
     return input_->open();
   }
+  void want(uint64_t rows) override { input_->want(rows); }
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     std::vector<Datum> values(node_.distinct_slots.size());

@@ -2,6 +2,8 @@
 //
 // That is all of ORDER BY or, under a LIMIT, its first items: the rows that tie in these are then
 // sorted, or grouped, run by run (sql/exec/sorted_runs.h).
+#include "sql/analyze/stored_expr.h"
+#include "sql/catalog/gin.h"
 #include "sql/plan/planner_impl.h"
 #include "values/types/collation.h"
 
@@ -28,23 +30,49 @@ double rows_wanted(const Query& q) {
                       (offset && !offset->is_null() ? static_cast<double>(offset->as_int()) : 0));
 }
 
+// The key of a B-tree that is this expression, as an expression_column().
+std::optional<uint32_t> expression_key(const Expr& e, uint32_t relation, const TablePtr& table,
+                                       PlanState& state) {
+  if (table->partition_key || is_stable(e)) return std::nullopt;
+  for (size_t i = 1; i < table->indexes.size(); ++i) {
+    const IndexDescriptor& index = table->indexes[i];
+    if (index.state != SchemaState::kPublic || !is_btree(index)) continue;
+    for (size_t k = 0; k < index.columns.size(); ++k) {
+      if (index.columns[k].column != 0) continue;
+      const Result<ExprPtr> key =
+          bind_stored(index.columns[k].expression_sql, table, state.context.catalog);
+      // The first matcher notes the parameters that might make them the same.
+      if (key.ok() && ExprMatcher(relation, &state.decisive_params).same(e, **key) &&
+          ExprMatcher(relation).same(e, **key))
+        return expression_column(i, k);
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
-// The first items of ORDER BY that are columns of the leading table. Without ORDER BY, groups may
+// The first items of ORDER BY that are columns of the leading table, or expressions of its indexes. Without ORDER BY, groups may
 // come in the order of any of their keys.
 std::vector<QueryPlanner::OrderKey> QueryPlanner::order_keys() const {
-  const auto is_key = [this](const Expr& e) {
-    return e.kind == ExprKind::kColumn && e.levels_up == 0 && e.relation == wish_relation_ &&
-           order_of_collation(e.collation) == nullptr;  // indexes go by bytes
+  if (!wish_relation_) return {};
+  const auto key_of = [this](const Expr& e) -> std::optional<uint32_t> {
+    if (order_of_collation(e.collation) != nullptr) return std::nullopt;  // indexes go by bytes
+    if (e.kind == ExprKind::kColumn && e.levels_up == 0 && e.relation == wish_relation_)
+      return e.index;
+    if (query_.has_aggregates || !enabled("order_by_expression")) return std::nullopt;
+    return expression_key(e, *wish_relation_, estimator_.table(*wish_relation_), state_);
   };
   std::vector<OrderKey> out;
-  if (query_.order_by.empty() && !query_.group_by.empty() && is_key(*query_.group_by[0]))
-    out.push_back({query_.group_by[0].get(), {query_.group_by[0]->index, false, false}, 0});
+  if (query_.order_by.empty() && !query_.group_by.empty()) {
+    if (const std::optional<uint32_t> key = key_of(*query_.group_by[0]))
+      out.push_back({query_.group_by[0].get(), {*key, false, false}, 0});
+  }
   for (size_t i = 0; i < query_.order_by.size(); ++i) {
     const SortItem& item = query_.order_by[i];
     const Expr& e = *query_.targets[item.target].expr;
-    if (is_key(e))
-      out.push_back({&e, {e.index, item.descending, item.nulls_first}, i + 1});
+    if (const std::optional<uint32_t> key = key_of(e))
+      out.push_back({&e, {*key, item.descending, item.nulls_first}, i + 1});
     else if (!is_stable(e))
       break;
     else if (!out.empty())
@@ -107,6 +135,8 @@ void QueryPlanner::note_given_order(size_t items, const PlanNode& rows) {
     return;
   }
   MARK_IF(query_.distinct || query_.has_aggregates, "sql: rule ordered_groups");
+  const auto is_expression = [](const auto& key) { return key.column >= expression_column(0, 0); };
+  MARK_IF(std::ranges::any_of(wish_.order, is_expression), "sql: rule order_by_expression");
   if (at_most_one_row(rows)) return;
   presorted_ = wish_.order;
   presorted_items_ = items;

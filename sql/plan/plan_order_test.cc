@@ -75,15 +75,36 @@ TEST_F(StopAtLimit, subqueries_run_for_the_returned_rows) {
 TEST_F(StopAtLimit, each_branch_of_a_union_is_limited) {
   const std::string both =
       "SELECT id, 'order' AS kind FROM orders UNION ALL SELECT order_id, 'line' FROM lines";
-  expect_gain("limit_union_branches", both + " ORDER BY id DESC, kind LIMIT 10", 20);
-  expect_gain("limit_union_branches",
-              "SELECT kind FROM (" + both + ") u ORDER BY id, kind LIMIT 10 OFFSET 5", 30);
+  expect_gain("push_limit", both + " ORDER BY id DESC, kind LIMIT 10", 20);
+  expect_gain("push_limit", "SELECT kind FROM (" + both + ") u ORDER BY id, kind LIMIT 10 OFFSET 5",
+              30);
   for (const std::string& sql :
        {"SELECT * FROM (" + both + ") u WHERE random() < 2 ORDER BY id LIMIT 10",
         "SELECT DISTINCT id FROM (" + both + ") u ORDER BY id LIMIT 10",
         both + " ORDER BY id FETCH FIRST 1 ROW WITH TIES",
         std::string("SELECT id FROM orders EXCEPT SELECT order_id FROM lines ORDER BY 1 LIMIT 1")})
-    expect_no_effect("limit_union_branches", sql);
+    expect_no_effect("push_limit", sql);
+}
+
+TEST_F(StopAtLimit, the_limit_moves_into_a_view) {
+  const std::string totals = "(SELECT customer, sum(cents) FROM orders GROUP BY 1) t";
+  expect_gain("push_limit", "SELECT * FROM " + totals + " ORDER BY customer LIMIT 3", 150);
+  expect_gain("push_limit",
+              "SELECT * FROM (SELECT * FROM orders ORDER BY created, cents) o LIMIT 3", 20);
+  for (const std::string& sql :
+       {"SELECT * FROM " + totals + " ORDER BY -customer LIMIT 3",
+        "SELECT count(*) OVER () FROM " + totals + " ORDER BY customer LIMIT 3",
+        std::string(
+            "SELECT * FROM (SELECT * FROM orders ORDER BY id LIMIT 9) o ORDER BY cents LIMIT 3")})
+    expect_no_effect("push_limit", sql);
+}
+
+TEST_F(StopAtLimit, an_index_gives_the_order_of_its_expression) {
+  expect_gain("order_by_expression",
+              "SELECT * FROM orders ORDER BY cents / 2 DESC, id DESC LIMIT 5", 5);
+  expect_no_effect("order_by_expression", "SELECT * FROM orders ORDER BY cents / 3 LIMIT 5");
+  expect_no_effect("order_by_expression",
+                   "SELECT * FROM orders ORDER BY cents / 2 NULLS FIRST LIMIT 5");
 }
 
 TEST_F(StopAtLimit, a_scan_begins_with_the_rows_that_are_needed) {
@@ -94,6 +115,19 @@ TEST_F(StopAtLimit, a_scan_begins_with_the_rows_that_are_needed) {
               " NOT EXISTS (SELECT FROM lines l WHERE l.product = o.id)",
               8);
   expect_gain("row_goals", "SELECT EXISTS (SELECT FROM lines WHERE product = 3)", 1);
+}
+
+TEST_F(StopAtLimit, range_partitions_are_read_one_after_another) {
+  session_.set_up(
+      "CREATE TEMP TABLE p (k int PRIMARY KEY) PARTITION BY RANGE (k);"
+      "CREATE TEMP TABLE high PARTITION OF p FOR VALUES FROM (20) TO (30);"
+      "CREATE TEMP TABLE low PARTITION OF p FOR VALUES FROM (0) TO (10);"
+      "INSERT INTO p VALUES (1), (2), (21), (22)");
+  const std::string top = "SELECT k FROM p ORDER BY k DESC LIMIT ";
+  EXPECT_EQ(rows_read(top + "2"), 2);
+  EXPECT_EQ(session_.run(top + "3").rows, (std::vector<std::string>{"22", "21", "2"}));
+  session_.set_up("CREATE TEMP TABLE rest PARTITION OF p DEFAULT; INSERT INTO p VALUES (15)");
+  EXPECT_EQ(session_.run(top + "3").rows, (std::vector<std::string>{"22", "21", "15"}));
 }
 
 TEST_F(StopAtLimit, rows_before_the_offset_are_not_fetched) {

@@ -28,7 +28,7 @@ constexpr Rule kRules[] = {
     {"propagate_constants", propagate_constants},
     {"push_conditions", push_conditions},
     {"split_extremes", split_extremes},
-    {"limit_union_branches", limit_union_branches},
+    {"push_limit", push_limit},
     {"postpone_subqueries", postpone_subqueries},
     {"look_up_listed_rows", look_up_listed_rows},
     {"semi_joins", semi_joins},
@@ -59,6 +59,8 @@ constexpr Rule kRules[] = {
     {"scan_programs"},
     // min() or max() reads one end of an index (planner.cc).
     {"min_max_by_index"},
+    // An index on an expression gives the order of that expression (plan_order.cc).
+    {"order_by_expression"},
     // Under a LIMIT, an index gives the first keys of ORDER BY and only their ties are sorted; and
     // GROUP BY and DISTINCT return each group as soon as it has ended (plan_order.cc).
     {"sort_within_ties"},

@@ -28,7 +28,7 @@ const std::map<std::string_view, std::string> kRuleExamples = {
     {"restrict_by_or", "SELECT * FROM a, b WHERE a.k = 1 AND b.k = 2 OR a.k = 3 AND b.k = 4"},
     {"propagate_constants", "SELECT * FROM a JOIN b ON a.k = b.k WHERE a.k = 1"},
     {"split_extremes", "SELECT min(k), max(id) FROM a"},
-    {"limit_union_branches", "SELECT k FROM a UNION ALL SELECT k FROM b ORDER BY 1 LIMIT 2"},
+    {"push_limit", "SELECT k FROM a UNION ALL SELECT k FROM b ORDER BY 1 LIMIT 2"},
     {"postpone_subqueries",
      "SELECT id, (SELECT count(*) FROM b WHERE b.k = a.k) FROM a ORDER BY v, id LIMIT 2"},
     {"push_conditions", "SELECT * FROM guarded WHERE id = 3"},
@@ -43,6 +43,7 @@ const std::map<std::string_view, std::string> kRuleExamples = {
     {"keys_after_list", "SELECT * FROM a WHERE k IN (1, 2) AND id > 5"},
     {"key_suffix", "SELECT * FROM a ORDER BY k, id LIMIT 2"},
     {"implied_predicates", "SELECT day FROM days WHERE day > '2021-01-01' AND n > 9"},
+    {"order_by_expression", "SELECT * FROM days ORDER BY n + 1 LIMIT 2"},
     {"sort_within_ties", "SELECT * FROM a ORDER BY k, v, id LIMIT 2"},
     {"ordered_groups", "SELECT k, count(*) FROM a GROUP BY k ORDER BY k LIMIT 2"},
     {"row_goals", "SELECT * FROM a ORDER BY id LIMIT 2"},
@@ -72,6 +73,7 @@ class Rules : public testing::Test {
         CREATE INDEX ON a (k);
         CREATE INDEX ON b (k);
         CREATE TABLE days (day date PRIMARY KEY, n int);
+        CREATE INDEX ON days ((n + 1));
         CREATE INDEX ON days (day, n) WHERE n > 0;
         CREATE VIEW guarded WITH (security_barrier) AS SELECT * FROM a WHERE v > 0;
         CREATE FUNCTION a_of(int) RETURNS SETOF a STABLE LANGUAGE sql AS 'SELECT * FROM a WHERE k = $1';

@@ -18,6 +18,7 @@ void PlannerDatabase::SetUpTestSuite() {
     CREATE INDEX ON orders (day);
     CREATE INDEX ON orders (local);
     CREATE INDEX ON orders (shipped);
+    CREATE INDEX ON orders ((cents / 2));
     CREATE INDEX dear ON orders (id) WHERE cents > 2980;
     CREATE TABLE lines (order_id int, number int, product int NOT NULL, PRIMARY KEY (order_id, number));
     CREATE INDEX ON lines (product);

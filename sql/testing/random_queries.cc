@@ -133,7 +133,7 @@ const std::map<std::string_view, std::string_view> kQueryGrammar = {
     // Orders that an index may give, wholly or in part.
     {"keys",
      "@.a|@.b|@.id|@.a,@.b|@.a,@.id|@.b,@.id|@.b,@.a,@.id|@.tz,@.id|@.s,@.a|@.a,~.b|"
-     "@.{column}|@.{column},~.{column}"},
+     "@.a + @.b|@.a + @.b,@.id|@.{column}|@.{column},~.{column}"},
     {"limit",
      " LIMIT {count}| LIMIT {count}| LIMIT {count} OFFSET {count}| LIMIT {int}|"
      " LIMIT {int} OFFSET {int}| OFFSET {count}|"},

@@ -20,7 +20,7 @@ void restrict_by_or(Query& q, const PlanContext& context);
 void propagate_constants(Query& q, const PlanContext& context);
 void split_extremes(Query& q, const PlanContext& context);
 void postpone_subqueries(Query& q, const PlanContext& context);
-void limit_union_branches(Query& q, const PlanContext& context);
+void push_limit(Query& q, const PlanContext& context);
 void push_conditions(Query& q, const PlanContext& context);
 void remove_left_joins(Query& q, const PlanContext& context);
 void left_join_as_anti(Query& q, const PlanContext& context);
