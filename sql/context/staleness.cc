@@ -60,6 +60,14 @@ bool renew_stale(SessionContext& session) {
   return t.catalog == before;
 }
 
+// Its statements so far, such as SELECT set_config(), have seen nothing of its snapshot.
+bool can_leave_stale(const SessionContext& session) {
+  const TransactionState& t = session.transaction;
+  return t.txn->stats().requests == 0 && t.savepoints.empty() && t.participants.empty() &&
+         std::ranges::none_of(session.portals.open,
+                              [](const auto& entry) { return entry.second->started; });
+}
+
 }  // namespace
 
 void propose_stale(SessionContext& session) {
@@ -83,8 +91,10 @@ void withdraw_stale(SessionContext& session) {
 }
 
 bool confirm_stale(SessionContext& session, const CachedStatement* statement) {
-  const TransactionState& t = session.transaction;
+  TransactionState& t = session.transaction;
   if (!t.modes.stale || session.in_routine() || t.block == Block::kFailed) return true;
+  // The statement may work in the present, as one does whose policy reads a table.
+  if (statement == nullptr && t.txn != nullptr && can_leave_stale(session)) t.txn.reset();
   const bool suits = statement != nullptr && suits_stale(*statement, t.in_block());
   const bool needs_no_catalog = statement != nullptr && statement->utility != nullptr;
   if (t.txn == nullptr) {

@@ -91,6 +91,8 @@ Result<Datum> export_snapshot(SessionServices& services, Args) {
       open->isolation() == range::Isolation::kReadCommitted)
     return unimplemented("pg_export_snapshot() in a read-write or READ COMMITTED transaction")
         .with_hint("Use BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY.");
+  // A follower read can no longer move to the present: others will read at its time.
+  services.session.transaction.modes.stale = false;
   return services.session.await({"pg_export_snapshot"}, fix_snapshot(open));
 }
 

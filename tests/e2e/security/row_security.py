@@ -120,6 +120,13 @@ def the_past() -> None:
     policy(LISTED)
     ok(ann, "SET quorate.max_staleness = '1min'")
     gives(COUNT, 30)
+    ok(admin, "CREATE TABLE price (id int PRIMARY KEY); GRANT SELECT ON price TO ann")
+    for first, wanted in [("SELECT set_config('app.request', '1', true)", 30), ("TABLE price", "42501"),
+                          ("SELECT FROM price WHERE id = 1", "42501"), ("SELECT pg_export_snapshot()", "42501")]:
+        ok(ann, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
+        ok(ann, first)
+        gives(COUNT, wanted)
+        ok(ann, "ROLLBACK")
     ok(admin, "DELETE FROM member")
     gives(COUNT, 0)
     ok(ann, "RESET quorate.max_staleness")
