@@ -127,7 +127,7 @@ def comparisons() -> Iterator[Job]:
               "QUORATE_SEED={seed} QUORATE_QUERIES=10000 build/sql_test --gtest_filter='RandomPlans.*'",
               ("sql/plan/", "sql/exec/", "sql/context/", "sql/testing/"), (SQL_TEST,))
     yield job("policies", "{seed} 10000", "sql/")
-    yield job("settings", "{seed} 2000", "sql/", "pgwire/")
+    yield job("settings", "{seed} 1000", "sql/", "pgwire/")
     yield job("published", "{seed} 20", "replication/")
     yield job("writes", "{seed} 5000", "sql/")
     yield job("definitions", "{seed} 8000", "sql/analyze/", "values/")

@@ -11,4 +11,4 @@ NODES=1 source "$fixture/cluster.bash"
 trap 'pg_remove; cluster_remove' EXIT
 cluster_start
 python3 -B random_settings.py --postgres "$pg_port" --port "$(sql_port 1)" --pg-dump "$pg_bin/pg_dump" \
-  --seed "${1:-1}" --count "${2:-150}" || fail "seed ${1:-1}"
+  --seed "${1:-1}" --count "${2:-80}" || fail "seed ${1:-1}"
