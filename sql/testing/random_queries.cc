@@ -89,7 +89,11 @@ const std::map<std::string_view, std::string_view> kQueryGrammar = {
      "@.{number} {not}IN (SELECT {number} FROM {source} q)|"
      "(@.a, @.id) {range op} ((SELECT max(a) - 2 FROM {table}), {int})|"
      "@.{time column} {op} (SELECT min({time column}) FROM {table} WHERE a = {int})|"
-     "@.b {op} {scalar}"},
+     "@.b {op} {scalar}|"
+     "({comparison} OR {not}EXISTS (SELECT FROM {table} q WHERE q.a = @.b AND q.id = {int}))|"
+     "({comparison} OR EXISTS (SELECT FROM t0 q WHERE q.a = @.a AND @.b = q.b AND q.id < 3))|"
+     "@.{number} IN (SELECT b FROM {table} WHERE id = {int} UNION ALL SELECT {int})|"
+     "@.{number} IN (SELECT max(a) FROM {source} q WHERE id IN ({int}, {int}) GROUP BY b)"},
     {"scalar",
      "(SELECT count(*) FROM {table} q WHERE q.{number} = @.{number})|"
      "(SELECT max(q.b) FROM {table} q WHERE q.a = @.b)|"
@@ -102,6 +106,14 @@ const std::map<std::string_view, std::string_view> kQueryGrammar = {
     // Each of these has its own relation, `v`. {filter} is a WHERE on it, or nothing.
     {"derived",
      "SELECT * FROM {source} v{filter}|"
+     "SELECT * FROM rows_with({int})|"
+     "SELECT v.id, w.a, x.b, v.s, w.n, v.f, v.d, x.ts, v.tz FROM t0 v LEFT JOIN "
+     "({table} w {join} t0 x ON x.id = w.b) ON w.{number} = v.b WHERE v.id IN ({int}, {int})|"
+     "SELECT v.* FROM {source} v LEFT JOIN {source} w ON w.{number} = v.{number}|"
+     "SELECT v.* FROM {source} v LEFT JOIN {table} w ON w.a = v.b WHERE w.{number} IS NULL|"
+     "SELECT v.* FROM {table} v JOIN {table} w ON w.id = v.{number}|"
+     "WITH w AS (SELECT DISTINCT * FROM {source} v{filter}) "
+     "SELECT * FROM w WHERE b {op} (SELECT max(a) FROM w)|"
      "SELECT max(id) AS id, a, count(*)::int AS b, {other aggregates} FROM {source} v{filter} "
      "GROUP BY a|"
      "SELECT min(id) AS id, a, b, {other aggregates} FROM {source} v{filter} GROUP BY a, b "
@@ -292,9 +304,13 @@ std::vector<std::string> RandomQueries::schema() {
   }
   const std::string policy = pick(
       "a IS DISTINCT FROM -1|a >= 0|a >= 0 AND b IN (SELECT b FROM t0)|"
-      "EXISTS (SELECT FROM t0 WHERE t0.a = t2.a)");
+      "EXISTS (SELECT FROM t0 WHERE t0.a = t2.a)|a IN (SELECT a FROM t0 WHERE id IN (0, 1, 2))|"
+      "EXISTS (SELECT FROM t0 WHERE t0.a = t2.a AND t0.id IN (0, 1, 2))");
   for (const std::string_view schema : {"plain", "keyed"}) {
     out.push_back(fmt::format("SET search_path = {}", schema));
+    out.emplace_back(
+        "CREATE FUNCTION rows_with(x int) RETURNS SETOF t0 STABLE LANGUAGE sql "
+        "AS 'SELECT * FROM t0 WHERE a <= x'");
     for (const std::string_view view : kRandomViews) out.push_back("CREATE VIEW " + expand(view));
     out.push_back(fmt::format(
         "ALTER TABLE t2 ENABLE ROW LEVEL SECURITY; CREATE POLICY shown ON t2 USING ({1});"

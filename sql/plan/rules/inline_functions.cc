@@ -4,6 +4,7 @@
 #include "sql/analyze/depth.h"
 #include "sql/analyze/routines.h"
 #include "sql/plan/rules/rewrites.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {
@@ -50,6 +51,11 @@ class InputsAsParameters final : public Variables {
   const Expr& call_;
 };
 
+// A call passes no collation into its body, or out of it.
+bool has_own_collation(const Expr& e) {
+  return e.collation != 0 && e.collation != kDefaultCollation;
+}
+
 // The last argument of a call names the routine.
 std::span<ExprPtr> inputs_of(Expr& call) {
   return std::span(call.args).first(call.args.size() - 1);
@@ -60,7 +66,7 @@ bool can_be_copied(const ExprPtr& argument) {
   bool plain = count_nodes(*argument) <= kInlinedArgumentNodesMax &&
                !is_row_type(stored_as(argument->type.oid));
   walk(*argument, [&](const Expr& x) {
-    plain = plain && !x.subquery && !is_volatile_call(x) && x.collation == 0 &&
+    plain = plain && !x.subquery && !is_volatile_call(x) && !has_own_collation(x) &&
             x.kind != ExprKind::kAggregate && x.kind != ExprKind::kWindow &&
             x.kind != ExprKind::kSetReturning;
   });
@@ -70,7 +76,7 @@ bool can_be_copied(const ExprPtr& argument) {
 // Whether the body gives exactly this, so that the call would convert nothing.
 bool gives_as_declared(const Expr& e, Type declared) {
   return e.type.oid == declared.oid &&
-         (declared.typmod == -1 || declared.typmod == e.type.typmod) && e.collation == 0 &&
+         (declared.typmod == -1 || declared.typmod == e.type.typmod) && !has_own_collation(e) &&
          !is_row_type(stored_as(declared.oid));
 }
 
@@ -179,8 +185,7 @@ class FunctionInliner {
     size_t column = 0;
     for (const Target& t : body->query->targets) {
       if (t.hidden) continue;
-      if (column == r.columns.size() || r.columns[column].collation != 0 ||
-          !gives_as_declared(*t.expr, r.columns[column++].type))
+      if (column == r.columns.size() || !gives_as_declared(*t.expr, r.columns[column++].type))
         return;
     }
     // A WITH query that runs once must not come to depend on a row. Inside another body, any
@@ -218,7 +223,7 @@ class FunctionInliner {
   bool inline_value(ExprPtr& call) {
     // Without a table there are no rows to save calls for.
     if (call->kind != ExprKind::kCall || used_->empty() || called_routine(*call) == 0 ||
-        call->collation != 0 || is_in_a_key(called_routine(*call)))
+        has_own_collation(*call) || is_in_a_key(called_routine(*call)))
       return false;
     std::optional<Body> body = body_of(*call);
     if (!body || !is_one_expression(*body->query) ||

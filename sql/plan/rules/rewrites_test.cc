@@ -295,6 +295,13 @@ TEST_F(RuleLimits, simple_sql_functions_are_inlined) {
          "SELECT id FROM b WHERE (SELECT max(k) FROM b) BETWEEN id AND id + 1");
   applies("inline_functions",
           {"SELECT * FROM tops() t WHERE (SELECT min(k) FROM b) BETWEEN 0 AND t - 2"});
+  session_.set_up(
+      "CREATE TABLE words (w text, c text COLLATE \"en-x-icu\"); INSERT INTO words VALUES ('a', "
+      "'a'), ('B', 'B')");
+  define("texts(p text) RETURNS SETOF text STABLE", "SELECT w FROM words WHERE w <> p");
+  define("collated() RETURNS SETOF text STABLE", "SELECT c FROM words");
+  applies("inline_functions", {"SELECT * FROM words, texts(w)"});
+  stays("inline_functions", {"SELECT * FROM collated() ORDER BY 1"});
   define("changing(int) RETURNS SETOF a VOLATILE", rows);
   define("definer(int) RETURNS SETOF a STABLE SECURITY DEFINER", rows);
   define("with_setting(int) RETURNS SETOF a STABLE SET work_mem = '1MB'", rows);
