@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <tuple>
 
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/extent_index.h"
@@ -197,6 +198,12 @@ bool take_listed_keys(const std::vector<ColumnCondition>& conditions,
   return false;
 }
 
+// A key is computed before any row is read, so it would fail even if no row reached the condition.
+bool value_may_fail(const ColumnCondition* c) {
+  return c->value != nullptr && c->basis != ColumnCondition::Basis::kValue &&
+         !cannot_fail(*c->value);
+}
+
 // Chooses the conditions that narrow what is read of a B-tree, and returns their share. `keys` are
 // those that a search can use, and the first `own` of them belong to the index itself.
 double narrow_keys(const std::vector<ColumnCondition>& conditions, std::span<const IndexKey> keys,
@@ -220,10 +227,14 @@ double narrow_keys(const std::vector<ColumnCondition>& conditions, std::span<con
   share *= narrow_next(conditions, keys[at].column, wish.spans && at < own, path);
   const ColumnCondition* const list = path->spans;
   if (list != nullptr && list->kind != ComparisonKind::kLike && wish.keys_after_list) {
+    const auto before = std::tuple(*path, at, share);
     ++at;
     take_equalities(&path->equal_after);
     if (at < keys.size()) share *= narrow_next(conditions, keys[at].column, false, path);
     path->spans = list;
+    const std::vector<const ColumnCondition*> taken = path->conditions();
+    if (std::any_of(std::ranges::find(taken, list) + 1, taken.end(), value_may_fail))
+      std::tie(*path, at, share) = before;
   }
   const bool bounded = path->lower != nullptr || path->upper != nullptr;
   path->uses_suffix = at + (bounded ? 1 : 0) > own;
