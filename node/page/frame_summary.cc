@@ -108,6 +108,8 @@ std::string_view method_name(runtime::RpcMethod method) {
   if (method == range::Method::kDescriptor) return "descriptor?";
   if (method == range::Method::kDamaged) return "damaged?";
   if (method == range::Method::kVersionPromise) return "version promise";
+  if (method == range::Method::kHistory) return "how far have you seen my log?";
+  if (method == range::Method::kSequence) return "sequence values";
   return "request";
 }
 
@@ -206,6 +208,7 @@ FrameSummary FrameReader::read_raft(BytesView payload) const {
   raft::RaftFrame frame;
   FrameSummary out;
   if (!proto::decode(payload, frame).ok()) return out;
+  if (frame.messages.empty()) return {FrameKind::kLiveness, {}, "log positions, after a restart"};
   int most = -1;
   size_t told = 0;
   for (const raft::Message& m : frame.messages) {
