@@ -17,7 +17,8 @@ TableTriggers::TableTriggers(const TableWrite& write, ExecContext& context)
       held_(context.memory) {}
 
 void TableTriggers::join(Statements* statements) {
-  const auto [shared, is_first] = statements->emplace(write_.table->oid, statement_);
+  const auto [shared, is_first] =
+      statements->emplace(std::pair(write_.table->oid, write_.events), statement_);
   statement_ = shared->second;
   if (!is_first) ++statement_->other_parts;
 }

@@ -9,14 +9,15 @@ namespace quorate::sql {
 class TableTriggers {
  public:
   using Row = std::span<const Datum>;
-  // What the parts of a WITH that write the same table have in common. Its statement triggers fire
-  // once for each event, and its transition tables hold the rows of all parts.
+  // What the parts of a WITH that write one table in the same way have in common. Its statement
+  // triggers fire once, and its transition tables hold the rows of all parts.
   struct Statement {
     uint8_t begun = 0;    // events
     int other_parts = 0;  // that have not finished
     std::map<TriggerEvent, TriggerCall::Rows> old_rows, new_rows;
   };
-  using Statements = std::map<Oid, std::shared_ptr<Statement>>;  // by table
+  using Statements =
+      std::map<std::pair<Oid, uint8_t>, std::shared_ptr<Statement>>;  // by table and events
 
   TableTriggers(const TableWrite& write, ExecContext& context);
   // Before begin(), for a part of a WITH.
