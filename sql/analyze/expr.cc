@@ -147,6 +147,7 @@ std::unique_ptr<Query> clone_query(const Query& q) {
     out->on_conflict->where = clone_or_null(q.on_conflict->where);
     out->on_conflict->excluded = q.on_conflict->excluded;
   }
+  out->cursor = q.cursor;
   return out;
 }
 
