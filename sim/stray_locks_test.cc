@@ -62,6 +62,8 @@ class StrayLocksTest : public ClusterFixture {
 
 TEST_F(StrayLocksTest, a_lease_transfer_leaves_out_the_locks_of_a_commit_in_flight) {
   ASSERT_NO_FATAL_FAILURE(lock_row(std::chrono::milliseconds(10)));
+  // So the entry cannot be committed before the acknowledgement that also starts the hand-over.
+  world->network().cut(cluster->host(host_), cluster->host((host_ + 2) % 3));
   const raft::Raft& raft = replica_->group().core();
   const LogIndex before = raft.log().last_index();
   ASSERT_TRUE(
