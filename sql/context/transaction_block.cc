@@ -183,6 +183,8 @@ Task<Status> TransactionBlock::renew_snapshot() {
 
 Task<Status> TransactionBlock::add_savepoint(std::string name) {
   CO_RETURN_IF_ERROR(co_await need_txn());
+  // The default may change inside the savepoint, and must not become the mode when it ends.
+  const bool read_only = t_.modes.read_only.value_or(s_.settings.typed().default_read_only);
   t_.savepoints.push_back({.name = std::move(name),
                            .mark = t_.txn->savepoint(),
                            .settings_mark = s_.settings.mark(),
@@ -190,7 +192,7 @@ Task<Status> TransactionBlock::add_savepoint(std::string name) {
                            .locks_mark = t_.locks.mark(),
                            .deferred_mark = t_.deferred.mark(),
                            .participant_marks = t_.participants.mark(),
-                           .read_only = t_.modes.read_only});
+                           .read_only = read_only});
   co_return Status();
 }
 

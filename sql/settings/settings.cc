@@ -204,7 +204,12 @@ Result<Settings::Shown> Settings::check_for_catalog(std::string_view name,
 
 Status Settings::set(std::string_view name, std::span<const std::string> values, bool local,
                      SettingInput input) {
-  ASSIGN_OR_RETURN(Shown checked, check(name, values, input));
+  Result<Shown> result = check(name, values, input);
+  // A missing privilege is reported before an invalid value.
+  if (const std::optional<size_t> known = index(name);
+      known && guard != nullptr && result.status().sqlstate() == sqlstate::kInvalidParameterValue)
+    RETURN_IF_ERROR(guard->check_setting(name_of(*known), nullptr));
+  ASSIGN_OR_RETURN(Shown checked, std::move(result));
   const size_t at = *index(checked.name);
   if (guard != nullptr && info_of(at) != nullptr)
     RETURN_IF_ERROR(guard->check_setting(checked.name, &checked.value));

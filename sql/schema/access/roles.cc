@@ -142,6 +142,8 @@ Status change_settings(const CatalogWriter& w, const DdlContext& c, const StoreS
                   [&](const auto& e) { return superuser || !is_superuser_setting(e.first); });
     return {};
   }
+  // As in PostgreSQL, a RESET is not checked where nothing is stored.
+  if (s.values.empty() && list->empty()) return {};
   if (!c.check_setting) return unimplemented("stored settings outside a session");
   ASSIGN_OR_RETURN(const auto entry, c.check_setting(s.name, s.values));
   if (!superuser && is_superuser_setting(entry.first))

@@ -334,7 +334,10 @@ class History:
         for s in self.settings:
             if self.rng.random() < 0.25 and s.name != "session_authorization":
                 value = re.sub(r"([\\\s])", r"\\\1", self.value(s, at_login=True))
-                options += f" {self.rng.choice(['-c ', '--'])}{s.name}={value}"
+                option = f" {self.rng.choice(['-c ', '--'])}{s.name}={value}"
+                # Only a superuser may set this one in PostgreSQL (docs/sql/differences.md).
+                if s.name != "plpgsql.variable_conflict" or self.user != "tenant":
+                    options += option
         self.close()
         self.log.append(f"-- connect as {self.user} with the options {options!r}")
         refusals = []
