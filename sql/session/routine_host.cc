@@ -147,8 +147,11 @@ Status RoutineHost::as_routine(const RoutineDescriptor& r, const std::function<S
   if (r.settings.empty()) return work();
   const size_t first = s_.settings.mark();
   Status done;
-  for (const auto& [name, value] : r.settings)
+  for (const auto& [name, value] : r.settings) {
+    // A new default is for later transactions.
+    if (name.starts_with("default_transaction_")) s_.block.fix_modes();
     if (done.ok()) done = s_.settings.set(name, value, true, SettingInput::kCatalog);
+  }
   const size_t last = s_.settings.mark();
   follow_settings();
   if (done.ok()) done = work();
