@@ -45,6 +45,7 @@ struct KvNodeOptions {
   std::string sql_address, http_address, version;
   std::vector<std::string> join;  // nodes to ask for a place in their cluster
   bool single = false;            // makes a cluster of its own without being told
+  bool bootstrap = false;         // the nodes of `join` make a cluster if none of them has one
   bool witness = false;           // for the life of its data directory
   // The simulator changes these to play the binary of another release.
   Version oldest = kOldestVersion, newest = kNewestVersion;
@@ -173,6 +174,7 @@ class KvNode {
   bool started_ = false;
   bool failed_ = false;
   bool departing_ = false;
+  uint64_t drains_ended_ = 0;   // stops the drains that began before
   bool leaves_leases_ = false;  // told as draining, since its clock is out
   // In the order in which each needs the ones before; the destructor says how they go.
   std::unique_ptr<range::Cluster> cluster_;

@@ -43,6 +43,12 @@ class Membership {
   // What `quorate init` does: a join() that waits makes this node the first.
   void tell_to_be_first() { told_to_be_first_ = true; }
 
+  // Asked before each request to join through that node. An error other than kUnavailable ends
+  // join(). May be empty.
+  std::function<runtime::Task<Status>(runtime::PeerId)> may_join;
+  // Told of each `quorate init` and its outcome. May be empty.
+  std::function<void(runtime::PeerId from, const Status& outcome)> on_init_command;
+
   // From now on this node lets others in. Both outlive this.
   void serve(Cluster& cluster, ClusterVersion& version);
 
@@ -64,6 +70,9 @@ class Membership {
   const bool witness_;
   Cluster* cluster_ = nullptr;
   ClusterVersion* version_ = nullptr;
+  std::vector<std::string> addresses_;  // of join()
+  std::string own_address_;
+  bool deciding_ = false;  // it asks the others whether it may be the first
   bool told_to_be_first_ = false;
   bool has_identity_ = false;
 };

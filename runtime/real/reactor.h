@@ -117,6 +117,8 @@ class Reactor : public Executor, public LongWork {
   Instant cpu_read_at_;
   Duration cpu_read_{0};  // of this thread
   uint64_t allocations_counted_ = 0;
+  Instant next_stall_warning_;
+  uint64_t stalls_unlogged_ = 0;  // since the last warning
 
   const std::unique_ptr<boost::asio::io_context> context_;
   const std::unique_ptr<Poller> poller_;

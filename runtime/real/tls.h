@@ -38,6 +38,11 @@ class Certificates {
   // For later sessions. A failure changes nothing.
   virtual Status reload() = 0;
   virtual std::unique_ptr<TlsSession> session(TlsRole role) = 0;
+  // When the loaded certificates end, in seconds since 1970.
+  struct Expiry {
+    int64_t node = 0, authority = 0;
+  };
+  virtual Expiry expiry() { return {}; }
 };
 
 }  // namespace quorate::runtime

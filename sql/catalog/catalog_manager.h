@@ -25,6 +25,8 @@ namespace quorate::sql {
 struct CatalogOptions {
   runtime::Duration lease = std::chrono::seconds(12);
   runtime::Duration renew = std::chrono::seconds(4);
+  // For so long after its lease has expired, a node does not count as gone().
+  runtime::Duration grace{0};
   runtime::Duration poll = std::chrono::milliseconds(100);
   int64_t max_clock_offset_micros = 0;
   bool notices = true;  // see lease_holders.h and locks/node_locks.h

@@ -65,11 +65,12 @@ Task<Status> CatalogManager::wait_until_known(uint64_t version, runtime::CancelT
 }
 
 Task<Result<bool>> CatalogManager::gone(NodeId node) {
-  const Timestamp now = client_.now();
+  const Timestamp since =
+      client_.now().add_micros(-(options_.grace / std::chrono::microseconds(1)));
   const runtime::CancelToken never;
   CO_ASSIGN_OR_RETURN(const auto leases, co_await locks::read_leases(&client_, never));
   co_return std::ranges::none_of(leases, [&](const locks::LeaseRow& lease) {
-    return lease.answer.lease.node == node.value && lease.expiry > now;
+    return lease.answer.lease.node == node.value && lease.expiry > since;
   });
 }
 

@@ -28,6 +28,9 @@ class JobWorker {
   // Also of a job that never ran. Is called again after any error, without end: so it should not
   // insist on what lies outside the cluster.
   virtual runtime::Task<Status> undo(const JobRun* run) = 0;
+  // Whether this node can reach what the job needs outside the cluster. A node that cannot leaves
+  // the job to the others.
+  virtual runtime::Task<Status> check_access(const JobRecord*) { co_return Status(); }
 };
 
 struct JobRunnerOptions {
