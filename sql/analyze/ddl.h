@@ -45,6 +45,7 @@ struct ColumnDefinition {
   std::string default_sql;   // bound to the column's type and deparsed; empty: none
   std::string generated_sql;
   int32_t position = 0;
+  bool local = true;  // as ColumnDescriptor::local
 };
 
 struct CreateIndex;
@@ -68,6 +69,7 @@ struct CheckDefinition {
   std::string expression_sql;
   std::vector<std::string> columns;  // that it uses: the chosen name is made of the only one
   bool not_valid = false;
+  bool local = true, no_inherit = false;  // as those of CheckDescriptor
 };
 
 struct ForeignKeyDefinition {
@@ -111,7 +113,9 @@ struct CreateTable {
   std::optional<std::string> tablespace;  // empty: none is named. Unset: it can have none
   std::optional<PartitionKey> partition_key;
   std::optional<BoundDefinition> partition_of;
-  bool composite = false;  // CREATE TYPE ... AS
+  std::vector<TablePtr> parents;  // INHERITS, as the analysis saw them
+  std::vector<Status> notices;    // about columns that were merged
+  bool composite = false;         // CREATE TYPE ... AS
   Oid of_type = 0;
   bool if_not_exists = false;
   std::vector<ColumnDefinition> columns;
@@ -151,6 +155,7 @@ struct DropObjects {
 struct Truncate {
   std::vector<ObjectName> names;
   bool restart_identity = false, cascade = false;
+  std::vector<bool> only = {};  // for each name; may be empty
 };
 
 struct CreateSchema {
@@ -288,13 +293,18 @@ struct RebuildTable {
 struct SetTableType {
   Oid type = 0;
 };
+// INHERIT and NO INHERIT.
+struct SetParent {
+  ObjectName parent;
+  bool inherits = true;
+};
 // SET WITHOUT OIDS and the like: checked, nothing to do.
 struct AlterNothing {};
 using AlterAction =
     std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
                  ValidateConstraint, AlterConstraint, SetColumnType, AlterIdentity, DropExpression,
                  SetTriggerMode, SetOwner, SetRowSecurity, SetHint, SetTablespace, RebuildTable,
-                 SetTableType, AlterNothing>;
+                 SetTableType, AlterNothing, SetParent>;
 
 struct PartitionCommand {
   enum class Kind : uint8_t { kAttach, kAttachIndex, kDetach, kDetachConcurrently, kFinalize };

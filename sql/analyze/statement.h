@@ -175,6 +175,11 @@ struct SubscriptionStatement {
   std::shared_ptr<const SubscriptionOrder> order;
 };
 
+struct LargeObjectOrder;  // large_object.h
+struct LargeObjectStatement {
+  std::shared_ptr<const LargeObjectOrder> order;
+};
+
 // What is so already: CHECKPOINT (commits are on disk).
 struct NothingStatement {};
 
@@ -184,7 +189,7 @@ using StatementBody =
                  ExplainStatement, CopyStatement, DeclareStatement, FetchStatement, CloseStatement,
                  VacuumStatement, LockTableStatement, DiscardStatement, NothingStatement,
                  CreateTableAsStatement, SplitAtStatement, JobStatement, BackupStatement,
-                 ReindexStatement, SubscriptionStatement>;
+                 ReindexStatement, SubscriptionStatement, LargeObjectStatement>;
 
 struct Statement {
   std::string_view tag;  // PostgreSQL's command tag, static

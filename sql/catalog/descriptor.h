@@ -41,6 +41,7 @@ struct ColumnDescriptor {
   std::string comment;
   std::vector<Grant> acl;
   ColumnHints hints;
+  bool local = true;  // false: the table has it only because a parent has (inheritance.h)
   template <class A>
   void serialize(A& a) {
     a(id, name, type, not_null, dropped, default_sql, missing_sql, identity, owned_sequence);
@@ -134,6 +135,8 @@ struct CheckDescriptor {
   std::string expression_sql;
   bool validated = true;
   std::string comment;
+  bool local = true;        // as that of a column
+  bool no_inherit = false;  // it does not pass to the table's children
   template <class A>
   void serialize(A& a) {
     a(oid, name, expression_sql, validated);
@@ -286,7 +289,14 @@ struct Truncations {
   }
 };
 
-enum class PartitionStrategy : char { kRange = 'r', kList = 'l', kHash = 'h' };
+inline constexpr Feature kInheritance{Version::kFourthRelease, "table inheritance"};
+
+enum class PartitionStrategy : char {
+  kRange = 'r',
+  kList = 'l',
+  kHash = 'h',
+  kInheritance = 'i'  // never stored: see inheritance.h
+};
 
 struct PartitionColumn {
   ColumnId column = 0;         // 0: an expression
@@ -361,6 +371,8 @@ struct TableDescriptor {
   std::vector<Oid> partitions;  // sorted
   Oid partition_of = 0;
   PartitionBound bound;
+  // INHERITS: the parents in the order in which they were named, and the sorted children.
+  std::vector<Oid> parents, children;
   std::optional<ViewDefinition> view;          // a view has columns and no rows
   std::optional<ViewDefinition> materialized;  // a table that only REFRESH writes
   bool populated = true;
@@ -429,6 +441,11 @@ struct TableDescriptor {
       for (auto& i : indexes)
         for (auto& c : i.columns) a(c.class_options, c.excluded_by);
     if (format >= 7) a(of_type, hints.statistics, publications, truncations);
+    if (format >= 8) a(parents, children);
+    if (format >= 8) {
+      for (auto& c : columns) a(c.local);
+      for (auto& c : checks) a(c.local, c.no_inherit);
+    }
     if (format >= 8) {
       for (auto& i : indexes) {
         a(i.built_with);
@@ -437,7 +454,13 @@ struct TableDescriptor {
     }
   }
 
+  bool uses_inheritance() const {
+    for (const auto& c : checks)
+      if (c.no_inherit) return true;
+    return !parents.empty() || !children.empty();
+  }
   bool needs_newest_format() const {
+    if (uses_inheritance()) return true;
     for (const auto& i : indexes) {
       if (i.built_with != TextRules()) return true;
       for (const auto& c : i.columns)

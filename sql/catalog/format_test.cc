@@ -366,7 +366,8 @@ TEST(CatalogFormats, rules_for_text) {
   index.built_with = {1, 2, 3, true};
   index.columns[0].collation = "C";
   EXPECT_TRUE(t.needs_newest_format());
-  EXPECT_EQ(to_hex(encode(in_format(8, t)).substr(encode(in_format(7, t)).size())), "010203010143");
+  EXPECT_EQ(to_hex(encode(in_format(8, t)).substr(encode(in_format(7, t)).size())),
+            "0000010203010143");
   DatabaseDescriptor d;
   d.ascii_letters = true;
   EXPECT_EQ(to_hex(encode(in_format(6, d)).substr(encode(in_format(5, d)).size())), "01");

@@ -21,7 +21,8 @@ enum class AclKind : char {
   kType = 'T',
   kLanguage = 'l',
   kTablespace = 't',
-  kOther = 'o'
+  kOther = 'o',
+  kLargeObject = 'L'
 };
 
 struct RoleMembership {

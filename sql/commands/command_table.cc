@@ -115,6 +115,7 @@ constexpr CommandRow kCommands[] = {
     backup_command<BackupStatement::Verb::kRestore>("RESTORE"),
     backup_command<BackupStatement::Verb::kAttach, attach_backup>("ATTACH BACKUP"),
     row<SubscriptionStatement, change_subscription>({.writes = true, .audited = true}),
+    row<LargeObjectStatement, change_large_objects>({.writes = true, .audited = true}),
     row<JobStatement, control_job>(
         {.writes = true, .in_block = InBlock::kRefused, .audited = true}),
 };

@@ -79,6 +79,7 @@ runtime::Task<Status> split_at(CommandContext call, const SplitAtStatement* s);
 
 // subscription.cc
 runtime::Task<Status> change_subscription(CommandContext call, const SubscriptionStatement* s);
+runtime::Task<Status> change_large_objects(CommandContext call, const LargeObjectStatement* s);
 
 // transaction.cc
 runtime::Task<Status> transaction_control(CommandContext call, const TransactionStatement* t);

@@ -21,6 +21,7 @@ enum class Turn : uint8_t {
   kTransactionNumber,
   kStatistics,
   kAdvisoryLocks,
+  kLargeObjects,
   kNotifications,  // last: it may send them by itself, within the deadlines of the others
   kCount
 };

@@ -210,6 +210,7 @@ class Alteration {
   }
 
   Status run(const AlterNothing&) { return {}; }
+  Status run(const SetParent&) { return unimplemented("ALTER TABLE ... INHERIT"); }
   Status run(const SetHint& a) {
     if (a.kind == SetHint::Kind::kUnlogged && t_.hints.unlogged != old_->hints.unlogged)
       return ddl_error(sqlstate::kFeatureNotSupported, "cannot change persistence setting twice");
