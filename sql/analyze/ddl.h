@@ -175,7 +175,8 @@ struct CreateDatabase {
   std::string tablespace;
   std::string source = "template1";
   bool allow_connections = true, is_template = false;
-  std::string collate, ctype;  // the locales as written; empty: the template's
+  std::optional<bool> sql_ascii;  // by ENCODING; none: as the template
+  std::string collate, ctype;     // the locales as written; empty: the template's
 };
 struct DropDatabase {
   std::string name;

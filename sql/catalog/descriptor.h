@@ -570,6 +570,7 @@ struct DatabaseDescriptor {
   std::optional<bool> template_flag;  // none: by its name
   // LC_CTYPE is C: in the default collation only ASCII letters have a case or a class.
   bool ascii_letters = false;
+  bool sql_ascii = false;  // its encoding is SQL_ASCII (values/types/client_encoding.h)
   const char* ctype() const { return ascii_letters ? "C" : "C.UTF-8"; }
   bool is_template() const {
     return template_flag.value_or(name == "template1" || name == "template0");

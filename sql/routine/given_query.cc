@@ -10,7 +10,7 @@ class GivenQuery final : public Activation {
   using Activation::Activation;
   std::string where() const override { return "SQL statement \"" + routine_.body + "\""; }
 
-  Status run(std::span<const Oid> types, const Status& mismatch, const Runner::RowReader& read) {
+  Status run(const Runner::ColumnCheck& check, const Runner::RowReader& read) {
     if (program_->sql.size() != 1)
       return invalid_argument("cannot open multi-query plan as cursor",
                               sqlstate::kInvalidCursorDefinition);
@@ -18,9 +18,10 @@ class GivenQuery final : public Activation {
     if (!sql.parsed.is_query())
       return invalid_argument(fmt::format("cannot open {} query as cursor", sql.parsed.tag()),
                               sqlstate::kInvalidCursorDefinition);
+    std::optional<Status> verdict;
     const auto fits = [&](const ShapePtr& shape) {
-      return shape &&
-             std::ranges::equal(shape->types, types, {}, [](Type t) { return stored_as(t.oid); });
+      if (!verdict) verdict = shape ? check(shape->types) : check({});
+      return verdict->ok();
     };
     const RowHandler take = [&](const ShapePtr& shape, std::span<const Datum> row) -> Result<bool> {
       if (!fits(shape)) return false;
@@ -29,14 +30,13 @@ class GivenQuery final : public Activation {
     };
     const Result<Outcome> done = execute({&sql}, take);
     if (!done.ok()) return runner_.located(done.status());
-    return fits(done->shape) ? Status() : mismatch;
+    return fits(done->shape) ? Status() : *verdict;
   }
 };
 
 }  // namespace
 
-Status Runner::read_query(std::string_view sql, std::span<const Oid> types, const Status& mismatch,
-                          const RowReader& read) {
+Status Runner::read_query(std::string_view sql, const ColumnCheck& check, const RowReader& read) {
   if (!runtime::Fiber::inside()) return unimplemented("a function that runs a query in this place");
   return enter([&]() -> Status {
     auto r = std::make_shared<RoutineDescriptor>();
@@ -49,7 +49,7 @@ Status Runner::read_query(std::string_view sql, std::span<const Oid> types, cons
       return compile(r, {}, context);
     }();
     if (!program.ok()) return Status(program.status()).with_position(0);
-    return GivenQuery(*this, *program, {}).run(types, mismatch, read);
+    return GivenQuery(*this, *program, {}).run(check, read);
   });
 }
 

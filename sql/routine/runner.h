@@ -19,8 +19,7 @@ class Runner final : public Routines {
   Result<std::unique_ptr<RowGenerator>> call_set(const EvalContext& caller,
                                                  std::span<const Datum> args) override;
   Result<bool> fire(const TriggerCall& call, std::span<Datum> result) override;
-  Status read_query(std::string_view sql, std::span<const Oid> types, const Status& mismatch,
-                    const RowReader& read) override;
+  Status read_query(std::string_view sql, const ColumnCheck& check, const RowReader& read) override;
   int32_t trigger_depth() const override;
   Oid begin_key_action(Oid owner) override { return host.begin_key_action(owner); }
   void end_key_action(Oid before) override { host.end_key_action(before); }

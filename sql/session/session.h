@@ -109,6 +109,9 @@ class Session : public SessionHandle {
 
   // 'I' idle, 'T' in a transaction block, 'E' in a failed one.
   virtual char transaction_status() const = 0;
+  // Null: the client's text needs no conversion. The caller converts statements and names before
+  // it passes them, and the session converts parameters and the data of COPY.
+  virtual const ClientEncoding* client_encoding() const = 0;
 
   // Whether a commit that wrote has begun whose end the client has not been told.
   virtual bool commit_untold() const = 0;

@@ -54,6 +54,9 @@ class SessionImpl final : public Session {
   runtime::Task<Status> sync(ResultSink* sink) override;
   runtime::Task<void> fail() override;
   char transaction_status() const override;
+  const ClientEncoding* client_encoding() const override {
+    return s_.state.settings.typed().io.client_encoding;
+  }
   bool commit_untold() const override { return s_.statement.commit_untold; }
   bool is_listening() const override { return !services_.channels.channels().empty(); }
   notify::NotificationPtr next_notification() override;

@@ -24,11 +24,12 @@ class RoutineCalls {
   virtual Result<std::unique_ptr<RowGenerator>> call_set(const EvalContext& caller,
                                                          std::span<const Datum> args) = 0;
   virtual int32_t trigger_depth() const = 0;
-  // For a built-in function that is given a query as text. Fails with `mismatch` unless its columns
-  // have these types.
+  // For a built-in function that is given a query as text. `check` sees the types of its columns
+  // once, before any row is read.
+  using ColumnCheck = std::function<Status(std::span<const Type>)>;
   using RowReader = std::function<Status(std::span<const Datum>)>;
-  virtual Status read_query(std::string_view sql, std::span<const Oid> types,
-                            const Status& mismatch, const RowReader& read) = 0;
+  virtual Status read_query(std::string_view sql, const ColumnCheck& check,
+                            const RowReader& read) = 0;
 };
 
 // What only a session can answer. Implemented by SessionServices of sql/services; never

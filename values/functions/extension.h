@@ -15,6 +15,27 @@ struct OtherMember {
   std::string_view noun, name;
 };
 
+struct RowTrigger;  // row_trigger.h
+
+// The code of a member that returns `trigger`.
+struct TriggerFunction {
+  Oid function = 0;
+  Status (*run)(EvalContext&, const RowTrigger&) = nullptr;
+};
+
+// A method of TABLESAMPLE that takes a number of rows at random. It has the name of its handler.
+struct SampleMethod {
+  Oid handler = 0;
+  const FunctionInfo* rows = nullptr;  // gives that number for the method's argument
+};
+
+// A member under the name that it has in the extension's library in PostgreSQL. A user may declare
+// a function in LANGUAGE C with that name.
+struct LibrarySymbol {
+  std::string_view name;
+  Oid function = 0;
+};
+
 struct ExtensionInfo {
   std::string_view name, version, comment;
   // Whatever has an OID from `first_oid` to `last_oid` is a member, also an operator class or a
@@ -26,6 +47,16 @@ struct ExtensionInfo {
   std::span<const AggregateInfo> aggregates = {};
   std::span<const IndexClass> classes = {};
   std::span<const OtherMember> others = {};
+  std::span<const TriggerFunction> triggers = {};
+  std::span<const SampleMethod> sample_methods = {};
+  std::span<const LibrarySymbol> symbols = {};
+  // What stands in for members with the same OIDs in an SQL_ASCII database (raw_text.h).
+  std::span<const FunctionInfo> raw_text_functions = {};
+  // How the names of the functions begin that it has only in PostgreSQL, separated by blanks. A
+  // dump may grant privileges on them.
+  std::string_view absent_functions = {};
+  std::string_view required = {};  // an extension that must be installed first
+  bool trusted = true;             // false: only a superuser may install it
 
   bool always_installed() const { return first_oid == 0; }
   // Release 0.2 has it.

@@ -39,7 +39,11 @@ inline Status read_query(EvalContext& context, const Datum& sql, const std::vect
                          const Status& mismatch, const RoutineCalls::RowReader& read) {
   if (context.session == nullptr || context.session->routines == nullptr)
     return unimplemented("a function that runs a query in this place");
-  return context.session->routines->read_query(sql.as_bytes(), types, mismatch, read);
+  const auto check = [&](std::span<const Type> columns) {
+    const auto stored = [](Type t) { return stored_as(t.oid); };
+    return std::ranges::equal(columns, types, {}, stored) ? Status() : mismatch;
+  };
+  return context.session->routines->read_query(sql.as_bytes(), check, read);
 }
 
 inline RowsResult rows_of(std::vector<Datum> values, std::span<const OutColumn> columns) {

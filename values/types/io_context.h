@@ -11,6 +11,7 @@
 namespace quorate::sql {
 
 using Oid = uint32_t;
+class ClientEncoding;
 class TidAliases;
 class TimeZone;
 class TypeCatalog;
@@ -51,6 +52,8 @@ struct IoContext {
       nullptr;  // not owned; null: reg* types are read and written as numbers
   const TypeCatalog* types = nullptr;  // not owned; null: only a TypeScope knows user types
   TidAliases* tid_aliases = nullptr;   // the session's; null: none is kept
+  // Of the text inside binary forms. Null: it is UTF-8, and needs no conversion.
+  const ClientEncoding* client_encoding = nullptr;
 };
 
 }  // namespace quorate::sql
