@@ -389,6 +389,8 @@ void PlanRunner::note_row_moved(BytesView old_key) {
   t.vacated_keys.add(old_key, t.savepoints.empty() ? 0 : t.savepoints.back().mark);
 }
 
+void PlanRunner::note_loaded_row(const TablePtr&, BytesView, BytesView) {}
+
 // --- waiting ---
 
 Task<Status> PlanRunner::evaluate(const CompiledExpr* expr, std::span<const Datum> row,

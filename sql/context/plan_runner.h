@@ -76,6 +76,7 @@ class PlanRunner final : public SessionEffects {
   bool can_undo_effects(const Mark& mark) const override;
   void undo_effects(const Mark& mark) override;
   void note_row_moved(BytesView old_key) override;
+  void note_loaded_row(const TablePtr& table, BytesView key, BytesView value) override;
 
   StraightRun* straight = nullptr;  // set by the session
   RowBatch batch;                   // of the statement that runs to its end; kept for its memory

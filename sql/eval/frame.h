@@ -9,6 +9,7 @@
 namespace quorate::sql {
 
 struct Frame;
+class StableValues;  // sql/eval/stable_values.h
 
 // Runs the sub-queries of one execution of a plan (sql/exec/subquery_runner.h).
 class Subqueries {
@@ -29,6 +30,7 @@ struct Frame {
   std::span<const Datum> params;  // $1...
   Subqueries* subqueries = nullptr;
   EvalContext* context = nullptr;
+  StableValues* stable_values = nullptr;  // null: every part is computed each time
   // The first error of an evaluation that gave false.
   mutable Status error;
 };

@@ -129,6 +129,8 @@ class SessionEffects {
   virtual bool can_undo_effects(const Mark& mark) const = 0;
   virtual void undo_effects(const Mark& mark) = 0;
   virtual void note_row_moved(BytesView old_key) = 0;
+  // Shows the primary entry of each new row of a statement that inserts many.
+  virtual void note_loaded_row(const TablePtr& table, BytesView key, BytesView value) = 0;
 };
 
 // Of all attempts of one statement that writes or locks at SERIALIZABLE. A long one beside writers would
@@ -164,12 +166,14 @@ struct ExecContext {
   SessionUsage* usage = nullptr;       // null: nothing is counted
   DeferredChecks* deferred = nullptr;  // of the transaction; null: nothing is deferred
   Routines* routines = nullptr;
-  bool calls_routines = false;       // as the plan says
-  uint64_t effects_met = 0;          // see Operator::effects()
-  uint64_t rows_scanned = 0;         // and keys that were looked up
-  uint64_t rows_written = 0;         // by the statement itself (WriteNode::counted)
-  Subqueries* subqueries = nullptr;  // the Execution's, where its plan has any
-  WithState* with = nullptr;         // the Execution's, where its plan has shared WITH queries
+  bool calls_routines = false;            // as the plan says
+  uint64_t effects_met = 0;               // see Operator::effects()
+  uint64_t rows_scanned = 0;              // and keys that were looked up
+  uint64_t rows_written = 0;              // by the statement itself (WriteNode::counted)
+  Subqueries* subqueries = nullptr;       // the Execution's, where its plan has any
+  WithState* with = nullptr;              // the Execution's, where its plan has shared WITH queries
+  StableValues* stable_values = nullptr;  // the Execution's, where its plan may keep them
+  uint64_t rows_inserted = 0;             // into any table
   std::map<const PlanNode*, NodeCounters> counters;
   bool skips_damaged_rows = false;
   bool instrument = false;  // EXPLAIN ANALYZE

@@ -35,6 +35,8 @@ class Estimator {
     TablePtr table;
     double rows = 1;
     StatisticsPtr statistics;
+    // Those of statistics->expressions, bound at their first use. Null: it no longer fits the table.
+    mutable std::vector<std::shared_ptr<const Expr>> expressions;
   };
   Facts find_facts(TablePtr of) const;
   const Facts& facts(uint32_t relation) const;

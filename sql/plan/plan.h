@@ -261,6 +261,7 @@ struct Plan {
   bool calls_routines = false;  // which may write, even if it is read_only
   bool waits = false;           // a function may do so, and needs a fiber for it
   bool at_most_one_row = false;
+  bool keeps_stable_values = false;  // see sql/eval/stable_values.h
   InPlace in_place = InPlace::kNo;
   std::shared_ptr<const StraightPlan> straight;  // may be null
   // Parameters that, as constants, might let another index be used.

@@ -376,7 +376,10 @@ class QueryPlanner {
   ExprPtr extreme_not_null_;               // a conjunct of extreme_of_index()
   const Relation* leaf_ = nullptr;         // the partition that plan_scans() is to read instead
   std::optional<uint32_t> wish_relation_;  // whose path should give it
-  uint32_t lock_relation_ = ~0u;           // UPDATE, DELETE: all its columns and version are wanted
+  // Join conditions that follow from others, and the class of equal columns that each belongs to.
+  std::vector<ExprPtr> implied_equalities_;
+  std::map<const Expr*, uint32_t> equality_classes_;
+  uint32_t lock_relation_ = ~0u;  // UPDATE, DELETE: all its columns and version are wanted
 };
 
 // Whether the node can be seen to give one row at most.

@@ -26,6 +26,42 @@ struct ColumnStatistics {
   }
 };
 
+// Of an expression that an index or a statistics object names. Its `values.id` is no column's.
+struct ExpressionStatistics {
+  static constexpr ColumnId kFirstId = 1u << 30;
+  std::string sql;  // as the table's descriptor has it
+  ColumnStatistics values;
+  template <class A>
+  void serialize(A& a) {
+    a(sql, values);
+  }
+};
+
+// How the columns and expressions of one statistics object (CREATE STATISTICS) vary together. A
+// subset of them is a bit mask over `keys`. A kind that the object does not ask for is empty.
+struct GroupStatistics {
+  // In this share of the rows, the values of the keys `from` decide that of the one key `to`.
+  struct Dependency {
+    uint32_t from = 0, to = 0;
+    double degree = 0;
+    template <class A>
+    void serialize(A& a) {
+      a(from, to, degree);
+    }
+  };
+  std::vector<ColumnId> keys;
+  std::vector<std::pair<uint32_t, double>> distinct;  // for each subset of two or more
+  std::vector<Dependency> dependencies;
+  // Combinations with their shares, the most common first. An empty value stands for null.
+  std::vector<std::pair<std::vector<Bytes>, double>> common;
+  template <class A>
+  void serialize(A& a) {
+    a(keys, distinct, dependencies, common);
+  }
+};
+
+inline constexpr Feature kExtendedStatistics{Version::kFourthRelease, "extended statistics"};
+
 struct TableStatistics {
   uint8_t format = 1;
   TableId storage;  // so TRUNCATE and rewrites leave a table without statistics
@@ -33,9 +69,12 @@ struct TableStatistics {
   bool automatic = false;
   double rows = 0;
   std::vector<ColumnStatistics> columns;
+  std::vector<ExpressionStatistics> expressions;  // these two since format 2
+  std::vector<GroupStatistics> groups;
   template <class A>
   void serialize(A& a) {
     a(format, storage, taken, automatic, rows, columns);
+    if (format >= 2) a(expressions, groups);
   }
   // Null: the column is new, or had another type.
   const ColumnStatistics* column(const ColumnDescriptor& column) const;
