@@ -427,6 +427,7 @@ class Analyzer {
   Result<ExprPtr> find_system_column(const Scope& s, uint32_t levels, const std::string& name,
                                      int32_t location);
   Result<ExprPtr> with_ctid_search(Result<ExprPtr> comparison);
+  ExprPtr with_page_of_ctid(ExprPtr operand, Type target);  // of a cast
   Result<std::unique_ptr<FromNode>> table_sample(const PgQuery__RangeTableSample& s,
                                                  std::vector<ScopeItem>* items);
 

@@ -790,7 +790,7 @@ Result<ExprPtr> Analyzer::expr(const Node* n) {
         return explicit_cast(std::move(array), type, c.location);
       }
       ASSIGN_OR_RETURN(ExprPtr e, expr(c.arg));
-      return explicit_cast(std::move(e), type, c.location);
+      return explicit_cast(with_page_of_ctid(std::move(e), type), type, c.location);
     }
     case PG_QUERY__NODE__NODE_COLLATE_CLAUSE: {
       const PgQuery__CollateClause& c = *n->collate_clause;

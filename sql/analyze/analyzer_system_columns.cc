@@ -9,6 +9,7 @@ extern "C" {
 #include "sql/analyze/ctid_ranges.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/catalog/row_codec.h"
+#include "values/types/extended/type_ops.h"
 
 namespace quorate::sql {
 namespace {
@@ -36,6 +37,16 @@ bool is_ctid_in_array_of_query(const Expr& e) {
          e.op->comparison == ComparisonKind::kEqual && is_ctid(*e.args[0]) &&
          e.args[1]->kind == ExprKind::kArraySubquery &&
          e.args[1]->subquery->targets[0].expr->type.oid == oid::kTid;
+}
+
+RelationOf relations_in(const Scope* scope) {
+  return [scope](const Expr& column) -> const Relation* {
+    const Scope* s = scope;
+    for (uint32_t i = 0; s != nullptr && i < column.levels_up; ++i) s = s->parent;
+    if (s == nullptr || s->query == nullptr || column.relation >= s->query->relations.size())
+      return nullptr;
+    return &s->query->relations[column.relation];
+  };
 }
 
 }  // namespace
@@ -122,21 +133,14 @@ Result<ExprPtr> Analyzer::with_ctid_search(Result<ExprPtr> comparison) {
   // A definition stays as it was written.
   if (!comparison.ok() || new_view_ != nullptr || (*comparison)->type.oid != oid::kBool)
     return comparison;
-  const FindCtid find_ctid = [this](const Expr& e) -> const Expr* {
-    if (e.kind != ExprKind::kColumn) return is_ctid(e) ? &e : nullptr;
-    const Scope* s = scope_;
-    for (uint32_t i = 0; s != nullptr && i < e.levels_up; ++i) s = s->parent;
-    if (s == nullptr || s->query == nullptr || e.relation >= s->query->relations.size())
-      return nullptr;
-    return ctid_behind(s->query->relations[e.relation], e);
-  };
-  comparison = compare_with_pages(std::move(*comparison), find_ctid);
-  if (!open_views_.empty() ||
-      (scope_ != nullptr && scope_->place != Place::kWhere && scope_->place != Place::kJoin))
-    return comparison;
+  const bool filters =
+      scope_ == nullptr || scope_->place == Place::kWhere || scope_->place == Place::kJoin;
+  comparison = compare_with_pages(std::move(*comparison), relations_in(scope_), filters);
+  if (!open_views_.empty() || !filters) return comparison;
   // An array would be searched for each row. IN is a join.
   if (Expr& e = **comparison;
       is_ctid_in_array_of_query(e) && scope_ != nullptr && scope_->query != nullptr) {
+    RETURN_IF_ERROR(refuse_assembled_tids(*e.args[1]->subquery->targets[0].expr));
     const bool writes = scope_->query->command != Command::kSelect;
     // In a sub-query, IN might read its rows more often.
     if (writes || scope_->parent == nullptr) {
@@ -153,6 +157,11 @@ Result<ExprPtr> Analyzer::with_ctid_search(Result<ExprPtr> comparison) {
     const auto guard = comparing_keys(&stored_);
     return operation("=", std::move(column), std::move(value), -1);
   });
+}
+
+ExprPtr Analyzer::with_page_of_ctid(ExprPtr operand, Type target) {
+  if (target.oid != oid::kPoint || new_view_ != nullptr) return operand;
+  return show_first_page(std::move(operand), relations_in(scope_));
 }
 
 // VALUES (percentage, seed) JOIN table ON quorate.sampled(percentage, seed, ctid).

@@ -9,17 +9,21 @@
 
 namespace quorate::sql {
 
-// The ctid that an expression is, or that it takes from a sub-query in FROM. Null: it is none.
-using FindCtid = std::function<const Expr*(const Expr&)>;
+// Gives the relation that a column belongs to, or null if it is not known.
+using RelationOf = std::function<const Relation*(const Expr& column)>;
 
-// `relation` is the one that `column` belongs to.
-const Expr* ctid_behind(const Relation& relation, const Expr& column);
+// Rewrites ctid < x and the like, also as the operands of an AND or OR. Leaves other expressions
+// alone. With `may_query`, the result may contain a sub-query.
+ExprPtr compare_with_pages(ExprPtr e, const RelationOf& relation_of, bool may_query);
 
-// Rewrites ctid < x and the like, also as the operands of an AND or OR. Leaves other expressions alone.
-ExprPtr compare_with_pages(ExprPtr e, const FindCtid& find_ctid);
-
-// For ctid = ANY (tids): makes `tids` fail with 0A000 if it lists positions in pages and the table's
-// key shows that no row has one. `tids` is a tid or an array of them.
+// For ctid = ANY (tids): makes `tids` fail with 0A000 if it lists positions in pages instead of the
+// ctids of rows. `tids` is a tid or an array of them.
 ExprPtr without_page_positions(const Expr& ctid, ExprPtr tids);
+// For ctid IN (SELECT listed ...): 0A000 if the sub-query assembles its tids from numbers.
+Status refuse_assembled_tids(const Expr& listed);
+
+// For ctid::text::point, the usual way to a row's page: given ctid::text, makes the text "(0,key)".
+// Leaves other expressions alone.
+ExprPtr show_first_page(ExprPtr text, const RelationOf& relation_of);
 
 }  // namespace quorate::sql

@@ -113,6 +113,11 @@ bool TidPair::is_among_aliases() const {
   return block >= kPlainKeys / kOffsets && block < 2 * kPlainKeys / kOffsets - 1;
 }
 
+std::optional<int64_t> TidPair::key() const {
+  if (!may_be_row() || block >= kPlainKeys / kOffsets) return std::nullopt;
+  return static_cast<int64_t>(block * kOffsets + offset);
+}
+
 std::optional<TidPair> pair_of_tid(const Datum& tid) {
   if (tid.as_bytes().size() != kPlainTidBytes) return std::nullopt;
   const uint64_t bits = from_big_endian(tid.as_bytes());

@@ -30,6 +30,8 @@ struct TidPair {
   // Whether aliases have this block. Their last one does not count, because clients use it as "no
   // upper bound".
   bool is_among_aliases() const;
+  // The integer key whose tid this is, if there is one.
+  std::optional<int64_t> key() const;
 };
 // Nothing for a long tid.
 std::optional<TidPair> pair_of_tid(const Datum& tid);
@@ -50,6 +52,9 @@ class TidAliases {
   void end_transaction() {
     if (bytes_ > 2 * kKeptBytes) forget_old();
   }
+
+  // The table of the session's last range of ctid that started at page 0.
+  Oid walked_table = 0;
 
  private:
   struct Given {

@@ -74,6 +74,20 @@ SELECT sum((SELECT count(*) FROM words WHERE ctid BETWEEN low AND high))
 INSERT INTO keyless VALUES (1), (1), (2);
 DELETE FROM keyless k WHERE n < 5 AND ctid > (SELECT min(ctid) FROM keyless WHERE n = k.n);
 UPDATE uuids SET n = 0 WHERE ctid >= '(0,0)' AND ctid < '(100,0)';
+-- Walks that ask a ctid for its page. The keys of this table show pages from 30 on.
+CREATE TABLE late (id int PRIMARY KEY, n int);
+INSERT INTO late SELECT 1000000 + 100 * i, i FROM generate_series(1, 600) i;
+SELECT walk('late', 40, '(ctid::text::point)[0] = $1'), walk('late', 40, 'ctid >= at($1, 0) AND ctid < at($2, 0)');
+SELECT count(*) FROM (SELECT (min(ctid)::text::point)[0]::int AS low, (max(ctid)::text::point)[0]::int AS high FROM late) b,
+       generate_series(low, high) p JOIN late ON ctid >= at(p, 0) AND ctid < at(p + 1, 0);
+SELECT '(30,7)'::tid::text::point, count(DISTINCT (place::text::point)::text) FROM (SELECT ctid AS place FROM late) s;
+SELECT count(*) FROM late WHERE ctid = ANY ((SELECT array_agg(ctid) FROM late)::tid[]);
+BEGIN;
+SELECT seq_tup_read + coalesce(idx_tup_fetch, 0) AS before FROM pg_stat_xact_user_tables WHERE relname = 'late' \gset
+SELECT count(*) FROM late WHERE ctid >= '(100,0)' AND ctid < '(200,0)';
+SELECT seq_tup_read + coalesce(idx_tup_fetch, 0) - :before < 20 AS reads_little FROM pg_stat_xact_user_tables WHERE relname = 'late';
+COMMIT;
+SELECT count(*) FROM small WHERE ctid >= '(0,0)';
 -- Quorate refuses these. With an integer key, an offset such as 291 may also be a row's.
 SELECT count(*) FROM sparse WHERE ctid BETWEEN '(0,1)' AND '(99,291)';
 SELECT count(*) FROM sparse WHERE ctid >= '(0,1)' AND ctid < '(99,1)';
@@ -81,3 +95,9 @@ SELECT count(*) FROM sparse WHERE ctid >= '(99,0)' AND ctid <= '(199,1000)';
 SELECT count(*) FROM words WHERE ctid >= '(1500000000,0)';
 SELECT count(*) FROM words WHERE ctid IN ('(0,1)', '(0,2)');
 SELECT count(*) FROM words WHERE ctid = ANY (ARRAY(SELECT format('(0,%s)', i)::tid FROM generate_series(1, 5) i));
+SELECT split_part(substr(min(ctid)::text, 2), ',', 1) AS first_page FROM late \gset
+SELECT count(*) FROM late WHERE ctid >= at(:first_page, 0) AND ctid < at(:first_page + 20, 0);
+SELECT count(*) FROM late WHERE ctid = ANY (ARRAY(SELECT format('(%s,%s)', p, i)::tid FROM generate_series(0, 9) p, generate_series(1, 291) i));
+SELECT count(*) FROM late WHERE ctid IN (SELECT ('(' || p || ',' || i || ')')::tid FROM generate_series(0, 9) p, generate_series(1, 291) i);
+SELECT array_agg(at(p, i)) AS positions FROM generate_series(0, 9) p, generate_series(1, 256) i \gset
+SELECT count(*) FROM late WHERE ctid = ANY (:'positions');
