@@ -63,6 +63,8 @@ struct TxnOptions {
   // For load_from() at READ COMMITTED: a base of zero means that the key has no row and has not been
   // written since this time. The commit fails if the versions of that time may have been collected.
   Timestamp began = {};
+  // Its client sees results before it ends, so it cannot be run again after its first statement.
+  bool interactive = false;
 };
 
 struct ReadOptions {
@@ -86,6 +88,8 @@ struct ReadOptions {
   // Under the conditions of allow_guess(): the row may come from a commit that is not
   // durable yet, and is a guess then. The transaction's own commit releases the lock early.
   bool follows = false;
+  // A read without a lock that needs another node is postponed: see fetch_postponed().
+  bool may_postpone = false;
 };
 
 struct ScanOptions : ReadOptions {
@@ -138,6 +142,7 @@ class Transaction {
   virtual void set_cancel(runtime::CancelToken token) = 0;  // for what follows
   virtual void set_lock_timeout_ms(uint64_t ms) = 0;
   virtual void set_trace(std::shared_ptr<Trace>) {}  // null: tracing ends
+  virtual Trace* trace() const { return nullptr; }
   // Called before a result of this statement leaves for the client: from now on internal retries
   // may not run earlier statements again.
   virtual void note_results_seen() = 0;
@@ -171,6 +176,18 @@ class Transaction {
   virtual runtime::Task<Result<range::RowSet>> scan(ScanOptions options, KeySpan* rest) = 0;
   // The same in place, of at most limits::kScanYieldRows rows. `rest` may be options.span.
   virtual bool try_scan(const ScanOptions&, KeySpan*, range::RowSet*) { return false; }
+
+  // --- reading ahead (txn/read_ahead.h) ---
+  // Sends all postponed reads in one round trip, and keeps about `bytes_max` of answers. A read that
+  // is then repeated need not wait. If it has got no answer, it asks for itself and tells any error.
+  virtual runtime::Task<Status> fetch_postponed(size_t /*bytes_max*/) { co_return Status(); }
+  // Whether that round trip has room for more reads.
+  virtual bool can_postpone_more() const { return false; }
+  virtual void forget_fetched() {}
+  // In a rehearsal, the caller only finds out what it will read later. A read is postponed if it
+  // cannot be answered at once. It takes no lock, and does not count as a read of the transaction.
+  // Returns the former state.
+  virtual bool set_rehearsing(bool) { return false; }
 
   // For a transaction that locks one row, writes it with that base, and commits.
   // try_get() may then give the row as this node's replica has it, without a lock. If it has, only a

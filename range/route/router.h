@@ -41,6 +41,14 @@ class Router {
   virtual bool guess_row(BytesView /*key*/, RowSet* /*out*/) { return false; }
   // As FollowerReads::closed_time().
   virtual std::optional<Timestamp> closed_time(Timestamp /*oldest*/) { return std::nullopt; }
+  // Whether the cluster has other nodes, as far as is known.
+  virtual bool has_peers() { return false; }
+  // The present clock readings of the other live nodes that answer within `patience`.
+  using ClockReadings = std::vector<std::pair<StoreId, Timestamp>>;
+  virtual runtime::Task<ClockReadings> read_clocks(runtime::Duration /*patience*/,
+                                                   runtime::CancelToken) {
+    co_return ClockReadings();
+  }
   // Outcome is kOk, kError, kRangeMismatch or kNeedTimestamp.
   virtual runtime::Task<BatchResponse> send(BatchRequest request, runtime::CancelToken token) = 0;
 };

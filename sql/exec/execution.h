@@ -98,6 +98,8 @@ class RowBatch {
 };
 
 class DeferredChecks;   // sql/exec/deferred_checks.h
+class Foresight;        // sql/exec/look_ahead.h
+class LookAhead;        // sql/exec/look_ahead.h
 class Routines;         // sql/exec/routines.h
 class SessionUsage;     // sql/statistics/usage.h
 class SnapshotCatalog;  // sql/catalog/snapshot_catalog.h
@@ -111,6 +113,9 @@ struct NodeCounters {
   uint64_t rows = 0, loops = 0;
   uint64_t at_leaseholder = 0;  // of a scan's rows: those removed or aggregated there
   runtime::Duration startup_time{0}, time{0};  // until the first batch, and in all
+  // Of a traced statement: the node's own requests to ranges, without those of the nodes below it.
+  uint64_t round_trips = 0, bytes_received = 0;
+  std::vector<NodeId> leaseholders;  // sorted
 };
 
 // What a statement changes in its session, besides rows and deferred checks.
@@ -190,6 +195,11 @@ struct ExecContext {
   ScanLocks* scan_locks = nullptr;
   int attempt = 0;         // how often the statement has started over
   bool run_again = false;  // see run_statement_again()
+
+  Foresight* foresight = nullptr;         // the innermost one
+  std::shared_ptr<LookAhead> look_ahead;  // made when a read first needs another node
+  LookAhead* rehearsal_of = nullptr;      // null: this is the statement's real execution
+  NodeCounters* running_node = nullptr;   // under EXPLAIN ANALYZE
 };
 
 // 25006 if the plan writes or locks rows and the transaction is read-only. No execution runs such

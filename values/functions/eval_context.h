@@ -101,6 +101,9 @@ struct EvalContext {
   Oid collation = 0;
   CallJournal journal;
   uint64_t waits_in_place = 0;  // calls that have waited on a fiber
+  // The value is computed only to see what that reads (sql/exec/look_ahead.h), so a call that may
+  // have an effect fails.
+  bool rehearses = false;
 
   EvalContext();
   ~EvalContext();
