@@ -177,6 +177,7 @@ struct CreateDatabase {
   bool allow_connections = true, is_template = false;
   std::optional<bool> sql_ascii;  // by ENCODING; none: as the template
   std::string collate, ctype;     // the locales as written; empty: the template's
+  std::string provider, icu_locale, collation_version;  // likewise
 };
 struct DropDatabase {
   std::string name;
@@ -354,6 +355,7 @@ struct CreateType {
   std::optional<RangeDefinition> range;
   std::vector<std::string> labels;
   std::optional<Type> base;  // of a domain
+  std::string collation;     // of a domain; empty: that of its base type
   bool not_null = false;
   std::string default_sql;
   std::vector<CheckDefinition> checks;
@@ -393,6 +395,12 @@ struct AccessChange {
 struct SearchStatement;
 struct SearchChange {
   std::shared_ptr<const SearchStatement> statement;
+};
+
+// CREATE, ALTER, DROP and COMMENT ON COLLATION: ddl/collation.h.
+struct CollationStatement;
+struct CollationChange {
+  std::shared_ptr<const CollationStatement> statement;
 };
 
 struct ChangeExtension {
@@ -495,6 +503,6 @@ using Ddl =
                  DropDatabase, CreateSequence, AlterSequence, AlterTable, Rename, CreateView,
                  Comment, DropTemporary, AccessChange, CreateType, AlterType, ChangeExtension,
                  RoutineChange, RefreshView, ChangeStatistics, ChangePolicy, ChangeTablespace,
-                 SearchChange, PublicationChange, ReplaceSubscription>;
+                 SearchChange, CollationChange, PublicationChange, ReplaceSubscription>;
 
 }  // namespace quorate::sql

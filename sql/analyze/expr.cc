@@ -37,6 +37,7 @@ void copy_collation(const Expr& from, Expr* to) {
   to->collate = from.collate;
   to->collate_location = from.collate_location;
   to->collation = from.collation;
+  to->declared_collation = from.declared_collation;
 }
 
 namespace {

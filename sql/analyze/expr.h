@@ -86,6 +86,7 @@ struct Expr {
   // What follows from such clauses and from columns (analyze/collations.cc): the value's collation,
   // and the one that functions and operators are to go by. 0: the default one.
   Oid collation = 0, input_collation = 0;
+  Oid declared_collation = 0;  // of the variable that a kParam or kConst stands for; 0: its type's
 
   Datum value;             // kConst; owned
   uint32_t index = 0;      // kParam, kColumn, kField; kCall: if not 0, equal ones share a result

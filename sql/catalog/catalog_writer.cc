@@ -215,7 +215,7 @@ Status CatalogWriter::write(D d) {
   }
   if constexpr (std::is_same_v<D, DatabaseDescriptor>) {
     if (d.template_flag) d.format = D::kFormatWithTemplate;
-    if (d.ascii_letters) d.format = D::kFormatWithCtype;
+    if (d.needs_newest_format()) d.format = D::kFormatWithCtype;
   }
   if constexpr (std::is_same_v<D, SchemaDescriptor>) {
     if (!d.attachment.empty()) d.format = D::kFormatWithAttachment;

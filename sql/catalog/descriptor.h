@@ -17,6 +17,7 @@
 #include "sql/catalog/object.h"
 #include "sql/catalog/storage_hints.h"
 #include "sql/catalog/trigger.h"
+#include "values/types/text_order.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {
@@ -65,9 +66,10 @@ struct IndexColumn {
   std::string name;               // of the expression, in pg_attribute
   Parameters class_options = {};  // since format 7
   std::string excluded_by = {};   // EXCLUDE: the name of its operator. Since format 7
-  // The name after COLLATE; empty: the key's own collation. It is one that sorts by bytes, so it
-  // changes no entry. Since format 8
-  std::string collation = {};
+  // Since format 8:
+  std::string collation = {};  // the stored name after COLLATE; empty: the key's own collation
+  // How the entries encode text. Indexes of earlier releases go by bytes, whatever their collation.
+  TextOrder order = {};
   template <class A>
   void serialize(A& a) {
     a(column, descending, nulls_first);
@@ -75,6 +77,7 @@ struct IndexColumn {
 };
 
 inline constexpr Feature kIndexCollations{Version::kFourthRelease, "COLLATE in an index"};
+inline constexpr Feature kOwnCollations{Version::kFourthRelease, "this use of a collation"};
 inline constexpr Feature kDatabaseCtype{Version::kFourthRelease, "LC_CTYPE 'C'"};
 inline constexpr Feature kTextRules{
     Version::kFourthRelease, "an index that depends on another version of libstemmer or ICU"};
@@ -304,6 +307,7 @@ struct PartitionColumn {
   std::vector<ColumnId> columns_read;
   Type type;
   Oid collation = 0, operator_class = 0;  // 0: the usual one
+  TextOrder order = {};  // of the bounds' keys. Stored by the table, since format 8
   template <class A>
   void serialize(A& a) {
     a(column, expression_sql, columns_read, type, collation, operator_class);
@@ -449,8 +453,10 @@ struct TableDescriptor {
     if (format >= 8) {
       for (auto& i : indexes) {
         a(i.built_with);
-        for (auto& c : i.columns) a(c.collation);
+        for (auto& c : i.columns) a(c.collation, c.order);
       }
+      if (partition_key)
+        for (auto& c : partition_key->columns) a(c.order);
     }
   }
 
@@ -464,8 +470,10 @@ struct TableDescriptor {
     for (const auto& i : indexes) {
       if (i.built_with != TextRules()) return true;
       for (const auto& c : i.columns)
-        if (!c.collation.empty()) return true;
+        if (!c.collation.empty() || !c.order.is_bytewise()) return true;
     }
+    for (size_t i = 0; partition_key && i < partition_key->columns.size(); ++i)
+      if (!partition_key->columns[i].order.is_bytewise()) return true;
     return false;
   }
   bool needs_third_release_format() const {
@@ -553,11 +561,23 @@ struct SchemaDescriptor {
   }
 };
 
+// The locales that a database was created with. All are empty if it sorts by bytes.
+struct DatabaseLocale {
+  std::string collate, ctype;  // LC_COLLATE and LC_CTYPE
+  std::string icu_locale;      // empty: its provider is libc
+  std::string version;         // of the collation, as last recorded
+  friend bool operator==(const DatabaseLocale&, const DatabaseLocale&) = default;
+  template <class A>
+  void serialize(A& a) {
+    a(collate, ctype, icu_locale, version);
+  }
+};
+
 struct DatabaseDescriptor {
   static constexpr uint8_t kFormat = 3;
   static constexpr uint8_t kFormatWithTablespace = 4;  // written only where there is one
   static constexpr uint8_t kFormatWithTemplate = 5;    // written only with `template_flag`
-  static constexpr uint8_t kFormatWithCtype = 6;       // written only with `ascii_letters`
+  static constexpr uint8_t kFormatWithCtype = 6;       // written only where it is needed
   uint8_t format = kFormat;
   Oid oid = 0;
   std::string name;
@@ -571,7 +591,12 @@ struct DatabaseDescriptor {
   // LC_CTYPE is C: in the default collation only ASCII letters have a case or a class.
   bool ascii_letters = false;
   bool sql_ascii = false;  // its encoding is SQL_ASCII (values/types/client_encoding.h)
-  const char* ctype() const { return ascii_letters ? "C" : "C.UTF-8"; }
+  DatabaseLocale locale;
+  bool needs_newest_format() const { return ascii_letters || locale != DatabaseLocale(); }
+  const char* collate() const { return locale.collate.empty() ? "C" : locale.collate.c_str(); }
+  const char* ctype() const {
+    return !locale.ctype.empty() ? locale.ctype.c_str() : ascii_letters ? "C" : "C.UTF-8";
+  }
   bool is_template() const {
     return template_flag.value_or(name == "template1" || name == "template0");
   }
@@ -586,7 +611,7 @@ struct DatabaseDescriptor {
     if (format >= 3) a(ownership, settings, connection_limit, allow_connections);
     if (format >= 4) a(tablespace);
     if (format >= 5) a(template_flag);
-    if (format >= 6) a(ascii_letters);
+    if (format >= 6) a(ascii_letters, locale);
   }
 };
 

@@ -365,12 +365,15 @@ TEST(CatalogFormats, rules_for_text) {
   EXPECT_FALSE(t.needs_newest_format());
   index.built_with = {1, 2, 3, true};
   index.columns[0].collation = "C";
+  index.columns[0].order = {"sv", false, true};
   EXPECT_TRUE(t.needs_newest_format());
   EXPECT_EQ(to_hex(encode(in_format(8, t)).substr(encode(in_format(7, t)).size())),
-            "0000010203010143");
+            "00000102030101430273760001");
   DatabaseDescriptor d;
   d.ascii_letters = true;
-  EXPECT_EQ(to_hex(encode(in_format(6, d)).substr(encode(in_format(5, d)).size())), "01");
+  d.locale = {"a", "b", "c", "d"};
+  EXPECT_EQ(to_hex(encode(in_format(6, d)).substr(encode(in_format(5, d)).size())),
+            "010161016201630164");
 }
 
 TEST(CatalogFormats, names_in_stored_expressions) {

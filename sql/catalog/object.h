@@ -57,6 +57,7 @@ enum class ObjectKind : char {
   kLanguage = 'l',
   kTablespace = 'b',
   kTextSearch = 'F',
+  kCollation = 'c',
 };
 
 struct ObjectDescriptor {

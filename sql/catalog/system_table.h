@@ -21,6 +21,7 @@ class SessionLists;  // sql/system/session_lists.h
 struct SystemColumn {
   std::string_view name;
   Type type;
+  Oid collation = 0;  // 0: that of its type
 };
 
 // What a system table may look at. Outlives the call of rows().

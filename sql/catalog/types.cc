@@ -147,6 +147,8 @@ std::optional<Type> CatalogTypes::base(Oid domain) const {
   return base_type(*catalog(), Type{domain});
 }
 
+std::string CatalogTypes::collation_name(Oid) const { return {}; }
+
 std::string CatalogTypes::with_routine_names(std::string_view stored_sql) const {
   const std::string sql = ExtensionPath{*catalog(), database(), path()}.shown(stored_sql);
   return RoutinePath{*catalog(), database(), path()}.shown(sql);

@@ -19,12 +19,14 @@ struct TypeDescriptor : ObjectOf<TypeDescriptor, ObjectKind::kType> {
   std::vector<CheckDescriptor> checks;  // over domain_row(); sorted by name
   // Of a range, which has format 2. They are only shown.
   Oid difference = 0, collation = 0;
+  std::string domain_collation;  // as ColumnDescriptor::collation. Only with it the format is 3
   template <class A>
   void serialize(A& a) {
     serialize_object(a);
     a(created, labels, base, not_null, default_sql, checks);
     for (auto& c : checks) a(c.comment);
     if (format >= 2) a(difference, collation);
+    if (format >= 3) a(domain_collation);
   }
 };
 using TypePtr = std::shared_ptr<const TypeDescriptor>;
@@ -62,6 +64,7 @@ class CatalogTypes : public TypeCatalog {
   EnumLabels labels(Oid type) const override { return labels_in(*catalog(), type); }
   std::optional<RowFields> fields(Oid type) const override;
   std::optional<Type> base(Oid domain) const override;
+  std::string collation_name(Oid collation) const override;
   std::optional<CastInfo> cast(Oid source, Oid target) const override;
   std::shared_ptr<const search::Definition> search_definition(Oid object) const override;
   std::string with_routine_names(std::string_view stored_sql) const;

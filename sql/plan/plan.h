@@ -82,6 +82,7 @@ struct SubPlan {
   bool negated = false;            // kIn
   bool correlated = false;         // refers to rows further out; otherwise it runs at most once
   std::vector<CompareFn> compare;  // kIn: one for each column
+  std::vector<Type> key_types;     // kIn: the columns, with the collations that they are equal by
   // The analyzer may copy a correlated sub-query that must run only once for a row, as in
   // SET (a, b) = (SELECT ...). The copies have the same `original`, and `inputs` has the values of
   // outer rows that each of them reads.
@@ -236,6 +237,7 @@ struct PlanColumn {
   Type type;
   Oid table_oid = 0;
   int16_t column_number = 0;
+  Oid collation = 0;  // as Expr::collation
 };
 
 // Plans that a session can run without operators where nothing has to be waited for.

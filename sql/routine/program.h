@@ -108,6 +108,7 @@ struct Program {
   RoutinePtr routine;
   std::string signature;
   Oid result = 0;
+  Oid collation = 0;  // of the inputs of the calls that it was compiled for; 0: the default one
   // The parameters, FOUND, a trigger's variables, then what the body declares.
   std::vector<Declaration> variables;
   std::vector<int> outputs;

@@ -8,6 +8,7 @@ namespace quorate::sql::routine {
 struct RowShape {
   std::vector<std::string> names;
   std::vector<Type> types;
+  std::vector<Oid> collations = {};  // see RowField::collation. Missing ones are 0
   friend bool operator==(const RowShape&, const RowShape&) = default;
 };
 using ShapePtr = std::shared_ptr<const RowShape>;

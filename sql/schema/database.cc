@@ -6,6 +6,7 @@
 #include "sql/schema/changes.h"
 #include "sql/schema/subscriptions.h"
 #include "sql/schema/tablespaces.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {
@@ -40,8 +41,6 @@ Result<const DatabaseDescriptor*> template_named(const CatalogData& data, const 
     return denied("permission denied to copy database \"" + name + "\"");
   return source;
 }
-
-bool is_c_locale(const std::string& name) { return name == "C" || name == "POSIX"; }
 
 // Every locale other than C has the letters of Unicode.
 Status choose_ctype(const CreateDatabase& s, const DdlContext& c, NewDatabase* made) {

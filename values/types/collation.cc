@@ -1,28 +1,38 @@
+// What a collation does with text. collation_table.cc makes and finds collations.
 #include "values/types/collation.h"
 
+#include <fmt/format.h>
 #include <unicode/locid.h>
 #include <unicode/ucol.h>
 #include <unicode/uloc.h>
 #include <unicode/unistr.h>
 
+#include <algorithm>
+
+#include "base/defect.h"
 #include "base/memory.h"
 #include "base/work_meter.h"
 
 namespace quorate::sql {
 namespace {
 
-constexpr Oid kUcsBasic = 12340, kCUtf8 = 12341, kFirstIcu = 12342;
-
-UCollator* open_collator(const std::string& locale) {
-  UErrorCode error = U_ZERO_ERROR;
-  UCollator* c = ucol_open(locale.c_str(), &error);
-  if (error == U_MEMORY_ALLOCATION_ERROR) throw OutOfMemory(out_of_memory());
-  CHECK_MSG(U_SUCCESS(error), locale);  // ICU listed it
-  return c;
-}
-
 // ICU can't pause.
 constexpr size_t kCollatedInPlaceMax = 256 * 1024;
+constexpr size_t kLocaleBytesMax = ULOC_FULLNAME_CAPACITY - 1;
+
+Result<UCollator*> open_collator(const std::string& locale) {
+  UErrorCode error = U_ILLEGAL_ARGUMENT_ERROR;
+  UCollator* c = nullptr;
+  if (locale.size() <= kLocaleBytesMax) {
+    error = U_ZERO_ERROR;
+    c = ucol_open(locale.c_str(), &error);
+  }
+  if (error == U_MEMORY_ALLOCATION_ERROR) return out_of_memory();
+  if (U_SUCCESS(error)) return c;
+  return invalid_argument(
+      fmt::format("could not open collator for locale \"{}\": {}", locale, u_errorName(error)),
+      sqlstate::kInvalidParameterValue);
+}
 
 UCollationResult collate(const void* collator, BytesView a, BytesView b) {
   UErrorCode error = U_ZERO_ERROR;
@@ -33,10 +43,30 @@ UCollationResult collate(const void* collator, BytesView a, BytesView b) {
   return r;
 }
 
+icu::UnicodeString in_utf16(std::string_view s) {
+  return icu::UnicodeString::fromUTF8(icu::StringPiece(s.data(), static_cast<int32_t>(s.size())));
+}
+
+// ICU's key ends with its only zero byte.
+void append_icu_key(const void* collator, BytesView text, Bytes& out) {
+  const icu::UnicodeString wide = in_utf16(text);
+  if (wide.isBogus()) throw OutOfMemory(out_of_memory());
+  const size_t start = out.size();
+  for (size_t room = 2 * text.size() + 16;;) {
+    out.resize(start + room);
+    const auto size = static_cast<size_t>(
+        ucol_getSortKey(static_cast<const UCollator*>(collator), wide.getBuffer(), wide.length(),
+                        reinterpret_cast<uint8_t*>(out.data() + start),
+                        static_cast<int32_t>(std::min<size_t>(room, INT32_MAX))));
+    if (size == 0) throw OutOfMemory(out_of_memory());
+    if (size <= room) return out.resize(start + size);
+    room = size;
+  }
+}
+
 template <class Change>
 std::string change_case(std::string_view s, Change change) {
-  icu::UnicodeString text =
-      icu::UnicodeString::fromUTF8(icu::StringPiece(s.data(), static_cast<int32_t>(s.size())));
+  icu::UnicodeString text = in_utf16(s);
   change(text);
   if (text.isBogus()) throw OutOfMemory(out_of_memory());
   std::string out;
@@ -45,89 +75,144 @@ std::string change_case(std::string_view s, Change change) {
   return out;
 }
 
+bool sorts_by_bytes(std::string_view libc_locale) {
+  return is_c_locale(libc_locale) || libc_locale.starts_with("C.");
+}
+
+// "de_DE" of "de_DE.UTF-8" and of "de_DE@euro".
+std::string language_and_country(std::string_view libc_locale) {
+  return std::string(libc_locale.substr(0, libc_locale.find_first_of(".@")));
+}
+
+bool is_known_libc_locale(const std::string& locale) {
+  if (sorts_by_bytes(locale)) return true;
+  const std::string name = language_and_country(locale);
+  const std::string language = name.substr(0, name.find('_'));
+  const auto listed = [](const char* const* list, std::string_view code) {
+    while (*list != nullptr && *list != code) ++list;
+    return *list != nullptr;
+  };
+  return listed(uloc_getISOLanguages(), language) &&
+         (name == language || listed(uloc_getISOCountries(), name.substr(language.size() + 1)));
+}
+
 }  // namespace
+
+bool is_c_locale(std::string_view locale) { return locale == "C" || locale == "POSIX"; }
+
+TextOrder CollationRules::order() const {
+  if (provider == CollationProvider::kIcu) return {locale.empty() ? "und" : locale, deterministic};
+  if (provider == CollationProvider::kDefault || sorts_by_bytes(locale)) return {};
+  // Like glibc, this looks at blanks, punctuation and symbols only where all else is equal.
+  return {language_and_country(locale) + "@colAlternate=shifted;kv=symbol"};
+}
+
+std::string CollationRules::version() const {
+  const std::string icu_locale = order().icu_locale;
+  if (icu_locale.empty()) return {};
+  const Result<UCollator*> opened = open_collator(icu_locale);
+  if (!opened.ok()) return {};
+  UVersionInfo version;
+  ucol_getVersion(*opened, version);
+  ucol_close(*opened);
+  char text[U_MAX_VERSION_STRING_LENGTH];
+  u_versionToString(version, text);
+  return text;
+}
+
+Status CollationRules::check() const {
+  if (provider == CollationProvider::kLibc) {
+    for (const std::string& name : {locale, ctype})
+      if (!is_known_libc_locale(name))
+        return invalid_argument(
+                   fmt::format("could not create locale \"{}\": No such file or directory", name),
+                   sqlstate::kInvalidParameterValue)
+            .with_detail(fmt::format("There is no locale data for the locale name \"{}\".", name));
+  }
+  if (order().icu_locale.empty()) return {};
+  ASSIGN_OR_RETURN(UCollator* const opened, open_collator(order().icu_locale));
+  ucol_close(opened);
+  return {};
+}
 
 Collation::~Collation() {
   if (void* c = collator_.load(); c != nullptr) ucol_close(static_cast<UCollator*>(c));
 }
 
+const void* Collation::collator() const {
+  void* collator = order_->collator_.load(std::memory_order_acquire);
+  if (collator != nullptr) return collator;
+  // Another version of ICU may refuse a locale that was checked when it was defined.
+  const Result<UCollator*> made = open_collator(text_order_.icu_locale);
+  if (!made.ok()) throw Refusal(made.status());
+  // Whoever was faster has made the same.
+  if (order_->collator_.compare_exchange_strong(collator, *made)) return *made;
+  ucol_close(*made);
+  return collator;
+}
+
 int Collation::compare(BytesView a, BytesView b) const {
-  if (!by_bytes()) {
-    void* collator = collator_.load(std::memory_order_acquire);
-    if (collator == nullptr) {
-      UCollator* made = open_collator(locale_);
-      // Whoever was faster has made the same.
-      if (collator_.compare_exchange_strong(collator, made)) {
-        collator = made;
-      } else {
-        ucol_close(made);
-      }
-    }
+  if (!by_bytes() && a != b) {
+    const void* icu = collator();
     count_work(kItemWork * (a.size() + b.size()));
-    const UCollationResult r = a.size() + b.size() <= kCollatedInPlaceMax
-                                   ? collate(collator, a, b)
-                                   : apart([collator, x = copy_counted(a), y = copy_counted(b)] {
-                                       return collate(collator, x, y);
-                                     });
+    const UCollationResult r =
+        a.size() + b.size() <= kCollatedInPlaceMax
+            ? collate(icu, a, b)
+            : apart([icu, x = copy_counted(a), y = copy_counted(b)] { return collate(icu, x, y); });
     if (r != UCOL_EQUAL) return r == UCOL_LESS ? -1 : 1;
+    if (!text_order_.deterministic) return 0;
   }
   const int c = a.compare(b);
   return c < 0 ? -1 : c > 0;
 }
 
+void Collation::append_sort_key(BytesView text, Bytes& out) const {
+  if (!by_bytes()) {
+    const void* icu = collator();
+    count_work(kItemWork * text.size());
+    if (text.size() <= kCollatedInPlaceMax) {
+      append_icu_key(icu, text, out);
+    } else {
+      append_counted(apart([icu, copy = copy_counted(text)] {
+                       Bytes key;
+                       append_icu_key(icu, copy, key);
+                       return key;
+                     }),
+                     &out);
+    }
+  }
+  if (text_order_.deterministic) append_counted(text, &out);
+}
+
+std::optional<BytesView> Collation::text_of_sort_key(BytesView key) const {
+  if (by_bytes()) return key;
+  const size_t end = key.find('\0');
+  if (!text_order_.deterministic || end == BytesView::npos) return std::nullopt;
+  return key.substr(end + 1);
+}
+
+const Collation* Collation::field(size_t position) const {
+  return fields_.empty() ? this : position < fields_.size() ? fields_[position] : nullptr;
+}
+
 Alphabet Collation::alphabet() const {
-  if (!by_bytes()) return Alphabet::kIcu;
-  const bool ascii = oid_ == kCCollation || oid_ == kPosixCollation || oid_ == kUcsBasic;
-  return ascii ? Alphabet::kAscii : Alphabet::kUnicode;
+  if (provider() == CollationProvider::kIcu) return Alphabet::kIcu;
+  return is_c_locale(rules_.ctype) ? Alphabet::kAscii : Alphabet::kUnicode;
 }
 
 // ICU maps text as a whole: 'ß' becomes 'SS', and Turkish has an i of its own.
 std::string Collation::lower(std::string_view s) const {
-  if (by_bytes()) return lower_text(s, alphabet());
-  return change_case(s, [&](icu::UnicodeString& t) { t.toLower(icu::Locale(locale_.c_str())); });
+  if (alphabet() != Alphabet::kIcu) return lower_text(s, alphabet());
+  return change_case(s, [&](icu::UnicodeString& t) { t.toLower(icu::Locale(locale().c_str())); });
 }
 std::string Collation::upper(std::string_view s) const {
-  if (by_bytes()) return upper_text(s, alphabet());
-  return change_case(s, [&](icu::UnicodeString& t) { t.toUpper(icu::Locale(locale_.c_str())); });
+  if (alphabet() != Alphabet::kIcu) return upper_text(s, alphabet());
+  return change_case(s, [&](icu::UnicodeString& t) { t.toUpper(icu::Locale(locale().c_str())); });
 }
 std::string Collation::capitalized(std::string_view s) const {
-  if (by_bytes()) return capitalized_text(s, alphabet());
+  if (alphabet() != Alphabet::kIcu) return capitalized_text(s, alphabet());
   return change_case(
-      s, [&](icu::UnicodeString& t) { t.toTitle(nullptr, icu::Locale(locale_.c_str())); });
-}
-
-const std::deque<Collation>& all_collations() {
-  static const std::deque<Collation> all = [] {
-    std::deque<Collation> list;
-    using P = CollationProvider;
-    list.emplace_back(kDefaultCollation, "default", P::kDefault, "");
-    list.emplace_back(kCCollation, "C", P::kLibc, "C");
-    list.emplace_back(kPosixCollation, "POSIX", P::kLibc, "POSIX");
-    list.emplace_back(kUcsBasic, "ucs_basic", P::kLibc, "C");
-    list.emplace_back(kCUtf8, "C.utf8", P::kLibc, "C.utf8");
-    // The root's rules, then one collation a locale, as initdb makes them.
-    Oid oid = kFirstIcu;
-    for (int32_t i = -1; i < uloc_countAvailable(); ++i) {
-      char tag[ULOC_FULLNAME_CAPACITY];
-      UErrorCode error = U_ZERO_ERROR;
-      uloc_toLanguageTag(i < 0 ? "" : uloc_getAvailable(i), tag, sizeof tag, 1, &error);
-      if (U_SUCCESS(error)) list.emplace_back(oid++, std::string(tag) + "-x-icu", P::kIcu, tag);
-    }
-    return list;
-  }();
-  return all;
-}
-
-const Collation* find_collation(Oid oid) {
-  for (const Collation& c : all_collations())
-    if (c.oid() == oid) return &c;
-  return nullptr;
-}
-
-const Collation* find_collation(std::string_view name) {
-  for (const Collation& c : all_collations())
-    if (c.name() == name) return &c;
-  return nullptr;
+      s, [&](icu::UnicodeString& t) { t.toTitle(nullptr, icu::Locale(locale().c_str())); });
 }
 
 }  // namespace quorate::sql

@@ -33,6 +33,8 @@
 
 namespace quorate::sql {
 
+class Collation;
+
 namespace oid {
 inline constexpr Oid kInvalid = 0;
 inline constexpr Oid kBool = 16, kBytea = 17, kChar = 18, kName = 19, kInt8 = 20, kInt2 = 21,
@@ -73,6 +75,9 @@ inline constexpr Oid kTimestampArray = 1115, kDateArray = 1182, kTimeArray = 118
 struct Type {
   Oid oid = oid::kUnknown;
   int32_t typmod = -1;
+  // Only the type of a key has one: the collation by which an index, a join or a grouping encodes
+  // and compares its text (collation.h). Null: bytes decide. It is not stored.
+  const Collation* order = nullptr;
   friend bool operator==(const Type&, const Type&) = default;
   template <class Archive>
   void serialize(Archive& a) {

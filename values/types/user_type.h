@@ -29,6 +29,7 @@ using EnumLabels = std::shared_ptr<const std::vector<EnumLabel>>;  // in order
 struct RowField {
   std::string name;
   Type type;
+  Oid collation = 0;  // 0: that of its type
 };
 using RowFields = std::vector<RowField>;
 
@@ -50,6 +51,8 @@ class TypeCatalog {
   virtual std::optional<RowFields> fields(Oid type) const = 0;
   // The type below all domains.
   virtual std::optional<Type> base(Oid domain) const = 0;
+  // As name(), of a collation that CREATE COLLATION has made.
+  virtual std::string collation_name(Oid) const { return {}; }
   // One made by CREATE CAST, without its `fn`.
   virtual std::optional<CastInfo> cast(Oid, Oid) const { return std::nullopt; }
   // What a regconfig or regdictionary stands for that is not built in. Null: there is none.

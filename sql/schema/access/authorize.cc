@@ -24,6 +24,7 @@ class Authorizer {
   Status operator()(const ChangeTablespace&) const { return {}; }     // likewise
   Status operator()(const ChangeStatistics&) const { return {}; }     // likewise
   Status operator()(const SearchChange&) const { return {}; }         // likewise
+  Status operator()(const CollationChange&) const { return {}; }      // likewise
   Status operator()(const PublicationChange&) const { return {}; }    // likewise
   Status operator()(const ReplaceSubscription&) const { return {}; }  // likewise
   Status operator()(const DropTemporary&) const { return {}; }

@@ -26,6 +26,7 @@ void sort_terms(Terms* terms);  // and keep one of each
 struct TermColumn {
   size_t position = 0;  // in the index
   Oid type = 0;
+  const Collation* order = nullptr;  // see Type::order
 
   uint64_t seed() const;
   uint64_t hashed(BytesView text) const { return extend_term(seed(), text) >> 1; }
