@@ -174,7 +174,6 @@ class KvNode {
   bool started_ = false;
   bool failed_ = false;
   bool departing_ = false;
-  uint64_t drains_ended_ = 0;   // stops the drains that began before
   bool leaves_leases_ = false;  // told as draining, since its clock is out
   // In the order in which each needs the ones before; the destructor says how they go.
   std::unique_ptr<range::Cluster> cluster_;

@@ -94,6 +94,8 @@ class Network {
   virtual Result<std::unique_ptr<Listener>> listen_stream(const std::string& address) = 0;
   virtual Task<Result<std::unique_ptr<Stream>>> connect_stream(std::string address,
                                                                CancelToken token) = 0;
+  // Where the peer's connection really comes from; address() is only what the peer says of itself.
+  virtual std::string source_address(PeerId peer) const { return address(peer); }
 };
 
 }  // namespace quorate::runtime

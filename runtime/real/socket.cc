@@ -83,6 +83,12 @@ Status socket_error(std::string_view what, int error) {
                      sqlstate::kConnectionFailure);
 }
 
+std::string socket_peer_address(int fd) {
+  tcp::endpoint peer;
+  auto size = static_cast<socklen_t>(peer.capacity());
+  return ::getpeername(fd, peer.data(), &size) == 0 ? endpoint_text(peer) : "unknown";
+}
+
 void set_no_delay(int fd) {
   int on = 1;
   ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);

@@ -33,6 +33,7 @@ class Acceptor {
 Task<Result<Fd>> connect_to(Reactor* reactor, std::string address, CancelToken token,
                             Instant deadline);
 
+std::string socket_peer_address(int fd);  // HOST:PORT, or "unknown"
 void set_no_delay(int fd);
 // Breaks the connection when what was sent is not acknowledged for that long. Without it a peer
 // that was cut off is silent for minutes after the cut has healed, as TCP's retries are far apart

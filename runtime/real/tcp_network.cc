@@ -102,6 +102,7 @@ class TcpNetwork::Connection final : public IoHandler {
     take_encrypted({});
   }
   bool is_open() const { return fd_.valid(); }
+  std::string remote_address() const { return socket_peer_address(fd_.get()); }
 
   // Bytes sent, 0 when the socket is full; an error breaks the connection.
   size_t send(const iovec* parts, size_t count) {
@@ -410,6 +411,11 @@ PeerId TcpNetwork::peer(const std::string& address) {
 std::string TcpNetwork::address(PeerId peer) const {
   CHECK(peer >= 1 && peer <= peers_.size());
   return peers_[peer - 1]->address;
+}
+
+std::string TcpNetwork::source_address(PeerId peer) const {
+  const Connection* connection = connection_to(peer);
+  return connection != nullptr ? connection->remote_address() : "unknown";
 }
 
 void TcpNetwork::receive(Channel channel, MessageHandler handler) {

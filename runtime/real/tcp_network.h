@@ -45,6 +45,7 @@ class TcpNetwork : public Network {
   Status listen(const std::string& address, const std::string& advertised) override;
   PeerId peer(const std::string& address) override;
   std::string address(PeerId peer) const override;
+  std::string source_address(PeerId peer) const override;
   void send(PeerId to, Channel channel, Bytes payload) override;
   size_t queued_bytes(PeerId to) const override;
   void send_large(PeerId to, Channel channel, Bytes payload) override;
