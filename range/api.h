@@ -23,6 +23,7 @@
 // Between nodes these structs travel as the messages of range/api.proto; local calls pass them.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -214,6 +215,7 @@ struct GetView {
   LockScope scope = LockScope::kAll;
   ColumnSet free_slots = 0;
   bool follows = false;
+  const ScanProgram* program = nullptr;
 };
 
 struct GetRequest {
@@ -229,10 +231,15 @@ struct GetRequest {
   // Of one row with an exclusive lock: it may be given as a commit that has released its lock early
   // leaves it (safety: follows-in-log).
   bool follows = false;
-  GetView view() const { return {keys, columns, lock, wait, scope, free_slots, follows}; }
+  // Not with a lock. A row that it removes or aggregates is given as absent.
+  std::shared_ptr<const ScanProgram> program = {};
+  GetView view() const {
+    return {keys, columns, lock, wait, scope, free_slots, follows, program.get()};
+  }
   template <class A>
   void serialize(A& a) {
-    a(keys, columns, lock, wait, scope, free_slots, follows);
+    a(keys, columns, lock, wait, scope, free_slots, follows,
+      proto::since(kScanExpressions, program));
   }
 };
 struct GetResponse {
@@ -242,9 +249,10 @@ struct GetResponse {
   // above it.
   Timestamp floor;
   bool proposed = false;  // see GetRequest::follows: the row may still be lost, and is only a guess
+  std::optional<ScanSummary> summary = {};  // of the request's program
   template <class A>
   void serialize(A& a) {
-    a(rows, floor, proposed);
+    a(rows, floor, proposed, proto::since(kScanExpressions, summary));
   }
 };
 
@@ -259,18 +267,23 @@ struct ScanRequest {
   bool keys_only = false;
   std::optional<ScanProgram> program;  // not with a lock
   bool with_deleted = false;           // not with a lock: tombstones come as rows with empty values
+  bool wants_cuts = false;             // see ScanResponse::cuts
+  bool is_piece = false;  // the span lies between two cuts, so its program may consume more rows
   template <class A>
   void serialize(A& a) {
-    a(span, reverse, rows_max, bytes_max, columns, lock, wait, keys_only, program, with_deleted);
+    a(span, reverse, rows_max, bytes_max, columns, lock, wait, keys_only, program, with_deleted,
+      proto::since(kScanExpressions, wants_cuts), proto::since(kScanExpressions, is_piece));
   }
 };
 struct ScanResponse {
   RowSet rows;                         // in the scan's direction
   std::optional<KeySpan> resume;       // what is still to be read; nullopt: all was read
   std::optional<ScanSummary> summary;  // of the request's program
+  // Ascending keys inside `resume`. About one response's work lies between two of them.
+  std::vector<Bytes> cuts = {};
   template <class A>
   void serialize(A& a) {
-    a(rows, resume, summary);
+    a(rows, resume, summary, proto::since(kScanExpressions, cuts));
   }
 };
 

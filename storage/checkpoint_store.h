@@ -14,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "base/bytes.h"
@@ -22,6 +23,10 @@
 
 namespace quorate::storage {
 
+struct StoredRecord {
+  BytesView key, value;
+};
+
 class CheckpointCursor {
  public:
   virtual ~CheckpointCursor() = default;
@@ -29,6 +34,9 @@ class CheckpointCursor {
   virtual bool seek_before(
       BytesView key) = 0;  // last key < key; an empty key means the last of all
   virtual bool next() = 0;
+  // Gives some of the records after the present one, and stands on the last of them. They live as
+  // long as the reader. Zero: it has not moved, and next() tells what follows.
+  virtual size_t next_records(std::span<StoredRecord>) { return 0; }
   virtual bool prev() = 0;
   virtual bool valid() const = 0;
   virtual BytesView key()

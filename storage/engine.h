@@ -8,10 +8,14 @@
 // One executor; apply() and reads never wait.
 #pragma once
 
+#include <absl/functional/any_invocable.h>
+
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/planted.h"
@@ -25,6 +29,10 @@
 #include "storage/log_store.h"
 #include "storage/write_batch.h"
 
+namespace quorate::runtime {
+class Event;
+}
+
 namespace quorate::storage {
 
 class ChangedKeys;
@@ -37,6 +45,11 @@ struct Version {
   BytesView value;  // lives as long as the view it came from
 };
 
+struct RowRef {
+  BytesView key, value;
+  Timestamp ts;
+};
+
 // Iterates the rows of a span as of `ts`, newest version at or below it, deleted ones skipped.
 class RowIterator {
  public:
@@ -46,6 +59,13 @@ class RowIterator {
   virtual BytesView key() const = 0;
   virtual Timestamp ts() const = 0;
   virtual BytesView value() const = 0;
+  // Gives the present row and some that follow, and moves past them. They live until the next call.
+  // It stops early after large rows (storage/row_weight.h). Zero: the iterator is not valid().
+  virtual size_t take(std::span<RowRef> out) {
+    size_t count = 0;
+    for (; count < out.size() && valid(); next()) out[count++] = {key(), value(), ts()};
+    return count;
+  }
   // Corrupt stored bytes end the iteration with this.
   virtual Status status() const = 0;
 };
@@ -80,6 +100,14 @@ class ReadView {
   virtual ~ReadView() = default;
   // The newest version at or below ts, a tombstone included; nullopt: none that is known.
   virtual Result<std::optional<Version>> get(BytesView key, Timestamp ts) = 0;
+  // As get() for each key. It is faster, most of all where the keys ascend.
+  virtual Status get_each(std::span<const Bytes> keys, Timestamp ts,
+                          std::span<std::optional<Version>> out) {
+    for (size_t i = 0; i < keys.size(); ++i) {
+      ASSIGN_OR_RETURN(out[i], get(keys[i], ts));
+    }
+    return Status();
+  }
   // The newest version of all.
   virtual Result<std::optional<Version>> newest(BytesView key) = 0;
   // The same for a caller that needs no value, and has read the row at `seen`. A large row that is
@@ -182,6 +210,16 @@ class Engine {
   // The same without making one: valid until the caller waits or anything is applied. What it gives
   // lives as long.
   virtual ReadView& view_now() = 0;
+  // Calls `work` on a helper thread, with an iterator over the rows as they are now, while the store
+  // goes on applying (safety: detached-scan). `work` owns all that it touches, `options.uncertain`
+  // included. The event is set when it has ended. Null: nothing is done, because every thread for
+  // this is busy.
+  using DetachedWork = absl::AnyInvocable<void(RowIterator&)>;
+  virtual std::shared_ptr<runtime::Event> read_detached(const RowIteratorOptions&, DetachedWork) {
+    return nullptr;
+  }
+  // Until read_detached() may succeed, the token is cancelled, or the deadline has come.
+  virtual runtime::Task<void> wait_to_detach(runtime::CancelToken, runtime::Instant) { co_return; }
   // Asked once for each request, also under the store lock. Null while reads find their pages in memory.
   virtual Prefetcher* prefetcher_if_cold() { return nullptr; }
 
@@ -254,6 +292,10 @@ class Engine {
   virtual SpanStats span_stats(const KeySpan& span) = 0;
   // A key that halves the span by bytes; empty when there is none inside.
   virtual Bytes middle_key(const KeySpan& span) = 0;
+  // Up to `count` ascending keys inside the span, from its start on, about `rows` rows apart.
+  virtual std::vector<Bytes> cut_keys(const KeySpan&, uint64_t /*rows*/, size_t /*count*/) {
+    return {};
+  }
 
   virtual Space space() const = 0;
   // Non-null once the store must stop (failed sync, corruption); further calls fail.

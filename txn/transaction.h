@@ -90,6 +90,20 @@ struct ReadOptions {
   bool follows = false;
   // A read without a lock that needs another node is postponed: see fetch_postponed().
   bool may_postpone = false;
+  // Of a plain read: for the leaseholder, if the transaction has no buffered write in its way. Rows
+  // may come back unfiltered. The others are in `*summary`, which starts empty, and a get gives them
+  // as absent. try_scan() does not use these.
+  const range::ScanProgram* program = nullptr;
+  range::ScanSummary* summary = nullptr;
+  // The caller ignores rows that fail one of these, so they may come, change and go. Of a get: it has
+  // asked for all rows between its keys that pass them, or will have.
+  const std::vector<range::ColumnTest>* tests = nullptr;
+};
+
+// A key at which the rest of a scan can be divided, so that its pieces are read at the same time.
+struct ScanCut {
+  Bytes key;
+  bool ends_piece = false;  // what lies before it, back to the last cut, is about one chunk's work
 };
 
 struct ScanOptions : ReadOptions {
@@ -99,12 +113,9 @@ struct ScanOptions : ReadOptions {
       0;  // of one chunk; 0: as many as the limits allow. A hint: the caller's LIMIT
   bool keys_only = false;
   bool with_deleted = false;  // of a read of the past: see range::ScanRequest
-  // For the leaseholder, if the transaction has no buffered write in its way. Rows may come back
-  // unfiltered; the others are in `*summary`, which starts empty. Only scan() uses these.
-  const range::ScanProgram* program = nullptr;
-  range::ScanSummary* summary = nullptr;
-  // The caller ignores rows that fail one of these, so they may come, change and go.
-  const std::vector<range::ColumnTest>* tests = nullptr;
+  // If given, scan() may put ascending cuts of its `*rest` there. Not in reverse, nor with a lock.
+  std::vector<ScanCut>* cuts = nullptr;
+  bool is_piece = false;  // the span ends at a cut with `ends_piece`
 };
 
 // What EXPLAIN ANALYZE tells.

@@ -93,6 +93,8 @@ struct Effects {
   TxnId runs_ended;    // a finished transaction that has no run here any more
 };
 
+class ScanOutput;  // range/eval/scan_output.h
+
 // How far a long read has come.
 struct Progress {
   bool begun = false;
@@ -100,7 +102,11 @@ struct Progress {
   size_t index = 0;
   size_t rows = 0;
   size_t steps = 0;
-  std::vector<Bytes> keys = {};  // those from `index` on are still to be read
+  std::vector<Bytes> keys = {};              // those from `index` on are still to be read
+  std::shared_ptr<ScanOutput> scanned = {};  // of a scan that has paused
+  // After kYield. The event is set when a helper thread has done the scan's next step.
+  std::shared_ptr<runtime::Event> detached = {};
+  bool awaits_helper = false;  // no such thread was free
 };
 
 struct Evaluation {
@@ -114,6 +120,7 @@ struct Evaluation {
   storage::ReadView* view = nullptr;
   // Where a plain read runs beside others: to be held for any use of state.reads or state.locks.
   Mutex* reads_mutex = nullptr;
+  bool may_detach = false;  // the caller follows kYield with await_next_step()
 
   storage::WriteBatch writes;
   Timestamp write_ts;  // no write of the batch lies below it; zero: it writes no version

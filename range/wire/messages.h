@@ -161,7 +161,8 @@ constexpr Isolation last_value(Isolation) { return Isolation::kReadCommitted; }
 constexpr LockMode last_value(LockMode) { return LockMode::kExclusive; }
 constexpr WaitPolicy last_value(WaitPolicy) { return WaitPolicy::kPeek; }
 constexpr LockScope last_value(LockScope) { return LockScope::kExtent; }
-constexpr ValueForm last_value(ValueForm) { return ValueForm::kDecimal; }
+constexpr ValueForm last_value(ValueForm) { return ValueForm::kFloat; }
+constexpr ScanStepKind last_value(ScanStepKind) { return ScanStepKind::kChoose; }
 constexpr PartialFunction last_value(PartialFunction) { return PartialFunction::kMax; }
 constexpr TxnStatus last_value(TxnStatus) { return TxnStatus::kAborted; }
 constexpr CommitKind last_value(CommitKind) { return CommitKind::kStage; }

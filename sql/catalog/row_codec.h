@@ -83,6 +83,11 @@ class RowCodec {
   virtual Status decode_index(size_t index, BytesView key, BytesView value,
                               std::span<const uint32_t> wanted, std::span<Datum> row) const = 0;
   virtual bool index_covers(size_t index, std::span<const uint32_t> wanted) const = 0;
+  // The step by which a leaseholder reads that column from an entry of the index. Nothing if the entry
+  // lacks it, or has it where a leaseholder can't find it.
+  virtual std::optional<range::ScanStep> scan_step(size_t /*index*/, uint32_t /*position*/) const {
+    return std::nullopt;
+  }
   // "Key (a, lower(b))=(1, x)" of an entry of any index, for errors.
   virtual std::string describe_key(size_t index, BytesView key, BytesView value,
                                    const IoContext& io) const = 0;

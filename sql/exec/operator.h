@@ -29,6 +29,8 @@ class Operator {
   virtual void skip(uint64_t /*rows*/) { UNREACHABLE("an operator that cannot skip rows"); }
   // Until open(), rows that come after `last` in this order may be left out.
   virtual void skip_beyond(const SortKey&, const Datum& /*last*/) {}
+  // Until open(), a row may be left out if so many others come strictly before it in this order.
+  virtual void keep_first(const SortKey&, uint64_t /*rows*/) {}
   // See Execution::read_ahead().
   virtual runtime::Task<Status> read_ahead() { co_return Status(); }
 
