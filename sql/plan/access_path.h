@@ -23,6 +23,8 @@ struct ColumnCondition {
   bool is_null = false;                  // IS NULL
   bool is_not_null = false;              // IS NOT NULL
   std::optional<SearchOperator> search;  // of a GIN index; `column` is an expression_column()
+  // Of a bound: its collation's order. Of an equality: the same, unless bytes decide it.
+  const Collation* order = nullptr;
   bool is_lower() const {
     return kind == ComparisonKind::kGreater || kind == ComparisonKind::kGreaterEqual;
   }
@@ -67,6 +69,7 @@ inline uint32_t expression_column(size_t index, size_t key) {
 struct IndexKey {
   uint32_t column = 0;  // as ColumnCondition's
   bool descending = false, nulls_first = false;
+  const Collation* order = nullptr;  // see Type::order
 };
 // The index's own keys. With `suffix`, those of the primary key follow, which order its ties.
 std::vector<IndexKey> index_keys(const TableDescriptor& table, size_t index, bool suffix);
@@ -78,6 +81,7 @@ struct PathWish {
     uint32_t column;
     bool descending;
     bool nulls_first;
+    const Collation* order = nullptr;  // see Type::order
   };
   std::vector<Order> order = {};
   double limit = 0;                 // rows wanted when known; 0: all
