@@ -54,4 +54,12 @@ class AttachedRows {
   ~AttachedRows() = default;
 };
 
+class TxnState;
+
+Status attached_is_read_only();
+// Reads for a transaction. `attached` is null on a server that has none; `rest` is null for a get.
+runtime::Task<Result<range::RowSet>> read_attached(AttachedRows* attached, TxnState* state,
+                                                   AttachedRead request, range::LockMode lock,
+                                                   KeySpan* rest, runtime::CancelToken cancel);
+
 }  // namespace quorate::txn

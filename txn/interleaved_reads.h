@@ -25,7 +25,7 @@ runtime::Task<Result<range::RowSet>> scan_interleaved(Transaction* txn, ScanOpti
 // The first stored key of `span`, or the last; empty: none.
 runtime::Task<Result<Bytes>> probe(Transaction* txn, KeySpan span, const ScanOptions* like);
 
-// In place, within one prefix. `Reader`: Transaction or Client.
+// In place, within one prefix. `Reader`: SpanScanner or Client.
 template <class Reader>
 bool try_scan_interleaved(Reader& reader, const ScanOptions& options, KeySpan* rest,
                           range::RowSet* out) {

@@ -3,12 +3,13 @@
 #include "base/mark.h"
 #include "range/interleaving.h"
 #include "runtime/fault_points.h"
+#include "txn/bulk_committer.h"
 #include "txn/committer.h"
+#include "txn/interleaved_reads.h"
 #include "txn/retry.h"
 
 namespace quorate::txn {
 
-using range::ReadSpan;
 using range::RowWrite;
 using range::TxnHeader;
 using runtime::CancelToken;
@@ -27,40 +28,33 @@ Task<void> then_set(Task<void> task, std::shared_ptr<runtime::Event> done) {
 }  // namespace
 
 TransactionImpl::TransactionImpl(NodeParts& node, TxnOptions options)
-    : options_(options),
-      channel_(node),
-      refresher_(channel_),
-      buffer_(node.options.buffer_bytes_max),
-      runs_(channel_),
-      reads_(limits::kTxnReadSpansMax, limits::kTxnReadBytesMax),
-      checks_(limits::kTxnReadSpansMax, limits::kTxnReadBytesMax) {
-  if (options_.as_of) options_.read_only = true;
-  channel_.lock_timeout_ms = options_.lock_timeout_ms;
-  channel_.obstacle = options_.obstacle;
-  channel_.read_from = options_.read_from;
+    : state_(node, options), channel_(node), buffer_(node.options.buffer_bytes_max) {
+  channel_.lock_timeout_ms = state_.options.lock_timeout_ms;
+  channel_.obstacle = state_.options.obstacle;
+  channel_.read_from = state_.options.read_from;
   TxnHeader& h = channel_.header;
-  h.isolation = options_.isolation;
+  h.isolation = state_.options.isolation;
   h.coordinator = node.options.node;
   h.coordinator_incarnation = node.options.incarnation;
   begin_attempt();
   // Ranges know a read of the past by this order.
-  h.began = options_.as_of ? std::max(node.sender.clock().now(), h.read_ts.next()) : h.read_ts;
-  if (options_.began) h.began = options_.began;
+  h.began =
+      state_.options.as_of ? std::max(node.sender.clock().now(), h.read_ts.next()) : h.read_ts;
+  if (state_.options.began) h.began = state_.options.began;
   int64_t offset = node.sender.clock().max_offset_micros();
-  h.uncertainty = options_.as_of ? h.read_ts : h.read_ts.add_micros(offset);
+  h.uncertainty = state_.options.as_of ? h.read_ts : h.read_ts.add_micros(offset);
   // A commit takes the least timestamp that it can, often the one just above this snapshot.
-  if (!options_.as_of && options_.isolation != Isolation::kReadCommitted)
-    channel_.observe_own_clock_at_read();
+  if (!state_.options.as_of && !state_.is_read_committed()) channel_.observe_own_clock_at_read();
   node.counters.begun.add();
 }
 
 // Open, or cut off in the middle of a commit: then what was staged is finished by whoever meets it.
 TransactionImpl::~TransactionImpl() {
   channel_.node().open.erase(channel_.header.id);
-  if (state_ == State::kEnded || (locked_ranges_.empty() && !runs_.active())) return;
+  if (state_.is(Phase::kEnded) || (!locks_.any() && !bulk_.has_runs())) return;
   NodeParts& node = channel_.node();
-  TxnEnd end = end_of({}, {}, {});
-  if (runs_.active() && state_ != State::kCommitting) {
+  TxnEnd end = take_end();
+  if (bulk_.has_runs() && !state_.is(Phase::kCommitting)) {
     MARK("txn: a transaction with runs is cut off");
     node.background.spawn(abandon_runs(&node, std::move(end)));
     return;
@@ -85,39 +79,8 @@ void TransactionImpl::begin_attempt() {
   } while (!h.id);
   node.open.emplace(h.id, &h);
   h.anchor.clear();
-  const uint64_t era = node.sender.clock().era();
-  h.read_ts = options_.as_of ? *options_.as_of : node.sender.clock().now();
-  if (std::exchange(clock_era_, era) != era) {
-    // What the first attempt took for its real time was wrong.
-    h.uncertainty = h.read_ts.add_micros(node.sender.clock().max_offset_micros());
-    channel_.forget_observed();
-  }
-  state_ = State::kOpen;
-  failure_ = Status();
-}
-
-Status TransactionImpl::usable(bool writes) {
-  CHECK(state_ == State::kOpen || state_ == State::kFailed);
-  if (state_ == State::kFailed) return failure_;
-  if (clock_era_ != channel_.node().sender.clock().era() && !options_.as_of) {
-    MARK("txn: a transaction began by a wrong clock");
-    return fail(clock_was_wrong());
-  }
-  if (writes && options_.read_only) {
-    return Status(StatusCode::kFailedPrecondition, sqlstate::kReadOnlySqlTransaction,
-                  "cannot write in a read-only transaction");
-  }
-  return Status();
-}
-
-Status TransactionImpl::fail(Status status) {
-  if (status.code() == StatusCode::kAborted && state_ == State::kOpen) {
-    state_ = State::kFailed;
-    failure_ = status;
-    channel_.node().counters.aborted.add();
-    if (ticket_.admitted()) channel_.node().admission.note_end(false);
-  }
-  return status;
+  snapshot_.begin_attempt();
+  state_.reopen();
 }
 
 // Those that can't be refused for what they read do not crowd anybody.
@@ -126,10 +89,10 @@ static bool may_crowd(const TxnOptions& options) {
 }
 
 Task<Status> TransactionImpl::admit(CancelToken token) {
-  if (!may_crowd(options_) || ticket_.admitted()) co_return Status();
+  if (!may_crowd(state_.options) || state_.ticket.admitted()) co_return Status();
   NodeParts& node = channel_.node();
   bool waited = false;
-  Status s = co_await node.admission.enter(&ticket_, token, &waited, &node.sender.executor());
+  Status s = co_await node.admission.enter(&state_.ticket, token, &waited, &node.sender.executor());
   runtime::Env& env = node.sender.env();
   if (s.ok() && runtime::fires(env.faults, runtime::FaultPoint::kLateAdmission)) {
     const runtime::Duration turn = std::chrono::milliseconds(env.random->below(500));
@@ -138,128 +101,113 @@ Task<Status> TransactionImpl::admit(CancelToken token) {
   }
   if (!s.ok() || !waited) co_return s;
   if (channel_.trace) channel_.trace->admitted();
-  // Nothing has been read yet.
-  TxnHeader& h = channel_.header;
-  clock_era_ = node.sender.clock().era();
-  h.read_ts = node.sender.clock().now();
-  h.uncertainty = h.read_ts.add_micros(node.sender.clock().max_offset_micros());
+  snapshot_.begin_now();
   co_return Status();
 }
 
-void TransactionImpl::begin_statement() {
-  CHECK(state_ == State::kOpen || state_ == State::kFailed);
-  ticket_.touch();
+void TransactionImpl::open_statement() {
+  CHECK(state_.is(Phase::kOpen) || state_.is(Phase::kFailed));
+  state_.ticket.touch();
   channel_.forget_obstacle();
   channel_.header.own.upto = buffer_.begin_statement();
-  loading_ = false;
+  bulk_.end_load();
   statement_seen_ = false;
+}
+
+void TransactionImpl::begin_statement() {
+  open_statement();
   statement_retries_ = 0;
-  if (options_.isolation == Isolation::kReadCommitted) renew_snapshot();
+  if (state_.is_read_committed()) snapshot_.renew();
 }
 
 void TransactionImpl::renew_snapshot() {
-  if (options_.as_of) return;
-  CHECK(options_.isolation == Isolation::kReadCommitted || !suspended_.empty() ||
+  CHECK(state_.options.as_of || state_.is_read_committed() || snapshot_.is_suspended() ||
         (stats().requests == 0 && !has_writes()));
-  if (!suspended_.empty() && !suspended_.back())
-    suspended_.back() =
-        Snapshot{snapshot_taken_, channel_.header.read_ts, channel_.header.uncertainty,
-                 clock_era_,      std::move(reads_),       channel_.exchange_observed({})};
-  // Each statement is bound in real time to what was committed before it.
-  runtime::Hlc& clock = channel_.node().sender.clock();
-  clock_era_ = clock.era();
-  snapshot_taken_ = channel_.header.read_ts = clock.now();
-  channel_.header.uncertainty = channel_.header.read_ts.add_micros(clock.max_offset_micros());
-  channel_.forget_observed();
-  reads_.clear();
+  snapshot_.renew();
 }
 
 void TransactionImpl::keep_reads_as_checks() {
-  CHECK(!suspended_.empty() && suspended_.back());
-  for (ReadSpan& read : reads_.reads()) note_check(std::move(read));
-  checked_at_.forward(channel_.header.read_ts);
+  CHECK(snapshot_.is_renewed_inside());
+  tracker_.keep_reads_as_checks();
+}
+
+void TransactionImpl::note_results_seen() {
+  snapshot_.note_results_seen();
+  statement_seen_ = true;
+}
+
+void TransactionImpl::fix_read_timestamp() {
+  CHECK(state_.options.read_only);
+  state_.options.as_of = channel_.header.uncertainty = channel_.header.read_ts;
 }
 
 void TransactionImpl::move_as_of(Timestamp to) {
-  CHECK(options_.as_of && to >= *options_.as_of);
+  CHECK(state_.options.as_of && to >= *state_.options.as_of);
   TxnHeader& h = channel_.header;
-  options_.as_of = h.uncertainty = h.read_ts = to;
+  state_.options.as_of = h.uncertainty = h.read_ts = to;
   h.began.forward(to.next());
 }
 
+Task<Status> TransactionImpl::observe_all_nodes() {
+  CO_RETURN_IF_ERROR(state_.usable(false));
+  if (!snapshot_.may_observe()) co_return Status();
+  co_return co_await snapshot_.observe(Snapshot::all_tables());
+}
+
 void TransactionImpl::set_trace(std::shared_ptr<Trace> trace) {
-  if (trace && !options_.as_of)
+  if (trace && !state_.options.as_of)
     trace->uncertainty_micros = channel_.node().sender.clock().max_offset_micros();
-  if (trace && options_.read_from == range::ReadFrom::kFollowedReplica && !trace->staleness_micros)
+  if (trace && state_.options.read_from == range::ReadFrom::kFollowedReplica &&
+      !trace->staleness_micros)
     trace->staleness_micros =
         channel_.node().sender.clock().peek().micros() - read_timestamp().micros();
   channel_.trace = std::move(trace);
 }
 
 void TransactionImpl::suspend_statement(bool own_writes) {
-  suspended_.emplace_back();
+  snapshot_.suspend();
   buffer_.suspend_statement(own_writes);
   channel_.header.own.upto = buffer_.statement();
 }
 
 void TransactionImpl::resume_statement() {
-  if (suspended_.empty()) return;
+  if (!snapshot_.is_suspended()) return;
   buffer_.resume_statement();
   channel_.header.own.upto = buffer_.statement();
-  loading_ = false;
-  if (std::optional<Snapshot>& outer = suspended_.back()) {
-    inner_read_ts_ =
-        std::max(inner_read_ts_, std::exchange(channel_.header.read_ts, outer->read_ts));
-    snapshot_taken_ = outer->taken;
-    channel_.header.uncertainty = outer->uncertainty;
-    clock_era_ = outer->clock_era;
-    reads_ = std::move(outer->reads);
-    channel_.exchange_observed(std::move(outer->observed));
-  }
-  suspended_.pop_back();
+  bulk_.end_load();
+  snapshot_.resume();
 }
 
 bool TransactionImpl::can_restart(const Status& failure) const {
-  return failure.code() == StatusCode::kAborted && state_ == State::kFailed && !seen_ &&
-         !has_guessed() && !buffer_.has_savepoints() && !runs_.active() && !options_.as_of &&
-         restarts_ < kRestartsMax && !channel_.token.cancelled();
+  return failure.code() == StatusCode::kAborted && state_.is(Phase::kFailed) &&
+         !snapshot_.results_seen() && !has_guessed() && !buffer_.has_savepoints() &&
+         !bulk_.has_runs() && !state_.options.as_of && restarts_ < kRestartsMax &&
+         !channel_.token.cancelled();
 }
 
 bool TransactionImpl::can_retry_statement(const Status& failure) const {
-  if (options_.isolation != Isolation::kReadCommitted || options_.as_of ||
-      statement_retries_ >= kRestartsMax || channel_.token.cancelled())
+  if (!state_.is_read_committed() || state_.options.as_of || statement_retries_ >= kRestartsMax ||
+      channel_.token.cancelled())
     return false;
-  if (failure.ok()) return state_ == State::kOpen;
+  if (failure.ok()) return state_.is(Phase::kOpen);
   // A failure among runs may have left earlier statements' writes half sent.
-  return failure.code() == StatusCode::kAborted && state_ == State::kFailed && !commit_tried_ &&
-         !lock_lost_ && failure.sqlstate() == sqlstate::kSerializationFailure && !statement_seen_ &&
-         !runs_.active();
+  return failure.code() == StatusCode::kAborted && state_.is(Phase::kFailed) && !commit_tried_ &&
+         !locks_.one_was_lost() && failure.sqlstate() == sqlstate::kSerializationFailure &&
+         !statement_seen_ && !bulk_.has_runs();
 }
 
 void TransactionImpl::retry_statement() {
   MARK("txn: a statement is run again");
-  CHECK(can_retry_statement(failure_));
-  undo_runs_above(buffer_.statement());
+  CHECK(can_retry_statement(state_.failure()));
+  bulk_.undo_above(buffer_.statement());
   buffer_.undo_statement();
-  if (snapshot_taken_) {
-    checks_.forget_from(snapshot_taken_);
-    savepoint_log_.forget_checks_from(snapshot_taken_);
-  }
-  state_ = State::kOpen;
-  failure_ = Status();
+  if (snapshot_.taken()) tracker_.forget_checks_from(snapshot_.taken());
+  state_.reopen();
   ++channel_.stats.retries;
   channel_.node().counters.restarts.add();
-  const uint64_t retries = statement_retries_ + 1;
-  const Timestamp uncertainty = channel_.header.uncertainty;
-  const uint64_t era = clock_era_;
-  TxnChannel::Observed observed = channel_.exchange_observed({});
-  begin_statement();
-  statement_retries_ = retries;
-  // The client's real time is still that of the first attempt. With a new uncertainty each time, a
-  // statement that reads several busy nodes would never end.
-  if (era != clock_era_) return;
-  channel_.header.uncertainty = std::max(uncertainty, channel_.header.read_ts);
-  channel_.exchange_observed(std::move(observed));
+  ++statement_retries_;
+  open_statement();
+  snapshot_.renew_for_retry();
 }
 
 // A record of the old id may say ABORTED for good, so the next attempt has a new one; locks of the
@@ -267,11 +215,10 @@ void TransactionImpl::retry_statement() {
 // victim again and again becomes the oldest.
 Task<Status> TransactionImpl::restart() {
   MARK("txn: a transaction is run again");
-  CHECK(can_restart(failure_));
+  CHECK(can_restart(state_.failure()));
   NodeParts& node = channel_.node();
-  if (!locked_ranges_.empty()) {
-    TxnEnd end = end_of({}, {}, {});
-    locked_ranges_.clear();
+  if (locks_.any()) {
+    TxnEnd end = take_end();
     co_await unlock(&node, std::move(end.header), std::move(end.locked));
   }
   Status s = co_await runtime::sleep_for(node.sender.executor(), backoff(restarts_, node.random),
@@ -281,14 +228,10 @@ Task<Status> TransactionImpl::restart() {
   ++channel_.stats.retries;
   node.counters.restarts.add();
   buffer_.clear();
-  runs_.clear();
-  reads_.clear();
-  checks_.clear();
-  locked_keys_.clear();
-  locked_rows_.clear();
-  locked_bytes_ = extent_locks_ = batched_reads_ = 0;
-  lock_lost_ = false;
-  floor_ = Timestamp();
+  bulk_.runs().clear();
+  tracker_.clear();
+  locks_.clear();
+  getter_.forget_locked_rows();
   commit_tried_ = false;
   // The client's real time is still that of the first attempt, and so are the clocks observed.
   begin_attempt();
@@ -298,45 +241,59 @@ Task<Status> TransactionImpl::restart() {
 
 Task<Status> TransactionImpl::advance(Timestamp to) {
   if (to <= channel_.header.read_ts) co_return Status();
-  CO_RETURN_IF_ERROR(usable(false));
-  if (options_.as_of) {
-    co_return fail(aborted("could not serialize access because the snapshot is too old")
-                       .with_detail("It was exported, so it can't move."));
+  CO_RETURN_IF_ERROR(state_.usable(false));
+  if (state_.options.as_of) {
+    co_return state_.fail(aborted("could not serialize access because the snapshot is too old")
+                              .with_detail("It was exported, so it can't move."));
   }
   (void)channel_.node().sender.clock().update(to);
-  if (options_.isolation == Isolation::kReadCommitted) reads_.clear();
-  co_return co_await raise(to);
+  if (state_.is_read_committed()) tracker_.reads().clear();
+  co_return co_await snapshot_.raise(to);
 }
 
-Task<Status> TransactionImpl::raise_for_read(Timestamp need) {
-  if (options_.fence != nullptr && need > channel_.header.read_ts) {
-    Status s = options_.fence->may_advance(channel_.header.read_ts, need);
-    if (!s.ok()) co_return fail(std::move(s));
+Task<Result<range::RowSet>> TransactionImpl::get(std::vector<Bytes> keys, ReadOptions options) {
+  if (any_attached(keys)) {
+    return read_attached(channel_.node().attached, &state_,
+                         {std::move(keys), options.caller_splits}, options.lock, nullptr,
+                         channel_.token);
   }
-  co_return co_await raise(need);
+  if (any_in_index_form(keys)) return get_interleaved(this, std::move(keys), options);
+  if (options.scope == LockScope::kExtent) locks_.limit_extent_locks(keys.size(), &options);
+  return getter_.get(std::move(keys), options);
 }
 
-Task<Status> TransactionImpl::raise(Timestamp need) {
-  for (int n = 0; n < kRaisesMax; ++n) {
-    if (need <= channel_.header.read_ts) co_return Status();
-    if (options_.as_of)
-      co_return internal_error("cannot advance the timestamp of a historical read");
-    uint64_t additions = reads_.additions();
-    if (!reads_.empty()) {
-      std::vector<ReadSpan> reads = reads_.reads();
-      Status s = co_await refresher_.prove(std::move(reads), need, channel_.token);
-      if (!s.ok()) co_return fail(std::move(s));
-      // A read beside us was answered at the old timestamp meanwhile: it must be proved too.
-      if (reads_.additions() != additions) {
-        MARK("txn: a read comes beside the proof of others");
-        continue;
-      }
-    }
-    reads_.advance(need);
-    channel_.header.read_ts.forward(need);
-    co_return Status();
+bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& options,
+                              range::RowSet* out) {
+  if (any_attached(keys)) return false;
+  if (!any_in_index_form(keys)) return getter_.try_get(keys, options, out);
+  if (!getter_.try_get(stored_keys(keys), options, out)) return false;
+  to_index_form(out);
+  return true;
+}
+
+Task<Result<range::RowSet>> TransactionImpl::scan(ScanOptions options, KeySpan* rest) {
+  NodeParts& node = channel_.node();
+  if (is_attached_key(options.span.start)) {
+    return read_attached(
+        node.attached, &state_,
+        {.span = std::move(options.span), .reverse = options.reverse, .rows_max = options.rows_max},
+        options.lock, rest, channel_.token);
   }
-  co_return fail(read_changed({}, need));
+  if (range::keys::in_index_form(options.span.start)) {
+    return scan_interleaved(this, std::move(options), rest, &node.sender.executor(),
+                            &sections_read_, node.options.bugs);
+  }
+  return scanner_.scan(std::move(options), rest);
+}
+
+bool TransactionImpl::try_scan(const ScanOptions& options, KeySpan* rest, range::RowSet* out) {
+  if (range::keys::in_index_form(options.span.start))
+    return try_scan_interleaved(scanner_, options, rest, out);
+  return !is_attached_key(options.span.start) && scanner_.try_scan(options, rest, out);
+}
+
+Status TransactionImpl::may_write(BytesView key) {
+  return is_attached_key(key) ? attached_is_read_only() : state_.usable(true);
 }
 
 Status TransactionImpl::put(BytesView key, BytesView value, ColumnSet changed,
@@ -344,115 +301,90 @@ Status TransactionImpl::put(BytesView key, BytesView value, ColumnSet changed,
   RETURN_IF_ERROR(may_write(key));
   if (range::keys::in_index_form(key))
     return buffer_.put(range::keys::stored_key(key), value, changed, base);
-  if (is_streamed(key)) return pile({key, value, false, false, base});
+  if (bulk_.is_streamed(key)) return bulk_.pile({key, value, false, false, base});
   return buffer_.put(key, value, changed, base);
 }
 
 Status TransactionImpl::remove(BytesView key, std::optional<Timestamp> base) {
   RETURN_IF_ERROR(may_write(key));
   if (range::keys::in_index_form(key)) return buffer_.remove(range::keys::stored_key(key), base);
-  if (is_streamed(key)) return pile({key, {}, true, false, base});
+  if (bulk_.is_streamed(key)) return bulk_.pile({key, {}, true, false, base});
   return buffer_.remove(key, base);
 }
 
+std::pair<Bytes, Bytes> TransactionImpl::taken() const {
+  return {range::keys::index_form(bulk_.runs().taken().first), bulk_.runs().taken().second};
+}
+
+Status TransactionImpl::load(BytesView key, BytesView value, bool must_be_absent) {
+  return load_row({key, value, false, must_be_absent, std::nullopt});
+}
+
+Status TransactionImpl::load_from(BytesView key, BytesView value, Timestamp base) {
+  return load_row({key, value, false, false, base});
+}
+
+Status TransactionImpl::load_row(storage::RunRow row) {
+  Bytes stored;
+  if (range::keys::in_index_form(row.key)) row.key = stored = range::keys::stored_key(row.key);
+  RETURN_IF_ERROR(may_write(row.key));
+  return bulk_.load(row);
+}
+
 uint64_t TransactionImpl::savepoint() {
-  CHECK(state_ == State::kOpen);
+  CHECK(state_.is(Phase::kOpen));
   return buffer_.savepoint();
 }
 
 Status TransactionImpl::rollback_to(uint64_t mark) {
-  CHECK(state_ == State::kOpen || (state_ == State::kFailed && !commit_tried_));
+  CHECK(state_.is(Phase::kOpen) || (state_.is(Phase::kFailed) && !commit_tried_));
   if (!channel_.node().options.bugs.has<"savepoint_keeps_writes">())
     RETURN_IF_ERROR(buffer_.rollback_to(mark));
-  undo_runs_above(mark);
+  bulk_.undo_above(mark);
   // What was read stays read: a conflict with it comes again at commit.
-  state_ = State::kOpen;
-  failure_ = Status();
+  state_.reopen();
   return Status();
 }
 
 void TransactionImpl::release(uint64_t mark) {
   buffer_.release(mark);
-  if (!buffer_.has_savepoints()) savepoint_log_.flush();
+  if (!buffer_.has_savepoints()) tracker_.savepoint_log().flush();
 }
 
 Task<void> TransactionImpl::unlock_since(uint64_t mark) {
   NodeParts& node = channel_.node();
-  range::UndoneLocks undone;
-  undone.spans = savepoint_log_.rollback_to(mark);
+  range::UndoneLocks undone = locks_.undo_since(mark);
   if (undone.spans.empty()) co_return;
-  undone.savepoint = node.options.bugs.has<"older_locks_released">() ? 0 : mark;
   undone.last = buffer_.next_sequence() - 1;  // later statements have higher numbers
-  for (const KeySpan& span : undone.spans) {
-    auto at = locked_keys_.lower_bound(span.start);
-    while (at != locked_keys_.end() && span.contains(at->first)) {
-      at->second.modes.rollback_to(undone.savepoint);
-      const bool released = at->second.mode() == LockMode::kNone;
-      if (released) locked_bytes_ -= at->first.size() + 64;
-      at = released ? locked_keys_.erase(at) : std::next(at);
-    }
-  }
   Task<void> unlocking = unlock_undone(&node, channel_.header, std::move(undone));
   co_await wait_at_most(kSavepointUnlockTimeout, std::move(unlocking));
-}
-
-// What a later snapshot has read may rest on the lock, as a sum of a locked parent's children does.
-Timestamp TransactionImpl::relied_on_since(const Locked& locked) const {
-  const bool relied_on = options_.isolation == Isolation::kReadCommitted &&
-                         locked.read_ts < std::max(channel_.header.read_ts, inner_read_ts_);
-  return relied_on ? locked.read_ts : Timestamp();
 }
 
 CommitWork TransactionImpl::commit_work() {
   CommitWork work;
   work.writes = buffer_.take_writes();
-  const auto write_of = [&work](BytesView key) -> RowWrite* {
-    auto at = std::lower_bound(work.writes.begin(), work.writes.end(), key,
-                               [](const RowWrite& w, BytesView k) { return w.key < k; });
-    return at != work.writes.end() && at->key == key ? &*at : nullptr;
-  };
   // The comparison of versions proves more than the refresh of a row would.
-  const auto written = [&](BytesView key) {
-    const RowWrite* write = write_of(key);
-    return write != nullptr && write->base;
-  };
-  bool serializable = options_.isolation == Isolation::kSerializable;
-  work.reads = (serializable ? reads_ : checks_).take(written);
-  for (const auto& [key, locked] : locked_keys_) {
-    const Timestamp locked_at = relied_on_since(locked);
-    // What was written comes from the row as it was locked, whatever a later statement has seen,
-    // or whether it looked. A key is one or the other: both would be staged, one over the other.
-    RowWrite* write = write_of(key);
-    if (write == nullptr) {
-      work.locked_reads.push_back(key);
-      work.reads_locked_at.push_back(locked_at.packed);
-    } else if (locked.mode() != LockMode::kKeyShared &&
-               !channel_.node().options.bugs.has<"half_row">()) {
-      write->base = locked.version;
-      write->locked_at = locked_at;
-    }
-  }
-  if (std::ranges::all_of(work.reads_locked_at, std::logical_not<>())) work.reads_locked_at.clear();
-  for (size_t i = 0; has_guessed() && i < work.writes.size(); ++i) {
-    work.writes[i].guess = guess_;
-    if (channel_.node().options.bugs.has<"guess_unverified">()) work.writes[i].base.reset();
-  }
-  work.releases_early = follows_ || has_guessed();
-  work.floor = floor_;
+  work.reads = tracker_.proved_at_commit().take([&work](BytesView key) {
+    const auto at = std::lower_bound(work.writes.begin(), work.writes.end(), key,
+                                     [](const RowWrite& w, BytesView k) { return w.key < k; });
+    return at != work.writes.end() && at->key == key && at->base;
+  });
+  locks_.add_to(&work);
+  guess_.add_to(&work);
   work.deadline = deadline_;
-  work.deadline.after.forward(checked_at_);
+  work.deadline.after.forward(tracker_.checked_at());
   return work;
 }
 
-TxnEnd TransactionImpl::end_of(Timestamp commit_ts, Timestamp attempt,
-                               std::vector<Bytes> keys) const {
+TxnEnd TransactionImpl::take_end(Timestamp commit_ts, Timestamp attempt, std::vector<Bytes> keys) {
   TxnEnd end;
   end.header = channel_.header;
   end.keys = std::move(keys);
-  for (const auto& [range, span] : locked_ranges_) end.locked.push_back(span);
+  end.locked = locks_.range_spans();
+  locks_.forget_ranges();
   end.commit_ts = commit_ts;
   end.attempt = attempt;
-  if (runs_.active()) end.runs = runs_.spans();
+  if (bulk_.has_runs()) end.runs = bulk_.runs().spans();
   return end;
 }
 
@@ -471,31 +403,30 @@ Task<void> TransactionImpl::end_behind(Task<void> task) {
 }
 
 Task<Status> TransactionImpl::commit() {
-  Status ready = usable(false);
+  Status ready = state_.usable(false);
   if (!ready.ok()) co_return ready;
   if (channel_.trace) channel_.trace->begins_commit();
   // The commit must come after all that any statement has read.
-  if (inner_read_ts_ > channel_.header.read_ts) begin_statement();
-  savepoint_log_.flush();
-  if (checked_at_ && options_.isolation == Isolation::kSerializable)
-    for (ReadSpan& read : checks_.reads()) reads_.add(std::move(read));
+  if (snapshot_.latest() > channel_.header.read_ts) begin_statement();
+  tracker_.prepare_commit();
   NodeParts& node = channel_.node();
-  bool bulk = runs_.active() || !runs_.empty() || buffer_.bytes() > node.options.spill_bytes;
+  bool bulk = bulk_.has_runs() || bulk_.has_piles() || buffer_.bytes() > node.options.spill_bytes;
   if (!bulk && buffer_.rows() > node.options.commit_rows_max) bulk = co_await commits_as_runs();
-  if (bulk && has_guessed()) co_return fail(aborted("the guessed row is too large"));
+  if (bulk && has_guessed()) co_return state_.fail(aborted("the guessed row is too large"));
   if (bulk) co_return co_await commit_bulk();
   CommitWork work = commit_work();
-  if (work.writes.empty() && has_guessed()) co_return fail(aborted("no write verifies the guess"));
+  if (work.writes.empty() && has_guessed())
+    co_return state_.fail(aborted("no write verifies the guess"));
   if (work.writes.empty()) {
     commit_ts_ = std::max(channel_.header.read_ts, deadline_.after.next());
     co_await rollback();  // lets locks go; there is nothing else
     co_return Status();
   }
   commit_tried_ = true;
-  state_ = State::kCommitting;
+  state_.enter(Phase::kCommitting);
   Committer committer(channel_, std::move(work));
   Status s = co_await committer.run();
-  state_ = State::kOpen;
+  state_.enter(Phase::kOpen);
   if (s.code() == StatusCode::kAmbiguous) {
     MARK("txn: a client is told of an unknown outcome");
     // Locks go; intents, if there are any, belong to whoever recovers the record.
@@ -505,55 +436,89 @@ Task<Status> TransactionImpl::commit() {
   }
   commit_ts_ = s.ok() ? committer.commit_ts() : Timestamp();
   if (committer.staged()) {
-    TxnEnd end = end_of(commit_ts_, committer.attempt(), committer.keys());
-    locked_ranges_.clear();
+    TxnEnd end = take_end(commit_ts_, committer.attempt(), committer.keys());
     Task<void> rest =
         s.ok() ? finish_commit(&node, std::move(end)) : finish_abort(&node, std::move(end));
     co_await end_behind(std::move(rest));
   } else if (s.ok()) {
-    std::erase_if(locked_ranges_,
-                  [&](const auto& locked) { return committer.unlocked(locked.second); });
+    locks_.forget_ranges([&](const KeySpan& span) { return committer.unlocked(span); });
   }
-  if (!s.ok()) {
-    (void)fail(s);
-    if (state_ == State::kOpen) {
-      state_ = State::kFailed;
-      failure_ = s;
-    }
+  if (!s.ok()) co_return state_.fail_commit(std::move(s));
+  node.counters.committed.add();
+  if (state_.ticket.admitted()) node.admission.note_end(true);
+  (void)node.sender.clock().update(commit_ts_);
+  co_await rollback();
+  co_return Status();
+}
+
+// An ordinary commit is evaluated in one step of the store, so one of many rows goes as runs. Those
+// commit at the present time. If reads have changed by now, only an ordinary commit can succeed.
+Task<bool> TransactionImpl::commits_as_runs() {
+  std::vector<range::ReadSpan> reads = tracker_.proved_at_commit().reads();
+  const Timestamp now = channel_.node().sender.clock().now();
+  const Status unchanged = co_await snapshot_.prove(std::move(reads), now);
+  MARK_IF(!unchanged.ok(), "txn: a large commit stays whole since its reads have changed");
+  co_return unchanged.ok();
+}
+
+Task<Status> TransactionImpl::commit_bulk() {
+  NodeParts& node = channel_.node();
+  Status sent = co_await bulk_.settle();
+  if (sent.ok() && !buffer_.empty()) sent = co_await bulk_.spill();
+  if (!sent.ok()) co_return state_.fail_commit(std::move(sent));
+  commit_tried_ = true;
+  state_.enter(Phase::kCommitting);
+  CommitWork work = commit_work();
+  std::vector<Bytes> staged_locks = work.locked_reads;
+  std::vector<range::RunRef> laid = bulk_.runs().laid();
+  // The runs keep others from these keys. So this proof only asks each of their ranges whether it
+  // still had all tombstones since `began` when it checked the bases (safety: online-fill).
+  for (size_t i = 0; state_.options.began && i < laid.size(); ++i)
+    work.reads.push_back({KeySpan::point(laid[i].first), state_.options.began});
+  BulkCommitter committer(channel_, std::move(work), std::move(laid));
+  Status s = co_await committer.run();
+  state_.enter(Phase::kOpen);
+  if (s.code() == StatusCode::kAmbiguous) {
+    // The record decides, and whoever meets the runs asks it.
+    node.counters.ambiguous.add();
+    runs_ended_ = true;
+    co_await rollback();
     co_return s;
   }
+  if (!s.ok()) co_return state_.fail_commit(std::move(s));
+  commit_ts_ = committer.commit_ts();
+  runs_ended_ = true;
+  TxnEnd end = take_end(commit_ts_, committer.attempt(), std::move(staged_locks));
+  co_await end_behind(finish_commit(&node, std::move(end)));
   node.counters.committed.add();
-  if (ticket_.admitted()) node.admission.note_end(true);
   (void)node.sender.clock().update(commit_ts_);
   co_await rollback();
   co_return Status();
 }
 
 bool TransactionImpl::try_commit() {
-  if (state_ != State::kOpen || has_writes() || has_locks() || has_guessed()) return false;
+  if (!state_.is(Phase::kOpen) || has_writes() || has_locks() || has_guessed()) return false;
   commit_ts_ = channel_.header.read_ts;
-  state_ = State::kEnded;
+  state_.enter(Phase::kEnded);
   channel_.node().open.erase(channel_.header.id);
-  ticket_.release();
+  state_.ticket.release();
   return true;
 }
 
 Task<void> TransactionImpl::rollback() {
-  if (state_ == State::kEnded) co_return;
-  CHECK(state_ != State::kCommitting);
-  state_ = State::kEnded;
+  if (state_.is(Phase::kEnded)) co_return;
+  CHECK(!state_.is(Phase::kCommitting));
+  state_.enter(Phase::kEnded);
   channel_.node().open.erase(channel_.header.id);
   buffer_.clear();
-  ticket_.release();
-  if (runs_.active() && !runs_ended_) {
-    TxnEnd end = end_of({}, {}, {});
-    locked_ranges_.clear();
+  state_.ticket.release();
+  if (bulk_.has_runs() && !runs_ended_) {
+    TxnEnd end = take_end();
     co_await end_behind(abandon_runs(&channel_.node(), std::move(end)));
     co_return;
   }
-  if (locked_ranges_.empty()) co_return;
-  TxnEnd end = end_of({}, {}, {});
-  locked_ranges_.clear();
+  if (!locks_.any()) co_return;
+  TxnEnd end = take_end();
   Task<void> let_go = unlock(&channel_.node(), std::move(end.header), std::move(end.locked));
   if (runtime::on_store_core()) {
     co_await end_behind(std::move(let_go));
