@@ -16,7 +16,7 @@ struct SubscriptionOrder {
   // What it sets. An empty slot and an LSN of 0 are NONE.
   std::optional<std::string> new_name, comment, connection, slot, synchronous_commit;
   std::optional<Oid> owner;
-  std::optional<bool> enabled, binary, disable_on_error;
+  std::optional<bool> enabled, binary, disable_on_error, skips_replicated;
   std::optional<uint64_t> skip_lsn;
   List list = List::kKeep;
   std::vector<std::string> publications;

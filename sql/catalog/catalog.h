@@ -53,6 +53,8 @@ class CatalogSnapshot {
   virtual std::vector<ObjectPtr> objects(ObjectKind kind, Oid parent,
                                          std::string_view name) const = 0;
   virtual const std::map<Oid, ObjectPtr>& objects() const = 0;
+  // Of all databases, sorted.
+  virtual const std::vector<Oid>& publications() const = 0;
 };
 using CatalogPtr = std::shared_ptr<const CatalogSnapshot>;
 

@@ -238,6 +238,8 @@ void CatalogData::put(ObjectPtr d) {
   const Oid oid = d->oid;
   remove(oid);
   object_names_[{d->parent, d->name}].insert(oid);
+  if (d->kind() == ObjectKind::kPublication)
+    publications_.insert(std::ranges::lower_bound(publications_, oid), oid);
   objects_[oid] = std::move(d);
 }
 
@@ -263,6 +265,7 @@ void CatalogData::remove(Oid oid) {
     named->second.erase(oid);
     if (named->second.empty()) object_names_.erase(named);
     objects_.erase(o);
+    std::erase(publications_, oid);
   }
 }
 

@@ -42,6 +42,7 @@ class CatalogData final : public CatalogSnapshot {
   ObjectPtr object(Oid oid) const override;
   std::vector<ObjectPtr> objects(ObjectKind kind, Oid parent, std::string_view name) const override;
   const std::map<Oid, ObjectPtr>& objects() const override { return objects_; }
+  const std::vector<Oid>& publications() const override { return publications_; }
 
   // Tables, indexes and sequences share their names within a schema.
   bool relation_exists(Oid schema, std::string_view name) const;
@@ -116,6 +117,7 @@ class CatalogData final : public CatalogSnapshot {
   std::map<Oid, SequencePtr> sequences_;
   std::set<std::pair<Oid, Oid>> owned_sequences_;  // table, sequence
   std::map<Oid, ObjectPtr> objects_;
+  std::vector<Oid> publications_;
   std::map<Name, std::set<Oid>, Less> object_names_;
   ByName database_names_, schema_names_, table_names_, sequence_names_, index_names_;
 };

@@ -56,6 +56,7 @@ class DatabaseCatalog final : public CatalogSnapshot {
     return all_.objects(kind, parent, name);
   }
   const std::map<Oid, ObjectPtr>& objects() const override { return all_.objects(); }
+  const std::vector<Oid>& publications() const override { return all_.publications(); }
 
  private:
   template <class Pointer>

@@ -55,8 +55,8 @@ PublicationPtr find_publication(const CatalogSnapshot& catalog, Oid database,
 
 std::vector<PublicationPtr> publications_in(const CatalogSnapshot& catalog, Oid database) {
   std::vector<PublicationPtr> out;
-  for (const auto& [oid, object] : catalog.objects())
-    if (object->parent == database && object->kind() == ObjectKind::kPublication)
+  for (const Oid oid : catalog.publications())
+    if (const ObjectPtr object = catalog.object(oid); object && object->parent == database)
       out.push_back(object_as<PublicationDescriptor>(object));
   return out;
 }

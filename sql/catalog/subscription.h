@@ -15,6 +15,8 @@ struct SubscriptionDescriptor : ObjectOf<SubscriptionDescriptor, ObjectKind::kSu
   std::vector<std::string> publications;
   bool binary = false, disable_on_error = false;
   std::string synchronous_commit = "off";  // every commit is durable
+  // origin = none: it skips transactions that were replicated to the publisher. Since format 2.
+  bool skips_replicated = false;
   std::string description(const std::string& shown) const override {
     return "subscription " + shown;
   }
@@ -22,6 +24,7 @@ struct SubscriptionDescriptor : ObjectOf<SubscriptionDescriptor, ObjectKind::kSu
   void serialize(A& a) {
     serialize_object(a);
     a(connection, publications, binary, disable_on_error, synchronous_commit);
+    if (format >= 2) a(skips_replicated);
   }
 };
 using SubscriptionPtr = std::shared_ptr<const SubscriptionDescriptor>;

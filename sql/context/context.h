@@ -23,6 +23,7 @@
 #include "sql/context/table_locks.h"
 #include "sql/context/tracer.h"
 #include "sql/context/transaction_block.h"
+#include "sql/exec/change_sink.h"
 #include "sql/routine/runner.h"
 #include "sql/schema/schema_change.h"
 #include "sql/system/catalog_reader.h"
@@ -55,6 +56,7 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   Portals portals{*this};
   StatementMeter meter{*this};
   Tracer tracer{*this};
+  std::unique_ptr<ChangeSink> changes;  // sql/context/change_recorder.h
 
   // --- set by the session ---
   routine::Runner* routines = nullptr;

@@ -17,6 +17,7 @@ namespace quorate::sql {
 // The order of the participants in every step.
 enum class Turn : uint8_t {
   kTemporaryTables,
+  kChangeRecord,
   kSequences,
   kTransactionNumber,
   kStatistics,

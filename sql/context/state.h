@@ -45,6 +45,15 @@ struct PreparedStatement {
   std::string prefix;  // of the cache's key when `current` was made
 };
 
+// The replication origin that the session's transactions are marked with.
+struct SessionOrigin {
+  std::string name;  // empty: none
+  uint32_t id = 0;   // 0: it belongs to a subscription, which stores its own progress
+  // Where and when the transaction that is being replayed committed at its origin. 0: not given.
+  uint64_t lsn = 0;
+  int64_t committed = 0;
+};
+
 // Lives from login to disconnect. Between two transactions it may move to another reactor
 // (safety: session-move). It must therefore not refer to its reactor's objects or hold a Datum:
 // plans share Datums, and their reference counts are not atomic. Times are in microseconds since
@@ -70,6 +79,7 @@ struct SessionState {
   bool replication = false;  // its client may send the commands of that protocol
   std::map<std::string, std::shared_ptr<void>> temporary_slots;  // each ends with its pointer
   std::optional<runtime::Random> seeded;                         // by setseed()
+  SessionOrigin origin;
   uint64_t unnamed_cursors = 0;
   TidAliases tid_aliases;
   std::string query;  // the running or last one
@@ -131,7 +141,9 @@ struct TransactionState {
   bool in_past = false;                   // `catalog` is that of AS OF SYSTEM TIME
   std::unique_ptr<CatalogWriter> writer;  // set if it changes the catalog
   locks::TransactionLocks locks;
-  bool locked_by_name = false;  // it has run LOCK TABLE
+  bool locked_by_name = false;   // it has run LOCK TABLE
+  bool changes_origins = false;  // it has written the rows of replication origins
+  Timestamp last_message;        // when its last nontransactional logical message committed
   UnseenChanges unseen;
   SnapshotCatalog snapshot_catalog;
 

@@ -97,6 +97,7 @@ class RowBatch {
   std::vector<std::shared_ptr<const void>> pins_;
 };
 
+class ChangeSink;       // sql/exec/change_sink.h
 class DeferredChecks;   // sql/exec/deferred_checks.h
 class Foresight;        // sql/exec/look_ahead.h
 class LookAhead;        // sql/exec/look_ahead.h
@@ -121,7 +122,7 @@ struct NodeCounters {
 // What a statement changes in its session, besides rows and deferred checks.
 class SessionEffects {
  public:
-  using ParticipantMarks = std::array<uint64_t, 8>;
+  using ParticipantMarks = std::array<uint64_t, 10>;
   struct Mark {
     size_t settings = 0;
     ParticipantMarks participants = {};
@@ -170,6 +171,7 @@ struct ExecContext {
   TemporaryUse* temporary_use = nullptr;
   SessionUsage* usage = nullptr;       // null: nothing is counted
   DeferredChecks* deferred = nullptr;  // of the transaction; null: nothing is deferred
+  ChangeSink* changes = nullptr;       // null: nothing is recorded
   Routines* routines = nullptr;
   bool calls_routines = false;            // as the plan says
   uint64_t effects_met = 0;               // see Operator::effects()

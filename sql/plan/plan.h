@@ -169,6 +169,7 @@ struct TableWrite {
   std::vector<ParentStep> parents;
   std::vector<ChildStep> children;
   Status may_update, may_delete;  // identity_checks.h
+  bool published = false;         // by any publication
   // Tables that foreign keys' actions may write.
   std::vector<std::unique_ptr<TableWrite>> others;
   // What the statement has done to a row may be asked for again before it ends: by an action, or

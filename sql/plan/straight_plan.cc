@@ -34,8 +34,8 @@ bool is_straight_index(const IndexDescriptor& index) {
 // It names every member, so that a new one does not compile until it is admitted or excluded here.
 bool is_straight_table(const TableWrite& write, NodeKind kind) {
   const auto& [table, schema, codec, expressions, checks, policies, parents, children, may_update,
-               may_delete, others, remembers_rows, triggers, events, assigned, bound, partitions,
-               leaves, leaves_interrupt] = write;
+               may_delete, published, others, remembers_rows, triggers, events, assigned, bound,
+               partitions, leaves, leaves_interrupt] = write;
   const auto is_given = [](const ColumnDescriptor& c) { return c.generated_sql.empty(); };
   return is_ordinary_table(*table) && std::ranges::all_of(table->columns, is_given) &&
          std::ranges::all_of(table->indexes, is_straight_index) &&

@@ -48,6 +48,9 @@ struct ReplicationSlot {
   Timestamp recovered;  // range::last_recovery() before its creation
   std::optional<SlotHolder> holder;
   std::string lost;  // why it can't be used any more. Not stored: its reader works it out
+  // There is nothing to send between `position` and this. It is stored as the time of the slot's
+  // protection.
+  Timestamp quiet_until;
   template <class A>
   void serialize(A& a) {
     a(format, name, plugin, database, catalog_version, temporary, position, recovered, holder);

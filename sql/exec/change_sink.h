@@ -1,0 +1,37 @@
+// Where a statement reports the changes that it makes to published tables, in the order in which it
+// makes them. The transaction commits them as its change record (sql/catalog/change_record.h).
+#pragma once
+
+#include "base/bytes.h"
+#include "base/status.h"
+#include "runtime/task.h"
+
+namespace quorate::sql {
+
+struct TableWrite;  // sql/plan/plan.h
+
+// Primary entries of one row. An insert has no old key, and a delete has no new one.
+struct RowChange {
+  BytesView old_key, old_value;
+  BytesView new_key, new_value;
+};
+
+class ChangeSink {
+ public:
+  enum class Recording : uint8_t {
+    kNone,
+    kOldKeys,  // the key identifies an old row, so RowChange::old_value is left empty
+    kOldRows,
+  };
+
+  virtual ~ChangeSink() = default;
+  // Whether it is kNone stays the same for a table until the transaction ends.
+  virtual Recording recording(const TableWrite& write) = 0;
+  // Only for a table that is recorded. 53200 if too much has been added without relieve().
+  virtual Status add(const TableWrite& write, const RowChange& change) = 0;
+  // Moves what exceeds its share of memory to a temporary file.
+  virtual bool needs_relief() const = 0;
+  virtual runtime::Task<Status> relieve() = 0;
+};
+
+}  // namespace quorate::sql
