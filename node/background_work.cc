@@ -5,7 +5,7 @@
 #include "sql/schema/temporary.h"
 #include "sql/schema/text_rules.h"
 #include "sql/services/job_kinds.h"
-#include "sql/services/txn_status.h"
+#include "sql/services/running_txns.h"
 #include "sql/services/usage_functions.h"
 #include "sql/session/slices.h"
 #include "sql/statistics/background.h"
@@ -23,7 +23,7 @@ runtime::Task<Status> remove_all_old_statuses(txn::Client* client) {
   for (bool more = true; more;) {
     CO_ASSIGN_OR_RETURN(more, co_await sql::remove_old_statuses(client));
   }
-  co_return Status();
+  co_return co_await sql::unlist_abandoned(client);
 }
 
 }  // namespace

@@ -16,6 +16,7 @@
 #include "check/workloads/sql_locks.h"
 #include "check/workloads/sql_migrate.h"
 #include "check/workloads/sql_notify.h"
+#include "check/workloads/sql_outbox.h"
 #include "check/workloads/sql_partition.h"
 #include "check/workloads/sql_queue.h"
 #include "check/workloads/sql_random.h"
@@ -90,6 +91,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-chain", make_workload<SqlChain>},
       {"sql-prepared", make_prepared},
       {"sql-sequence", make_workload<SqlSequence>},
+      {"sql-outbox", make_workload<SqlOutbox>},
   };
   return kKinds;
 }

@@ -114,6 +114,8 @@ class CatalogManager {
   // Later than whatever an earlier life of this node has done.
   Timestamp began() const { return began_; }
 
+  int64_t max_clock_offset_micros() const { return options_.max_clock_offset_micros; }
+
  private:
   struct View {
     std::shared_ptr<const CatalogData> data;

@@ -19,7 +19,7 @@ namespace quorate::sql::catalog_store {
 namespace {
 
 constexpr IndexId kOnlyIndex{1}, kChangesIndex{2}, kChangeListIndex{3}, kNextOidIndex{4},
-    kHoldersIndex{2};
+    kHoldersIndex{2}, kRunningIndex{2};
 // Beyond this many changed descriptors a node scans them all.
 constexpr size_t kChangesReadMax = 256;
 
@@ -76,6 +76,12 @@ Bytes status_key(uint64_t xid) { return wide_key(reserved_table::kTxnOutcomes, x
 KeySpan statuses_below(uint64_t xid) {
   return KeySpan{range::keys::index_prefix(reserved_table::kTxnOutcomes, kOnlyIndex),
                  status_key(xid)};
+}
+Bytes running_key(uint32_t pid) {
+  return oid_key(reserved_table::kTxnOutcomes, pid, kRunningIndex);
+}
+KeySpan running_span() {
+  return KeySpan::prefix(range::keys::index_prefix(reserved_table::kTxnOutcomes, kRunningIndex));
 }
 KeySpan descriptors_span() {
   return KeySpan::prefix(range::keys::index_prefix(reserved_table::kDescriptors, kOnlyIndex));

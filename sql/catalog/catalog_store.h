@@ -114,6 +114,9 @@ Bytes garbage_key(TableId table);
 Bytes status_key(uint64_t xid);
 // Of all transactions with a number below `xid`.
 KeySpan statuses_below(uint64_t xid);
+// Of the session's running transaction, if that has a number (sql/services/running_txns.h).
+Bytes running_key(uint32_t pid);
+KeySpan running_span();
 KeySpan descriptors_span();
 KeySpan leases_span();
 KeySpan garbage_span();

@@ -127,6 +127,7 @@ Status CatalogVersions::check_locks() const {
 }
 
 Status CatalogVersions::may_advance(Timestamp from, Timestamp to) const {
+  if (t_.exported) return aborted("could not serialize access: the exported snapshot is too old");
   RETURN_IF_ERROR(s_.tables.check_move(from));
   return s_.tables.check_lease(to);
 }

@@ -20,6 +20,7 @@ enum class Turn : uint8_t {
   kChangeRecord,
   kSequences,
   kTransactionNumber,
+  kSnapshots,
   kStatistics,
   kAdvisoryLocks,
   kLargeObjects,

@@ -126,8 +126,10 @@ Status import_snapshot(SessionContext& session, const std::string& identifier) {
         sqlstate::kFeatureNotSupported);
   Timestamp moment;
   std::from_chars(identifier.data(), identifier.data() + identifier.size(), moment.packed, 16);
-  if (!moment || identifier != fmt::format("{:016X}", moment.packed) ||
-      moment >= session.node.client.now())
+  // The exporter's clock may be ahead of this one.
+  const Timestamp latest =
+      session.node.client.now().add_micros(session.node.catalog.max_clock_offset_micros());
+  if (!moment || identifier != fmt::format("{:016X}", moment.packed) || moment >= latest)
     return invalid_argument("invalid snapshot identifier: \"" + identifier + "\"");
   session.transaction.modes.as_of = moment;
   session.transaction.modes.read_only = true;

@@ -128,6 +128,8 @@ struct TransactionState {
   Block block = Block::kNone;
   TransactionModes modes;
   uint64_t statements = 0;  // that have succeeded
+  uint64_t begun = 0;       // statements, those inside routines included
+  bool exported = false;    // others read at its snapshot, which must therefore stay where it is
   bool time_fixed = false;  // now()
   std::vector<Savepoint> savepoints;
   DeferredChecks deferred;

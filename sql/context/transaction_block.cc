@@ -78,6 +78,7 @@ Task<Status> TransactionBlock::need_txn() {
 void TransactionBlock::begin_statement() {
   s_.eval.journal.suspended = nullptr;
   s_.statement.seen_activity.reset();
+  ++t_.begun;
   if (t_.modes.stale) t_.txn->move_as_of(*t_.modes.as_of);
   t_.txn->begin_statement();
   if (s_.is_traced()) s_.tracer.attach_trace();

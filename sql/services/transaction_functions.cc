@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "sql/services/functions.h"
-#include "sql/services/txn_status.h"
+#include "sql/services/running_txns.h"
 
 namespace quorate::sql {
 
@@ -14,25 +14,123 @@ namespace {
 class TransactionNumber final : public Participant {
  public:
   static constexpr Turn kTurn = Turn::kTransactionNumber;
-  explicit TransactionNumber(const TransactionState& transaction) : t_(transaction) {}
+  explicit TransactionNumber(SessionContext& session) : s_(session), t_(session.transaction) {}
 
   // None after the transaction has begun again: the number's row is no longer locked.
   std::optional<uint64_t> xid() const {
     return t_.txn != nullptr && t_.txn->id() == owner_ ? xid_ : std::nullopt;
   }
-  void set(uint64_t xid) {
+
+  Task<Result<Datum>> take() {
+    txn::Client* const client = &s_.node.client;
+    txn::Transaction* locker = t_.txn.get();
+    proxy_.reset();
+    // A single statement that reads a replica fails here, and then runs again in the present.
+    if (locker->read_only() && (t_.in_block() || !t_.modes.stale)) {
+      proxy_ = client->begin({.isolation = txn::Isolation::kReadCommitted});
+      proxy_->begin_statement();
+      proxy_->set_cancel(s_.cancel);
+      locker = proxy_.get();
+    }
+    uint64_t xid = 0;
+    if (!t_.txn->read_only() && must_be_listed()) {
+      CO_ASSIGN_OR_RETURN(entry_,
+                          co_await list_as_running(client, locker, s_.state.about.pid, s_.cancel));
+      xid = entry_->xid;
+    } else {
+      CO_ASSIGN_OR_RETURN(xid, co_await take_txn_number(client, locker));
+    }
     owner_ = t_.txn->id();
     xid_ = xid;
+    co_return Datum::of_int(static_cast<int64_t>(xid));
   }
+
   Task<Status> prepare(Timestamp*) override {
     const std::optional<uint64_t> own = xid();
-    co_return own ? record_commit(t_.txn.get(), *own) : Status();
+    if (!own || proxy_ != nullptr) co_return Status();
+    if (!entry_ && must_be_listed())
+      co_return aborted("the transaction took its ID before the cluster version changed");
+    if (entry_) CO_RETURN_IF_ERROR(unlist_at_commit(t_.txn.get(), *entry_));
+    co_return record_commit(t_.txn.get(), *own);
+  }
+  // Nobody but its own commit may decide a transaction that is in doubt.
+  void note_outcome(const Status& outcome) override {
+    if (xid() && (outcome.ok() || outcome.code() == StatusCode::kAmbiguous)) entry_.reset();
+  }
+  // If one of these writes fails, whoever asks next finds the number's row unlocked.
+  Task<void> end(TransactionEnd how) override {
+    txn::Client* const client = &s_.node.client;
+    if (entry_) (void)co_await unlist_ended(client, *entry_, s_.cancel);
+    if (proxy_ == nullptr) co_return;
+    if (how.committed && xid_ && record_commit(proxy_.get(), *xid_).ok())
+      (void)co_await client->commit_until_cancelled(std::move(proxy_), s_.cancel);
+    else
+      co_await proxy_->rollback();
   }
 
  private:
+  bool must_be_listed() const {
+    const txn::Client& client = s_.node.client;
+    if (client.planted.has<"number_not_listed">()) return false;
+    return client.gate == nullptr || client.gate->may_be_active(kListedTransactions);
+  }
+
+  SessionContext& s_;
   const TransactionState& t_;
   TxnId owner_;
   std::optional<uint64_t> xid_;
+  std::optional<RunningEntry> entry_;
+  std::unique_ptr<txn::Transaction> proxy_;  // locks and writes for a read-only transaction
+};
+
+// The snapshots that a transaction has asked for.
+class TakenSnapshots final : public Participant {
+ public:
+  static constexpr Turn kTurn = Turn::kSnapshots;
+  explicit TakenSnapshots(SessionContext& session) : s_(session), t_(session.transaction) {}
+  bool has_work() const override { return false; }
+
+  // A read may move the timestamp within a statement. All rows must be judged by one snapshot, and
+  // an older one is safe.
+  std::optional<Datum> current() const {
+    const bool renewed = t_.txn->isolation() == txn::Isolation::kReadCommitted &&
+                         statement_ != t_.begun && moment_ != t_.txn->read_timestamp();
+    return renewed ? std::nullopt : current_;
+  }
+  Task<Result<Datum>> read_current() {
+    const Timestamp moment = t_.txn->read_timestamp();
+    CO_ASSIGN_OR_RETURN(const SnapshotValue snapshot,
+                        co_await snapshot_at(&s_.node.client, moment, s_.cancel));
+    moment_ = moment;
+    statement_ = t_.begun;
+    current_ = snapshot.datum().own();
+    co_return *current_;
+  }
+
+  // The identifier is the snapshot's timestamp.
+  Task<Result<Datum>> export_current() {
+    txn::Transaction& txn = *t_.txn;
+    // Another node's clock may be ahead, and the snapshot must have what has committed there.
+    CO_RETURN_IF_ERROR(co_await txn.observe_all_nodes());
+    const Timestamp moment = txn.read_timestamp();
+    if (txn.isolation() == txn::Isolation::kReadCommitted) {
+      if (!keeper_) keeper_ = s_.node.client.begin({.read_only = true, .as_of = moment});
+    } else if (txn.read_only()) {
+      txn.fix_read_timestamp();
+    } else {
+      t_.exported = true;
+    }
+    co_return Datum::of_bytes(fmt::format("{:016X}", moment.packed)).own();
+  }
+
+ private:
+  SessionContext& s_;
+  TransactionState& t_;
+  std::optional<Datum> current_;
+  Timestamp moment_;        // of current_
+  uint64_t statement_ = 0;  // that read it
+  // An open transaction keeps the versions of its time, but READ COMMITTED moves on.
+  std::unique_ptr<txn::Transaction> keeper_;
 };
 
 std::optional<uint64_t> own_xid(const SessionContext& session) {
@@ -40,19 +138,14 @@ std::optional<uint64_t> own_xid(const SessionContext& session) {
   return number != nullptr ? number->xid() : std::nullopt;
 }
 
-Task<Result<Datum>> take_xid(SessionContext* session) {
-  TransactionState& t = session->transaction;
-  if (t.txn == nullptr) co_return internal_error("no transaction is open");
-  CO_ASSIGN_OR_RETURN(const uint64_t xid,
-                      co_await take_txn_number(&session->node.client, t.txn.get()));
-  t.participants.join<TransactionNumber>(t).set(xid);
-  co_return Datum::of_int(static_cast<int64_t>(xid));
-}
+Status outside_of_transaction() { return internal_error("no transaction is open"); }
 
 Result<Datum> current_xid(SessionServices& services, Args) {
   SessionContext& session = services.session;
   if (const auto xid = own_xid(session)) return Datum::of_int(static_cast<int64_t>(*xid));
-  return session.await({"txid_current"}, take_xid(&session));
+  if (session.transaction.txn == nullptr) return outside_of_transaction();
+  return session.await({"txid_current"},
+                       session.transaction.participants.join<TransactionNumber>(session).take());
 }
 
 Result<Datum> xid_if_assigned(SessionServices& services, Args args) {
@@ -77,23 +170,23 @@ Result<Datum> xact_status(SessionServices& services, Args args) {
   return services.session.await({"pg_xact_status", xid}, read_xact_status(&services.session, xid));
 }
 
-// Another node's clock may be ahead, and the snapshot must have what has committed there.
-Task<Result<Datum>> fix_snapshot(txn::Transaction* open) {
-  CO_RETURN_IF_ERROR(co_await open->observe_all_nodes());
-  open->fix_read_timestamp();
-  co_return Datum::of_bytes(fmt::format("{:016X}", open->read_timestamp().packed)).own();
+Result<Datum> current_snapshot(SessionServices& services, Args) {
+  SessionContext& session = services.session;
+  if (!session.node.client.active(kListedTransactions)) return kListedTransactions.refusal();
+  if (session.transaction.txn == nullptr) return outside_of_transaction();
+  auto& snapshots = session.transaction.participants.join<TakenSnapshots>(session);
+  if (const std::optional<Datum> known = snapshots.current()) return *known;
+  return session.await({"pg_current_snapshot"}, snapshots.read_current());
 }
 
-// A snapshot's identifier is its timestamp. The exporting transaction keeps its versions alive.
 Result<Datum> export_snapshot(SessionServices& services, Args) {
-  txn::Transaction* open = services.session.transaction.txn.get();
-  if (open == nullptr || !open->read_only() ||
-      open->isolation() == range::Isolation::kReadCommitted)
-    return unimplemented("pg_export_snapshot() in a read-write or READ COMMITTED transaction")
-        .with_hint("Use BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY.");
+  SessionContext& session = services.session;
+  TransactionState& t = session.transaction;
+  if (t.txn == nullptr) return outside_of_transaction();
   // A follower read can no longer move to the present: others will read at its time.
-  services.session.transaction.modes.stale = false;
-  return services.session.await({"pg_export_snapshot"}, fix_snapshot(open));
+  t.modes.stale = false;
+  return session.await({"pg_export_snapshot"},
+                       t.participants.join<TakenSnapshots>(session).export_current());
 }
 
 constexpr FunctionInfo kTransactionFunctions[] = {
@@ -107,6 +200,10 @@ constexpr FunctionInfo kTransactionFunctions[] = {
                                       {.volatility = Volatility::kStable}),
     waiting_function<xact_status>(3360, "txid_status", oid::kText, {oid::kInt8}),
     waiting_function<xact_status>(5066, "pg_xact_status", oid::kText, {oid::kXid8}),
+    waiting_function<current_snapshot>(2944, "txid_current_snapshot", oid::kTxidSnapshot, {},
+                                       {.volatility = Volatility::kStable}),
+    waiting_function<current_snapshot>(5061, "pg_current_snapshot", oid::kPgSnapshot, {},
+                                       {.volatility = Volatility::kStable}),
     waiting_function<export_snapshot>(3809, "pg_export_snapshot", oid::kText, {}),
 };
 

@@ -52,14 +52,21 @@ Task<Result<std::string>> status_once(txn::Client* client, uint64_t xid,
 
 }  // namespace
 
+Task<Result<bool>> claim_txn_number(txn::Transaction* txn, uint64_t xid) {
+  // The text of a snapshot cannot hold a number whose lower half is zero.
+  if (static_cast<uint32_t>(xid) == 0) co_return false;
+  Result<range::RowSet> row = co_await locked_row(txn, xid);
+  // Another node has drawn the same number.
+  if (row.status().sqlstate() == sqlstate::kLockNotAvailable) co_return false;
+  if (!row.ok()) co_return row.status();
+  co_return !row->present(0);
+}
+
 Task<Result<uint64_t>> take_txn_number(txn::Client* client, txn::Transaction* txn) {
   for (;;) {
     const uint64_t xid = client->now().packed;
-    Result<range::RowSet> row = co_await locked_row(txn, xid);
-    // Another node has drawn the same number.
-    if (row.status().sqlstate() == sqlstate::kLockNotAvailable) continue;
-    if (!row.ok()) co_return row.status();
-    if (!row->present(0)) co_return xid;
+    CO_ASSIGN_OR_RETURN(const bool claimed, co_await claim_txn_number(txn, xid));
+    if (claimed) co_return xid;
   }
 }
 

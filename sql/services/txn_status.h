@@ -19,6 +19,8 @@ inline constexpr std::chrono::hours kStatusKept{24};
 
 // A number that nobody has, its row locked by `txn`.
 runtime::Task<Result<uint64_t>> take_txn_number(txn::Client* client, txn::Transaction* txn);
+// Locks the row of this number. False: another transaction has the number, or has had it.
+runtime::Task<Result<bool>> claim_txn_number(txn::Transaction* txn, uint64_t xid);
 // Before the commit of a transaction that has a number.
 Status record_commit(txn::Transaction* txn, uint64_t xid);
 // "committed", "aborted", "in progress", or empty: too old. 22023 for one of the future.

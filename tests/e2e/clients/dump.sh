@@ -67,6 +67,7 @@ pg_restore -p "$pg_port" -d archive --exit-on-error --clean --if-exists "$cluste
 same "$pg_port" archive
 seen=$(PGPORT=$ours psql -XqAt -d script 2>&1 <<'SQL'
 CREATE TABLE counted AS SELECT 1 AS n;
+CREATE TABLE written (n int);
 BEGIN READ ONLY;
 SELECT pg_export_snapshot() AS id \gset
 \setenv ID :id
@@ -77,6 +78,19 @@ TABLE counted;
 SQL
 )
 expect "$(xargs <<<"$seen")" "1 1 2" "an imported snapshot"
+for level in "READ COMMITTED:2 3" "REPEATABLE READ:3 3"; do
+  seen=$(PGPORT=$ours psql -XqAt -d script -v level="${level%:*}" 2>&1 <<'SQL'
+BEGIN ISOLATION LEVEL :level;
+INSERT INTO written VALUES (1);
+SELECT pg_export_snapshot() AS id \gset
+\setenv ID :id
+\! psql -XqAt -d script -c 'UPDATE counted SET n = n + 1' -c "BEGIN; SET TRANSACTION SNAPSHOT '$ID'; TABLE counted"
+TABLE counted;
+COMMIT;
+SQL
+)
+  expect "$(xargs <<<"$seen")" "${level#*:}" "the snapshot of a writing transaction at ${level%:*}"
+done
 
 # move_all FROM TO: pg_dumpall makes a role and a database again. Other roles exist on both sides.
 move_all() {

@@ -103,6 +103,11 @@ def outcomes():
     check("too old", b("SELECT pg_xact_status('3') IS NULL"), [["t"]])
     check("the future", b("SELECT pg_xact_status('9000000000000000000')"), "22023: transaction ID 9000000000000000000 is in the future")
     check("rows", b("SELECT count(*) FROM noted"), [["1"]])
+    b("BEGIN READ ONLY")
+    xid = b("SELECT pg_current_xact_id()")[0][0]
+    check("the same in a read-only transaction", b("SELECT txid_current()"), [[xid]])
+    b("COMMIT")
+    check("a read-only transaction has committed", status(xid), "committed")
     b.close()
 
 

@@ -28,12 +28,7 @@ std::optional<Datum> snapshot_datum(SnapshotValue s) {
       (!s.running.empty() && (s.running.front() < s.xmin || s.running.back() >= s.xmax)))
     return std::nullopt;
   s.running.erase(std::unique(s.running.begin(), s.running.end()), s.running.end());
-  Bytes out = big_endian(s.running.size(), 4) + big_endian(s.xmin, 8) + big_endian(s.xmax, 8);
-  for (const uint64_t xid : s.running) {
-    count_work(kItemWork);
-    out += big_endian(xid, 8);
-  }
-  return Datum::of_bytes(out);
+  return s.datum();
 }
 
 Result<Datum> snapshot_input(Type, std::string_view text, const IoContext&) {
@@ -67,6 +62,15 @@ Result<Datum> snapshot_receive(Type, WireReader& in, const IoContext&) {
 SnapshotValue SnapshotValue::open(const Datum& v) {
   WireReader in{v.as_bytes()};
   return take_snapshot(in);
+}
+
+Datum SnapshotValue::datum() const {
+  Bytes out = big_endian(running.size(), 4) + big_endian(xmin, 8) + big_endian(xmax, 8);
+  for (const uint64_t xid : running) {
+    count_work(kItemWork);
+    out += big_endian(xid, 8);
+  }
+  return Datum::of_bytes(std::move(out));
 }
 
 const TypeOps kSnapshotOps = {snapshot_input, snapshot_output, snapshot_receive, nullptr, false};

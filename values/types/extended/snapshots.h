@@ -17,6 +17,7 @@ struct SnapshotValue {
   std::vector<uint64_t> running;  // ascending
 
   static SnapshotValue open(const Datum& v);
+  Datum datum() const;
 };
 
 extern const TypeOps kSnapshotOps;
