@@ -178,6 +178,7 @@ void renumber(const Renumbering& numbers, sql::ObjectDescriptor* object) {
       for (auto& [token, list] : static_cast<sql::SearchDescriptor&>(*object).definition.mapping)
         fields(list);
       break;
+    case sql::ObjectKind::kCollation:
     case sql::ObjectKind::kExtension:
     case sql::ObjectKind::kLanguage:
     case sql::ObjectKind::kRole:

@@ -52,6 +52,8 @@ std::string user_object_text(const sql::CatalogData& data, Oid oid) {
       return named("role", object->name);
     case sql::ObjectKind::kTextSearch:
       return named("text search object", object->name);
+    case sql::ObjectKind::kCollation:
+      return named("collation", object->name);
     case sql::ObjectKind::kExtension:
       return named("extension", object->name);
     case sql::ObjectKind::kTablespace:
