@@ -763,6 +763,11 @@ enum class ReadFrom : uint8_t {
   kFollowedReplica,  // the same, and the node keeps closing the range
 };
 
+// The bytes of rows and partial aggregates in the answer to a get or a scan.
+size_t answer_bytes(const Response& response);
+
+inline constexpr Feature kBatchBudget{Version::kFourthRelease, "a budget of bytes for a batch"};
+
 struct BatchRequest {
   RangeId range;
   uint64_t generation = 0;  // of the descriptor the caller believes in
@@ -772,12 +777,15 @@ struct BatchRequest {
   uint64_t patience_ms = 10'000;  // the whole batch: beyond it kDeadlineExceeded, nothing happened
   NodeId gateway;
   std::vector<Request> requests;
-  bool trace = false;  // asks for BatchResponse::trace
-  // Not on the wire.
-  ReadFrom read_from = ReadFrom::kLeaseholder;
+  bool trace = false;                           // asks for BatchResponse::trace
+  ReadFrom read_from = ReadFrom::kLeaseholder;  // not on the wire
+  // Of plain reads; 0: none. Once the responses have so many bytes, the remaining requests get none.
+  uint32_t bytes_max = 0;
+  bool is_spent(size_t bytes) const { return bytes_max != 0 && bytes >= bytes_max; }
   template <class A>
   void serialize(A& a) {
-    a(range, generation, now, txn, lock_timeout_ms, patience_ms, gateway, requests, trace);
+    a(range, generation, now, txn, lock_timeout_ms, patience_ms, gateway, requests, trace,
+      proto::since(kBatchBudget, bytes_max));
   }
 };
 

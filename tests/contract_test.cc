@@ -348,6 +348,7 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kLedChanges = 77",
                         "kRecoveryStep = 80",
                         "kHistory = 81",
+                        "kHybridClock = 89",
                         "kBackupProbe = 90"};
   const std::string header = read_file(kTop / "range/wire/rpc_methods.h");
   const std::string code = std::regex_replace(header, std::regex("//.*"), "");

@@ -38,6 +38,7 @@ Task<Result<Bytes>> probe(Transaction* txn, KeySpan span, const ScanOptions* lik
   options.span = std::move(span);
   options.reverse = like->reverse;
   options.check = like->check;
+  options.postpone = like->postpone;
   if (like->wait == WaitPolicy::kSkipLocked) options.wait = like->wait;
   options.rows_max = 1;
   options.keys_only = true;

@@ -3,6 +3,8 @@
 #include <set>
 
 #include "base/mark.h"
+#include "range/keys.h"
+#include "range/route/peer_clocks.h"
 
 namespace quorate::txn {
 namespace {
@@ -36,6 +38,20 @@ runtime::Task<void> observe_clocks(TxnChannel* channel, KeySpan span) {
     span.start = target->span.end;
   }
   co_await runtime::when_all(sender.executor(), std::move(asked));
+}
+
+runtime::Task<void> observe_all_clocks(TxnChannel* channel) {
+  RangeSender& sender = channel->node().sender;
+  const VersionGate* gate = channel->node().options.gate;
+  if (gate == nullptr || !gate->active(range::kPeerClocks)) {
+    KeySpan tables{Bytes(1, range::keys::kTablePrefix), Bytes()};
+    co_return co_await observe_clocks(channel, std::move(tables));
+  }
+  const Timestamp now = sender.clock().peek();
+  if (now >= channel->header.uncertainty) co_return;
+  MARK("txn: a snapshot asks for the clocks of all nodes");
+  const std::chrono::microseconds left(channel->header.uncertainty.micros() - now.micros() + 1);
+  co_await channel->observe_peers(left);
 }
 
 }  // namespace quorate::txn

@@ -142,6 +142,7 @@ Task<BatchResponse> RangeSender::send(BatchRequest batch, CancelToken token) {
   batch.gateway = node_;
   absl::InlinedVector<Shape, 2> shapes;  // the requests move away with the batch
   for (const Request& r : batch.requests) shapes.push_back(std::visit(ExpectedShape(), r));
+  const bool may_end_early = batch.bytes_max != 0;
   BatchResponse response = co_await router_.send(std::move(batch), std::move(token));
   const bool beyond = response.now && !clock_.update(response.now).ok();
   if (beyond && reads && response.outcome != Outcome::kError && !bugs_.has<"trust_wall_clock">()) {
@@ -157,6 +158,8 @@ Task<BatchResponse> RangeSender::send(BatchRequest batch, CancelToken token) {
     CHECK(response.outcome != Outcome::kNotLeaseholder);
     co_return response;
   }
+  if (may_end_early && !response.responses.empty())
+    shapes.resize(std::min(shapes.size(), response.responses.size()));
   bool right = response.responses.size() == shapes.size();
   for (size_t i = 0; right && i < shapes.size(); ++i) {
     right = fits(shapes[i], response.responses[i]);

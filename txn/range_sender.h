@@ -38,7 +38,7 @@ class RangeSender {
               PlantedBugs bugs = {})
       : router_(router), clock_(clock), env_(env), node_(node), bugs_(bugs) {}
 
-  // Outcome kOk has one response of the right kind a request; everything else is as in
+  // Outcome kOk has one response of the right kind a request, up to BatchRequest::bytes_max; everything else is as in
   // range/route/router.h. Reads wait while this node's clock is in doubt, and are refused while it is
   // out; what a clock beyond the bound answers to one is not used (safety: restart-clock).
   runtime::Task<range::BatchResponse> send(range::BatchRequest batch, runtime::CancelToken token);
@@ -60,6 +60,11 @@ class RangeSender {
   bool guess_row(BytesView key, range::RowSet* out) { return router_.guess_row(key, out); }
   NodeId likely_leaseholder(RangeId range) { return router_.likely_leaseholder(range); }
   std::optional<Timestamp> closed_time(Timestamp oldest) { return router_.closed_time(oldest); }
+  bool has_peers() { return router_.has_peers(); }
+  runtime::Task<range::Router::ClockReadings> read_clocks(runtime::Duration patience,
+                                                          runtime::CancelToken token) {
+    return router_.read_clocks(patience, std::move(token));
+  }
   runtime::Hlc& clock() { return clock_; }
   const runtime::Hlc& clock() const { return clock_; }
   runtime::Env& env() { return env_; }

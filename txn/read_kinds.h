@@ -20,6 +20,10 @@ inline bool locks_rows(const ReadOptions& options) {
          (options.scope == LockScope::kAll || options.scope == LockScope::kPresent);
 }
 
+inline bool is_rehearsed(const ReadOptions& options) {
+  return options.postpone == Postpone::kRehearsal;
+}
+
 // What a SKIP LOCKED query looks at before it locks: only what it then locks is relied on.
 inline bool only_looks(const ReadOptions& options) {
   return options.lock == LockMode::kNone && options.wait == WaitPolicy::kSkipLocked;

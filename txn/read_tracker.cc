@@ -41,6 +41,13 @@ bool ReadTracker::remembers() const {
   return !state_.options.read_only || channel_.header.read_ts < channel_.header.uncertainty;
 }
 
+bool ReadTracker::is_unnoted(const ReadOptions& options) const {
+  if (options.postpone == Postpone::kIfRemote &&
+      channel_.node().options.bugs.has<"fetched_unnoted">())
+    return true;
+  return only_looks(options) || is_rehearsed(options);
+}
+
 // Below SERIALIZABLE, the reads that check a constraint are still refreshed at commit.
 bool ReadTracker::refreshes_check(const ReadOptions& options) const {
   if (channel_.node().options.bugs.has<"checks_unproved">()) return false;
@@ -49,7 +56,7 @@ bool ReadTracker::refreshes_check(const ReadOptions& options) const {
 
 void ReadTracker::note_point(const RowSet& rows, size_t row, const ReadOptions& options,
                              Timestamp at) {
-  if (only_looks(options) || options.scope == LockScope::kExtent) return;
+  if (is_unnoted(options) || options.scope == LockScope::kExtent) return;
   const BytesView key = rows.key(row);
   if (is_peeked(options, rows, row)) {
     if (options.check && rows.present(row) && !state_.is_read_committed())
@@ -81,7 +88,7 @@ bool ReadTracker::note_as_span(const RowSet& rows, const ReadOptions& options, T
 }
 
 void ReadTracker::note_span(KeySpan span, const ScanOptions& options, Timestamp at) {
-  if (only_looks(options)) return;
+  if (is_unnoted(options)) return;
   range::ReadSpan read{std::move(span), at, options.columns, options.stored};
   if (options.tests != nullptr) read.tests = *options.tests;
   if (refreshes_check(options)) note_check(read);

@@ -37,6 +37,7 @@ class ReadTracker {
 
  private:
   bool remembers() const;
+  bool is_unnoted(const ReadOptions& options) const;
   bool refreshes_check(const ReadOptions& options) const;
   void note_check(range::ReadSpan read);
 

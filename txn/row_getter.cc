@@ -115,6 +115,8 @@ Task<Result<RowSet>> RowGetter::get(std::vector<Bytes> keys, ReadOptions options
   if (txn_.pacer.must_yield()) CO_RETURN_IF_ERROR(co_await txn_.pacer.let_others_run());
   Status ready = txn_.state.usable(options.lock != LockMode::kNone);
   if (!ready.ok()) co_return ready;
+  if (txn_.snapshot.awaits_all_clocks(options))
+    CO_RETURN_IF_ERROR(co_await txn_.snapshot.observe(Snapshot::all_tables()));
   if (RowSet kept; get_kept(keys, options, &kept)) co_return std::move(kept);
   if (!txn_.bulk.has_runs()) {
     if (keys.size() == 1 && !needs_stronger_lock(keys[0], options))
@@ -179,6 +181,7 @@ bool RowGetter::try_guess(std::span<const Bytes> keys, const ReadOptions& option
 // Of keys that the transaction has not written.
 bool RowGetter::try_get_in_range(std::span<const Bytes> keys, const ReadOptions& options,
                                  RowSet* out) {
+  if (txn_.snapshot.awaits_all_clocks(options)) return false;
   const range::Router::Local local = txn_.channel.local(keys[0]);
   if (local.leaseholder == nullptr || txn_.pacer.must_yield()) return false;
   if (takes_lock(options)) {
@@ -196,7 +199,7 @@ bool RowGetter::try_get_in_range(std::span<const Bytes> keys, const ReadOptions&
   if (!answered) return false;
   if (got_.proposed) guess_.note_proposed(*out);
   txn_.channel.note_in_place(local);
-  if (txn_.channel.trace)
+  if (txn_.channel.trace && !is_rehearsed(options))
     txn_.channel.trace->read_in_place(TraceStep::Kind::kRead, local.descriptor->id, keys[0],
                                       keys.size(), options.lock);
   if (is_exclusive(options.lock)) txn_.locks.note_floor(got_.floor);
@@ -240,7 +243,9 @@ Task<Result<RowSet>> RowGetter::get_one(Bytes key, ReadOptions options) {
                                      raised_since(first_at) ? once_raised(options) : options,
                                      columns_to_ask(options));
     request.follows = guess_.asks_to_follow(options);
-    BatchResponse response = co_await txn_.send(range, generation, std::move(request));
+    range::Request asked = std::move(request);
+    if (txn_.ahead.postpones(options, range, generation, &asked)) co_return postponed();
+    BatchResponse response = co_await txn_.ahead.send(options, range, generation, std::move(asked));
     if (response.outcome != Outcome::kOk || at != txn_.read_ts()) {
       Status s = co_await txn_.pacer.prepare_resend(std::move(response), n);
       if (!s.ok()) co_return s;
@@ -348,6 +353,7 @@ Task<Status> RowGetter::get_round(std::vector<Slot>* slots, const std::vector<By
   if (groups->size() > 1 && locks_in_order(options)) groups->resize(1);
   Timestamp at = txn_.read_ts();
   std::vector<Task<BatchResponse>> sends;
+  bool is_late = false;
   for (const KeyGroup& g : *groups) {
     if (takes_lock(options)) {
       txn_.locks.note_sent(g.target.id, g.target.span, views[g.begin], options.lock);
@@ -355,9 +361,13 @@ Task<Status> RowGetter::get_round(std::vector<Slot>* slots, const std::vector<By
     }
     std::vector<Bytes> asked(views.begin() + g.begin, views.begin() + g.end);
     const ReadOptions now = raised ? once_raised(options) : options;
-    sends.push_back(txn_.send(g.target.id, g.target.generation,
-                              get_request(std::move(asked), now, columns_to_ask(now))));
+    range::Request request = get_request(std::move(asked), now, columns_to_ask(now));
+    is_late |= txn_.ahead.postpones(options, g.target.id, g.target.generation, &request);
+    if (!is_late)
+      sends.push_back(
+          txn_.ahead.send(options, g.target.id, g.target.generation, std::move(request)));
   }
+  if (is_late) co_return postponed();
   std::vector<BatchResponse> answers(1);
   if (sends.size() == 1) {
     Task<BatchResponse> only = std::move(sends[0]);

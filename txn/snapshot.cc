@@ -13,6 +13,7 @@ void Snapshot::begin_attempt() {
   runtime::Hlc& clock = channel_.node().sender.clock();
   range::TxnHeader& h = channel_.header;
   const uint64_t era = clock.era();
+  observed_ = false;
   h.read_ts = state_.options.as_of ? *state_.options.as_of : clock.now();
   if (std::exchange(state_.clock_era, era) != era) {
     // What the first attempt took for its real time was wrong.
@@ -39,6 +40,7 @@ void Snapshot::renew() {
   // Each statement is bound in real time to what was committed before it.
   begin_now();
   taken_ = h.read_ts;
+  observed_ = false;
   channel_.forget_observed();
   reads_.clear();
 }
@@ -99,8 +101,18 @@ Task<Status> Snapshot::raise(Timestamp need) {
 
 KeySpan Snapshot::all_tables() { return {Bytes(1, range::keys::kTablePrefix), Bytes()}; }
 
+bool Snapshot::needs_all_clocks() {
+  if (!state_.options.interactive || is_suspended() || !may_observe()) return false;
+  observed_ = !channel_.node().sender.has_peers();
+  return !observed_ && !channel_.node().options.bugs.has<"snapshot_without_clocks">();
+}
+
 Task<Status> Snapshot::observe(KeySpan span) {
-  co_await observe_clocks(&channel_, std::move(span));
+  observed_ = true;
+  if (span == all_tables())
+    co_await observe_all_clocks(&channel_);
+  else
+    co_await observe_clocks(&channel_, std::move(span));
   // Another read of the statement may have been answered meanwhile.
   if (!reads_.empty()) co_return Status();
   const Timestamp now = channel_.node().sender.clock().now();
@@ -110,7 +122,8 @@ Task<Status> Snapshot::observe(KeySpan span) {
 // A read-only block that has answered can't be run again, and may go on to any table.
 std::optional<KeySpan> Snapshot::span_to_observe(const ScanOptions& options,
                                                  const range::RangeDescriptor* first) const {
-  if (!may_observe() || (options.rows_max != 0 && options.rows_max < limits::kScanYieldRows) ||
+  if (observed_ || is_rehearsed(options) || !may_observe() ||
+      (options.rows_max != 0 && options.rows_max < limits::kScanYieldRows) ||
       options.lock != LockMode::kNone || only_looks(options) || options.span.empty())
     return std::nullopt;
   if (state_.options.read_only && seen_ && !state_.is_read_committed()) return all_tables();

@@ -49,6 +49,12 @@ class Snapshot {
   bool may_observe() const {
     return reads_.empty() && channel_.header.read_ts < channel_.header.uncertainty;
   }
+  // Whether all nodes must be observed before this read. A REPEATABLE READ transaction that begins
+  // with a plain read may never write, and then it must not fail for an uncertain row.
+  bool awaits_all_clocks(const ReadOptions& options) {
+    return state_.options.isolation == Isolation::kRepeatableRead && !observed_ &&
+           options.lock == LockMode::kNone && needs_all_clocks();
+  }
   runtime::Task<Status> observe(KeySpan span);
   // The keys whose leaseholders should be observed before this scan, if any. `first`: the range
   // of its first key, where known.
@@ -68,6 +74,8 @@ class Snapshot {
     TxnChannel::Observed observed;
   };
 
+  bool needs_all_clocks();
+
   TxnState& state_;
   TxnChannel& channel_;
   ReadSet& reads_;
@@ -75,6 +83,7 @@ class Snapshot {
   Timestamp taken_;
   std::vector<std::optional<Outer>> suspended_;
   Timestamp inner_read_ts_;  // the newest of statements that ran inside others
+  bool observed_ = false;    // observe() has run for this snapshot
   bool seen_ = false;
 };
 

@@ -29,6 +29,8 @@ Task<Result<RowSet>> SpanScanner::scan(ScanOptions options, KeySpan* rest) {
   Status ready = txn_.state.usable(options.lock != LockMode::kNone);
   if (!ready.ok()) co_return ready;
   shorten_bounds(&options.span);
+  if (txn_.snapshot.awaits_all_clocks(options))
+    CO_RETURN_IF_ERROR(co_await txn_.snapshot.observe(Snapshot::all_tables()));
   RangeSender& sender = txn_.sender();
   if (std::optional<KeySpan> span =
           txn_.snapshot.span_to_observe(options, sender.cached(options.span.start)))
@@ -82,8 +84,11 @@ Task<Result<RowSet>> SpanScanner::scan_range(ScanOptions options, KeySpan* rest)
       txn_.locks.log(here);
     }
     Timestamp at = txn_.read_ts();
-    ScanRequest request = request_for(options, here);
-    BatchResponse response = co_await txn_.send(target->id, target->generation, std::move(request));
+    range::Request request = request_for(options, here);
+    if (txn_.ahead.postpones(options, target->id, target->generation, &request))
+      co_return postponed();
+    BatchResponse response =
+        co_await txn_.ahead.send(options, target->id, target->generation, std::move(request));
     if (response.outcome != Outcome::kOk || at != txn_.read_ts()) {
       Status s = co_await txn_.pacer.prepare_resend(std::move(response), n);
       if (!s.ok()) co_return s;
@@ -137,6 +142,7 @@ bool SpanScanner::try_scan(const ScanOptions& options, KeySpan* rest, RowSet* ou
   if (txn_.bulk.has_runs() || options.span.empty() ||
       !txn_.state.usable(options.lock != LockMode::kNone).ok())
     return false;
+  if (txn_.snapshot.awaits_all_clocks(options)) return false;
   const range::Router::Local local = txn_.channel.local(options.span.start);
   if (local.leaseholder == nullptr || txn_.snapshot.span_to_observe(options, local.descriptor))
     return false;
@@ -161,7 +167,7 @@ bool SpanScanner::try_scan(const ScanOptions& options, KeySpan* rest, RowSet* ou
   bool answered = local.leaseholder->try_scan(txn_.channel.reader(local), scan_, &scanned_);
   if (answered) {
     txn_.channel.note_in_place(local);
-    if (txn_.channel.trace)
+    if (txn_.channel.trace && !is_rehearsed(options))
       txn_.channel.trace->read_in_place(TraceStep::Kind::kScan, local.descriptor->id,
                                         scan_.span.start, scanned_.rows.size(), options.lock);
     // An error: scan() finds the same and tells.

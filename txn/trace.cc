@@ -63,6 +63,23 @@ void Trace::guessed(BytesView key) {
   add(std::move(step));
 }
 
+void Trace::read_clocks(runtime::Instant asked, size_t nodes) {
+  TraceStep step;
+  step.kind = TraceStep::Kind::kClocks;
+  step.start = asked;
+  step.end = executor_.now();
+  step.count = nodes;
+  step.round_trips.to_leaseholders = 1;
+  round_trips = round_trips + step.round_trips;
+  add(std::move(step));
+}
+
+Trace::Traffic Trace::take_traffic() {
+  traffic_.round_trips =
+      round_trips.total() - std::exchange(round_trips_taken_, round_trips.total());
+  return std::exchange(traffic_, Traffic());
+}
+
 void Trace::admitted() {
   TraceStep step;
   step.kind = TraceStep::Kind::kAdmission;
@@ -77,6 +94,7 @@ std::unique_ptr<Trace::Request> Trace::sends(range::BatchRequest& batch) {
   request->before = round_trips;
   request->step.start = executor_.now();
   request->step.range = batch.range;
+  request->step.requests = batch.requests.size();
   describe_request(batch.requests.front(), request->step);
   return request;
 }
@@ -89,8 +107,14 @@ void Trace::answered(Request& request, const range::BatchResponse& response) {
   step.by_follower = response.by_follower;
   step.text = response.error.message();
   step.events = response.trace;
-  for (const range::Response& r : response.responses)
-    if (const auto* scan = std::get_if<range::ScanResponse>(&r)) step.count = scan->rows.size();
+  if (step.leaseholder) traffic_.leaseholders.insert(step.leaseholder);
+  if (step.requests > 1) step.count = 0;
+  for (const range::Response& r : response.responses) {
+    if (const auto* scan = std::get_if<range::ScanResponse>(&r)) step.count += scan->rows.size();
+    if (const auto* get = std::get_if<range::GetResponse>(&r); get != nullptr && step.requests > 1)
+      step.count += get->rows.size();
+    if (step.leaseholder != node) traffic_.bytes_received += range::answer_bytes(r);
+  }
   const bool reads = step.kind == TraceStep::Kind::kRead || step.kind == TraceStep::Kind::kScan;
   if (reads && !step.locks && step.outcome == range::Outcome::kNeedTimestamp) ++uncertain_reads;
 
@@ -115,6 +139,7 @@ void Trace::read_in_place(TraceStep::Kind kind, RangeId range, BytesView key, si
   step.start = step.end = executor_.now();
   step.range = range;
   step.leaseholder = node;
+  traffic_.leaseholders.insert(node);
   step.key = key;
   step.count = count;
   step.locks = lock != range::LockMode::kNone;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <set>
 
 #include "range/api.h"
 #include "runtime/executor.h"
@@ -24,6 +25,7 @@ struct TraceStep {
     kAdmission,
     kRetry,
     kGuess,
+    kClocks,
     // Requests to a range:
     kRead,
     kScan,
@@ -39,9 +41,10 @@ struct TraceStep {
   runtime::Instant start, end;
   std::string text;  // the statement, the reason for a retry, or the error
   RangeId range;
-  NodeId leaseholder;  // zero: none answered
-  Bytes key;           // the first one
-  uint64_t count = 0;  // of keys, rows or reads
+  NodeId leaseholder;     // zero: none answered
+  Bytes key;              // the first one
+  uint64_t count = 0;     // of keys, rows or reads
+  uint64_t requests = 1;  // of the batch
   bool locks = false, has_record = false;
   bool by_follower = false;  // `leaseholder` is this node, which has answered without the lease
   range::Outcome outcome = range::Outcome::kOk;
@@ -63,12 +66,21 @@ class Trace {
   void note(TraceStep::Kind kind, std::string text);
   void admitted();
   void guessed(BytesView key);
+  void read_clocks(runtime::Instant asked, size_t nodes);
   void begins_commit() { committing_ = true; }
   std::unique_ptr<Request> sends(range::BatchRequest& batch);
   void answered(Request& request, const range::BatchResponse& response);
   void read_in_place(TraceStep::Kind kind, RangeId range, BytesView key, size_t count,
                      range::LockMode lock);
   void append(const Trace& later);
+
+  // What requests have cost since the last call.
+  struct Traffic {
+    uint64_t round_trips = 0;
+    uint64_t bytes_received = 0;  // of rows, from other nodes
+    std::set<NodeId> leaseholders;
+  };
+  Traffic take_traffic();
 
   const NodeId node;
   const runtime::Instant began;
@@ -84,6 +96,8 @@ class Trace {
 
   runtime::Executor& executor_;
   bool committing_ = false;
+  Traffic traffic_;
+  uint64_t round_trips_taken_ = 0;
 };
 
 }  // namespace quorate::txn

@@ -67,6 +67,15 @@ struct TxnOptions {
   bool interactive = false;
 };
 
+// Whether a read without a lock may fail with postponed(), and wait for fetch_postponed().
+enum class Postpone : uint8_t {
+  kNever,
+  kIfRemote,   // if it needs a round trip to another node
+  kRehearsal,  // likewise, and no result rests on it, so it is no read of the transaction
+};
+Status postponed();
+bool is_postponed(const Status& status);
+
 struct ReadOptions {
   ColumnSet columns = range::kAllColumns;  // what the statement uses: values, filters, ordering
   ColumnSet stored = 0;  // which columns stand in the rows' values: see range::ReadSpan
@@ -88,8 +97,7 @@ struct ReadOptions {
   // Under the conditions of allow_guess(): the row may come from a commit that is not
   // durable yet, and is a guess then. The transaction's own commit releases the lock early.
   bool follows = false;
-  // A read without a lock that needs another node is postponed: see fetch_postponed().
-  bool may_postpone = false;
+  Postpone postpone = Postpone::kNever;
   // Of a plain read: for the leaseholder, if the transaction has no buffered write in its way. Rows
   // may come back unfiltered. The others are in `*summary`, which starts empty, and a get gives them
   // as absent. try_scan() does not use these.
@@ -195,10 +203,6 @@ class Transaction {
   // Whether that round trip has room for more reads.
   virtual bool can_postpone_more() const { return false; }
   virtual void forget_fetched() {}
-  // In a rehearsal, the caller only finds out what it will read later. A read is postponed if it
-  // cannot be answered at once. It takes no lock, and does not count as a read of the transaction.
-  // Returns the former state.
-  virtual bool set_rehearsing(bool) { return false; }
 
   // For a transaction that locks one row, writes it with that base, and commits.
   // try_get() may then give the row as this node's replica has it, without a lock. If it has, only a

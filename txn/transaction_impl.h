@@ -10,6 +10,7 @@
 //   bulk_writer   writes that outgrow the buffer
 //   guessed_row   a row that was read without its leaseholder
 //   read_pacer    the waits between requests
+//   read_ahead    reads that share a round trip
 //   row_getter    reads by key
 //   span_scanner  scans
 //
@@ -50,6 +51,11 @@ class TransactionImpl : public Transaction {
                range::RowSet* out) override;
   runtime::Task<Result<range::RowSet>> scan(ScanOptions options, KeySpan* rest) override;
   bool try_scan(const ScanOptions& options, KeySpan* rest, range::RowSet* out) override;
+  runtime::Task<Status> fetch_postponed(size_t bytes_max) override {
+    return ahead_.fetch(bytes_max);
+  }
+  bool can_postpone_more() const override { return ahead_.has_room(); }
+  void forget_fetched() override { ahead_.forget(); }
   void allow_guess() override { guess_.allow(); }
   bool has_guessed() const override { return guess_.is_guessed(); }
 
@@ -93,7 +99,7 @@ class TransactionImpl : public Transaction {
   using Phase = TxnState::Phase;
 
   ReadParts read_parts() {
-    return {state_, channel_, buffer_, tracker_, snapshot_, locks_, bulk_, pacer_};
+    return {state_, channel_, buffer_, tracker_, snapshot_, locks_, bulk_, pacer_, ahead_};
   }
   void begin_attempt();
   void open_statement();
@@ -117,6 +123,7 @@ class TransactionImpl : public Transaction {
   BulkWriter bulk_{state_, channel_, buffer_, locks_};
   GuessedRow guess_{channel_};
   ReadPacer pacer_{state_, channel_, snapshot_};
+  ReadAhead ahead_{channel_, bulk_, pacer_};
   RowGetter getter_{read_parts(), guess_};
   SpanScanner scanner_{read_parts()};
   uint32_t sections_read_ = 0;  // see scan_interleaved()

@@ -12,7 +12,7 @@ using runtime::CancelToken;
 using runtime::Task;
 
 namespace {
-// A transaction over more ranges than this does without observed timestamps for the rest.
+// A transaction over more ranges than this forgets the stores of the earliest ones.
 constexpr size_t kRangesRemembered = 256;
 
 bool is_plain_read(const range::Request& request) {
@@ -59,7 +59,10 @@ void TxnChannel::note_store(RangeId range, StoreId store, Timestamp now) {
       return;
     }
   }
-  if (served_by_.size() < kRangesRemembered) served_by_.emplace_back(range, store);
+  if (served_by_.size() < kRangesRemembered)
+    served_by_.emplace_back(range, store);
+  else
+    served_by_[stats.ranges % kRangesRemembered] = {range, store};
   ++stats.ranges;
 }
 
@@ -80,9 +83,10 @@ range::Leaseholder::Reader TxnChannel::reader(const range::Router::Local& local)
 
 Task<BatchResponse> TxnChannel::send(RangeId range, uint64_t generation,
                                      std::vector<range::Request> requests, CancelToken token,
-                                     uint64_t patience_ms) {
+                                     uint64_t patience_ms, uint32_t bytes_max) {
   BatchRequest batch;
   batch.range = range;
+  batch.bytes_max = bytes_max;
   batch.generation = generation;
   batch.txn = header;
   batch.txn.observed = observed_at(range);
@@ -107,6 +111,25 @@ Task<BatchResponse> TxnChannel::send(RangeId range, uint64_t generation,
     }
   }
   co_return response;
+}
+
+Task<BatchResponse> TxnChannel::send_one(RangeId range, uint64_t generation,
+                                         range::Request request) {
+  std::vector<range::Request> requests;
+  requests.push_back(std::move(request));
+  return send(range, generation, std::move(requests), token);
+}
+
+Task<void> TxnChannel::observe_peers(runtime::Duration patience) {
+  const runtime::Instant asked = node_.sender.executor().now();
+  auto reading = node_.sender.read_clocks(patience, token);
+  const range::Router::ClockReadings readings = co_await reading;
+  for (const auto& [store, now] : readings) {
+    if (node_.sender.clock().update(now).ok() && !has_observed(store))
+      observed_.emplace_back(store, now);
+  }
+  observe_own_clock();
+  if (trace && !readings.empty()) trace->read_clocks(asked, readings.size());
 }
 
 void TxnChannel::observe_own_clock() {

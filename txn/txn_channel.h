@@ -33,7 +33,11 @@ class TxnChannel {
   runtime::Task<range::BatchResponse> send(RangeId range, uint64_t generation,
                                            std::vector<range::Request> requests,
                                            runtime::CancelToken token,
-                                           uint64_t patience_ms = kRequestPatienceMs);
+                                           uint64_t patience_ms = kRequestPatienceMs,
+                                           uint32_t bytes_max = 0);
+  // The same for one request, under the statement's token.
+  runtime::Task<range::BatchResponse> send_one(RangeId range, uint64_t generation,
+                                               range::Request request);
   // For a read in place. The router must see the reads that keep a range followed.
   range::Router::Local local(BytesView key) {
     if (read_from == range::ReadFrom::kFollowedReplica) return {};
@@ -49,6 +53,8 @@ class TxnChannel {
   // The same where the read timestamp has just been taken from it.
   void observe_own_clock_at_read();
   runtime::Task<Status> observe_clock(Target target, uint64_t patience_ms);
+  // Observes all nodes that answer within `patience`.
+  runtime::Task<void> observe_peers(runtime::Duration patience);
   // A new real-time bound begins (a statement of READ COMMITTED): clocks seen before mean nothing.
   void forget_observed() { observed_.clear(); }
   using Observed = std::vector<std::pair<StoreId, Timestamp>>;

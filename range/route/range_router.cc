@@ -6,6 +6,7 @@
 #include "base/proto.h"
 #include "range/keys.h"
 #include "range/route/led_changes.h"
+#include "range/route/peer_clocks.h"
 #include "range/store/follower_reads.h"
 #include "range/tracing/batch_trace.h"
 #include "range/wire/rpc_methods.h"
@@ -91,7 +92,15 @@ void RangeRouter::start() {
   rpc_.handle(Method::kLedChanges, [this](runtime::PeerId, Bytes request) {
     return serve_led_changes(&store_, std::move(request));
   });
+  rpc_.handle(Method::kHybridClock, [this](runtime::PeerId, Bytes request) {
+    return tell_hybrid_clock(&clock_, cluster_.self(), std::move(request));
+  });
   scope_.spawn(watch_loop());
+}
+
+runtime::Task<Router::ClockReadings> RangeRouter::read_clocks(runtime::Duration patience,
+                                                              runtime::CancelToken token) {
+  return read_peer_clocks(env_.executor, &rpc_, &cluster_, patience, std::move(token));
 }
 
 void RangeRouter::learn(const RangeDescriptor& descriptor) {

@@ -31,6 +31,9 @@ class RangeRouter : public Router {
   NodeId likely_leaseholder(RangeId range) override;
   bool guess_row(BytesView key, RowSet* out) override;
   std::optional<Timestamp> closed_time(Timestamp oldest) override;
+  bool has_peers() override { return cluster_.nodes().size() > 1; }
+  runtime::Task<ClockReadings> read_clocks(runtime::Duration patience,
+                                           runtime::CancelToken token) override;
   runtime::Task<BatchResponse> send(BatchRequest batch, runtime::CancelToken token) override;
 
   Store& store() { return store_; }

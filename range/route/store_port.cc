@@ -73,6 +73,20 @@ bool StorePort::guess_row(BytesView key, RowSet* out) {
   return hold && router_.guess_row(key, out);
 }
 
+// Without the lock nothing is known, and to assume peers is never wrong.
+bool StorePort::has_peers() {
+  const runtime::StoreLock::Hold hold = lock_.try_hold();
+  return !hold || router_.has_peers();
+}
+
+runtime::Task<Router::ClockReadings> StorePort::read_clocks(runtime::Duration patience,
+                                                            runtime::CancelToken token) {
+  return store_.call(executor_, std::move(token),
+                     [router = &router_, patience](runtime::CancelToken t) {
+                       return router->read_clocks(patience, std::move(t));
+                     });
+}
+
 runtime::Task<BatchResponse> StorePort::send(BatchRequest batch, runtime::CancelToken token) {
   calls_.add();
   auto call =

@@ -24,6 +24,9 @@ class StorePort final : public Router {
   std::optional<Timestamp> closed_time(Timestamp oldest) override {
     return router_.closed_time(oldest);
   }
+  bool has_peers() override;
+  runtime::Task<ClockReadings> read_clocks(runtime::Duration patience,
+                                           runtime::CancelToken token) override;
   runtime::Task<BatchResponse> send(BatchRequest batch, runtime::CancelToken token) override;
 
  private:

@@ -53,6 +53,7 @@ struct ServedBatch {
   // again from the first after every wait; others go on where they were, since what they have read
   // can't change any more.
   size_t next = 0;
+  size_t bytes = 0;  // of the responses before it
   Progress progress;
 };
 
@@ -367,6 +368,7 @@ bool LeaseholderImpl::may_serve(ServedBatch& batch, Admitted admitted) {
 }
 
 Verdict LeaseholderImpl::evaluate(ServedBatch& batch) {
+  constexpr size_t kRequestsPerStep = 32;  // of a batch of reads, before it lets others run
   CHECK_RULE("hand-over", lease_.planted, !lease_.closed && batch.claim.view.held);
   // No latch only where nothing is in the way, which holds for this step alone.
   CHECK_RULE(
@@ -390,8 +392,12 @@ Verdict LeaseholderImpl::evaluate(ServedBatch& batch) {
   while (batch.next < batch.request.requests.size()) {
     if (batch.out.responses.size() == batch.next) batch.out.responses.emplace_back();
     if (Verdict v = evaluate_one(batch); v != Verdict::kDone) return v;
-    ++batch.next;
+    batch.bytes += answer_bytes(batch.out.responses[batch.next++]);
     batch.progress = Progress();
+    if (batch.admission.writes()) continue;
+    if (batch.request.is_spent(batch.bytes)) break;
+    if (batch.next % kRequestsPerStep == 0 && batch.next < batch.request.requests.size())
+      return Verdict::kYield;
   }
   return Verdict::kDone;
 }

@@ -9,14 +9,16 @@ namespace quorate::range {
 namespace {
 
 constexpr int64_t kAwaitedMicrosMax = 30'000'000;
+constexpr size_t kFollowerRequestsPerStep = 32;
 
-bool is_one_past_read(const BatchRequest& batch) {
-  if (batch.requests.size() != 1 || !batch.txn.read_ts || batch.txn.uncertainty > batch.txn.read_ts)
+bool is_past_read(const BatchRequest& batch) {
+  if (batch.requests.empty() || !batch.txn.read_ts || batch.txn.uncertainty > batch.txn.read_ts)
     return false;
-  if (const auto* get = std::get_if<GetRequest>(&batch.requests[0]))
-    return get->lock == LockMode::kNone;
-  const auto* scan = std::get_if<ScanRequest>(&batch.requests[0]);
-  return scan != nullptr && scan->lock == LockMode::kNone;
+  return std::ranges::all_of(batch.requests, [](const Request& request) {
+    if (const auto* get = std::get_if<GetRequest>(&request)) return get->lock == LockMode::kNone;
+    const auto* scan = std::get_if<ScanRequest>(&request);
+    return scan != nullptr && scan->lock == LockMode::kNone;
+  });
 }
 
 }  // namespace
@@ -36,13 +38,23 @@ FollowerReads::FollowerReads(Store& store)
 // --- reading ---
 
 runtime::Task<std::optional<BatchResponse>> FollowerReads::serve(const BatchRequest* batch) {
-  if (!is_one_past_read(*batch)) co_return std::nullopt;
+  if (!is_past_read(*batch)) co_return std::nullopt;
   const bool follows = batch->read_from == ReadFrom::kFollowedReplica;
   if (follows) follow(batch->range);
   BatchResponse out;
+  out.responses.reserve(batch->requests.size());
+  out.responses.emplace_back();
   Progress progress;
+  size_t bytes = 0;
   for (Replica* replica = replica_for(*batch); replica != nullptr; replica = replica_for(*batch)) {
-    const Verdict verdict = read_step(*replica, *batch, progress, out);
+    Verdict verdict = read_step(*replica, *batch, progress, out);
+    while (verdict == Verdict::kDone && out.responses.size() < batch->requests.size() &&
+           !batch->is_spent(bytes += answer_bytes(out.responses.back()))) {
+      out.responses.emplace_back();
+      progress = Progress();
+      const bool rests = out.responses.size() % kFollowerRequestsPerStep == 0;
+      verdict = rests ? Verdict::kYield : read_step(*replica, *batch, progress, out);
+    }
     if (verdict == Verdict::kYield) {
       co_await runtime::yield(executor_);
       continue;
@@ -98,12 +110,14 @@ Verdict FollowerReads::read_step(Replica& replica, const BatchRequest& batch, Pr
   const std::unique_ptr<storage::ReadView> view = store_.engine().view();
   e.view = view.get();
   Verdict verdict;
-  if (const auto* get = std::get_if<GetRequest>(&batch.requests[0])) {
-    verdict = eval_get(e, get->view(), out.responses.emplace_back().emplace<GetResponse>());
+  const Request& request = batch.requests[out.responses.size() - 1];
+  Response& response = out.responses.back();
+  if (const auto* get = std::get_if<GetRequest>(&request)) {
+    verdict = eval_get(e, get->view(), response.emplace<GetResponse>());
   } else {
-    if (out.responses.empty()) out.responses.emplace_back().emplace<ScanResponse>();
-    verdict = eval_scan(e, std::get<ScanRequest>(batch.requests[0]),
-                        std::get<ScanResponse>(out.responses[0]), progress);
+    if (!progress.begun) response.emplace<ScanResponse>();
+    verdict =
+        eval_scan(e, std::get<ScanRequest>(request), std::get<ScanResponse>(response), progress);
   }
   CHECK(verdict != Verdict::kBlocked && !e.need);
   out.error = std::move(e.error);

@@ -50,6 +50,7 @@ struct Method {
     kLedChanges = 77,       // the changes in the ranges that a node leads
     kRecoveryStep = 80,     // a step of `quorate cluster recover`
     kHistory = 81,          // a starting store and a peer compare what they have seen of each other
+    kHybridClock = 89,      // a reading of the hybrid clock, for a snapshot
     kBackupProbe = 90,      // whether a node sees an object in a folder for backups
   };
 };

@@ -58,6 +58,7 @@ Task<Status> TransactionBlock::need_txn() {
   options.lock_timeout_ms = static_cast<uint64_t>(t.lock_timeout_ms);
   options.obstacle = &obstacle_;
   options.fence = &s_.versions;
+  options.interactive = t_.block != Block::kNone;
   t_.txn = s_.node.client.begin(options);
   t_.charged_round_trips = 0;
   if (s_.is_traced()) s_.tracer.attach_trace();

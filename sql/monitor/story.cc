@@ -40,6 +40,10 @@ class StoryWriter {
   }
 
   StoryLine action(const TraceStep& s) const {
+    if (s.requests > 1 && (s.kind == StepKind::kRead || s.kind == StepKind::kScan))
+      return story_line(
+          "Batch", fmt::format("Fetch {} for {} reads, the first of {}",
+                               counted_text(s.count, "row"), s.requests, names_.relation(s.key)));
     switch (s.kind) {
       case StepKind::kStatement:
         return story_line("Statement", "Statement: " + s.text);
@@ -50,6 +54,9 @@ class StoryWriter {
       case StepKind::kGuess:
         return story_line("Guess",
                           "Guess " + rows(s) + " from this node's replica: the commit verifies it");
+      case StepKind::kClocks:
+        return story_line("Clocks", "Read the clocks of " + counted_text(s.count, "other node") +
+                                        " (1 round trip)");
       case StepKind::kReadRecord:
         return story_line("Read Record", "Read the transaction's record");
       case StepKind::kRead:
@@ -211,6 +218,7 @@ class StoryWriter {
       for (size_t i = 0; i < chains.size(); ++i)
         if (trace_.steps[i].end <= s.start) time = std::max(time, chains[i]);
       if (s.is_request()) time += need(link(trace_.node, s.leaseholder));
+      if (s.kind == StepKind::kClocks) time += (s.end - s.start).count();
       for (const TraceEvent& e : s.events) {
         if (e.kind == TraceKind::kProposal) time += need(quorum_link(e));
         if (e.kind == TraceKind::kRedirected) time += e.count * need(link(trace_.node, e.node));
