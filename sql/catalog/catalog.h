@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/shared_map.h"
 #include "base/status.h"
 #include "base/timestamp.h"
 #include "sql/catalog/descriptor.h"
@@ -52,7 +53,7 @@ class CatalogSnapshot {
   virtual ObjectPtr object(Oid oid) const = 0;
   virtual std::vector<ObjectPtr> objects(ObjectKind kind, Oid parent,
                                          std::string_view name) const = 0;
-  virtual const std::map<Oid, ObjectPtr>& objects() const = 0;
+  virtual const SharedMap<Oid, ObjectPtr>& objects() const = 0;
   // Of all databases, sorted.
   virtual const std::vector<Oid>& publications() const = 0;
 };

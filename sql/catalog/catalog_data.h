@@ -1,12 +1,12 @@
 // One version of the catalog in memory: descriptors by oid and by name.
 //
 // Built from the store's rows or copied and changed by a schema change; once it is handed out as a
-// CatalogPtr it does not change any more. Copies share the descriptors.
+// CatalogPtr it does not change any more. Copies share the descriptors and the maps, so a schema change
+// does not cost more in a larger catalog.
 #pragma once
 
 #include <map>
 #include <set>
-#include <span>
 #include <string>
 
 #include "sql/catalog/catalog.h"
@@ -41,16 +41,17 @@ class CatalogData final : public CatalogSnapshot {
   std::vector<SequencePtr> sequences(Oid database) const override;
   ObjectPtr object(Oid oid) const override;
   std::vector<ObjectPtr> objects(ObjectKind kind, Oid parent, std::string_view name) const override;
-  const std::map<Oid, ObjectPtr>& objects() const override { return objects_; }
+  const SharedMap<Oid, ObjectPtr>& objects() const override { return objects_; }
   const std::vector<Oid>& publications() const override { return publications_; }
 
+  std::vector<SequencePtr> owned_sequences(Oid table) const;
   // Tables, indexes and sequences share their names within a schema.
   bool relation_exists(Oid schema, std::string_view name) const;
 
-  // The tables that have storage, sorted by its id: all, or those of one id.
-  using StorageUser = std::pair<TableId, Oid>;
-  std::span<const StorageUser> storage_users() const { return storage_users_; }
-  std::span<const StorageUser> storage_users(TableId storage) const;
+  // The tables that have this storage. Only release 0.2 could make several.
+  std::vector<Oid> storage_users(TableId storage) const;
+  // The ids of all tables' storage, sorted.
+  std::vector<TableId> used_storage() const;
   // The timestamp of a descriptor's row in the stored version, for txn::Transaction::put. Zero: it has none.
   Timestamp stored_at(Oid oid) const;
   // Those whose rows differ from the ones of an earlier version.
@@ -97,28 +98,36 @@ class CatalogData final : public CatalogSnapshot {
                                 : std::string_view(a.second) < std::string_view(b.second);
     }
   };
-  using ByName = std::map<Name, Oid, Less>;
+  using ByName = SharedMap<Name, Oid, Less>;
+  // Pairs of an owner and a member. The values mean nothing.
+  template <class Owner>
+  using Members = SharedMap<std::pair<Owner, Oid>, bool>;
   static Oid find(const ByName& names, Oid parent, std::string_view name);
+  template <class Owner>
+  static std::vector<Oid> members_of(const Members<Owner>& members, Owner owner);
+  // Of all schemas of the database, sorted.
+  std::vector<Oid> members_in(const Members<Oid>& members, Oid database) const;
+  void remove_table(const TableDescriptor& d);
 
   uint64_t version_ = 0;
   Timestamp published_at_;
-  std::vector<std::pair<Oid, Timestamp>> stored_at_;  // sorted
-  std::set<TableId> shared_storage_;                  // as published
+  SharedMap<Oid, Timestamp> stored_at_;
+  std::set<TableId> shared_storage_;             // as published
+  std::set<TableId> storage_of_several_tables_;  // now
   LastChanges last_changes_;
   LeaseTermPtr lease_;
   Oid oid_floor_ = 0;
-  std::map<Oid, std::shared_ptr<const Dates>> dates_;  // of tables that were seen to change
-  std::map<Oid, std::shared_ptr<const DatabaseDescriptor>> databases_;
-  std::map<Oid, std::shared_ptr<const SchemaDescriptor>> schemas_;
-  std::map<Oid, TablePtr> tables_;
-  // A part and its table, sorted. Each schema change copies it, so it is not a map.
-  std::vector<std::pair<Oid, Oid>> parts_;
-  std::vector<StorageUser> storage_users_;
-  std::map<Oid, SequencePtr> sequences_;
-  std::set<std::pair<Oid, Oid>> owned_sequences_;  // table, sequence
-  std::map<Oid, ObjectPtr> objects_;
+  SharedMap<Oid, std::shared_ptr<const Dates>> dates_;  // of tables that were seen to change
+  SharedMap<Oid, std::shared_ptr<const DatabaseDescriptor>> databases_;
+  SharedMap<Oid, std::shared_ptr<const SchemaDescriptor>> schemas_;
+  SharedMap<Oid, TablePtr> tables_;
+  SharedMap<Oid, SequencePtr> sequences_;
+  SharedMap<Oid, ObjectPtr> objects_;
+  Members<Oid> database_schemas_, schema_tables_, schema_sequences_, owned_sequences_;
+  Members<Oid> part_tables_;  // the table of an index, a constraint, a trigger or a policy
+  Members<TableId> storage_users_;
   std::vector<Oid> publications_;
-  std::map<Name, std::set<Oid>, Less> object_names_;
+  SharedMap<Name, std::vector<Oid>, Less> object_names_;  // sorted
   ByName database_names_, schema_names_, table_names_, sequence_names_, index_names_;
 };
 

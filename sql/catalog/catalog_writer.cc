@@ -108,7 +108,7 @@ Status CatalogWriter::write_garbage() {
     if (const auto users = data_->storage_users(storage); !users.empty()) {
       // Of two tables that share storage, the last one takes it along.
       if (base_->storage_users(storage).size() < 2)
-        RETURN_IF_ERROR(refuse(*data_->table(users[0].second)));
+        RETURN_IF_ERROR(refuse(*data_->table(users[0])));
       continue;
     }
     RETURN_IF_ERROR(put_garbage(txn_, *c.garbage));

@@ -33,8 +33,7 @@ Status remove_offline_marks(txn::Transaction* txn, const CatalogData& data, Chan
 Oid first_unused_oid(const CatalogHead& head, const CatalogData& data,
                      std::span<const Garbage> garbage) {
   uint64_t next = head.next_oid;
-  for (const auto& [storage, table] : data.storage_users())
-    next = std::max(next, storage.value + 1);
+  for (const TableId storage : data.used_storage()) next = std::max(next, storage.value + 1);
   for (const Garbage& g : garbage) next = std::max(next, g.storage.value + 1);
   return static_cast<Oid>(next);
 }

@@ -55,7 +55,7 @@ class DatabaseCatalog final : public CatalogSnapshot {
                                  std::string_view name) const override {
     return all_.objects(kind, parent, name);
   }
-  const std::map<Oid, ObjectPtr>& objects() const override { return all_.objects(); }
+  const SharedMap<Oid, ObjectPtr>& objects() const override { return all_.objects(); }
   const std::vector<Oid>& publications() const override { return all_.publications(); }
 
  private:

@@ -629,9 +629,8 @@ class Alteration {
     for (size_t i = t_.indexes.size(); i-- > 0;)
       if (std::ranges::count(expressions.columns_read(i), at) > 0)
         RETURN_IF_ERROR(remove_index(i, a.cascade, object));
-    for (const SequencePtr& s : w_.data().sequences(c_.database))
-      if (s->owner_table == t_.oid && s->owner_column == t_.columns[at].id)
-        RETURN_IF_ERROR(w_.remove(s->oid));
+    for (const SequencePtr& s : w_.data().owned_sequences(t_.oid))
+      if (s->owner_column == t_.columns[at].id) RETURN_IF_ERROR(w_.remove(s->oid));
     ColumnDescriptor& column = t_.columns[at];
     column.dropped = true;
     column.not_null = false;

@@ -179,7 +179,7 @@ Status drop_database(CatalogWriter& w, DdlContext& c, const DropDatabase& s) {
   for (const auto& q : w.data().sequences(oid)) RETURN_IF_ERROR(w.remove(q->oid));
   std::vector<Oid> schemas;
   for (const auto* n : w.data().schemas(oid)) schemas.push_back(n->oid);
-  const std::map<Oid, ObjectPtr> objects = w.data().objects();
+  const SharedMap<Oid, ObjectPtr> objects = w.data().objects();
   for (const auto& [id, object] : objects)
     if (object->parent == oid || std::ranges::count(schemas, object->parent) > 0)
       RETURN_IF_ERROR(w.remove(id));
@@ -218,9 +218,7 @@ Status truncate_tables(CatalogWriter& w, DdlContext& c, const Truncate& s) {
     t.truncations = {t.truncations.count + 1, s.cascade, s.restart_identity};
     RETURN_IF_ERROR(w.put(std::move(t)));
     if (!s.restart_identity) continue;
-    for (const auto& q : w.data().sequences(c.database)) {
-      if (q->owner_table == oid) RETURN_IF_ERROR(w.restart(*q, q->start));
-    }
+    for (const auto& q : w.data().owned_sequences(oid)) RETURN_IF_ERROR(w.restart(*q, q->start));
   }
   return {};
 }

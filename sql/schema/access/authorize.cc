@@ -124,8 +124,8 @@ class Authorizer {
       if (!std::ranges::binary_search(tables, data_.table(table)->partition_of))
         RETURN_IF_ERROR(need(table, privilege::kTruncate));
       if (!s.restart_identity) continue;
-      for (const SequencePtr& sequence : data_.sequences(c_.database))
-        if (sequence->owner_table == table) RETURN_IF_ERROR(own(sequence->oid));
+      for (const SequencePtr& sequence : data_.owned_sequences(table))
+        RETURN_IF_ERROR(own(sequence->oid));
     }
     return {};
   }

@@ -242,9 +242,8 @@ Status change_table_owner(CatalogWriter& w, const DdlContext& c, Oid owner, Tabl
   for (ColumnDescriptor& column : t->columns)
     column.acl = handed_over(column.acl, t->ownership.owner, owner);
   t->ownership = handed_over(t->ownership, owner);
-  for (const SequencePtr& s : w.data().sequences(c.database))
-    if (s->owner_table == t->oid)
-      RETURN_IF_ERROR(put_ownership(w, s->oid, handed_over(s->ownership, owner)));
+  for (const SequencePtr& s : w.data().owned_sequences(t->oid))
+    RETURN_IF_ERROR(put_ownership(w, s->oid, handed_over(s->ownership, owner)));
   return {};
 }
 
