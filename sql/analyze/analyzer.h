@@ -41,6 +41,7 @@
 #include "sql/analyze/query_walk.h"
 #include "sql/analyze/registry_lookup.h"
 #include "sql/analyze/routines.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/types.h"
 
 struct PgQuery__Node;
@@ -202,7 +203,10 @@ class Analyzer {
 
   // --- what statement.cc and ddl.cc need ---
   Result<Type> type_name(const PgQuery__TypeName& t);
-  // The collation that a COLLATE clause names, for a value of that type.
+  Collations collations() const;
+  // The OID of the collation with this name, which may be qualified.
+  Result<Oid> collation_named(std::span<const std::string> parts, int32_t location);
+  // The id of the collation that a COLLATE clause names, for a value of that type.
   Result<Oid> collation_clause(const PgQuery__CollateClause& c, Oid type);
   Result<ExprPtr> expr(const Node* n);
   Result<ExprPtr> expr_in(const Node* n, Place place);

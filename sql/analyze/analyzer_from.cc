@@ -246,8 +246,10 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_var(const PgQuery__RangeVar& v
   if (schema.empty() && variables() != nullptr &&
       (r.system_table = variables()->transition_table(name))) {
     r.kind = Relation::Kind::kSystemTable;
-    for (const SystemColumn& c : r.system_table->columns())
+    for (const SystemColumn& c : r.system_table->columns()) {
       r.columns.push_back({std::string(c.name), c.type});
+      r.columns.back().collation = c.collation;
+    }
     return add_relation(std::move(r), v.alias, name, "", items);
   }
   if (const SystemTable* t = find_system(context_, schema, name))

@@ -141,7 +141,11 @@ ExprPtr Analyzer::field_at(ExprPtr row, const RowFields& fields, size_t at) {
     ExprPtr columns = std::move(row->args.back());
     row = std::move(columns);
   }
-  if (row->kind == ExprKind::kRow && at < row->args.size()) return std::move(row->args[at]);
+  // A row that was cast to a composite type has the collations of that type.
+  const bool recollated = is_composite(row->type.oid) && !row->fields &&
+                          (is_collatable(fields[at].type.oid) || holds_rows(fields[at].type.oid));
+  if (row->kind == ExprKind::kRow && at < row->args.size() && !recollated)
+    return std::move(row->args[at]);
   const int32_t location = row->location;
   ExprPtr e = row_node(ExprKind::kField, fields[at].type, location, std::move(row));
   e->index = static_cast<uint32_t>(at);
@@ -323,8 +327,6 @@ Status Analyzer::define_columns(Expr& function, Node* const* definitions, size_t
   for (size_t i = 0; i < n; ++i) {
     const PgQuery__ColumnDef& d = *definitions[i]->column_def;
     const std::string name = d.colname;
-    if (d.coll_clause != nullptr)
-      return unsupported("COLLATE in a column definition list", d.location);
     ASSIGN_OR_RETURN(const Type type, type_name(*d.type_name));
     if (type_info(type.oid).is_pseudo() && type.oid != oid::kRecord)
       return fail(sqlstate::kInvalidTableDefinition,
@@ -333,6 +335,8 @@ Status Analyzer::define_columns(Expr& function, Node* const* definitions, size_t
       return fail(sqlstate::kDuplicateColumn,
                   "column name \"" + name + "\" specified more than once");
     fields.push_back({name, type});
+    if (d.coll_clause == nullptr) continue;
+    ASSIGN_OR_RETURN(fields.back().collation, collation_clause(*d.coll_clause, type.oid));
   }
   function.fields = std::make_shared<const RowFields>(std::move(fields));
   return {};

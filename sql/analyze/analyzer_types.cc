@@ -3,13 +3,14 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include <fmt/ranges.h>
+
 #include "sql/analyze/access/row_security.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/collations.h"
 #include "sql/analyze/depth.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/text_search.h"
-#include "values/types/collation.h"
 #include "values/types/extended/ranges.h"
 #include "values/types/search/ts_vector.h"
 #include "values/types/text_io.h"
@@ -328,32 +329,54 @@ Result<Oid> Analyzer::collation_clause(const PgQuery__CollateClause& c, Oid type
   if (type != oid::kUnknown && (t == nullptr || t->collation == 0))
     return fail(sqlstate::kDatatypeMismatch,
                 "collations are not supported by type " + format_type(type), c.location);
-  std::string name = string_of(c.collname[c.n_collname - 1]), full;
-  for (size_t i = 0; i < c.n_collname; ++i) full += (i > 0 ? "." : "") + string_of(c.collname[i]);
-  const bool visible = c.n_collname == 1 || string_of(c.collname[c.n_collname - 2]) == "pg_catalog";
-  const Collation* found = visible ? find_collation(name) : nullptr;
-  if (found == nullptr)
-    return fail(sqlstate::kUndefinedObject,
-                "collation \"" + full + "\" for encoding \"UTF8\" does not exist", c.location);
-  return found->oid();
+  std::vector<std::string> name;
+  for (size_t i = 0; i < c.n_collname; ++i) name.push_back(string_of(c.collname[i]));
+  const Result<Oid> oid = collation_named(name, c.location);
+  if (!oid.ok()) return at(oid.status(), c.location);
+  // A stored expression learns its database only when its collations are settled.
+  return *oid == kDefaultCollation ? *oid : collations().of_oid(*oid);
 }
 
-// A stored expression is bound without a session, so its table tells the database.
-static bool has_ascii_letters(const AnalyzeContext& context, const Query& q) {
-  if (context.catalog == nullptr) return false;
-  Oid in = context.database;
-  if (in == 0 && !q.relations.empty() && q.relations[0].table != nullptr)
-    if (const SchemaDescriptor* schema = context.catalog->schema(q.relations[0].table->schema))
-      in = schema->database;
-  const DatabaseDescriptor* database = context.catalog->database(in);
-  return database != nullptr && database->ascii_letters;
+// Views and stored expressions mean the collation that they meant when they were made.
+Result<Oid> Analyzer::collation_named(std::span<const std::string> parts, int32_t location) {
+  const std::string& name = parts.back();
+  const std::string schema = parts.size() > 1 ? parts[parts.size() - 2] : "";
+  Oid found = stored_ ? stored_collation(name) : 0;
+  if (bound_names() != nullptr) {
+    const auto bound = bound_names()->constants.find(location);
+    if (bound != bound_names()->constants.end()) found = stored_collation(bound->second.text);
+  }
+  if (stored_ || bound_names() != nullptr || context_.catalog == nullptr) {
+    if (const Collation* builtin = find_collation(name); builtin && found == 0)
+      found = builtin->oid();
+  } else {
+    if (!schema.empty() && !is_system_schema(schema) &&
+        context_.catalog->schema(context_.database, schema) == nullptr)
+      return fail(sqlstate::kInvalidSchemaName, "schema \"" + schema + "\" does not exist");
+    RETURN_IF_ERROR(require_schema_usage(context_, schema));
+    found = CollationNames{*context_.catalog, context_.database, context_.search_path}.find(schema,
+                                                                                            name);
+  }
+  if (collations().of_oid(found) == 0)
+    return no_such_collation(fmt::format("{}", fmt::join(parts, ".")));
+  if (found >= kFirstUserOid && new_view_ != nullptr && location >= 0) {
+    new_view_->constants[location] = {oid::kName,
+                                      fmt::format("{}{}", kStoredCollationPrefix, found)};
+    note_dependency(found, 0);
+  }
+  return found;
 }
+
+Collations Analyzer::collations() const { return {context_.catalog.get(), context_.database}; }
 
 Status Analyzer::settle_collations(Query& q, Expr* e) const {
   RETURN_IF_ERROR(e != nullptr ? check_depth(*e) : check_depth(q));
-  const bool ascii = has_ascii_letters(context_, q);
+  // A stored expression is bound without a session, so its table tells the database.
+  const bool by_table = context_.database == 0 && !q.relations.empty() && q.relations[0].table;
+  const Collations known =
+      by_table ? Collations(context_.catalog.get(), *q.relations[0].table) : collations();
   const auto mismatch =
-      e != nullptr ? assign_collations(*e, q, ascii) : assign_collations(q, ascii);
+      e != nullptr ? assign_collations(*e, q, known) : assign_collations(q, known);
   if (!mismatch) return {};
   Status s = fail(sqlstate::kCollationMismatch, mismatch->message, mismatch->location);
   if (mismatch->is_explicit) return s;

@@ -248,13 +248,18 @@ Result<Type> row_type_named(std::span<const std::string> relation, AnalyzeContex
   return no_such_relation(relation);
 }
 
-Result<Type> column_type_named(std::span<const std::string> column, AnalyzeContext& context) {
+Result<Type> column_type_named(std::span<const std::string> column, AnalyzeContext& context,
+                               Oid* collation) {
   const auto relation = column.first(column.size() - 1);
   if (relation.empty()) return no_such_relation(column);
   RETURN_IF_ERROR(row_type_named(relation, context));
   const std::string schema = relation.size() > 1 ? relation[relation.size() - 2] : "";
   if (const TablePtr t = find_table(context, schema, relation.back())) {
-    if (const ColumnDescriptor* c = t->column(std::string_view(column.back()))) return c->type;
+    if (const ColumnDescriptor* c = t->column(std::string_view(column.back()))) {
+      if (collation != nullptr && is_collatable(c->type.oid))
+        *collation = Collations(context.catalog.get(), context.database).of_column(*c);
+      return c->type;
+    }
   } else {
     for (const SystemColumn& c :
          context.system_tables->find(schema.empty() ? "pg_catalog" : schema, relation.back())
@@ -264,6 +269,12 @@ Result<Type> column_type_named(std::span<const std::string> column, AnalyzeConte
   return not_found(fmt::format("column \"{}\" of relation \"{}\" does not exist", column.back(),
                                relation.back()),
                    sqlstate::kUndefinedColumn);
+}
+
+Result<Oid> collation_named(std::span<const std::string> name, AnalyzeContext& context) {
+  Analyzer a(ParsedStatement(), context);
+  ASSIGN_OR_RETURN(const Oid oid, a.collation_named(name, -1));
+  return a.collations().of_oid(oid);
 }
 
 std::optional<std::string> string_literal(std::string_view token) {

@@ -104,7 +104,8 @@ Result<std::unique_ptr<FromNode>> Analyzer::stored_relation(const PgQuery__Range
   if (system != nullptr) {
     r.kind = Relation::Kind::kSystemTable;
     r.system_table = system;
-    for (const auto& c : system->columns()) r.columns.push_back({std::string(c.name), c.type});
+    for (const auto& c : system->columns())
+      r.columns.push_back({std::string(c.name), c.type, c.collation});
     schema = system->schema();
   } else {
     for (const auto& c : table->columns) r.columns.push_back({c.dropped ? "" : c.name, c.type});

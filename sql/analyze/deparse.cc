@@ -9,7 +9,6 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/stored_names.h"
 #include "values/functions/quote.h"
-#include "values/types/collation.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -45,8 +44,7 @@ class Deparser {
   std::string text(const Expr& e) const {
     check_stack();
     if (e.collate == 0) return bare(e);
-    const Collation* c = find_collation(e.collate);
-    return "(" + bare(e) + " COLLATE " + quoted_identifier(c->name()) + ")";
+    return "(" + bare(e) + " COLLATE " + quoted_identifier(stored_collation_name(e.collate)) + ")";
   }
 
  private:

@@ -222,7 +222,8 @@ bool equal_trees(const Expr& a, const Expr& b, const F& same_source) {
       a.levels_up != b.levels_up || a.function != b.function || a.op != b.op ||
       a.negated != b.negated || a.args.size() != b.args.size() || !a.aggregate != !b.aggregate ||
       a.coerce_length != b.coerce_length || a.cast.fn != b.cast.fn || a.collate != b.collate ||
-      a.whole_value != b.whole_value || !same_value(a.value, b.value) || !same_source(a, b))
+      a.declared_collation != b.declared_collation || a.whole_value != b.whole_value ||
+      !same_value(a.value, b.value) || !same_source(a, b))
     return false;
   if (a.window && *a.window != *b.window) return false;
   if (a.aggregate && !equal_aggregates(*a.aggregate, *b.aggregate, same_source)) return false;

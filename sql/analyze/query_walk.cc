@@ -126,10 +126,11 @@ std::unique_ptr<Query> wrap_query(std::unique_ptr<Query> q) {
   for (const auto& t : q->targets) {
     if (t.hidden) continue;
     auto column = static_cast<uint32_t>(r.columns.size());
-    r.columns.push_back({t.name, t.expr->type});
+    r.columns.push_back({t.name, t.expr->type, t.expr->collation});
     Target target{make_column(0, column, t.expr->type), t.name, false, t.table_oid,
                   t.column_number};
     target.expr->location = t.expr->location;
+    target.expr->collation = t.expr->collation;
     out->targets.push_back(std::move(target));
   }
   shift_outer_levels(*q, 1);

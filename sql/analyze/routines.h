@@ -75,7 +75,10 @@ std::string trigger_condition_text(ExprPtr e, const TableDescriptor& table,
 Result<ExprPtr> bind_conversion(Type from, Type to, AnalyzeContext& context);
 Result<Type> type_named(std::string_view text, AnalyzeContext& context);
 Result<Type> row_type_named(std::span<const std::string> relation, AnalyzeContext& context);
-Result<Type> column_type_named(std::span<const std::string> column, AnalyzeContext& context);
+// `collation` gets the id of the column's, if it has one.
+Result<Type> column_type_named(std::span<const std::string> column, AnalyzeContext& context,
+                               Oid* collation);
+Result<Oid> collation_named(std::span<const std::string> name, AnalyzeContext& context);  // its id
 std::optional<std::string> string_literal(std::string_view token);
 std::string upper_keyword(std::string_view word);
 

@@ -69,8 +69,9 @@ class LateArguments {
       keys.push_back(key);
     }
     for (uint32_t i = 0; step.distinct && i < step.args.size(); ++i) {
-      keys.push_back(
-          {.slot = static_cast<uint32_t>(1 + step.order_by.size()) + i, .type = step.arg_types[i]});
+      keys.push_back({.slot = static_cast<uint32_t>(1 + step.order_by.size()) + i,
+                      .type = step.arg_types[i],
+                      .order = step.arg_types[i].order});
     }
     return keys;
   }

@@ -3,6 +3,7 @@
 #include "base/work_meter.h"
 #include "runtime/sync.h"
 #include "values/functions/large_call.h"
+#include "values/types/collation.h"
 #include "values/types/key_encoding.h"
 
 namespace quorate::sql {
@@ -160,6 +161,10 @@ void hash_key(std::span<const Type> types, std::span<const Datum> values, Bytes*
     out->push_back(v.is_null() ? 0 : 1);
     if (v.is_null()) continue;
     count_work(kByteWork + size_of(v));
+    if (types[i].order != nullptr && types[i].order->equality() != nullptr) {
+      encode_key(types[i], v, false, false, *out);
+      continue;
+    }
     switch (types[i].oid) {
       case oid::kText:
       case oid::kVarchar:
@@ -181,7 +186,7 @@ void hash_key(std::span<const Type> types, std::span<const Datum> values, Bytes*
         break;
       }
       default:
-        encode_key(types[i], v, false, false, *out);
+        encode_key(Type{types[i].oid}, v, false, false, *out);
     }
   }
 }

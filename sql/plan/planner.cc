@@ -230,7 +230,8 @@ Status QueryPlanner::aggregate(Planned* p) {
     if (g->kind == ExprKind::kColumn && g->levels_up == 0)
       layout.add_column(g->relation, g->index, node->width - 1);
     node->groups.push_back(std::move(c));
-    node->group_types.push_back(dependent ? Type{oid::kVoid} : g->type);  // see hash_key()
+    node->group_types.push_back(dependent ? Type{oid::kVoid}  // see hash_key()
+                                          : key_type_of(g->type, g->collation));
     node->types.push_back(g->type);
   }
   RETURN_IF_ERROR(add_grouping_sets(p, node.get(), &layout));
@@ -243,7 +244,8 @@ Status QueryPlanner::aggregate(Planned* p) {
     for (const ExprPtr& arg : call->args) {
       ASSIGN_OR_RETURN(CompiledExpr c, compile(*arg, p->layout));
       step.args.push_back(std::move(c));
-      step.arg_types.push_back(arg->type);
+      step.arg_types.push_back(
+          {arg->type.oid, arg->type.typmod, order_of_collation(arg->collation)});
     }
     if (call->aggregate->filter) {
       ASSIGN_OR_RETURN(step.filter, compile(*call->aggregate->filter, p->layout));
@@ -369,7 +371,7 @@ Status QueryPlanner::distinct(Planned* p) {
       return {StatusCode::kInvalidArgument, sqlstate::kUndefinedFunction,
               "could not identify an equality operator for type " + format_type(node->types[s])};
     }
-    node->distinct_types.push_back(node->types[s]);
+    node->distinct_types.push_back(key_type_of(node->types[s], query_.targets[s].expr->collation));
   }
   node->children.push_back(std::move(p->node));
   p->node = std::move(node);
@@ -534,7 +536,9 @@ Result<Planned> QueryPlanner::plan_set_operation() {
   }
   if (query_.recursive) node->rows *= 10;
   node->width = node->children[0]->width;
-  node->types = node->children[0]->types;
+  for (uint32_t i = 0; i < node->width; ++i)
+    node->types.push_back(
+        key_type_of(node->children[0]->types[i], query_.relations[0].columns[i].collation));
   Planned p;
   for (uint32_t i = 0; i < node->width; ++i) p.layout.add_column(0, i, i);
   p.node = std::move(node);
@@ -698,7 +702,7 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
         out->columns.push_back(
             {t.name,
              is_domain(t.expr->type.oid) ? base_type(*context.catalog, t.expr->type) : t.expr->type,
-             t.table_oid, t.column_number});
+             t.table_oid, t.column_number, t.expr->collation});
     }
   }
   if (out->in_place == InPlace::kNo) out->straight = straight_plan(*out);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/defect.h"
+#include "sql/catalog/collation.h"
 #include "sql/plan/nodes/compute.h"
 
 namespace quorate::sql::routine {
@@ -16,8 +17,10 @@ class TransitionTable final : public SystemTable {
   TransitionTable(const Runner& runner, const TableDescriptor& table, std::string_view name,
                   bool old)
       : runner_(runner), name_(name), shape_(Value::table_row(table, {}, false).shape), old_(old) {
+    const Collations collations(runner.host.catalog().get(), table);
     for (size_t i = 0; i < shape_->names.size(); ++i)
-      columns_.push_back({shape_->names[i], shape_->types[i]});
+      columns_.push_back({shape_->names[i], shape_->types[i],
+                          collations.of_column(*table.column(std::string_view(shape_->names[i])))});
   }
   std::string_view schema() const override { return {}; }
   std::string_view name() const override { return name_; }
@@ -100,7 +103,7 @@ Result<ExprPtr> Activation::Names::find(std::span<const std::string> name) {
   Datum datum;
   RETURN_IF_ERROR(owner_.read(r, &type, &datum));
   ExprPtr e = make_const(type, prepared_ != nullptr ? Datum::null() : datum);
-  e->collate = owner_.program_->variables[r.variable].collation;
+  ASSIGN_OR_RETURN(e->declared_collation, owner_.collation_of(r));
   if (prepared_ == nullptr) return e;
   auto& inputs = prepared_->inputs;
   e->kind = ExprKind::kParam;
@@ -197,6 +200,22 @@ Status Activation::read(const Reference& r, Type* type, Datum* datum) const {
   *type = v.shape->types[at];
   *datum = v.fields[at];
   return {};
+}
+
+Result<Oid> Activation::collation_of(const Reference& r) const {
+  const Value& v = values_[r.variable];
+  if (v.shape == nullptr) {
+    const Oid declared = program_->variables[r.variable].collation;
+    return !is_collatable(v.type.oid) ? 0 : declared != 0 ? declared : program_->collation;
+  }
+  const Oid of_row =
+      v.type.oid == oid::kRecord
+          ? row_collation(v.shape->collations)
+          : Collations(host_.catalog().get(), host_.analyze_context().database).of_type(v.type.oid);
+  if (r.field.empty() || of_row == 0) return of_row;
+  ASSIGN_OR_RETURN(const size_t at, field_position(r));
+  const Collation* field = find_collation(of_row)->field(at);
+  return field != nullptr ? field->id() : 0;
 }
 
 bool Activation::read_inputs(const Prepared& p, std::vector<Datum>* params) const {
@@ -343,7 +362,7 @@ Result<Value> Activation::evaluate(Sql* expression) {
   Datum out;
   if (p->simple != nullptr) {
     RETURN_IF_ERROR(compute(*p->simple, params, &out));
-    return Value::of(p->shape->types[0], std::move(out));
+    return Value::of_column(*p->shape, 0, std::move(out));
   }
   bool found = false;
   RETURN_IF_ERROR(run_plan(expression, *p, params,
@@ -354,7 +373,7 @@ Result<Value> Activation::evaluate(Sql* expression) {
                              out = row[0].own();
                              return true;
                            }));
-  return Value::of(p->shape->types[0], std::move(out));
+  return Value::of_column(*p->shape, 0, std::move(out));
 }
 
 }  // namespace quorate::sql::routine

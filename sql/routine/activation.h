@@ -87,6 +87,7 @@ class Activation {
   }
   Result<size_t> field_position(const Reference& r) const;
   Status read(const Reference& r, Type* type, Datum* datum) const;
+  Result<Oid> collation_of(const Reference& r) const;  // see Expr::declared_collation
   // Plans the query if need be, gives its parameters, and takes its snapshot.
   Result<std::shared_ptr<const Prepared>> start(Source source, std::vector<Datum>* params);
   Result<Outcome> execute(Source source, const RowHandler& handler);

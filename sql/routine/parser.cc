@@ -4,7 +4,6 @@
 
 #include "base/work_meter.h"
 #include "sql/parse/tokens.h"
-#include "values/types/collation.h"
 
 namespace quorate::sql::routine {
 namespace {
@@ -210,25 +209,26 @@ void Parser::options() {
 }
 
 // name%TYPE and name%ROWTYPE.
-std::optional<Type> Parser::copied_type() {
+std::optional<Type> Parser::copied_type(Oid* collation) {
   const std::vector<std::string> parts = peek_parts();
   const size_t size = 2 * parts.size() - 1;
   if (!is("%", size) || !is_any({"type", "rowtype"}, size + 1)) return std::nullopt;
   const bool row = is("rowtype", size + 1);
   size_t used = 0;
   const Reference r = p_.resolve(scope_, parts, &used);
-  const Result<Type> type = row ? row_type_named(parts, context_)
-                            : used == parts.size() && r.field.empty()
-                                ? Result<Type>(p_.variables[r.variable].type)
-                                : column_type_named(parts, context_);
+  const bool of_variable = !row && used == parts.size() && r.field.empty();
+  if (of_variable) *collation = p_.variables[r.variable].collation;
+  const Result<Type> type = row           ? row_type_named(parts, context_)
+                            : of_variable ? Result<Type>(p_.variables[r.variable].type)
+                                          : column_type_named(parts, context_, collation);
   if (!type.ok() && !row) return std::nullopt;
   if (!type.ok()) fail(type.status());
   at_ += size + 2;
   return type.ok() ? *type : Type();
 }
 
-Type Parser::data_type() {
-  if (const std::optional<Type> type = copied_type()) return *type;
+Type Parser::data_type(Oid* collation) {
+  if (const std::optional<Type> type = copied_type(collation)) return *type;
   const size_t first = at_;
   for (int depth = 0; !is_any({";", "collate", "not", "=", ":=", "default"}); ++at_) {
     if (at_end()) fail_near("incomplete data type declaration");
@@ -275,7 +275,9 @@ void Parser::cursor_declaration(Declaration* d) {
   if (accept("(")) {
     do {
       const std::string parameter = new_name();
-      d->cursor_parameters.push_back(p_.add_variable(&scope_, parameter, data_type()));
+      Oid collation = 0;
+      d->cursor_parameters.push_back(p_.add_variable(&scope_, parameter, data_type(&collation)));
+      p_.variables.back().collation = collation;
     } while (accept(","));
     expect(")");
   }
@@ -303,21 +305,19 @@ void Parser::declaration(Step* block) {
     cursor_declaration(&d);
   } else {
     d.constant = accept("constant");
-    d.type = data_type();
+    d.type = data_type(&d.collation);
     if (type_info(d.type.oid).is_pseudo() && d.type.oid != oid::kRecord)
       fail(
           invalid_argument("variable \"" + d.name + "\" has pseudo-type " + format_type(d.type.oid),
                            sqlstate::kFeatureNotSupported));
     if (accept("collate")) {
       const std::vector<std::string> parts = peek_parts();
-      const Collation* c = find_collation(parts.back());
-      if (c == nullptr)
-        return fail("collation \"" + parts.back() + "\" for encoding \"UTF8\" does not exist",
-                    sqlstate::kUndefinedObject);
+      const Result<Oid> collation = collation_named(parts, context_);
+      if (!collation.ok()) return fail(collation.status().message(), collation.status().sqlstate());
       if (type_info(d.type.oid).collation == 0)
         fail("collations are not supported by type " + format_type(d.type.oid),
              sqlstate::kDatatypeMismatch);
-      d.collation = c->oid();
+      d.collation = *collation;
       at_ += 2 * parts.size() - 1;
     }
     if (is("not") && is(";", 2))

@@ -52,8 +52,9 @@ class Parser {
   Sql* expression(Words ends);
   Sql* query(Words ends);
   void options();
-  std::optional<Type> copied_type();
-  Type data_type();
+  // `collation` gets the one that %TYPE copies.
+  std::optional<Type> copied_type(Oid* collation);
+  Type data_type(Oid* collation);
   std::string new_name();
   void declaration(Step* block);
   void cursor_declaration(Declaration* d);

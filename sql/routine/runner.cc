@@ -2,6 +2,7 @@
 
 #include "base/memory.h"
 #include "base/work_meter.h"
+#include "sql/catalog/collation.h"
 #include "sql/routine/interpreter.h"
 #include "sql/routine/vector_trigger.h"
 #include "values/functions/verify_function.h"
@@ -133,13 +134,17 @@ Result<RoutinePtr> Runner::routine(Oid oid) const {
 }
 
 Result<std::shared_ptr<Program>> Runner::program(const RoutinePtr& r, const std::vector<Oid>& types,
-                                                 Oid trigger) {
+                                                 Oid collation, Oid trigger) {
   generation();
   auto key = std::tuple(r->oid, trigger, types);
+  if (collation != 0) std::get<2>(key).push_back(collation);
   if (const auto known = programs_.find(key); known != programs_.end()) return known->second;
   AnalyzeContext context = host.analyze_context();
   auto made = compile(r, types, context);
   if (!made.ok()) return Status(made.status()).with_position(0);
+  // EvalContext::collation is 0 for the default too. A conflict leaves each type its own.
+  if (std::ranges::any_of(types, is_collatable) && collation != kConflictingCollation)
+    (*made)->collation = collation != 0 ? collation : kDefaultCollation;
   if (programs_.size() >= kCachedMax) programs_.clear();
   return programs_[std::move(key)] = *made;
 }
@@ -163,29 +168,30 @@ Result<Datum> Runner::call_from_expression(const EvalContext& caller, std::span<
   args = args.first(args.size() - 1);
   std::vector<Oid> types;
   for (size_t i = 0; i < args.size(); ++i) types.push_back(caller.arg_types[i].oid);
+  const Oid collation = caller.collation;
   Datum result;
   RETURN_IF_ERROR(enter([&]() -> Status {
     if (const RoutinePtr r = find_routine(*host.catalog(), oid); r && depth != unchecked_depth)
       RETURN_IF_ERROR(host.may_call(*r, 0));
     ASSIGN_OR_RETURN(result, oid == kInlineBlock ? run_block(args[0].as_bytes(),
                                                              static_cast<int32_t>(args[1].as_int()))
-                                                 : invoke(oid, args, types, rows));
+                                                 : invoke(oid, args, types, collation, rows));
     return {};
   }));
   return result;
 }
 
 Result<Datum> Runner::invoke(Oid oid, std::span<const Datum> args, const std::vector<Oid>& types,
-                             RowSet* rows) {
+                             Oid collation, RowSet* rows) {
   ASSIGN_OR_RETURN(const RoutinePtr r, routine(oid));
-  if (r->is_aggregate()) return aggregate(*r, args[0], std::span(types).subspan(1));
+  if (r->is_aggregate()) return aggregate(*r, args[0], std::span(types).subspan(1), collation);
   if (r->is_constructor()) return construct(*r, args);
   if (r->result == oid::kTrigger)
     return invalid_argument("trigger functions can only be called as triggers",
                             sqlstate::kFeatureNotSupported);
   Datum result;
   RETURN_IF_ERROR(host.as_routine(*r, [&]() -> Status {
-    ASSIGN_OR_RETURN(auto body, program(r, types, 0));
+    ASSIGN_OR_RETURN(auto body, program(r, types, collation, 0));
     ASSIGN_OR_RETURN(result, r->language == Language::kSql
                                  ? SqlFunction(*this, body, args).run(rows)
                                  : Interpreter(*this, body, args).run(rows));
@@ -220,7 +226,7 @@ Result<bool> Runner::fire(const TriggerCall& call, std::span<Datum> result) {
   RETURN_IF_ERROR(enter([&]() -> Status {
     ASSIGN_OR_RETURN(const RoutinePtr r, routine(call.trigger->function));
     return host.as_routine(*r, [&]() -> Status {
-      ASSIGN_OR_RETURN(auto body, program(r, {}, call.trigger->oid));
+      ASSIGN_OR_RETURN(auto body, program(r, {}, 0, call.trigger->oid));
       ASSIGN_OR_RETURN(kept, Interpreter(*this, body, {}).run_trigger(call, result));
       return {};
     });
@@ -229,14 +235,15 @@ Result<bool> Runner::fire(const TriggerCall& call, std::span<Datum> result) {
 }
 
 Result<Datum> Runner::call_support(Oid function, std::span<const Datum> args,
-                                   const std::vector<Oid>& types, Oid result) {
+                                   const std::vector<Oid>& types, Oid collation, Oid result) {
   RETURN_IF_ERROR(tick());
   const FunctionInfo* builtin = find_function(function);
-  if (builtin == nullptr) return invoke(function, args, types, nullptr);
+  if (builtin == nullptr) return invoke(function, args, types, collation, nullptr);
   std::vector<Type> full;
   for (Oid type : types) full.push_back({type, -1});
   EvalContext& eval = host.eval();
   eval.arg_types = full;
+  eval.collation = collation;
   eval.result_type = Type{result, -1};
   ASSIGN_OR_RETURN(const Datum value, builtin->fn(eval, args));
   return value.own();
@@ -244,7 +251,7 @@ Result<Datum> Runner::call_support(Oid function, std::span<const Datum> args,
 
 // `rows`: an array with a record of the arguments for each row of the group.
 Result<Datum> Runner::aggregate(const RoutineDescriptor& r, const Datum& rows,
-                                std::span<const Oid> arguments) {
+                                std::span<const Oid> arguments, Oid collation) {
   const AggregateDefinition& a = r.aggregate;
   const auto is_strict = [&](Oid function) {
     const RoutinePtr own = find_routine(*host.catalog(), function);
@@ -273,7 +280,7 @@ Result<Datum> Runner::aggregate(const RoutineDescriptor& r, const Datum& rows,
       ASSIGN_OR_RETURN(
           args[0], cast_value(host.eval().io, {types[1], -1}, {state_type, -1}, false, args[1]));
     } else if (!strict || !args[0].is_null()) {
-      ASSIGN_OR_RETURN(args[0], call_support(a.transition, args, types, state_type));
+      ASSIGN_OR_RETURN(args[0], call_support(a.transition, args, types, collation, state_type));
     }
   }
   if (a.final_function == 0 || (args[0].is_null() && is_strict(a.final_function))) return args[0];
@@ -281,7 +288,7 @@ Result<Datum> Runner::aggregate(const RoutineDescriptor& r, const Datum& rows,
   args.resize(1);
   args.resize(types.size());
   ASSIGN_OR_RETURN(const Oid result, actual_type(r, arguments, r.result));
-  return call_support(a.final_function, args, types, result);
+  return call_support(a.final_function, args, types, collation, result);
 }
 
 Result<Value> Runner::convert(Value value, Type to) {

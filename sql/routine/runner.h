@@ -53,19 +53,20 @@ class Runner final : public Routines {
   Result<Datum> call_from_expression(const EvalContext& caller, std::span<const Datum> args,
                                      RowSet* rows);
   Result<Datum> invoke(Oid oid, std::span<const Datum> args, const std::vector<Oid>& types,
-                       RowSet* rows);
+                       Oid collation, RowSet* rows);
   Result<Datum> run_block(std::string_view text, int32_t position);
-  Result<Datum> aggregate(const RoutineDescriptor& r, const Datum& rows,
-                          std::span<const Oid> types);
+  Result<Datum> aggregate(const RoutineDescriptor& r, const Datum& rows, std::span<const Oid> types,
+                          Oid collation);
   Result<Datum> call_support(Oid function, std::span<const Datum> args,
-                             const std::vector<Oid>& types, Oid result);
+                             const std::vector<Oid>& types, Oid collation, Oid result);
   Result<RoutinePtr> routine(Oid oid) const;
   Result<std::shared_ptr<Program>> program(const RoutinePtr& r, const std::vector<Oid>& types,
-                                           Oid trigger);
+                                           Oid collation, Oid trigger);
 
   std::weak_ptr<const CatalogSnapshot> catalog_;  // weak: an idle session keeps no old one
   std::string catalog_key_;                       // empty where the key does not tell
   uint64_t generation_ = 0, ticks_ = 0;
+  // By routine, trigger, and the types of the inputs followed by their collation.
   std::map<std::tuple<Oid, Oid, std::vector<Oid>>, std::shared_ptr<Program>> programs_;
   std::map<std::tuple<Oid, Oid, int32_t>, CompiledExpr> conversions_;
 };

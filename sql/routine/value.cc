@@ -29,6 +29,19 @@ Value Value::of(Type type, Datum datum) {
   return out;
 }
 
+Value Value::of_column(const RowShape& shape, size_t at, Datum datum) {
+  Value out = of(shape.types[at], std::move(datum));
+  const Collation* row = out.shape != nullptr && shape.collation(at) != 0
+                             ? find_collation(shape.collation(at))
+                             : nullptr;
+  if (row == nullptr || !row->is_of_row()) return out;
+  auto collated = std::make_shared<RowShape>(*out.shape);
+  for (size_t i = 0; i < out.fields.size(); ++i)
+    collated->collations.push_back(row->field(i) != nullptr ? row->field(i)->id() : 0);
+  out.shape = std::move(collated);
+  return out;
+}
+
 Value Value::row(ShapePtr shape, std::span<const Datum> fields) {
   Value out{Type{oid::kRecord, -1}, {}, std::move(shape)};
   out.fields.resize(out.shape->types.size());

@@ -2,13 +2,16 @@
 #pragma once
 
 #include "sql/analyze/query.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql::routine {
 
 struct RowShape {
   std::vector<std::string> names;
   std::vector<Type> types;
-  std::vector<Oid> collations = {};  // see RowField::collation. Missing ones are 0
+  // As Expr::collation, where they are not the usual default. A composite type tells its own.
+  std::vector<Oid> collations = {};
+  Oid collation(size_t at) const { return at < collations.size() ? collations[at] : 0; }
   friend bool operator==(const RowShape&, const RowShape&) = default;
 };
 using ShapePtr = std::shared_ptr<const RowShape>;
@@ -19,6 +22,9 @@ ShapePtr shape_of(const Columns& columns) {
   for (const auto& c : columns) {
     shape->names.push_back(c.name);
     shape->types.push_back(c.type);
+    if (c.collation == 0 || c.collation == kDefaultCollation) continue;
+    shape->collations.resize(shape->types.size());
+    shape->collations.back() = c.collation;
   }
   return shape;
 }
@@ -31,6 +37,8 @@ struct Value {
   bool null_row = false;
 
   static Value of(Type type, Datum datum);
+  // The same for a column of a row. A record gets the collations of its fields.
+  static Value of_column(const RowShape& shape, size_t at, Datum datum);
   // Fields that are not given are null.
   static Value row(ShapePtr shape, std::span<const Datum> fields);
   static Value text(std::string_view text) { return {Type{oid::kText, -1}, Datum::of_bytes(text)}; }
@@ -39,7 +47,7 @@ struct Value {
 
   bool is_null() const { return shape ? null_row : scalar.is_null(); }
   Datum datum() const;
-  Value field(size_t at) const { return of(shape->types[at], fields[at]); }
+  Value field(size_t at) const { return of_column(*shape, at, fields[at]); }
 };
 
 }  // namespace quorate::sql::routine

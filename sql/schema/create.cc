@@ -151,7 +151,8 @@ Status check_foreign_key_types(const TableDescriptor& child, const ForeignKeyDes
 
 Status add_column(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const ColumnDefinition& d) {
   RETURN_IF_ERROR(check_member_type(w.data(), c.database, row_type_of(t->oid), d.type.oid));
-  if (t->composite && !d.collation.empty()) return unimplemented("COLLATE in a composite type");
+  if (t->composite && !d.collation.empty() && !w.active(kOwnCollations))
+    return kOwnCollations.refusal();
   if (t->columns.size() >= kColumnsMax)
     return ddl_error(sqlstate::kTooManyColumns,
                      "tables can have at most " + std::to_string(kColumnsMax) + " columns");

@@ -7,6 +7,7 @@
 #include "values/functions/large_call.h"
 #include "values/functions/library/array_shapes.h"
 #include "values/types/array.h"
+#include "values/types/collation.h"
 #include "values/types/compare.h"
 #include "values/types/text_io.h"
 
@@ -76,27 +77,37 @@ Result<Datum> array_cat(EvalContext&, Args a) {
   return concatenate_arrays(std::move(x), y);
 }
 
-Result<CompareFn> order_of(Oid element) {
+// An order of elements in which those are equal that the call's collation finds equal.
+struct ElementOrder {
+  Oid type;
+  CompareFn by_type;
+  const Collation* collation;
+  int operator()(const Datum& a, const Datum& b) const {
+    return collation == nullptr ? by_type(a, b) : compare(type, collation, a, b);
+  }
+};
+
+Result<ElementOrder> order_of(const EvalContext& ctx, Oid element) {
   CompareFn fn = compare_fn(element);
   if (fn == nullptr) {
     return invalid_argument(
         "could not identify an equality operator for type " + format_type(element),
         sqlstate::kUndefinedFunction);
   }
-  return fn;
+  return ElementOrder{element, fn, equality_of_collation(ctx.collation)};
 }
 
-bool same(CompareFn fn, const Datum& x, const Datum& y) {
+bool same(const ElementOrder& fn, const Datum& x, const Datum& y) {
   count_work(kItemWork + size_of(x));
   return x.is_null() || y.is_null() ? x.is_null() && y.is_null() : fn(x, y) == 0;
 }
 
-Result<Datum> array_position(EvalContext&, Args a) {
+Result<Datum> array_position(EvalContext& ctx, Args a) {
   if (a[0].is_null()) return Datum::null();
   Array v = Array::open(a[0]);
   if (v.dimensions.size() > 1)
     return unimplemented("searching for elements in multidimensional arrays");
-  ASSIGN_OR_RETURN(CompareFn fn, order_of(v.element));
+  ASSIGN_OR_RETURN(const ElementOrder fn, order_of(ctx, v.element));
   if (v.values.empty()) return Datum::null();
   int64_t from = v.dimensions[0].lower;
   if (a.size() > 2) {
@@ -110,12 +121,12 @@ Result<Datum> array_position(EvalContext&, Args a) {
   }
   return Datum::null();
 }
-Result<Datum> array_positions(EvalContext&, Args a) {
+Result<Datum> array_positions(EvalContext& ctx, Args a) {
   if (a[0].is_null()) return Datum::null();
   Array v = Array::open(a[0]);
   if (v.dimensions.size() > 1)
     return unimplemented("searching for elements in multidimensional arrays");
-  ASSIGN_OR_RETURN(CompareFn fn, order_of(v.element));
+  ASSIGN_OR_RETURN(const ElementOrder fn, order_of(ctx, v.element));
   std::vector<Datum> found;
   for (size_t i = 0; i < v.values.size(); ++i) {
     if (same(fn, v.values[i], a[1]))
@@ -124,20 +135,20 @@ Result<Datum> array_positions(EvalContext&, Args a) {
   return Array::of(oid::kInt4, std::move(found)).to_datum();
 }
 
-Result<Datum> array_remove(EvalContext&, Args a) {
+Result<Datum> array_remove(EvalContext& ctx, Args a) {
   if (a[0].is_null()) return Datum::null();
   Array v = Array::open(a[0]);
   if (v.dimensions.size() > 1)
     return unimplemented("removing elements from multidimensional arrays");
-  ASSIGN_OR_RETURN(CompareFn fn, order_of(v.element));
+  ASSIGN_OR_RETURN(const ElementOrder fn, order_of(ctx, v.element));
   std::erase_if(v.values, [&](const Datum& e) { return same(fn, e, a[1]); });
   return Array::of(v.element, std::move(v.values), v.dimensions.empty() ? 1 : v.dimensions[0].lower)
       .to_datum();
 }
-Result<Datum> array_replace(EvalContext&, Args a) {
+Result<Datum> array_replace(EvalContext& ctx, Args a) {
   if (a[0].is_null()) return Datum::null();
   Array v = Array::open(a[0]);
-  ASSIGN_OR_RETURN(CompareFn fn, order_of(v.element));
+  ASSIGN_OR_RETURN(const ElementOrder fn, order_of(ctx, v.element));
   for (Datum& e : v.values) {
     if (same(fn, e, a[1])) e = a[2];
   }
@@ -147,7 +158,7 @@ Result<Datum> array_replace(EvalContext&, Args a) {
 // The elements of an array that are not null, to look for those of another.
 class ElementSet {
  public:
-  ElementSet(std::vector<Datum> values, CompareFn fn, size_t searches)
+  ElementSet(std::vector<Datum> values, ElementOrder fn, size_t searches)
       : values_(std::move(values)), fn_(fn), sorted_(std::min(values_.size(), searches) > kFew) {
     std::erase_if(values_, [](const Datum& v) { return v.is_null(); });
     if (sorted_) std::sort(values_.begin(), values_.end(), Less{fn});
@@ -161,35 +172,35 @@ class ElementSet {
  private:
   static constexpr size_t kFew = 32;
   struct Less {
-    CompareFn fn;
+    ElementOrder fn;
     bool operator()(const Datum& a, const Datum& b) const {
       count_work(kItemWork + size_of(a));
       return fn(a, b) < 0;
     }
   };
   std::vector<Datum> values_;
-  const CompareFn fn_;
+  const ElementOrder fn_;
   const bool sorted_;
 };
 
 // Every element of `inner` is in `outer`; nulls are in nothing.
-Result<bool> contains(const Datum& outer, const Datum& inner) {
+Result<bool> contains(const EvalContext& ctx, const Datum& outer, const Datum& inner) {
   Array x = Array::open(outer), y = Array::open(inner);
-  ASSIGN_OR_RETURN(CompareFn fn, order_of(x.element));
+  ASSIGN_OR_RETURN(const ElementOrder fn, order_of(ctx, x.element));
   const ElementSet set(std::move(x.values), fn, y.values.size());
   return std::ranges::all_of(y.values, [&](const Datum& e) { return set.has(e); });
 }
-Result<Datum> array_contains(EvalContext&, Args a) {
-  ASSIGN_OR_RETURN(bool v, contains(a[0], a[1]));
+Result<Datum> array_contains(EvalContext& ctx, Args a) {
+  ASSIGN_OR_RETURN(bool v, contains(ctx, a[0], a[1]));
   return Datum::of_bool(v);
 }
-Result<Datum> array_contained(EvalContext&, Args a) {
-  ASSIGN_OR_RETURN(bool v, contains(a[1], a[0]));
+Result<Datum> array_contained(EvalContext& ctx, Args a) {
+  ASSIGN_OR_RETURN(bool v, contains(ctx, a[1], a[0]));
   return Datum::of_bool(v);
 }
-Result<Datum> array_overlap(EvalContext&, Args a) {
+Result<Datum> array_overlap(EvalContext& ctx, Args a) {
   Array x = Array::open(a[0]), y = Array::open(a[1]);
-  ASSIGN_OR_RETURN(CompareFn fn, order_of(x.element));
+  ASSIGN_OR_RETURN(const ElementOrder fn, order_of(ctx, x.element));
   const ElementSet set(std::move(x.values), fn, y.values.size());
   return Datum::of_bool(std::ranges::any_of(y.values, [&](const Datum& e) { return set.has(e); }));
 }

@@ -75,10 +75,16 @@ Result<Datum> smaller(EvalContext&, Args a) {
   return By::compare(a[0], a[1]) < 0 ? a[0] : a[1];
 }
 
+// What the call's collation changes of that test.
+template <class Test>
+Result<const Collation*> order_for(const EvalContext& ctx) {
+  return std::is_same_v<Test, Eq> || std::is_same_v<Test, Ne> ? ctx.equality() : ctx.order();
+}
+
 // Text, in the order of the call's collation.
 template <Oid kType, class Test>
 Result<Datum> text_is(EvalContext& ctx, Args a) {
-  ASSIGN_OR_RETURN(const Collation* order, ctx.order());
+  ASSIGN_OR_RETURN(const Collation* order, order_for<Test>(ctx));
   return Datum::of_bool(Test::test(compare(kType, order, a[0], a[1])));
 }
 template <Oid kType>
@@ -100,7 +106,7 @@ Result<Datum> refused(F compare) {
 
 template <class Test>
 Result<Datum> array_is(EvalContext& ctx, Args a) {
-  ASSIGN_OR_RETURN(const Collation* order, ctx.order());
+  ASSIGN_OR_RETURN(const Collation* order, order_for<Test>(ctx));
   return refused([&] { return Datum::of_bool(Test::test(array_compare(a[0], a[1], order))); });
 }
 
@@ -114,9 +120,10 @@ template <class Test>
 Result<Datum> record_is(EvalContext& ctx, Args a) {
   const bool typed = ctx.arg_types.size() == 2 && ctx.arg_types[0] == ctx.arg_types[1] &&
                      is_composite(ctx.arg_types[0].oid);
+  ASSIGN_OR_RETURN(const Collation* order, order_for<Test>(ctx));
   return refused([&] {
-    return Datum::of_bool(
-        Test::test(typed ? composite_compare(a[0], a[1]) : record_compare(a[0], a[1])));
+    return Datum::of_bool(Test::test(typed ? composite_compare(a[0], a[1], order)
+                                           : record_compare(a[0], a[1], order)));
   });
 }
 
@@ -431,7 +438,7 @@ constexpr FunctionInfo kComparisonFunctions[] = {
     {2191, "btint42cmp", 23, {23, 21}, Volatility::kImmutable, true, order<OfInt>},
     {2192, "btint28cmp", 23, {21, 20}, Volatility::kImmutable, true, order<OfInt>},
     {2193, "btint82cmp", 23, {20, 21}, Volatility::kImmutable, true, order<OfInt>},
-    {359, "btnamecmp", 23, {19, 19}, Volatility::kImmutable, true, order<OfBytes>},
+    {359, "btnamecmp", 23, {19, 19}, Volatility::kImmutable, true, text_order<oid::kName>},
     {360, "bttextcmp", 23, {25, 25}, Volatility::kImmutable, true, text_order<oid::kText>},
     {1954, "byteacmp", 23, {17, 17}, Volatility::kImmutable, true, order<OfBytes>},
     {2960, "uuid_cmp", 23, {2950, 2950}, Volatility::kImmutable, true, order<OfBytes>},

@@ -18,7 +18,19 @@ Result<const Collation*> EvalContext::letters(std::string_view what) const {
 
 Result<const Collation*> EvalContext::open_order() const {
   ASSIGN_OR_RETURN(const Collation* c, letters("string comparison"));
-  return c->by_bytes() ? nullptr : c;
+  return c->order();
+}
+
+Result<const Collation*> EvalContext::open_equality() const {
+  ASSIGN_OR_RETURN(const Collation* c, letters("string comparison"));
+  return c->equality();
+}
+
+Status EvalContext::refuse_nondeterministic(std::string_view what) const {
+  const Collation* c = equality_of_collation(collation);
+  if (c == nullptr || c->text_order().deterministic) return {};
+  return invalid_argument("nondeterministic collations are not supported for " + std::string(what),
+                          sqlstate::kFeatureNotSupported);
 }
 
 RegexCache& EvalContext::regexes() {

@@ -81,7 +81,6 @@ struct CallJournal {
   size_t replayed = 0;
 };
 
-class Collation;
 class RegexCache;
 
 // One per executing statement; calls change nothing in it but `types` (set by the caller) and
@@ -115,6 +114,15 @@ struct EvalContext {
     if (collation == 0) return nullptr;
     return open_order();
   }
+  // The same where only equality counts; null: bytes decide it.
+  Result<const Collation*> equality() const {
+    if (collation == 0) return nullptr;
+    return open_equality();
+  }
+  // 0A000 if the collation is nondeterministic. `what`: "LIKE", "substring searches".
+  Status check_deterministic(std::string_view what) const {
+    return collation == 0 ? Status() : refuse_nondeterministic(what);
+  }
   // Whose letters the call knows; `what` names it in the error: "lower() function".
   Result<const Collation*> letters(std::string_view what) const;
   // Compiled LIKE, SIMILAR and ~ patterns, bounded; made at the first use.
@@ -122,6 +130,8 @@ struct EvalContext {
 
  private:
   Result<const Collation*> open_order() const;
+  Result<const Collation*> open_equality() const;
+  Status refuse_nondeterministic(std::string_view what) const;
 
   std::unique_ptr<RegexCache> regexes_;
 };

@@ -148,7 +148,8 @@ bool has_partition_hash(Oid type) {
 uint64_t add_partition_hash(uint64_t hash, Oid type, const Datum& v) {
   if (v.is_null()) return hash;
   if (const ExtensionType* own = find_collated_extension_type(type))
-    return add_partition_hash(hash, oid::kText, Datum::of_bytes(own->collated_text(v)));
+    return add_partition_hash(hash, oid::kText,
+                              Datum::of_bytes(own->collated_text(v, Alphabet::kUnicode)));
   return add_partition_hash(hash, partition_hash_fn(type)(v));
 }
 

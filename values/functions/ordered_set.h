@@ -66,7 +66,8 @@ struct ModeState {
   int64_t best_count = 0, last_count = 0;
 
   Status step(EvalContext& ctx, std::span<const Datum> a) {
-    if (last.is_null() || !equal(ctx.arg_types[0].oid, last, a[0])) {
+    const Type& type = ctx.arg_types[0];
+    if (last.is_null() || compare(type.oid, type.order, last, a[0]) != 0) {
       last = a[0].own();
       last_count = 0;
     }

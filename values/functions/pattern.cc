@@ -77,7 +77,8 @@ Result<bool> like_match(BytesView text, BytesView pattern, bool bytea = false) {
 using Args = std::span<const Datum>;
 
 template <bool kNegate>
-Result<Datum> like(EvalContext&, Args a) {
+Result<Datum> like(EvalContext& ctx, Args a) {
+  RETURN_IF_ERROR(ctx.check_deterministic("LIKE"));
   ASSIGN_OR_RETURN(bool match, like_match(a[0].as_bytes(), a[1].as_bytes()));
   return Datum::of_bool(match != kNegate);
 }
@@ -91,6 +92,7 @@ Result<Datum> bytea_like(EvalContext&, Args a) {
 template <bool kNegate>
 Result<Datum> ilike(EvalContext& ctx, Args a) {
   ASSIGN_OR_RETURN(const Collation* c, ctx.letters("ILIKE"));
+  RETURN_IF_ERROR(ctx.check_deterministic("ILIKE"));
   ASSIGN_OR_RETURN(bool match, like_match(c->lower(a[0].as_bytes()), c->lower(a[1].as_bytes())));
   return Datum::of_bool(match != kNegate);
 }

@@ -43,6 +43,7 @@ using Rows = Result<std::unique_ptr<RowGenerator>>;
 
 Result<Regex*> compiled(EvalContext& ctx, BytesView pattern, RegexOptions options) {
   ASSIGN_OR_RETURN(const Collation* c, ctx.letters("regular expression"));
+  RETURN_IF_ERROR(ctx.check_deterministic("regular expressions"));
   options.alphabet = c->alphabet();
   return ctx.regexes().regex(pattern, options);
 }

@@ -194,7 +194,8 @@ Result<Datum> pad(EvalContext&, Args a) {
   return Datum::of_bytes(out);
 }
 
-Result<Datum> replace(EvalContext&, Args a) {
+Result<Datum> replace(EvalContext& ctx, Args a) {
+  RETURN_IF_ERROR(ctx.check_deterministic("substring searches"));
   BytesView v = a[0].as_bytes(), from = a[1].as_bytes(), to = a[2].as_bytes();
   if (from.empty()) return a[0];
   Bytes out;
@@ -227,7 +228,8 @@ Result<Datum> translate(EvalContext&, Args a) {
   return Datum::of_bytes(out);
 }
 
-Result<Datum> position(EvalContext&, Args a) {
+Result<Datum> position(EvalContext& ctx, Args a) {
+  RETURN_IF_ERROR(ctx.check_deterministic("substring searches"));
   BytesView v = a[0].as_bytes();
   size_t at = find_bytes(v, a[1].as_bytes());
   return Datum::of_int(
@@ -237,7 +239,8 @@ Result<Datum> byte_position(EvalContext&, Args a) {
   const size_t at = find_bytes(a[0].as_bytes(), a[1].as_bytes());
   return Datum::of_int(at == BytesView::npos ? 0 : static_cast<int64_t>(at) + 1);
 }
-Result<Datum> starts_with(EvalContext&, Args a) {
+Result<Datum> starts_with(EvalContext& ctx, Args a) {
+  RETURN_IF_ERROR(ctx.check_deterministic("substring searches"));
   return Datum::of_bool(a[0].as_bytes().starts_with(a[1].as_bytes()));
 }
 
@@ -251,7 +254,8 @@ std::vector<BytesView> split(BytesView v, BytesView by) {
   return parts;
 }
 
-Result<Datum> split_part(EvalContext&, Args a) {
+Result<Datum> split_part(EvalContext& ctx, Args a) {
+  RETURN_IF_ERROR(ctx.check_deterministic("substring searches"));
   int64_t n = a[2].as_int();
   if (n == 0) return invalid_argument("field position must not be zero");
   if (a[0].as_bytes().empty()) return Datum::of_bytes("");
@@ -261,7 +265,8 @@ Result<Datum> split_part(EvalContext&, Args a) {
   return at < 0 || at >= count ? Datum::of_bytes("") : slice(parts[static_cast<size_t>(at)]);
 }
 
-Result<Datum> string_to_array(EvalContext&, Args a) {
+Result<Datum> string_to_array(EvalContext& ctx, Args a) {
+  RETURN_IF_ERROR(ctx.check_deterministic("substring searches"));
   if (a[0].is_null()) return Datum::null();
   BytesView v = a[0].as_bytes();
   auto value = [&](BytesView part) {

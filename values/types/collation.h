@@ -121,9 +121,6 @@ Oid without_ascii_letters(Oid id);
 // are. Throws a Refusal (54000) if the process has met too many combinations.
 Oid row_collation(std::span<const Oid> fields);
 
-// As SQL writes it. One of CREATE COLLATION needs a TypeScope.
-std::string quoted_collation_name(Oid id);
-
 bool is_default_collation(Oid id);  // also 0
 // Whether it is C or POSIX, in which only ASCII has letters.
 bool is_c_locale(std::string_view locale);
@@ -136,6 +133,11 @@ inline const Collation* order_of_collation(Oid id) {
 inline const Collation* equality_of_collation(Oid id) {
   const Collation* order = order_of_collation(id);
   return order == nullptr ? nullptr : order->equality();
+}
+// The letters whose case citext and trigrams fold. `order` may be null.
+inline Alphabet folding_of(const Collation* order) {
+  return order != nullptr && order->text_order().ascii_letters ? Alphabet::kAscii
+                                                               : Alphabet::kUnicode;
 }
 // The type of a key by which rows are grouped, joined or told apart.
 inline Type key_type_of(Type type, Oid collation) {

@@ -13,7 +13,6 @@
 #include "base/defect.h"
 #include "base/shared.h"
 #include "values/types/collation.h"
-#include "values/types/user_type.h"
 
 namespace quorate::sql {
 
@@ -197,15 +196,6 @@ bool is_default_collation(Oid id) {
   if (id == 0 || id == kDefaultCollation) return true;
   const Collation* c = find_collation(id);
   return c != nullptr && c->oid() == kDefaultCollation;
-}
-
-std::string quoted_collation_name(Oid id) {
-  const Collation* c = find_collation(id);
-  if (c == nullptr) return "\"default\"";
-  if (!c->name().empty()) return c->name() == "ucs_basic" ? c->name() : "\"" + c->name() + "\"";
-  const TypeCatalog* catalog = TypeScope::current();
-  const std::string name = catalog != nullptr ? catalog->collation_name(c->oid()) : "";
-  return name.empty() ? "???" : name;
 }
 
 }  // namespace quorate::sql

@@ -94,7 +94,9 @@ struct Order {
 
 Order order_of(Oid type) {
   type = stored_as(type);
-  if (is_composite(type)) return {composite_compare, record_hash};
+  if (is_composite(type))
+    return {[](const Datum& a, const Datum& b) { return composite_compare(a, b, nullptr); },
+            record_hash};
   switch (type) {
     case oid::kJson:
     case oid::kJsonPath:
@@ -119,7 +121,8 @@ Order order_of(Oid type) {
     case oid::kJsonb:
       return {jsonb_compare, hash_of_jsonb};
     case oid::kRecord:
-      return {record_compare, record_hash};
+      return {[](const Datum& a, const Datum& b) { return record_compare(a, b, nullptr); },
+              record_hash};
     case oid::kVoid:
       return {};
     default:
@@ -171,7 +174,10 @@ int compare(Oid type, const Collation* order, const Datum& a, const Datum& b) {
                               without_trailing_blanks(b.as_bytes()));
       default:
         if (const ExtensionType* own = find_collated_extension_type(type))
-          return order->compare(own->collated_text(a), own->collated_text(b));
+          return order->compare(own->collated_text(a, folding_of(order)),
+                                own->collated_text(b, folding_of(order)));
+        if (type == oid::kRecord) return record_compare(a, b, order);
+        if (is_composite(type)) return composite_compare(a, b, order);
         if (type_info(type).is_array()) return array_compare(a, b, order);
     }
   }

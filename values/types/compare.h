@@ -13,8 +13,6 @@
 
 namespace quorate::sql {
 
-class Collation;
-
 using CompareFn = int (*)(const Datum& a, const Datum& b);  // < 0, 0, > 0
 using HashFn = uint64_t (*)(const Datum& v);
 
@@ -25,7 +23,7 @@ CompareFn compare_fn(Oid type);
 HashFn hash_fn(Oid type);
 
 inline int compare(Oid type, const Datum& a, const Datum& b) { return compare_fn(type)(a, b); }
-// The same with text, and arrays of it, in the order of a collation; nullptr: by bytes.
+// The same with text, also within arrays and rows, in the order of a collation; nullptr: by bytes.
 int compare(Oid type, const Collation* order, const Datum& a, const Datum& b);
 inline bool equal(Oid type, const Datum& a, const Datum& b) { return compare(type, a, b) == 0; }
 inline uint64_t hash(Oid type, const Datum& v) { return hash_fn(type)(v); }

@@ -5,6 +5,7 @@
 #include "values/types/btree_classes.h"
 #include "values/types/cast.h"
 #include "values/types/extended/type_ops.h"
+#include "values/types/letters.h"
 
 namespace quorate::sql {
 
@@ -14,7 +15,7 @@ struct ExtensionType {
   std::span<const CastInfo> casts = {};  // from and to it
   std::span<const BtreeClass> classes = {};
   // Of a collatable type: the text that is ordered by a collation, and hashed, in place of the value.
-  Bytes (*collated_text)(const Datum&) = nullptr;
+  Bytes (*collated_text)(const Datum&, Alphabet) = nullptr;
   // `value[key]` with a text as key and as result: the function that reads it, and how it is assigned.
   // Any argument but the key may be null.
   Oid subscript = 0;

@@ -6,6 +6,7 @@
 #include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/array.h"
+#include "values/types/collation.h"
 #include "values/types/compare.h"
 #include "values/types/extended/ranges.h"
 #include "values/types/extension_type.h"
@@ -81,11 +82,26 @@ bool take_timetz(BytesView& in, bool descending, Datum* out) {
   return true;
 }
 
-void put_ascending(Oid type, const Datum& v, Bytes& out);
+void put_ascending(Oid type, const Collation* order, const Datum& v, Bytes& out);
 
-void put_array(const Datum& v, Bytes& out) {
+bool is_text_key(Oid type) {
+  return type == oid::kText || type == oid::kVarchar || type == oid::kName ||
+         type == oid::kBpchar || find_collated_extension_type(type) != nullptr;
+}
+
+void put_collated(Oid type, const Collation& order, const Datum& v, Bytes& out) {
+  Bytes key;
+  if (const ExtensionType* own = find_collated_extension_type(type))
+    order.append_sort_key(own->collated_text(v, folding_of(&order)), key);
+  else
+    order.append_sort_key(
+        type == oid::kBpchar ? without_trailing_blanks(v.as_bytes()) : v.as_bytes(), key);
+  put_ordered_bytes(key, out);
+}
+
+void put_array(const Collation* order, const Datum& v, Bytes& out) {
   Array a = Array::open(v);
-  for (const Datum& e : a.values) encode_key(Type{a.element}, e, false, false, out);
+  for (const Datum& e : a.values) encode_key(Type{a.element, -1, order}, e, false, false, out);
   out.push_back(kListEnd);
   put_ordered_u8(static_cast<uint8_t>(a.dimensions.size()), out);
   for (const ArrayDimension& d : a.dimensions) {
@@ -94,19 +110,20 @@ void put_array(const Datum& v, Bytes& out) {
   }
 }
 
-void put_row_key(const Datum& v, Bytes& out) {
+void put_row_key(const Collation* order, const Datum& v, Bytes& out) {
   std::vector<RecordField> fields = open_record(v);
   while (!fields.empty() && fields.back().value.is_null()) fields.pop_back();
-  for (const RecordField& f : fields) {
+  for (size_t i = 0; i < fields.size(); ++i) {
+    const RecordField& f = fields[i];
     out.push_back(f.value.is_null() ? kNullLast : kValue);
     if (f.value.is_null()) continue;
     put_ordered_u32(f.type, out);
-    put_ascending(f.type, f.value, out);
+    put_ascending(f.type, order != nullptr ? order->field(i) : nullptr, f.value, out);
   }
   out.push_back(kRowEnd);
 }
 
-void put_ascending(Oid type, const Datum& v, Bytes& out) {
+void put_ascending(Oid type, const Collation* order, const Datum& v, Bytes& out) {
   type = stored_as(type);
   const TypeInfo& t = type_info(type);
   switch (t.rep) {
@@ -119,6 +136,7 @@ void put_ascending(Oid type, const Datum& v, Bytes& out) {
     case Rep::kBytes:
       break;
   }
+  if (order != nullptr && is_text_key(type)) return put_collated(type, *order, v, out);
   switch (type) {
     case oid::kBpchar:
       return put_ordered_bytes(without_trailing_blanks(v.as_bytes()), out);
@@ -133,14 +151,14 @@ void put_ascending(Oid type, const Datum& v, Bytes& out) {
     default:
       break;
   }
-  if (is_row_type(type)) return put_row_key(v, out);
-  if (t.category == 'A') return put_array(v, out);
+  if (is_row_type(type)) return put_row_key(order, v, out);
+  if (t.category == 'A') return put_array(order, v, out);
   if (const TypeOps* ops = find_type_ops(type); ops != nullptr && ops->to_key != nullptr)
     return put_ordered_bytes(ops->to_key(v), out);
   put_ordered_bytes(v.as_bytes(), out);
 }
 
-bool take_array(Oid type, BytesView& in, bool descending, Datum* out) {
+bool take_array(Oid type, const Collation* order, BytesView& in, bool descending, Datum* out) {
   // The complement of a descending array reaches into its elements, so it is undone as a whole:
   // elements are read from a copy, and what they used is taken off the input.
   Bytes plain(in);
@@ -152,7 +170,7 @@ bool take_array(Oid type, BytesView& in, bool descending, Datum* out) {
     if (rest.empty()) return false;
     if (rest[0] == kListEnd) break;
     Datum e;
-    if (!decode_key(Type{a.element}, rest, false, false, &e).ok()) return false;
+    if (!decode_key(Type{a.element, -1, order}, rest, false, false, &e).ok()) return false;
     a.values.push_back(e.own());
   }
   rest.remove_prefix(1);
@@ -174,7 +192,7 @@ bool take_array(Oid type, BytesView& in, bool descending, Datum* out) {
   return true;
 }
 
-bool take_value(Oid type, BytesView& in, bool descending, Datum* out);
+bool take_value(Oid type, const Collation* order, BytesView& in, bool descending, Datum* out);
 
 bool take_row_key(BytesView& in, bool descending, Datum* out) {
   Bytes plain(in);
@@ -192,13 +210,13 @@ bool take_row_key(BytesView& in, bool descending, Datum* out) {
     Datum& value = values.emplace_back();
     if (tag == kNullLast) continue;
     if (!take_ordered_u32(rest, type) || find_type(type) == nullptr ||
-        !take_value(type, rest, false, &value))
+        !take_value(type, nullptr, rest, false, &value))
       break;
   }
   return false;
 }
 
-bool take_value(Oid type, BytesView& in, bool descending, Datum* out) {
+bool take_value(Oid type, const Collation* order, BytesView& in, bool descending, Datum* out) {
   type = stored_as(type);
   const TypeInfo& t = type_info(type);
   switch (t.rep) {
@@ -238,9 +256,14 @@ bool take_value(Oid type, BytesView& in, bool descending, Datum* out) {
       break;
   }
   if (is_row_type(type)) return take_row_key(in, descending, out);
-  if (t.category == 'A') return take_array(type, in, descending, out);
+  if (t.category == 'A') return take_array(type, order, in, descending, out);
   Bytes bytes;
   if (!take_ordered_bytes(in, bytes, descending)) return false;
+  if (order != nullptr && is_text_key(type)) {
+    const std::optional<BytesView> text = order->text_of_sort_key(bytes);
+    if (text) *out = Datum::of_bytes(*text);
+    return text.has_value();
+  }
   if (const TypeOps* ops = find_type_ops(type); ops != nullptr && ops->from_key != nullptr)
     return ops->from_key(type, bytes, out);
   if (size_t width = fixed_value_width(type); width != 0 && bytes.size() != width) return false;
@@ -275,6 +298,10 @@ bool key_is_exact(Oid type) {
          type != oid::kJsonb && type != oid::kTsquery && t.rep != Rep::kDouble;
 }
 
+bool key_is_exact(Type type) {
+  return key_is_exact(type.oid) && (type.order == nullptr || type.order->equality() == nullptr);
+}
+
 void encode_key(Type type, const Datum& v, bool descending, bool nulls_first, Bytes& out) {
   count_work(kItemWork);
   if (v.is_null()) {
@@ -286,7 +313,7 @@ void encode_key(Type type, const Datum& v, bool descending, bool nulls_first, By
   if (type.oid == oid::kInt4 || type.oid == oid::kInt8)  // most keys: no look at the type's entry
     put_ordered_i64(v.as_int(), out);
   else
-    put_ascending(type.oid, v, out);
+    put_ascending(type.oid, type.order, v, out);
   if (descending) invert_from(start, out);
 }
 
@@ -298,7 +325,7 @@ Status decode_key(Type type, BytesView& in, bool descending, bool nulls_first, D
     *out = Datum::null();
     return {};
   }
-  if (tag != kValue || !take_value(type.oid, in, descending, out)) return damaged();
+  if (tag != kValue || !take_value(type.oid, type.order, in, descending, out)) return damaged();
   return {};
 }
 
@@ -309,7 +336,7 @@ Status skip_key(Type type, BytesView& in, bool descending) {
     return {};
   }
   Datum ignored;
-  return decode_key(type, in, descending, false, &ignored);
+  return decode_key(Type{type.oid}, in, descending, false, &ignored);  // a sort key is bytes too
 }
 
 }  // namespace quorate::sql

@@ -6,6 +6,8 @@
 //     int types   base/ordered_encoding.h, i64
 //     floats      base/ordered_encoding.h, double
 //     bytes       ordered bytes; bpchar without its trailing blanks; uuid the same
+//                 With Type::order, text is replaced by ICU's sort key, which ends with a zero byte.
+//                 If the collation is deterministic the text follows, and otherwise it is lost
 //     timetz      i64 UTC microseconds, i64 zone
 //     interval    128-bit length as two words, then months and days. Equal lengths ('1 day', '24 hours')
 //                 are one key, so what stands after the length can't be kept: decoding gives the form in
@@ -30,6 +32,8 @@ bool can_be_key(Oid type);
 // Whether decode_key gives back exactly what was stored (all but numeric, bpchar, interval, floats,
 // arrays of them).
 bool key_is_exact(Oid type);
+// The same with its collation. A key in a nondeterministic one can be skipped, but not decoded.
+bool key_is_exact(Type type);
 
 // Appends. `v` may be null.
 void encode_key(Type type, const Datum& v, bool descending, bool nulls_first, Bytes& out);

@@ -4,6 +4,7 @@
 #include "base/memory.h"
 #include "base/work_meter.h"
 #include "values/types/binary_io.h"
+#include "values/types/collation.h"
 #include "values/types/compare.h"
 #include "values/types/hash.h"
 #include "values/types/scan.h"
@@ -111,7 +112,8 @@ Status record_send(const Datum& v, const IoContext& io, Bytes& out) {
   return {};
 }
 
-static int compare_fields(const std::vector<RecordField>& x, const std::vector<RecordField>& y) {
+static int compare_fields(const std::vector<RecordField>& x, const std::vector<RecordField>& y,
+                          const Collation* order) {
   for (size_t i = 0; i < std::min(x.size(), y.size()); ++i) {
     if (x[i].type != y[i].type) {
       throw Refusal(invalid_argument("cannot compare dissimilar column types " +
@@ -125,7 +127,9 @@ static int compare_fields(const std::vector<RecordField>& x, const std::vector<R
     }
     CompareFn fn = compare_fn(x[i].type);
     if (fn == nullptr) refuse_comparison(x[i].type);
-    if (int c = fn(x[i].value, y[i].value); c != 0) return c;
+    const int c = order == nullptr ? fn(x[i].value, y[i].value)
+                                   : compare(x[i].type, order->field(i), x[i].value, y[i].value);
+    if (c != 0) return c;
   }
   if (x.size() != y.size()) {
     throw Refusal(invalid_argument("cannot compare record types with different numbers of columns",
@@ -134,15 +138,15 @@ static int compare_fields(const std::vector<RecordField>& x, const std::vector<R
   return 0;
 }
 
-int record_compare(const Datum& a, const Datum& b) {
-  return compare_fields(open_record(a), open_record(b));
+int record_compare(const Datum& a, const Datum& b, const Collation* order) {
+  return compare_fields(open_record(a), open_record(b), order);
 }
 
-int composite_compare(const Datum& a, const Datum& b) {
+int composite_compare(const Datum& a, const Datum& b, const Collation* order) {
   std::vector<RecordField> x = open_record(a), y = open_record(b);
   while (x.size() < y.size()) x.push_back({y[x.size()].type, {}});
   while (y.size() < x.size()) y.push_back({x[y.size()].type, {}});
-  return compare_fields(x, y);
+  return compare_fields(x, y, order);
 }
 
 uint64_t record_hash(const Datum& v) {

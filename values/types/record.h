@@ -25,10 +25,10 @@ std::vector<RecordField> open_record(const Datum& record);
 // (1,"a b",)
 void record_output(const Datum& v, const IoContext& io, Bytes& out);
 Status record_send(const Datum& v, const IoContext& io, Bytes& out);
-// Field by field, nulls last. Different field counts: the shorter first.
-int record_compare(const Datum& a, const Datum& b);
+// Field by field, nulls last. Different field counts: the shorter first. `order`: see compare.h.
+int record_compare(const Datum& a, const Datum& b, const Collation* order);
 // Two values of one composite type: fields that one of them lacks are null.
-int composite_compare(const Datum& a, const Datum& b);
+int composite_compare(const Datum& a, const Datum& b, const Collation* order);
 uint64_t record_hash(const Datum& v);
 
 }  // namespace quorate::sql

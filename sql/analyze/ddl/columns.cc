@@ -6,7 +6,6 @@ extern "C" {
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/normal/normal_form.h"
 #include "values/functions/quote.h"
-#include "values/types/collation.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 
@@ -103,7 +102,7 @@ Result<ColumnDefinition> DdlAnalyzer::column(const PgQuery__ColumnDef& d, size_t
   }
   if (d.coll_clause != nullptr) {
     ASSIGN_OR_RETURN(Oid collation, a_.collation_clause(*d.coll_clause, out.type.oid));
-    if (collation != kDefaultCollation) out.collation = find_collation(collation)->name();
+    out.collation = a_.collations().stored_for(collation, out.type.oid);
   }
   if (d.raw_default != nullptr) parts.defaults->emplace_back(d.raw_default, index);
   for (size_t i = 0; i < d.n_constraints; ++i) {

@@ -4,7 +4,6 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
-#include "sql/analyze/collations.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
 
 namespace quorate::sql {
@@ -44,7 +43,7 @@ Status add_query_columns(Analyzer& a, const Node* n, const PgQuery__IntoClause& 
     const size_t at = out.table.columns.size();
     c.name = at < into.n_col_names ? string_of(into.col_names[at]) : t.name;
     c.type = t.expr->type.oid == oid::kUnknown ? Type{oid::kText, -1} : t.expr->type;
-    c.collation = column_collation(*t.expr);
+    c.collation = a.collations().stored_for(t.expr->collation, c.type.oid);
     if (type_info(c.type.oid).is_pseudo() || c.type.oid == oid::kRecordArray)
       return a.fail(sqlstate::kInvalidTableDefinition,
                     "column \"" + c.name + "\" has pseudo-type " + format_type(c.type.oid));

@@ -3,7 +3,6 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
-#include "sql/analyze/collations.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/view_text.h"
 #include "sql/catalog/temporary_schema.h"
@@ -39,14 +38,15 @@ Status check_view_statement(const PgQuery__ViewStmt& s) {
   return {};
 }
 
-Status add_view_columns(const PgQuery__ViewStmt& s, const Query& q, CreateView* out) {
+Status add_view_columns(const PgQuery__ViewStmt& s, const Query& q, const Collations& collations,
+                        CreateView* out) {
   for (const Target& t : q.targets) {
     if (t.hidden) continue;
     ColumnDefinition c;
     const size_t at = out->columns.size();
     c.name = at < s.n_aliases ? string_of(s.aliases[at]) : t.name;
     c.type = t.expr->type;
-    c.collation = column_collation(*t.expr);
+    c.collation = collations.stored_for(t.expr->collation, c.type.oid);
     if (type_info(c.type.oid).is_pseudo() || c.type.oid == oid::kRecordArray)
       return invalid_argument(
           "column \"" + c.name + "\" has pseudo-type " + format_type(c.type.oid),
@@ -83,7 +83,7 @@ Result<CreateView> DdlAnalyzer::create_view(const PgQuery__ViewStmt& s) {
   out.name = name_of(*s.view);
   out.name.position = 0;
   out.replace = s.replace != 0;
-  RETURN_IF_ERROR(add_view_columns(s, *q, &out));
+  RETURN_IF_ERROR(add_view_columns(s, *q, a_.collations(), &out));
   ViewDefinition& view = out.definition;
   view.sql = view_query_text(parsed_);
   ASSIGN_OR_RETURN(q, a_.bind_view(&view));

@@ -7,7 +7,6 @@ extern "C" {
 #include "sql/analyze/normal/normal_form.h"
 #include "sql/analyze/stored_expr.h"
 #include "values/functions/quote.h"
-#include "values/types/collation.h"
 
 namespace quorate::sql {
 
@@ -81,7 +80,7 @@ Result<AlterAction> DdlAnalyzer::set_column_type(const PgQuery__AlterTableCmd& c
     return a_.fail(sqlstate::kInvalidTableDefinition, column + " has pseudo-type " + type);
   if (d.coll_clause != nullptr) {
     ASSIGN_OR_RETURN(Oid collation, a_.collation_clause(*d.coll_clause, out.type.oid));
-    if (collation != kDefaultCollation) out.collation = find_collation(collation)->name();
+    out.collation = a_.collations().stored_for(collation, out.type.oid);
   }
   const std::string no_cast = column + " cannot be cast automatically to type " + type;
   if (d.raw_default == nullptr) {

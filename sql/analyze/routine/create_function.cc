@@ -56,7 +56,8 @@ Result<Oid> RoutineAnalyzer::signature_type(const PgQuery__TypeName& t) {
   plain.setof = false;
   std::vector<std::string> parts;
   for (const Node* part : Nodes(t.names, t.n_names)) parts.push_back(string_of(part));
-  const Result<Type> type = t.pct_type ? column_type_named(parts, context_) : a_.type_name(plain);
+  const Result<Type> type =
+      t.pct_type ? column_type_named(parts, context_, nullptr) : a_.type_name(plain);
   if (!type.ok()) return Status(type.status()).with_position(0);
   if (t.pct_type)
     context_.notices.push_back(

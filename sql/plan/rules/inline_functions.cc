@@ -33,6 +33,8 @@ class InputsAsParameters final : public Variables {
         ExprPtr e = make_expr(ExprKind::kParam,
                               is_polymorphic(p.type) ? call_.args[input]->type.oid : p.type);
         e->index = input;
+        if (call_.input_collation != kConflictingCollation)
+          e->declared_collation = call_.input_collation;
         return e;
       }
       ++input;
@@ -51,11 +53,6 @@ class InputsAsParameters final : public Variables {
   const Expr& call_;
 };
 
-// A call passes no collation into its body, or out of it.
-bool has_own_collation(const Expr& e) {
-  return e.collation != 0 && e.collation != kDefaultCollation;
-}
-
 // The last argument of a call names the routine.
 std::span<ExprPtr> inputs_of(Expr& call) {
   return std::span(call.args).first(call.args.size() - 1);
@@ -66,9 +63,8 @@ bool can_be_copied(const ExprPtr& argument) {
   bool plain = count_nodes(*argument) <= kInlinedArgumentNodesMax &&
                !is_row_type(stored_as(argument->type.oid));
   walk(*argument, [&](const Expr& x) {
-    plain = plain && !x.subquery && !is_volatile_call(x) && !has_own_collation(x) &&
-            x.kind != ExprKind::kAggregate && x.kind != ExprKind::kWindow &&
-            x.kind != ExprKind::kSetReturning;
+    plain = plain && !x.subquery && !is_volatile_call(x) && x.kind != ExprKind::kAggregate &&
+            x.kind != ExprKind::kWindow && x.kind != ExprKind::kSetReturning;
   });
   return plain;
 }
@@ -76,7 +72,7 @@ bool can_be_copied(const ExprPtr& argument) {
 // Whether the body gives exactly this, so that the call would convert nothing.
 bool gives_as_declared(const Expr& e, Type declared) {
   return e.type.oid == declared.oid &&
-         (declared.typmod == -1 || declared.typmod == e.type.typmod) && !has_own_collation(e) &&
+         (declared.typmod == -1 || declared.typmod == e.type.typmod) &&
          !is_row_type(stored_as(declared.oid));
 }
 
@@ -91,7 +87,9 @@ void bind_arguments(Query& body, Expr& call, bool deeper) {
   visit_places(body, [&](ExprPtr& e, uint32_t depth) {
     e->location = -1;  // it is one in another text
     if (e->kind != ExprKind::kParam) return true;
+    const ExprPtr parameter = clone(*e);
     replace_column(e, *call.args[e->index], depth + (deeper ? 1 : 0));
+    copy_collation(*parameter, e.get());
     return false;
   });
 }
@@ -223,7 +221,7 @@ class FunctionInliner {
   bool inline_value(ExprPtr& call) {
     // Without a table there are no rows to save calls for.
     if (call->kind != ExprKind::kCall || used_->empty() || called_routine(*call) == 0 ||
-        has_own_collation(*call) || is_in_a_key(called_routine(*call)))
+        is_in_a_key(called_routine(*call)))
       return false;
     std::optional<Body> body = body_of(*call);
     if (!body || !is_one_expression(*body->query) ||

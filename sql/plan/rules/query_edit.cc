@@ -164,7 +164,8 @@ Position position_of(Query& q, const std::vector<FromPtr*>& path) {
 
 void replace_column(ExprPtr& e, const Expr& meaning, uint32_t depth) {
   ExprPtr out = clone(meaning);
-  if (e->collate != 0) copy_collation(*e, out.get());
+  if (e->collate != 0 || (e->collation != 0 && e->collation != out->collation))
+    copy_collation(*e, out.get());
   out->location = e->location;
   shift_levels(*out, depth);
   e = std::move(out);

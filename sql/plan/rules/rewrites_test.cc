@@ -300,8 +300,8 @@ TEST_F(RuleLimits, simple_sql_functions_are_inlined) {
       "'a'), ('B', 'B')");
   define("texts(p text) RETURNS SETOF text STABLE", "SELECT w FROM words WHERE w <> p");
   define("collated() RETURNS SETOF text STABLE", "SELECT c FROM words");
-  applies("inline_functions", {"SELECT * FROM words, texts(w)"});
-  stays("inline_functions", {"SELECT * FROM collated() ORDER BY 1"});
+  applies("inline_functions",
+          {"SELECT * FROM words, texts(w)", "SELECT * FROM collated() ORDER BY 1"});
   define("changing(int) RETURNS SETOF a VOLATILE", rows);
   define("definer(int) RETURNS SETOF a STABLE SECURITY DEFINER", rows);
   define("with_setting(int) RETURNS SETOF a STABLE SET work_mem = '1MB'", rows);

@@ -6,6 +6,7 @@
 #include "values/functions/extended/aggregates.h"
 #include "values/functions/index/terms.h"
 #include "values/types/array.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace citext {
@@ -28,7 +29,10 @@ Result<Datum> of_text(EvalContext& ctx, Args a) {
 
 // --- order ---
 
-constexpr ScalarFn kByBytes = type_functions::cmp<kType>;
+// The order of the folded bytes, unless the collation changes what is equal.
+Result<Datum> by_equality(EvalContext& ctx, Args a) {
+  return Datum::of_int(compare(kType, equality_of_collation(ctx.collation), a[0], a[1]));
+}
 
 Result<Datum> by_collation(EvalContext& ctx, Args a) {
   ASSIGN_OR_RETURN(const Collation* order, ctx.order());
@@ -43,7 +47,8 @@ Result<Datum> first_if(EvalContext& ctx, Args a) {
 
 Result<Datum> hash_without_case(EvalContext& ctx, Args a) {
   std::vector<Datum> args(a.begin(), a.end());
-  args[0] = Datum::of_bytes(type().collated_text(a[0]));
+  args[0] =
+      Datum::of_bytes(type().collated_text(a[0], folding_of(order_of_collation(ctx.collation))));
   return type_functions::hash_as_text(ctx, args);
 }
 
@@ -117,18 +122,18 @@ constexpr FunctionInfo kFunctions[] = {
     pure(14004, "citext", kType, {oid::kBpchar}, converted<oid::kBpchar, kType>),
     pure(14005, "citext", kType, {kBool}, converted<kBool, kType>),
     pure(14006, "citext", kType, {oid::kInet}, converted<oid::kInet, kType>),
-    pure(14010, "citext_eq", kBool, {kType, kType}, holds<kByBytes, std::equal_to>),
-    pure(14011, "citext_ne", kBool, {kType, kType}, holds<kByBytes, std::not_equal_to>),
+    pure(14010, "citext_eq", kBool, {kType, kType}, holds<by_equality, std::equal_to>),
+    pure(14011, "citext_ne", kBool, {kType, kType}, holds<by_equality, std::not_equal_to>),
     pure(14012, "citext_lt", kBool, {kType, kType}, holds<by_collation, std::less>),
     pure(14013, "citext_le", kBool, {kType, kType}, holds<by_collation, std::less_equal>),
     pure(14014, "citext_gt", kBool, {kType, kType}, holds<by_collation, std::greater>),
     pure(14015, "citext_ge", kBool, {kType, kType}, holds<by_collation, std::greater_equal>),
-    pure(14016, "citext_pattern_lt", kBool, {kType, kType}, holds<kByBytes, std::less>),
-    pure(14017, "citext_pattern_le", kBool, {kType, kType}, holds<kByBytes, std::less_equal>),
-    pure(14018, "citext_pattern_gt", kBool, {kType, kType}, holds<kByBytes, std::greater>),
-    pure(14019, "citext_pattern_ge", kBool, {kType, kType}, holds<kByBytes, std::greater_equal>),
+    pure(14016, "citext_pattern_lt", kBool, {kType, kType}, holds<by_equality, std::less>),
+    pure(14017, "citext_pattern_le", kBool, {kType, kType}, holds<by_equality, std::less_equal>),
+    pure(14018, "citext_pattern_gt", kBool, {kType, kType}, holds<by_equality, std::greater>),
+    pure(14019, "citext_pattern_ge", kBool, {kType, kType}, holds<by_equality, std::greater_equal>),
     pure(14021, "citext_cmp", kInt4, {kType, kType}, by_collation),
-    pure(14022, "citext_pattern_cmp", kInt4, {kType, kType}, kByBytes),
+    pure(14022, "citext_pattern_cmp", kInt4, {kType, kType}, by_equality),
     pure(kSmaller, "citext_smaller", kType, {kType, kType}, first_if<std::less>),
     pure(kLarger, "citext_larger", kType, {kType, kType}, first_if<std::greater>),
     pure(14025, "citext_hash", kInt4, {kType}, hash_without_case),

@@ -9,7 +9,8 @@
 namespace quorate::sql::citext {
 namespace {
 
-Bytes folded(const Datum& v) { return lower_text(v.as_bytes()); }
+Bytes folded_in(const Datum& v, Alphabet alphabet) { return lower_text(v.as_bytes(), alphabet); }
+Bytes folded(const Datum& v) { return folded_in(v, Alphabet::kUnicode); }
 
 // Folds only as far as the texts agree. UTF-8 sorts as its characters do.
 int compare_folded(const Datum& a, const Datum& b) {
@@ -88,7 +89,7 @@ constexpr ExtensionType kRow = {
             .to_key = folded},
     .casts = kCasts,
     .classes = kClasses,
-    .collated_text = folded,
+    .collated_text = folded_in,
 };
 
 }  // namespace

@@ -49,16 +49,13 @@ struct HypotheticalState {
   size_t heap = 0;
 
   Status step(EvalContext& ctx, Args a) {
-    ASSIGN_OR_RETURN(const Collation* order, ctx.order());
     const size_t n = a.size() / 2;
     int c = 0;
     for (size_t i = 0; i < n && c == 0; ++i) {
       const Datum &row = a[n + i], &given = a[i];
       const bool nulls = row.is_null() || given.is_null();
       c = nulls ? row.is_null() - given.is_null()
-                : compare(ctx.arg_types[i].oid,
-                          type_info(ctx.arg_types[i].oid).collation != 0 ? order : nullptr, row,
-                          given);
+                : compare(ctx.arg_types[i].oid, ctx.arg_types[i].order, row, given);
       if ((a.back().as_bytes()[i] & (nulls ? 2 : 1)) != 0) c = -c;
     }
     ++rows;

@@ -197,7 +197,10 @@ class SeparatedFields final : public RowGenerator {
   bool ended_;
 };
 
-Rows string_to_table(EvalContext&, Args a) { return Rows(std::make_unique<SeparatedFields>(a)); }
+Rows string_to_table(EvalContext& ctx, Args a) {
+  RETURN_IF_ERROR(ctx.check_deterministic("substring searches"));
+  return Rows(std::make_unique<SeparatedFields>(a));
+}
 
 Result<Datum> quote_nullable_any(EvalContext& ctx, Args a) {
   if (a[0].is_null()) return Datum::of_bytes("NULL");
