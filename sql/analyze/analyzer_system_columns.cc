@@ -161,6 +161,8 @@ Result<ExprPtr> Analyzer::with_ctid_search(Result<ExprPtr> comparison) {
 
 ExprPtr Analyzer::with_page_of_ctid(ExprPtr operand, Type target) {
   if (target.oid != oid::kPoint || new_view_ != nullptr) return operand;
+  const Expr* const param = find_kind(*operand, ExprKind::kParam);
+  if (param != nullptr && is_literal(*param)) return operand;
   return show_first_page(std::move(operand), relations_in(scope_));
 }
 
