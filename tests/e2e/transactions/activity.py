@@ -108,6 +108,16 @@ def outcomes():
     check("the same in a read-only transaction", b("SELECT txid_current()"), [[xid]])
     b("COMMIT")
     check("a read-only transaction has committed", status(xid), "committed")
+    a = Session(ports[0])
+    visible = lambda xid: b(f"SELECT pg_visible_in_snapshot('{xid}', pg_current_snapshot())")[0][0]
+    for end in "COMMIT", "ROLLBACK":
+        a("BEGIN")
+        xid = a("SELECT pg_current_xact_id()")[0][0]
+        check("a running transaction is the xmin", b("SELECT pg_snapshot_xmin(pg_current_snapshot())"), [[xid]])
+        check("it is not visible", visible(xid), "f")
+        a(end)
+        becomes(f"visible after {end}", lambda: visible(xid), "t")
+    a.close()
     b.close()
 
 
