@@ -33,7 +33,7 @@ class BackupJob : public BackupFixture {
                                    "ALTER TABLE {} ALTER a DROP NOT NULL",
                                    "ALTER TABLE {} ADD b int DEFAULT 1",
                                    "ALTER TYPE {}_e ADD VALUE 'y'",
-                                   "ALTER TABLE {} ALTER a TYPE bigint",
+                                   "ALTER TABLE {} ALTER a TYPE bigint USING a + 0",
                                    "TRUNCATE {}"};
     std::vector<std::string> made;
     std::vector<std::unique_ptr<check::SqlClient>> writers;
@@ -86,7 +86,7 @@ TEST_F(BackupJob, six_incrementals_follow_a_full_and_each_has_all_rows) {
   for (const char* change :
        {"UPDATE t SET v = 'new' WHERE id % 50 = 0", "DELETE FROM t WHERE id % 7 = 0",
         "INSERT INTO t VALUES (7, 'again')", "CREATE INDEX CONCURRENTLY ON t (v)",
-        "ALTER TABLE t ALTER id TYPE bigint",
+        "ALTER TABLE t ALTER id TYPE bigint USING id + 0",
         "INSERT INTO woven SELECT generate_series(101, 3500)"}) {
     run(change);
     EXPECT_EQ(back_up(), "incremental") << change;

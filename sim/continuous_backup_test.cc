@@ -144,7 +144,8 @@ TEST_F(ContinuousBackup, has_each_moment_amid_schema_changes_and_loads) {
   follow();
   std::vector<Timestamp> moments;
   for (const char* change :
-       {"CREATE UNIQUE INDEX CONCURRENTLY ON t (v)", "ALTER TABLE t ALTER id TYPE bigint",
+       {"CREATE UNIQUE INDEX CONCURRENTLY ON t (v)",
+        "ALTER TABLE t ALTER id TYPE bigint USING id + 0",
         "CREATE TABLE u AS TABLE t; TRUNCATE t; INSERT INTO t TABLE u", "DROP INDEX t_v_idx",
         "INSERT INTO woven SELECT generate_series(101, 3500)", "DROP TABLE t, woven"}) {
     const Timestamp from = now();
@@ -203,7 +204,8 @@ TEST_F(ContinuousBackup, slow_commits_end_beside_it) {
   EXPECT_EQ(ask(*block, "COMMIT"), "");
   for (const char* change :
        {"INSERT INTO t SELECT g, repeat('x', 300) FROM generate_series(301, 4000) g",
-        "UPDATE t SET v = v || '+'", "CREATE INDEX ON t (v)", "ALTER TABLE t ALTER id TYPE bigint"})
+        "UPDATE t SET v = v || '+'", "CREATE INDEX ON t (v)",
+        "ALTER TABLE t ALTER id TYPE bigint USING id + 0"})
     run(std::string("BEGIN; ") + change + "; SELECT pg_sleep(3); COMMIT");
   run(restoring(now(), "s"));
   EXPECT_EQ(run("SELECT count(*) FROM s.t"), "3999");

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "runtime/sync.h"
+
 namespace quorate::check {
 
 using runtime::Random;
@@ -33,6 +35,8 @@ std::string SqlSchema::draw_change(Random& random) const {
       "DROP INDEX by_twin",
       "CREATE INDEX by_color_and_id ON things (color, id)",
       "DROP INDEX by_color_and_id",
+      "CREATE UNIQUE INDEX retired ON things (color, twin)",
+      "DROP INDEX CONCURRENTLY retired",
       "ALTER TABLE things ADD COLUMN extra int NOT NULL DEFAULT 7",
       "ALTER TABLE things DROP COLUMN extra",
       "ALTER TABLE things ADD CONSTRAINT twins CHECK (twin = id)",
@@ -165,7 +169,10 @@ Task<Result<std::string>> SqlSchema::await_jobs(SqlClient* client) {
       text = fmt::format("RESUME JOB {}", sql_int(job.at(0)));
       (void)co_await client->query(std::move(text), std::chrono::seconds(20));
     }
-    text = "SELECT indexrelid::regclass FROM pg_index WHERE NOT indisvalid";
+    // A concurrent drop that fails leaves its index invalid, as in PostgreSQL.
+    text =
+        "SELECT indexrelid::regclass FROM pg_index WHERE NOT indisvalid AND "
+        "indexrelid::regclass::text <> 'retired'";
     CO_ASSIGN_OR_RETURN(const SqlAnswer unfinished, co_await insist(client, std::move(text)));
     if (unfinished.rows.empty()) co_return std::string();
     if (waited == kSecondsMax)

@@ -29,8 +29,11 @@ Task<Status> fenced(CommandContext call, DdlContext* c, Task<Status> steps) {
   co_return s;
 }
 
-Task<Status> build_online(const Ddl* d, DdlContext* c) {
-  CO_RETURN_IF_ERROR(co_await build_index(&std::get<CreateIndex>(*d), c));
+Task<Status> change_online(const Ddl* d, DdlContext* c) {
+  const auto* const drop = std::get_if<DropObjects>(d);
+  Task<Status> steps =
+      drop != nullptr ? retire_index(drop, c) : build_index(&std::get<CreateIndex>(*d), c);
+  CO_RETURN_IF_ERROR(co_await steps);
   co_await make_known(c);
   co_return Status();
 }
@@ -126,15 +129,16 @@ Task<Status> alone_once(CommandContext call, const Ddl* d, DdlContext* c) {
     CO_ASSIGN_OR_RETURN(const bool copied, co_await copy_template(call, d, c));
     if (copied) co_return Status();
   }
-  bool online = is_online(static_cast<const CatalogData&>(*session.transaction.catalog), *c, *d);
-  if (online) {
+  const auto& data = static_cast<const CatalogData&>(*session.transaction.catalog);
+  bool online = drops_online(data, *c, *d);
+  if (is_online(data, *c, *d)) {
     CO_ASSIGN_OR_RETURN(const bool locked, co_await lock_for_index(&session, d, c));
     online = !locked;
   }
   if (!online) co_return co_await change_and_commit(call, d, c);
   // Those of a Parse before it: functions of the index release what they take.
   session.transaction.locks.release_since(0);
-  co_return co_await fenced(call, c, build_online(d, c));
+  co_return co_await fenced(call, c, change_online(d, c));
 }
 
 }  // namespace

@@ -101,7 +101,8 @@ class Alteration {
     job->converted = converted_;
     job->old_columns = old_->columns.size();
     for (size_t at : not_null_)
-      if (t_.columns[at].not_null) job->not_null.push_back(at);
+      if (t_.columns[at].not_null && (rewrites_ || !is_checked_not_null(at)))
+        job->not_null.push_back(at);
     job->numbered = std::move(numbered_);
     job->computed = std::move(computed_);
     job->eval = c_.eval;
@@ -140,6 +141,7 @@ class Alteration {
                        bind_stored(old_->columns[at].generated_sql, old_, before_, column.type));
       ASSIGN_OR_RETURN(CompiledExpr value, compile_over_row(*e));
       converted_.emplace_back(at, std::move(value));
+      revalued_.insert(at);
     }
     return record_text_rules(w_, &t_);
   }
@@ -147,8 +149,10 @@ class Alteration {
   // Adds a job for the keys of `child` that are new, or whose values change at either end.
   Status prove_foreign_keys(const TablePtr& child, const TablePtr& altered, Change* out) const {
     const auto converts = [&](const std::vector<ColumnId>& columns) {
-      return std::ranges::any_of(converted_, [&](const auto& c) {
-        return std::ranges::count(columns, t_.columns[c.first].id) > 0;
+      return std::ranges::any_of(revalued_, [&](uint32_t at) {
+        const bool stays_equal = !rewrites_ && t_.columns[at].type.oid != oid::kTimestamp &&
+                                 t_.columns[at].type.oid != oid::kTimestamptz;
+        return !stays_equal && std::ranges::count(columns, t_.columns[at].id) > 0;
       });
     };
     auto job = std::make_shared<BackfillJob>();
@@ -171,12 +175,26 @@ class Alteration {
 
   // Other checks still hold, and their functions are not to run as the caller without need.
   bool reads_converted(const CheckDescriptor& check, const TablePtr& table) const {
-    if (converted_.empty()) return false;
+    if (revalued_.empty()) return false;
     const Result<ExprPtr> e = bind_stored(check.expression_sql, table, w_.snapshot());
     std::set<uint32_t> read;
     if (e.ok()) add_columns_read(**e, &read);
     return !e.ok() ||
-           std::ranges::any_of(converted_, [&](const auto& c) { return read.contains(c.first); });
+           std::ranges::any_of(revalued_, [&](uint32_t at) { return read.contains(at); });
+  }
+
+  // Whether a valid check, which the table had before, says that the column IS NOT NULL.
+  bool is_checked_not_null(size_t at) const {
+    const auto requires_value = [at](const ExprPtr& e) {
+      return e->kind == ExprKind::kIsNotNull && e->args[0]->kind == ExprKind::kColumn &&
+             e->args[0]->index == at;
+    };
+    return std::ranges::any_of(old_->checks, [&](const CheckDescriptor& check) {
+      if (!check.validated) return false;
+      const Result<ExprPtr> e = bind_stored(check.expression_sql, old_, before_);
+      return e.ok() && (requires_value(*e) || ((*e)->kind == ExprKind::kAnd &&
+                                               std::ranges::any_of((*e)->args, requires_value)));
+    });
   }
 
   bool is_new(IndexId id) const {
@@ -441,6 +459,8 @@ class Alteration {
     if (stored_as(a.type.oid) != stored_as(old_->columns[at].type.oid) &&
         std::ranges::any_of(t_.indexes, has_extents))
       rewrite();
+    if (value.valid() || has_other_operators(old_->columns[at].type, a.type))
+      revalued_.insert(static_cast<uint32_t>(at));
     if (!value.valid()) return {};
     converted_.emplace_back(static_cast<uint32_t>(at), std::move(value));
     not_null_.push_back(at);
@@ -653,6 +673,7 @@ class Alteration {
   using Conversion = std::pair<uint32_t, CompiledExpr>;
   std::vector<Conversion> computed_, converted_;
   std::set<size_t> retyped_;
+  std::set<uint32_t> revalued_;  // columns whose values or operators change
   std::vector<Oid> new_keys_;
   std::vector<ForeignKeyDefinition> column_references_;  // not added yet
   bool rewrites_ = false;

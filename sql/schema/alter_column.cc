@@ -2,39 +2,57 @@
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/extension.h"
 #include "sql/schema/changes.h"
+#include "values/types/date_time.h"
+#include "values/types/extended/type_ops.h"
+#include "values/types/time_zone.h"
 
 namespace quorate::sql {
 namespace {
 
-// Whether every value of `from` is a value of `to`, with the same bytes.
-bool only_widens(Type from, Type to) {
-  const auto is_text = [](Type t) { return t.oid == oid::kText || t.oid == oid::kVarchar; };
+// Whether local time is UTC at all times. Each zone of a real place had an offset before 1900.
+bool is_always_utc(const TimeZone* zone) {
+  constexpr int64_t kHalfYear = 183 * kMicrosPerDay;
+  return std::ranges::all_of(
+      std::array{-600 * kHalfYear, 0 * kHalfYear, kHalfYear, 60 * kHalfYear},
+      [zone](int64_t time) { return zone_offset_at_local(zone, time) == 0; });
+}
+
+// Whether every value of `from` is a value of `to`, with the same bytes in rows and keys.
+bool only_widens(Type from, Type to, const TimeZone* zone) {
   if (from == to) return true;
+  from = base_type(from);
+  const auto both = [&](std::initializer_list<Oid> types) {
+    return std::ranges::count(types, from.oid) > 0 && std::ranges::count(types, to.oid) > 0;
+  };
+  if (both({oid::kInt2, oid::kInt4, oid::kInt8}))
+    return type_info(to.oid).len >= type_info(from.oid).len;
   const bool longer = to.typmod < 0 || (from.typmod >= 0 && to.typmod >= from.typmod);
-  if (is_text(from) && is_text(to)) return longer;
+  if (both({oid::kText, oid::kVarchar}) || both({oid::kTime}) || both({oid::kVarbit}))
+    return longer;
+  if (both({oid::kTimestamp, oid::kTimestamptz}))
+    return longer && (from.oid == to.oid || is_always_utc(zone));
   // The low half of a numeric's modifier is its scale.
-  return from.oid == oid::kNumeric && to.oid == oid::kNumeric && longer &&
-         (to.typmod < 0 || (from.typmod & 0xffff) == (to.typmod & 0xffff));
+  if (both({oid::kNumeric}))
+    return longer && (to.typmod < 0 || (from.typmod & 0xffff) == (to.typmod & 0xffff));
+  return from == to;
 }
 
-bool keeps_values(const Expr& e, size_t column) {
+bool keeps_values(const Expr& e, size_t column, const TimeZone* zone) {
   if (e.kind == ExprKind::kColumn) return e.index == column;
-  return e.kind == ExprKind::kCast && only_widens(e.args[0]->type, e.type) &&
-         keeps_values(*e.args[0], column);
+  return e.kind == ExprKind::kCast && only_widens(e.args[0]->type, e.type, zone) &&
+         keeps_values(*e.args[0], column, zone);
 }
 
-bool uses_column(CatalogWriter& w, const TablePtr& t, const IndexDescriptor& index, size_t at) {
+// Whether the predicate or a key's expression reads the column.
+bool computes_from(CatalogWriter& w, const TablePtr& t, const IndexDescriptor& index, size_t at) {
   const auto reads = [&](const std::string& sql) {
     if (sql.empty()) return false;
     std::set<uint32_t> read;
     if (const auto e = bind_stored(sql, t, w.snapshot()); e.ok()) add_columns_read(**e, &read);
     return read.contains(static_cast<uint32_t>(at));
   };
-  const ColumnId id = t->columns[at].id;
-  return std::ranges::count(index.included, id) > 0 || reads(index.predicate_sql) ||
-         std::ranges::any_of(index.columns, [&](const IndexColumn& key) {
-           return key.column == id || reads(key.expression_sql);
-         });
+  return reads(index.predicate_sql) ||
+         std::ranges::any_of(index.columns, reads, &IndexColumn::expression_sql);
 }
 
 // Where an extension's operator or function does not take a column's new type, its name is looked up again.
@@ -74,6 +92,14 @@ Status alter_owned_sequence(CatalogWriter& w, DdlContext& c, const ColumnDescrip
 
 }  // namespace
 
+bool has_other_operators(Type from, Type to) {
+  const auto family = [](Type t) {
+    const Oid type = base_type(t.oid);
+    return type == oid::kVarchar ? oid::kText : type;
+  };
+  return family(from) != family(to);
+}
+
 Result<CompiledExpr> set_column_type(CatalogWriter& w, DdlContext& c, const TablePtr& old,
                                      const SetColumnType& s, size_t at, TableDescriptor* t) {
   ColumnDescriptor& column = t->columns[at];
@@ -97,14 +123,20 @@ Result<CompiledExpr> set_column_type(CatalogWriter& w, DdlContext& c, const Tabl
   ASSIGN_OR_RETURN(ExprPtr e, bind_stored(s.using_sql, old, w.snapshot(), s.type));
   // PostgreSQL makes the column's indexes anew, so they forget the names from before a rename.
   const auto shape = std::make_shared<const TableDescriptor>(*t);
+  bool computed_from = false;
   for (IndexDescriptor& index : t->indexes) {
-    if (!uses_column(w, shape, index, at)) continue;
+    const bool computes = computes_from(w, shape, index, at);
+    computed_from |= computes;
+    if (!computes && std::ranges::count(index.included, column.id) == 0 &&
+        std::ranges::count(index.columns, column.id, &IndexColumn::column) == 0)
+      continue;
     for (IndexColumn& key : index.columns)
       if (key.column != 0) key.name.clear();
   }
   // Another collation can change what checks and index expressions give.
-  const bool stays =
-      keeps_values(*e, at) && column.collation == s.collation && column.generated_sql.empty();
+  const bool stays = keeps_values(*e, at, c.io != nullptr ? c.io->time_zone : nullptr) &&
+                     column.collation == s.collation && column.generated_sql.empty() &&
+                     !(computed_from && has_other_operators(column.type, s.type));
   column.type = s.type;
   column.hints.storage = 0;
   column.collation = s.collation;

@@ -86,6 +86,8 @@ Status set_schema(CatalogWriter& w, DdlContext& c, Oid relation, const std::stri
 // Changes the column at that position in `t`, which was `old` before the statement. Gives what computes the new values; invalid where the stored ones can stay.
 Result<CompiledExpr> set_column_type(CatalogWriter& w, DdlContext& c, const TablePtr& old,
                                      const SetColumnType& s, size_t at, TableDescriptor* t);
+// Whether an expression may compute something else from the same value after this change of type.
+bool has_other_operators(Type from, Type to);
 Status alter_identity(CatalogWriter& w, DdlContext& c, const AlterIdentity& s, size_t at,
                       TableDescriptor* t);
 

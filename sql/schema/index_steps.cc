@@ -1,7 +1,8 @@
-// CREATE INDEX beside writes (safety: schema-steps).
+// CREATE INDEX and DROP INDEX CONCURRENTLY beside writes (safety: schema-steps).
 #include "base/mark.h"
 #include "sql/analyze/text_rules.h"
 #include "sql/catalog/locks/transaction_locks.h"
+#include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
 #include "sql/jobs/job_control.h"
 #include "sql/jobs/last_recovery.h"
@@ -79,14 +80,50 @@ Task<Status> check_not_recovered(DdlContext* c, const IndexBuild* build) {
       .with_hint("Create the index again.");
 }
 
-// Until all who write the table know its newest descriptor.
-Task<Status> wait_for_writers(DdlContext* c, Oid table) {
+// Until all whose locks conflict with `mode` know the table's newest descriptor. Nobody waits behind.
+Task<Status> wait_for_users(DdlContext* c, Oid table, TableMode mode) {
   if (c->manager->client().planted.has<"change_waits_for_nobody">()) co_return Status();
-  TableUses writers{{table, TableMode::kShare}};
-  if (c->wait_for_holders) co_return co_await c->wait_for_holders(std::move(writers));
+  TableUses users{{table, mode}};
+  if (c->wait_for_holders) co_return co_await c->wait_for_holders(std::move(users));
   locks::TransactionLocks own(c->manager->table_locks());
   const locks::WaitOptions options{.cancel = c->cancel};
-  co_return co_await own.wait_for_holders(std::move(writers), &options);
+  co_return co_await own.wait_for_holders(std::move(users), &options);
+}
+
+Task<Status> wait_for_writers(DdlContext* c, Oid table) {
+  return wait_for_users(c, table, TableMode::kShare);
+}
+
+// The table of an index that DROP INDEX CONCURRENTLY can retire in steps, or null.
+TablePtr table_of_retiring_index(const CatalogData& data, const DdlContext& c, const DropObjects& s,
+                                 size_t* position) {
+  if (!s.concurrently || s.kind != DropKind::kIndex || s.names.size() != 1) return nullptr;
+  TablePtr table = lookup_index(data, c, s.names[0], position);
+  if (table == nullptr || is_temporary_schema(data, table->schema)) return nullptr;
+  // An unfinished index may have a build that would make it public again.
+  const IndexDescriptor& index = table->indexes[*position];
+  return index.state == SchemaState::kPublic && !index.hints.replica_identity ? table : nullptr;
+}
+
+// Takes a retiring index from one state to the next. Without a next one, it removes the index.
+Task<Status> retire_step(DdlContext* c, Oid table, Oid index, SchemaState from,
+                         std::optional<SchemaState> to) {
+  CatalogStep step = [=](CatalogWriter& w) -> Status {
+    const TablePtr old = w.data().table(table);
+    if (old == nullptr) return {};
+    TableDescriptor t = *old;
+    IndexDescriptor* const i = index_of(t, index);
+    if (i == nullptr || i->state == to) return {};
+    if (i->state != from)
+      return failed_precondition("the index was rebuilt during DROP INDEX CONCURRENTLY");
+    if (to)
+      i->state = *to;
+    else
+      t.indexes.erase(t.indexes.begin() + (i - t.indexes.data()));
+    return w.put(std::move(t));
+  };
+  const Result<uint64_t> version = co_await publish(c, step);
+  co_return version.status();
 }
 
 }  // namespace
@@ -114,6 +151,46 @@ Status begin_index(CatalogWriter& w, DdlContext& c, const CreateIndex& s, Schema
 
 bool is_online(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
   return std::holds_alternative<CreateIndex>(ddl) && !changes_partitions(data, c, ddl);
+}
+
+bool drops_online(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
+  const auto* s = std::get_if<DropObjects>(&ddl);
+  size_t position = 0;
+  return s != nullptr && table_of_retiring_index(data, c, *s, &position) != nullptr;
+}
+
+Task<Status> retire_index(const DropObjects* s, DdlContext* c) {
+  Oid table = 0;
+  IndexDescriptor index;
+  CatalogStep hide = [&table, &index, s, c](CatalogWriter& w) -> Status {
+    // A commit of unknown outcome makes this step run again.
+    if (const TablePtr t = w.data().table(table))
+      for (const IndexDescriptor& i : t->indexes)
+        if (i.oid == index.oid && i.state == SchemaState::kWriteOnly) return {};
+    size_t position = 0;
+    const TablePtr old = table_of_retiring_index(w.data(), *c, *s, &position);
+    if (old == nullptr) return changed_since_analysis();
+    RETURN_IF_ERROR(authorize_ddl(w, *c, *s));
+    // Only to learn whether it may be dropped.
+    RETURN_IF_ERROR(drop_objects(w, *c, *s));
+    RETURN_IF_ERROR(w.rollback_to(0));
+    table = old->oid;
+    index = old->indexes[position];
+    TableDescriptor t = *old;
+    t.indexes[position].state = SchemaState::kWriteOnly;
+    return w.put(std::move(t));
+  };
+  const Result<uint64_t> hidden = co_await publish(c, hide);
+  if (!hidden.ok()) co_return hidden.status();
+  CO_RETURN_IF_ERROR(co_await wait_for_users(c, table, TableMode::kAccessExclusive));
+  SchemaState state = SchemaState::kWriteOnly;
+  // Whoever still checks the key must not meet the entry of a row that was deleted.
+  if (index.unique) {
+    CO_RETURN_IF_ERROR(co_await retire_step(c, table, index.oid, state, SchemaState::kDeleteOnly));
+    CO_RETURN_IF_ERROR(co_await wait_for_writers(c, table));
+    state = SchemaState::kDeleteOnly;
+  }
+  co_return co_await retire_step(c, table, index.oid, state, std::nullopt);
 }
 
 Task<Status> build_index(const CreateIndex* s, DdlContext* c) {

@@ -65,6 +65,10 @@ Status check_allowed_in_block(const Ddl& ddl);
 // Whether build_index() can carry it out.
 bool is_online(const CatalogData& data, const DdlContext& context, const Ddl& ddl);
 runtime::Task<Status> build_index(const CreateIndex* s, DdlContext* context);
+// Whether retire_index() can carry it out.
+bool drops_online(const CatalogData& data, const DdlContext& context, const Ddl& ddl);
+// DROP INDEX CONCURRENTLY: the steps of a build in reverse. If it fails, the index may stay invalid.
+runtime::Task<Status> retire_index(const DropObjects* s, DdlContext* context);
 // Waits until all nodes know what the context has published. A cancel leaves a warning.
 runtime::Task<void> make_known(DdlContext* context);
 

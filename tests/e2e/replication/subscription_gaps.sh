@@ -47,7 +47,7 @@ awaited first
 hold second "SELECT txid_current()"
 release first
 awaited second
-hold rewrite "ALTER TABLE widened ALTER n TYPE bigint"
+hold rewrite "ALTER TABLE widened ALTER n TYPE bigint USING n + 0"
 release second
 release rewrite
 same widened

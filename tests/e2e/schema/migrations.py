@@ -61,12 +61,62 @@ def start_waiting(s: Session, text: str) -> None:
 def later_blocks_give_each_table_its_own_storage(a: Session, b: Session, c: Session) -> None:
     table(a)
     do(a, "BEGIN", "CREATE TABLE undone (id int)", "ROLLBACK")
-    for i, rewrite in enumerate(["ALTER TABLE t ALTER n TYPE bigint", "REINDEX TABLE t",
+    for i, rewrite in enumerate(["ALTER TABLE t ALTER n TYPE bigint USING n + 0", "REINDEX TABLE t",
                                  "ALTER TABLE t DROP CONSTRAINT t_pkey", "ALTER TABLE t ADD s serial"]):
         do(a, "BEGIN", f"CREATE TABLE fresh{i} (id int PRIMARY KEY, v int)", rewrite, "COMMIT")
         expect(ids(a, f"fresh{i}"), [])
         do(a, f"DELETE FROM fresh{i}")
         expect(ids(a, "t"), [1])
+
+
+@case
+def compatible_types_keep_the_rows(a: Session, b: Session, c: Session) -> None:
+    do(a, "CREATE DOMAIN word AS text CHECK (VALUE <> '')",
+       "CREATE TABLE t (id int PRIMARY KEY, n smallint CHECK (n << 16 >= 0), at timestamp(3) UNIQUE, w word, m int)",
+       "CREATE TABLE r (id int REFERENCES t); CREATE INDEX ON t ((m << 31))",
+       "INSERT INTO t VALUES (-7, 3, '2030-01-01', 'x', 1); INSERT INTO r VALUES (-7)")
+    for zone, change, stays in [("UTC", "id TYPE bigint", True), ("UTC", "n TYPE bigint", True),
+                                ("UTC", "at TYPE timestamptz", True), ("UTC", "w TYPE text", True),
+                                ("UTC", "m TYPE bigint", False), ("UTC", "n TYPE int", False),
+                                ("UTC", "at TYPE timestamptz(0)", False), ("Europe/London", "at TYPE timestamp", False)]:
+        do(a, f"SET TimeZone = '{zone}'", "UPDATE t SET m = m")
+        before = a("SELECT xmin FROM t")
+        do(a, f"ALTER TABLE t ALTER {change}")
+        expect((change, a("SELECT xmin FROM t") == before), (change, stays))
+    do(b, "INSERT INTO t (id) VALUES (5000000000)")
+    expect(ids(b, "t WHERE id > -8"), [-7, 5000000000])
+    expect(ids(b, "t WHERE at = '2030-01-01' AND m << 31 = 2147483648"), [-7])
+    expect(b("DELETE FROM t WHERE id = -7"), "23503")
+    do(a, "CREATE TABLE wraps (n int CHECK (n << 31 < 0)); INSERT INTO wraps VALUES (1)")
+    expect(a("ALTER TABLE wraps ALTER n TYPE bigint"), "23514")
+
+
+@case
+def only_a_valid_check_spares_the_scan_for_nulls(a: Session, b: Session, c: Session) -> None:
+    do(a, "CREATE TABLE t (id int PRIMARY KEY, n int)", "INSERT INTO t VALUES (1, NULL)",
+       "ALTER TABLE t ADD CONSTRAINT filled CHECK (n IS NOT NULL AND n > 0) NOT VALID")
+    expect(a("ALTER TABLE t ALTER n SET NOT NULL"), "23502")
+    do(a, "UPDATE t SET n = 1", "INSERT INTO t SELECT i, i FROM generate_series(2, 500) i",
+       "ALTER TABLE t VALIDATE CONSTRAINT filled")
+    do(a, "ALTER TABLE t ALTER n SET NOT NULL", "ALTER TABLE t DROP CONSTRAINT filled")
+    expect(b("INSERT INTO t VALUES (0, NULL)"), "23502")
+
+
+@case
+def a_concurrent_drop_of_an_index_keeps_nobody_out(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    do(a, "CREATE UNIQUE INDEX by_n ON t (n)", "CREATE TABLE r (n int REFERENCES t (n))")
+    expect(b("DROP INDEX CONCURRENTLY by_n"), "2BP01")
+    do(a, "DROP TABLE r", "BEGIN", "SET LOCAL enable_seqscan = off", "DECLARE old CURSOR FOR SELECT id FROM t WHERE n > 0")
+    start_waiting(b, "DROP INDEX CONCURRENTLY by_n")
+    do(c, "SET lock_timeout = '100ms'", "INSERT INTO t VALUES (2, 2)")
+    expect(c("INSERT INTO t VALUES (3, 2)"), "23505")
+    expect(ids(c, "t WHERE n > 0"), [1, 2])
+    expect(a("FETCH 1 FROM old"), [["1"]])
+    do(a, "COMMIT")
+    expect(done(b), "DROP INDEX")
+    do(c, "INSERT INTO t VALUES (3, 2)")
+    expect(c("SELECT to_regclass('by_n') IS NULL"), [["t"]])
 
 
 @case
@@ -144,7 +194,7 @@ def a_scan_sees_the_writers_that_it_waited_for(a: Session, b: Session, c: Sessio
     table(a)
     do(c, "SET enable_seqscan = off")
     for i, (level, change) in enumerate([("READ COMMITTED", "CREATE INDEX ON t (n)"),
-                                         ("READ COMMITTED", "ALTER TABLE t ALTER n TYPE bigint"),
+                                         ("READ COMMITTED", "ALTER TABLE t ALTER n TYPE bigint USING n + 0"),
                                          ("REPEATABLE READ", "REINDEX TABLE t")]):
         do(b, "BEGIN", f"INSERT INTO t VALUES ({2 + 2 * i}, 1)")
         do(a, f"BEGIN ISOLATION LEVEL {level}")
@@ -160,9 +210,9 @@ def a_change_that_timed_out_waits_again(a: Session, b: Session, c: Session) -> N
     table(a)
     do(b, "BEGIN", "INSERT INTO t VALUES (2, 1)")
     do(a, "BEGIN", "CREATE TABLE other (id int)", "SAVEPOINT s", "SET LOCAL statement_timeout = 1500")
-    expect(a("ALTER TABLE t ALTER n TYPE bigint"), "57014")
+    expect(a("ALTER TABLE t ALTER n TYPE bigint USING n + 0"), "57014")
     do(a, "ROLLBACK TO s")
-    start_waiting(a, "ALTER TABLE t ALTER n TYPE bigint")
+    start_waiting(a, "ALTER TABLE t ALTER n TYPE bigint USING n + 0")
     do(b, "COMMIT")
     expect(done(a), "ALTER TABLE")
     do(a, "COMMIT")
@@ -172,7 +222,7 @@ def a_change_that_timed_out_waits_again(a: Session, b: Session, c: Session) -> N
 @case
 def a_block_that_waited_for_another_sees_its_rewrite(a: Session, b: Session, c: Session) -> None:
     table(a)
-    do(a, "BEGIN", "ALTER TABLE t ALTER n TYPE bigint")
+    do(a, "BEGIN", "ALTER TABLE t ALTER n TYPE bigint USING n + 0")
     do(b, "BEGIN ISOLATION LEVEL REPEATABLE READ")
     b.send("CREATE TABLE copy (id int)")
     expect(b.waits(patience), False)
@@ -216,7 +266,7 @@ def drop_keeps_writers_out(a: Session, b: Session, c: Session) -> None:
 def a_table_that_the_block_has_changed_can_be_taken(a: Session, b: Session, c: Session) -> None:
     table(a)
     do(a, "CREATE SCHEMA other; CREATE TABLE other.child (id int REFERENCES t)")
-    do(a, "BEGIN", "DROP SCHEMA other CASCADE", "ALTER TABLE t ALTER n TYPE bigint", "COMMIT")
+    do(a, "BEGIN", "DROP SCHEMA other CASCADE", "ALTER TABLE t ALTER n TYPE bigint USING n + 0", "COMMIT")
     expect(ids(b, "t"), [1])
 
 
@@ -247,7 +297,7 @@ def a_change_does_not_wait_for_ever_for_its_own_waiter(a: Session, b: Session, c
 def an_error_in_a_savepoint_keeps_the_writers_version(a: Session, b: Session, c: Session) -> None:
     table(a)
     do(b, "BEGIN", "INSERT INTO t VALUES (2, 1)", "SAVEPOINT s")
-    start_waiting(a, "ALTER TABLE t ALTER n TYPE bigint")
+    start_waiting(a, "ALTER TABLE t ALTER n TYPE bigint USING n + 0")
     expect(b("SELECT * FROM nosuch"), "42P01")
     do(b, "ROLLBACK TO s")
     assert a.waits(0.7), "the rewrite went ahead"
@@ -260,7 +310,7 @@ def an_error_in_a_savepoint_keeps_the_writers_version(a: Session, b: Session, c:
 def failed_ddl_in_a_savepoint_loses_no_row(a: Session, b: Session, c: Session) -> None:
     table(a)
     do(b, "BEGIN", "INSERT INTO t VALUES (2, 1)", "SAVEPOINT s")
-    start_waiting(a, "ALTER TABLE t ALTER n TYPE bigint")
+    start_waiting(a, "ALTER TABLE t ALTER n TYPE bigint USING n + 0")
     expect(b("CREATE INDEX CONCURRENTLY ON t (n)"), "25001")
     do(b, "ROLLBACK TO s")
     a.waits(0.7)
@@ -318,7 +368,7 @@ def a_paused_node_commits_nothing_to_old_storage(a: Session, b: Session, c: Sess
     do(b, "BEGIN", "INSERT INTO t VALUES (2, 1)")
     os.kill(int(sys.argv[2]), signal.SIGSTOP)
     try:
-        while (answer := a("ALTER TABLE t ALTER n TYPE bigint", 3 * patience)) == "57P03":
+        while (answer := a("ALTER TABLE t ALTER n TYPE bigint USING n + 0", 3 * patience)) == "57P03":
             pass
         expect(answer, "ALTER TABLE")
     finally:

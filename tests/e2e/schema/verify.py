@@ -74,7 +74,7 @@ def transactions() -> None:
     run(a, "INSERT INTO found VALUES ('x')", "COMMIT")
 
     # Neither a locked row nor a table that a schema change holds is waited for.
-    run(b, "BEGIN", "UPDATE parent SET id = 3 WHERE id = 9", "ALTER TABLE child ALTER p TYPE bigint",
+    run(b, "BEGIN", "UPDATE parent SET id = 3 WHERE id = 9", "ALTER TABLE child ALTER p TYPE bigint USING p + 0",
         "DELETE FROM child")
     same(a(ALL), [])
     run(b, "ROLLBACK")
@@ -119,7 +119,7 @@ def long_run() -> None:
     shown = [["slow", "checking rows", "0", "1", "0"]]
     becomes(lambda: b(PROGRESS), shown)
     # Schema changes do not wait for it.
-    run(b, "ALTER TABLE slow ALTER id TYPE bigint", "DROP TABLE slow", f"SELECT pg_cancel_backend({pid})")
+    run(b, "ALTER TABLE slow ALTER id TYPE bigint USING id + 0", "DROP TABLE slow", f"SELECT pg_cancel_backend({pid})")
     same(a.result(), "57014")
     same(b(PROGRESS), [])
 

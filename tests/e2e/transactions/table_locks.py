@@ -108,7 +108,7 @@ def statements_take_their_modes(a, b, c):
 @case
 def changes_leave_other_tables_and_changes_alone(a, b, c):
     do(a, "BEGIN", "UPDATE u SET n = 5", "CREATE TABLE x (id int)", "ALTER TABLE u ADD m int")
-    do(b, "ALTER TABLE t ALTER n TYPE bigint", "CREATE INDEX ON t (n)",
+    do(b, "ALTER TABLE t ALTER n TYPE bigint USING n + 0", "CREATE INDEX ON t (n)",
        "BEGIN", "CREATE TABLE y (id int)", "DROP TABLE t")
     do(c, "CREATE TYPE e AS ENUM ()", "CREATE ROLE passer_by", "DROP ROLE passer_by")
     do(b, "COMMIT")
@@ -735,7 +735,7 @@ def changes_of_one_object_take_turns(a, b, c):
 def a_waiting_change_lets_traffic_through(a, b, c):
     do(a, "BEGIN", "TABLE t")
     do(b, "SET quorate.lock_queue_timeout = 500")
-    waits_for(b, a, "ALTER TABLE t ALTER n TYPE bigint")
+    waits_for(b, a, "ALTER TABLE t ALTER n TYPE bigint USING n + 0")
     do(c, "BEGIN", "INSERT INTO t VALUES (3, 3)")
     do(a, "COMMIT")
     until(lambda: blockers(b) == {c.pid})
@@ -892,7 +892,7 @@ def a_lost_node_loses_its_locks(a, b, c):
     os.kill(THIRD_NODE, signal.SIGSTOP)
     try:
         until(lambda: b("UPDATE x SET n = 2", PATIENCE) == "UPDATE 1")
-        a.send("ALTER TABLE x ALTER n TYPE bigint")
+        a.send("ALTER TABLE x ALTER n TYPE bigint USING n + 0")
         time.sleep(0.2)
         same(b("SELECT n FROM x", PATIENCE), [["2"]])
         same(b("SELECT count(*) FROM t", PATIENCE), [["2"]])
