@@ -178,12 +178,14 @@ Task<Status> ReadAhead::send_round(std::vector<Batch>* batches, size_t* answered
 }
 
 void ReadAhead::forget() {
+  if (!fetched_at_) return;  // nothing was ever postponed or kept
   batches_.clear();
   postponed_keys_.clear();
   postponed_ = postponed_bytes_ = 0;
   requests_max_ = kRequestsMax;
   given_up_ = false;
   newer_ = older_ = Answers();
+  fetched_at_ = Timestamp();
 }
 
 }  // namespace quorate::txn

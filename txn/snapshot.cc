@@ -104,7 +104,7 @@ KeySpan Snapshot::all_tables() { return {Bytes(1, range::keys::kTablePrefix), By
 bool Snapshot::needs_all_clocks() {
   if (!state_.options.interactive || is_suspended() || !may_observe()) return false;
   observed_ = !channel_.node().sender.has_peers();
-  return !observed_ && !channel_.node().options.bugs.has<"snapshot_without_clocks">();
+  return !observed_;
 }
 
 Task<Status> Snapshot::observe(KeySpan span) {

@@ -111,6 +111,7 @@ void TransactionImpl::open_statement() {
   channel_.forget_obstacle();
   channel_.header.own.upto = buffer_.begin_statement();
   bulk_.end_load();
+  ahead_.forget();
   statement_seen_ = false;
 }
 

@@ -5,6 +5,7 @@
 #include "check/workloads/sql_advisory.h"
 #include "check/workloads/sql_append.h"
 #include "check/workloads/sql_bank.h"
+#include "check/workloads/sql_batches.h"
 #include "check/workloads/sql_bulk.h"
 #include "check/workloads/sql_catalog.h"
 #include "check/workloads/sql_chain.h"
@@ -85,6 +86,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-snapshots", make_workload<SqlSnapshots>},
       {"sql-xmin", make_workload<SqlXmin>},
       {"sql-bulk", make_workload<SqlBulk>},
+      {"sql-batches", make_workload<SqlBatches>},
       {"sql-tenants", make_workload<SqlTenants>},
       {"sql-rooms", make_workload<SqlRooms>},
       {"sql-extensions", make_workload<SqlExtensions>},

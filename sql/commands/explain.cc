@@ -140,7 +140,8 @@ Task<Status> explain(CommandContext call, const ExplainStatement* s) {
                          .costs = s->costs,
                          .timing = s->timing,
                          .summary = s->summary,
-                         .json = json};
+                         .json = json,
+                         .traffic = s->consensus};
   runtime::Executor& executor = *session.node.client.env().executor;
   Measurement measured(executor);
   const runtime::Instant begun = executor.now();

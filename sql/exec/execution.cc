@@ -44,6 +44,7 @@ class ExecutionImpl : public Execution {
         with_(share_ctes()),
         subqueries_(make_subquery_runner()),
         root_(make_root()) {}
+  ~ExecutionImpl() override { context_.look_ahead.reset(); }
 
   runtime::Task<Status> next(RowBatch* out) override {
     try {
@@ -69,6 +70,7 @@ class ExecutionImpl : public Execution {
       plan_->custom->wanted = true;
     rows_ += out->rows();
     finished_ = out->rows() == 0 || (plan_->at_most_one_row && rows_ > 0);
+    if (finished_ && context_.look_ahead != nullptr) context_.txn->forget_fetched();
     co_return Status();
   }
 
@@ -144,6 +146,8 @@ class ExecutionImpl : public Execution {
     if (rows_ > 0 && !taken_back) return false;
     MARK("sql: a statement starts over");
     root_.reset();
+    context_.look_ahead.reset();
+    context_.running_node = nullptr;
     subqueries_.reset();
     with_.reset();
     context_.txn->retry_statement();

@@ -165,12 +165,13 @@ struct ShownNode {
   bool filtered = false;
   // Counts would tell of rows that a policy hides: those of its filter, or all.
   bool tests_policy = false, uncounted = false;
+  bool shows_traffic = false;
   std::vector<ShownNode> children;
 };
 
 class PlanOutline {
  public:
-  ShownNode of(const Plan& plan) {
+  ShownNode of(const Plan& plan, bool with_traffic) {
     std::vector<ShownNode> first;
     for (const auto& sub : plan.subplans) {
       if (!sub->is_init_plan()) continue;
@@ -181,10 +182,18 @@ class PlanOutline {
     // Whether an init plan has run may tell that there is a row which a policy hides.
     for (ShownNode& init : first) init.uncounted = tests_any_policy_;
     root.children.insert(root.children.begin(), first.begin(), first.end());
+    // One step's round trip may carry the rows of any other, also those that a policy hides.
+    if (with_traffic && !tests_any_policy_) show_traffic(&root);
     return root;
   }
 
  private:
+  static void show_traffic(ShownNode* shown) {
+    check_stack();
+    shown->shows_traffic = true;
+    for (ShownNode& child : shown->children) show_traffic(&child);
+  }
+
   ShownNode of(const PlanNode& n) {
     check_stack();
     const bool folded = n.kind == NodeKind::kFilter || n.kind == NodeKind::kProject;
@@ -267,6 +276,7 @@ struct NodeFigures {
     startup_time = milliseconds(s.node != nullptr ? c.startup_time : c.time) / runs;
     time = milliseconds(c.time) / runs;
     rows = static_cast<double>(c.rows) / runs;
+    if (s.shows_traffic && counters->contains(s.node)) traffic = &counters->at(s.node);
     if (s.tests_policy || !counters->contains(s.node)) return;
     const NodeCounters& own = counters->at(s.node);
     if (s.filtered) removed = static_cast<double>(own.rows) / runs - rows;
@@ -277,6 +287,14 @@ struct NodeFigures {
   double startup_cost, cost, startup_time = 0, time = 0, rows = 0, removed = 0, at_leaseholder = 0;
   int width = 0;
   uint64_t loops = 0;
+  const NodeCounters* traffic = nullptr;  // totals over the loops
+  bool has_traffic() const { return traffic != nullptr && !traffic->leaseholders.empty(); }
+  std::string leaseholders() const {
+    std::string list;
+    for (const NodeId id : traffic->leaseholders)
+      list += (list.empty() ? "" : ", ") + id.to_string();
+    return list;
+  }
 };
 
 void print_text(const ShownNode& s, const ExplainOptions& options, const PlanCounters* counters,
@@ -306,6 +324,11 @@ void print_text(const ShownNode& s, const ExplainOptions& options, const PlanCou
   if (f.at_leaseholder > 0)
     lines->push_back(
         fmt::format("{}Rows Handled by Leaseholder: {:.0f}", indent, f.at_leaseholder));
+  if (f.has_traffic()) {
+    lines->push_back(fmt::format("{}Network: round trips={} bytes={} nodes={}", indent,
+                                 f.traffic->round_trips, f.traffic->bytes_received,
+                                 f.leaseholders()));
+  }
   for (const ShownNode& child : s.children)
     print_text(child, options, child.uncounted ? nullptr : counters, indent, lines);
 }
@@ -419,6 +442,11 @@ void print_json(const ShownNode& s, const ExplainOptions& options, const PlanCou
   if (counters != nullptr && s.filtered && !s.tests_policy)
     json->number("Rows Removed by Filter", f.removed);
   if (f.at_leaseholder > 0) json->number("Rows Handled by Leaseholder", f.at_leaseholder);
+  if (f.has_traffic()) {
+    json->number("Round Trips", static_cast<double>(f.traffic->round_trips));
+    json->number("Bytes Received", static_cast<double>(f.traffic->bytes_received));
+    json->raw("Nodes", "[" + f.leaseholders() + "]");
+  }
   if (!s.children.empty()) {
     json->open("Plans", "[");
     for (const ShownNode& child : s.children)
@@ -432,7 +460,7 @@ void print_json(const ShownNode& s, const ExplainOptions& options, const PlanCou
 
 std::vector<std::string> explain_plan(const Plan& plan, const ExplainOptions& options,
                                       const PlanCounters* counters) {
-  const ShownNode root = PlanOutline().of(plan);
+  const ShownNode root = PlanOutline().of(plan, options.traffic);
   std::vector<std::pair<std::string_view, runtime::Duration>> times;
   std::vector<std::pair<std::string_view, uint64_t>> counts;
   if (options.summary) times.emplace_back("Planning Time", options.planning_time);

@@ -11,6 +11,7 @@ namespace quorate::sql {
 
 struct ExplainOptions {
   bool analyze = false, costs = true, timing = true, summary = false, json = false;
+  bool traffic = false;  // each step's round trips, bytes and nodes, as a trace has counted them
   runtime::Duration planning_time{0};
   // ANALYZE only.
   txn::TxnStats stats;

@@ -4,6 +4,7 @@
 
 #include "base/work_meter.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/exec/look_ahead.h"
 #include "sql/exec/operator.h"
 #include "values/types/array.h"
 
@@ -128,16 +129,46 @@ void GinSearch::forget_rows(Part* list) {
   held_.remove(std::exchange(list->bytes, 0));
 }
 
-runtime::Task<Status> GinSearch::read_rows(Part* list, size_t count) {
-  steps_ += kListReadSteps;
+// A list that is not a range of terms is read from the position on.
+txn::ScanOptions GinSearch::next_scan(const Part& list) const {
   txn::ScanOptions scan;
-  scan.span = list->rest;
+  scan.span = list.rest;
   scan.reverse = node_.reverse;
   scan.wait = node_.wait;
-  scan.rows_max = count;
+  scan.rows_max = kListReadSteps;
+  if (list.is_range) return scan;
+  const Bytes from = list.prefix + position_;
+  if (node_.reverse)
+    scan.span.end = std::min(scan.span.end, prefix_successor(from));
+  else
+    scan.span.start = std::max(scan.span.start, from);
+  scan.rows_max = std::clamp(kSearchEntries / parts_.size(), kListEntriesMin, kListEntriesMax);
+  return scan;
+}
+
+// Asks for the chunk that the part needs at the present position, if it needs one.
+runtime::Task<Status> GinSearch::rehearse_list(ExecContext* rehearsal, size_t part) {
+  const Part& list = parts_[part];
+  if (list.needed > 0 || list.always || list.rest.empty() ||
+      (!list.is_range && !list.rows.empty() && !passed(list.rows.back())))
+    co_return Status();
+  txn::ScanOptions scan = next_scan(list);
+  KeySpan rest;
+  const Result<range::RowSet> read = co_await scan_looking_ahead(rehearsal, std::move(scan), &rest);
+  co_return read.status();
+}
+
+runtime::Task<Status> GinSearch::read_rows(Part* list) {
+  steps_ += kListReadSteps;
+  txn::ScanOptions scan = next_scan(*list);
+  scan.postpone = postpone_in(context_);
   range::RowSet chunk;
   if (!context_.txn->try_scan(scan, &list->rest, &chunk)) {
-    auto read = co_await context_.txn->scan(scan, &list->rest);
+    Foresight lists(context_,
+                    [this](ExecContext* c, size_t part) { return rehearse_list(c, part); });
+    const size_t first = 0;
+    const Foresight::Scope foreseen = lists.along(&first, parts_.size());
+    auto read = co_await scan_looking_ahead(&context_, scan, &list->rest);
     if (!read.ok()) co_return Operator::of_relation(read.status(), *node_.table);
     chunk = std::move(*read);
   }
@@ -152,7 +183,7 @@ runtime::Task<Status> GinSearch::read_rows(Part* list, size_t count) {
 
 runtime::Task<Status> GinSearch::read_range(Part* list) {
   while (!list->rest.empty() && range_bytes_ + list->bytes < kTermRangeBytesMax) {
-    CO_RETURN_IF_ERROR(co_await read_rows(list, kListReadSteps));
+    CO_RETURN_IF_ERROR(co_await read_rows(list));
     if (steps_ >= kSearchStepsPerRest) CO_RETURN_IF_ERROR(co_await rest());
   }
   range_bytes_ += list->bytes;
@@ -163,17 +194,6 @@ runtime::Task<Status> GinSearch::read_range(Part* list) {
   std::sort(list->rows.begin(), list->rows.end(), CountedLess());
   if (node_.reverse) std::ranges::reverse(list->rows);
   co_return Status();
-}
-
-runtime::Task<Status> GinSearch::read_from_position(Part* list) {
-  const Bytes from = list->prefix + position_;
-  if (node_.reverse)
-    list->rest.end = std::min(list->rest.end, prefix_successor(from));
-  else
-    list->rest.start = std::max(list->rest.start, from);
-  forget_rows(list);
-  return read_rows(list,
-                   std::clamp(kSearchEntries / parts_.size(), kListEntriesMin, kListEntriesMax));
 }
 
 runtime::Task<Status> GinSearch::rest() {
@@ -188,7 +208,8 @@ runtime::Task<Status> GinSearch::next(size_t count, std::vector<Bytes>* keys) {
     if (steps_ >= kSearchStepsPerRest) CO_RETURN_IF_ERROR(co_await rest());
     Part* list = advance(&whole);
     if (list != nullptr) {
-      CO_RETURN_IF_ERROR(co_await read_from_position(list));
+      forget_rows(list);
+      CO_RETURN_IF_ERROR(co_await read_rows(list));
       continue;
     }
     if (!whole.earliest) break;

@@ -53,9 +53,10 @@ class GinSearch {
   Part* advance(Part* part);
   Part* advance_list(Part* list);
   void forget_rows(Part* list);
-  runtime::Task<Status> read_rows(Part* list, size_t count);
+  txn::ScanOptions next_scan(const Part& list) const;
+  runtime::Task<Status> rehearse_list(ExecContext* rehearsal, size_t part);
+  runtime::Task<Status> read_rows(Part* list);
   runtime::Task<Status> read_range(Part* list);
-  runtime::Task<Status> read_from_position(Part* list);
   runtime::Task<Status> rest();
 
   const TableScanNode& node_;

@@ -5,6 +5,7 @@
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/row_writer.h"
+#include "sql/exec/small_batches.h"
 #include "sql/plan/partition_tree.h"
 #include "values/types/user_type.h"
 
@@ -139,11 +140,20 @@ runtime::Task<Status> RowWriter::run_level() {
   ChildSearch search(&context_);
   search_ = &search;
   Status s;
-  for (size_t i = 0; s.ok() && i < level.size(); ++i) {
-    // The search does not learn what a routine writes.
-    const auto later = std::span(level).subspan(triggers_ ? level.size() : i + 1);
-    RowWriter* const parent = writer_for(level[i].parent);
-    s = co_await parent->check_child(&level[i], later);
+  for (size_t i = 0; s.ok() && i < level.size();) {
+    // Parents go in groups only to save round trips. The search does not learn what a routine writes.
+    constexpr size_t kGroupParents = 256;
+    const bool groups = !triggers_ && context_.txn->stats().remote_requests > 0;
+    const size_t most = !groups ? 1 : wants_small_batches(context_.client) ? 2 : kGroupParents;
+    const size_t end = std::min(level.size(), i + most);
+    search.begin_group(std::span(level).subspan(i, end - i));
+    // Whoever held a parent's lock before may have added children.
+    const NewSnapshot snapshot(context_.txn);
+    for (; s.ok() && i < end; ++i) {
+      const auto later = std::span(level).subspan(triggers_ ? level.size() : i + 1);
+      RowWriter* const parent = writer_for(level[i].parent);
+      s = co_await parent->check_child(&level[i], later);
+    }
   }
   search_ = nullptr;
   co_return s;
@@ -180,8 +190,6 @@ static std::vector<Bytes> parent_entries(const TableWrite& write, const ChildSte
 runtime::Task<Status> RowWriter::check_child(const PendingChild* pending,
                                              std::span<const PendingChild> later) {
   const NewestRows newest(forget_keys());
-  // Whoever held the parent's lock before may have added children.
-  const NewSnapshot snapshot(context_.txn);
   const ChildStep& step = *pending->step;
   CO_ASSIGN_OR_RETURN(PrimaryKeys keys, co_await top().search_->children_of(pending, later));
   if (pending->writes()) co_return co_await act(pending, std::move(keys));
@@ -210,10 +218,8 @@ runtime::Task<Status> RowWriter::act(const PendingChild* pending, PrimaryKeys ke
                                             pending->deleted ? step.set_on_delete : step.columns));
   }
   if (keys.empty()) co_return Status();
-  txn::ReadOptions options;
-  options.lock = txn::LockMode::kExclusive;
   CO_ASSIGN_OR_RETURN(const range::RowSet rows,
-                      co_await get_or_wait(&context_, std::move(keys), options));
+                      co_await top().search_->lock_children(pending, std::move(keys)));
   std::vector<uint32_t> all(step.codec->row_width());
   for (uint32_t i = 0; i < all.size(); ++i) all[i] = i;
   for (size_t i = 0; i < rows.size(); ++i) {

@@ -9,6 +9,7 @@
 #include "sql/exec/group_states.h"
 #include "sql/exec/key_numbers.h"
 #include "sql/exec/keyed_rows.h"
+#include "sql/exec/look_ahead.h"
 #include "sql/exec/pushdown.h"
 #include "sql/exec/sorted_runs.h"
 #include "sql/plan/nodes/aggregate.h"
@@ -116,7 +117,12 @@ class Aggregate : public OperatorOf<AggregateNode>, PartialSink {
       if (++batches % 16 == 0) CO_RETURN_IF_ERROR(co_await breathe());
       if (integer_slot_) find_groups(batch);
       Frame f = frame({});
-      for (size_t r = 0; r < batch.rows(); ++r) {
+      size_t r = 0;
+      Foresight later_rows(context_, [this, &batch](ExecContext* rehearsal, size_t row) {
+        return rehearse_row(rehearsal, batch.row(row));
+      });
+      const Foresight::Scope foreseen = later_rows.along(&r, batch.rows());
+      for (; r < batch.rows(); ++r) {
         f.row = batch.row(r);
         awaited_.clear();
         const uint32_t known = known_group(r);
@@ -149,6 +155,16 @@ class Aggregate : public OperatorOf<AggregateNode>, PartialSink {
     std::optional<size_t> group;  // none: in group_values()
     size_t aggregate = 0;
   };
+
+  runtime::Task<Status> rehearse_row(ExecContext* rehearsal, std::span<const Datum> values) const {
+    RehearsedRow row(rehearsal, frame(values));
+    for (const CompiledExpr& e : node_.groups) row.compute(e);
+    for (const AggregateStep& step : node_.aggregates) {
+      row.compute(step.filter);
+      for (const CompiledExpr& e : step.args) row.compute(e);
+    }
+    return row.outcome();
+  }
 
   void set_types(const AggregateStep& step) {
     context_.eval->collation = step.collation;

@@ -2,12 +2,24 @@
 #include <algorithm>
 
 #include "base/mark.h"
+#include "sql/exec/look_ahead.h"
 #include "sql/exec/operator.h"
+#include "sql/plan/nodes/compute.h"
 #include "sql/plan/nodes/scan.h"
 #include "sql/plan/partition_tree.h"
 
 namespace quorate::sql {
 namespace {
+
+// Whether the plan of a partition has no effect, and runs no sub-query.
+bool only_reads(const PlanNode& node) {
+  if (const auto* scan = node.get_if<ScanNode>())
+    return scan->lock == range::LockMode::kNone && node.children.empty();
+  const auto* filter = node.get_if<FilterNode>();
+  const auto may_act = [](const CompiledExpr& e) { return e.may_wait() || e.has_subquery(); };
+  return filter != nullptr && std::ranges::none_of(filter->exprs, may_act) &&
+         only_reads(*node.children[0]);
+}
 
 class Append : public OperatorOf<AppendNode> {
  public:
@@ -18,7 +30,9 @@ class Append : public OperatorOf<AppendNode> {
     inputs_.clear();
     heap_.clear();
     started_ = 0;
+    held_error_ = Status();
     drained_ = nullptr;
+    later_inputs_.renew();
     const Frame f = frame({});
     for (uint32_t leaf : step_.filter.leaves(*step_.tree, &f)) {
       const auto child =
@@ -40,7 +54,11 @@ class Append : public OperatorOf<AppendNode> {
     return merges_ ? merge(out) : concatenate(out);
   }
 
+  void want(uint64_t rows) override { wanted_ = rows; }
+
  private:
+  static constexpr size_t kGatheredRows = RowBatch::kRows / 2;
+
   // Whether the first sort key is what the table is partitioned by, in ranges. Then a partition is
   // read only when the earlier ones have run out. A default partition may have rows of any range.
   bool bounds_give_order() const {
@@ -61,6 +79,10 @@ class Append : public OperatorOf<AppendNode> {
   };
 
   runtime::Task<Status> read(Input* input, RowBatch* out) {
+    constexpr uint64_t kLikelyPartitions = 64;  // where the caller may stop early
+    const auto number = static_cast<size_t>(input - inputs_.data());
+    const Foresight::Scope foreseen = later_inputs_.after(
+        number, number == started_ ? inputs_.size() : 0, merges_ ? UINT64_MAX : kLikelyPartitions);
     if (!input->scan) {
       if (tired(RowBatch::kRows)) CO_RETURN_IF_ERROR(co_await breathe());
       input->scan = make_operator(*node_.children[input->child], context_, base_.outer);
@@ -73,7 +95,6 @@ class Append : public OperatorOf<AppendNode> {
 
   Status convert(const AppendStep::Child& child, RowBatch* out) {
     const PartitionLeaf& leaf = step_.tree->leaves()[child.leaf];
-    out->reset(node_.width);
     out->pin_input(batch_);
     std::vector<Datum> values(child.key_slots.size());
     Bytes key;
@@ -91,11 +112,23 @@ class Append : public OperatorOf<AppendNode> {
   }
 
   runtime::Task<Status> concatenate(RowBatch* out) {
-    for (; started_ < inputs_.size(); ++started_) {
-      CO_RETURN_IF_ERROR(co_await read(&inputs_[started_], out));
-      if (out->rows() > 0) break;
+    if (!held_error_.ok()) co_return std::exchange(held_error_, Status());
+    while (started_ < inputs_.size() && (out->rows() == 0 || gathers(*out))) {
+      const Status s = co_await read(&inputs_[started_], out);
+      if (!s.ok() && (out->rows() == 0 || !s.sqlstate().view().starts_with("22"))) co_return s;
+      held_error_ = s;
+      if (!s.ok()) break;
+      if (inputs_[started_].scan == nullptr) ++started_;
     }
     co_return Status();
+  }
+
+  // The few rows of many partitions leave in one batch, so that a join above needs one round trip for
+  // all. An error in the data of a later one still comes after the rows before it.
+  bool gathers(const RowBatch& out) const {
+    return reads_remotely(context_) && out.rows() < std::min<uint64_t>(wanted_, kGatheredRows) &&
+           out.pinned_bytes() < limits::kScanBytesMax &&
+           only_reads(*node_.children[inputs_[started_].child]);
   }
 
   auto later() const {
@@ -108,6 +141,7 @@ class Append : public OperatorOf<AppendNode> {
   runtime::Task<Status> refill(Input* input) {
     unaccount(std::exchange(input->bytes, 0));
     input->at = 0;
+    input->rows.reset(node_.width);
     CO_RETURN_IF_ERROR(co_await read(input, &input->rows));
     if (input->rows.rows() == 0) co_return Status();
     heap_.push_back(input);
@@ -145,6 +179,12 @@ class Append : public OperatorOf<AppendNode> {
   std::vector<Input*> heap_;
   Input* drained_ = nullptr;  // is read again only if more rows are asked for
   RowBatch batch_;
+  uint64_t wanted_ = UINT64_MAX;
+  Status held_error_;
+  Foresight later_inputs_{context_, [this](ExecContext* rehearsal, size_t input) {
+                            return rehearse_plan(
+                                rehearsal, node_.children[inputs_[input].child].get(), base_.outer);
+                          }};
 };
 
 }  // namespace

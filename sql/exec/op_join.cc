@@ -2,6 +2,7 @@
 #include "sql/exec/join_parts.h"
 #include "sql/exec/key_numbers.h"
 #include "sql/exec/keyed_rows.h"
+#include "sql/exec/look_ahead.h"
 #include "sql/plan/nodes/compute.h"
 #include "sql/plan/nodes/join.h"
 
@@ -71,14 +72,17 @@ class NestedLoop : public OperatorOf<NestedLoopNode> {
           if (out->rows() > 0) break;
           CO_RETURN_IF_ERROR(co_await left_->next(&batch_));
           row_ = 0;
+          later_rows_.renew();
           if (batch_.rows() == 0) break;
           out->pin_input(batch_);
         }
         row_frame_ = frame(batch_.row(row_));
+        const Foresight::Scope foreseen = later_rows_.after(row_, batch_.rows(), wanted_);
         CO_RETURN_IF_ERROR(co_await right_->open());
         in_row_ = true;
         matched_ = false;
       }
+      const Foresight::Scope foreseen = later_rows_.after(row_, batch_.rows(), wanted_);
       CO_RETURN_IF_ERROR(co_await right_->next(&inner_));
       if (tired(kLoopCost + inner_.rows())) CO_RETURN_IF_ERROR(co_await breathe());
       if (inner_.rows() > 0) {
@@ -126,6 +130,11 @@ class NestedLoop : public OperatorOf<NestedLoopNode> {
   size_t row_ = 0;
   bool in_row_ = false, matched_ = false;
   uint64_t wanted_ = UINT64_MAX;
+  Foresight later_rows_{context_, [this](ExecContext* rehearsal, size_t row) {
+                          return rehearse_for_row(
+                              rehearsal, node_.children[1].get(), frame(batch_.row(row)),
+                              gives_left_only(node_.join) && node_.exprs.empty());
+                        }};
 };
 
 // The right side becomes a table by key; without keys each left row meets all of it. Where it
@@ -148,14 +157,20 @@ class HashJoin : public OperatorOf<HashJoinNode> {
     left_done_ = false;
     // Without a left row no sub-query of the right side must run. That of a semi or anti join is one.
     const bool left_first = gives_left_only(node_.join) || right_tests_subquery_;
+    second_.renew(*node_.children[left_first ? 1 : 0]);
     if (left_first) {
+      const Foresight::Scope foreseen = second_.follows();
       CO_RETURN_IF_ERROR(co_await left_->open());
       CO_RETURN_IF_ERROR(co_await left_->next(&first_batch_.emplace()));
       left_done_ = first_batch_->rows() == 0;
       if (left_done_) co_return Status();
     }
-    CO_RETURN_IF_ERROR(co_await right_->open());
+    {
+      const Foresight::Scope foreseen = second_.follows(!left_first);
+      CO_RETURN_IF_ERROR(co_await right_->open());
+    }
     for (RowBatch batch;;) {
+      const Foresight::Scope foreseen = second_.follows(!left_first);
       CO_RETURN_IF_ERROR(co_await right_->next(&batch));
       if (batch.rows() == 0) break;
       if (right_slot_) keys_.prefetch(batch, *right_slot_);
@@ -483,6 +498,7 @@ class HashJoin : public OperatorOf<HashJoinNode> {
   }
 
   OperatorPtr left_, right_;
+  SecondInput second_{context_, base_.outer};
   // Where any match will do, one row a key is enough, and nothing of it but the key.
   const bool keys_only_;
   const bool right_tests_subquery_ = context_.subqueries != nullptr &&

@@ -1,3 +1,4 @@
+#include "sql/exec/look_ahead.h"
 #include "sql/exec/operator.h"
 #include "sql/plan/nodes/join.h"
 
@@ -20,7 +21,8 @@ class MergeJoin : public OperatorOf<MergeJoinNode> {
     lefts_.reset(0);
     rights_.reset(0);
     left_at_ = right_at_ = 0;
-    right_done_ = false;
+    right_done_ = right_begun_ = false;
+    second_.renew(*node_.children[1]);
     CO_RETURN_IF_ERROR(co_await left_->open());
     co_return co_await right_->open();
   }
@@ -29,6 +31,7 @@ class MergeJoin : public OperatorOf<MergeJoinNode> {
     out->reset(node_.width);
     while (out->rows() == 0 && (!right_done_ || keeps_unmatched())) {
       if (left_at_ == lefts_.rows()) {
+        const Foresight::Scope foreseen = second_.follows(!std::exchange(right_begun_, true));
         CO_RETURN_IF_ERROR(co_await left_->next(&lefts_));
         left_at_ = 0;
         if (lefts_.rows() == 0) break;
@@ -86,7 +89,8 @@ class MergeJoin : public OperatorOf<MergeJoinNode> {
   const CompareFn compare_;
   RowBatch lefts_, rights_;
   size_t left_at_ = 0, right_at_ = 0;
-  bool right_done_ = false;
+  SecondInput second_{context_, base_.outer};
+  bool right_begun_ = false, right_done_ = false;
   std::vector<Datum> pair_;
 };
 

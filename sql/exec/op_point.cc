@@ -1,5 +1,6 @@
 #include "base/work_meter.h"
 #include "sql/exec/count_usage.h"
+#include "sql/exec/look_ahead.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/row_locks.h"
 #include "sql/plan/nodes/join.h"
@@ -9,9 +10,9 @@ namespace quorate::sql {
 namespace {
 
 // One item a key, in order.
-runtime::Task<Status> read_rows(txn::Transaction* txn, std::vector<Bytes> keys,
+runtime::Task<Status> read_rows(ExecContext* context, std::vector<Bytes> keys,
                                 txn::ReadOptions options, range::RowSet* out) {
-  auto found = co_await txn->get(std::move(keys), options);
+  auto found = co_await get_looking_ahead(context, std::move(keys), options);
   if (!found.ok()) co_return found.status();
   *out = std::move(*found);
   co_return Status();
@@ -33,10 +34,11 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const ScanNode&
   count_scanned(context, keys.size());
   if (primary && !locks) options.lock = scan_lock_mode(context, node);
   options.columns = node.used;
+  options.postpone = postpone_in(context);
   options.stored = primary ? node.codec->stored_columns() : 0;
   auto found = std::make_shared<range::RowSet>();
   if (!txn->try_get(keys, options, found.get())) {
-    Status read = co_await read_rows(txn, std::move(keys), options, found.get());
+    Status read = co_await read_rows(&context, std::move(keys), options, found.get());
     if (!read.ok()) co_return locks ? row_lock_error(read, *node.table, node.with_version) : read;
   }
   count_lookups(context, *node.table, node.range.index, *found);
@@ -60,7 +62,7 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const ScanNode&
   options.lock = scan_lock_mode(context, node);
   range::RowSet fetched;
   if (!txn->try_get(row_keys, options, &fetched)) {
-    Status read = co_await read_rows(txn, std::move(row_keys), options, &fetched);
+    Status read = co_await read_rows(&context, std::move(row_keys), options, &fetched);
     if (!read.ok()) co_return Operator::of_relation(read, *node.table);
   }
   for (size_t i = 0, next = 0; i < found->size(); ++i) {

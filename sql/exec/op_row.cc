@@ -1,6 +1,7 @@
 #include <absl/container/flat_hash_set.h>
 
 #include "base/memory.h"
+#include "sql/exec/look_ahead.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/row_group.h"
 #include "sql/exec/set_rows.h"
@@ -67,12 +68,14 @@ class Filter : public OperatorOf<FilterNode> {
     while (out->rows() == 0) {
       if (next_ >= batch_.rows()) {
         next_ = 0;
+        later_rows_.renew();
         CO_RETURN_IF_ERROR(co_await input_->next(&batch_));
         if (batch_.rows() == 0) co_return Status();
       }
       out->pin_input(batch_);
-      while (next_ < batch_.rows()) {
-        const size_t r = next_++;
+      const Foresight::Scope foreseen = later_rows_.along(&next_, batch_.rows(), rows_max_);
+      for (; next_ < batch_.rows(); ++next_) {
+        const size_t r = next_;
         Frame f = frame(batch_.row(r));
         if (!node_.keys.empty()) {
           CO_ASSIGN_OR_RETURN(const bool listed, is_listed(f));
@@ -93,7 +96,10 @@ class Filter : public OperatorOf<FilterNode> {
         if (!all) continue;
         std::span<Datum> from = batch_.row(r), to = out->add();
         std::move(from.begin(), from.end(), to.begin());
-        if (single || effects() != effects_before || out->rows() >= rows_max_) break;
+        if (single || effects() != effects_before || out->rows() >= rows_max_) {
+          ++next_;
+          break;
+        }
       }
     }
     co_return Status();
@@ -127,6 +133,11 @@ class Filter : public OperatorOf<FilterNode> {
   RowBatch batch_;
   size_t next_ = 0;  // in batch_
   uint64_t rows_max_ = UINT64_MAX;
+  Foresight later_rows_{context_, [this](ExecContext* rehearsal, size_t r) {
+                          RehearsedRow row(rehearsal, frame(batch_.row(r)));
+                          row.test(node_.exprs);
+                          return row.outcome();
+                        }};
 };
 
 // A filter whose conditions are the same for all rows.
@@ -193,6 +204,7 @@ class Project : public OperatorOf<ProjectNode> {
     std::shared_ptr<RowBatch> batch = std::move(rest_);
     if (batch == nullptr) {
       next_ = 0;
+      later_rows_.renew();
       batch = std::make_shared<RowBatch>();
       CO_RETURN_IF_ERROR(co_await input_->next(batch.get()));
     }
@@ -202,6 +214,8 @@ class Project : public OperatorOf<ProjectNode> {
     size_t bytes = 0;
     RowGroup group(context_.row_group,
                    single ? 1 : std::min<size_t>(batch->rows() - next_, rows_max_));
+    input_rows_ = batch.get();
+    const Foresight::Scope foreseen = later_rows_.along(&next_, batch->rows(), rows_max_);
     for (; next_ < batch->rows(); ++next_) {
       // A group that has drawn values has waited for nothing else.
       const bool had_effects = effects() != effects_before && group.values == nullptr;
@@ -236,6 +250,12 @@ class Project : public OperatorOf<ProjectNode> {
   std::shared_ptr<RowBatch> rest_;  // whose rows from next_ on did not fit into the last output
   size_t next_ = 0;
   uint64_t rows_max_ = UINT64_MAX;
+  const RowBatch* input_rows_ = nullptr;  // while they are computed
+  Foresight later_rows_{context_, [this](ExecContext* rehearsal, size_t r) {
+                          RehearsedRow row(rehearsal, frame(input_rows_->row(r)));
+                          for (const CompiledExpr& e : node_.exprs) row.compute(e);
+                          return row.outcome();
+                        }};
 };
 
 // Set-returning functions in the select list run side by side; the shorter ones give nulls at their

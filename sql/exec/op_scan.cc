@@ -8,6 +8,7 @@
 #include "sql/exec/extent_search.h"
 #include "sql/exec/gin_search.h"
 #include "sql/exec/index_span.h"
+#include "sql/exec/look_ahead.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/pushdown.h"
 #include "sql/exec/row_locks.h"
@@ -43,6 +44,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     scan_.reverse = node_.reverse;
     scan_.columns = node_.used;
     scan_.wait = node_.wait;
+    scan_.postpone = postpone_in(context_);
     scan_.stored = index_ == 0 ? node_.codec->stored_columns() : 0;
     goal_left_ = goal_rows(f);
     chunk_rows_ = goal_left_ > 0 ? std::min<uint64_t>(goal_left_, limits::kScanRowsMax)
@@ -54,9 +56,11 @@ class TableScan : public OperatorOf<TableScanNode> {
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
-    while (out->rows() == 0) {
+    while (out->rows() == 0 || gathers(*out)) {
       if (chunk_ == nullptr || position_ >= chunk_->size()) {
-        if (done_ && unfetched_.empty()) co_return Status();
+        if (done_ && unfetched_.empty()) break;
+        const size_t span = spans_ - later_.size() - (unfetched_.empty() || !span_ended_ ? 1 : 2);
+        const Foresight::Scope foreseen = later_spans_.after(span, spans_, goal_or_all());
         runtime::Task<Status> read = !unfetched_.empty()   ? fetch()
                                      : search_ || extents_ ? search_chunk()
                                                            : read_chunk();
@@ -81,6 +85,31 @@ class TableScan : public OperatorOf<TableScanNode> {
   }
 
  private:
+  // The few rows of many spans leave in one batch, so that a join above needs one round trip for all.
+  bool gathers(const RowBatch& out) const {
+    return spans_ > 1 && reads_remotely(context_) &&
+           out.pinned_bytes() < 2 * limits::kScanBytesMax &&
+           out.rows() < std::min<uint64_t>(RowBatch::kRows, goal_or_all());
+  }
+  uint64_t goal_or_all() const { return goal_left_ > 0 ? goal_left_ : UINT64_MAX; }
+
+  runtime::Task<Status> rehearse_span(ExecContext* rehearsal, size_t span) {
+    TableScan copy(node_, *rehearsal, base_.outer);
+    IgnoredPartials partials;
+    copy.scan_ = scan_;
+    copy.scan_.postpone = postpone_in(*rehearsal);
+    if (spans_ - span <= later_.size()) copy.scan_.span = later_[spans_ - span - 1];
+    copy.sink_ = sink_ != nullptr && sink_->takes_partials() ? &partials : nullptr;
+    copy.too_many_groups_ = too_many_groups_;
+    copy.up_to_ = up_to_;
+    copy.index_ = index_;
+    copy.covered_ = covered_;
+    copy.chunk_rows_ = chunk_rows_;
+    copy.goal_left_ = goal_left_;
+    copy.scratch_.resize(scratch_.size());
+    co_return co_await rehearse_rows(&copy);
+  }
+
   // 0: there is no goal.
   uint64_t goal_rows(const Frame& f) const {
     if (!node_.goal.limit.valid()) return 0;
@@ -108,6 +137,7 @@ class TableScan : public OperatorOf<TableScanNode> {
   Status find_spans(const Frame& f) {
     index_ = node_.range.index;
     covered_ = node_.covered;
+    spans_ = 1;
     if (!node_.range.searches.empty()) return open_search(f);
     if (node_.range.is_plain()) {
       ASSIGN_OR_RETURN(std::optional<KeySpan> span, index_span(node_.range, *node_.codec, f));
@@ -117,6 +147,8 @@ class TableScan : public OperatorOf<TableScanNode> {
     }
     ASSIGN_OR_RETURN(later_, index_spans(node_.range, *node_.codec, f));
     if (!node_.reverse) std::ranges::reverse(later_);
+    spans_ = later_.size();
+    later_spans_.renew();
     next_span();
     if (node_.range.optional && !done_ && scan_.span.contains(whole_index(*node_.table, index_)))
       read_table_instead();
@@ -125,6 +157,7 @@ class TableScan : public OperatorOf<TableScanNode> {
 
   Status open_search(const Frame& f) {
     if (has_extents(node_.table->indexes[index_])) {
+      if (context_.rehearsal_of != nullptr) return not_rehearsed();
       ASSIGN_OR_RETURN(extents_, ExtentSearch::open(node_, f));
       done_ = extents_->done();
       return Status();
@@ -161,6 +194,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     if (!context_.txn->try_scan(scan_, &scan_.span, index_chunk_.get()))
       CO_RETURN_IF_ERROR(co_await request_chunk());
     count_scanned(context_, index_chunk_->size());
+    span_ended_ = scan_.span.empty() && !later_.empty();
     if (scan_.span.empty())
       next_span();
     else
@@ -201,7 +235,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     txn::ScanOptions options = scan_;
     options.program = program ? &*program : nullptr;
     options.summary = &summary;
-    auto read = co_await context_.txn->scan(std::move(options), &scan_.span);
+    auto read = co_await scan_looking_ahead(&context_, std::move(options), &scan_.span);
     if (!read.ok()) co_return of_relation(read.status(), *node_.table);
     *index_chunk_ = std::move(*read);
     too_many_groups_ |=
@@ -245,6 +279,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     get.columns = node_.used;
     get.stored = node_.codec->stored_columns();
     get.wait = node_.wait;
+    get.postpone = postpone_in(context_);
     get.lock = scan_lock_mode(context_, node_);
     return get;
   }
@@ -262,7 +297,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     const size_t count = std::min(fetch_rows_, unfetched_.size());
     const auto end = unfetched_.begin() + static_cast<ptrdiff_t>(count);
     std::vector<Bytes> keys(unfetched_.begin(), end);
-    auto rows = co_await context_.txn->get(std::move(keys), get);
+    auto rows = co_await get_looking_ahead(&context_, std::move(keys), get);
     if (!rows.ok()) {
       fetch_rows_ = count / 2;
       co_return count > 1 && range::is_get_too_large(rows.status()) ? Status() : rows.status();
@@ -313,6 +348,10 @@ class TableScan : public OperatorOf<TableScanNode> {
 
   txn::ScanOptions scan_;       // of what is still to be read
   std::vector<KeySpan> later_;  // the next one last
+  size_t spans_ = 1;            // in all
+  bool span_ended_ = false;     // with the last chunk, so that scan_ has the next one
+  Foresight later_spans_{context_,
+                         [this](ExecContext* c, size_t span) { return rehearse_span(c, span); }};
   std::unique_ptr<GinSearch> search_;
   std::unique_ptr<ExtentSearch> extents_;
   std::unique_ptr<StoredTable> stored_;

@@ -1,6 +1,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "sql/exec/keyed_rows.h"
+#include "sql/exec/look_ahead.h"
 #include "sql/exec/sorted_runs.h"
 #include "sql/plan/nodes/sort.h"
 
@@ -121,13 +122,18 @@ class Union : public OperatorOf<SetOperationNode> {
   runtime::Task<Status> open() override {
     first_.clear();
     side_ = left_.get();
-    CO_RETURN_IF_ERROR(co_await left_->open());
+    second_.renew(*node_.children[1]);
+    {
+      const Foresight::Scope foreseen = second_.follows();
+      CO_RETURN_IF_ERROR(co_await left_->open());
+    }
     co_return co_await right_->open();
   }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     while (out->rows() == 0 && side_ != nullptr) {
+      const Foresight::Scope foreseen = second_.follows(side_ == left_.get());
       CO_RETURN_IF_ERROR(co_await side_->next(&batch_));
       if (batch_.rows() == 0) {
         side_ = side_ == left_.get() ? right_.get() : nullptr;
@@ -152,6 +158,7 @@ class Union : public OperatorOf<SetOperationNode> {
 
  private:
   OperatorPtr left_, right_;
+  SecondInput second_{context_, base_.outer};
   Operator* side_ = nullptr;  // null: both have ended
   RowBatch batch_;
   Bytes key_;

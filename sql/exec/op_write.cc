@@ -1,5 +1,6 @@
 #include "sql/catalog/xmin.h"
 #include "sql/exec/kept_rows.h"
+#include "sql/exec/look_ahead.h"
 #include "sql/exec/moved_rows.h"
 #include "sql/exec/row_group.h"
 #include "sql/exec/row_locks.h"
@@ -95,6 +96,15 @@ class WriteOperator : public OperatorOf<WriteNode> {
     return Status();
   }
 
+  // The sub-queries of the policies that a new row must pass.
+  runtime::Task<Status> rehearse_policies(RehearsedRow* row, std::span<const Datum> values,
+                                          PolicyRow which) const {
+    row->move_to(values);
+    for (const PolicyStep& step : node_.write->policies)
+      if (step.row == which) row->compute(step.condition);
+    return row->outcome();
+  }
+
   OperatorPtr input_;
   RowWriter writer_;
   KeptRows returned_;
@@ -171,7 +181,12 @@ class Insert : public WriteOf<InsertNode> {
     std::vector<NewRow> rows(batch.rows());
     Status refused;  // of a later row: the errors of those before it come first
     std::optional<RowGroup> group(std::in_place, context_.row_group, batch.rows());
-    for (size_t r = 0; r < batch.rows(); ++r) {
+    size_t r = 0;
+    Foresight later_rows(context_, [this, &batch](ExecContext* rehearsal, size_t row) {
+      return rehearse_insert(rehearsal, batch.row(row));
+    });
+    const Foresight::Scope foreseen = later_rows.along(&r, batch.rows());
+    for (; r < batch.rows(); ++r) {
       rows[r].values.resize(node_.write->codec->row_width());
       for (size_t c = 0; c < node_.insert_slots.size(); ++c) {
         if (node_.insert_slots[c]) {
@@ -233,6 +248,19 @@ class Insert : public WriteOf<InsertNode> {
       if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     }
     co_return refused;
+  }
+
+  runtime::Task<Status> rehearse_insert(ExecContext* rehearsal,
+                                        std::span<const Datum> input) const {
+    RehearsedRow row(rehearsal, frame({}));
+    std::vector<Datum> values(node_.write->codec->row_width());
+    for (size_t c = 0; c < node_.insert_slots.size(); ++c) {
+      if (node_.insert_slots[c])
+        values[c] = input[*node_.insert_slots[c]];
+      else if (node_.column_defaults[c].valid() && !node_.column_defaults[c].may_wait())
+        values[c] = row.value_of(node_.column_defaults[c]);
+    }
+    return rehearse_policies(&row, values, PolicyRow::kInserted);
   }
 
   // RETURNING's xmax.
@@ -388,7 +416,12 @@ class Update : public WriteOf<UpdateNode> {
   runtime::Task<Status> write(RowBatch& batch) override {
     std::vector<Datum> old(node_.target_slots.size());
     RowGroup group(context_.row_group, context_.calls_routines ? 1 : batch.rows());
-    for (size_t r = 0; r < batch.rows(); ++r) {
+    size_t r = 0;
+    Foresight later_rows(context_, [this, &batch](ExecContext* rehearsal, size_t row) {
+      return rehearse_update(rehearsal, batch.row(row));
+    });
+    const Foresight::Scope foreseen = later_rows.along(&r, batch.rows());
+    for (; r < batch.rows(); ++r) {
       std::span<const Datum> row = batch.row(r);
       for (size_t i = 0; i < old.size(); ++i) old[i] = row[node_.target_slots[i]];
       // Joined with several rows: the first one counts.
@@ -409,6 +442,15 @@ class Update : public WriteOf<UpdateNode> {
       if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     }
     co_return Status();
+  }
+
+  runtime::Task<Status> rehearse_update(ExecContext* rehearsal,
+                                        std::span<const Datum> input) const {
+    RehearsedRow row(rehearsal, frame(input));
+    std::vector<Datum> updated;
+    for (const uint32_t slot : node_.target_slots) updated.push_back(input[slot]);
+    for (const auto& [column, e] : node_.assignments) updated[column] = row.value_of(e);
+    return rehearse_policies(&row, updated, PolicyRow::kUpdated);
   }
 
   const bool once_ = !one_of_several() && gives_rows_once(*node_.children[0]);

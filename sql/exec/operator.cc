@@ -2,6 +2,9 @@
 
 #include "base/work_meter.h"
 #include "runtime/sync.h"
+#include "sql/exec/look_ahead.h"
+#include "sql/plan/nodes/scan.h"
+#include "txn/trace.h"
 #include "values/functions/large_call.h"
 #include "values/types/collation.h"
 #include "values/types/key_encoding.h"
@@ -32,6 +35,7 @@ runtime::Task<Status> Operator::evaluate(const CompiledExpr& e, Frame f, Datum* 
 
 runtime::Task<Status> breathe(ExecContext& context) {
   CO_RETURN_IF_ERROR(context.cancel.status());
+  if (context.rehearsal_of != nullptr) CO_RETURN_IF_ERROR(context.rehearsal_of->may_go_on());
   count_work(kWorkPerLook / 8);  // long statements take turns
   co_await runtime::yield(*context.executor);
   co_return context.cancel.status();
@@ -55,14 +59,18 @@ class Measured final : public Operator {
   runtime::Task<Status> open() override {
     ++counters_.loops;
     const runtime::Instant begun = context_.executor->now();
+    NodeCounters* const caller = hand_over(&counters_);
     Status s = co_await inner_->open();
+    hand_over(caller);
     started_ = false;
     count_since(begun);
     co_return s;
   }
   runtime::Task<Status> next(RowBatch* out) override {
     const runtime::Instant begun = context_.executor->now();
+    NodeCounters* const caller = hand_over(&counters_);
     Status s = co_await inner_->next(out);
+    hand_over(caller);
     count_since(begun);
     started_ = true;
     if (s.ok()) counters_.rows += out->rows();
@@ -73,6 +81,21 @@ class Measured final : public Operator {
   void skip(uint64_t rows) override { inner_->skip(rows); }
 
  private:
+  // Counts the traffic so far for the node that has run, and returns that node.
+  NodeCounters* hand_over(NodeCounters* to) {
+    NodeCounters* const from = std::exchange(context_.running_node, to);
+    txn::Trace* const trace = context_.txn != nullptr ? context_.txn->trace() : nullptr;
+    if (trace == nullptr) return from;
+    const txn::Trace::Traffic traffic = trace->take_traffic();
+    if (from == nullptr) return from;
+    from->round_trips += traffic.round_trips;
+    from->bytes_received += traffic.bytes_received;
+    for (const NodeId node : traffic.leaseholders) {
+      const auto at = std::ranges::lower_bound(from->leaseholders, node);
+      if (at == from->leaseholders.end() || *at != node) from->leaseholders.insert(at, node);
+    }
+    return from;
+  }
   void count_since(runtime::Instant begun) {
     const runtime::Duration took = context_.executor->now() - begun;
     counters_.time += took;
@@ -83,6 +106,43 @@ class Measured final : public Operator {
   bool started_ = false;
   NodeCounters& counters_;
 };
+
+// Stands in a rehearsal for an operator that has effects, or shares state with the real execution.
+class Unrehearsed final : public Operator {
+ public:
+  using Operator::Operator;
+  runtime::Task<Status> open() override { co_return not_rehearsed(); }
+  runtime::Task<Status> next(RowBatch*) override { co_return not_rehearsed(); }
+  void skip(uint64_t) override {}
+};
+
+bool can_be_rehearsed(const PlanNode& node) {
+  switch (node.kind) {
+    case NodeKind::kTableScan:
+    case NodeKind::kPointGet:
+    case NodeKind::kLookupJoin:
+      return node.as<ScanNode>().lock == range::LockMode::kNone;
+    case NodeKind::kResult:
+    case NodeKind::kValues:
+    case NodeKind::kAppend:
+    case NodeKind::kFunctionScan:
+    case NodeKind::kFilter:
+    case NodeKind::kProject:
+    case NodeKind::kProjectSet:
+    case NodeKind::kSort:
+    case NodeKind::kLimit:
+    case NodeKind::kDistinct:
+    case NodeKind::kAggregate:
+    case NodeKind::kNestedLoop:
+    case NodeKind::kHashJoin:
+    case NodeKind::kMergeJoin:
+    case NodeKind::kSetOperation:
+    case NodeKind::kWindow:
+      return true;
+    default:
+      return false;
+  }
+}
 
 OperatorPtr make_plain(const PlanNode& node, ExecContext& context, const Frame* outer) {
   switch (node.kind) {
@@ -137,6 +197,8 @@ OperatorPtr make_plain(const PlanNode& node, ExecContext& context, const Frame* 
 
 OperatorPtr make_operator(const PlanNode& node, ExecContext& context, const Frame* outer) {
   count_work(kCallWork);
+  if (context.rehearsal_of != nullptr && !can_be_rehearsed(node))
+    return std::make_unique<Unrehearsed>(context, outer);
   OperatorPtr plain = make_plain(node, context, outer);
   if (!context.instrument) return plain;
   return std::make_unique<Measured>(std::move(plain), node, context, outer);

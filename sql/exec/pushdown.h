@@ -19,6 +19,13 @@ class PartialSink {
   virtual Status add_partial(std::span<const Datum> group, std::span<const Value> values) = 0;
 };
 
+// For a rehearsal (sql/exec/look_ahead.h) of a scan below an aggregation.
+class IgnoredPartials final : public PartialSink {
+ public:
+  bool takes_partials() const override { return true; }
+  Status add_partial(std::span<const Datum>, std::span<const Value>) override { return Status(); }
+};
+
 // Nothing if the values are too many or one fails. The plan's filter then does all the work.
 std::optional<range::ScanProgram> scan_program(const TableScanNode& scan, const Frame& frame,
                                                bool with_aggregates);

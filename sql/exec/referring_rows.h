@@ -2,9 +2,11 @@
 // serves many parents at once.
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
+
 #include <map>
 
-#include "sql/exec/execution.h"
+#include "sql/exec/look_ahead.h"
 
 namespace quorate::sql {
 
@@ -15,8 +17,8 @@ using PrimaryKeys = std::vector<Bytes>;
 // How many keys one search of this step can serve.
 size_t keys_per_search(const ChildStep& step);
 
-// The rows that refer to each key. It answers for the first key, and for as many of the next ones as
-// fit into memory. Of each it may give just `enough`.
+// The rows that refer to each key. It answers for the first key, and for some of the next
+// ones. Of each it may give just `enough`.
 runtime::Task<Result<std::vector<PrimaryKeys>>> referring_rows(ExecContext* context,
                                                                const ChildStep* step,
                                                                std::vector<KeyValues> keys,
@@ -44,15 +46,37 @@ class ChildSearch {
   explicit ChildSearch(ExecContext* context);
   ~ChildSearch();
 
+  // The parents that the caller asks for next, in this order and at one snapshot. Their searches share
+  // round trips, and so do the locks on their children.
+  void begin_group(std::span<const PendingChild> parents);
   // All children of `parent` if its action writes, else at least one. The caller asks for `later`
   // next, in that order, and tells of every write until then.
   runtime::Task<Result<PrimaryKeys>> children_of(const PendingChild* parent,
                                                  std::span<const PendingChild> later);
+  // Locks the children that were found, and gives their rows.
+  runtime::Task<Result<range::RowSet>> lock_children(const PendingChild* parent, PrimaryKeys keys);
   void note_removed(Oid table, BytesView primary, std::span<const Datum> row);
   void note_written(Oid table, BytesView primary, std::span<const Datum> row);
 
  private:
+  size_t place_of(const PendingChild* parent) const {
+    return static_cast<size_t>(parent - group_.data());
+  }
+  runtime::Task<Status> scan_for(const PendingChild* parent, std::span<const PendingChild> later);
+  runtime::Task<Status> add_later_children(const PendingChild* parent, PrimaryKeys* keys);
+  void outdate_locked(BytesView primary);
+  bool take_locked(const PrimaryKeys& keys, range::RowSet* out) const;
+
   ExecContext* context_;
+  std::span<const PendingChild> group_;
+  Foresight later_parents_;
+  // Children that were locked ahead for the parents before `locked_until_`.
+  range::RowSet locked_rows_;
+  // Their places there. None: the statement has written the row since.
+  absl::flat_hash_map<Bytes, std::optional<size_t>> locked_;
+  size_t locked_until_ = 0;
+  bool locks_ahead_ = true;  // false: the rows are too large
+  std::map<const ChildStep*, const PendingChild*> scanned_in_group_;  // by the group's first parent
   std::map<Oid, std::map<const ChildStep*, std::unique_ptr<SoughtKeys>>> scans_;  // by child
   size_t scans_kept_ = 0;
 };

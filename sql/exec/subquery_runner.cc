@@ -5,6 +5,7 @@
 #include "base/memory.h"
 #include "base/work_meter.h"
 #include "runtime/fiber.h"
+#include "sql/exec/look_ahead.h"
 #include "sql/exec/row_group.h"
 #include "values/types/array.h"
 
@@ -118,7 +119,26 @@ Result<Datum> SubqueryRunner::evaluate(uint32_t number, const Frame& frame,
   State& state = state_of(number);
   if (state.value) return *state.value;
   if (state.set) return look_up(sub, *state.set, left);
+  for (const SubqueryRunner* r = rehearsed_; r != nullptr && !sub.correlated; r = r->rehearsed_) {
+    const State* known = r->states_[number].get();
+    if (known == nullptr) continue;
+    if (known->value) return *known->value;
+    if (known->set) return look_up(sub, *known->set, left);
+    if (known->root != nullptr) return context_.rehearsal_of->wait_for_real();
+  }
   return sub.original ? evaluate_copy(number, frame, left) : run_and_wait(number, frame, left);
+}
+
+std::unique_ptr<SubqueryRunner> SubqueryRunner::for_rehearsal(ExecContext& rehearsal) const {
+  auto runner = std::make_unique<SubqueryRunner>(plan_, rehearsal);
+  runner->rehearsed_ = this;
+  return runner;
+}
+
+void SubqueryRunner::recover() {
+  failure_ = Status();
+  for (const std::unique_ptr<State>& state : states_)
+    if (state != nullptr) state->root.reset();
 }
 
 Status SubqueryRunner::judge(Status outcome) const {

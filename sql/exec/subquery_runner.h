@@ -25,6 +25,11 @@ class SubqueryRunner final : public Subqueries {
   // partition pruning does.
   Status judge(Status outcome) const;
 
+  // A runner for rehearsals (sql/exec/look_ahead.h), which knows the values that this one has.
+  std::unique_ptr<SubqueryRunner> for_rehearsal(ExecContext& rehearsal) const;
+  // Of such a runner: goes on after a failure, with new operators.
+  void recover();
+
  private:
   // The rows of an uncorrelated IN.
   struct KeptSet {
@@ -55,6 +60,7 @@ class SubqueryRunner final : public Subqueries {
 
   const Plan& plan_;
   ExecContext& context_;
+  const SubqueryRunner* rehearsed_ = nullptr;  // the runner that this one rehearses for
   HeldMemory held_;
   std::vector<std::unique_ptr<State>> states_;  // null: never asked for
   Status failure_;

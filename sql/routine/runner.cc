@@ -100,6 +100,7 @@ Status Runner::enter_without_waiting(const std::function<Status()>& work) {
 }
 
 Status Runner::enter(const std::function<Status()>& work) {
+  if (host.eval().rehearses) return failed_precondition("a routine is not rehearsed");
   const AllocationLimit::Lifted lifted;  // of the calling expression
   if (!runtime::Fiber::inside()) return enter_without_waiting(work);
   if (depth >= kCallDepthMax || runtime::Fiber::stack_left() < kStackReserveBytes)
