@@ -11,6 +11,10 @@ namespace {
 
 constexpr size_t kDamagedMax = 16;  // told of a checkpoint
 
+// So many rows without a stored one between them are worth packing into full pages.
+constexpr size_t kPackedRowsLeast = 64;
+constexpr size_t kPackedBytesMax = 1u << 20;  // that are held in memory
+
 // What a row's entry of history counts for in a sweep, which holds the keys that it will remove.
 size_t sweep_weight(BytesView key) { return 1 + key.size() / 512; }
 
@@ -31,6 +35,47 @@ class RowWriter {
         buckets_(buckets),
         output_(output) {}
 
+  // Loads and ascending keys would leave pages half empty if they were put one by one.
+  Status write_all(const MemRow* row, const MemRow* until) {
+    while (row != until) {
+      const MemRow* last = row;
+      size_t count = 1;
+      for (; count < kPackedRowsLeast && last->next != until; ++count) last = last->next;
+      const std::optional<Bytes> stored =
+          count == kPackedRowsLeast ? first_stored(*row) : Bytes(row->key);
+      packs_ = !stored || *stored > last->key;
+      const auto goes_on = [&] {
+        return packs_ ? !stored || row->key < *stored : row != last->next;
+      };
+      for (; row != until && goes_on(); row = row->next) RETURN_IF_ERROR(write(*row));
+      RETURN_IF_ERROR(flush());
+    }
+    return Status();
+  }
+
+ private:
+  // The key of the first stored row from this one on.
+  std::optional<Bytes> first_stored(const MemRow& row) {
+    const std::unique_ptr<CheckpointCursor> cursor = writer_.cursor();
+    if (!cursor->seek(StoredKey(Keyspace::kRow, row.key)) ||
+        !cursor->key().starts_with(static_cast<char>(Keyspace::kRow)))
+      return std::nullopt;
+    return Bytes(cursor->key().substr(1));
+  }
+
+  Status put_current(const StoredKey& at) {
+    if (!packs_) return writer_.put(at, encoded_);
+    packed_.emplace_back(at.view(), encoded_);
+    packed_bytes_ += at.view().size() + encoded_.size();
+    return packed_bytes_ < kPackedBytesMax ? Status() : flush();
+  }
+
+  Status flush() {
+    if (packed_.empty()) return Status();
+    packed_bytes_ = 0;
+    return writer_.put_packed(std::exchange(packed_, {}));
+  }
+
   Status write(const MemRow& row) {
     StoredKey at(Keyspace::kRow, row.key);
     RETURN_IF_ERROR(gather(row, at));
@@ -43,11 +88,11 @@ class RowWriter {
       RETURN_IF_ERROR(remove_history(row.key));
     } else {
       encode_version(row.key, newest, encoded_);
-      RETURN_IF_ERROR(writer_.put(at, encoded_));
+      RETURN_IF_ERROR(put_current(at));
       if (!newest.deleted) new_bytes = row.key.size() + encoded_.size();
       if (!newest.deleted || !misses_deletions_) written = newest.ts;
-      // The reminder lets the sweep find the tombstone once its time has come.
-      if (newest.deleted) RETURN_IF_ERROR(put_history(row.key, newest.ts));
+      // The sweep finds a tombstone through its row's history. Without any, it needs a reminder.
+      if (newest.deleted && versions_.size() == 1) RETURN_IF_ERROR(put_history(row.key, newest.ts));
       RETURN_IF_ERROR(write_history(row.key, threshold));
       if (damaged_ && versions_.back().ts > threshold && !hides_damage_)
         RETURN_IF_ERROR(set_aside(row.key, versions_.back().ts));
@@ -57,7 +102,6 @@ class RowWriter {
     return Status();
   }
 
- private:
   // All versions, newest first, one a timestamp; the checkpoint's current one among them, where it
   // can be read.
   Status gather(const MemRow& row, const StoredKey& at) {
@@ -68,7 +112,7 @@ class RowWriter {
       if (!versions_.empty() && versions_.back().ts == v->ts) continue;
       versions_.push_back({v->ts, v->deleted, v->value});
     }
-    std::optional<BytesView> stored = writer_.get(at);
+    std::optional<BytesView> stored = packs_ ? std::nullopt : writer_.get(at);
     if (!stored) return Status();
     // Later writes of this transaction may move what we look at.
     current_.assign(*stored);
@@ -141,6 +185,9 @@ class RowWriter {
   std::vector<StoredVersion> versions_;
   Bytes encoded_, current_;
   uint64_t old_bytes_ = 0;
+  bool packs_ = false;    // the rows that come are known not to be stored
+  StoredRecords packed_;  // their current versions that are not put yet
+  size_t packed_bytes_ = 0;
   bool damaged_ = false;  // current_ is, and not among versions_
 };
 
@@ -218,6 +265,8 @@ Status sweep_history(GcThresholds::Sweep& sweep, size_t& budget, CheckpointWrite
   }
   cursor.reset();
   budget -= std::min(budget, looked + 1);
+  // First the rows and then their history, each in order.
+  std::ranges::stable_partition(doomed, [](const Bytes& stored) { return stored[0] != kHistory; });
   for (const Bytes& stored : doomed) RETURN_IF_ERROR(writer.remove(stored));
   return Status();
 }
@@ -250,8 +299,7 @@ Status write_checkpoint(const CheckpointInput& input, CheckpointWriter& writer,
   BucketEditor buckets(*input.buckets, input.stores_times);
   if (input.seal && input.stores_times) buckets.recount_untimed();
   RowWriter rows(input, writer, buckets, output);
-  for (const MemRow* r = input.rows_from; r != input.rows_until; r = r->next)
-    RETURN_IF_ERROR(rows.write(*r));
+  RETURN_IF_ERROR(rows.write_all(input.rows_from, input.rows_until));
   if (input.seal) RETURN_IF_ERROR(write_seal(input, writer));
   size_t budget = input.sweep_entries;
   for (GcThresholds::Sweep& sweep : input.thresholds->due_sweeps(budget)) {

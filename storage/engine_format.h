@@ -1,7 +1,7 @@
 // Keys and values as they stand in the checkpoint (drawn in FORMAT.md). Frozen.
 //
 //   d key                  the current version of a row
-//   h key ~ts              an older version, or the reminder of a tombstone
+//   h key ~ts              an older version, or the reminder of a tombstone that has none
 //   s|r|t|i key            plain records
 //   m ...                  the checkpoint's own: groups, applied indexes, log position, statistics
 #pragma once
