@@ -95,6 +95,7 @@ struct StartFlags {
   uint32_t newest = version_number(kNewestVersion);
   uint64_t sql_memory = runtime::machine_memory() / 4;
   // Room that large memtables take could not be counted on for writes (range/store/write_room.h).
+  uint64_t lock_pages = 0;
   uint64_t store_memory = runtime::address_space_is_limited()
                               ? 0
                               : std::min(runtime::machine_memory() / 16, uint64_t{768} << 20);
@@ -195,6 +196,7 @@ int start(const StartFlags& flags) {
   options.node.insecure = flags.insecure;
   options.node.space.memory = flags.sql_memory;
   large_values::set_limit(flags.sql_memory + runtime::machine_memory() / 4);
+  options.locked_store_bytes = flags.lock_pages;
   node::KvNodeOptions& kv = options.node.kv;
   kv.engine.large_memtable_bytes = flags.store_memory / 2;
   kv.listen = kv.address = flags.rpc;
@@ -662,6 +664,12 @@ int run_command_line(int argc, char** argv) {
       ->transform(CLI::AsSizeValue(false))
       ->check(CLI::Range(uint64_t{64} << 20, uint64_t{64} << 30))
       ->type_name("SIZE (256MB)");
+  start_command
+      ->add_option("--lock-pages", flags.lock_pages,
+                   "keep up to this much of the data file in memory once it has been read, for "
+                   "kernels that evict idle pages. Default: none")
+      ->transform(CLI::AsSizeValue(false))
+      ->type_name("SIZE (4GB)");
   start_command
       ->add_option(
           "--cores", flags.cores,

@@ -25,8 +25,9 @@ Status NodeThread::open() {
     env_ = std::move(env);
   }
   if (!options_.node.kv.open_checkpoint) {
-    options_.node.kv.open_checkpoint = [](runtime::Env& env) {
+    options_.node.kv.open_checkpoint = [locked = options_.locked_store_bytes](runtime::Env& env) {
       storage::LmdbOptions options;
+      options.locked_bytes = locked;
       options.damage_file = "store/" + std::string(storage::kDamageFile);
       return storage::open_lmdb(env, "store/lmdb", std::move(options));
     };

@@ -23,6 +23,7 @@ class NodeThread {
     bool first = false;  // makes the cluster, as `quorate init` would tell it to
     runtime::Duration drain = std::chrono::seconds(8);
     std::function<void(runtime::Env&)> wrap_env;  // called by open(), before the node exists
+    uint64_t locked_store_bytes = 0;              // see storage::LmdbOptions
   };
 
   explicit NodeThread(Options options);

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "runtime/memory_pressure.h"
+#include "storage/engine_format.h"
 #include "storage/lmdb_free_pages.h"
 #include "storage/lmdb_guard.h"
 #include "storage/lmdb_holes.h"
@@ -254,7 +255,7 @@ class LmdbWriter : public CheckpointWriter {
   LmdbWriter(const LmdbEnv& env, MDB_txn* txn, MDB_dbi dbi) : env_(env), txn_(txn), dbi_(dbi) {}
   ~LmdbWriter() override {
     if (cursor_ != nullptr) mdb_cursor_close(cursor_);
-    forget_place();
+    forget_places();
   }
   Status put(BytesView key, BytesView value) override {
     largest_value_ = std::max<uint64_t>(largest_value_, value.size());
@@ -271,12 +272,15 @@ class LmdbWriter : public CheckpointWriter {
   }
   Status remove(BytesView key) override {
     MDB_val k = to_val(key);
-    forget_place();
-    int rc = mdb_del(txn_, dbi_, &k, nullptr);
+    MDB_cursor* const near = place_for(key);
+    forget_places(near);
+    int rc = near != nullptr ? mdb_cursor_get(near, &k, nullptr, MDB_SET)
+                             : mdb_del(txn_, dbi_, &k, nullptr);
+    if (rc == 0 && near != nullptr) rc = mdb_cursor_del(near, 0);
     return rc == MDB_NOTFOUND ? Status() : error(rc, "write the checkpoint");
   }
   Status remove_span(BytesView start, BytesView end) override {
-    forget_place();
+    forget_places();
     if (cursor_ == nullptr) {
       int rc = mdb_cursor_open(txn_, dbi_, &cursor_);
       if (rc != 0) return error(rc, "write the checkpoint");
@@ -311,17 +315,21 @@ class LmdbWriter : public CheckpointWriter {
 
  private:
   Status error(int rc, std::string_view what) const;
-  // Rows come in order, and each is read before it is written. A cursor looks in its page first.
+  // Rows come in order, and so does their history. A cursor looks in its page first.
   MDB_cursor* place_for(BytesView key) {
-    if (!key.starts_with(static_cast<char>(Keyspace::kRow))) return nullptr;
-    if (place_ == nullptr) (void)mdb_cursor_open(txn_, dbi_, &place_);
-    return place_;
+    const bool is_row = key.starts_with(static_cast<char>(Keyspace::kRow));
+    if (!is_row && !key.starts_with(kHistory)) return nullptr;
+    MDB_cursor*& place = places_[is_row ? 0 : 1];
+    if (place == nullptr) (void)mdb_cursor_open(txn_, dbi_, &place);
+    return place;
   }
-  void forget_place() {
-    if (place_ != nullptr) mdb_cursor_close(std::exchange(place_, nullptr));
+  // Before a removal, so that LMDB need not move other cursors when it merges pages.
+  void forget_places(const MDB_cursor* except = nullptr) {
+    for (MDB_cursor*& place : places_)
+      if (place != nullptr && place != except) mdb_cursor_close(std::exchange(place, nullptr));
   }
 
-  MDB_cursor* place_ = nullptr;
+  std::array<MDB_cursor*, 2> places_{};
   uint64_t largest_value_ = 0;
   const LmdbEnv& env_;
   MDB_txn* txn_;
@@ -470,6 +478,7 @@ Status LmdbEnv::open(const std::string& path, const std::string& damage_file) {
   if (Status watched = guard_.watch(path); !watched.ok())
     env_.log.warning("an unreadable page will terminate the node without a diagnostic: {}",
                      watched.message());
+  if (options_.locked_bytes > 0) RETURN_IF_ERROR(lock_pages(path, options_.locked_bytes));
   // Slots of readers that died with a killed process would pin its pages.
   int dead = 0;
   mdb_reader_check(mdb_, &dead);

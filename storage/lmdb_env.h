@@ -28,6 +28,8 @@ struct LmdbOptions {
   // Where damage to the whole store is written down (storage/damage.h), in the node's data
   // directory. Empty: nowhere.
   std::string damage_file;
+  // The pages of so much of the file stay in memory once they have been read.
+  uint64_t locked_bytes = 0;
 };
 
 // `directory` is made if need be, relative to the node's data directory.

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -169,6 +170,18 @@ Status LmdbGuard::watch(const std::string& directory) {
     *byte = *byte;
   }
   return Status();
+}
+
+Status lock_pages(const std::string& directory, uint64_t bytes) {
+  const std::optional<Place> map = find_map(directory + "/data.mdb");
+  if (!map) return internal_error("the map of the store in \"" + directory + "\" is not found");
+  if (::mlock2(reinterpret_cast<void*>(map->begin), std::min(bytes, map->end - map->begin),
+               MLOCK_ONFAULT) == 0)
+    return Status();
+  return resource_exhausted(fmt::format("could not lock {} MiB of the store in memory: {}",
+                                        bytes >> 20, std::strerror(errno)),
+                            sqlstate::kOutOfMemory)
+      .with_hint("Raise the limit of locked memory (ulimit -l), or lower --lock-pages.");
 }
 
 void LmdbGuard::write_down(std::string_view what) const {

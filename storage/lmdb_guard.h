@@ -34,4 +34,8 @@ class LmdbGuard {
   int slots_[2] = {-1, -1};  // of the data and of the table of readers
 };
 
+// Keeps the first `bytes` of the data that is open in `directory` in memory, each page from its first
+// use on. Some kernels take back cached pages that are seldom used, even while memory is free.
+Status lock_pages(const std::string& directory, uint64_t bytes);
+
 }  // namespace quorate::storage

@@ -41,6 +41,14 @@ for delay in 0 0.01 0.02 0.03 0.05 0.1 0.2 0.4; do
   [ $code = 0 ] || [ $code = 143 ] || fail "SIGTERM after $delay s of a start: exit code $code"
 done
 cluster_verify_last 1
+if [ "$(ulimit -l)" = unlimited ] || [ "$(ulimit -l)" -ge 4096 ]; then
+  node_kill 1
+  node_flags="--lock-pages 4MB" node_start 1
+  wait_sql 1
+  expect "$(awk '/^VmLck/ { print $2 }' "/proc/${node_pid[1]}/status")" 4096 "the kilobytes that --lock-pages locks"
+else
+  skip_part "--lock-pages needs ulimit -l 4096"
+fi
 # A store that can't be read, and nobody who has a copy: said in a word, and refused from then on.
 truncate -s 8192 "$cluster_dir/n1/store/lmdb/data.mdb"
 for i in $(seq 50); do
