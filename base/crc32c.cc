@@ -64,7 +64,15 @@ __attribute__((target("sse4.2,pclmul"))) uint64_t shifted(uint64_t sum, size_t w
 __attribute__((target("sse4.2,pclmul"), always_inline)) inline uint32_t crc_words(const char* p,
                                                                                   size_t left,
                                                                                   uint64_t sum) {
-  for (; left >= 8; p += 8, left -= 8) sum = _mm_crc32_u64(sum, word_at(p));
+  if (left >= 8) {
+    const uint64_t last_word = word_at(p + left - 8);
+    for (; left >= 8; p += 8, left -= 8) sum = _mm_crc32_u64(sum, word_at(p));
+    // The last bytes as one word with zeros before them, which add nothing to a sum of zero. Branches
+    // on their number would often be mispredicted among rows of different sizes.
+    const size_t bits = 8 * left;
+    const uint64_t tail = (last_word & ~(~uint64_t{0} >> bits)) ^ (sum << (63 - bits) << 1);
+    return static_cast<uint32_t>(_mm_crc32_u64(0, tail) ^ (sum >> bits));
+  }
   auto c = static_cast<uint32_t>(sum);
   if (left >= 4) {
     uint32_t half;

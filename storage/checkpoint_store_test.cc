@@ -134,6 +134,25 @@ TEST_P(CheckpointStoreTest, cursors_walk_both_ways_from_any_key) {
   EXPECT_FALSE(c->seek("g"));
 }
 
+TEST_P(CheckpointStoreTest, pages_of_records_continue_a_walk_up_to_the_last_one) {
+  ASSERT_TRUE(write([](CheckpointWriter& w) {
+                for (int i = 0; i < 300; ++i)
+                  RETURN_IF_ERROR(w.put(fmt::format("k{:03}", i), Bytes(i == 99 ? 9000 : i, 'v')));
+                return Status();
+              }).ok());
+  auto reader = store_->read();
+  auto c = reader->cursor();
+  Strings seen;
+  for (bool more = c->seek("k"); more; more = c->next()) {
+    seen.push_back(Bytes(c->key()) + "=" + Bytes(c->value()));
+    StoredRecord page[37];
+    for (const StoredRecord& record : std::span(page, c->next_records(page)))
+      seen.push_back(Bytes(record.key) + "=" + Bytes(record.value));
+    EXPECT_EQ(seen.back(), Bytes(c->key()) + "=" + Bytes(c->value()));
+  }
+  EXPECT_EQ(seen, walk(*reader));
+}
+
 TEST_P(CheckpointStoreTest, a_write_walks_its_own_changes_both_ways) {
   ASSERT_TRUE(write([](CheckpointWriter& w) {
                 for (Bytes k : {"b", "d", "f", "h"}) RETURN_IF_ERROR(w.put(k, "old"));

@@ -100,13 +100,14 @@ class ReadView {
   virtual ~ReadView() = default;
   // The newest version at or below ts, a tombstone included; nullopt: none that is known.
   virtual Result<std::optional<Version>> get(BytesView key, Timestamp ts) = 0;
-  // As get() for each key. It is faster, most of all where the keys ascend.
-  virtual Status get_each(std::span<const Bytes> keys, Timestamp ts,
-                          std::span<std::optional<Version>> out) {
+  // As get() for each key, but faster, most of all where the keys ascend. Gives the number of keys
+  // that it has read: it may stop after a large row (storage/row_weight.h).
+  virtual Result<size_t> get_each(std::span<const Bytes> keys, Timestamp ts,
+                                  std::span<std::optional<Version>> out) {
     for (size_t i = 0; i < keys.size(); ++i) {
       ASSIGN_OR_RETURN(out[i], get(keys[i], ts));
     }
-    return Status();
+    return keys.size();
   }
   // The newest version of all.
   virtual Result<std::optional<Version>> newest(BytesView key) = 0;
@@ -293,6 +294,7 @@ class Engine {
   // A key that halves the span by bytes; empty when there is none inside.
   virtual Bytes middle_key(const KeySpan& span) = 0;
   // Up to `count` ascending keys inside the span, from its start on, about `rows` rows apart.
+  // They are closer if the span would have only a few pieces.
   virtual std::vector<Bytes> cut_keys(const KeySpan&, uint64_t /*rows*/, size_t /*count*/) {
     return {};
   }

@@ -22,6 +22,8 @@ struct EngineCounters {
                                  "Time for which writes waited at a full memtable");
   Counter& prefetches =
       all.counter("quorate_prefetches_total", "Requests whose rows a reader thread touched first");
+  Counter& detached_reads =
+      all.counter("quorate_detached_scans_total", "Parts of large scans that a reader thread read");
   Counter& major_faults = all.counter("quorate_store_major_faults_total",
                                       "Waits of the store's thread for a page from the disk");
 };

@@ -2,11 +2,14 @@
 //
 //   engine_impl.cc        opening, applying, views, space
 //   engine_changes.cc     what was written after a time
+//   engine_scans.cc       large scans: their pieces, and the helper threads that read them
 //   engine_schedule.cc    when a checkpoint begins, and who waits for it
 //   engine_checkpoint.cc  how a memtable gets into the checkpoint
 //   engine_snapshot.cc    ranges copied out, verified and cleared
 //   engine_receive.cc     ranges taken in
 #pragma once
+
+#include <deque>
 
 #include "runtime/sync.h"
 #include "storage/checkpoint.h"
@@ -40,6 +43,10 @@ class EngineImpl : public Engine {
                                       runtime::Instant deadline) override;
   std::unique_ptr<ReadView> view() override;
   ReadView& view_now() override;
+  std::shared_ptr<runtime::Event> read_detached(const RowIteratorOptions& options,
+                                                DetachedWork work) override;
+  runtime::Task<void> wait_to_detach(runtime::CancelToken token,
+                                     runtime::Instant deadline) override;
   Prefetcher* prefetcher_if_cold() override {
     prefetcher_.note_request();
     return prefetcher_.is_cold() ? &prefetcher_ : nullptr;
@@ -60,6 +67,7 @@ class EngineImpl : public Engine {
   std::vector<Bytes> take_damaged() override { return std::exchange(damaged_, {}); }
   SpanStats span_stats(const KeySpan& span) override;
   Bytes middle_key(const KeySpan& span) override;
+  std::vector<Bytes> cut_keys(const KeySpan& span, uint64_t rows, size_t count) override;
   Space space() const override;
   Status health() const override;
   runtime::Task<Status> checkpoint_now() override;
@@ -79,6 +87,10 @@ class EngineImpl : public Engine {
   Status join_pieces(BytesView last);
   size_t stalling_bytes() const { return active_->bytes() - large_growth_; }
   Status publish_run(BytesView key, Timestamp ts);
+
+  // engine_scans.cc
+  runtime::Task<void> run_detached(ViewSources sources, RowIteratorOptions options,
+                                   DetachedWork work, std::shared_ptr<runtime::Event> done);
 
   // engine_schedule.cc
   void start_checkpoint();
@@ -173,6 +185,9 @@ class EngineImpl : public Engine {
   mutable Space space_ = Space::kPlenty;
   mutable bool space_known_ = false;
   Prefetcher prefetcher_{env_, options_, *checkpoint_, counters_.prefetches};
+  size_t detached_ = 0;  // reads on helper threads
+  // Of those who wait for such a thread. They own their events, since they may outlive the engine.
+  std::deque<std::weak_ptr<runtime::Event>> detach_queue_;
   runtime::TaskScope scope_;  // last: its tasks use all of the above
 };
 

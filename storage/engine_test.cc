@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "runtime/sync.h"
 #include "storage/format_file.h"
 #include "storage/run_body.h"
 #include "storage/testing/store_world.h"
@@ -57,6 +58,17 @@ class Model {
 
 Bytes key_of(uint64_t n) { return fmt::format("k{:03}", n); }
 
+// In pages whose sizes vary.
+std::vector<std::pair<Bytes, Bytes>> take_all(RowIterator& rows, size_t size) {
+  std::vector<std::pair<Bytes, Bytes>> out;
+  RowRef page[64];
+  for (; rows.valid(); ++size) {
+    for (const RowRef& row : std::span(page, rows.take({page, 1 + size % 64})))
+      out.emplace_back(row.key, row.value);
+  }
+  return out;
+}
+
 void compare_scan(ReadView& view, const Model& model, const KeySpan& span, uint64_t ts,
                   uint64_t uncertain_until, bool reverse) {
   Timestamp uncertain;
@@ -72,6 +84,19 @@ void compare_scan(ReadView& view, const Model& model, const KeySpan& span, uint6
   ASSERT_TRUE(rows->status().ok()) << rows->status().to_string();
   ASSERT_EQ(found, model.scan(span, ts, reverse)) << span.to_string() << " at " << ts;
   ASSERT_EQ(uncertain.packed, model.uncertain(span, ts, uncertain_until));
+  uncertain = Timestamp();
+  ASSERT_EQ(take_all(*view.rows(options), ts), found) << span.to_string() << " at " << ts;
+  ASSERT_EQ(uncertain.packed, model.uncertain(span, ts, uncertain_until));
+}
+
+void compare_each(ReadView& view, std::span<const Bytes> keys, Timestamp ts) {
+  std::vector<std::optional<Version>> all(keys.size());
+  ASSERT_EQ(*view.get_each(keys, ts, all), keys.size());
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const std::optional<Version> one = *view.get(keys[i], ts);
+    ASSERT_EQ(all[i].has_value(), one.has_value()) << keys[i];
+    ASSERT_TRUE(!one || (all[i]->ts == one->ts && all[i]->value == one->value)) << keys[i];
+  }
 }
 
 void compare(ReadView& view, const Model& model, runtime::Random& random, uint64_t threshold,
@@ -96,6 +121,7 @@ void compare(ReadView& view, const Model& model, runtime::Random& random, uint64
   if (random.chance(0.2)) span = KeySpan::all();
   uint64_t ts = threshold + random.below(now - threshold + 2);
   compare_scan(view, model, span, ts, ts + random.below(20), random.chance(0.5));
+  compare_each(view, std::vector<Bytes>{span.start, span.end, key_of(1), key_of(2)}, at(ts));
   std::map<Bytes, Bytes> plain;
   auto it = view.plains(Keyspace::kIntent, KeySpan::all());
   for (; it->valid(); it->next()) plain.emplace(it->key(), it->value());
@@ -453,6 +479,60 @@ TEST(Engine, a_cleared_replica_leaves_nothing_also_when_a_crash_interrupts_it) {
     EXPECT_FALSE(view->get(key_of(10), at(9))->has_value());
     EXPECT_FALSE(view->get(key_of(29), at(9))->has_value());
     EXPECT_FALSE(view->plain(Keyspace::kRange, range_record_prefix(kRange))->has_value());
+  }
+}
+
+void put_numbered_rows(StoreWorld& s, uint64_t count, uint64_t ts, BytesView value) {
+  for (uint64_t from = 0; from < count; from += 100) {
+    WriteBatch batch;
+    for (uint64_t n = from; n < std::min(count, from + 100); ++n)
+      batch.put_version(fmt::format("k{:05}", n), at(ts), value);
+    s.commit(kRange, batch);
+  }
+}
+
+TEST(Engine, a_detached_read_sees_the_moment_of_its_call) {
+  StoreWorld s(1);
+  ASSERT_TRUE(s.open().ok());
+  put_numbered_rows(s, 200, 10, "stored");
+  ASSERT_TRUE(s.checkpoint().ok());
+  put_numbered_rows(s, 100, 20, "fresh");
+  std::vector<std::pair<Bytes, Bytes>> found[2], expected[2];
+  std::shared_ptr<runtime::Event> done[2];
+  RowIteratorOptions options{.span = {"k00050", "l"}, .ts = Timestamp::max()};
+  for (const int i : {0, 1}) {
+    options.reverse = i == 1;
+    expected[i] = take_all(*s.engine->view()->rows(options), 0);
+    done[i] = s.engine->read_detached(
+        options, [out = &found[i]](RowIterator& rows) { *out = take_all(rows, 0); });
+  }
+  EXPECT_EQ(s.engine->read_detached(options, [](RowIterator&) {}), nullptr)
+      << "both threads are busy";
+  put_numbered_rows(s, 300, 30, "later");
+  for (const int i : {0, 1}) {
+    ASSERT_TRUE(s.env->run(done[i]->wait()).ok());
+    EXPECT_EQ(found[i].size(), 150u);
+    EXPECT_EQ(found[i], expected[i]);
+  }
+}
+
+TEST(Engine, cuts_divide_a_span_in_memory_and_in_the_checkpoint) {
+  EngineOptions options = StoreWorld::small_options();
+  options.memtable_bytes = 32u << 20;
+  StoreWorld s(1, options);
+  ASSERT_TRUE(s.open().ok());
+  put_numbered_rows(s, 8000, 10, Bytes(1000, 'v'));
+  for (const bool is_stored : {false, true}) {
+    ASSERT_TRUE(!is_stored || s.checkpoint().ok());
+    int before = 1000;
+    const std::vector<Bytes> cuts = s.engine->cut_keys({"k01000", "k07000"}, 1000, 64);
+    for (const Bytes& cut : cuts) {
+      const int rows = std::stoi(cut.substr(1)) - before;
+      EXPECT_TRUE(rows > 0 && rows <= 1500) << cut;
+      before += rows;
+    }
+    EXPECT_TRUE(before >= 5500 && before < 7000 && cuts.size() <= 16) << before;
+    EXPECT_EQ(s.engine->cut_keys(KeySpan::all(), 1000, 2).size(), 2u);
   }
 }
 

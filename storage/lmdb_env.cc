@@ -19,6 +19,7 @@
 #include "storage/lmdb_holes.h"
 #include "storage/lmdb_packing.h"
 #include "storage/lmdb_usage.h"
+#include "storage/row_weight.h"
 #include "storage/write_batch.h"
 
 namespace quorate::storage {
@@ -186,7 +187,7 @@ class Walk {
   int rc_ = MDB_NOTFOUND;
 };
 
-class LmdbCursor : public CheckpointCursor {
+class LmdbCursor final : public CheckpointCursor {
  public:
   // `idle` takes the LMDB cursor back; null: it is closed.
   LmdbCursor(const LmdbEnv& env, MDB_cursor* c, std::vector<MDB_cursor*>* idle, Status* status)
@@ -204,6 +205,16 @@ class LmdbCursor : public CheckpointCursor {
     if (!check(walk_.move(MDB_NEXT))) return false;
     ahead_.at(walk_.key().data(), walk_.key().size() + walk_.value().size());
     return true;
+  }
+  size_t next_records(std::span<StoredRecord> out) override {
+    size_t count = 0;
+    while (count < out.size() && next()) {
+      out[count++] = {walk_.key(), walk_.value()};
+      if (is_large_row(walk_.value())) break;
+    }
+    // It has passed the last record of all.
+    if (walk_.rc() == MDB_NOTFOUND && count > 0) check(walk_.seek(out[count - 1].key));
+    return walk_.rc() == 0 ? count : 0;
   }
   bool prev() override { return check(walk_.move(MDB_PREV)); }
   bool valid() const override { return walk_.rc() == 0; }

@@ -11,6 +11,17 @@
 
 namespace quorate::storage {
 
+// The links between rows and between versions are set and followed by these two, so that other
+// threads may walk them while the store inserts (safety: detached-scan).
+template <class T>
+void publish_link(T*& link, std::type_identity_t<T>* to) {
+  __atomic_store_n(&link, to, __ATOMIC_RELEASE);
+}
+template <class T>
+T* follow_link(T* const& link) {
+  return __atomic_load_n(&link, __ATOMIC_ACQUIRE);
+}
+
 struct MemVersion {
   const MemVersion* older;
   Timestamp ts;       // zero: plain
@@ -27,8 +38,8 @@ struct MemRow {
 
   // The newest version that a view of `sequence` sees at `ts`; null: none.
   const MemVersion* visible(Timestamp ts, uint64_t sequence) const {
-    const MemVersion* v = newest;
-    while (v != nullptr && (v->ts > ts || v->sequence > sequence)) v = v->older;
+    const MemVersion* v = follow_link(newest);
+    while (v != nullptr && (v->ts > ts || v->sequence > sequence)) v = follow_link(v->older);
     return v;
   }
 };

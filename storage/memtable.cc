@@ -41,17 +41,18 @@ void Memtable::put(Keyspace keyspace, BytesView key, Timestamp ts, uint64_t sequ
   const size_t hash_bytes = index.by_key.bytes();
   MemRow*& row = *index.by_key.place(key);
   hash_bytes_ += index.by_key.bytes() - hash_bytes;
-  if (row == nullptr) {
-    row = arena_.make(MemRow{key, nullptr, nullptr, nullptr});
-    index.order.insert(row);
-    ++rows_;
-  }
+  const bool is_new = row == nullptr;
+  if (is_new) row = arena_.make(MemRow{key, nullptr, nullptr, nullptr});
   // Nearly always the newest; one at an equal timestamp goes before what it replaces.
   const MemVersion** link = &row->newest;
   while (*link != nullptr && (*link)->ts > ts) {
     link = const_cast<const MemVersion**>(&const_cast<MemVersion*>(*link)->older);
   }
-  *link = arena_.make(MemVersion{*link, ts, sequence, value, deleted});
+  publish_link(*link, arena_.make(MemVersion{*link, ts, sequence, value, deleted}));
+  if (is_new) {  // only now, since a helper that walks the list expects a version
+    index.order.insert(row);
+    ++rows_;
+  }
   sequence_ = sequence;
   newest_.forward(ts);
   if (keyspace != Keyspace::kRow) note_plain(index, *row);

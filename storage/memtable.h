@@ -6,7 +6,8 @@
 // costs nothing to make. Plain keys are rows whose versions have no timestamp.
 //
 // Rows are found by hash (point reads) or walked in order (row_order.h). Rows stay where they are:
-// a cursor lives over insertions. One executor inserts; once frozen, a helper may read beside it.
+// a cursor lives over insertions. One executor inserts. A helper may walk on from a row that it
+// was given, and may search a memtable once it is frozen.
 #pragma once
 
 #include <absl/container/btree_map.h>

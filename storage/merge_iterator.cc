@@ -1,6 +1,10 @@
 #include "storage/merge_iterator.h"
 
+#include <algorithm>
+#include <cstring>
+
 #include "base/mark.h"
+#include "storage/row_weight.h"
 
 namespace quorate::storage {
 
@@ -17,7 +21,9 @@ KeyMerge::KeyMerge(const ViewSources& sources, Keyspace keyspace, KeySpan span, 
   }
   CHECK(keyspace == Keyspace::kRow);
   for (int i = 0; i < 2; ++i) {
-    if (const Memtable* m = sources.memtables[i].get())
+    if (i == 0 && sources.active_start)
+      load_row(i, *sources.active_start);
+    else if (const Memtable* m = sources.memtables[i].get())
       load_row(i, m->seek_before(keyspace, span_.end));
   }
   if (span_.end.empty()) {
@@ -31,9 +37,14 @@ KeyMerge::KeyMerge(const ViewSources& sources, Keyspace keyspace, KeySpan span, 
 
 void KeyMerge::seek(BytesView key) {
   for (int i = 0; i < 2; ++i) {
-    if (const Memtable* m = sources_.memtables[i].get())
+    if (i == 0 && sources_.active_start) {
+      CHECK(key == span_.start);
+      load_row(i, *sources_.active_start);
+    } else if (const Memtable* m = sources_.memtables[i].get()) {
       load_row(i, m->seek(static_cast<Keyspace>(keyspace_), key));
+    }
   }
+  page_at_ = page_size_ = 0;
   load_disk(cursor_->seek(StoredKey(keyspace_, key)));
   pick();
 }
@@ -46,8 +57,8 @@ inline void KeyMerge::load_row(int memtable, const MemRow* row) {
   }
   if (row != nullptr) {
     // Rows lie in the order of their arrival.
-    __builtin_prefetch(reverse_ ? row->prev : row->next);
-    __builtin_prefetch(row->newest);
+    __builtin_prefetch(follow_link(reverse_ ? row->prev : row->next));
+    __builtin_prefetch(follow_link(row->newest));
   }
   bool inside = row != nullptr;
   if (inside && reverse_) inside = row->key >= span_.start;
@@ -78,12 +89,83 @@ inline void KeyMerge::pick() {
   }
 }
 
+// How many of the ascending `items` hold. Mostly all do, or else only a few.
+template <class T, class Holds>
+static size_t leading_count(std::span<T> items, Holds holds) {
+  if (items.empty() || holds(items.back())) return items.size();
+  size_t from = 0, to = 1;
+  for (; to < items.size() && holds(items[to - 1]); to *= 2) from = to;
+  const std::span<T> unsure = items.subspan(from, std::min(to, items.size()) - from);
+  return from + static_cast<size_t>(std::ranges::partition_point(unsure, holds) - unsure.begin());
+}
+
+static BytesView without_keyspace(BytesView stored_key) {
+  stored_key.remove_prefix(stored_key.empty() ? 0 : 1);
+  return stored_key;
+}
+
+inline void KeyMerge::step_disk() {
+  if (reverse_) return load_disk(cursor_->prev());
+  if (++page_at_ >= page_size_) {
+    page_at_ = 0;
+    page_size_ = read_ahead_ > 1 ? cursor_->next_records({page_, read_ahead_}) : 0;
+    if (page_size_ == 0) return load_disk(cursor_->valid() && cursor_->next());
+    page_inside_ = leading_count(std::span(page_, page_size_), [this](const StoredRecord& r) {
+      return r.key.starts_with(keyspace_) &&
+             (span_.end.empty() || without_keyspace(r.key) < span_.end);
+    });
+  }
+  disk_valid_ = page_at_ < page_inside_;
+  disk_key_ = without_keyspace(page_[page_at_].key);
+}
+
 void KeyMerge::next() {
   for (int i = 0; i < 2; ++i) {
-    if (at_[i]) load_row(i, reverse_ ? rows_[i]->prev : rows_[i]->next);
+    if (at_[i]) load_row(i, follow_link(reverse_ ? rows_[i]->prev : rows_[i]->next));
   }
-  if (disk_at_) load_disk(reverse_ ? cursor_->prev() : cursor_->next());
+  if (disk_at_) step_disk();
   pick();
+}
+
+// The next key of the sources that lack the present one.
+std::optional<BytesView> KeyMerge::end_of_run() const {
+  std::optional<BytesView> end;
+  if (disk_valid_ && !disk_at_) end = disk_key_;
+  for (int i = 0; i < 2; ++i) {
+    if (rows_[i] != nullptr && !at_[i] && (!end || rows_[i]->key < *end)) end = rows_[i]->key;
+  }
+  return end;
+}
+
+std::span<const StoredRecord> KeyMerge::disk_run() const {
+  if (at_[0] || at_[1] || page_size_ == 0) return {};
+  const std::span<const StoredRecord> page(page_ + page_at_, page_inside_ - page_at_);
+  const std::optional<BytesView> end = end_of_run();
+  if (!end) return page;
+  return page.first(
+      leading_count(page, [&](const StoredRecord& r) { return without_keyspace(r.key) < *end; }));
+}
+
+size_t KeyMerge::memtable_run(std::span<const MemRow*> out) const {
+  if (disk_at_ || at_[0] == at_[1]) return 0;
+  size_t count = 0;
+  for (const MemRow* row = rows_[at_[0] ? 0 : 1]; row != nullptr && count < out.size();
+       row = follow_link(row->next))
+    out[count++] = row;
+  const std::optional<BytesView> other = end_of_run();
+  if (!other && span_.end.empty()) return count;
+  const BytesView end = other ? *other : span_.end;
+  return leading_count(out.first(count), [end](const MemRow* row) { return row->key < end; });
+}
+
+void KeyMerge::move_in_run(size_t position) {
+  page_at_ += position;
+  key_ = disk_key_ = without_keyspace(page_[page_at_].key);
+}
+
+void KeyMerge::move_in_run(const MemRow* row) {
+  rows_[at_[0] ? 0 : 1] = row;
+  key_ = row->key;
 }
 
 namespace {
@@ -140,6 +222,7 @@ class Rows final : public RowIterator {
         hidden_upto_(options.with_deleted ? std::min(ts_, options.deleted_after) : ts_),
         uncertain_(options.uncertain),
         dead_(options.reverse ? nullptr : sources.dead),
+        reverse_(options.reverse),
         keys_(sources, Keyspace::kRow, options.span, options.reverse),
         checkpoint_(*sources.reader) {
     find();
@@ -154,7 +237,68 @@ class Rows final : public RowIterator {
   BytesView value() const override { return version_.value; }
   Status status() const override { return status_; }
 
+  size_t take(std::span<RowRef> out) override {
+    keys_.read_ahead(out.size());
+    size_t count = 0;
+    for (copied_bytes_ = 0; valid_ && count < out.size();) {
+      const std::optional<BytesView> key = lasting_key(count == 0);
+      if (!key) break;
+      out[count++] = {*key, version_.value, version_.ts};
+      const bool large = is_large_row(version_.value);
+      if (!large && !reverse_ && count < out.size())
+        count += keys_.on_disk() ? take_stored(out.subspan(count)) : take_fresh(out.subspan(count));
+      next();
+      if (large) break;
+    }
+    return count;
+  }
+
  private:
+  // The present key, where it stays until the next take(). Nothing if there is no room for a copy.
+  std::optional<BytesView> lasting_key(bool is_first) {
+    const BytesView key = keys_.key();
+    if (keys_.key_stays()) return key;
+    if (key.size() > sizeof copies_ - copied_bytes_)
+      return is_first ? std::optional<BytesView>(long_copy_.assign(key)) : std::nullopt;
+    char* const copy = copies_ + copied_bytes_;
+    copied_bytes_ += key.copy(copy, key.size());
+    return BytesView(copy, key.size());
+  }
+
+  // These two give the rows that follow in the present run, up to the first that needs look(), and
+  // stand on the last one that they give.
+  size_t take_stored(std::span<RowRef> out) {
+    const std::span<const StoredRecord> run = keys_.disk_run();
+    size_t count = 0;
+    for (; count < out.size() && count + 1 < run.size(); ++count) {
+      const StoredRecord& record = run[count + 1];
+      const BytesView key = without_keyspace(record.key);
+      StoredVersion stored;
+      if (is_large_row(record.value) || !read_version(key, record.value, stored) ||
+          stored.ts > ts_ || stored.deleted)
+        break;
+      out[count] = {key, stored.value, stored.ts};
+    }
+    if (count > 0) keys_.move_in_run(count);
+    return count;
+  }
+  size_t take_fresh(std::span<RowRef> out) {
+    const MemRow* run[KeyMerge::kPageRecords + 1];
+    const size_t found = keys_.memtable_run({run, std::min(out.size(), run_guess_) + 1});
+    size_t count = 0;
+    for (; count + 1 < found; ++count) {
+      const MemRow& row = *run[count + 1];
+      const MemVersion& v = *follow_link(row.newest);
+      if (v.sequence > sources_.sequence || v.ts > ts_ || v.deleted || is_large_row(v.value)) break;
+      __builtin_prefetch(v.value.data());
+      out[count] = {row.key, v.value, v.ts};
+    }
+    // Rows that are walked and not given are wasted work.
+    run_guess_ = std::min(2 * count + 2, KeyMerge::kPageRecords);
+    if (count > 0) keys_.move_in_run(run[count]);
+    return count;
+  }
+
   enum class Seen : uint8_t {
     kShown,
     kDead,     // its newest version is a tombstone that is not shown
@@ -191,7 +335,7 @@ class Rows final : public RowIterator {
   // Nearly always the newest version is the one.
   Seen look() {
     if (const MemRow* row = keys_.row(0) != nullptr ? keys_.row(0) : keys_.row(1)) {
-      const MemVersion& v = *row->newest;
+      const MemVersion& v = *follow_link(row->newest);
       if (v.sequence > sources_.sequence) return look_back();
       version_ = {v.ts, v.deleted, v.value};
     } else {
@@ -236,11 +380,16 @@ class Rows final : public RowIterator {
   const Timestamp hidden_upto_;  // of tombstones
   Timestamp* const uncertain_;
   DeadSpans* const dead_;
+  const bool reverse_;
   KeyMerge keys_;
   CheckpointRows checkpoint_;
   bool valid_ = false;
   Version version_;
   Status status_;
+  size_t run_guess_ = 4;  // how long the next run of a memtable may be
+  char copies_[512];      // of keys that take() has given
+  size_t copied_bytes_ = 0;
+  Bytes long_copy_;
 };
 
 class Plains : public PlainIterator {

@@ -75,6 +75,30 @@ Result<std::optional<Version>> View::get(BytesView key, Timestamp ts) {
   return rows_.get(key, ts);
 }
 
+// A cursor looks in its own page first, and need not descend from the root for a neighbor.
+Result<size_t> View::get_each(std::span<const Bytes> keys, Timestamp ts,
+                              std::span<std::optional<Version>> out) {
+  for (const auto& memtable : sources_.memtables) {
+    if (memtable == nullptr || memtable->versioned_rows() == 0) continue;
+    for (const Bytes& key : keys) memtable->expect_row(key);
+  }
+  std::unique_ptr<CheckpointCursor> cursor;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    out[i] = from_memtables(keys[i], ts);
+    if (!out[i]) {
+      if (cursor == nullptr) cursor = sources_.reader->cursor();
+      const StoredKey at(Keyspace::kRow, keys[i]);
+      if (!cursor->seek(at) || cursor->key() != at.view()) {
+        RETURN_IF_ERROR(sources_.reader->status());
+        continue;
+      }
+      ASSIGN_OR_RETURN(out[i], rows_.resolve(keys[i], cursor->value(), ts));
+    }
+    if (out[i] && is_large_row(out[i]->value)) return i + 1;
+  }
+  return keys.size();
+}
+
 Result<std::optional<Version>> View::newest_again(BytesView key, Timestamp seen) {
   if (const std::optional<Version> found = from_memtables(key, Timestamp::max())) return found;
   return rows_.newest_again(key, seen);

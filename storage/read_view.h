@@ -18,6 +18,8 @@ struct ViewSources {
   std::shared_ptr<CheckpointReader> reader;
   uint64_t sequence = 0;  // later applies are not seen
   DeadSpans* dead = nullptr;
+  // For one iterator on a helper thread, which must not search the active memtable: its first row there.
+  std::optional<const MemRow*> active_start = {};
 };
 
 // A row as stored in the checkpoint, at a timestamp: the current version where it is old enough,
@@ -50,6 +52,8 @@ class View final : public ReadView {
   }
 
   Result<std::optional<Version>> get(BytesView key, Timestamp ts) override;
+  Result<size_t> get_each(std::span<const Bytes> keys, Timestamp ts,
+                          std::span<std::optional<Version>> out) override;
   Result<std::optional<Version>> newest(BytesView key) override {
     return get(key, Timestamp::max());
   }

@@ -148,8 +148,8 @@ uint32_t RowOrder::rows_under(const Node& node) {
 void RowOrder::link(MemRow* row, MemRow* before) {
   row->prev = before;
   row->next = before == nullptr ? first_ : before->next;
-  (before == nullptr ? first_ : before->next) = row;
-  (row->next == nullptr ? last_ : row->next->prev) = row;
+  publish_link(before == nullptr ? first_ : before->next, row);
+  publish_link(row->next == nullptr ? last_ : row->next->prev, row);
 }
 
 void RowOrder::insert(MemRow* row) {

@@ -5,8 +5,8 @@
 //
 // A search compares numbers within a node and looks at a key only where two numbers are equal: some
 // three cache lines a level, where a skip list touches two a comparison. Rows stay where they are,
-// so that a cursor on one lives over insertions. One thread inserts; readers beside it only once
-// nothing is inserted any more.
+// so that a cursor on one lives over insertions. One thread inserts. Others may follow the list
+// meanwhile, but may search only once nothing is inserted any more.
 #pragma once
 
 #include <array>

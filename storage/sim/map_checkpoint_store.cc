@@ -31,6 +31,15 @@ class OverlaidCursor : public CheckpointCursor {
       go_up(base_->upper_bound(key_), over_->upper_bound(key_));
     return valid_;
   }
+  // The simulator reads in one step, during which the rows stay where they are.
+  size_t next_records(std::span<StoredRecord> out) override {
+    size_t count = 0;
+    for (; count < out.size() && valid_ && stands_still() && std::next(at_) != base_->end();) {
+      stand(std::next(at_));
+      out[count++] = {at_->first, *at_->second};
+    }
+    return count;
+  }
   bool prev() override {
     if (valid_ && stands_still())
       go_down(at_, over_->end());
