@@ -275,6 +275,7 @@ struct ScanRequest {
       proto::since(kScanExpressions, wants_cuts), proto::since(kScanExpressions, is_piece));
   }
 };
+inline constexpr size_t kScanCutsMax = 64;
 struct ScanResponse {
   RowSet rows;                         // in the scan's direction
   std::optional<KeySpan> resume;       // what is still to be read; nullopt: all was read

@@ -16,7 +16,7 @@ struct RangeLimits {
   size_t scan_yield_rows = limits::kScanYieldRows;
   size_t scan_piece_rows = 65'536;  // between two cuts of a scan, at most (ScanResponse::cuts)
   size_t detached_scan_rows = limits::kScanRowsMax;  // a scan for so many leaves the store's thread
-  size_t dense_get_keys = 128;  // of a get that is one span in the timestamp cache
+  size_t dense_get_keys = 512;  // of a get that is one span in the timestamp cache
   size_t unlock_yield_rows = limits::kUnlockYieldRows;
   size_t packed_locks_least = 64;  // keys of a get that is locked as one block
   size_t runs = limits::kRangeRunsMax;

@@ -64,6 +64,10 @@ void draw_limits(Random random, node::KvNodeOptions& n) {
   if (random.chance(0.1)) l.get_bytes = size_t{64} << random.below(6);
   if (random.chance(0.1)) l.entry_bytes = size_t{1024} << random.below(3);
   if (random.chance(0.4)) l.written_key_bytes = size_t{64} << random.below(8);
+  Random scans = random.fork("large scans");
+  if (scans.chance(0.7)) l.scan_piece_rows = size_t{1} << scans.below(6);
+  if (scans.chance(0.6)) l.detached_scan_rows = 1 + scans.below(8);
+  if (scans.chance(0.4)) l.dense_get_keys = 2 + scans.below(4);
   Random packed = random.fork("packed locks");
   l.packed_locks_least = packed.chance(0.7) ? 2 : SIZE_MAX;
 }

@@ -54,6 +54,7 @@ Task<Result<RowSet>> scan_interleaved(Transaction* txn, ScanOptions options, Key
                                       PlantedBugs planted) {
   constexpr uint32_t kSectionsPerStep = 64;
   KeySpan span = options.span;
+  options.cuts = nullptr;  // they would be stored keys
   ScanOptions probing = options;
   if (planted.has<"probe_unnoted">()) probing.wait = WaitPolicy::kSkipLocked;
   // Consecutive integers need no probe. After an empty section one is due.

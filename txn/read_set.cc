@@ -15,6 +15,8 @@ size_t cost(const ReadSpan& r) {
   for (const range::ColumnTest& test : r.tests) {
     bytes += sizeof test;
     for (const Bytes& value : test.values) bytes += sizeof value + value.size();
+    for (const range::ScanStep& step : test.condition.steps)
+      bytes += sizeof step + step.bytes.size();
   }
   return bytes;
 }

@@ -16,6 +16,23 @@ bool is_peeked(const ReadOptions& options, const RowSet& rows, size_t row) {
          (options.scope == LockScope::kAbsent && rows.present(row));
 }
 
+// Of a plain get, when the set would soon join its points. Unlike that, this keeps the reader's tests.
+bool note_hull(const RowSet& rows, const ReadOptions& options, Timestamp at, ReadSet* reads) {
+  if (reads->size() + rows.size() <= limits::kTxnReadSpansMax / 2) return false;
+  BytesView first = rows.key(0), last = first;
+  for (size_t i = 1; i < rows.size(); ++i) {
+    if (rows.key(i) > last)
+      last = rows.key(i);
+    else
+      first = std::min(first, rows.key(i));
+  }
+  if (RunWriter::index_of(first) != RunWriter::index_of(last)) return false;
+  range::ReadSpan hull{{Bytes(first), key_successor(last)}, at, options.columns, options.stored};
+  if (options.tests != nullptr) hull.tests = *options.tests;
+  reads->add(std::move(hull));
+  return true;
+}
+
 }  // namespace
 
 // A block keeps its lock on the catalog, and on its transaction number, to its end.
@@ -65,7 +82,11 @@ void ReadTracker::note_point(const RowSet& rows, size_t row, const ReadOptions& 
   }
   // At READ COMMITTED a lock shows the newest version: what was seen holds from there on.
   if (takes_lock(options)) at.forward(rows.ts(row));
-  if (remembers()) reads_.add_point(key, options.columns, options.stored, at);
+  // Tests cost far more than a point. A transaction that is not interactive is run again unnoticed.
+  if (remembers() && options.tests != nullptr && state_.options.interactive)
+    reads_.add({KeySpan::point(key), at, options.columns, options.stored, false, *options.tests});
+  else if (remembers())
+    reads_.add_point(key, options.columns, options.stored, at);
   // The commit verifies an exclusive lock by itself, and among very many checks none is joined with it.
   if (refreshes_check(options) && !(is_exclusive(options.lock) && is_locked(options, rows, row)))
     note_check({KeySpan::point(key), at, options.columns, options.stored});
@@ -74,9 +95,12 @@ void ReadTracker::note_point(const RowSet& rows, size_t row, const ReadOptions& 
 // So many reads would be joined with their neighbours anyway (read_set.h), at a higher price.
 bool ReadTracker::note_as_span(const RowSet& rows, const ReadOptions& options, Timestamp at) {
   constexpr size_t kRowsLeast = 64;
-  if (rows.size() < kRowsLeast || !locks_rows(options) || options.wait == WaitPolicy::kSkipLocked ||
+  if (rows.size() < kRowsLeast || options.wait == WaitPolicy::kSkipLocked ||
       refreshes_check(options) || !remembers())
     return false;
+  if (options.lock == LockMode::kNone)
+    return !is_unnoted(options) && note_hull(rows, options, at, &reads_);
+  if (!locks_rows(options)) return false;
   const BytesView first = rows.key(0), last = rows.key(rows.size() - 1);
   // Other tables lie between partitions.
   if (RunWriter::index_of(first) != RunWriter::index_of(last)) return false;

@@ -20,7 +20,21 @@ using runtime::Task;
 namespace {
 
 GetRequest get_request(std::vector<Bytes> keys, const ReadOptions& options, ColumnSet columns) {
-  return {std::move(keys), columns, options.lock, options.wait, options.scope, options.free_slots};
+  GetRequest out{std::move(keys), columns,       options.lock,
+                 options.wait,    options.scope, options.free_slots};
+  if (options.program != nullptr)
+    out.program = std::make_shared<range::ScanProgram>(*options.program);
+  return out;
+}
+
+// Once for each answer whose rows are used.
+void add_summary(GetResponse& got, const ReadOptions& options) {
+  if (!got.summary || options.program == nullptr) return;
+  range::ScanSummary& sum = *options.summary;
+  sum.removed += got.summary->removed;
+  sum.aggregated += got.summary->aggregated;
+  sum.outranked += got.summary->outranked;
+  std::ranges::move(got.summary->groups, std::back_inserter(sum.groups));
 }
 
 // For a get at SERIALIZABLE that has been moved up to its rows' newest versions. Where it takes no lock
@@ -115,6 +129,8 @@ Task<Result<RowSet>> RowGetter::get(std::vector<Bytes> keys, ReadOptions options
   if (txn_.pacer.must_yield()) CO_RETURN_IF_ERROR(co_await txn_.pacer.let_others_run());
   Status ready = txn_.state.usable(options.lock != LockMode::kNone);
   if (!ready.ok()) co_return ready;
+  // A get that was postponed may have had some of its answers.
+  if (options.program != nullptr) *options.summary = range::ScanSummary();
   if (txn_.snapshot.awaits_all_clocks(options))
     CO_RETURN_IF_ERROR(co_await txn_.snapshot.observe(Snapshot::all_tables()));
   if (RowSet kept; get_kept(keys, options, &kept)) co_return std::move(kept);
@@ -192,11 +208,12 @@ bool RowGetter::try_get_in_range(std::span<const Bytes> keys, const ReadOptions&
   const bool answered = local.leaseholder->try_get(
       txn_.channel.reader(local),
       {keys, columns_to_ask(options), options.lock, options.wait, options.scope, options.free_slots,
-       guess_.asks_to_follow(options)},
+       guess_.asks_to_follow(options), options.program},
       &got_);
   std::swap(got_.rows, *out);
   txn_.pacer.count(out->bytes());
   if (!answered) return false;
+  add_summary(got_, options);
   if (got_.proposed) guess_.note_proposed(*out);
   txn_.channel.note_in_place(local);
   if (txn_.channel.trace && !is_rehearsed(options))
@@ -253,6 +270,7 @@ Task<Result<RowSet>> RowGetter::get_one(Bytes key, ReadOptions options) {
     }
     auto& got = std::get<GetResponse>(response.responses[0]);
     txn_.pacer.count(got.rows.bytes());
+    add_summary(got, options);
     if (got.proposed) guess_.note_proposed(got.rows);
     if (passed_over(options, got.rows, 0)) co_return std::move(got.rows);
     txn_.tracker.note_point(got.rows, 0, options, at);
@@ -383,6 +401,9 @@ Task<Status> RowGetter::get_round(std::vector<Slot>* slots, const std::vector<By
     if (is_exclusive(options.lock)) txn_.locks.note_floor(got.floor);
     txn_.pacer.count(got.rows.bytes());
     if (keeps_rows(options)) locked_rows_.add(got.rows, at);
+    add_summary(got, options);
+    const bool noted =
+        options.lock == LockMode::kNone && txn_.tracker.note_as_span(got.rows, options, at);
     auto rows = std::make_shared<const RowSet>(std::move(got.rows));
     for (size_t k = (*groups)[i].begin; k < (*groups)[i].end; ++k) {
       Slot& slot = *open[k];
@@ -390,7 +411,7 @@ Task<Status> RowGetter::get_round(std::vector<Slot>* slots, const std::vector<By
       slot.row = k - (*groups)[i].begin;
       slot.done = true;
       if (passed_over(options, *rows, slot.row)) continue;
-      txn_.tracker.note_point(*rows, slot.row, options, at);
+      if (!noted) txn_.tracker.note_point(*rows, slot.row, options, at);
       Status s = takes_lock(options) ? note_locked(*rows, slot.row, options) : Status();
       if (!s.ok()) co_return s;
     }

@@ -21,6 +21,25 @@ void shorten_bounds(KeySpan* span) {
     if (is_too_long(*bound)) bound->resize(limits::kKeyBytesMax + 1);
 }
 
+// The cuts that the range which ends at `border` has told, and then the borders of ranges.
+Task<void> find_cuts(const ReadParts* txn, KeySpan rest, std::vector<Bytes> told, Bytes border,
+                     std::vector<ScanCut>* out) {
+  constexpr size_t kBordersMax = 64;
+  // The last piece of the range is as small as the others, unless the range has left out cuts.
+  bool ends_piece = told.size() < range::kScanCutsMax;
+  for (Bytes& key : told) out->push_back({std::move(key), true});
+  for (size_t n = 0; n < kBordersMax; ++n) {
+    const bool is_last = border.empty() || (!rest.end.empty() && border >= rest.end);
+    if (is_last || border > rest.start) out->push_back({is_last ? rest.end : border, ends_piece});
+    if (is_last) co_return;
+    ends_piece = false;
+    // Only a hint: the scan of that range will tell an error.
+    Result<Target> next = co_await txn->sender().locate(border, txn->channel.token);
+    if (!next.ok()) co_return;
+    border = std::move(next->span.end);
+  }
+}
+
 }  // namespace
 
 // One range after the other until there are rows to give.
@@ -69,6 +88,11 @@ ScanRequest SpanScanner::request_for(const ScanOptions& options, KeySpan here) c
       (!txn_.buffer.overlaps(request.span) ||
        txn_.channel.node().options.bugs.has<"program_past_own_writes">()))
     request.program = *options.program;
+  if (const VersionGate* gate = txn_.channel.node().options.gate;
+      gate == nullptr || gate->active(range::kScanExpressions)) {
+    request.wants_cuts = options.cuts != nullptr;
+    request.is_piece = options.is_piece;
+  }
   return request;
 }
 
@@ -98,6 +122,11 @@ Task<Result<RowSet>> SpanScanner::scan_range(ScanOptions options, KeySpan* rest)
     Status taken = take(options, std::move(here), at, &got, rest);
     if (!taken.ok()) co_return taken;
     if (options.program != nullptr && got.summary) *options.summary = std::move(*got.summary);
+    if (options.cuts != nullptr) {
+      options.cuts->clear();
+      if (!rest->empty() && !txn_.bulk.has_runs())
+        co_await find_cuts(&txn_, *rest, std::move(got.cuts), target->span.end, options.cuts);
+    }
     co_return std::move(got.rows);
   }
 }

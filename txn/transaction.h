@@ -103,8 +103,7 @@ struct ReadOptions {
   // as absent. try_scan() does not use these.
   const range::ScanProgram* program = nullptr;
   range::ScanSummary* summary = nullptr;
-  // The caller ignores rows that fail one of these, so they may come, change and go. Of a get: it has
-  // asked for all rows between its keys that pass them, or will have.
+  // The caller ignores rows that fail one of these, so they may come, change and go.
   const std::vector<range::ColumnTest>* tests = nullptr;
 };
 

@@ -21,6 +21,7 @@
 #include "check/workloads/sql_partition.h"
 #include "check/workloads/sql_queue.h"
 #include "check/workloads/sql_random.h"
+#include "check/workloads/sql_report.h"
 #include "check/workloads/sql_rooms.h"
 #include "check/workloads/sql_schema.h"
 #include "check/workloads/sql_sequence.h"
@@ -78,6 +79,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-notify", make_workload<SqlNotify>},
       {"sql-partition", make_workload<SqlPartition>},
       {"sql-ternary", make_workload<SqlTernary>},
+      {"sql-report", make_workload<SqlReport>},
       {"sql-migrate", make_workload<SqlMigrate>},
       {"sql-guard", make_workload<SqlGuard>},
       {"sql-locks", make_workload<SqlLocks>},

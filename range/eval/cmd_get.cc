@@ -8,6 +8,7 @@
 // COMMITTED). To a lock of the keys alone it means nothing while these are the same.
 #include "base/mark.h"
 #include "range/eval/commit_checks.h"
+#include "range/eval/get_batch.h"
 #include "range/eval/give_row.h"
 #include "range/eval/lock_batch.h"
 #include "range/eval/runs.h"
@@ -286,6 +287,8 @@ Verdict eval_get(Evaluation& e, const GetView& request, GetResponse& out) {
   out.rows.clear();
   out.floor = Timestamp();
   out.proposed = false;
+  out.summary.reset();
+  if (is_plain_batch(e, request)) return get_batch(e, request, out);
   if (request.keys.size() > 1 && request.lock != LockMode::kNone && try_lock_batch(e, request, out))
     return Verdict::kDone;
   for (size_t at = 0; at < request.keys.size(); ++at) {

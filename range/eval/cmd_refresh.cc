@@ -37,8 +37,16 @@ constexpr size_t kTestedComparesMax = 8192;
 // How often one request compares a row again for another read. A commit's proof can't yield.
 constexpr size_t kRepeatedComparesMax = 32 * kTestedComparesMax;
 
-bool is_relevant(const ReadSpan& read, const std::optional<storage::Version>& version) {
-  return version && !version->deleted && !fails_a_test(read.tests, version->value);
+// Whether the reader would use each of two versions of a row.
+std::pair<bool, bool> are_relevant(const ReadSpan& read, BytesView key,
+                                   const std::optional<storage::Version>& before,
+                                   const std::optional<storage::Version>& after) {
+  const bool was = before && !before->deleted, is = after && !after->deleted;
+  if (read.tests.empty()) return {was, is};
+  const storage::RowRef both[] = {{key, was ? before->value : BytesView(), {}},
+                                  {key, is ? after->value : BytesView(), {}}};
+  const Lanes failing = rows_failing(read.tests, both);
+  return {was && (failing & lane_bit(0)) == 0, is && (failing & lane_bit(1)) == 0};
 }
 
 // Does the row answer the read at `to` as it did at read.from? The latches on the span are held up
@@ -52,7 +60,9 @@ Result<bool> unchanged(Evaluation& e, const ReadSpan& read, Timestamp to, BytesV
   }
   ASSIGN_OR_RETURN(const std::optional<storage::Version> before, e.view->get(key, read.from));
   ASSIGN_OR_RETURN(const std::optional<storage::Version> after, e.view->get(key, to));
-  const bool was = is_relevant(read, before), is = is_relevant(read, after);
+  const auto [was, is] = are_relevant(read, key, before, after);
+  MARK_IF(!was && !is && !read.tests.empty(), "range: a changed row fails a reader's filter");
+  if (!is && !read.tests.empty() && e.planted.has<"filter_forgets_old_row">()) return true;
   if (!was || !is) return was == is;
   return same_columns(before->value, after->value, used_columns(read.columns), read.stored);
 }

@@ -4,32 +4,41 @@
 // that it must wait for, and stops there. Before a step lets others run, the whole rest of the span
 // stands in the timestamp cache, so that no write can land there at or below the read timestamp
 // behind its back (safety: scan-yield; that is what read latches on the rest would do, for longer).
+//
+// So the rows of the rest can no longer change, and a large scan reads them on a helper thread. Its
+// next evaluation, for which the lease is checked again, takes up what the helper has found (safety:
+// detached-scan).
 #include <algorithm>
 
 #include "base/limits.h"
 #include "base/mark.h"
-#include "range/eval/give_row.h"
-#include "range/eval/program_runner.h"
 #include "range/eval/runs.h"
+#include "range/eval/scan_output.h"
+#include "runtime/sync.h"
 #include "storage/row_weight.h"
 
 namespace quorate::range {
 
 namespace {
 
+// A scan that finds no free helper waits so long, so often, and then answers with what it has.
+constexpr runtime::Duration kHelperWait = std::chrono::milliseconds(50);
+constexpr size_t kHelperWaitsMax = 20;
+
 struct Scan {
   Evaluation& e;
   const ScanRequest& request;
   ScanResponse& out;
   Progress& progress;
-  const uint64_t rows_max, bytes_max;
+  ScanOutput& output;
   KeySpan step;                // what this step reads
   std::optional<Intent> wall;  // what it must stop at
   Bytes wall_key;
 
   bool locking() const { return request.lock != LockMode::kNone; }
   Verdict give(BytesView key, BytesView value, Timestamp ts) {
-    return give_row(e, out.rows, key, request.keys_only ? BytesView() : value, ts);
+    Status added = output.add({key, value, ts});
+    return added.ok() ? Verdict::kDone : e.fail(std::move(added));
   }
   // Everything before `key` (in the scan's direction) has been read.
   KeySpan rest_from(BytesView key) const {
@@ -111,15 +120,6 @@ Verdict locked_row(Scan& s, BytesView key) {
   return newest.deleted ? Verdict::kDone : s.give(key, newest.value, newest.ts);
 }
 
-// Rows that a program consumed count too: a LIMIT reads no further than without one. In a chunk of
-// the largest size they count less, which saves round trips.
-bool full(const Scan& s) {
-  constexpr uint64_t kConsumedPerRow = 8;
-  uint64_t consumed = s.out.summary ? s.out.summary->rows() : 0;
-  if (s.rows_max == limits::kScanRowsMax) consumed /= kConsumedPerRow;
-  return s.out.rows.size() + consumed >= s.rows_max || s.out.rows.bytes() >= s.bytes_max;
-}
-
 // Ends this step with `rest` still unread. `all`: the rest counts as read from now on, because the
 // scan goes on or is at its end.
 void stop_at(Scan& s, KeySpan rest, bool all) {
@@ -130,62 +130,28 @@ void stop_at(Scan& s, KeySpan rest, bool all) {
   s.progress.rest = std::move(rest);
 }
 
-Verdict read_step(Scan& s) {
+Verdict answer_before(Scan& s, KeySpan rest) {
+  stop_at(s, rest, false);
+  if (s.request.wants_cuts && !s.request.reverse)
+    s.out.cuts = s.e.context.engine().cut_keys(rest, s.output.rows_of_piece(), kScanCutsMax);
+  s.out.resume = std::move(rest);
+  return Verdict::kDone;
+}
+
+// Ends a step that has read up to `next`, or else to the end of its span.
+Verdict end_step(Scan& s, const std::optional<Bytes>& next) {
   Evaluation& e = s.e;
-  // Others' runs stand in the way only where they are about to be published.
-  if (const RunRecord* run = staged_run(e, s.progress.rest, e.uncertainty)) {
-    stop_at(s, s.progress.rest, true);
-    return block_on_run(e, run->first, *run);
-  }
-  Timestamp uncertain;
-  storage::RowIteratorOptions options;
-  options.span = s.step;
-  options.ts = s.locking() ? Timestamp::max() : e.read_ts;
-  options.uncertain_until = e.uncertainty;
-  options.uncertain = s.locking() ? nullptr : &uncertain;
-  options.reverse = s.request.reverse;
-  options.with_deleted = s.locking() || s.request.with_deleted;
-  if (s.locking()) options.deleted_after = e.read_ts;
-  OwnRunsIterator it(e, e.view->rows(options), s.step, s.request.reverse);
-  std::optional<ProgramRunner> program;
-  if (s.request.program && s.out.summary) program.emplace(*s.request.program, *s.out.summary);
-  const size_t step_rows = e.may_yield ? e.context.limits().scan_yield_rows : SIZE_MAX;
-  size_t rows = 0;
-  for (; it.valid(); it.next()) {
-    if (full(s)) break;
-    if (rows >= step_rows) {
-      MARK("range: a long scan lets others run");
-      e.need.forward(uncertain);
-      stop_at(s, s.rest_from(it.key()), true);
-      return Verdict::kYield;
-    }
-    const BytesView value = it.value();
-    rows += storage::row_weight(value);
-    if (program && program->consume(value)) continue;
-    const Verdict v =
-        !s.locking() || it.own() ? s.give(it.key(), value, it.ts()) : locked_row(s, it.key());
-    if (v == Verdict::kBlocked) stop_at(s, s.rest_from(it.key()), true);
-    if (v != Verdict::kDone) return v;
-  }
-  if (!it.status().ok()) return e.fail(it.status());
-  e.need.forward(uncertain);
-  if (it.valid()) {
-    KeySpan rest = s.rest_from(it.key());
-    stop_at(s, rest, false);
-    s.out.resume = std::move(rest);
-    return Verdict::kDone;
-  }
-  if (!s.wall) {
+  if (!next && !s.wall) {
     stop_at(s, KeySpan(), true);
     return Verdict::kDone;
   }
-  if (full(s)) {
-    KeySpan rest = s.rest_from(s.wall_key);
-    stop_at(s, rest, false);
-    s.out.resume = std::move(rest);
-    return Verdict::kDone;
+  KeySpan rest = s.rest_from(next ? *next : s.wall_key);
+  if (s.output.is_full()) return answer_before(s, std::move(rest));
+  stop_at(s, std::move(rest), true);
+  if (next) {
+    MARK("range: a long scan lets others run");
+    return Verdict::kYield;
   }
-  stop_at(s, s.rest_from(s.wall_key), true);
   if (s.locking() && s.request.wait == WaitPolicy::kNoWait) {
     bool skipped = false;
     if (Verdict v = e.lock(s.wall_key, s.request.lock, s.request.wait, &skipped);
@@ -195,32 +161,127 @@ Verdict read_step(Scan& s) {
   return e.block_on_intent(s.wall_key, *s.wall);
 }
 
+storage::RowIteratorOptions step_options(Scan& s) {
+  storage::RowIteratorOptions options;
+  options.span = s.step;
+  options.ts = s.locking() ? Timestamp::max() : s.e.read_ts;
+  options.uncertain_until = s.e.uncertainty;
+  options.uncertain = s.locking() ? nullptr : &s.output.uncertain;
+  options.reverse = s.request.reverse;
+  options.with_deleted = s.locking() || s.request.with_deleted;
+  if (s.locking()) options.deleted_after = s.e.read_ts;
+  return options;
+}
+
+size_t rows_of_step(const Scan& s) {
+  return s.e.may_yield ? s.e.context.limits().scan_yield_rows : SIZE_MAX;
+}
+
+// For a scan that locks, or that may meet its own runs.
+Verdict read_row_by_row(Scan& s) {
+  OwnRunsIterator it(s.e, s.e.view->rows(step_options(s)), s.step, s.request.reverse);
+  for (size_t rows = 0; it.valid() && !s.output.is_full() && rows < rows_of_step(s); it.next()) {
+    rows += storage::row_weight(it.value());
+    const Verdict v =
+        !s.locking() || it.own() ? s.give(it.key(), it.value(), it.ts()) : locked_row(s, it.key());
+    if (v == Verdict::kBlocked) stop_at(s, s.rest_from(it.key()), true);
+    if (v != Verdict::kDone) return v;
+  }
+  if (!it.status().ok()) return s.e.fail(it.status());
+  return end_step(s, it.valid() ? std::optional(Bytes(it.key())) : std::nullopt);
+}
+
+// Only after a first step, which has shown that the span is not short.
+bool wants_helper(const Scan& s) {
+  const uint64_t rows = s.request.rows_max == 0 ? limits::kScanRowsMax : s.request.rows_max;
+  return s.e.may_detach && s.progress.scanned != nullptr && !s.output.is_full() &&
+         !s.step.empty() && rows >= s.e.context.limits().detached_scan_rows;
+}
+
+Verdict read_on_helper(Scan& s) {
+  Progress& progress = s.progress;
+  // The wall may be gone when the helper ends, so its key is where the scan goes on.
+  std::optional<Bytes> wall_key = s.wall ? std::optional(s.wall_key) : std::nullopt;
+  progress.detached = s.e.context.engine().read_detached(
+      step_options(s), [output = progress.scanned, wall_key](storage::RowIterator& rows) {
+        ScanOutput::Stop stop = output->read(rows, SIZE_MAX);
+        if (!stop.next) stop.next = wall_key;
+        output->detached_stop = std::move(stop);
+      });
+  progress.awaits_helper = progress.detached == nullptr;
+  MARK_IF(progress.detached != nullptr, "range: a scan goes on on a helper thread");
+  if (!progress.awaits_helper || ++progress.steps <= kHelperWaitsMax) return Verdict::kYield;
+  return answer_before(s, progress.rest);
+}
+
+// kYield: the scan goes on in this step.
+Verdict take_from_helper(Scan& s) {
+  ScanOutput::Stop stop = std::move(*std::exchange(s.output.detached_stop, std::nullopt));
+  if (!stop.status.ok()) return s.e.fail(std::move(stop.status));
+  if (s.e.planted.has<"detached_uncertainty_lost">()) s.output.uncertain = Timestamp();
+  if (!stop.next) return Verdict::kDone;
+  if (!s.e.planted.has<"detached_rows_again">()) s.progress.rest = s.rest_from(*stop.next);
+  return s.output.is_full() ? answer_before(s, s.progress.rest) : Verdict::kYield;
+}
+
+Verdict read_step(Scan& s) {
+  Evaluation& e = s.e;
+  if (s.output.detached_stop) {
+    if (const Verdict v = take_from_helper(s); v != Verdict::kYield) return v;
+  }
+  if (Status found = find_wall(s); !found.ok()) return e.fail(std::move(found));
+  // Others' runs stand in the way only where they are about to be published.
+  if (const RunRecord* run = staged_run(e, s.progress.rest, e.uncertainty)) {
+    stop_at(s, s.progress.rest, true);
+    return block_on_run(e, run->first, *run);
+  }
+  if (s.locking() || has_own_runs(e, s.step)) return read_row_by_row(s);
+  const std::unique_ptr<storage::RowIterator> rows = e.view->rows(step_options(s));
+  if (rows->valid() && wants_helper(s)) return read_on_helper(s);
+  ScanOutput::Stop stop = s.output.read(*rows, rows_of_step(s));
+  return stop.status.ok() ? end_step(s, stop.next) : e.fail(std::move(stop.status));
+}
+
 }  // namespace
 
 Verdict eval_scan(Evaluation& e, const ScanRequest& request, ScanResponse& out,
                   Progress& progress) {
+  std::optional<ScanOutput> first;  // most scans end in their first step
   if (!progress.begun) {
     progress.begun = true;
     progress.rest = request.span;
     out.rows.clear();
     out.resume.reset();
     out.summary.reset();
-    if (request.program && request.lock == LockMode::kNone) out.summary.emplace();
+    out.cuts.clear();
+    first.emplace(request, e.context.limits(), e.is_remote(), std::move(out.rows));
   }
-  auto bounded = [](uint64_t wanted, uint64_t most) {
-    return wanted == 0 ? most : std::min<uint64_t>(wanted, most);
-  };
-  Scan s{e,
-         request,
-         out,
-         progress,
-         bounded(request.rows_max, limits::kScanRowsMax),
-         bounded(request.bytes_max, limits::kScanBytesMax),
-         {},
-         {},
-         {}};
-  if (Status found = find_wall(s); !found.ok()) return e.fail(std::move(found));
-  return read_step(s);
+  Scan s{e, request, out, progress, first ? *first : *progress.scanned, {}, {}, {}};
+  const Verdict verdict = read_step(s);
+  if (verdict == Verdict::kDone) {
+    e.need.forward(s.output.uncertain);
+    s.output.finish(out);
+  } else if (first) {
+    progress.scanned = std::make_shared<ScanOutput>(std::move(*first));
+  }
+  return verdict;
+}
+
+runtime::Task<Status> await_next_step(ReplicaContext* context, Progress* progress,
+                                      runtime::CancelToken token) {
+  runtime::Executor& executor = *context->env().executor;
+  if (const std::shared_ptr<runtime::Event> done = std::exchange(progress->detached, nullptr)) {
+    runtime::Task<Status> reading = done->wait(token);
+    co_return co_await reading;
+  }
+  if (std::exchange(progress->awaits_helper, false)) {
+    runtime::Task<void> waiting =
+        context->engine().wait_to_detach(token, executor.now() + kHelperWait);
+    co_await waiting;
+    co_return token.status();
+  }
+  co_await runtime::yield(executor);
+  co_return Status();
 }
 
 }  // namespace quorate::range

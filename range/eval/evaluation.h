@@ -145,6 +145,7 @@ struct Evaluation {
   bool below_gc_threshold(Timestamp ts) const {
     return ts < context.gc_threshold() && !planted.has<"gc_threshold_unchecked">();
   }
+  bool is_remote() const { return txn.coordinator != context.node(); }
   bool look_for_intents() const { return state.intents > 0 || state.intents_uncertain; }
   Verdict fail(Status s) {
     error = std::move(s);
@@ -195,6 +196,10 @@ Verdict prove_unchanged(Evaluation& e, const std::vector<ReadSpan>& reads, Times
 
 Verdict eval_get(Evaluation& e, const GetView& request, GetResponse& out);
 Verdict eval_scan(Evaluation& e, const ScanRequest& request, ScanResponse& out, Progress& progress);
+// After kYield: lets others run, or waits for the helper thread that does a scan's step. After an
+// error, which is the token's reason, the read must not go on.
+runtime::Task<Status> await_next_step(ReplicaContext* context, Progress* progress,
+                                      runtime::CancelToken token);
 Verdict eval_refresh(Evaluation& e, const RefreshRequest& request, RefreshResponse& out,
                      Progress& progress);
 Verdict eval_close(Evaluation& e, const CloseRequest& request, CloseResponse& out);

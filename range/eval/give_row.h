@@ -9,11 +9,14 @@ namespace quorate::range {
 
 // The copies of a large answer can't fail on their way to the statement, so it is refused here
 // (53200) if the node has no room for them.
-inline Verdict give_row(Evaluation& e, RowSet& rows, BytesView key, BytesView value, Timestamp ts) {
+inline bool has_room_for_row(const RowSet& rows, BytesView value) {
   constexpr size_t kStepBytes = 256u << 10;
   const size_t bytes = rows.bytes() + value.size();
-  if (bytes / kStepBytes != rows.bytes() / kStepBytes && !runtime::has_room_for_message(bytes))
-    return e.fail(out_of_memory());
+  return bytes / kStepBytes == rows.bytes() / kStepBytes || runtime::has_room_for_message(bytes);
+}
+
+inline Verdict give_row(Evaluation& e, RowSet& rows, BytesView key, BytesView value, Timestamp ts) {
+  if (!has_room_for_row(rows, value)) return e.fail(out_of_memory());
   rows.add(key, value, ts);
   return Verdict::kDone;
 }

@@ -2,158 +2,310 @@
 
 #include <algorithm>
 
+#include "base/mark.h"
+
 namespace quorate::range {
 namespace {
 
-// Keeps a scaled coefficient within 128 bits.
-constexpr uint32_t kScaleMax = 18;
+// On one node, a shorter value is copied faster than it is narrowed.
+constexpr size_t kNarrowedBytesLeast = 256;
+// Of the tests, the group columns and the aggregates, each.
+constexpr size_t kProgramListMax = 128;
 
-struct StoredNumber {
-  int64_t coefficient = 0;
-  uint32_t scale = 0;
+uint64_t lane_count(Lanes lanes) { return static_cast<uint64_t>(std::popcount(lanes)); }
 
-  __int128 at_scale(uint32_t wanted) const {
-    __int128 out = coefficient;
-    for (uint32_t s = scale; s < wanted; ++s) out *= 10;
-    return out;
+// Whether values of that type can be sent in that form.
+bool has_form(PageValues::Type type, ValueForm form) {
+  if (type == PageValues::Type::kNone) return true;
+  if (form == ValueForm::kBytes) return type == PageValues::Type::kString;
+  return form != ValueForm::kFloat && type == PageValues::Type::kNumber;
+}
+
+Lanes with_long_strings(const PageValues& values, Lanes among) {
+  Lanes out = 0;
+  if (values.type != PageValues::Type::kString) return out;
+  for_lanes(values.known(among), [&](size_t lane) {
+    if (values.strings[lane].size() > ProgramRunner::kKeptStringBytesMax) out |= lane_bit(lane);
+  });
+  return out;
+}
+
+// Of values that compare as equal the later one stays, as in SQL's min() and max().
+void keep_extreme(const PageValues& values, size_t lane, bool is_min, PartialValue& to) {
+  const bool is_string = values.type == PageValues::Type::kString;
+  const int order = is_string ? values.strings[lane].compare(to.bytes)
+                              : compare_numbers(values.numbers[lane], {to.coefficient, to.scale});
+  if (to.count++ > 0 && (is_min ? order > 0 : order < 0)) return;
+  if (is_string) {
+    to.bytes.assign(values.strings[lane]);
+  } else {
+    to.coefficient = values.numbers[lane].coefficient;
+    to.scale = values.numbers[lane].scale;
   }
-};
-
-// Nothing for NaN, infinities and coefficients above 63 bits.
-std::optional<StoredNumber> read_number(ValueForm form, BytesView in) {
-  const auto byte = [in](size_t i) -> uint64_t { return static_cast<uint8_t>(in[i]); };
-  if (form == ValueForm::kBytes || in.empty() || in.size() > 10) return std::nullopt;
-  uint64_t bits = 0;
-  if (form == ValueForm::kInteger) {
-    for (size_t i = 0; i < in.size(); ++i) bits |= (byte(i) & 0x7f) << (7 * i);
-    return StoredNumber{static_cast<int64_t>((bits >> 1) ^ -(bits & 1)), 0};  // zigzag
-  }
-  if (in.size() < 2 || byte(0) > 1 || byte(1) > kScaleMax) return std::nullopt;
-  for (size_t i = 2; i < in.size(); ++i) bits |= byte(i) << (8 * (i - 2));
-  const auto magnitude = static_cast<int64_t>(bits);
-  if (magnitude < 0) return std::nullopt;
-  return StoredNumber{byte(0) == 0 ? magnitude : -magnitude, static_cast<uint32_t>(byte(1))};
-}
-
-uint32_t order_bit(const auto& a, const auto& b) {
-  return a < b ? ColumnTest::kLess : a == b ? ColumnTest::kEqual : ColumnTest::kGreater;
-}
-
-std::optional<uint32_t> compare_stored(ValueForm form, BytesView a, BytesView b) {
-  if (form == ValueForm::kBytes) return order_bit(a.compare(b), 0);
-  const std::optional<StoredNumber> x = read_number(form, a), y = read_number(form, b);
-  if (!x || !y) return std::nullopt;
-  return order_bit(x->at_scale(y->scale), y->at_scale(x->scale));
-}
-
-// False for a column that was added after the row was written: only SQL knows its value.
-bool read_slot(const RowView& row, uint32_t slot, BytesView* out) {
-  return slot < row.count && row.bytes(slot, out);
-}
-
-// Nothing where the row cannot be decided here.
-std::optional<bool> passes_test(const RowView& row, const ColumnTest& test) {
-  BytesView stored;
-  if (!read_slot(row, test.slot, &stored)) return std::nullopt;
-  if (row.is_null(test.slot)) return (test.accepts & ColumnTest::kNull) != 0;
-  for (const Bytes& value : test.values) {
-    const std::optional<uint32_t> order = compare_stored(test.form, stored, value);
-    if (!order) return std::nullopt;
-    if ((test.accepts & *order) != 0) return true;
-  }
-  return false;
 }
 
 }  // namespace
 
-bool fails_a_test(const std::vector<ColumnTest>& tests, BytesView value) {
-  RowView row;
-  if (tests.empty() || !row.parse(value)) return false;
-  return std::ranges::any_of(
-      tests, [&row](const ColumnTest& test) { return !passes_test(row, test).value_or(true); });
-}
-
-ProgramRunner::ProgramRunner(const ScanProgram& program, ScanSummary& summary)
-    : program_(program),
-      summary_(summary),
-      only_counts_(program.tests.empty() && program.group_slots.empty() &&
-                   program.aggregates.size() == 1 &&
-                   program.aggregates[0].function == PartialFunction::kCountRows) {
-  for (size_t i = 0; i < summary.groups.size(); ++i) groups_.emplace(summary.groups[i].key, i);
-}
-
-bool ProgramRunner::consume(BytesView value) {
-  if (only_counts_ && !summary_.groups.empty()) {
-    ++summary_.groups[0].values[0].count;
-    ++summary_.aggregated;
-    return true;
+Lanes rows_failing(const std::vector<ColumnTest>& tests, std::span<const storage::RowRef> rows) {
+  const Lanes all = first_lanes(rows.size());
+  Lanes open = all;
+  if (tests.empty() || rows.empty()) return 0;
+  PageEvaluator evaluator;
+  evaluator.begin_page(rows);
+  for (size_t i = 0; i < tests.size() && open != 0; ++i) {
+    const PageValues& values = evaluator.evaluate(evaluator.add_test(tests[i]), open);
+    open = values.true_in(open) | (values.unknown & open);
   }
-  if (!row_.parse(value)) row_ = RowView();  // an index entry: it can only be counted
-  for (const ColumnTest& test : program_.tests) {
-    const std::optional<bool> passes = passes_test(row_, test);
-    if (!passes) return false;
-    if (*passes) continue;
-    ++summary_.removed;
-    return true;
-  }
-  return program_.aggregates_rows() && make_key() && aggregate();
+  return all & ~open;
 }
 
-bool ProgramRunner::make_key() {
-  key_.clear();
-  for (const uint32_t slot : program_.group_slots) {
-    BytesView stored;
-    if (!read_slot(row_, slot, &stored)) return false;
-    if (key_.size() + 1 + stored.size() > kGroupKeyBytesMax) return false;
-    key_.push_back(static_cast<char>(row_.is_null(slot) ? 0 : stored.size() + 1));
-    key_.append(stored);
+ProgramRunner::ProgramRunner(const ScanProgram& program, Answer answer, bool is_remote)
+    : answer_(answer),
+      is_remote_(is_remote),
+      omits_keys_(program.unused_keys && answer == Answer::kOfScan),
+      unused_slots_(program.unused_slots) {
+  if (program.tests.size() > kProgramListMax) return;
+  for (const ColumnTest& test : program.tests) tests_.push_back(evaluator_.add_test(test));
+  if (program.aggregates_rows()) {
+    aggregates_rows_ = compile_aggregates(program);
+  } else if (const auto& first = program.first_rows; first && first->count > 0) {
+    const PageEvaluator::NodeId node = evaluator_.add(first->key);
+    if (evaluator_.type_of(node) != PageValues::Type::kTruth)
+      order_ = Order{node, first->count, first->descending, first->nulls_first};
   }
-  return true;
 }
 
-bool ProgramRunner::add(const PartialAggregate& aggregate, PartialValue* to) const {
+// False if they are malformed.
+bool ProgramRunner::compile_aggregates(const ScanProgram& program) {
   using enum PartialFunction;
-  BytesView stored;
-  if (aggregate.function != kCountRows) {
-    if (!read_slot(row_, aggregate.slot, &stored)) return false;
-    if (row_.is_null(aggregate.slot)) return true;
-  }
-  const bool first = to->count++ == 0;
-  if (aggregate.function == kCountRows || aggregate.function == kCount) return true;
-  const std::optional<StoredNumber> number = read_number(aggregate.form, stored);
-  if (!number || (!first && number->scale != to->scale)) return false;
-  to->scale = number->scale;
-  if (aggregate.function == kSum)
-    return !__builtin_add_overflow(to->coefficient, number->coefficient, &to->coefficient);
-  if (first || (number->coefficient < to->coefficient) == (aggregate.function == kMin))
-    to->coefficient = number->coefficient;
-  return true;
-}
-
-PartialGroup* ProgramRunner::find_group() {
-  if (key_.empty() && !summary_.groups.empty()) return summary_.groups.data();
-  const auto found = groups_.find(key_);
-  return found == groups_.end() ? nullptr : &summary_.groups[found->second];
-}
-
-// Works on a copy, so that a row counts in all aggregates or in none.
-bool ProgramRunner::aggregate() {
-  PartialGroup* group = find_group();
-  if (group != nullptr)
-    values_ = group->values;
-  else if (groups_.size() < kGroupsMax)
-    values_.assign(program_.aggregates.size(), PartialValue());
-  else
+  if (program.group_slots.size() + program.group_keys.size() > kProgramListMax ||
+      program.aggregates.size() > kProgramListMax)
     return false;
-  for (size_t i = 0; i < values_.size(); ++i)
-    if (!add(program_.aggregates[i], &values_[i])) return false;
-  if (group == nullptr) {
-    groups_.emplace(key_, summary_.groups.size());
-    group = &summary_.groups.emplace_back(PartialGroup{key_, {}});
+  for (const uint32_t slot : program.group_slots)
+    group_columns_.push_back({evaluator_.add_slot(slot, ValueForm::kBytes), ValueForm::kBytes});
+  for (const GroupKey& key : program.group_keys) {
+    group_columns_.push_back({evaluator_.add(key.value), key.form});
+    if (!has_form(evaluator_.type_of(group_columns_.back().node), key.form)) return false;
   }
-  group->values.swap(values_);
-  ++summary_.aggregated;
+  for (const PartialAggregate& a : program.aggregates) {
+    Aggregate& out = aggregates_.emplace_back();
+    out.function = a.function;
+    out.form = a.form;
+    if (a.function == kCountRows) continue;
+    out.node =
+        a.argument.empty() ? evaluator_.add_slot(a.slot, a.form) : evaluator_.add(a.argument);
+    if (a.function == kCount) continue;
+    if (!has_form(evaluator_.type_of(out.node), a.form)) return false;
+    if (a.function == kSum && a.form == ValueForm::kBytes) return false;
+  }
   return true;
+}
+
+void ProgramRunner::run(std::span<const storage::RowRef> rows, Lanes present, RowSet& out) {
+  evaluator_.begin_page(rows);
+  Lanes passed = present, returned = 0;
+  for (size_t i = 0; i < tests_.size() && passed != 0; ++i) {
+    const PageValues& values = evaluator_.evaluate(tests_[i], passed);
+    returned |= values.unknown & passed;
+    passed = values.true_in(passed);
+  }
+  MARK_IF(returned != 0, "range: a program returns a row that it cannot decide");
+  summary_.removed += lane_count(present & ~passed & ~returned);
+  Lanes ranked = 0;
+  if (passed != 0 && aggregates_rows_) passed &= ~aggregate(passed);
+  if (passed != 0 && order_) passed &= ~outrank(passed, &ranked);
+  returned |= passed;
+  for_lanes(answer_ == Answer::kOfGet ? first_lanes(rows.size()) : returned, [&](size_t lane) {
+    if ((returned & lane_bit(lane)) == 0) return out.add_absent(rows[lane].key, rows[lane].ts);
+    if ((ranked & lane_bit(lane)) != 0) ranks_.emplace_back(rank_of(lane)).row = out.size();
+    add_row(rows[lane], out);
+  });
+  // Each time the answer has doubled, so that a row is copied twice on the average.
+  if (order_ && answer_ == Answer::kOfScan && out.size() >= 2 * rows_when_dropped_ + kPageRows)
+    drop_outranked(out);
+}
+
+void ProgramRunner::add_row(const storage::RowRef& row, RowSet& out) {
+  const bool narrows = unused_slots_ != 0 &&
+                       (is_remote_ || row.value.size() >= kNarrowedBytesLeast) &&
+                       narrow_row(row.value, unused_slots_, &narrowed_);
+  out.add(omits_keys_ ? BytesView() : row.key, narrows ? narrowed_ : row.value, row.ts);
+}
+
+ScanSummary ProgramRunner::finish(RowSet& out) {
+  if (order_) drop_outranked(out);
+  return std::move(summary_);
+}
+
+// --- aggregates ---
+
+// A row counts in all aggregates or in none, so all that could keep it out is looked at first.
+Lanes ProgramRunner::aggregate(Lanes passed) {
+  if (summary_.groups.size() >= 2 * kGroupsMax) return 0;  // by restart_sum()
+  uint32_t groups[kPageRows];
+  const Lanes rows = find_groups(aggregatable(passed), groups);
+  if (rows == 0) return 0;
+  for (size_t a = 0; a < aggregates_.size(); ++a) add_values(a, rows, groups);
+  summary_.aggregated += lane_count(rows);
+  return rows;
+}
+
+Lanes ProgramRunner::aggregatable(Lanes passed) {
+  for (const Aggregate& a : aggregates_) {
+    if (a.function == PartialFunction::kCountRows) continue;
+    const PageValues& values = evaluator_.evaluate(a.node, passed);
+    passed &= ~values.unknown;
+    if (a.function != PartialFunction::kCount) passed &= ~with_long_strings(values, passed);
+  }
+  return passed;
+}
+
+uint32_t ProgramRunner::add_group(BytesView key) {
+  summary_.groups.push_back({Bytes(key), std::vector<PartialValue>(aggregates_.size())});
+  summary_bytes_ += sizeof(PartialGroup) + key.size() + aggregates_.size() * sizeof(PartialValue);
+  return static_cast<uint32_t>(summary_.groups.size() - 1);
+}
+
+// Gives the rows that have a group, and sets its position for each.
+Lanes ProgramRunner::find_groups(Lanes passed, uint32_t* groups) {
+  if (group_columns_.empty()) {
+    if (passed != 0 && summary_.groups.empty()) add_group({});
+    std::fill_n(groups, kPageRows, 0);
+    return passed;
+  }
+  const PageValues* columns[kProgramListMax];
+  for (size_t c = 0; c < group_columns_.size(); ++c) {
+    columns[c] = &evaluator_.evaluate(group_columns_[c].node, passed);
+    passed &= ~columns[c]->unknown;
+  }
+  for_lanes(passed, [&](size_t lane) {
+    char key[kGroupKeyBytesMax], number[10];
+    size_t size = 0;
+    for (size_t c = 0; c < group_columns_.size(); ++c) {
+      const PageValues& values = *columns[c];
+      const bool is_null = (values.null & lane_bit(lane)) != 0;
+      const ValueForm form = group_columns_[c].form;
+      const BytesView value =
+          is_null ? BytesView()
+          : form == ValueForm::kBytes
+              ? values.strings[lane]
+              : BytesView(number, write_stored_number(form, values.numbers[lane], number));
+      if (size + 1 + value.size() > sizeof key) {
+        passed &= ~lane_bit(lane);
+        return;
+      }
+      key[size++] = static_cast<char>(is_null ? 0 : value.size() + 1);
+      size += value.copy(key + size, value.size());
+    }
+    if (const auto found = groups_.find(absl::string_view(key, size)); found != groups_.end())
+      groups[lane] = found->second;
+    else if (groups_.size() < kGroupsMax)
+      groups[lane] = groups_[Bytes(key, size)] = add_group({key, size});
+    else
+      passed &= ~lane_bit(lane);
+  });
+  return passed;
+}
+
+void ProgramRunner::add_values(size_t aggregate, Lanes rows, const uint32_t* groups) {
+  using enum PartialFunction;
+  const Aggregate& a = aggregates_[aggregate];
+  const auto value_for = [&](size_t lane) -> PartialValue& {
+    return summary_.groups[groups[lane]].values[aggregate];
+  };
+  const PageValues* values =
+      a.function == kCountRows ? nullptr : &evaluator_.evaluate(a.node, rows);
+  if (values != nullptr) rows = values->known(rows);
+  if (a.function == kCountRows || a.function == kCount) {
+    if (group_columns_.empty())
+      summary_.groups[0].values[aggregate].count += lane_count(rows);
+    else
+      for_lanes(rows, [&](size_t lane) { ++value_for(lane).count; });
+  } else if (a.function == kSum) {
+    for_lanes(rows, [&](size_t lane) {
+      StoredNumber sum = values->numbers[lane];
+      if (const PartialValue& old = value_for(lane);
+          !add_numbers({old.coefficient, old.scale}, sum, &sum))
+        restart_sum(groups[lane], aggregate);
+      PartialValue& to = value_for(lane);
+      ++to.count;
+      to.coefficient = sum.coefficient;
+      to.scale = sum.scale;
+    });
+  } else {
+    for_lanes(rows, [&](size_t lane) {
+      PartialValue& to = value_for(lane);
+      const size_t before = to.bytes.size();
+      keep_extreme(*values, lane, a.function == kMin, to);
+      summary_bytes_ += to.bytes.size() - before;
+    });
+  }
+}
+
+// A sum that would overflow goes into a group of its own, with the same key.
+void ProgramRunner::restart_sum(uint32_t group, size_t aggregate) {
+  MARK("range: a partial sum would overflow");
+  const uint32_t closed = add_group(summary_.groups[group].key);
+  std::swap(summary_.groups[closed].values[aggregate], summary_.groups[group].values[aggregate]);
+}
+
+// --- the first rows of an order ---
+
+ProgramRunner::Rank ProgramRunner::rank_of(size_t lane) {
+  const PageValues& values = evaluator_.evaluate(order_->node, lane_bit(lane));
+  Rank rank;
+  rank.is_null = (values.null & lane_bit(lane)) != 0;
+  if (rank.is_null) return rank;
+  if (values.type == PageValues::Type::kString)
+    rank.string = values.strings[lane];
+  else
+    rank.number = values.numbers[lane];
+  return rank;
+}
+
+bool ProgramRunner::ranks_before(const Rank& a, const Rank& b) const {
+  if (a.is_null || b.is_null) return a.is_null != b.is_null && a.is_null == order_->nulls_first;
+  int order = compare_numbers(a.number, b.number);
+  if (order == 0) order = a.string.compare(b.string);
+  return order_->descending ? order > 0 : order < 0;
+}
+
+Lanes ProgramRunner::outrank(Lanes passed, Lanes* ranked) {
+  const PageValues& values = evaluator_.evaluate(order_->node, passed);
+  *ranked = passed & ~values.unknown & ~with_long_strings(values, passed);
+  Lanes late = 0;
+  for_lanes(last_rank_ ? *ranked : 0, [&](size_t lane) {
+    if (ranks_before(*last_rank_, rank_of(lane))) late |= lane_bit(lane);
+  });
+  summary_.outranked += lane_count(late);
+  return late;
+}
+
+void ProgramRunner::drop_outranked(RowSet& out) {
+  if (ranks_.size() <= order_->count) return;
+  const auto before = [this](const Rank& a, const Rank& b) { return ranks_before(a, b); };
+  const auto last = ranks_.begin() + static_cast<ptrdiff_t>(order_->count - 1);
+  std::nth_element(ranks_.begin(), last, ranks_.end(), before);
+  last_rank_ = *last;
+  std::vector<bool> dropped(out.size());
+  summary_.outranked += std::erase_if(ranks_, [&](const Rank& rank) {
+    const bool is_late = before(*last_rank_, rank);
+    dropped[rank.row] = is_late;
+    return is_late;
+  });
+  MARK("range: rows after the first of an order are dropped");
+  RowSet kept;
+  std::vector<size_t> places(out.size());
+  for (size_t i = 0; i < out.size(); ++i) {
+    places[i] = kept.size();
+    if (out.present(i) && !dropped[i])
+      kept.add(out.key(i), out.value(i), out.ts(i));
+    else if (answer_ == Answer::kOfGet)
+      kept.add_absent(out.key(i), out.ts(i));
+  }
+  for (Rank& rank : ranks_) rank.row = places[rank.row];
+  out = std::move(kept);
+  rows_when_dropped_ = out.size();
 }
 
 }  // namespace quorate::range

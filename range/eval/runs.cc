@@ -61,6 +61,15 @@ Verdict block_on_run(Evaluation& e, BytesView key, const RunRecord& run) {
   return Verdict::kBlocked;
 }
 
+bool has_own_runs(const Evaluation& e, const KeySpan& span) {
+  if (e.state.runs.empty()) return false;
+  for (const auto& [stored, run] : e.state.runs.from(span.start)) {
+    if (!span.end.empty() && run.first >= span.end) break;
+    if (run.txn == e.txn.id && run.overlaps(span)) return true;
+  }
+  return false;
+}
+
 OwnRunsIterator::OwnRunsIterator(Evaluation& e, std::unique_ptr<storage::RowIterator> rows,
                                  const KeySpan& span, bool reverse)
     : e_(e), rows_(std::move(rows)), span_(span), reverse_(reverse) {

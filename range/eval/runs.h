@@ -13,6 +13,7 @@ Result<storage::RunReader> open_run(Evaluation& e, BytesView stored_key);
 // The row of the transaction's own runs that a read of it sees, the latest: nullopt where none has
 // the key. `all`: as it will be, not only what the present statement may see.
 Result<std::optional<storage::RunRow>> own_run_row(Evaluation& e, BytesView key, bool all = false);
+bool has_own_runs(const Evaluation& e, const KeySpan& span);
 // Another transaction's run with a row of this key: writers wait for it.
 Result<const RunRecord*> foreign_run_row(Evaluation& e, BytesView key);
 // Another transaction's run that is to be published at or below `ts` and may hold a row of the

@@ -38,7 +38,7 @@ struct ServedBatch {
              .planted = lease.planted,
              .txn = request.txn},
         claim(lease) {
-    eval.may_yield = !admission.writes();
+    eval.may_yield = eval.may_detach = !admission.writes();
   }
   ServedBatch(const ServedBatch&) = delete;
 
@@ -198,8 +198,11 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
     if (verdict == Verdict::kYield) {
       MARK("range: a long read lets others run");
       if (!changes) ++load_.yields;
-      co_await runtime::yield(lease_.executor);
-      continue;
+      Task<Status> pause = await_next_step(&lease_.context, &batch.progress, token);
+      Status paused = co_await pause;
+      if (paused.ok()) continue;
+      answer_error(batch, std::move(paused));
+      break;
     }
     batch.trace.blocked();
     Status waited = co_await wait_out(batch, token);

@@ -56,7 +56,8 @@ runtime::Task<std::optional<BatchResponse>> FollowerReads::serve(const BatchRequ
       verdict = rests ? Verdict::kYield : read_step(*replica, *batch, progress, out);
     }
     if (verdict == Verdict::kYield) {
-      co_await runtime::yield(executor_);
+      runtime::Task<Status> pause = await_next_step(replica, &progress, {});
+      (void)co_await pause;
       continue;
     }
     if (out.error.code() == StatusCode::kCorruption) {
@@ -107,6 +108,7 @@ Verdict FollowerReads::read_step(Replica& replica, const BatchRequest& batch, Pr
                .read_ts = batch.txn.read_ts,
                .uncertainty = batch.txn.read_ts,
                .may_yield = true};
+  e.may_detach = true;
   const std::unique_ptr<storage::ReadView> view = store_.engine().view();
   e.view = view.get();
   Verdict verdict;

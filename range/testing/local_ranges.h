@@ -91,7 +91,7 @@ class LocalReplica : public ReplicaContext {
   runtime::Hlc& clock_;
   MemoryEngine& engine_;
   WrittenKeys& written_;
-  const RangeLimits limits_;
+  const RangeLimits limits_ = {.detached_scan_rows = SIZE_MAX};  // its engine has no helpers
   runtime::WaitList turn_;
   uint64_t next_ticket_ = 0, next_apply_ = 0;
   uint64_t fail_below_ = 0;

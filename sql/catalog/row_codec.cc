@@ -30,6 +30,7 @@
 
 #include "base/limits.h"
 #include "base/work_meter.h"
+#include "range/interleaving.h"
 #include "range/row_view.h"
 #include "sql/catalog/expression_text.h"
 #include "sql/catalog/extent_index.h"
@@ -85,6 +86,25 @@ struct StoredSlot {
   bool missing_unknown = false;  // it names a type that is gone (missing_value.h)
   Datum missing;
 };
+
+// Appends the path of range/scan_program.h. False at a column whose bytes a leaseholder does not know.
+bool add_key_path(std::span<const KeyColumn> columns, Bytes* path) {
+  for (const KeyColumn& c : columns) {
+    const Oid type = stored_as(c.type.oid);
+    const Rep rep = type_info(type).rep;
+    char kind = rep == Rep::kBool ? range::kByteField : range::kWordField;
+    if (type == oid::kNumeric) {
+      kind = range::kDecimalField;
+    } else if (rep == Rep::kBytes) {
+      const bool is_plain = type == oid::kText || type == oid::kVarchar || type == oid::kBpchar ||
+                            type == oid::kBytea || type == oid::kUuid || is_enum(type);
+      if (!is_plain || c.type.order != nullptr) return false;
+      kind = range::kStringField;
+    }
+    path->push_back(c.descending ? static_cast<char>(kind - 'a' + 'A') : kind);
+  }
+  return true;
+}
 
 uint8_t width_code(size_t bytes) { return bytes <= 0xff ? 0 : bytes <= 0xffff ? 1 : 2; }
 
@@ -307,6 +327,34 @@ class RowCodecImpl final : public RowCodec {
       if (p == kNowhere || !indexes_[0].columns[p].exact) return false;
     }
     return true;
+  }
+
+  std::optional<range::ScanStep> scan_step(size_t index, uint32_t position) const override {
+    using enum range::ScanStepKind;
+    const IndexLayout &layout = indexes_[index], &primary = indexes_[0];
+    if (layout.extents || position >= row_width()) return std::nullopt;
+    if (index == 0 && slots_[position].slot != kNowhere)
+      return range::ScanStep{.kind = kSlot, .number = slots_[position].slot};
+    if (index != 0 && layout.in_value[position]) {
+      const auto field = std::ranges::find(layout.extra, position, &KeyColumn::position);
+      return range::ScanStep{.kind = kEntryField,
+                             .arity = layout.unique ? 1u : 0u,
+                             .number = static_cast<uint64_t>(field - layout.extra.begin())};
+    }
+    const bool is_own = layout.ordinal[position] != kNowhere;
+    const IndexLayout& holder = is_own ? layout : primary;
+    const uint32_t ordinal = holder.ordinal[position];
+    if (ordinal == kNowhere || !holder.columns[ordinal].exact) return std::nullopt;
+    range::ScanStep step{.kind = kRowKeyField};
+    if (is_own || !layout.unique) {
+      // An interleaved table's keys are stored in another order.
+      if (range::keys::in_index_form(layout.prefix)) return std::nullopt;
+      step = {.kind = kKeyField, .number = layout.prefix.size()};
+      if (!is_own && !add_key_path(layout.columns, &step.bytes)) return std::nullopt;
+    }
+    if (!add_key_path(std::span(holder.columns).first(ordinal + 1), &step.bytes))
+      return std::nullopt;
+    return step;
   }
 
   std::string describe_key(size_t index, BytesView key, BytesView value,

@@ -4,6 +4,7 @@
 #include "base/mark.h"
 #include "sql/exec/look_ahead.h"
 #include "sql/exec/operator.h"
+#include "sql/exec/pushdown.h"
 #include "sql/plan/nodes/compute.h"
 #include "sql/plan/nodes/scan.h"
 #include "sql/plan/partition_tree.h"
@@ -28,6 +29,7 @@ class Append : public OperatorOf<AppendNode> {
   runtime::Task<Status> open() override {
     for (const Input& input : inputs_) unaccount(input.bytes);
     inputs_.clear();
+    first_rows_.reset();
     heap_.clear();
     started_ = 0;
     held_error_ = Status();
@@ -48,6 +50,9 @@ class Append : public OperatorOf<AppendNode> {
     }
     co_return Status();
   }
+
+  void send_partials_to(PartialSink* sink) override { sink_ = sink; }
+  void keep_first(const SortKey& key, uint64_t rows) override { first_rows_ = {key, rows}; }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
@@ -78,6 +83,24 @@ class Append : public OperatorOf<AppendNode> {
     size_t at = 0, bytes = 0;
   };
 
+  runtime::Task<Status> open_child(size_t child, Operator* scan, PartialSink* sink) {
+    if (sink != nullptr) scan->send_partials_to(sink);
+    CO_RETURN_IF_ERROR(co_await scan->open());
+    if (!first_rows_) co_return Status();
+    SortKey key = first_rows_->first;
+    key.slot = step_.children[child].slots[key.slot];
+    if (key.slot != PartitionLeaf::kNone) scan->keep_first(key, first_rows_->second);
+    co_return Status();
+  }
+
+  runtime::Task<Status> rehearse_child(ExecContext* rehearsal, size_t child) {
+    IgnoredPartials partials;
+    const OperatorPtr scan = make_operator(*node_.children[child], *rehearsal, base_.outer);
+    CO_RETURN_IF_ERROR(
+        co_await open_child(child, scan.get(), sink_ != nullptr ? &partials : nullptr));
+    co_return co_await rehearse_rows(scan.get());
+  }
+
   runtime::Task<Status> read(Input* input, RowBatch* out) {
     constexpr uint64_t kLikelyPartitions = 64;  // where the caller may stop early
     const auto number = static_cast<size_t>(input - inputs_.data());
@@ -86,7 +109,7 @@ class Append : public OperatorOf<AppendNode> {
     if (!input->scan) {
       if (tired(RowBatch::kRows)) CO_RETURN_IF_ERROR(co_await breathe());
       input->scan = make_operator(*node_.children[input->child], context_, base_.outer);
-      CO_RETURN_IF_ERROR(co_await input->scan->open());
+      CO_RETURN_IF_ERROR(co_await open_child(input->child, input->scan.get(), sink_));
     }
     CO_RETURN_IF_ERROR(co_await input->scan->next(&batch_));
     if (batch_.rows() == 0) input->scan.reset();
@@ -174,6 +197,8 @@ class Append : public OperatorOf<AppendNode> {
 
   const AppendStep& step_ = *node_.append;
   std::vector<Input> inputs_;
+  PartialSink* sink_ = nullptr;
+  std::optional<std::pair<SortKey, uint64_t>> first_rows_;  // see keep_first()
   bool merges_ = false;
   size_t started_ = 0;
   std::vector<Input*> heap_;
@@ -182,8 +207,7 @@ class Append : public OperatorOf<AppendNode> {
   uint64_t wanted_ = UINT64_MAX;
   Status held_error_;
   Foresight later_inputs_{context_, [this](ExecContext* rehearsal, size_t input) {
-                            return rehearse_plan(
-                                rehearsal, node_.children[inputs_[input].child].get(), base_.outer);
+                            return rehearse_child(rehearsal, inputs_[input].child);
                           }};
 };
 

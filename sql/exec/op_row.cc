@@ -50,11 +50,11 @@ class Filter : public OperatorOf<FilterNode> {
     return input_->open();
   }
   void send_partials_to(PartialSink* sink) override { input_->send_partials_to(sink); }
-  // Any other condition may fail, or have an effect, on a row that is left out.
   void skip_beyond(const SortKey& key, const Datum& last) override {
-    const auto* scan = node_.children[0]->get_if<TableScanNode>();
-    if (scan != nullptr && scan->pushdown && scan->pushdown->whole_filter == &node_)
-      input_->skip_beyond(key, last);
+    if (is_pushed_down()) input_->skip_beyond(key, last);
+  }
+  void keep_first(const SortKey& key, uint64_t rows) override {
+    if (is_pushed_down()) input_->keep_first(key, rows);
   }
   void want(uint64_t rows) override {
     rows_max_ = rows_to_compute(node_.exprs, rows);
@@ -106,6 +106,12 @@ class Filter : public OperatorOf<FilterNode> {
   }
 
  private:
+  // Any other condition may fail, or have an effect, on a row that is left out.
+  bool is_pushed_down() const {
+    const auto* scan = node_.children[0]->get_if<TableScanNode>();
+    return scan != nullptr && scan->pushdown && scan->pushdown->whole_filter == &node_;
+  }
+
   // Whether the row's right_keys equal one of the node's keys (sql/plan/plan_system.cc).
   Result<bool> is_listed(Frame f) {
     std::vector<Datum> values(node_.key_types.size());
@@ -169,6 +175,17 @@ class OneTimeFilter : public OperatorOf<FilterNode> {
   bool holds_ = false;
 };
 
+// Nothing if the node computes anything, which might fail on a row that is left out.
+std::optional<SortKey> key_of_input(const ProjectNode& node, const SortKey& key) {
+  SortKey below = key;
+  for (uint32_t i = 0; i < node.exprs.size(); ++i) {
+    const std::optional<uint32_t> slot = node.exprs[i].plain_slot();
+    if (!slot) return std::nullopt;
+    if (i == key.slot) below.slot = *slot;
+  }
+  return below;
+}
+
 // Values of a batch's short strings stand in the input batch, which is replaced only with the
 // output.
 class Project : public OperatorOf<ProjectNode> {
@@ -188,13 +205,10 @@ class Project : public OperatorOf<ProjectNode> {
   void skip(uint64_t rows) override { input_->skip(rows); }
   runtime::Task<Status> read_ahead() override { return input_->read_ahead(); }
   void skip_beyond(const SortKey& key, const Datum& last) override {
-    SortKey below = key;
-    for (uint32_t i = 0; i < node_.exprs.size(); ++i) {
-      const std::optional<uint32_t> slot = node_.exprs[i].plain_slot();
-      if (!slot) return;
-      if (i == key.slot) below.slot = *slot;
-    }
-    input_->skip_beyond(below, last);
+    if (const auto below = key_of_input(node_, key)) input_->skip_beyond(*below, last);
+  }
+  void keep_first(const SortKey& key, uint64_t rows) override {
+    if (const auto below = key_of_input(node_, key)) input_->keep_first(*below, rows);
   }
 
   runtime::Task<Status> next(RowBatch* out) override {

@@ -8,20 +8,20 @@
 #include "sql/exec/extent_search.h"
 #include "sql/exec/gin_search.h"
 #include "sql/exec/index_span.h"
+#include "sql/exec/leaseholder_work.h"
 #include "sql/exec/look_ahead.h"
 #include "sql/exec/operator.h"
-#include "sql/exec/pushdown.h"
 #include "sql/exec/row_locks.h"
+#include "sql/exec/scan_pieces.h"
 #include "sql/exec/small_batches.h"
 #include "sql/plan/nodes/scan.h"
-#include "sql/plan/pushdown.h"
 
 namespace quorate::sql {
 namespace {
 
 constexpr uint64_t kFirstChunk = 256;
-constexpr size_t kChunkCost = 16;  // in rows
-constexpr size_t kManyGroups = 100;
+constexpr size_t kChunkCost = 16;         // in rows
+constexpr size_t kProgramKeysLeast = 16;  // of a fetch in place
 
 // Reads a part of an index in chunks, and the rows behind it where the index does not hold all.
 class TableScan : public OperatorOf<TableScanNode> {
@@ -31,7 +31,8 @@ class TableScan : public OperatorOf<TableScanNode> {
   runtime::Task<Status> open() override {
     chunk_.reset();
     unfetched_.clear();
-    up_to_.reset();
+    pieces_.reset();
+    work_.open();
     position_ = skip_ = 0;
     Frame f = frame({});
     CO_RETURN_IF_ERROR(find_spans(f));
@@ -47,9 +48,10 @@ class TableScan : public OperatorOf<TableScanNode> {
     scan_.postpone = postpone_in(context_);
     scan_.stored = index_ == 0 ? node_.codec->stored_columns() : 0;
     goal_left_ = goal_rows(f);
+    is_small_ = goal_left_ == 0 && wants_small_batches(context_.client);
     chunk_rows_ = goal_left_ > 0 ? std::min<uint64_t>(goal_left_, limits::kScanRowsMax)
-                  : wants_small_batches(context_.client) ? 2
-                                                         : kFirstChunk;
+                  : is_small_    ? 2
+                                 : kFirstChunk;
     scratch_.assign(node_.codec->read_width(), Datum());
     co_return Status();
   }
@@ -76,13 +78,9 @@ class TableScan : public OperatorOf<TableScanNode> {
   }
 
   void skip(uint64_t rows) override { skip_ = rows; }
-  void send_partials_to(PartialSink* sink) override { sink_ = sink; }
-  void skip_beyond(const SortKey& key, const Datum& last) override {
-    if (index_ == 0 && !node_.table->partition_key) up_to_ = test_up_to(node_, key, last);
-    if (up_to_ && context_.client != nullptr &&
-        context_.client->planted.has<"top_scan_drops_ties">())
-      up_to_->accepts ^= range::ColumnTest::kEqual;
-  }
+  void send_partials_to(PartialSink* sink) override { work_.send_partials_to(sink); }
+  void skip_beyond(const SortKey& key, const Datum& last) override { work_.skip_beyond(key, last); }
+  void keep_first(const SortKey& key, uint64_t rows) override { work_.keep_first(key, rows); }
 
  private:
   // The few rows of many spans leave in one batch, so that a join above needs one round trip for all.
@@ -99,9 +97,8 @@ class TableScan : public OperatorOf<TableScanNode> {
     copy.scan_ = scan_;
     copy.scan_.postpone = postpone_in(*rehearsal);
     if (spans_ - span <= later_.size()) copy.scan_.span = later_[spans_ - span - 1];
-    copy.sink_ = sink_ != nullptr && sink_->takes_partials() ? &partials : nullptr;
-    copy.too_many_groups_ = too_many_groups_;
-    copy.up_to_ = up_to_;
+    copy.work_.imitate(work_, &partials);
+    copy.is_small_ = is_small_;
     copy.index_ = index_;
     copy.covered_ = covered_;
     copy.chunk_rows_ = chunk_rows_;
@@ -191,8 +188,10 @@ class TableScan : public OperatorOf<TableScanNode> {
     scan_.rows_max = chunk_rows_;
     scan_.lock = index_ == 0 ? scan_lock_mode(context_, node_) : range::LockMode::kNone;
     index_chunk_ = std::make_shared<range::RowSet>();
-    if (!context_.txn->try_scan(scan_, &scan_.span, index_chunk_.get()))
-      CO_RETURN_IF_ERROR(co_await request_chunk());
+    if (!try_chunk()) {
+      runtime::Task<Status> read = pieces_ ? take_piece() : request_chunk();
+      CO_RETURN_IF_ERROR(co_await read);
+    }
     count_scanned(context_, index_chunk_->size());
     span_ended_ = scan_.span.empty() && !later_.empty();
     if (scan_.span.empty())
@@ -211,49 +210,65 @@ class TableScan : public OperatorOf<TableScanNode> {
       CO_RETURN_IF_ERROR(node_.codec->primary_key_of(index_, index_chunk_->key(skipped + i),
                                                      index_chunk_->value(skipped + i), &keys[i]));
     }
-    if (try_fetch(keys)) co_return Status();
-    unfetched_ = std::move(keys);
-    fetch_rows_ = unfetched_.size();
-    co_return co_await fetch();
+    co_return co_await fetch_behind(std::move(keys));
   }
 
-  std::optional<range::ScanProgram> make_program() const {
-    std::optional<range::ScanProgram> program;
-    if (context_.client == nullptr || context_.skips_damaged_rows ||
-        scan_.lock != range::LockMode::kNone)
-      return program;
-    const bool aggregates = sink_ != nullptr && !too_many_groups_ && sink_->takes_partials();
-    if (node_.pushdown && (aggregates || !node_.pushdown->tests.empty()))
-      program = scan_program(node_, frame({}), aggregates);
-    if (up_to_) (program ? *program : program.emplace()).tests.push_back(*up_to_);
-    return program;
+  // Rows that will be locked as they are fetched are not filtered by their entries.
+  void prepare_scan(bool is_short) {
+    const LeaseholderWork::Read read{.index = index_, .gives_rows = covered_};
+    if (scan_lock_mode(context_, node_) != range::LockMode::kNone) return;
+    if (is_short) return work_.prepare_short(read, frame({}), &scan_);
+    work_.prepare(read, frame({}), &scan_);
+  }
+
+  bool try_chunk() {
+    // The simulator's tables are so small that it would hardly ever run a program.
+    if (pieces_ || chunk_rows_ > limits::kScanYieldRows || (is_small_ && chunk_rows_ > 2))
+      return false;
+    prepare_scan(true);
+    return context_.txn->try_scan(scan_, &scan_.span, index_chunk_.get());
+  }
+
+  // Under a LIMIT, reading ahead would only add conflicts.
+  bool wants_pieces() const {
+    return !node_.goal.limit.valid() && !node_.reverse && scan_.lock == range::LockMode::kNone &&
+           (work_.is_drained() || is_small_ || chunk_rows_ > kFirstChunk);
   }
 
   runtime::Task<Status> request_chunk() {
-    const std::optional<range::ScanProgram> program = make_program();
-    range::ScanSummary summary;
+    prepare_scan(false);
+    std::vector<txn::ScanCut> cuts;
     txn::ScanOptions options = scan_;
-    options.program = program ? &*program : nullptr;
-    options.summary = &summary;
+    options.cuts = wants_pieces() ? &cuts : nullptr;
     auto read = co_await scan_looking_ahead(&context_, std::move(options), &scan_.span);
     if (!read.ok()) co_return of_relation(read.status(), *node_.table);
     *index_chunk_ = std::move(*read);
-    too_many_groups_ |=
-        summary.groups.size() > kManyGroups && 4 * summary.aggregated < index_chunk_->size();
-    co_return program ? take_summary(summary) : Status();
+    if (!cuts.empty() && scan_.span.contains(cuts[0].key) && context_.rehearsal_of == nullptr) {
+      pieces_ = std::make_unique<ScanPieces>(context_, scan_.span, std::move(cuts),
+                                             work_.is_drained(), is_small_);
+    }
+    co_return scan_.summary != nullptr ? take_summary(*scan_.summary, index_chunk_->size())
+                                       : Status();
   }
 
-  Status take_summary(const range::ScanSummary& summary) {
-    count_scanned(context_, summary.rows());
+  runtime::Task<Status> take_piece() {
+    if (!pieces_->has_chunk()) {
+      prepare_scan(false);
+      CO_ASSIGN_OR_RETURN(const auto summaries, co_await pieces_->read_round(scan_));
+      for (const ScanPieces::Summary& done : summaries)
+        CO_RETURN_IF_ERROR(take_summary(done.summary, done.returned));
+    }
+    if (pieces_->has_chunk()) *index_chunk_ = pieces_->take_chunk();
+    if (!pieces_->is_done()) co_return Status();
+    pieces_.reset();
+    scan_.span = KeySpan::nothing();
+    co_return Status();
+  }
+
+  Status take_summary(const range::ScanSummary& summary, size_t returned) {
     count_use(0, summary.rows());
-    for (const range::PartialGroup& group : summary.groups)
-      RETURN_IF_ERROR(deliver_partial(node_, group, sink_));
-    if (!context_.instrument) return Status();
-    context_.counters[&node_].rows += summary.rows();
-    context_.counters[&node_].at_leaseholder += summary.rows();
-    if (const PlanNode* filter = node_.pushdown ? node_.pushdown->whole_filter : nullptr)
-      context_.counters[filter].rows += summary.aggregated;
-    return Status();
+    tired(summary.rows());
+    return work_.take(summary, returned);
   }
 
   runtime::Task<Status> search_chunk() {
@@ -268,10 +283,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     done_ = extents_ ? extents_->done() : keys.size() < chunk_rows_;
     chunk_rows_ = std::min(chunk_rows_ * 4, kFirstChunk);
     position_ = 0;
-    if (try_fetch(keys)) co_return Status();
-    unfetched_ = std::move(keys);
-    fetch_rows_ = unfetched_.size();
-    co_return co_await fetch();
+    co_return co_await fetch_behind(std::move(keys));
   }
 
   txn::ReadOptions fetch_options() const {
@@ -284,13 +296,28 @@ class TableScan : public OperatorOf<TableScanNode> {
     return get;
   }
 
-  bool try_fetch(const std::vector<Bytes>& keys) {
+  runtime::Task<Status> fetch_behind(std::vector<Bytes> keys) {
     chunk_ = keys.empty() ? nullptr : std::make_shared<range::RowSet>();
-    return keys.empty() || context_.txn->try_get(keys, fetch_options(), chunk_.get());
+    if (keys.empty()) co_return Status();
+    txn::ReadOptions get = fetch_options();
+    if (keys.size() < kProgramKeysLeast && !is_small_)
+      work_.prepare_short({.by_keys = true}, frame({}), &get);
+    else
+      work_.prepare({.by_keys = true}, frame({}), &get);
+    if (context_.txn->try_get(keys, get, chunk_.get())) co_return take_fetched(get);
+    unfetched_ = std::move(keys);
+    fetch_rows_ = unfetched_.size();
+    co_return co_await fetch();
+  }
+
+  Status take_fetched(const txn::ReadOptions& get) {
+    if (get.summary == nullptr) return Status();
+    return take_summary(*get.summary, chunk_->size() - get.summary->rows());
   }
 
   runtime::Task<Status> fetch() {
     txn::ReadOptions get = fetch_options();
+    work_.prepare({.by_keys = true}, frame({}), &get);
     get.caller_splits = true;
     chunk_.reset();
     position_ = 0;
@@ -305,6 +332,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     unfetched_.erase(unfetched_.begin(), end);
     if (rows->bytes() < limits::kScanBytesMax) fetch_rows_ = 2 * count;
     chunk_ = std::make_shared<range::RowSet>(std::move(*rows));
+    CO_RETURN_IF_ERROR(take_fetched(get));
     if (chunk_->bytes() < limits::kScanBytesMax) co_return Status();
     co_return co_await breathe();
   }
@@ -355,9 +383,9 @@ class TableScan : public OperatorOf<TableScanNode> {
   std::unique_ptr<GinSearch> search_;
   std::unique_ptr<ExtentSearch> extents_;
   std::unique_ptr<StoredTable> stored_;
-  PartialSink* sink_ = nullptr;
-  bool too_many_groups_ = false;            // for the leaseholder, which has returned most rows
-  std::optional<range::ColumnTest> up_to_;  // see skip_beyond()
+  LeaseholderWork work_{node_, context_};
+  std::unique_ptr<ScanPieces> pieces_;  // if set, they are what is left of scan_.span
+  bool is_small_ = false;               // see small_batches.h
   size_t index_ = 0;
   bool covered_ = false, done_ = false;
   uint64_t chunk_rows_ = kFirstChunk;

@@ -23,6 +23,7 @@ class Sort : public OperatorOf<SortNode> {
     order_.clear();
     position_ = 0;
     CO_RETURN_IF_ERROR(co_await input_->open());
+    if (node_.bound && !node_.sort.empty()) input_->keep_first(node_.sort[0], *node_.bound);
     CO_RETURN_IF_ERROR(co_await input_->next(&first_));
     alone_ = true;
     for (RowBatch batch; first_.rows() > 0;) {

@@ -77,6 +77,7 @@ class Measured final : public Operator {
     co_return s;
   }
   void send_partials_to(PartialSink* sink) override { inner_->send_partials_to(sink); }
+  void keep_first(const SortKey& key, uint64_t rows) override { inner_->keep_first(key, rows); }
   void want(uint64_t rows) override { inner_->want(rows); }
   void skip(uint64_t rows) override { inner_->skip(rows); }
 

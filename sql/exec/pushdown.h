@@ -1,12 +1,13 @@
-// Turns a scan's Pushdown (sql/plan/pushdown.h) into the leaseholder's program, and reads its
-// results.
+// How the aggregation above a scan takes what leaseholders have aggregated (leaseholder_work.h).
 #pragma once
 
-#include "sql/plan/nodes/scan.h"
+#include <span>
+
+#include "base/status.h"
+#include "values/types/datum.h"
 
 namespace quorate::sql {
 
-// The aggregation above a scan.
 class PartialSink {
  public:
   struct Value {
@@ -25,14 +26,5 @@ class IgnoredPartials final : public PartialSink {
   bool takes_partials() const override { return true; }
   Status add_partial(std::span<const Datum>, std::span<const Value>) override { return Status(); }
 };
-
-// Nothing if the values are too many or one fails. The plan's filter then does all the work.
-std::optional<range::ScanProgram> scan_program(const TableScanNode& scan, const Frame& frame,
-                                               bool with_aggregates);
-// Fails for rows of the primary index that come after `last`. Nothing if a leaseholder can't tell.
-std::optional<range::ColumnTest> test_up_to(const TableScanNode& scan, const SortKey& key,
-                                            const Datum& last);
-Status deliver_partial(const TableScanNode& scan, const range::PartialGroup& group,
-                       PartialSink* sink);
 
 }  // namespace quorate::sql

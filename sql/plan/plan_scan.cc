@@ -299,8 +299,8 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
   }
   ASSIGN_OR_RETURN(out, add_filter(std::move(out), rest));
   out.node->tests_policy = query_.relations[relation].policy != nullptr;
-  if (!rest.empty() && enabled("scan_programs"))
-    push_down_filter(out.node.get(), relation, rest, scope(nullptr, outer_));
+  if (enabled("scan_programs"))
+    push_down_filter(out.node.get(), relation, keyed, rest, scope(nullptr, outer_));
   if (node.kind != NodeKind::kTableScan || rest.empty()) return out;
   // Few rows within a derived bound fail the conjunct that it comes from.
   const size_t tested = rest.size();

@@ -276,7 +276,8 @@ Status QueryPlanner::aggregate(Planned* p) {
   add_presorted_keys(*p, node.get());
   node->children.push_back(std::move(p->node));
   show_subplans_under(node.get());
-  if (node->presorted.empty() && enabled("scan_programs")) push_down_aggregates(node.get());
+  if (node->presorted.empty() && enabled("scan_programs"))
+    push_down_aggregates(node.get(), inputs, calls, p->layout, scope(nullptr, outer_));
   p->node = std::move(node);
   p->layout = std::move(layout);
   if (query_.having) {

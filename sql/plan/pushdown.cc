@@ -1,178 +1,103 @@
 #include "sql/plan/pushdown.h"
 
 #include "base/mark.h"
-#include "sql/plan/access_path.h"
+#include "sql/plan/partition_tree.h"
 #include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {
 
-using range::ColumnTest;
 using range::PartialFunction;
 using range::ValueForm;
 
-// Types of one family have the same stored form and order.
-struct StoredFamily {
-  Oid type;
-  ValueForm form;
-  friend bool operator==(const StoredFamily&, const StoredFamily&) = default;
-};
-
-std::optional<StoredFamily> stored_family(Oid type) {
-  type = stored_as(type);
-  switch (type) {
-    case oid::kInt2:
-    case oid::kInt4:
-    case oid::kInt8:
-      return StoredFamily{oid::kInt8, ValueForm::kInteger};
-    case oid::kDate:
-    case oid::kTime:
-    case oid::kTimestamp:
-    case oid::kTimestamptz:
-      return StoredFamily{type, ValueForm::kInteger};
-    case oid::kNumeric:
-      return StoredFamily{type, ValueForm::kDecimal};
-    case oid::kText:
-    case oid::kVarchar:
-      return StoredFamily{oid::kText, ValueForm::kBytes};
-    case oid::kBool:
-    case oid::kBytea:
-    case oid::kUuid:
-      return StoredFamily{type, ValueForm::kBytes};
-    default:
-      return std::nullopt;
-  }
+// The scan that is `top` or stands below that filter; null: there is none.
+TableScanNode* scan_at_or_below(PlanNode* top) {
+  return (top->kind == NodeKind::kFilter ? top->children[0].get() : top)->get_if<TableScanNode>();
 }
 
-// 0: it is no comparison. `swapped`: the column is on the right.
-uint32_t accepted_orders(ComparisonKind kind, bool swapped) {
-  const uint32_t less = swapped ? ColumnTest::kGreater : ColumnTest::kLess;
-  const uint32_t greater = swapped ? ColumnTest::kLess : ColumnTest::kGreater;
-  switch (kind) {
-    case ComparisonKind::kEqual:
-      return ColumnTest::kEqual;
-    case ComparisonKind::kNotEqual:
-      return less | greater;
-    case ComparisonKind::kLess:
-      return less;
-    case ComparisonKind::kLessEqual:
-      return less | ColumnTest::kEqual;
-    case ComparisonKind::kGreater:
-      return greater;
-    case ComparisonKind::kGreaterEqual:
-      return greater | ColumnTest::kEqual;
-    default:
-      return 0;
-  }
+// Null for the hidden row id and xmin.
+const ColumnDescriptor* column_at(const TableScanNode& scan, uint32_t position) {
+  return position < scan.table->columns.size() ? &scan.table->columns[position] : nullptr;
 }
 
-// The column at that position, if the values that the scan reads hold it.
-const ColumnDescriptor* stored_column(const TableScanNode& scan, uint32_t position) {
-  const bool stored =
-      scan.range.index == 0 && std::ranges::count(scan.codec->stored_positions(), position) > 0;
-  return stored ? &scan.table->columns[position] : nullptr;
-}
-
-const ColumnDescriptor* stored_column(const TableScanNode& scan, const CompiledExpr& e) {
-  const std::optional<uint32_t> slot = e.plain_slot();
-  return slot && *slot < scan.columns.size() ? stored_column(scan, scan.columns[*slot]) : nullptr;
-}
-
-// Makes a test of one conjunct. Each function gives false where there is none.
-struct TestMaker {
-  const TableScanNode& scan;
-  uint32_t relation;
-  const ExprScope& scope;
-  Pushdown::Test test = {};
-  std::optional<StoredFamily> family = {};
-
-  bool take_column(const Expr& e) {
-    const Expr* plain = plain_column(e);
-    if (plain == nullptr || plain->relation != relation) return false;
-    const ColumnDescriptor* column = stored_column(scan, plain->index);
-    if (column == nullptr) return false;
-    test.column = column->id;
-    family = stored_family(column->type.oid);
-    return family && family == stored_family(e.type.oid);
-  }
-
-  bool take_value(const Expr& e) {
-    if (!is_stable(e)) return false;
-    const Result<CompiledExpr> value = scope.compile(e);
-    if (!value.ok() || value->may_wait()) return false;
-    test.values.push_back(*value);
-    return true;
-  }
-
-  bool against(const Expr& column, uint32_t accepts, Oid type, Datum value) {
-    test.accepts = accepts;
-    return take_column(column) && take_value(*make_const({type, -1}, std::move(value)));
-  }
-
-  bool comparison(const Expr& e) {
-    if (e.op == nullptr || e.negated || e.args.size() < 2) return false;
-    const size_t side = e.kind == ExprKind::kCall && is_stable(*e.args[0]) ? 1 : 0;
-    test.accepts = accepted_orders(e.op->comparison, side == 1);
-    test.is_array = e.kind == ExprKind::kAnyOf;
-    if (test.accepts == 0 || !take_column(*e.args[side]) || !family) return false;
-    if (test.accepts != ColumnTest::kEqual && order_of_collation(e.input_collation) != nullptr)
-      return false;
-    test.form = family->form;
-    for (size_t i = 0; i < e.args.size(); ++i) {
-      if (i == side) continue;
-      const Oid type = test.is_array ? element_type(e.args[i]->type.oid) : e.args[i]->type.oid;
-      if (stored_family(type) != family || !take_value(*e.args[i])) return false;
-    }
-    return true;
-  }
-
-  bool make(const Expr& e) {
-    switch (e.kind) {
-      case ExprKind::kColumn:
-        return against(e, ColumnTest::kEqual, oid::kBool, Datum::of_bool(true));
-      case ExprKind::kNot:
-        return against(*e.args[0], ColumnTest::kEqual, oid::kBool, Datum::of_bool(false));
-      case ExprKind::kIsNull:
-        test.accepts = ColumnTest::kNull;
-        return take_column(*e.args[0]);
-      case ExprKind::kIsNotNull:  // no bytes are below the empty string
-        return against(*e.args[0], ColumnTest::kEqual | ColumnTest::kGreater, oid::kBytea,
-                       Datum::of_bytes(""));
-      case ExprKind::kCall:
-      case ExprKind::kInList:
-      case ExprKind::kAnyOf:
-        return comparison(e);
-      default:
-        return false;
-    }
-  }
-};
-
-std::optional<Pushdown::Aggregate> partial_aggregate(const TableScanNode& scan,
-                                                     const AggregateStep& step) {
-  if (step.info->ops.add_partial == nullptr || step.distinct || step.filter.valid() ||
-      !step.order_by.empty() || !step.by_set.empty())
-    return std::nullopt;
-  if (step.args.empty()) return Pushdown::Aggregate();
-  const ColumnDescriptor* column = stored_column(scan, step.args[0]);
-  if (column == nullptr) return std::nullopt;
+std::optional<PartialFunction> partial_function(const AggregateStep& step) {
   const std::string_view name = step.info->name;
-  if (name == "count") return Pushdown::Aggregate{PartialFunction::kCount, column->id};
-  const std::optional<StoredFamily> family = stored_family(column->type.oid);
-  if (!family || family->form == ValueForm::kBytes ||
-      family != stored_family(step.arg_types[0].oid))
+  if (step.info->ops.add_partial == nullptr || step.distinct || !step.order_by.empty() ||
+      !step.by_set.empty())
     return std::nullopt;
-  const bool sums = name == "sum" || name == "avg";
-  if (!sums && name != "min" && name != "max") return std::nullopt;
-  const PartialFunction extreme = name == "min" ? PartialFunction::kMin : PartialFunction::kMax;
-  return Pushdown::Aggregate{sums ? PartialFunction::kSum : extreme, column->id, family->form};
+  if (name == "count")
+    return step.args.empty() && !step.filter.valid() ? PartialFunction::kCountRows
+                                                     : PartialFunction::kCount;
+  const std::optional<StoredFamily> family = stored_family(step.arg_types[0].oid);
+  if (!family || family->form == ValueForm::kFloat || family->type == oid::kBpchar ||
+      order_of_collation(step.collation) != nullptr)
+    return std::nullopt;
+  if (name == "sum" || name == "avg") return PartialFunction::kSum;
+  if (name == "min") return PartialFunction::kMin;
+  return name == "max" ? std::optional(PartialFunction::kMax) : std::nullopt;
 }
+
+// The aggregation above a scan, or above all partitions.
+struct PushedAggregation {
+  AggregateNode& node;
+  const std::vector<const Expr*>&groups, &calls;
+  const Layout& input;
+  const ExprScope& scope;
+
+  // `slots`: for each slot of the aggregation's input, that of `top`. Null: they are the same.
+  void push_to(PlanNode* top, const std::vector<uint32_t>* slots, const PlanNode* append) const {
+    TableScanNode* const scan = scan_at_or_below(top);
+    if (scan == nullptr) return;
+    Pushdown out = scan->pushdown ? *scan->pushdown : Pushdown();
+    if (top != scan && top != out.whole_filter) return;
+    const auto find_column = [&](const Expr& e) -> const ColumnDescriptor* {
+      std::optional<uint32_t> slot = input.column(e.relation, e.index);
+      if (e.levels_up != 0 || !slot) return nullptr;
+      if (slots != nullptr) slot = (*slots)[*slot];
+      return *slot < scan->columns.size() ? column_at(*scan, scan->columns[*slot]) : nullptr;
+    };
+    ExprPusher pusher(find_column, scope);
+    if (!add_groups(pusher, &out) || !add_aggregates(pusher, &out)) return;
+    MARK_IF(append != nullptr, "sql: aggregates are pushed below partitions");
+    out.aggregates_rows = true;
+    out.append = append;
+    node.pushdown = scan->pushdown = std::make_shared<Pushdown>(std::move(out));
+  }
+
+  bool add_groups(ExprPusher& pusher, Pushdown* out) const {
+    for (const Expr* group : groups) {
+      std::optional<PushedExpr> value = pusher.value(group, false);
+      if (!value) return false;
+      out->groups.push_back({std::move(*value), group->type.oid});
+    }
+    return true;
+  }
+
+  bool add_aggregates(ExprPusher& pusher, Pushdown* out) const {
+    for (size_t i = 0; i < calls.size(); ++i) {
+      const std::optional<PartialFunction> function = partial_function(node.aggregates[i]);
+      if (!function) return false;
+      Pushdown::Aggregate& aggregate = out->aggregates.emplace_back();
+      aggregate.function = *function;
+      if (*function == PartialFunction::kCountRows) continue;
+      const Expr* argument = calls[i]->args.empty() ? nullptr : calls[i]->args[0].get();
+      std::optional<PushedExpr> value = pusher.value(argument, *function != PartialFunction::kCount,
+                                                     calls[i]->aggregate->filter.get());
+      if (!value) return false;
+      aggregate.argument = std::move(*value);
+      aggregate.type = argument != nullptr ? argument->type.oid : oid::kInt8;
+    }
+    return true;
+  }
+};
 
 }  // namespace
 
 std::optional<ValueForm> stored_form(Oid type) {
   const std::optional<StoredFamily> family = stored_family(type);
-  return family ? std::optional(family->form) : std::nullopt;
+  if (!family || family->form == ValueForm::kFloat || family->type == oid::kBpchar)
+    return std::nullopt;
+  return family->form;
 }
 
 std::optional<uint32_t> stored_slot(const RowCodec& codec, ColumnId column) {
@@ -182,40 +107,39 @@ std::optional<uint32_t> stored_slot(const RowCodec& codec, ColumnId column) {
   return std::nullopt;
 }
 
-void push_down_filter(PlanNode* filter, uint32_t relation,
+void push_down_filter(PlanNode* top, uint32_t relation, const std::vector<const Expr*>& keyed,
                       const std::vector<const Expr*>& conjuncts, const ExprScope& scope) {
-  if (filter->children[0]->kind != NodeKind::kTableScan) return;
-  auto& scan = filter->children[0]->as<TableScanNode>();
+  TableScanNode* const scan = scan_at_or_below(top);
+  if (scan == nullptr) return;
+  const auto find_column = [&](const Expr& e) {
+    return e.levels_up == 0 && e.relation == relation ? column_at(*scan, e.index) : nullptr;
+  };
+  ExprPusher pusher(find_column, scope);
   Pushdown out;
-  for (const Expr* e : conjuncts) {
-    TestMaker maker{scan, relation, scope};
-    if (maker.make(*e)) out.tests.push_back(std::move(maker.test));
+  out.has_filter = !conjuncts.empty();
+  for (const Expr* e : conjuncts)
+    if (std::optional<PushedExpr> test = pusher.condition(*e))
+      out.tests.push_back(std::move(*test));
+  for (const Expr* e : keyed) {
+    if (scan->covered || std::ranges::count(conjuncts, e) > 0) continue;
+    if (std::optional<PushedExpr> test = pusher.condition(*e))
+      out.key_tests.push_back(std::move(*test));
   }
-  if (out.tests.size() == conjuncts.size()) out.whole_filter = filter;
-  if (out.tests.empty()) return;
-  MARK("sql: rule scan_programs");
-  scan.pushdown = std::make_shared<Pushdown>(std::move(out));
+  if (out.has_filter && out.tests.size() == conjuncts.size()) out.whole_filter = top;
+  MARK_IF(!out.tests.empty(), "sql: rule scan_programs");
+  scan->pushdown = std::make_shared<Pushdown>(std::move(out));
 }
 
-void push_down_aggregates(AggregateNode* aggregate) {
-  PlanNode* input = aggregate->children[0].get();
-  PlanNode& below = input->kind == NodeKind::kFilter ? *input->children[0] : *input;
-  if (below.kind != NodeKind::kTableScan) return;
-  auto& scan = below.as<TableScanNode>();
-  if (!scan.covered || !aggregate->omitted_keys.empty()) return;
-  Pushdown out = scan.pushdown ? *scan.pushdown : Pushdown();
-  if (input != &scan && input != out.whole_filter) return;
-  for (const CompiledExpr& group : aggregate->groups) {
-    const ColumnDescriptor* column = stored_column(scan, group);
-    if (column == nullptr) return;
-    out.groups.push_back(column->id);
-  }
-  for (const AggregateStep& step : aggregate->aggregates) {
-    const std::optional<Pushdown::Aggregate> partial = partial_aggregate(scan, step);
-    if (!partial) return;
-    out.aggregates.push_back(*partial);
-  }
-  aggregate->pushdown = scan.pushdown = std::make_shared<Pushdown>(std::move(out));
+void push_down_aggregates(AggregateNode* aggregate, const std::vector<const Expr*>& groups,
+                          const std::vector<const Expr*>& calls, const Layout& input,
+                          const ExprScope& scope) {
+  if (!aggregate->omitted_keys.empty() || aggregate->groups.size() != groups.size()) return;
+  const PushedAggregation pushed{*aggregate, groups, calls, input, scope};
+  PlanNode* const child = aggregate->children[0].get();
+  auto* const append = child->get_if<AppendNode>();
+  if (append == nullptr) return pushed.push_to(child, nullptr, nullptr);
+  for (size_t i = 0; i < append->children.size(); ++i)
+    pushed.push_to(append->children[i].get(), &append->append->children[i].slots, append);
 }
 
 }  // namespace quorate::sql

@@ -35,6 +35,7 @@ std::vector<std::string> take_fired_rules() {
 class RandomDatabase {
  public:
   explicit RandomDatabase(runtime::Random& random) : queries(random) {
+    node_.client.runs_programs = true;
     // Tables that seem small are read whole, and the others through their indexes.
     for (const char* table : {"t0", "t1", "t2", "t3", "early", "late", "rest"})
       node_.server.rows[table] = random.chance(0.2) ? 10 : 1e4 * random.between(1, 100);

@@ -1,6 +1,7 @@
 #include "txn/testing/map_client.h"
 
 #include "base/limits.h"
+#include "range/eval/program_runner.h"
 #include "txn/write_buffer.h"
 
 namespace quorate::txn {
@@ -9,6 +10,34 @@ using range::RowSet;
 using runtime::Task;
 
 namespace {
+
+// As a leaseholder on another node does.
+RowSet with_program(const RowSet& rows, const ReadOptions& options,
+                    range::ProgramRunner::Answer answer) {
+  range::ProgramRunner runner(*options.program, answer, true);
+  RowSet out;
+  for (size_t from = 0; from < rows.size(); from += range::kPageRows) {
+    std::vector<storage::RowRef> page;
+    range::Lanes present = 0;
+    for (size_t i = from; i < std::min(rows.size(), from + range::kPageRows); ++i) {
+      if (rows.present(i)) present |= range::lane_bit(page.size());
+      page.push_back({rows.key(i), rows.value(i), rows.ts(i)});
+    }
+    runner.run(page, present, out);
+  }
+  *options.summary = runner.finish(out);
+  return out;
+}
+
+// Divides the keys from `start` on into a few pieces.
+std::vector<ScanCut> cuts_among(const std::vector<Bytes>& keys, BytesView start) {
+  std::vector<ScanCut> out;
+  const size_t first = static_cast<size_t>(std::ranges::lower_bound(keys, start) - keys.begin());
+  const size_t each = (keys.size() - first) / 5 + 1;
+  for (size_t at = first + each; at < keys.size(); at += each)
+    out.push_back({keys[at], out.size() % 2 == 0});
+  return out;
+}
 
 class MapTransaction : public Transaction {
  public:
@@ -85,6 +114,8 @@ class MapTransaction : public Transaction {
       if (!s.ok()) co_return s;
       note_read(KeySpan::point(key));
     }
+    if (options.program != nullptr && client_.runs_programs)
+      co_return with_program(out, options, range::ProgramRunner::Answer::kOfGet);
     co_return std::move(out);
   }
 
@@ -111,6 +142,10 @@ class MapTransaction : public Transaction {
     *rest = left ? *left : KeySpan{options.span.start, options.span.start};
     // [x, x) is empty, but the empty end of [ , ) would mean "everything".
     if (!left && rest->end.empty()) *rest = KeySpan::nothing();
+    if (!client_.runs_programs) co_return std::move(out);
+    if (options.cuts != nullptr && left) *options.cuts = cuts_among(keys, left->start);
+    if (options.program != nullptr)
+      co_return with_program(out, options, range::ProgramRunner::Answer::kOfScan);
     co_return std::move(out);
   }
 

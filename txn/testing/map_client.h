@@ -49,6 +49,8 @@ class MapClient : public Client {
   std::vector<Status> fail_commits;
   // Asked after each commit that has written. True: its outcome is told as unknown.
   std::function<bool()> loses_answer;
+  // Reads run their programs, and scans tell cuts, as a leaseholder on another node does.
+  bool runs_programs = false;
 
  private:
   LocalExecutor executor_;
