@@ -16,7 +16,7 @@ TableScanNode* scan_at_or_below(PlanNode* top) {
 }
 
 // Null for the hidden row id and xmin.
-const ColumnDescriptor* column_at(const TableScanNode& scan, uint32_t position) {
+const ColumnDescriptor* scanned_column(const TableScanNode& scan, uint32_t position) {
   return position < scan.table->columns.size() ? &scan.table->columns[position] : nullptr;
 }
 
@@ -54,7 +54,7 @@ struct PushedAggregation {
       std::optional<uint32_t> slot = input.column(e.relation, e.index);
       if (e.levels_up != 0 || !slot) return nullptr;
       if (slots != nullptr) slot = (*slots)[*slot];
-      return *slot < scan->columns.size() ? column_at(*scan, scan->columns[*slot]) : nullptr;
+      return *slot < scan->columns.size() ? scanned_column(*scan, scan->columns[*slot]) : nullptr;
     };
     ExprPusher pusher(find_column, scope);
     if (!add_groups(pusher, &out) || !add_aggregates(pusher, &out)) return;
@@ -112,7 +112,7 @@ void push_down_filter(PlanNode* top, uint32_t relation, const std::vector<const 
   TableScanNode* const scan = scan_at_or_below(top);
   if (scan == nullptr) return;
   const auto find_column = [&](const Expr& e) {
-    return e.levels_up == 0 && e.relation == relation ? column_at(*scan, e.index) : nullptr;
+    return e.levels_up == 0 && e.relation == relation ? scanned_column(*scan, e.index) : nullptr;
   };
   ExprPusher pusher(find_column, scope);
   Pushdown out;
