@@ -1,6 +1,7 @@
 #include "node/background_work.h"
 
 #include "sql/jobs/periodic.h"
+#include "sql/plan/sampled_expressions.h"
 #include "sql/schema/garbage.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/text_rules.h"
@@ -42,8 +43,8 @@ void start_background_work(runtime::TaskScope* scope, sql::NodeServices* service
   const auto analyzed = [services](sql::TablePtr table) {
     return sql::count_maintenance(services, {std::move(table)}, sql::Use::kAutoAnalyzes, {});
   };
-  scope->spawn(
-      sql::renew_statistics(catalog, services->table_statistics.get(), table_rows, analyzed));
+  scope->spawn(sql::renew_statistics(catalog, services->table_statistics.get(), table_rows,
+                                     sql::sampled_expressions, analyzed));
   repeat({.name = "reading the values of ALTER SYSTEM",
           .interval = kSettingsInterval,
           .at_once = true,

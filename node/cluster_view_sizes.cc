@@ -102,7 +102,8 @@ double ClusterView::table_rows(const sql::TableDescriptor& table, runtime::Store
   if (e.whole) e.told.reset();
   if (!e.whole && now >= e.ask_from) to_ask_.lock()->emplace(table.storage, prefix);
   e.rows = std::max(e.rows, e.told.value_or(0));
-  e.until = now + kEstimateLife;
+  // An empty table is cheap to measure, and may be about to be loaded.
+  if (e.rows > 0) e.until = now + kEstimateLife;
   const auto estimates = estimates_.lock();
   if (estimates->size() > kEstimatesMax) estimates->clear();
   (*estimates)[table.storage] = e;

@@ -3,6 +3,7 @@
 #include "sql/commands/handlers.h"
 #include "sql/commands/schema_change.h"
 #include "sql/commands/truncate_triggers.h"
+#include "sql/context/own_statistics.h"
 #include "sql/exec/row_group.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
@@ -52,6 +53,18 @@ Task<void> warn_of_shortfall(CommandContext call, std::string tablespace, range:
       call.sink, "WARNING",
       failed_precondition("tablespace \"" + tablespace + "\" " + lack, sqlstate::kWarning)
           .with_detail("Its ranges use other nodes until there are better places."));
+}
+
+Task<void> analyze_indexed(CommandContext call, const CreateIndex* s, const DdlContext* c) {
+  CatalogManager& manager = call.session.node.catalog;
+  std::vector<TablePtr> tables;
+  {
+    const CatalogPtr catalog = manager.last_known();
+    const auto& data = static_cast<const CatalogData&>(*catalog);
+    if (const TablePtr table = lookup_table(data, *c, s->table))
+      tables = with_partitions(data, table);
+  }
+  for (const TablePtr& table : tables) co_await analyze_after_index(&call.session, table);
 }
 
 // --- CREATE SCHEMA with statements within it: all in one transaction ---
@@ -148,6 +161,7 @@ Task<Status> ddl(CommandContext call, const Ddl* analyzed) {
   if (c.new_policy)
     co_await warn_of_shortfall(call, std::get<ChangeTablespace>(*d).name, *c.new_policy);
   if (alone) {
+    if (const auto* index = std::get_if<CreateIndex>(d)) co_await analyze_indexed(call, index, &c);
     call.sink->complete(call.statement->tag);
     co_return Status();
   }

@@ -4,6 +4,8 @@
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/commands/handlers.h"
+#include "sql/context/own_statistics.h"
+#include "sql/plan/sampled_expressions.h"
 #include "sql/services/usage_functions.h"
 #include "sql/statistics/sample.h"
 #include "sql/statistics/store.h"
@@ -13,37 +15,6 @@ namespace quorate::sql::commands {
 using runtime::Task;
 
 namespace {
-
-// What a transaction keeps for its own plans; earlier ones count once it has committed.
-constexpr size_t kAnalyzedMax = 256;
-
-// Statistics that rest on a transaction's writes are the node's once it has committed.
-class OwnStatistics final : public Participant {
- public:
-  static constexpr Turn kTurn = Turn::kStatistics;
-  explicit OwnStatistics(NodeContext& node) : node_(node) {}
-
-  // They are read back, since a savepoint may have undone some. After a failure the node finds them
-  // as other nodes do.
-  Task<void> end(TransactionEnd how) override {
-    Status loaded;
-    for (size_t i = 0; how.committed && loaded.ok() && i < made.size(); ++i)
-      loaded = co_await statistics_store::load(&node_.client, node_.table_statistics.get(),
-                                               made[i]->storage, made[i]->taken);
-  }
-
-  std::vector<StatisticsPtr> made;
-
- private:
-  NodeContext& node_;
-};
-
-void keep_statistics(SessionContext& session, const StatisticsPtr& made) {
-  std::vector<StatisticsPtr>& analyzed = session.transaction.analyzed;
-  if (analyzed.size() == kAnalyzedMax) analyzed.erase(analyzed.begin());
-  analyzed.push_back(made);
-  session.transaction.participants.join<OwnStatistics>(session.node).made = analyzed;
-}
 
 // Warns of those that are skipped.
 std::vector<TablePtr> tables_to_maintain(const CommandContext& call, const VacuumStatement* s) {
@@ -76,6 +47,9 @@ std::vector<TablePtr> tables_to_maintain(const CommandContext& call, const Vacuu
 
 Task<Status> analyze_tables(CommandContext call, std::vector<TablePtr> tables) {
   SessionContext& session = call.session;
+  std::vector<std::vector<SampledExpression>> expressions;
+  for (const TablePtr& table : tables)
+    expressions.push_back(sampled_expressions(table, session.transaction.catalog));
   if (call.ends_transaction() && session.transaction.txn == nullptr)
     session.versions.drop_catalog();  // it may take long
   SampleOptions options;
@@ -85,7 +59,9 @@ Task<Status> analyze_tables(CommandContext call, std::vector<TablePtr> tables) {
     options.txn = session.transaction.txn.get();
     session.block.begin_statement();
   }
-  for (const TablePtr& table : tables) {
+  for (size_t i = 0; i < tables.size(); ++i) {
+    const TablePtr& table = tables[i];
+    options.expressions = std::move(expressions[i]);
     CO_ASSIGN_OR_RETURN(const StatisticsPtr made,
                         co_await sample_table(&session.node.client, table, options));
     if (options.txn == nullptr) {
@@ -94,7 +70,7 @@ Task<Status> analyze_tables(CommandContext call, std::vector<TablePtr> tables) {
       continue;
     }
     CO_RETURN_IF_ERROR(statistics_store::add(options.txn, *made));
-    keep_statistics(session, made);
+    session.transaction.participants.join<OwnStatistics>(session).note_analyzed(made);
     session.usage.note_analyzed(*table);
   }
   co_await count_maintenance(&session.node, tables, Use::kAnalyzes, session.cancel);

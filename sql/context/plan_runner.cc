@@ -6,6 +6,7 @@
 #include "runtime/fault_points.h"
 #include "runtime/sync.h"
 #include "sql/context/context.h"
+#include "sql/context/own_statistics.h"
 #include "sql/context/past.h"
 #include "sql/context/plan_choice.h"
 #include "sql/plan/nodes/write.h"
@@ -389,7 +390,9 @@ void PlanRunner::note_row_moved(BytesView old_key) {
   t.vacated_keys.add(old_key, t.savepoints.empty() ? 0 : t.savepoints.back().mark);
 }
 
-void PlanRunner::note_loaded_row(const TablePtr&, BytesView, BytesView) {}
+void PlanRunner::note_loaded_row(const TablePtr& table, BytesView key, BytesView value) {
+  s_.transaction.participants.join<OwnStatistics>(s_).note_loaded_row(table, key, value);
+}
 
 // --- waiting ---
 

@@ -37,4 +37,13 @@ inline void count_write(const ExecContext& context, const TableDescriptor& table
   if (context.usage != nullptr) context.usage->count_write(table, use);
 }
 
+// `key` and `value` are the new row's primary entry.
+inline void count_insert(ExecContext& context, const TablePtr& table, BytesView key,
+                         BytesView value) {
+  constexpr uint64_t kRowsBeforeLoad = 32;
+  count_write(context, *table, Use::kInserted);
+  if (++context.rows_inserted > kRowsBeforeLoad && context.effects != nullptr)
+    context.effects->note_loaded_row(table, key, value);
+}
+
 }  // namespace quorate::sql

@@ -204,7 +204,7 @@ Status RowWriter::insert(const NewRow& row) {
     const IndexEntry& e = row.entries[i];
     if (e.probed && (e.present || top().written_.contains(e.key))) return duplicate_error(row, i);
   }
-  count_write(context_, *write_.table, Use::kInserted);
+  count_insert(context_, write_.table, row.entries[0].key, row.entries[0].value);
   for (const IndexEntry& e : row.entries) {
     std::optional<Timestamp> base;
     if (e.probed) base = e.base;
@@ -222,7 +222,7 @@ Status RowWriter::insert(const NewRow& row) {
 Status RowWriter::load(const NewRow& row) {
   has_loaded_ = true;
   if (write_.partitions) return insert_routed(row, true);
-  count_write(context_, *write_.table, Use::kInserted);
+  count_insert(context_, write_.table, row.entries[0].key, row.entries[0].value);
   for (const IndexEntry& e : row.entries) {
     const bool must_be_absent = e.probed || (e.index == 0 && write_.table->hidden_rowid);
     RETURN_IF_ERROR(context_.txn->load(e.key, e.value, must_be_absent));

@@ -53,6 +53,7 @@ struct Renewal {
   CatalogManager* catalog;
   StatisticsCache* cache;
   std::function<double(const TableDescriptor&)> stored_rows;
+  ExpressionsOf expressions_of;
   OnAnalyzed analyzed;
   // stored_rows at the last analysis. It may stay far from the count: a node need not hold all
   // ranges of a table.
@@ -72,6 +73,7 @@ struct Renewal {
     txn::Client* client = &catalog->client();
     SampleOptions options;
     options.automatic = true;
+    options.expressions = expressions_of(table, catalog->last_known());
     CO_ASSIGN_OR_RETURN(const StatisticsPtr made, co_await sample_table(client, table, options));
     CO_RETURN_IF_ERROR(co_await statistics_store::publish(client, cache, made, options.cancel));
     analyzed_at[table->storage] = rows;
@@ -115,9 +117,9 @@ Task<void> follow_statistics(txn::Client* client, StatisticsCache* cache) {
 
 Task<void> renew_statistics(CatalogManager* catalog, StatisticsCache* cache,
                             std::function<double(const TableDescriptor&)> stored_rows,
-                            OnAnalyzed analyzed) {
+                            ExpressionsOf expressions_of, OnAnalyzed analyzed) {
   const auto renewal = std::make_shared<Renewal>(
-      Renewal{catalog, cache, std::move(stored_rows), std::move(analyzed)});
+      Renewal{catalog, cache, std::move(stored_rows), expressions_of, std::move(analyzed)});
   return run_periodically(&catalog->client().env(),
                           {.name = "renewing statistics",
                            .interval = kRenewInterval,

@@ -14,7 +14,8 @@ bool plan_alike(const TableStatistics& a, const TableStatistics& b) {
     return !differ_by(2, x.distinct, y.distinct) && std::abs(x.null_share - y.null_share) < 0.1 &&
            std::abs(top(x) - top(y)) < 0.1;
   };
-  return !differ_by(1.2, a.rows, b.rows) && std::ranges::equal(a.columns, b.columns, alike);
+  return !differ_by(1.2, a.rows, b.rows) && a.expressions.size() == b.expressions.size() &&
+         a.groups.size() == b.groups.size() && std::ranges::equal(a.columns, b.columns, alike);
 }
 
 }  // namespace

@@ -28,5 +28,16 @@ TEST(StatisticsStore, row_is_frozen) {
   EXPECT_EQ(encode(*cache.find(TableId(2))), encode(statistics));
 }
 
+TEST(StatisticsStore, expressions_and_groups_are_frozen) {
+  const TableStatistics statistics{
+      .format = 2,
+      .expressions = {{"e", {.id = 1, .type = 2}}},
+      .groups = {{{3, 4}, {{3, 0.5}}, {{1, 2, 0.25}}, {{{"a", ""}, 0.125}}}}};
+  EXPECT_EQ(to_hex(encode(statistics)),
+            "020000000000000000000000000000000000000001016501020000000000000000000000"
+            "0000000000000000010203040103000000000000e03f010102000000000000d03f010201"
+            "6100000000000000c03f");
+}
+
 }  // namespace
 }  // namespace quorate::sql
