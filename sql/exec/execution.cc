@@ -3,6 +3,7 @@
 #include "base/defect.h"
 #include "base/mark.h"
 #include "base/work_meter.h"
+#include "sql/eval/stable_values.h"
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/routines.h"
@@ -75,6 +76,7 @@ class ExecutionImpl : public Execution {
   }
 
   void want(uint64_t rows) override {
+    stable_values_.clear();  // settings may have changed since a cursor's last fetch
     wanted_ = rows;
     root_->want(rows);
   }
@@ -118,6 +120,8 @@ class ExecutionImpl : public Execution {
   };
 
   OperatorPtr make_root() {
+    stable_values_.clear();
+    context_.stable_values = plan_->keeps_stable_values ? &stable_values_ : nullptr;
     if (plan_->straight != nullptr && plan_->straight->write != nullptr &&
         context_.straight != nullptr && may_run_straight(context_))
       return make_straight(*plan_->straight, context_);
@@ -183,6 +187,7 @@ class ExecutionImpl : public Execution {
 
   PlanRef plan_;
   ExecContext& context_;
+  StableValues stable_values_;
   std::unique_ptr<WithState> with_;
   std::unique_ptr<SubqueryRunner> subqueries_;
   OperatorPtr root_;

@@ -17,6 +17,7 @@ Operator::Operator(ExecContext& context, const Frame* outer)
   base_.params = context.params;
   base_.subqueries = context.subqueries;
   base_.context = context.eval;
+  base_.stable_values = context.stable_values;
 }
 
 runtime::Task<Status> Operator::evaluate(const CompiledExpr& e, Frame f, Datum* out) {

@@ -34,7 +34,7 @@ struct ColumnCondition {
   double list_size() const;
 
   // All but kWritten only follow from the conjunct (implied_keys.h).
-  enum class Origin : uint8_t { kWritten, kTest, kDate, kOr } origin = Origin::kWritten;
+  enum class Origin : uint8_t { kWritten, kTest, kDate, kOr, kPattern } origin = Origin::kWritten;
   bool exact = true;                           // the conjunct holds for all rows that satisfy it
   std::shared_ptr<const Expr> own_value = {};  // `value`, if that is no part of the query
   // Of an OR. For a list all its branches; for a bound those in which the column may equal it.

@@ -70,9 +70,7 @@ bool compares_safely(const Expr& e) {
 
 // A pattern is invalid only if it ends in the escape character.
 bool matches_safely(const Expr& e) {
-  if (e.op == nullptr || e.op->comparison != ComparisonKind::kLike ||
-      e.input_collation == kConflictingCollation)
-    return false;
+  if (!is_pattern_match(e) || e.op->comparison == ComparisonKind::kRegex) return false;
   const std::optional<Datum> pattern = known_value(*e.args[1]);
   return pattern && (pattern->is_null() || !pattern->as_bytes().ends_with('\\'));
 }
@@ -81,9 +79,12 @@ bool casts_safely(const Expr& e) {
   if (e.coerce_length || is_domain(e.type.oid) || element_type(e.type.oid) != 0) return false;
   const Oid from = e.args[0]->type.oid, to = e.type.oid;
   const bool small_integer = from == oid::kInt2 || from == oid::kInt4;
-  return e.cast.fn == nullptr || (small_integer && to == oid::kInt8) ||
+  return e.cast.fn == nullptr || (from == oid::kName && to == oid::kText) ||
+         (small_integer && (to == oid::kInt4 || to == oid::kInt8)) ||
          ((small_integer || from == oid::kInt8) && (to == oid::kNumeric || to == oid::kFloat8));
 }
+
+}  // namespace
 
 bool node_cannot_fail(const Expr& e) {
   switch (e.kind) {
@@ -99,6 +100,7 @@ bool node_cannot_fail(const Expr& e) {
     case ExprKind::kIsNotTrue:
     case ExprKind::kIsFalse:
     case ExprKind::kIsNotFalse:
+    case ExprKind::kCase:
     case ExprKind::kCoalesce:
       return true;
     case ExprKind::kCast:
@@ -107,13 +109,14 @@ bool node_cannot_fail(const Expr& e) {
       return !e.args.empty() && (compares_safely(e) || matches_safely(e));
     case ExprKind::kInList:
     case ExprKind::kAnyOf:
+    case ExprKind::kAllOf:
+    case ExprKind::kDistinct:
+    case ExprKind::kNotDistinct:
       return compares_safely(e);
     default:
       return false;
   }
 }
-
-}  // namespace
 
 std::optional<Datum> known_value(const Expr& e) {
   if (is_constant(e)) return e.value;
@@ -138,6 +141,49 @@ bool is_comparison(const Expr& e) {
          e.op->comparison <= ComparisonKind::kGreaterEqual;
 }
 
+bool is_pattern_match(const Expr& e) {
+  return e.kind == ExprKind::kCall && e.op != nullptr && e.args.size() == 2 &&
+         e.op->comparison >= ComparisonKind::kLike && e.input_collation != kConflictingCollation;
+}
+
+bool is_integer_type(Oid type) {
+  return type == oid::kInt2 || type == oid::kInt4 || type == oid::kInt8;
+}
+
+bool is_transitive_equality(const Expr& e) {
+  if (!is_equality(e) || !cannot_fail(e)) return false;
+  const Oid left = e.args[0]->type.oid, right = e.args[1]->type.oid;
+  return left == right || (is_integer_type(left) && is_integer_type(right));
+}
+
+ExprPtr equality_like(const Expr& model, const Expr& left, const Expr& right) {
+  ExprPtr out = clone(model);
+  if (left.type.oid != model.args[0]->type.oid || right.type.oid != model.args[1]->type.oid) {
+    out->op = find_operator("=", left.type.oid, right.type.oid);
+    out->function = find_function(out->op->function);
+  }
+  out->args[0] = clone(left);
+  out->args[1] = clone(right);
+  return out;
+}
+
+bool holds_for_order(ComparisonKind kind, int order) {
+  switch (kind) {
+    case ComparisonKind::kEqual:
+      return order == 0;
+    case ComparisonKind::kNotEqual:
+      return order != 0;
+    case ComparisonKind::kLess:
+      return order < 0;
+    case ComparisonKind::kLessEqual:
+      return order <= 0;
+    case ComparisonKind::kGreater:
+      return order > 0;
+    default:
+      return order >= 0;
+  }
+}
+
 ComparisonKind commuted(ComparisonKind kind) {
   switch (kind) {
     case ComparisonKind::kLess:
@@ -151,6 +197,16 @@ ComparisonKind commuted(ComparisonKind kind) {
     default:
       return kind;
   }
+}
+
+std::shared_ptr<const Expr> node_around(ExprPtr node, const Expr& argument) {
+  node->args.resize(1);
+  const std::shared_ptr<Expr> out(node.release(), [](Expr* e) {
+    std::ignore = e->args[0].release();
+    delete e;
+  });
+  out->args[0].reset(const_cast<Expr*>(&argument));
+  return out;
 }
 
 void split_disjuncts(const Expr& e, std::vector<const Expr*>* out) {

@@ -4,12 +4,14 @@
 
 #include "base/stack.h"
 #include "base/work_meter.h"
+#include "sql/analyze/stored_expr.h"
 #include "sql/catalog/partition.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/cost.h"
+#include "sql/plan/distribution.h"
+#include "sql/plan/implied_keys.h"
+#include "sql/plan/moment_bounds.h"
 #include "sql/plan/scope.h"
-#include "values/types/array.h"
-#include "values/types/key_encoding.h"
 
 namespace quorate::sql {
 namespace {
@@ -17,74 +19,39 @@ namespace {
 constexpr double kGuessedDistinct = 200;
 // A range with two unknown ends is taken to be short, as those of transactions are.
 constexpr double kUnknownRangeRows = 500;
-// Rows may have been added since the sample: with a new value, or above all that it had.
-constexpr double kNewValueShare = 0.001, kNewRangeShare = 0.01;
-constexpr double kRoundingError = 1e-9;
+// Rows may have been added since the sample, with values above all that it had.
+constexpr double kNewRangeShare = 0.01;
 
-Bytes statistics_key(Type type, const Datum& value) {
-  Bytes key;
-  encode_key(type, value, false, false, key);
-  return key;
+using OpenRanges =
+    std::map<std::pair<uint32_t, uint32_t>, ColumnCondition>;  // by relation and column
+
+// Returns the condition's share. A bound waits in `open` for the other end of its range instead.
+double pair_bounds(uint32_t relation, const ColumnCondition& c, OpenRanges* open) {
+  if (!c.is_lower() && !c.is_upper()) return c.share;
+  const auto [other, fresh] = open->try_emplace({relation, c.column}, c);
+  if (fresh || other->second.is_lower() == c.is_lower()) {
+    if (c.share < other->second.share) other->second = c;
+    return 1;
+  }
+  const double share = share_between(other->second, c);
+  open->erase(other);
+  return share;
 }
 
-// Where `key` lies between two others, from 0 to 1, by the first bytes in which these differ.
-double interpolate(BytesView low, BytesView key, BytesView high) {
-  const auto same = static_cast<size_t>(std::ranges::mismatch(low, high).in1 - low.begin());
-  const auto number = [same](BytesView v) {
-    uint64_t n = 0;
-    for (size_t i = same; i < same + 8; ++i)
-      n = n << 8 | (i < v.size() ? static_cast<uint8_t>(v[i]) : 0);
-    return n;
-  };
-  return static_cast<double>(number(key) - number(low)) /
-         std::max(1.0, static_cast<double>(number(high) - number(low)));
+// The key of an index that an expression_column() stands for; or null.
+const IndexColumn* expression_key_of(const TableDescriptor& table, uint32_t column) {
+  for (size_t i = 0; i < table.indexes.size(); ++i)
+    if (const size_t key = column - expression_column(i, 0); key < table.indexes[i].columns.size())
+      return &table.indexes[i].columns[key];
+  return nullptr;
 }
 
-struct Distribution {
-  const ColumnStatistics& column;
-  double distinct;
-
-  double not_null() const { return 1 - column.null_share; }
-  double uncommon() const {
-    double share = not_null();
-    for (const auto& value : column.common) share -= value.second;
-    return std::max(0.0, share);
-  }
-  double equal(Type type, const std::optional<Datum>& value) const {
-    if (!value) return not_null() / distinct;
-    if (value->is_null()) return 0;
-    const Bytes key = statistics_key(type, *value);
-    for (const auto& [common, share] : column.common)
-      if (common == key) return share;
-    if (uncommon() < kRoundingError) return kNewValueShare;
-    return uncommon() / std::max(1.0, distinct - static_cast<double>(column.common.size()));
-  }
-  double below(Type type, const Datum& value, bool or_equal) const {
-    const Bytes key = statistics_key(type, value);
-    double sum = 0;
-    for (const auto& [common, share] : column.common)
-      if (or_equal ? common <= key : common < key) sum += share;
-    const std::vector<Bytes>& bounds = column.bounds;
-    if (bounds.empty()) return sum + uncommon() / 2;
-    const auto above = std::ranges::upper_bound(bounds, key);
-    if (above == bounds.begin()) return sum;
-    if (above == bounds.end()) return sum + uncommon();
-    const double parts =
-        static_cast<double>(above - bounds.begin() - 1) + interpolate(above[-1], key, *above);
-    return sum + uncommon() * parts / static_cast<double>(bounds.size() - 1);
-  }
-  double any_of(Type type, const ColumnCondition& c) const {
-    double sum = 0;
-    for (const Expr* e : c.list) sum += equal(type, constant_value(*e));
-    if (c.array != nullptr) {
-      const std::optional<Datum> array = constant_value(*c.array);
-      if (!array || array->is_null()) return std::min(1.0, c.list_size() / distinct);
-      const Array opened = Array::open(*array);
-      for (const Datum& v : opened.values) sum += equal(type, v);
-    }
-    return std::min(not_null(), sum);
-  }
-};
+// A pattern match, a regular expression that ignores case, or the negation of one.
+bool matches_text(const Expr& e) {
+  return is_pattern_match(e) ||
+         (e.kind == ExprKind::kCall && e.op != nullptr && e.op->left == oid::kText &&
+          (e.op->name == "~*" || e.op->name == "!~" || e.op->name == "!~*"));
+}
 
 }  // namespace
 
@@ -120,10 +87,46 @@ Estimator::Facts Estimator::find_facts(TablePtr of) const {
   return f;
 }
 
+const Expr* Estimator::sampled_expression(uint32_t relation, size_t position) const {
+  const Facts& f = facts(relation);
+  while (f.expressions.size() <= position) {
+    const ExpressionStatistics& known = f.statistics->expressions[f.expressions.size()];
+    Result<ExprPtr> bound = bind_stored(known.sql, f.table, context_.catalog);
+    const bool fits = bound.ok() && (*bound)->type.oid == known.values.type;
+    f.expressions.emplace_back(fits ? std::move(*bound) : nullptr);
+  }
+  return f.expressions[position].get();
+}
+
 const ColumnStatistics* Estimator::statistics_of(uint32_t relation, uint32_t column) const {
+  if (!analyzed(relation)) return nullptr;
   const TableDescriptor& table = *facts(relation).table;
-  if (!analyzed(relation) || column >= table.columns.size()) return nullptr;
-  return facts(relation).statistics->column(table.columns[column]);
+  const TableStatistics& known = *facts(relation).statistics;
+  if (column < table.columns.size()) return known.column(table.columns[column]);
+  size_t position = column - ExpressionStatistics::kFirstId;
+  if (const IndexColumn* key = expression_key_of(table, column)) {
+    const auto same =
+        std::ranges::find(known.expressions, key->expression_sql, &ExpressionStatistics::sql);
+    position = static_cast<size_t>(same - known.expressions.begin());
+  }
+  if (position >= known.expressions.size() || sampled_expression(relation, position) == nullptr)
+    return nullptr;
+  return &known.expressions[position].values;
+}
+
+std::optional<Estimator::Subject> Estimator::subject_of(const Expr& e) const {
+  if (const Expr* c = table_column(e)) return Subject{c->relation, c->index};
+  if (e.args.empty()) return std::nullopt;
+  const std::vector<uint32_t> used = relations_of(e);
+  if (used.size() != 1 || used[0] >= query_.relations.size() ||
+      query_.relations[used[0]].kind != Relation::Kind::kTable || !analyzed(used[0]))
+    return std::nullopt;
+  for (uint32_t i = 0; i < facts(used[0]).statistics->expressions.size(); ++i) {
+    const Expr* sampled = sampled_expression(used[0], i);
+    if (sampled != nullptr && ExprMatcher(used[0]).same(e, *sampled))
+      return Subject{used[0], ExpressionStatistics::kFirstId + i};
+  }
+  return std::nullopt;
 }
 
 const Expr* Estimator::table_column(const Expr& e) const {
@@ -141,8 +144,8 @@ std::optional<double> Estimator::distinct(uint32_t relation, uint32_t column) co
 }
 
 std::optional<double> Estimator::distinct(const Expr& e) const {
-  const Expr* c = table_column(e);
-  return c != nullptr ? distinct(c->relation, c->index) : std::nullopt;
+  const std::optional<Subject> s = subject_of(e);
+  return s ? distinct(s->relation, s->column) : std::nullopt;
 }
 
 void Estimator::weigh(uint32_t relation, ColumnCondition* c) const {
@@ -185,7 +188,8 @@ void Estimator::weigh(uint32_t relation, ColumnCondition* c) const {
 }
 
 // Join conditions that cover a unique key of several columns match one row of its table, however
-// few values each column has. Takes them out of the list, and gives their share.
+// few values each column has. Those that a statistics object covers match one of its combinations.
+// Takes them out of the list, and gives their share.
 double Estimator::take_key_joins(std::vector<const Expr*>* conjuncts,
                                  const std::vector<uint32_t>& given) const {
   std::map<uint32_t, std::map<ColumnId, const Expr*>> joined;
@@ -213,6 +217,21 @@ double Estimator::take_key_joins(std::vector<const Expr*>* conjuncts,
       for (const IndexColumn& c : index.columns) std::erase(*conjuncts, entry.second.at(c.column));
       product /= rows(entry.first);
     }
+  }
+  for (const auto& [relation, by_column] : joined) {
+    if (by_column.size() < 2 || !analyzed(relation) || facts(relation).statistics->groups.empty())
+      continue;
+    std::map<uint32_t, const Expr*> left;  // by position
+    std::vector<uint32_t> columns;
+    for (const auto& [id, e] : by_column) {
+      if (std::ranges::count(*conjuncts, e) == 0) continue;
+      columns.push_back(
+          static_cast<uint32_t>(table(relation)->column(id) - table(relation)->columns.data()));
+      left[columns.back()] = e;
+    }
+    product /= take_combinations(relation, &columns).value_or(1);
+    for (const auto& [column, e] : left)
+      if (std::ranges::count(columns, column) == 0) std::erase(*conjuncts, e);
   }
   return product;
 }
@@ -249,36 +268,39 @@ double Estimator::share(const std::vector<const Expr*>& conjuncts,
   check_stack();
   std::vector<const Expr*> rest = conjuncts;
   double product = rest.size() > 1 ? take_key_joins(&rest, given) : 1;
-  std::map<std::pair<uint32_t, uint32_t>, ColumnCondition> open_ranges;
+  OpenRanges open_ranges;
+  std::map<uint32_t, std::vector<ColumnCondition>> in_groups;  // by relation
   for (const Expr* e : rest) {
     if (joins_fixed_columns(*e)) continue;
     uint32_t relation = 0;
     const auto key_of = [&](const Expr& x) -> std::optional<uint32_t> {
-      const Expr* c = table_column(x);
-      if (c == nullptr || subset({c->relation}, given)) return std::nullopt;
-      relation = c->relation;
-      return c->index;
+      const std::optional<Subject> s = subject_of(x);
+      if (!s || subset({s->relation}, given)) return std::nullopt;
+      relation = s->relation;
+      return s->column;
     };
-    auto c = key_condition(
-        *e, key_of, [&](const Expr& v) { return subset(relations_of(v), given); }, true);
-    if (!c) {
-      product *= other_share(*e, given);
-      continue;
+    const auto usable = [&](const Expr& v) { return subset(relations_of(v), given); };
+    std::vector<ColumnCondition> found;
+    if (auto c = key_condition(*e, key_of, usable, true)) {
+      found.push_back(std::move(*c));
+    } else if (is_comparison(*e) && is_moment(e->op->left) && is_moment(e->op->right) &&
+               (key_of(*e->args[0]) || key_of(*e->args[1]))) {
+      add_column_conditions(*e, relation, *table(relation), usable, context_.rules, &found);
     }
-    weigh(relation, &*c);
-    if (!c->is_lower() && !c->is_upper()) {
-      product *= c->share;
-      continue;
+    if (found.empty()) product *= other_share(*e, given);
+    for (ColumnCondition& c : found) {
+      weigh(relation, &c);
+      if (analyzed(relation) && !facts(relation).statistics->groups.empty())
+        in_groups[relation].push_back(c);
+      product *= pair_bounds(relation, c, &open_ranges);
     }
-    const auto [other, fresh] = open_ranges.try_emplace({relation, c->column}, *c);
-    if (fresh || other->second.is_lower() == c->is_lower()) {
-      if (c->share < other->second.share) other->second = *c;
-      continue;
-    }
-    product *= share_between(other->second, *c);
-    open_ranges.erase(other);
   }
   for (const auto& range : open_ranges) product *= range.second.share;
+  for (const auto& [relation, conditions] : in_groups) {
+    std::vector<const ColumnCondition*> all;
+    for (const ColumnCondition& c : conditions) all.push_back(&c);
+    product *= correlation(relation, std::move(all));
+  }
   return std::clamp(product, 0.0, 1.0);
 }
 
@@ -286,12 +308,26 @@ double Estimator::share(const std::vector<const Expr*>& conjuncts,
 // statistics, the column of the smaller table is taken to be a key.
 double Estimator::equality_share(const Expr& a, const Expr& b) const {
   const std::optional<double> x = distinct(a), y = distinct(b);
-  if (x || y) return 1 / std::max(x.value_or(1), y.value_or(1));
+  const auto not_null = [this](const Expr& e) {
+    const std::optional<Subject> s = subject_of(e);
+    const ColumnStatistics* column = s ? statistics_of(s->relation, s->column) : nullptr;
+    return column != nullptr ? 1 - column->null_share : 1;
+  };
+  if (x || y) return not_null(a) * not_null(b) / std::max(x.value_or(1), y.value_or(1));
   std::optional<double> fewest;
   for (const Expr* c : {table_column(a), table_column(b)})
     if (c != nullptr && (!fewest || rows(c->relation) < *fewest)) fewest = rows(c->relation);
   if (!fewest && (relations_of(a).empty() || relations_of(b).empty())) return kOtherShare;
   return 1 / fewest.value_or(kGuessedDistinct);
+}
+
+double Estimator::pattern_share(const Expr& e, const ColumnStatistics& column) const {
+  const std::optional<Datum> pattern = known_value(*e.args[1]);
+  if (!pattern || !pattern->holds_bytes()) return kOtherShare;
+  const auto [known, fresh] =
+      pattern_shares_.try_emplace({&column, e.function, Bytes(pattern->as_bytes())});
+  if (fresh) known->second = Distribution{column, column.distinct}.passing(e).value_or(kOtherShare);
+  return known->second;
 }
 
 double Estimator::other_share(const Expr& e, const std::vector<uint32_t>& given) const {
@@ -301,10 +337,9 @@ double Estimator::other_share(const Expr& e, const std::vector<uint32_t>& given)
     split_conjuncts(&x, &parts);
     return share(parts, given);
   };
-  const Expr* c = table_column(e.args.empty() || !e.args[0] ? e : *e.args[0]);
-  const ColumnStatistics* column = c != nullptr && !query_.relations[c->relation].policy
-                                       ? statistics_of(c->relation, c->index)
-                                       : nullptr;
+  const std::optional<Subject> s = subject_of(e.args.empty() || !e.args[0] ? e : *e.args[0]);
+  const ColumnStatistics* column =
+      s && !query_.relations[s->relation].policy ? statistics_of(s->relation, s->column) : nullptr;
   switch (e.kind) {
     case ExprKind::kOr: {
       double none = 1;
@@ -324,9 +359,19 @@ double Estimator::other_share(const Expr& e, const std::vector<uint32_t>& given)
       return 1;
     case ExprKind::kColumn:
       return column != nullptr ? Distribution{*column, 2}.equal(e.type, Datum::of_bool(true)) : 0.5;
+    case ExprKind::kInList: {
+      if (!e.negated || column == nullptr || column->distinct == 0) break;
+      const Distribution d{*column, column->distinct};
+      double share = d.not_null();
+      for (const ExprPtr& value : std::span(e.args).subspan(1))
+        if (hashes_alike(e.args[0]->type, value->type))
+          share -= d.equal({column->type, -1}, constant_value(*value));
+      return std::max(0.0, share);
+    }
     default:
       break;
   }
+  if (column != nullptr && matches_text(e)) return pattern_share(e, *column);
   if (e.kind == ExprKind::kCall && e.op != nullptr && is_search(*e.op)) return kEqualShare;
   if (is_equality(e)) return equality_share(*e.args[0], *e.args[1]);
   if (e.kind != ExprKind::kCall || e.op == nullptr || e.op->comparison != ComparisonKind::kNotEqual)
@@ -334,7 +379,7 @@ double Estimator::other_share(const Expr& e, const std::vector<uint32_t>& given)
   if (column == nullptr || column->distinct == 0 || !hashes_alike(e.args[0]->type, e.args[1]->type))
     return 1 - kEqualShare;
   const Distribution d{*column, column->distinct};
-  return d.not_null() - d.equal(c->type, constant_value(*e.args[1]));
+  return d.not_null() - d.equal({column->type, -1}, constant_value(*e.args[1]));
 }
 
 double Estimator::matched_share(const std::vector<const Expr*>& conjuncts,
@@ -352,11 +397,19 @@ double Estimator::matched_share(const std::vector<const Expr*>& conjuncts,
 }
 
 double Estimator::groups(const std::vector<const Expr*>& keys, double rows) const {
-  double product = 1;
+  std::map<uint32_t, std::vector<uint32_t>> columns;  // by relation
   for (const Expr* key : keys) {
-    const std::optional<double> values = distinct(*key);
-    if (!values) return std::max(1.0, rows / 10);
-    product *= *values;
+    if (!distinct(*key)) return std::max(1.0, rows / 10);
+    const Subject s = *subject_of(*key);
+    columns[s.relation].push_back(s.column);
+  }
+  double product = 1;
+  for (auto& [relation, left] : columns) {
+    double combinations = 1;
+    while (const std::optional<double> some = take_combinations(relation, &left))
+      combinations *= *some;
+    for (const uint32_t column : left) combinations *= *distinct(relation, column);
+    product *= std::min(combinations, this->rows(relation));
   }
   return std::max(1.0, std::min(product, rows));
 }

@@ -1,6 +1,6 @@
 // How many rows the tables of a query have, and what share of rows its conditions let through.
 // From statistics where there are any, else from fixed guesses. Columns count as independent,
-// unless they are those of a unique key.
+// unless they are those of a unique key or of a statistics object.
 #pragma once
 
 #include "sql/plan/access_path.h"
@@ -22,6 +22,9 @@ class Estimator {
   // Replaces the condition's guess by what statistics say.
   void weigh(uint32_t relation, ColumnCondition* condition) const;
 
+  // By which factor more rows pass all these weighed conditions than if they were independent.
+  double correlation(uint32_t relation, std::vector<const ColumnCondition*> conditions) const;
+
   // `given`: relations whose columns are unknown constants, sorted.
   double share(const std::vector<const Expr*>& conjuncts, const std::vector<uint32_t>& given) const;
   // The share of rows that have a match among `rows` rows of the relations `inner`.
@@ -40,6 +43,13 @@ class Estimator {
   };
   Facts find_facts(TablePtr of) const;
   const Facts& facts(uint32_t relation) const;
+  // A column of a table, or an expression with statistics. That is numbered by its id in these, or
+  // as an expression_column().
+  struct Subject {
+    uint32_t relation = 0, column = 0;
+  };
+  std::optional<Subject> subject_of(const Expr& e) const;
+  const Expr* sampled_expression(uint32_t relation, size_t position) const;
   const ColumnStatistics* statistics_of(uint32_t relation, uint32_t column) const;
   const Expr* table_column(const Expr& e) const;  // null: it is none
   std::optional<double> distinct(const Expr& e) const;
@@ -47,7 +57,14 @@ class Estimator {
                         const std::vector<uint32_t>& given) const;
   bool joins_fixed_columns(const Expr& e) const;
   double equality_share(const Expr& a, const Expr& b) const;
+  double pattern_share(const Expr& e, const ColumnStatistics& column) const;
   double other_share(const Expr& e, const std::vector<uint32_t>& given) const;
+
+  // joint_estimates.cc
+  std::vector<const ColumnStatistics*> keys_of(uint32_t relation,
+                                               const GroupStatistics& group) const;
+  // Removes the most columns whose number of combinations is known, and returns that number.
+  std::optional<double> take_combinations(uint32_t relation, std::vector<uint32_t>* columns) const;
 
   const Query& query_;
   const PlanContext& context_;
@@ -55,6 +72,8 @@ class Estimator {
   std::map<uint32_t, Facts> partitions_;
   // The columns, by relation and position, that a condition equates with a constant.
   mutable std::optional<std::set<std::pair<uint32_t, uint32_t>>> fixed_;
+  mutable std::map<std::tuple<const ColumnStatistics*, const FunctionInfo*, Bytes>, double>
+      pattern_shares_;
 };
 
 }  // namespace quorate::sql

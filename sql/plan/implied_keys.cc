@@ -3,6 +3,7 @@
 #include "base/stack.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/moment_bounds.h"
+#include "sql/plan/pattern_prefix.h"
 #include "sql/plan/scope.h"
 
 namespace quorate::sql {
@@ -13,16 +14,10 @@ constexpr int kNestedOrsMax = 8;
 
 using Origin = ColumnCondition::Origin;
 
-// A call with `argument`, which stays the query's: a copy of a sub-query would be another one.
 std::shared_ptr<const Expr> call_around(const FunctionInfo& function, const Expr& argument) {
-  ExprPtr call = make_expr(ExprKind::kCall, function.result, ExprPtr());
+  ExprPtr call = make_expr(ExprKind::kCall, function.result);
   call->function = &function;
-  const std::shared_ptr<Expr> out(call.release(), [](Expr* e) {
-    std::ignore = e->args[0].release();
-    delete e;
-  });
-  out->args[0].reset(const_cast<Expr*>(&argument));
-  return out;
+  return node_around(std::move(call), argument);
 }
 
 std::optional<ColumnCondition> common_list(const std::vector<KeyBranch>& branches,
@@ -54,6 +49,8 @@ class KeyFinder {
       if (rules_.enabled("keys_from_or")) add_common(e, out);
     } else if (is_comparison(e) && is_moment(e.op->left) && is_moment(e.op->right)) {
       if (rules_.enabled("keys_across_date_types")) add_converted(e, out);
+    } else if (e.kind == ExprKind::kCall) {
+      if (rules_.enabled("keys_from_patterns")) add_prefix(e, out);
     } else if (rules_.enabled("keys_from_tests")) {
       add_tested(e, out);
     }
@@ -85,6 +82,18 @@ class KeyFinder {
       c.value = c.own_value.get();
       c.share = 0.5;
     }
+    out->push_back(std::move(c));
+  }
+
+  void add_prefix(const Expr& e, std::vector<ColumnCondition>* out) const {
+    const std::optional<uint32_t> column = e.args.empty() ? std::nullopt : column_of(*e.args[0]);
+    const Bytes pattern = column ? implied_like_pattern(e) : Bytes();
+    if (pattern.empty()) return;
+    ColumnCondition c{.conjunct = &e, .column = *column, .kind = ComparisonKind::kLike};
+    c.origin = Origin::kPattern;
+    c.exact = false;
+    c.own_value = make_const({oid::kText, -1}, Datum::of_bytes(pattern));
+    c.value = c.own_value.get();
     out->push_back(std::move(c));
   }
 

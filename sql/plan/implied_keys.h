@@ -5,6 +5,7 @@
 //   created_at >= current_date - 7         a bound of the column's own type
 //   (a, b) < (x, y), or the same with OR   a <= x, and b <= y where a = x
 //   (a, b) IN ((1, 2), (3, 4))             a IN (1, 3), or the two whole keys
+//   s ~ '^abc', starts_with(s, 'abc')      s LIKE 'abc%'
 //
 // They only choose what a scan reads. The query keeps the conjunct as it was written, and the scan
 // tests it unless ColumnCondition::exact says that there is no need.

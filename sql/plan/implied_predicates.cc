@@ -37,24 +37,6 @@ std::optional<ConstantTest> constant_test(const Expr& e) {
   return out;
 }
 
-// Whether `x kind y` is true when x is less than y (order < 0), equal, or greater.
-bool holds_for_order(ComparisonKind kind, int order) {
-  switch (kind) {
-    case ComparisonKind::kEqual:
-      return order == 0;
-    case ComparisonKind::kNotEqual:
-      return order != 0;
-    case ComparisonKind::kLess:
-      return order < 0;
-    case ComparisonKind::kLessEqual:
-      return order <= 0;
-    case ComparisonKind::kGreater:
-      return order > 0;
-    default:
-      return order >= 0;
-  }
-}
-
 // Whether `x given a` implies `x wanted b`, where `order` compares a with b. Only the order of x, a
 // and b matters, so it suffices to try each place of x on a scale where a is 0 and b is -2, 0 or 2.
 bool order_implies(ComparisonKind given, ComparisonKind wanted, int order) {

@@ -1,6 +1,7 @@
 // In which order inner and left joins are done, and whether by index. No node is made here.
 #include "base/work_meter.h"
 #include "sql/plan/cost.h"
+#include "sql/plan/join_search.h"
 #include "sql/plan/planner_impl.h"
 
 namespace quorate::sql {
@@ -9,6 +10,13 @@ namespace {
 constexpr size_t kStartsTriedMax = 12;
 // A join without a condition is ruinous where an estimate is too low.
 constexpr double kCrossJoinRisk = 1000;
+// What the first read of a search for one match is taken to fetch.
+constexpr double kMatchesRead = 2;
+// Weighing one join takes about as long as reading 100 rows, so a search never takes as long as
+// the greedy order would.
+constexpr double kCostPerSearchStep = 200, kSearchStepsMax = 2000;
+// Estimates are rough, so the greedy order stays unless another is clearly better.
+constexpr double kSearchGain = 0.9;
 
 }  // namespace
 
@@ -24,6 +32,7 @@ std::vector<const Expr*> QueryPlanner::conditions_of(const Item& item,
     if (subset(needs->second, with) && !subset(needs->second, have) && !runs_subquery(*e))
       out.push_back(e);
   }
+  drop_redundant_equalities(&out);
   return out;
 }
 
@@ -36,12 +45,29 @@ Result<QueryPlanner::JoinStep> QueryPlanner::first_step(const Item& item,
   step.cost = std::max(item.rows, item.whole.cost);
   step.rows = std::max(1.0, item.rows * estimator_.share(own, given_));
   if (!item.is_table()) return step;
-  ASSIGN_OR_RETURN(const TablePath found,
-                   best_path(*item.relation, path_conditions(*item.relation, own), given_, wish));
-  step.cost = found.path.cost;
+  const std::vector<const Expr*> usable = path_conditions(*item.relation, own);
+  ASSIGN_OR_RETURN(const TablePath found, best_path(*item.relation, usable, given_, wish));
+  ASSIGN_OR_RETURN(const OrPath branches, cheapest_or(*item.relation, usable, given_,
+                                                      !wish.order.empty(), found.path.cost));
+  step.cost = branches.cost;
   step.rows = std::min(step.rows, found.path.rows);
-  step.ordered = found.path.ordered;
+  step.ordered = found.path.ordered && branches.either == nullptr;
   return step;
+}
+
+// A join that searches an index for each branch of an OR, if that costs less than `whole`.
+Result<QueryPlanner::JoinStep> QueryPlanner::step_by_or(JoinStep whole, double rows,
+                                                        const std::vector<uint32_t>& have,
+                                                        uint32_t relation,
+                                                        const std::vector<const Expr*>& conditions,
+                                                        double path_cost) const {
+  ASSIGN_OR_RETURN(const OrPath branches,
+                   cheapest_or(relation, conditions, have, false, path_cost));
+  const double probes = rows * (cost::kLoop + branches.cost);
+  if (branches.either == nullptr || !state_.context.index_joins || probes >= whole.cost ||
+      subset(relations_of(*branches.either), merged(given_, {relation})))
+    return whole;
+  return JoinStep{probes, std::min(whole.rows, rows * branches.rows), true, true};
 }
 
 Result<QueryPlanner::JoinStep> QueryPlanner::next_step(
@@ -52,7 +78,9 @@ Result<QueryPlanner::JoinStep> QueryPlanner::next_step(
   for (const Expr* e : conditions_of(item, given_, conditions)) std::erase(links, e);
   JoinStep step;
   step.linked = !links.empty();
-  step.rows = std::max(1.0, rows * alone.rows * estimator_.share(links, given_));
+  step.probes = !item.needs.empty();
+  const double matches = alone.rows * estimator_.share(links, given_);  // of one row
+  step.rows = std::max(1.0, rows * matches);
   const bool hashed = std::ranges::any_of(links, [](const Expr* e) { return is_equality(*e); });
   const KeyedQuery* by_key =
       kind != JoinKind::kFull ? keyed_query(item, have, conditions) : nullptr;
@@ -75,24 +103,31 @@ Result<QueryPlanner::JoinStep> QueryPlanner::next_step(
   }
   if (!item.is_table() || kind == JoinKind::kFull) return step;
   const uint32_t relation = *item.relation;
-  ASSIGN_OR_RETURN(const TablePath found,
-                   best_path(relation, path_conditions(relation, conditions), have));
+  const std::vector<const Expr*> usable = path_conditions(relation, conditions);
+  ASSIGN_OR_RETURN(const TablePath found, best_path(relation, usable, have));
   const AccessPath& path = found.path;
-  const bool keyed = std::ranges::any_of(path.conditions(), [&](const ColumnCondition* c) {
-    return std::ranges::find(links, c->conjunct) != links.end();
-  });
-  if (!keyed && !path.unique) return step;
+  std::vector<const Expr*> keys;
+  for (const ColumnCondition* c : path.conditions())
+    if (std::ranges::count(keys, c->conjunct) == 0) keys.push_back(c->conjunct);
+  const bool keyed = std::ranges::find_first_of(keys, links) != keys.end();
+  if (!keyed && !path.unique) return step_by_or(step, rows, have, relation, usable, path.cost);
   step.linked = true;
-  step.rows = std::min(step.rows, rows * path.rows);
+  // The path takes its columns to be independent, and without statistics each value to have a fixed
+  // share of the table. A join key rather has as many rows as both tables together suggest.
+  double found_rows = path.rows;
+  if (!estimator_.analyzed(relation))
+    found_rows = std::clamp(item.rows * estimator_.share(links, given_), 1.0, path.rows);
+  else if (!path.unique && path.in_list == nullptr &&
+           std::ranges::all_of(keys, [](const Expr* e) { return is_equality(*e); }))
+    found_rows = std::max(found_rows, item.rows * estimator_.share(keys, given_));
+  step.rows = std::min(step.rows, rows * std::max(path.rows, found_rows));
+  // A semi or anti join reads only up to the first match.
+  if ((kind == JoinKind::kSemi || kind == JoinKind::kAnti) && matches > kMatchesRead)
+    found_rows *= kMatchesRead / matches;
+  const double search = std::min(path.cost, cost::kSeek) +
+                        std::max(0.0, path.cost - cost::kSeek) * found_rows / path.rows;
   const bool batched = path.unique && relation != lock_relation_ &&
                        !estimator_.table(relation)->partition_key && late_policy(relation).empty();
-  // Without statistics a value is guessed to have a fixed share of the table, but a join key rather
-  // has as many rows as the sizes of the two tables suggest.
-  double search = path.cost;
-  if (!estimator_.analyzed(relation) && search > cost::kSeek) {
-    const double found_rows = std::max(1.0, item.rows * estimator_.share(links, given_));
-    search = cost::kSeek + (search - cost::kSeek) * std::min(1.0, found_rows / path.rows);
-  }
   const double probes =
       rows * (batched ? cost::kLookup * (path.index == 0 ? 1 : 2) : cost::kLoop + search);
   // Lookups read no more than they need, so they meet fewer writers. Only statistics and many
@@ -218,15 +253,45 @@ Result<QueryPlanner::JoinOrder> QueryPlanner::cheapest_order(const FromParts& pa
   if (starts.empty())
     return unimplemented("a LATERAL reference to a relation outside its outer join");
   std::ranges::stable_sort(starts, {}, [](const auto& start) { return start.second.cost; });
-  const bool informed = std::ranges::any_of(
-      items, [this](const Item& i) { return i.is_table() && estimator_.analyzed(*i.relation); });
+  // A lateral item links the others in one direction only.
+  const bool informed = std::ranges::any_of(items, [this](const Item& i) {
+    return i.is_table() ? estimator_.analyzed(*i.relation)
+                        : i.relation && query_.relations[*i.relation].subquery;
+  });
   if (!informed || items.size() > kStartsTriedMax) starts.resize(1);
   JoinOrder best;
   for (const auto& [first, step] : starts) {
     ASSIGN_OR_RETURN(JoinOrder order, order_from(parts, first, step));
     if (best.items.empty() || order.cost < best.cost) best = std::move(order);
   }
-  return best;
+  const auto is_free = [](const Item& i) { return i.nullable == nullptr && i.needs.empty(); };
+  if (!informed || items.size() < 3 || items.size() > kSearchedItemsMax ||
+      best.cost < cost::kWorthPlanning || !std::ranges::all_of(items, is_free) ||
+      !enabled("search_join_orders"))
+    return best;
+
+  const JoinExtender extend = [&](const PartialJoin& joined,
+                                  size_t i) -> Result<std::optional<PartialJoin>> {
+    std::vector<uint32_t> have = given_;
+    for (const size_t item : joined.items) have = merged(std::move(have), items[item].relations);
+    const std::vector<const Expr*> conditions = conditions_of(items[i], have, parts.conjuncts);
+    if (conditions.size() == conditions_of(items[i], given_, conditions).size())
+      return std::optional<PartialJoin>();
+    ASSIGN_OR_RETURN(const JoinStep step,
+                     next_step(joined.rows, have, items[i], JoinKind::kInner, conditions));
+    PartialJoin next{joined.items, joined.cost + step.cost + step.rows, step.rows};
+    next.items.push_back(i);
+    return std::optional(std::move(next));
+  };
+  std::vector<PartialJoin> firsts;
+  for (const auto& [first, step] : starts) firsts.push_back({{first}, step.cost, step.rows});
+  const double steps = std::min(best.cost / kCostPerSearchStep, kSearchStepsMax);
+  ASSIGN_OR_RETURN(
+      std::optional<PartialJoin> better,
+      search_join_orders(items.size(), std::move(firsts), extend, best.cost * kSearchGain, steps));
+  if (!better) return best;
+  MARK("sql: rule search_join_orders");
+  return JoinOrder{std::move(better->items), better->cost, better->rows};
 }
 
 Result<QueryPlanner::JoinOrder> QueryPlanner::choose_order(const FromParts& parts) const {

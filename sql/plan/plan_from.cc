@@ -1,5 +1,7 @@
 #include "base/stack.h"
+#include "sql/plan/conditions.h"
 #include "sql/plan/planner_impl.h"
+#include "values/types/array.h"
 
 namespace quorate::sql {
 
@@ -105,6 +107,23 @@ Result<PlanPtr> QueryPlanner::plan_function(const Expr& function) {
   return node;
 }
 
+// How many rows unnest() or generate_series() gives, where the arguments tell that.
+static std::optional<double> rows_of_function(const Expr& call) {
+  if (call.kind != ExprKind::kSetReturning || call.args.empty()) return std::nullopt;
+  const Expr& first = *call.args[0];
+  if (call.function->name == "unnest" && element_type(first.type.oid) != 0) {
+    if (first.kind == ExprKind::kArray) return static_cast<double>(first.args.size());
+    const std::optional<Datum> array = known_value(first);
+    if (array && !array->is_null()) return static_cast<double>(array_cardinality(*array));
+  }
+  if (call.function->name != "generate_series" || call.args.size() != 2 ||
+      !is_integer_type(call.type.oid))
+    return std::nullopt;
+  const std::optional<Datum> from = known_value(first), to = known_value(*call.args[1]);
+  if (!from || !to || from->is_null() || to->is_null()) return std::nullopt;
+  return static_cast<double>(to->as_int()) - static_cast<double>(from->as_int()) + 1;
+}
+
 Result<Planned> QueryPlanner::plan_functions(uint32_t relation) {
   const Relation& r = query_.relations[relation];
   Planned out;
@@ -119,6 +138,9 @@ Result<Planned> QueryPlanner::plan_functions(uint32_t relation) {
   }
   out.node->as<FunctionScanNode>().with_ordinality = r.with_ordinality;
   out.node->rows = 100;
+  // Only the choice between searching a table and reading it whole gains from the real number.
+  if (std::ranges::count(query_.relations, Relation::Kind::kTable, &Relation::kind) > 0)
+    out.node->rows = std::max(1.0, rows_of_function(*r.function).value_or(out.node->rows));
   give_all_columns(r, relation, &out);
   return out;
 }

@@ -58,7 +58,7 @@ std::vector<uint32_t> QueryPlanner::relations_with(const Layout& layout) const {
 }
 
 // A semi join by equalities is an inner join with the distinct keys of its inner side, which may
-// then come first. False: that is not possible, or does not pay.
+// then come first. A table with at most one match for a row is simply joined. False: that is not possible, or does not pay.
 Result<bool> QueryPlanner::semi_as_inner(const FromNode& node, FromParts* parts) {
   constexpr size_t kItemsMax = 32;  // choosing their order takes time in the cube of their number
   if (node.join != JoinKind::kSemi || parts->items.size() >= kItemsMax ||
@@ -71,20 +71,29 @@ Result<bool> QueryPlanner::semi_as_inner(const FromNode& node, FromParts* parts)
   const auto is_inside = [&](uint32_t r) { return std::ranges::binary_search(inside, r); };
   for (const Expr* e : links) {
     for (size_t i = 0; i < 2 && is_hashable(*e); ++i) {
-      const Expr* c = plain_column(*e->args[i]);
-      if (c != nullptr && is_inside(c->relation) &&
+      const Expr& key = *e->args[i];
+      if (!relations_of(key).empty() && depends_only_on(key, inside) && !has_subquery(key) &&
           std::ranges::none_of(relations_of(*e->args[1 - i]), is_inside))
-        keys.push_back(e->args[i].get());
+        keys.push_back(&key);
     }
   }
-  if (keys.empty() || keys.size() != links.size()) return false;
+  const bool is_table =
+      node.right->relation && query_.relations[inside[0]].kind == Relation::Kind::kTable;
+  const bool by_keys = keys.size() == links.size();
+  if (keys.empty() || (!by_keys && !(is_table && names_one_row(query_, inside[0], conditions))))
+    return false;
 
   Item item{.relations = inside};
   Planned& p = item.planned;
-  if (node.right->relation && query_.relations[inside[0]].kind == Relation::Kind::kTable) {
-    ASSIGN_OR_RETURN(const Item table, make_item(inside[0]));
+  if (is_table) {
+    ASSIGN_OR_RETURN(Item table, make_item(inside[0]));
     ASSIGN_OR_RETURN(const bool pays, inner_side_leads(*parts, table, conditions));
     if (!pays) return false;
+    if (!by_keys) {
+      parts->items.push_back(std::move(table));
+      parts->conjuncts.insert(parts->conjuncts.end(), conditions.begin(), conditions.end());
+      return true;
+    }
     std::vector<const Expr*> left_over;
     ASSIGN_OR_RETURN(p, plan_table(inside[0], own, PathWish(), &left_over));
     ASSIGN_OR_RETURN(p, add_filter(std::move(p), left_over));
@@ -106,27 +115,27 @@ Result<bool> QueryPlanner::semi_as_inner(const FromNode& node, FromParts* parts)
     ASSIGN_OR_RETURN(const bool pays, inner_side_leads(*parts, item, links));
     if (!pays) return false;
   }
-  MARK("sql: rule semi_join_as_inner");
+  ASSIGN_OR_RETURN(std::vector<uint32_t> slots, append_keys(keys, &p));
   auto& distinct = put_above<DistinctNode>(&p.node);
-  for (const Expr* key : keys) {
-    const Expr& column = *plain_column(*key);
-    distinct.distinct_slots.push_back(*p.layout.column(column.relation, column.index));
-    distinct.distinct_types.push_back(key->type);
-  }
+  distinct.distinct_slots = std::move(slots);
+  for (const Expr* key : keys) distinct.distinct_types.push_back(key->type);
   item.rows = p.node->rows;
   parts->items.push_back(std::move(item));
   parts->conjuncts.insert(parts->conjuncts.end(), links.begin(), links.end());
   return true;
 }
 
-// Semi and anti joins take rows away: they come as soon as what they ask for is there.
+// Semi and anti joins take rows away: they come as soon as what they ask for is there, unless the
+// next join takes most rows away at less cost.
 Result<Planned> QueryPlanner::join_items(FromParts parts) {
   std::vector<Item>& items = parts.items;
   std::vector<const Expr*>& conjuncts = parts.conjuncts;
   for (const FromNode* node : std::exchange(parts.reductions, {})) {
     ASSIGN_OR_RETURN(const bool joined, semi_as_inner(*node, &parts));
+    MARK_IF(joined, "sql: rule semi_join_as_inner");
     if (!joined) parts.reductions.push_back(node);
   }
+  add_implied_equalities(&parts);
   ASSIGN_OR_RETURN(const JoinOrder order, choose_order(parts));
   const auto take_for = [&](const std::vector<uint32_t>& have) {
     const std::vector<uint32_t> known = merged(have, given_);
@@ -139,6 +148,7 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
       (subset(used, known) && !waits ? mine : rest).push_back(e);
     }
     conjuncts = rest;
+    drop_redundant_equalities(&mine);
     return mine;
   };
   Item start = std::move(items[order.items[0]]);
@@ -166,7 +176,16 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
   // All of them keep the order of the rows that come from the left.
   // One row may become several, so only an order by its own columns is kept.
   const bool ordered = order_given_ && order.ordered && (items.size() == 1 || !wish_.order.empty());
-  const auto reduce_by_ready = [&]() -> Status {
+  const auto reduce_by_ready = [&](size_t next) -> Status {
+    if (!parts.reductions.empty() && next < items.size() &&
+        items[order.items[next]].nullable == nullptr) {
+      const Item& item = items[order.items[next]];
+      const std::vector<uint32_t> known = merged(have, given_);
+      const double rows = current.node->rows;
+      ASSIGN_OR_RETURN(const JoinStep step, next_step(rows, known, item, JoinKind::kInner,
+                                                      conditions_of(item, known, conjuncts)));
+      if (4 * step.rows < rows && step.cost < rows * cost::kSeek) return Status();
+    }
     std::vector<const FromNode*> later;
     for (const FromNode* node : parts.reductions) {
       std::vector<uint32_t> around;
@@ -185,7 +204,7 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
     parts.reductions = std::move(later);
     return Status();
   };
-  RETURN_IF_ERROR(reduce_by_ready());
+  RETURN_IF_ERROR(reduce_by_ready(1));
   for (size_t i = 1; i < items.size(); ++i) {
     Item next = std::move(items[order.items[i]]);
     if (next.nullable != nullptr) {
@@ -200,7 +219,7 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
       mine = take_for(have);
       ASSIGN_OR_RETURN(current, join(std::move(current), std::move(next), JoinKind::kInner, mine));
     }
-    RETURN_IF_ERROR(reduce_by_ready());
+    RETURN_IF_ERROR(reduce_by_ready(i + 1));
   }
   if (!parts.reductions.empty()) return internal_error("semi join refers to a missing relation");
   order_given_ = ordered;
@@ -444,6 +463,14 @@ Result<Planned> QueryPlanner::join_whole(Planned left, Item right, JoinKind kind
     ASSIGN_OR_RETURN(inner, plan_table(*right.relation, own, wish, &left_over));
   } else {
     ASSIGN_OR_RETURN(inner, add_filter(std::move(right.planned), own));
+  }
+  // Object mappers write ON false, or ON 1 = 0, for an empty list.
+  const auto is_false = [](const Expr* e) {
+    return is_constant(*e) && (e->value.is_null() || !e->value.as_bool());
+  };
+  if (const auto never = std::ranges::find_if(own, is_false); never != own.end()) {
+    ASSIGN_OR_RETURN(inner, add_filter(std::move(inner), {*never}));
+    inner.node->as<FilterNode>().once = true;
   }
   if (gives_left_only(kind)) {
     ASSIGN_OR_RETURN(inner, add_filter(std::move(inner), left_over));

@@ -58,8 +58,11 @@ std::vector<QueryPlanner::OrderKey> QueryPlanner::order_keys() const {
   if (!wish_relation_) return {};
   const auto key_of = [this](const Expr& e) -> std::optional<uint32_t> {
     if (order_of_collation(e.collation) != nullptr) return std::nullopt;  // indexes go by bytes
-    if (e.kind == ExprKind::kColumn && e.levels_up == 0 && e.relation == wish_relation_)
-      return e.index;
+    // Of the casts that keep a value, only that of varchar to text surely keeps its order.
+    const Expr* column = plain_column(e);
+    if (column != nullptr && column->relation == wish_relation_ &&
+        (column == &e || (e.type.oid == oid::kText && !query_.has_aggregates)))
+      return column->index;
     if (query_.has_aggregates || !enabled("order_by_expression")) return std::nullopt;
     return expression_key(e, *wish_relation_, estimator_.table(*wish_relation_), state_);
   };
@@ -73,7 +76,7 @@ std::vector<QueryPlanner::OrderKey> QueryPlanner::order_keys() const {
     const Expr& e = *query_.targets[item.target].expr;
     if (const std::optional<uint32_t> key = key_of(e))
       out.push_back({&e, {*key, item.descending, item.nulls_first}, i + 1});
-    else if (!is_stable(e))
+    else if (!is_stable(e) || find_kind(e, ExprKind::kSetReturning) != nullptr)
       break;
     else if (!out.empty())
       out.back().items = i + 1;  // a constant orders nothing
@@ -83,10 +86,10 @@ std::vector<QueryPlanner::OrderKey> QueryPlanner::order_keys() const {
 
 Result<QueryPlanner::OrderWish> QueryPlanner::order_wish(
     const std::vector<const Expr*>& where) const {
-  if (query_.has_set_returning || query_.has_windows || !query_.omitted_keys.empty())
+  const bool groups = query_.distinct || query_.has_aggregates;
+  if ((query_.has_set_returning && groups) || query_.has_windows || !query_.omitted_keys.empty())
     return OrderWish();
   const double limit = rows_wanted(query_);
-  const bool groups = query_.distinct || query_.has_aggregates;
   if (!groups && query_.order_by.empty()) return OrderWish{{.limit = limit}};
   const std::vector<OrderKey> keys = order_keys();
   if (keys.empty() || (groups && (limit == 0 || !enabled("ordered_groups")))) return OrderWish();
@@ -131,13 +134,14 @@ Result<QueryPlanner::OrderWish> QueryPlanner::order_wish(
 // here on `order_given_` tells whether ORDER BY needs no sort.
 void QueryPlanner::note_given_order(size_t items, const PlanNode& rows) {
   if (!order_given_ || wish_.order.empty()) {
-    order_given_ = order_given_ && !query_.has_aggregates;
+    // One row of FROM is in any order, but the rows that it expands to are not.
+    order_given_ = order_given_ && !query_.has_aggregates && !query_.has_set_returning;
     return;
   }
   MARK_IF(query_.distinct || query_.has_aggregates, "sql: rule ordered_groups");
   const auto is_expression = [](const auto& key) { return key.column >= expression_column(0, 0); };
   MARK_IF(std::ranges::any_of(wish_.order, is_expression), "sql: rule order_by_expression");
-  if (at_most_one_row(rows)) return;
+  if (at_most_one_row(rows) && !query_.has_set_returning) return;
   presorted_ = wish_.order;
   presorted_items_ = items;
   order_given_ = items == query_.order_by.size();

@@ -1,4 +1,5 @@
 // The nodes that read one table.
+#include "sql/plan/conditions.h"
 #include "sql/plan/cost.h"
 #include "sql/plan/implied_keys.h"
 #include "sql/plan/planner_impl.h"
@@ -147,6 +148,7 @@ void mark_rules_of(const AccessPath& path) {
     MARK_IF(c->origin == ColumnCondition::Origin::kTest, "sql: rule keys_from_tests");
     MARK_IF(c->origin == ColumnCondition::Origin::kDate, "sql: rule keys_across_date_types");
     MARK_IF(c->origin == ColumnCondition::Origin::kOr, "sql: rule keys_from_or");
+    MARK_IF(c->origin == ColumnCondition::Origin::kPattern, "sql: rule keys_from_patterns");
   }
   MARK_IF(path.spans != nullptr && path.conditions().back() != path.spans,
           "sql: rule keys_after_list");
@@ -207,13 +209,19 @@ Result<QueryPlanner::TablePath> QueryPlanner::best_path(uint32_t relation,
     ASSIGN_OR_RETURN(IndexMatches found,
                      match_indexes(table, relation, conjuncts, usable, state_.context.catalog,
                                    enabled("implied_predicates")));
-    for (ColumnCondition& c : found.conditions) share_estimate(out.conditions, &c);
+    for (ColumnCondition& c : found.conditions) {
+      share_estimate(out.conditions, &c);
+      if (!c.search && rows > cost::kSmallTableRows) estimator_.weigh(relation, &c);
+    }
     out.conditions.insert(out.conditions.end(), found.conditions.begin(), found.conditions.end());
     wish.implied = std::move(found.implied);
     state_.decisive_params.merge(found.decisive_params);
     out.path = choose_path(*table, *codec, rows, out.conditions, wish);
     MARK_IF(found.implied_by_order.contains(out.path.index), "sql: rule implied_predicates");
   }
+  if (!out.path.unique && out.path.in_list == nullptr && rows > cost::kSmallTableRows)
+    out.path.rows =
+        std::max(1.0, out.path.rows * estimator_.correlation(relation, out.path.conditions()));
   RETURN_IF_ERROR(check_searched_rules(state_.context.catalog, table, relation, conjuncts,
                                        out.conditions, out.path));
   out.used = std::move(wish.used);
@@ -312,24 +320,30 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
   return out;
 }
 
-// The OR whose branches, each by an index, cost least and less than `limit`; or null.
-Result<const Expr*> QueryPlanner::cheapest_or(uint32_t relation,
-                                              const std::vector<const Expr*>& conjuncts,
-                                              bool sorted, double limit) const {
-  const Expr* best = nullptr;
+// The OR whose branches, each by an index, cost least and less than `limit`.
+Result<QueryPlanner::OrPath> QueryPlanner::cheapest_or(uint32_t relation,
+                                                       const std::vector<const Expr*>& conjuncts,
+                                                       const std::vector<uint32_t>& known,
+                                                       bool sorted, double limit) const {
+  OrPath best{.cost = limit};
+  const auto is_or = [](const Expr* e) { return e->kind == ExprKind::kOr; };
+  if (std::ranges::none_of(conjuncts, is_or) || is_small(relation) || !enabled("or_by_indexes"))
+    return best;
+  // The branches stand above the partitions, where a row lock could not find its row.
+  const TableDescriptor& table = *estimator_.table(relation);
+  if (table.partition_key && (relation == lock_relation_ || !query_.locks.empty())) return best;
+  const double seeks = cost::kSeek * static_cast<double>(table.partitions.size());
   for (const Expr* e : conjuncts) {
-    if (e->kind != ExprKind::kOr || e->args.size() > kOrBranchesMax || has_subquery(*e)) continue;
-    double sum = 0, rows = 0;
-    for (size_t i = 0; i < e->args.size() && sum < limit; ++i) {
+    if (!is_or(e) || e->args.size() > kOrBranchesMax || runs_subquery(*e)) continue;
+    OrPath path{e};
+    for (size_t i = 0; i < e->args.size() && path.cost < best.cost; ++i) {
       ASSIGN_OR_RETURN(const TablePath found,
-                       best_path(relation, with_branch(conjuncts, e, i), given_));
-      sum += found.path.cost;
-      rows += found.path.rows;
+                       best_path(relation, with_branch(conjuncts, e, i), known));
+      path.cost += found.path.cost + seeks;
+      path.rows += found.path.rows;
     }
-    if (sorted) sum += cost::sort(rows);
-    if (sum >= limit) continue;
-    limit = sum;
-    best = e;
+    if (sorted) path.cost += cost::sort(path.rows);
+    if (path.cost < best.cost) best = path;
   }
   return best;
 }
@@ -339,14 +353,22 @@ Result<Planned> QueryPlanner::plan_or(uint32_t relation, const std::vector<const
                                       const Expr* either) {
   Planned out;
   MARK("sql: rule or_by_indexes");
-  std::vector<ExprPtr> not_earlier;
+  std::vector<std::shared_ptr<const Expr>> not_earlier;
   for (size_t i = 0; i < either->args.size(); ++i) {
     std::vector<const Expr*> mine = conjuncts;
-    for (const ExprPtr& e : not_earlier) mine.insert(std::ranges::find(mine, either), e.get());
+    for (const auto& e : not_earlier) mine.insert(std::ranges::find(mine, either), e.get());
     mine = with_branch(std::move(mine), either, i);
-    ASSIGN_OR_RETURN(const TablePath found, best_path(relation, mine, given_));
-    ASSIGN_OR_RETURN(Planned branch, plan_path(relation, found, mine));
-    not_earlier.push_back(make_expr(ExprKind::kIsNotTrue, oid::kBool, clone(*either->args[i])));
+    Planned branch;
+    if (estimator_.table(relation)->partition_key) {
+      std::vector<const Expr*> left_over;
+      ASSIGN_OR_RETURN(branch, plan_partitions(relation, mine, PathWish(), &left_over));
+      ASSIGN_OR_RETURN(branch, add_filter(std::move(branch), left_over));
+    } else {
+      ASSIGN_OR_RETURN(const TablePath found, best_path(relation, mine, given_));
+      ASSIGN_OR_RETURN(branch, plan_path(relation, found, mine));
+    }
+    not_earlier.push_back(
+        node_around(make_expr(ExprKind::kIsNotTrue, oid::kBool), *either->args[i]));
     if (i == 0) {
       out = std::move(branch);
       continue;
@@ -363,7 +385,9 @@ Result<Planned> QueryPlanner::plan_scans(uint32_t relation,
                                          const std::vector<const Expr*>& conjuncts,
                                          const PathWish& wish,
                                          std::vector<const Expr*>* left_over) {
-  if (estimator_.table(relation)->partition_key)
+  const bool partitioned = estimator_.table(relation)->partition_key.has_value();
+  const auto is_or = [](const Expr* e) { return e->kind == ExprKind::kOr; };
+  if (partitioned && std::ranges::none_of(conjuncts, is_or))
     return plan_partitions(relation, conjuncts, wish, left_over);
   const std::vector<uint32_t> known = merged(given_, {relation});
   std::vector<const Expr*> mine;
@@ -371,11 +395,12 @@ Result<Planned> QueryPlanner::plan_scans(uint32_t relation,
   ASSIGN_OR_RETURN(const TablePath found, best_path(relation, mine, given_, wish));
   note_params(relation, found, mine);
   // A partition has one scan.
-  if (!is_small(relation) && leaf_ == nullptr && enabled("or_by_indexes")) {
-    ASSIGN_OR_RETURN(const Expr* either,
-                     cheapest_or(relation, mine, !wish.order.empty(), found.path.cost));
-    if (either != nullptr) return plan_or(relation, mine, either);
+  if (leaf_ == nullptr) {
+    ASSIGN_OR_RETURN(const OrPath branches,
+                     cheapest_or(relation, mine, given_, !wish.order.empty(), found.path.cost));
+    if (branches.either != nullptr) return plan_or(relation, mine, branches.either);
   }
+  if (partitioned) return plan_partitions(relation, mine, wish, left_over);
   order_given_ = found.path.ordered;
   return plan_path(relation, found, mine);
 }

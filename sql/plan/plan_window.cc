@@ -1,6 +1,7 @@
 // Window functions: one node for the calls that have the same PARTITION BY and ORDER BY, over a sort.
 #include <algorithm>
 
+#include "sql/plan/cost.h"
 #include "sql/plan/planner_impl.h"
 #include "values/types/collation.h"
 
@@ -89,6 +90,10 @@ Status QueryPlanner::windows(Planned* p) {
       if (e.kind == ExprKind::kWindow) calls.push_back(&e);
     });
   }
+  // With the distance of lead() or of a frame, the input may stop at the limit (limit_windows.cc).
+  for (const Expr* e : calls)
+    if (query_.limit && p->node->rows > cost::kSmallTableRows)
+      add_params(*e, &state_.estimated_params);
   const std::vector<WindowGroup> groups = group_windows(calls, &keys);
   if (groups.size() > kWindowNodesMax)
     return resource_exhausted("too many different windows in one query",

@@ -685,6 +685,9 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
   const uint64_t seldom = compiled_so_far().seldom_waiting_calls - before.seldom_waiting_calls;
   out->waits = compiled_so_far().waiting_calls != before.waiting_calls ||
                (seldom != 0 && seldom != repeatable_calls(*out->root));
+  out->keeps_stable_values = !out->calls_routines &&
+                             compiled_so_far().volatile_calls == before.volatile_calls &&
+                             context.rules.enabled("stable_values");
   if (!out->calls_routines && !out->waits) out->in_place = in_place(*out);
   out->decisive_params = std::move(state.decisive_params);
   out->estimated_params = std::move(state.estimated_params);

@@ -7,6 +7,7 @@
 //   plan_scan.cc       the scans of one table
 //   plan_policies.cc   row-level security
 //   join_order.cc      the order and the methods of joins, by cost
+//   equal_columns.cc   join conditions that follow from others
 //   plan_join.cc       joins
 //   trial_plan.cc      what a join would cost if its right side ran for each row
 //   plan_subquery.cc   sub-queries in expressions
@@ -150,8 +151,12 @@ class QueryPlanner {
                    const std::vector<const Expr*>& conjuncts);
   Result<Planned> plan_path(uint32_t relation, const TablePath& found,
                             const std::vector<const Expr*>& conjuncts);
-  Result<const Expr*> cheapest_or(uint32_t relation, const std::vector<const Expr*>& conjuncts,
-                                  bool sorted, double limit) const;
+  struct OrPath {
+    const Expr* either = nullptr;  // null: none
+    double cost = 0, rows = 0;
+  };
+  Result<OrPath> cheapest_or(uint32_t relation, const std::vector<const Expr*>& conjuncts,
+                             const std::vector<uint32_t>& known, bool sorted, double limit) const;
   Result<Planned> plan_or(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                           const Expr* either);
 
@@ -206,6 +211,9 @@ class QueryPlanner {
                               const PathWish& wish = {}) const;
   Result<JoinStep> next_step(double rows, const std::vector<uint32_t>& have, const Item& item,
                              JoinKind kind, const std::vector<const Expr*>& conditions) const;
+  Result<JoinStep> step_by_or(JoinStep whole, double rows, const std::vector<uint32_t>& have,
+                              uint32_t relation, const std::vector<const Expr*>& conditions,
+                              double path_cost) const;
   Result<JoinStep> nullable_step(double rows, const std::vector<uint32_t>& have,
                                  const Item& item) const;
   Result<JoinOrder> cheapest_order(const FromParts& parts) const;
@@ -214,6 +222,11 @@ class QueryPlanner {
   Result<JoinOrder> choose_order(const FromParts& parts) const;
   Result<bool> inner_side_leads(const FromParts& parts, const Item& inner,
                                 const std::vector<const Expr*>& conditions) const;
+
+  // equal_columns.cc
+  void add_implied_equalities(FromParts* parts);
+  // `conditions` are those of one join. Leaves one equality of each class.
+  void drop_redundant_equalities(std::vector<const Expr*>* conditions) const;
 
   // trial_plan.cc
   // A sub-query of FROM with the keys of a join moved inside it, to run for each outer row.
@@ -225,6 +238,7 @@ class QueryPlanner {
   const KeyedQuery* keyed_query(const Item& item, const std::vector<uint32_t>& have,
                                 const std::vector<const Expr*>& conditions) const;
   Status estimate_nested_join(Item* item);
+  Status compare_nested_join(Item* item);
   bool may_try_a_plan() const;  // each call uses up some of the statement's allowance
 
   // plan_join.cc
@@ -379,6 +393,7 @@ class QueryPlanner {
   // Join conditions that follow from others, and the class of equal columns that each belongs to.
   std::vector<ExprPtr> implied_equalities_;
   std::map<const Expr*, uint32_t> equality_classes_;
+  uint32_t equality_class_count_ = 0;
   uint32_t lock_relation_ = ~0u;  // UPDATE, DELETE: all its columns and version are wanted
 };
 

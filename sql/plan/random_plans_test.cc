@@ -6,6 +6,7 @@
 //
 //   QUORATE_QUERIES=20000 QUORATE_SEED=5 sql_test --gtest_filter='RandomPlans.*'
 #include <fmt/format.h>
+#include <gtest/gtest-spi.h>
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -34,7 +35,8 @@ std::vector<std::string> take_fired_rules() {
 // One random schema with its rows, and a session for each of its two copies.
 class RandomDatabase {
  public:
-  explicit RandomDatabase(runtime::Random& random) : queries(random) {
+  RandomDatabase(runtime::Random& random, PlantedBugs planted)
+      : node_(SIZE_MAX, planted), queries(random) {
     node_.client.runs_programs = true;
     // Tables that seem small are read whole, and the others through their indexes.
     for (const char* table : {"t0", "t1", "t2", "t3", "early", "late", "rest"})
@@ -75,7 +77,7 @@ class RandomPlans : public testing::Test {
   // Calls `check` for each query of this run, up to the first failure.
   void repeat(const std::function<void(RandomDatabase&)>& check) {
     for (uint64_t done = 0; done < count_;) {
-      RandomDatabase db(random_);
+      RandomDatabase db(random_, PlantedBugs());
       for (uint64_t i = 0; i < kQueriesPerDatabase && done < count_; ++i, ++done) {
         check(db);
         ASSERT_FALSE(HasFailure()) << "query " << done << " of seed " << seed_ << ", after\n"
@@ -162,6 +164,38 @@ TEST_F(RandomPlans, rules_costs_and_parameters_do_not_change_a_result) {
   for (const auto& [rule, count] : fired) RecordProperty(rule, count);
   EXPECT_FALSE(fired.empty());
   EXPECT_GT(forced_otherwise, count_ / 5);
+}
+
+// The comparison above notices each of these. Only its first step is repeated here, to save time.
+TEST_F(RandomPlans, planted_bugs_are_found) {
+  constexpr int kDatabasesMax = 40;
+  if (PlantedBugs::names().empty()) GTEST_SKIP() << "this build has no planted bugs";
+  const auto agrees = [](RandomDatabase& db, const RandomQueries::Query& query) {
+    const std::string sql = query.text.with_literals();
+    testing::TestPartResultArray failures;
+    const testing::ScopedFakeTestPartResultReporter noting(&failures);
+    EXPECT_EQ(rows_of(db.keyed, sql, query.ordered), rows_of(db.plain, sql, query.ordered));
+    return failures.size() == 0;
+  };
+  for (const char* bug : {"condition_past_limit", "condition_past_policy",
+                          "left_join_dropped_without_key", "anti_join_ignores_null"}) {
+    bool found = false;
+    int queries = 0;
+    runtime::Random random(seed_);
+    for (int i = 0; i < kDatabasesMax && !found; ++i) {
+      runtime::Random same = random;
+      RandomDatabase db(random, PlantedBugs::only(bug));
+      for (uint64_t j = 0; j < kQueriesPerDatabase && !found; ++j, ++queries) {
+        const RandomQueries::Query query = db.queries.query();
+        found = !agrees(db, query);
+        if (!found) continue;
+        RandomDatabase sound(same, PlantedBugs());
+        EXPECT_TRUE(agrees(sound, query)) << query.text.with_literals();
+      }
+    }
+    EXPECT_TRUE(found) << bug;
+    RecordProperty(bug, queries);
+  }
 }
 
 TEST_F(RandomPlans, true_false_and_null_partition_a_query) {

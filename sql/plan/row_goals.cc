@@ -42,6 +42,8 @@ void pass_goal(PlanNode& node, RowGoal goal) {
     case NodeKind::kFilter:
       goal.factor *= ratio * kGoalSlack;
       break;
+    case NodeKind::kProjectSet:
+      break;
     case NodeKind::kProject:
     case NodeKind::kLockRows:
     case NodeKind::kDistinct:

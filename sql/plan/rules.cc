@@ -18,6 +18,7 @@ constexpr Rule kRules[] = {
     {"drop_unused_subqueries", drop_unused_subqueries, Rule::kBeforeInnerQueries},
     // It comes first because a sub-query that no outer join can null is easier to pull up.
     {"reduce_outer_joins", reduce_outer_joins},
+    {"drop_inner_orders", drop_inner_orders},
     {"pull_up_subqueries", pull_up_subqueries},
     {"fold_conditions", fold_conditions},
     {"factor_or", factor_or},
@@ -28,12 +29,15 @@ constexpr Rule kRules[] = {
     {"propagate_constants", propagate_constants},
     {"push_conditions", push_conditions},
     {"split_extremes", split_extremes},
+    {"extremes_as_first_rows", extremes_as_first_rows},
     {"push_limit", push_limit},
+    {"limit_windows", limit_windows},
     {"postpone_subqueries", postpone_subqueries},
     {"look_up_listed_rows", look_up_listed_rows},
     {"semi_joins", semi_joins},
     {"subqueries_as_groups", subqueries_as_groups},
     {"push_conditions", push_correlated_conditions, Rule::kLast},
+    {"subqueries_as_join_keys", subqueries_as_join_keys, Rule::kLast},
     // These go by estimates, which are only right once views have been merged into their readers.
     {"policy_subqueries_as_keys", policy_subqueries_as_keys, Rule::kLast},
     {"hashed_exists", hashed_exists, Rule::kLast},
@@ -47,6 +51,8 @@ constexpr Rule kRules[] = {
     {"keys_from_tests"},
     {"keys_across_date_types"},
     {"keys_from_or"},
+    // An index serves a regular expression with a fixed beginning, and its like (pattern_prefix.h).
+    {"keys_from_patterns"},
     // An index's columns after one with a list or IS NULL narrow the scan too (access_path.cc).
     {"keys_after_list"},
     // The primary key behind an index's own columns gives bounds and order (access_path.cc).
@@ -69,7 +75,13 @@ constexpr Rule kRules[] = {
     // OFFSET skips (row_goals.h).
     {"row_goals"},
     {"offset_in_index"},
+    // What is the same for all rows is computed once for an execution (sql/eval/stable_values.h).
+    {"stable_values"},
 
+    // Two tables that are joined to the same column can be joined to each other (equal_columns.cc).
+    {"implied_joins"},
+    // A costly join of a few tables tries other orders than the greedy ones (join_search.h).
+    {"search_join_orders"},
     // A join by whole unique keys looks up many rows at a time (plan_join.cc).
     {"lookup_joins"},
     // The distinct keys of a semi join's inner side find the outer rows (plan_join.cc).

@@ -28,6 +28,11 @@ const std::map<std::string_view, std::string> kRuleExamples = {
     {"restrict_by_or", "SELECT * FROM a, b WHERE a.k = 1 AND b.k = 2 OR a.k = 3 AND b.k = 4"},
     {"propagate_constants", "SELECT * FROM a JOIN b ON a.k = b.k WHERE a.k = 1"},
     {"split_extremes", "SELECT min(k), max(id) FROM a"},
+    {"extremes_as_first_rows", "SELECT max(id) FROM a HAVING max(id) > 2"},
+    {"drop_inner_orders", "SELECT id FROM (SELECT * FROM a ORDER BY k) s ORDER BY k, id"},
+    {"limit_windows", "SELECT id, rank() OVER (ORDER BY id) FROM a ORDER BY id LIMIT 2"},
+    {"subqueries_as_join_keys",
+     "SELECT * FROM a JOIN b ON b.id = (SELECT max(id) FROM b WHERE k = a.k)"},
     {"push_limit", "SELECT k FROM a UNION ALL SELECT k FROM b ORDER BY 1 LIMIT 2"},
     {"postpone_subqueries",
      "SELECT id, (SELECT count(*) FROM b WHERE b.k = a.k) FROM a ORDER BY v, id LIMIT 2"},
@@ -40,6 +45,8 @@ const std::map<std::string_view, std::string> kRuleExamples = {
     {"keys_from_tests", "SELECT k FROM a WHERE k IS NOT NULL"},
     {"keys_across_date_types", "SELECT * FROM days WHERE day < now()"},
     {"keys_from_or", "SELECT * FROM a WHERE (k, id) > (2, 5) ORDER BY k, id LIMIT 2"},
+    {"keys_from_patterns", "SELECT * FROM words WHERE word ~ '^ab'"},
+    {"stable_values", "SELECT id FROM a WHERE v + id > length(current_user)"},
     {"keys_after_list", "SELECT * FROM a WHERE k IN (1, 2) AND id > 5"},
     {"key_suffix", "SELECT * FROM a ORDER BY k, id LIMIT 2"},
     {"implied_predicates", "SELECT day FROM days WHERE day > '2021-01-01' AND n > 9"},
@@ -52,6 +59,9 @@ const std::map<std::string_view, std::string> kRuleExamples = {
     {"scan_programs", "SELECT id FROM a WHERE v = 1"},
     {"min_max_by_index", "SELECT max(id) FROM a"},
 
+    {"implied_joins", "SELECT * FROM a JOIN b ON b.k = a.k JOIN a c ON c.k = b.k"},
+    {"search_join_orders",
+     "SELECT * FROM a, b, few WHERE a.k = 1 AND b.id = a.v AND b.v = 1 AND few.n = a.id % 2"},
     {"lookup_joins", "SELECT * FROM a JOIN b ON b.id = a.v WHERE a.id = 1"},
     {"semi_join_as_inner", "SELECT * FROM a WHERE id IN (SELECT v FROM b WHERE k = 1)"},
     {"reorder_outer_joins",
@@ -75,6 +85,9 @@ class Rules : public testing::Test {
         CREATE TABLE days (day date PRIMARY KEY, n int);
         CREATE INDEX ON days ((n + 1));
         CREATE INDEX ON days (day, n) WHERE n > 0;
+        CREATE TABLE few AS SELECT i % 2 AS n FROM generate_series(1, 8) i;
+        ANALYZE few;
+        CREATE TABLE words (word text PRIMARY KEY);
         CREATE VIEW guarded WITH (security_barrier) AS SELECT * FROM a WHERE v > 0;
         CREATE FUNCTION a_of(int) RETURNS SETOF a STABLE LANGUAGE sql AS 'SELECT * FROM a WHERE k = $1';
         CREATE ROLE reader;
@@ -85,7 +98,8 @@ class Rules : public testing::Test {
         ALTER VIEW read_by_reader OWNER TO reader;
         INSERT INTO a SELECT i, nullif(i % 4, 0), i % 7 FROM generate_series(1, 12) i;
         INSERT INTO b SELECT i, nullif(i % 5, 0), i % 3 FROM generate_series(1, 9) i)");
-    node_.server.rows["a"] = node_.server.rows["b"] = 1e6;
+    node_.server.rows["a"] = node_.server.rows["b"] = node_.server.rows["words"] = 1e6;
+    node_.server.rows["few"] = 8;
   }
 
   // Runs the query, and tells whether the planner applied the rule to it.

@@ -79,15 +79,33 @@ const QueryPlanner::KeyedQuery* QueryPlanner::keyed_query(
   return &out;
 }
 
-// Estimates a nullable side that is a join of tables, both for reading it whole and for searching it
-// by the join's conditions. Ordering tables makes no nodes.
+// Estimates a nullable side that is a join, both for reading it whole and for searching it by the
+// join's conditions.
 Status QueryPlanner::estimate_nested_join(Item* item) {
-  const std::function<bool(const FromNode&)> only_tables = [&](const FromNode& n) {
-    if (n.relation) return query_.relations[*n.relation].kind == Relation::Kind::kTable;
-    return n.join != JoinKind::kFull && only_tables(*n.left) && only_tables(*n.right);
+  const std::function<bool(const FromNode&)> is_plain = [&](const FromNode& n) {
+    if (n.relation) return query_.relations[*n.relation].lockable();
+    return n.join != JoinKind::kFull && is_plain(*n.left) && is_plain(*n.right);
   };
   item->rows = item->whole.cost = cost::kSmallTableRows;
-  if (!only_tables(*item->nullable) || !may_try_a_plan()) return Status();
+  size_t tables = 0;
+  for (const uint32_t r : item->relations) {
+    const Relation& relation = query_.relations[r];
+    tables += relation.kind == Relation::Kind::kTable;
+    if (relation.subquery && has_effects(*relation.subquery)) return Status();
+  }
+  if (tables == 0 || !is_plain(*item->nullable) || !may_try_a_plan()) return Status();
+  // Ordering tables makes no nodes, but a sub-query is planned to learn its size.
+  if (tables == item->relations.size()) return compare_nested_join(item);
+  PlanState trial{state_.context};
+  trial.trial_plans = state_.trial_plans;
+  QueryPlanner planner(trial, query_, outer_, parents_);
+  planner.given_ = given_;
+  const Status compared = planner.compare_nested_join(item);
+  state_.trial_plans = trial.trial_plans;
+  return compared;
+}
+
+Status QueryPlanner::compare_nested_join(Item* item) {
   FromParts parts;
   RETURN_IF_ERROR(flatten(*item->nullable, &parts));
   parts.conjuncts.insert(parts.conjuncts.end(), item->on.begin(), item->on.end());

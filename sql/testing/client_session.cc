@@ -100,8 +100,11 @@ class ClientSession::Sink final : public ResultSink {
   std::vector<Message> messages_;
 };
 
-SessionNode::SessionNode(size_t share)
-    : catalog(client, NodeId(1)),
+SessionNode::SessionNode(size_t share) : SessionNode(share, PlantedBugs()) {}
+
+SessionNode::SessionNode(size_t share, PlantedBugs planted)
+    : client(planted),
+      catalog(client, NodeId(1)),
       disk(client.executor()),
       services(client, catalog, {.share_max = share, .files = &disk}) {
   services.server = &server;

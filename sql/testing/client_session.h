@@ -31,6 +31,7 @@ struct TestServer final : NodeInterface {
 struct SessionNode {
   // `share`: the bytes that a sort or hash table may hold before it spills to `disk`.
   explicit SessionNode(size_t share = SIZE_MAX);
+  SessionNode(size_t share, PlantedBugs planted);
   txn::MapClient client;
   CatalogManager catalog;
   TemporaryDisk disk;

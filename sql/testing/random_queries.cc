@@ -53,7 +53,10 @@ const std::map<std::string_view, std::string_view> kQueryGrammar = {
      "@.{time column} BETWEEN {time} AND {time}|@.{column} IS {not}NULL|{not}@.f|"
      "@.f IS {not}TRUE|@.f IS {not}FALSE|@.f {op} {bool}|@.{number} {not}IN ({int}, {int}, {int})|"
      "@.{number} = ANY (ARRAY[{int}, {int}])|@.{number} IS {not}DISTINCT FROM {int}|"
-     "10 / (@.a + 1) > {int}|@.a + @.b = {int}"},
+     "10 / (@.a + 1) > {int}|10 / (@.a + 1) > {int}|@.a + @.b = {int}|@.{number} IN ({int})|"
+     "textregexeq(@.s, '^ab*')|starts_with(@.s, {text})|(@.{number} {op} {int}) = "
+     "{bool}|at_most(@.a, {int})|"
+     "@.{number} {not}IN ({int}, {int}, {bigint}, 7, {int} + 5)"},
     {"constant condition",
      "{int} {op} {int}|{bool}|{int} IS {not}NULL|{text} = ''|{int} IN ({int}, {int})"},
     {"last condition", "{comparison}"},
@@ -82,14 +85,18 @@ const std::map<std::string_view, std::string_view> kQueryGrammar = {
      "(@.a = ~.b AND {comparison} OR {comparison} AND @.a = ~.b)|(@.a = ? OR @.a = ? AND ~.f)|"
      "(@.a = {int} AND ~.b = {int} OR @.b {op} {int} AND ~.a = {int})|"
      "(@.a <> 0 AND 4 / @.a > 1 OR @.a > 0 AND ~.f AND 4 / @.a > 1) IS TRUE|"
-     "@.{number} = ~.a AND ~.a = {int}"},
+     "@.{number} = ~.a AND ~.a = {int}|(@.a = ~.id OR @.b = ~.a)|"
+     "(@.id = (SELECT min(b) FROM {table}) OR @.a = {int})"},
     {"sub-query condition",
      "{not}EXISTS (SELECT FROM {source} q WHERE q.{number} = @.{number})|"
      "{not}EXISTS (SELECT FROM {table} q WHERE q.a = @.a AND q.b {op} {int})|"
      "@.{number} {not}IN (SELECT {number} FROM {source} q)|"
      "(@.a, @.id) {range op} ((SELECT max(a) - 2 FROM {table}), {int})|"
      "@.{time column} {op} (SELECT min({time column}) FROM {table} WHERE a = {int})|"
-     "@.b {op} {scalar}|"
+     "@.b {op} {scalar}|~.{number} = {scalar}|@.{number} NOT IN (SELECT b FROM t0 q WHERE q.a = "
+     "@.a)|"
+     "EXISTS (SELECT FROM t0 q WHERE q.id = @.a AND q.b {op} @.b AND q.a = {int})|"
+     "@.{number} IN (SELECT a + 1 FROM {table} WHERE id IN ({int}, {int}))|"
      "({comparison} OR {not}EXISTS (SELECT FROM {table} q WHERE q.a = @.b AND q.id = {int}))|"
      "({comparison} OR EXISTS (SELECT FROM t0 q WHERE q.a = @.a AND @.b = q.b AND q.id < 3))|"
      "@.{number} IN (SELECT b FROM {table} WHERE id = {int} UNION ALL SELECT {int})|"
@@ -123,6 +130,10 @@ const std::map<std::string_view, std::string_view> kQueryGrammar = {
      "FROM {source} v{filter}|"
      "SELECT (count(*) OVER (PARTITION BY a, b))::int AS id, a, max(b) OVER (PARTITION BY a) AS b, "
      "{others} FROM {source} v|"
+     "SELECT (rank() OVER (ORDER BY {keys of v}))::int AS id, a, b, {others} FROM {source} v|"
+     "SELECT id, a, b, {others} FROM (SELECT *, rank() OVER (ORDER BY {keys of v}) AS place "
+     "FROM {source} v{filter}) w WHERE place {op} {int}|"
+     "SELECT * FROM {source} v ORDER BY {number}{direction}|"
      "SELECT DISTINCT ON (a) * FROM {table} v{filter} ORDER BY a, b{direction}, id|"
      "SELECT DISTINCT 1 AS id, a, b, {others} FROM {source} v|"
      "SELECT * FROM {source} v{filter} {set operation} SELECT * FROM {source} v{filter}|"
@@ -133,6 +144,7 @@ const std::map<std::string_view, std::string_view> kQueryGrammar = {
      "v|"
      "SELECT v.id, v.a, w.b, v.s, w.n, v.f, v.d, w.ts, v.tz FROM {source} v "
      "LEFT JOIN {table} w ON w.{number} = v.b"},
+    {"keys of v", "a{direction}|b, a|id{direction}|tz, id"},
     {"others", "s, n, f, d, ts, tz"},
     {"other aggregates",
      "min(s) AS s, max(n) AS n, bool_or(f) AS f, min(d) AS d, max(ts) AS ts, max(tz) AS tz"},
@@ -140,7 +152,14 @@ const std::map<std::string_view, std::string_view> kQueryGrammar = {
     {"join", "JOIN|JOIN|JOIN|LEFT JOIN|LEFT JOIN|LEFT JOIN|RIGHT JOIN|FULL JOIN"},
     {"aggregate",
      "count(*)|count(@.{column})|sum(@.{number})|count(DISTINCT @.b)|{extreme}|{extreme}"},
-    {"extreme", "min(@.{ordered column})|max(@.{ordered column})"},
+    {"extreme",
+     "min(@.{ordered column})|max(@.{ordered column})|min(@.{ordered column})|"
+     "max(@.{ordered column})|max(@.a + @.b)|bool_or(@.f)"},
+    // Their values are the same for peers.
+    {"window call", "rank()|dense_rank()|count(*)|sum(@.b)|max(@.id)|cume_dist()"},
+    {"frame",
+     "||| GROUPS 1 PRECEDING| GROUPS BETWEEN CURRENT ROW AND 1 FOLLOWING|"
+     " RANGE BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING"},
     {"ordered column", "id|a|a|b|b|s|n|d|ts|tz"},
     // Orders that an index may give, wholly or in part.
     {"keys",
@@ -310,7 +329,9 @@ std::vector<std::string> RandomQueries::schema() {
     out.push_back(fmt::format("SET search_path = {}", schema));
     out.emplace_back(
         "CREATE FUNCTION rows_with(x int) RETURNS SETOF t0 STABLE LANGUAGE sql "
-        "AS 'SELECT * FROM t0 WHERE a <= x'");
+        "AS 'SELECT * FROM t0 WHERE a <= x';"
+        "CREATE FUNCTION at_most(x int, y int) RETURNS bool IMMUTABLE STRICT LANGUAGE sql "
+        "AS 'SELECT x <= coalesce(y, 9)'");
     for (const std::string_view view : kRandomViews) out.push_back("CREATE VIEW " + expand(view));
     out.push_back(fmt::format(
         "ALTER TABLE t2 ENABLE ROW LEVEL SECURITY; CREATE POLICY shown ON t2 USING ({1});"
@@ -333,7 +354,11 @@ std::string RandomQueries::from_clause() {
     const std::string earlier = scope_[random_.below(scope_.size())];
     const std::string join = expand("{join}");
     out += " " + join + " " + item();
-    out += expand(" ON " + scope_.back() + ".{number} = " + earlier + ".{number}");
+    if (join != "FULL JOIN" && random_.chance(0.05))
+      out += expand(" ON " + scope_.back() +
+                    ".{number} = (SELECT max(q.id) FROM {table} q WHERE q.a = " + earlier + ".b)");
+    else
+      out += expand(" ON " + scope_.back() + ".{number} = " + earlier + ".{number}");
     if (join != "FULL JOIN" && random_.chance(0.3)) out += expand(" AND {condition}");
   }
   return out;
@@ -398,14 +423,31 @@ RandomQueries::Query RandomQueries::grouped_query(const std::string& from_where)
   return with_order(select, columns.size());
 }
 
+RandomQueries::Query RandomQueries::windowed_query(const std::string& from_where) {
+  const std::string keys = expand("{keys}");
+  std::vector<std::string> columns;
+  for (const std::string_view key : pieces_of(keys, ',')) columns.emplace_back(key);
+  std::string select = "SELECT " + select_list(&columns);
+  const auto calls = static_cast<size_t>(random_.between(1, 2));
+  for (size_t i = 0; i < calls; ++i) {
+    const std::string partition = random_.chance(0.3) ? "PARTITION BY " + columns[0] : "";
+    select += expand(", {window call} OVER (" + partition + " ORDER BY " +
+                     (partition.empty() ? keys : columns.back()) + "{direction}{frame})");
+  }
+  return with_order(select + from_where, columns.size() + calls);
+}
+
 RandomQueries::Query RandomQueries::query() {
   std::string from_where = start();
   if (random_.chance(0.75)) from_where += expand(" WHERE {condition}");
-  switch (random_.below(10)) {
+  switch (random_.below(11)) {
+    case 10:
+      return windowed_query(from_where);
     case 0:
       return {QueryText(expand("SELECT {aggregate}, {extreme}") + from_where)};
     case 1:
-      return {QueryText(expand(pick("SELECT {extreme}|SELECT {extreme}, {extreme}")) + from_where)};
+      return {QueryText(expand(pick("SELECT {extreme}|SELECT {extreme}, {extreme}")) + from_where +
+                        expand(pick("|| HAVING max(@.a) {op} {int}")))};
     case 2:
     case 3:
       return grouped_query(from_where);

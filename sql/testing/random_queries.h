@@ -63,6 +63,7 @@ class RandomQueries {
   std::string select_list(std::vector<std::string>* columns);
   Query ordered_query(const std::string& from_where);
   Query grouped_query(const std::string& from_where);
+  Query windowed_query(const std::string& from_where);
   Query with_order(std::string select, size_t columns);
   std::string rows(int table, int64_t count);
   std::string start();

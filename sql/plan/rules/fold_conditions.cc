@@ -4,10 +4,12 @@
 //   7 IS NULL OR id = 7                                id = 7
 //   CASE WHEN 'a' = '' THEN true ELSE s = 'a' END      s = 'a'
 //   id = coalesce(7, id)                               id = 7
+//   a IN (5), (a = 5) = true                           a = 5
 //   NOT (a IS NULL OR a < 5)                           a IS NOT NULL AND a >= 5
 //
 // Values are not folded here, because the key of an expression index must match as it is written.
 #include "base/stack.h"
+#include "sql/plan/access_path.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/rules/rewrites.h"
 #include "sql/plan/rules/simplify.h"
@@ -19,6 +21,19 @@ ExprPtr truth_constant(bool value) { return make_const({oid::kBool, -1}, Datum::
 
 bool is_truth_constant(const Expr& e, bool value) {
   return is_constant(e) && !e.value.is_null() && e.value.as_bool() == value;
+}
+
+// Of `condition = true` or `= false`, that constant. Other boolean values could be keys of an index.
+std::optional<bool> compared_truth(const Expr& e) {
+  if (!is_equality(e) || e.args[1]->type.oid != oid::kBool || !is_constant(*e.args[1]) ||
+      e.args[1]->value.is_null())
+    return std::nullopt;
+  const Expr& tested = *e.args[0];
+  const bool is_condition = tested.kind == ExprKind::kAnd || tested.kind == ExprKind::kOr ||
+                            tested.kind == ExprKind::kInList || tested.kind == ExprKind::kExists ||
+                            tested.kind == ExprKind::kInSubquery ||
+                            (is_comparison(tested) && is_stable(*tested.args[1]));
+  return is_condition ? std::optional(e.args[1]->value.as_bool()) : std::nullopt;
 }
 
 class ConditionFolder {
@@ -38,6 +53,19 @@ class ConditionFolder {
         return fold(std::move(e->args[0]), false);
       case ExprKind::kCase:
         if (decide_case(e)) return fold(std::move(e), negated);
+        break;
+      case ExprKind::kCall:
+        if (const std::optional<bool> wanted = compared_truth(*e)) {
+          changed = true;
+          return fold(std::move(e->args[0]), negated != !*wanted);
+        }
+        break;
+      case ExprKind::kInList:
+        if (e->negated || e->args.size() != 2 || e->op == nullptr ||
+            !hashes_alike(e->args[0]->type, e->args[1]->type))
+          break;
+        e->kind = ExprKind::kCall;
+        changed = true;
         break;
       default:
         break;

@@ -94,6 +94,32 @@ void bind_arguments(Query& body, Expr& call, bool deeper) {
   });
 }
 
+// Whether the expression is null if that parameter is.
+bool is_null_with_parameter(const Expr& e, uint32_t parameter) {
+  check_stack();
+  if (e.kind == ExprKind::kParam) return e.index == parameter;
+  const bool strict = e.kind == ExprKind::kNot || e.kind == ExprKind::kCast ||
+                      (e.kind == ExprKind::kCall && e.function != nullptr && e.function->strict);
+  return strict && std::ranges::any_of(e.args, [parameter](const ExprPtr& arg) {
+           return is_null_with_parameter(*arg, parameter);
+         });
+}
+
+// The test that keeps the body of a STRICT function from running for a null, over the parameters;
+// or null. A body that is one `value` needs it only for the parameters that do not make it null.
+ExprPtr inputs_are_given(const RoutineDescriptor& routine, Expr& call, const Expr* value) {
+  std::vector<ExprPtr> tests;
+  for (uint32_t i = 0; routine.strict && i < inputs_of(call).size(); ++i) {
+    const Expr& input = *call.args[i];
+    const bool is_null = is_constant(input) && input.value.is_null();
+    if (!is_null && (is_constant(input) || (value && is_null_with_parameter(*value, i)))) continue;
+    ExprPtr parameter = make_expr(ExprKind::kParam, input.type.oid);
+    parameter->index = i;
+    tests.push_back(make_test(ExprKind::kIsNotNull, std::move(parameter)));
+  }
+  return all_of(std::move(tests));
+}
+
 class FunctionInliner {
  public:
   FunctionInliner(AnalyzeContext& context, TableUses* used) : context_(context), used_(used) {}
@@ -132,7 +158,7 @@ class FunctionInliner {
     const RoutinePtr r = oid != 0 ? find_routine(*context_.catalog, oid) : nullptr;
     if (r == nullptr || r->routine_kind != RoutineKind::kFunction ||
         r->language != Language::kSql || r->volatility == 'v' || r->security_definer ||
-        r->leakproof || !r->settings.empty() || (r->strict && !inputs_of(call).empty()) ||
+        r->leakproof || !r->settings.empty() ||
         !std::ranges::all_of(inputs_of(call), can_be_copied) ||
         std::ranges::count(open_, oid) > 0 || open_.size() >= kInlinedNestingMax ||
         ++calls_ > kInlinedCallsMax)
@@ -194,6 +220,10 @@ class FunctionInliner {
     for_each_query(*body->query, [&](Query& q) { shares |= q.shared != nullptr; });
     if (column != r.columns.size() || (varies && shares)) return;
     adopt(*body);
+    if (ExprPtr given = inputs_are_given(*body->routine, *r.function, nullptr)) {
+      body->query = wrap_query(std::move(body->query));
+      body->query->where = std::move(given);
+    }
     bind_arguments(*body->query, *r.function, true);
     r.kind = Relation::Kind::kSubquery;
     r.subquery = std::move(body->query);
@@ -228,9 +258,11 @@ class FunctionInliner {
         !gives_as_declared(*body->query->targets[0].expr, call->type))
       return false;
     adopt(*body);
+    ExprPtr& value = body->query->targets[0].expr;
+    if (ExprPtr given = inputs_are_given(*body->routine, *call, value.get()))
+      value = make_case(std::move(given), std::move(value));
     bind_arguments(*body->query, *call, false);
     // A column or a cast would bring a type modifier that the call does not have.
-    ExprPtr& value = body->query->targets[0].expr;
     if (value->type != call->type) return false;
     copy_collation(*call, value.get());
     value->location = call->location;

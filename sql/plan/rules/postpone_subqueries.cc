@@ -4,6 +4,7 @@
 //   SELECT a, (SELECT ... s.k ...) FROM (SELECT a, k, b FROM t ORDER BY b LIMIT 3) s ORDER BY b
 #include "sql/analyze/routines.h"
 #include "sql/plan/rewrite.h"
+#include "sql/plan/rules/inner_rows.h"
 #include "sql/plan/rules/rewrites.h"
 
 namespace quorate::sql {
@@ -23,23 +24,6 @@ bool is_worth_postponing(Query& q, uint32_t target) {
   return expensive && movable && !relations_at(e, 0).empty();
 }
 
-// Everything but the select list becomes that of `inner`.
-void move_clauses(Query& q, Query& inner) {
-  inner.relations.swap(q.relations);
-  inner.from = std::exchange(q.from, std::make_unique<FromNode>());
-  inner.where = std::move(q.where);
-  inner.group_by.swap(q.group_by);
-  inner.having = std::move(q.having);
-  inner.has_aggregates = std::exchange(q.has_aggregates, false);
-  inner.has_windows = std::exchange(q.has_windows, false);
-  inner.limit = std::move(q.limit);
-  inner.offset = std::move(q.offset);
-  inner.with_ties = std::exchange(q.with_ties, false);
-  inner.order_by = q.order_by;
-  for (SortItem& item : inner.order_by) item.target = q.targets[item.target].expr->index;
-  shift_outer_levels(inner, 1);
-}
-
 }  // namespace
 
 void postpone_subqueries(Query& q, const PlanContext& context) {
@@ -53,34 +37,21 @@ void postpone_subqueries(Query& q, const PlanContext& context) {
   if (std::ranges::count(late, true) == 0 || is_volatile(q)) return;
   MARK("sql: rule postpone_subqueries");
 
-  Relation rows;
-  rows.kind = Relation::Kind::kSubquery;
-  rows.alias = "limited";
-  rows.subquery = std::make_unique<Query>();
-  Query& inner = *rows.subquery;
-  // `e` stands `depth` queries inside q.
-  const auto move_inside = [&](ExprPtr& e, uint32_t depth, std::string name) {
-    ExprPtr column = make_column(0, static_cast<uint32_t>(rows.columns.size()), e->type, depth);
-    copy_collation(*e, column.get());
-    e->levels_up -= depth;
-    rows.columns.push_back({std::move(name), e->type});
-    inner.targets.emplace_back().expr = std::exchange(e, std::move(column));
-  };
+  InnerRows rows("limited");
   for (uint32_t i = 0; i < q.targets.size(); ++i) {
-    if (!late[i]) {
-      move_inside(q.targets[i].expr, 0, q.targets[i].name);
-      continue;
-    }
-    visit_places(q.targets[i].expr, [&](ExprPtr& e, uint32_t depth) {
-      if (e->kind != ExprKind::kColumn || e->levels_up != depth) return true;
-      const std::vector<RelationColumn>& columns = q.relations[e->relation].columns;
-      move_inside(e, depth, e->index < columns.size() ? columns[e->index].name : "?column?");
-      return false;
-    });
+    if (late[i])
+      rows.move_columns(q, q.targets[i].expr);
+    else
+      rows.move(q.targets[i].expr, 0, q.targets[i].name);
   }
-  move_clauses(q, inner);
-  q.from->relation = 0;
-  q.relations.push_back(std::move(rows));
+  rows.move_groups(q);
+  Query& inner = rows.query();
+  inner.limit = std::move(q.limit);
+  inner.offset = std::move(q.offset);
+  inner.with_ties = std::exchange(q.with_ties, false);
+  inner.order_by = q.order_by;
+  for (SortItem& item : inner.order_by) item.target = q.targets[item.target].expr->index;
+  rows.finish(q);
   apply_rules(inner, context);
 }
 

@@ -14,17 +14,6 @@
 namespace quorate::sql {
 namespace {
 
-bool is_integer_type(Oid type) {
-  return type == oid::kInt2 || type == oid::kInt4 || type == oid::kInt8;
-}
-
-// Equality across other types need not be transitive: two local times may be the same instant.
-bool is_transitive_equality(const Expr& e) {
-  if (!is_equality(e) || !cannot_fail(e)) return false;
-  const Oid left = e.args[0]->type.oid, right = e.args[1]->type.oid;
-  return left == right || (is_integer_type(left) && is_integer_type(right));
-}
-
 class ConstantPropagation {
  public:
   explicit ConstantPropagation(const Query& q) : query_(q) {}
@@ -89,16 +78,12 @@ class ConstantPropagation {
     if (table && !table->partition_key && is_one_row(source->relation)) return nullptr;
 
     const Expr& value = *fixed_.at(key_of(*source));
-    ExprPtr out = clone(equality);
-    if (value.type.oid != out->args[side]->type.oid) {
-      if (!is_integer_type(value.type.oid) || !is_integer_type(target->type.oid)) return nullptr;
-      out->op = find_operator("=", side == 0 ? value.type.oid : target->type.oid,
-                              side == 0 ? target->type.oid : value.type.oid);
-      out->function = find_function(out->op->function);
-    }
-    out->args[side] = clone(value);
+    const Oid type = equality.args[side]->type.oid;
+    if (value.type.oid != type && (!is_integer_type(value.type.oid) || !is_integer_type(type)))
+      return nullptr;
     fixed_.emplace(key_of(*target), &value);
-    return out;
+    return side == 0 ? equality_like(equality, value, *equality.args[1])
+                     : equality_like(equality, *equality.args[0], value);
   }
 
   bool is_one_row(uint32_t relation) const {
@@ -129,7 +114,7 @@ void add_inner_join_conditions(const FromNode& n, std::vector<const Expr*>* out)
 }  // namespace
 
 void propagate_constants(Query& q, const PlanContext&) {
-  if (!q.from || q.from->relation) return;
+  if (!q.from) return;
   std::vector<const Expr*> conditions;
   add_inner_join_conditions(*q.from, &conditions);
   split_conjuncts(q.where.get(), &conditions);

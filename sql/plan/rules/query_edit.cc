@@ -4,8 +4,8 @@
 #include "sql/analyze/query_walk.h"
 #include "sql/catalog/gin.h"
 #include "sql/plan/access_path.h"
+#include "sql/plan/conditions.h"
 #include "sql/plan/scope.h"
-#include "values/types/collation.h"
 
 namespace quorate::sql {
 
@@ -198,6 +198,15 @@ ExprPtr make_comparison(const OperatorInfo* op, ExprPtr left, ExprPtr right) {
   return out;
 }
 
+ExprPtr make_case(ExprPtr condition, ExprPtr value) {
+  ExprPtr out = make_test(ExprKind::kCase, std::move(condition));
+  out->type = value->type;
+  copy_collation(*value, out.get());
+  out->args.push_back(std::move(value));
+  out->args.push_back(make_const(out->type, Datum::null()));
+  return out;
+}
+
 FromPtr make_join(JoinKind kind, FromPtr left, FromPtr right, ExprPtr condition) {
   auto out = std::make_unique<FromNode>();
   out->join = kind;
@@ -230,82 +239,12 @@ bool never_null(const Query& q, const Expr& e) {
 bool never_fails(const Expr& e) {
   bool safe = true;
   walk(e, [&](const Expr& x) {
-    switch (x.kind) {
-      case ExprKind::kConst:
-      case ExprKind::kParam:
-      case ExprKind::kColumn:
-      case ExprKind::kAnd:
-      case ExprKind::kOr:
-      case ExprKind::kNot:
-      case ExprKind::kIsNull:
-      case ExprKind::kIsNotNull:
-      case ExprKind::kCase:
-      case ExprKind::kCoalesce:
-      case ExprKind::kAggregate:
-        break;
-      case ExprKind::kCall:
-        safe = safe && x.op != nullptr && x.op->comparison >= ComparisonKind::kEqual &&
-               x.op->comparison <= ComparisonKind::kGreaterEqual;
-        break;
-      case ExprKind::kCast:
-        safe = safe && !x.coerce_length &&
-               (x.cast.fn == nullptr ||
-                (x.args[0]->type.oid == oid::kName && x.type.oid == oid::kText));
-        break;
-      default:
-        safe = false;
-    }
+    safe = safe && (x.kind == ExprKind::kAggregate || node_cannot_fail(x));
   });
   return safe;
 }
 
 namespace {
-
-// Of this node alone, whose arguments are known not to fail.
-bool node_never_fails(const Expr& e) {
-  switch (e.kind) {
-    case ExprKind::kColumn:
-    case ExprKind::kAnd:
-    case ExprKind::kOr:
-    case ExprKind::kNot:
-    case ExprKind::kIsNull:
-    case ExprKind::kIsNotNull:
-    case ExprKind::kIsTrue:
-    case ExprKind::kIsNotTrue:
-    case ExprKind::kIsFalse:
-    case ExprKind::kIsNotFalse:
-    case ExprKind::kCase:
-    case ExprKind::kCoalesce:
-      return true;
-    case ExprKind::kCast: {
-      const Oid from = e.args[0]->type.oid, to = e.type.oid;
-      const bool widens = (from == oid::kInt2 && to == oid::kInt4) ||
-                          ((from == oid::kInt2 || from == oid::kInt4) && to == oid::kInt8);
-      return !e.coerce_length && !is_domain(to) && element_type(to) == 0 &&
-             (e.cast.fn == nullptr || widens);
-    }
-    case ExprKind::kCall:
-    case ExprKind::kInList:
-    case ExprKind::kAnyOf:
-    case ExprKind::kAllOf:
-    case ExprKind::kDistinct:
-    case ExprKind::kNotDistinct: {
-      if (e.op == nullptr || e.op->comparison == ComparisonKind::kNone ||
-          e.input_collation == kConflictingCollation)
-        return false;
-      // A pattern can be invalid, and a date may not fit a timestamp.
-      if (e.op->comparison > ComparisonKind::kGreaterEqual) return relations_of(*e.args[1]).empty();
-      return std::ranges::none_of(e.args, [&](const ExprPtr& arg) {
-        const Oid type = arg->type.oid;
-        return (is_row_type(type) || element_type(type) != 0 ||
-                (type == oid::kDate && e.op->left != e.op->right)) &&
-               !relations_of(*arg).empty();
-      });
-    }
-    default:
-      return false;
-  }
-}
 
 bool writes_or_locks(Query& top) {
   bool found = false;
@@ -319,7 +258,8 @@ bool writes_or_locks(Query& top) {
 
 bool fails_for_no_row(const Expr& e) {
   check_stack();
-  if (node_never_fails(e) &&
+  const bool has_given_pattern = is_pattern_match(e) && relations_of(*e.args[1]).empty();
+  if ((has_given_pattern || node_cannot_fail(e)) &&
       std::ranges::all_of(e.args, [](const ExprPtr& arg) { return fails_for_no_row(*arg); }))
     return true;
   return relations_of(e).empty();

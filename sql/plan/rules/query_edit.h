@@ -28,6 +28,8 @@ void add_conditions(ExprPtr& to, ExprPtr first, ExprPtr then = nullptr);
 // A boolean expression of one argument, such as IS NULL.
 ExprPtr make_test(ExprKind kind, ExprPtr arg);
 ExprPtr make_comparison(const OperatorInfo* op, ExprPtr left, ExprPtr right);
+// CASE WHEN condition THEN value END
+ExprPtr make_case(ExprPtr condition, ExprPtr value);
 // Replaces a column, `depth` queries deep, with a copy of what it stands for. The column's
 // collation stays.
 void replace_column(ExprPtr& e, const Expr& meaning, uint32_t depth);

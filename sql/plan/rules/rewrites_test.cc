@@ -274,6 +274,170 @@ TEST_F(RuleLimits, a_with_query_that_groups_runs_once) {
          "m) FROM b"});
 }
 
+TEST_F(RuleLimits, strict_functions_are_inlined_behind_a_test_for_null) {
+  session_.set_up(R"(
+      CREATE FUNCTION if_given(int) RETURNS SETOF int8 STABLE STRICT LANGUAGE sql AS 'SELECT count(*) FROM b';
+      CREATE FUNCTION equal(int, int) RETURNS bool IMMUTABLE STRICT LANGUAGE sql AS 'SELECT $1 = $2';
+      CREATE FUNCTION either(int, int) RETURNS int IMMUTABLE STRICT LANGUAGE sql AS 'SELECT coalesce($1, $2)')");
+  applies("inline_functions", {"SELECT * FROM if_given(NULL)", "SELECT * FROM a, if_given(k)",
+                               "SELECT id, either(k, v), either(v, k), equal(k, NULL) FROM a"});
+  expect_plan("SELECT * FROM a WHERE equal(k, 1)", "a_k_idx", "Seq Scan");
+}
+
+TEST_F(RuleLimits, windows_get_only_the_rows_that_their_first_values_need) {
+  const auto limited = [](const std::string& call) {
+    return "SELECT k, id, " + call + " FROM a ORDER BY 1, 2 LIMIT 3 OFFSET 1";
+  };
+  applies("limit_windows",
+          {limited("rank() OVER (ORDER BY k)"), limited("sum(v) OVER (ORDER BY k)"),
+           limited("count(*) OVER (PARTITION BY k)"), limited("lead(v, 2) OVER (ORDER BY k, id)"),
+           limited("lag(v, -3) OVER (PARTITION BY k ORDER BY id)"),
+           limited("sum(v) OVER (ORDER BY k, id ROWS BETWEEN 1 PRECEDING AND 4 FOLLOWING)"),
+           limited("ntile(2) OVER (PARTITION BY k ORDER BY id), rank() OVER (ORDER BY k, v)"),
+           "SELECT row_number() OVER () FROM a LIMIT 2",
+           "SELECT * FROM (SELECT id, rank() OVER (ORDER BY k DESC) r FROM a) s WHERE r <= 4",
+           "SELECT * FROM (SELECT id, row_number() OVER (ORDER BY id) r FROM a) s WHERE -1 > r"});
+  stays(
+      "limit_windows",
+      {limited("count(*) OVER ()"), limited("rank() OVER (ORDER BY k DESC)"),
+       limited("cume_dist() OVER (ORDER BY k)"), limited("lead(v, v) OVER (ORDER BY k, id)"),
+       limited("sum(v) OVER (ORDER BY k RANGE BETWEEN CURRENT ROW AND 1 FOLLOWING)"),
+       limited("rank() OVER (ORDER BY k), rank() OVER (PARTITION BY v ORDER BY k)"),
+       "SELECT k, lead(k) OVER (ORDER BY k) FROM a ORDER BY 1, 2 DESC LIMIT 1",
+       "SELECT DISTINCT k, rank() OVER (ORDER BY k) FROM a ORDER BY 1 LIMIT 2",
+       "SELECT * FROM (SELECT id, dense_rank() OVER (ORDER BY k) r FROM a) s WHERE r <= 2",
+       "SELECT * FROM (SELECT rank() OVER (PARTITION BY k ORDER BY id) r FROM a) s WHERE r < 2",
+       "SELECT * FROM (SELECT rank() OVER (ORDER BY id) r, count(*) OVER () FROM a) s WHERE r < 2",
+       "SELECT * FROM (SELECT rank() OVER (ORDER BY id) r FROM a) s WHERE r <> 2"});
+}
+
+TEST_F(RuleLimits, a_correlated_subquery_becomes_a_join_key) {
+  const std::string latest = "(SELECT max(id) FROM b WHERE k = a.k)";
+  applies("subqueries_as_join_keys",
+          {"SELECT * FROM a, b WHERE b.id = " + latest,
+           "SELECT * FROM a LEFT JOIN b ON b.id = " + latest + " AND b.v > 0",
+           "SELECT * FROM a LEFT JOIN b ON b.id = (SELECT 6 / a.v) AND a.v > 0",
+           "SELECT id, (SELECT v FROM b WHERE id = " + latest + ") FROM a"});
+  stays("subqueries_as_join_keys",
+        {"SELECT * FROM a, b WHERE b.v = " + latest, "SELECT * FROM a WHERE id = " + latest,
+         "SELECT * FROM b LEFT JOIN a ON b.id = " + latest,
+         "SELECT * FROM a, b WHERE b.id = (SELECT a.k WHERE random() < 2)"});
+  expect_plan("SELECT * FROM a JOIN b ON b.id = " + latest + " ORDER BY a.id LIMIT 2",
+              "Lookup Join", "Sort");
+}
+
+TEST_F(RuleLimits, extremes_come_from_first_rows_where_that_is_cheaper) {
+  applies("extremes_as_first_rows",
+          {"SELECT max(k), min(k) FROM (SELECT k FROM a UNION ALL SELECT k FROM b) s",
+           "SELECT min(id), max(k) FILTER (WHERE v > 2) FROM a WHERE v < 5",
+           "SELECT max(k) FROM a WHERE k > 9 HAVING max(k) > 0"});
+  stays("extremes_as_first_rows",
+        {"SELECT max(id), max(v) FROM a", "SELECT max(id), count(*) FROM a",
+         "SELECT min(id), max(id) FROM a WHERE v < 5 + random() * 0"});
+}
+
+TEST_F(RuleLimits, an_inner_order_stays_if_it_can_be_seen) {
+  stays("drop_inner_orders",
+        {"SELECT k, id FROM (SELECT * FROM a ORDER BY k, id DESC) s ORDER BY 1",
+         "SELECT id FROM (SELECT * FROM a ORDER BY id DESC LIMIT 2) s ORDER BY 1",
+         "SELECT k, array_agg(id) FROM (SELECT * FROM b ORDER BY k) s GROUP BY k ORDER BY 1"});
+}
+
+TEST_F(RuleLimits, each_join_tests_one_equality_of_a_class) {
+  applies(
+      "implied_joins",
+      {"SELECT * FROM a, b, a c, b d WHERE a.k = b.v AND c.k = d.v AND b.v = c.k AND d.id < 3",
+       "SELECT * FROM a JOIN b ON b.v = a.v JOIN b c ON c.k = b.v AND c.k = a.v WHERE a.id = 1"});
+  stays("implied_joins", {"SELECT * FROM a, b, a c WHERE a.k = b.k AND b.k = c.k AND c.k = a.v",
+                          "SELECT * FROM a JOIN b ON b.k = a.k LEFT JOIN a c ON c.k = b.k"});
+  // Without the rule, b would have to be read whole before c.
+  expect_plan("SELECT * FROM a JOIN b ON b.v = a.v JOIN a c ON c.id = b.v WHERE a.id = 1",
+              "Index Cond: (a.v = c.id)", "Merge");
+}
+
+TEST_F(RuleLimits, an_index_serves_the_fixed_beginning_of_a_pattern) {
+  session_.set_up(R"(CREATE TABLE words (w varchar PRIMARY KEY);
+      INSERT INTO words SELECT unnest('{a,ab,abb,Ab,ac,a.b,a%,a_b,axb,b,1a,1A,ä,aä}'::text[]))");
+  node_.server.rows["words"] = 1e6;
+  const auto where = [](const std::string& test) { return "SELECT * FROM words WHERE " + test; };
+  applies(
+      "keys_from_patterns",
+      {where("w ~ '^ab*'"), where("w ~ '^ab?$'"), where("w ~ '^ab{0,1}'"), where("w ~ '^a\\.b'"),
+       where("w ~ '^a.b'"), where("w ~ '^a\\w'"), where("w ~ '^aä*'"), where("w ~ '^a_'"),
+       where("w SIMILAR TO 'ab%'"), where("w ILIKE '1a'"), where("starts_with(w, 'a%')")});
+  stays("keys_from_patterns",
+        {where("w ~ 'ab'"), where("w ~ '^ab|b'"), where("w ~* '^ab'"), where("w !~ '^ab'"),
+         where("w ~ '^(?:ab)*(b)$'"), where("w ~ '^a*'"), where("w ILIKE 'ab'")});
+}
+
+TEST_F(RuleLimits, the_branches_of_an_or_are_searched_in_joins_and_partitions) {
+  session_.set_up(R"(CREATE TABLE p (id int PRIMARY KEY, k int) PARTITION BY RANGE (id);
+      CREATE TABLE p1 PARTITION OF p FOR VALUES FROM (0) TO (6); CREATE TABLE p2 PARTITION OF p DEFAULT;
+      CREATE INDEX ON p (k); INSERT INTO p SELECT id, k FROM a)");
+  node_.server.rows["p"] = node_.server.rows["p1"] = node_.server.rows["p2"] = 1e6;
+  applies("or_by_indexes",
+          {"SELECT * FROM a JOIN b ON b.id = a.v OR b.k = a.k WHERE a.id = 1",
+           "SELECT * FROM a LEFT JOIN b ON b.id = a.v OR b.k = a.k WHERE a.id IN (4, 7)",
+           "SELECT * FROM a WHERE id = (SELECT max(id) FROM b) OR k = (SELECT min(k) FROM b)",
+           "SELECT * FROM p WHERE id = 5 OR k = 1"});
+}
+
+TEST_F(RuleLimits, semi_joins_on_expressions_and_unique_keys_may_come_first) {
+  applies("semi_join_as_inner",
+          {"SELECT * FROM a WHERE id IN (SELECT v + 1 FROM b WHERE k = 1)",
+           "SELECT * FROM a WHERE EXISTS (SELECT FROM b WHERE b.id = a.k AND b.v < a.v AND id < 4 "
+           "AND id > 0)"});
+  stays("semi_join_as_inner",
+        {"SELECT * FROM a WHERE EXISTS (SELECT FROM b WHERE b.v = a.k AND b.id < a.id AND k = 1)"});
+}
+
+TEST_F(RuleLimits, lists_that_are_the_same_for_all_rows_keep_their_nulls) {
+  const std::string five = "1, 2, 5, 8, length(current_user)";
+  for (const std::string& list : {five, five + ", NULL"}) {
+    const std::string sql = "SELECT id, k IN (" + list + "), k NOT IN (" + list +
+                            "), k = ANY (ARRAY[" + list + "]::int8[]), k <> ALL (ARRAY[" + list +
+                            "]) FROM a";
+    EXPECT_EQ(answer(sql), answer_without_rules(sql));
+  }
+  applies(
+      "stable_values",
+      {"SELECT CASE WHEN id > 99 THEN 1 / (length(user) - 8) ELSE id + length(user) END FROM a"});
+  stays("stable_values",
+        {"SELECT set_config('my.id', id::text, true), v || current_setting('my.id') FROM a"});
+}
+
+TEST_F(RuleLimits, volatile_calls_above_groups_and_windows_run_after_the_limit) {
+  session_.set_up("CREATE SEQUENCE s");
+  using Rows = std::vector<std::string>;
+  EXPECT_EQ(
+      session_
+          .run("SELECT v, count(*) * 10 + nextval('s') FROM a GROUP BY v ORDER BY v DESC LIMIT 2")
+          .rows,
+      (Rows{"6|11", "5|22"}));
+  EXPECT_EQ(
+      session_.run("SELECT rank() OVER (ORDER BY id), nextval('s') FROM a ORDER BY 1 DESC LIMIT 1")
+          .rows,
+      Rows{"12|3"});
+  EXPECT_EQ(
+      session_
+          .run("SELECT k + 1 + nextval('s') FROM a GROUP BY ROLLUP (k + 1) ORDER BY k + 1 LIMIT 1")
+          .rows,
+      Rows{"6"});
+  // A key of GROUP BY is computed for every row.
+  EXPECT_EQ(
+      session_.run("SELECT nextval('s') FROM b GROUP BY 1 ORDER BY count(*) LIMIT 1").rows.size(),
+      1u);
+  EXPECT_EQ(session_.run("SELECT currval('s')").rows, Rows{"13"});
+}
+
+TEST_F(RuleLimits, the_rows_that_one_row_expands_to_are_sorted) {
+  EXPECT_EQ(session_.run("SELECT unnest(ARRAY[v, 0]) FROM a WHERE id = 3 ORDER BY 1").rows,
+            (std::vector<std::string>{"0", "3"}));
+  EXPECT_EQ(session_.run("SELECT id, unnest(ARRAY[v, 0]) FROM a ORDER BY 1, 2 LIMIT 3").rows,
+            (std::vector<std::string>{"1|0", "1|1", "2|0"}));
+  expect_plan("SELECT id, unnest(ARRAY[v, 0]) FROM a ORDER BY 1 LIMIT 3", "ProjectSet", "Sort");
+}
+
 TEST_F(RuleLimits, simple_sql_functions_are_inlined) {
   const auto define = [&](const std::string& head, const std::string& body) {
     session_.set_up("CREATE FUNCTION " + head + " LANGUAGE sql AS $$" + body + "$$");
@@ -305,7 +469,6 @@ TEST_F(RuleLimits, simple_sql_functions_are_inlined) {
   define("changing(int) RETURNS SETOF a VOLATILE", rows);
   define("definer(int) RETURNS SETOF a STABLE SECURITY DEFINER", rows);
   define("with_setting(int) RETURNS SETOF a STABLE SET work_mem = '1MB'", rows);
-  define("if_given(int) RETURNS SETOF int STABLE STRICT", "SELECT 1");
   define("rounded() RETURNS SETOF int STABLE", "SELECT n FROM a");
   define("two() RETURNS SETOF int STABLE", "SELECT 1; SELECT 2");
   define("kept(int) RETURNS SETOF a STABLE", "WITH s AS MATERIALIZED (" + rows + ") TABLE s");
@@ -313,10 +476,9 @@ TEST_F(RuleLimits, simple_sql_functions_are_inlined) {
   session_.set_up("CREATE INDEX ON b (is_low(v))");
   stays("inline_functions",
         {"SELECT * FROM changing(1)", "SELECT * FROM definer(1)", "SELECT * FROM with_setting(1)",
-         "SELECT * FROM if_given(NULL)", "SELECT * FROM rounded()", "SELECT * FROM two()",
-         "SELECT * FROM b, kept(b.v)", "SELECT * FROM plain(1) WITH ORDINALITY",
-         "SELECT * FROM plain((1 + random() * 0)::int)", "SELECT first_of(k) FROM b",
-         "SELECT id FROM b WHERE is_low(v) = true"});
+         "SELECT * FROM rounded()", "SELECT * FROM two()", "SELECT * FROM b, kept(b.v)",
+         "SELECT * FROM plain(1) WITH ORDINALITY", "SELECT * FROM plain((1 + random() * 0)::int)",
+         "SELECT first_of(k) FROM b", "SELECT id FROM b WHERE is_low(v) = true"});
 }
 
 TEST_F(RuleLimits, an_inlined_function_keeps_its_privileges_and_can_be_replaced) {
