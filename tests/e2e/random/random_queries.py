@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Prints random tables with nulls and indexes, and random queries and writes over them: joins, sub-queries, WITH
-and grouping.
+"""Prints random tables with nulls and indexes, and random queries and writes over them: joins, sub-queries, WITH,
+grouping, views, windows and set operations. Some queries have parameters, and some are sent by a role with policies.
 
     random_queries.py SEED COUNT
 """
 
 import random
+import re
 import sys
 
 from random_grouping import Grouping
@@ -18,6 +19,15 @@ INDEXES = ["(a)", "(a)", "(b)", "(a DESC)", "(b NULLS FIRST)", "(b, a)", "(a, b 
 PATTERNS = ["1%", "12%", "2_", "%3", "", "é%", "1\\%%", "3", "1é%"]
 LARGE = ["t0", "t1"]  # above the size up to which the planner treats all tables alike
 SMALL = ["t2", "t3"]
+VIEWS = {
+    "grouped": "AS SELECT min(id) id, a, max(b) b, min(s) s FROM t0 GROUP BY a",
+    "numbered": "AS SELECT id, (row_number() OVER (PARTITION BY b ORDER BY id))::int a, b, s FROM t1",
+    "united": "AS SELECT * FROM t1 UNION ALL SELECT * FROM t2",
+    "optional": "AS SELECT x.id, x.a, y.b, x.s FROM t0 x LEFT JOIN t1 y ON y.id = x.a",
+    "guarded": "WITH (security_barrier) AS SELECT * FROM t0 WHERE b > 0",
+    "invoked": "WITH (security_invoker) AS SELECT DISTINCT ON (a) * FROM t1 ORDER BY a, id"}
+POLICIES = ["b <> 1", "a > 100 OR s LIKE '1%'", "b IN (SELECT b FROM t2)", "id % 3 = 0 AND b < length(current_user)",
+            "EXISTS (SELECT FROM t0 WHERE t0.id = t1.a AND t0.b = 2)"]
 aliases = 0
 
 
@@ -28,7 +38,7 @@ def chance(p):
 def make_table(name):
     rows = rng.randint(1050, 1300) if name in LARGE else pick([0, 5, 12, 30])
     key = pick([", PRIMARY KEY (id)"] * 3 + [", UNIQUE (id)", ", UNIQUE (b, id)", ""])
-    print(f"DROP TABLE IF EXISTS {name};")
+    print(f"DROP TABLE IF EXISTS {name} CASCADE;")
     create = f"CREATE TABLE {name} (id int, a {pick(['int', 'int8'])}, b int, s {pick(['text', 'varchar(9)'])}{key})"
     if chance(0.2):
         create += (f" PARTITION BY RANGE (id); CREATE TABLE {name}_rest PARTITION OF {name} DEFAULT;"
@@ -44,14 +54,37 @@ def make_table(name):
         print(f"INSERT INTO {name} VALUES {', '.join(values)};")
 
 
+def make_views_and_policy() -> None:
+    for name, definition in VIEWS.items():
+        print(f"CREATE VIEW {name} {definition};")
+    print(f"ALTER TABLE t1 ENABLE ROW LEVEL SECURITY; CREATE POLICY shown ON t1 USING ({pick(POLICIES)});")
+    print(f"GRANT SELECT ON {', '.join(LARGE + SMALL + list(VIEWS))} TO reader;")
+
+
 def alias():
     global aliases
     aliases += 1
     return f"r{aliases}"
 
 
-def constant():
+def literal() -> str:
     return "NULL" if chance(0.04) else str(rng.randint(0, pick([5, 12, 12, 700])))
+
+
+def constant():
+    """The marks let sent() make it a parameter."""
+    return f"`{literal()}`"
+
+
+def sent(text: str) -> str:
+    values = re.findall("`(.*?)`", text)
+    if not values or chance(0.7):
+        return text.replace("`", "")
+    numbers = iter(range(1, len(values) + 1))
+    body = re.sub("`.*?`", lambda _: f"${next(numbers)}", text)
+    return (f"SET plan_cache_mode = {pick(['auto', 'force_generic_plan', 'force_custom_plan'])};\n"
+            f"PREPARE q ({', '.join(['int'] * len(values))}) AS {body}\n"
+            f"EXECUTE q ({', '.join(values)}); EXECUTE q ({', '.join(literal() for _ in values)}); DEALLOCATE q;")
 
 
 def simple(r):
@@ -60,12 +93,16 @@ def simple(r):
         f"{c} = {constant()}", f"{c} = {constant()}", f"{c} {pick(['<', '<=', '>', '>=', '<>'])} {constant()}",
         f"{c} BETWEEN {constant()} AND {constant()}", f"{c} IS {pick(['', '', 'NOT '])}NULL",
         f"{c} {pick(['', '', 'NOT '])}IN ({constant()}, {constant()}, {constant()})",
-        f"{c} = ANY ('{{{constant()},{constant()}}}')", f"{r}.s LIKE '{pick(PATTERNS)}'", f"{r}.a + {r}.b IN (7, 9)"])
+        f"{c} = ANY ('{{{literal()},{literal()}}}')", f"{r}.s LIKE '{pick(PATTERNS)}'", f"{r}.a + {r}.b IN (7, 9)",
+        f"{r}.s ~ '^1{pick(['', '2', '2?', '2*é', '.%'])}'",
+        f"{c} {pick(['= ANY', '<> ALL'])} (ARRAY[{', '.join(constant() for _ in range(6))}, 0])"])
 
 
-def link(x, y):
+def link(x, y, joins=False):
     """By columns with many values, so that results stay small."""
     text = f"{x}.s = {y}.s" if chance(0.1) else f"{x}.{pick(['id', 'a'])} = {y}.{pick(['id', 'a'])}"
+    if chance(0.05):
+        text = f"{x}.id = {y}.a AND {x}.id = (SELECT max(id) FROM t0 WHERE id = {y}.a)" if joins else text
     return text + pick(["", "", "", f" AND {x}.b {pick(['=', '<', '<>'])} {y}.b", f" AND {simple(pick([x, y]))}"])
 
 
@@ -99,7 +136,22 @@ def derived():
     z = alias()
     rest = f"FROM {pick(LARGE + SMALL)} {z} WHERE {condition([z], 1)}"
     return pick([f"(SELECT * {rest})", f"(SELECT * {rest} ORDER BY id {pick(['', 'DESC'])} LIMIT 300)",
-                 f"(SELECT min(id) id, a, max(b) b, min(s) s {rest} GROUP BY a)"])
+                 f"(SELECT min(id) id, a, max(b) b, min(s) s {rest} GROUP BY a)",
+                 f"(SELECT id, a, (count(*) OVER (PARTITION BY a))::int b, s {rest})",
+                 f"(SELECT id, a, b, s FROM (SELECT *, {pick(['rank', 'dense_rank'])}() OVER (ORDER BY {pick(NUMBERS)})"
+                 f" place {rest}) n WHERE place {pick(['<', '<=', '=', '>'])} {constant()})",
+                 f"(SELECT * {rest} {pick(['UNION ALL', 'UNION', 'EXCEPT', 'INTERSECT ALL'])} "
+                 f"SELECT * FROM {pick(LARGE + SMALL)} {z} WHERE {simple(z)})"])
+
+
+def windowed(r: str, body: str) -> str:
+    """Rows that tie in the order are equal in all that is returned."""
+    keys = [f"{r}.{c}" for c in rng.sample(NUMBERS, pick([1, 2]))]
+    order = [key + pick(["", " DESC"]) for key in keys]
+    window = pick([f"ORDER BY {', '.join(order)}", f"PARTITION BY {keys[0]} ORDER BY {order[-1]}", f"ORDER BY {r}.s"])
+    by_row = [] if ".s" in window else ["row_number()", f"lead({keys[0]}, 2)"]
+    call = pick(["rank()", "count(*)", f"sum({r}.b)", "percent_rank()", *by_row])
+    return f"SELECT {', '.join(keys)}, {call} OVER ({window}) x {body} ORDER BY {', '.join(order)}, x LIMIT 7;"
 
 
 def query():
@@ -107,11 +159,15 @@ def query():
     head = f"WITH w AS {pick(['', 'MATERIALIZED '])}{derived()} " if chance(0.15) else ""
     body = "FROM"
     for i, r in enumerate(names):
-        source = derived() if chance(0.12) else pick(LARGE * 2 + SMALL + ["w"] * (4 if head else 0))
+        source = derived() if chance(0.2) else pick(LARGE * 2 + SMALL + ["w"] * (4 if head else 0))
+        source = pick(list(VIEWS)) if chance(0.15) else source
         kind = pick(["", "", "", "LEFT ", "LEFT ", "RIGHT ", "FULL "])
-        body += f" {kind}JOIN {source} {r} ON {link(r, pick(names[:i]))}" if i else f" {source} {r}"
+        on = link(r, pick(names[:i]), kind != "FULL ") if i else ""
+        body += f" {kind}JOIN {source} {r} ON {on}" if i else f" {source} {r}"
     if chance(0.85):
         body += " WHERE " + " AND ".join(condition(names) for _ in range(pick([1, 1, 2])))
+    if chance(0.1):
+        return head + windowed(pick(names), body)
     if chance(0.3):
         r = pick(names)
         keys = [f"{r}.{c}" for c in rng.sample(NUMBERS + ["s"], pick([1, 1, 2]))]
@@ -130,16 +186,20 @@ def write():
 
 
 grouping = Grouping(rng)
-print("SET client_min_messages = warning; SET jit = off; SET timezone = 'UTC';")
+print("SET client_min_messages = warning; SET jit = off; SET timezone = 'UTC'; CREATE ROLE reader;")
 print(*grouping.types(), sep="\n")
 for n in range(int(sys.argv[2])):
     aliases = 0
     if n % 250 == 0:
         for table in LARGE + SMALL:
             make_table(table)
+        make_views_and_policy()
         print(*grouping.tables(), sep="\n")
     if n % 250 in (50, 80):
         print(f"ANALYZE {pick(LARGE) if n % 250 == 50 else ', '.join(LARGE + SMALL)};")
     if n % 10 == 0:
         print(*(f"SET enable_{way} = {chance(0.85)};" for way in ("seqscan", "nestloop", "mergejoin")))
-    print(write() if chance(0.05) else grouping.query() if chance(0.3) else query())
+    if chance(0.25):
+        print(f"SET ROLE reader;\n{sent(query())}\nRESET ROLE;")
+    else:
+        print(write().replace("`", "") if chance(0.06) else grouping.query() if chance(0.35) else sent(query()))

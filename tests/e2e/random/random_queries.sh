@@ -1,5 +1,6 @@
 #!/bin/bash
-# Random joins, sub-queries, grouping and index conditions, with and without statistics, give what PostgreSQL gives.
+# Random joins, sub-queries, grouping, views, windows, set operations and index conditions give what PostgreSQL gives,
+# with and without statistics, parameters and policies.
 #
 #   random_queries.sh [SEED [COUNT]]
 set -u
