@@ -29,6 +29,9 @@ BUDGET_SCALE = 0.1
 # A sample repeats a short statement until it has used about this much CPU time.
 SAMPLE_SECONDS, REPEATS_MAX = 0.02, 100
 SAMPLES, SLOW_SECONDS = 3, 1.0
+SETUP_FILES = {"tables.sql", "rows.sql", "after.sql"}
+# A statement whose cost grows less than this on PostgreSQL returns a page, and must not grow more here.
+PAGE_GROWTH_MAX = 2
 IDLE_SHARE, IDLE_WAITS_MAX = 0.015, 20
 
 
@@ -167,6 +170,7 @@ class Outcome:
     problem: str = ""
     rows_read: int = 0
     ratio: float | None = None
+    cpu_ms: tuple[float, float] | None = None  # PostgreSQL's and Quorate's
 
 
 def compare(case: Case, servers: list[systems.System], options: argparse.Namespace) -> Outcome:
@@ -178,13 +182,13 @@ def compare(case: Case, servers: list[systems.System], options: argparse.Namespa
         figures = f"{their_reads:10}{outcome.rows_read:10}"
         if not options.budgets:
             theirs, ours = [trial.cpu_ms() for trial in trials]
-            outcome.ratio = ours / theirs
+            outcome.ratio, outcome.cpu_ms = ours / theirs, (theirs, ours)
             figures += f"{theirs:11.3f}{ours:11.3f}{outcome.ratio:9.2f}"
         if options.plans and not case.sql.startswith("COPY"):
             figures += "".join(f"\n\n{trial.plan()}" for trial in trials) + "\n"
     except Refused as error:
         outcome.problem = str(error)
-    print(f"{case.name:28}{figures}  {outcome.problem}".rstrip(), flush=True)
+    print(f"{case.name:36}{figures}  {outcome.problem}".rstrip(), flush=True)
     for trial in trials:
         trial.db.close()
     return outcome
@@ -229,6 +233,17 @@ def hold_to_budgets(outcomes: dict[str, Outcome], options: argparse.Namespace) -
             outcome.problem = f"it reads {outcome.rows_read} rows, and its budget is {budgets.get(name, 'missing')}"
 
 
+def hold_to_growth(small: dict[str, Outcome], large: dict[str, Outcome]) -> None:
+    for name, outcome in large.items():
+        before, after = small[name].cpu_ms, outcome.cpu_ms
+        outcome.problem = outcome.problem or small[name].problem
+        if outcome.problem or before is None or after is None:
+            continue
+        theirs, ours = after[0] / before[0], after[1] / before[1]
+        if theirs <= PAGE_GROWTH_MAX < ours:
+            outcome.problem = f"its CPU time has grown {ours:.1f} times, and PostgreSQL's {theirs:.1f} times"
+
+
 def summarize(outcomes: dict[str, Outcome], ratio_max: float) -> None:
     ratios = [outcome.ratio for outcome in outcomes.values() if outcome.ratio is not None]
     if ratios:
@@ -245,6 +260,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("files", nargs="*", type=Path, help="of statements; by default the database's queries.sql")
     parser.add_argument("--system", default="q1", help="q1, or q1=FILE for another program")
     parser.add_argument("--scale", type=float, default=1, help="the size of the large tables")
+    parser.add_argument("--growth", type=float, metavar="FACTOR", help="runs again with so many times the rows")
     parser.add_argument("--no-analyze", action="store_true", help="leaves both servers without statistics")
     parser.add_argument("--only", default="", metavar="REGEX", help="the statements with such names")
     parser.add_argument("--set", action="append", default=[], metavar="SQL", help="runs first on each connection")
@@ -259,17 +275,27 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
-def main() -> int:
-    options = parse_options()
-    cases = [case for path in options.files or [HERE / options.database / "queries.sql"]
-             for case in read_cases(path) if re.search(options.only, case.name)]
+def run_cases(cases: list[Case], options: argparse.Namespace) -> dict[str, Outcome]:
     with systems.running("pg") as postgres, systems.running(options.system) as quorate:
         servers = [postgres, quorate]
         load(servers, options)
-        print(f"{'':28}{'rows read':>20}" + ("" if options.budgets else f"{'ms of CPU':>22}"))
-        print(f"{'':28}{'PG':>10}{'Quorate':>10}" + ("" if options.budgets else f"{'PG':>11}{'Quorate':>11}    ratio"))
+        print(f"{'':36}{'rows read':>20}" + ("" if options.budgets else f"{'ms of CPU':>22}"))
+        print(f"{'':36}{'PG':>10}{'Quorate':>10}" + ("" if options.budgets else f"{'PG':>11}{'Quorate':>11}    ratio"))
         # Statements that write come last, since they leave dead rows.
-        outcomes = {case.name: compare(case, servers, options) for case in sorted(cases, key=lambda c: bool(c.check))}
+        return {case.name: compare(case, servers, options) for case in sorted(cases, key=lambda c: bool(c.check))}
+
+
+def main() -> int:
+    options = parse_options()
+    folder = HERE / options.database
+    everything = [path for path in sorted(folder.glob("*.sql")) if path.name not in SETUP_FILES]
+    paths = options.files or (everything if options.budgets else [folder / "queries.sql"])
+    cases = [case for path in paths for case in read_cases(path) if re.search(options.only, case.name)]
+    outcomes = run_cases(cases, options)
+    if options.growth:
+        options.scale *= options.growth
+        small, outcomes = outcomes, run_cases(cases, options)
+        hold_to_growth(small, outcomes)
     if options.budgets:
         hold_to_budgets(outcomes, options)
     summarize(outcomes, options.ratio_max)

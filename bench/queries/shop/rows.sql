@@ -57,3 +57,15 @@ SELECT i, ('{default,mail,export}'::text[])[pg_temp.skewed(3, 2)], CASE WHEN i >
 INSERT INTO events
 SELECT i, pg_temp.moment(i, pg_temp.scaled(200000)), pg_temp.skewed(pg_temp.scaled(50000), 2), ('{view,click,search,cart,buy,error}'::text[])[pg_temp.skewed(6, 3)], pg_temp.skewed(2000, 4)
   FROM generate_series(1, pg_temp.scaled(200000)) i;
+INSERT INTO follows
+SELECT row_number() OVER (ORDER BY first), follower, followee, pg_temp.moment(first, pg_temp.scaled(80000)) AT TIME ZONE 'UTC'
+  FROM (SELECT follower, followee, min(i) AS first
+          FROM (SELECT i, pg_temp.skewed(pg_temp.scaled(50000), 1.5) AS follower, pg_temp.skewed(pg_temp.scaled(50000), 3) AS followee
+                  FROM generate_series(1, pg_temp.scaled(80000)) i) f GROUP BY 1, 2) f;
+INSERT INTO tags SELECT i, 'tag' || i FROM generate_series(1, 1500) i;
+INSERT INTO taggings
+SELECT i, pg_temp.skewed(1500, 3), CASE WHEN i % 3 = 0 THEN 'Product' ELSE 'Post' END, pg_temp.skewed(pg_temp.scaled(20000), 1) FROM generate_series(1, pg_temp.scaled(60000)) i;
+INSERT INTO sessions
+SELECT md5(i::text)::uuid, md5('token' || i), CASE WHEN i % 4 > 0 THEN pg_temp.skewed(pg_temp.scaled(50000), 2) END, 'C' || city % 10, 'City ' || city,
+       pg_temp.moment(i, pg_temp.scaled(40000)), i % 200 = 0, jsonb_build_object('device', 'device' || i / 3, 'visits', i % 17)
+  FROM (SELECT i, pg_temp.skewed(100, 2) AS city FROM generate_series(1, pg_temp.scaled(40000)) i) s;
