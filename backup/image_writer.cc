@@ -5,6 +5,7 @@
 #include "base/archive.h"
 #include "base/limits.h"
 #include "base/memory_claim.h"
+#include "range/change_record_key.h"
 #include "runtime/contain.h"
 #include "runtime/until_cancelled.h"
 
@@ -252,6 +253,7 @@ runtime::Task<Status> ImageWriter::keep_rate(size_t bytes) {
 // (safety: as-before). A full layer's `after` is zero.
 void ImageWriter::add_rows(const range::RowSet& rows, DataWriter* writer) const {
   for (size_t i = 0; i < rows.size(); ++i) {
+    if (range::keys::is_change_record(rows.key(i))) continue;  // committed at the very time
     if (rows.ts(i) <= layer_.after)
       writer->add_as_before(rows.key(i), rows.value(i).size());
     else

@@ -250,7 +250,7 @@ void KvNode::start_work() {
       std::make_unique<range::Upkeep>(env_, clock_, *cluster_, *store_, *router_, options_.upkeep);
   txn_->least_history = options_.upkeep.history;
   gc_limit_ = std::make_unique<txn::GcLimit>(*txn_, options_.upkeep.collect_every, [this] {
-    return !options_.witness && store_->engine().space() != storage::Space::kPlenty;
+    return !options_.witness && range::refuses_growth(*store_, *cluster_);
   });
   upkeep_->gc_limit = std::bind_front(&txn::GcLimit::get, gc_limit_.get());
   full_stores_ = std::make_unique<range::FullStores>(env_, *cluster_, *store_);

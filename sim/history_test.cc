@@ -189,6 +189,10 @@ TEST_F(LongHistoryTest, lack_of_space_ends_the_oldest_protection_that_costs_any)
   EXPECT_TRUE(stands("job 17"));
   cluster->checkpoint(2).capacity = cluster->options().node.engine.disk_reserve_bytes;
   world->run_for(kUntilCollected);
+  EXPECT_TRUE(stands("job 17")) << "the ranges go on with two stores";
+  ASSERT_TRUE(protect("job 1", client().now()).ok());
+  cluster->checkpoint(1).capacity = cluster->options().node.engine.disk_reserve_bytes;
+  world->run_for(kUntilCollected);
   EXPECT_FALSE(stands("job 17"));
   EXPECT_TRUE(stands("job 1"));
 }

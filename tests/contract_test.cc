@@ -268,11 +268,12 @@ TEST_F(Contract, fields_have_the_names_of_the_members) {
 
 // A new table is added here too.
 TEST_F(Contract, reserved_tables_keep_their_numbers_in_one_place) {
-  const Names frozen = {
-      "kHead{1}",          "kDescriptors{2}", "kLeases{3}",       "kSequences{4}",
-      "kGarbage{5}",       "kTxnOutcomes{6}", "kTableLocks{7}",   "kAdvisoryLocks{8}",
-      "kNotifications{9}", "kStatistics{12}", "kIndexBuilds{15}", "kLoginSecret{19}",
-      "kJobRequests{30}",  "kJobs{31}",       "kBackups{32}",     "kSubscriptions{36}"};
+  const Names frozen = {"kHead{1}",           "kDescriptors{2}",    "kLeases{3}",
+                        "kSequences{4}",      "kGarbage{5}",        "kTxnOutcomes{6}",
+                        "kTableLocks{7}",     "kAdvisoryLocks{8}",  "kNotifications{9}",
+                        "kStatistics{12}",    "kIndexBuilds{15}",   "kLoginSecret{19}",
+                        "kJobRequests{30}",   "kJobs{31}",          "kBackups{32}",
+                        "kSubscriptions{36}", "kChangeRecords{50}", "kOrigins{51}"};
   const std::filesystem::path list = kTop / "sql/catalog/reserved_tables.h";
   EXPECT_EQ(all_of(read_file(list), R"(TableId (\w+\{\d+\}))"), frozen);
   Names numbers = all_of(read_file(list), R"(\{(\d+)\})");

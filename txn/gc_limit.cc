@@ -83,7 +83,7 @@ Task<Status> GcLimit::read() {
   if (oldest < runtime::earlier_by(now, longest))
     reason = "it is older than quorate.max_protection";
   else if (oldest < kept && is_short_of_space_())
-    reason = "the store is short of space";
+    reason = "the cluster is short of space";
   if (reason.empty()) co_return Status();
   Task<Status> ending = end(txn.get(), all.front().id, reason);
   co_return co_await ending;

@@ -5,7 +5,8 @@
 // stays safe however old it gets. Nothing is written, except to end a protection:
 //
 //   - one that is older than max_protection;
-//   - while this node's store is short of space, the oldest that keeps more than the history does.
+//   - while a range of this node refuses writes for lack of space, the oldest that keeps more than the
+//     history does. One full store among three ends none, since its ranges go on without it.
 //
 // On the store's reactor.
 #pragma once

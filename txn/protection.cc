@@ -58,10 +58,17 @@ Task<Status> release_protection(Transaction* txn, std::string id) {
 }
 
 Task<Result<bool>> protection_stands(Transaction* txn, std::string id) {
+  CO_ASSIGN_OR_RETURN(const Timestamp at, co_await protected_time(txn, std::move(id)));
+  co_return static_cast<bool>(at);
+}
+
+Task<Result<Timestamp>> protected_time(Transaction* txn, std::string id) {
   std::vector<Bytes> keys(1, protection_key(id));
   const ReadOptions options;
   CO_ASSIGN_OR_RETURN(const range::RowSet found, co_await txn->get(std::move(keys), options));
-  co_return found.present(0);
+  ProtectionRow row;
+  if (found.present(0)) CO_RETURN_IF_ERROR(decode(found.value(0), row));
+  co_return row.at;
 }
 
 Task<Result<std::vector<Protection>>> list_protections(Transaction* txn) {

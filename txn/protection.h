@@ -22,6 +22,8 @@ runtime::Task<Result<bool>> advance_protection(Transaction* txn, std::string id,
 runtime::Task<Status> release_protection(Transaction* txn, std::string id);
 // False once it is released, or the cluster has ended it.
 runtime::Task<Result<bool>> protection_stands(Transaction* txn, std::string id);
+// Zero in those cases.
+runtime::Task<Result<Timestamp>> protected_time(Transaction* txn, std::string id);
 
 struct Protection {
   std::string id;

@@ -3,6 +3,7 @@
 #include "backup/continuous/logged_sequences.h"
 #include "backup/saved_keys.h"
 #include "base/memory_claim.h"
+#include "range/change_record_key.h"
 #include "runtime/until_cancelled.h"
 #include "txn/change_reader.h"
 
@@ -46,6 +47,7 @@ runtime::Task<Status> log_span(const Context* context, KeySpan span, Window wind
     CO_RETURN_IF_ERROR(
         memory.raise_to(context->options.writer.object_bytes + kCopiesOfAVersion * rows.bytes()));
     for (size_t i = 0; i < rows.size(); ++i) {
+      if (range::keys::is_change_record(rows.key(i))) continue;
       writer->add(rows.key(i), rows.ts(i),
                   rows.present(i) ? std::optional(rows.value(i)) : std::nullopt);
     }

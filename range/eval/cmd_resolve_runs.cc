@@ -1,6 +1,7 @@
 // The end of a transaction's runs: published at the commit timestamp, or dropped. A bounded number
 // at a time, the earliest first, since a later run's rows replace an earlier one's.
 #include "base/mark.h"
+#include "range/change_record_key.h"
 #include "range/eval/runs.h"
 
 namespace quorate::range {
@@ -8,6 +9,14 @@ namespace quorate::range {
 namespace {
 constexpr size_t kDropMax = 1000;
 constexpr size_t kPublishRowsMax = 2048;  // they enter the memtable in one step
+
+Status expire_change_records(Evaluation& e, BytesView stored_key, const RunRecord& run) {
+  if (!keys::may_precede_change_record(run.first)) return Status();
+  ASSIGN_OR_RETURN(const storage::RunReader rows, open_run(e, stored_key));
+  storage::RunRow row;
+  for (size_t at = 1; rows.next(&at, row);) e.expire_if_change_record(row.key, run.staged);
+  return Status();
+}
 }  // namespace
 
 Verdict eval_resolve_runs(Evaluation& e, const ResolveRunsRequest& request,
@@ -30,6 +39,8 @@ Verdict eval_resolve_runs(Evaluation& e, const ResolveRunsRequest& request,
     if (request.status == TxnStatus::kCommitted && run.staged == request.commit_ts) {
       if (rows > 0 && rows + run.rows > kPublishRowsMax) break;
       e.writes.publish_run(keys[done], request.commit_ts);
+      if (Status s = expire_change_records(e, keys[done], run); !s.ok())
+        return e.fail(std::move(s));
       bytes += run.bytes;
       rows += run.rows;
     } else {

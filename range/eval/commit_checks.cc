@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "base/mark.h"
+#include "range/change_record_key.h"
 #include "range/check_rule.h"
 #include "range/eval/runs.h"
 #include "range/guess.h"
@@ -169,9 +170,11 @@ Status check_limits(Evaluation& e, const CommitRows& request) {
                                 " bytes exceeds the maximum of " +
                                 std::to_string(limits::kValueBytesMax));
     bytes += w.key.size() + w.value.size();
-    if (grows || keys::is_vital(w.key)) continue;
+    // Deleting rows of a published table must be possible where space is low.
+    const bool is_record = keys::is_change_record(w.key);
+    if (grows || (keys::is_vital(w.key) && !is_record)) continue;
     changes = true;
-    grows = !w.deleted;
+    grows = !w.deleted && !is_record;
   }
   RETURN_IF_ERROR(e.context.check_write_room(bytes));
   return changes ? check_space(e, grows) : Status();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "range/change_record_key.h"
 #include "range/concurrency/written_keys.h"
 #include "range/interleaving.h"
 #include "runtime/fault_points.h"
@@ -61,6 +62,14 @@ void Evaluation::write_version(BytesView key, const storage::Version& version) {
   else
     writes.put_version(key, version.ts, version.value);
   context.written_keys().add(key, version.ts);
+  if (!version.deleted) expire_if_change_record(key, version.ts);
+}
+
+// safety: record-expires
+void Evaluation::expire_if_change_record(BytesView key, Timestamp ts) {
+  if (!keys::is_change_record(key)) return;
+  writes.delete_version(key, ts.next());
+  context.written_keys().add(key, ts.next());
 }
 
 void Evaluation::remember_read(const KeySpan& span, Timestamp ts, ColumnSet columns) {

@@ -172,6 +172,8 @@ struct Evaluation {
   Result<std::optional<Intent>> foreign_intent(BytesView key);
   // Adds a committed version to `writes`, where a change read will find it.
   void write_version(BytesView key, const storage::Version& version);
+  // After a version of the key was written in another way.
+  void expire_if_change_record(BytesView key, Timestamp ts);
   void remember_read(const KeySpan& span, Timestamp ts, ColumnSet columns);
 };
 

@@ -69,6 +69,14 @@ Space room_of(const Replica& replica, const Cluster& cluster, Space own) {
   return most == 0 ? own : static_cast<Space>(3 - most);
 }
 
+bool refuses_growth(Store& store, const Cluster& cluster) {
+  return store.engine().space() != Space::kPlenty &&
+         std::ranges::any_of(store.replicas(), [&](const auto& entry) {
+           const Replica& replica = *entry.second;
+           return replica.started() && room_of(replica, cluster, Space::kLow) != Space::kPlenty;
+         });
+}
+
 FullStores::FullStores(runtime::Env& env, Cluster& cluster, Store& store)
     : env_(env),
       cluster_(cluster),

@@ -53,5 +53,7 @@ std::string_view space_name(storage::Space space);  // "ok", "low" or "full"
 // The most room that a quorum of the range's living stores has; this store's own where there is no
 // such quorum.
 storage::Space room_of(const Replica& replica, const Cluster& cluster, storage::Space own);
+// Whether this store is short of space, and one of its ranges can't go on without it.
+bool refuses_growth(Store& store, const Cluster& cluster);
 
 }  // namespace quorate::range

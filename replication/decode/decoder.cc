@@ -1,8 +1,10 @@
 #include "replication/decode/decoder.h"
 
+#include "base/ordered_encoding.h"
 #include "range/interleaving.h"
 #include "replication/decode/plugin.h"
 #include "replication/decode/table_rows.h"
+#include "sql/catalog/catalog_store.h"
 #include "sql/catalog/types.h"
 #include "sql/system/catalog_reader.h"
 
@@ -21,49 +23,98 @@ class RowDecoder final : public Decoder {
 
   Status start() {
     RETURN_IF_ERROR(check_plugin(setup_.plugin));
-    ASSIGN_OR_RETURN(plugin_, setup_.plugin == "pgoutput"
-                                  ? make_pgoutput(setup_.options, setup_.database, &eval_.io)
-                                  : make_test_decoding(setup_.options, &eval_.io));
-    use_catalog(std::move(setup_.catalog));
+    ASSIGN_OR_RETURN(plugin_, setup_.plugin == "pgoutput" ? make_pgoutput(setup_, &eval_.io)
+                                                          : make_test_decoding(setup_, &eval_.io));
+    change_catalog(std::move(setup_.catalog));
     return {};
   }
 
   bool is_binary() const override { return plugin_->is_binary(); }
 
   std::vector<sql::TablePtr> tables(const sql::CatalogSnapshot& catalog) const override {
-    std::vector<sql::TablePtr> out = wanted_tables(catalog);
-    std::erase_if(out, [](const sql::TablePtr& t) { return t->partition_key.has_value(); });
+    std::vector<sql::TablePtr> out = catalog.tables(setup_.database);
+    std::erase_if(out, [&](const sql::TablePtr& t) {
+      return !sql::unpublishable_kind(catalog, *t).empty() || !plugin_->wants(catalog, t);
+    });
     return out;
   }
 
-  void begin(Timestamp at) override {
-    at_ = at;
-    changes_ = 0;
+  void change_catalog(CatalogVersion catalog) override {
+    committed_ = std::move(catalog);
+    use_catalog(committed_);
+  }
+
+  void begin(TransactionFrame frame) override {
+    frame_ = std::move(frame);
+    next_lsn_ = frame_.lsns.first_change;
     has_begun_ = false;
   }
 
-  Status begin_step(const sql::CatalogPtr& catalog) override {
-    rewritten_.clear();
-    postpones_ = false;
-    if (catalog == catalog_) return {};
-    const sql::CatalogPtr before = catalog_;
-    use_catalog(catalog);
-    const sql::CatalogTypeScope types = type_scope();
-    std::vector<Source*> truncated;
-    for (auto& [storage, source] : sources_) {
-      const sql::TablePtr old = before->table(source.table->oid);
-      if (old == nullptr || old->storage == storage) continue;
-      if (sql::is_rewritten(*old, *source.table))
-        rewritten_.insert(storage);
-      else
-        truncated.push_back(&source);
-    }
-    return send_truncate(truncated);
+  void begin_record(const sql::RecordHead& head) override {
+    is_left_out_ = !head.origin.empty() && plugin_->only_local();
+    is_transactional_ = head.transactional;
   }
 
-  Status add(const StoredChange& change) override {
-    if (change.before == change.after) return {};
-    const sql::CatalogTypeScope types = type_scope();
+  Status add_recorded(const sql::RecordEntry& entry) override {
+    using Kind = sql::RecordEntry::Kind;
+    if (is_left_out_) return {};
+    if (entry.kind == Kind::kDescriptor) return add_descriptor(entry.number, entry.value);
+    if (entry.kind == Kind::kMessage) return send_logical_message(entry.key, entry.value);
+    if (changing_ != nullptr) use_catalog(std::exchange(changing_, nullptr));
+    const TypesInUse types(this);
+    if (entry.kind == Kind::kTruncate) return send_recorded_truncation(entry);
+    const bool inserts = entry.kind == Kind::kInsert, deletes = entry.kind == Kind::kDelete;
+    const uint8_t action = inserts   ? publishes::kInsert
+                           : deletes ? publishes::kDelete
+                                     : publishes::kUpdate;
+    const BytesView old_key = entry.old_key.empty() ? entry.key : entry.old_key;
+    ASSIGN_OR_RETURN(Source* const source, source_of(old_key, action));
+    if (source == nullptr) return {};
+    Versions rows;
+    if (!deletes) {
+      ASSIGN_OR_RETURN(rows.now, source->rows->new_row(entry.key, entry.value));
+    }
+    if (action == publishes::kUpdate && entry.old_key.empty() &&
+        (entry.old_value.empty() || !source->rows->updates_need_old_row())) {
+      rows.old = rows.now;  // as far as its identity goes
+    } else if (!inserts) {
+      ASSIGN_OR_RETURN(rows.old, source->rows->old_row(old_key, entry.old_value));
+    }
+    return send(source, action, rows);
+  }
+
+  void end_record() override {
+    changing_.reset();
+    is_left_out_ = false;
+    if (catalog_ != committed_) use_catalog(committed_);
+  }
+
+  Status add_sole(const StoredChange& change) override {
+    using Kind = sql::RecordEntry::Kind;
+    return add_recorded({.kind = change.before ? Kind::kUpdate : Kind::kInsert,
+                         .old_value = change.before.value_or(BytesView()),
+                         .key = in_index_form(change.key),
+                         .value = *change.after});
+  }
+
+  // One message for all, since foreign keys may tie them. So an option counts only if all had it.
+  Status add_net_truncation(std::span<const TableId> storage) override {
+    const TypesInUse types(this);
+    std::vector<Source*> truncated;
+    sql::Truncations how{.cascade = true, .restart_identity = true};
+    for (const TableId id : storage) {
+      Source& source = sources_.at(id);
+      ASSIGN_OR_RETURN(const bool wanted, sends_truncation(&source));
+      if (!wanted) continue;
+      truncated.push_back(&source);
+      how.cascade &= source.table->truncations.cascade;
+      how.restart_identity &= source.table->truncations.restart_identity;
+    }
+    return send_truncation(truncated, how);
+  }
+
+  Status add_net(const StoredChange& change) override {
+    const TypesInUse types(this);
     if (!change.before) RETURN_IF_ERROR(send_held());
     const BytesView key = in_index_form(change.key);
     const uint8_t action = !change.after   ? publishes::kDelete
@@ -79,24 +130,25 @@ class RowDecoder final : public Decoder {
     return send(source, action, rows);
   }
 
-  Status end_step() override {
-    const sql::CatalogTypeScope types = type_scope();
+  Status end_net() override {
+    const TypesInUse types(this);
+    postpones_ = false;
     return send_held();
   }
 
   Status add_postponed(BytesView key, BytesView value) override {
-    const sql::CatalogTypeScope types = type_scope();
+    const TypesInUse types(this);
     ASSIGN_OR_RETURN(Source* const source, source_of(key, publishes::kUpdate));
     CHECK(source != nullptr);
     return send_update(source, {key, std::nullopt, value});
   }
 
   bool commit() override {
-    if (!has_begun_) return false;
-    Bytes message;
-    plugin_->commit(at_, &message);
-    output_.message(end_lsn(at_), message, false);
     if (message_.capacity() > kHeldBytesMax) Bytes().swap(message_);
+    if (!has_begun_) return false;
+    message_.clear();
+    plugin_->commit(frame_, &message_);
+    output_.message({frame_.lsns.end(), frame_.xid, message_});
     return true;
   }
 
@@ -118,28 +170,39 @@ class RowDecoder final : public Decoder {
     const Source* by = nullptr;
     std::vector<Bytes> messages;
   };
+  // While it lives, values are printed and filters are evaluated by the catalog in use.
+  class TypesInUse {
+   public:
+    explicit TypesInUse(RowDecoder* d)
+        : io_(d->eval_.io), scope_(d->catalog_.get(), d->setup_.database, d->setup_.search_path) {
+      io_.types = &scope_;
+    }
+    ~TypesInUse() { io_.types = nullptr; }
+    TypesInUse(const TypesInUse&) = delete;
+
+   private:
+    sql::IoContext& io_;
+    const sql::CatalogTypeScope scope_;
+  };
 
   // --- tables ---
 
-  sql::CatalogTypeScope type_scope() const {
-    return {catalog_.get(), setup_.database, setup_.search_path};
-  }
-
-  std::vector<sql::TablePtr> wanted_tables(const sql::CatalogSnapshot& catalog) const {
-    std::vector<sql::TablePtr> out = catalog.tables(setup_.database);
-    std::erase_if(out, [&](const sql::TablePtr& t) {
-      return !sql::unpublishable_kind(catalog, *t).empty() || !plugin_->wants(catalog, t);
-    });
-    return out;
-  }
-
-  void use_catalog(sql::CatalogPtr catalog) {
+  void use_catalog(CatalogVersion catalog) {
     catalog_ = std::move(catalog);
     eval_.io.catalog = &names_.emplace(catalog_, setup_.database, setup_.search_path);
     sources_.clear();
-    for (const sql::TablePtr& t : wanted_tables(*catalog_)) sources_[t->storage].table = t;
+    for (const sql::TablePtr& t : tables(*catalog_)) sources_[t->storage].table = t;
     std::erase_if(described_, [this](const auto& d) { return !catalog_->table(d.first); });
     for (auto& [oid, described] : described_) described.by = nullptr;
+  }
+
+  Status add_descriptor(sql::Oid oid, BytesView descriptor) {
+    if (setup_.planted.has<"own_schema_changes_ignored">()) return {};
+    if (changing_ == nullptr) changing_ = std::make_shared<sql::CatalogData>(*catalog_);
+    if (!descriptor.empty())
+      return sql::catalog_store::decode_descriptor(descriptor, changing_.get());
+    changing_->remove(oid);
+    return {};
   }
 
   Result<bool> sends(Source* source, uint8_t action) {
@@ -150,6 +213,12 @@ class RowDecoder final : public Decoder {
       source->rows = std::make_unique<TableRows>(std::move(rows));
     }
     return (source->rows->sent().actions & action) != 0;
+  }
+
+  // A partition that is sent under its root's name is emptied only with the root.
+  Result<bool> sends_truncation(Source* source) {
+    ASSIGN_OR_RETURN(const bool wanted, sends(source, publishes::kTruncate));
+    return wanted && source->rows->sent().named == source->table;
   }
 
   BytesView in_index_form(BytesView key) {
@@ -165,27 +234,23 @@ class RowDecoder final : public Decoder {
     BytesView rest;
     const bool is_of_table = range::keys::parse_table_key(key, storage, index, rest);
     const auto found = is_of_table ? sources_.find(storage) : sources_.end();
-    if (found == sources_.end() || index != found->second.table->indexes[0].id ||
-        (rewritten_.contains(storage) && !setup_.planted.has<"rewrite_sent">()))
-      return nullptr;
+    if (found == sources_.end()) return nullptr;
     ASSIGN_OR_RETURN(const bool wanted, sends(&found->second, action));
     return wanted ? &found->second : nullptr;
   }
+
+  // --- net changes ---
 
   static Result<Versions> read(Source* source, const StoredChange& change) {
     Versions out;
     if (change.after) {
       ASSIGN_OR_RETURN(out.now, source->rows->new_row(change.key, *change.after));
     }
-    if (change.before && change.after && !source->rows->updates_need_old_row()) {
-      out.old.emplace();
-    } else if (change.before) {
+    if (change.before) {
       ASSIGN_OR_RETURN(out.old, source->rows->old_row(change.key, *change.before));
     }
     return out;
   }
-
-  // --- updates of unique columns ---
 
   Status hold(Source* source, const StoredChange& change, UniqueMoves moves) {
     held_.push_back({source, Bytes(change.key), Bytes(*change.before), Bytes(*change.after)});
@@ -234,7 +299,7 @@ class RowDecoder final : public Decoder {
     const SentTable& t = source->rows->sent();
     for (std::optional<RowValues>* row : {&rows.old, &rows.now}) {
       if (!*row) continue;
-      ASSIGN_OR_RETURN(const bool passes, t.passes(action, **row, &eval_));
+      ASSIGN_OR_RETURN(const bool passes, t.passes(action, **row, &eval_, setup_.present));
       if (!passes) row->reset();
     }
     message_.clear();
@@ -248,41 +313,73 @@ class RowDecoder final : public Decoder {
     }
     if (message_.empty()) return {};
     introduce(*source);
-    output_.message(change_lsn(at_, changes_++), message_, false);
+    send_change();
     return {};
   }
 
-  // One message for all, since foreign keys may tie them. So an option counts only if all had it.
-  Status send_truncate(const std::vector<Source*>& truncated) {
+  Status send_recorded_truncation(const sql::RecordEntry& entry) {
+    std::vector<Source*> truncated;
+    BytesView oids = entry.value;
+    for (sql::Oid oid = 0; take_ordered_u32(oids, oid);) {
+      const sql::TablePtr table = catalog_->table(oid);
+      const auto found = table != nullptr ? sources_.find(table->storage) : sources_.end();
+      if (found == sources_.end()) continue;
+      ASSIGN_OR_RETURN(const bool wanted, sends_truncation(&found->second));
+      if (wanted) truncated.push_back(&found->second);
+    }
+    return send_truncation(
+        truncated, {.cascade = (entry.number & sql::RecordEntry::kCascade) != 0,
+                    .restart_identity = (entry.number & sql::RecordEntry::kRestartIdentity) != 0});
+  }
+
+  Status send_truncation(const std::vector<Source*>& truncated, const sql::Truncations& how) {
+    if (truncated.empty()) return {};
     std::vector<const SentTable*> sent;
-    sql::Truncations how{.cascade = true, .restart_identity = true};
-    for (Source* source : truncated) {
-      ASSIGN_OR_RETURN(const bool wanted, sends(source, publishes::kTruncate));
-      if (!wanted || source->rows->sent().named != source->table) continue;
+    for (const Source* source : truncated) {
       introduce(*source);
       sent.push_back(&source->rows->sent());
-      how.cascade &= source->table->truncations.cascade;
-      how.restart_identity &= source->table->truncations.restart_identity;
     }
-    if (sent.empty()) return {};
     message_.clear();
     plugin_->truncate(sent, how, &message_);
-    output_.message(change_lsn(at_, changes_++), message_, false);
+    send_change();
     return {};
+  }
+
+  // A consumer that confirms the LSN of a message outside transactions does not get it again.
+  Status send_logical_message(BytesView prefix, BytesView content) {
+    const Lsn lsn = frame_.transactional ? next_lsn_ : frame_.lsns.end();
+    message_.clear();
+    plugin_->logical_message({is_transactional_, lsn, prefix, content}, &message_);
+    if (message_.empty()) return {};
+    if (!frame_.transactional) {
+      output_.message({lsn, 0, message_});
+      return {};
+    }
+    send_begin();
+    send_change();
+    return {};
+  }
+
+  void send_change() {
+    CHECK(next_lsn_ < frame_.lsns.commit);
+    output_.message({next_lsn_, frame_.xid, message_});
+    if (!setup_.planted.has<"change_lsn_repeated">()) ++next_lsn_;
+  }
+
+  void send_begin() {
+    if (std::exchange(has_begun_, true)) return;
+    for (const Bytes& message : plugin_->begin(frame_))
+      output_.message({next_lsn_, frame_.xid, message});
   }
 
   // Sends what the client lacks before a change of the table.
   void introduce(const Source& source) {
-    const Lsn lsn = change_lsn(at_, changes_);
-    if (!std::exchange(has_begun_, true)) {
-      Bytes message;
-      plugin_->begin(at_, &message);
-      output_.message(lsn, message, false);
-    }
+    send_begin();
     Described& known = described_[source.rows->sent().named->oid];
     if (std::exchange(known.by, &source) == &source || known.messages == source.description) return;
     known.messages = source.description;
-    for (const Bytes& message : known.messages) output_.message(lsn, message, true);
+    for (const Bytes& message : known.messages)
+      output_.message({next_lsn_, frame_.xid, message, true});
   }
 
   Setup setup_;
@@ -291,19 +388,23 @@ class RowDecoder final : public Decoder {
   std::unique_ptr<Plugin> plugin_;
   std::map<sql::Oid, Described> described_;
   Bytes key_, message_;
+  CatalogVersion committed_;
 
-  // Of the catalog's version:
-  sql::CatalogPtr catalog_;
+  // Of the catalog in use. Within a record that is `committed_` with its transaction's own changes.
+  CatalogVersion catalog_;
   std::optional<sql::CatalogReader> names_;
   std::map<TableId, Source> sources_;
 
   // Of the transaction:
-  Timestamp at_;
-  uint64_t changes_ = 0;
+  TransactionFrame frame_;
+  Lsn next_lsn_ = 0;
   bool has_begun_ = false;
 
-  // Of the step:
-  std::set<TableId> rewritten_;  // their rows are copies
+  // Of the record:
+  std::shared_ptr<sql::CatalogData> changing_;  // the next catalog to use
+  bool is_left_out_ = false, is_transactional_ = true;
+
+  // Of the net changes of a timestamp:
   std::vector<HeldUpdate> held_;
   std::vector<UniqueMoves> moves_;  // of each of these
   size_t held_bytes_ = 0;

@@ -1,15 +1,19 @@
-// Turns stored versions of rows into the messages of an output plugin. It waits for nothing.
+// Turns the transactions of a window into the messages of an output plugin. It waits for nothing.
 //
-//   begin(at)                        for each microsecond with a version of a row or of the catalog
-//     begin_step(catalog)            for each timestamp in it
-//       add(change)                  by rank()
-//     end_step()
-//       add_postponed(key, value)    all that the step gave to Output::postpone()
+//   begin(frame)                      for each transaction
+//     begin_record(head)              for its change record
+//       add_recorded(entry)
+//     end_record()
+//     add_net(change)                 for each row that no record describes, by rank()
+//     end_net()                       after those of one timestamp
+//       add_postponed(key, value)     all that they gave to Output::postpone()
 //   commit()
 //
-// After an error it must not be used again.
+// change_catalog() comes after the records of its timestamp, and before its net changes. After an
+// error the decoder must not be used again.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,10 +21,13 @@
 
 #include "base/planted.h"
 #include "replication/lsn.h"
-#include "sql/catalog/catalog.h"
+#include "sql/catalog/catalog_data.h"
+#include "sql/catalog/change_record.h"
 #include "values/types/io_context.h"
 
 namespace quorate::replication {
+
+using CatalogVersion = std::shared_ptr<const sql::CatalogData>;
 
 // A version and the one before it. None: there is no row.
 struct StoredChange {
@@ -31,19 +38,34 @@ struct StoredChange {
   uint8_t rank() const { return !after ? 0 : before ? 1 : 2; }
 };
 
+// What Begin and Commit tell of a transaction.
+struct TransactionFrame {
+  TransactionLsns lsns;
+  uint32_t xid = 0;
+  int64_t committed = 0;  // in microseconds since 2000-01-01
+  std::string origin;     // empty: none
+  Lsn origin_lsn = 0;
+  bool transactional = true;  // false: a message alone, without Begin and Commit
+};
+
 using PluginOptions = std::vector<std::pair<std::string, std::optional<std::string>>>;
 
 class Decoder {
  public:
-  // Updates of unique columns are held until all are known, up to this size. One call gives the
+  // Net updates of unique columns are held until all are known, up to this size. One call gives the
   // messages of at most these and one more row.
   static constexpr size_t kHeldBytesMax = 4u << 20;
 
+  struct Message {
+    Lsn lsn = 0;
+    uint32_t xid = 0;
+    BytesView data;
+    bool describes = false;  // a Relation or Type. A stream sends it with LSN 0
+  };
   class Output {
    public:
     virtual ~Output() = default;
-    // `describes`: a Relation or Type. A stream sends it with LSN 0.
-    virtual void message(Lsn lsn, BytesView data, bool describes) = 0;
+    virtual void message(const Message& message) = 0;
     // Only beyond kHeldBytesMax, but then for any number of rows. Their order does not matter.
     virtual void postpone(BytesView key, BytesView value) = 0;
   };
@@ -51,9 +73,11 @@ class Decoder {
   struct Setup {
     std::string plugin;
     PluginOptions options;
+    bool only_local = false;  // unless an option says otherwise
     sql::Oid database = 0;
-    sql::CatalogPtr catalog;  // just before the first change
-    sql::IoContext io;        // the session's; only its styles and time zone are used
+    CatalogVersion catalog;                    // just before the first change
+    std::function<sql::CatalogPtr()> present;  // for a row filter that fails
+    sql::IoContext io;  // the session's; only its styles and time zone are used
     std::vector<std::string> search_path;
     PlantedBugs planted;
   };
@@ -65,16 +89,20 @@ class Decoder {
   virtual ~Decoder() = default;
 
   virtual bool is_binary() const = 0;
-  // The tables whose primary indexes must be read while that version of the catalog holds.
+  // The tables whose changes are wanted while that version of the catalog holds.
   virtual std::vector<sql::TablePtr> tables(const sql::CatalogSnapshot& catalog) const = 0;
+  virtual void change_catalog(CatalogVersion catalog) = 0;
 
-  virtual void begin(Timestamp at) = 0;
-  // With the catalog that includes this timestamp. Each of its versions needs a step at its own
-  // timestamp, also without rows: TRUNCATE and rewrites are told from the difference.
-  virtual Status begin_step(const sql::CatalogPtr& catalog) = 0;
-  // Ignores keys of other tables and indexes, and versions that repeat the one before.
-  virtual Status add(const StoredChange& change) = 0;
-  virtual Status end_step() = 0;
+  virtual void begin(TransactionFrame frame) = 0;
+  virtual void begin_record(const sql::RecordHead& head) = 0;
+  virtual Status add_recorded(const sql::RecordEntry& entry) = 0;
+  virtual void end_record() = 0;
+  // For a transaction that consists of this change.
+  virtual Status add_sole(const StoredChange& change) = 0;
+  // Of the tables with this new storage, before the other net changes.
+  virtual Status add_net_truncation(std::span<const TableId> storage) = 0;
+  virtual Status add_net(const StoredChange& change) = 0;
+  virtual Status end_net() = 0;
   virtual Status add_postponed(BytesView key, BytesView value) = 0;
   // False: the transaction had no message, not even Begin.
   virtual bool commit() = 0;

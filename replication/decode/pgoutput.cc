@@ -1,5 +1,6 @@
 // PostgreSQL's logical replication protocol, versions 1 to 3. Without streamed and prepared
 // transactions their messages are the same.
+#include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 
 #include <set>
@@ -21,7 +22,7 @@ constexpr sql::Oid kFirstDescribedType = 10000;  // clients know those below
 struct PgoutputOptions {
   uint32_t version = 0;
   std::vector<std::string> publications;
-  bool binary = false, streaming = false;
+  bool binary = false, streaming = false, messages = false, only_local = false;
 
   Status set(const std::string& name, const std::optional<std::string>& value) {
     if (name == "proto_version")
@@ -35,11 +36,17 @@ struct PgoutputOptions {
       publications = std::move(*names);
       return {};
     }
+    if (name == "origin") {  // as in PostgreSQL 16
+      only_local = absl::EqualsIgnoreCase(value.value_or(""), "none");
+      if (only_local || absl::EqualsIgnoreCase(value.value_or(""), "any")) return {};
+      return invalid_argument("unrecognized origin value: \"" + value.value_or("") + "\"");
+    }
     if (name != "binary" && name != "streaming" && name != "messages" && name != "two_phase")
       return invalid_argument("unrecognized pgoutput option: " + name);
     const std::optional<bool> on = plugin_flag(value);
     if (!on) return invalid_argument(name + " requires a Boolean value", sqlstate::kSyntaxError);
     if (name == "binary") binary = *on;
+    if (name == "messages") messages = *on;
     if (name == "streaming") streaming = *on;
     return name == "two_phase" && *on ? unimplemented("two-phase decoding") : Status();
   }
@@ -65,6 +72,7 @@ class Pgoutput final : public Plugin {
       : options_(std::move(options)), database_(database), io_(*io) {}
 
   bool is_binary() const override { return true; }
+  bool only_local() const override { return options_.only_local; }
 
   // While a publication is missing, a change of any table is an error.
   bool wants(const sql::CatalogSnapshot& catalog, const sql::TablePtr& table) const override {
@@ -105,18 +113,31 @@ class Pgoutput final : public Plugin {
     return messages;
   }
 
-  void begin(Timestamp at, Bytes* out) const override {
-    *out += 'B';
-    put_ordered_u64(commit_lsn(at), *out);
-    put_time(at, out);
-    put_ordered_u32(xid_of(at), *out);
+  std::vector<Bytes> begin(const TransactionFrame& frame) const override {
+    std::vector<Bytes> out(1, "B");
+    put_ordered_u64(frame.lsns.commit, out.back());
+    put_ordered_u64(static_cast<uint64_t>(frame.committed), out.back());
+    put_ordered_u32(frame.xid, out.back());
+    if (frame.origin.empty()) return out;
+    put_ordered_u64(frame.origin_lsn, out.emplace_back("O"));
+    put_name(frame.origin, &out.back());
+    return out;
   }
 
-  void commit(Timestamp at, Bytes* out) const override {
+  void commit(const TransactionFrame& frame, Bytes* out) const override {
     out->append({'C', '\0'});
-    put_ordered_u64(commit_lsn(at), *out);
-    put_ordered_u64(end_lsn(at), *out);
-    put_time(at, out);
+    put_ordered_u64(frame.lsns.commit, *out);
+    put_ordered_u64(frame.lsns.end(), *out);
+    put_ordered_u64(static_cast<uint64_t>(frame.committed), *out);
+  }
+
+  void logical_message(const LogicalMessage& message, Bytes* out) const override {
+    if (!options_.messages) return;
+    out->append({'M', static_cast<char>(message.transactional)});
+    put_ordered_u64(message.lsn, *out);
+    put_name(message.prefix, out);
+    put_ordered_u32(static_cast<uint32_t>(message.content.size()), *out);
+    out->append(message.content);
   }
 
   void insert(const SentTable& t, RowValues row, Bytes* out) const override {
@@ -147,9 +168,6 @@ class Pgoutput final : public Plugin {
  private:
   static char old_kind(const SentTable& t) { return sql::has_full_identity(*t.named) ? 'O' : 'K'; }
   static void put_name(std::string_view name, Bytes* out) { out->append(name).push_back('\0'); }
-  static void put_time(Timestamp at, Bytes* out) {
-    put_ordered_u64(static_cast<uint64_t>(protocol_time(static_cast<int64_t>(at.micros()))), *out);
-  }
   static void put_head(char kind, const SentTable& t, Bytes* out) {
     *out += kind;
     put_ordered_u32(t.named->oid, *out);
@@ -198,17 +216,18 @@ class Pgoutput final : public Plugin {
 
 }  // namespace
 
-Result<std::unique_ptr<Plugin>> make_pgoutput(const PluginOptions& options, sql::Oid database,
+Result<std::unique_ptr<Plugin>> make_pgoutput(const Decoder::Setup& setup,
                                               const sql::IoContext* io) {
   PgoutputOptions read;
+  read.only_local = setup.only_local;
   std::set<std::string_view> given;
-  for (const auto& [name, value] : options) {
+  for (const auto& [name, value] : setup.options) {
     if (!given.insert(name).second)
       return invalid_argument("conflicting or redundant options", sqlstate::kSyntaxError);
     RETURN_IF_ERROR(read.set(name, value));
   }
   RETURN_IF_ERROR(read.check());
-  return std::unique_ptr<Plugin>(std::make_unique<Pgoutput>(std::move(read), database, io));
+  return std::unique_ptr<Plugin>(std::make_unique<Pgoutput>(std::move(read), setup.database, io));
 }
 
 }  // namespace quorate::replication

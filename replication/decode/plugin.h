@@ -7,10 +7,19 @@
 
 namespace quorate::replication {
 
+// Of pg_logical_emit_message().
+struct LogicalMessage {
+  bool transactional = true;
+  Lsn lsn = 0;
+  BytesView prefix, content;
+};
+
 class Plugin {
  public:
   virtual ~Plugin() = default;
   virtual bool is_binary() const = 0;
+  // Whether it leaves out the transactions that have a replication origin.
+  virtual bool only_local() const = 0;
   // False only if choose() would find nothing to send.
   virtual bool wants(const sql::CatalogSnapshot& catalog, const sql::TablePtr& table) const = 0;
   virtual Result<SentTable> choose(const sql::CatalogPtr& catalog,
@@ -20,8 +29,10 @@ class Plugin {
     return {};
   }
 
-  virtual void begin(Timestamp at, Bytes* out) const = 0;
-  virtual void commit(Timestamp at, Bytes* out) const = 0;
+  // Begin, and what has to follow it at once.
+  virtual std::vector<Bytes> begin(const TransactionFrame& frame) const = 0;
+  virtual void commit(const TransactionFrame& frame, Bytes* out) const = 0;
+  virtual void logical_message(const LogicalMessage& message, Bytes* out) const = 0;
   virtual void insert(const SentTable& t, RowValues row, Bytes* out) const = 0;
   // `old` is empty where the new row tells the identity.
   virtual void update(const SentTable& t, RowValues old, RowValues row, Bytes* out) const = 0;
@@ -31,9 +42,9 @@ class Plugin {
 };
 
 // `io` must outlive them.
-Result<std::unique_ptr<Plugin>> make_pgoutput(const PluginOptions& options, sql::Oid database,
+Result<std::unique_ptr<Plugin>> make_pgoutput(const Decoder::Setup& setup,
                                               const sql::IoContext* io);
-Result<std::unique_ptr<Plugin>> make_test_decoding(const PluginOptions& options,
+Result<std::unique_ptr<Plugin>> make_test_decoding(const Decoder::Setup& setup,
                                                    const sql::IoContext* io);
 
 // True without a value. None: it is no Boolean.

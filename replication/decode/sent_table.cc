@@ -24,6 +24,45 @@ SentTable::Column sent_column(const SentTable& t, const sql::ColumnDescriptor& n
           sql::is_in_identity(*t.table, stored->id) || sql::is_in_identity(*t.named, named.id)};
 }
 
+Result<sql::CompiledExpr> compile_row_filter(const std::string& text, const sql::TablePtr& table,
+                                             const sql::CatalogPtr& catalog) {
+  ASSIGN_OR_RETURN(const sql::ExprPtr bound, sql::bind_stored(text, table, catalog));
+  return sql::compile_over_row(*bound);
+}
+
+Result<bool> row_filter_holds(const Result<sql::CompiledExpr>& condition, RowValues row,
+                              sql::EvalContext* context) {
+  RETURN_IF_ERROR(condition.status());
+  sql::Frame frame;
+  frame.row = row;
+  frame.context = context;
+  if (condition->holds(frame)) return true;
+  RETURN_IF_ERROR(frame.error);
+  return false;
+}
+
+// For a row on which `filter` has failed with `error`.
+Result<bool> present_filter_holds(const SentTable& t, const SentTable::Filter& filter, Status error,
+                                  const sql::CatalogPtr& present, RowValues row,
+                                  sql::EvalContext* context) {
+  const auto p = sql::object_as<sql::PublicationDescriptor>(present->object(filter.publication));
+  const sql::TablePtr named = present->table(t.named->oid);
+  if (p == nullptr || sql::published_as(*present, *p, named) == nullptr) return false;
+  const sql::PublicationEntry* entry = sql::limits_in(*p, *named);
+  if (entry == nullptr || entry->filter_sql.empty()) return true;
+  if (entry->filter_sql != filter.sql) {
+    Result<bool> holds =
+        row_filter_holds(compile_row_filter(entry->filter_sql, t.table, present), row, context);
+    if (holds.ok()) return holds;
+    error = holds.status();
+  }
+  // To a sender, some classes of errors would mean that it should try again.
+  return Status(StatusCode::kInvalidArgument, error.sqlstate(), error.message())
+      .with_detail(fmt::format("The row filter of table \"{}\" in publication \"{}\" has failed.",
+                               named->name, p->name))
+      .with_hint("To let the slot go on, change or remove the filter with ALTER PUBLICATION.");
+}
+
 }  // namespace
 
 SentTable SentTable::whole(const sql::CatalogSnapshot& catalog, const sql::TablePtr& table) {
@@ -69,23 +108,23 @@ Result<SentTable> SentTable::published(const sql::CatalogPtr& catalog, const sql
       out.unfiltered |= p->actions;
       continue;
     }
-    ASSIGN_OR_RETURN(const sql::ExprPtr bound, sql::bind_stored(entry->filter_sql, table, catalog));
-    ASSIGN_OR_RETURN(sql::CompiledExpr condition, sql::compile_over_row(*bound));
-    out.filters.push_back({p->actions, std::move(condition)});
+    out.filters.push_back({p->actions, p->oid, entry->filter_sql,
+                           compile_row_filter(entry->filter_sql, table, catalog)});
     filtered |= p->actions;
   }
   out.unfiltered |= static_cast<uint8_t>(out.actions & ~filtered);
   return out;
 }
 
-Result<bool> SentTable::passes(uint8_t action, RowValues row, sql::EvalContext* context) const {
+Result<bool> SentTable::passes(uint8_t action, RowValues row, sql::EvalContext* context,
+                               const std::function<sql::CatalogPtr()>& present) const {
   if ((unfiltered & action) != 0) return true;
-  sql::Frame frame;
-  frame.row = row;
-  frame.context = context;
   for (const Filter& filter : filters) {
-    if ((filter.actions & action) != 0 && filter.condition.holds(frame)) return true;
-    RETURN_IF_ERROR(frame.error);
+    if ((filter.actions & action) == 0) continue;
+    Result<bool> holds = row_filter_holds(filter.condition, row, context);
+    if (!holds.ok())
+      holds = present_filter_holds(*this, filter, holds.status(), present(), row, context);
+    if (!holds.ok() || *holds) return holds;
   }
   return false;
 }

@@ -1,6 +1,8 @@
 // What a stream sends of one table, under one version of the catalog.
 #pragma once
 
+#include <functional>
+
 #include "sql/catalog/publication.h"
 #include "sql/eval/expr_eval.h"
 
@@ -17,7 +19,9 @@ struct SentTable {
   };
   struct Filter {
     uint8_t actions = 0;
-    sql::CompiledExpr condition;
+    sql::Oid publication = 0;
+    std::string sql;
+    Result<sql::CompiledExpr> condition;  // an error counts when a row is tested
   };
 
   sql::TablePtr table;
@@ -37,7 +41,10 @@ struct SentTable {
   bool has_identity() const {
     return sql::has_full_identity(*table) || std::ranges::any_of(columns, &Column::identifies);
   }
-  Result<bool> passes(uint8_t action, RowValues row, sql::EvalContext* context) const;
+  // Where a filter fails with an error, its publication decides as it is defined in the `present`
+  // catalog. So ALTER PUBLICATION can get a slot past the row.
+  Result<bool> passes(uint8_t action, RowValues row, sql::EvalContext* context,
+                      const std::function<sql::CatalogPtr()>& present) const;
 };
 
 // Whether the column is stored with other bytes in the two rows.

@@ -1,5 +1,7 @@
 #include "replication/decode/table_rows.h"
 
+#include "range/row_view.h"
+
 namespace quorate::replication {
 
 Result<TableRows> TableRows::open(const sql::CatalogPtr& catalog, SentTable sent) {
@@ -15,15 +17,18 @@ Result<TableRows> TableRows::open(const sql::CatalogPtr& catalog, SentTable sent
     if (at == t.columns.size() || !t.columns[at].dropped) out.decoded_.push_back(at);
 
   out.full_identity_ = sql::has_full_identity(t) || sql::has_full_identity(*s.named);
+  const auto is_stored = [&out](uint32_t at) {
+    return std::ranges::count(out.codec_->stored_positions(), at) > 0;
+  };
+  std::ranges::remove_copy_if(out.decoded_, std::back_inserter(out.in_key_), is_stored);
   for (const SentTable::Column& c : s.columns)
-    if (c.identifies && std::ranges::count(out.codec_->stored_positions(), c.position) > 0)
-      out.changing_identity_.push_back(c.position);
+    if (c.identifies) out.identity_.push_back(c.position);
+  out.needs_old_row_ =
+      out.full_identity_ || std::ranges::any_of(out.identity_, is_stored) || !s.filters.empty();
   for (size_t i = 1; i < t.indexes.size() && s.has_identity(); ++i)
     if (const sql::IndexDescriptor& index = t.indexes[i];
         index.unique || (index.excludes() && index.deferrable == sql::Deferrable::kNo))
       out.guarding_.push_back(i);
-  out.needs_old_row_ = out.full_identity_ || !out.changing_identity_.empty() ||
-                       !out.guarding_.empty() || !s.filters.empty();
   if (out.guarding_.empty()) return out;
   const uint64_t calls = sql::compiled_so_far().routine_calls;
   ASSIGN_OR_RETURN(out.expressions_, sql::TableExpressions::compile(s.table, catalog));
@@ -37,8 +42,17 @@ Result<RowValues> TableRows::decode(BytesView key, BytesView value,
   return RowValues(*row);
 }
 
+Result<RowValues> TableRows::old_row(BytesView key, BytesView value) {
+  if (!value.empty()) return decode(key, value, &old_);
+  static constexpr char kNoColumns[] = {static_cast<char>(range::kRowFormat), 0};
+  std::ranges::fill(old_, sql::Datum::null());
+  RETURN_IF_ERROR(codec_->decode_primary(key, {kNoColumns, sizeof kNoColumns}, in_key_, old_));
+  return RowValues(old_);
+}
+
 bool TableRows::sends_old_row(RowValues old, RowValues row) const {
-  return full_identity_ || std::ranges::any_of(changing_identity_, [&](uint32_t at) {
+  if (old.data() == row.data()) return full_identity_;
+  return full_identity_ || std::ranges::any_of(identity_, [&](uint32_t at) {
            return value_differs(*sent_.table, at, old, row);
          });
 }

@@ -13,12 +13,14 @@ class TableRows {
 
   const SentTable& sent() const { return sent_; }
   // The key is in the index form. The values are views of both, until the next such call.
-  Result<RowValues> old_row(BytesView key, BytesView value) { return decode(key, value, &old_); }
+  // Without a value, an old row has only the columns that the key gives.
+  Result<RowValues> old_row(BytesView key, BytesView value);
   Result<RowValues> new_row(BytesView key, BytesView value) { return decode(key, value, &new_); }
 
-  // If not, an update's old row may be left empty for the calls below and for filters.
+  // If not, the new row can stand for the old one of an update that keeps its key.
   bool updates_need_old_row() const { return needs_old_row_; }
   bool sends_old_row(RowValues old, RowValues row) const;
+  // For net changes.
   UniqueMoves moves(RowValues old, RowValues row, sql::EvalContext* context) const;
 
  private:
@@ -28,9 +30,8 @@ class TableRows {
   SentTable sent_;
   std::shared_ptr<const sql::RowCodec> codec_;
   sql::TableExpressions expressions_;
-  std::vector<uint32_t> decoded_;
-  std::vector<uint32_t> changing_identity_;  // its columns outside the primary key
-  std::vector<size_t> guarding_;             // indexes that refuse a row at once
+  std::vector<uint32_t> decoded_, in_key_, identity_;  // positions of columns
+  std::vector<size_t> guarding_;                       // indexes that refuse a row at once
   bool calls_routines_ = false, full_identity_ = false, needs_old_row_ = false;
   std::vector<sql::Datum> old_, new_;
 };

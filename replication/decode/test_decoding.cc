@@ -8,16 +8,17 @@ namespace {
 
 class TestDecoding final : public Plugin {
  public:
-  explicit TestDecoding(const sql::IoContext* io) : io_(*io) {}
+  TestDecoding(const sql::IoContext* io, bool only_local) : io_(*io), only_local_(only_local) {}
 
   Status set(const std::string& name, const std::optional<std::string>& value) {
     bool* const flag = name == "include-xids"        ? &xids_
                        : name == "include-timestamp" ? &times_
                        : name == "force-binary"      ? &binary_
+                       : name == "only-local"        ? &only_local_
                                                      : nullptr;
     // There are no empty or streamed transactions here.
     const bool is_moot = name == "skip-empty-xacts" || name == "stream-changes";
-    const bool is_refused = name == "only-local" || name == "include-rewrites";
+    const bool is_refused = name == "include-rewrites";
     if (flag == nullptr && !is_moot && !is_refused)
       return invalid_argument(
           fmt::format("option \"{}\" = \"{}\" is unknown", name, value.value_or("(null)")));
@@ -30,18 +31,29 @@ class TestDecoding final : public Plugin {
   }
 
   bool is_binary() const override { return binary_; }
+  bool only_local() const override { return only_local_; }
   bool wants(const sql::CatalogSnapshot&, const sql::TablePtr&) const override { return true; }
   Result<SentTable> choose(const sql::CatalogPtr& catalog,
                            const sql::TablePtr& table) const override {
     return SentTable::whole(*catalog, table);
   }
 
-  void begin(Timestamp at, Bytes* out) const override { put_border("BEGIN", at, out); }
+  std::vector<Bytes> begin(const TransactionFrame& frame) const override {
+    std::vector<Bytes> out(1);
+    put_border("BEGIN", frame, out.data());
+    return out;
+  }
 
-  void commit(Timestamp at, Bytes* out) const override {
-    put_border("COMMIT", at, out);
+  void logical_message(const LogicalMessage& message, Bytes* out) const override {
+    *out += fmt::format("message: transactional: {} prefix: {}, sz: {} content:{}",
+                        message.transactional ? 1 : 0, message.prefix, message.content.size(),
+                        message.content);
+  }
+
+  void commit(const TransactionFrame& frame, Bytes* out) const override {
+    put_border("COMMIT", frame, out);
     if (!times_) return;
-    const sql::Datum time = sql::Datum::of_int(protocol_time(static_cast<int64_t>(at.micros())));
+    const sql::Datum time = sql::Datum::of_int(frame.committed);
     sql::IoContext iso;
     iso.time_zone = io_.time_zone;
     *out += fmt::format(" (at {})", sql::to_text(sql::Type{sql::oid::kTimestamptz}, time, iso));
@@ -83,9 +95,9 @@ class TestDecoding final : public Plugin {
     return sql::quoted_identifier(t.schema) + "." + sql::quoted_identifier(t.named->name);
   }
 
-  void put_border(std::string_view word, Timestamp at, Bytes* out) const {
+  void put_border(std::string_view word, const TransactionFrame& frame, Bytes* out) const {
     *out += word;
-    if (xids_) *out += fmt::format(" {}", xid_of(at));
+    if (xids_) *out += fmt::format(" {}", frame.xid);
   }
 
   void put_row(const SentTable& t, RowValues row, Bytes* out) const {
@@ -119,15 +131,15 @@ class TestDecoding final : public Plugin {
   }
 
   const sql::IoContext& io_;
-  bool xids_ = true, times_ = false, binary_ = false;
+  bool xids_ = true, times_ = false, binary_ = false, only_local_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Plugin>> make_test_decoding(const PluginOptions& options,
+Result<std::unique_ptr<Plugin>> make_test_decoding(const Decoder::Setup& setup,
                                                    const sql::IoContext* io) {
-  auto plugin = std::make_unique<TestDecoding>(io);
-  for (const auto& [name, value] : options) RETURN_IF_ERROR(plugin->set(name, value));
+  auto plugin = std::make_unique<TestDecoding>(io, setup.only_local);
+  for (const auto& [name, value] : setup.options) RETURN_IF_ERROR(plugin->set(name, value));
   return std::unique_ptr<Plugin>(std::move(plugin));
 }
 

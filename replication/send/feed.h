@@ -1,5 +1,8 @@
 // The messages of a slot's plugin from a position on, window after window. It holds no lease on the catalog.
 //
+// Each change record and each sole change is a transaction. Net changes can't be told apart, so a
+// microsecond that has any is sent as one transaction.
+//
 // After an error it must not be used again.
 #pragma once
 
@@ -17,8 +20,7 @@ class Feed final : private Decoder::Output {
   class Consumer {
    public:
     virtual ~Consumer() = default;
-    // As Decoder::Output.
-    virtual void take(Lsn lsn, BytesView data, bool describes) = 0;
+    virtual void take(const Decoder::Message& message) = 0;
     // Then flush() comes before the next change.
     virtual bool is_full() const = 0;
     virtual runtime::Task<Status> flush() = 0;
@@ -26,7 +28,7 @@ class Feed final : private Decoder::Output {
     virtual bool has_enough() const { return false; }
   };
 
-  // Begins at the slot's position. `cancel` is that of `history`.
+  // Begins at the slot's position, or where its quiet time ends. `cancel` is that of `history`.
   Feed(sql::SessionContext& session, const History& history, Slot slot, Consumer& consumer,
        runtime::CancelToken cancel);
 
@@ -35,18 +37,35 @@ class Feed final : private Decoder::Output {
   // For a consumer that may want only the beginning of a long backlog.
   void begin_with_short_windows() { window_micros_ = 1'000'000; }
 
-  // Until that position, or until the consumer has enough.
+  // Until that position, or until the consumer has enough. Only the last call may end within a
+  // microsecond.
   runtime::Task<Status> advance(Timestamp to);
-  // The consumer has been given all transactions up to here (safety: slot-position).
+  // The consumer has been given all transactions whose commit LSN is below it (safety: slot-position).
   Timestamp position() const { return slot_.position; }
 
  private:
-  void message(Lsn lsn, BytesView data, bool describes) override;
+  using Entry = ChangeWindow::Entry;
+  // The transactions of the microsecond that is being decoded.
+  struct Microsecond {
+    uint64_t micros = 0;
+    std::vector<uint64_t> sizes;  // of those that are announced
+    uint64_t total = 0;
+    bool is_one = false;
+    std::vector<TransactionLsns> lsns;  // empty until all are announced
+    size_t begun = 0;
+  };
+
+  void message(const Decoder::Message& message) override;
   void postpone(BytesView key, BytesView value) override;
 
-  runtime::Task<Status> follow_catalog(Timestamp at);
-  runtime::Task<Status> decode(ChangeWindow* window);
-  runtime::Task<Status> end_step(Timestamp next);
+  runtime::Task<Status> decode(ChangeWindow* window, Timestamp to);
+  void announce(const Entry& entry);
+  bool begins_transaction(const Entry& entry) const;
+  Status begin_transaction(const Entry& entry);
+  void end_transaction();
+  runtime::Task<Status> decode_piece(const Entry* entry);
+  runtime::Task<Status> decode_catalog(const Entry* entry);
+  runtime::Task<Status> end_net_changes();
   bool needs_relief() const { return consumer_.is_full() || (postponed_ && postponed_->full()); }
   runtime::Task<Status> relieve();
 
@@ -58,9 +77,15 @@ class Feed final : private Decoder::Output {
   const size_t share_;
   uint64_t window_micros_ = UINT64_MAX;  // at most
   CatalogVersion catalog_;
-  IndexSet indexes_;  // of that version
+  ReadTables tables_;  // of that version
   std::unique_ptr<Decoder> decoder_;
-  Timestamp step_;  // zero between transactions
+
+  Microsecond microsecond_;
+  std::optional<TransactionLsns> open_;  // the transaction that is being decoded
+  bool skips_ = false;                   // it lies before the position at which the feed began
+  bool in_record_ = false;
+  sql::RecordReader record_;
+  Timestamp net_at_;  // of the net changes that the decoder is taking; zero: none
   std::unique_ptr<sql::KeptRows> postponed_;
   Counter &transactions_, &bytes_;
 };

@@ -91,9 +91,9 @@ Status answer_identity(SessionContext& session, uint64_t system, Timestamp posit
 class ChangeRows final : public Feed::Consumer {
  public:
   ChangeRows(sql::KeptRows& rows, uint64_t most) : rows_(rows), most_(most) {}
-  void take(Lsn lsn, BytesView data, bool) override {
-    rows_.add(
-        std::array{sql::lsn_value(lsn), Datum::of_int(xid_of(Timestamp(lsn))), Datum::view(data)});
+  void take(const Decoder::Message& message) override {
+    rows_.add(std::array{sql::lsn_value(message.lsn), Datum::of_int(message.xid),
+                         Datum::view(message.data)});
   }
   bool is_full() const override { return rows_.full(); }
   Task<Status> flush() override { return rows_.relieve(); }
@@ -174,7 +174,8 @@ class ReactorFeeds final : public sql::Feeds {
                       lsn_text(from.packed)));
     }
     CO_ASSIGN_OR_RETURN(const Timestamp to, co_await present_or(session, lsn));
-    auto closing = store_.call(session->cancel, close_tables, store_.router, to);
+    auto closing =
+        store_.call(session->cancel, close_tables, store_.router, Timestamp(end_lsn(to)));
     CO_RETURN_IF_ERROR(co_await closing);
     hold->lock()->slot.position.forward(to);
     CO_RETURN_IF_ERROR(co_await give_back(hold));
@@ -249,10 +250,11 @@ class ReactorFeeds final : public sql::Feeds {
   }
 
   Position present_or(SessionContext* session, Lsn lsn) const {
-    if (streamed_after(lsn) < session->node.client.now()) co_return streamed_after(lsn);
+    const Timestamp wanted = slot_position_at(session->node.client, lsn);
+    if (end_lsn(wanted) < session->node.client.now().packed) co_return wanted;
     Position reaching = store_.call(session->cancel, reach_present, store_.router);
     CO_ASSIGN_OR_RETURN(const Timestamp present, co_await reaching);
-    co_return std::min(present, streamed_after(lsn));
+    co_return std::min(present, wanted);
   }
 
   Position read_rows(SessionContext* session, Slot slot, const sql::SlotReading* reading,

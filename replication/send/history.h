@@ -1,12 +1,10 @@
 // A feed's reads of the past. Each is repeated while a range is unavailable, for as long as its patience lasts.
 #pragma once
 
+#include "replication/decode/decoder.h"
 #include "replication/send/store_side.h"
-#include "sql/catalog/catalog_data.h"
 
 namespace quorate::replication {
-
-using CatalogVersion = std::shared_ptr<const sql::CatalogData>;
 
 class History {
  public:

@@ -89,6 +89,7 @@ class Sender final : private Feed::Consumer {
       if (session_.node.client.planted.has<"keepalive_ahead">()) put_keepalive(upto);
       CO_RETURN_IF_ERROR(co_await feed_.advance(upto));
       shown_.caught_up = true;
+      note_quiet_time();
       put_keepalive(feed_.position());
       CO_RETURN_IF_ERROR(co_await flush());
       if (session_.node.client.planted.has<"slot_follows_sender">())
@@ -122,7 +123,18 @@ class Sender final : private Feed::Consumer {
 
   // A client can't confirm what it was not sent (safety: slot-position).
   void confirm(Lsn lsn) {
-    hold_->lock()->slot.position.forward(std::min(streamed_after(lsn), feed_.position()));
+    const Timestamp confirmed = slot_position_at(session_.node.client, lsn);
+    hold_->lock()->slot.position.forward(std::min(confirmed, feed_.position()));
+  }
+
+  // Between windows. A client that has confirmed all its messages needs nothing up to here, whether or
+  // not it confirms keepalives (safety: slot-position).
+  void note_quiet_time() {
+    if (!session_.node.client.active(sql::kChangeRecords)) return;
+    const auto held = hold_->lock();
+    if (std::max(held->slot.position, held->slot.quiet_until).packed >= last_sent_ ||
+        session_.node.client.planted.has<"quiet_before_confirmed">())
+      held->slot.quiet_until.forward(streamed_after(feed_.position().packed));
   }
 
   Task<Status> keep_alive() {
@@ -175,13 +187,14 @@ class Sender final : private Feed::Consumer {
 
   // --- Feed::Consumer ---
 
-  void take(Lsn lsn, BytesView data, bool describes) override {
+  void take(const Decoder::Message& message) override {
     if (unsent_.empty()) batch_time_ = static_cast<uint64_t>(session_.clock_micros());
     const size_t length_at = pgwire::begin_message(unsent_, 'd');
     unsent_ += 'w';
-    const Lsn told = describes ? 0 : lsn;
+    const Lsn told = message.describes ? 0 : message.lsn;
     for (const uint64_t field : {told, told, batch_time_}) put_ordered_u64(field, unsent_);
-    unsent_ += data;
+    unsent_ += message.data;
+    last_sent_ = std::max(last_sent_, message.lsn);
     pgwire::end_message(unsent_, length_at);
     ++messages_of_window_;
   }
@@ -210,6 +223,8 @@ class Sender final : private Feed::Consumer {
   Bytes unsent_;  // whole messages. A keepalive stands behind all that its position covers
   uint64_t batch_time_ = static_cast<uint64_t>(session_.clock_micros());
   runtime::Instant heard_ = executor_.now();
+  // The highest LSN of a message. Those that the client asked to skip count as sent.
+  Lsn last_sent_ = feed_.position().packed;
   uint64_t messages_of_window_ = 0;
   bool asked_for_reply_ = false, client_is_done_ = false;
   runtime::Semaphore writing_{executor_, 1};
@@ -222,7 +237,7 @@ class Sender final : private Feed::Consumer {
 Task<Status> stream_slot(sql::SessionContext* session, const StoreSide* store, SlotHold hold,
                          const Command* command) {
   Slot from = hold->lock()->slot;
-  from.position.forward(streamed_after(command->start));
+  from.position.forward(slot_position_at(session->node.client, command->start));
   Sender sender(*session, *store, hold, std::move(from));
   const absl::Cleanup hide = [&hold] { hold->lock()->holder.stream.reset(); };
   co_return co_await sender.run(command->options);

@@ -4,8 +4,10 @@
 
 #include "base/archive.h"
 #include "range/keys.h"
+#include "replication/lsn.h"
 #include "replication/send/positions.h"
 #include "runtime/contain.h"
+#include "sql/catalog/change_record.h"
 #include "sql/catalog/role.h"
 #include "sql/jobs/job_table.h"
 #include "sql/jobs/periodic.h"
@@ -65,6 +67,10 @@ Status check_not_lost(const Slot& slot) {
       .with_hint("Drop the slot, create it again, and copy the tables anew.");
 }
 
+Timestamp slot_position_at(const txn::Client& client, uint64_t lsn) {
+  return client.active(sql::kChangeRecords) ? Timestamp(lsn) : streamed_after(lsn);
+}
+
 Slots::Slots(range::RangeRouter& router, txn::Client& client, sql::CatalogManager& catalog)
     : router_(router),
       client_(client),
@@ -110,11 +116,12 @@ Task<Result<std::vector<Slot>>> Slots::read(txn::Transaction* txn, KeySpan span,
   CO_ASSIGN_OR_RETURN(const Timestamp recovered, co_await recovery_mark(&router_, token));
   for (Slot& slot : slots) {
     const std::string protection = protection_of(slot);
-    CO_ASSIGN_OR_RETURN(const bool stands, co_await txn::protection_stands(txn, protection));
+    CO_ASSIGN_OR_RETURN(slot.quiet_until, co_await txn::protected_time(txn, protection));
     if (slot.recovered != recovered)
       slot.lost = kLostByRecovery;
-    else if (!stands)
-      slot.lost = "it fell behind by quorate.max_protection, or while a disk was short of space";
+    else if (!slot.quiet_until)
+      slot.lost =
+          "it fell behind by quorate.max_protection, or while the cluster was short of space";
   }
   co_return std::move(slots);
 }
@@ -141,6 +148,7 @@ Task<Status> Slots::commit(SlotHold hold, Slot* row, const Body* body, Token tok
   CO_RETURN_IF_ERROR(co_await sql::in_transaction(&client_, body, token));
   const auto held = hold->lock();
   row->position.forward(held->slot.position);
+  row->quiet_until.forward(held->slot.quiet_until);
   held->slot = *row;
   if (row->holder)
     held->holder.expiry.forward(row->holder->expiry);
@@ -223,10 +231,12 @@ Task<Status> Slots::update(SlotHold hold, Then then, Slot* row, Token token,
   }
   row->holder.reset();
   if (then == Then::kRemove) co_return co_await remove_slot(txn, row);
-  if (row->lost.empty() && row->position < held.slot.position) {
-    row->position = held.slot.position;
+  const Timestamp needed =
+      std::max(streamed_after(held.slot.position.packed), held.slot.quiet_until);
+  if (row->lost.empty()) row->position.forward(held.slot.position);
+  if (row->lost.empty() && row->quiet_until < needed) {
     const std::string protection = protection_of(*row);
-    CO_RETURN_IF_ERROR(co_await txn::advance_protection(txn, protection, row->position));
+    CO_RETURN_IF_ERROR(co_await txn::advance_protection(txn, protection, needed));
   }
   co_return then == Then::kKeep ? put_held(txn, hold, row) : put_slot(txn, *row);
 }
@@ -290,7 +300,7 @@ Task<Status> Slots::tidy(txn::Transaction* txn) {
     }
     ++count;
     if (slot.lost.empty()) {
-      oldest = std::min(oldest, slot.position);
+      oldest = std::min(oldest, std::max(slot.position, slot.quiet_until));
       continue;
     }
     ++lost;

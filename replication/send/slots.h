@@ -17,7 +17,7 @@ namespace quorate::replication {
 
 using Slot = sql::ReplicationSlot;
 
-// A slot in use. Its session writes `position` and `stream`, which are saved within a second.
+// A slot in use. Its session writes `position`, `quiet_until` and `stream`, which are saved within a second.
 // When the session drops its pointer, the slot is released; a temporary one is removed.
 struct HeldSlot {
   Slot slot;
@@ -28,6 +28,9 @@ using SlotHold = std::shared_ptr<Guarded<HeldSlot>>;
 
 // 55000 if the slot is lost.
 Status check_not_lost(const Slot& slot);
+
+// The position of a slot whose client has confirmed `lsn`. Release 0.3 needs the end of a microsecond.
+Timestamp slot_position_at(const txn::Client& client, uint64_t lsn);
 
 class Slots {
  public:

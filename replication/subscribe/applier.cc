@@ -55,7 +55,7 @@ Status Applier::note(Bytes data) {
   if (envelope.keepalive) return Status();
   RETURN_IF_ERROR(pgwire::pgoutput::read_message(envelope.payload, &message_));
   const ChangeKind kind = message_.kind;
-  if (kind == ChangeKind::kType || kind == ChangeKind::kOrigin) return Status();
+  if (kind == ChangeKind::kType) return Status();
   if (kind == ChangeKind::kRelation) {
     std::shared_ptr<Target>& known = targets_[message_.relation_id];
     if (known == nullptr || known->remote != message_.relation)
@@ -69,6 +69,7 @@ Status Applier::note(Bytes data) {
     return pgwire::violation("the publisher's messages are out of order");
   if (kind == ChangeKind::kBegin) {
     arriving_ = Commit{.lsn = message_.commit_lsn, .time = message_.committed};
+    arriving_->is_skipped = arriving_->lsn == skip_lsn_;
     return Status();
   }
   if (kind == ChangeKind::kCommit) {
@@ -78,7 +79,11 @@ Status Applier::note(Bytes data) {
       receiver_.confirm(message_.end_lsn);
     return Status();
   }
-  if (arriving_->lsn == skip_lsn_) return Status();
+  if (kind == ChangeKind::kOrigin) {
+    arriving_->is_skipped |= session_.subscription().skips_replicated;
+    return Status();
+  }
+  if (arriving_->is_skipped) return Status();
   if (kind != ChangeKind::kTruncate) return note_change(message_.relation_id, std::move(data));
   for (size_t i = 0; i < message_.truncated.size(); ++i) {
     RETURN_IF_ERROR(note_change(message_.truncated[i], {}));
@@ -97,6 +102,7 @@ Task<Status> Applier::commit(Lsn position, std::optional<int64_t> time) {
     state.sent = last_sent_;
     state.received = protocol_time(static_cast<int64_t>(context_.env.clock->wall_micros()));
   };
+  session_.origin_time = time.value_or(0);
   CO_RETURN_IF_ERROR(co_await session_.commit(&advance));
   if (time || position > position_) ++progress_->commits;
   if (time) progress_->applied_until = *time;

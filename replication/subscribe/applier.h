@@ -31,6 +31,7 @@ class Applier {
     size_t changes = 0;  // how many of pending_ are its own
     Lsn lsn = 0, end = 0;
     int64_t time = 0;
+    bool is_skipped = false;
   };
   Status note(Bytes data);
   Status note_change(uint32_t relation, Bytes data);

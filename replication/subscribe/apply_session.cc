@@ -2,6 +2,7 @@
 
 #include "pgwire/cancel_registry.h"
 #include "runtime/sync.h"
+#include "sql/catalog/origins.h"
 #include "sql/jobs/last_recovery.h"
 
 namespace quorate::replication {
@@ -28,8 +29,9 @@ Status database_renamed_at_login() {
   return unavailable("the database was renamed while the subscription started");
 }
 
-Task<Status> become_replica(sql::Oid database, sql::SessionContext* session) {
-  if (session->state.own_database != database) co_return database_renamed_at_login();
+Task<Status> become_replica(sql::SubscriptionPtr subscription, sql::SessionContext* session) {
+  if (session->state.own_database != subscription->parent) co_return database_renamed_at_login();
+  session->state.origin.name = sql::origin_of_subscription(subscription->oid);
   CO_RETURN_IF_ERROR(co_await session->versions.need_catalog());
   const sql::SessionRoles::Switch as_superuser(session->roles, sql::kPostgresRole);
   for (const auto& setting : kApplySettings)
@@ -117,7 +119,7 @@ Task<Status> ApplySession::open() {
   const Status started = co_await session_->start(options, subscription_->ownership.owner);
   if (started.sqlstate() == sqlstate::kInvalidCatalogName) co_return database_renamed_at_login();
   CO_RETURN_IF_ERROR(started);
-  const sql::SessionImpl::Work work = std::bind_front(become_replica, subscription_->parent);
+  const sql::SessionImpl::Work work = std::bind_front(become_replica, subscription_);
   co_return co_await session_->run_work(&work, sink_.get());
 }
 
@@ -159,6 +161,8 @@ Task<Status> ApplySession::store_state(const StateChange* change,
   if (recovered != recovered_) co_return unavailable("the cluster has been recovered");
   state.pid = static_cast<int32_t>(key_.pid);
   (*change)(state);
+  session->state.origin.lsn = state.position;
+  session->state.origin.committed = std::exchange(origin_time, 0);
   if (copied != nullptr) CO_RETURN_IF_ERROR(rows.put(*copied));
   session->block.end_statement();
   co_return rows.put(state);

@@ -32,6 +32,10 @@ class ApplySession {
                                const sql::SubscribedTable* copied = nullptr);
   runtime::Task<Status> rollback();
 
+  const sql::SubscriptionDescriptor& subscription() const { return *subscription_; }
+  // For the next commit: when the publisher committed it. Change streams show that time. 0: none.
+  int64_t origin_time = 0;
+
  private:
   class Sink;
   runtime::Task<Status> begin();

@@ -1,7 +1,9 @@
 #include "sim/workloads/feed_mirror.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "base/mark.h"
 #include "check/sql_workload.h"
 #include "replication/lsn.h"
 
@@ -17,6 +19,7 @@ FeedMirror::Row mirrored_row(const std::vector<pgwire::pgoutput::Value>& values)
 }  // namespace
 
 void FeedMirror::begin_stream() {
+  if (open_.size() > 1) cut_off_ = open_;
   open_.clear();
   names_.clear();
   streamed_ = 0;
@@ -27,12 +30,14 @@ Status FeedMirror::take(BytesView data) {
   Message message;
   if (outer.keepalive) {
     streamed_ = std::max(streamed_, outer.lsn);
+  } else if (outer.payload.starts_with('M')) {
+    RETURN_IF_ERROR(add(outer.lsn, outer.payload, false));
   } else {
     RETURN_IF_ERROR(read_message(outer.payload, &message));
     if (message.kind == Message::Kind::kRelation)
       names_[message.relation_id] = message.relation.name;
     else
-      open_.emplace_back(outer.lsn, outer.payload);
+      RETURN_IF_ERROR(add(outer.lsn, outer.payload, message.kind == Message::Kind::kBegin));
   }
   if (message.kind == Message::Kind::kCommit) {
     const Status done = commit(message.end_lsn);
@@ -42,6 +47,43 @@ Status FeedMirror::take(BytesView data) {
   return Status();
 }
 
+Status FeedMirror::add(uint64_t lsn, BytesView payload, bool begins) {
+  last_message_ = lsn;
+  if (begins) {
+    const bool resumes = !cut_off_.empty() && cut_off_[0].second == payload;
+    MARK_IF(resumes, "sim: a consumer resumes within a transaction");
+    delivered_ = resumes ? cut_off_.back().first : 0;
+    open_ = resumes ? cut_off_ : Transaction{{lsn, Bytes(payload)}};
+    return Status();
+  }
+  if (lsn <= delivered_) return Status();
+  if (open_.size() > 1 && lsn <= open_.back().first)
+    return internal_error("the LSNs of a transaction do not rise");
+  open_.emplace_back(lsn, payload);
+  return Status();
+}
+
+Status FeedMirror::check_stories(const Transaction& sent) {
+  std::vector<int64_t> codes;
+  bool may_be_several = false;
+  for (const auto& [lsn, payload] : sent) {
+    constexpr size_t kPrefixAt = 10;  // behind the kind, a flag and an LSN
+    may_be_several |= payload[0] == 'M' && payload.substr(kPrefixAt).starts_with(kNetPrefix);
+    if (payload[0] != 'I') continue;
+    Message message;
+    RETURN_IF_ERROR(read_message(payload, &message));
+    if (names_[message.relation_id] == "events") codes.push_back(mirrored_row(message.new_row)[1]);
+  }
+  for (size_t i = 0; i < codes.size(); ++i) {
+    const auto event = static_cast<int64_t>(i % kEvents);
+    if (codes.size() % kEvents != 0 ||
+        codes[i] != event_code(codes[i - static_cast<size_t>(event)] / (kEvents + 1), event + 1))
+      return internal_error(fmt::format("the events {} are no story", fmt::join(codes, ", ")));
+  }
+  if (std::ssize(codes) <= kEvents || may_be_several) return Status();
+  return internal_error("two transactions are sent as one");
+}
+
 Status FeedMirror::commit(uint64_t end) {
   if (end <= std::exchange(streamed_, end))
     return internal_error("the stream had passed this commit");
@@ -49,7 +91,9 @@ Status FeedMirror::commit(uint64_t end) {
   if (end <= position_)
     return applied_[end] == sent ? Status() : internal_error("an earlier stream had other changes");
   applied_[end] = sent;
+  RETURN_IF_ERROR(check_stories(sent));
   for (const auto& [lsn, payload] : sent) {
+    if (payload[0] == 'M') continue;
     Message message;
     RETURN_IF_ERROR(read_message(payload, &message));
     RETURN_IF_ERROR(apply(message));

@@ -38,6 +38,7 @@ Task<Result<FeedMirror::Tables>> read_fed_tables(pgwire::Client* link) {
   CO_ASSIGN_OR_RETURN(const pgwire::Answer answer, co_await asking);
   FeedMirror::Tables tables;
   tables.try_emplace("tickets");
+  tables.try_emplace("events");
   for (const auto& row : answer.rows) {
     FeedMirror::Row& kept = tables[row.at(3).value_or("")][check::sql_int(row[0])];
     for (size_t i = 0; i < kept.size(); ++i) kept[i] = check::sql_int(row[i]);
@@ -78,18 +79,21 @@ SqlFeed::SqlFeed(Random random)
 std::vector<std::string> SqlFeed::tables() const {
   return {"CREATE TABLE seats (id int PRIMARY KEY, code int UNIQUE, amount int)",
           "CREATE TABLE tickets (id int PRIMARY KEY, code int, amount int)",
+          "CREATE TABLE events (id int PRIMARY KEY, code int, amount int)",
+          "CREATE TABLE notes (id int PRIMARY KEY)",
           fmt::format("INSERT INTO seats SELECT i, i, 0 FROM generate_series(1, {}) i", seats_)};
 }
 
 std::vector<std::string> SqlFeed::definitions() const {
-  return {"CREATE PUBLICATION feed FOR ALL TABLES", "ALTER TABLE seats REPLICA IDENTITY FULL",
-          "ALTER TABLE tickets REPLICA IDENTITY FULL"};
+  return {"CREATE PUBLICATION feed FOR TABLE seats, tickets, events",
+          "CREATE PUBLICATION unread FOR TABLE notes", "ALTER TABLE seats REPLICA IDENTITY FULL",
+          "ALTER TABLE tickets REPLICA IDENTITY FULL", "ALTER TABLE events REPLICA IDENTITY FULL"};
 }
 
 std::vector<std::string> SqlFeed::draw_writes(Random* random) const {
   const uint64_t a = 1 + random->below(seats_ - 1), b = a + 1 + random->below(seats_ - a);
   const std::string update = "UPDATE seats SET ";
-  switch (random->below(6)) {
+  switch (random->below(7)) {
     case 0:
       return {update + fmt::format("code = -code WHERE code IN ({}, {})", a, b),
               update + fmt::format("code = code + {0} + {1} WHERE code IN (-{0}, -{1})", a, b)};
@@ -99,10 +103,43 @@ std::vector<std::string> SqlFeed::draw_writes(Random* random) const {
       return {"COPY tickets FROM STDIN"};
     case 3:
       return {fmt::format("INSERT INTO tickets VALUES ({0}, {0}, 0)", tickets_)};
+    case 4:
+      return {fmt::format("UPDATE tickets SET id = -id - 2 WHERE id = {} - {}", tickets_, b)};
     default:
       return {update + fmt::format("amount = amount + {} WHERE id = {}", b, a),
               update + fmt::format("amount = amount - {0} WHERE id = {0}", b)};
   }
+}
+
+std::vector<std::string> SqlFeed::draw_transaction(Random* random) {
+  std::vector<std::string> texts = draw_writes(random);
+  const auto put_first = [&texts](std::string text) {
+    texts.insert(texts.begin(), std::move(text));
+  };
+  if (random->chance(2 * schema_chance_)) {
+    put_first("ALTER PUBLICATION feed DROP TABLE seats");
+    texts.insert(texts.begin() + 2, "ALTER PUBLICATION feed ADD TABLE seats");
+    put_first(
+        fmt::format("SELECT pg_logical_emit_message(true, '{}', '')", FeedMirror::kNetPrefix));
+  } else if (random->chance(schema_chance_)) {
+    texts.insert(texts.begin() + 1,
+                 kFeedSchemaChanges[random->below(std::size(kFeedSchemaChanges))]);
+  }
+  if (random->chance(0.4)) return texts;
+  // The keys of its events descend.
+  const int64_t story = ++stories_;
+  const auto insert = [story](int64_t event) {
+    return fmt::format("INSERT INTO events VALUES (-{0}, {0}, 0)",
+                       FeedMirror::event_code(story, event));
+  };
+  put_first(insert(1));
+  if (random->chance(0.5)) put_first(fmt::format("INSERT INTO notes VALUES ({})", story));
+  if (random->chance(0.3)) texts.insert(texts.end(), {"SAVEPOINT s", insert(0), "ROLLBACK TO s"});
+  for (int64_t event = 2; event <= FeedMirror::kEvents; ++event) texts.push_back(insert(event));
+  texts.push_back(fmt::format("DELETE FROM events WHERE id BETWEEN -{} AND -{}",
+                              FeedMirror::event_code(story, FeedMirror::kEvents),
+                              FeedMirror::event_code(story, 1)));
+  return texts;
 }
 
 Task<void> SqlFeed::step(check::SqlClient* client, Random* random) {
@@ -116,7 +153,7 @@ Task<void> SqlFeed::step(check::SqlClient* client, Random* random) {
     auto changing = once(client, kFeedSchemaChanges[random->below(std::size(kFeedSchemaChanges))]);
     (void)co_await changing;
   } else {
-    std::vector<std::string> texts = draw_writes(random);
+    std::vector<std::string> texts = draw_transaction(random);
     Sale sale(*this, std::move(texts), 1 + static_cast<int64_t>(random->below(20)));
     Task<Status> selling = transact(client, random, &sale, "BEGIN");
     (void)co_await selling;
@@ -162,11 +199,10 @@ Task<Status> SqlFeed::create_slot(Link* link) {
 
 Task<Status> SqlFeed::start(Link* link) {
   const uint64_t from = random_.chance(0.5) ? mirror_->position() : 0;
-  return link->begin_copy(
-      fmt::format(
-          "START_REPLICATION SLOT {} LOGICAL {} (proto_version '1', publication_names 'feed')",
-          slot(), replication::lsn_text(from)),
-      {});
+  return link->begin_copy(fmt::format("START_REPLICATION SLOT {} LOGICAL {} (proto_version '1', "
+                                      "publication_names 'feed', messages)",
+                                      slot(), replication::lsn_text(from)),
+                          {});
 }
 
 Task<Status> SqlFeed::stream(Link* link, uint64_t until) {
@@ -190,8 +226,10 @@ Task<Status> SqlFeed::stream(Link* link, uint64_t until) {
     const Status right = mirror_->take(data->value_or(""));
     if (!right.ok()) violated("the stream of slot " + slot() + ": " + right.message());
     CO_RETURN_IF_ERROR(right);
+    if (until == 0 && random_.chance(0.01)) break;
     if (!random_.chance(0.02)) continue;
-    Bytes update = pgwire::pgoutput::status_update(0, mirror_->position(), 0, random_.chance(0.5));
+    const uint64_t flushed = random_.chance(0.5) ? mirror_->position() : mirror_->last_message();
+    Bytes update = pgwire::pgoutput::status_update(0, flushed, 0, random_.chance(0.5));
     CO_RETURN_IF_ERROR(co_await link->write_copy(std::move(update), never));
   }
   co_return mirror_->position() < until ? unavailable("the stream stalls") : Status();
@@ -199,6 +237,8 @@ Task<Status> SqlFeed::stream(Link* link, uint64_t until) {
 
 Task<Status> SqlFeed::compare(Link* link) {
   const runtime::CancelToken never;
+  if (mirror_->position() != replication::end_lsn(Timestamp(mirror_->position())))
+    co_return unavailable("no snapshot lies between two commits of one microsecond");
   CO_RETURN_IF_ERROR(co_await link->end_copy(never));
   auto asking = ask_over(
       link, fmt::format("BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT '{:016X}'",

@@ -1,7 +1,10 @@
 // Transfers, swaps of unique values, loads and schema changes, beside a subscriber (feed_mirror.h) that
-// comes and goes on any node, confirms late and now and then begins anew (safety: slot-position, one-consumer).
+// stops after any message, comes back on any node, confirms late and now and then begins anew
+// (safety: slot-position, one-consumer, changes-described).
 //
 // Its tables are the cluster's at its position. A slot's snapshot has no commit that began after it.
+// Some transactions take a table out of the publication while they write it, so that their writes have
+// no record.
 #pragma once
 
 #include "check/sql_workload.h"
@@ -27,6 +30,8 @@ class SqlFeed : public check::SqlWorkload {
   using Link = pgwire::Client;
 
   std::vector<std::string> draw_writes(runtime::Random* random) const;
+  // With events, schema changes or both around those writes.
+  std::vector<std::string> draw_transaction(runtime::Random* random);
   runtime::Task<Status> dial(Link* link);
   // One connection. `until`: the position to reach and compare, or 0 for a while.
   runtime::Task<Status> visit(uint64_t until);
@@ -39,7 +44,7 @@ class SqlFeed : public check::SqlWorkload {
   runtime::Random random_;  // the subscriber's
   const uint64_t seats_;
   const double schema_chance_, new_slot_chance_;
-  int64_t tickets_ = 0;
+  int64_t tickets_ = 0, stories_ = 0;
   uint64_t slots_tried_ = 0, slots_made_ = 0;
   std::map<int64_t, uint64_t> slots_before_;  // that were made before a ticket's COMMIT was sent
   std::optional<FeedMirror> mirror_;

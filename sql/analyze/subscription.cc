@@ -4,6 +4,8 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include <absl/strings/match.h>
+
 #include "sql/analyze/access/access_analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/options.h"
@@ -25,7 +27,8 @@ class SubscriptionOptions {
         return syntax("unrecognized subscription parameter: \"" + name + "\"");
       if (flags_.contains(name) || words_.contains(name))
         return syntax("conflicting or redundant options");
-      if (name == "slot_name" || name == "synchronous_commit" || name == "lsn") {
+      if (name == "slot_name" || name == "synchronous_commit" || name == "lsn" ||
+          name == "origin") {
         ASSIGN_OR_RETURN(words_[name], word_of(d));
       } else {
         ASSIGN_OR_RETURN(flags_[name], bool_option(d));
@@ -48,6 +51,10 @@ class SubscriptionOptions {
     for (const auto& [name, word] : words_) {
       if (name == "lsn") {
         ASSIGN_OR_RETURN(out->skip_lsn, lsn_of(word));
+      } else if (name == "origin") {  // as in PostgreSQL 16
+        out->skips_replicated = absl::EqualsIgnoreCase(word, "none");
+        if (!*out->skips_replicated && !absl::EqualsIgnoreCase(word, "any"))
+          return invalid_argument("unrecognized origin value: \"" + word + "\"");
       } else if (name == "slot_name") {
         RETURN_IF_ERROR(check_slot_name(word));
         out->slot = word == "none" ? "" : word;
@@ -109,7 +116,7 @@ Status read_new_subscription(const PgQuery__CreateSubscriptionStmt& s, Subscript
   SubscriptionOptions options;
   RETURN_IF_ERROR(options.read({s.options, s.n_options},
                                " connect enabled create_slot slot_name copy_data binary streaming "
-                               "synchronous_commit two_phase disable_on_error "));
+                               "synchronous_commit two_phase disable_on_error origin "));
   RETURN_IF_ERROR(options.give_settings(out));
   const bool connects = options.flag("connect").value_or(true);
   for (const char* name : {"enabled", "create_slot", "copy_data"})
@@ -155,7 +162,7 @@ Status read_altered_subscription(const PgQuery__AlterSubscriptionStmt& s, Subscr
       known = " lsn ";
       break;
     default:
-      known = " slot_name synchronous_commit binary streaming disable_on_error ";
+      known = " slot_name synchronous_commit binary streaming disable_on_error origin ";
   }
   SubscriptionOptions options;
   RETURN_IF_ERROR(options.read({s.options, s.n_options}, known));

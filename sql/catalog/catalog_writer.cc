@@ -191,6 +191,21 @@ std::set<Oid> CatalogWriter::changed_objects() const {
   return out;
 }
 
+std::map<Oid, BytesView> CatalogWriter::descriptors_since(size_t mark) const {
+  std::map<Oid, BytesView> out;
+  for (const Change& c : std::span(changes_).subspan(mark))
+    if (c.writes() && !c.temporary) out[c.oid] = c.descriptor;
+  return out;
+}
+
+std::vector<Oid> CatalogWriter::tables_put_since(size_t mark) const {
+  std::vector<Oid> out;
+  std::set<Oid> seen;
+  for (const Change& c : std::span(changes_).subspan(mark))
+    if (data_->table(c.oid) != nullptr && seen.insert(c.oid).second) out.push_back(c.oid);
+  return out;
+}
+
 Status CatalogWriter::record(Oid oid, Bytes descriptor, const std::function<Status()>& apply) {
   const Outline before(*data_, oid);
   changes_.push_back({oid, std::move(descriptor)});

@@ -58,6 +58,11 @@ class CatalogWriter {
   const CatalogData& published() const { return *base_; }
   // The objects that were put or removed.
   std::set<Oid> changed_objects() const;
+  // The last descriptor of each that was changed since a mark, or nothing if it was removed. Temporary
+  // objects are left out. Valid until the next change.
+  std::map<Oid, BytesView> descriptors_since(size_t mark) const;
+  // In the order of their first changes since the mark.
+  std::vector<Oid> tables_put_since(size_t mark) const;
   // Immutable; a new one after each change.
   CatalogPtr snapshot();
   // The version that commit publishes.

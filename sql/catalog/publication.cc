@@ -99,6 +99,15 @@ TablePtr published_as(const CatalogSnapshot& catalog, const PublicationDescripto
   return table->partition_key ? nullptr : table;
 }
 
+bool is_published(const CatalogSnapshot& catalog, const TablePtr& table) {
+  const SchemaDescriptor* schema =
+      catalog.publications().empty() ? nullptr : catalog.schema(table->schema);
+  return schema != nullptr &&
+         std::ranges::any_of(publications_in(catalog, schema->database), [&](const auto& p) {
+           return published_as(catalog, *p, table) != nullptr;
+         });
+}
+
 const IndexDescriptor* replica_identity_index(const TableDescriptor& table) {
   for (const IndexDescriptor& index : table.indexes) {
     const bool chosen =

@@ -52,6 +52,8 @@ const PublicationEntry* limits_in(const PublicationDescriptor& publication,
 // Under whose name the table's changes are sent: its own or an ancestor's. Null: they are not.
 TablePtr published_as(const CatalogSnapshot& catalog, const PublicationDescriptor& publication,
                       const TablePtr& table);
+// By any publication.
+bool is_published(const CatalogSnapshot& catalog, const TablePtr& table);
 
 // Whether the rows were copied to new storage between the two versions.
 inline bool is_rewritten(const TableDescriptor& before, const TableDescriptor& after) {

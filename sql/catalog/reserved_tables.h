@@ -24,5 +24,7 @@ inline constexpr TableId kJobRequests{30};    // sql/jobs/job_control.h
 inline constexpr TableId kJobs{31};           // sql/jobs/job_table.h
 inline constexpr TableId kBackups{32};        // backup/destination.h
 inline constexpr TableId kSubscriptions{36};  // sql/jobs/subscription_state.h
+inline constexpr TableId kChangeRecords{50};  // sql/catalog/change_record.h
+inline constexpr TableId kOrigins{51};        // sql/catalog/origins.h
 
 }  // namespace quorate::sql::reserved_table

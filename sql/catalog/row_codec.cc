@@ -9,6 +9,7 @@
 //   n × w    where each slot's bytes end, little-endian, counted from the end of this list
 //   ...      the values (values/types/value_encoding.h)
 //   4 bytes  of the writer's id, which give xmin (xmin.h); may be missing
+//   byte     the RowNote of a published table (xmin.h); may be missing
 //
 // A slot at or beyond n belongs to a column that was added after the row was written: its value is
 // ColumnDescriptor::missing_sql.
@@ -141,7 +142,7 @@ class RowPieces {
     const size_t data_at = offsets_at + n * width;
     // The statement can pause while a large row is copied.
     const bool large = bytes_ > kCopyStepBytes;
-    out.reserve(data_at + bytes_ + kXminBytes);
+    out.reserve(data_at + bytes_ + kXminBytes + sizeof(RowNote));
     out.resize(large ? data_at : data_at + bytes_);
     if (!large) count_work(bytes_);
     size_t end = 0;

@@ -15,6 +15,12 @@ BytesView behind_columns(BytesView value) {
   return value.substr(static_cast<size_t>(last.data() - value.data()) + last.size());
 }
 
+// PostgreSQL reserves the lower ones, and clients keep the number in a signed integer.
+uint32_t xmin_of_bits(uint32_t bits) {
+  constexpr uint32_t kLeast = 3, kGreatest = INT32_MAX;
+  return kLeast + bits % (kGreatest - kLeast + 1);
+}
+
 }  // namespace
 
 void append_xmin(TxnId writer, Bytes* value) {
@@ -24,16 +30,21 @@ void append_xmin(TxnId writer, Bytes* value) {
 }
 
 uint32_t xmin_of(BytesView value) {
-  // PostgreSQL reserves the lower ones, and clients keep the number in a signed integer.
-  constexpr uint32_t kLeast = 3, kGreatest = INT32_MAX;
   const BytesView stored = behind_columns(value);
   uint32_t bits = 0;
-  if (stored.size() == kXminBytes) {
+  if (stored.size() == kXminBytes || stored.size() == kXminBytes + sizeof(RowNote)) {
     for (size_t i = kXminBytes; i-- > 0;) bits = bits << 8 | static_cast<uint8_t>(stored[i]);
   } else {
     bits = crc32c(value);
   }
-  return kLeast + bits % (kGreatest - kLeast + 1);
+  return xmin_of_bits(bits);
+}
+
+uint32_t xmin_of(TxnId writer) { return xmin_of_bits(static_cast<uint32_t>(writer.low)); }
+
+RowNote row_note_of(BytesView value) {
+  const bool has_one = behind_columns(value).size() == kXminBytes + sizeof(RowNote);
+  return has_one ? static_cast<RowNote>(value.back()) : RowNote::kNone;
 }
 
 }  // namespace quorate::sql

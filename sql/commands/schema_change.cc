@@ -6,6 +6,7 @@
 #include "base/work_meter.h"
 #include "sql/analyze/reached_tables.h"
 #include "sql/catalog/partition.h"
+#include "sql/context/change_recorder.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/locked_change.h"
 #include "sql/schema/names.h"
@@ -113,10 +114,14 @@ Task<Status> ddl_under_locks(SessionContext* session, const Ddl* d, DdlContext* 
   session->versions.drop_catalog();
   std::function<Timestamp()> granted_at = [&t] { return t.locks.granted_at(); };
   const Timestamp snapshot = t.txn->read_timestamp();
-  const size_t mark = t.locks.mark();
+  const size_t mark = t.locks.mark(), first_change = t.writer->mark();
   CO_RETURN_IF_ERROR(co_await change_under_locks(d, t.writer.get(), c, std::move(granted_at)));
   if (t.txn->read_timestamp() > snapshot)
     CO_RETURN_IF_ERROR(session->tables.check_move(snapshot, mark));
+  if (const auto* s = std::get_if<Truncate>(d)) {
+    CO_RETURN_IF_ERROR(record_truncation(*session, t.writer->tables_put_since(first_change),
+                                         s->cascade, s->restart_identity));
+  }
   session->block.end_statement();
   t.writer->pinned = true;
   const Status taken = co_await session->versions.need_catalog();

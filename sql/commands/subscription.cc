@@ -5,6 +5,7 @@
 
 #include <fmt/ranges.h>
 
+#include "sql/catalog/change_record.h"
 #include "sql/catalog/subscription.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/commands/dispatch.h"
@@ -132,6 +133,10 @@ Task<Status> SubscriptionCommand::describe() {
   after_.connection = order_.connection.value_or(after_.connection);
   after_.binary = order_.binary.value_or(after_.binary);
   after_.disable_on_error = order_.disable_on_error.value_or(after_.disable_on_error);
+  after_.skips_replicated = order_.skips_replicated.value_or(after_.skips_replicated);
+  after_.format = after_.skips_replicated ? 2 : 1;
+  if (after_.skips_replicated && !session_.node.client.active(kChangeRecords))
+    co_return kChangeRecords.refusal();
   if (order_.synchronous_commit) {
     const std::vector<std::string> value(1, *order_.synchronous_commit);
     CO_RETURN_IF_ERROR(session_.settings.check("synchronous_commit", value));

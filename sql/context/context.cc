@@ -5,6 +5,7 @@
 #include "runtime/fault_points.h"
 #include "sql/catalog/database_catalog.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/context/change_recorder.h"
 #include "sql/exec/row_group.h"
 #include "sql/parse/logged_statement.h"
 #include "sql/system/text_search.h"
@@ -25,6 +26,7 @@ SessionContext::SessionContext(NodeContext& node, SessionState state)
   eval.io.catalog = this;
   eval.io.tid_aliases = &this->state.tid_aliases;
   eval.io.types = &types;
+  changes = make_change_sink(*this);
 }
 
 void SessionContext::close() {

@@ -1,6 +1,6 @@
 // What sessions ask of replication slots. replication/send/feeds.h answers, on the session's reactor.
 //
-// A position is the last Timestamp of a microsecond, and as a number it is an LSN (replication/lsn.h).
+// A position is a Timestamp, and as a number it is an LSN (replication/lsn.h).
 // The calls that take a session check its role.
 #pragma once
 

@@ -79,6 +79,7 @@ void PlanRunner::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   exec->usage = temporary_use_.usage = &s_.usage;
   exec->temporary_use = &temporary_use_;
   exec->deferred = &s_.transaction.deferred;
+  exec->changes = s_.changes.get();
   exec->routines = s_.routines;
   exec->read_only = s_.transaction.is_read_only();
   exec->effects = this;
@@ -217,6 +218,10 @@ PlanRunner::Guess PlanRunner::allowed_guess(const Invocation& r) {
       s_.settings.typed().guess_writes &&
       !runtime::fires(s_.node.client.env().faults, runtime::FaultPoint::kGeneralPath);
   if (!allowed) return Guess::kNone;
+  // These also write a change record or the progress of an origin, and only one row may be guessed.
+  if (!s_.state.origin.name.empty() ||
+      (plan->write->write->published && plan->write->kind == NodeKind::kDelete))
+    return Guess::kNone;
   return guess_pace_.take_turn() ? Guess::kProposalOrReplica : Guess::kProposal;
 }
 

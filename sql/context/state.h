@@ -145,7 +145,7 @@ struct TransactionState {
   locks::TransactionLocks locks;
   bool locked_by_name = false;   // it has run LOCK TABLE
   bool changes_origins = false;  // it has written the rows of replication origins
-  Timestamp last_message;        // when its last nontransactional logical message committed
+  Timestamp commit_above;        // keeps its place in change streams behind what it has emitted
   UnseenChanges unseen;
   SnapshotCatalog snapshot_catalog;
 

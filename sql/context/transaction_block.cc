@@ -1,7 +1,9 @@
 #include "sql/context/transaction_block.h"
 
 #include "base/mark.h"
+#include "sql/catalog/origins.h"
 #include "sql/catalog/types.h"
+#include "sql/context/change_recorder.h"
 #include "sql/context/context.h"
 #include "sql/context/staleness.h"
 #include "sql/schema/published_tables.h"
@@ -234,7 +236,9 @@ Task<Status> TransactionBlock::rollback_to_savepoint(size_t index) {
 
 static Status seal_catalog(const SessionContext& session) {
   CatalogWriter& writer = *session.transaction.writer;
-  if (writer.publishes()) RETURN_IF_ERROR(settle_written_tables(writer, session.usage.rows()));
+  const auto recorded = [&session](Oid table) { return is_recorded(session, table); };
+  if (writer.publishes())
+    RETURN_IF_ERROR(settle_written_tables(writer, session.usage.rows(), recorded));
   return writer.seal();
 }
 
@@ -280,10 +284,17 @@ Task<Status> TransactionBlock::commit_txn() {
   }
   if (!t_.participants.empty() && t_.participants.have_work())
     CO_RETURN_IF_ERROR(co_await t_.participants.before_commit());
+  if (const SessionOrigin& origin = s_.state.origin;
+      origin.id != 0 && origin.lsn != 0 && t_.has_writes()) {
+    begin_statement();
+    const OriginRows rows(t_.txn.get());
+    CO_RETURN_IF_ERROR(co_await rows.raise_progress(origin.id, origin.lsn));
+  }
   const PlantedBugs& planted = s_.node.client.planted;
   txn::CommitDeadline deadline;
   CO_RETURN_IF_ERROR(co_await seal(&deadline));
   if (planted.has<"commit_below_catalog">()) deadline.after = Timestamp();
+  if (t_.txn->has_writes()) deadline.after.forward(t_.commit_above);
   const bool writes_rows = t_.writer == nullptr && t_.txn->has_writes();
   Status s;
   if (!t_.participants.empty()) s = co_await t_.participants.prepare(&deadline.fixed);

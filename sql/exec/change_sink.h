@@ -28,9 +28,9 @@ class ChangeSink {
   // Whether it is kNone stays the same for a table until the transaction ends.
   virtual Recording recording(const TableWrite& write) = 0;
   // Only for a table that is recorded. 53200 if too much has been added without relieve().
-  virtual Status add(const TableWrite& write, const RowChange& change) = 0;
-  // Moves what exceeds its share of memory to a temporary file.
+  virtual Status add(const RowChange& change) = 0;
   virtual bool needs_relief() const = 0;
+  // Only then. Moves what exceeds its share of memory to a temporary file.
   virtual runtime::Task<Status> relieve() = 0;
 };
 

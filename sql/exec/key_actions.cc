@@ -3,6 +3,7 @@
 // As in PostgreSQL, all deleted and changed parents stand in one queue, to which the actions add. So
 // they run level by level, also across the parts of a WITH, and each sees what was written before it.
 #include "sql/exec/deferred_checks.h"
+#include "sql/exec/row_image.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/row_writer.h"
 #include "sql/exec/small_batches.h"
@@ -232,6 +233,7 @@ runtime::Task<Status> RowWriter::act(const PendingChild* pending, PrimaryKeys ke
       co_return run_statement_again(context_);
     if (rows.present(i))
       CO_RETURN_IF_ERROR(co_await act_on_row(pending, writer, std::move(row), rows.ts(i)));
+    if (record_needs_relief(context_)) CO_RETURN_IF_ERROR(co_await context_.changes->relieve());
   }
   co_return Status();
 }

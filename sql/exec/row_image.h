@@ -2,6 +2,7 @@
 #pragma once
 
 #include "sql/catalog/xmin.h"
+#include "sql/exec/change_sink.h"
 #include "sql/exec/execution.h"
 #include "values/types/value_encoding.h"
 
@@ -25,9 +26,21 @@ inline Datum new_row_id(const ExecContext& context) {
   return Datum::of_int(static_cast<int64_t>(context.client->now().packed & INT64_MAX));
 }
 
-// Appends its xmin.
-inline void sign_row(const ExecContext& context, Bytes* value) {
+inline ChangeSink::Recording recording_of(const ExecContext& context, const TableWrite& write) {
+  return context.changes != nullptr ? context.changes->recording(write)
+                                    : ChangeSink::Recording::kNone;
+}
+inline bool is_recorded(const ExecContext& context, const TableWrite& write) {
+  return recording_of(context, write) != ChangeSink::Recording::kNone;
+}
+inline bool record_needs_relief(const ExecContext& context) {
+  return context.changes != nullptr && context.changes->needs_relief();
+}
+
+// Appends its xmin, and tells change streams that they find the row in a change record.
+inline void sign_row(const ExecContext& context, const TableWrite& write, Bytes* value) {
   append_xmin(context.client->planted.has<"xmin_repeated">() ? TxnId() : context.txn->id(), value);
+  if (is_recorded(context, write)) append_row_note(RowNote::kRecorded, value);
 }
 
 }  // namespace quorate::sql

@@ -109,7 +109,7 @@ Status RowWriter::check_row(std::span<const Datum> row) const {
 Status RowWriter::make_primary(std::span<const Datum> row, bool for_removal, IndexEntry* e) const {
   if (!for_removal) {
     RETURN_IF_ERROR(write_.codec->encode_primary(row, &e->key, &e->value));
-    sign_row(context_, &e->value);
+    sign_row(context_, write_, &e->value);
     // Raft and the store copy a row several times, and can't fail for lack of memory.
     constexpr size_t kMemoryPerRowByte = 12;
     const size_t size = e->value.size();
@@ -198,6 +198,25 @@ Status RowWriter::duplicate_error(const NewRow& row, size_t entry) const {
   return unique_violation(e.index, e.key, e.value);
 }
 
+// The recorder takes a counted write that it has not been asked about for one that it has missed.
+void RowWriter::count_change(Use use) const {
+  (void)recording_of(context_, write_);
+  count_write(context_, *write_.table, use);
+}
+
+Status RowWriter::record_change(KeyedRow old, const IndexEntry* primary) const {
+  const ChangeSink::Recording recording = recording_of(context_, write_);
+  if (recording == ChangeSink::Recording::kNone) return Status();
+  // The table was published after the row was made, and a routine has written it in between.
+  if (primary != nullptr && row_note_of(primary->value) == RowNote::kNone)
+    return concurrent_schema_change();
+  Bytes key, value;
+  if (!old.key.empty() && recording == ChangeSink::Recording::kOldRows)
+    RETURN_IF_ERROR(write_.codec->encode_primary(old.values, &key, &value));
+  if (primary == nullptr) return context_.changes->add({old.key, value, {}, {}});
+  return context_.changes->add({old.key, value, primary->key, primary->value});
+}
+
 Status RowWriter::insert(const NewRow& row) {
   if (write_.partitions) return insert_routed(row, false);
   for (size_t i = 0; i < row.entries.size(); ++i) {
@@ -205,6 +224,7 @@ Status RowWriter::insert(const NewRow& row) {
     if (e.probed && (e.present || top().written_.contains(e.key))) return duplicate_error(row, i);
   }
   count_insert(context_, write_.table, row.entries[0].key, row.entries[0].value);
+  RETURN_IF_ERROR(record_change({}, &row.entries[0]));
   for (const IndexEntry& e : row.entries) {
     std::optional<Timestamp> base;
     if (e.probed) base = e.base;
@@ -223,6 +243,7 @@ Status RowWriter::load(const NewRow& row) {
   has_loaded_ = true;
   if (write_.partitions) return insert_routed(row, true);
   count_insert(context_, write_.table, row.entries[0].key, row.entries[0].value);
+  RETURN_IF_ERROR(record_change({}, &row.entries[0]));
   for (const IndexEntry& e : row.entries) {
     const bool must_be_absent = e.probed || (e.index == 0 && write_.table->hidden_rowid);
     RETURN_IF_ERROR(context_.txn->load(e.key, e.value, must_be_absent));
@@ -252,6 +273,7 @@ Status RowWriter::taken_error() const {
 
 runtime::Task<Status> RowWriter::relieve() {
   constexpr size_t kParentsMax = 8192;
+  if (record_needs_relief(context_)) CO_RETURN_IF_ERROR(co_await context_.changes->relieve());
   Status s = co_await context_.txn->relieve();
   if (s.code() == StatusCode::kAlreadyExists) co_return taken_error();
   if (s.ok() && any_exclusions_) s = co_await check_exclusions();
@@ -345,7 +367,7 @@ runtime::Task<Status> RowWriter::update_row(std::span<const Datum> old,
   CO_RETURN_IF_ERROR(check_policies(PolicyRow::kUpdated, updated->values));
   CO_RETURN_IF_ERROR(check_row(updated->values));
   if (triggers_) CO_RETURN_IF_ERROR(after_row(TriggerEvent::kUpdate, old, updated->values));
-  count_write(context_, *write_.table, Use::kUpdated);
+  count_change(Use::kUpdated);
   // Equal values make a new version too: other writers of the row must see that it was updated.
   if (changed == 0) changed = range::column_bit(updated->values.size());
   std::vector<IndexEntry> before;
@@ -371,6 +393,7 @@ runtime::Task<Status> RowWriter::update_row(std::span<const Datum> old,
   for (size_t i = 0; i < updated->entries.size(); ++i) {
     if (updated->entries[i].present) co_return duplicate_error(*updated, i);
   }
+  CO_RETURN_IF_ERROR(record_change({before[0].key, old}, &updated->entries[0]));
   for (const IndexEntry& b : before) {
     const IndexEntry* after = nullptr;
     for (const IndexEntry& e : updated->entries) {
@@ -420,11 +443,12 @@ runtime::Task<Status> RowWriter::remove_row(std::span<const Datum> old,
     if (skipped_) co_return Status();
     CO_RETURN_IF_ERROR(after_row(TriggerEvent::kDelete, old, {}));
   }
-  count_write(context_, *write_.table, Use::kDeleted);
+  count_change(Use::kDeleted);
   std::vector<IndexEntry> entries = std::exchange(spare_entries_, {});
   CO_RETURN_IF_ERROR(make_entries(old, true, nullptr, &entries));
   if (std::ranges::any_of(entries, [this](const IndexEntry& e) { return may_be_shared(e); }))
     CO_RETURN_IF_ERROR(co_await keep_own_entries(&entries));
+  CO_RETURN_IF_ERROR(record_change({entries[0].key, old}, nullptr));
   for (const IndexEntry& e : entries) {
     std::optional<Timestamp> base;
     if (e.index == 0) base = version;

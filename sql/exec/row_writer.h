@@ -18,7 +18,8 @@
 
 namespace quorate::sql {
 
-struct PartitionLeaf;  // sql/plan/partition_tree.h
+struct PartitionLeaf;      // sql/plan/partition_tree.h
+enum class Use : uint8_t;  // sql/statistics/usage.h
 
 // A tree, since a hash table of a large statement's keys would hold the reactor while it grows.
 using KeySet = absl::btree_set<Bytes>;
@@ -191,6 +192,9 @@ class RowWriter {
   Status check_row(std::span<const Datum> row) const;
   std::string failing_row(std::span<const Datum> row) const;
   Status make_primary(std::span<const Datum> row, bool for_removal, IndexEntry* e) const;
+  void count_change(Use use) const;
+  // `primary` is the new row's entry, or null.
+  Status record_change(KeyedRow old, const IndexEntry* primary) const;
   bool concerned(size_t index, const std::vector<bool>& differs) const;
   Status make_entries(std::span<const Datum> row, bool for_removal,
                       const std::vector<bool>* differs, std::vector<IndexEntry>* entries) const;

@@ -71,7 +71,7 @@ bool StraightRun::insert_row(std::span<Datum> row) {
   }
   if (!satisfies_checks(row) || !write_->codec->encode_primary(row, &w.key, &w.value).ok())
     return false;
-  sign_row(*context_, &w.value);
+  sign_row(*context_, *write_, &w.value);
   return std::ranges::all_of(plan_->indexes,
                              [&](uint32_t index) { return add_entry(index, row, false); });
 }

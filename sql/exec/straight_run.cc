@@ -15,6 +15,7 @@ namespace {
 constexpr size_t kStraightBytesMax = 256 * 1024;
 // What a session keeps between statements: of each key or value, and of each list.
 constexpr size_t kKeptStringBytesMax = 1024, kKeptListBytesMax = 16 * 1024;
+constexpr size_t kIndexPrefixBytes = 7;  // a key's form, table and index
 
 void trim_kept(Bytes& bytes) {
   if (bytes.capacity() > kKeptStringBytesMax) Bytes().swap(bytes);
@@ -28,7 +29,7 @@ void trim_kept(std::vector<T>& list) {
 }  // namespace
 
 bool may_run_straight(const ExecContext& context) {
-  return !context.instrument && !context.txn->needs_relief() &&
+  return !context.instrument && !context.txn->needs_relief() && !record_needs_relief(context) &&
          !runtime::fires(context.client->env().faults, runtime::FaultPoint::kGeneralPath);
 }
 
@@ -83,6 +84,7 @@ Status StraightRun::apply() {
   const Use use = kind == NodeKind::kInsert   ? Use::kInserted
                   : kind == NodeKind::kUpdate ? Use::kUpdated
                                               : Use::kDeleted;
+  if (rows_ > 0) RETURN_IF_ERROR(record_changes());
   for (uint64_t row = 0; row < rows_; ++row) count_write(context, *write_->table, use);
   context.rows_written += rows_;
   if (context.routines != nullptr && context.routines->depth > 0)
@@ -90,6 +92,27 @@ Status StraightRun::apply() {
   for (const Write& w : std::span(writes_).first(write_count_))
     RETURN_IF_ERROR(w.removes ? context.txn->remove(w.key, w.base)
                               : context.txn->put(w.key, w.value, w.changed, w.base));
+  return Status();
+}
+
+// Each row's primary entry is written before its other ones, and no key of it changes.
+Status StraightRun::record_changes() const {
+  const ChangeSink::Recording recording = recording_of(*context_, *write_);
+  if (recording == ChangeSink::Recording::kNone) return Status();
+  const BytesView primary_index = BytesView(writes_[0].key).substr(0, kIndexPrefixBytes);
+  size_t old = 0;
+  for (const Write& w : std::span(writes_).first(write_count_)) {
+    if (!w.key.starts_with(primary_index)) continue;
+    RowChange change;
+    if (!w.removes) change = {{}, {}, w.key, w.value};
+    if (plan_->lookup != nullptr) {
+      while (!found_.present(old)) ++old;
+      change.old_key = w.key;
+      if (recording == ChangeSink::Recording::kOldRows) change.old_value = found_.value(old);
+      ++old;
+    }
+    RETURN_IF_ERROR(context_->changes->add(change));
+  }
   return Status();
 }
 
@@ -252,7 +275,7 @@ bool StraightRun::update_row(size_t i, std::span<const Datum> old, std::span<Dat
   w.changed = changed;
   if (!planted.has<"half_row">()) w.base = found_.ts(i);
   if (!write_->codec->splice(found_.value(i), plan_->assigned, row, &w.value)) return false;
-  sign_row(*context_, &w.value);
+  sign_row(*context_, *write_, &w.value);
   return std::ranges::all_of(
       plan_->indexes, [&](uint32_t index) { return update_entry(index, old, row, changed); });
 }

@@ -55,6 +55,7 @@ class StraightRun {
   bool evaluate(const CompiledExpr& e, std::span<const Datum> row, Datum* out);
   bool give(const std::vector<CompiledExpr>& exprs, std::span<const Datum> row);
   bool satisfies_checks(std::span<const Datum> row);
+  Status record_changes() const;
   Bytes& add_key();
   void sort_keys();
   Write& add_write();

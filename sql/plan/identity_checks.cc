@@ -8,6 +8,8 @@ Status add_identity_checks(const CatalogSnapshot& catalog, const Query& query, T
   const auto does = [write](TriggerEvent event) {
     return (write->events & static_cast<uint8_t>(event)) != 0;
   };
+  write->published = is_published(catalog, write->table);
+  for (const auto& other : write->others) other->published = is_published(catalog, other->table);
   if (!does(TriggerEvent::kUpdate) && !does(TriggerEvent::kDelete)) return {};
   const auto check = [&](TableWrite* w) {
     w->may_update = check_identity_for(publishes::kUpdate, catalog, w->table);

@@ -304,16 +304,17 @@ Status change_publication(CatalogWriter& w, DdlContext& c, const PublicationStat
   return PublicationChanger(w, c, s).run();
 }
 
-Status settle_written_tables(CatalogWriter& w, const std::vector<UsageRow>& usage) {
+Status settle_written_tables(CatalogWriter& w, const std::vector<UsageRow>& usage,
+                             const std::function<bool(Oid table)>& is_recorded) {
   for (const Oid oid : w.changed_objects()) {
     const WrittenTable t{w.published().table(oid), w.data().table(oid), publishes::kTruncate};
-    if (t.old != nullptr && t.now != nullptr &&
+    if (t.old != nullptr && t.now != nullptr && !is_recorded(oid) &&
         t.old->truncations.count != t.now->truncations.count)
       RETURN_IF_ERROR(check_publications(w, w.data().schema(t.now->schema)->database, t));
   }
   for (const UsageRow& row : usage) {
     WrittenTable t{w.published().table(row.object), w.data().table(row.object), actions_in(row)};
-    if (t.old == nullptr || t.actions == 0) continue;
+    if (t.old == nullptr || t.actions == 0 || is_recorded(row.object)) continue;
     RETURN_IF_ERROR(check_publications(w, row.database, t));
     if (!t.rewritten() || !unpublishable_kind(w.data(), *t.now).empty()) continue;
     TableDescriptor truncated = *t.now;

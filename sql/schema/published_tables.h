@@ -8,9 +8,11 @@ namespace quorate::sql {
 
 Status change_publication(CatalogWriter& w, DdlContext& c, const PublicationStatement& s);
 
-// Before the commit, with the transaction's counts. Its writes are decoded by the catalog that it
-// leaves: 0A000 if a table that stays published would miss some. An unpublished table that was both
-// written and rewritten counts as truncated, so that test_decoding sends all its rows.
-Status settle_written_tables(CatalogWriter& w, const std::vector<UsageRow>& usage);
+// Before the commit, with the transaction's counts. Writes that are not in its change record are
+// decoded by the catalog that it leaves: 0A000 if a table that stays published would miss some. An
+// unpublished table that was both written and rewritten counts as truncated, so that test_decoding
+// sends all its rows.
+Status settle_written_tables(CatalogWriter& w, const std::vector<UsageRow>& usage,
+                             const std::function<bool(Oid table)>& is_recorded);
 
 }  // namespace quorate::sql

@@ -28,6 +28,7 @@ std::span<const FunctionInfo> demo_functions();
 std::span<const FunctionInfo> server_functions();
 std::span<const FunctionInfo> size_functions();
 std::span<const FunctionInfo> slot_functions();
+std::span<const FunctionInfo> origin_functions();
 
 template <auto kFunction>
 auto call_in_session(EvalContext& context, Args args)

@@ -29,6 +29,7 @@ const FunctionRegistration kServiceFunctions{
     sequence_functions(),      transaction_functions(), advisory::functions(), notify::functions(),
     other_session_functions(), consensus_functions(),   demo_functions(),      server_functions(),
     size_functions(),          slot_functions()};
+const FunctionRegistration kReplicationOriginFunctions{origin_functions()};
 const FunctionRegistration kCatalogFunctions{
     system::comment_functions(),   system::definition_functions(),
     system::extension_functions(), system::index_functions(),
@@ -174,7 +175,7 @@ runtime::Task<Result<std::vector<StoredJob>>> SessionServices::stored_jobs() con
 }
 
 std::shared_ptr<txn::Transaction> SessionServices::state_reader() const {
-  if (session.transaction.writer == nullptr)
+  if (session.transaction.writer == nullptr && !session.transaction.changes_origins)
     return begin_reading_jobs(&node.client, session.cancel);
   return {session.transaction.txn.get(), [](txn::Transaction*) {}};
 }

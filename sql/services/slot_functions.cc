@@ -145,9 +145,6 @@ RowsResult refuse_physical_slot(SessionServices&, Args) {
 RowsResult refuse_slot_copy(SessionServices&, Args) {
   return unimplemented("copying a replication slot");
 }
-Result<Datum> refuse_logical_message(SessionServices&, Args) {
-  return unimplemented("pg_logical_emit_message()");
-}
 
 constexpr OutColumn kNewSlotColumns[] = {{"slot_name", oid::kName}, {"lsn", oid::kPgLsn}};
 constexpr OutColumn kMovedSlotColumns[] = {{"slot_name", oid::kName}, {"end_lsn", oid::kPgLsn}};
@@ -185,8 +182,6 @@ constexpr FunctionInfo kSlotFunctions[] = {
     session_function<refuse_slot_copy>(4222, "pg_copy_logical_replication_slot", oid::kRecord,
                                        {oid::kName, oid::kName, oid::kBool, oid::kName},
                                        {.defaults = 2, .columns = kNewSlotColumns}),
-    session_function<refuse_logical_message>(3577, "pg_logical_emit_message", oid::kPgLsn,
-                                             {oid::kBool, oid::kText, oid::kText}),
 };
 
 }  // namespace

@@ -99,6 +99,7 @@ bool SessionImpl::straight_now(const CachedStatement& statement, const Portal& p
   exec.params = portal.params;
   exec.client = &s_.node.client;
   exec.usage = &s_.usage;
+  exec.changes = s_.changes.get();
   exec.read_only = t.is_read_only();
   if (!check_read_only(plan, exec).ok() || !may_run_straight(exec)) return false;
   Running running(*this);

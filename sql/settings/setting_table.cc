@@ -172,6 +172,9 @@ constexpr SettingInfo kSettings[] = {
     boolean("quorate.skip_damaged_rows", "off", "Whether scans skip rows that cannot be decoded."),
     integer("quorate.slow_statement_time", "100ms", -1, kIntMax, kMs,
             "Minimum duration of the statements in quorate.slow_statements."),
+    choice("quorate.stream_origin", "any", "any none",
+           "The value none leaves transactions that have a replication origin out of the change "
+           "streams that this session reads."),
     boolean("quorate.trace_consensus", "off",
             "Whether each transaction ends with a notice that shows its consensus steps."),
     text("quorate.traceparent", "", "The W3C trace context of the following statements."),

@@ -121,6 +121,13 @@ void SessionUsage::count_write(const TableDescriptor& table, Use use) {
   if (use == Use::kDeleted) --stored[use_slot(Use::kGrowth)];
 }
 
+bool SessionUsage::has_written(Oid table) const {
+  const auto found = pending_.find(table);
+  return found != pending_.end() &&
+         std::ranges::any_of(std::array{Use::kInserted, Use::kUpdated, Use::kDeleted},
+                             [&](Use use) { return found->second[use_slot(use)] > 0; });
+}
+
 void SessionUsage::note_analyzed(const TableDescriptor& table) {
   Counts& stored = pending_[storage_object(table)];
   stored[use_slot(Use::kChanges)] = stored[use_slot(Use::kGrowth)] = 0;

@@ -131,6 +131,8 @@ class SessionUsage {
   void count_lone_read(const TableDescriptor& table, Oid index, uint64_t rows);
   // kInserted, kUpdated or kDeleted.
   void count_write(const TableDescriptor& table, Use use);
+  // Whether the transaction has counted any such write, even one that was undone.
+  bool has_written(Oid table) const;
   // The transaction has analyzed the table with its own writes.
   void note_analyzed(const TableDescriptor& table);
 

@@ -42,7 +42,6 @@ constexpr SystemRelation kEmptyTables[] = {
      "objoid oid!, classoid oid!, provider text!, label text!"},
     {kPgCatalog, 3596, "pg_seclabel", 'r',
      "objoid oid!, classoid oid!, objsubid int4!, provider text!, label text!"},
-    {kPgCatalog, 6000, "pg_replication_origin", 'r', "roident oid!, roname text!"},
     {kPgCatalog, 6243, "pg_parameter_acl", 'r', "oid oid!, parname text!, paracl _aclitem"},
     {kPgCatalog, 12005, "pg_rules", 'v',
      "schemaname name, tablename name, rulename name, definition text"},
@@ -76,8 +75,6 @@ constexpr SystemRelation kEmptyTables[] = {
      "umid oid, srvid oid, srvname name, umuser oid, usename name, umoptions _text"},
     {kPgCatalog, 12211, "pg_ident_file_mappings", 'v',
      "line_number int4, map_name text, sys_name text, pg_username text, error text"},
-    {kPgCatalog, 12212, "pg_replication_origin_status", 'v',
-     "local_id oid, external_id text, remote_lsn pg_lsn, local_lsn pg_lsn"},
     {kPgCatalog, 12213, "pg_stat_progress_analyze", 'v',
      "pid int4, datid oid, datname name, relid oid, phase text, sample_blks_total int8, "
      "sample_blks_scanned int8, ext_stats_total int8, ext_stats_computed int8, child_tables_total "

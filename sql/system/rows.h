@@ -91,6 +91,7 @@ std::span<const SystemRelation> constraint_tables();          // fill_constraint
 std::span<const SystemRelation> slot_tables();                // replication_slots.cc
 std::span<const SystemRelation> type_tables();                // fill_types.cc
 std::span<const SystemRelation> server_tables();              // fill_server.cc
+std::span<const SystemRelation> origin_tables();              // replication_origins.cc
 std::span<const SystemRelation> subscription_tables();        // subscription_tables.cc
 std::span<const SystemRelation> tablespace_tables();          // tablespace_tables.cc
 std::span<const SystemRelation> information_schema_tables();  // fill_information_schema.cc

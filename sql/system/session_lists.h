@@ -75,7 +75,8 @@ class SessionLists {
   virtual runtime::Task<Result<std::vector<StoredJob>>> stored_jobs() const = 0;
   virtual runtime::Task<Result<JobRequest>> job_request(uint64_t id) const = 0;
   virtual runtime::Task<Result<std::vector<ReplicationSlot>>> replication_slots() const = 0;
-  // For rows that change with the catalog: its own transaction if that has run DDL, else a new one.
+  // For rows that change with the catalog: its own transaction if that has run DDL or changed a
+  // replication origin, else a new one.
   virtual std::shared_ptr<txn::Transaction> state_reader() const = 0;
   virtual double estimated_rows(const TableDescriptor& table) const = 0;
   virtual runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() = 0;

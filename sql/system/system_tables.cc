@@ -110,6 +110,7 @@ class AllTables final : public SystemTables {
                       cluster_tables(),
                       slot_tables(),
                       job_tables(),
+                      origin_tables(),
                       subscription_tables(),
                       tablespace_tables(),
                       class_member_tables(),

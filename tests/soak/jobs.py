@@ -129,6 +129,7 @@ def comparisons() -> Iterator[Job]:
     yield job("policies", "{seed} 10000", "sql/")
     yield job("settings", "{seed} 1000", "sql/", "pgwire/")
     yield job("published", "{seed} 20", "replication/")
+    yield job("changes", "{seed} 10000", "replication/", "sql/exec/", "sql/context/")
     yield job("writes", "{seed} 5000", "sql/")
     yield job("definitions", "{seed} 8000", "sql/analyze/", "values/")
     yield job("windows", "{seed} 20000", "sql/")

@@ -12,6 +12,7 @@ extern "C" {
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/normal/normal_form.h"
 #include "sql/analyze/options.h"
+#include "sql/analyze/routines.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/extension.h"
@@ -62,7 +63,8 @@ std::string_view unfit_for_row_filter(const Expr& e, const TableDescriptor& tabl
   if (is_added(e.type.oid)) return "User-defined types are not allowed.";
   const auto is_fixed = [](const ExprPtr& arg) { return is_immutable(*arg); };
   if ((e.function != nullptr && is_added(e.function->oid)) || is_added(e.cast.function) ||
-      is_volatile_call(e) || (!is_immutable(e) && std::ranges::all_of(e.args, is_fixed)))
+      called_routine(e) != 0 || is_volatile_call(e) ||
+      (!is_immutable(e) && std::ranges::all_of(e.args, is_fixed)))
     return "User-defined or built-in mutable functions are not allowed.";
   return {};
 }

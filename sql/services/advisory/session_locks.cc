@@ -60,6 +60,7 @@ bool SessionLocks::unlock(const Request& request) {
 void SessionLocks::unlock_all() {
   std::vector<Request> requests;
   for (auto& [request, held] : held_) {
+    if (request.name.database == 0) continue;  // another service has taken it
     held.by_session = 0;
     requests.push_back(request);
   }

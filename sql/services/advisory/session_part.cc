@@ -175,6 +175,20 @@ constexpr FunctionInfo kFunctions[] = {
 
 std::span<const FunctionInfo> functions() { return kFunctions; }
 
+Task<Result<bool>> lock_within(SessionServices* services, LockName name, int64_t timeout_ms) {
+  SessionContext& session = services->session;
+  ++session.statement.irreversible_calls;
+  session.transaction.participants.join<HeldLocks>(session, services->locks);
+  WaitOptions options;
+  options.timeout_ms = timeout_ms;
+  options.cancel = session.cancel;
+  const SessionLocks::Request request{name};
+  Result<bool> granted =
+      co_await services->locks.lock(request, false, session.state.about.pid, options);
+  if (granted.status().sqlstate() == sqlstate::kLockNotAvailable) co_return false;
+  co_return std::move(granted);
+}
+
 Task<Result<Queues>> queues_within(SessionContext* session, runtime::Duration timeout) {
   runtime::Executor* executor = session->node.client.env().executor;
   runtime::CancelSource limit;

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A PostgreSQL that subscribes has our rows after random transactions, and has met no conflict.
+# Odd seeds run at cluster version 4, where only net changes are known.
 #
 #   random_published.sh [SEED [ROUNDS]]
 set -u
@@ -7,6 +8,7 @@ source "$(dirname "$0")/../fixture/script.bash"
 pg_settings="-c fsync=off -c wal_retrieve_retry_interval=100ms" source "$fixture/postgres.bash"
 NODES=1 source "$fixture/cluster.bash"
 trap 'pg_remove; cluster_remove' EXIT
+[ $((${1:-1} % 2)) = 0 ] || node_flags="--newest 4"
 cluster_start
 ours() { psql -X -qAt -h 127.0.0.1 -p "$(sql_port 1)" -U postgres -v ON_ERROR_STOP=1 "$@"; }
 theirs() { psql -X -qAt "$PG_URL" -v ON_ERROR_STOP=1 "$@"; }
@@ -38,7 +40,7 @@ plain="keyed, heap, parted, woven, beside, long_keys, computed, apart, large, ro
 ours -c "ALTER TABLE woven SET (interleave = cloth); ALTER TABLE beside SET (interleave = cloth)" \
   -c "CREATE PUBLICATION p FOR TABLE $plain, filtered WHERE (u < 10) WITH (publish_via_partition_root)" || fail "the publication"
 theirs -c "CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port=$(sql_port 1) user=postgres' PUBLICATION p
-  WITH (copy_data = false, binary = $((${1:-1} % 2)))" || fail "the subscription"
+  WITH (copy_data = false, binary = $(((${1:-1} + 1) / 2 % 2)))" || fail "the subscription"
 
 rows_of() { # side, condition on `filtered`
   { printf 'SELECT tableoid::regclass, id, u, md5(t::text) FROM %s t ORDER BY t;\n' ${plain//,/} | grep -v rounds

@@ -1,7 +1,8 @@
 #!/bin/bash
-# Writes beside a schema change are sent, or their commit is refused.
+# Writes that have no change record, as at cluster version 4, are sent beside a schema change, or their commit is refused.
 set -u
 NODES=1 source "$(dirname "$0")/../fixture/cluster.bash"
+node_flags="--newest 4"
 cluster_start
 works() { out=$(sql 1 "$1") || fail "$1: $out"; }
 # refused STATEMENTS WORDS

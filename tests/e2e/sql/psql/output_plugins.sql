@@ -1,4 +1,4 @@
--- The messages of test_decoding and pgoutput. Where only net changes are known, they differ.
+-- The messages of test_decoding and pgoutput. They differ for a table that is in no publication.
 \pset format unaligned
 \pset tuples_only on
 CREATE TYPE mood AS ENUM ('calm');
@@ -54,7 +54,7 @@ EXECUTE bytes('front,wide', 'false', '.');
 EXECUTE bytes('missing', 'false', '.');
 SELECT pg_logical_slot_peek_changes('lines', NULL, NULL, 'color', 'red');
 
--- Net changes.
+-- Several changes of one row, and schema changes among them.
 BEGIN;
 UPDATE seats SET seat = 4 WHERE id = 2;
 UPDATE seats SET seat = 3 WHERE id = 1;

@@ -1,0 +1,31 @@
+// The keys of change records, from cluster version 5 on. Frozen: on disk.
+//
+//   home  ff fe  7f  database  shard  time  transaction  piece
+//
+// A home is a table's prefix, or its section of an interleaved group, and ff fe takes the place of an
+// index id. The database and the piece have 4 bytes, the shard has 1, and the others have 8.
+//
+// A range deletes such a row at the timestamp after the one at which it writes it
+// (safety: record-expires). So the row is there for change reads, and garbage collection removes it
+// as soon as no protection needs that time. sql/catalog/change_record.h describes the values.
+#pragma once
+
+#include "range/keys.h"
+
+namespace quorate::range::keys {
+
+inline constexpr IndexId kChangeRecordIndex{0xfffe};
+
+// What all keys of a database's records begin with. `home` is in the stored form, without the index.
+Bytes change_records_prefix(BytesView home, uint32_t database);
+// The pieces of a record follow each other. Records spread over 16 places, and ascend in each.
+Bytes change_record_key(BytesView prefix, Timestamp now, TxnId txn, uint32_t piece);
+
+// These take a key in the stored form.
+bool is_change_record(BytesView key);
+uint32_t change_record_database(BytesView key);
+uint32_t change_record_piece(BytesView key);
+// Whether a sorted run that begins with this key can hold a change record.
+bool may_precede_change_record(BytesView key);
+
+}  // namespace quorate::range::keys

@@ -1,0 +1,35 @@
+// Keeps a transaction's changes to published tables, and commits them as its change record
+// (sql/catalog/change_record.h).
+//
+// Entries stay with the session until COMMIT, beyond work_mem in a temporary file, so a rollback to a
+// savepoint only cuts the list. A transaction whose only change is one INSERT, or one UPDATE that
+// keeps the key, marks that row instead of writing a record.
+//
+// A table that the transaction has written before it knew the table to be published stays unrecorded
+// to the end. A stream sends its net changes (safety: changes-described).
+#pragma once
+
+#include <memory>
+#include <span>
+
+#include "sql/exec/change_sink.h"
+#include "values/types/type.h"
+
+namespace quorate::sql {
+
+class SessionContext;
+
+std::unique_ptr<ChangeSink> make_change_sink(SessionContext& session);
+
+// After a TRUNCATE statement has given these tables their new storage.
+Status record_truncation(SessionContext& session, std::span<const Oid> tables, bool cascade,
+                         bool restart_identity);
+// Whether all that the transaction has done to the table is in its record.
+bool is_recorded(const SessionContext& session, Oid table);
+
+// For pg_logical_emit_message(). Gives the message's LSN if it is not `transactional`; otherwise that
+// is not known yet, and the result is a position of the transaction's snapshot.
+runtime::Task<Result<uint64_t>> record_message(SessionContext* session, bool transactional,
+                                               Bytes prefix, Bytes content);
+
+}  // namespace quorate::sql

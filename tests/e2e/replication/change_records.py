@@ -1,0 +1,249 @@
+#!/usr/bin/env python3
+"""The steps of change_records.sh.
+
+    change_records.py PORT SLOWER STEP...
+"""
+
+import select
+import sys
+import time
+from typing import Any, Callable
+
+import psycopg2
+import psycopg2.extras
+
+from sessions import Error, Session
+
+PORT, SLOWER = int(sys.argv[1]), int(sys.argv[2])
+db = Session(PORT)
+
+
+def run(text: str, session: Session = db) -> Any:
+    answer = session(text, 60 * SLOWER)
+    assert not isinstance(answer, Error), f"{text}: {answer}"
+    return answer
+
+
+def expect(got: Any, wanted: Any) -> None:
+    assert got == wanted, f"{got!r} instead of {wanted!r}"
+
+
+def soon(holds: Callable[[], bool], what: str) -> None:
+    end = time.time() + 20 * SLOWER
+    while not holds():
+        assert time.time() < end, what
+        time.sleep(0.1)
+
+
+def publish(name: str, columns: str = "id int PRIMARY KEY, v text", plugin: str = "test_decoding") -> None:
+    """Makes a table, a publication and a slot of that name."""
+    run(f"CREATE TABLE {name} ({columns}); CREATE PUBLICATION {name} FOR TABLE {name}")
+    run(f"SELECT pg_create_logical_replication_slot('{name}', '{plugin}')")
+
+
+def lines(slot: str, options: str = "", how: str = "get", upto: str = "NULL") -> list[tuple[int, str]]:
+    rows = run(f"SELECT lsn - '0/0', left(data, 200) FROM pg_logical_slot_{how}_changes('{slot}', {upto}, NULL, "
+               f"'include-xids', 'off'{options})")
+    return [(int(lsn), data) for lsn, data in rows]
+
+
+def texts(slot: str, options: str = "") -> str:
+    return "|".join(data.replace(f"table public.{slot}: ", "") for _, data in lines(slot, options))
+
+
+def kinds(slot: str, session: Session = db) -> Any:
+    """The letters of pgoutput's messages, or an error."""
+    rows = session("SELECT chr(get_byte(data, 0)) FROM pg_logical_slot_get_binary_changes("
+                   f"'{slot}', NULL, NULL, 'proto_version', '1', 'publication_names', '{slot}')", 60 * SLOWER)
+    return rows if isinstance(rows, Error) else "".join(row[0] for row in rows).replace("R", "")
+
+
+def drop_slot(name: str) -> None:
+    run(f"SELECT pg_drop_replication_slot('{name}')")
+
+
+def before_upgrade() -> None:
+    publish("old")
+    run("INSERT INTO old VALUES (2, 'b'); INSERT INTO old VALUES (1, 'a'); UPDATE old SET v = 'c' WHERE id = 2")
+    expect([lsn % 4096 for lsn, _ in lines("old", how="peek")], [1, 1, 2, 4095])
+    expect(db("SELECT pg_logical_emit_message(true, 'p', 'x')"), "0A000")
+    expect(db("SELECT pg_replication_origin_create('early')"), "0A000")
+
+
+def after_upgrade() -> None:
+    run("INSERT INTO old VALUES (4, 'b'); INSERT INTO old VALUES (3, 'a'); DELETE FROM old WHERE id = 4")
+    expect([lsn % 4096 for lsn, _ in lines("old", how="peek")][:4], [1, 1, 2, 4095])
+    expect(texts("old").replace("[integer]", "").replace("[text]", ""),
+           "BEGIN|INSERT: id:1 v:'a'|INSERT: id:2 v:'c'|COMMIT|message: transactional: 0 prefix: upgraded, sz: 0 content:|"
+           "BEGIN|INSERT: id:4 v:'b'|INSERT: id:3 v:'a'|DELETE: id:4|COMMIT")
+    drop_slot("old")
+
+
+def large_transaction() -> None:
+    """Its record goes to a temporary file, is cut within a block, and commits as sorted runs."""
+    publish("large")
+    run("SET work_mem = '64kB'; SET logical_decoding_work_mem = '256kB'")
+    run("INSERT INTO large VALUES (0)")
+    run("""BEGIN; INSERT INTO large SELECT -g, repeat('a', 100) FROM generate_series(1, 4200) g;
+           SAVEPOINT s; UPDATE large SET v = repeat('b', 1000) WHERE id > -600; ROLLBACK TO s;
+           INSERT INTO large VALUES (1, repeat('c', 700000)); DELETE FROM large WHERE id < -4000; COMMIT""")
+    sent = lines("large")
+    changes = [(lsn, data) for lsn, data in sent if data.startswith("table")]
+    expect([int(data.split("id[integer]:")[1].split()[0]) for _, data in changes],
+           [*range(0, -4201, -1), 1, *range(-4200, -4000)])
+    rising = [lsn for lsn, data in sent if data != "BEGIN"]
+    expect(rising, sorted(set(rising)))
+    run("RESET ALL")
+    drop_slot("large")
+
+
+def one_microsecond() -> None:
+    """A read of the slot closes the present, so the open transactions all commit right above it."""
+    publish("tied")
+    writers = [Session(PORT) for _ in range(3)]
+    for i, writer in enumerate(writers):
+        run(f"BEGIN; INSERT INTO tied VALUES ({i})" + f", ({i + 10})" * (i > 0), writer)
+    lines("tied")
+    for writer in writers:
+        run("COMMIT", writer)
+    sent = lines("tied", how="peek")
+    ends = [lsn for lsn, data in sent if data == "COMMIT"]
+    expect((len(ends), len({lsn // 4096 for lsn in ends})), (3, 1))
+    first = sent.index((ends[0], "COMMIT")) + 1
+    expect(lines("tied", upto=f"'0/0'::pg_lsn + {ends[0]}"), sent[:first])
+    run(f"SELECT pg_replication_slot_advance('tied', '0/0'::pg_lsn + {ends[1]})")
+    expect(lines("tied"), sent[sent.index((ends[1], "COMMIT")) + 1:])
+    drop_slot("tied")
+
+
+def late_publication() -> None:
+    """Neither the publication nor the slot waits for a writer, and the slot gets all that it has written."""
+    run("CREATE TABLE late (id int PRIMARY KEY, v text); INSERT INTO late VALUES (9)")
+    writer = Session(PORT)
+    run("BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO late VALUES (1); DELETE FROM late WHERE id = 9", writer)
+    run("CREATE PUBLICATION late FOR TABLE late")
+    run("SELECT pg_create_logical_replication_slot('late', 'pgoutput')")
+    run("UPDATE late SET v = 'x'; INSERT INTO late VALUES (2); COMMIT", writer)
+    expect(kinds("late"), "BDIIC")
+    drop_slot("late")
+
+
+def origins() -> None:
+    publish("replayed")
+    other = Session(PORT)
+    expect(run("SELECT pg_replication_origin_create('east'), pg_replication_origin_create('west')"), [["1", "2"]])
+    expect(db("SELECT pg_replication_origin_create('east')"), "23505")
+    expect(db("SELECT pg_replication_origin_create('pg_mine')"), "42939")
+    expect(db("SELECT pg_replication_origin_session_setup('north')"), "42704")
+    expect(db("SELECT pg_replication_origin_xact_setup('0/1', now())"), "55000")
+    run("BEGIN; SELECT pg_replication_origin_create('undone'); ROLLBACK")
+    expect(run("TABLE pg_replication_origin"), [["1", "east"], ["2", "west"]])
+
+    run("SELECT pg_replication_origin_session_setup('east'); SELECT pg_advisory_unlock_all()", other)
+    for call in "session_setup('east')", "drop('east')", "advance('east', '0/1')":
+        expect(db(f"SELECT pg_replication_origin_{call}"), "55006")
+    run("SELECT pg_replication_origin_xact_setup('0/20', '2020-01-01 UTC'); INSERT INTO replayed VALUES (1)", other)
+    run("BEGIN; SELECT pg_replication_origin_xact_setup('0/30', now()); INSERT INTO replayed VALUES (2); ROLLBACK", other)
+    expect(run("SELECT pg_replication_origin_session_progress(true)", other), [["0/20"]])
+    run("INSERT INTO replayed VALUES (3)")
+    expect(lines("replayed", ", 'include-timestamp', 'on'", "peek")[2][1], "COMMIT (at 2020-01-01 00:00:00+00)")
+    expect(texts("replayed", ", 'only-local', 'on'"), "BEGIN|INSERT: id[integer]:3 v[text]:null|COMMIT")
+
+    run("SELECT pg_replication_origin_session_reset()", other)
+    run("SELECT pg_replication_origin_advance('east', '0/10'), pg_replication_origin_drop('west')")
+    expect(run("SELECT local_id, external_id, remote_lsn FROM pg_replication_origin_status"), [["1", "east", "0/10"]])
+    run("CREATE ROLE plain; SET ROLE plain", other)
+    expect(other("SELECT pg_replication_origin_drop('east')"), "42501")
+    drop_slot("replayed")
+
+
+def two_way() -> None:
+    """One side filters as the subscriber, and the other lets its publisher filter."""
+    sides = {}
+    for name in "east", "west":
+        run(f"CREATE DATABASE {name}")
+        sides[name] = Session(PORT, database=name)
+        run("CREATE TABLE log (said text); CREATE PUBLICATION p FOR TABLE log", sides[name])
+    to = f"host=127.0.0.1 port={PORT} user=postgres dbname"
+    run(f"CREATE SUBSCRIPTION from_west CONNECTION '{to}=west' PUBLICATION p WITH (copy_data = false, origin = none)",
+        sides["east"])
+    run(f"CREATE SUBSCRIPTION from_east CONNECTION '{to}=east options=-cquorate.stream_origin=none' PUBLICATION p "
+        "WITH (copy_data = false)", sides["west"])
+    said: list[list[str]] = []
+    # A row that came back would arrive before the next one.
+    for turn, name in enumerate(["east", "west", "east", "west"]):
+        said.append([f"{turn} {name}"])
+        run(f"INSERT INTO log VALUES ('{turn} {name}')", sides[name])
+        for side in sides.values():
+            soon(lambda: said[-1] in run("TABLE log", side), f"{said[-1]} does not arrive")
+            expect(run("SELECT * FROM log ORDER BY 1", side), said)
+    expect(run("SELECT count(*) FROM pg_replication_origin_status JOIN pg_subscription ON external_id = 'pg_' || oid"),
+           [["2"]])
+    run("DROP SUBSCRIPTION from_west", sides["east"])
+    run("DROP SUBSCRIPTION from_east", sides["west"])
+
+
+def row_filters() -> None:
+    publish("filtered", "id int, v text, PRIMARY KEY (id, v)", "pgoutput")
+    run("""CREATE FUNCTION even(int) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT $1 % 2 = 0';
+           CREATE FUNCTION odd(int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 % 2 = 1; END';
+           CREATE FUNCTION small(int) RETURNS bool IMMUTABLE RETURN $1 < 5;
+           CREATE OPERATOR !# (RIGHTARG = int, FUNCTION = odd);
+           CREATE TEXT SEARCH CONFIGURATION mine (COPY = english)""")
+    choose = "ALTER PUBLICATION filtered SET TABLE filtered"
+    for condition in "even(id)", "odd(id)", "small(id)", "!# id", "id > 0 AND odd(1)":
+        expect(db(f"{choose} WHERE ({condition})"), "0A000")
+    run(f"{choose} WHERE (to_tsvector('mine', v) @@ to_tsquery('mine', 'lamp'))")
+    run("INSERT INTO filtered VALUES (1, 'two lamps'), (2, 'a desk')")
+    expect(kinds("filtered"), "BIC")
+
+    for cure, sent in (" WHERE (id > 0)", "BIC"), ("", "BIIC"):
+        run(f"{choose} WHERE (10 / id > 1)")
+        run(f"INSERT INTO filtered VALUES (0, '{cure}'), (3, '{cure}')")
+        expect(kinds("filtered"), "22012")
+        run(choose + cure)
+        expect(kinds("filtered"), sent)
+    drop_slot("filtered")
+
+
+def quiet_slot() -> None:
+    """A consumer confirms commits and no keepalives. Its slot moves on all the same, but never past a message that it
+    has not confirmed. The changes of a publication that it does not read show how far the slot has come."""
+    publish("quiet", plugin="pgoutput")
+    run("CREATE TABLE noise (); CREATE PUBLICATION noise FOR TABLE noise")
+
+    def visit(confirms: bool) -> None:
+        """Stays until a keepalive has passed a row of noise that was written after its reply."""
+        link = psycopg2.connect(f"host=127.0.0.1 port={PORT} user=postgres",
+                                connection_factory=psycopg2.extras.LogicalReplicationConnection)
+        stream = link.cursor()
+        stream.start_replication("quiet", options={"proto_version": "1", "publication_names": "quiet"})
+        while not (message := stream.read_message()) or message.payload[:1] != b"C":
+            assert message or select.select([stream], [], [], 20 * SLOWER)[0], "no commit arrives"
+        # psycopg2 would go on to confirm keepalives, so the stream is not read any further.
+        stream.send_feedback(flush_lsn=message.data_start * confirms, force=True)
+        if confirms:
+            soon(lambda: run("SELECT confirmed_flush_lsn - '0/0' FROM pg_replication_slots") ==
+                 [[str(message.data_start)]], "the commit is not confirmed")
+        run("INSERT INTO noise DEFAULT VALUES")
+        for _ in range(2):
+            now = run("SELECT pg_current_wal_lsn()")[0][0]
+            soon(lambda: run(f"SELECT sent_lsn > '{now}' FROM pg_stat_replication") == [["t"]], "the stream stalls")
+        link.close()
+        soon(lambda: run("SELECT active FROM pg_replication_slots") == [["f"]], "the slot stays in use")
+
+    def kept() -> Any:
+        return run("SELECT count(*) FROM pg_logical_slot_peek_binary_changes('quiet', NULL, NULL, 'proto_version', '1', "
+                   "'publication_names', 'quiet,noise') WHERE get_byte(data, 0) = ascii('I')")
+
+    run("INSERT INTO quiet VALUES (1)")
+    visit(confirms=False)
+    expect(kept(), [["2"]])
+    visit(confirms=True)
+    expect(kept(), [["0"]])
+    drop_slot("quiet")
+
+
+for step in sys.argv[3:]:
+    globals()[step]()
+    print(step, "passes", flush=True)
