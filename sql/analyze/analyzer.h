@@ -432,6 +432,10 @@ class Analyzer {
                                      int32_t location);
   Result<ExprPtr> with_ctid_search(Result<ExprPtr> comparison);
   ExprPtr with_page_of_ctid(ExprPtr operand, Type target);  // of a cast
+  // `out` has the table on its right.
+  Result<std::unique_ptr<FromNode>> sample_of_rows(const PgQuery__RangeTableSample& s,
+                                                   const FunctionInfo& rows,
+                                                   std::unique_ptr<FromNode> out);
   Result<std::unique_ptr<FromNode>> table_sample(const PgQuery__RangeTableSample& s,
                                                  std::vector<ScopeItem>* items);
 

@@ -9,6 +9,7 @@ extern "C" {
 #include "sql/analyze/ctid_ranges.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/catalog/row_codec.h"
+#include "values/functions/extension.h"
 #include "values/types/extended/type_ops.h"
 
 namespace quorate::sql {
@@ -166,6 +167,57 @@ ExprPtr Analyzer::with_page_of_ctid(ExprPtr operand, Type target) {
   return show_first_page(std::move(operand), relations_in(scope_));
 }
 
+// (SELECT key FROM table ORDER BY random() LIMIT rows(argument)) JOIN table USING (key).
+Result<std::unique_ptr<FromNode>> Analyzer::sample_of_rows(const PgQuery__RangeTableSample& s,
+                                                           const FunctionInfo& rows,
+                                                           std::unique_ptr<FromNode> out) {
+  PgQuery__SelectStmt select = PG_QUERY__SELECT_STMT__INIT;
+  Node* from = s.relation;
+  select.n_from_clause = 1;
+  select.from_clause = &from;
+  select.limit_count = s.args[0];
+  select.op = PG_QUERY__SET_OPERATION__SETOP_NONE;
+  Node node = PG_QUERY__NODE__INIT;
+  node.node_case = PG_QUERY__NODE__NODE_SELECT_STMT;
+  node.select_stmt = &select;
+  const bool before = std::exchange(scope_->lateral_active, true);
+  Result<std::unique_ptr<Query>> analyzed = subquery(&node);
+  scope_->lateral_active = before;
+  ASSIGN_OR_RETURN(std::unique_ptr<Query> q, std::move(analyzed));
+
+  const uint32_t sampled = *out->right->relation;
+  const TablePtr table = scope_->query->relations[sampled].table;
+  for (ExprPtr& key : key_columns(*table, *q->from->relation))
+    q->targets.push_back({std::move(key), "key"});
+  ASSIGN_OR_RETURN(ExprPtr random, call("random", {}, -1));
+  q->order_by.push_back({static_cast<uint32_t>(q->targets.size())});
+  q->targets.push_back({std::move(random), "random", true});
+  q->limit =
+      make_expr(ExprKind::kCall, oid::kInt8,
+                q->limit ? std::move(q->limit) : make_const(Type{oid::kInt8}, Datum::null()));
+  q->limit->function = &rows;
+
+  Relation r;
+  r.kind = Relation::Kind::kSubquery;
+  visit_query(*q, [&r](const Expr& e, uint32_t depth) {
+    r.lateral |= e.kind == ExprKind::kColumn && e.levels_up == depth + 1;
+  });
+  std::vector<ExprPtr> keys = key_columns(*table, sampled);
+  for (const ExprPtr& key : keys) r.columns.push_back({"key", key->type});
+  r.subquery = std::move(q);
+  std::vector<ScopeItem> unnamed;
+  ASSIGN_OR_RETURN(out->left, add_relation(std::move(r), nullptr, "sample", "", &unnamed));
+  const auto guard = comparing_keys(&stored_);
+  for (uint32_t i = 0; i < keys.size(); ++i) {
+    ExprPtr chosen = make_column(*out->left->relation, i, keys[i]->type);
+    ASSIGN_OR_RETURN(ExprPtr same, operation("=", std::move(keys[i]), std::move(chosen), -1));
+    out->condition =
+        i == 0 ? std::move(same)
+               : make_expr(ExprKind::kAnd, oid::kBool, std::move(out->condition), std::move(same));
+  }
+  return out;
+}
+
 // VALUES (percentage, seed) JOIN table ON quorate.sampled(percentage, seed, ctid).
 Result<std::unique_ptr<FromNode>> Analyzer::table_sample(const PgQuery__RangeTableSample& s,
                                                          std::vector<ScopeItem>* items) {
@@ -177,7 +229,9 @@ Result<std::unique_ptr<FromNode>> Analyzer::table_sample(const PgQuery__RangeTab
                 "TABLESAMPLE clause can only be applied to tables and materialized views",
                 s.relation->range_var->location);
   const std::string method = string_of(s.method[s.n_method - 1]);
-  if (method != "bernoulli" && method != "system")
+  const RegistryLookup lookup = registry(written_schema(s.method, s.n_method), s.location);
+  const SampleMethod* by_rows = find_sample_method(method, lookup.visible(method));
+  if (by_rows == nullptr && method != "bernoulli" && method != "system")
     return fail(sqlstate::kUndefinedObject, "tablesample method " + method + " does not exist",
                 s.location);
   if (s.n_args != 1)
@@ -185,6 +239,15 @@ Result<std::unique_ptr<FromNode>> Analyzer::table_sample(const PgQuery__RangeTab
         sqlstate::kInvalidTablesampleArgument,
         "tablesample method " + method + " requires 1 argument, not " + std::to_string(s.n_args),
         s.location);
+  if (by_rows != nullptr) {
+    if (s.repeatable != nullptr)
+      return fail(sqlstate::kFeatureNotSupported,
+                  "tablesample method " + lookup.schema + (s.n_method > 1 ? "." : "") + method +
+                      " does not support REPEATABLE",
+                  s.location);
+    RETURN_IF_ERROR(lookup.use(by_rows->handler, method));
+    return sample_of_rows(s, *by_rows->rows, std::move(out));
+  }
   const Type number{oid::kFloat8, -1};
   Relation r;
   r.kind = Relation::Kind::kValues;

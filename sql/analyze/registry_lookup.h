@@ -25,11 +25,11 @@ struct RegistryLookup {
   Result<ResolvedAggregate> aggregate(std::string_view name, std::span<const Oid> args,
                                       bool star) const;
   Result<ResolvedOperator> operation(std::string_view name, Oid left, Oid right) const;
+  // Checks the right to the schema, and records the member in a new view. The three above call it.
+  Status use(Oid member, std::string_view name) const;
 
  private:
   bool reaches(Oid member) const;
-  // Checks the right to the schema, and records the member in a new view.
-  Status use(Oid member, std::string_view name) const;
   Status with_schema(const Status& error, std::string_view name) const;
 };
 

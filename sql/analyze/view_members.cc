@@ -28,6 +28,13 @@ struct MemberUse {
     put(end, name);
   }
 
+  void edit(const PgQuery__RangeTableSample& s) const {
+    PgQuery__FuncCall handler = PG_QUERY__FUNC_CALL__INIT;
+    handler.funcname = s.method;
+    handler.n_funcname = s.n_method;
+    edit(handler);
+  }
+
   void edit(const PgQuery__SubLink& s) const {
     if (s.testexpr == nullptr) return;
     if (s.n_oper_name > 0) {
@@ -154,6 +161,8 @@ void qualify_member(const EditedView& view, const ProtobufCMessage& node) {
     edit_member_use<PgQuery__FuncCall>(view, node);
   if (node.descriptor == &pg_query__a__expr__descriptor)
     edit_member_use<PgQuery__AExpr>(view, node);
+  if (node.descriptor == &pg_query__range_table_sample__descriptor)
+    edit_member_use<PgQuery__RangeTableSample>(view, node);
   if (node.descriptor == &pg_query__sub_link__descriptor)
     edit_member_use<PgQuery__SubLink>(view, node);
 }

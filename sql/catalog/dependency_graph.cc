@@ -91,6 +91,7 @@ struct DependencyList {
     for (const TriggerDescriptor& trigger : t.triggers) {
       const ObjectPart part{t.oid, Kind::kTrigger, trigger.oid};
       list.push_back({part, trigger.function, 0, trigger.parent != 0});
+      if (trigger.parent == 0) add_member(part, trigger.function);
       if (trigger.referenced_table != 0) list.push_back({part, trigger.referenced_table, 0, true});
       for (ColumnId column : trigger.columns_used())
         list.push_back({part, t.oid, column, trigger.parent != 0});

@@ -26,6 +26,22 @@ bool has_inverted_class(const IndexDescriptor& index) {
   });
 }
 
+// PostgreSQL's index has no room for more elements than this. The limit holds here too, so that a
+// dump can be restored there.
+static Status check_range_count(const IndexColumn& column, std::span<const uint64_t> elements) {
+  size_t ranges = 100;
+  for (const std::string& option : column.class_options)
+    ranges = std::strtoul(option.substr(option.find('=') + 1).c_str(), nullptr, 10);
+  if (elements.size() < 2 * ranges) return {};
+  Terms distinct(elements.begin(), elements.end());
+  sort_terms(&distinct);
+  if (distinct.size() < 2 * ranges) return {};
+  return resource_exhausted(
+      fmt::format("input array is too big ({} maximum allowed, {} current), use gist__intbig_ops "
+                  "opclass instead",
+                  2 * ranges - 1, distinct.size()));
+}
+
 Result<GinTerms> gin_terms(const TableDescriptor& table, size_t index,
                            std::span<const Datum> values) {
   const IndexDescriptor& d = table.indexes[index];
@@ -33,8 +49,12 @@ Result<GinTerms> gin_terms(const TableDescriptor& table, size_t index,
   for (size_t i = 0; i < values.size(); ++i) {
     if (values[i].is_null()) continue;
     const IndexColumn& c = d.columns[i];
-    if (const TermOps* ops = class_of(table, c)->terms)
-      ops->add({i, indexed_type(table, c)}, values[i], &out);
+    const IndexClass& of_column = *class_of(table, c);
+    const size_t before = out.size();
+    if (of_column.terms != nullptr)
+      of_column.terms->add({i, indexed_type(table, c)}, values[i], &out);
+    if (of_column.options == ClassOptions::kRangeCount)
+      RETURN_IF_ERROR(check_range_count(c, std::span(out).subspan(before)));
   }
   sort_terms(&out);
   if (out.size() > kRowTermsMax)

@@ -5,6 +5,7 @@
 
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
+#include "values/functions/extension.h"
 #include "values/functions/quote.h"
 #include "values/functions/registry.h"
 
@@ -21,6 +22,10 @@ std::vector<std::string_view> stored_routine_names(std::string_view sql) {
     }
   }
   return out;
+}
+
+std::string RoutineDescriptor::library() const {
+  return std::string("$libdir/").append(extension_of(implementation)->name);
 }
 
 std::vector<Oid> RoutineDescriptor::input_types() const {

@@ -20,7 +20,9 @@ enum class RoutineKind : char {
   kCast = 'c',
   kHashClass = 'h'  // an operator class for PARTITION BY HASH. Its one parameter is its type
 };
-enum class Language : char { kSql = 's', kPlpgsql = 'p', kInternal = 'i' };
+// A function in C is another name for an extension's function. Its body is a LibrarySymbol.
+enum class Language : char { kSql = 's', kPlpgsql = 'p', kInternal = 'i', kC = 'c' };
+inline constexpr Feature kLibraryFunctions{Version::kFourthRelease, "LANGUAGE c"};
 enum class ParameterMode : char {
   kIn = 'i',
   kOut = 'o',
@@ -99,7 +101,7 @@ struct RoutineDescriptor : ObjectOf<RoutineDescriptor, ObjectKind::kRoutine> {
   // see sql/analyze/unbound_body.h.
   std::optional<BoundBody> bound;
   AggregateDefinition aggregate;
-  Oid implementation = 0;  // the function of an operator, class or cast; 0: WITH INOUT
+  Oid implementation = 0;  // behind an operator, class, cast or C function; 0: WITH INOUT
   CastContext cast_context = CastContext::kExplicit;
   Oid equality = 0;  // a class's operator. Since format 3
 
@@ -115,6 +117,8 @@ struct RoutineDescriptor : ObjectOf<RoutineDescriptor, ObjectKind::kRoutine> {
   // The body of an SQL routine as text that can be parsed.
   std::string statements() const { return (form == Form::kReturn ? "SELECT " : "") + body; }
   std::vector<Oid> input_types() const;
+  // Of a function in C: "$libdir/unaccent".
+  std::string library() const;
   const char* noun() const {
     return is_procedure()   ? "procedure"
            : is_aggregate() ? "aggregate"

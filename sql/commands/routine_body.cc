@@ -10,7 +10,9 @@ Status check_routine_body(SessionContext& session, Statement* statement,
                           const ParsedStatement& parsed) {
   auto* change = std::get_if<RoutineChange>(std::get_if<Ddl>(&statement->body));
   auto* s = change != nullptr ? std::get_if<CreateRoutine>(&change->statement->body) : nullptr;
-  if (s == nullptr || s->routine.language == Language::kInternal) return {};
+  if (s == nullptr || s->routine.language == Language::kInternal ||
+      s->routine.language == Language::kC)
+    return {};
   const bool checks = session.settings.find("check_function_bodies") != "off";
   RoutineDescriptor& r = s->routine;
   const bool quoted = r.form == RoutineDescriptor::Form::kQuoted;

@@ -27,6 +27,7 @@ constexpr size_t kLikePrefixBytesMax = 256;
 int key_class(Oid type) {
   type = is_enum(type) ? enum_type_of(0) : stored_as(type);
   if (is_user_range(type)) type = with_type_number(type, 0);
+  if (is_extension_type(type)) type = compared_as(type);
   switch (type) {
     case oid::kInt2:
     case oid::kInt4:

@@ -3,6 +3,7 @@
 #include "base/memory.h"
 #include "base/work_meter.h"
 #include "sql/catalog/collation.h"
+#include "sql/routine/extension_calls.h"
 #include "sql/routine/interpreter.h"
 #include "sql/routine/vector_trigger.h"
 #include "values/functions/verify_function.h"
@@ -192,6 +193,10 @@ Result<Datum> Runner::invoke(Oid oid, std::span<const Datum> args, const std::ve
                             sqlstate::kFeatureNotSupported);
   Datum result;
   RETURN_IF_ERROR(host.as_routine(*r, [&]() -> Status {
+    if (r->language == Language::kC) {
+      ASSIGN_OR_RETURN(result, call_library_function(host.eval(), *r, args, rows));
+      return {};
+    }
     ASSIGN_OR_RETURN(auto body, program(r, types, collation, 0));
     ASSIGN_OR_RETURN(result, r->language == Language::kSql
                                  ? SqlFunction(*this, body, args).run(rows)
@@ -221,6 +226,10 @@ Result<bool> Runner::fire(const TriggerCall& call, std::span<Datum> result) {
   if (call.trigger->function == kSuppressRedundantUpdates) return changes_row(call);
   if (call.trigger->function == kUpdateVector || call.trigger->function == kUpdateVectorByColumn) {
     RETURN_IF_ERROR(interruptibly([&] { return update_vector(host.eval(), call, result); }));
+    return true;
+  }
+  if (const TriggerFunction* own = find_trigger_function(call.trigger->function)) {
+    RETURN_IF_ERROR(fire_extension_trigger(host.eval(), *own, call, result));
     return true;
   }
   bool kept = false;

@@ -55,6 +55,25 @@ Status alter_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& s
   return w.put(d);
 }
 
+Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& s);
+
+// With CASCADE, it is installed in the same schema if it is missing.
+Result<Oid> required_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& s,
+                               std::string_view name) {
+  if (installed_extension(w.data(), c.database, name) == nullptr) {
+    if (!s.cascade)
+      return ddl_error(sqlstate::kUndefinedObject,
+                       fmt::format("required extension \"{}\" is not installed", name))
+          .with_hint("Use CREATE EXTENSION ... CASCADE to install required extensions too.");
+    notice(&c, fmt::format("installing required extension \"{}\"", name));
+    ChangeExtension first = s;
+    first.names = {std::string(name)};
+    first.version.clear();
+    RETURN_IF_ERROR(create_extension(w, c, first));
+  }
+  return installed_extension(w.data(), c.database, name)->oid;
+}
+
 Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& s) {
   const std::string& name = s.names[0];
   const ExtensionInfo* info = find_extension(name);
@@ -73,7 +92,11 @@ Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& 
     return invalid_argument(
         fmt::format(R"(extension "{}" has no installation script nor update path for version "{}")",
                     name, s.version));
+  if (info->is_recent() && !w.active(kRecentExtensions)) return kRecentExtensions.refusal();
   ExtensionDescriptor d;
+  if (!info->required.empty()) {
+    ASSIGN_OR_RETURN(d.depends_on.emplace_back(), required_extension(w, c, s, info->required));
+  }
   ASSIGN_OR_RETURN(d.parent, extension_home(w.data(), c, s, *info));
   d.name = name;
   d.ownership.owner = c.role;

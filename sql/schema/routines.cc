@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sql/analyze/routine/statement.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
@@ -87,6 +88,10 @@ void bind_own_calls(RoutineDescriptor* r) {
 Status apply_routine_change(CatalogWriter& w, DdlContext& c, const CreateRoutine& s) {
   const CatalogData& data = w.data();
   RoutineDescriptor r = s.routine;
+  if (r.language == Language::kC) {
+    if (!rights_in(data, c).superuser()) return denied("permission denied for language c");
+    if (!w.active(kLibraryFunctions)) return kLibraryFunctions.refusal();
+  }
   r.parent = c.database;
   if (!r.is_cast()) {
     ASSIGN_OR_RETURN(const SchemaDescriptor* schema, creation_schema(data, c, s.name));
@@ -153,13 +158,15 @@ Status put_with_triggers(CatalogWriter& w, TableDescriptor t, bool replace = fal
   return update_trigger_copies(w, t.oid, replace);
 }
 
-Status apply_routine_change(CatalogWriter& w, DdlContext&, const CreateTrigger& s) {
+Status apply_routine_change(CatalogWriter& w, DdlContext& c, const CreateTrigger& s) {
   const TablePtr now = w.data().table(s.table->oid);
   const auto same = [](const ColumnDescriptor& a, const ColumnDescriptor& b) {
     return a.name == b.name && a.type == b.type && a.dropped == b.dropped;
   };
+  const Oid function = s.trigger.function;
   if (!now ||
-      (builtin_trigger_name(s.trigger.function).empty() && !w.data().object(s.trigger.function)) ||
+      (function < kFirstUserOid ? member_schema(w.data(), c.database, function) == 0
+                                : !w.data().object(function)) ||
       !std::ranges::equal(now->columns, s.table->columns, same))
     return changed_since_analysis();
   TableDescriptor t = *now;

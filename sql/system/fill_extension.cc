@@ -7,6 +7,7 @@
 #include "sql/system/system_tables.h"
 #include "values/functions/registry.h"
 #include "values/functions/row_list.h"
+#include "values/types/array.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -25,6 +26,10 @@ Datum fixed_schema(const ExtensionInfo& e) {
   return e.always_installed() ? text("pg_catalog") : null();
 }
 
+Datum required_names(const ExtensionInfo& e) {
+  return e.required.empty() ? null() : Array::of(oid::kName, {text(e.required)}).to_datum();
+}
+
 RowSet list_extensions(EvalContext&, Args) {
   std::vector<Datum> values;
   for (const ExtensionInfo& e : available_extensions())
@@ -35,9 +40,9 @@ RowSet list_extensions(EvalContext&, Args) {
 RowSet list_extension_versions(EvalContext&, Args) {
   std::vector<Datum> values;
   for (const ExtensionInfo& e : available_extensions())
-    values.insert(values.end(),
-                  {text(e.name), text(e.version), flag(true), flag(true),
-                   flag(!e.always_installed()), fixed_schema(e), null(), text(e.comment)});
+    values.insert(values.end(), {text(e.name), text(e.version), flag(true), flag(e.trusted),
+                                 flag(!e.always_installed()), fixed_schema(e), required_names(e),
+                                 text(e.comment)});
   return RowSet(std::make_unique<RowList>(std::move(values), std::size(kExtensionVersionColumns)));
 }
 
@@ -76,8 +81,8 @@ void fill_extension_versions(const Source& s, Rows* out) {
   for (const ExtensionInfo& e : available_extensions())
     out->add({text(e.name), text(e.version),
               flag(e.always_installed() || installed_extension(s.catalog, s.database, e.name)),
-              flag(true), flag(true), flag(!e.always_installed()), fixed_schema(e), null(),
-              text(e.comment)});
+              flag(true), flag(e.trusted), flag(!e.always_installed()), fixed_schema(e),
+              required_names(e), text(e.comment)});
 }
 
 void fill_extension(const Source& s, Rows* out) {
@@ -93,6 +98,9 @@ void add_extension_members(const Source& s, Rows* depend) {
     if (e.info->always_installed()) continue;
     depend->add({num(kExtensionClass), num(e.oid), num(0), num(kNamespaceClass), num(e.schema),
                  num(0), letter('n')});
+    if (const ObjectPtr required = installed_extension(s.catalog, s.database, e.info->required))
+      depend->add({num(kExtensionClass), num(e.oid), num(0), num(kExtensionClass),
+                   num(required->oid), num(0), letter('n')});
     for (const ExtensionMember& m : members_of(*e.info, {s.catalog, s.database, s.path()}))
       depend->add({num(m.catalog), num(m.oid), num(0), num(kExtensionClass), num(e.oid), num(0),
                    letter('e')});

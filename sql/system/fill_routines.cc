@@ -68,6 +68,7 @@ void fill_information_routines(const Source& s, Rows* out) {
                      : null()},
                 {"external_language", text(sql                                  ? "SQL"
                                            : r->language == Language::kInternal ? "INTERNAL"
+                                           : r->language == Language::kC        ? "C"
                                                                                 : "PLPGSQL")},
                 {"parameter_style", text("GENERAL")},
                 {"is_deterministic", text(r->volatility == 'i' ? "YES" : "NO")},
@@ -229,7 +230,7 @@ std::vector<RoutinePtr> routines_in(const CatalogSnapshot& catalog, Oid database
 }
 
 void add_user_procedures(const Source& s, Rows* out) {
-  constexpr Oid kInternalLanguage = 12, kSqlLanguage = 14;
+  constexpr Oid kInternalLanguage = 12, kCLanguage = 13, kSqlLanguage = 14;
   for (const RoutinePtr& r : routines_in(s.catalog, s.database)) {
     std::vector<Datum> types, modes, names, settings;
     std::string defaults;
@@ -254,6 +255,7 @@ void add_user_procedures(const Source& s, Rows* out) {
               num(r->ownership.owner),
               num(r->language == Language::kSql        ? kSqlLanguage
                   : r->language == Language::kInternal ? kInternalLanguage
+                  : r->language == Language::kC        ? kCLanguage
                                                        : kPlpgsqlLanguage),
               real(static_cast<float>(std::stod(r->cost))),
               real(r->returns_set ? static_cast<float>(std::stod(r->rows)) : 0),
@@ -276,7 +278,7 @@ void add_user_procedures(const Source& s, Rows* out) {
               text_if_any(defaults),
               null(),
               text(quoted ? r->body : ""),
-              null(),
+              r->language == Language::kC ? text(r->library()) : null(),
               quoted ? null() : text(r->body),
               array_if(!settings.empty(), oid::kText, settings),
               acl_datum(s.catalog, r->ownership.acl)});

@@ -32,8 +32,10 @@ std::vector<Row> with_members(const Source& s, std::span<const Row> ExtensionInf
 
 Datum io_function(const TypeInfo& t, std::string_view suffix) {
   const std::string name = std::string(t.io_stem).append(suffix);
-  if (find_extension_type(stored_as(t.oid)) != nullptr)
-    return num(functions_named(name, Visibility::of_all_extensions()).at(0)->oid);
+  if (find_extension_type(stored_as(t.oid)) != nullptr) {
+    const auto own = functions_named(name, Visibility::of_all_extensions());
+    return num(own.empty() ? 0 : own[0]->oid);
+  }
   const IoFunction* f = find_io_function(name);
   return num(f != nullptr ? f->oid : 0);
 }

@@ -46,7 +46,8 @@ std::string body_text(const CatalogView& view, const RoutineDescriptor& r) {
   if (r.form != RoutineDescriptor::Form::kQuoted) return standard_body(view, r);
   std::string quote = fmt::format("${}", r.noun());
   while (r.body.find(quote) != std::string::npos) quote += 'x';
-  return fmt::format("AS {0}${1}{0}$", quote, r.body);
+  const std::string library = r.language == Language::kC ? "'" + r.library() + "', " : "";
+  return fmt::format("AS {2}{0}${1}{0}$", quote, r.body, library);
 }
 
 // The elements of search_path are quoted one by one.
@@ -93,6 +94,7 @@ Result<Datum> routine_definition(const CatalogView& view, const RoutineDescripto
                   parameters_text(view, r, false, true));
   if (!r.is_procedure()) out += fmt::format(" RETURNS {}\n", result_text(view, r));
   out += r.language == Language::kSql ? " LANGUAGE sql\n"
+         : r.language == Language::kC ? " LANGUAGE c\n"
          : r.is_constructor()         ? " LANGUAGE internal\n"
                                       : " LANGUAGE plpgsql\n";
   if (r.volatility != 'v') out += r.volatility == 'i' ? " IMMUTABLE" : " STABLE";
@@ -100,7 +102,7 @@ Result<Datum> routine_definition(const CatalogView& view, const RoutineDescripto
   if (r.strict) out += " STRICT";
   if (r.security_definer) out += " SECURITY DEFINER";
   if (r.leakproof) out += " LEAKPROOF";
-  if (r.cost != "100") out += " COST " + r.cost;
+  if (r.cost != (r.language == Language::kC ? "1" : "100")) out += " COST " + r.cost;
   if (r.rows != "1000") out += " ROWS " + r.rows;
   if (out.back() != '\n') out += '\n';
   for (const auto& [name, value] : r.settings)
@@ -143,11 +145,16 @@ std::string trigger_definition(const CatalogView& view, const TableDescriptor& t
 std::string trigger_action(const CatalogView& view, const TriggerDescriptor& t) {
   std::vector<std::string> arguments;
   for (const std::string& a : t.arguments) arguments.push_back(plain_literal(a));
-  return fmt::format("EXECUTE FUNCTION {}({})",
-                     !builtin_trigger_name(t.function).empty()
-                         ? std::string(builtin_trigger_name(t.function))
-                         : view.routines().name(*find_routine(view.catalog(), t.function)),
-                     fmt::join(arguments, ", "));
+  std::string name(builtin_trigger_name(t.function));
+  if (find_trigger_function(t.function) != nullptr) {
+    const RoutinePath path = view.routines();
+    name = ExtensionPath{path.catalog, path.database, path.schemas}
+               .qualifier(t.function)
+               .append(find_function(t.function)->name);
+  } else if (name.empty()) {
+    name = view.routines().name(*find_routine(view.catalog(), t.function));
+  }
+  return fmt::format("EXECUTE FUNCTION {}({})", name, fmt::join(arguments, ", "));
 }
 
 namespace {

@@ -4,7 +4,10 @@
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/value_generator.h"
 #include "values/extensions/citext/citext.h"
+#include "values/extensions/cube/box.h"
 #include "values/extensions/hstore/pairs.h"
+#include "values/extensions/intarray/query_int.h"
+#include "values/extensions/ltree/path.h"
 #include "values/types/binary_io.h"
 #include "values/types/compare.h"
 #include "values/types/extended/ranges.h"
@@ -27,6 +30,8 @@ const std::vector<Oid>& input_types() {
          oid::kTimetzArray, oid::kDateArray, oid::kFloat4Array, oid::kNameArray, oid::kCharArray});
     types.insert(types.end(), {citext::kType, hstore::kType});
     types.insert(types.end(), {oid::kTid, oid::kPgSnapshot, user_range_over(oid::kText)});
+    types.insert(types.end(),
+                 {ltree::kPath, ltree::kPattern, ltree::kTextQuery, cube::kCube, intarray::kQuery});
     return types;
   }();
   return all;
@@ -158,6 +163,11 @@ FUZZ_SEEDS(value_input) {
       {oid::kJsonb, {"{\"b\":1,\"a\":[true,1.50,{}],\"b\":2}"}},
       {citext::kType, {"Émile"}},
       {hstore::kType, {R"(a=>1, "b \"c" => NULL, a=>\,)"}},
+      {ltree::kPath, {"a.B_1.é"}},
+      {ltree::kPattern, {"!a@*|b%{1,2}.*{,3}.c"}},
+      {ltree::kTextQuery, {"!(a@ | b*) & c% & (d & e)"}},
+      {cube::kCube, {"[(1, -2.5e3), (NaN, inf)]", "0, .5"}},
+      {intarray::kQuery, {"!(1 | -2) & 010"}},
       {oid::kTid, {"(0,7)", "(1359944614,14624)0101610001"}},
       {oid::kPgSnapshot, {"3:9:4,7"}},
       {user_range_over(oid::kText), {R"(["a ""b",c\,])"}},

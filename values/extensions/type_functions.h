@@ -1,6 +1,7 @@
 // The functions that every type of an extension has, made from its row of operations.
 #pragma once
 
+#include "base/work_meter.h"
 #include "values/functions/extended/calls.h"
 #include "values/types/binary_io.h"
 #include "values/types/compare.h"
@@ -30,6 +31,19 @@ Result<Datum> send(EvalContext& ctx, Args a) {
   Bytes bytes;
   RETURN_IF_ERROR(send_binary(Type{kType}, a[0], ctx.io, bytes));
   return Datum::of_bytes(bytes);
+}
+
+// TypeOps::output of a type whose values are held as their text.
+inline void put_as_held(Oid, const Datum& v, const IoContext&, Bytes& out) {
+  append_counted(v.as_bytes(), &out);
+}
+
+// ExtensionType::is_valid of such a type.
+template <Oid kType>
+bool is_valid_text(BytesView bytes) {
+  if (!check_utf8(bytes).ok()) return false;
+  const Result<Datum> read = input_text(Type{kType}, bytes, IoContext());
+  return read.ok() && read->as_bytes() == bytes;
 }
 
 // -1, 0 or 1, whatever the collation.

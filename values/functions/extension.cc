@@ -30,6 +30,21 @@ const ExtensionInfo* extension_of(Oid member) {
   return nullptr;
 }
 
+const SampleMethod* find_sample_method(std::string_view name, Visibility visible) {
+  for (const ExtensionInfo& e : available_extensions())
+    for (const SampleMethod& method : e.sample_methods)
+      if (find_function(method.handler)->name == name && visible.sees(method.handler))
+        return &method;
+  return nullptr;
+}
+
+const TriggerFunction* find_trigger_function(Oid function) {
+  if (const ExtensionInfo* extension = extension_of(function))
+    for (const TriggerFunction& t : extension->triggers)
+      if (t.function == function) return &t;
+  return nullptr;
+}
+
 void Visibility::add(const ExtensionInfo& extension) { extensions |= extension_bit(extension); }
 
 bool Visibility::sees(Oid member) const {

@@ -61,6 +61,8 @@ struct ExtensionInfo {
   bool always_installed() const { return first_oid == 0; }
   // Release 0.2 has it.
   bool released() const { return first_oid < 14000; }
+  // Release 0.3 lacks it.
+  bool is_recent() const { return first_oid >= 15000; }
 };
 
 // Ordered by name. values/extensions/available.cc has the list.
@@ -68,5 +70,8 @@ std::span<const ExtensionInfo> available_extensions();
 const ExtensionInfo* find_extension(std::string_view name);
 // The extension of a type, function, operator or other member. Null for any other OID.
 const ExtensionInfo* extension_of(Oid member);
+const SampleMethod* find_sample_method(std::string_view name, Visibility visible);
+// Null if the function is no trigger function of an extension.
+const TriggerFunction* find_trigger_function(Oid function);
 
 }  // namespace quorate::sql

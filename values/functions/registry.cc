@@ -176,6 +176,7 @@ const OperatorInfo* comparison_operator(ComparisonKind kind, Oid type) {
       return nullptr;
   }
   type = stored_as(type);
+  if (is_extension_type(type)) type = compared_as(type);
   if (find_extension_type(type) != nullptr)
     for (const OperatorInfo& o : extension_of(type)->operators)
       if (o.comparison == kind && o.left == type && o.right == type) return &o;

@@ -146,6 +146,14 @@ TEST(ValueFormats, types_of_extensions) {
                    "61626300000000020000000200000004000000060000000700000002",
                    "0161626300ff00ff00ff00ff0200ff00ff00ff0200ff00ff00ff0400ff00ff00ff0600ff00ff00f"
                    "f0700ff00ff00ff020001");
+  constexpr Oid kLtree = 16204, kLquery = 16206, kCube = 16210;
+  const auto read = [](Oid type, std::string_view text) {
+    return input_text(Type{type}, text, IoContext()).value();
+  };
+  expect_stored_as(kLtree, read(kLtree, "a.b"), "612e62", "01612e620001");
+  expect_stored_as(kLquery, read(kLquery, "a*@.*{0,}"), "61402a2e2a", "");
+  expect_stored_as(kCube, read(kCube, "(1.1),(-1.1)"), "000000013ff199999999999abff199999999999a",
+                   "0101400e66666666666580ffbff199999999999a80010001");
   EXPECT_EQ(domain_type_of(0x4001, kCitext), 0x70007e90u);
   EXPECT_EQ(stored_as(domain_type_of(0x4001, kHstore + 1)), kHstore + 1);
 }

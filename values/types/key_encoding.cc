@@ -293,7 +293,7 @@ bool key_is_exact(Oid type) {
   const TypeInfo& t = type_info(type);
   if (t.category == 'A') return key_is_exact(t.element);
   if (const Oid subtype = range_subtype(type)) return key_is_exact(subtype);
-  if (find_collated_extension_type(type) != nullptr) return false;
+  if (const ExtensionType* own = find_extension_type(type)) return own->ops.to_key == nullptr;
   return type != oid::kNumeric && type != oid::kBpchar && type != oid::kInterval &&
          type != oid::kJsonb && type != oid::kTsquery && t.rep != Rep::kDouble;
 }

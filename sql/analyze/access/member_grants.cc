@@ -11,15 +11,14 @@ namespace {
 
 constexpr std::string_view kStatementViews = "pg_stat_statements";
 
-// Extensions, and how the names of the functions begin that they have only in PostgreSQL.
-constexpr std::pair<std::string_view, std::string_view> kAbsentMembers[] = {
-    {"btree_gin", "gin_"},     {"btree_gist", "gbt"},
-    {"hstore", "ghstore_"},    {"hstore", "gin_"},
-    {"hstore", "hstore_"},     {"pg_trgm", "gin_"},
-    {"pg_trgm", "gtrgm_"},     {"pgcrypto", "armor"},
-    {"pgcrypto", "dearmor"},   {"pgcrypto", "decrypt"},
-    {"pgcrypto", "encrypt"},   {"pgcrypto", "pgp_"},
-    {"unaccent", "unaccent_"}, {kStatementViews, kStatementViews}};
+bool only_postgres_has(const ExtensionInfo& extension, std::string_view function) {
+  for (std::string_view rest = extension.absent_functions; !rest.empty();) {
+    const std::string_view stem = rest.substr(0, rest.find(' '));
+    if (function.starts_with(stem)) return true;
+    rest.remove_prefix(std::min(stem.size() + 1, rest.size()));
+  }
+  return false;
+}
 
 bool finds_extension(const AnalyzeContext& c, std::string_view schema, std::string_view name) {
   return ExtensionPath{*c.catalog, c.database, c.search_path}.finds(
@@ -41,8 +40,8 @@ std::optional<GrantedMember> granted_function(Analyzer& a, const PgQuery__Object
   if (std::ranges::any_of(functions_named(name, members), fits) ||
       std::ranges::any_of(aggregates_named(name, members), fits))
     return GrantedMember{name, name != "pg_stat_statements_reset"};
-  for (const auto& [extension, stem] : kAbsentMembers)
-    if (name.starts_with(stem) && finds_extension(a.context(), schema, extension))
+  for (const ExtensionInfo& extension : available_extensions())
+    if (only_postgres_has(extension, name) && finds_extension(a.context(), schema, extension.name))
       return GrantedMember{name, false};
   return std::nullopt;
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "sql/analyze/analyzer.h"
+#include "sql/catalog/role.h"
 
 namespace quorate::sql {
 

@@ -16,6 +16,7 @@ std::optional<Ddl> DdlAnalyzer::extension(const Node& n) {
     out.may_skip = s.if_not_exists != 0;
     for (size_t i = 0; i < s.n_options; ++i) {
       const PgQuery__DefElem& option = *s.options[i]->def_elem;
+      if (text_of(option.defname) == "cascade") out.cascade = true;
       if (text_of(option.defname) == "schema") out.schema = string_of(option.arg);
       if (text_of(option.defname) == "new_version") out.version = string_of(option.arg);
     }

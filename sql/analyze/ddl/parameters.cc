@@ -60,6 +60,7 @@ const ParameterRule* find_parameter(std::string_view name, ParametersOf of) {
       {"pages_per_range", kBrinIndex, kInteger, 1, 131072},
       {"autosummarize", kBrinIndex, kBool},
       {"siglen", kSignatureClass, kInteger, 1, 2024},
+      {"numranges", kRangeCountClass, kInteger, 1, 252},
       {"n_distinct_per_range", kBloomClass, kReal, -1},
       {"false_positive_rate", kBloomClass, kReal, 0.0001, 0.25},
       {"values_per_range", kManyRangesClass, kInteger, 8, 256},
@@ -144,6 +145,7 @@ ParametersOf parameters_of(IndexMethod method) {
 
 ParametersOf parameters_of(ClassOptions options) {
   if (options == ClassOptions::kSignature) return ParametersOf::kSignatureClass;
+  if (options == ClassOptions::kRangeCount) return ParametersOf::kRangeCountClass;
   return options == ClassOptions::kBloom ? ParametersOf::kBloomClass
                                          : ParametersOf::kManyRangesClass;
 }

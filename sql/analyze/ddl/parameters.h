@@ -22,7 +22,8 @@ enum class ParametersOf : uint8_t {
   kManyRangesClass,
   kView,
   kColumn,
-  kTablespace
+  kTablespace,
+  kRangeCountClass
 };
 
 ParametersOf parameters_of(IndexMethod method);

@@ -34,8 +34,9 @@ std::string named_relation(Printer& p, const PgQuery__RangeVar& v) {
 
 std::string sampled(Printer& p, const PgQuery__RangeTableSample& s) {
   std::string text = from_item(p, s.relation);
-  text += fmt::format(" TABLESAMPLE {} ({})", string_of(s.method[s.n_method - 1]),
-                      p.make.coerced(expression(p, s.args[0]), oid::kFloat4).quiet());
+  const Callee method = p.meanings.sample_method(string_of(s.method[s.n_method - 1]));
+  text += fmt::format(" TABLESAMPLE {} ({})", method.name,
+                      p.make.coerced(expression(p, s.args[0]), method.arguments[0]).quiet());
   if (s.repeatable == nullptr) return text;
   return text + " REPEATABLE " +
          in_parentheses(p.make.coerced(expression(p, s.repeatable), oid::kFloat8).quiet());

@@ -194,6 +194,20 @@ Callee Meanings::function(const PgQuery__FuncCall& call, const std::vector<Oid>&
   return out;
 }
 
+Callee Meanings::sample_method(const std::string& name) const {
+  Callee out;
+  out.name = name;
+  out.arguments = {oid::kFloat4};
+  if (const SampleMethod* own = find_sample_method(name, Visibility::of_all_extensions())) {
+    out.name.insert(
+        0,
+        ExtensionPath{*context_.catalog, context_.database, reader_.context.search_path}.qualifier(
+            own->handler));
+    out.arguments = {own->rows->args[0]};
+  }
+  return out;
+}
+
 bool Meanings::selects_field(const PgQuery__FuncCall& call, Oid type) {
   Placeholder place;
   Node* argument = place.stand_for(0);

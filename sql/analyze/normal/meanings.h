@@ -44,6 +44,7 @@ class Meanings {
   // Whether f(x) selects a field of x, which is a row of that type.
   bool selects_field(const PgQuery__FuncCall& call, Oid type);
   Callee operation(const OperatorUse& use, const std::vector<Oid>& types);
+  Callee sample_method(const std::string& name) const;
 
   std::string type_name(Type type) const;
   std::string value_text(const Expr& constant) const;

@@ -4,6 +4,7 @@
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/parse/tokens.h"
+#include "values/functions/extension.h"
 #include "values/types/text_io.h"
 
 extern "C" {
@@ -262,6 +263,36 @@ Status RoutineAnalyzer::attributes(Nodes list, RoutineDescriptor* r) {
   return {};
 }
 
+// AS 'library' [, 'symbol']. No code is loaded: it must name a function of an extension.
+static Status library_symbol(const PgQuery__List& as, RoutineDescriptor* r) {
+  constexpr std::string_view kDirectory = "$libdir/";
+  const std::string library = string_of(as.items[0]);
+  r->language = Language::kC;
+  r->cost = "1";
+  r->body = as.n_items > 1 ? string_of(as.items[1]) : r->name;
+  if (const ExtensionInfo* extension =
+          find_extension(library.substr(library.starts_with(kDirectory) ? kDirectory.size() : 0)))
+    for (const LibrarySymbol& symbol : extension->symbols)
+      if (symbol.name == r->body) r->implementation = symbol.function;
+  return r->implementation != 0 ? Status() : unimplemented("LANGUAGE c");
+}
+
+// Chooses the overload of the symbol whose types the function declares.
+static Status bind_library_function(RoutineDescriptor* r) {
+  for (const LibrarySymbol& symbol : extension_of(r->implementation)->symbols) {
+    const FunctionInfo& f = *find_function(symbol.function);
+    const bool fits = f.result == oid::kRecord
+                          ? r->result == oid::kRecord || is_composite(r->result)
+                          : r->result == f.result;
+    if (symbol.name != r->body || !fits || r->returns_set != f.returns_set() ||
+        !std::ranges::equal(r->input_types(), f.args))
+      continue;
+    r->implementation = f.oid;
+    return {};
+  }
+  return unimplemented(fmt::format("the C function \"{}\" with these types", r->body));
+}
+
 Status RoutineAnalyzer::body(const PgQuery__CreateFunctionStmt& s, RoutineDescriptor* r) {
   Options options;
   for (const Node* n : Nodes(s.options, s.n_options)) options[n->def_elem->defname] = n->def_elem;
@@ -269,6 +300,8 @@ Status RoutineAnalyzer::body(const PgQuery__CreateFunctionStmt& s, RoutineDescri
     return invalid("no language specified");
   const std::string language =
       options["language"] != nullptr ? value_of(options["language"]->arg) : "sql";
+  if (language == "c" && options["as"] != nullptr)
+    return library_symbol(*options["as"]->arg->list, r);
   if (language == "c" || language == "internal") return unimplemented("LANGUAGE " + language);
   if (language != "sql" && language != "plpgsql")
     return a_.fail(sqlstate::kUndefinedObject, "language \"" + language + "\" does not exist");
@@ -305,7 +338,7 @@ Result<CreateRoutine> RoutineAnalyzer::create_function(const PgQuery__CreateFunc
   RETURN_IF_ERROR(parameters({s.parameters, s.n_parameters}, &r));
   RETURN_IF_ERROR(result(s.return_type, &r));
   RETURN_IF_ERROR(attributes({s.options, s.n_options}, &r));
-  RETURN_IF_ERROR(check_types(r));
+  RETURN_IF_ERROR(r.language == Language::kC ? bind_library_function(&r) : check_types(r));
   add_dependencies(&r);
   return out;
 }

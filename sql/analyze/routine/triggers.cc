@@ -3,6 +3,7 @@
 
 #include "sql/analyze/normal/normal_form.h"
 #include "sql/analyze/routine/routine_analyzer.h"
+#include "values/functions/extension.h"
 
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
@@ -148,6 +149,10 @@ Result<CreateTrigger> RoutineAnalyzer::create_trigger(const PgQuery__CreateTrigS
   Oid builtin = 0;
   for (const auto& [oid, name] : kBuiltinTriggerFunctions)
     if (r == routines.end() && name_of(function).name == name) builtin = oid;
+  if (const ObjectName named = name_of(function); r == routines.end() && !builtin)
+    for (const FunctionInfo* f :
+         functions_named(named.name, visible_to(context_, named.schema, named.name)))
+      if (find_trigger_function(f->oid) != nullptr) builtin = f->oid;
   if (r == routines.end() && !builtin)
     return a_.fail(sqlstate::kUndefinedFunction,
                    "function " + dotted(function) + "() does not exist");

@@ -85,7 +85,7 @@ class Authorizer {
     return {};
   }
 
-  // All extensions are trusted: CREATE on the database is enough.
+  // For a trusted extension, CREATE on the database is enough.
   Status operator()(const ChangeExtension& s) const {
     for (const std::string& name : s.names) {
       const ExtensionInfo* info = find_extension(name);
@@ -96,9 +96,12 @@ class Authorizer {
         if (installed && s.kind == ChangeExtension::Kind::kSetSchema)
           return create_in({"", s.schema, name});
       } else if (info != nullptr && !info->always_installed() && !installed &&
-                 !need(c_.database, privilege::kCreate).ok()) {
+                 (!info->trusted || !need(c_.database, privilege::kCreate).ok())) {
         return denied("permission denied to create extension \"" + name + "\"")
-            .with_hint("Must have CREATE privilege on current database to create this extension.");
+            .with_hint(
+                info->trusted
+                    ? "Must have CREATE privilege on current database to create this extension."
+                    : "Must be superuser to create this extension.");
       }
     }
     return {};

@@ -41,8 +41,15 @@ expect "$(run "$ours" again -c "$untrue")" "{}" "restored in Quorate"
   pg_dump -p "$ours" --create leaving | run "$pg_port" >/dev/null || fail "to PostgreSQL"
   expect "$(run "$pg_port" leaving -c "$untrue")" "{}" "restored in PostgreSQL"
 
+  # PostgreSQL reads what Quorate has encrypted, also a message of several parts.
+  for port in "$ours" "$pg_port"; do run "$port" leaving -c "CREATE EXTENSION pgcrypto" -c "CREATE TABLE sealed (size int, m bytea)"; done
+  run "$ours" leaving -c "COPY (SELECT size, pgp_sym_encrypt(repeat('é', size), 'key', options) FROM unnest('{0,99,5000,600000}'::int[]) size,
+      unnest(ARRAY['', 'cipher-algo=3des, disable-mdc=1, compress-algo=1', 'sess-key=1, cipher-algo=aes256, compress-algo=2, s2k-mode=0']) options) TO STDOUT" |
+    run "$pg_port" leaving -c "COPY sealed FROM STDIN"
+  expect "$(run "$pg_port" leaving -c "SELECT count(*) FROM sealed WHERE pgp_sym_decrypt(m, 'key') = repeat('é', size)")" 12 "decrypted by PostgreSQL"
+
   for port in "$ours" "$pg_port"; do run "$port" -c "CREATE ROLE app" -c "CREATE DATABASE arriving"; done
-  run "$ours" -c "SELECT format('CREATE EXTENSION %I;', name) FROM pg_available_extensions WHERE installed_version IS NULL" |
+  run "$ours" -c "SELECT format('CREATE EXTENSION IF NOT EXISTS %I CASCADE;', name) FROM pg_available_extensions WHERE installed_version IS NULL" |
     run "$pg_port" arriving -f - -c "GRANT ALL ON ALL FUNCTIONS IN SCHEMA public TO app" \
       -c "GRANT ALL ON ALL TABLES IN SCHEMA public TO app" || fail "the grants"
   out=$(pg_dump -p "$pg_port" arriving | grep -v '^SET client_min_messages' | run "$ours" arriving 2>&1) || fail "from PostgreSQL: $(tail -3 <<<"$out")"
@@ -52,4 +59,6 @@ expect "$(run "$ours" again -c "$untrue")" "{}" "restored in Quorate"
 sql 1 "CREATE EXTENSION citext" >/dev/null
 refused 1 "REVOKE ALL ON FUNCTION citextin FROM PUBLIC" 0A000 "built-in function"
 refused 1 "CREATE EXTENSION pg_trgm SCHEMA pg_catalog" 0A000 pg_catalog
+refused 1 "CREATE FUNCTION f(text) RETURNS text LANGUAGE c AS 'elsewhere', 'unaccent_dict'" 0A000 "LANGUAGE c"
+refused 1 "CREATE FUNCTION f(int) RETURNS text LANGUAGE c AS 'unaccent', 'unaccent_dict'" 0A000 "with these types"
 echo "extension dumps: passed"

@@ -18,6 +18,7 @@ from held_node import BLOCKED_MS_MAX, CANCELED, LATE_SECONDS_MAX, SLOWER, Node, 
 
 SETUP = """
 CREATE EXTENSION pgcrypto;
+CREATE EXTENSION ltree;
 CREATE TABLE t (id int PRIMARY KEY, v text);
 INSERT INTO t SELECT g, 'a' FROM generate_series(1, 200) g;
 CREATE FUNCTION slow(v text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS $$
@@ -41,6 +42,8 @@ ENDLESS = {
     "a pattern, on another thread": "SELECT regexp_count(repeat(v, 3000000), 'a*b|a') FROM t",
     "crypt() over rows": "UPDATE t SET v = crypt(v, gen_salt('bf', 12))",
     "crypt() at its highest cost": "SELECT crypt(v, gen_salt('bf', 14)) FROM t",
+    "keys from a password": "SELECT pgp_sym_encrypt(v, 'k', 's2k-count=65011712') FROM t, generate_series(1, 50)",
+    "an lquery": "SELECT (repeat('a.', 60000) || v)::ltree ~ (repeat('A@{0,}.', 60000) || 'b')::lquery FROM t",
     "the text search parser": "SELECT to_tsvector(repeat('<!--', 400000) || v) FROM t",
     "a headline": "SELECT ts_headline(repeat('x ', 99999) || v, 'x <-> y', 'MaxWords=99999') FROM t",
     "LIKE": "SELECT repeat('a', 900000) LIKE '%' || repeat('a_', 100000) || 'b'",

@@ -10,8 +10,8 @@ CREATE UNLOGGED TABLE cache (k text COLLATE "de-x-icu" PRIMARY KEY, v int UNIQUE
 ALTER TABLE cache CLUSTER ON cache_v_key;
 CREATE INDEX by_block ON cache USING brin (v);
 CREATE SEQUENCE invoice;
-CREATE EXTENSION ltree;
-CREATE TABLE tree (path ltree);
+CREATE EXTENSION seg;
+CREATE TABLE tree (height seg);
 CREATE FUNCTION sign_of(n int) RETURNS int BEGIN ATOMIC SELECT CASE WHEN n < 0 THEN -1 END; END;
 CREATE FUNCTION forget() RETURNS void LANGUAGE plpgsql AS $$
 BEGIN

@@ -14,7 +14,7 @@ import sys
 
 import psycopg2
 
-from edge_values import RANGES, VALUES
+from edge_values import EXTENSIONS, RANGES, VALUES
 
 # Their work grows with an argument, so they get small ones.
 GROWING = re.compile(r'"(repeat|[lr]pad|factorial|array_fill|polygon|generate_series)"')
@@ -26,6 +26,10 @@ LEFT_OUT = re.compile("|".join([
     r"""make_(date|timestamp)"(.*VALUES )?\('-""",  # PostgreSQL's errors show a year BC off by one
     r'"age".*infinity',  # PostgreSQL takes infinity for a date
     r'"make_interval".*[0-9]{9}',  # PostgreSQL wraps around
+    r'"(subpath|subarray|index|cube_coord_llur)".*[0-9]{9}|~> .*[0-9]{9}',  # likewise
+    r"^(?=.*cube).*NaN",  # see docs/sql/differences.md
+    r"^(?=.*ltree).*[^ -~]",  # letters depend on the locale
+    r"""levenshtein.*'(-[0-9]|[0-9]{5})""",  # likewise, or a cost is negative
     r'"int[24]_sum".*[0-9]{19}',  # likewise
     r'"width_bucket".*e308',  # likewise
     r""""width_bucket"\([^,]*, '-?[0-9]{20}""",  # see INSIDE_BOUNDS
@@ -47,7 +51,8 @@ RUN_TOGETHER = [("(-5,-5-5,5)", "box"), ("1,+2+3,4", "lseg"), ("1,2.5.5,4", "lin
 # Distances to an edge are computed in another way, so the last digits differ.
 ROUNDED = re.compile(r"(?=.*(<->|dist)).*(polygon|box)")
 # PostgreSQL reads tid and macaddr with C functions that also accept signs and missing digits.
-DAMAGED = re.compile(r"bit|inet|cidr|money|pg_lsn|(int|num).*range|point|box|circle|polygon|path|lseg|line|uuid|bool")
+DAMAGED = re.compile(r"bit|inet|cidr|money|pg_lsn|(int|num).*range|point|box|circle|polygon|path|lseg|line|uuid|bool"
+                     r"|ltree|lquery|ltxtquery|cube|query_int")
 
 # One row for each way to call something: a template with {} for each argument, and the arguments' types.
 CALLS = """
@@ -72,7 +77,8 @@ class Server:
         connection.autocommit = True
         self.cursor = connection.cursor()
         self.cursor.execute("SET TimeZone = 'UTC'; SET statement_timeout = '10s'")
-        self.cursor.execute("CREATE EXTENSION IF NOT EXISTS citext; CREATE EXTENSION IF NOT EXISTS hstore")
+        for extension in EXTENSIONS:
+            self.cursor.execute(f"CREATE EXTENSION IF NOT EXISTS {extension}")
         # The types of extensions have other OIDs on each server.
         self.types = dict(self.rows("SELECT oid, typname FROM pg_type"))
 
@@ -189,7 +195,7 @@ def main():
     for query in (f"SELECT {literal(text, name)}" for text, name in RUN_TOGETHER):
         same(query, postgres.answer(query), quorate.answer(query))
     for name in VALUES:
-        if args.pattern.search(name) and not name.startswith("_"):
+        if args.pattern.search(name) and not name.startswith("_") and name != "query_int":  # it has no binary form
             for expected, got in zip(postgres.stored(name), quorate.stored(name)):
                 same(f"a table of {name}", expected, got)
     calls = [c for c in common_calls(postgres, quorate) if args.pattern.search(c[0].format(*c[1]))]

@@ -2,9 +2,10 @@
 
 import sys
 
-from edge_values import VALUES
+from edge_values import EXTENSIONS, VALUES
 
-TYPES = {f'"{name}"': values for name, values in VALUES.items()} | {
+# query_int has no binary form.
+TYPES = {f'"{name}"': values for name, values in VALUES.items() if "query_int" not in name} | {
     "mood": ["low", "so so"],
     "mood[]": ['{low,"so so"}'],
     "positive": ["1"],
@@ -18,7 +19,8 @@ def literal(text: str) -> str:
 
 
 if sys.argv[1] == "create":
-    print("CREATE EXTENSION citext; CREATE EXTENSION hstore; CREATE TYPE mood AS ENUM ('low', 'so so');")
+    print(*(f"CREATE EXTENSION {name};" for name in EXTENSIONS))
+    print("CREATE TYPE mood AS ENUM ('low', 'so so');")
     print("CREATE DOMAIN positive int CHECK (VALUE > 0); CREATE TYPE pair AS (m mood, n int[]);")
     columns = ", ".join(f"c{n} {name}" for n, name in enumerate(TYPES))
     print(f"CREATE TABLE every_type (id int PRIMARY KEY, {columns})")

@@ -143,6 +143,7 @@ wait_sql 1
 says "$(log_of 1)" "--newest 3 is older than this release serves: cluster version 4 is used"
 expect_soon 2 "SELECT min(newest_version) FROM quorate.versions" 4
 soon_says "knows cluster versions only up to 4" admin 2 cluster version --finalize
+soon_says "needs cluster version 5" sql 2 "CREATE EXTENSION ltree"
 restart ""
 wait_sql 1
 expect_soon 2 "SELECT min(newest_version) FROM quorate.versions" 5

@@ -37,7 +37,8 @@ ExtensionInfo btree_gin_extension() {
           .comment = "support for indexing common datatypes in GIN",
           .first_oid = 14600,
           .last_oid = 14799,
-          .classes = btree_gin::kClasses};
+          .classes = btree_gin::kClasses,
+          .absent_functions = "gin_"};
 }
 
 }  // namespace quorate::sql

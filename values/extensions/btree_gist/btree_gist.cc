@@ -103,7 +103,8 @@ ExtensionInfo btree_gist_extension() {
           .last_oid = 14999,
           .functions = btree_gist::kFunctions,
           .operators = operators,
-          .classes = btree_gist::kClasses};
+          .classes = btree_gist::kClasses,
+          .absent_functions = "gbt"};
 }
 
 }  // namespace quorate::sql

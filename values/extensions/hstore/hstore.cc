@@ -266,7 +266,8 @@ ExtensionInfo hstore_extension() {
           .types = hstore::kTypes,
           .functions = hstore::kFunctions,
           .operators = hstore::kOperators,
-          .classes = hstore::operator_classes()};
+          .classes = hstore::operator_classes(),
+          .absent_functions = "ghstore_ gin_ hstore_"};
 }
 
 }  // namespace quorate::sql

@@ -23,7 +23,8 @@ ExtensionInfo pg_stat_statements_extension() {
           .comment = "track planning and execution statistics of all SQL statements executed",
           .first_oid = 13791,
           .last_oid = 13791,
-          .functions = kStatStatements};
+          .functions = kStatStatements,
+          .absent_functions = "pg_stat_statements"};
 }
 
 }  // namespace quorate::sql

@@ -120,7 +120,8 @@ ExtensionInfo pg_trgm_extension() {
           .last_oid = 14599,
           .functions = pg_trgm::kFunctions,
           .operators = pg_trgm::kOperators,
-          .classes = pg_trgm::kClasses};
+          .classes = pg_trgm::kClasses,
+          .absent_functions = "gin_ gtrgm_"};
 }
 
 }  // namespace quorate::sql

@@ -1,12 +1,15 @@
-// pgcrypto: digests, password hashes and random bytes.
+// pgcrypto: digests, password hashes, random bytes and encryption.
 #include <crypt.h>
 
 #include "base/work_meter.h"
 #include "values/extensions/available.h"
+#include "values/extensions/pgcrypto/encryption.h"
 #include "values/functions/library/crypto.h"
 #include "values/types/scan.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
+namespace pgcrypto {
 namespace {
 
 using Args = std::span<const Datum>;
@@ -65,8 +68,37 @@ Result<Datum> hash_password(EvalContext&, Args a) {
   });
 }
 
+Result<Datum> encipher(EvalContext&, Args a) {
+  return raw_cipher(a, a.size() == 4 ? "encrypt_iv" : "encrypt");
+}
+
+Result<Datum> decipher(EvalContext&, Args a) {
+  return raw_cipher(a, a.size() == 4 ? "decrypt_iv" : "decrypt");
+}
+
+constexpr bool kByPassword = false, kByKey = true, kOfBytes = false, kOfText = true;
+
+template <bool kWithKey, bool kText>
+Result<Datum> seal(EvalContext& ctx, Args a) {
+  return pgp_encrypt(ctx, a, {kWithKey, kText});
+}
+
+template <bool kWithKey, bool kText>
+Result<Datum> unseal(EvalContext& ctx, Args a) {
+  return pgp_decrypt(ctx, a, {kWithKey, kText});
+}
+
+template <bool kWithKey>
+Result<Datum> unseal_utf8(EvalContext& ctx, Args a) {
+  ASSIGN_OR_RETURN(Datum text, pgp_decrypt(ctx, a, {kWithKey, kOfText}));
+  RETURN_IF_ERROR(check_utf8(text.as_bytes()));
+  return text;
+}
+
+constexpr OutColumn kHeaderColumns[] = {{"key", oid::kText}, {"value", oid::kText}};
+
 // clang-format off
-constexpr FunctionInfo kPgcrypto[] = {
+constexpr FunctionInfo kFunctions[] = {
     {13700, "digest", 17, {25, 25}, Volatility::kImmutable, true, named_digest},
     {13701, "digest", 17, {17, 25}, Volatility::kImmutable, true, named_digest},
     {13702, "hmac", 17, {25, 25, 25}, Volatility::kImmutable, true, named_digest},
@@ -76,10 +108,38 @@ constexpr FunctionInfo kPgcrypto[] = {
     {13706, "gen_salt", 25, {25, 23}, Volatility::kVolatile, true, gen_salt},
     {13707, "gen_random_bytes", 17, {23}, Volatility::kVolatile, true, gen_random_bytes},
     {13708, "gen_random_uuid", 2950, {}, Volatility::kVolatile, true, uuid_by_chance},
+    {13709, "encrypt", 17, {17, 17, 25}, Volatility::kImmutable, true, encipher},
+    {13710, "decrypt", 17, {17, 17, 25}, Volatility::kImmutable, true, decipher},
+    {13711, "encrypt_iv", 17, {17, 17, 17, 25}, Volatility::kImmutable, true, encipher},
+    {13712, "decrypt_iv", 17, {17, 17, 17, 25}, Volatility::kImmutable, true, decipher},
+    {13713, "pgp_sym_encrypt", 17, {25, 25}, Volatility::kVolatile, true, seal<kByPassword, kOfText>},
+    {13714, "pgp_sym_encrypt", 17, {25, 25, 25}, Volatility::kVolatile, true, seal<kByPassword, kOfText>},
+    {13715, "pgp_sym_encrypt_bytea", 17, {17, 25}, Volatility::kVolatile, true, seal<kByPassword, kOfBytes>},
+    {13716, "pgp_sym_encrypt_bytea", 17, {17, 25, 25}, Volatility::kVolatile, true, seal<kByPassword, kOfBytes>},
+    {13717, "pgp_sym_decrypt", 25, {17, 25}, Volatility::kImmutable, true, unseal_utf8<kByPassword>},
+    {13718, "pgp_sym_decrypt", 25, {17, 25, 25}, Volatility::kImmutable, true, unseal_utf8<kByPassword>},
+    {13719, "pgp_sym_decrypt_bytea", 17, {17, 25}, Volatility::kImmutable, true, unseal<kByPassword, kOfBytes>},
+    {13720, "pgp_sym_decrypt_bytea", 17, {17, 25, 25}, Volatility::kImmutable, true, unseal<kByPassword, kOfBytes>},
+    {13721, "pgp_pub_encrypt", 17, {25, 17}, Volatility::kVolatile, true, seal<kByKey, kOfText>},
+    {13722, "pgp_pub_encrypt", 17, {25, 17, 25}, Volatility::kVolatile, true, seal<kByKey, kOfText>},
+    {13723, "pgp_pub_encrypt_bytea", 17, {17, 17}, Volatility::kVolatile, true, seal<kByKey, kOfBytes>},
+    {13724, "pgp_pub_encrypt_bytea", 17, {17, 17, 25}, Volatility::kVolatile, true, seal<kByKey, kOfBytes>},
+    {13725, "pgp_pub_decrypt", 25, {17, 17}, Volatility::kImmutable, true, unseal_utf8<kByKey>},
+    {13726, "pgp_pub_decrypt", 25, {17, 17, 25}, Volatility::kImmutable, true, unseal_utf8<kByKey>},
+    {13727, "pgp_pub_decrypt", 25, {17, 17, 25, 25}, Volatility::kImmutable, true, unseal_utf8<kByKey>},
+    {13728, "pgp_pub_decrypt_bytea", 17, {17, 17}, Volatility::kImmutable, true, unseal<kByKey, kOfBytes>},
+    {13729, "pgp_pub_decrypt_bytea", 17, {17, 17, 25}, Volatility::kImmutable, true, unseal<kByKey, kOfBytes>},
+    {13730, "pgp_pub_decrypt_bytea", 17, {17, 17, 25, 25}, Volatility::kImmutable, true, unseal<kByKey, kOfBytes>},
+    {13731, "pgp_key_id", 25, {17}, Volatility::kImmutable, true, pgp_key_id},
+    {13732, "armor", 25, {17}, Volatility::kImmutable, true, armor},
+    {13733, "armor", 25, {17, 1009, 1009}, Volatility::kImmutable, true, armor},
+    {13734, "dearmor", 17, {25}, Volatility::kImmutable, true, dearmor},
+    {13735, "pgp_armor_headers", 2249, {25}, Volatility::kImmutable, true, nullptr, armor_headers, 0, false, 0, kHeaderColumns},
 };
 // clang-format on
 
 }  // namespace
+}  // namespace pgcrypto
 
 ExtensionInfo pgcrypto_extension() {
   return {.name = "pgcrypto",
@@ -87,7 +147,7 @@ ExtensionInfo pgcrypto_extension() {
           .comment = "cryptographic functions",
           .first_oid = 13700,
           .last_oid = 13749,
-          .functions = kPgcrypto};
+          .functions = pgcrypto::kFunctions};
 }
 
 }  // namespace quorate::sql

@@ -28,6 +28,8 @@ constexpr FunctionInfo kFunctions[] = {
     // clang-format on
 };
 
+constexpr LibrarySymbol kSymbols[] = {{"unaccent_dict", 14400}, {"unaccent_dict", 14401}};
+
 constexpr OtherMember kOthers[] = {{3600, kDictionary, "text search dictionary", "unaccent"},
                                    {3764, kTemplate, "text search template", "unaccent"}};
 
@@ -41,7 +43,9 @@ ExtensionInfo unaccent_extension() {
           .first_oid = 14400,
           .last_oid = 14449,
           .functions = unaccent::kFunctions,
-          .others = unaccent::kOthers};
+          .others = unaccent::kOthers,
+          .symbols = unaccent::kSymbols,
+          .absent_functions = "unaccent_"};
 }
 
 }  // namespace quorate::sql

@@ -40,7 +40,7 @@ inline const IndexMethodInfo& method_info(IndexMethod m) {
 }
 
 // Which options a class takes. They size structures of PostgreSQL, and are only shown.
-enum class ClassOptions : uint8_t { kNone, kSignature, kBloom, kManyRanges };
+enum class ClassOptions : uint8_t { kNone, kSignature, kBloom, kManyRanges, kRangeCount };
 
 // With neither `terms` nor `keyed`, it has extents (sql/catalog/extents.h) or is refused.
 struct IndexClass {

@@ -26,6 +26,12 @@ TEST(IndexTerms, are_frozen) {
   EXPECT_EQ(terms_in_second_column(10075, "!a"), (Terms{0x417a183da74626b}));
   EXPECT_EQ(terms_in_second_column(14550, "A"), (Terms{0x4bc785bb551e60db, 0x4b5c383b54c2ffb6}));
   EXPECT_EQ(terms_in_second_column(14370, "k=>v"), (Terms{0x4179e83da745d52, 0x4b8546bbe607ebd5}));
+  EXPECT_EQ(terms_in_second_column(15252, "A"), (Terms{0x6823ca0c336c66a3, 0x68924e0c33ca5a3a,
+                                                       0x6822580c336b6381, 0x8504000000000000}));
+  EXPECT_EQ(terms_in_second_column(15432, "1"), (Terms{0x84dff80000000001}));
+  EXPECT_EQ(terms_in_second_column(15432, "(-1,0,0),(1,0,0)"), (Terms{0x85c0000000000000}));
+  EXPECT_EQ(terms_in_second_column(15432, "(0,0,1)"), (Terms{0x85f0400000000001}));
+  EXPECT_EQ(terms_in_second_column(15634, "{7}"), (Terms{0x6c06b5d753ee3e9c}));
 }
 
 TEST(IndexTerms, a_query_beyond_its_limits_is_weaker) {

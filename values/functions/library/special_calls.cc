@@ -142,12 +142,12 @@ std::vector<BuiltinParameter> builtin_parameters(std::string_view function) {
 
 bool is_unsupported_function(std::string_view name) {
   static const RE2 names(
-      "(pg|pgp|txid|lo|brin|gin|binary_upgrade)_.*|lo(read|write)|"
+      "(pg|txid|lo|brin|gin|binary_upgrade)_.*|lo(read|write)|"
       "xml.*|xpath(_exists)?|"
       "(table|query|cursor|schema|database)_to_xml.*|"
       "hash(int|float|oid|char|bpchar|name|enum|_array|_numeric|_record).*|bt.*cmp|"
       "(float[48]|int[248]|interval)_(accum|avg|combine|regr|sum|var|stddev).*|"
-      "to_ascii|mxid_age|(en|de)crypt(_iv)?|(de)?armor");
+      "to_ascii|mxid_age");
   return !is_function_name(name) && RE2::FullMatch(std::string(name), names);
 }
 

@@ -46,6 +46,9 @@ const TypeOps* find_type_ops(Oid type) {
 }
 
 Oid compared_as(Oid type) {
+  if (const ExtensionType* own = find_extension_type(type); own != nullptr && own->classes.empty())
+    for (const CastInfo& c : own->casts)
+      if (c.source == type && c.method == 'b') return c.target;
   const TypeOps* ops = find_type_ops(type);
   if (ops == &kRangeOps) return oid::kAnyRange;
   if (ops == &kMultirangeOps) return oid::kAnyMultirange;

@@ -43,7 +43,8 @@ struct TypeOps {
 // nullptr for a type that has no row.
 const TypeOps* find_type_ops(Oid type);
 Result<Datum> receive_whole(const TypeOps& ops, Type type, BytesView data, const IoContext& io);
-// The type whose operators compare this one: inet for cidr, anyrange for a range.
+// The type whose operators compare this one: inet for cidr, anyrange for a range. An
+// extension's type without an operator class compares as the type that it is held like.
 Oid compared_as(Oid type);
 // What separates the elements in the text of an array.
 inline char array_delimiter(Oid element) { return stored_as(element) == oid::kBox ? ';' : ','; }
