@@ -1,6 +1,7 @@
 #include "backup/restore/restore.h"
 
 #include "backup/format/reader.h"
+#include "backup/restore/left_out_keys.h"
 #include "backup/restore/partial_restore.h"
 #include "backup/restore/renumbered_descriptors.h"
 #include "backup/restore/restore_copy.h"
@@ -169,6 +170,9 @@ class RestoreRun {
     for (const ObjectRef& layer : source_->image.layers) outcome.bytes += layer.totals.stored_bytes;
     for (const Log& log : source_->image.logs) outcome.bytes += log.root.totals.stored_bytes;
     CO_ASSIGN_OR_RETURN(outcome.notices, co_await publish_catalog(txn));
+    if (plan())
+      report_left_out_keys(saved_.data, *plan(), context_.client.active(sql::kRestoredForeignKeys),
+                           &outcome);
     result_ = encode(outcome);
     sql::JobPiece piece{Bytes(kPublishedPiece), result_};
     co_return co_await sql::put_job_piece(txn, run_.claim, std::move(piece));

@@ -58,26 +58,21 @@ sql::TableDescriptor restored_part(const sql::CatalogData& saved, const RestoreP
   const auto tell = [&](std::string text) {
     if (notices != nullptr) notices->push_back(std::move(text));
   };
-  const auto untie = [&](auto* parts, std::string_view noun) {
-    std::erase_if(*parts, [&](const auto& part) {
-      if (!is_left_out(part.referenced_table)) return false;
-      if (part.parent == 0)
-        tell(fmt::format("{} \"{}\" of table \"{}\" is left out, because {} is not restored", noun,
-                         part.name, table.name, heading_of(saved, part.referenced_table).text()));
-      return true;
-    });
-  };
   if (plan.selection.bare) make_bare(&table);
   if (is_left_out(table.partition_of)) {
     make_independent(&table);
     tell("partition \"" + table.name + "\" is restored as a table of its own");
   }
-  untie(&table.foreign_keys, "foreign key");
-  untie(&table.triggers, "trigger");
-  for (const Oid other : table.referenced_by)
-    if (const sql::TablePtr t = saved.table(other); t && is_left_out(other) && t->partition_of == 0)
-      tell(fmt::format("table \"{}\" gets no foreign key to the restored table \"{}\"", t->name,
-                       table.name));
+  // See left_out_keys.h.
+  std::erase_if(table.foreign_keys, [&](const auto& k) { return is_left_out(k.referenced_table); });
+  std::erase_if(table.triggers, [&](const sql::TriggerDescriptor& trigger) {
+    if (!is_left_out(trigger.referenced_table)) return false;
+    if (trigger.parent == 0)
+      tell(fmt::format("trigger \"{}\" of table \"{}\" is left out, because {} is not restored",
+                       trigger.name, table.name,
+                       heading_of(saved, trigger.referenced_table).text()));
+    return true;
+  });
   std::erase_if(table.publications, [&](const auto& e) { return is_left_out(e.publication); });
   std::erase_if(table.referenced_by, is_left_out);
   std::erase_if(table.partitions, is_left_out);

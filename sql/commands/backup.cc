@@ -2,6 +2,7 @@
 #include "sql/commands/await_job.h"
 #include "sql/commands/dispatch.h"
 #include "sql/commands/handlers.h"
+#include "sql/commands/schema_change.h"
 #include "sql/context/backups.h"
 #include "sql/context/past.h"
 #include "values/functions/registry.h"
@@ -199,6 +200,21 @@ Result<Task<Result<uint64_t>>> start_backup_job(SessionContext& session, const B
   return backups.start_backup(std::move(request), session.cancel);
 }
 
+// In a transaction of its own, which validates the key.
+Task<Status> add_left_out_key(CommandContext call, const LeftOutKey* key) {
+  SessionContext& session = call.session;
+  CO_RETURN_IF_ERROR(co_await session.versions.need_catalog());
+  const auto statement = std::make_shared<CachedStatement>(*call.statement);
+  CO_ASSIGN_OR_RETURN(statement->parsed, parse_one(key->statement, nullptr));
+  call.statement = statement;
+  AnalyzeContext context = session.preparer.analyze_context();
+  CO_ASSIGN_OR_RETURN(Statement bound, analyze_statement(statement->parsed, context));
+  Ddl* const d = &std::get<Ddl>(bound.body);
+  DdlContext c = session.ddl_context();
+  follow_catalog(call, &c, d);
+  co_return co_await ddl_alone(call, d, &c);
+}
+
 }  // namespace
 
 Task<Status> run_backup_job(CommandContext call, const BackupStatement* s) {
@@ -213,6 +229,12 @@ Task<Status> run_backup_job(CommandContext call, const BackupStatement* s) {
     // Another node may have finished it. The restore stands, whatever comes of this.
     if (s->verb == BackupVerb::kRestore)
       (void)co_await session.node.catalog.catch_up(session.cancel);
+  }
+  for (const LeftOutKey& key : outcome.keys) {
+    const Status added = co_await add_left_out_key(call, &key);
+    if (added.ok()) continue;
+    outcome.notices.push_back(fmt::format("could not add {}: {}", key.subject, added.message()));
+    outcome.notices.push_back(key.notice());
   }
   CO_RETURN_IF_ERROR(tell_backup_row(call, backup_job_row(*s, id, outcome), outcome.notices));
   co_return co_await call.finish();

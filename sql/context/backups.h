@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/feature.h"
 #include "base/status.h"
 #include "base/timestamp.h"
 #include "runtime/cancel.h"
@@ -89,6 +90,19 @@ struct ListedBackup {
   bool encrypted = false;
 };
 
+inline constexpr Feature kRestoredForeignKeys{Version::kFourthRelease, "restoring a foreign key"};
+
+// A foreign key between a restored table and one that is not restored.
+struct LeftOutKey {
+  std::string subject;    // foreign key "a" of table "b"
+  std::string statement;  // that adds it
+  std::string notice() const { return subject + " is left out. To add it, run: " + statement; }
+  template <class A>
+  void serialize(A& a) {
+    a(subject, statement);
+  }
+};
+
 // The result of a job, which end_job() and answer_job() store. Its encoding is on disk and frozen.
 // A check that finds damage has no outcome: it fails with XX001 and names the damaged objects.
 struct BackupOutcome {
@@ -99,9 +113,11 @@ struct BackupOutcome {
   uint64_t objects = 0;              // of CHECK BACKUP
   uint64_t bytes = 0;                // written to the destination, or read from it
   std::vector<std::string> notices;  // for the client that waits
+  std::vector<LeftOutKey> keys;      // for its session to add. With these the format is 2
   template <class A>
   void serialize(A& a) {
     a(format, kind, as_of, rows, objects, bytes, notices);
+    if (format >= 2) a(keys);
   }
 };
 

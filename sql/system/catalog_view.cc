@@ -261,10 +261,15 @@ std::string check_definition(const CatalogView& view, const TableDescriptor& tab
 
 std::string foreign_key_definition(const CatalogView& view, const TableDescriptor& table,
                                    const ForeignKeyDescriptor& key) {
+  const std::optional<Relation> target = view.relation(key.referenced_table);
+  if (!target || !target->table) return foreign_key_definition(table, key, nullptr, "");
+  return foreign_key_definition(table, key, &*target->table, view.display_name(*target));
+}
+
+std::string foreign_key_definition(const TableDescriptor& table, const ForeignKeyDescriptor& key,
+                                   const TableDescriptor* target, const std::string& target_name) {
   std::string out = "FOREIGN KEY " + column_list(table, key.columns) + " REFERENCES ";
-  std::optional<Relation> target = view.relation(key.referenced_table);
-  if (target && target->table)
-    out += view.display_name(*target) + column_list(*target->table, key.referenced_columns);
+  if (target != nullptr) out += target_name + column_list(*target, key.referenced_columns);
   if (key.match_full) out += " MATCH FULL";
   if (auto words = action_words(key.on_update); !words.empty())
     out.append(" ON UPDATE ").append(words);

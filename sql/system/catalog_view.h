@@ -93,5 +93,7 @@ std::string check_definition(const CatalogView& view, const TableDescriptor& tab
                              const CheckDescriptor& check, Style style);
 std::string foreign_key_definition(const CatalogView& view, const TableDescriptor& table,
                                    const ForeignKeyDescriptor& key);
+std::string foreign_key_definition(const TableDescriptor& table, const ForeignKeyDescriptor& key,
+                                   const TableDescriptor* target, const std::string& target_name);
 
 }  // namespace quorate::sql::system

@@ -122,10 +122,17 @@ run original -c 'CREATE OR REPLACE FUNCTION n.step(int) RETURNS int IMMUTABLE RE
   fail "an index that another function would have computed"
 run original -c 'CREATE OR REPLACE FUNCTION n.step(int) RETURNS int IMMUTABLE RETURN $1 + 1' || fail "the old body"
 expect "$(run original -c "RESTORE TABLE n.woven, stock, n.parted_high FROM 'file://second' INTO SCHEMA back" 2>&1 >/dev/null)" \
-  'NOTICE:  foreign key "stock_shop_fkey" of table "stock" is left out, because table "shop" is not restored
-NOTICE:  foreign key "woven_p_fkey" of table "woven" is left out, because table "keyed" is not restored
-NOTICE:  trigger "tied" of table "woven" is left out, because table "keyed" is not restored
-NOTICE:  partition "parted_high" is restored as a table of its own' "the notices of RESTORE TABLE"
+  'NOTICE:  trigger "tied" of table "woven" is left out, because table "keyed" is not restored
+NOTICE:  partition "parted_high" is restored as a table of its own
+NOTICE:  foreign key "stock_shop_fkey" of table "stock" is left out. To add it, run: ALTER TABLE back.stock ADD CONSTRAINT stock_shop_fkey FOREIGN KEY (shop) REFERENCES public.shop(name)
+NOTICE:  foreign key "woven_p_fkey" of table "woven" is left out. To add it, run: ALTER TABLE back.woven ADD CONSTRAINT woven_p_fkey FOREIGN KEY (p) REFERENCES n.keyed(p)' \
+  "the notices of RESTORE TABLE"
+keys_of_stock="SELECT count(*) FROM pg_constraint WHERE conrelid = 'stock'::regclass AND contype = 'f' AND convalidated"
+run original -c 'DROP TABLE stock CASCADE' -c "RESTORE TABLE stock FROM 'file://second'" >/dev/null 2>&1
+expect "$(run original -c "$keys_of_stock")" 1 "a foreign key to a live table"
+[[ $(run original -c 'DROP TABLE stock' -c 'TRUNCATE shop CASCADE' -c "RESTORE TABLE stock FROM 'file://second'" 2>&1) == \
+  *'could not add foreign key "stock_shop_fkey"'*'violates'*'ALTER TABLE public.stock ADD'* ]] || fail "a key that does not hold"
+expect "$(run original -c "$keys_of_stock")" 0 "a foreign key that does not hold"
 expect "$(run original -c 'SELECT count(*) FROM back.woven NATURAL JOIN n.woven')" 30 "rows of live types"
 [[ $(run duplicate -c 'ALTER TABLE n.plain DROP CONSTRAINT plain_key CASCADE' \
   -c "RESTORE TABLE original.n.grouped FROM 'file://second'" 2>&1) == *'needs table "plain"'* ]] || fail "a view without its key"
