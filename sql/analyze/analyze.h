@@ -91,6 +91,9 @@ Result<ExprPtr> bind_table_expression(std::string_view sql, TablePtr table,
 // Which columns of a view can be assigned to; nullopt if the view is not updatable at all.
 std::optional<std::vector<bool>> updatable_columns(const TablePtr& view, AnalyzeContext& context);
 
+// The analyzed query of a view or a materialized view.
+Result<std::unique_ptr<Query>> analyze_view_query(const TablePtr& view, AnalyzeContext& context);
+
 // The schema and the table of a name, or nullptr; what to_regclass and DDL go by.
 TablePtr find_table(const AnalyzeContext& context, std::string_view schema, std::string_view name);
 SequencePtr find_sequence(const AnalyzeContext& context, std::string_view schema,

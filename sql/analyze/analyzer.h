@@ -146,7 +146,8 @@ enum class Place : uint8_t {
   kTriggerWhen,
   kPolicy,
   kAggregateArgument,
-  kFilter
+  kFilter,
+  kOnlyInsertedRow  // VALUES of an INSERT that has a single row
 };
 
 // An updatable view, reduced to the table below it. Expressions have that table as relation 0.

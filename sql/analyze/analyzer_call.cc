@@ -32,6 +32,7 @@ const char* place_name(Place p) {
       return "functions in FROM";
     case Place::kValues:
     case Place::kInsert:
+    case Place::kOnlyInsertedRow:
       return "VALUES";
     case Place::kUpdate:
       return "UPDATE";
@@ -74,7 +75,7 @@ const char* place_name(Place p) {
 
 bool srf_allowed(Place p) {
   return p == Place::kSelect || p == Place::kOrderBy || p == Place::kGroupBy ||
-         p == Place::kDistinctOn || p == Place::kFromFunction;
+         p == Place::kDistinctOn || p == Place::kFromFunction || p == Place::kOnlyInsertedRow;
 }
 
 ExprPtr make_array(std::vector<ExprPtr> elements, Oid array) {
@@ -275,6 +276,14 @@ Status Analyzer::place_aggregate(Expr* call) {
 Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
   // JDBC passes a parameter of type void for each result. They are not arguments.
   const auto is_void = [this](const Node* n) {
+    if (n->node_case == PG_QUERY__NODE__NODE_TYPE_CAST) {
+      const PgQuery__TypeName& type = *n->type_cast->type_name;
+      // The cast gives an open parameter its type.
+      if (n->type_cast->arg->node_case != PG_QUERY__NODE__NODE_PARAM_REF ||
+          string_of(type.names[type.n_names - 1]) != "void" || !expr(n).ok())
+        return false;
+      n = n->type_cast->arg;
+    }
     if (n->node_case != PG_QUERY__NODE__NODE_PARAM_REF) return false;
     const size_t index = static_cast<size_t>(n->param_ref->number) - 1;
     return index < context_.params.size() && context_.params[index].oid == oid::kVoid;

@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/function_body.h"
 #include "sql/analyze/stored_expr.h"
 #include "values/types/btree_classes.h"
 
@@ -80,6 +81,7 @@ Result<std::vector<uint32_t>> Analyzer::arbiters(const PgQuery__OnConflictClause
     if (e.expr != nullptr) {
       ASSIGN_OR_RETURN(keys[i], expr_in(e.expr, Place::kIndexExpression));
       RETURN_IF_ERROR(settle_collations(q, keys[i].get()));
+      mark_immutable_calls(*keys[i], context_.catalog);
       continue;
     }
     const Result<uint32_t> column = target_column(e.name, infer.location);
@@ -92,6 +94,7 @@ Result<std::vector<uint32_t>> Analyzer::arbiters(const PgQuery__OnConflictClause
   if (infer.where_clause != nullptr) {
     ASSIGN_OR_RETURN(where, expr_in(infer.where_clause, Place::kIndexPredicate));
     RETURN_IF_ERROR(settle_collations(q, where.get()));
+    mark_immutable_calls(*where, context_.catalog);
   }
   const ExprMatcher matcher(q.target);
   std::vector<uint32_t> out;

@@ -307,7 +307,7 @@ Status Analyzer::insert_values(const PgQuery__SelectStmt& s,
   r.kind = Relation::Kind::kValues;
   {
     ScopeGuard scope(*this, source.get());
-    scope->place = Place::kValues;
+    scope->place = rows.size() == 1 ? Place::kOnlyInsertedRow : Place::kValues;
     r.values.reserve(s.n_values_lists);
     for (auto& row : rows) {
       auto& out = r.values.emplace_back();
@@ -337,6 +337,14 @@ Status Analyzer::insert_values(const PgQuery__SelectStmt& s,
         ASSIGN_OR_RETURN(e, assign(std::move(e), inserted_type(inserting, k), c.name));
         out.push_back(std::move(e));
       }
+    }
+    if (source->has_set_returning) {
+      // The row is the select list of a query without FROM.
+      source->command = Command::kSelect;
+      for (size_t k = 0; k < width; ++k)
+        source->targets.push_back({std::move(r.values[0][k]), table->columns[columns[k]].name});
+      q.source = std::move(source);
+      return {};
     }
     for (size_t k = 0; k < width; ++k)
       r.columns.push_back({table->columns[columns[k]].name, inserted_type(inserting, k)});

@@ -27,7 +27,7 @@ bool has_comparison(ComparisonKind kind, Oid type, std::set<Oid>* seen) {
       return has_comparison(kind, field.type.oid, seen);
     });
   }
-  return type == oid::kUnknown || type == oid::kRecord ||
+  return type == oid::kUnknown || type == oid::kRecord || type == oid::kPgNodeTree ||
          comparison_operator(kind, type) != nullptr;
 }
 
@@ -194,7 +194,14 @@ Status Analyzer::distinct_clause(Node* const* nodes, size_t n) {
   while (leading < q.order_by.size() &&
          std::find(on.begin(), on.end(), q.order_by[leading].target) != on.end())
     ++leading;
-  if (leading == q.order_by.size()) return {};
+  if (leading == q.order_by.size()) {
+    // SQL promises no order, but PostgreSQL always sorts here, and programs rely on that.
+    for (uint32_t target : on)
+      if (std::ranges::count(q.order_by, target, &SortItem::target) == 0 &&
+          check_sortable(q.targets[target].expr->type, true, -1).ok())
+        q.order_by.push_back({target, false, false});
+    return {};
+  }
   for (uint32_t target : on) {
     bool sorted = false;
     for (size_t i = 0; i < leading; ++i) sorted |= q.order_by[i].target == target;

@@ -59,8 +59,10 @@ Result<ExprPtr> Analyzer::field_as_call(Node* name, const Expr& argument, int32_
   if (routine || new_view_ != nullptr || bound_names() != nullptr) return routine;
   const std::string text = string_of(name);
   const Oid types[] = {argument.type.oid};
-  const Result<ResolvedFunction> function =
-      resolve_function(text, types, false, registry("", location).visible(text));
+  const Visibility visible = registry("", location).visible(text);
+  if (resolve_aggregate(text, types, false, visible).ok())
+    return aggregate_call(f, text, std::move(args));
+  const Result<ResolvedFunction> function = resolve_function(text, types, false, visible);
   // A missing column "name" or "text" must not become a cast of the row.
   if (!function.ok() || (function->is_cast && is_row_type(argument.type.oid))) return ExprPtr();
   return call(text, std::move(args), location);

@@ -180,6 +180,13 @@ Oid called_routine(const Expr& e) {
   return static_cast<Oid>(e.args.back()->value.as_int());
 }
 
+const FunctionInfo* as_immutable_routine(const FunctionInfo& function) {
+  return &*std::ranges::find_if(kAnyRoutine, [&](const FunctionInfo& f) {
+    return f.volatility == Volatility::kImmutable && f.strict == function.strict &&
+           f.fn == function.fn;
+  });
+}
+
 Oid variadic_element(Oid array) {
   return array == oid::kAnyArray             ? oid::kAnyElement
          : array == oid::kAnyCompatibleArray ? oid::kAnyCompatible

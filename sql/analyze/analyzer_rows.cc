@@ -257,7 +257,8 @@ Result<std::vector<Analyzer::ValuesItem>> Analyzer::values_items(Node* const* no
 
 Result<ExprPtr> Analyzer::values_expr(ValuesItem& item) {
   if (item.column) return std::move(item.column);
-  return expr_in(item.node, Place::kValues);
+  return expr_in(item.node,
+                 scope_->place == Place::kOnlyInsertedRow ? scope_->place : Place::kValues);
 }
 
 Result<ExprPtr> Analyzer::coerce_row(ExprPtr row, Oid target, CastContext how) {

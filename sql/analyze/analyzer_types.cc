@@ -208,6 +208,12 @@ Result<ExprPtr> Analyzer::coerce(ExprPtr e, Type target, CastContext how) {
 Result<ExprPtr> Analyzer::explicit_cast(ExprPtr e, Type target, int32_t location) {
   Type source = e->type;
   int32_t begin = e->location;
+  // Null is the only value that this pseudo-type has by itself.
+  if (target.oid == oid::kAnyArray && is_unknown(*e) && e->kind == ExprKind::kConst &&
+      e->value.is_null() && !stored_ && bound_names() == nullptr) {
+    e->type = target;
+    return e;
+  }
   Result<ExprPtr> cast = coerce(std::move(e), target, CastContext::kExplicit);
   if (!cast.ok()) return at(cast.status(), location);
   ExprPtr out = std::move(*cast);

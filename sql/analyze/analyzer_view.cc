@@ -79,6 +79,14 @@ Result<std::unique_ptr<Query>> Analyzer::view_query(const TablePtr& view) {
   return coerce_columns(std::move(*q), declared, was_text);
 }
 
+Result<std::unique_ptr<Query>> analyze_view_query(const TablePtr& view, AnalyzeContext& context) {
+  Analyzer a(ParsedStatement(), context);
+  if (view->view) return a.view_query(view);
+  auto as_view = std::make_shared<TableDescriptor>(*view);
+  as_view->view = std::exchange(as_view->materialized, std::nullopt);
+  return a.view_query(as_view);
+}
+
 Result<std::unique_ptr<FromNode>> Analyzer::view_source(const PgQuery__RangeVar& v,
                                                         std::vector<ScopeItem>* items) {
   const auto& sources = bound_names()->sources;

@@ -35,6 +35,8 @@ class Variables {
 // A call of a routine is a kCall or kSetReturning of a function that stands for all routines. Its
 // last argument is the routine's oid; so a plan holds nothing of the routine. 0 for other nodes.
 Oid called_routine(const Expr& e);
+// The function that stands for routines like those of `function`, but immutable.
+const FunctionInfo* as_immutable_routine(const FunctionInfo& function);
 // Expr::index of that argument.
 inline constexpr uint32_t kPlainRoutine = 1, kVariadicRoutine = 2;
 inline constexpr size_t kRoutineArgumentsMax = 100;

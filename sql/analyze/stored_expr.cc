@@ -3,30 +3,13 @@
 #include <algorithm>
 
 #include "base/stack.h"
-#include "sql/analyze/analyze.h"
+#include "sql/analyze/function_body.h"
 #include "values/functions/quote.h"
 
 namespace quorate::sql {
 namespace {
 
 bool is_plain_text(Oid type) { return type == oid::kText || type == oid::kVarchar; }
-
-bool is_immutable_cast(Oid from, Oid to) {
-  from = stored_as(from);
-  to = stored_as(to);
-  if (from == to) return true;
-  if (type_info(from).is_array() && type_info(to).is_array())
-    return is_immutable_cast(element_type(from), element_type(to));
-  if (from == oid::kTimestamptz || to == oid::kTimestamptz || to == oid::kTimetz) return false;
-  const auto is_string = [](Oid t) { return type_info(t).category == 'S'; };
-  if (is_string(from) == is_string(to)) return true;
-  // The text of these types depends on settings, the clock or the catalog.
-  const Oid other = is_string(from) ? to : from;
-  if (type_info(other).category == 'R') return false;
-  return other != oid::kDate && other != oid::kTimestamp && other != oid::kInterval &&
-         other != oid::kRecord && !is_user_type(other) && to != oid::kTime &&
-         !type_info(other).is_array() && !type_info(other).name.starts_with("reg");
-}
 
 // Without casts between varchar and text, or arrays of them, which change nothing.
 const Expr& without_relabeling(const Expr& e) {
@@ -74,12 +57,30 @@ Result<ExprPtr> bind_stored(std::string_view sql, TablePtr table, CatalogPtr cat
   auto bound = bind_table_expression(sql, std::move(table), type, context);
   // A position in the stored text means nothing to the client.
   if (!bound.ok()) return Status(bound.status()).with_position(0);
+  mark_immutable_calls(**bound, context.catalog);
   return bound;
 }
 
 std::string stored_text(const Expr& e, const TableDescriptor& table) {
   return deparse(
       e, [&](uint32_t, uint32_t column) { return quoted_identifier(table.columns[column].name); });
+}
+
+bool is_immutable_cast(Oid from, Oid to) {
+  from = stored_as(from);
+  to = stored_as(to);
+  if (from == to) return true;
+  if (type_info(from).is_array() && type_info(to).is_array())
+    return is_immutable_cast(element_type(from), element_type(to));
+  if (from == oid::kTimestamptz || to == oid::kTimestamptz || to == oid::kTimetz) return false;
+  const auto is_string = [](Oid t) { return type_info(t).category == 'S'; };
+  if (is_string(from) == is_string(to)) return true;
+  // The text of these types depends on settings, the clock or the catalog.
+  const Oid other = is_string(from) ? to : from;
+  if (type_info(other).category == 'R') return false;
+  return other != oid::kDate && other != oid::kTimestamp && other != oid::kInterval &&
+         other != oid::kRecord && !is_user_type(other) && to != oid::kTime &&
+         !type_info(other).is_array() && !type_info(other).name.starts_with("reg");
 }
 
 bool is_immutable(const Expr& e) {

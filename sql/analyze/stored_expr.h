@@ -14,6 +14,7 @@ Result<ExprPtr> bind_stored(std::string_view sql, TablePtr table, CatalogPtr cat
 std::string stored_text(const Expr& e, const TableDescriptor& table);
 // Whether the same row always gives the same value.
 bool is_immutable(const Expr& e);
+bool is_immutable_cast(Oid from, Oid to);
 // Adds the positions of the columns that `e` reads.
 void add_columns_read(const Expr& e, std::set<uint32_t>* positions);
 

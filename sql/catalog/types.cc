@@ -31,22 +31,42 @@ Oid type_in_schema(const CatalogSnapshot& catalog, Oid schema, std::string_view 
   return found.empty() ? extension_type_in(catalog, schema, name) : found[0]->oid;
 }
 
+// The types t, _t, __t and so on share that series of names with their arrays. Gives the number of
+// underscores before `stem` in the name of the array whose element has `own` of them. It repeats
+// what PostgreSQL does as it creates these types: an array takes the first free name after its
+// element's, and moves on when a later type wants that name.
+static size_t array_name_prefix(const CatalogSnapshot& catalog, Oid schema, const std::string& stem,
+                                size_t own) {
+  std::map<Oid, size_t> types;  // in the order of their creation
+  // Each type fills two places, so no array gets past this bound.
+  for (size_t n = 0; n <= own + 2 * types.size(); ++n)
+    if (const Oid type = type_in_schema(catalog, schema, std::string(n, '_') + stem))
+      types[defining_object(type)] = n;
+  constexpr size_t kNoArray = SIZE_MAX;
+  std::map<size_t, size_t> places;  // for the name of an array: the place of its element
+  const auto first_free = [&](size_t n) {
+    while (places.contains(n)) ++n;
+    return n;
+  };
+  for (const auto& [object, n] : types) {
+    if (places.contains(n)) places[first_free(n)] = places.at(n);
+    places[n] = kNoArray;
+    places[first_free(n)] = n;
+  }
+  for (const auto& [place, element] : places)
+    if (element == own) return place;
+  return own + 1;
+}
+
 TypeName name_of_type(const CatalogSnapshot& catalog, Oid type) {
   TypeName out;
   if (!is_user_type(type)) return out;
   if (const TablePtr t = catalog.table(defining_object(type))) out = {t->schema, t->name};
   if (const ObjectPtr t = catalog.object(defining_object(type))) out = {t->parent, t->name};
   if (!is_user_array(type)) return out;
-  // The arrays of t, _t and so on take the free names of that series, in the same order.
-  const size_t length = out.name.size();
-  out.name.erase(0, out.name.find_first_not_of('_'));
-  for (size_t unnamed = 0;; out.name.insert(out.name.begin(), '_')) {
-    if (type_in_schema(catalog, out.schema, out.name) != 0)
-      unnamed += out.name.size() <= length;
-    else if (unnamed > 0)
-      --unnamed;
-    if (unnamed == 0 && out.name.size() > length) break;
-  }
+  const size_t underscores = std::min(out.name.find_first_not_of('_'), out.name.size());
+  const std::string stem = out.name.substr(underscores);
+  out.name = std::string(array_name_prefix(catalog, out.schema, stem, underscores), '_') + stem;
   const Result<Datum> clipped = name_input(out.name);
   out.name = clipped->as_bytes();
   return out;

@@ -3,6 +3,7 @@
 
 #include <strings.h>
 
+#include "sql/commands/explain_formats.h"
 #include "sql/commands/handlers.h"
 #include "sql/context/plan_choice.h"
 #include "sql/context/staleness.h"
@@ -15,8 +16,10 @@ using runtime::Task;
 namespace {
 
 PlanColumn plan_column(const ExplainStatement& s) {
-  const bool json = s.format == ExplainStatement::Format::kJson;
-  return {.name = "QUERY PLAN", .type = Type{json ? oid::kJson : oid::kText, -1}};
+  const Oid type = s.format == ExplainStatement::Format::kJson  ? oid::kJson
+                   : s.format == ExplainStatement::Format::kXml ? oid::kXml
+                                                                : oid::kText;
+  return {.name = "QUERY PLAN", .type = Type{type, -1}};
 }
 
 Task<void> add_consensus(SessionContext* session, const ExplainStatement* s, bool committed,
@@ -111,9 +114,7 @@ class Measurement final : public PlanReader {
 
 Task<Status> explain(CommandContext call, const ExplainStatement* s) {
   SessionContext& session = call.session;
-  const bool json = s->format == ExplainStatement::Format::kJson;
-  if (!json && s->format != ExplainStatement::Format::kText)
-    co_return unimplemented("EXPLAIN in XML or YAML");
+  const bool json = s->format != ExplainStatement::Format::kText;  // or made from JSON
   const runtime::Instant asked = session.node.client.env().executor->now();
   std::vector<Datum> params;
   StatementRef target;
@@ -159,6 +160,8 @@ Task<Status> explain(CommandContext call, const ExplainStatement* s) {
   std::vector<std::string> lines = explain_plan(s->analyze ? *measured.plan : *target->plan,
                                                 options, s->analyze ? &measured.counters : nullptr);
   if (s->consensus) co_await add_consensus(&session, s, options.commit_time.has_value(), &lines);
+  if (s->format == ExplainStatement::Format::kYaml) lines[0] = plan_as_yaml(lines[0]);
+  if (s->format == ExplainStatement::Format::kXml) lines[0] = plan_as_xml(lines[0]);
   for (const std::string& line : lines) rows.push_back({Datum::of_bytes(line)});
   std::vector<PlanColumn> columns{plan_column(*s)};
   CO_RETURN_IF_ERROR(call.tell_rows(columns, rows));

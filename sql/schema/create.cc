@@ -1,7 +1,9 @@
 // CREATE TABLE, SEQUENCE, SCHEMA, and the parts that ALTER TABLE adds.
 #include "base/limits.h"
 #include "sql/catalog/key_conversion.h"
+#include "sql/catalog/name_list.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/exclusion.h"
@@ -346,6 +348,35 @@ Status deferrable_parent(const std::string& key, const TableDescriptor& parent) 
                              parent.name + "\"");
 }
 
+// Puts OIDs in the place of the names that the analysis had to leave in an expression of the new
+// table `t` (sql/analyze/ddl/coming_relations.h).
+Status number_new_relations(const CatalogData& data, const DdlContext& c, const TableDescriptor& t,
+                            std::string* sql) {
+  const std::vector<StoredName> names = scan_stored_names(*sql);
+  for (auto name = names.rbegin(); name != names.rend(); ++name) {
+    if (name->type != oid::kRegclass || name->literal == std::string_view::npos) continue;
+    const std::string written(name->constant(*sql));
+    if (written == "-" || written.find_first_not_of("0123456789") == std::string::npos) continue;
+    std::string list = written;
+    for (bool quoted = false; char& letter : list) {
+      quoted ^= letter == '"';
+      if (letter == '.' && !quoted) letter = ',';
+    }
+    const std::vector<std::string> parts = split_identifiers(list).value_or(std::vector{written});
+    ObjectName relation;
+    relation.name = parts.back();
+    if (parts.size() > 1) relation.schema = parts[parts.size() - 2];
+    const SequencePtr sequence = lookup_sequence(data, c, relation);
+    const bool own = relation.name == t.name &&
+                     (relation.schema.empty() || relation.schema == data.schema(t.schema)->name);
+    if (!own && sequence == nullptr)
+      return ddl_error(sqlstate::kUndefinedTable,
+                       "relation \"" + display_name(relation) + "\" does not exist");
+    sql->replace(name->literal + 1, written.size(), std::to_string(own ? t.oid : sequence->oid));
+  }
+  return {};
+}
+
 // Whether the name is taken and that is well: then the client was told.
 Result<bool> relation_is_there(CatalogWriter& w, DdlContext& c, const SchemaDescriptor& schema,
                                const std::string& name, bool if_not_exists) {
@@ -461,6 +492,10 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
     for (const auto& k : s.keys)
       if (k.primary == primary) RETURN_IF_ERROR(add_index(w, c, &t, k));
   for (const auto& check : s.checks) RETURN_IF_ERROR(add_check(w, &t, check));
+  for (ColumnDescriptor& column : t.columns)
+    RETURN_IF_ERROR(number_new_relations(w.data(), c, t, &column.default_sql));
+  for (CheckDescriptor& check : t.checks)
+    RETURN_IF_ERROR(number_new_relations(w.data(), c, t, &check.expression_sql));
   for (const auto& like : s.likes) RETURN_IF_ERROR(copy_like(w, like, &t));
   for (const auto& key : s.foreign_keys) RETURN_IF_ERROR(add_foreign_key(w, c, &t, key));
   RETURN_IF_ERROR(check_generated_columns(w, t));

@@ -12,6 +12,7 @@
 #include "sql/services/other_sessions.h"
 #include "sql/settings/cluster_settings.h"
 #include "sql/system/catalog_functions.h"
+#include "sql/system/io_functions.h"
 #include "sql/system/publications.h"
 #include "sql/system/statistics_objects.h"
 #include "sql/system/text_search.h"
@@ -37,6 +38,7 @@ const FunctionRegistration kCatalogFunctions{
     system::privilege_functions(), system::publication_functions(),
     system::routine_functions(),   system::statistics_object_functions(),
     system::updatable_functions(), system::visibility_functions()};
+const FunctionRegistration kTypeFunctions{system::callable_io_functions()};
 const FunctionRegistration kTextSearchFunctions{
     search::vector_functions(), search::query_functions(), search::document_functions(),
     system::search_functions()};

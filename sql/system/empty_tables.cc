@@ -28,8 +28,6 @@ constexpr SystemRelation kEmptyTables[] = {
      "stavalues3 text, stavalues4 text, stavalues5 text"},
     {kPgCatalog, 2995, "pg_largeobject_metadata", 'r', "oid oid!, lomowner oid!, lomacl _aclitem"},
     {kPgCatalog, 3118, "pg_foreign_table", 'r', "ftrelid oid!, ftserver oid!, ftoptions _text"},
-    {kPgCatalog, 3394, "pg_init_privs", 'r',
-     "objoid oid!, classoid oid!, objsubid int4!, privtype char!, initprivs _aclitem!"},
     {kPgCatalog, 3429, "pg_statistic_ext_data", 'r',
      "stxoid oid!, stxdinherit bool!, stxdndistinct text, stxddependencies text, "
      "stxdmcv text, stxdexpr _text"},

@@ -102,6 +102,22 @@ int64_t estimated_pages(const Relation& r, const TableStatistics* known) {
   return static_cast<int64_t>(std::clamp<double>(std::ceil(bytes / kPageBytes), 1, INT32_MAX));
 }
 
+// Of a system relation. None for Quorate's own, which pg_dump would take for changed.
+std::optional<Acl> catalog_acl(const Relation& r) {
+  if (r.schema == kQuorateSchema) return std::nullopt;
+  Acl acl = default_acl(AclKind::kTable, kPostgresRole);
+  for (const Grant& grant : system_securable("pg_catalog", r.name).acl()) add_grant(&acl, grant);
+  return acl;
+}
+
+// pg_dump saves the privileges of catalogs where they differ from these.
+void fill_init_privs(const Source& s, Rows* out) {
+  for (const Relation& r : view_of(s).relations())
+    if (r.system != nullptr && r.schema == kPgCatalog)
+      out->add({num(r.oid), num(kRelationClass), num(0), letter('i'),
+                acl_datum(s.catalog, catalog_acl(r))});
+}
+
 void fill_class(const Source& s, Rows* out) {
   for (const Relation& r : view_of(s).relations()) {
     ClassFacts f = class_facts(r);
@@ -138,7 +154,7 @@ void fill_class(const Source& s, Rows* out) {
               num(0),
               num(0),
               num(0),
-              acl_datum(s.catalog, ownership_of(r).acl),
+              acl_datum(s.catalog, r.system != nullptr ? catalog_acl(r) : ownership_of(r).acl),
               relation_options(r),
               partition_bound(s, r)});
   }
@@ -372,6 +388,9 @@ constexpr SystemRelation kRelationTables[] = {
      "oid oid!, rulename name!, ev_class oid!, ev_type char!, ev_enabled char!, "
      "is_instead bool!, ev_qual pg_node_tree!, ev_action pg_node_tree!",
      fill_rewrite},
+    {kPgCatalog, 3394, "pg_init_privs", 'r',
+     "objoid oid!, classoid oid!, objsubid int4!, privtype char!, initprivs _aclitem!",
+     fill_init_privs},
     {kPgCatalog, 2609, "pg_description", 'r',
      "objoid oid!, classoid oid!, objsubid int4!, description text!", fill_description},
     {kPgCatalog, 2396, "pg_shdescription", 'r', "objoid oid!, classoid oid!, description text!",

@@ -1,5 +1,9 @@
 #include "sql/system/io_functions.h"
 
+#include <vector>
+
+#include "values/types/text_io.h"
+
 namespace quorate::sql::system {
 namespace {
 
@@ -362,9 +366,71 @@ constexpr IoFunction kFunctions[] = {
     // clang-format on
 };
 
+// Whether a type name could have given the modifier. Values are fitted to it without further checks.
+bool is_valid_typmod(Type type) {
+  const int32_t stored = type.typmod - 4;
+  std::vector<int32_t> written{type.typmod};
+  if (type.oid == oid::kVarchar || type.oid == oid::kBpchar) written = {stored};
+  // The scale is a signed number of 11 bits.
+  if (type.oid == oid::kNumeric) written = {stored >> 16, ((stored & 0x7ff) ^ 0x400) - 0x400};
+  if (type.oid == oid::kInterval) written = {type.typmod >> 16};
+  if (type.oid == oid::kInterval && (type.typmod & 0xffff) != 0xffff)
+    written.push_back(type.typmod & 0xffff);
+  const Result<int32_t> made = make_typmod(type.oid, written);
+  return made.ok() && *made == type.typmod;
+}
+
+// The arguments are the text and, for some types, an OID and the type modifier.
+Result<Datum> call_type_input(EvalContext& context, std::span<const Datum> args) {
+  Type type{context.result_type.oid,
+            args.size() == 3 ? static_cast<int32_t>(args[2].as_int()) : -1};
+  if (type.typmod >= 0 && !is_valid_typmod(type)) return invalid_argument("invalid type modifier");
+  return input_text(type, args[0].as_bytes(), context.io);
+}
+
+Result<Datum> call_type_output(EvalContext& context, std::span<const Datum> args) {
+  return Datum::of_bytes(to_text(context.arg_types[0], args[0], context.io));
+}
+
+// Null unless `f` reads or writes the text of a type that has values.
+ScalarFn implementation_of(const IoFunction& f) {
+  const auto has_values = [](Oid type) {
+    const TypeInfo* t = find_type(type);
+    return t != nullptr && (!t->is_pseudo() || type == oid::kCstring);
+  };
+  if (f.args.size() == 0) return nullptr;
+  if (f.name.ends_with("in") && f.args[0] == oid::kCstring && has_values(f.result))
+    return call_type_input;
+  const bool of_many_types = f.name == "array_out" || f.name == "enum_out" ||
+                             f.name == "record_out" || f.name == "range_out" ||
+                             f.name == "multirange_out";
+  if (f.name.ends_with("out") && !f.name.ends_with("typmodout") &&
+      (has_values(f.args[0]) || of_many_types))
+    return call_type_output;
+  return nullptr;
+}
+
 }  // namespace
 
 std::span<const IoFunction> io_functions() { return kFunctions; }
+
+std::span<const FunctionInfo> callable_io_functions() {
+  static const std::vector<FunctionInfo> all = [] {
+    std::vector<FunctionInfo> out;
+    for (const IoFunction& f : kFunctions)
+      if (const ScalarFn fn = implementation_of(f))
+        out.push_back(
+            {.oid = f.oid,
+             .name = f.name,
+             .result = f.result,
+             .args = f.args,
+             .volatility = f.volatility == 'i' ? Volatility::kImmutable : Volatility::kStable,
+             .fn = fn,
+             .wants_types = true});
+    return out;
+  }();
+  return all;
+}
 
 const IoFunction* find_io_function(std::string_view name) {
   for (const IoFunction& f : kFunctions)

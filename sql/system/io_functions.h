@@ -1,5 +1,5 @@
 // The functions that read and write the types' values. They are rows of pg_proc (clients tell array
-// types by typinput = 'array_in'); the work is done by values/types, and only those in the registry can be called.
+// types by typinput = 'array_in'). The work is done by values/types.
 #pragma once
 
 #include <span>
@@ -18,6 +18,8 @@ struct IoFunction {
 };
 
 std::span<const IoFunction> io_functions();
+// Those of them that read or write text, for the registry.
+std::span<const FunctionInfo> callable_io_functions();
 const IoFunction* find_io_function(std::string_view name);
 const IoFunction* find_io_function(Oid oid);
 

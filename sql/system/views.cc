@@ -1,6 +1,10 @@
 #include "sql/system/views.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
+#include <set>
 
 #include "sql/analyze/analyze.h"
 #include "sql/system/system_tables.h"
@@ -10,6 +14,55 @@ namespace {
 
 CheckOption check_option_of(const Relation& r) {
   return r.table && r.table->view ? r.table->view->check_option : CheckOption::kNone;
+}
+
+AnalyzeContext view_context(const Source& s) {
+  AnalyzeContext context;
+  context.catalog = CatalogPtr(CatalogPtr(), &s.catalog);  // borrowed
+  context.system_tables = &system_tables();
+  context.database = s.database;
+  context.database_name = s.database_name();
+  if (s.eval != nullptr) context.io = &s.eval->io;
+  return context;
+}
+
+// A name as PostgreSQL writes it in a node tree.
+std::string node_token(std::string_view name) {
+  std::string out;
+  if (name.find_first_of("<\"0123456789") == 0) out += '\\';
+  for (char c : name) {
+    if (std::string_view(" \n\t(){}\\").find(c) != std::string_view::npos) out += '\\';
+    out += c;
+  }
+  return out;
+}
+
+// The parts of PostgreSQL's query tree that clients read: the relations that the view uses, and the
+// table column that each of its columns comes from. API servers follow foreign keys by the latter.
+std::string rule_action(const Source& s, const TablePtr& view) {
+  std::set<Oid> relations;
+  for (const auto& [location, source] : view->query()->sources) relations.insert(source.oid);
+  std::vector<std::string> sources, targets;
+  for (Oid relation : relations)
+    sources.push_back(
+        fmt::format("{{RANGETBLENTRY :rtekind 0 :relid {} :lateral false}}", relation));
+  AnalyzeContext context = view_context(s);
+  const Result<std::unique_ptr<Query>> query = analyze_view_query(view, context);
+  for (size_t i = 0; i < view->columns.size(); ++i) {
+    const Target* target = query.ok() ? &(*query)->targets[i] : nullptr;
+    const Oid table = target != nullptr ? target->table_oid : 0;
+    targets.push_back(fmt::format(
+        "{{TARGETENTRY :expr <> :resno {} :resname {} :ressortgroupref 0 :resorigtbl {} "
+        ":resorigcol {} :resjunk false}}",
+        i + 1, node_token(view->columns[i].name), table, table != 0 ? target->column_number : 0));
+  }
+  const auto list = [](const std::vector<std::string>& nodes) {
+    return nodes.empty() ? "<>" : fmt::format("({})", fmt::join(nodes, " "));
+  };
+  return fmt::format(
+      "({{QUERY :commandType 1 :querySource 0 :canSetTag true :rtable {} :targetList {} "
+      ":override 0}})",
+      list(sources), list(targets));
 }
 
 }  // namespace
@@ -24,12 +77,7 @@ std::string_view check_option_name(const Relation& r) {
 std::vector<bool> writable_columns(const Source& s, const Relation& r) {
   if (!r.table) return {};
   if (!r.table->view) return std::vector<bool>(r.table->columns.size(), true);
-  AnalyzeContext context;
-  context.catalog = CatalogPtr(CatalogPtr(), &s.catalog);  // borrowed
-  context.system_tables = &system_tables();
-  context.database = s.database;
-  context.database_name = s.database_name();
-  if (s.eval != nullptr) context.io = &s.eval->io;
+  AnalyzeContext context = view_context(s);
   return updatable_columns(r.table, context).value_or(std::vector<bool>());
 }
 
@@ -43,7 +91,7 @@ void fill_rewrite(const Source& s, Rows* out) {
   for (const TablePtr& t : s.catalog.tables(s.database))
     if (t->query())
       out->add({num(t->query()->rule), text("_RETURN"), num(t->oid), letter('1'), letter('O'),
-                flag(true), text("<>"), text(t->query()->sql)});
+                flag(true), text("<>"), text(rule_action(s, t))});
 }
 
 void add_index_dependencies(const Source& s, Oid cls, Oid object, const ViewDefinition& names,

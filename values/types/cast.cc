@@ -537,7 +537,7 @@ std::optional<CastPath> find_cast(Oid source, Oid target, CastContext context) {
     if (!element) return std::nullopt;
     return CastPath{CastInfo{0, source, target, 0, element->cast.context, 'f', array_to_array}};
   }
-  if (to->is_pseudo() && target != oid::kUnknown) return std::nullopt;
+  if (to->is_pseudo() && target != oid::kUnknown && target != oid::kCstring) return std::nullopt;
   // In release 0.2 ctid was a text, so it still serves as one.
   if (source == oid::kTid && (target == oid::kText || target == oid::kVarchar))
     return CastPath{CastInfo{0, source, target, 0, CastContext::kImplicit, 'i', through_text}};

@@ -101,7 +101,6 @@ Order order_of(Oid type) {
     case oid::kJson:
     case oid::kJsonPath:
     case oid::kXml:
-    case oid::kPgNodeTree:
     case oid::kAclItem:
     case oid::kXid:
     case oid::kCid:

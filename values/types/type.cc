@@ -110,10 +110,11 @@ Result<int32_t> string_typmod(std::string_view name, std::span<const int32_t> ar
   if (args.size() != 1) return invalid_argument("invalid type modifier");
   if (args[0] < 1)
     return invalid_argument(fmt::format("length for type {} must be at least 1", name));
-  constexpr int32_t kMax = 10 * 1024 * 1024;
-  if (args[0] > kMax)
-    return invalid_argument(fmt::format("length for type {} cannot exceed {}", name, kMax));
-  return args[0] + (name == "bit" || name == "varbit" ? 0 : 4);
+  constexpr int32_t kBytesMax = 10 * 1024 * 1024;
+  const bool bits = name == "bit" || name == "varbit";
+  if (const int32_t most = bits ? 8 * kBytesMax : kBytesMax; args[0] > most)
+    return invalid_argument(fmt::format("length for type {} cannot exceed {}", name, most));
+  return args[0] + (bits ? 0 : 4);
 }
 
 Result<int32_t> numeric_typmod(std::span<const int32_t> args) {

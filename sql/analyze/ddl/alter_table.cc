@@ -265,6 +265,7 @@ Result<AlterAction> DdlAnalyzer::add_column(const PgQuery__AlterTableCmd& c,
   std::vector<std::pair<const Node*, size_t>> defaults;
   Parts parts{&out.keys, &out.foreign_keys, &checks, &defaults};
   ASSIGN_OR_RETURN(out.column, column(*c.def->column_def, 0, parts));
+  merge_equal_keys(&out.keys);
   const TablePtr shape = with_column(*table, out.column);
   for (auto [node, index] : defaults) {
     RETURN_IF_ERROR(column_expression(node, shape, &out.column));

@@ -195,6 +195,24 @@ Status DdlAnalyzer::constraint(const PgQuery__Constraint& c, const std::string& 
   }
 }
 
+void DdlAnalyzer::merge_equal_keys(std::vector<KeyDefinition>* keys) {
+  const auto equal = [](const KeyDefinition& a, const KeyDefinition& b) {
+    return !(a.primary && b.primary) && !a.exclusion && !b.exclusion && a.using_index.empty() &&
+           b.using_index.empty() && a.columns == b.columns && a.included == b.included &&
+           a.nulls_not_distinct == b.nulls_not_distinct && a.deferrable == b.deferrable;
+  };
+  std::ranges::stable_partition(*keys, &KeyDefinition::primary);
+  std::vector<KeyDefinition> kept;
+  for (KeyDefinition& key : *keys) {
+    const auto first = std::ranges::find_if(kept, [&](const auto& k) { return equal(k, key); });
+    if (first == kept.end())
+      kept.push_back(std::move(key));
+    else if (first->name.empty())
+      first->name = key.name;
+  }
+  *keys = std::move(kept);
+}
+
 Status DdlAnalyzer::foreign_key(const PgQuery__Constraint& c, const std::string& column,
                                 const Parts& parts) {
   ForeignKeyDefinition f;

@@ -3,6 +3,7 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "sql/analyze/ddl/coming_relations.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "values/types/collation.h"
 
@@ -119,7 +120,9 @@ Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
   }
   for (size_t i = 0; i < s.n_constraints; ++i)
     RETURN_IF_ERROR(constraint(*s.constraints[i]->constraint, "", parts));
+  merge_equal_keys(&out.keys);
   const auto shape = shape_of(out.columns, out.name.name);
+  const ComingRelations coming(a_.context(), out.name.name);
   for (auto [node, index] : defaults) {
     RETURN_IF_ERROR(column_expression(node, shape, &out.columns[index]));
   }
@@ -133,6 +136,8 @@ Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
     ASSIGN_OR_RETURN(auto d, check(*c, shape));
     out.checks.push_back(std::move(d));
   }
+  for (ColumnDefinition& c : out.columns) coming.put_names(&c.default_sql);
+  for (CheckDefinition& c : out.checks) coming.put_names(&c.expression_sql);
   return out;
 }
 

@@ -97,6 +97,9 @@ class DdlAnalyzer {
   Result<ColumnDefinition> column(const PgQuery__ColumnDef& d, size_t index, const Parts& parts);
   // `column`: the column it stands at; empty for a constraint of the table.
   Status constraint(const PgQuery__Constraint& c, const std::string& column, const Parts& parts);
+  // Keys of one table definition or new column that would have equal indexes become one, which has
+  // the first name that any of them was given.
+  static void merge_equal_keys(std::vector<KeyDefinition>* keys);
   Status foreign_key(const PgQuery__Constraint& c, const std::string& column, const Parts& parts);
   Result<CheckDefinition> check(const PgQuery__Constraint& c, const TablePtr& table);
 

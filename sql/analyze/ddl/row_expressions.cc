@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/analyze/function_body.h"
 #include "sql/analyze/normal/normal_form.h"
 #include "sql/analyze/stored_expr.h"
 #include "values/functions/quote.h"
@@ -20,6 +21,7 @@ Result<ExprPtr> DdlAnalyzer::row_expression(const Node* n, const TablePtr& table
     ASSIGN_OR_RETURN(e, a_.assign(std::move(e), Type{literal, -1}, ""));
   }
   RETURN_IF_ERROR(a_.settle_collations(q, e.get()));
+  mark_immutable_calls(*e, a_.context().catalog);
   return e;
 }
 

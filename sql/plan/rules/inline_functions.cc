@@ -2,7 +2,7 @@
 
 #include "base/stack.h"
 #include "sql/analyze/depth.h"
-#include "sql/analyze/routines.h"
+#include "sql/analyze/function_body.h"
 #include "sql/plan/rules/rewrites.h"
 #include "values/types/collation.h"
 
@@ -13,45 +13,6 @@ namespace {
 constexpr size_t kInlinedCallsMax = 100, kInlinedNestingMax = 8, kInlinedDepthMax = 50;
 constexpr size_t kInlinedArgumentNodesMax = 64;
 constexpr uint32_t kNumbersPerBody = INT32_MAX / (kInlinedCallsMax + 1);
-
-// Makes the inputs of a function the parameters $1, $2 and so on of its body.
-class InputsAsParameters final : public Variables {
- public:
-  InputsAsParameters(const RoutineDescriptor& routine, const Expr& call)
-      : routine_(routine), call_(call) {
-    conflict = Conflict::kColumn;
-    if (routine.form != RoutineDescriptor::Form::kQuoted) standard_body = &routine;
-  }
-
-  Result<ExprPtr> find(std::span<const std::string> name) override {
-    if (name.size() == 2 && name[0] == (routine_.bound ? routine_.bound->routine : routine_.name))
-      name = name.subspan(1);
-    uint32_t input = 0;
-    for (const RoutineParameter& p : routine_.parameters) {
-      if (!p.is_input()) continue;
-      if (name.size() == 1 && (name[0] == p.name || name[0] == "$" + std::to_string(input + 1))) {
-        ExprPtr e = make_expr(ExprKind::kParam,
-                              is_polymorphic(p.type) ? call_.args[input]->type.oid : p.type);
-        e->index = input;
-        if (call_.input_collation != kConflictingCollation)
-          e->declared_collation = call_.input_collation;
-        return e;
-      }
-      ++input;
-    }
-    return ExprPtr();
-  }
-  std::optional<std::vector<std::string>> fields(std::span<const std::string>) override {
-    return std::nullopt;
-  }
-  std::string cursor(const std::string& name) override { return name; }
-  const SystemTable* transition_table(std::string_view) override { return nullptr; }
-  Status add_output(const Expr&, const std::string&) override { return unimplemented("CALL here"); }
-
- private:
-  const RoutineDescriptor& routine_;
-  const Expr& call_;
-};
 
 // The last argument of a call names the routine.
 std::span<ExprPtr> inputs_of(Expr& call) {
@@ -74,12 +35,6 @@ bool gives_as_declared(const Expr& e, Type declared) {
   return e.type.oid == declared.oid &&
          (declared.typmod == -1 || declared.typmod == e.type.typmod) &&
          !is_row_type(stored_as(declared.oid));
-}
-
-bool is_one_expression(const Query& q) {
-  return q.relations.empty() && !q.where && q.targets.size() == 1 && !q.has_aggregates &&
-         !q.has_windows && !q.has_set_returning && !q.limit && !q.offset &&
-         !has_subquery(*q.targets[0].expr);
 }
 
 // Puts the call's arguments in place of the parameters. `deeper`: the body becomes a sub-query.
@@ -250,9 +205,11 @@ class FunctionInliner {
 
   bool inline_value(ExprPtr& call) {
     // Without a table there are no rows to save calls for.
-    if (call->kind != ExprKind::kCall || used_->empty() || called_routine(*call) == 0 ||
-        is_in_a_key(called_routine(*call)))
+    if (call->kind != ExprKind::kCall || used_->empty() || called_routine(*call) == 0) return false;
+    if (is_in_a_key(called_routine(*call))) {
+      mark_immutable_calls(*call, context_.catalog);
       return false;
+    }
     std::optional<Body> body = body_of(*call);
     if (!body || !is_one_expression(*body->query) ||
         !gives_as_declared(*body->query->targets[0].expr, call->type))
