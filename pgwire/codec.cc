@@ -147,6 +147,27 @@ Status decode_bind(BytesView body, BindMessage* out) {
   return Status();
 }
 
+Result<FunctionCallMessage> decode_function_call(BytesView body) {
+  FieldReader r(body);
+  FunctionCallMessage m;
+  m.function = r.u32();
+  read_formats(r, &m.formats);
+  for (size_t left = r.u16(); left > 0 && !r.bad(); --left) {
+    const auto size = static_cast<int32_t>(r.u32());
+    if (size < -1)
+      return violation("invalid argument size " + std::to_string(size) +
+                       " in function call message");
+    m.args.emplace_back();
+    if (size >= 0) m.args.back() = r.bytes(static_cast<size_t>(size));
+  }
+  m.result_format = static_cast<int16_t>(r.u16());
+  RETURN_IF_ERROR(check_done(r));
+  if (m.formats.size() > 1 && m.formats.size() != m.args.size())
+    return violation("function call message contains " + std::to_string(m.formats.size()) +
+                     " argument formats but " + std::to_string(m.args.size()) + " arguments");
+  return m;
+}
+
 Result<ExecuteMessage> decode_execute(BytesView body) {
   FieldReader r(body);
   ExecuteMessage m;

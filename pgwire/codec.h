@@ -57,6 +57,12 @@ struct ExecuteMessage {
   std::string_view portal;
   int32_t rows_max = 0;  // 0: all
 };
+struct FunctionCallMessage {
+  uint32_t function = 0;
+  std::vector<int16_t> formats;  // one for each argument, or one for all, or none: text
+  std::vector<std::optional<BytesView>> args;
+  int16_t result_format = 0;
+};
 // Describe and Close.
 struct TargetMessage {
   char kind = 'S';  // 'S' a statement, 'P' a portal
@@ -68,6 +74,7 @@ Result<ParseMessage> decode_parse(BytesView body);
 // Into a struct whose vectors are used again from message to message.
 Status decode_bind(BytesView body, BindMessage* out);
 Result<ExecuteMessage> decode_execute(BytesView body);
+Result<FunctionCallMessage> decode_function_call(BytesView body);
 Result<TargetMessage> decode_target(BytesView body, char type);
 Result<std::string_view> decode_copy_fail(BytesView body);
 

@@ -71,6 +71,7 @@ TEST(Codec, random_bytes_are_refused_or_read_within_bounds) {
     }
     (void)decode_parse(body);
     (void)decode_execute(body);
+    (void)decode_function_call(body);
     (void)decode_target(body, 'D');
     (void)decode_startup(body);
     (void)next_frame(body, 1000);

@@ -434,8 +434,9 @@ Task<bool> Connection::dispatch(Frame frame) {
       // What is left of a COPY that failed.
       co_return true;
     case 'F': {
-      put_error(out_, 'E', "ERROR", unimplemented("the function call protocol"));
-      co_await session_->fail();
+      if (skipping_) co_return true;
+      const Status s = co_await call_function(frame.body);
+      if (!s.ok() && (is_gone(s) || !tell_error(s))) co_return false;
       ready();
       co_return true;
     }

@@ -98,6 +98,10 @@ class Connection final : private sql::ResultSink {
   runtime::Task<Result<bool>> ask_password(const sql::scram::Verifier* verifier, bool cleartext);
   runtime::Task<Result<Bytes>> password_response();
 
+  // --- connection_call.cc ---
+  // Ends the implicit transaction, and sends the result unless it fails.
+  runtime::Task<Status> call_function(BytesView body);
+
   // --- messages (connection.cc) ---
   runtime::Task<Result<bool>> more_input();
   bool dispatch_now(const Frame& frame);

@@ -6,6 +6,7 @@
 #include "backup/restore/restored_objects.h"
 #include "backup/saved_keys.h"
 #include "sql/catalog/attachment.h"
+#include "sql/catalog/large_objects.h"
 #include "sql/catalog/system_table.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
@@ -38,7 +39,8 @@ Result<Selection> select_attached(const sql::CatalogData& saved,
         schema->name == "public" ? request.name : request.name + "_" + schema->name;
   for (const sql::TablePtr& table : saved.tables(database->oid))
     if (!table->view && !table->composite && table->populated && !sql::is_attached(*table) &&
-        !sql::is_temporary_schema(saved, table->schema))
+        !sql::is_temporary_schema(saved, table->schema) &&
+        !sql::is_large_object_schema(saved, table->schema))
       out.relations.push_back(table->oid);
   if (!out.relations.empty()) return out;
   return not_found("database \"" + request.database + "\" has no tables in the backup",

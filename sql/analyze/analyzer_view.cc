@@ -10,6 +10,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/depth.h"
+#include "sql/analyze/large_object_catalogs.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/stored_names.h"
@@ -115,6 +116,11 @@ Result<std::unique_ptr<FromNode>> Analyzer::stored_relation(const PgQuery__Range
     for (const auto& c : system->columns())
       r.columns.push_back({std::string(c.name), c.type, c.collation});
     schema = system->schema();
+    if ((r.subquery = large_object_catalog_query(context_, id))) {
+      r.kind = Relation::Kind::kSubquery;
+      r.system_table = nullptr;
+      use_table(r.subquery->relations[0].table->oid);
+    }
   } else {
     for (const auto& c : table->columns) r.columns.push_back({c.dropped ? "" : c.name, c.type});
     if (const SchemaDescriptor* s = context_.catalog->schema(table->schema)) schema = s->name;

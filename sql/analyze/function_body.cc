@@ -49,9 +49,10 @@ void mark_calls_within(Expr& e, const CatalogPtr& catalog, size_t* bodies_left) 
 }  // namespace
 
 bool is_one_expression(const Query& q) {
-  return q.relations.empty() && !q.where && q.targets.size() == 1 && !q.has_aggregates &&
-         !q.has_windows && !q.has_set_returning && !q.limit && !q.offset &&
-         !has_subquery(*q.targets[0].expr);
+  bool plain = q.relations.empty() && !q.where && q.targets.size() == 1 && !q.has_aggregates &&
+               !q.has_windows && !q.has_set_returning && !q.limit && !q.offset;
+  if (plain) walk(*q.targets[0].expr, [&plain](const Expr& e) { plain &= !e.subquery; });
+  return plain;
 }
 
 void mark_immutable_calls(Expr& e, const CatalogPtr& catalog) {

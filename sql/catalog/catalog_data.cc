@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sql/catalog/large_objects.h"
 #include "sql/catalog/storage_use.h"
 
 namespace quorate::sql {
@@ -19,6 +20,11 @@ void for_each_part(const TableDescriptor& d, Visit visit) {
   each(d.foreign_keys);
   each(d.triggers);
   each(d.row_security.policies);
+}
+
+// SQL must not find the schema of large objects by its name.
+std::string schema_lookup_name(const SchemaDescriptor& d) {
+  return std::string(d.name == kLargeObjectSchema ? kLargeObjectSchemaKey : d.name);
 }
 
 }  // namespace
@@ -216,7 +222,7 @@ void CatalogData::put(DatabaseDescriptor d) {
 void CatalogData::put(SchemaDescriptor d) {
   const Oid oid = d.oid;
   remove(oid);
-  schema_names_.put({d.database, d.name}, oid);
+  schema_names_.put({d.database, schema_lookup_name(d)}, oid);
   database_schemas_.put({d.database, oid}, true);
   schemas_.put(oid, std::make_shared<const SchemaDescriptor>(std::move(d)));
 }
@@ -276,7 +282,7 @@ void CatalogData::remove(Oid oid) {
     owned_sequences_.erase({q->owner_table, oid});
     sequences_.erase(oid);
   } else if (const SchemaDescriptor* s = schema(oid)) {
-    schema_names_.erase({s->database, s->name});
+    schema_names_.erase({s->database, schema_lookup_name(*s)});
     database_schemas_.erase({s->database, oid});
     schemas_.erase(oid);
   } else if (const DatabaseDescriptor* d = database(oid)) {

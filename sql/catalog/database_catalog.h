@@ -3,27 +3,30 @@
 #pragma once
 
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/large_objects.h"
 
 namespace quorate::sql {
 
-// Finds by OID only the database's own objects, and those of the cluster, such as roles.
+// Finds by OID only the database's own objects, and those of the cluster, such as roles. It leaves
+// out the tables that hold large objects, unless large_object_tables() asks for them.
 class DatabaseCatalog final : public CatalogSnapshot {
  public:
+  static constexpr Oid kEveryDatabase = UINT32_MAX;  // it then hides only those tables
+
   // `all` must outlive it.
   DatabaseCatalog(const CatalogSnapshot& all, Oid database) : all_(all), database_(database) {}
 
   const SchemaDescriptor* schema(Oid oid) const override {
     const SchemaDescriptor* s = all_.schema(oid);
-    return s != nullptr && s->database == database_ ? s : nullptr;
+    return s != nullptr && is_shown(s->database) && s->name != kLargeObjectSchema ? s : nullptr;
   }
   TablePtr table(Oid oid) const override { return if_own(all_.table(oid)); }
   TablePtr table_of_part(Oid oid) const override { return if_own(all_.table_of_part(oid)); }
   SequencePtr sequence(Oid oid) const override { return if_own(all_.sequence(oid)); }
   ObjectPtr object(Oid oid) const override {
     ObjectPtr o = all_.object(oid);
-    return o && (o->parent == 0 || o->parent == database_ || schema(o->parent) != nullptr)
-               ? o
-               : nullptr;
+    return o && (o->parent == 0 || is_shown(o->parent) || schema(o->parent) != nullptr) ? o
+                                                                                        : nullptr;
   }
 
   uint64_t version() const override { return all_.version(); }
@@ -48,9 +51,17 @@ class DatabaseCatalog final : public CatalogSnapshot {
     return all_.owned_sequence(of, column);
   }
   std::vector<const DatabaseDescriptor*> databases() const override { return all_.databases(); }
-  std::vector<const SchemaDescriptor*> schemas(Oid in) const override { return all_.schemas(in); }
-  std::vector<TablePtr> tables(Oid in) const override { return all_.tables(in); }
-  std::vector<SequencePtr> sequences(Oid in) const override { return all_.sequences(in); }
+  std::vector<const SchemaDescriptor*> schemas(Oid in) const override {
+    std::vector<const SchemaDescriptor*> out = all_.schemas(in);
+    std::erase_if(out, [](const SchemaDescriptor* s) { return s->name == kLargeObjectSchema; });
+    return out;
+  }
+  std::vector<TablePtr> tables(Oid in) const override {
+    return without_hidden(all_.tables(in), in);
+  }
+  std::vector<SequencePtr> sequences(Oid in) const override {
+    return without_hidden(all_.sequences(in), in);
+  }
   std::vector<ObjectPtr> objects(ObjectKind kind, Oid parent,
                                  std::string_view name) const override {
     return all_.objects(kind, parent, name);
@@ -59,6 +70,13 @@ class DatabaseCatalog final : public CatalogSnapshot {
   const std::vector<Oid>& publications() const override { return all_.publications(); }
 
  private:
+  bool is_shown(Oid database) const { return database == database_ || database_ == kEveryDatabase; }
+  template <class Pointer>
+  std::vector<Pointer> without_hidden(std::vector<Pointer> relations, Oid database) const {
+    if (const SchemaDescriptor* hidden = all_.schema(database, kLargeObjectSchemaKey))
+      std::erase_if(relations, [hidden](const Pointer& r) { return r->schema == hidden->oid; });
+    return relations;
+  }
   template <class Pointer>
   Pointer if_own(Pointer relation) const {
     return relation && schema(relation->schema) != nullptr ? relation : nullptr;

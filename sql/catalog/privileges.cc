@@ -105,6 +105,8 @@ uint32_t all_privileges(AclKind kind) {
       return kExecute;
     case AclKind::kTablespace:
       return kCreate;
+    case AclKind::kLargeObject:
+      return kSelect | kUpdate;
     default:
       return kUsage;
   }

@@ -1,6 +1,7 @@
 #include "sql/catalog/publication.h"
 
 #include "sql/catalog/attachment.h"
+#include "sql/catalog/large_objects.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/temporary_schema.h"
 
@@ -72,6 +73,7 @@ std::string_view unpublishable_kind(const CatalogSnapshot& catalog, const TableD
   if (table.composite) return "composite types";
   if (is_attached(table)) return "tables of attached backups";
   if (is_temporary_schema(catalog, table.schema)) return "temporary tables";
+  if (is_large_object_schema(catalog, table.schema)) return "system tables";
   return table.hints.unlogged ? "unlogged tables" : "";
 }
 

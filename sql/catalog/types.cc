@@ -37,11 +37,13 @@ Oid type_in_schema(const CatalogSnapshot& catalog, Oid schema, std::string_view 
 // element's, and moves on when a later type wants that name.
 static size_t array_name_prefix(const CatalogSnapshot& catalog, Oid schema, const std::string& stem,
                                 size_t own) {
-  std::map<Oid, size_t> types;  // in the order of their creation
+  std::multimap<Oid, size_t> types;  // in the order of their creation
   // Each type fills two places, so no array gets past this bound.
   for (size_t n = 0; n <= own + 2 * types.size(); ++n)
-    if (const Oid type = type_in_schema(catalog, schema, std::string(n, '_') + stem))
-      types[defining_object(type)] = n;
+    if (const Oid type = type_in_schema(catalog, schema, std::string(n, '_') + stem)) {
+      const TypePtr defined = type_descriptor(catalog, type);
+      types.emplace(defined ? defined->created : defining_object(type), n);
+    }
   constexpr size_t kNoArray = SIZE_MAX;
   std::map<size_t, size_t> places;  // for the name of an array: the place of its element
   const auto first_free = [&](size_t n) {

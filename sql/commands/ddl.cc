@@ -1,6 +1,7 @@
 // DDL, alone or in a block (sql/schema does it).
 #include "sql/catalog/partition.h"
 #include "sql/commands/handlers.h"
+#include "sql/commands/large_object.h"
 #include "sql/commands/schema_change.h"
 #include "sql/commands/truncate_triggers.h"
 #include "sql/context/own_statistics.h"
@@ -121,9 +122,11 @@ Task<Status> ddl(CommandContext call, const Ddl* analyzed) {
   if (!fires) stop_at_new_trigger(d, &c, &met_trigger);
   const auto* schema = std::get_if<CreateSchema>(d);
   const bool has_elements = schema != nullptr && !schema->elements.empty();
-  const bool alone = call.commits && !has_elements && !fires && !dropped_at_commit &&
-                     !session.transaction.in_block() && session.transaction.txn == nullptr &&
-                     session.transaction.writer == nullptr;
+  const CatalogPtr before = session.transaction.catalog;
+  const bool has_large_objects = concerns_large_objects(*before, *d);
+  const bool alone = call.commits && !has_large_objects && !has_elements && !fires &&
+                     !dropped_at_commit && !session.transaction.in_block() &&
+                     session.transaction.txn == nullptr && session.transaction.writer == nullptr;
   Status s;
 
   if (const auto* alter = std::get_if<AlterSequence>(d)) {
@@ -151,6 +154,7 @@ Task<Status> ddl(CommandContext call, const Ddl* analyzed) {
     tell_notices(call, &c);
     if (s.ok()) s = in_use;
     if (s.ok() && has_elements) s = co_await create_schema_elements(call, schema);
+    if (s.ok() && has_large_objects) s = co_await follow_in_large_objects(call, d, before);
   }
   if (met_trigger) {
     CO_RETURN_IF_ERROR(co_await session.versions.need_catalog());

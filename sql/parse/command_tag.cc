@@ -130,6 +130,8 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
       return "ALTER DATABASE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TABLESPACE:
       return "ALTER TABLESPACE";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_LARGEOBJECT:
+      return "ALTER LARGE OBJECT";
     case PG_QUERY__OBJECT_TYPE__OBJECT_ROLE:
       return "ALTER ROLE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:

@@ -8,6 +8,8 @@
 #include "sql/services/advisory/session_part.h"
 #include "sql/services/configuration.h"
 #include "sql/services/functions.h"
+#include "sql/services/large_objects/access.h"
+#include "sql/services/large_objects/functions.h"
 #include "sql/services/notify/session_part.h"
 #include "sql/services/other_sessions.h"
 #include "sql/settings/cluster_settings.h"
@@ -38,6 +40,7 @@ const FunctionRegistration kCatalogFunctions{
     system::privilege_functions(), system::publication_functions(),
     system::routine_functions(),   system::statistics_object_functions(),
     system::updatable_functions(), system::visibility_functions()};
+const FunctionRegistration kLargeObjectFamily{large_objects::functions()};
 const FunctionRegistration kTypeFunctions{system::callable_io_functions()};
 const FunctionRegistration kTextSearchFunctions{
     search::vector_functions(), search::query_functions(), search::document_functions(),
@@ -180,6 +183,10 @@ std::shared_ptr<txn::Transaction> SessionServices::state_reader() const {
   if (session.transaction.writer == nullptr && !session.transaction.changes_origins)
     return begin_reading_jobs(&node.client, session.cancel);
   return {session.transaction.txn.get(), [](txn::Transaction*) {}};
+}
+
+Task<Result<std::vector<std::pair<Oid, std::string>>>> SessionServices::large_object_comments() {
+  return large_objects::read_comments(&session, std::nullopt);
 }
 
 }  // namespace quorate::sql

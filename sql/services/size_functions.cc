@@ -3,6 +3,7 @@
 #include <absl/hash/hash.h>
 
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/large_objects.h"
 #include "sql/catalog/pages.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/storage_use.h"
@@ -29,6 +30,15 @@ void add_prefixes(const TableDescriptor& table, SizeOf part, std::vector<Bytes>*
   }
 }
 
+// With those that hold its large objects.
+std::vector<TablePtr> all_tables_of(const CatalogSnapshot& catalog, Oid database) {
+  std::vector<TablePtr> out = catalog.tables(database);
+  if (const LargeObjectTables hidden = large_object_tables(catalog, database);
+      hidden && std::ranges::count(out, hidden.pages) == 0)
+    out.insert(out.end(), {hidden.objects, hidden.pages, hidden.comments});
+  return out;
+}
+
 template <SizeOf kPart>
 Result<Prefixes> relation_prefixes(const CatalogReader& r, Args a) {
   const std::optional<system::Relation> relation = r.view().relation(oid_of(a[0]));
@@ -38,6 +48,10 @@ Result<Prefixes> relation_prefixes(const CatalogReader& r, Args a) {
     out.push_back(index_prefix(*relation->table, *relation->index));
   else if (relation->table)
     add_prefixes(*relation->table, kPart, &out);
+  const LargeObjectTables hidden = large_object_tables(r.view().catalog(), r.view().database());
+  if (hidden && relation->oid == kLargeObjectClass) add_prefixes(*hidden.pages, kPart, &out);
+  if (hidden && relation->oid == kLargeObjectMetadataClass)
+    add_prefixes(*hidden.objects, kPart, &out);
   return Prefixes(std::move(out));
 }
 
@@ -54,14 +68,15 @@ Result<Prefixes> database_prefixes(const CatalogReader& r, Args a) {
   if (!rights.acts_as(kReadAllStatsRole))
     RETURN_IF_ERROR(rights.require(r.view().catalog(), oid, privilege::kConnect));
   std::vector<Bytes> out;
-  for (const TablePtr& t : r.view().catalog().tables(oid)) add_prefixes(*t, SizeOf::kAll, &out);
+  for (const TablePtr& t : all_tables_of(r.view().catalog(), oid))
+    add_prefixes(*t, SizeOf::kAll, &out);
   return Prefixes(std::move(out));
 }
 
 void add_prefixes_in(const CatalogSnapshot& catalog, Oid database, Oid tablespace,
                      std::vector<Bytes>* out) {
   const Oid of_database = tablespace_of_database(catalog, database);
-  for (const TablePtr& t : catalog.tables(database)) {
+  for (const TablePtr& t : all_tables_of(catalog, database)) {
     const Oid of_table = t->tablespace != 0 ? t->tablespace : of_database;
     for (const IndexDescriptor& index : t->indexes) {
       if ((index.tablespace != 0 ? index.tablespace : of_table) != tablespace) continue;

@@ -1,5 +1,6 @@
 #include "sql/system/comments.h"
 
+#include "sql/catalog/large_objects.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/subscription.h"
 #include "sql/catalog/tablespace.h"
@@ -9,6 +10,7 @@
 #include "sql/system/extensions.h"
 #include "sql/system/publications.h"
 #include "sql/system/routines.h"
+#include "sql/system/session_lists.h"
 #include "sql/system/statistics_objects.h"
 #include "sql/system/system_tables.h"
 #include "sql/system/text_search.h"
@@ -94,6 +96,14 @@ void fill_description(const Source& s, Rows* out) {
                  });
 }
 
+runtime::Task<Status> add_large_object_comments(SystemTableContext context, Rows* out) {
+  if (context.session == nullptr) co_return Status();
+  CO_ASSIGN_OR_RETURN(const auto comments, co_await context.session->large_object_comments());
+  for (const auto& [object, comment] : comments)
+    out->add({num(object), num(kLargeObjectClass), num(0), text(comment)});
+  co_return Status();
+}
+
 void fill_shared_description(const Source& s, Rows* out) {
   for (const RolePtr& r : all_roles(s.catalog))
     if (!r->comment.empty()) out->add({num(r->oid), num(kRoleClass), text(r->comment)});
@@ -133,13 +143,16 @@ Result<Datum> shared_description(const CatalogReader& r, Args args) {
 constexpr FunctionInfo kCommentFunctions[] = {
     // clang-format off
     catalog_function<column_description>(1216, "col_description", oid::kText, {oid::kOid, oid::kInt4}),
-    catalog_function<object_description>(1215, "obj_description", oid::kText, {oid::kOid, oid::kName}),
     catalog_function<object_description>(1348, "obj_description", oid::kText, {oid::kOid}),
     catalog_function<shared_description>(1993, "shobj_description", oid::kText, {oid::kOid, oid::kName}),
     // clang-format on
 };
 
 }  // namespace
+
+Result<Datum> comment_in_catalog(EvalContext& context, std::span<const Datum> args) {
+  return call_with_catalog<object_description>(context, args);
+}
 
 std::span<const FunctionInfo> comment_functions() { return kCommentFunctions; }
 

@@ -7,6 +7,9 @@
 namespace quorate::sql::system {
 
 void fill_description(const Source& s, Rows* out);
+runtime::Task<Status> add_large_object_comments(SystemTableContext context, Rows* out);
+// obj_description(object, catalog), but not for large objects.
+Result<Datum> comment_in_catalog(EvalContext& context, std::span<const Datum> args);
 void fill_shared_description(const Source& s, Rows* out);
 
 }  // namespace quorate::sql::system

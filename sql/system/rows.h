@@ -65,7 +65,8 @@ struct Source {
 };
 using Fill = void (*)(const Source&, Rows*);
 
-// For rows that the node has to ask for. Only called where `cluster` is set.
+// For rows that the node has to ask for. They follow those of a Fill. Without one, it is only called
+// where `cluster` is set.
 using Ask = runtime::Task<Status> (*)(SystemTableContext, Rows*);
 
 // A system relation. With neither `fill` nor `ask` it is empty.

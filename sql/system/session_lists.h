@@ -83,6 +83,9 @@ class SessionLists {
   // Null if it is unused, or the role may not read it.
   virtual runtime::Task<Result<Datum>> last_value(SequencePtr sequence) = 0;
   virtual runtime::Task<ActivityPtr> activity(ActivityRequest request) = 0;
+  // As the running statement sees them.
+  virtual runtime::Task<Result<std::vector<std::pair<Oid, std::string>>>>
+  large_object_comments() = 0;
 };
 
 }  // namespace quorate::sql

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "sql/catalog/database_catalog.h"
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
 #include "sql/system/publications.h"
@@ -23,7 +24,7 @@ class DataTable final : public ShapedTable {
   DataTable(std::string_view schema, const SystemRelation& relation)
       : fill_(relation.fill),
         ask_(relation.ask),
-        shows_catalog_(ask_ == nullptr && fill_ != nullptr && relation.fill_reads_catalog) {
+        shows_catalog_(fill_ != nullptr && relation.fill_reads_catalog) {
     schema_ = schema;
     name_ = relation.name;
     oid_ = relation.oid;
@@ -35,12 +36,13 @@ class DataTable final : public ShapedTable {
 
   runtime::Task<TableRows> rows(SystemTableContext context) const override {
     Rows out(columns_.size());
-    if (ask_ != nullptr) {
-      if (context.cluster == nullptr) co_return TableRows(out.take());
+    if (fill_ != nullptr) {
+      const DatabaseCatalog shown(*context.catalog, DatabaseCatalog::kEveryDatabase);
+      fill(source(context, shown), &out);
+    }
+    if (ask_ != nullptr && (context.cluster != nullptr || fill_ != nullptr)) {
       Status s = co_await ask_(context, &out);
       if (!s.ok()) co_return s;
-    } else if (fill_ != nullptr) {
-      fill(source(context), &out);
     }
     co_return TableRows(out.take());
   }
@@ -52,8 +54,8 @@ class DataTable final : public ShapedTable {
     fill_(s, out);
   }
 
-  static Source source(const SystemTableContext& context) {
-    Source s{*context.catalog, context.database, nullptr, context.eval, context.session};
+  static Source source(const SystemTableContext& context, const CatalogSnapshot& catalog) {
+    Source s{catalog, context.database, nullptr, context.eval, context.session};
     for (const DatabaseDescriptor* d : context.catalog->databases())
       if (d->oid == context.database) s.database_row = d;
     return s;

@@ -37,6 +37,22 @@ std::string node_token(std::string_view name) {
   return out;
 }
 
+// The relation and the column number that a column of the query only passes on; else zeros. It looks
+// through sub-queries, but not through views.
+std::pair<Oid, uint32_t> column_origin(const Query* q, size_t column) {
+  while (q->set_operation == SetOperation::kNone) {
+    const Expr& e = *q->targets[column].expr;
+    if (e.kind != ExprKind::kColumn || e.levels_up != 0) break;
+    const sql::Relation& r = q->relations[e.relation];
+    if (const TablePtr& t = r.view ? r.view : r.table) return {t->oid, e.index + 1};
+    if (r.system_table != nullptr) return {r.system_table->oid(), e.index + 1};
+    if (r.subquery == nullptr) break;
+    q = r.subquery.get();
+    column = e.index;
+  }
+  return {};
+}
+
 // The parts of PostgreSQL's query tree that clients read: the relations that the view uses, and the
 // table column that each of its columns comes from. API servers follow foreign keys by the latter.
 std::string rule_action(const Source& s, const TablePtr& view) {
@@ -49,12 +65,12 @@ std::string rule_action(const Source& s, const TablePtr& view) {
   AnalyzeContext context = view_context(s);
   const Result<std::unique_ptr<Query>> query = analyze_view_query(view, context);
   for (size_t i = 0; i < view->columns.size(); ++i) {
-    const Target* target = query.ok() ? &(*query)->targets[i] : nullptr;
-    const Oid table = target != nullptr ? target->table_oid : 0;
+    const auto [table, column] =
+        query.ok() ? column_origin(query->get(), i) : std::pair<Oid, uint32_t>();
     targets.push_back(fmt::format(
         "{{TARGETENTRY :expr <> :resno {} :resname {} :ressortgroupref 0 :resorigtbl {} "
         ":resorigcol {} :resjunk false}}",
-        i + 1, node_token(view->columns[i].name), table, table != 0 ? target->column_number : 0));
+        i + 1, node_token(view->columns[i].name), table, column));
   }
   const auto list = [](const std::vector<std::string>& nodes) {
     return nodes.empty() ? "<>" : fmt::format("({})", fmt::join(nodes, " "));

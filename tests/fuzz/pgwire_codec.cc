@@ -86,6 +86,14 @@ void run_message(const Frame& f) {
       return run_parse(f.body);
     case 'B':
       return run_bind(f.body);
+    case 'F': {
+      auto m = decode_function_call(f.body);
+      if (!m.ok()) return check_error(m.status());
+      CHECK(m->formats.size() <= 1 || m->formats.size() == m->args.size());
+      for (const auto& arg : m->args)
+        if (arg) check_inside(*arg, f.body);
+      return;
+    }
     case 'E': {
       auto m = decode_execute(f.body);
       if (!m.ok()) return check_error(m.status());

@@ -6,6 +6,7 @@ extern "C" {
 
 #include "sql/analyze/access/access_statement.h"
 #include "sql/analyze/access/member_grants.h"
+#include "sql/analyze/large_object.h"
 #include "sql/analyze/options.h"
 #include "sql/analyze/routine/statement.h"
 #include "sql/catalog/language.h"
@@ -40,6 +41,7 @@ constexpr Grantable kGrantables[] = {
     {PG_QUERY__OBJECT_TYPE__OBJECT_AGGREGATE, AclKind::kRoutine, "aggregate"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_LANGUAGE, AclKind::kLanguage, "language"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_TABLESPACE, AclKind::kTablespace, "tablespace"},
+    {PG_QUERY__OBJECT_TYPE__OBJECT_LARGEOBJECT, AclKind::kLargeObject, "large object"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_TYPE, AclKind::kType, "type"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN, AclKind::kType, "domain"}};
 
@@ -71,6 +73,31 @@ class AccessAnalyzer {
     if (!out_) return std::optional<Ddl>();
     out_->named = std::move(named_);
     return std::optional<Ddl>(AccessChange{out_});
+  }
+
+  // Null for other statements.
+  Result<std::shared_ptr<LargeObjectOrder>> large_object_order() {
+    constexpr auto kLargeObject = PG_QUERY__OBJECT_TYPE__OBJECT_LARGEOBJECT;
+    const Node& n = *parsed_.node();
+    std::shared_ptr<LargeObjectOrder> out;
+    const auto begin = [&](LargeObjectOrder::Kind kind, const Node* object) {
+      out = std::make_shared<LargeObjectOrder>();
+      out->kind = kind;
+      return object != nullptr ? add_large_object(*object, &out->change) : Status();
+    };
+    if (n.node_case == PG_QUERY__NODE__NODE_GRANT_STMT && n.grant_stmt->objtype == kLargeObject) {
+      RETURN_IF_ERROR(begin(LargeObjectOrder::Kind::kPrivileges, nullptr));
+      RETURN_IF_ERROR(grant(*n.grant_stmt, &out->change));
+    } else if (n.node_case == PG_QUERY__NODE__NODE_ALTER_OWNER_STMT &&
+               n.alter_owner_stmt->object_type == kLargeObject) {
+      RETURN_IF_ERROR(begin(LargeObjectOrder::Kind::kOwner, n.alter_owner_stmt->object));
+      ASSIGN_OR_RETURN(out->owner, role(*n.alter_owner_stmt->newowner));
+    } else if (n.node_case == PG_QUERY__NODE__NODE_COMMENT_STMT &&
+               n.comment_stmt->objtype == kLargeObject) {
+      RETURN_IF_ERROR(begin(LargeObjectOrder::Kind::kComment, n.comment_stmt->object));
+      out->comment = text_of(n.comment_stmt->comment);
+    }
+    return out;
   }
 
  private:
@@ -402,6 +429,16 @@ class AccessAnalyzer {
     return {};
   }
 
+  // The grammar takes a number above the range of integer for a float.
+  static Status add_large_object(const Node& n, GrantPrivileges* out) {
+    const std::string text = n.node_case == PG_QUERY__NODE__NODE_INTEGER
+                                 ? std::to_string(n.integer->ival)
+                                 : std::string(n.float_->fval);
+    ASSIGN_OR_RETURN(const Datum number, input_text(Type{oid::kOid, -1}, text, IoContext()));
+    out->objects.push_back(static_cast<Oid>(number.as_int()));
+    return {};
+  }
+
   Status grant(const PgQuery__GrantStmt& s, GrantPrivileges* out) {
     const Grantable* what = grantable(s.objtype);
     if (what == nullptr)
@@ -418,6 +455,8 @@ class AccessAnalyzer {
     for (const Node* n : Nodes(s.objects, s.n_objects)) {
       if (s.targtype == PG_QUERY__GRANT_TARGET_TYPE__ACL_TARGET_ALL_IN_SCHEMA)
         RETURN_IF_ERROR(all_in_schema(*what, string_of(n), &out->objects));
+      else if (what->kind == AclKind::kLargeObject)
+        RETURN_IF_ERROR(add_large_object(*n, out));
       else if (what->kind == AclKind::kLanguage)
         out->languages.push_back(string_of(n));
       else
@@ -484,6 +523,12 @@ Result<Oid> resolve_role(const AnalyzeContext& context, const PgQuery__RoleSpec&
     default:
       return context.role;
   }
+}
+
+Result<std::optional<LargeObjectStatement>> analyze_large_object_statement(
+    const ParsedStatement& parsed, Analyzer& analyzer) {
+  ASSIGN_OR_RETURN(auto order, AccessAnalyzer(parsed, analyzer).large_object_order());
+  return order ? std::optional(LargeObjectStatement{std::move(order)}) : std::nullopt;
 }
 
 Result<std::optional<Ddl>> analyze_access(const ParsedStatement& parsed, Analyzer& analyzer) {

@@ -6,6 +6,7 @@ extern "C" {
 
 #include "sql/analyze/options.h"
 #include "sql/catalog/attachment.h"
+#include "sql/catalog/large_objects.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/system_table.h"
 #include "sql/catalog/tablespace.h"
@@ -100,6 +101,7 @@ Result<StatementBody> reindex_many(Analyzer& a, const PgQuery__ReindexStmt& s,
   }
   for (const TablePtr& table : context.catalog->tables(context.database))
     if ((!of_schema || table->schema == out.object) && !is_attached(*table) &&
+        !is_large_object_schema(*context.catalog, table->schema) &&
         !is_other_temporary_schema(context.search_path,
                                    context.catalog->schema(table->schema)->name))
       out.tables.push_back(table->oid);

@@ -23,4 +23,17 @@ std::vector<Oid> tables_cut_by(const CatalogData& data, const DdlContext& c,
 // OWNER TO as one of several actions of ALTER TABLE.
 Status change_table_owner(CatalogWriter& w, const DdlContext& c, Oid owner, TableDescriptor* t);
 
+// --- also for large objects, which are not in the catalog ---
+
+// After GRANT or REVOKE by the current role. Warnings go to the context.
+Result<Ownership> ownership_after(const CatalogSnapshot& catalog, DdlContext& c,
+                                  const GrantPrivileges& s, const Securable& object);
+// Takes away what the role was granted, and what it has passed on.
+Status revoke_all_from(const CatalogSnapshot& catalog, Oid database, Oid role,
+                       Ownership* ownership);
+// With another owner, who also takes the old one's place in the ACL.
+Ownership handed_over(Ownership ownership, Oid to);
+// 42501 unless the current role is a member of that role.
+Status require_role_member(const CatalogSnapshot& catalog, const DdlContext& c, Oid role);
+
 }  // namespace quorate::sql

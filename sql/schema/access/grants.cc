@@ -5,12 +5,13 @@
 #include "sql/catalog/language.h"
 #include "sql/schema/access/steps.h"
 
-namespace quorate::sql::access_steps {
+namespace quorate::sql {
+namespace access_steps {
 namespace {
 
 // Changes an ACL of an object with that owner.
 struct AclEditor {
-  const CatalogData& data;
+  const CatalogSnapshot& data;
   Oid database, owner;
   Acl outer;  // for a column: its table's
 
@@ -47,6 +48,12 @@ struct AclEditor {
     for (const Grant& g : Acl(*acl))
       if (g.grantee == role) RETURN_IF_ERROR(revoke(acl, g, true));
     return {};
+  }
+
+  Status remove_role(Acl* acl, Oid role) const {
+    Status done = revoke_from(acl, role);
+    std::erase_if(*acl, [&](const Grant& g) { return g.grantor == role; });
+    return done;
   }
 
   Status apply(Acl* acl, const GrantPrivileges& s, Oid grantor, uint32_t bits) const {
@@ -130,14 +137,8 @@ Status grant_on(CatalogWriter& w, DdlContext& c, const GrantPrivileges& s,
            sqlstate::kWarning);
   }
   if (wanted != 0) {
-    const Rights rights = rights_in(w.data(), c);
-    const AclEditor editor{w.data(), c.database, object.ownership.owner, {}};
-    Acl acl = object.acl();
-    const auto [grantor, bits] = editor.best_grantor(acl, rights, wanted);
-    if (bits == 0 && rights.held(object) == 0) return denied_for(object);
-    warn_of_rest(c, s, bits, s.all || bits == wanted, "\"" + object.name + "\"");
-    RETURN_IF_ERROR(editor.apply(&acl, s, grantor, bits));
-    RETURN_IF_ERROR(put_ownership(w, object.oid, {editor.owner, std::move(acl)}));
+    ASSIGN_OR_RETURN(Ownership after, ownership_after(w.data(), c, s, object));
+    RETURN_IF_ERROR(put_ownership(w, object.oid, std::move(after)));
   }
   if (object.kind == AclKind::kTable) return grant_on_columns(w, c, s, object);
   return s.columns.empty() ? Status() : unimplemented("a column privilege on a sequence");
@@ -178,15 +179,11 @@ Status run(CatalogWriter& w, DdlContext& c, const GrantPrivileges& s) {
 Status revoke_all(CatalogWriter& w, const DdlContext& c, Oid object, Oid role) {
   Ownership ownership = find_securable(w.data(), object)->ownership;
   const AclEditor editor{w.data(), c.database, ownership.owner, {}};
-  const auto strip = [&](Acl* acl) {
-    Status done = editor.revoke_from(acl, role);
-    std::erase_if(*acl, [&](const Grant& g) { return g.grantor == role; });
-    return done;
-  };
-  if (ownership.acl) RETURN_IF_ERROR(strip(&*ownership.acl));
+  RETURN_IF_ERROR(revoke_all_from(w.data(), c.database, role, &ownership));
   if (const TablePtr old = w.data().table(object)) {
     TableDescriptor t = *old;
-    for (ColumnDescriptor& column : t.columns) RETURN_IF_ERROR(strip(&column.acl));
+    for (ColumnDescriptor& column : t.columns)
+      RETURN_IF_ERROR(editor.remove_role(&column.acl, role));
     RETURN_IF_ERROR(w.put(std::move(t)));
   }
   return put_ownership(w, object, std::move(ownership));
@@ -221,4 +218,26 @@ Status run(CatalogWriter& w, DdlContext& c, const AlterDefaultPrivileges& s) {
   return {};
 }
 
-}  // namespace quorate::sql::access_steps
+}  // namespace access_steps
+
+Result<Ownership> ownership_after(const CatalogSnapshot& catalog, DdlContext& c,
+                                  const GrantPrivileges& s, const Securable& object) {
+  const uint32_t wanted = s.privileges & all_privileges(object.kind);
+  const Rights rights = rights_in(catalog, c);
+  const access_steps::AclEditor editor{catalog, c.database, object.ownership.owner, {}};
+  Acl acl = object.acl();
+  const auto [grantor, bits] = editor.best_grantor(acl, rights, wanted);
+  if (bits == 0 && rights.held(object) == 0) return denied_for(object);
+  const std::string noun = object.kind == AclKind::kLargeObject ? object.noun + " " : "";
+  access_steps::warn_of_rest(c, s, bits, s.all || bits == wanted, "\"" + noun + object.name + "\"");
+  RETURN_IF_ERROR(editor.apply(&acl, s, grantor, bits));
+  return Ownership{editor.owner, std::move(acl)};
+}
+
+Status revoke_all_from(const CatalogSnapshot& catalog, Oid database, Oid role,
+                       Ownership* ownership) {
+  const access_steps::AclEditor editor{catalog, database, ownership->owner, {}};
+  return ownership->acl ? editor.remove_role(&*ownership->acl, role) : Status();
+}
+
+}  // namespace quorate::sql

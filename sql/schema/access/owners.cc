@@ -20,7 +20,7 @@ bool mentions(const Acl& acl, Oid role) {
                      [&](const Grant& g) { return g.grantee == role || g.grantor == role; });
 }
 
-Acl handed_over(const Acl& acl, Oid from, Oid to) {
+Acl acl_handed_over(const Acl& acl, Oid from, Oid to) {
   Acl out;
   for (Grant g : acl) {
     if (g.grantee == from) g.grantee = to;
@@ -28,12 +28,6 @@ Acl handed_over(const Acl& acl, Oid from, Oid to) {
     add_grant(&out, g);
   }
   return out;
-}
-
-Ownership handed_over(Ownership o, Oid to) {
-  if (o.acl) o.acl = handed_over(*o.acl, o.owner, to);
-  o.owner = to;
-  return o;
 }
 
 Status may_own_publication(const CatalogData& data, const PublicationDescriptor& p, Oid role) {
@@ -236,11 +230,22 @@ Status run(CatalogWriter& w, DdlContext& c, const DropOwned& s) {
 
 }  // namespace access_steps
 
+Ownership handed_over(Ownership ownership, Oid to) {
+  if (ownership.acl)
+    ownership.acl = access_steps::acl_handed_over(*ownership.acl, ownership.owner, to);
+  ownership.owner = to;
+  return ownership;
+}
+
+Status require_role_member(const CatalogSnapshot& catalog, const DdlContext& c, Oid role) {
+  return access_steps::require_member(catalog, c, role);
+}
+
 Status change_table_owner(CatalogWriter& w, const DdlContext& c, Oid owner, TableDescriptor* t) {
   using namespace access_steps;
   RETURN_IF_ERROR(may_hand_over(w.data(), c, *find_securable(w.data(), t->oid), owner));
   for (ColumnDescriptor& column : t->columns)
-    column.acl = handed_over(column.acl, t->ownership.owner, owner);
+    column.acl = acl_handed_over(column.acl, t->ownership.owner, owner);
   t->ownership = handed_over(t->ownership, owner);
   for (const SequencePtr& s : w.data().owned_sequences(t->oid))
     RETURN_IF_ERROR(put_ownership(w, s->oid, handed_over(s->ownership, owner)));

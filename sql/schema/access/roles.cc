@@ -162,7 +162,7 @@ bool has_attribute(const CatalogData& data, const DdlContext& c, bool RoleDescri
   return role && (role->superuser || (*role).*attribute);
 }
 
-Status require_member(const CatalogData& data, const DdlContext& c, Oid role) {
+Status require_member(const CatalogSnapshot& data, const DdlContext& c, Oid role) {
   if (find_role(data, role) && is_role_member(data, c.database, c.role, role)) return {};
   return denied(std::string("must be member of role \"") + role_name(data, role) + "\"");
 }

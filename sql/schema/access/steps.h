@@ -17,7 +17,7 @@ Status run(CatalogWriter& w, DdlContext& c, const StoreSetting& s);
 Status run(CatalogWriter& w, DdlContext& c, const AlterDatabase& s);
 // Whether the current role has the attribute or is a superuser.
 bool has_attribute(const CatalogData& data, const DdlContext& c, bool RoleDescriptor::* attribute);
-Status require_member(const CatalogData& data, const DdlContext& c, Oid role);
+Status require_member(const CatalogSnapshot& data, const DdlContext& c, Oid role);
 
 // --- grants.cc ---
 Status run(CatalogWriter& w, DdlContext& c, const GrantPrivileges& s);

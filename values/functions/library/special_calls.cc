@@ -142,7 +142,7 @@ std::vector<BuiltinParameter> builtin_parameters(std::string_view function) {
 
 bool is_unsupported_function(std::string_view name) {
   static const RE2 names(
-      "(pg|txid|lo|brin|gin|binary_upgrade)_.*|lo(read|write)|"
+      "(pg|txid|brin|gin|binary_upgrade)_.*|lo_(im|ex)port|"
       "xml.*|xpath(_exists)?|"
       "(table|query|cursor|schema|database)_to_xml.*|"
       "hash(int|float|oid|char|bpchar|name|enum|_array|_numeric|_record).*|bt.*cmp|"

@@ -3,8 +3,10 @@
 -- A single row of VALUES in an INSERT may call functions that return sets.
 CREATE TABLE member (list int, person int, n serial, tags text[], PRIMARY KEY (list, person));
 INSERT INTO member VALUES (unnest(ARRAY[1, 2]), 7) ON CONFLICT DO NOTHING;
-INSERT INTO member VALUES (generate_series(3, 4), generate_series(1, 2) + 1.2, DEFAULT) RETURNING *;
-INSERT INTO member (list, person, tags[1]) VALUES (5, generate_series(1, 2), 'x') RETURNING *;
+INSERT INTO member VALUES (generate_series(3, 4), generate_series(1, 2) + 1.2, DEFAULT)
+  RETURNING list, person;
+INSERT INTO member (list, person, tags[1]) VALUES (5, generate_series(1, 2), 'x')
+  RETURNING list, person, tags;
 WITH l AS (SELECT 6 AS id),
   m AS (INSERT INTO member VALUES (unnest(ARRAY(SELECT id FROM l)), 7) RETURNING list)
 SELECT * FROM m;
@@ -22,7 +24,7 @@ SELECT count(*) FROM member WHERE person = 8;
 CREATE TABLE file (id int PRIMARY KEY, name text);
 INSERT INTO file VALUES (1, 'A-b');
 CREATE FUNCTION plain(text) RETURNS text LANGUAGE sql AS $$ SELECT replace(lower($1), '-', '_') $$;
-CREATE FUNCTION short(t text) RETURNS bool LANGUAGE sql STABLE RETURN length(plain(t)) < 4;
+CREATE FUNCTION short(t text) RETURNS bool LANGUAGE sql RETURN length(plain(t)) < 4;
 CREATE UNIQUE INDEX by_plain ON file (plain(name));
 CREATE INDEX ON file (id) WHERE short(name);
 ALTER TABLE file ADD key text GENERATED ALWAYS AS (plain(name)) STORED;
@@ -47,7 +49,7 @@ CREATE INDEX ON file (plain(name || random()));
 CREATE TABLE pair (a int, b int UNIQUE, CONSTRAINT once UNIQUE (a), PRIMARY KEY (a),
   CONSTRAINT twice UNIQUE (b), CONSTRAINT thrice UNIQUE (b), UNIQUE (b) DEFERRABLE, UNIQUE (b, a),
   UNIQUE (a, b), UNIQUE (b) INCLUDE (a));
-ALTER TABLE pair ADD c int UNIQUE CONSTRAINT named UNIQUE;
+ALTER TABLE pair ADD c int UNIQUE CONSTRAINT with_name UNIQUE;
 SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'pair'::regclass ORDER BY 1;
 ALTER TABLE pair DROP CONSTRAINT once, ADD PRIMARY KEY (a, b);
 
@@ -103,7 +105,7 @@ SELECT count(DISTINCT indpred) FROM pg_index WHERE indrelid = 'file'::regclass;
 -- Where the columns of a view come from.
 CREATE VIEW named AS SELECT f.name AS "a (b) {c}", m.person, 1 AS one, f.id + 0 AS id
   FROM file f JOIN (SELECT * FROM member) m ON m.list = f.id;
-CREATE MATERIALIZED VIEW kept AS WITH w AS (SELECT one, person FROM named) SELECT * FROM w;
+CREATE MATERIALIZED VIEW kept AS SELECT * FROM (SELECT one, person FROM named) w;
 CREATE VIEW united AS SELECT id FROM file UNION SELECT list FROM member;
 SELECT ev_class::regclass, m[1] AS resno, m[2] AS resname, m[3]::oid::regclass, m[4] AS resorigcol
   FROM pg_rewrite, regexp_matches(ev_action,
