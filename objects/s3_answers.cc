@@ -1,6 +1,7 @@
 #include "objects/s3_answers.h"
 
 #include <absl/strings/numbers.h>
+#include <absl/strings/str_split.h>
 #include <expat.h>
 #include <fmt/format.h>
 
@@ -61,14 +62,52 @@ bool among(std::string_view code, std::initializer_list<std::string_view> codes)
   return std::ranges::find(codes, code) != codes.end();
 }
 
+// Also in part, or with some characters escaped.
+bool quotes(std::string_view word, std::string_view secret) {
+  const size_t length = std::min<size_t>(8, secret.size());
+  for (size_t at = 0; length > 0 && at + length <= word.size(); ++at)
+    if (secret.find(word.substr(at, length)) != secret.npos) return true;
+  return false;
+}
+
+// Bounded, printable, and on one line.
+std::string safe_server_message(std::string_view text, const Credentials& credentials) {
+  constexpr size_t kBytesMax = 300;
+  std::string out;
+  for (const absl::string_view part :
+       absl::StrSplit(std::string(text), absl::ByAnyChar(" \t\r\n"), absl::SkipEmpty())) {
+    if (out.size() + part.size() > kBytesMax) return out + " ...";
+    std::string word(part);
+    if (quotes(word, credentials.secret) || quotes(word, credentials.session_token)) word = "***";
+    std::ranges::replace_if(word, [](char c) { return c < ' ' || c > '~'; }, '?');
+    out += " " + word;
+  }
+  return out;
+}
+
 }  // namespace
 
-Status status_of_answer(const HttpMessage& answer, const std::string& bucket) {
+std::string percent_decoded(std::string_view text) {
+  std::string out;
+  for (size_t i = 0; i < text.size(); ++i) {
+    Bytes byte;
+    const bool escaped =
+        text[i] == '%' && i + 2 < text.size() && from_hex(text.substr(i + 1, 2), byte);
+    out += escaped ? byte[0] : text[i];
+    if (escaped) i += 2;
+  }
+  return out;
+}
+
+Status status_of_answer(const HttpMessage& answer, const std::string& bucket,
+                        const Credentials& credentials) {
   const int status = answer.status;
   if (status / 100 == 2) return {};
   XmlTexts xml(answer.body);
   const std::string code = if_word(xml.one("/Error/Code"));
-  const std::string told = fmt::format("HTTP {}{}{}", status, code.empty() ? "" : " ", code);
+  const std::string said = safe_server_message(xml.one("/Error/Message"), credentials);
+  const std::string told = fmt::format("HTTP {}{}{}{}{}", status, code.empty() ? "" : " ", code,
+                                       said.empty() ? "" : ":", said);
   const std::string named = fmt::format("bucket \"{}\"", bucket);
   const auto refusal = [&told](const std::string& why, SqlState state = sqlstate::kIoError) {
     return failed_precondition(fmt::format("{} ({})", why, told), state);
@@ -89,6 +128,12 @@ Status status_of_answer(const HttpMessage& answer, const std::string& bucket) {
     return refusal("the S3 server does not accept this node's access key",
                    sqlstate::kInvalidAuthorizationSpecification)
         .with_hint("Check --s3-credentials, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
+  if (code == "InvalidObjectState")
+    return refusal("an object in " + named + " is archived",
+                   sqlstate::kObjectNotInPrerequisiteState)
+        .with_hint(
+            "Restore the backup's objects from the archive storage class, and keep lifecycle "
+            "rules from archiving backups that are in use.");
   if (status == 401 || status == 403)
     return refusal("permission denied for " + named, sqlstate::kInsufficientPrivilege)
         .with_hint("The key needs s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject.");
@@ -100,7 +145,7 @@ Status status_of_answer(const HttpMessage& answer, const std::string& bucket) {
     return std::move(moved).with_hint(fmt::format("The server names the region {}.", region));
   }
   if ((status >= 500 && status != 501) || status == 408 || status == 409 || status == 429 ||
-      among(code, {"RequestTimeout", "IncompleteBody", "XAmzContentSHA256Mismatch"}))
+      among(code, {"RequestTimeout", "IncompleteBody", "BadDigest", "XAmzContentSHA256Mismatch"}))
     return unavailable(told);
   return refusal(code.empty() ? "the server at --s3-endpoint does not answer as S3 does"
                               : "the S3 server refused a request for " + named);
@@ -135,6 +180,13 @@ Result<ListPage> ListPage::parse(BytesView xml) {
   page.entries = std::move(texts.all("/ListBucketResult/Contents/Key"));
   std::ranges::move(texts.all("/ListBucketResult/CommonPrefixes/Prefix"),
                     std::back_inserter(page.entries));
+  // A server that does not know encoding-type leaves the keys as they are, and does not name it.
+  if (texts.one("/ListBucketResult/EncodingType") == "url") {
+    for (std::string& entry : page.entries) {
+      std::ranges::replace(entry, '+', ' ');
+      entry = percent_decoded(entry);
+    }
+  }
   std::ranges::sort(page.entries);
   return page;
 }

@@ -24,11 +24,17 @@ constexpr size_t kHashedInPlaceBytesMax = 64 << 10, kHashStepBytes = 2 << 20;
 struct S3Client::Call {
   Call(const char* method, const Key& key)
       : request{method, canonical_target(fmt::format("/{}/{}", key.bucket, key.path))},
-        take([&key](HttpMessage answer) { return status_of_answer(answer, key.bucket); }) {}
+        bucket(key.bucket) {}
+
+  Status status_of(const HttpMessage& answer) const {
+    return status_of_answer(answer, bucket, credentials);
+  }
 
   HttpMessage request;
+  std::string bucket;
+  Credentials credentials;  // of the last try
   size_t answer_bytes_max = kErrorBytesMax;
-  std::function<Status(HttpMessage answer)> take;
+  std::function<Status(HttpMessage answer)> take = std::bind_front(&Call::status_of, this);
 };
 
 Task<Status> S3Client::put_new(Key key, Bytes* content, CancelToken cancel) {
@@ -49,7 +55,7 @@ Task<Result<Bytes>> S3Client::get(Key key, uint64_t offset, size_t length, Cance
   call.answer_bytes_max = std::max(asked, kErrorBytesMax);
   call.take = [&](HttpMessage answer) -> Status {
     if (answer.status == 416) return {};  // the object ends before `offset`
-    RETURN_IF_ERROR(status_of_answer(answer, key.bucket));
+    RETURN_IF_ERROR(call.status_of(answer));
     ASSIGN_OR_RETURN(part, requested_part(std::move(answer), offset, asked));
     return {};
   };
@@ -63,6 +69,7 @@ Task<Result<ListPage>> S3Client::list(Key prefix, std::string token, size_t limi
   std::map<std::string, std::string> query = {
       {"list-type", "2"},
       {"delimiter", "/"},
+      {"encoding-type", "url"},  // others' keys may have characters that XML cannot hold
       {"prefix", prefix.path},
       {"max-keys", std::to_string(std::min(limit, kPageEntriesMax))}};
   if (!token.empty()) query["continuation-token"] = token;
@@ -71,7 +78,7 @@ Task<Result<ListPage>> S3Client::list(Key prefix, std::string token, size_t limi
   call.request.target = canonical_target(fmt::format("/{}", prefix.bucket), query);
   call.answer_bytes_max = kPageBytesMax;
   call.take = [&](HttpMessage answer) -> Status {
-    RETURN_IF_ERROR(status_of_answer(answer, prefix.bucket));
+    RETURN_IF_ERROR(call.status_of(answer));
     ASSIGN_OR_RETURN(page, ListPage::parse(answer.body));
     return {};
   };
@@ -104,14 +111,12 @@ Task<Status> S3Client::check_conditional_writes(Key prefix, CancelToken cancel) 
 }
 
 Task<Status> S3Client::perform(Call* call, CancelToken cancel) {
-  const BytesView body = call->request.body;
-  const std::string hash = co_await hash_of(body);
-  call->request.headers[kHashHeader] = hash;
+  co_await add_hashes(&call->request);
   const std::string server = "the S3 server at " + http_.endpoint().address;
   runtime::Instant give_up = runtime::Instant::never();
   for (Duration pause = kPauseMin;; pause = std::min(2 * pause, kPauseMax)) {
-    CO_ASSIGN_OR_RETURN(const Credentials credentials, co_await options_.credentials());
-    sign(call->request, credentials);
+    CO_ASSIGN_OR_RETURN(call->credentials, co_await options_.credentials());
+    sign(call->request, call->credentials);
     Result<HttpMessage> answer =
         co_await http_.send(&call->request, call->answer_bytes_max, cancel);
     CO_RETURN_IF_ERROR(cancel.status());
@@ -131,15 +136,24 @@ Task<Status> S3Client::perform(Call* call, CancelToken cancel) {
   }
 }
 
-Task<std::string> S3Client::hash_of(BytesView body) {
-  BodyHash hash;
+// A bucket with Object Lock refuses a PUT without a checksum, although the signature has a hash.
+// Content-MD5 is the one that every server knows.
+Task<void> S3Client::add_hashes(HttpMessage* request) {
+  BodyHash hash, checksum(BodyHash::Kind::kMd5);
+  const auto add = [&](BytesView bytes) {
+    hash.add(bytes);
+    checksum.add(bytes);
+  };
+  BytesView body = request->body;
   while (body.size() > kHashedInPlaceBytesMax) {
     const BytesView step = body.substr(0, kHashStepBytes);
     body.remove_prefix(step.size());
-    Task<void> hashing = env_.disk->run_computing([&hash, step] { hash.add(step); });
+    Task<void> hashing = env_.disk->run_computing([&add, step] { add(step); });
     co_await hashing;
   }
-  co_return hash.add(body).hex();
+  add(body);
+  request->headers[kHashHeader] = hash.hex();
+  if (request->method == "PUT") request->headers[kChecksumHeader] = checksum.base64();
 }
 
 void S3Client::sign(HttpMessage& request, const Credentials& credentials) {

@@ -34,7 +34,7 @@ class S3Client {
  private:
   struct Call;
   runtime::Task<Status> perform(Call* call, runtime::CancelToken cancel);
-  runtime::Task<std::string> hash_of(BytesView body);
+  runtime::Task<void> add_hashes(HttpMessage* request);
   void sign(HttpMessage& request, const Credentials& credentials);
 
   runtime::Env& env_;

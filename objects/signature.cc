@@ -1,6 +1,7 @@
 #include "objects/signature.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/escaping.h>
 #include <fmt/chrono.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
@@ -30,8 +31,9 @@ std::string percent_encoded(std::string_view text, std::string_view kept = "-._~
 
 }  // namespace
 
-BodyHash::BodyHash() : state_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
-  CHECK(state_ != nullptr && EVP_DigestInit_ex(state_.get(), EVP_sha256(), nullptr) == 1);
+BodyHash::BodyHash(Kind kind) : state_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
+  const EVP_MD* digest = kind == Kind::kMd5 ? EVP_md5() : EVP_sha256();
+  CHECK(state_ != nullptr && EVP_DigestInit_ex(state_.get(), digest, nullptr) == 1);
 }
 
 BodyHash& BodyHash::add(BytesView bytes) {
@@ -39,11 +41,13 @@ BodyHash& BodyHash::add(BytesView bytes) {
   return *this;
 }
 
-std::string BodyHash::hex() {
+std::string BodyHash::base64() { return absl::Base64Escape(finish()); }
+
+Bytes BodyHash::finish() {
   unsigned char out[EVP_MAX_MD_SIZE];
   unsigned size = 0;
   CHECK(EVP_DigestFinal_ex(state_.get(), out, &size) == 1);
-  return to_hex(Bytes(out, out + size));
+  return Bytes(out, out + size);
 }
 
 std::string amz_date(uint64_t wall_micros) {

@@ -10,14 +10,20 @@ namespace quorate::objects {
 
 inline constexpr char kDateHeader[] = "x-amz-date";
 inline constexpr char kHashHeader[] = "x-amz-content-sha256";
+inline constexpr char kChecksumHeader[] = "content-md5";
 
 class BodyHash {
  public:
-  BodyHash();
+  enum class Kind : uint8_t { kSha256, kMd5 };
+  explicit BodyHash(Kind kind = Kind::kSha256);
   BodyHash& add(BytesView bytes);
-  std::string hex();  // once
+  // Only one of these two, and once.
+  std::string hex() { return to_hex(finish()); }
+  std::string base64();
 
  private:
+  Bytes finish();
+
   std::unique_ptr<evp_md_ctx_st, void (*)(evp_md_ctx_st*)> state_;
 };
 

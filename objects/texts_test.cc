@@ -97,7 +97,8 @@ TEST(HttpParser, bounds_every_part) {
 TEST(S3Answers, tell_what_may_pass) {
   const auto code = [](int status, const std::string& name) {
     const Bytes body = "<Error><Code>" + name + "</Code><Message>SECRET</Message></Error>";
-    const Status meant = status_of_answer({.status = status, .body = body}, "b");
+    const Status meant =
+        status_of_answer({.status = status, .body = body}, "b", {"id", "key", "SECRET"});
     EXPECT_THAT(meant.to_string(), Not(HasSubstr("SECRET")));
     return meant.code();
   };
@@ -109,6 +110,38 @@ TEST(S3Answers, tell_what_may_pass) {
   EXPECT_EQ(code(501, "NotImplemented"), StatusCode::kFailedPrecondition);
   EXPECT_EQ(code(403, "QuotaExceeded"), StatusCode::kResourceExhausted);
   EXPECT_EQ(code(400, "XMinioAdminBucketQuotaExceeded"), StatusCode::kResourceExhausted);
+}
+
+TEST(S3Answers, repeat_the_message_without_the_credentials) {
+  const auto meant = [](int status, const std::string& code, const std::string& message) {
+    const Bytes body = "<Error><Code>" + code + "</Code><Message>" + message + "</Message></Error>";
+    return status_of_answer({.status = status, .body = body}, "b",
+                            {"id", "the/secret/key", "a+long+session0123456789token"});
+  };
+  EXPECT_THAT(meant(400, "InvalidRequest", "A checksum\nis required.").message(),
+              EndsWith("(HTTP 400 InvalidRequest: A checksum is required.)"));
+  EXPECT_THAT(meant(403, "AccessDenied", "for a%2Blong%2Bsession0123 'the/secret/key' ä").message(),
+              EndsWith("AccessDenied: for *** *** ?"
+                       "?)"));
+  EXPECT_LT(meant(400, "X", std::string(5000, 'x')).message().size(), 400u);
+
+  const Status archived = meant(403, "InvalidObjectState", "");
+  EXPECT_THAT(archived.message(), HasSubstr("is archived"));
+  EXPECT_EQ(archived.sqlstate(), sqlstate::kObjectNotInPrerequisiteState);
+}
+
+TEST(S3Answers, keys_are_decoded_only_if_the_server_has_encoded_them) {
+  const auto entries = [](const std::string& encoding) {
+    return ListPage::parse("<ListBucketResult><IsTruncated>false</IsTruncated>" + encoding +
+                           "<Contents><Key>a%2Bb+c%4</Key></Contents></ListBucketResult>")
+        ->entries;
+  };
+  EXPECT_THAT(entries("<EncodingType>url</EncodingType>"), ElementsAre("a+b c%4"));
+  EXPECT_THAT(entries(""), ElementsAre("a%2Bb+c%4"));
+}
+
+TEST(BodyHash, gives_the_checksum_as_the_header_needs_it) {
+  EXPECT_EQ(BodyHash(BodyHash::Kind::kMd5).add("a").add("bc").base64(), "kAFQmDzST7DWlj99KOF/cg==");
 }
 
 TEST(S3Answers, hold_exactly_the_requested_part) {

@@ -337,6 +337,13 @@ TEST_F(Objects, one_connection_and_one_probe_serve_many_writes) {
   EXPECT_EQ(s3_.connections, 2u);
 }
 
+TEST_F(Objects, a_foreign_key_that_xml_cannot_hold_does_not_spoil_a_list) {
+  use_simulated();
+  EXPECT_EQ(create("day=1+2"), "");
+  s3_.objects["top/a\x01 b"] = "x";
+  EXPECT_THAT(list("").objects, ElementsAre("day=1+2"));
+}
+
 TEST_F(Objects, a_server_that_overwrites_or_is_full_is_named) {
   use_simulated();
   s3_.faults = {.ignores_conditions = true};

@@ -1,7 +1,9 @@
 #include "objects/sim/s3_server.h"
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
+#include "objects/s3_answers.h"
 #include "objects/signature.h"
 #include "runtime/sync.h"
 
@@ -21,15 +23,10 @@ HttpMessage error_answer(int status, std::string_view code) {
   return {.status = status, .body = fmt::format("<Error><Code>{}</Code></Error>", code)};
 }
 
-std::string percent_decoded(std::string_view text) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    Bytes byte;
-    const bool escaped = text[i] == '%' && from_hex(text.substr(i + 1, 2), byte);
-    out += escaped ? byte[0] : text[i];
-    if (escaped) i += 2;
-  }
-  return out;
+// As AWS answers to encoding-type=url.
+std::string listed_key(const std::string& key, bool encoded) {
+  if (!encoded) return key;
+  return absl::StrReplaceAll(canonical_target(key), {{"%20", "+"}});
 }
 
 std::string parameter(std::string_view target, std::string_view name) {
@@ -126,6 +123,11 @@ class S3Server::Host {
   }
 
   HttpMessage put(const std::string& key, HttpMessage request) {
+    // As in a bucket with Object Lock.
+    if (request.header(kChecksumHeader).empty()) return error_answer(400, "InvalidRequest");
+    if (request.header(kChecksumHeader) !=
+        BodyHash(BodyHash::Kind::kMd5).add(request.body).base64())
+      return error_answer(400, "BadDigest");
     if (request.header("if-none-match") == "*" && !faults_.ignores_conditions &&
         objects_.contains(key))
       return error_answer(412, "PreconditionFailed");
@@ -152,20 +154,27 @@ class S3Server::Host {
     const std::string prefix = parameter(target, "prefix");
     size_t room = std::stoul(parameter(target, "max-keys"));
     if (chance(faults_.short_page)) room = std::min(room, random_.below(3));
-    auto at = objects_.lower_bound(std::max(prefix, parameter(target, "continuation-token")));
+    const std::string first = percent_decoded(parameter(target, "continuation-token"));
+    auto at = objects_.lower_bound(std::max(prefix, first));
     const auto more = [&] { return at != objects_.end() && at->first.starts_with(prefix); };
+    const bool encoded = parameter(target, "encoding-type") == "url";
     std::string keys, folders, next;
     for (; room > 0 && more(); --room) {
       const size_t slash = at->first.find('/', prefix.size());
       if (slash == std::string::npos) {
-        keys += fmt::format("<Contents><Key>{}</Key></Contents>", (at++)->first);
+        keys +=
+            fmt::format("<Contents><Key>{}</Key></Contents>", listed_key((at++)->first, encoded));
         continue;
       }
       const std::string folder = at->first.substr(0, slash + 1);
-      folders += fmt::format("<CommonPrefixes><Prefix>{}</Prefix></CommonPrefixes>", folder);
+      folders += fmt::format("<CommonPrefixes><Prefix>{}</Prefix></CommonPrefixes>",
+                             listed_key(folder, encoded));
       at = objects_.lower_bound(prefix_successor(folder));
     }
-    if (more()) next = fmt::format("<NextContinuationToken>{}</NextContinuationToken>", at->first);
+    if (more())
+      next = fmt::format("<NextContinuationToken>{}</NextContinuationToken>",
+                         canonical_target(at->first));
+    if (encoded) next += "<EncodingType>url</EncodingType>";
     return {.status = 200,
             .body = fmt::format(
                 "<ListBucketResult><IsTruncated>{}</IsTruncated>{}{}{}</ListBucketResult>", more(),

@@ -1,5 +1,5 @@
 // A small S3 in memory, on a simulated host of its own, so it outlives any cluster. It has one
-// bucket, and checks signatures, hashes and dates.
+// bucket, and checks signatures, hashes, checksums and dates.
 #pragma once
 
 #include <map>
