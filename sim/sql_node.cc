@@ -79,6 +79,7 @@ node::NodeOptions draw_node_options(runtime::Env& env, node::KvNodeOptions optio
   if (lease.chance(0.4)) {
     o.catalog.lease = std::chrono::milliseconds(1'500 + lease.below(3'000));
     o.catalog.renew = o.catalog.lease / 3;
+    o.catalog.grace = {};
   }
   // Some nodes lag behind the others, as if all their notices were lost.
   o.catalog.notices = lease.chance(0.7);

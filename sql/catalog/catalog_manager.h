@@ -23,10 +23,11 @@
 namespace quorate::sql {
 
 struct CatalogOptions {
-  runtime::Duration lease = std::chrono::seconds(12);
-  runtime::Duration renew = std::chrono::seconds(4);
-  // For so long after its lease has expired, a node does not count as gone().
-  runtime::Duration grace{0};
+  // A schema change waits this long for a dead node. What is left at a renewal must outlast a failover.
+  runtime::Duration lease = std::chrono::seconds(5);
+  runtime::Duration renew = std::chrono::seconds(1);
+  // For so long after its lease has expired, a node keeps its jobs and temporary tables: see gone().
+  runtime::Duration grace = std::chrono::seconds(7);
   runtime::Duration poll = std::chrono::milliseconds(100);
   int64_t max_clock_offset_micros = 0;
   bool notices = true;  // see lease_holders.h and locks/node_locks.h
@@ -93,7 +94,7 @@ class CatalogManager {
   void notify_by(LeaseHolders::Send send) { holders_.send = std::move(send); }
   // Waits until no node begins a statement on an older version (safety: known-before-answer).
   runtime::Task<Status> wait_until_known(uint64_t version, runtime::CancelToken token);
-  // Whether nothing of a node's present life is left: it has no live lease.
+  // Whether nothing of a node's present life is left: its lease has been ended, or the grace is over.
   runtime::Task<Result<bool>> gone(NodeId node);
 
   // Index builds that have failed on this node and that their statements could not undo, each with
