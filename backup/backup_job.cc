@@ -69,7 +69,7 @@ class BackupRun {
   runtime::Task<Status> succeed() {
     CO_RETURN_IF_ERROR(co_await job_.commit(&BackupRun::end_with_outcome, this));
     metrics_.backups.add();
-    metrics_.note_recovery_point(job_.plan.layer.as_of);
+    metrics_.note_recovery_point(job_.plan.url, job_.plan.layer.as_of);
     co_return Status();
   }
 

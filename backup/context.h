@@ -34,6 +34,13 @@ struct Context {
   Folder folder(objects::Store& store, FolderKey key) const {
     return Folder(env, store, std::move(key), client.planted);
   }
+  // Whether this node finds that folder at the URL.
+  runtime::Task<Status> check_folder(std::string url, FolderKey key) const {
+    CO_ASSIGN_OR_RETURN(const auto store, open(url));
+    const Folder found = folder(*store, std::move(key));
+    const runtime::CancelToken never;
+    co_return co_await found.check_key(never);
+  }
   uint32_t cluster_version() const { return version_number(cluster.version().gate().version()); }
   // Read-only, with a statement begun.
   std::unique_ptr<txn::Transaction> begin_reading(runtime::CancelToken cancel,

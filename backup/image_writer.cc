@@ -1,5 +1,6 @@
 #include "backup/image_writer.h"
 
+#include "backup/dropped_tables.h"
 #include "backup/saved_keys.h"
 #include "backup/sequences_ahead.h"
 #include "base/archive.h"
@@ -105,8 +106,12 @@ runtime::Task<Status> ImageWriter::find_work() {
   const KeySpan tables = saved_tables();
   std::erase_if(ranges, [&](const sql::RangeRow& r) { return !r.span.overlaps(tables); });
   for (const sql::RangeRow& range : ranges) progress_.total += range.rows;
-  to_scan_ = spans_to_scan(tables, pieces_,
-                           scan_borders(std::move(ranges), context_.options.piece_bytes / 4));
+  CO_ASSIGN_OR_RETURN(const std::vector<KeySpan> left_out,
+                      co_await spans_left_out(&context_, layer_.as_of, layer_.after, run_.cancel));
+  const std::vector<Bytes> borders =
+      scan_borders(std::move(ranges), context_.options.piece_bytes / 4);
+  for (const KeySpan& span : spans_to_scan(tables, pieces_, borders))
+    std::ranges::move(span_without(span, left_out), std::back_inserter(to_scan_));
   co_return Status();
 }
 

@@ -1,6 +1,9 @@
 // What /metrics says of backups (docs/monitoring.md).
 #pragma once
 
+#include <map>
+#include <set>
+
 #include "backup/context.h"
 
 namespace quorate::backup {
@@ -10,7 +13,7 @@ class BackupMetrics {
   explicit BackupMetrics(const Context& context);
 
   // Of a backup that this node has finished. It reads those of the others in the background.
-  void note_recovery_point(Timestamp time);
+  void note_recovery_point(const std::string& url, Timestamp time);
 
   // Of jobs that ended on this node.
   Counter& backups;
@@ -18,11 +21,15 @@ class BackupMetrics {
   Counter& check_failures;
 
  private:
-  runtime::Task<void> follow_recovery_point();
+  runtime::Task<void> follow_recovery_points();
+  runtime::Task<Status> read_recovery_points();
+  void publish();
 
   const Context& context_;
   Counter& age_;
-  Timestamp recovery_point_;
+  Timestamp newest_;                                  // of any URL
+  std::map<std::string, Timestamp> recovery_points_;  // by URL
+  std::set<std::string> continuous_;                  // the URLs of unfinished continuous backups
   runtime::TaskScope scope_;
 };
 

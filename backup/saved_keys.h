@@ -8,7 +8,8 @@
 //   saved_sequences()                           SequenceState only, and ahead of the image's time
 //   saved_statistics()
 //   saved_tables()                              also rows that the catalog does not name, but no
-//                                               change record (range/change_record_key.h)
+//                                               change record (range/change_record_key.h), and not all
+//                                               dropped tables (dropped_tables.h)
 //
 // A sequence's row has the furthest value that it had between the image's time and the end of the
 // scan (safety: sequence-ahead). A restore takes it as it is.

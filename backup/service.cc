@@ -21,7 +21,8 @@ struct Service::Workers {
         restore(make_restore_worker(context)) {}
 
   BackupMetrics metrics;
-  Worker backup, continuous, check;
+  Worker<BackupPlan> backup, continuous;
+  Worker<CheckPlan> check;
   const std::unique_ptr<sql::JobWorker> restore;
 };
 

@@ -3,12 +3,15 @@
 
 #include "backup/context.h"
 #include "backup/metrics.h"
+#include "base/archive.h"
 #include "sql/jobs/job_runner.h"
 
 namespace quorate::backup {
 
 using JobCall = runtime::Task<Status>(const Context*, BackupMetrics*, const sql::JobRun*);
 
+// A Plan is the job's specification, which has a `url` and a `key`.
+template <class Plan>
 class Worker final : public sql::JobWorker {
  public:
   Worker(const Context& context, BackupMetrics& metrics, JobCall* run, JobCall* undo)
@@ -23,6 +26,11 @@ class Worker final : public sql::JobWorker {
   }
   runtime::Task<Status> undo(const sql::JobRun* run) override {
     return undo_(&context_, &metrics_, run);
+  }
+  runtime::Task<Status> check_access(const sql::JobRecord* job) override {
+    Plan plan;
+    CO_RETURN_IF_ERROR(decode(job->specification, plan));
+    co_return co_await context_.check_folder(plan.url, plan.key);
   }
 
  private:

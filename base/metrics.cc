@@ -12,6 +12,31 @@ Counter& Metrics::counter(const std::string& name, const std::string& help) {
   return entry->counter;
 }
 
+void Metrics::set_series(const std::string& name, const std::string& help,
+                         const std::map<std::string, uint64_t>& values) {
+  const std::string prefix = name + "{";
+  std::lock_guard lock(mutex_);
+  for (auto it = entries_.lower_bound(prefix);
+       it != entries_.end() && it->first.starts_with(prefix);)
+    it = entries_.erase(it);
+  const auto add = [&](const std::string& labels, uint64_t value) {
+    auto& entry = entries_[prefix + labels + "}"] = std::make_unique<Entry>();
+    entry->help = help;
+    entry->counter.set(value);
+  };
+  add("", 0);
+  for (const auto& [labels, value] : values) add(labels, value);
+}
+
+std::string Metrics::label(std::string_view name, std::string_view value) {
+  std::string out = std::string(name) + "=\"";
+  for (const char c : value) {
+    if (c == '"' || c == '\\' || c == '\n') out += '\\';
+    out += c == '\n' ? 'n' : c;
+  }
+  return out + "\"";
+}
+
 std::vector<Metrics::Sample> Metrics::samples() const {
   std::lock_guard lock(mutex_);
   std::vector<Sample> out;

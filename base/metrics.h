@@ -8,6 +8,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace quorate {
@@ -27,6 +28,11 @@ class Metrics {
   // The counter of that name; lives as long as the registry. Names are Prometheus names
   // ("quorate_log_syncs_total"); call once and keep the reference.
   Counter& counter(const std::string& name, const std::string& help = {});
+  // Replaces all series of a gauge that has labels. A key is a comma-separated list of label()s.
+  // The samples are named NAME{LABELS}, and one more, NAME{}, stands for the gauge itself.
+  void set_series(const std::string& name, const std::string& help,
+                  const std::map<std::string, uint64_t>& values);
+  static std::string label(std::string_view name, std::string_view value);  // name="value"
   struct Sample {
     std::string name, help;
     uint64_t value;

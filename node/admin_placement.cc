@@ -2,8 +2,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/proto.h"
 #include "node/admin.h"
 #include "range/allocator/calls.h"
+#include "range/wire/rpc_methods.h"
 
 namespace quorate::node {
 namespace {
@@ -11,6 +13,8 @@ namespace {
 using range::AllocatorAnswer;
 using range::AllocatorCommand;
 using range::AllocatorRequest;
+
+constexpr runtime::Duration kUndrainTimeout = std::chrono::seconds(5);
 
 // "node 4", "nodes 4, 5"
 std::string named_nodes(const std::vector<NodeId>& nodes) {
@@ -108,6 +112,19 @@ runtime::Task<Result<AdminReply>> Admin::recommission(std::vector<NodeId> nodes)
   const Result<AllocatorAnswer> answer =
       co_await command_allocator(node_, AllocatorCommand::kRecommission, nodes);
   CO_RETURN_IF_ERROR(answer.status());
+  // A drain, and a decommission that was begun without an id, are known only to the node itself.
+  for (const NodeId id : nodes) {
+    if (!node_.cluster().alive(id)) continue;
+    const Bytes request = proto::encode(id.value);
+    runtime::Task<Result<Bytes>> call =
+        range::call_node(&node_.store(), id, range::Method::kUndrain, request, kUndrainTimeout);
+    const Result<Bytes> ended = co_await call;
+    const range::NodeInfo* info = node_.cluster().newest(id);
+    if (ended.ok() || info == nullptr || !info->draining) continue;
+    co_return failed_precondition(
+        fmt::format("node {} is still draining: {}", id.value, ended.status().message()))
+        .with_hint("Restart the node.");
+  }
   co_return AdminReply{named_nodes(nodes) + " recommissioned"};
 }
 

@@ -31,23 +31,6 @@ std::string histogram_part(const std::string& name, const std::string& part, uin
   return fmt::format("{}_bucket{{le=\"{}\"}} {}\n", name, bound, *count);
 }
 
-std::string prometheus(const Metrics& metrics) {
-  std::string out, previous;
-  uint64_t count = 0;
-  for (const auto& s : metrics.samples()) {
-    const std::string name = s.name.substr(0, s.name.find('/'));
-    const bool histogram = name != s.name;
-    if (std::exchange(previous, name) != name) {
-      if (!s.help.empty()) out += "# HELP " + name + " " + s.help + "\n";
-      const char* type = histogram ? "histogram" : name.ends_with("_total") ? "counter" : "gauge";
-      out += "# TYPE " + name + " " + type + "\n";
-    }
-    out += histogram ? histogram_part(name, s.name.substr(name.size() + 1), s.value, &count)
-                     : name + " " + std::to_string(s.value) + "\n";
-  }
-  return out;
-}
-
 std::string serialize_response(HttpResponse from) {
   http::response<http::string_body> response(static_cast<http::status>(from.code), 11,
                                              std::move(from.body));
@@ -120,6 +103,24 @@ runtime::Task<Result<HttpRequest>> read_request(runtime::Executor* executor,
 
 }  // namespace
 
+std::string prometheus_text(const Metrics& metrics) {
+  std::string out, previous;
+  uint64_t count = 0;
+  for (const auto& s : metrics.samples()) {
+    const std::string name = s.name.substr(0, s.name.find_first_of("/{"));
+    const bool histogram = s.name[name.size()] == '/';
+    if (std::exchange(previous, name) != name) {
+      if (!s.help.empty()) out += "# HELP " + name + " " + s.help + "\n";
+      const char* type = histogram ? "histogram" : name.ends_with("_total") ? "counter" : "gauge";
+      out += "# TYPE " + name + " " + type + "\n";
+    }
+    if (s.name.ends_with("{}")) continue;
+    out += histogram ? histogram_part(name, s.name.substr(name.size() + 1), s.value, &count)
+                     : s.name + " " + std::to_string(s.value) + "\n";
+  }
+  return out;
+}
+
 HttpServer::HttpServer(runtime::Env& env, std::function<Status()> health)
     : env_(env), health_(std::move(health)), scope_(*env.executor) {}
 
@@ -143,7 +144,7 @@ runtime::Task<void> HttpServer::accept_all() {
 }
 
 runtime::Task<HttpResponse> HttpServer::answer(HttpRequest request) {
-  if (request.path != "/metrics" && request.path != "/health") {
+  if (request.path != "/metrics" && request.path != "/health" && request.path != "/live") {
     if (pages_ == kPagesMax) co_return HttpResponse(503, "too many requests\n");
     ++pages_;
     runtime::Task<HttpResponse> answering = page(std::move(request));
@@ -152,8 +153,12 @@ runtime::Task<HttpResponse> HttpServer::answer(HttpRequest request) {
     co_return std::move(response);
   }
   if (request.method != "GET") co_return HttpResponse(405, "only GET is served\n");
-  if (request.path == "/metrics") co_return HttpResponse(200, prometheus(*env_.metrics));
+  if (request.path == "/live") co_return HttpResponse(200, "ok\n");
   const Status health = health_();
+  if (request.path == "/metrics") {
+    env_.metrics->counter("quorate_healthy", "1 if /health returns 200, else 0").set(health.ok());
+    co_return HttpResponse(200, prometheus_text(*env_.metrics));
+  }
   if (!health.ok()) co_return HttpResponse(503, health.message() + "\n");
   co_return HttpResponse(200, "ok\n" + (notices ? notices() : std::string()));
 }

@@ -1,5 +1,7 @@
-// HTTP/1.1:  GET /health (200 when clients are served, else 503 and why not),  GET /metrics
-// (Prometheus text), and the live page. Requests are parsed by Boost.Beast. A header or body above
+// HTTP/1.1:  GET /health (200 when clients are served, else 503 and why not),  GET /live (always
+// 200),  GET /metrics (Prometheus text), and the live page.
+//
+// Requests are parsed by Boost.Beast. A header or body above
 // 16 KiB is refused, and a client has ten seconds to send and ten to receive. When too many are
 // waited for, the one that has been slow for longest is dropped: so /health always answers.
 #pragma once
@@ -25,6 +27,9 @@ struct HttpResponse {
   std::string body;
   std::map<std::string, std::string> headers;
 };
+
+// What /metrics returns.
+std::string prometheus_text(const Metrics& metrics);
 
 class HttpServer {
  public:

@@ -101,7 +101,7 @@ Task<Result<range::Membership::Joined>> KvNode::find_place(std::optional<range::
   } else {
     range::NodeInfo self = self_info();
     Result<range::Membership::Joined> joined =
-        co_await membership_.join(options_.join, self, token);
+        co_await membership_.join(options_.join, self, token, options_.bootstrap);
     // The refusal of an earlier release does not name the ways out.
     if (range::is_wrong_binary(joined.status())) CO_RETURN_IF_ERROR(version_.earlier_release());
     CO_ASSIGN_OR_RETURN(place, std::move(joined));
@@ -188,9 +188,8 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   rpc_.on_loss = [this](runtime::PeerId peer, bool refused) { cluster_->lost(peer, refused); };
   for (const range::NodeInfo& node : place.nodes) cluster_->add(node);
   if (place.root) cluster_->learn_root(*place.root);
-  clock_watch_.others = [this] { return cluster_->others(); };
   // A time that never was must not come into the store's durable bound.
-  CO_RETURN_IF_ERROR(co_await clock_watch_.settle(token));
+  CO_RETURN_IF_ERROR(co_await settle_clock(token));
 
   range::Store::Options store_options;
   store_options.id = StoreId(identity_.node.value);
@@ -236,6 +235,22 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   if (!options_.join.empty() && place.nodes.empty() && !place.first)
     scope_.spawn(confirm_cluster());
   co_return Status();
+}
+
+// If all nodes have restarted on new addresses, only the names of --join still lead to them.
+Task<Status> KvNode::settle_clock(runtime::CancelToken token) {
+  const auto moved = std::make_shared<std::map<NodeId, std::string>>();
+  clock_watch_.others = [this, moved] { return cluster_->others(*moved); };
+  runtime::TaskScope searches(*env_.executor);
+  for (const std::string& address : options_.join) {
+    const bool is_known =
+        std::ranges::count(identity_.homes, address, &range::Identity::Home::address) > 0;
+    if (!identity_.homes.empty() && !is_known && address != options_.address)
+      searches.spawn(membership_.find_member(address, identity_.cluster, moved.get()));
+  }
+  const Status settled = co_await clock_watch_.settle(token);
+  moved->clear();
+  co_return settled;
 }
 
 // All that may store something which the binary's oldest version brought.
@@ -305,6 +320,10 @@ Task<Status> KvNode::drain(runtime::Instant deadline) {
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, std::chrono::milliseconds(20)));
   }
   co_return co_await store_->drain(deadline);
+}
+
+void KvNode::end_drain() {
+  leaves_leases_ = cluster_->mutable_self().draining = !clock_.standing().ok();
 }
 
 RangeId KvNode::needed_for_quorum() {

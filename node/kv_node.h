@@ -93,6 +93,8 @@ class KvNode {
 
   // Hands over leases and lets the ends of transactions finish; then the node may go.
   runtime::Task<Status> drain(runtime::Instant deadline);
+  // Takes leases again, as soon as the clock allows that.
+  void end_drain();
   // A range of three or more replicas that has a quorum only with this node; zero: none.
   RangeId needed_for_quorum();
   // With fewer, the range is in need of repair.
@@ -117,6 +119,7 @@ class KvNode {
   runtime::Hlc& clock() { return clock_; }
   const runtime::Hlc& clock() const { return clock_; }
   runtime::Rpc& rpc() { return rpc_; }
+  range::Membership& membership() { return membership_; }
   range::Cluster& cluster() { return *cluster_; }
   range::ClusterVersion& cluster_version() { return *cluster_version_; }
   range::Store& store() { return *store_; }
@@ -139,6 +142,7 @@ class KvNode {
                                                               std::string damage,
                                                               runtime::CancelToken token);
   runtime::Task<Status> open(range::Membership::Joined place, runtime::CancelToken token);
+  runtime::Task<Status> settle_clock(runtime::CancelToken token);
   void start_work();
 
   // kv_node_migration.cc

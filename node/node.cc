@@ -6,6 +6,7 @@
 #include "node/background_work.h"
 #include "node/catalog_service.h"
 #include "node/health_report.h"
+#include "node/operator_audit.h"
 #include "node/sequence_service.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/contain.h"
@@ -20,6 +21,7 @@ constexpr runtime::Duration kDrainPoll = std::chrono::milliseconds(100);
 constexpr runtime::Duration kLeaseDrainLimit = std::chrono::seconds(4);
 constexpr runtime::Duration kGiveBackLimit = std::chrono::milliseconds(300);
 constexpr runtime::Duration kLeaveLimit = std::chrono::seconds(30);
+constexpr runtime::Duration kRestoreTargetTimeout = std::chrono::seconds(5);
 
 runtime::Task<void> stop_catalog(runtime::Env* env, sql::CatalogManager* catalog,
                                  std::shared_ptr<runtime::Event> done) {
@@ -41,6 +43,22 @@ runtime::Task<Result<std::unique_ptr<sql::Session>>> open_session(Status health,
                                                                   sql::SessionOptions options) {
   if (!health.ok()) co_return health;
   co_return co_await sql::Session::open(services, std::move(options));
+}
+
+using AuditRecord = std::function<void(const Result<Bytes>& answer)>;
+
+runtime::Task<Result<Bytes>> audited(runtime::Task<Result<Bytes>> command, AuditRecord record) {
+  Result<Bytes> answer = co_await command;
+  record(answer);
+  co_return std::move(answer);
+}
+
+// A node that is down, or of an earlier release, has no objection.
+runtime::Task<Status> ask_restore_target(KvNode* node, runtime::PeerId member) {
+  const runtime::Instant deadline = node->env().executor->now() + kRestoreTargetTimeout;
+  const Result<Bytes> answer =
+      co_await node->rpc().call(member, range::Method::kRestoreTarget, Bytes(), deadline);
+  co_return answer.status().code() == StatusCode::kUnavailable ? Status() : answer.status();
 }
 }  // namespace
 
@@ -71,9 +89,34 @@ Node::Node(runtime::Env& env, NodeOptions options)
     : env_(env), options_(std::move(options)), kv_(env, kv_options()), scope_(*env.executor) {
   kv_.clients = [this] { return listener_ == nullptr ? 0 : listener_->connections(); };
   kv_.on_emptied = [this] { scope_.spawn(leave_when_emptied()); };
-  kv_.rpc().handle(range::Method::kDrain, [this](runtime::PeerId, Bytes) { return on_drain(); });
-  kv_.rpc().handle(range::Method::kAdmin,
-                   [this](runtime::PeerId, Bytes r) { return on_admin(std::move(r)); });
+  if (restoring_) kv_.membership().may_join = std::bind_front(ask_restore_target, &kv_);
+  kv_.rpc().handle(range::Method::kRestoreTarget,
+                   [this](runtime::PeerId, Bytes) { return on_restore_target(); });
+  serve_operators();
+}
+
+void Node::serve_operators() {
+  const auto audit = std::make_shared<OperatorAudit>(env_, options_.auth.audit);
+  const auto record_as = [audit](runtime::PeerId from, const char* command) -> AuditRecord {
+    return [=](const Result<Bytes>& answer) { audit->record(from, command, answer.status()); };
+  };
+  kv_.membership().on_init_command = [audit](runtime::PeerId from, const Status& outcome) {
+    audit->record(from, "init", outcome);
+  };
+  kv_.rpc().handle(range::Method::kDrain, [this, record_as](runtime::PeerId from, Bytes) {
+    return audited(on_drain(), record_as(from, "node drain"));
+  });
+  kv_.rpc().handle(range::Method::kUndrain, [this, record_as](runtime::PeerId from, Bytes request) {
+    // A recommission has its record at the node that has taken the command.
+    if (!request.empty()) return on_undrain(std::move(request));
+    return audited(on_undrain(Bytes()), record_as(from, "node undrain"));
+  });
+  kv_.rpc().handle(range::Method::kAdmin, [this, audit](runtime::PeerId from, Bytes request) {
+    return audited(on_admin(request), [=](const Result<Bytes>& answer) {
+      if (AdminRequest asked; proto::decode(request, asked).ok())
+        audit->record(from, asked, answer);
+    });
+  });
 }
 
 // From the outside in: clients first, then what serves them.
@@ -105,6 +148,14 @@ Status Node::health() const {
   return serving() ? Status() : unavailable("not serving yet");
 }
 
+// The schema lease is renewed by a commit, so it proves a quorum, and no statement runs without it.
+Status Node::readiness() const {
+  if (stopping_) return unavailable("draining");
+  RETURN_IF_ERROR(health());
+  if (catalog_->snapshot() != nullptr) return Status();
+  return unavailable("no quorum: this node cannot renew its schema lease");
+}
+
 void Node::start_admin() {
   if (admin_ != nullptr) return;
   view_ = std::make_unique<ClusterView>(kv_);
@@ -127,8 +178,7 @@ Status Node::listen_for_clients() {
 
 runtime::Task<Status> Node::start(runtime::CancelToken token) {
   if (!options_.http_listen.empty()) {
-    http_ = std::make_unique<HttpServer>(
-        env_, [this] { return stopping_ ? unavailable("draining") : health(); });
+    http_ = std::make_unique<HttpServer>(env_, [this] { return readiness(); });
     http_->notices = [this] {
       const storage::Space space = kv_.store().engine().space();
       return space == storage::Space::kPlenty
@@ -271,6 +321,31 @@ runtime::Task<Result<Bytes>> Node::on_drain() {
   kv_.cluster().mutable_self().draining = true;
   CO_RETURN_IF_ERROR(co_await kv_.drain(env_.executor->now() + std::chrono::seconds(30)));
   co_return Bytes();
+}
+
+// The request is not empty if it comes from a recommission.
+runtime::Task<Result<Bytes>> Node::on_undrain(Bytes request) {
+  if (!serving()) co_return unavailable("the node is not serving yet");
+  if (stopping_) co_return failed_precondition(fmt::format("node {} is stopping", kv_.id().value));
+  bool& leaving = kv_.cluster().mutable_self().leaving;
+  if (leaving && request.empty()) {
+    co_return failed_precondition(fmt::format("node {} is being decommissioned", kv_.id().value))
+        .with_hint(fmt::format("Cancel that with `quorate node recommission {}`.", kv_.id().value));
+  }
+  leaving = false;
+  kv_.end_drain();
+  co_return Bytes();
+}
+
+// kAborted: ask again.
+runtime::Task<Result<Bytes>> Node::on_restore_target() {
+  if (restoring_) co_return Bytes();
+  if (!serving()) co_return aborted("the node is not serving yet");
+  auto checking = runtime::contained(&env_, "checking for user objects",
+                                     backup::check_restore_at_start(&backups_->context()));
+  const Status fit = co_await checking;
+  if (fit.ok()) co_return Bytes();
+  co_return fit.code() == StatusCode::kFailedPrecondition ? fit : aborted(fit.message());
 }
 
 }  // namespace quorate::node

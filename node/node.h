@@ -67,8 +67,11 @@ class Node {
   // binary's oldest cluster version is active.
   runtime::Task<Status> start(runtime::CancelToken token);
   bool serving() const { return serving_; }
-  // Ok while clients are served; else why they are not.
+  // Ok once the node takes clients; else why it refuses them.
   Status health() const;
+  // The same for /health, which also fails while the node stops, or lacks the quorum that any
+  // statement needs.
+  Status readiness() const;
   // Lets clients finish, hands over the leases, writes a checkpoint. Bounded by `limit`; what is
   // not done by then is done by recovery.
   runtime::Task<Status> drain(runtime::Duration limit);
@@ -84,8 +87,11 @@ class Node {
   backup::Context backup_context();
   void start_admin();
   Status listen_for_clients();
+  void serve_operators();
   runtime::Task<Result<Bytes>> on_drain();
+  runtime::Task<Result<Bytes>> on_undrain(Bytes request);
   runtime::Task<Result<Bytes>> on_admin(Bytes request);
+  runtime::Task<Result<Bytes>> on_restore_target();
   runtime::Task<void> wait_until_dispensable(runtime::Instant deadline);
   runtime::Task<void> give_back_catalog();
   runtime::Task<Status> leave();

@@ -23,12 +23,14 @@
 #include "server/cert_command.h"
 #include "server/client/commands.h"
 #include "server/config_option.h"
+#include "server/debug_files.h"
 #include "server/demo/demo.h"
 #include "server/demo/learn.h"
 #include "server/demo/lessons.h"
 #include "server/inspect.h"
 #include "server/node_thread.h"
 #include "server/restore_flags.h"
+#include "server/rpc_client.h"
 #include "server/span_file.h"
 
 namespace quorate::server {
@@ -77,7 +79,7 @@ std::string check_advertised(const std::string& given) {
 }
 
 struct StartFlags {
-  std::string data, sql = kDefaultSqlAddress, rpc = "127.0.0.1:26357", http, log_level = "info";
+  std::string data, sql = kDefaultSqlAddress, rpc = kDefaultRpcAddress, http, log_level = "info";
   std::string advertise, locality;
   std::vector<std::string> join;
   std::string hba, password_file, certs;
@@ -87,7 +89,7 @@ struct StartFlags {
   sql::SettingValues settings;
   bool audit = false;
   bool witness = false;
-  bool single = false, insecure = false;
+  bool single = false, bootstrap = false, insecure = false;
   uint32_t merge_after = 600;                                             // seconds
   uint32_t replace_after = 300;                                           // seconds
   uint32_t min_history = 0;                                               // seconds; 0: the default
@@ -172,10 +174,12 @@ bool check_start_flags(const StartFlags& flags, const StartMessages& messages) {
   return false;
 }
 
-int start(const StartFlags& flags) {
+// `flags_text` is what `quorate debug zip` shows of them.
+int start(const StartFlags& flags, const std::string& flags_text) {
   const bool json = flags.log_format == "json";
   std::atomic<uint64_t> node_id = 0;
-  const auto sink = make_stderr_sink(json ? LogFormat::kJson : LogFormat::kText, &node_id);
+  const auto to_stderr = make_stderr_sink(json ? LogFormat::kJson : LogFormat::kText, &node_id);
+  const auto sink = std::make_unique<RecentLog>(*to_stderr);
   const StartMessages messages{json ? sink.get() : nullptr};
   if (!check_start_flags(flags, messages)) return 2;
   NodeThread::Options options;
@@ -189,6 +193,7 @@ int start(const StartFlags& flags) {
   if (flags.spread == "always") options.env.spread = runtime::SpreadMode::kAlways;
   if (flags.spread == "shuffle") options.env.spread = runtime::SpreadMode::kShuffle;
   options.first = flags.single;
+  options.prepare = [&](node::Node& node) { serve_debug_files(node.kv(), flags_text, *sink); };
   options.storage = flags.storage;
   options.node.sql_listen = flags.sql;
   options.node.http_listen = flags.http;
@@ -210,6 +215,7 @@ int start(const StartFlags& flags) {
   kv.join = flags.join;
   kv.on_identity = [&node_id](NodeId id) { node_id = id.value; };
   kv.single = flags.single;
+  kv.bootstrap = flags.bootstrap;
   kv.upkeep.placement.merge_after = std::chrono::seconds(flags.merge_after);
   kv.upkeep.replace_after = std::chrono::seconds(flags.replace_after);
   if (flags.min_history != 0) {
@@ -276,63 +282,22 @@ int start(const StartFlags& flags) {
   return 0;
 }
 
-// Talks to one node without being one: an environment of its own on a free port.
-template <class Body>
-int as_client(const std::string& certs, Body body) {
-  const auto directory =
-      std::filesystem::temp_directory_path() / fmt::format("quorate-client-{}", getpid());
-  runtime::RealEnvOptions options;
-  options.data_directory = directory.string();
-  if (Status s = load_certificates(certs, options); !s.ok()) return fail(s);
-  const auto sink = make_stderr_sink();
-  if (!certs.empty()) options.log = sink.get();  // tells why a handshake fails
-  options.log_least = LogLevel::kWarning;
-  auto env = runtime::RealEnv::open(options);
-  if (!env.ok()) return fail(env.status());
-  Status outcome;
-  bool hung_up = false;
-  {
-    runtime::Rpc rpc((*env)->env());
-    rpc.on_loss = [&hung_up](runtime::PeerId, bool refused) { hung_up = !refused; };
-    Status listening = (*env)->env().network->listen("127.0.0.1:0", "");
-    runtime::TaskScope scope(*(*env)->env().executor);
-    if (listening.ok()) {
-      scope.spawn(body((*env)->env(), rpc, &outcome, env->get()));
-      (*env)->run();
-    } else {
-      outcome = listening;
-    }
-  }
-  env->reset();
-  std::filesystem::remove_all(directory);
-  if (outcome.ok()) return 0;
-  if (hung_up && certs.empty() && outcome.fields().hint.empty())
-    return fail(
-        Status(outcome).with_hint("If the node uses TLS, pass --certs or set QUORATE_CERTS."));
-  return fail(outcome);
+// Prints `done` after a success.
+int as_client(const std::string& certs, const RpcClientWork& work, std::string_view done = {}) {
+  const Status outcome = run_as_rpc_client(certs, work);
+  if (!outcome.ok()) return fail(outcome);
+  if (!done.empty()) fmt::print("{}\n", done);
+  return 0;
 }
 
-struct ClientCall {
-  static runtime::Task<void> init(runtime::Env& env, runtime::Rpc& rpc, std::string address,
-                                  Status* out, runtime::RealEnv* real) {
-    *out = co_await range::Membership::init(env, rpc, address);
-    real->stop();
-  }
-  static runtime::Task<void> drain(runtime::Env& env, runtime::Rpc& rpc, std::string address,
-                                   Status* out, runtime::RealEnv* real) {
-    const runtime::Instant deadline = env.executor->now() + std::chrono::seconds(60);
-    auto answer =
-        co_await rpc.call(env.network->peer(address), range::Method::kDrain, Bytes(), deadline);
-    *out = answer.status();
-    if (answer.status().code() == StatusCode::kDeadlineExceeded)
-      *out = unavailable("no node answers at " + address);
-    real->stop();
-  }
-  static runtime::Task<void> run(runtime::Task<Status> task, Status* out, runtime::RealEnv* real) {
-    *out = co_await task;
-    real->stop();
-  }
-};
+runtime::Task<Status> call_node_at(runtime::Env* env, runtime::Rpc* rpc, std::string address,
+                                   runtime::RpcMethod method) {
+  const runtime::Instant deadline = env->executor->now() + std::chrono::seconds(60);
+  const auto answer = co_await rpc->call(env->network->peer(address), method, Bytes(), deadline);
+  if (answer.status().code() == StatusCode::kDeadlineExceeded)
+    co_return unavailable("no node answers at " + address);
+  co_return answer.status();
+}
 
 void add_cpu_limit(CLI::App& command, double& cores) {
   command
@@ -469,7 +434,8 @@ void add_admin_commands(CLI::App& app, CLI::App* nodes, const CLI::Validator& ad
           "--balanced", Command::kWaitBalanced, "also until no replica or lease is left to move");
   ids(add(nodes, "decommission", Command::kDecommission, 24 * 3600,
           "move all replicas away from nodes, then remove and stop them"));
-  ids(add(nodes, "recommission", Command::kRecommission, 30, "cancel the decommission of nodes"))
+  ids(add(nodes, "recommission", Command::kRecommission, 30,
+          "cancel the decommission or the drain of nodes"))
       ->required();
   add(nodes, "remove", Command::kRemove, 30, "remove a dead node for good")
       ->add_option("node", flags.node, "its id")
@@ -509,10 +475,9 @@ int administer(const AdminFlags& flags, const std::string& certs) {
   request.snapshot_rate = flags.snapshot_rate;
   const auto run = is_of_recovery(request.command) ? run_recovery : run_admin;
   const runtime::Duration timeout = std::chrono::seconds(flags.timeout);
-  return as_client(
-      certs, [&](runtime::Env& env, runtime::Rpc& rpc, Status* out, runtime::RealEnv* real) {
-        return ClientCall::run(run(&env, &rpc, flags.rpc, request, timeout), out, real);
-      });
+  return as_client(certs, [&](runtime::Env* env, runtime::Rpc* rpc) {
+    return run(env, rpc, flags.rpc, request, timeout);
+  });
 }
 
 CLI::App* add_learn_command(CLI::App& app, LearnFlags& flags) {
@@ -605,7 +570,8 @@ int run_command_line(int argc, char** argv) {
                    "0.0.0.0 or [::]")
       ->check(CLI::Validator([](std::string& a) { return check_advertised(a); }, "HOST[:PORT]"));
   start_command
-      ->add_option("--http", flags.http, "listen address for the live page, /health and /metrics")
+      ->add_option("--http", flags.http,
+                   "listen address for the live page, /health, /live and /metrics")
       ->check(address);
   start_command
       ->add_option("--locality", flags.locality,
@@ -624,6 +590,9 @@ int run_command_line(int argc, char** argv) {
       ->add_option("--join", flags.join, "RPC addresses of cluster nodes; may include this node")
       ->delimiter(',')
       ->check(address);
+  start_command->add_flag("--bootstrap", flags.bootstrap,
+                          "form the cluster without `quorate init`, once all nodes of --join run "
+                          "and none of them has one");
   CLI::Option* hba =
       start_command
           ->add_option("--hba", flags.hba,
@@ -635,7 +604,8 @@ int run_command_line(int argc, char** argv) {
       ->needs(hba);
   add_restore_flags(start_command, flags.restore);
   add_default_isolation(*start_command, flags.settings);
-  start_command->add_flag("--audit", flags.audit, "log logins, DDL and changes of roles");
+  start_command->add_flag("--audit", flags.audit,
+                          "log logins, DDL, changes of roles and operators' commands");
   start_command->add_flag("--insecure", flags.insecure,
                           "allow addresses other than loopback without --hba and --certs");
   start_command
@@ -675,15 +645,13 @@ int run_command_line(int argc, char** argv) {
           "--cores", flags.cores,
           "maximum number of threads for SQL sessions; with 1 they share the storage thread. "
           "Default: the cores that the process may use")
-      ->check(CLI::Range(1u, runtime::kCoresMax))
-      ->envname("QUORATE_CORES");
+      ->check(CLI::Range(1u, runtime::kCoresMax));
   start_command
       ->add_option("--spread", flags.spread,
                    "when sessions use several threads: auto (while that raises throughput), "
                    "always, or shuffle "
                    "(for tests: they move after each transaction)")
       ->check(CLI::IsMember({"auto", "always", "shuffle"}))
-      ->envname("QUORATE_SPREAD")
       ->capture_default_str();
   // For tests that wait for garbage collection, so --help leaves it out. Old versions are kept for
   // this many seconds unless ALTER SYSTEM sets quorate.history. All nodes must have the same value.
@@ -709,6 +677,9 @@ int run_command_line(int argc, char** argv) {
   CLI::App* init_command =
       app.add_subcommand("init", "initialize a cluster of nodes started with --join (run once)");
   init_command->add_option("--rpc", target, "RPC address of any node")->required()->check(address);
+  bool force_init = false;
+  init_command->add_flag("--force", force_init,
+                         "make a new cluster without asking the other nodes whether they have one");
 
   ClientCommands client_commands(app, address);
   CLI::App* assess_command = add_assess_command(app, target);
@@ -748,6 +719,11 @@ int run_command_line(int argc, char** argv) {
   CLI::App* drain_command =
       node_command->add_subcommand("drain", "move all leases away from a node");
   drain_command->add_option("--rpc", target, "RPC address of the node")->required()->check(address);
+  CLI::App* undrain_command =
+      node_command->add_subcommand("undrain", "let a drained node take leases again");
+  undrain_command->add_option("--rpc", target, "RPC address of the node")
+      ->required()
+      ->check(address);
 
   AdminFlags admin_flags;
   add_admin_commands(app, node_command, address, admin_flags);
@@ -757,13 +733,14 @@ int run_command_line(int argc, char** argv) {
   CLI::App* inspect_command = add_inspect_command(app, inspect_flags);
   CLI::App* version_command = app.add_subcommand("version", "print the version");
   add_certs_flags(app, flags.certs);
+  add_environment_variables(start_command);
 
   CLI11_PARSE(app, argc, argv);
   if (version_command->parsed()) {
     fmt::print("quorate {}\n", kVersion);
     return 0;
   }
-  if (start_command->parsed()) return start(flags);
+  if (start_command->parsed()) return start(flags, given_options(start_command));
   if (admin_flags.command) return administer(admin_flags, flags.certs);
   if (assess_command->parsed()) return run_assess(target);
   if (inspect_command->parsed()) return inspect(inspect_flags);
@@ -772,23 +749,22 @@ int run_command_line(int argc, char** argv) {
     return made.ok() ? 0 : fail(made);
   }
   if (init_command->parsed()) {
-    const int code = as_client(flags.certs, [&](runtime::Env& env, runtime::Rpc& rpc, Status* out,
-                                                runtime::RealEnv* real) {
-      return ClientCall::init(env, rpc, target, out, real);
-    });
-    if (code == 0) fmt::print("cluster initialized; the other nodes join automatically\n");
-    return code;
+    const auto init = [&](runtime::Env* env, runtime::Rpc* rpc) {
+      return range::Membership::init(*env, *rpc, target, force_init);
+    };
+    return as_client(flags.certs, init, "cluster initialized; the other nodes join automatically");
   }
-  if (drain_command->parsed()) {
-    const int code = as_client(flags.certs, [&](runtime::Env& env, runtime::Rpc& rpc, Status* out,
-                                                runtime::RealEnv* real) {
-      return ClientCall::drain(env, rpc, target, out, real);
-    });
-    if (code == 0) fmt::print("node drained; it holds no leases\n");
-    return code;
+  if (drain_command->parsed() || undrain_command->parsed()) {
+    const bool drains = drain_command->parsed();
+    const auto call = [&](runtime::Env* env, runtime::Rpc* rpc) {
+      return call_node_at(env, rpc, target,
+                          drains ? range::Method::kDrain : range::Method::kUndrain);
+    };
+    return as_client(flags.certs, call,
+                     drains ? "node drained; it holds no leases" : "node takes leases again");
   }
   if (client_commands.parsed()) {
-    const Status status = client_commands.run();
+    const Status status = client_commands.run(flags.certs);
     return status.ok() ? 0 : fail(status);
   }
   if (learn_command->parsed()) return run_learn(learn_flags);

@@ -9,5 +9,6 @@ int run_command_line(int argc, char** argv);
 
 inline constexpr const char* kVersion = "0.4.0-dev";
 inline constexpr const char* kDefaultSqlAddress = "127.0.0.1:26257";
+inline constexpr const char* kDefaultRpcAddress = "127.0.0.1:26357";
 
 }  // namespace quorate::server

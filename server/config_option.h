@@ -1,3 +1,4 @@
+// Where the options of `quorate start` come from. Each has an environment variable.
 // `--config FILE`: a file gives the options that neither the command line nor the environment has.
 // Inline, so that CLI11 is compiled in cli.cc only.
 #pragma once
@@ -54,6 +55,26 @@ inline void add_config_option(CLI::App* command) {
           "TOML file whose keys are the names of these flags; flags override it")
       ->type_name("FILE")
       ->configurable(false);
+}
+
+// --sql-memory becomes QUORATE_SQL_MEMORY. Call it after the last option has been added.
+inline void add_environment_variables(CLI::App* command) {
+  for (CLI::Option* option : command->get_options()) {
+    if (option == command->get_help_ptr()) continue;
+    std::string name = "QUORATE_" + option->get_single_name();
+    for (char& c : name) c = c == '-' ? '_' : static_cast<char>(std::toupper(c));
+    option->envname(name);
+  }
+}
+
+// One a line, from whichever source. No option's value is a secret: those are in files.
+inline std::string given_options(const CLI::App* command) {
+  std::string out;
+  for (const CLI::Option* option : command->get_options()) {
+    if (option->count() == 0) continue;
+    out += "--" + option->get_single_name() + "=" + CLI::detail::join(option->results()) + "\n";
+  }
+  return out;
 }
 
 }  // namespace quorate::server

@@ -2,6 +2,7 @@
 
 #include "runtime/real/cpu_limit.h"
 #include "runtime/real/tls_client.h"
+#include "server/process_metrics.h"
 #include "storage/damage.h"
 #include "storage/lmdb_env.h"
 #include "storage/lmdb_usage.h"
@@ -61,6 +62,8 @@ void NodeThread::run() {
       env_->env().executor->post([this] { env_->stop(); });
     };
     if (options_.first) node.kv().init_here();
+    if (options_.prepare) options_.prepare(node);
+    scope.spawn(report_process(&env_->env(), &options_.env));
     scope.spawn(start_node(&node, &scope));
     env_->run();
     scope.cancel_all();

@@ -24,6 +24,7 @@ class NodeThread {
     runtime::Duration drain = std::chrono::seconds(8);
     std::function<void(runtime::Env&)> wrap_env;  // called by open(), before the node exists
     uint64_t locked_store_bytes = 0;              // see storage::LmdbOptions
+    std::function<void(node::Node&)> prepare;     // called on its thread, before it starts
   };
 
   explicit NodeThread(Options options);

@@ -8,6 +8,7 @@
 #include "runtime/sim/sim_fault_points.h"
 #include "sim/checkers/borders.h"
 #include "sim/checkers/policies.h"
+#include "sim/checkers/signals.h"
 #include "sim/checkers/watch.h"
 #include "sim/disaster.h"
 #include "sim/nemesis.h"
@@ -267,12 +268,13 @@ class Scenario {
   std::string judge();
   std::string break_and_heal();
   std::string final_check();
+  std::string judge_silence();
   std::string judge_online_builds();
   std::string lose_and_restore();
   void look();
   void serve();
   const std::string& violation() const {
-    return upgrade_violation_.empty() ? watch_->violation() : upgrade_violation_;
+    return violation_.empty() ? watch_->violation() : violation_;
   }
   // Until `done`, or a violation, or the limit.
   bool run_until(const std::function<bool()>& done, runtime::Duration limit) {
@@ -311,7 +313,8 @@ class Scenario {
   bool in_disaster_ = false;  // which breaks what the watch remembers; for good, if it is fatal
   std::optional<Restoration> restoration_;
   std::optional<Upgrader> upgrader_;
-  std::string upgrade_violation_;
+  SignalWatch signals_{cluster_};
+  std::string violation_;  // that the upgrader or the signals have found
   std::unique_ptr<ReplicaSampler> sampler_;
   std::vector<uint64_t> served_;  // by node: the life that has sessions
   bool serving_ = false;
@@ -333,7 +336,8 @@ void Scenario::draw_points() {
 
 void Scenario::look() {
   if (!in_disaster_) watch_->look();
-  if (upgrader_ && upgrade_violation_.empty()) upgrade_violation_ = upgrader_->look();
+  if (upgrader_ && violation_.empty()) violation_ = upgrader_->look();
+  if (sql_ != nullptr && violation_.empty()) violation_ = signals_.look();
   watch_->look_for_damage(nemesis_.rotten());
   if (const auto rotten = nemesis_.rotten_checkpoint(); rotten && !in_disaster_)
     watch_->look_at_old_versions(*rotten);
@@ -500,9 +504,18 @@ std::string Scenario::final_check() {
     return "in the idle cluster " + missing;
   if (missing = await(unsettled_borders, kHealLimit); !missing.empty())
     return "in the idle cluster " + missing;
+  if (missing = judge_silence(); !missing.empty()) return "after the repair, " + missing;
   if (!run_until([&] { return cluster_.unhealthy().empty(); }, kHealLimit))
     return "the idle cluster stays unhealthy: " + cluster_.unhealthy();
   return judge_agreement(cluster_);
+}
+
+std::string Scenario::judge_silence() {
+  if (sql_ == nullptr) return {};
+  if (std::string raised = await(raised_signal, kHealLimit); !raised.empty()) return raised;
+  const uint64_t before = counted_faults(cluster_);
+  run_until([] { return false; }, ms(2'000));
+  return counted_faults(cluster_) <= before ? "" : "a counter of faults still rises";
 }
 
 // The limit leaves room for this seed's slow disks and links, and for its moves of leases.

@@ -32,7 +32,13 @@ DurableLog::DurableLog(runtime::Env& env, LogOptions options)
   if (env.metrics != nullptr) {
     syncs_counter_ = &env.metrics->counter("quorate_log_syncs_total", "Syncs of the log");
     bytes_counter_ = &env.metrics->counter("quorate_log_bytes_total", "Bytes written to the log");
+    slow_syncs();
   }
+}
+
+Counter& DurableLog::slow_syncs() {
+  return env_.metrics->counter("quorate_log_slow_syncs_total",
+                               "Syncs of the log that took over 100 ms");
 }
 
 DurableLog::~DurableLog() {

@@ -139,6 +139,7 @@ class DurableLog : public LogStore {
   runtime::Task<void> write_loop();
   runtime::Task<Status> write_batch(std::vector<LogRecord> records, uint64_t sequence);
   runtime::Task<Status> write_and_sync(LogSegment* active, BytesView bytes);
+  Counter& slow_syncs();
   std::vector<LogRecord> take_batch();
   void note_written(const std::vector<LogRecord>& records);
   void wake_synced();

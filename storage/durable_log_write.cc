@@ -129,6 +129,7 @@ runtime::Task<Status> DurableLog::write_and_sync(LogSegment* active, BytesView b
   Status written = co_await active->file->write_and_sync(
       active->used, bytes, in_place ? place_ : runtime::SyncPlace::kHelper);
   const runtime::Instant now = env_.executor->now();
+  if (now - began > std::chrono::milliseconds(100) && env_.metrics != nullptr) slow_syncs().add();
   if (in_place) in_place_mean_ += (now - began - in_place_mean_) / 8;
   if (in_place_mean_ > options_.in_place_most) {
     MARK("storage: syncs in place take too long");

@@ -167,8 +167,10 @@ runtime::Task<Result<size_t>> EngineImpl::write_part(std::shared_ptr<CheckpointI
   if (!written.ok()) {
     if (input->seal) log_->checkpoint_failed(*input->seal);
     // A full disk passes; anything else is for good.
-    if (written.code() == StatusCode::kResourceExhausted) co_return written;
-    co_return note_failure(written.with_context("the checkpoint"));
+    if (written.code() != StatusCode::kResourceExhausted)
+      co_return note_failure(written.with_context("the checkpoint"));
+    counters_.failures().add();
+    co_return written;
   }
   renew_readers();
   apply_changes(output->buckets, buckets_);

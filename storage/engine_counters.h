@@ -7,7 +7,14 @@ namespace quorate::storage {
 
 struct EngineCounters {
   // Without a registry nobody sees them.
-  explicit EngineCounters(Metrics* registry) : all(registry != nullptr ? *registry : unseen) {}
+  explicit EngineCounters(Metrics* registry) : all(registry != nullptr ? *registry : unseen) {
+    failures();
+  }
+
+  Counter& failures() {
+    return all.counter("quorate_checkpoint_failures_total",
+                       "Writes to LMDB that found no space and will be repeated");
+  }
 
   Metrics unseen;
   Metrics& all;

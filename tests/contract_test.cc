@@ -350,7 +350,11 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kRecoveryStep = 80",
                         "kHistory = 81",
                         "kHybridClock = 89",
-                        "kBackupProbe = 90"};
+                        "kBackupProbe = 90",
+                        "kUndrain = 94",
+                        "kRestoreTarget = 95",
+                        "kPeerProbe = 96",
+                        "kDebugFile = 97"};
   const std::string header = read_file(kTop / "range/wire/rpc_methods.h");
   const std::string code = std::regex_replace(header, std::regex("//.*"), "");
   EXPECT_EQ(all_of(code, R"((\bk[A-Z][^,}]*))"), frozen);

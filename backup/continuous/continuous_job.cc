@@ -3,6 +3,7 @@
 #include "backup/continuous/images.h"
 #include "backup/continuous/merger.h"
 #include "backup/continuous/window.h"
+#include "backup/dropped_tables.h"
 #include "txn/change_reader.h"
 #include "txn/protection.h"
 
@@ -11,6 +12,13 @@ namespace {
 
 constexpr runtime::Duration kLastLogPatience = std::chrono::seconds(10);
 
+std::set<std::string> layer_ids(const Manifest& manifest) {
+  std::set<std::string> ids;
+  for (const Layer& layer : manifest.layers) ids.insert(layer.id);
+  for (const Log& log : manifest.logs) ids.insert(log.id);
+  return ids;
+}
+
 // One call of run() or undo(). Only its own task changes the manifest and the destination's row.
 class ContinuousRun {
  public:
@@ -18,9 +26,10 @@ class ContinuousRun {
       : context_(context), metrics_(metrics), run_(run) {}
 
   runtime::Task<Status> run() {
-    closing_.start(keep_closing(&context_, run_.cancel));
     CO_RETURN_IF_ERROR(co_await open());
     CO_RETURN_IF_ERROR(co_await check_not_recovered());
+    CO_RETURN_IF_ERROR(co_await find_left_out());
+    closing_.start(keep_closing(&context_, left_out_, run_.cancel));
     if (next_image().begins_interval) {
       co_await job_.remove_expired();
       CO_RETURN_IF_ERROR(co_await images_.take_first());
@@ -44,6 +53,7 @@ class ContinuousRun {
     const Timestamp last = context_.client.now().add_micros(context_.clock.max_offset_micros());
     CO_RETURN_IF_ERROR(co_await open());
     if (next_image().begins_interval) co_return Status();
+    CO_RETURN_IF_ERROR(co_await find_left_out());
     for (Timestamp closable; closable < last;) {
       CO_RETURN_IF_ERROR(
           co_await runtime::sleep_for(executor_, sql::kJobPollInterval, run_.cancel));
@@ -76,12 +86,50 @@ class ContinuousRun {
   runtime::Task<Status> open() {
     CO_RETURN_IF_ERROR(co_await job_.read_rows());
     const Status confirmed = co_await job_.open();
+    confirmed_ids_ = layer_ids(job_.manifest);
     co_return note_if_lost(confirmed);
   }
 
+  // A folder that is missing may come back, as when its volume is mounted again.
   Status note_if_lost(Status confirmed) {
-    folder_lost_ = is_lost_folder(confirmed);
+    folder_lost_ = confirmed.code() == StatusCode::kAlreadyExists;
     return confirmed;
+  }
+
+  // A range that is lost later ends this run, and the next one looks again.
+  runtime::Task<Status> find_left_out() {
+    const Timestamp from =
+        next_image().begins_interval ? next_image().layer.as_of : newest_moment(job_.manifest);
+    const Timestamp no_base;
+    CO_ASSIGN_OR_RETURN(left_out_, co_await spans_left_out(&context_, from, no_base, run_.cancel));
+    co_return Status();
+  }
+
+  // While a volume is not mounted, writes to its path succeed but land elsewhere. So nothing is
+  // written without the folder's key in sight, and no manifest is decided before its new objects
+  // have been seen beside that key.
+  runtime::Task<Status> check_mounted() {
+    if (!job_.plan.url.starts_with("file:")) co_return Status();
+    CO_RETURN_IF_ERROR(co_await job_.folder().check_key(run_.cancel));
+    std::vector<Layer> written = job_.manifest.layers;
+    for (const Log& log : job_.manifest.logs) {
+      // The root of a bundle lists the objects of other logs.
+      if (log.empty() || confirmed_ids_.contains(log.id)) continue;
+      if (log.parts.empty()) {
+        written.push_back({.id = log.id, .root = log.root});
+        continue;
+      }
+      const std::string path = job_.folder().path_of(log.root.name);
+      const Result<Bytes> root = co_await job_.folder().store().get(path, 0, 1, run_.cancel);
+      CO_RETURN_IF_ERROR(root.status());
+    }
+    for (const Layer& layer : written) {
+      if (confirmed_ids_.contains(layer.id)) continue;
+      const auto stock = co_await take_stock(job_.folder(), layer, run_.cancel);
+      CO_RETURN_IF_ERROR(stock.status());
+    }
+    confirmed_ids_ = layer_ids(job_.manifest);
+    co_return Status();
   }
 
   // A recovery may undo commits that the logs have, and bring back versions that they have not.
@@ -118,9 +166,10 @@ class ContinuousRun {
 
   runtime::Task<Status> save_changes(bool needs_manifest) {
     CO_ASSIGN_OR_RETURN(const Timestamp upto, co_await choose_window_end(&context_, run_.cancel));
+    CO_RETURN_IF_ERROR(co_await check_mounted());
     while (logged_ < upto) {
       const Timestamp image = next_image().layer.as_of;
-      const Window window{logged_, logged_ < image ? std::min(image, upto) : upto};
+      const Window window{logged_, logged_ < image ? std::min(image, upto) : upto, left_out_};
       CO_ASSIGN_OR_RETURN(Log log,
                           co_await write_window(&context_, job_.folder(), window, run_.cancel));
       needs_manifest |= !log.empty();
@@ -136,6 +185,7 @@ class ContinuousRun {
   // safety: manifest-last
   runtime::Task<Status> publish() {
     CO_RETURN_IF_ERROR(co_await check_not_recovered());
+    CO_RETURN_IF_ERROR(co_await check_mounted());
     manifest_due_ = executor_.now() + context_.options.idle_period;
     job_.advance_manifest();
     CO_ASSIGN_OR_RETURN(std::optional<Leftovers> leftovers, co_await list_if_due());
@@ -174,7 +224,7 @@ class ContinuousRun {
     progress_.recovery_point = newest.to;
     CO_RETURN_IF_ERROR(co_await job_.commit(&ContinuousRun::write_recovery_point, this));
     answered_ = true;
-    metrics_.note_recovery_point(newest.to);
+    metrics_.note_recovery_point(job_.plan.url, newest.to);
     co_return Status();
   }
 
@@ -215,6 +265,8 @@ class ContinuousRun {
   bool answered_ = !run_.job.record.result.empty();
   bool folder_lost_ = false;
   Timestamp logged_;  // while nothing changes, it is ahead of the manifest that was written
+  std::vector<KeySpan> left_out_;
+  std::set<std::string> confirmed_ids_;  // of the layers and logs whose objects have been seen
   runtime::Instant manifest_due_;
   uint64_t next_sweep_ = 0;  // a manifest's number
   Images images_{job_, progress_};

@@ -1,6 +1,7 @@
 #include "backup/continuous/window.h"
 
 #include "backup/continuous/logged_sequences.h"
+#include "backup/dropped_tables.h"
 #include "backup/saved_keys.h"
 #include "base/memory_claim.h"
 #include "range/change_record_key.h"
@@ -28,10 +29,11 @@ runtime::Task<Result<range::RowSet>> next_changes(txn::ChangeReader* reader,
 }
 
 runtime::Task<Status> close_saved_keys(const Context* context, Timestamp upto,
+                                       const std::vector<KeySpan>* left_out,
                                        runtime::CancelToken cancel) {
   // One span costs fewer messages than several.
-  std::vector<KeySpan> all(1, KeySpan{saved_catalog().front().start, saved_tables().end});
-  txn::ChangeReader closer(context->router, std::move(all), upto, upto);
+  const KeySpan all{saved_catalog().front().start, saved_tables().end};
+  txn::ChangeReader closer(context->router, span_without(all, *left_out), upto, upto);
   const Result<range::RowSet> closed = co_await next_changes(&closer, cancel);
   co_return closed.status();
 }
@@ -67,23 +69,24 @@ runtime::Task<Result<Timestamp>> choose_window_end(const Context* context,
   co_return upto.next();
 }
 
-runtime::Task<Status> keep_closing(const Context* context, runtime::CancelToken cancel) {
+runtime::Task<Status> keep_closing(const Context* context, std::vector<KeySpan> left_out,
+                                   runtime::CancelToken cancel) {
   for (;;) {
     const runtime::Duration pause = std::max<runtime::Duration>(
         context->options.close_interval,
         kClosePauseOfReplica * std::ssize(context->router.store().replicas()));
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*context->env.executor, pause, cancel));
     const Result<Timestamp> upto = co_await choose_window_end(context, cancel);
-    if (upto.ok()) (void)co_await close_saved_keys(context, *upto, cancel);
+    if (upto.ok()) (void)co_await close_saved_keys(context, *upto, &left_out, cancel);
   }
 }
 
 runtime::Task<Result<Log>> write_window(const Context* context, Folder folder, Window window,
                                         runtime::CancelToken cancel) {
-  CO_RETURN_IF_ERROR(co_await close_saved_keys(context, window.upto, cancel));
+  CO_RETURN_IF_ERROR(co_await close_saved_keys(context, window.upto, &window.left_out, cancel));
   LogWriter writer(folder, new_layer_id(context->env), context->options.writer);
   std::vector<KeySpan> spans = saved_catalog();
-  spans.push_back(saved_tables());
+  std::ranges::move(span_without(saved_tables(), window.left_out), std::back_inserter(spans));
   for (const KeySpan& span : spans) {
     const bool ahead =
         span == saved_sequences() && !context->client.planted.has<"log_sequences_behind">();

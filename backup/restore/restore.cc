@@ -212,6 +212,11 @@ class RestoreWorker final : public sql::JobWorker {
   explicit RestoreWorker(const Context& context) : context_(context) {}
   Task<Status> run(const sql::JobRun* run) override { return go(run, false); }
   Task<Status> undo(const sql::JobRun* run) override { return go(run, true); }
+  Task<Status> check_access(const sql::JobRecord* job) override {
+    RestoreSpecification specification;
+    CO_RETURN_IF_ERROR(decode(job->specification, specification));
+    co_return co_await context_.check_folder(specification.source.url, specification.source.key);
+  }
 
  private:
   Task<Status> go(const sql::JobRun* run, bool undoes) {

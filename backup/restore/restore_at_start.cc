@@ -120,4 +120,21 @@ Task<Status> restore_at_start(const Context* context, sql::JobRunner* jobs,
   co_return failed_precondition(std::move(message), done.sqlstate()).with_hint(done.fields().hint);
 }
 
+Task<Status> check_restore_at_start(const Context* context) {
+  const runtime::CancelToken never;
+  const auto txn = context->begin_reading(never);
+  CO_ASSIGN_OR_RETURN(const uint64_t job, co_await unfinished_restore(txn.get()));
+  CO_ASSIGN_OR_RETURN(const auto row,
+                      co_await sql::catalog_store::read_head(txn.get(), txn::LockMode::kNone));
+  if (job != 0 || row.head.restored) co_return Status();
+  CO_ASSIGN_OR_RETURN(const sql::CatalogData catalog,
+                      co_await context->catalog.load(txn.get(), row));
+  const Status empty = check_no_user_objects(catalog);
+  if (empty.ok()) co_return Status();
+  co_return failed_precondition("--restore-from: " + empty.message())
+      .with_hint(
+          "This node has not joined. Give --join the addresses of a new cluster, or leave "
+          "--restore-from out to add the node to this one.");
+}
+
 }  // namespace quorate::backup

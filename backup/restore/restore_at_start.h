@@ -15,4 +15,8 @@ runtime::Task<Status> restore_at_start(const Context* context, sql::JobRunner* j
                                        const sql::RestoreRequest* request, bool may_start,
                                        runtime::CancelToken cancel);
 
+// For a node with --restore-from that wants to join: kFailedPrecondition if its start would fail
+// because this cluster has data of its own. It would stay behind as a dead member.
+runtime::Task<Status> check_restore_at_start(const Context* context);
+
 }  // namespace quorate::backup

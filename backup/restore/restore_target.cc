@@ -64,7 +64,22 @@ std::string user_object_text(const sql::CatalogData& data, Oid oid) {
   return {};
 }
 
+Status check_replaceable(const sql::CatalogData& data, Oid oid) {
+  const std::string found = user_object_text(data, oid);
+  if (found.empty()) return {};
+  return failed_precondition("cannot restore into a cluster that has user objects, such as " +
+                             found)
+      .with_hint(sql::is_temporary_schema(data, oid)
+                     ? "End the sessions that have used temporary tables."
+                     : "Start a new cluster, or drop them.");
+}
+
 }  // namespace
+
+Status check_no_user_objects(const sql::CatalogData& catalog) {
+  for (const Oid oid : catalog.changed_since({})) RETURN_IF_ERROR(check_replaceable(catalog, oid));
+  return {};
+}
 
 Task<Status> RestoreTarget::begin() {
   txn_->begin_statement();
@@ -81,18 +96,8 @@ Status RestoreTarget::put_head() {
                    row_.base);
 }
 
-Status RestoreTarget::check_replaceable(Oid oid) const {
-  const std::string found = user_object_text(present_, oid);
-  if (found.empty()) return {};
-  return failed_precondition("cannot restore into a cluster that has user objects, such as " +
-                             found)
-      .with_hint(sql::is_temporary_schema(present_, oid)
-                     ? "End the sessions that have used temporary tables."
-                     : "Start a new cluster, or drop them.");
-}
-
 Task<Result<ReservedStorage>> RestoreTarget::reserve(const ImageCatalog* saved) {
-  for (const Oid oid : present_oids()) CO_RETURN_IF_ERROR(check_replaceable(oid));
+  CO_RETURN_IF_ERROR(check_no_user_objects(present_));
   const Bytes key = sql::catalog_store::next_oid_key();
   CO_ASSIGN_OR_RETURN(const range::RowSet rows,
                       co_await sql::catalog_store::get_row(txn_, key, txn::LockMode::kNone));
@@ -171,7 +176,7 @@ Task<Result<std::vector<std::string>>> RestoreTarget::publish(const ImageCatalog
                                                               const RestoredKeys* keys) {
   for (const Oid oid : present_oids()) {
     if (may_stay(oid, *saved)) continue;
-    CO_RETURN_IF_ERROR(check_replaceable(oid));
+    CO_RETURN_IF_ERROR(check_replaceable(present_, oid));
     CO_RETURN_IF_ERROR(txn_->remove(sql::catalog_store::descriptor_key(oid), std::nullopt));
   }
   for (size_t i = 0; i < saved->oids.size(); ++i) {

@@ -21,6 +21,9 @@ struct ReservedStorage {
   }
 };
 
+// 55000 if the catalog has user objects.
+Status check_no_user_objects(const sql::CatalogData& catalog);
+
 // For one transaction: begin(), then one of the steps. The cluster has switched to table locks.
 class RestoreTarget {
  public:
@@ -43,7 +46,6 @@ class RestoreTarget {
 
  private:
   std::vector<sql::Oid> present_oids() const { return present_.changed_since({}); }
-  Status check_replaceable(sql::Oid oid) const;
   bool may_stay(sql::Oid oid, const ImageCatalog& saved) const;
   Status put_restored(sql::Oid oid, const ImageCatalog& saved, const RestoredKeys& keys);
   Status put_descriptor(sql::Oid oid, BytesView descriptor);

@@ -63,10 +63,13 @@ runtime::PeerId Cluster::peer(NodeId id) const {
   return env_.network->peer(node->address);
 }
 
-std::vector<runtime::PeerId> Cluster::others() const {
+std::vector<runtime::PeerId> Cluster::others(const std::map<NodeId, std::string>& moved) const {
   std::set<std::string> addresses;
   for (const Identity::Home& home : identity_.homes) {
-    if (!version_.removed(home.node)) addresses.insert(home.address);
+    if (version_.removed(home.node)) continue;
+    // Gossip has the address that the node advertises, and it must not count under two.
+    const auto found = nodes_.contains(home.node) ? moved.end() : moved.find(home.node);
+    addresses.insert(found == moved.end() ? home.address : found->second);
   }
   for (const auto& [id, node] : nodes_) {
     if (node.incarnation != 0 && !version_.removed(id)) addresses.insert(node.address);

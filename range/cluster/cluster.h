@@ -108,7 +108,9 @@ class Cluster {
   // Zero while the node's address is unknown.
   runtime::PeerId peer(NodeId id) const;
   // Where any other node may be that this one knows of, from before its start too.
-  std::vector<runtime::PeerId> others() const;
+  std::vector<runtime::PeerId> others() const { return others({}); }
+  // The same, with these addresses in place of those at which the nodes were before this one's start.
+  std::vector<runtime::PeerId> others(const std::map<NodeId, std::string>& moved) const;
   void add(const NodeInfo& node);
   // Has started, and was heard of (through anyone) within `kSilence`.
   bool alive(NodeId id) const;

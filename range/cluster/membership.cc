@@ -1,6 +1,10 @@
 #include "range/cluster/membership.h"
 
+#include <absl/cleanup/cleanup.h>
+#include <fmt/ranges.h>
+
 #include "base/archive.h"
+#include "base/proto.h"
 #include "range/cluster/gossip_codec.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
@@ -11,8 +15,10 @@ Membership::Membership(runtime::Env& env, runtime::Rpc& rpc, bool witness)
     : env_(env), rpc_(rpc), witness_(witness) {
   rpc_.handle(Method::kJoin,
               [this](runtime::PeerId, Bytes request) { return on_join(std::move(request)); });
-  rpc_.handle(Method::kInit, [this](runtime::PeerId, Bytes) { return on_init(); });
-  rpc_.handle(Method::kCluster, [this](runtime::PeerId, Bytes) { return on_cluster(); });
+  rpc_.handle(Method::kInit, [this](runtime::PeerId from, Bytes request) {
+    return on_init(from, std::move(request));
+  });
+  rpc_.handle(Method::kCluster, [this](runtime::PeerId from, Bytes) { return on_cluster(from); });
 }
 
 runtime::Task<Result<std::optional<Identity>>> Membership::load() {
@@ -54,15 +60,45 @@ Membership::Joined Membership::make_first() const {
 
 runtime::Task<Result<Membership::Joined>> Membership::join(std::vector<std::string> addresses,
                                                            NodeInfo self,
-                                                           runtime::CancelToken token) {
+                                                           runtime::CancelToken token,
+                                                           bool bootstrap) {
+  addresses_ = addresses;
+  own_address_ = self.address;
+  const bool founds = bootstrap && !has_identity_ && addresses.front() == self.address;
+  if (founds && witness_)
+    co_return failed_precondition(
+        "with --bootstrap, the first address of --join cannot be a witness");
+  if (bootstrap && !founds)
+    env_.log.info("if there is no cluster yet, the node that advertises {} will make it",
+                  addresses.front());
+  std::map<std::string, std::string> refusals;  // the last one that was logged, by address
+  const auto note = [&](const std::string& address, const std::string& why) {
+    if (std::exchange(refusals[address], why) != why)
+      env_.log.info("not in a cluster yet: {} says: {}", address, why);
+  };
   for (size_t turn = 0;; ++turn) {
+    if (founds && turn % addresses.size() == 0) {
+      const Status first = co_await become_first_if_unclaimed(true);
+      if (!first.ok()) note(self.address, first.message());
+    }
     if (told_to_be_first_ && !has_identity_) co_return make_first();
     if (token.cancelled()) co_return token.status();
     const std::string& address = addresses[turn % addresses.size()];
     if (address != self.address) {
-      const runtime::Instant deadline = env_.executor->now() + std::chrono::seconds(5);
-      auto answer = co_await rpc_.call(env_.network->peer(address), Method::kJoin,
-                                       join_request(self), deadline, token);
+      Status allowed;
+      if (may_join) {
+        runtime::Task<Status> asking = may_join(env_.network->peer(address));
+        allowed = co_await asking;
+      }
+      if (allowed.code() == StatusCode::kFailedPrecondition) co_return allowed;
+      Result<Bytes> answer = Bytes();
+      if (allowed.ok()) {
+        const runtime::Instant deadline = env_.executor->now() + std::chrono::seconds(5);
+        answer = co_await rpc_.call(env_.network->peer(address), Method::kJoin, join_request(self),
+                                    deadline, token);
+      } else {
+        answer = allowed;
+      }
       if (answer.ok()) {
         pb::JoinAnswer a;
         CO_RETURN_IF_ERROR(parse(*answer, &a));
@@ -80,9 +116,7 @@ runtime::Task<Result<Membership::Joined>> Membership::join(std::vector<std::stri
         co_return joined;
       }
       if (is_wrong_binary(answer.status())) co_return answer.status();
-      if (turn % (addresses.size() * 20) == 0) {
-        env_.log.info("not in a cluster yet: {} says: {}", address, answer.status().message());
-      }
+      note(address, answer.status().message());
     }
     if (turn % addresses.size() == addresses.size() - 1) {
       CO_RETURN_IF_ERROR(
@@ -116,20 +150,87 @@ runtime::Task<Result<Bytes>> Membership::on_join(Bytes request) {
   co_return answer.SerializeAsString();
 }
 
-runtime::Task<Result<Bytes>> Membership::on_init() {
-  if (has_identity_ || cluster_ != nullptr || told_to_be_first_) {
-    co_return failed_precondition("this node already belongs to a cluster");
-  }
-  if (witness_) co_return failed_precondition("a witness cannot be the first node of a cluster");
-  told_to_be_first_ = true;
+runtime::Task<Result<Bytes>> Membership::on_init(runtime::PeerId from, Bytes request) {
+  uint64_t force = 0;
+  if (!request.empty()) CO_RETURN_IF_ERROR(proto::decode(request, force));
+  const Status outcome = co_await become_first(force != 0);
+  if (on_init_command) on_init_command(from, outcome);
+  if (!outcome.ok()) co_return outcome;
   co_return Bytes();
 }
 
-runtime::Task<Result<Bytes>> Membership::on_cluster() {
-  if (cluster_ == nullptr) co_return unavailable("this node has not joined a cluster yet");
-  pb::Greeting own;
-  own.set_cluster(cluster_->identity().cluster);
-  co_return own.SerializeAsString();
+runtime::Task<Status> Membership::become_first(bool force) {
+  if (has_identity_ || cluster_ != nullptr || told_to_be_first_)
+    co_return failed_precondition("this node already belongs to a cluster");
+  if (witness_) co_return failed_precondition("a witness cannot be the first node of a cluster");
+  if (own_address_.empty()) co_return unavailable("this node is starting");
+  if (!force) co_return co_await become_first_if_unclaimed(false);
+  told_to_be_first_ = true;
+  co_return Status();
+}
+
+runtime::Task<Status> Membership::become_first_if_unclaimed(bool needs_all) {
+  if (std::exchange(deciding_, true)) co_return unavailable("this node is being initialized");
+  const absl::Cleanup decided = [this] { deciding_ = false; };
+  std::set<std::string> others(addresses_.begin(), addresses_.end());
+  others.erase(own_address_);
+  const runtime::Instant deadline = env_.executor->now() + std::chrono::seconds(2);
+  std::vector<runtime::Task<Result<Bytes>>> calls;
+  for (const std::string& address : others)
+    calls.push_back(rpc_.call(env_.network->peer(address), Method::kCluster, Bytes(), deadline));
+  const std::vector<Result<Bytes>> answers =
+      co_await runtime::when_all(*env_.executor, std::move(calls));
+  if (has_identity_) co_return failed_precondition("this node already belongs to a cluster");
+
+  std::vector<std::string> silent;
+  auto address = others.begin();
+  for (const Result<Bytes>& answer : answers) {
+    const StatusCode code = answer.status().code();
+    if (answer.ok()) {
+      co_return failed_precondition("the node at " + *address + " already belongs to a cluster")
+          .with_hint("This node joins that cluster by itself as soon as the cluster has a quorum.");
+    }
+    if (code == StatusCode::kAborted)
+      co_return unavailable("the node at " + *address + " is being initialized");
+    if (code != StatusCode::kNotFound) silent.push_back(*address);
+    ++address;
+  }
+  if (!silent.empty() && (needs_all || 2 * silent.size() >= others.size() + 1)) {
+    co_return unavailable(fmt::format("no answer from {}, which may hold this cluster's data",
+                                      fmt::join(silent, ", ")))
+        .with_hint(
+            "Start the other nodes of --join. If this node was wiped, it rejoins them without "
+            "`quorate init`. To make a new, empty cluster anyway, add --force.");
+  }
+  told_to_be_first_ = true;
+  co_return Status();
+}
+
+runtime::Task<Result<Bytes>> Membership::on_cluster(runtime::PeerId from) {
+  // While it starts it can already say who it is, as it does on every new connection.
+  if (has_identity_ && env_.network->greeter != nullptr)
+    co_return *env_.network->greeter->greeting();
+  if (told_to_be_first_) co_return aborted("this node is being initialized");
+  // --join may name this node by another address than the one that it advertises.
+  if (deciding_ && env_.network->address(from) != own_address_)
+    co_return aborted("this node is being initialized");
+  co_return not_found("this node has not joined a cluster yet");
+}
+
+runtime::Task<void> Membership::find_member(std::string address, std::string cluster,
+                                            std::map<NodeId, std::string>* found) {
+  for (;;) {
+    const runtime::Instant deadline = env_.executor->now() + std::chrono::seconds(1);
+    const Result<Bytes> answer =
+        co_await rpc_.call(env_.network->peer(address), Method::kCluster, Bytes(), deadline);
+    pb::Greeting greeting;
+    if (answer.ok() && parse(*answer, &greeting).ok() && greeting.cluster() == cluster &&
+        greeting.node() != 0)
+      (*found)[NodeId(greeting.node())] = address;
+    const Status slept =
+        co_await runtime::sleep_for(*env_.executor, std::chrono::milliseconds(500));
+    if (!slept.ok()) co_return;
+  }
 }
 
 runtime::Task<Status> Membership::confirm(std::vector<std::string> addresses,
@@ -146,7 +247,7 @@ runtime::Task<Status> Membership::confirm(std::vector<std::string> addresses,
       if (theirs.empty()) {
         auto answer = co_await rpc_.call(peer, Method::kCluster, Bytes(), deadline);
         pb::Greeting greeting;
-        if (!answer.ok() || !parse(*answer, &greeting).ok()) continue;
+        if (!answer.ok() || !parse(*answer, &greeting).ok() || greeting.cluster().empty()) continue;
         theirs = greeting.cluster();
       }
       if (theirs == own) co_return Status();
@@ -158,20 +259,22 @@ runtime::Task<Status> Membership::confirm(std::vector<std::string> addresses,
   co_return stranger;
 }
 
-runtime::Task<Status> Membership::init(runtime::Env& env, runtime::Rpc& rpc, std::string address) {
-  const runtime::Instant deadline = env.executor->now() + std::chrono::seconds(10);
-  Result<Bytes> answer(unavailable("no request was sent"));
+runtime::Task<Status> Membership::init(runtime::Env& env, runtime::Rpc& rpc, std::string address,
+                                       bool force) {
+  // The node, or the others that it asks, may still be starting.
+  const runtime::Instant end = env.executor->now() + std::chrono::seconds(10);
+  const Bytes request = force ? proto::encode(uint64_t{1}) : Bytes();
   for (;;) {
-    answer = co_await rpc.call(env.network->peer(address), Method::kInit, Bytes(), deadline);
-    // It may be starting still.
-    if (answer.status().code() != StatusCode::kUnavailable) break;
-    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env.executor, std::chrono::milliseconds(100)));
-    if (env.executor->now() >= deadline) break;
+    const runtime::Instant deadline = env.executor->now() + std::chrono::seconds(10);
+    const Result<Bytes> answer =
+        co_await rpc.call(env.network->peer(address), Method::kInit, request, deadline);
+    const StatusCode code = answer.status().code();
+    if (code == StatusCode::kDeadlineExceeded)
+      co_return unavailable("no node answers at " + address);
+    if (code != StatusCode::kUnavailable || env.executor->now() >= end) co_return answer.status();
+    const runtime::Duration pause = std::chrono::milliseconds(env.random->between(50, 150));
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env.executor, pause));
   }
-  if (answer.status().code() == StatusCode::kDeadlineExceeded) {
-    co_return unavailable("no node answers at " + address);
-  }
-  co_return answer.status();
 }
 
 }  // namespace quorate::range

@@ -13,6 +13,15 @@ Result<uint64_t> generation_of(const SystemKv::Entry& row) {
 
 }  // namespace
 
+runtime::Task<Result<std::vector<RangeDescriptor>>> read_directory(SystemKv* system) {
+  const KeySpan all = KeySpan::prefix(Bytes(1, keys::kDirectoryPrefix));
+  CO_ASSIGN_OR_RETURN(const std::vector<SystemKv::Entry> rows, co_await system->scan(all));
+  std::vector<RangeDescriptor> ranges;
+  for (const SystemKv::Entry& row : rows)
+    CO_RETURN_IF_ERROR(decode(row.value, ranges.emplace_back()));
+  co_return std::move(ranges);
+}
+
 runtime::Task<Status> publish(Store* store, SystemKv* system, RangeDescriptor descriptor) {
   const Bytes key = keys::directory_key(descriptor.span.start);
   const Timestamp before = store->clock().now();

@@ -6,6 +6,8 @@
 
 namespace quorate::range {
 
+// All rows, in the order of their keys. They may lag behind the ranges for a moment.
+runtime::Task<Result<std::vector<RangeDescriptor>>> read_directory(SystemKv* system);
 // Does nothing if the row is as new.
 runtime::Task<Status> publish(Store* store, SystemKv* system, RangeDescriptor descriptor);
 // Removes the row of an absorbed range. No late publish() brings it back.

@@ -52,6 +52,10 @@ struct Method {
     kHistory = 81,          // a starting store and a peer compare what they have seen of each other
     kHybridClock = 89,      // a reading of the hybrid clock, for a snapshot
     kBackupProbe = 90,      // whether a node sees an object in a folder for backups
+    kUndrain = 94,          // `quorate node undrain`: the node takes leases again
+    kRestoreTarget = 95,    // whether a node with --restore-from may join this cluster
+    kPeerProbe = 96,        // tests a link, and reads the wall clock at its other end
+    kDebugFile = 97,        // a node's log, metrics or flags, for `quorate debug zip`
   };
 };
 

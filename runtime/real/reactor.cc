@@ -34,9 +34,8 @@ Reactor::Reactor(Metrics& metrics, Logger log, ReactorOptions options)
       remote_posts_(metrics.counter("quorate_reactor_hops_total", "Tasks posted by other threads")),
       allocations_(metrics.counter("quorate_reactor_allocations_total",
                                    "Memory allocations on event loop threads")),
-      long_steps_(metrics.counter(
-          "quorate_reactor_blocked_milliseconds_total",
-          "CPU time of steps that held a thread for over 100 ms; each is also logged")),
+      long_steps_(metrics.counter("quorate_reactor_blocked_milliseconds_total",
+                                  "CPU time of steps that held a thread for over 100 ms")),
       // Other threads may post to it; its sockets take no locks.
       context_(std::make_unique<boost::asio::io_context>(BOOST_ASIO_CONCURRENCY_HINT_UNSAFE_IO)),
       poller_(options.portable_poller ? make_portable_poller(*context_)
@@ -303,8 +302,18 @@ void Reactor::check_stall(const char* what) {
   if (took < options_.stall_logged) return;
   const int64_t computed_ms = computed.count() / 1'000'000;
   if (computed >= options_.stall_logged) long_steps_.add(static_cast<uint64_t>(computed_ms));
-  log_.warning("{} blocked the reactor for {} ms ({} ms of processor time)", what,
-               took.count() / 1'000'000, computed_ms);
+  // On a starved machine nearly every step is one.
+  constexpr Duration kWarningInterval = std::chrono::seconds(10);
+  if (end < next_stall_warning_) {
+    ++stalls_unlogged_;
+    return;
+  }
+  next_stall_warning_ = end + kWarningInterval;
+  const uint64_t unlogged = std::exchange(stalls_unlogged_, 0);
+  log_.warning(
+      "{} blocked the reactor for {} ms ({} ms of processor time){}", what,
+      took.count() / 1'000'000, computed_ms,
+      unlogged == 0 ? "" : fmt::format("; {} more stalls since the last warning", unlogged));
 }
 
 }  // namespace quorate::runtime

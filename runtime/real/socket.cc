@@ -83,6 +83,16 @@ Status socket_error(std::string_view what, int error) {
                      sqlstate::kConnectionFailure);
 }
 
+Task<Result<std::vector<std::string>>> numeric_addresses(Reactor* reactor, std::string address,
+                                                         Instant deadline) {
+  Task<Result<Endpoints>> resolving = resolve(reactor, address, {}, deadline);
+  CO_ASSIGN_OR_RETURN(const Endpoints found, co_await resolving);
+  std::vector<std::string> out;
+  for (const auto& entry : found) out.push_back(endpoint_text(entry.endpoint()));
+  if (out.empty()) co_return unavailable("no address for " + address);
+  co_return std::move(out);
+}
+
 std::string socket_peer_address(int fd) {
   tcp::endpoint peer;
   auto size = static_cast<socklen_t>(peer.capacity());

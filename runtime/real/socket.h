@@ -33,6 +33,9 @@ class Acceptor {
 Task<Result<Fd>> connect_to(Reactor* reactor, std::string address, CancelToken token,
                             Instant deadline);
 
+// What HOST:PORT resolves to now, in the form of socket_peer_address(). Not empty.
+Task<Result<std::vector<std::string>>> numeric_addresses(Reactor* reactor, std::string address,
+                                                         Instant deadline);
 std::string socket_peer_address(int fd);  // HOST:PORT, or "unknown"
 void set_no_delay(int fd);
 // Breaks the connection when what was sent is not acknowledged for that long. Without it a peer

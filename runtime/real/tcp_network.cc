@@ -28,6 +28,7 @@ constexpr size_t kReadBytes = 64 * 1024;
 constexpr size_t kReadBytesPerTurn = 1u << 20;
 constexpr size_t kPieceHeaderBytes = 9, kPieceBytes = 256 * 1024, kPiecesPerTurn = 4;
 constexpr Duration kDialTimeout = std::chrono::seconds(3);
+constexpr Duration kNameCheckInterval = std::chrono::seconds(2);
 constexpr Duration kHandshakeTimeout = std::chrono::seconds(5);
 constexpr size_t kEncryptedBytesPerSend = 128 * 1024;
 constexpr Duration kUnacknowledgedMax = std::chrono::seconds(5);
@@ -594,12 +595,32 @@ void TcpNetwork::on_hello(Connection* connection, const std::string& address) {
   p.backoff = kBackoffMin;
   if (connection->dialled != 0) {
     peers_[connection->dialled - 1]->backoff = kBackoffMin;
+    if (connection->dialled != connection->from) tasks_.spawn(follow_name(connection->number));
     return;
   }
   if (p.connection != nullptr) return;
   p.connection = connection;
   connection->sender = &p;
   if (!p.segments.empty() && !std::exchange(p.dirty, true)) dirty_.push_back(&p);
+}
+
+// The peer calls itself by another name than was dialled. That may be an alias. But the dialled name
+// may also have had an old address, which another node has now, and that connection would never break.
+Task<void> TcpNetwork::follow_name(uint64_t number) {
+  for (;;) {
+    const Status slept = co_await sleep_for(reactor_, kNameCheckInterval);
+    auto found = connections_.find(number);
+    if (!slept.ok() || found == connections_.end()) co_return;
+    const std::string reached = found->second->remote_address();
+    Task<Result<std::vector<std::string>>> resolving = numeric_addresses(
+        &reactor_, address(found->second->dialled), reactor_.now() + kDialTimeout);
+    const Result<std::vector<std::string>> now = co_await resolving;
+    found = connections_.find(number);
+    if (found == connections_.end()) co_return;
+    if (!now.ok() || std::ranges::count(*now, reached) > 0) continue;
+    if (now->front() == address(found->second->dialled)) co_return;  // it is a number, not a name
+    broke(found->second.get(), unavailable("its name has another address now"));
+  }
 }
 
 void TcpNetwork::on_frame(PeerId from, Channel channel, BytesView payload) {

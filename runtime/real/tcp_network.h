@@ -71,6 +71,7 @@ class TcpNetwork : public Network {
   void on_frame(PeerId from, Channel channel, BytesView payload);
   void broke(Connection* connection, const Status& why);
   Task<void> dial(PeerId to);
+  Task<void> follow_name(uint64_t number);
   void back_off(Peer& peer);
   void queue_frame(Peer& peer, Channel channel, Bytes payload);
   void queue_piece(Peer& peer);

@@ -271,6 +271,11 @@ class MemorySession final : public TlsSession {
   bool established_ = false, failed_ = false;
 };
 
+int64_t end_of(const X509* certificate) {
+  std::tm time{};
+  return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &time) == 1 ? ::timegm(&time) : 0;
+}
+
 class Directory final : public Certificates {
  public:
   explicit Directory(std::string path) : path_(std::move(path)) {}
@@ -286,6 +291,29 @@ class Directory final : public Certificates {
   std::unique_ptr<TlsSession> session(TlsRole role) override {
     const std::lock_guard lock(mutex_);
     return std::make_unique<MemorySession>(context_, role);
+  }
+
+  // During a change of authority ca.crt has two, and the one that has signed this node counts.
+  Expiry expiry() override {
+    const std::lock_guard lock(mutex_);
+    SSL_CTX* const native = context_->native_handle();
+    X509* const own = SSL_CTX_get0_certificate(native);
+    Expiry out{.node = end_of(own), .authority = 0};
+    STACK_OF(X509)* intermediates = nullptr;
+    SSL_CTX_get0_chain_certs(native, &intermediates);
+    const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> check(X509_STORE_CTX_new(),
+                                                                           X509_STORE_CTX_free);
+    CHECK(check != nullptr);
+    if (X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(native), own, intermediates) != 1)
+      return out;
+    X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
+    if (X509_verify_cert(check.get()) != 1) ERR_clear_error();
+    const STACK_OF(X509)* chain = X509_STORE_CTX_get0_chain(check.get());
+    for (int i = 1; i < sk_X509_num(chain); ++i) {
+      const int64_t end = end_of(sk_X509_value(chain, i));
+      out.authority = i == 1 ? end : std::min(out.authority, end);
+    }
+    return out;
   }
 
  private:

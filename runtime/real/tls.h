@@ -42,7 +42,7 @@ class Certificates {
   struct Expiry {
     int64_t node = 0, authority = 0;
   };
-  virtual Expiry expiry() { return {}; }
+  virtual Expiry expiry() = 0;
 };
 
 }  // namespace quorate::runtime

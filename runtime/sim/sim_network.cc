@@ -71,6 +71,11 @@ bool SimNetwork::connected(const std::string& from, const std::string& to) const
   return !isolated_.contains(from) && !isolated_.contains(to) && !cuts_.contains({from, to});
 }
 
+bool SimNetwork::clogged(const std::string& from, const std::string& to) const {
+  const auto found = links_.find({from, to});
+  return found != links_.end() && found->second.clogged_until > world_.now();
+}
+
 const SimLinkFaults& SimNetwork::faults(const HostPair& hosts) const {
   auto found = link_faults_.find(hosts);
   return found == link_faults_.end() ? defaults_ : found->second;

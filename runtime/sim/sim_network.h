@@ -60,6 +60,10 @@ class SimNetwork {
   // Undoes cuts, isolation, clogs and the filter.
   void heal_all();
   bool connected(const std::string& from, const std::string& to) const;
+  bool clogged(const std::string& from, const std::string& to) const;
+  const SimLinkFaults& link_faults(const std::string& from, const std::string& to) const {
+    return faults({from, to});
+  }
 
   SimWorld& world() { return world_; }
 

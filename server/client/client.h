@@ -11,6 +11,7 @@ namespace quorate::server {
 struct ClientFlags {
   std::vector<std::string> nodes;
   std::string config, user = "postgres", database = "postgres";
+  std::string rpc, certs;  // of `debug zip`
   std::vector<std::string> commands, psql_arguments;
 };
 

@@ -14,8 +14,8 @@ class ClientCommands {
                                 "open psql on a node, or a small prompt if there is no psql")),
         zip_(app.add_subcommand("debug", "collect facts for a bug report")
                  ->require_subcommand(1)
-                 ->add_subcommand("zip",
-                                  "write the cluster's state to an archive, without users' data")) {
+                 ->add_subcommand(
+                     "zip", "write the cluster's state, logs, metrics and flags to an archive")) {
     for (CLI::App* command : {sql_, zip_}) {
       command
           ->add_option("--sql", flags_.nodes,
@@ -38,11 +38,16 @@ class ClientCommands {
     sql_->add_option("-c,--command", flags_.commands, "run this SQL and exit")
         ->allow_extra_args(false);
     sql_->add_option("arguments", flags_.psql_arguments, "more arguments for psql, after --");
+    zip_->add_option("--rpc", flags_.rpc,
+                     "RPC address of any node, for logs, metrics and flags; needed without a "
+                     "quorum. Default: that of the configuration file, or those that SQL gives")
+        ->check(address);
     zip_->add_option("file", archive_, "the archive; it must not exist")->required();
   }
 
   bool parsed() const { return sql_->parsed() || zip_->parsed(); }
-  Status run() const {
+  Status run(std::string certs) {
+    flags_.certs = std::move(certs);
     return sql_->parsed() ? run_sql(flags_) : write_debug_zip(flags_, archive_);
   }
 

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 
 #include "server/cli.h"
@@ -13,18 +14,10 @@ namespace {
 // Empty if the environment names the node.
 Result<std::vector<std::string>> node_addresses(const ClientFlags& flags) {
   if (!flags.nodes.empty()) return flags.nodes;
-  const std::vector<std::string> standard = {kDefaultSqlAddress};
-  std::string path = flags.config;
-  if (path.empty()) {
-    if (std::getenv("PGHOST") || std::getenv("PGPORT")) return std::vector<std::string>();
-    path = "/etc/quorate/quorate.toml";
-    if (::access(path.c_str(), R_OK) != 0) return standard;
-  }
-  ASSIGN_OR_RETURN(const std::vector<ConfigEntry> entries, read_config_file(path));
-  for (const ConfigEntry& entry : entries) {
-    if (entry.key == "sql") return entry.values;
-  }
-  return standard;
+  if (!uses_configuration(flags)) return std::vector<std::string>();
+  ASSIGN_OR_RETURN(std::vector<std::string> addresses, configured(flags, "sql"));
+  if (addresses.empty()) addresses.emplace_back(kDefaultSqlAddress);
+  return addresses;
 }
 
 std::string host_to_dial(const std::string& address) {
@@ -49,6 +42,26 @@ PqConnection log_in(const char* password) {
 }
 
 }  // namespace
+
+bool uses_configuration(const ClientFlags& flags) {
+  return !flags.config.empty() ||
+         (flags.nodes.empty() && !std::getenv("PGHOST") && !std::getenv("PGPORT"));
+}
+
+Result<std::vector<std::string>> configured(const ClientFlags& flags, const std::string& key) {
+  const std::string path = flags.config.empty() ? "/etc/quorate/quorate.toml" : flags.config;
+  const std::vector<std::string> none;
+  if (!uses_configuration(flags) || (flags.config.empty() && ::access(path.c_str(), R_OK) != 0))
+    return none;
+  ASSIGN_OR_RETURN(const std::vector<ConfigEntry> entries, read_config_file(path));
+  const auto entry = std::ranges::find(entries, key, &ConfigEntry::key);
+  return entry == entries.end() ? none : entry->values;
+}
+
+std::string address_to_dial(const std::string& address) {
+  const std::string host = host_to_dial(address), port = address.substr(address.rfind(':'));
+  return host.find(':') == host.npos ? host + port : "[" + host + "]" + port;
+}
 
 Status choose_node(const ClientFlags& flags) {
   ASSIGN_OR_RETURN(const std::vector<std::string> addresses, node_addresses(flags));

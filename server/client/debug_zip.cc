@@ -1,4 +1,6 @@
-// `quorate debug zip`. Each column is named below, so a new column of a view can't bring users' data into the archive.
+// `quorate debug zip`. The cluster's views come over SQL, and each node's own files over RPC
+// (server/debug_files.h). Either half may fail. Each column is named below, so a new column of a view
+// can't bring users' data into the archive.
 #include <fmt/format.h>
 #include <sys/utsname.h>
 #include <zlib.h>
@@ -6,11 +8,16 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <set>
+#include <sstream>
 
+#include "range/wire/rpc_methods.h"
 #include "runtime/real/machine_cores.h"
 #include "runtime/real/machine_memory.h"
 #include "server/cli.h"
 #include "server/client/connection.h"
+#include "server/debug_files.h"
+#include "server/rpc_client.h"
 
 namespace quorate::server {
 namespace {
@@ -106,25 +113,112 @@ Status write_new_file(const std::string& path, const std::string& bytes) {
   return failure;
 }
 
-}  // namespace
+struct DebugReport {
+  ZipArchive zip;
+  std::string errors;
+  std::vector<std::string> addresses;  // of the nodes to ask
+  size_t nodes_read = 0;
+};
 
-Status write_debug_zip(const ClientFlags& flags, const std::string& path) {
+Status add_views(const ClientFlags& flags, DebugReport& report) {
   RETURN_IF_ERROR(choose_node(flags));
   ASSIGN_OR_RETURN(const PqConnection connection, connect_to_node());
   PQclear(PQexec(connection.get(), "SET statement_timeout = '15s'"));
-  ZipArchive zip;
-  zip.add("machine.txt", describe_machine());
-  std::string errors;
   for (const DebugTable& table : kDebugTables) {
     const Result<std::string> csv = read_debug_table(connection.get(), table);
     if (csv.ok())
-      zip.add(table.file, *csv);
+      report.zip.add(table.file, *csv);
     else
-      errors += csv.status().message() + "\n";
+      report.errors += csv.status().message() + "\n";
   }
-  if (!errors.empty()) zip.add("errors.txt", errors);
-  RETURN_IF_ERROR(write_new_file(path, zip.bytes()));
-  fmt::print("{}wrote {}\n", errors, path);
+  const PqResult nodes(PQexec(connection.get(), "SELECT address FROM quorate.nodes"), PQclear);
+  for (int row = 0; row < PQntuples(nodes.get()); ++row)
+    report.addresses.emplace_back(PQgetvalue(nodes.get(), row, 0));
+  return {};
+}
+
+// Also adds the nodes that this one knows of to those that are to be asked.
+runtime::Task<Status> add_files_of_node(runtime::Env* env, runtime::Rpc* rpc, std::string address,
+                                        DebugReport* report) {
+  std::string folder = address;
+  std::ranges::replace_if(
+      folder, [](unsigned char c) { return !std::isalnum(c) && c != '.' && c != '-'; }, '_');
+  for (const std::string name : kDebugFiles) {
+    const runtime::Instant deadline = env->executor->now() + std::chrono::seconds(10);
+    const Result<Bytes> text =
+        co_await rpc->call(env->network->peer(address), range::Method::kDebugFile, name, deadline);
+    if (!text.ok()) {
+      report->errors += fmt::format("the files of the node at {} are missing: {}\n", address,
+                                    text.status().message());
+      co_return text.status();
+    }
+    report->zip.add(fmt::format("nodes/{}/{}", folder, name), *text);
+    if (name != kDebugFiles[0]) continue;
+    ++report->nodes_read;
+    std::istringstream lines(*text);
+    for (std::string line; std::getline(lines, line);)
+      report->addresses.push_back(line.substr(0, line.find(' ')));
+  }
+  co_return Status();
+}
+
+runtime::Task<Status> add_files_of_nodes(DebugReport* report, runtime::Env* env,
+                                         runtime::Rpc* rpc) {
+  for (std::set<std::string> asked; !report->addresses.empty();) {
+    std::vector<runtime::Task<Status>> asks;
+    for (const std::string& address : std::exchange(report->addresses, {}))
+      if (asked.insert(address).second)
+        asks.push_back(add_files_of_node(env, rpc, address, report));
+    (void)co_await runtime::when_all(*env->executor, std::move(asks));
+  }
+  co_return report->nodes_read > 0 ? Status() : unavailable("no node answers on its RPC port");
+}
+
+// How to reach the first node on its RPC port.
+struct RpcEntry {
+  std::string address, certs;  // either may be empty
+};
+
+Result<RpcEntry> rpc_entry(const ClientFlags& flags) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> rpc, configured(flags, "rpc"));
+  ASSIGN_OR_RETURN(const std::vector<std::string> certs, configured(flags, "certs"));
+  RpcEntry entry{flags.rpc, flags.certs.empty() && !certs.empty() ? certs[0] : flags.certs};
+  if (entry.address.empty() && uses_configuration(flags))
+    entry.address = rpc.empty() ? kDefaultRpcAddress : rpc[0];
+  return entry;
+}
+
+Status add_node_files(const RpcEntry& entry, DebugReport& report) {
+  if (report.addresses.empty()) {
+    if (entry.address.find(':') == std::string::npos)
+      return unavailable("no node's RPC address is known").with_hint("Add --rpc HOST:PORT.");
+    report.addresses.push_back(address_to_dial(entry.address));
+  }
+  return run_as_rpc_client(entry.certs, std::bind_front(add_files_of_nodes, &report));
+}
+
+}  // namespace
+
+Status write_debug_zip(const ClientFlags& flags, const std::string& path) {
+  // First, because choose_node() changes the variables that it depends on.
+  ASSIGN_OR_RETURN(const RpcEntry entry, rpc_entry(flags));
+  DebugReport report;
+  report.zip.add("machine.txt", describe_machine());
+  if (!flags.rpc.empty()) report.addresses.push_back(flags.rpc);
+  // With --rpc alone, the default SQL address may be that of another cluster.
+  const bool only_rpc = !flags.rpc.empty() && flags.config.empty() && uses_configuration(flags);
+  const Status views = only_rpc ? unavailable("--sql is not given") : add_views(flags, report);
+  const Status files = add_node_files(entry, report);
+  if (!views.ok() && !files.ok())
+    return unavailable(views.message() + "\n" + files.message()).with_hint(files.fields().hint);
+  if (!views.ok()) report.errors += "the cluster's views are missing: " + views.message() + "\n";
+  if (!files.ok()) {
+    report.errors += fmt::format("logs, metrics and flags are missing: {}. {}\n", files.message(),
+                                 files.fields().hint);
+  }
+  if (!report.errors.empty()) report.zip.add("errors.txt", report.errors);
+  RETURN_IF_ERROR(write_new_file(path, report.zip.bytes()));
+  fmt::print("{}wrote {}\n", report.errors, path);
   return {};
 }
 

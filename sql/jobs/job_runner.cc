@@ -2,6 +2,8 @@
 
 #include <map>
 
+#include "runtime/until_cancelled.h"
+
 namespace quorate::sql {
 
 using runtime::CancelToken;
@@ -14,6 +16,11 @@ constexpr runtime::Duration kJobLookInterval = std::chrono::milliseconds(500);
 constexpr runtime::Duration kFirstJobRetryPause = std::chrono::milliseconds(50);
 // However long they took, fewer failures in a row don't end a job.
 constexpr uint32_t kJobFailuresLeast = 3;
+// A node that cannot reach what a job needs asks again after the first time. If the job's node is
+// gone and no other takes the job, it does so after the second, so that the job shows the error.
+constexpr runtime::Duration kJobAccessPause = std::chrono::seconds(2);
+constexpr runtime::Duration kJobLeftToOthers = std::chrono::seconds(10);
+constexpr runtime::Duration kJobCountInterval = std::chrono::seconds(5);
 
 // The passing errors since a job last got further.
 class Setbacks {
@@ -84,6 +91,10 @@ class StoredJobs final : public JobKind {
 
   std::map<JobType, JobWorker*> workers;
 
+  Task<Status> check_access(const JobRecord* record) const {
+    return runtime::contained(&env_, "a job", workers.at(record->type)->check_access(record));
+  }
+
   Task<Result<std::vector<Job>>> list(CatalogManager*) const override {
     std::vector<Job> jobs;
     const auto txn = begin_reading_jobs(&client_, {});
@@ -113,7 +124,8 @@ class StoredJobs final : public JobKind {
     };
     CO_RETURN_IF_ERROR(co_await change(driven, &take));
     if (driven->last.record.takeovers != job->claims)
-      env_.log.info("taking over job {} from node {}", job->id, job->node.value);
+      env_.log.info("taking over job {}{}", job->id,
+                    job->node ? fmt::format(" from node {}", job->node.value) : "");
     *job = driven->last.record.as_job();
     co_return Status();
   }
@@ -123,7 +135,10 @@ class StoredJobs final : public JobKind {
     const Status failure = co_await work(driven, cancel);
     if (cancel.cancelled() || !is_passing(failure)) co_return failure;
     CO_RETURN_IF_ERROR(co_await note_setback(driven, failure));
-    if (!driven->last.record.result.empty()) co_return failure;  // it has no end
+    if (!driven->last.record.result.empty()) {  // it has no end
+      co_await release_if_without_access(driven, cancel);
+      co_return failure;
+    }
     co_return driven->setbacks.began_before(env_.executor->now(), patience_) ? job_given_up(failure)
                                                                              : failure;
   }
@@ -140,6 +155,7 @@ class StoredJobs final : public JobKind {
       };
       CO_RETURN_IF_ERROR(co_await change(driven, &give_up));
       driven->setbacks = {};
+      if (reason.code() != StatusCode::kCancelled) failures_.add();
       env_.log.warning("undoing job {} ({}): {}", job->id, job_command(driven->last.record.type),
                        reason.message());
     }
@@ -170,6 +186,21 @@ class StoredJobs final : public JobKind {
     driven->setbacks.add(driven->last.progress, env_.executor->now());
     env_.log.info("job {} is held up: {}", driven->last.record.id, failure.message());
     co_return Status();
+  }
+
+  // A job without a node is taken by the first one that has access, which may be this one again.
+  Task<void> release_if_without_access(DrivenJob* driven, CancelToken cancel) const {
+    const JobRecord record = driven->last.record;
+    auto checking = runtime::until_cancelled(*env_.executor, check_access(&record), cancel);
+    const Status access = co_await checking;
+    if (access.ok() || cancel.cancelled()) co_return;
+    const JobChange release = [](StoredJob& stored) {
+      stored.record.node = NodeId();
+      ++stored.record.claim;
+    };
+    const Status released = co_await change(driven, &release);
+    if (released.ok())
+      env_.log.warning("job {} waits for a node that can run it: {}", record.id, access.message());
   }
 
   // One call of the worker, as the job's state asks.
@@ -209,13 +240,18 @@ class StoredJobs final : public JobKind {
   runtime::Env& env_;
   const runtime::Duration patience_;
   std::map<uint64_t, DrivenJob>& driven_;
+  Counter& failures_ =
+      env_.metrics->counter("quorate_jobs_failed_total",
+                            "Backup, restore and subscription jobs that failed on this node");
 };
 
 }  // namespace
 
 class JobRunner::Impl {
  public:
-  Impl(CatalogManager& catalog, JobRunnerOptions options) : catalog(catalog), options(options) {}
+  Impl(CatalogManager& catalog, JobRunnerOptions options) : catalog(catalog), options(options) {
+    publish_states({});
+  }
 
   Task<void> keep_looking() {
     const CancelToken never;
@@ -243,7 +279,46 @@ class JobRunner::Impl {
       driven.try_emplace(job.id);
       scope.spawn(drive(job));
     }
+    if (env.executor->now() >= next_count) CO_RETURN_IF_ERROR(co_await count_states(&jobs));
     co_return !jobs.empty();
+  }
+
+  Task<Status> count_states(const std::vector<Job>* jobs) {
+    next_count = env.executor->now() + kJobCountInterval;
+    std::vector<std::string_view> states;
+    for (const Job& job : *jobs) {
+      CO_ASSIGN_OR_RETURN(const StoredJob stored, co_await read_stored_job(&client, job.id, {}));
+      CO_ASSIGN_OR_RETURN(const JobRequest request, co_await read_job_request(&client, job.id, {}));
+      if (stored.record.has_ended()) continue;
+      states.push_back(request == JobRequest::kPause && !job.abandoned ? "paused"
+                       : !stored.progress.setback.ok()                 ? "retrying"
+                                                                       : "running");
+    }
+    publish_states(states);
+    co_return Status();
+  }
+
+  void publish_states(const std::vector<std::string_view>& states) {
+    std::map<std::string, uint64_t> counts;
+    for (const std::string_view state : {"running", "paused", "retrying"})
+      counts[Metrics::label("state", state)] = std::ranges::count(states, state);
+    env.metrics->set_series("quorate_jobs",
+                            "The cluster's unfinished backup, restore and subscription jobs, by "
+                            "state: running, paused, or retrying after an error",
+                            counts);
+  }
+
+  // Whether this node should take a job whose node is gone. It may wait before it says so.
+  Task<Result<bool>> may_take(const Job* job) {
+    CO_ASSIGN_OR_RETURN(const JobRequest request, co_await read_job_request(&client, job->id, {}));
+    if (request != JobRequest::kRun || job->abandoned) co_return true;
+    JobRecord record;
+    CO_RETURN_IF_ERROR(decode(job->record, record));
+    const Status access = co_await kind.check_access(&record);
+    if (access.ok()) co_return true;
+    const bool released = !job->node;
+    (void)co_await runtime::sleep_for(*env.executor, released ? kJobAccessPause : kJobLeftToOthers);
+    co_return !released;  // the claim fails if another node has made one meanwhile
   }
 
   // Until the job has ended, or is another node's.
@@ -266,6 +341,10 @@ class JobRunner::Impl {
 
   // Whether another one is due.
   Task<Result<bool>> attempt(Job* job) {
+    if (job->node != catalog.node()) {
+      CO_ASSIGN_OR_RETURN(const bool takes, co_await may_take(job));
+      if (!takes) co_return false;
+    }
     const Status outcome = co_await take_over_job(&catalog, &kind, job);
     auto txn = begin_reading_jobs(&client, {});
     CO_ASSIGN_OR_RETURN(const std::optional<Job> now, co_await kind.find(txn.get(), job->id));
@@ -311,6 +390,7 @@ class JobRunner::Impl {
   std::map<uint64_t, DrivenJob> driven;
   StoredJobs kind{client, options.patience, driven};
   bool stopped = false;
+  runtime::Instant next_count;
   runtime::Event woken{*env.executor};
   runtime::WaitList released{*env.executor};  // a job has left `driven`
   runtime::TaskScope scope{*env.executor};

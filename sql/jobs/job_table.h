@@ -41,7 +41,7 @@ struct JobRecord {
   Oid role = 0;
   std::string description;
   Bytes specification;
-  NodeId node;
+  NodeId node;  // none: its node could not reach what it needs, and has released it
   uint32_t takeovers = 0;
   uint64_t claim = 0;  // rises before each run or undo, also on the same node
   Timestamp started, claimed, ended;

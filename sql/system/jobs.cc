@@ -76,9 +76,10 @@ void add_stored_job(const StoredJob& job, JobRequest request, int64_t now, Rows*
   if (!r.error.ok() && !p.setback.ok()) message += "\nUndoing it: " + p.setback.message();
   out->add({num(static_cast<int64_t>(r.id)), text(job_command(r.type)), null(), null(), null(),
             r.has_ended() || p.phase.empty() ? null() : text(p.phase),
-            num(static_cast<int64_t>(r.node.value)), num(static_cast<int64_t>(p.rows)), null(),
-            num(r.takeovers), job_time(r.started), text(job_state_name(r, request)),
-            text(r.description), fraction ? real(*fraction) : null(),
+            r.node ? num(static_cast<int64_t>(r.node.value)) : null(),
+            num(static_cast<int64_t>(p.rows)), null(), num(r.takeovers), job_time(r.started),
+            text(job_state_name(r, request)), text(r.description),
+            fraction ? real(*fraction) : null(),
             left && request == JobRequest::kRun ? Interval{.micros = *left}.to_datum() : null(),
             job_time(r.ended), error.ok() ? null() : text(message), job_time(p.recovery_point),
             recovery_point_age(job, now)});

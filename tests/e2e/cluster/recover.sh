@@ -45,7 +45,7 @@ recover 1 'node 3 does not answer' --lost 2 --apply --timeout "$(within 4)"
 mv "$cluster_dir"/{n3,n3.lost}
 node_flags=$secure node_start 3
 sleep 1
-"$quorate" init --rpc "127.0.0.1:$(rpc_port 3)" >/dev/null || fail "a second cluster"
+"$quorate" init --force --rpc "127.0.0.1:$(rpc_port 3)" >/dev/null || fail "a second cluster"
 wait_sql 3
 for _ in $(seq "$(within 50)"); do grep -q 'belongs to another cluster' "$cluster_dir/n1.log" || sleep 0.1; done
 grep -q 'belongs to another cluster' "$cluster_dir/n1.log" || fail "the other cluster is not refused"

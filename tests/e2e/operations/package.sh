@@ -93,6 +93,8 @@ zip=("$quorate" debug zip --config $config)
 out=$(unzip -c a.zip) || fail "no archive"
 has "$out" "idle in transaction"
 has "$out" leaseholder
+has "$out" "acquired the lease"
+has "$out" quorate_certificate_expiry_timestamp_seconds'{certificate="ca"}'
 ! grep -E 'secret|errors.txt' <<<"$out" || fail "users' data or errors in the archive"
 refused "File exists" "${zip[@]}" a.zip
 has "$(PGPASSWORD=plain "${zip[@]}" -U plain b.zip)" "ranges.csv is missing: SQLSTATE 42501"
