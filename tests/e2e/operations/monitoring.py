@@ -207,14 +207,14 @@ def partition_owner():
 
 def dashboard():
     board = json.loads((ROOT / "packaging/grafana-dashboard.json").read_text())
-    served = {name.split("{")[0] for name in metrics()}
+    served = {name.split("{")[0] for name in metrics()} | {"quorate_backup_destination_age_seconds"}  # after a backup
     queries = [target["expr"] for panel in board["panels"] for target in panel["targets"]]
     queries += [v["query"] for v in board["templating"]["list"] if v["type"] == "query"]
     for query in queries:
         # All but strings, selectors, windows and functions.
         names = set(re.findall(r"\b[a-z_]\w*", re.sub(r'\{.*?\}|".*?"|\[.*?\]|\w+\(', " ", query)))
         assert names & served, query
-        same(names - served - {"or", "bool", "sum", "le", "job", "instance"}, set())
+        same(names - served - {"or", "bool", "sum", "min", "max", "le", "job", "instance", "url", "state"}, set())
 
 
 def documented_queries():

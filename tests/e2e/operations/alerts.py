@@ -1,0 +1,140 @@
+"""alerts.py PROGRAM BASE_PORT SCRATCH LONE_NODE_PID: see alerts.sh."""
+import http.client
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import time
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Iterator
+
+import yaml
+
+ROOT = Path(__file__).resolve().parents[3]
+PROGRAM, BASE, SCRATCH, LONE_PID = sys.argv[1], int(sys.argv[2]), Path(sys.argv[3]), int(sys.argv[4])
+PATIENCE = 60 * int(os.environ.get("QUORATE_SLOWER", "1"))
+# These depend on the machine that runs the test, and the lone node has no backup.
+IGNORED = {"DiskFilling", "DiskSlow", "MemoryHigh", "NodeStalling", "BackupMissing"}
+
+
+def quorate(*words: object) -> str:
+    return subprocess.check_output([PROGRAM, *map(str, words)], text=True)
+
+
+def demo(command: str) -> str:
+    return quorate("demo", "--port", BASE + 1, "--", *command.split())
+
+
+def sql(text: str, check: bool = True) -> str:
+    command = ["psql", "-XAtq", "-h", "127.0.0.1", "-p", str(BASE + 1), "-U", "postgres", "-c", text]
+    return subprocess.run(command, check=check, capture_output=True, text=True).stdout.strip()
+
+
+def start_prometheus() -> subprocess.Popen[bytes]:
+    rules = yaml.safe_load((ROOT / "packaging/prometheus-alerts.yml").read_text())
+    for rule in (rule for group in rules["groups"] for rule in group["rules"]):
+        if "for" in rule:
+            rule["for"] = "6s"
+        rule["expr"] = re.sub(r"\[\d+[mh]]", "[10s]", rule["expr"]).replace("> 900", "> 20")
+    (SCRATCH / "rules.yml").write_text(yaml.safe_dump(rules))
+    jobs = {"demo": [node["http"] for node in json.loads(demo("state"))["nodes"]], "lone": [f"127.0.0.1:{BASE + 182}"]}
+    (SCRATCH / "prometheus.yml").write_text(yaml.safe_dump({
+        "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": ["rules.yml"],
+        "scrape_configs": [{"job_name": job, "static_configs": [{"targets": nodes}]} for job, nodes in jobs.items()]}))
+    return subprocess.Popen(["prometheus", f"--config.file={SCRATCH}/prometheus.yml", "--log.level=warn",
+                             f"--storage.tsdb.path={SCRATCH}/tsdb", f"--web.listen-address=127.0.0.1:{BASE + 190}"])
+
+
+def alerts(state: str) -> set[str]:
+    connection = http.client.HTTPConnection("127.0.0.1", BASE + 190)
+    try:
+        connection.request("GET", "/api/v1/alerts")
+        active = json.load(connection.getresponse())["data"]["alerts"]
+    except (OSError, ValueError):
+        return {"Prometheus does not answer"}
+    return {a["labels"]["alertname"].removeprefix("Quorate") for a in active if re.match(state, a["state"])} - IGNORED
+
+
+def await_silence() -> None:
+    end = time.time() + PATIENCE
+    while raised := alerts("firing|pending"):
+        assert time.time() < end, f"after the repair: {raised}"
+        time.sleep(0.5)
+
+
+@contextmanager
+def raises(expected: str, may_follow: str = "", seconds: int = 0) -> Iterator[None]:
+    """The body causes a fault. Exactly the expected alerts must fire then, perhaps with some consequences."""
+    await_silence()
+    yield
+    began, wanted = time.time(), set(expected.split())
+    while True:
+        firing = alerts("firing")
+        assert firing <= wanted | set(may_follow.split()), f"expected {wanted}, and got {firing}"
+        if wanted <= firing:
+            print(f"after {time.time() - began:.0f} s: {' '.join(sorted(firing))}", flush=True)
+            return
+        assert time.time() < began + PATIENCE + seconds, f"expected {wanted}, and got only {firing}"
+        time.sleep(0.5)
+
+
+def renew_certificate(days: int) -> None:
+    for name in ("node.crt", "node.key"):
+        (SCRATCH / "certs" / name).unlink()
+    quorate("cert", "node", "--certs", SCRATCH / "certs", "--days", days, "127.0.0.1")
+    os.kill(LONE_PID, signal.SIGHUP)
+
+
+def faults_of_nodes() -> None:
+    absent = "NodeDown RangesUnderReplicated"
+    for commands, expected, may_follow in [
+            (["kill 3"], absent + " NodeNotScraped", ""),
+            (["isolate 3"], absent + " NodeNotServing", ""),
+            (["kill 2", "kill 3"], "ClusterUnavailable NodeNotScraped", "RangesUnderReplicated"),
+            (["cut 1 2"], "LinkDown", ""),
+            (["delay 2 3 300"], "LinkSlow", ""),
+            (["clock 2 300"], "ClockDrifting", ""),
+            (["clock 2 -2000"], "ClockWrong", absent + " NodeNotServing"),
+            (["fill 2"], "DiskFull", ""),
+            (["drain 2"], "NodeDrained", "")]:
+        with raises(expected, may_follow):
+            for command in commands:
+                demo(command)
+        demo("heal")
+
+
+def faults_of_backups() -> None:
+    with raises("BackupFailed"):
+        sql("BACKUP INTO 's3://no-endpoint/b'", check=False)
+    job = sql("BACKUP INTO 'file://b' WITH (continuous, period = '1s')").split("|")[0]
+    with raises("JobPaused"):
+        sql(f"PAUSE JOB {job}")
+    sql(f"RESUME JOB {job}")
+    directory = SCRATCH / "demo/backups"
+    with raises("JobRetrying ContinuousBackupBehind", seconds=120):
+        directory.rename(SCRATCH / "away")
+    (SCRATCH / "away").rename(directory)
+
+
+def main() -> None:
+    prometheus = start_prometheus()
+    try:
+        # It finds its targets only after some seconds.
+        with raises("CertificateExpiring"):
+            renew_certificate(5)
+        renew_certificate(365)
+        faults_of_nodes()
+        with raises("SlotBehind"):
+            sql("SELECT pg_create_logical_replication_slot('unread', 'pgoutput')")
+        sql("SELECT pg_drop_replication_slot('unread')")
+        faults_of_backups()
+        await_silence()
+    finally:
+        prometheus.kill()
+        prometheus.wait()
+
+
+main()
