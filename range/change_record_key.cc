@@ -9,7 +9,6 @@ namespace {
 // The index id, and a byte that no encoded column begins with.
 constexpr BytesView kRecordKeyMark("\xff\xfe\x7f", 3);
 constexpr size_t kRecordKeyTailBytes = kRecordKeyMark.size() + 4 + 1 + 8 + 8 + 4;
-constexpr uint64_t kRecordShards = 16;
 
 }  // namespace
 
@@ -20,9 +19,9 @@ Bytes change_records_prefix(BytesView home, uint32_t database) {
   return prefix;
 }
 
-Bytes change_record_key(BytesView prefix, Timestamp now, TxnId txn, uint32_t piece) {
+Bytes change_record_key(BytesView prefix, NodeId node, Timestamp now, TxnId txn, uint32_t piece) {
   Bytes key(prefix);
-  put_ordered_u8(static_cast<uint8_t>(txn.low % kRecordShards), key);
+  put_ordered_u8(static_cast<uint8_t>(node.value), key);
   put_ordered_u64(now.packed, key);
   put_ordered_u64(txn.high, key);
   put_ordered_u32(piece, key);

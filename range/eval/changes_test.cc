@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "range/change_record_key.h"
 #include "range/testing/local_ranges.h"
 #include "storage/run_body.h"
 
@@ -160,6 +161,27 @@ TEST_F(ChangesTest, waits_for_a_run_and_finds_it_also_after_a_split) {
   EXPECT_EQ(finish(), "d=1@10 ");
   ranges_.split("c");
   EXPECT_EQ(read(1, 10), "d=1@10 ");
+}
+
+// safety: record-expires
+TEST_F(ChangesTest, a_change_record_is_deleted_right_after_its_commit) {
+  const Bytes prefix = keys::change_records_prefix(keys::table_prefix(TableId(200)), 5);
+  const Bytes in_commit = keys::change_record_key(prefix, NodeId(1), Timestamp(1), {}, 0);
+  const Bytes in_run = keys::change_record_key(prefix, NodeId(1), Timestamp(2), {}, 0);
+  put(in_commit, "1", 5);
+  Bytes row;
+  storage::append_run_row({in_run, "2"}, row);
+  storage::RunBuilder body;
+  body.add(row);
+  send(in_run, 10, LayRunRequest{1, in_run, in_run, body.finish()});
+  CommitRequest stage;
+  stage.kind = CommitKind::kStage;
+  stage.attempt = stage.commit_ts = Timestamp(10);
+  stage.runs = {{1, in_run, in_run}};
+  send(in_run, 10, stage);
+  send(in_run, 10,
+       ResolveRunsRequest{{1, 10}, KeySpan::point(in_run), TxnStatus::kCommitted, Timestamp(10)});
+  EXPECT_EQ(read(1, 20), fmt::format("{0}=-@6 {0}=1@5 {1}=-@11 {1}=2@10 ", in_commit, in_run));
 }
 
 TEST_F(ChangesTest, an_undone_part_repeats_the_old_row) {

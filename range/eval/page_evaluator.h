@@ -31,7 +31,7 @@ struct PageValues {
     kFloat,
     kString,
     kTruth
-  };               // kNone: no row has a value
+  };  // kNone: no row has a value
   PageValues() {}  // NOLINT(modernize-use-equals-default): leaves the arrays uninitialized
 
   Lanes known(Lanes among) const { return among & ~null & ~unknown; }

@@ -1,6 +1,5 @@
 #include "replication/send/feed.h"
 
-#include "base/mark.h"
 #include "base/ordered_encoding.h"
 #include "replication/send/positions.h"
 #include "sql/catalog/xmin.h"
@@ -147,11 +146,9 @@ Status Feed::begin_transaction(const Entry& entry) {
   Microsecond& m = microsecond_;
   if (m.is_one) m.sizes.assign(1, m.total);
   if (m.begun == 0) m.lsns = place_transactions(entry.at, m.sizes);
-  MARK_IF(m.begun == 1, "replication: two transactions commit in one microsecond");
   TransactionFrame frame;
   open_ = frame.lsns = m.lsns.at(m.begun++);
   skips_ = open_->commit < position().packed;
-  MARK_IF(skips_, "replication: a stream resumes within a microsecond");
   frame.committed = protocol_time(static_cast<int64_t>(m.micros));
   if (m.is_one) {
     frame.xid = xid_of(entry.at);

@@ -1,6 +1,5 @@
 #include "replication/send/window.h"
 
-#include "base/mark.h"
 #include "base/ordered_encoding.h"
 #include "range/change_record_key.h"
 #include "range/interleaving.h"
@@ -275,7 +274,6 @@ Task<Status> ChangeWindow::add_unrecorded_deletions() {
   std::optional<Bytes> before;
   bool is_recorded = false;
   const auto end_key = [&] {
-    MARK_IF(before && !is_recorded, "replication: a deletion has no record");
     if (before && !is_recorded) add_change(Entry::Kind::kNet, at, {key, *before, std::nullopt});
     before.reset();
     is_recorded = false;

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/mark.h"
 #include "check/sql_workload.h"
 #include "replication/lsn.h"
 
@@ -51,7 +50,6 @@ Status FeedMirror::add(uint64_t lsn, BytesView payload, bool begins) {
   last_message_ = lsn;
   if (begins) {
     const bool resumes = !cut_off_.empty() && cut_off_[0].second == payload;
-    MARK_IF(resumes, "sim: a consumer resumes within a transaction");
     delivered_ = resumes ? cut_off_.back().first : 0;
     open_ = resumes ? cut_off_ : Transaction{{lsn, Bytes(payload)}};
     return Status();

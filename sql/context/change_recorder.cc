@@ -31,6 +31,7 @@ class PieceWriter {
   PieceWriter(SessionContext& session, txn::Transaction& txn, BytesView home, RecordHead head)
       : txn_(txn),
         prefix_(range::keys::change_records_prefix(home, session.state.own_database)),
+        node_(session.node.catalog.node()),
         now_(session.node.client.now()) {
     const SessionOrigin& origin = session.state.origin;
     head.origin = origin.name;
@@ -53,7 +54,7 @@ class PieceWriter {
 
   // Ends the present piece with these bytes.
   Status finish(BytesView last = {}) {
-    const Bytes key = range::keys::change_record_key(prefix_, now_, txn_.id(), pieces_++);
+    const Bytes key = range::keys::change_record_key(prefix_, node_, now_, txn_.id(), pieces_++);
     RETURN_IF_ERROR(txn_.put(key, piece_.append(last), range::kAllColumns, Timestamp()));
     piece_.clear();
     return Status();
@@ -62,6 +63,7 @@ class PieceWriter {
  private:
   txn::Transaction& txn_;
   const Bytes prefix_;
+  const NodeId node_;
   const Timestamp now_;
   Bytes piece_;
   uint32_t pieces_ = 0;

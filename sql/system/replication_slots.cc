@@ -27,16 +27,20 @@ uint64_t lsn_number(const Datum& value) {
 namespace system {
 namespace {
 
+constexpr int64_t kRestartLsnLeadMicros = 1000;  // the LSNs of four million changes
+
 runtime::Task<Status> fill_replication_slots(SystemTableContext context, Rows* out) {
   if (context.session == nullptr) co_return Status();
   CO_ASSIGN_OR_RETURN(const auto slots, co_await context.session->replication_slots());
   for (const ReplicationSlot& s : slots) {
     const DatabaseDescriptor* database = database_by_oid(*context.catalog, s.database);
     const Datum position = lsn_value(s.position.packed);
+    // Consumers check that it lies below the LSN of the last change that they have stored.
+    const Datum restart = lsn_value(s.position.add_micros(-kRestartLsnLeadMicros).packed);
     out->add({text(s.name), text(s.plugin), text("logical"), num(s.database),
               database != nullptr ? text(database->name) : null(), flag(s.temporary),
               flag(s.holder.has_value()), s.holder ? num(s.holder->pid) : null(), null(), null(),
-              s.lost.empty() ? position : null(), position,
+              s.lost.empty() ? restart : null(), position,
               text(s.lost.empty() ? "reserved" : "lost"), null(), flag(false)});
   }
   co_return Status();
