@@ -152,6 +152,26 @@ class WalkAhead {
   uint64_t streak_ = 0;
 };
 
+// A search in a leaf waits for memory half a dozen times, one after the other. Where the seeks of a
+// cursor go from page to page in the file, the processor is asked for the next pages as a whole.
+class SeekAhead {
+ public:
+  void at(const char* key) {
+    constexpr uintptr_t kPageBytes = 4096, kLineBytes = 64, kNearPages = 4, kPagesAhead = 2;
+    const uintptr_t place = reinterpret_cast<uintptr_t>(key), page = place / kPageBytes;
+    const bool is_near = page - std::exchange(page_, page) <= kNearPages;
+    asked_ = is_near ? std::max(asked_, page) : page;
+    for (; is_near && asked_ < page + kPagesAhead; ++asked_) {
+      const char* const next = key + ((asked_ + 1) * kPageBytes - place);
+      for (uintptr_t at = 0; at < kPageBytes; at += kLineBytes) __builtin_prefetch(next + at, 0, 2);
+    }
+  }
+
+ private:
+  uintptr_t page_ = 0;   // of the last seek
+  uintptr_t asked_ = 0;  // the last page that need not be asked for
+};
+
 class LmdbEnv;
 
 // A transaction to read, with the cursors that were opened in it and are idle.
@@ -199,7 +219,11 @@ class LmdbCursor final : public CheckpointCursor {
       mdb_cursor_close(walk_.cursor());
     }
   }
-  bool seek(BytesView key) override { return check(walk_.seek(key)); }
+  bool seek(BytesView key) override {
+    if (!check(walk_.seek(key))) return false;
+    seeks_.at(walk_.key().data());
+    return true;
+  }
   bool seek_before(BytesView key) override { return check(walk_.seek_before(key)); }
   bool next() override {
     if (!check(walk_.move(MDB_NEXT))) return false;
@@ -228,6 +252,7 @@ class LmdbCursor final : public CheckpointCursor {
   std::vector<MDB_cursor*>* idle_;
   Status* status_;
   WalkAhead ahead_;
+  SeekAhead seeks_;
 };
 
 // What stands in for a cursor that could not be opened.

@@ -37,7 +37,7 @@ constexpr size_t kTestedComparesMax = 8192;
 // How often one request compares a row again for another read. A commit's proof can't yield.
 constexpr size_t kRepeatedComparesMax = 32 * kTestedComparesMax;
 
-// Whether the reader would use each of two versions of a row.
+// Whether the reader would use each of two versions of a row (safety: scan-filter).
 std::pair<bool, bool> are_relevant(const ReadSpan& read, BytesView key,
                                    const std::optional<storage::Version>& before,
                                    const std::optional<storage::Version>& after) {

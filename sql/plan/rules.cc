@@ -61,7 +61,7 @@ constexpr Rule kRules[] = {
     {"implied_predicates"},
     // The branches of an OR are read by an index each (plan_scan.cc).
     {"or_by_indexes"},
-    // The leaseholder filters and aggregates the rows of a scan (pushdown.h).
+    // The leaseholder filters, aggregates and ranks the rows of a scan (pushdown.h).
     {"scan_programs"},
     // min() or max() reads one end of an index (planner.cc).
     {"min_max_by_index"},
