@@ -69,6 +69,8 @@ void draw_limits(Random random, node::KvNodeOptions& n) {
   if (scans.chance(0.7)) l.scan_piece_rows = size_t{1} << scans.below(6);
   if (scans.chance(0.6)) l.detached_scan_rows = 1 + scans.below(8);
   if (scans.chance(0.4)) l.dense_get_keys = 2 + scans.below(4);
+  // A scan leaves the store's thread only after its first step.
+  if (l.detached_scan_rows < limits::kScanRowsMax && scans.chance(0.4)) l.scan_yield_rows = 2;
   Random packed = random.fork("packed locks");
   l.packed_locks_least = packed.chance(0.7) ? 2 : SIZE_MAX;
 }

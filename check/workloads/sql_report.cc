@@ -11,7 +11,7 @@ namespace {
 
 // Account i belongs to branch i % kLedgerBranches, and money stays within its branch.
 constexpr uint64_t kLedgerBranches = 3, kLedgerOpening = 100;
-constexpr size_t kRosterLeast = 1, kRosterMost = 3;
+constexpr size_t kRosterLeast = 1, kRosterMost = 2;
 
 }  // namespace
 
@@ -46,8 +46,8 @@ std::vector<std::string> SqlReport::claims(uint64_t branch) const {
                   2 * of_branch, branch),
       fmt::format("SELECT count(*) BETWEEN {} AND {} FROM ledger WHERE duty AND branch + 0 = {}",
                   kRosterLeast, kRosterMost, branch),
-      "SELECT ARRAY(SELECT balance FROM ledger ORDER BY balance LIMIT 3) = "
-      "ARRAY(SELECT balance + 0 FROM ledger ORDER BY 1 LIMIT 3)"};
+      "SELECT ARRAY(SELECT balance FROM ledger ORDER BY balance LIMIT 2) = "
+      "ARRAY(SELECT balance + 0 FROM ledger ORDER BY 1 LIMIT 2)"};
 }
 
 // Takes one account off duty or puts one on, if the roster stays within its bounds.
@@ -67,6 +67,7 @@ class SqlReport::RosterScript : public SqlWorkload::Script {
         return fmt::format("SELECT id FROM ledger WHERE duty AND branch{} = {}",
                            by_index_ ? "" : " + 0", branch_);
       case 2:
+        seen = on_duty.rows.size();
         if (leaves_ && on_duty.rows.size() > kRosterLeast) {
           return fmt::format("UPDATE ledger SET duty = false WHERE id = {}",
                              sql_int(on_duty.rows[pick_ % on_duty.rows.size()].at(0)));
@@ -78,6 +79,8 @@ class SqlReport::RosterScript : public SqlWorkload::Script {
         return {};
     }
   }
+
+  size_t seen = 0;  // on duty
 
  private:
   const uint64_t branch_, pick_;
@@ -92,12 +95,18 @@ Task<void> SqlReport::step(SqlClient* client, Random* random) {
   } else if (kind < 3) {
     co_await visit(client, random);
   } else if (kind < 5) {
-    RosterScript script(0, accounts_, random);
-    std::string begin = "BEGIN ISOLATION LEVEL SERIALIZABLE";
-    (void)co_await transact(client, random, &script, std::move(begin));
+    co_await change_roster(client, random);
   } else {
     co_await report(client, random);
   }
+}
+
+Task<void> SqlReport::change_roster(SqlClient* client, Random* random) {
+  RosterScript script(0, accounts_, random);
+  std::string begin = "BEGIN ISOLATION LEVEL SERIALIZABLE";
+  const Status done = co_await transact(client, random, &script, std::move(begin));
+  if (done.ok() && (script.seen < kRosterLeast || script.seen > kRosterMost))
+    find(fmt::format("write skew: {} accounts are on duty", script.seen), script.trail);
 }
 
 Task<void> SqlReport::transfer(SqlClient* client, Random* random) {

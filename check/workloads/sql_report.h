@@ -21,6 +21,7 @@ class SqlReport : public SqlWorkload {
 
  private:
   class RosterScript;
+  runtime::Task<void> change_roster(SqlClient* client, runtime::Random* random);
   runtime::Task<void> transfer(SqlClient* client, runtime::Random* random);
   runtime::Task<void> visit(SqlClient* client, runtime::Random* random);
   runtime::Task<void> report(SqlClient* client, runtime::Random* random);

@@ -13,6 +13,8 @@ namespace {
 constexpr uint64_t kFirstRowsMax = limits::kScanRowsMax / 4;
 // The inner scan of a nested loop would fill the read set with its tests.
 constexpr uint64_t kOpensWithTests = 16;
+// A smaller fetch is mostly remembered by its keys, which need no tests for the index's conditions.
+constexpr size_t kSpanKeysLeast = 512;
 // A response with more groups than this may have met the leaseholder's limit.
 constexpr size_t kManyGroups = 100;
 
@@ -35,6 +37,27 @@ Result<Datum> partial_result(const Pushdown::Aggregate& aggregate, const range::
 }
 
 }  // namespace
+
+// A row that will be written back, or whose xmin is asked for, comes whole.
+void omit_unused_columns(const ScanNode& node, const ExecContext& context,
+                         range::ScanProgram* program) {
+  constexpr uint32_t kLastBit = 63;
+  if (context.client == nullptr || !context.client->active(range::kScanExpressions) ||
+      node.with_version || node.table->partition_key ||
+      std::ranges::count(node.columns, xmin_position(*node.table)) > 0)
+    return;
+  const std::span<const uint32_t> stored = node.codec->stored_positions();
+  uint64_t used = 0;
+  size_t in_value = 0;
+  for (const uint32_t position : node.columns) {
+    const auto slot = std::ranges::lower_bound(stored, position);
+    if (slot == stored.end() || *slot != position) continue;
+    used |= uint64_t{1} << std::min(static_cast<uint32_t>(slot - stored.begin()), kLastBit);
+    ++in_value;
+  }
+  if (in_value < stored.size()) program->unused_slots = ~used;
+  program->unused_keys = in_value == node.columns.size();
+}
 
 void LeaseholderWork::open() {
   ++opens_;
@@ -109,14 +132,15 @@ void LeaseholderWork::prepare(const Read& read, const Frame& frame, txn::ReadOpt
     builder.add_aggregation(*node_.pushdown, &program_);
   else if (decides && order_)
     add_order(builder);
-  if (has_expressions && read.index == 0) add_unused_parts();
+  if (read.index == 0) omit_unused_columns(node_, context_, &program_);
+  program_.unused_keys &= read.keys == 0;
   // A large fetch is remembered as one span, of which these tell the rows that the index has found.
-  for (size_t i = 0; read.by_keys && i < node_.pushdown->key_tests.size(); ++i)
+  for (size_t i = 0; read.keys >= kSpanKeysLeast && i < node_.pushdown->key_tests.size(); ++i)
     if (auto test = builder.test(node_.pushdown->key_tests[i])) tests_.push_back(std::move(*test));
   if (!tests_.empty()) options->tests = &tests_;
   const bool has_work = !program_.tests.empty() || program_.aggregates_rows() ||
                         program_.first_rows || program_.unused_slots != 0 || program_.unused_keys;
-  if (!has_work || (read.by_keys && !has_expressions)) return;
+  if (!has_work || (read.keys > 0 && !has_expressions)) return;
   options->program = &program_;
   options->summary = &summary_;
 }
@@ -136,30 +160,12 @@ void LeaseholderWork::add_order(ProgramBuilder& builder) {
   program_.tests.push_back(std::move(*up_to));
 }
 
-// A row that will be written back, or whose xmin is asked for, comes whole.
-void LeaseholderWork::add_unused_parts() {
-  constexpr uint32_t kLastBit = 63;
-  if (node_.with_version || std::ranges::count(node_.columns, xmin_position(*node_.table)) > 0)
-    return;
-  const std::span<const uint32_t> stored = node_.codec->stored_positions();
-  uint64_t used = 0;
-  size_t in_value = 0;
-  for (const uint32_t position : node_.columns) {
-    const auto slot = std::ranges::lower_bound(stored, position);
-    if (slot == stored.end() || *slot != position) continue;
-    used |= uint64_t{1} << std::min(static_cast<uint32_t>(slot - stored.begin()), kLastBit);
-    ++in_value;
-  }
-  if (in_value < stored.size()) program_.unused_slots = ~used;
-  program_.unused_keys = in_value == node_.columns.size() && !read_.by_keys;
-}
-
 Status LeaseholderWork::take(const range::ScanSummary& summary, size_t returned) {
   if (summary.rows() == 0) return Status();
-  MARK_IF(read_.by_keys, "sql: a program runs on the rows behind an index");
+  MARK_IF(read_.keys > 0, "sql: a program runs on the rows behind an index");
   MARK_IF(read_.index != 0, "sql: a program runs on index entries");
   too_many_groups_ |= summary.groups.size() > kManyGroups && summary.aggregated < returned;
-  if (!read_.by_keys) count_scanned(context_, summary.rows());
+  if (read_.keys == 0) count_scanned(context_, summary.rows());
   for (const range::PartialGroup& group : summary.groups) RETURN_IF_ERROR(deliver(group));
   if (!context_.instrument) return Status();
   context_.counters[&node_].rows += summary.rows();

@@ -10,12 +10,16 @@ namespace quorate::sql {
 
 class ProgramBuilder;
 
+// For a plain read of the node's rows in the primary index: sets what they may lack.
+void omit_unused_columns(const ScanNode& node, const ExecContext& context,
+                         range::ScanProgram* program);
+
 class LeaseholderWork {
  public:
   struct Read {
     size_t index = 0;
     bool gives_rows = true;  // false: index entries, whose rows are fetched afterwards
-    bool by_keys = false;    // that fetch
+    size_t keys = 0;         // of that fetch; 0: a scan
   };
 
   LeaseholderWork(const TableScanNode& node, ExecContext& context)
@@ -42,7 +46,6 @@ class LeaseholderWork {
   bool is_allowed(const txn::ReadOptions& options) const;
   bool add_tests(ProgramBuilder& builder);
   void add_order(ProgramBuilder& builder);
-  void add_unused_parts();
   Status deliver(const range::PartialGroup& group);
 
   const TableScanNode& node_;

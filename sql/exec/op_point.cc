@@ -1,5 +1,6 @@
 #include "base/work_meter.h"
 #include "sql/exec/count_usage.h"
+#include "sql/exec/leaseholder_work.h"
 #include "sql/exec/look_ahead.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/row_locks.h"
@@ -9,9 +10,20 @@
 namespace quorate::sql {
 namespace {
 
-// One item a key, in order.
-runtime::Task<Status> read_rows(ExecContext* context, std::vector<Bytes> keys,
-                                txn::ReadOptions options, range::RowSet* out) {
+// One item a key, in order. `rows_of` is null for index entries.
+runtime::Task<Status> read_rows(ExecContext* context, const ScanNode* rows_of,
+                                std::vector<Bytes> keys, txn::ReadOptions options,
+                                range::RowSet* out) {
+  constexpr size_t kNarrowedKeysLeast = 8;  // for fewer, a program costs more than it saves
+  range::ScanProgram program;
+  range::ScanSummary summary;
+  if (rows_of != nullptr && keys.size() >= kNarrowedKeysLeast &&
+      options.lock == range::LockMode::kNone)
+    omit_unused_columns(*rows_of, *context, &program);
+  if (program.unused_slots != 0) {
+    options.program = &program;
+    options.summary = &summary;
+  }
   auto found = co_await get_looking_ahead(context, std::move(keys), options);
   if (!found.ok()) co_return found.status();
   *out = std::move(*found);
@@ -38,7 +50,8 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const ScanNode&
   options.stored = primary ? node.codec->stored_columns() : 0;
   auto found = std::make_shared<range::RowSet>();
   if (!txn->try_get(keys, options, found.get())) {
-    Status read = co_await read_rows(&context, std::move(keys), options, found.get());
+    const ScanNode* const rows_of = primary ? &node : nullptr;
+    Status read = co_await read_rows(&context, rows_of, std::move(keys), options, found.get());
     if (!read.ok()) co_return locks ? row_lock_error(read, *node.table, node.with_version) : read;
   }
   count_lookups(context, *node.table, node.range.index, *found);
@@ -62,7 +75,7 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const ScanNode&
   options.lock = scan_lock_mode(context, node);
   range::RowSet fetched;
   if (!txn->try_get(row_keys, options, &fetched)) {
-    Status read = co_await read_rows(&context, std::move(row_keys), options, &fetched);
+    Status read = co_await read_rows(&context, &node, std::move(row_keys), options, &fetched);
     if (!read.ok()) co_return Operator::of_relation(read, *node.table);
   }
   for (size_t i = 0, next = 0; i < found->size(); ++i) {

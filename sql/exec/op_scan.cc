@@ -301,9 +301,9 @@ class TableScan : public OperatorOf<TableScanNode> {
     if (keys.empty()) co_return Status();
     txn::ReadOptions get = fetch_options();
     if (keys.size() < kProgramKeysLeast && !is_small_)
-      work_.prepare_short({.by_keys = true}, frame({}), &get);
+      work_.prepare_short({.keys = keys.size()}, frame({}), &get);
     else
-      work_.prepare({.by_keys = true}, frame({}), &get);
+      work_.prepare({.keys = keys.size()}, frame({}), &get);
     if (context_.txn->try_get(keys, get, chunk_.get())) co_return take_fetched(get);
     unfetched_ = std::move(keys);
     fetch_rows_ = unfetched_.size();
@@ -317,7 +317,7 @@ class TableScan : public OperatorOf<TableScanNode> {
 
   runtime::Task<Status> fetch() {
     txn::ReadOptions get = fetch_options();
-    work_.prepare({.by_keys = true}, frame({}), &get);
+    work_.prepare({.keys = unfetched_.size()}, frame({}), &get);
     get.caller_splits = true;
     chunk_.reset();
     position_ = 0;
