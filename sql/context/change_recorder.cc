@@ -417,8 +417,9 @@ Task<Result<uint64_t>> record_message(SessionContext* session, bool transactiona
   if (!transactional) {
     ++session->statement.irreversible_calls;
     CO_ASSIGN_OR_RETURN(const Timestamp at, co_await commit_lone_message(session, message));
-    t.commit_above.forward(at);
-    co_return at.packed | (kLsnsOfMicrosecond - 1);
+    const Timestamp end_of_microsecond(at.packed | (kLsnsOfMicrosecond - 1));
+    t.commit_above.forward(end_of_microsecond);
+    co_return end_of_microsecond.packed;
   }
   if (t.is_read_only()) {
     co_return failed_precondition(

@@ -27,8 +27,9 @@ Status record_truncation(SessionContext& session, std::span<const Oid> tables, b
 // Whether all that the transaction has done to the table is in its record.
 bool is_recorded(const SessionContext& session, Oid table);
 
-// For pg_logical_emit_message(). Gives the message's LSN if it is not `transactional`; otherwise that
-// is not known yet, and the result is a position of the transaction's snapshot.
+// For pg_logical_emit_message(). Gives the end of the microsecond in which the message has committed,
+// which is its LSN unless others follow it there. For a `transactional` one it gives a position of the
+// transaction's snapshot.
 runtime::Task<Result<uint64_t>> record_message(SessionContext* session, bool transactional,
                                                Bytes prefix, Bytes content);
 

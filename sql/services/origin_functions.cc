@@ -10,6 +10,7 @@
 #include "sql/services/advisory/session_part.h"
 #include "sql/services/functions.h"
 #include "sql/system/replication_origins.h"
+#include "values/functions/row_list.h"
 #include "values/types/extended/type_ops.h"
 
 namespace quorate::sql {
@@ -196,6 +197,30 @@ Result<Datum> set_origin_commit(SessionServices& services, Args args) {
   return void_value();
 }
 
+// The rows of pg_replication_origin_status, encoded.
+OriginCall read_origin_statuses(SessionServices* services) {
+  const std::shared_ptr<txn::Transaction> txn = services->state_reader();
+  const CatalogPtr catalog = services->session.present();
+  CO_ASSIGN_OR_RETURN(std::vector<ReplicationOrigin> all,
+                      co_await list_origins(txn.get(), catalog));
+  std::erase_if(all, [](const ReplicationOrigin& o) { return o.progress.local == 0; });
+  co_return Datum::of_bytes(encode(all)).own();
+}
+
+RowsResult show_origin_statuses(SessionServices& services, Args) {
+  RETURN_IF_ERROR(require_origin_rights(services.session));
+  ASSIGN_OR_RETURN(const Datum encoded,
+                   services.session.await({"pg_show_replication_origin_status"},
+                                          read_origin_statuses(&services)));
+  std::vector<ReplicationOrigin> all;
+  RETURN_IF_ERROR(decode(encoded.as_bytes(), all));
+  std::vector<Datum> values;
+  for (const ReplicationOrigin& o : all)
+    values.insert(values.end(), {Datum::of_int(o.id), Datum::of_bytes(o.name).own(),
+                                 lsn_value(o.progress.remote), lsn_value(o.progress.local)});
+  return std::unique_ptr<RowGenerator>(std::make_unique<RowList>(std::move(values), 4));
+}
+
 OriginCall emitted_message_lsn(Task<Result<uint64_t>> emitting) {
   CO_ASSIGN_OR_RETURN(const uint64_t lsn, co_await emitting);
   co_return lsn_value(lsn);
@@ -208,6 +233,11 @@ Result<Datum> emit_logical_message(SessionServices& services, Args args) {
       emitted_message_lsn(record_message(&session, args[0].as_bool(), Bytes(args[1].as_bytes()),
                                          Bytes(args[2].as_bytes()))));
 }
+
+constexpr OutColumn kOriginStatusColumns[] = {{"local_id", oid::kOid},
+                                              {"external_id", oid::kText},
+                                              {"remote_lsn", oid::kPgLsn},
+                                              {"local_lsn", oid::kPgLsn}};
 
 constexpr FunctionInfo kOriginFunctions[] = {
     waiting_function<emit_logical_message>(3577, "pg_logical_emit_message", oid::kPgLsn,
@@ -236,6 +266,8 @@ constexpr FunctionInfo kOriginFunctions[] = {
                                                             oid::kVoid, {oid::kText, oid::kPgLsn}),
     waiting_function<origin_function<origin_progress, true>>(6013, "pg_replication_origin_progress",
                                                              oid::kPgLsn, {oid::kText, oid::kBool}),
+    waiting_function<show_origin_statuses>(6014, "pg_show_replication_origin_status", oid::kRecord,
+                                           {}, {.strict = false, .columns = kOriginStatusColumns}),
 };
 
 }  // namespace

@@ -12,6 +12,10 @@ struct ReplicationOrigin {
   OriginProgress progress;
 
   bool is_of_subscription() const { return id > OriginRows::kOriginsMax; }
+  template <class A>
+  void serialize(A& a) {
+    a(id, name, progress.remote, progress.local);
+  }
 };
 
 // By id.

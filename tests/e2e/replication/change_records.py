@@ -74,7 +74,8 @@ def after_upgrade() -> None:
     run("INSERT INTO old VALUES (4, 'b'); INSERT INTO old VALUES (3, 'a'); DELETE FROM old WHERE id = 4")
     expect([lsn % 4096 for lsn, _ in lines("old", how="peek")][:4], [1, 1, 2, 4095])
     expect(texts("old").replace("[integer]", "").replace("[text]", ""),
-           "BEGIN|INSERT: id:1 v:'a'|INSERT: id:2 v:'c'|COMMIT|message: transactional: 0 prefix: upgraded, sz: 0 content:|"
+           "BEGIN|INSERT: id:1 v:'a'|INSERT: id:2 v:'c'|COMMIT|"
+           "message: transactional: 0 prefix: upgraded, sz: 0 content:|"
            "BEGIN|INSERT: id:4 v:'b'|INSERT: id:3 v:'a'|DELETE: id:4|COMMIT")
     drop_slot("old")
 
@@ -143,7 +144,8 @@ def origins() -> None:
     for call in "session_setup('east')", "drop('east')", "advance('east', '0/1')":
         expect(db(f"SELECT pg_replication_origin_{call}"), "55006")
     run("SELECT pg_replication_origin_xact_setup('0/20', '2020-01-01 UTC'); INSERT INTO replayed VALUES (1)", other)
-    run("BEGIN; SELECT pg_replication_origin_xact_setup('0/30', now()); INSERT INTO replayed VALUES (2); ROLLBACK", other)
+    run("BEGIN; SELECT pg_replication_origin_xact_setup('0/30', now()); INSERT INTO replayed VALUES (2)", other)
+    run("ROLLBACK", other)
     expect(run("SELECT pg_replication_origin_session_progress(true)", other), [["0/20"]])
     run("INSERT INTO replayed VALUES (3)")
     expect(lines("replayed", ", 'include-timestamp', 'on'", "peek")[2][1], "COMMIT (at 2020-01-01 00:00:00+00)")
@@ -151,7 +153,8 @@ def origins() -> None:
 
     run("SELECT pg_replication_origin_session_reset()", other)
     run("SELECT pg_replication_origin_advance('east', '0/10'), pg_replication_origin_drop('west')")
-    expect(run("SELECT local_id, external_id, remote_lsn FROM pg_replication_origin_status"), [["1", "east", "0/10"]])
+    for source in "pg_replication_origin_status", "pg_show_replication_origin_status()":
+        expect(run(f"SELECT local_id, external_id, remote_lsn FROM {source}"), [["1", "east", "0/10"]])
     run("CREATE ROLE plain; SET ROLE plain", other)
     expect(other("SELECT pg_replication_origin_drop('east')"), "42501")
     drop_slot("replayed")
@@ -233,8 +236,8 @@ def quiet_slot() -> None:
         soon(lambda: run("SELECT active FROM pg_replication_slots") == [["f"]], "the slot stays in use")
 
     def kept() -> Any:
-        return run("SELECT count(*) FROM pg_logical_slot_peek_binary_changes('quiet', NULL, NULL, 'proto_version', '1', "
-                   "'publication_names', 'quiet,noise') WHERE get_byte(data, 0) = ascii('I')")
+        return run("SELECT count(*) FROM pg_logical_slot_peek_binary_changes('quiet', NULL, NULL, "
+                   "'proto_version', '1', 'publication_names', 'quiet,noise') WHERE get_byte(data, 0) = ascii('I')")
 
     run("INSERT INTO quiet VALUES (1)")
     visit(confirms=False)
