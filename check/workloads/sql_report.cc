@@ -37,8 +37,7 @@ std::vector<std::string> SqlReport::claims(uint64_t branch) const {
   const std::string whole =
       fmt::format("SELECT count(*) = {} AND sum(balance) = {} FROM", all, kLedgerOpening * all);
   return {
-      whole + " ledger",
-      whole + " (SELECT balance FROM ledger OFFSET 0) l",
+      whole + " ledger", whole + " (SELECT balance FROM ledger OFFSET 0) l",
       fmt::format("SELECT bool_and(s = {}) FROM (SELECT sum(balance) s FROM ledger "
                   "GROUP BY branch) l",
                   of_branch),
@@ -46,6 +45,10 @@ std::vector<std::string> SqlReport::claims(uint64_t branch) const {
                   2 * of_branch, branch),
       fmt::format("SELECT count(*) BETWEEN {} AND {} FROM ledger WHERE duty AND branch + 0 = {}",
                   kRosterLeast, kRosterMost, branch),
+      // In the index alone, and with products and sums that overflow at the leaseholder.
+      fmt::format("SELECT count(*) = {} FROM ledger WHERE branch = {} AND id >= branch", accounts_,
+                  branch),
+      fmt::format("SELECT sum(balance * 9e16) = {} * 9e16 FROM ledger", kLedgerOpening * all),
       "SELECT ARRAY(SELECT balance FROM ledger ORDER BY balance LIMIT 2) = "
       "ARRAY(SELECT balance + 0 FROM ledger ORDER BY 1 LIMIT 2)"};
 }
