@@ -2,6 +2,7 @@
 
 #include "base/mark.h"
 #include "range/keys.h"
+#include "range/route/peer_clocks.h"
 #include "txn/observe_clocks.h"
 #include "txn/read_kinds.h"
 
@@ -103,6 +104,8 @@ KeySpan Snapshot::all_tables() { return {Bytes(1, range::keys::kTablePrefix), By
 
 bool Snapshot::needs_all_clocks() {
   if (!state_.options.interactive || is_suspended() || !may_observe()) return false;
+  const VersionGate* gate = channel_.node().options.gate;
+  if (gate == nullptr || !gate->active(range::kPeerClocks)) return false;
   observed_ = !channel_.node().sender.has_peers();
   return !observed_;
 }

@@ -49,8 +49,8 @@ class Snapshot {
   bool may_observe() const {
     return reads_.empty() && channel_.header.read_ts < channel_.header.uncertainty;
   }
-  // Whether all nodes must be observed before this read. A REPEATABLE READ transaction that begins
-  // with a plain read may never write, and then it must not fail for an uncertain row.
+  // Whether all nodes must be observed before this read. A REPEATABLE READ block may never write,
+  // and then it must not fail for an uncertain row.
   bool awaits_all_clocks(const ReadOptions& options) {
     return state_.options.isolation == Isolation::kRepeatableRead && !observed_ &&
            options.lock == LockMode::kNone && needs_all_clocks();

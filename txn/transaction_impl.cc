@@ -89,6 +89,18 @@ static bool may_crowd(const TxnOptions& options) {
 }
 
 Task<Status> TransactionImpl::admit(CancelToken token) {
+  if (!snapshot_.awaits_all_clocks({})) return await_turn(std::move(token));
+  return await_turn_and_clocks(std::move(token));
+}
+
+// A block's snapshot is that of its first statement, even if that one reads no row.
+Task<Status> TransactionImpl::await_turn_and_clocks(CancelToken token) {
+  CO_RETURN_IF_ERROR(co_await await_turn(token));
+  channel_.token = std::move(token);
+  co_return co_await snapshot_.observe(Snapshot::all_tables());
+}
+
+Task<Status> TransactionImpl::await_turn(CancelToken token) {
   if (!may_crowd(state_.options) || state_.ticket.admitted()) co_return Status();
   NodeParts& node = channel_.node();
   bool waited = false;

@@ -101,6 +101,8 @@ class TransactionImpl : public Transaction {
   ReadParts read_parts() {
     return {state_, channel_, buffer_, tracker_, snapshot_, locks_, bulk_, pacer_, ahead_};
   }
+  runtime::Task<Status> await_turn(runtime::CancelToken token);
+  runtime::Task<Status> await_turn_and_clocks(runtime::CancelToken token);
   void begin_attempt();
   void open_statement();
   Status may_write(BytesView key);
