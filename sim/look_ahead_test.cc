@@ -104,6 +104,9 @@ TEST_F(SharedRoundTrips, joins_lists_and_sub_queries_take_one_for_each_level) {
   expect_at_most(4,
                  "SELECT u.id, o.* FROM users u, LATERAL (SELECT total, (SELECT name FROM users "
                  "WHERE id = total % 40) FROM orders WHERE buyer = u.id OFFSET 0) o");
+  expect_at_most(3,
+                 "SELECT i, name FROM generate_series(1, 40) i LEFT JOIN users u ON u.id = i AND i "
+                 "+ 60 < (SELECT max(total) FROM orders WHERE buyer = u.id)");
   expect_at_most(1,
                  "SELECT (SELECT name FROM users WHERE id = 1) || (SELECT name FROM users WHERE "
                  "id = 2), (SELECT total FROM orders WHERE id = 100)");
@@ -248,6 +251,12 @@ TEST_F(SharedRoundTrips, repeatable_read_that_only_reads_is_not_aborted) {
     EXPECT_EQ(run(*reader, "SELECT total FROM orders WHERE id = 100"), before);
     run(*reader, "COMMIT");
   }
+  // The clocks are read before a first statement that reads no row, too.
+  const std::string total = run(far, "SELECT total FROM orders WHERE id = 100");
+  run(far, "BEGIN ISOLATION LEVEL REPEATABLE READ");
+  run(far, "SELECT 1");
+  run(near, "UPDATE orders SET total = total + 1 WHERE id = 100");
+  EXPECT_EQ(run(far, "SELECT total FROM orders WHERE id = 100"), total);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@ using runtime::Task;
 namespace {
 
 constexpr int64_t kCoinsOfMember = 100;
+constexpr char kNobodyOnDuty[] = "nobody is on duty (write skew)";
 
 int64_t only_number(const SqlAnswer& answer) { return sql_int(answer.rows.at(0).at(0)); }
 
@@ -28,7 +29,7 @@ std::vector<std::string> SqlBatches::tables() const {
       "CREATE TABLE members (id int PRIMARY KEY, team int NOT NULL, coins int NOT NULL, on_duty "
       "int NOT NULL)",
       "CREATE INDEX ON members (team)",
-      fmt::format("INSERT INTO members SELECT i, i % {}, {}, (i < 2)::int FROM "
+      fmt::format("INSERT INTO members SELECT i, i % {}, {}, (i IN (1, 2))::int FROM "
                   "generate_series(0, {}) i",
                   teams_, kCoinsOfMember, members() - 1),
       "CREATE TABLE purses (id int PRIMARY KEY, coins int NOT NULL) PARTITION BY HASH (id)"};
@@ -89,9 +90,11 @@ class SqlBatches::Sign : public SqlWorkload::Script {
   std::string next(const SqlAnswer& answer) override {
     if (at_++ == 0) return count_;
     if (at_ > 2) return {};
-    return fmt::format("UPDATE members SET on_duty = {} WHERE id = {}",
-                       only_number(answer) > 1 ? 0 : 1, member_);
+    on_duty = only_number(answer);
+    return fmt::format("UPDATE members SET on_duty = {} WHERE id = {}", on_duty > 1 ? 0 : 1,
+                       member_);
   }
+  int64_t on_duty = 0;  // as it has counted them
 
  private:
   const std::string count_;
@@ -128,12 +131,15 @@ Task<void> SqlBatches::pay(SqlClient* client, Random* random) {
   }
 }
 
-// Only the first two members are ever on duty, so that the last but one is often signed off.
+// Only two members are ever on duty, so the last but one is often signed off. Neither is in the first
+// team, whose rows a statement reads before it has looked ahead.
 Task<void> SqlBatches::sign(SqlClient* client, Random* random) {
   std::string count = sum_of("on_duty", random->below(kWays));
-  Sign script(std::move(count), random->below(2));
+  Sign script(std::move(count), 1 + random->below(2));
   std::string begin = "BEGIN";
-  (void)co_await transact(client, random, &script, std::move(begin));
+  const Status done = co_await transact(client, random, &script, std::move(begin));
+  if (done.ok() && script.on_duty == 0 && level() == Level::kSerializable)
+    find(kNobodyOnDuty, script.trail);
 }
 
 // Each invitation refers to three parties, which one statement may cancel together.
@@ -171,8 +177,7 @@ std::string SqlBatches::judge_answers(const std::vector<SqlAnswer>& answers) con
     if (only_number(answers[i]) != coins)
       return fmt::format("there are {} coins, not {}", only_number(answers[i]), coins);
   }
-  if (level() == Level::kSerializable && only_number(answers[2]) == 0)
-    return "nobody is on duty (write skew)";
+  if (level() == Level::kSerializable && only_number(answers[2]) == 0) return kNobodyOnDuty;
   return only_number(answers[3]) == 0 ? "" : "an invitation refers to a cancelled party";
 }
 

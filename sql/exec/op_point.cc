@@ -222,6 +222,20 @@ class LookupJoin : public OperatorOf<LookupJoinNode> {
     return Status();
   }
 
+  // The conditions on the pair may have sub-queries, as those of a policy often do.
+  runtime::Task<Status> rehearse_pair(ExecContext* rehearsal, std::span<const Datum> left,
+                                      const range::RowSet* rows, int64_t place) const {
+    const auto at = static_cast<size_t>(place);
+    if (place < 0 || !rows->present(at)) co_return Status();
+    std::vector<Datum> scratch(node_.codec->read_width()), pair(left.begin(), left.end());
+    CO_RETURN_IF_ERROR(
+        node_.codec->decode_primary(rows->key(at), rows->value(at), node_.columns, scratch));
+    for (const uint32_t column : node_.columns) pair.push_back(scratch[column]);
+    RehearsedRow row(rehearsal, frame(pair));
+    row.test(node_.exprs);
+    co_return co_await row.outcome();
+  }
+
   Status emit(const RowBatch& left, const range::RowSet& rows, const std::vector<int64_t>& place,
               RowBatch* out) {
     std::vector<Datum> scratch(node_.codec->read_width());
@@ -229,7 +243,12 @@ class LookupJoin : public OperatorOf<LookupJoinNode> {
     // Semi and anti joins give left rows alone: the pair only decides.
     const bool left_only = node_.join == JoinKind::kSemi || node_.join == JoinKind::kAnti;
     std::vector<Datum> pair(left_only ? left_width + node_.columns.size() : 0);
-    for (size_t r = 0; r < left.rows(); ++r) {
+    size_t r = 0;
+    Foresight later_rows(context_, [&](ExecContext* rehearsal, size_t row) {
+      return rehearse_pair(rehearsal, left.row(row), &rows, place[row]);
+    });
+    const Foresight::Scope foreseen = later_rows.along(&r, left.rows());
+    for (; r < left.rows(); ++r) {
       const bool found = place[r] >= 0 && rows.present(static_cast<size_t>(place[r]));
       if (!found && node_.join == JoinKind::kInner) continue;
       std::span<const Datum> from = left.row(r);
