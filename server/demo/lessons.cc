@@ -353,6 +353,52 @@ Lesson recovery() {
       .on_map = true};
 }
 
+Lesson join_round_trips() {
+  const std::string join =
+      "SELECT sum(last.total) FROM lesson_buyers b, LATERAL (SELECT total FROM lesson_sales\n"
+      "  WHERE buyer = b.id ORDER BY id DESC LIMIT 1) last WHERE b.id > 0";
+  const std::string by_function =
+      "SELECT sum(lesson_last_total(id)) FROM lesson_buyers WHERE id BETWEEN 1 AND 10";
+  const std::string explain = "EXPLAIN (ANALYZE, CONSENSUS, COSTS OFF, TIMING OFF) ";
+  const auto leads = [](Text table, int node) {
+    return soon(1, fmt::format("SELECT quorate.transfer_lease(quorate.range_of('{}', 1), {})",
+                               table, node));
+  };
+  const LessonAction drops = soon(1,
+                                  "DROP TABLE IF EXISTS lesson_buyers, lesson_sales;\nDROP "
+                                  "FUNCTION IF EXISTS lesson_last_total");
+  return {
+      "A join in three round trips",
+      {{"Three nodes stand in three regions. A client in Frankfurt, on node 1, wants the last sale "
+        "of each of 150 buyers. Node 2 in Virginia serves the buyers, and node 3 in Singapore "
+        "the sales.",
+        {drops,
+         once(1,
+              "CREATE TABLE lesson_buyers (id int PRIMARY KEY);\n"
+              "CREATE TABLE lesson_sales (id int PRIMARY KEY, buyer int, total int);\n"
+              "CREATE INDEX ON lesson_sales (buyer)"),
+         once(1,
+              "INSERT INTO lesson_buyers SELECT generate_series(1, 150);\n"
+              "INSERT INTO lesson_sales SELECT i, 1 + i % 150, 10 FROM generate_series(1, 450) i"),
+         soon(1, "ALTER TABLE lesson_buyers SPLIT AT VALUES (0)"),
+         soon(1, "ALTER TABLE lesson_sales SPLIT AT VALUES (0)"), leads("lesson_buyers", 2),
+         leads("lesson_sales", 3), demo("delay 1 2 45"), demo("delay 1 3 80"),
+         demo("delay 2 3 110"), soon(1, join, value("1500"))}},
+       {"For each buyer the plan searches an index and then fetches a row. That would be 300 round "
+        "trips to Singapore, or 48 seconds. But before the first search leaves, the statement "
+        "rehearses the other 149 and sends them along. It does the same for the rows. With the "
+        "buyers, that makes three round trips.",
+        {soon(1, explain + join, "for 150 reads.*for 150 reads.*Round Trips: 3 ")}},
+       {"A function cannot be rehearsed, since it may have effects. So the same search inside "
+        "one travels alone, as it would from a loop in your application. Ten buyers now cost far "
+        "more than 150 did.",
+        {once(1,
+              "CREATE FUNCTION lesson_last_total(who int) RETURNS int LANGUAGE plpgsql AS $$\n"
+              "BEGIN RETURN (SELECT total FROM lesson_sales WHERE buyer = who ORDER BY id DESC "
+              "LIMIT 1);\nEND $$"),
+         soon(1, explain + by_function, "Round Trips: 2[0-9] "), demo("heal"), drops}}}};
+}
+
 // Balance leaves a range alone whose lease was placed by hand.
 LessonAction holds(Text which_range) {
   return soon(1,
@@ -523,10 +569,10 @@ LessonStep setup() {
 }
 
 std::vector<Lesson> all() {
-  return {quorum(),       failover(),        no_quorum(), partition(),     stale_read(),
-          write_skew(),   unknown_outcome(), hot_range(), slow_follower(), replay(),
-          adding_nodes(), lost_zone(),       recovery(),  witness(),       follower_read(),
-          wrong_delete(), lost_disks()};
+  return {quorum(),       failover(),        no_quorum(),       partition(),     stale_read(),
+          write_skew(),   unknown_outcome(), hot_range(),       slow_follower(), replay(),
+          adding_nodes(), lost_zone(),       recovery(),        witness(),       follower_read(),
+          wrong_delete(), lost_disks(),      join_round_trips()};
 }
 
 }  // namespace

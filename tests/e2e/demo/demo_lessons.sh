@@ -7,11 +7,11 @@ learn=("$quorate" learn --port "$(sql_port 1)")
 healed() { [[ ! $(demo status) =~ down|paused|starting|link ]] || fail "$1 left faults: $(demo status)"; }
 
 shows 'no demo runs.*start one' "${learn[@]}"
-shows 'not in range' "${learn[@]}" 18
+shows 'not in range' "${learn[@]}" 19
 shows '10  Replaying' "${learn[@]}" --list
 
 demo_start
-shows '^17$' sql 1 "SELECT json_array_length(\$json\$$(demo lessons)\$json\$)"
+shows '^18$' sql 1 "SELECT json_array_length(\$json\$$(demo lessons)\$json\$)"
 shows '"ok":true.*were run first' demo lesson 1 3
 shows 'the step must be' demo lesson 2 9
 
@@ -34,7 +34,7 @@ for n in 1 2 3; do soon '^2$' sql $n 'SELECT count(*) FROM lesson_accounts'; don
 shows 'CREATE TABLE.*INSERT 0 100.*CREATE TABLE.*quorum of.*ALTER TABLE$' \
   psql -X -v ON_ERROR_STOP=1 -h 127.0.0.1 -p "$(sql_port 1)" -U postgres <<<"$tour$walk"
 
-order=$(echo {1..17})
+order=$(echo {1..18})
 [ $# = 0 ] || order="12 11 $(RANDOM=$1; for n in $order; do keyed+="$RANDOM $n"$'\n'; done; sort -n <<<"$keyed" | cut -d' ' -f2)"
 for number in $order; do
   shows "Lesson $number passed" "${learn[@]}" --yes "$number"
