@@ -1,6 +1,7 @@
 // Who may run which DDL, and the statements on roles, owners and privileges.
 #pragma once
 
+#include "sql/analyze/access/access_statement.h"
 #include "sql/catalog/privileges.h"
 #include "sql/schema/schema_change.h"
 
