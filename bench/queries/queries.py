@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the same statements on PostgreSQL and on one Quorate node, and compares results, CPU time and rows read.
+"""Runs the same statements on PostgreSQL and on Quorate, and compares results, CPU time and rows read.
 
 README.md describes the data and the method.
 """
@@ -15,6 +15,7 @@ import time
 from pathlib import Path
 from typing import Callable
 
+import cluster
 from wire import Connection, Refused
 
 HERE = Path(__file__).resolve().parent
@@ -105,6 +106,7 @@ class Trial:
 
     def __init__(self, case: Case, system: systems.System, options: argparse.Namespace) -> None:
         self.case, self.system = case, system
+        self.round_trips = 0
         self.db = Connection(system.ports[0], options.database)
         for sql in [f"SET statement_timeout = '{options.timeout}s'", *options.set, *case.connection]:
             self.db.run(sql)
@@ -125,7 +127,10 @@ class Trial:
         result = self.send()
         read = int(self.db.column(ROWS_READ)[0]) - earlier
         result += self.run_all(self.case.check)
-        self.run_all(["ROLLBACK", *self.case.after])
+        self.db.run("ROLLBACK")
+        if len(self.system.ports) > 1 and not self.case.sql.startswith("COPY"):
+            self.round_trips = cluster.round_trips_in(self.explain("ANALYZE, CONSENSUS, TIMING OFF"))
+        self.run_all(self.case.after)
         return result, read
 
     def sample(self, clock: CpuClock, repeats: int) -> float:
@@ -154,14 +159,20 @@ class Trial:
         return 1000 * statistics.median(samples) / max(1, len(self.case.args))
 
     def plan(self) -> str:
+        self.run_all(self.case.before)
+        shown = self.explain("ANALYZE, TIMING OFF")
+        self.run_all(self.case.after)
+        return shown
+
+    def explain(self, options: str) -> str:
         sql = self.case.sql
         if self.case.args:
             self.db.run(f"PREPARE shown AS {sql}")
             values = [value if value == "NULL" else f"'{value}'" for value in self.case.args[0]]
             sql = f"EXECUTE shown ({', '.join(values)})"
-        self.run_all([*self.case.before, "BEGIN"])
-        lines = self.db.column(f"EXPLAIN (ANALYZE, TIMING OFF) {sql}")
-        self.run_all(["ROLLBACK", *self.case.after])
+        self.db.run("BEGIN")
+        lines = self.db.column(f"EXPLAIN ({options}) {sql}")
+        self.run_all(["ROLLBACK", *(["DEALLOCATE shown"] if self.case.args else [])])
         return "\n".join(lines)
 
 
@@ -169,6 +180,7 @@ class Trial:
 class Outcome:
     problem: str = ""
     rows_read: int = 0
+    round_trips: int | None = None  # on three nodes, without those of the commit
     ratio: float | None = None
     cpu_ms: tuple[float, float] | None = None  # PostgreSQL's and Quorate's
 
@@ -180,6 +192,9 @@ def compare(case: Case, servers: list[systems.System], options: argparse.Namespa
         (expected, their_reads), (result, outcome.rows_read) = [trial.result_and_rows_read() for trial in trials]
         outcome.problem = "" if result == expected else "the results differ"
         figures = f"{their_reads:10}{outcome.rows_read:10}"
+        if len(servers[1].ports) > 1:
+            outcome.round_trips = trials[1].round_trips
+            figures += f"{outcome.round_trips:13}"
         if not options.budgets:
             theirs, ours = [trial.cpu_ms() for trial in trials]
             outcome.ratio, outcome.cpu_ms = ours / theirs, (theirs, ours)
@@ -218,7 +233,16 @@ def load(servers: list[systems.System], options: argparse.Namespace) -> None:
             db.run(sql)
         if not options.no_analyze:
             db.run("VACUUM ANALYZE" if db is postgres else "ANALYZE")
+        if db is quorate and len(servers[1].ports) > 1:
+            cluster.spread(db, servers[1].ports[0], 10000 * options.scale)
         db.close()
+
+
+def hold_to_round_trips(outcomes: dict[str, Outcome]) -> None:
+    for outcome in outcomes.values():
+        budget = cluster.round_trip_budget(outcome.rows_read)
+        if not outcome.problem and (outcome.round_trips or 0) > budget:
+            outcome.problem = f"it takes {outcome.round_trips} round trips, and its budget is {budget}"
 
 
 def hold_to_budgets(outcomes: dict[str, Outcome], options: argparse.Namespace) -> None:
@@ -258,8 +282,8 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("database", nargs="?", choices=["shop", "tpch"], default="shop")
     parser.add_argument("files", nargs="*", type=Path, help="of statements; by default the database's queries.sql")
-    parser.add_argument("--system", default="q1", help="q1, or q1=FILE for another program")
-    parser.add_argument("--scale", type=float, default=1, help="the size of the large tables")
+    parser.add_argument("--system", default="q1", help="q1 or q3 for one or three nodes; q1=FILE for another program")
+    parser.add_argument("--scale", type=float, help="the size of the large tables")
     parser.add_argument("--growth", type=float, metavar="FACTOR", help="runs again with so many times the rows")
     parser.add_argument("--no-analyze", action="store_true", help="leaves both servers without statistics")
     parser.add_argument("--only", default="", metavar="REGEX", help="the statements with such names")
@@ -270,8 +294,8 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--budgets", choices=["check", "write"],
                         help=f"measures no time, but the rows read at scale {BUDGET_SCALE}")
     options = parser.parse_args()
-    if options.budgets:
-        options.scale = BUDGET_SCALE
+    if options.scale is None:
+        options.scale = BUDGET_SCALE if options.budgets else 1
     return options
 
 
@@ -279,8 +303,10 @@ def run_cases(cases: list[Case], options: argparse.Namespace) -> dict[str, Outco
     with systems.running("pg") as postgres, systems.running(options.system) as quorate:
         servers = [postgres, quorate]
         load(servers, options)
-        print(f"{'':36}{'rows read':>20}" + ("" if options.budgets else f"{'ms of CPU':>22}"))
-        print(f"{'':36}{'PG':>10}{'Quorate':>10}" + ("" if options.budgets else f"{'PG':>11}{'Quorate':>11}    ratio"))
+        trips = f"{'round trips':>13}" if len(quorate.ports) > 1 else ""
+        print(f"{'':36}{'rows read':>20}{'':{len(trips)}}" + ("" if options.budgets else f"{'ms of CPU':>22}"))
+        print(f"{'':36}{'PG':>10}{'Quorate':>10}{trips}"
+              + ("" if options.budgets else f"{'PG':>11}{'Quorate':>11}    ratio"))
         # Statements that write come last, since they leave dead rows.
         return {case.name: compare(case, servers, options) for case in sorted(cases, key=lambda c: bool(c.check))}
 
@@ -296,7 +322,9 @@ def main() -> int:
         options.scale *= options.growth
         small, outcomes = outcomes, run_cases(cases, options)
         hold_to_growth(small, outcomes)
-    if options.budgets:
+    if any(outcome.round_trips is not None for outcome in outcomes.values()):
+        hold_to_round_trips(outcomes)
+    elif options.budgets:
         hold_to_budgets(outcomes, options)
     summarize(outcomes, options.ratio_max)
     problems = [f"{name}: {outcome.problem}" for name, outcome in outcomes.items() if outcome.problem]
