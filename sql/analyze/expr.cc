@@ -42,7 +42,43 @@ void copy_collation(const Expr& from, Expr* to) {
 
 namespace {
 
-ExprPtr clone_or_null(const ExprPtr& e) { return e ? clone(*e) : nullptr; }
+// The functions below copy field by field. A structured binding compiles only with one name for each
+// field, so whoever adds a field is sent here: copy it below, and then name it in its list.
+[[maybe_unused]] void list_copied_fields(const Expr& e, const Query& q){
+#define QUORATE_FIELDS_OF(object, ...)                   \
+  {                                                      \
+    [[maybe_unused]] const auto& [__VA_ARGS__] = object; \
+  }
+    QUORATE_FIELDS_OF(e, kind, type, location, collate, collate_location, collation,
+                      input_collation, declared_collation, value, index, relation, levels_up,
+                      function, op, cast, is_explicit, coerce_length, negated, untyped, whole_value,
+                      fields, slice, args, aggregate, window,
+                      subquery) QUORATE_FIELDS_OF(*e.aggregate, info, distinct, filter, order_by)
+        QUORATE_FIELDS_OF(e.aggregate -> order_by[0], expr, descending, nulls_first)
+            QUORATE_FIELDS_OF(q, command, relations, from, where, targets, group_by, omitted_keys,
+                              has_aggregates, has_set_returning, has_windows, having, distinct,
+                              distinct_on, order_by, limit, offset, with_ties, barrier, locks,
+                              set_operation, set_all, left, right, recursive, shared, may_share,
+                              correlated_ctes, writing_ctes, target, insert_columns, source,
+                              assignments, defaults, checks, view_checks, policy_checks,
+                              merge_actions, on_conflict, cursor)
+                QUORATE_FIELDS_OF(q.relations[0], kind, alias, columns, table, system_table, view,
+                                  access, subquery, function, rows_from, with_ordinality, lateral,
+                                  values, policy) QUORATE_FIELDS_OF(*q.from, relation, join, left,
+                                                                    right, condition, for_subquery)
+                    QUORATE_FIELDS_OF(q.targets[0], expr, name, hidden, table_oid, column_number)
+                        QUORATE_FIELDS_OF(q.assignments[0], column, expr)
+                            QUORATE_FIELDS_OF(q.policy_checks[0], row, name, condition)
+                                QUORATE_FIELDS_OF(q.merge_actions[0], matched, command, condition,
+                                                  assignments, defaults)
+                                    QUORATE_FIELDS_OF(*q.on_conflict, do_nothing, arbiters,
+                                                      assignments, where, excluded, refusal)
+#undef QUORATE_FIELDS_OF
+}
+
+ExprPtr clone_or_null(const ExprPtr& e) {
+  return e ? clone(*e) : nullptr;
+}
 
 std::unique_ptr<AggregateCall> clone_aggregate(const AggregateCall& a) {
   auto out = std::make_unique<AggregateCall>();
@@ -72,6 +108,7 @@ Relation clone_relation(const Relation& r) {
   out.columns = r.columns;
   out.table = r.table;
   out.system_table = r.system_table;
+  out.view = r.view;
   if (r.subquery) out.subquery = clone_query(*r.subquery);
   out.function = clone_or_null(r.function);
   out.with_ordinality = r.with_ordinality;
