@@ -147,8 +147,9 @@ std::optional<uint32_t> QueryPlanner::leading_table() const {
         break;
       case JoinKind::kInner: {
         if (query_.order_by.empty()) return std::nullopt;
-        const Expr* key = plain_column(*query_.targets[query_.order_by[0].target].expr);
-        n = key != nullptr ? inner_leaf(*n, key->relation) : nullptr;
+        const std::vector<uint32_t> used =
+            relations_of(*query_.targets[query_.order_by[0].target].expr);
+        n = used.size() == 1 ? inner_leaf(*n, used[0]) : nullptr;
         break;
       }
       case JoinKind::kFull:
@@ -497,6 +498,12 @@ Status QueryPlanner::limit(Planned* p) {
   for (const Expr* e : {query_.limit.get(), query_.offset.get()})
     if (e != nullptr && p->node->rows > cost::kSmallTableRows)
       add_params(*e, &state_.estimated_params);
+  // With theirs, a CASE in ORDER BY may turn out to be a column that an index orders.
+  for (const SortItem& item : query_.order_by) {
+    const Expr& key = *query_.targets[item.target].expr;
+    if (key.kind == ExprKind::kCase && p->node->rows > cost::kSmallTableRows)
+      add_params(key, &state_.estimated_params);
+  }
   // No more rows need be locked than are wanted.
   PlanNode* below = p->node.get();
   for (;;) {

@@ -341,3 +341,39 @@ SELECT id FROM orders_of_user(1) WHERE id > 19900
 
 -- name: strict_function_in_where
 SELECT count(*) FROM orders WHERE is_since(created_at, '2025-12-30')
+
+-- name: lateral_count_page
+SELECT p.id, n.c FROM posts p CROSS JOIN LATERAL (SELECT count(*) c FROM comments WHERE post_id = p.id) n ORDER BY p.created_at DESC LIMIT 10
+
+-- name: order_chosen_by_parameter
+-- args: new
+SELECT id FROM orders ORDER BY CASE WHEN $1 = 'new' THEN created_at END DESC, CASE WHEN $1 = 'old' THEN created_at END LIMIT 10
+
+-- name: filter_chosen_by_parameter
+-- args: 700
+SELECT id FROM orders WHERE user_id = CASE WHEN $1::int IS NULL THEN user_id ELSE $1 END
+
+-- name: expression_order_through_join
+SELECT u.id, t.name FROM users u JOIN tenants t ON t.id = u.tenant_id ORDER BY lower(u.email) LIMIT 10
+
+-- name: update_latest_of_user
+-- check: SELECT 1
+UPDATE orders o SET exported = exported FROM users u WHERE u.email = 'User700@mail0.example' AND o.id = (SELECT max(id) FROM orders WHERE user_id = u.id)
+
+-- name: latest_by_in_of_pairs
+SELECT id FROM orders WHERE (user_id, created_at) IN (SELECT user_id, max(created_at) FROM orders WHERE tenant_id = 150 GROUP BY 1)
+
+-- name: latest_by_anti_join
+SELECT a.id FROM orders a LEFT JOIN orders b ON b.user_id = a.user_id AND b.created_at > a.created_at WHERE b.id IS NULL AND a.tenant_id = 150
+
+-- name: filter_by_optional_array
+-- args: {700,701}
+SELECT id FROM orders WHERE cardinality($1::int[]) = 0 OR user_id = ANY ($1)
+
+-- name: join_of_eight_tables
+SELECT i.id FROM order_items i JOIN orders o ON o.id = i.order_id JOIN users u ON u.id = o.user_id JOIN tenants t ON t.id = u.tenant_id JOIN products p ON p.id = i.product_id
+ JOIN categories c ON c.id = p.category_id LEFT JOIN categories pc ON pc.id = c.parent_id LEFT JOIN memberships m ON m.user_id = u.id AND m.tenant_id = t.id WHERE t.name = 'Tenant 150' ORDER BY i.id DESC LIMIT 20
+
+-- name: union_page_with_parameters
+-- args: 10 | 10
+SELECT id FROM activity WHERE kind <> 'comment' ORDER BY created_at DESC, id LIMIT $1 OFFSET $2

@@ -36,6 +36,36 @@ std::optional<bool> compared_truth(const Expr& e) {
   return is_condition ? std::optional(e.args[1]->value.as_bool()) : std::nullopt;
 }
 
+// Puts the branch that is certain to be taken in the place of a CASE. False: there is none.
+bool decide_case(ExprPtr& e) {
+  if (e->kind != ExprKind::kCase) return false;
+  size_t taken = 0;
+  for (; taken + 1 < e->args.size(); taken += 2) {
+    const std::optional<Datum> when = known_value(*e->args[taken]);
+    if (!when) return false;
+    if (when->is_null() || !when->as_bool()) continue;
+    ++taken;
+    break;
+  }
+  ExprPtr branch =
+      taken < e->args.size() ? std::move(e->args[taken]) : make_const(e->type, Datum::null());
+  copy_collation(*e, branch.get());
+  e = std::move(branch);
+  return true;
+}
+
+// One statement can serve several orders: ORDER BY CASE WHEN $1 = 'new' THEN created END DESC, ...
+bool decide_sort_keys(Query& q) {
+  bool changed = false;
+  for (const SortItem& item : q.order_by) {
+    Target& key = q.targets[item.target];
+    while (key.hidden && !q.has_aggregates && !q.has_windows && !q.has_set_returning &&
+           decide_case(key.expr))
+      changed = true;
+  }
+  return changed;
+}
+
 class ConditionFolder {
  public:
   // Returns a condition that is true exactly where `e` is true, or with `negated` where it is false.
@@ -52,8 +82,9 @@ class ConditionFolder {
         changed = true;
         return fold(std::move(e->args[0]), false);
       case ExprKind::kCase:
-        if (decide_case(e)) return fold(std::move(e), negated);
-        break;
+        if (!decide_case(e)) break;
+        changed = true;
+        return fold(std::move(e), negated);
       case ExprKind::kCall:
         if (const std::optional<bool> wanted = compared_truth(*e)) {
           changed = true;
@@ -93,22 +124,6 @@ class ConditionFolder {
     return e->args.size() == 1 ? std::move(e->args[0]) : std::move(e);
   }
 
-  // Puts the branch that is certain to be taken in the place of the CASE.
-  bool decide_case(ExprPtr& e) {
-    size_t taken = 0;
-    for (; taken + 1 < e->args.size(); taken += 2) {
-      const std::optional<Datum> when = known_value(*e->args[taken]);
-      if (!when) return false;
-      if (when->is_null() || !when->as_bool()) continue;
-      ++taken;
-      break;
-    }
-    ExprPtr branch =
-        taken < e->args.size() ? std::move(e->args[taken]) : make_const(e->type, Datum::null());
-    e = std::move(branch);
-    return changed = true;
-  }
-
   void decide_coalesce(ExprPtr& e) {
     if (e->kind != ExprKind::kCoalesce) return;
     const std::optional<Datum> first = known_value(*e->args[0]);
@@ -141,6 +156,7 @@ class ConditionFolder {
     }
     if (is_comparison(*e)) {
       for (ExprPtr& arg : e->args) {
+        while (decide_case(arg)) changed = true;
         decide_coalesce(arg);
         if (!is_constant(*arg) || !arg->value.is_null() || !e->function->strict) continue;
         changed = true;
@@ -182,9 +198,9 @@ bool fold_condition(ExprPtr& condition) {
 }
 
 void fold_conditions(Query& q, const PlanContext&) {
-  for_each_condition(q, [](ExprPtr& condition) {
-    MARK_IF(fold_condition(condition), "sql: rule fold_conditions");
-  });
+  bool changed = decide_sort_keys(q);
+  for_each_condition(q, [&changed](ExprPtr& condition) { changed |= fold_condition(condition); });
+  MARK_IF(changed, "sql: rule fold_conditions");
   if (q.where && is_truth_constant(*q.where, true)) q.where.reset();
 }
 

@@ -317,9 +317,11 @@ TEST_F(RuleLimits, a_correlated_subquery_becomes_a_join_key) {
           {"SELECT * FROM a, b WHERE b.id = " + latest,
            "SELECT * FROM a LEFT JOIN b ON b.id = " + latest + " AND b.v > 0",
            "SELECT * FROM a LEFT JOIN b ON b.id = (SELECT 6 / a.v) AND a.v > 0",
+           "UPDATE b SET v = 9 FROM a WHERE a.id < 4 AND b.id = " + latest + " RETURNING b.id",
            "SELECT id, (SELECT v FROM b WHERE id = " + latest + ") FROM a"});
   stays("subqueries_as_join_keys",
         {"SELECT * FROM a, b WHERE b.v = " + latest, "SELECT * FROM a WHERE id = " + latest,
+         "DELETE FROM a USING b WHERE b.id = " + latest + " RETURNING a.id",
          "SELECT * FROM b LEFT JOIN a ON b.id = " + latest,
          "SELECT * FROM a, b WHERE b.id = (SELECT a.k WHERE random() < 2)"});
   expect_plan("SELECT * FROM a JOIN b ON b.id = " + latest + " ORDER BY a.id LIMIT 2",
@@ -334,6 +336,20 @@ TEST_F(RuleLimits, extremes_come_from_first_rows_where_that_is_cheaper) {
   stays("extremes_as_first_rows",
         {"SELECT max(id), max(v) FROM a", "SELECT max(id), count(*) FROM a",
          "SELECT min(id), max(id) FROM a WHERE v < 5 + random() * 0"});
+}
+
+TEST_F(RuleLimits, a_case_that_values_decide_hides_no_index) {
+  session_.set_up("CREATE INDEX ON a ((v + 1))");
+  const std::string order =
+      " ORDER BY CASE WHEN 1 = 2 THEN v END, CASE WHEN 2 = 2 THEN id END DESC";
+  applies("fold_conditions", {"SELECT v FROM a" + order + " LIMIT 2"});
+  expect_plan("SELECT v FROM a" + order + " LIMIT 2", "Backward", "Sort");
+  expect_plan("SELECT * FROM a WHERE k = CASE WHEN 1 IS NULL THEN k ELSE 1 END", "a_k_idx",
+              "Seq Scan");
+  expect_plan("SELECT * FROM a WHERE k IN (1) AND (id > 2) = true ORDER BY id LIMIT 1", "(id > 2)",
+              "Filter");
+  expect_plan("SELECT * FROM a JOIN b ON b.id = a.k ORDER BY a.v + 1 LIMIT 2", "a_expr_idx",
+              "Sort");
 }
 
 TEST_F(RuleLimits, an_inner_order_stays_if_it_can_be_seen) {

@@ -36,6 +36,8 @@ ExprPtr* subquery_key(const Query& q, Expr& condition, const FromNode& searched,
     if (!correlated || column == nullptr || !is_in_a_btree(q, *column) || has_effects(value))
       continue;
     const std::vector<uint32_t> needed = relations_of(*value);
+    // A row that has changed before it was locked is tested again, and would need a new value.
+    if (q.command != Command::kSelect && subset({q.target}, needed)) continue;
     if (subset({column->relation}, relations_in(searched)) && subset(needed, relations_in(known)) &&
         !subset({column->relation}, needed) && q.relations.size() < kJoinedRelationsMax)
       return &value;
@@ -105,7 +107,9 @@ void join_keys_below(Query& q, FromPtr& from) {
 }  // namespace
 
 void subqueries_as_join_keys(Query& q, const PlanContext&) {
-  if (q.command != Command::kSelect || !q.from || !q.locks.empty()) return;
+  const bool writes = q.command == Command::kUpdate || q.command == Command::kDelete;
+  if (writes ? q.relations[q.target].subquery != nullptr : q.command != Command::kSelect) return;
+  if (!q.from || !q.locks.empty()) return;
   join_keys_below(q, q.from);
   if (q.where && has_subquery(*q.where)) join_inner_keys(q, q.from, q.where);
 }

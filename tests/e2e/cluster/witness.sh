@@ -35,7 +35,9 @@ says "$(admin node wait)" "up to date"
 expect "$(sql 1 "SELECT count(*) FROM quorate.replica_checksums WHERE node_id = $witness")" 0
 
 # The planner of a node without rows learns a table's size from the others.
-expect "$(sql 1 "CREATE TABLE fresh WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 50000) id")" ""
+# The table is filled in small pieces, since one large load would leave statistics.
+expect "$(sql 1 "CREATE TABLE fresh (id int) WITH (autovacuum_enabled = off)")" ""
+for _ in $(seq 12); do expect "$(sql 1 "INSERT INTO fresh SELECT generate_series(1, 4200)")" ""; done
 expect "$(sql 1 "CREATE FUNCTION planned() RETURNS int LANGUAGE plpgsql AS \$\$ DECLARE line text; BEGIN
   EXECUTE 'EXPLAIN SELECT * FROM fresh' INTO line; RETURN substring(line FROM 'rows=(\d+)'); END \$\$")" ""
 expect_soon 3 "SELECT planned() BETWEEN 25000 AND 100000" t
