@@ -21,6 +21,8 @@ constexpr double kGuessedDistinct = 200;
 constexpr double kUnknownRangeRows = 500;
 // Rows may have been added since the sample, with values above all that it had.
 constexpr double kNewRangeShare = 0.01;
+// The store counts only a tiny table exactly. For others it may add some rows of their neighbours.
+constexpr double kExactStoredRows = 256, kStoredRowsSlack = 10'000;
 
 using OpenRanges =
     std::map<std::pair<uint32_t, uint32_t>, ColumnCondition>;  // by relation and column
@@ -78,6 +80,9 @@ Estimator::Facts Estimator::find_facts(TablePtr of) const {
   }
   f.rows = std::max(cost::kSmallTableRows, stored);
   const StatisticsPtr known = context_.statistics ? context_.statistics(table) : nullptr;
+  if (known != nullptr && known->rows > kExactStoredRows &&
+      stored <= known->rows + kStoredRowsSlack)
+    stored = std::min(stored, known->rows);
   // Those of a table that was nearly empty say nothing about what has been loaded since.
   if (known == nullptr || known->rows == 0 ||
       (known->rows < cost::kSmallTableRows && stored > 2 * cost::kSmallTableRows))

@@ -95,6 +95,15 @@ TEST_F(Estimates, a_pattern_is_tried_on_the_sampled_values) {
   EXPECT_LT(ratio("SELECT * FROM places WHERE name LIKE '%abc%'"), 4);
 }
 
+TEST_F(Estimates, a_small_table_grows_only_by_more_than_the_error_of_its_stored_size) {
+  add_places(600);
+  session_.set_up("ANALYZE");
+  node_.server.rows["places"] = 6000;
+  EXPECT_TRUE(is_close("SELECT * FROM places WHERE country = 1"));
+  node_.server.rows["places"] = 60'000;
+  EXPECT_GT(ratio("SELECT * FROM places"), 50);
+}
+
 TEST_F(Estimates, a_load_into_an_empty_table_leaves_statistics) {
   add_places(0);
   session_.set_up("BEGIN; SAVEPOINT s;" + insert_places(5100) + "; ROLLBACK TO s; COMMIT");

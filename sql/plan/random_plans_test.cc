@@ -168,7 +168,7 @@ TEST_F(RandomPlans, rules_costs_and_parameters_do_not_change_a_result) {
 
 // The comparison above notices each of these. Only its first step is repeated here, to save time.
 TEST_F(RandomPlans, planted_bugs_are_found) {
-  constexpr int kDatabasesMax = 40;
+  constexpr int kDatabasesMax = 100;
   if (PlantedBugs::names().empty()) GTEST_SKIP() << "this build has no planted bugs";
   const auto agrees = [](RandomDatabase& db, const RandomQueries::Query& query) {
     const std::string sql = query.text.with_literals();

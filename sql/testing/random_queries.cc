@@ -354,7 +354,7 @@ std::string RandomQueries::from_clause() {
     const std::string earlier = scope_[random_.below(scope_.size())];
     const std::string join = expand("{join}");
     out += " " + join + " " + item();
-    if (join != "FULL JOIN" && random_.chance(0.05))
+    if (join != "FULL JOIN" && random_.chance(0.15))
       out += expand(" ON " + scope_.back() +
                     ".{number} = (SELECT max(q.id) FROM {table} q WHERE q.a = " + earlier + ".b)");
     else
