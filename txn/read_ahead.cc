@@ -43,8 +43,9 @@ bool ReadAhead::is_remote(RangeId range) const {
 
 // Rows that go from the write buffer into runs would be missing from the answers.
 void ReadAhead::drop_if_outdated() {
-  const bool moved = std::exchange(fetched_at_, channel_.header.read_ts) != fetched_at_ &&
+  const bool moved = fetched_at_ != channel_.header.read_ts &&
                      !channel_.node().options.bugs.has<"fetched_past_refresh">();
+  fetched_at_ = channel_.header.read_ts;
   if (moved || bulk_.has_runs()) newer_ = older_ = Answers();
 }
 
