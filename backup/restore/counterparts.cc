@@ -2,6 +2,7 @@
 
 #include "backup/restore/renumbered_descriptors.h"
 #include "sql/analyze/normal/sameness.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/routine.h"
@@ -38,8 +39,8 @@ bool relation_fits(const sql::TableDescriptor& saved, const sql::TableDescriptor
                    const Renumbering& numbers) {
   const auto same = [&](const sql::ColumnDescriptor& a, const sql::ColumnDescriptor& b) {
     return a.id == b.id && a.dropped == b.dropped &&
-           (a.dropped ||
-            (a.name == b.name && a.collation == b.collation && same_type(a.type, b.type, numbers)));
+           (a.dropped || (a.name == b.name && numbers.collation(a.collation) == b.collation &&
+                          same_type(a.type, b.type, numbers)));
   };
   // A view's GROUP BY may rely on it.
   const sql::IndexDescriptor *old_key = saved.primary_key(), *key = here.primary_key();
@@ -60,6 +61,7 @@ bool type_fits(const sql::TypeDescriptor& saved, const sql::TypeDescriptor& here
   std::set<std::string> proved;
   for (const sql::CheckDescriptor& check : saved.checks)
     if (check.validated) proved.insert(numbers.expression(check.expression_sql));
+  if (numbers.collation(saved.domain_collation) != here.domain_collation) return false;
   return same_type(saved.base, here.base, numbers) && (saved.not_null || !here.not_null) &&
          std::ranges::all_of(here.checks, [&](const sql::CheckDescriptor& check) {
            return !check.validated || std::ranges::any_of(proved, [&](const std::string& old) {
@@ -150,6 +152,7 @@ ObjectHeading heading_of(const sql::CatalogData& catalog, Oid object) {
   return {o->parent,
           routine                                    ? routine->noun()
           : o->kind() == sql::ObjectKind::kType      ? "type"
+          : o->kind() == sql::ObjectKind::kCollation ? "collation"
           : o->kind() == sql::ObjectKind::kExtension ? "extension"
                                                      : "object",
           o->name};
@@ -207,6 +210,8 @@ bool fits(const sql::CatalogData& saved, const sql::CatalogData& present, Oid ob
     return renumbered.definition ==
            sql::object_as<sql::SearchDescriptor>(present.object(here))->definition;
   }
+  if (const auto d = sql::object_as<sql::CollationDescriptor>(saved.object(object)))
+    return d->rules == sql::object_as<sql::CollationDescriptor>(present.object(here))->rules;
   const sql::RoutinePtr routine = sql::find_routine(saved, object);
   return routine == nullptr ||
          routine_fits(*routine, *sql::find_routine(present, here), present, numbers);

@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "sql/catalog/collation.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/text_search.h"
@@ -36,7 +37,10 @@ class FieldRenumbering {
     if (field) one(*field);
   }
 
-  void one(sql::IndexColumn& c) const { (*this)(c.expression_sql, c.type); }
+  void one(sql::IndexColumn& c) const {
+    (*this)(c.expression_sql, c.type);
+    c.collation = numbers_.collation(c.collation);
+  }
   void one(sql::IndexDescriptor& i) const { (*this)(i.oid, i.columns, i.predicate_sql, i.parent); }
   void one(sql::CheckDescriptor& c) const { (*this)(c.oid, c.expression_sql); }
   void one(sql::ForeignKeyDescriptor& k) const { (*this)(k.oid, k.referenced_table, k.parent); }
@@ -44,7 +48,9 @@ class FieldRenumbering {
     (*this)(t.oid, t.function, t.when_sql, t.referenced_table, t.parent);
   }
   void one(sql::PolicyDescriptor& p) const { (*this)(p.oid, p.filter, p.check); }
-  void one(sql::PartitionColumn& c) const { (*this)(c.expression_sql, c.type, c.operator_class); }
+  void one(sql::PartitionColumn& c) const {
+    (*this)(c.expression_sql, c.type, c.collation, c.operator_class);
+  }
   void one(sql::PartitionKey& key) const { one(key.columns); }
   void one(sql::StatisticsHint& s) const { one(s.oid); }
   void one(sql::PublicationEntry& e) const { (*this)(e.oid, e.publication, e.filter_sql); }
@@ -61,6 +67,7 @@ class FieldRenumbering {
   void one(sql::ColumnDescriptor& c) const {
     (*this)(c.default_sql, c.generated_sql, c.owned_sequence);
     if (c.dropped) return;
+    c.collation = numbers_.collation(c.collation);
     if (std::string& quoted = c.missing_sql; quoted.size() > 2)
       quoted =
           fmt::format("'{}'", numbers_.constant(c.type.oid, quoted.substr(1, quoted.size() - 2)));
@@ -81,6 +88,8 @@ class FieldRenumbering {
       number_at(0, &c.text);
     } else if (c.type == sql::oid::kRegproc && c.text.starts_with(sql::kStoredRoutinePrefix)) {
       number_at(sql::kStoredRoutinePrefix.size(), &c.text);
+    } else if (c.type == sql::oid::kName) {
+      c.text = numbers_.collation(c.text);
     } else if (c.type == sql::oid::kText) {  // the casts of a call's arguments
       for (size_t at = 0; (at = c.text.find('=', at)) != c.text.npos;) number_at(++at, &c.text);
     } else {
@@ -162,7 +171,8 @@ void renumber(const Renumbering& numbers, sql::ObjectDescriptor* object) {
   switch (object->kind()) {
     case sql::ObjectKind::kType: {
       auto& t = static_cast<sql::TypeDescriptor&>(*object);
-      fields(t.created, t.labels, t.base, t.default_sql, t.checks, t.difference);
+      fields(t.created, t.labels, t.base, t.default_sql, t.checks, t.difference, t.collation);
+      t.domain_collation = numbers.collation(t.domain_collation);
       break;
     }
     case sql::ObjectKind::kRoutine: {

@@ -6,6 +6,7 @@
 #include "sql/catalog/extent_index.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/text_search.h"
 #include "values/functions/quote.h"
@@ -17,9 +18,19 @@ using sql::Datum;
 
 namespace {
 
-sql::Type key_type(const sql::TableDescriptor& table, const sql::IndexColumn& key) {
-  if (key.column == sql::kRowidColumn) return sql::Type{sql::oid::kInt8};
-  return key.column == 0 ? key.type : table.column(key.column)->type;
+// A primary key in a nondeterministic collation can't be decoded, but it need not change either. So
+// for the entries of secondary indexes it stands in an extra column, as text in the order of bytes.
+sql::TablePtr with_opaque_row_key(const sql::TablePtr& table) {
+  auto out = std::make_shared<sql::TableDescriptor>(*table);
+  for (sql::IndexColumn& key : out->indexes[0].columns) {
+    if (key.order.deterministic) continue;
+    const bool array = sql::element_type(sql::stored_as(sql::indexed_type(*table, key))) != 0;
+    sql::ColumnDescriptor& extra = out->columns.emplace_back();
+    extra.type = {array ? sql::oid::kTextArray : sql::oid::kText, -1};
+    key.column = extra.id = out->next_column++;
+    key.order = {};
+  }
+  return out;
 }
 
 // A term is a hash of an element's key.
@@ -95,7 +106,10 @@ bool RenumberedRows::needed(const sql::CatalogSnapshot& saved, const sql::TableD
 
 RenumberedRows::RenumberedRows(const sql::CatalogSnapshot& saved, sql::TablePtr table,
                                const Renumbering& numbers)
-    : table_(std::move(table)), codec_(sql::RowCodec::create(table_)), numbers_(numbers) {
+    : table_(std::move(table)),
+      codec_(sql::RowCodec::create(table_)),
+      entry_codec_(sql::RowCodec::create(with_opaque_row_key(table_))),
+      numbers_(numbers) {
   for (uint32_t at = 0; at < table_->columns.size(); ++at) {
     if (table_->columns[at].dropped) continue;
     live_.push_back(at);
@@ -109,12 +123,14 @@ RenumberedRows::RenumberedRows(const sql::CatalogSnapshot& saved, sql::TablePtr 
 RenumberedRows RenumberedRows::for_another_thread() const {
   RenumberedRows out = *this;
   out.codec_ = sql::RowCodec::create(table_);
+  out.entry_codec_ = sql::RowCodec::create(with_opaque_row_key(table_));
   return out;
 }
 
 uint32_t RenumberedRows::position_of(sql::ColumnId column) const {
-  const auto found = std::ranges::find(table_->columns, column, &sql::ColumnDescriptor::id);
-  return static_cast<uint32_t>(found - table_->columns.begin());
+  const std::vector<sql::ColumnDescriptor>& columns = entry_codec_->table().columns;
+  return static_cast<uint32_t>(std::ranges::find(columns, column, &sql::ColumnDescriptor::id) -
+                               columns.begin());
 }
 
 void RenumberedRows::renumber_columns(std::vector<Datum>* row) const {
@@ -124,9 +140,10 @@ void RenumberedRows::renumber_columns(std::vector<Datum>* row) const {
 
 // The values may be inexact, but they give the same key.
 Status RenumberedRows::decode_row_key(BytesView columns, std::vector<Datum>* row) const {
-  for (const sql::IndexColumn& key : table_->indexes[0].columns)
-    RETURN_IF_ERROR(sql::decode_key(key_type(*table_, key), columns, key.descending,
-                                    key.nulls_first, &(*row)[position_of(key.column)]));
+  const sql::TableDescriptor& table = entry_codec_->table();
+  for (const sql::IndexColumn& key : table.indexes[0].columns)
+    RETURN_IF_ERROR(sql::decode_key(key_type(table, key), columns, key.descending, key.nulls_first,
+                                    &(*row)[position_of(key.column)]));
   return {};
 }
 
@@ -153,7 +170,7 @@ Status RenumberedRows::translate_row(BytesView key, BytesView value,
 Status RenumberedRows::translate_entry(size_t index, BytesView key, BytesView value,
                                        Entry* out) const {
   const std::vector<sql::IndexColumn>& keys = table_->indexes[index].columns;
-  size_t expression = codec_->row_width();
+  size_t expression = entry_codec_->row_width();
   std::vector<Datum> row(expression + std::ranges::count(keys, 0u, &sql::IndexColumn::column));
   Bytes row_key;
   RETURN_IF_ERROR(codec_->primary_key_of(index, key, value, &row_key));
@@ -161,14 +178,14 @@ Status RenumberedRows::translate_entry(size_t index, BytesView key, BytesView va
       decode_row_key(BytesView(row_key).substr(sql::primary_prefix(*table_).size()), &row));
   std::vector<uint32_t> all(row.size());
   std::iota(all.begin(), all.end(), 0u);
-  RETURN_IF_ERROR(codec_->decode_index(index, key, value, all, row));
+  RETURN_IF_ERROR(entry_codec_->decode_index(index, key, value, all, row));
   renumber_columns(&row);
   for (const sql::IndexColumn& c : keys) {
     if (c.column != 0) continue;
     Datum& computed = row[expression++];
     computed = numbers_.datum(c.type.oid, computed);
   }
-  return codec_->encode_index(index, row, &out->key, &out->value);
+  return entry_codec_->encode_index(index, row, &out->key, &out->value);
 }
 
 // Of an entry in which only the primary key at its end can change.
@@ -180,11 +197,12 @@ Status RenumberedRows::translate_term(size_t index, BytesView key, BytesView val
     kept = key.size() - tail.size();
   }
   *out = {Bytes(key.substr(0, kept)), Bytes(value)};
-  std::vector<Datum> row(codec_->row_width());
+  std::vector<Datum> row(entry_codec_->row_width());
   RETURN_IF_ERROR(decode_row_key(key.substr(out->key.size()), &row));
   renumber_columns(&row);
-  for (const sql::IndexColumn& c : table_->indexes[0].columns)
-    sql::encode_key(key_type(*table_, c), row[position_of(c.column)], c.descending, c.nulls_first,
+  const sql::TableDescriptor& table = entry_codec_->table();
+  for (const sql::IndexColumn& c : table.indexes[0].columns)
+    sql::encode_key(key_type(table, c), row[position_of(c.column)], c.descending, c.nulls_first,
                     out->key);
   return {};
 }

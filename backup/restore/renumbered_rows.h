@@ -40,7 +40,7 @@ class RenumberedRows {
   uint32_t position_of(sql::ColumnId column) const;
 
   sql::TablePtr table_;
-  std::shared_ptr<const sql::RowCodec> codec_;
+  std::shared_ptr<const sql::RowCodec> codec_, entry_codec_;  // of rows, and of secondary entries
   const Renumbering& numbers_;
   std::vector<uint32_t> live_, changing_;  // positions in the row
   std::vector<size_t> derived_;            // the GIN indexes whose terms change

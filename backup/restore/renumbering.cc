@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/types.h"
@@ -201,14 +202,26 @@ std::string Renumbering::expression(std::string_view stored) const {
   }
   typed += stored.substr(done);
 
+  std::vector<std::string_view> names = sql::stored_routine_names(typed);
+  std::ranges::copy(sql::stored_collation_names(typed), std::back_inserter(names));
+  std::ranges::sort(names, {}, &std::string_view::data);
   std::string out;
   const char* rest = typed.c_str();
-  for (const std::string_view call : sql::stored_routine_names(typed)) {
-    out.append(rest, call.begin()).append(sql::kStoredRoutinePrefix);
-    out += std::to_string((*this)(sql::stored_routine(call)));
-    rest = call.end();
+  for (const std::string_view name : names) {
+    out.append(rest, name.begin());
+    if (const Oid routine = sql::stored_routine(name); routine != 0)
+      out += fmt::format("{}{}", sql::kStoredRoutinePrefix, (*this)(routine));
+    else
+      out += collation(name);
+    rest = name.end();
   }
   return out.append(rest, typed.c_str() + typed.size());
+}
+
+std::string Renumbering::collation(std::string_view stored_name) const {
+  const Oid own = sql::stored_collation(stored_name);
+  if (own == 0) return std::string(stored_name);
+  return fmt::format("{}{}", sql::kStoredCollationPrefix, (*this)(own));
 }
 
 }  // namespace quorate::backup

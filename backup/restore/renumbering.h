@@ -42,6 +42,7 @@ class Renumbering {
   // As sql/catalog/stored_names.h has them. A constant is without its quotes.
   std::string constant(sql::Oid type, std::string_view stored) const;
   std::string expression(std::string_view stored) const;
+  std::string collation(std::string_view stored_name) const;
 
   template <class A>
   void serialize(A& a) {

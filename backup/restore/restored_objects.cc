@@ -6,6 +6,7 @@
 #include "backup/restore/renumbered_rows.h"
 #include "backup/restore/restored_parts.h"
 #include "runtime/sync.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/routine.h"
@@ -101,10 +102,23 @@ class ObjectMaker {
     return {};
   }
 
+  // Checks, partial indexes and partitions hold only in the order that they were made in.
+  Status check_same_order(const sql::DatabaseDescriptor& target) const {
+    const sql::CollationRules here = sql::default_rules(target);
+    const sql::CollationRules before =
+        sql::default_rules(*sql::database_by_oid(saved_, plan_.selection.source));
+    if (here.order() == before.order()) return {};
+    return unimplemented("restoring a table into a database with another collation")
+        .with_detail(fmt::format(R"(The backup's is "{}", and that of database "{}" is "{}".)",
+                                 before.locale, target.name, here.locale))
+        .with_hint("Use RESTORE DATABASE ... INTO, or ATTACH the backup and copy the rows.");
+  }
+
   Status add_database() {
     const std::string& name = plan_.selection.new_database;
     if (name.empty()) {
-      if (sql::database_by_oid(present_, database_) != nullptr) return {};
+      if (const auto* target = sql::database_by_oid(present_, database_))
+        return plan_.selection.bare ? Status() : check_same_order(*target);
       return not_found("the database was dropped during the restore",
                        sqlstate::kInvalidCatalogName);
     }
@@ -257,10 +271,11 @@ class ObjectMaker {
       return failed_precondition("a new domain has taken the OID of \"" + o->name + "\"")
           .with_hint("Restore again.");
     if (o->kind() == sql::ObjectKind::kType) return claim_type(o->name);
-    if (const auto d = sql::object_as<sql::SearchDescriptor>(o)) {
+    if (o->kind() == sql::ObjectKind::kTextSearch || o->kind() == sql::ObjectKind::kCollation) {
       const Oid other =
           namesake(saved_, present_, old.oid, present_.schema(parent_), plan_.numbers);
-      return claim(d->noun(), d->name, d->name, other != 0, sqlstate::kDuplicateObject);
+      return claim(heading_of(saved_, old.oid).noun, o->name, o->name, other != 0,
+                   sqlstate::kDuplicateObject);
     }
     if (o->kind() == sql::ObjectKind::kExtension &&
         sql::installed_extension(present_, database_, o->name) != nullptr)

@@ -29,7 +29,7 @@ const Remedy kRemedies[] = {
     {{"CREATE DATABASE", "encoding"},
      "Create the database yourself, with its owner, settings and grants. Dump with "
      "--encoding=UTF8, and restore without --create."},
-    {{"collation"}, "Use a collation of pg_collation, or citext to ignore case."},
+    {{"collation"}, "Use a collation with an ICU locale, or one of pg_collation."},
     {{"text search"}, "Use a configuration of pg_ts_config."},
     {{"operator class", "operator family", "access method", "CREATE INDEX"},
      "Use a B-tree or GIN index with a built-in class, or leave the index out."},
@@ -61,9 +61,8 @@ constexpr Difference kDifferences[] = {
      "An index on an expression finds rows, but does not order them.",
      "For ORDER BY, index a stored generated column."},
     {"SELECT 'column ' || name FROM col JOIN pg_collation c ON c.oid = attcollation "
-     "JOIN pg_index ON indrelid = attrelid WHERE collprovider = 'i' AND attnum = ANY (indkey)",
-     "Its indexes have the order of bytes. Ranges and ORDER BY read and sort the rows.",
-     "Use COLLATE \"C\" where the language's order is not needed."},
+     "WHERE collprovider = 'c' AND collcollate !~ '^(C|POSIX|C[.].*)$'",
+     kOrderOfText.what, kOrderOfText.remedy},
     {"SELECT 'statistics ' || quote_ident(stxname) FROM pg_statistic_ext",
      "They are kept and dumped, but the planner does not use them.",
      "Check the queries that needed them with EXPLAIN."},

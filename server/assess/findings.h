@@ -15,10 +15,10 @@ struct Difference {
   std::string_view what, remedy;
 };
 inline constexpr Difference kOrderOfText{
-    .what = "Text is ordered by its bytes, as in the locale C.UTF-8: \"Z\" comes before \"a\".",
-    .remedy =
-        "Where the order matters, in ORDER BY, a check or the bounds of partitions, name a "
-        "collation such as \"en-x-icu\", or choose bounds that suit bytes."};
+    .what =
+        "ICU stands in for this locale of the operating system. Texts that differ only in "
+        "punctuation, blanks or symbols may come in another order.",
+    .remedy = "Compare the order of such texts, above all at the bounds of partitions."};
 std::span<const Difference> known_differences();
 // Gives the names of the current database's objects that have this difference.
 std::string objects_query(const Difference& difference);

@@ -67,18 +67,19 @@ std::string name_of_token(std::string_view sql, const sql::ScannedToken& token) 
   return name;
 }
 
-// Whether CREATE DATABASE asks for another order than that of bytes.
+// Whether CREATE DATABASE asks for the order of a language, and not from ICU.
 bool names_a_language(std::string_view text) {
   std::string option;
+  bool found = false;
   for (const sql::ScannedToken& token : sql::scan_tokens(text)) {
     if (token.kind == '=') continue;
     const std::string word = name_of_token(text, token);
-    if (is_among(option, {"locale", "lc_collate", "icu_locale"}) &&
-        !is_among(word, {"'c'", "'posix'"}) && !word.starts_with("'c."))
-      return true;
+    if (option == "locale_provider" && is_among(word, {"icu", "'icu'"})) return false;
+    found |= is_among(option, {"locale", "lc_collate"}) && !is_among(word, {"'c'", "'posix'"}) &&
+             !word.starts_with("'c.");
     option = word;
   }
-  return false;
+  return found;
 }
 
 Status status_of(const PqResult& result) {

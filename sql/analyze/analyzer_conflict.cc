@@ -14,14 +14,21 @@ namespace {
 // Whether the index has these keys and no others, in any order.
 Result<bool> has_keys(const TablePtr& table, const IndexDescriptor& index,
                       const std::vector<ExprPtr>& wanted,
-                      const std::vector<const BtreeClass*>& classes, const ExprMatcher& matcher,
+                      const std::vector<const BtreeClass*>& classes,
+                      const std::vector<Oid>& collated, const ExprMatcher& matcher,
                       const CatalogPtr& catalog) {
+  const Collations collations(catalog.get(), *table);
   std::set<size_t> found;
   for (const IndexColumn& key : index.columns) {
     ExprPtr stored;
     if (key.column == 0) {
       ASSIGN_OR_RETURN(stored, bind_stored(key.expression_sql, table, catalog));
     }
+    const auto collation = [&] {
+      return !key.collation.empty() ? collations.of_name(key.collation)
+             : stored               ? without_ascii_letters(stored->collation)
+                                    : collations.of_column(*table->column(key.column));
+    };
     bool named = false;
     for (size_t i = 0; i < wanted.size(); ++i) {
       const Expr& e = *wanted[i];
@@ -33,7 +40,8 @@ Result<bool> has_keys(const TablePtr& table, const IndexDescriptor& index,
       const bool fits =
           classes[i] == nullptr ||
           (own != nullptr && own->family == classes[i]->family && own->type == classes[i]->type);
-      if (same && fits) found.insert(i);
+      if (same && fits && (collated[i] == 0 || collations.of_oid(collated[i]) == collation()))
+        found.insert(i);
       named |= same;
     }
     if (!named) return false;
@@ -61,6 +69,7 @@ Result<std::vector<uint32_t>> Analyzer::arbiters(const PgQuery__OnConflictClause
   }
   std::vector<ExprPtr> keys(infer.n_index_elems);
   std::vector<const BtreeClass*> classes(keys.size());
+  std::vector<Oid> collated(keys.size());  // OIDs
   for (size_t i = 0; i < keys.size(); ++i) {
     const PgQuery__IndexElem& e = *infer.index_elems[i]->index_elem;
     if (e.ordering != PG_QUERY__SORT_BY_DIR__SORTBY_DEFAULT)
@@ -69,7 +78,15 @@ Result<std::vector<uint32_t>> Analyzer::arbiters(const PgQuery__OnConflictClause
     if (e.nulls_ordering != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_DEFAULT)
       return fail(sqlstate::kInvalidColumnReference,
                   "NULLS FIRST/LAST is not allowed in ON CONFLICT clause", infer.location);
-    if (e.n_collation > 0) return unsupported("a collation in ON CONFLICT", infer.location);
+    if (e.n_collation > 0) {
+      // A bound body finds the names that it has recorded by their locations, and this has none.
+      if (new_view_ != nullptr)
+        return unsupported("a collation in ON CONFLICT of a body in BEGIN ATOMIC", infer.location);
+      std::vector<std::string> name;
+      for (const Node* part : std::span(e.collation, e.n_collation))
+        name.push_back(string_of(part));
+      ASSIGN_OR_RETURN(collated[i], collation_named(name, -1));
+    }
     if (e.n_opclass > 0) {
       const std::string name = string_of(e.opclass[e.n_opclass - 1]);
       for (const BtreeClass& known : btree_classes())
@@ -107,7 +124,7 @@ Result<std::vector<uint32_t>> Analyzer::arbiters(const PgQuery__OnConflictClause
       if (!where || !matcher.implies({where.get()}, *predicate)) continue;
     }
     ASSIGN_OR_RETURN(const bool fits,
-                     has_keys(table, index, keys, classes, matcher, context_.catalog));
+                     has_keys(table, index, keys, classes, collated, matcher, context_.catalog));
     if (fits) out.push_back(i);
   }
   // A dump makes a routine before the indexes that it needs.

@@ -362,6 +362,9 @@ Result<Oid> Analyzer::collation_named(std::span<const std::string> parts, int32_
     RETURN_IF_ERROR(require_schema_usage(context_, schema));
     found = CollationNames{*context_.catalog, context_.database, context_.search_path}.find(schema,
                                                                                             name);
+    if (const CollationPtr own = object_as<CollationDescriptor>(context_.catalog->object(found)))
+      if (std::optional<Status> warning = version_mismatch(*own))
+        context_.notices.push_back(std::move(*warning));
   }
   if (collations().of_oid(found) == 0)
     return no_such_collation(fmt::format("{}", fmt::join(parts, ".")));

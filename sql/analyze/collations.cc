@@ -6,8 +6,10 @@
 
 #include "base/stack.h"
 #include "sql/analyze/routines.h"
+#include "values/functions/extension.h"
 #include "values/functions/library/special_calls.h"
 #include "values/search/fingerprints.h"
+#include "values/search/functions.h"
 
 namespace quorate::sql {
 namespace {
@@ -202,6 +204,12 @@ Oid Assigner::for_call(const Expr& e, Oid of_inputs) const {
   if (e.function == nullptr && e.kind != ExprKind::kAggregate && e.kind != ExprKind::kWindow)
     return of_inputs;
   if (called_routine(e) != 0) return of_inputs;
+  if (e.function != nullptr && (collations_.ascii_letters() || of_inputs > kDefaultCollation) &&
+      search::uses_database_ctype(*e.function))
+    return collations_.ascii_letters() ? kCCollation : 0;
+  // Its like_regex goes by the default collation, and its other arguments have none.
+  if (e.function != nullptr && of_inputs == 0 && e.function->name.starts_with("jsonb_path"))
+    of_inputs = default_ != kDefaultCollation || collations_.ascii_letters() ? default_ : 0;
   if (e.function != nullptr && collations_.ascii_letters() && of_inputs == kDefaultCollation &&
       uses_letters(*e.function))
     return kCCollation;
@@ -489,10 +497,12 @@ std::optional<CollationMismatch> assign_collations(Expr& e, Query& q,
 void set_input_collation(Expr* call, Oid collation) {
   static const auto* const kOpaque = [] {
     auto* copies = new std::map<Oid, OperatorInfo>();
-    for (OperatorInfo op : all_operators()) {
-      op.comparison = ComparisonKind::kNone;
-      copies->emplace(op.oid, op);
-    }
+    const auto add = [copies](std::span<const OperatorInfo> operators) {
+      for (const OperatorInfo& op : operators)
+        copies->emplace(op.oid, op).first->second.comparison = ComparisonKind::kNone;
+    };
+    add(all_operators());
+    for (const ExtensionInfo& extension : available_extensions()) add(extension.operators);
     return copies;
   }();
   const bool was_opaque = equality_of_collation(call->input_collation) != nullptr;
@@ -503,6 +513,10 @@ void set_input_collation(Expr* call, Oid collation) {
   const bool orders = kind >= ComparisonKind::kLess && kind <= ComparisonKind::kGreaterEqual;
   if (kind != ComparisonKind::kNone && !orders && equality_of_collation(collation) != nullptr)
     call->op = &kOpaque->at(call->op->oid);
+}
+
+Oid compared_collation(const Expr& in, size_t column) {
+  return field_collation(in.input_collation, column);
 }
 
 bool is_collated_equality(const Expr& e) {

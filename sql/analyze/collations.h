@@ -26,6 +26,8 @@ std::optional<CollationMismatch> assign_collations(Expr& e, Query& q, const Coll
 // Makes a call go by the collation. If bytes do not decide equality there, its operator becomes a
 // copy without a ComparisonKind. So no rule of the planner takes it for the bytewise one.
 void set_input_collation(Expr* call, Oid collation);
+// The collation that decides whether this column of IN (SELECT ...) is equal. 0: its bytes do.
+Oid compared_collation(const Expr& in, size_t column);
 // Whether it is =, IN or = ANY with such an operator.
 bool is_collated_equality(const Expr& e);
 

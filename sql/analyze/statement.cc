@@ -608,6 +608,8 @@ Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& contex
   if (subscription) return StatementBody(std::move(*subscription));
   ASSIGN_OR_RETURN(auto of_large_object, analyze_large_object_statement(parsed, a));
   if (of_large_object) return StatementBody(std::move(*of_large_object));
+  ASSIGN_OR_RETURN(auto of_collation, analyze_collation_ddl(n, a));
+  if (of_collation) return StatementBody(std::move(*of_collation));
   ASSIGN_OR_RETURN(auto access, analyze_access(parsed, a));
   if (access) return StatementBody(std::move(*access));
   ASSIGN_OR_RETURN(auto of_search, analyze_search_ddl(n, context));

@@ -5,6 +5,7 @@
 #include "base/stack.h"
 #include "sql/analyze/function_body.h"
 #include "values/functions/quote.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {
@@ -35,6 +36,7 @@ std::pair<const Expr*, bool> truth_test(const Expr& e) {
 // The values that args[0] is compared with in `x = a`, `x IN (a, b)` and `x = ANY (ARRAY[a, b])`; with `negated`, in their opposites. Empty for other expressions.
 std::span<const ExprPtr> listed_values(const Expr& e, bool negated) {
   const std::span<const ExprPtr> args = e.args;
+  if (equality_of_collation(e.input_collation) != nullptr) return {};
   if (e.kind == ExprKind::kInList) return e.negated == negated ? args.subspan(1) : args.first(0);
   if (e.op == nullptr ||
       e.op->comparison != (negated ? ComparisonKind::kNotEqual : ComparisonKind::kEqual))

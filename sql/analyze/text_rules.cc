@@ -104,6 +104,7 @@ Status check_index_rules(const CatalogPtr& catalog, const TablePtr& table, size_
   for (const IndexColumn& key : index.columns) {
     if (key.column == kRowidColumn) continue;
     used.add_type(*catalog, indexed_type(*table, key));
+    used.icu_locales |= !key.order.icu_locale.empty();
     RETURN_IF_ERROR(used.add_expression(catalog, table, key.expression_sql));
     if (const IndexClass* c = class_of(*table, key)) used.letters |= c->name.ends_with("trgm_ops");
   }

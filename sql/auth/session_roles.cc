@@ -37,6 +37,7 @@ RoleMeaning role_in_setting(const Settings& settings, std::string_view name,
 void SessionRoles::log_in(const RoleDescriptor& role, const DatabaseDescriptor& database) {
   state_.login = role.oid;
   settings_.force("session_authorization", role_setting_value(role));
+  settings_.force("lc_collate", database.collate());
   settings_.force("lc_ctype", database.ctype());
   roles_changed();
 

@@ -3,6 +3,7 @@
 #include "base/mark.h"
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/language.h"
 #include "sql/catalog/missing_value.h"
@@ -266,6 +267,8 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
       return decode_into<TablespaceDescriptor>(value, into);
     case ObjectKind::kTextSearch:
       return decode_into<SearchDescriptor>(value, into);
+    case ObjectKind::kCollation:
+      return decode_into<CollationDescriptor>(value, into);
     case ObjectKind::kExtension:
       return decode_into<ExtensionDescriptor>(value, into);
     default:

@@ -25,7 +25,25 @@ Oid innermost_type(Oid type) {
   return element != 0 ? stored_as(element) : type;
 }
 
+Status mismatch_warning(std::string message, std::string_view noun, const std::string& recorded,
+                        const std::string& now, std::string_view remedy) {
+  return invalid_argument(std::move(message), sqlstate::kWarning)
+      .with_detail(fmt::format("The {} was created using collation version {}, but this node "
+                               "provides version {}.",
+                               noun, recorded, now))
+      .with_hint(fmt::format("Rebuild the tables that use it with REINDEX, then run {}.", remedy));
+}
+
 }  // namespace
+
+std::vector<CollationPtr> collations_in(const CatalogSnapshot& catalog, Oid database) {
+  std::vector<CollationPtr> out;
+  for (const auto& [oid, object] : catalog.objects())
+    if (CollationPtr d = object_as<CollationDescriptor>(object);
+        d != nullptr && catalog.schema(d->parent)->database == database)
+      out.push_back(std::move(d));
+  return out;
+}
 
 std::string stored_collation_name(Oid id) {
   const Collation* c = find_collation(id);
@@ -58,6 +76,11 @@ std::vector<std::string_view> stored_collation_names(std::string_view sql) {
   return out;
 }
 
+Oid collation_oid(std::string_view stored_name) {
+  const Collation* builtin = stored_name.empty() ? nullptr : find_collation(stored_name);
+  return builtin != nullptr ? builtin->oid() : stored_collation(stored_name);
+}
+
 CollationRules default_rules(const DatabaseDescriptor& database) {
   if (!database.locale.icu_locale.empty())
     return {CollationProvider::kIcu, database.locale.icu_locale, ""};
@@ -85,9 +108,7 @@ Oid Collations::of_oid(Oid oid) const {
 }
 
 Oid Collations::of_name(std::string_view stored_name) const {
-  if (stored_name.empty()) return 0;
-  const Collation* builtin = find_collation(stored_name);
-  return of_oid(builtin != nullptr ? builtin->oid() : stored_collation(stored_name));
+  return stored_name.empty() ? 0 : of_oid(collation_oid(stored_name));
 }
 
 Oid Collations::of_type(Oid type) const {
@@ -166,6 +187,32 @@ std::string CollationNames::shown(Oid oid) const {
   if (find("", name) == oid) return quoted_identifier(name);
   return (own ? quoted_identifier(catalog.schema(own->parent)->name) : "pg_catalog") + "." +
          quoted_identifier(name);
+}
+
+std::string CollationNames::shown_in(std::string_view stored_sql) const {
+  std::string out;
+  const char* rest = stored_sql.data();
+  for (const std::string_view name : stored_collation_names(stored_sql)) {
+    out.append(rest, name.data()).append(shown(stored_collation(name)));
+    rest = name.data() + name.size();
+  }
+  return out.append(rest, stored_sql.data() + stored_sql.size());
+}
+
+std::optional<Status> version_mismatch(const CollationDescriptor& d) {
+  if (d.version.empty() || d.version == d.rules.version()) return std::nullopt;
+  return mismatch_warning(fmt::format(R"(collation "{}" has version mismatch)", d.name),
+                          "collation", d.version, d.rules.version(),
+                          "ALTER COLLATION " + quoted_identifier(d.name) + " REFRESH VERSION");
+}
+
+std::optional<Status> version_mismatch(const DatabaseDescriptor& d) {
+  if (d.locale.version.empty() || d.locale.version == default_rules(d).version())
+    return std::nullopt;
+  return mismatch_warning(
+      fmt::format(R"(database "{}" has a collation version mismatch)", d.name), "database",
+      d.locale.version, default_rules(d).version(),
+      "ALTER DATABASE " + quoted_identifier(d.name) + " REFRESH COLLATION VERSION");
 }
 
 Status no_such_collation(std::string_view written_name) {

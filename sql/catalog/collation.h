@@ -26,6 +26,8 @@ struct CollationDescriptor : ObjectOf<CollationDescriptor, ObjectKind::kCollatio
 };
 using CollationPtr = std::shared_ptr<const CollationDescriptor>;
 
+std::vector<CollationPtr> collations_in(const CatalogSnapshot& catalog, Oid database);
+
 inline constexpr std::string_view kStoredCollationPrefix = "pg_collation_";
 
 std::string stored_collation_name(Oid id);
@@ -33,6 +35,9 @@ std::string stored_collation_name(Oid id);
 Oid stored_collation(std::string_view name);
 // The stored names of collations that are not built in, as views into a stored expression.
 std::vector<std::string_view> stored_collation_names(std::string_view stored_sql);
+
+// The OID for a stored name, also of a built-in collation. 0 if the name is empty.
+Oid collation_oid(std::string_view stored_name);
 
 // What the default collation of a database goes by.
 CollationRules default_rules(const DatabaseDescriptor& database);
@@ -85,7 +90,13 @@ struct CollationNames {
   Oid find(std::string_view schema, std::string_view name) const;
   // Quoted, and qualified where the search path does not find it. Empty if there is none.
   std::string shown(Oid oid) const;
+  // Replaces the stored names in a stored expression.
+  std::string shown_in(std::string_view stored_sql) const;
 };
+
+// The warning if ICU is no longer what a collation, or a database's default, was created with.
+std::optional<Status> version_mismatch(const CollationDescriptor& collation);
+std::optional<Status> version_mismatch(const DatabaseDescriptor& database);
 
 // 42704.
 Status no_such_collation(std::string_view written_name);

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/publication.h"
@@ -36,6 +37,10 @@ struct DependencyList {
   void add_type(ObjectPart part, Oid type) {
     if (is_user_type(type)) list.push_back({part, type});
     add_member(part, type);
+  }
+
+  void add_collation(ObjectPart part, std::string_view stored_name) {
+    if (const Oid own = stored_collation(stored_name); own != 0) list.push_back({part, own});
   }
 
   void add_text(ObjectPart part, std::string_view sql) {
@@ -78,6 +83,7 @@ struct DependencyList {
       const ObjectPart column =
           t.query() ? ObjectPart{t.oid} : ObjectPart{t.oid, Kind::kColumn, c->id};
       add_type(column, c->type.oid);
+      add_collation(column, c->collation);
       add_text(column, c->generated_sql);
     }
     for (const ColumnDescriptor& c : t.columns)
@@ -102,6 +108,7 @@ struct DependencyList {
       for (const IndexColumn& c : i.columns) {
         add_text({t.oid, Kind::kIndex, i.oid}, c.expression_sql);
         add_member({t.oid, Kind::kIndex, i.oid}, c.operator_class);
+        add_collation({t.oid, Kind::kIndex, i.oid}, c.collation);
       }
     }
   }
@@ -112,7 +119,11 @@ struct DependencyList {
       const PartitionColumn& key = t.partition_key->columns[i];
       add_text({t.oid}, key.expression_sql);
       if (key.operator_class >= kFirstUserOid) list.push_back({{t.oid}, key.operator_class});
-      for (ColumnId id : key.columns_read) add_type({t.oid}, t.column(id)->type.oid);
+      if (key.collation >= kFirstUserOid) list.push_back({{t.oid}, key.collation});
+      for (ColumnId id : key.columns_read) {
+        add_type({t.oid}, t.column(id)->type.oid);
+        add_collation({t.oid}, t.column(id)->collation);
+      }
     }
   }
 
@@ -162,6 +173,8 @@ struct DependencyList {
     }
     if (const TypePtr t = object_as<TypeDescriptor>(o)) {
       add_member({t->oid}, t->base.oid);
+      add_collation({t->oid}, t->domain_collation);
+      if (t->collation >= kFirstUserOid) list.push_back({{t->oid}, t->collation});
       add_text({t->oid}, t->default_sql);
       for (const CheckDescriptor& c : t->checks)
         add_text({t->oid, Kind::kCheck, c.oid}, c.expression_sql);

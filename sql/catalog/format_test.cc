@@ -4,6 +4,7 @@
 
 #include "base/testing/golden.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/extent_index.h"
 #include "sql/catalog/gin.h"
@@ -327,6 +328,13 @@ TEST(CatalogFormats, text_search) {
   auto d = object<SearchDescriptor>();
   d.definition = {5, {{"a", "b"}}, {{search::TokenType::kEmail, {7, 8}}}};
   expect_descriptor(d, 'F', "018680019811016f14010115160301026f6301170501016101620104020708");
+}
+
+TEST(CatalogFormats, collation) {
+  auto d = object<CollationDescriptor>();
+  d.rules = {CollationProvider::kIcu, "a", "b", false};
+  d.version = "c";
+  expect_descriptor(d, 'c', "018680019811016f14010115160301026f630117d20101610162000163");
 }
 
 TEST(CatalogFormats, tablespaces) {

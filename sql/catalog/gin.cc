@@ -7,6 +7,7 @@
 #include "range/keys.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/key_limit.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {
@@ -52,7 +53,8 @@ Result<GinTerms> gin_terms(const TableDescriptor& table, size_t index,
     const IndexClass& of_column = *class_of(table, c);
     const size_t before = out.size();
     if (of_column.terms != nullptr)
-      of_column.terms->add({i, indexed_type(table, c)}, values[i], &out);
+      of_column.terms->add({i, indexed_type(table, c), collation_of_order(c.order)}, values[i],
+                           &out);
     if (of_column.options == ClassOptions::kRangeCount)
       RETURN_IF_ERROR(check_range_count(c, std::span(out).subspan(before)));
   }

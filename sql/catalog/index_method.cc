@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "sql/catalog/extension.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {
@@ -22,6 +23,17 @@ IndexMethod index_method(const IndexDescriptor& index) {
 Oid indexed_type(const TableDescriptor& table, const IndexColumn& key) {
   if (key.column == kRowidColumn) return oid::kInt8;
   return key.column == 0 ? key.type.oid : table.column(key.column)->type.oid;
+}
+
+Type key_type(const TableDescriptor& table, const IndexColumn& key) {
+  if (key.column == kRowidColumn) return {oid::kInt8, -1};
+  Type type = key.column == 0 ? key.type : table.column(key.column)->type;
+  type.order = collation_of_order(key.order);
+  return type;
+}
+
+const Collation* key_equality(const IndexColumn& key) {
+  return key.order.is_bytewise() ? nullptr : collation_of_order(key.order)->equality();
 }
 
 const IndexClass* class_of(const TableDescriptor& table, const IndexColumn& key) {

@@ -16,6 +16,10 @@ inline constexpr Oid kDefaultGinClass = method_oid(IndexMethod::kGin);
 
 IndexMethod index_method(const IndexDescriptor& index);
 Oid indexed_type(const TableDescriptor& table, const IndexColumn& key);
+// The same with the key's order, as encode_key() takes it.
+Type key_type(const TableDescriptor& table, const IndexColumn& key);
+// Null if two texts are the same key only where their bytes are equal.
+const Collation* key_equality(const IndexColumn& key);
 // Of a bound index. Null with btree.
 const IndexClass* class_of(const TableDescriptor& table, const IndexColumn& key);
 

@@ -73,7 +73,9 @@ std::vector<Datum> local_times_near(const Datum& instant, const IoContext& io) {
 KeyConversion::KeyConversion(Type child, Type parent)
     : child_(base_type(child)),
       parent_(base_type(parent)),
-      needed_(!same_key_form(child_.oid, parent_.oid)) {}
+      needed_(!same_key_form(child_.oid, parent_.oid) || parent.order != nullptr) {
+  parent_.order = parent.order;
+}
 
 bool KeyConversion::possible() const {
   if (is_user_key(child_.oid) || is_user_key(parent_.oid)) return child_.oid == parent_.oid;
@@ -82,7 +84,7 @@ bool KeyConversion::possible() const {
 }
 
 bool KeyConversion::reversible() const {
-  if (!needed_) return true;
+  if (same_key_form(child_.oid, parent_.oid)) return true;
   if (parent_.oid == oid::kTimestamptz || child_.oid == oid::kTimestamptz) return false;
   return same_family(child_.oid, parent_.oid) ||
          (key_family(child_.oid) == KeyFamily::kInteger && parent_.oid == oid::kNumeric) ||
@@ -110,7 +112,7 @@ std::vector<Datum> KeyConversion::to_parent(const Datum& v, const IoContext& io)
 }
 
 std::optional<Datum> KeyConversion::only_parent(const Datum& v, const IoContext& io) const {
-  if (!needed_) return v;
+  if (!needed_ || same_key_form(child_.oid, parent_.oid)) return v;
   std::optional<Datum> out = cast_key(child_.oid, parent_.oid, v, io);
   // A local time is compared as the instant that it names, even if the clocks skip it.
   if (!out || !same_family(child_.oid, parent_.oid) || parent_.oid == oid::kTimestamptz) return out;
@@ -119,7 +121,7 @@ std::optional<Datum> KeyConversion::only_parent(const Datum& v, const IoContext&
 }
 
 std::optional<Datum> KeyConversion::to_child(const Datum& v, const IoContext& io) const {
-  if (!needed_) return v;
+  if (!needed_ || same_key_form(child_.oid, parent_.oid)) return v;
   const std::optional<Datum> out = cast_key(parent_.oid, child_.oid, v, io);
   return out && matches(*out, v, io) ? out : std::nullopt;
 }
@@ -130,7 +132,7 @@ bool KeyConversion::matches(const Datum& child, const Datum& parent, const IoCon
     return instant && equal(child_.oid, *instant, child);
   }
   const std::optional<Datum> converted = only_parent(child, io);
-  return converted && equal(parent_.oid, *converted, parent);
+  return converted && compare(parent_.oid, parent_.order, *converted, parent) == 0;
 }
 
 Result<Datum> KeyConversion::assign(const Datum& parent, const IoContext& io) const {

@@ -11,11 +11,12 @@ namespace quorate::sql {
 
 class KeyConversion {
  public:
+  // The parent's `order` is the collation that decides what is equal, if there is one.
   KeyConversion(Type child, Type parent);
 
   // Whether a foreign key between the types is allowed.
   bool possible() const;
-  // Whether equal values have different bytes in a key.
+  // Whether equal values have different bytes.
   bool needed() const { return needed_; }
   // Whether at most one value of the child equals a value of the parent.
   bool reversible() const;

@@ -4,6 +4,8 @@
 
 #include "sql/catalog/expression_text.h"
 #include "sql/catalog/stored_names.h"
+#include "values/types/collation.h"
+#include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 #include "values/types/value_encoding.h"
 
@@ -85,6 +87,28 @@ Bytes range_bound_key(const std::vector<BoundValue>& values) {
     if (v.kind == BoundValue::Kind::kMin) return out + '\0';
     if (v.kind == BoundValue::Kind::kMax) return out + '\2';
     out += v.key;
+  }
+  return out;
+}
+
+Type partition_key_type(const PartitionColumn& column) {
+  return {column.type.oid, column.type.typmod, collation_of_order(column.order)};
+}
+
+TablePtr with_current_bound(const PartitionKey& key, TablePtr partition) {
+  if (std::ranges::all_of(key.columns, &TextOrder::is_bytewise, &PartitionColumn::order))
+    return partition;
+  auto out = std::make_shared<TableDescriptor>(*partition);
+  for (auto* values : {&out->bound.lower, &out->bound.upper, &out->bound.values}) {
+    for (size_t i = 0; i < values->size(); ++i) {
+      BoundValue& v = (*values)[i];
+      const Type type = partition_key_type(key.columns[i % key.columns.size()]);
+      if (v.kind != BoundValue::Kind::kValue || type.order == nullptr) continue;
+      const Result<Datum> value = decode_value(type.oid, v.value);
+      CHECK(value.ok());
+      v.key.clear();
+      encode_key(type, *value, false, false, v.key);
+    }
   }
   return out;
 }

@@ -25,6 +25,10 @@ bool is_inherited_check(const CatalogSnapshot& catalog, const TableDescriptor& t
 
 // One end of a range, as bytes that compare with encoded keys.
 Bytes range_bound_key(const std::vector<BoundValue>& values);
+// With its order, as encode_key() takes it.
+Type partition_key_type(const PartitionColumn& column);
+// The partition with the keys of its bound as this node computes them, since ICU may have changed.
+TablePtr with_current_bound(const PartitionKey& key, TablePtr partition);
 // "(1, 'a', MAXVALUE)". Needs a TypeScope.
 std::string bound_values_text(const PartitionKey& key, const std::vector<BoundValue>& values,
                               const IoContext& io);

@@ -44,6 +44,8 @@ std::optional<Securable> find_securable(const CatalogSnapshot& catalog, Oid oid)
       return Securable{oid, AclKind::kType, "type", o->name, o->parent, o->ownership};
     if (const SearchPtr d = object_as<SearchDescriptor>(o))
       return Securable{oid, AclKind::kOther, d->noun(), o->name, o->parent, o->ownership};
+    if (o->kind() == ObjectKind::kCollation)
+      return Securable{oid, AclKind::kOther, "collation", o->name, o->parent, o->ownership};
     if (o->kind() == ObjectKind::kLanguage)
       return Securable{oid, AclKind::kLanguage, "language", o->name, 0, o->ownership};
     return Securable{oid, AclKind::kOther, "object", o->name, 0, o->ownership};

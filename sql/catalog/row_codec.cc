@@ -36,6 +36,7 @@
 #include "sql/catalog/expression_text.h"
 #include "sql/catalog/extent_index.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/key_limit.h"
 #include "sql/catalog/missing_value.h"
 #include "sql/catalog/stored_names.h"
@@ -346,6 +347,7 @@ class RowCodecImpl final : public RowCodec {
     const IndexLayout& holder = is_own ? layout : primary;
     const uint32_t ordinal = holder.ordinal[position];
     if (ordinal == kNowhere || !holder.columns[ordinal].exact) return std::nullopt;
+    if (holder.columns[ordinal].type.order != nullptr) return std::nullopt;  // it is a sort key
     range::ScanStep step{.kind = kRowKeyField};
     if (is_own || !layout.unique) {
       // An interleaved table's keys are stored in another order.
@@ -408,16 +410,14 @@ class RowCodecImpl final : public RowCodec {
     out.ordinal.assign(row_width(), kNowhere);
     CHECK_MSG(index.columns.size() <= 32, "index " + index.name);
     for (const auto& c : index.columns) {
-      KeyColumn k{0, c.type, c.descending, c.nulls_first, true};
+      KeyColumn k{0, key_type(*table_, c), c.descending, c.nulls_first, true};
       if (c.column == 0) {
         k.position = static_cast<uint32_t>(out.ordinal.size());
         out.ordinal.push_back(kNowhere);
       } else {
         k.position = position_of(c.column);
-        k.type = k.position == table_->columns.size() ? Type{oid::kInt8, -1}
-                                                      : table_->columns[k.position].type;
       }
-      k.exact = key_is_exact(k.type.oid);
+      k.exact = key_is_exact(k.type);
       // A column may stand twice in an index: the first one gives it.
       if (out.ordinal[k.position] == kNowhere) {
         out.ordinal[k.position] = static_cast<uint32_t>(out.columns.size());

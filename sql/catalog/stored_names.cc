@@ -5,6 +5,7 @@
 
 #include "fmt/format.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/types.h"
 #include "values/functions/quote.h"
@@ -110,6 +111,8 @@ bool has_object(const CatalogSnapshot& catalog, Oid object) {
 
 std::vector<Oid> stored_references(std::string_view sql) {
   std::vector<Oid> out = routines_called(sql);
+  for (const std::string_view name : stored_collation_names(sql))
+    out.push_back(stored_collation(name));
   for (const StoredName& name : scan_stored_names(sql)) {
     if (is_extension_type(name.type)) continue;
     if (is_user_type(name.type)) {

@@ -2,6 +2,7 @@
 //
 //   '16385'::regclass          a relation; likewise the other reg* types and their arrays
 //   pg_routine_16390(x)        a call of a routine
+//   COLLATE pg_collation_16391 a collation
 //   (x)::pg_type.t1073807366   a user type
 //   '01'::pg_type.t1073807366  a constant of one, as its stored bytes in hex
 #pragma once

@@ -6,6 +6,7 @@
 #include "sql/catalog/expression_text.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/stored_values.h"
 #include "values/functions/quote.h"
@@ -93,9 +94,7 @@ std::string StoredTable::key_text(size_t index, BytesView key) const {
   std::string names, values;
   for (const IndexColumn& c : d.columns) {
     const bool rowid = c.column == kRowidColumn;
-    const Type type = rowid           ? Type{oid::kInt8, -1}
-                      : c.column == 0 ? c.type
-                                      : table->column(c.column)->type;
+    const Type type = key_type(*table, c);
     Datum v;
     if (!decode_key(type, rest, c.descending, c.nulls_first, &v).ok() ||
         !is_value_of(type.oid, v) || (rowid && v.is_null()))

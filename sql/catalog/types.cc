@@ -1,5 +1,6 @@
 #include "sql/catalog/types.h"
 
+#include "sql/catalog/collation.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
@@ -169,11 +170,14 @@ std::optional<Type> CatalogTypes::base(Oid domain) const {
   return base_type(*catalog(), Type{domain});
 }
 
-std::string CatalogTypes::collation_name(Oid) const { return {}; }
+std::string CatalogTypes::collation_name(Oid collation) const {
+  return CollationNames{*catalog(), database(), path()}.shown(collation);
+}
 
 std::string CatalogTypes::with_routine_names(std::string_view stored_sql) const {
   const std::string sql = ExtensionPath{*catalog(), database(), path()}.shown(stored_sql);
-  return RoutinePath{*catalog(), database(), path()}.shown(sql);
+  return RoutinePath{*catalog(), database(), path()}.shown(
+      CollationNames{*catalog(), database(), path()}.shown_in(sql));
 }
 
 std::optional<CastInfo> CatalogTypes::cast(Oid source, Oid target) const {

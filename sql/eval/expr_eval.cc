@@ -849,7 +849,8 @@ bool Compiler::choose(const Expr& e, Node& n) {
       n.function = e.function;
       n.run = eval_in_list;
       n.set_compare = compare_fn(e.args[0]->type.oid);
-      bool constants = n.set_compare != nullptr && e.args.size() > 4;
+      bool constants = n.set_compare != nullptr && e.args.size() > 4 &&
+                       equality_of_collation(e.input_collation) == nullptr;
       for (size_t i = 1; i < e.args.size(); ++i) {
         constants =
             constants && n.args[i]->run == eval_const && e.args[i]->type.oid == e.args[0]->type.oid;

@@ -74,8 +74,9 @@ Result<bool> Exclusion::in_conflict(const Row& a, const Row& b) const {
     const IndexColumn& key = descriptor().columns[i];
     const Datum both[] = {a.values[i], b.values[i]};
     if (layout_.kind(i) == ExtentKind::kNone) {
-      if (equal(indexed_type(table(), key), both[0], both[1]) != (key.excluded_by == "="))
-        return false;
+      const bool same =
+          compare(indexed_type(table(), key), key_equality(key), both[0], both[1]) == 0;
+      if (same != (key.excluded_by == "=")) return false;
       continue;
     }
     const FunctionInfo* function = find_function(exclusion_operator(table(), key)->function);

@@ -7,6 +7,7 @@
 #include "sql/exec/look_ahead.h"
 #include "sql/exec/operator.h"
 #include "values/types/array.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {
@@ -22,7 +23,7 @@ constexpr size_t kListReadSteps = 1024, kSearchStepsPerRest = 16 * kListReadStep
 Result<TermQuery> GinSearch::query_of(const IndexRange::Search& search, const Frame& frame) const {
   const TableDescriptor& table = *node_.table;
   const IndexColumn& key = table.indexes[node_.range.index].columns[search.column];
-  const TermColumn column{search.column, indexed_type(table, key)};
+  const TermColumn column{search.column, indexed_type(table, key), collation_of_order(key.order)};
   const TermOps& ops = *class_of(table, key)->terms;
   std::vector<TermQuery> alternatives;
   size_t leaves = 0;

@@ -2,6 +2,7 @@
 
 #include "base/work_meter.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/index_method.h"
 #include "sql/plan/access_path.h"
 #include "values/types/array.h"
 #include "values/types/key_encoding.h"
@@ -48,8 +49,7 @@ class SpanMaker {
     RETURN_IF_ERROR(codec_.encode_search(range_.index, values.first(own), &key));
     for (size_t i = own; i < values.size(); ++i) {
       const IndexColumn& c = column(i);
-      encode_key(codec_.table().column(c.column)->type, values[i], c.descending, c.nulls_first,
-                 key);
+      encode_key(key_type(codec_.table(), c), values[i], c.descending, c.nulls_first, key);
     }
     return key;
   }

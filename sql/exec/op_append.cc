@@ -8,6 +8,7 @@
 #include "sql/plan/nodes/compute.h"
 #include "sql/plan/nodes/scan.h"
 #include "sql/plan/partition_tree.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {
@@ -72,7 +73,8 @@ class Append : public OperatorOf<AppendNode> {
     const uint32_t sorted = node_.columns[node_.sort[0].slot];
     const PartitionLeaf& last = step_.tree->leaves()[step_.children[inputs_.back().child].leaf];
     return key.strategy == PartitionStrategy::kRange && key.columns.size() == 1 &&
-           step_.tree->levels().size() == 1 && by.collation == 0 && by.operator_class == 0 &&
+           step_.tree->levels().size() == 1 && by.operator_class == 0 &&
+           collation_of_order(by.order) == node_.sort[0].order &&
            by.column == node_.table->columns[sorted].id && !last.table->bound.is_default;
   }
 

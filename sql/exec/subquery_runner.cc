@@ -69,9 +69,11 @@ std::optional<bool> equals_left_side(const SubPlan& sub, std::span<const Datum> 
   std::optional<bool> equal = true;
   for (size_t i = 0; i < left.size(); ++i) {
     count_work(kItemWork);
+    const Type type = sub.key_types[i];
     if (row[i].is_null() || left[i].is_null())
       equal.reset();
-    else if (sub.compare[i](row[i], left[i]) != 0)
+    else if ((type.order != nullptr ? compare(type.oid, type.order, row[i], left[i])
+                                    : sub.compare[i](row[i], left[i])) != 0)
       return false;
   }
   return equal;
@@ -222,7 +224,7 @@ runtime::Task<Status> SubqueryRunner::keep_set(const SubPlan* sub, State* state)
     for (size_t r = 0; r < batch.rows(); ++r) {
       bool null = false;
       size_t bytes = 0;
-      hash_key(sub->plan->types, batch.row(r), &key_, &null);
+      hash_key(sub->key_types, batch.row(r).first(sub->key_types.size()), &key_, &null);
       set.has_null |= null;
       if (!null && set.keys.insert(key_).second) bytes += key_.size() + 40;
       if (set.rows) {
@@ -240,7 +242,7 @@ runtime::Task<Status> SubqueryRunner::keep_set(const SubPlan* sub, State* state)
 Datum SubqueryRunner::look_up(const SubPlan& sub, const KeptSet& set, std::span<const Datum> left) {
   if (set.empty) return Datum::of_bool(sub.negated);
   bool null = false;
-  hash_key(sub.plan->types, left, &key_, &null);
+  hash_key(sub.key_types, left, &key_, &null);
   if (!null && set.keys.contains(key_)) return Datum::of_bool(!sub.negated);
   if (!null && !set.has_null) return Datum::of_bool(sub.negated);
   bool unknown = !set.rows;

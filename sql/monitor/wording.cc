@@ -5,6 +5,7 @@
 #include "range/interleaving.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/row_codec.h"
 #include "values/functions/quote.h"
 #include "values/types/key_encoding.h"
@@ -90,7 +91,7 @@ std::string RowNames::row(BytesView key) const {
     if (rest.empty()) break;
     const ColumnDescriptor* column = p.table->column(c.column);
     const bool rowid = c.column == kRowidColumn;
-    const Type type = column != nullptr ? column->type : rowid ? Type{oid::kInt8, -1} : c.type;
+    const Type type = key_type(*p.table, c);
     values += values.empty() ? " " : ", ";
     values += quoted_identifier(column != nullptr ? column->name : rowid ? "rowid" : c.name) + "=";
     Datum value;

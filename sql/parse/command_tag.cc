@@ -55,6 +55,8 @@ std::string_view drop_tag(PgQuery__ObjectType type) {
       return "DROP TEXT SEARCH CONFIGURATION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY:
       return "DROP TEXT SEARCH DICTIONARY";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION:
+      return "DROP COLLATION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
       return "DROP TYPE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN:
@@ -124,6 +126,8 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
       return "ALTER TEXT SEARCH CONFIGURATION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY:
       return "ALTER TEXT SEARCH DICTIONARY";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION:
+      return "ALTER COLLATION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION:
       return "ALTER EXTENSION";
     case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
@@ -349,6 +353,9 @@ std::string_view command_tag(const PgQuery__Node& n) {
       return "ALTER TABLESPACE";
     case PG_QUERY__NODE__NODE_REFRESH_MAT_VIEW_STMT:
       return "REFRESH MATERIALIZED VIEW";
+    case PG_QUERY__NODE__NODE_ALTER_COLLATION_STMT:
+      return "ALTER COLLATION";
+    case PG_QUERY__NODE__NODE_ALTER_DATABASE_REFRESH_COLL_STMT:
     case PG_QUERY__NODE__NODE_ALTER_DATABASE_STMT:
     case PG_QUERY__NODE__NODE_ALTER_DATABASE_SET_STMT:
       return "ALTER DATABASE";

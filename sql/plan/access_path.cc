@@ -4,6 +4,7 @@
 #include <cmath>
 #include <tuple>
 
+#include "sql/analyze/collations.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/extent_index.h"
 #include "sql/plan/conditions.h"
@@ -66,10 +67,14 @@ bool indexable(ComparisonKind k) {
          (k >= ComparisonKind::kLess && k <= ComparisonKind::kGreaterEqual);
 }
 
-const ColumnCondition* find(const std::vector<ColumnCondition>& conditions, uint32_t column,
+bool is_on_key(const ColumnCondition& c, const IndexKey& key) {
+  return c.column == key.column && fits_order(c, key.order);
+}
+
+const ColumnCondition* find(const std::vector<ColumnCondition>& conditions, const IndexKey& key,
                             bool equal, bool list) {
   for (const auto& c : conditions) {
-    if (c.column != column) continue;
+    if (!is_on_key(c, key)) continue;
     if (list ? c.is_list() : (!c.is_list() && (c.kind == ComparisonKind::kEqual) == equal))
       return &c;
   }
@@ -91,9 +96,15 @@ std::optional<size_t> keys_for_order(const TableDescriptor& table, std::span<con
                                      bool* reverse) {
   if (wish.order.empty()) return std::nullopt;
   // A column with one value orders nothing, and neither does one that has come before.
-  std::set<uint32_t> settled, not_null;
+  // Values that are only equal by a collation still differ in every other order.
+  std::set<std::pair<uint32_t, const Collation*>> settled;
+  const auto is_settled = [&settled](const auto& key) {
+    return settled.contains({key.column, nullptr}) || settled.contains({key.column, key.order});
+  };
+  std::set<uint32_t> not_null;
   for (const ColumnCondition& c : conditions) {
-    if (c.is_null || (c.kind == ComparisonKind::kEqual && !c.is_list())) settled.insert(c.column);
+    if (c.is_null || (c.kind == ComparisonKind::kEqual && !c.is_list()))
+      settled.emplace(c.column, c.order);
     if (!c.is_null) not_null.insert(c.column);
   }
   const auto has_no_nulls = [&](const IndexKey& key) {
@@ -106,17 +117,18 @@ std::optional<size_t> keys_for_order(const TableDescriptor& table, std::span<con
   size_t at = 0, needed = 0;
   std::optional<bool> backwards;
   for (const PathWish::Order& o : wish.order) {
-    if (settled.contains(o.column)) continue;
-    while (at < keys.size() && settled.contains(keys[at].column)) ++at;
+    if (is_settled(o)) continue;
+    while (at < keys.size() && is_settled(keys[at])) ++at;
     // A whole unique key orders rows entirely: what follows it in the wish changes nothing.
     if (unique_keys > 0 && at >= unique_keys) break;
-    if (at == keys.size() || keys[at].column != o.column) return std::nullopt;
+    if (at == keys.size() || keys[at].column != o.column || keys[at].order != o.order)
+      return std::nullopt;
     const IndexKey& key = keys[at];
     const bool flip = key.descending != o.descending;
     if (!has_no_nulls(key) && (key.nulls_first != o.nulls_first) != flip) return std::nullopt;
     if (backwards && *backwards != flip) return std::nullopt;
     backwards = flip;
-    settled.insert(o.column);
+    settled.emplace(o.column, o.order != nullptr ? o.order->equality() : nullptr);
     needed = ++at;
   }
   *reverse = backwards.value_or(false);
@@ -133,10 +145,10 @@ double passing(const AccessPath& path, const std::vector<ColumnCondition>& condi
 }
 
 // Chooses among the conditions on the index column after the equal ones; gives their share.
-double narrow_next(const std::vector<ColumnCondition>& conditions, uint32_t column, bool spans,
+double narrow_next(const std::vector<ColumnCondition>& conditions, const IndexKey& key, bool spans,
                    AccessPath* path) {
   for (const ColumnCondition& c : conditions) {
-    if (c.column != column) continue;
+    if (!is_on_key(c, key)) continue;
     const ColumnCondition*& best = c.is_lower()    ? path->lower
                                    : c.is_upper()  ? path->upper
                                    : c.is_not_null ? path->not_null
@@ -179,13 +191,13 @@ double path_cost(const AccessPath& path, double table_rows,
 bool take_listed_keys(const std::vector<ColumnCondition>& conditions,
                       std::span<const IndexKey> keys, AccessPath* path) {
   for (const ColumnCondition& list : conditions) {
-    if (list.column != keys[0].column || !list.is_list() || !list.branches) continue;
+    if (!is_on_key(list, keys[0]) || !list.is_list() || !list.branches) continue;
     std::vector<std::vector<const Expr*>> listed;
     bool exact = true;
     for (const KeyBranch& branch : *list.branches) {
       std::vector<const Expr*> values;
       for (const IndexKey& key : keys)
-        if (const ColumnCondition* c = equality_in(branch, key.column)) values.push_back(c->value);
+        if (const ColumnCondition* c = equality_in(branch, key)) values.push_back(c->value);
       if (values.size() < keys.size()) break;
       exact = exact && branch.complete && branch.conditions.size() == keys.size();
       listed.push_back(std::move(values));
@@ -213,7 +225,7 @@ double narrow_keys(const std::vector<ColumnCondition>& conditions, std::span<con
   size_t at = 0;
   const auto take_equalities = [&](std::vector<const ColumnCondition*>* out) {
     for (; at < keys.size(); ++at) {
-      const ColumnCondition* c = find(conditions, keys[at].column, true, false);
+      const ColumnCondition* c = find(conditions, keys[at], true, false);
       if (c == nullptr) break;
       // A column of the primary key may be in the index twice.
       if (std::ranges::count(keys.first(at), c->column, &IndexKey::column) == 0) share *= c->share;
@@ -222,16 +234,16 @@ double narrow_keys(const std::vector<ColumnCondition>& conditions, std::span<con
   };
   take_equalities(&path->equal);
   if (at == keys.size()) return share;
-  if (unique && at + 1 == own) path->in_list = find(conditions, keys[at].column, false, true);
+  if (unique && at + 1 == own) path->in_list = find(conditions, keys[at], false, true);
   if (path->in_list != nullptr || (unique && take_listed_keys(conditions, keys.subspan(at), path)))
     return share;
-  share *= narrow_next(conditions, keys[at].column, wish.spans && at < own, path);
+  share *= narrow_next(conditions, keys[at], wish.spans && at < own, path);
   const ColumnCondition* const list = path->spans;
   if (list != nullptr && list->kind != ComparisonKind::kLike && wish.keys_after_list) {
     const auto before = std::tuple(*path, at, share);
     ++at;
     take_equalities(&path->equal_after);
-    if (at < keys.size()) share *= narrow_next(conditions, keys[at].column, false, path);
+    if (at < keys.size()) share *= narrow_next(conditions, keys[at], false, path);
     path->spans = list;
     const std::vector<const ColumnCondition*> taken = path->conditions();
     if (std::any_of(std::ranges::find(taken, list) + 1, taken.end(), value_may_fail))
@@ -286,7 +298,7 @@ AccessPath search_over(const TableDescriptor& table, size_t number, double table
   double sorted = 0;
   for (size_t k = 0; k < table.indexes[number].columns.size(); ++k) {
     AccessPath bounds;
-    const double between = narrow_next(conditions, expression_column(number, k), false, &bounds);
+    const double between = narrow_next(conditions, {expression_column(number, k)}, false, &bounds);
     const std::vector<const ColumnCondition*> found = bounds.conditions();
     if (found.empty() || (!path.searches.empty() && between > share * cost::kFetch)) continue;
     path.searches.insert(path.searches.end(), found.begin(), found.end());
@@ -359,6 +371,10 @@ std::optional<ColumnCondition> search_condition(
     const std::function<std::optional<uint32_t>(const Expr&)>& key_of,
     const std::function<bool(const Expr&)>& usable) {
   if (index_class.terms == nullptr) return std::nullopt;
+  // The terms of texts that such a collation finds equal differ.
+  if (const Collation* own = equality_of_collation(conjunct.input_collation);
+      own != nullptr && !own->text_order().deterministic)
+    return std::nullopt;
   if (std::optional<ColumnCondition> c = key_condition(conjunct, key_of, usable)) {
     c->search = SearchOperator{"", c->kind};
     return index_class.terms->answers(*c->search) ? c : std::nullopt;
@@ -407,12 +423,18 @@ std::vector<const ColumnCondition*> AccessPath::conditions() const {
   return out;
 }
 
+bool fits_order(const ColumnCondition& c, const Collation* order) {
+  if (c.is_null || c.is_not_null) return true;
+  if (c.kind == ComparisonKind::kEqual && order != nullptr) return c.order == order->equality();
+  return c.order == order;
+}
+
 std::vector<IndexKey> index_keys(const TableDescriptor& table, size_t index, bool suffix) {
   std::vector<IndexKey> out;
   for (const IndexColumn& c : table.indexes[index].columns) {
     const uint32_t column =
         c.column == 0 ? expression_column(index, out.size()) : position(table, c.column);
-    out.push_back({column, c.descending, c.nulls_first});
+    out.push_back({column, c.descending, c.nulls_first, collation_of_order(c.order)});
   }
   if (suffix && index != 0 && !table.hidden_rowid && table.indexes[0].primary)
     std::ranges::copy(index_keys(table, 0, false), std::back_inserter(out));
@@ -437,7 +459,7 @@ const Expr* extreme_column(const Expr& aggregate, const TableDescriptor& table) 
   const Expr* column = plain_column(argument);
   // Of the casts that keep a value, only that of varchar to text surely keeps its order.
   if (column == nullptr || (column != &argument && argument.type.oid != oid::kText) ||
-      column->index >= table.columns.size() || order_of_collation(argument.collation) != nullptr)
+      column->index >= table.columns.size())
     return nullptr;
   return column;
 }
@@ -495,11 +517,19 @@ std::optional<ColumnCondition> key_condition(
     c.column = key.value_or(0);
     return key ? &e : nullptr;
   };
+  const ComparisonKind kind = is_collated_equality(conjunct) ? ComparisonKind::kEqual
+                              : conjunct.op != nullptr       ? conjunct.op->comparison
+                                                             : ComparisonKind::kNone;
+  if (kind == ComparisonKind::kEqual || kind == ComparisonKind::kLike ||
+      conjunct.kind == ExprKind::kInList)
+    c.order = equality_of_collation(conjunct.input_collation);
+  else if (indexable(kind))
+    c.order = order_of_collation(conjunct.input_collation);
+  if (c.order != nullptr && (!spans || kind == ComparisonKind::kLike)) return std::nullopt;
+  if (conjunct.input_collation == kConflictingCollation && kind != ComparisonKind::kNone)
+    return std::nullopt;  // the comparison fails
   const Expr* column = nullptr;
-  if (conjunct.kind == ExprKind::kCall && conjunct.op != nullptr && conjunct.args.size() == 2 &&
-      indexable(conjunct.op->comparison) &&
-      (conjunct.op->comparison == ComparisonKind::kEqual ||
-       order_of_collation(conjunct.input_collation) == nullptr)) {
+  if (conjunct.kind == ExprKind::kCall && conjunct.args.size() == 2 && indexable(kind)) {
     for (int side = 0; side < 2; ++side) {
       const Expr& other = *conjunct.args[1 - side];
       column = column_of(*conjunct.args[side]);
@@ -508,7 +538,7 @@ std::optional<ColumnCondition> key_condition(
         column = nullptr;
         continue;
       }
-      c.kind = side == 0 ? conjunct.op->comparison : commuted(conjunct.op->comparison);
+      c.kind = side == 0 ? kind : commuted(kind);
       c.value = &other;
       break;
     }
@@ -521,8 +551,7 @@ std::optional<ColumnCondition> key_condition(
     }
     c.kind = ComparisonKind::kEqual;
   }
-  if (conjunct.kind == ExprKind::kAnyOf && conjunct.op != nullptr &&
-      conjunct.op->comparison == ComparisonKind::kEqual) {
+  if (conjunct.kind == ExprKind::kAnyOf && kind == ComparisonKind::kEqual) {
     const Expr& array = *conjunct.args[1];
     column = column_of(*conjunct.args[0]);
     if (column != nullptr &&
@@ -536,9 +565,8 @@ std::optional<ColumnCondition> key_condition(
     column = column_of(*conjunct.args[0]);
     c.is_null = true;
   }
-  if (spans && conjunct.kind == ExprKind::kCall && conjunct.op != nullptr &&
-      conjunct.op->comparison == ComparisonKind::kLike && conjunct.op->left == oid::kText &&
-      usable(*conjunct.args[1])) {
+  if (spans && conjunct.kind == ExprKind::kCall && kind == ComparisonKind::kLike &&
+      conjunct.op->left == oid::kText && usable(*conjunct.args[1])) {
     c.kind = ComparisonKind::kLike;
     c.value = conjunct.args[1].get();
     const std::optional<Datum> pattern = constant_value(*c.value);

@@ -71,6 +71,8 @@ struct IndexKey {
   bool descending = false, nulls_first = false;
   const Collation* order = nullptr;  // see Type::order
 };
+// Whether keys in this order, which may be null, tell the rows that satisfy the condition.
+bool fits_order(const ColumnCondition& c, const Collation* order);
 // The index's own keys. With `suffix`, those of the primary key follow, which order its ties.
 std::vector<IndexKey> index_keys(const TableDescriptor& table, size_t index, bool suffix);
 
@@ -120,7 +122,7 @@ struct AccessPath {
 
 // Reads `conjunct` as a condition on a column of `relation`; nullopt where it is none. `usable`
 // tells whether an expression can be computed before the table's row is known. With `spans`, LIKE
-// and IS NULL count too.
+// and IS NULL count too, and so do comparisons that are not bytewise: see fits_order().
 std::optional<ColumnCondition> column_condition(const Expr& conjunct, uint32_t relation,
                                                 const TableDescriptor& table,
                                                 const std::function<bool(const Expr&)>& usable,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "values/types/array.h"
+#include "values/types/compare.h"
 #include "values/types/key_encoding.h"
 
 namespace quorate::sql {
@@ -23,6 +24,19 @@ double interpolate(BytesView low, BytesView key, BytesView high) {
   };
   return static_cast<double>(number(key) - number(low)) /
          std::max(1.0, static_cast<double>(number(high) - number(low)));
+}
+
+// The bounds stand in the order of bytes, so here they are only a sample of the values.
+double below_in_collation(const Distribution& d, Type type, const Datum& value, bool or_equal) {
+  const auto is_below = [&](BytesView key) {
+    Datum sampled;
+    return decode_key({type.oid, -1}, key, false, false, &sampled).ok() && !sampled.is_null() &&
+           compare(type.oid, type.order, sampled, value) < (or_equal ? 1 : 0);
+  };
+  double sum = 0;
+  for (const auto& [key, share] : d.column.common) sum += is_below(key) ? share : 0;
+  const auto passed = static_cast<double>(std::ranges::count_if(d.column.bounds, is_below));
+  return sum + d.uncommon() * (passed + 0.5) / (static_cast<double>(d.column.bounds.size()) + 1);
 }
 
 }  // namespace
@@ -52,6 +66,7 @@ double Distribution::equal(Type type, const std::optional<Datum>& value) const {
 }
 
 double Distribution::below(Type type, const Datum& value, bool or_equal) const {
+  if (type.order != nullptr) return below_in_collation(*this, type, value, or_equal);
   const Bytes key = statistics_key(type, value);
   double sum = 0;
   for (const auto& [common, share] : column.common)

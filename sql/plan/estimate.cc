@@ -4,6 +4,7 @@
 
 #include "base/stack.h"
 #include "base/work_meter.h"
+#include "sql/analyze/collations.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/partition.h"
 #include "sql/plan/conditions.h"
@@ -185,9 +186,10 @@ void Estimator::weigh(uint32_t relation, ColumnCondition* c) const {
     c->share = d.below(type, Datum::of_bytes(prefix_successor(prefix)), false) -
                d.below(type, Datum::of_bytes(prefix), false);
   } else if (c->is_upper()) {
-    c->share = d.below(type, *value, c->kind == ComparisonKind::kLessEqual);
+    c->share = d.below({type.oid, -1, c->order}, *value, c->kind == ComparisonKind::kLessEqual);
   } else {
-    c->share = d.not_null() - d.below(type, *value, c->kind == ComparisonKind::kGreater);
+    c->share = d.not_null() -
+               d.below({type.oid, -1, c->order}, *value, c->kind == ComparisonKind::kGreater);
     if (c->share < kRoundingError) c->share = kNewRangeShare;
   }
 }
@@ -378,7 +380,8 @@ double Estimator::other_share(const Expr& e, const std::vector<uint32_t>& given)
   }
   if (column != nullptr && matches_text(e)) return pattern_share(e, *column);
   if (e.kind == ExprKind::kCall && e.op != nullptr && is_search(*e.op)) return kEqualShare;
-  if (is_equality(e)) return equality_share(*e.args[0], *e.args[1]);
+  if (is_equality(e) || (e.kind == ExprKind::kCall && is_collated_equality(e)))
+    return equality_share(*e.args[0], *e.args[1]);
   if (e.kind != ExprKind::kCall || e.op == nullptr || e.op->comparison != ComparisonKind::kNotEqual)
     return kOtherShare;
   if (column == nullptr || column->distinct == 0 || !hashes_alike(e.args[0]->type, e.args[1]->type))

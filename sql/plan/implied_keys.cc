@@ -28,12 +28,21 @@ std::optional<ColumnCondition> common_list(const std::vector<KeyBranch>& branche
       return x.column == column && x.kind == ComparisonKind::kEqual && x.array == nullptr;
     });
     if (c == branch.conditions.end()) return std::nullopt;
+    if (out.list.empty()) out.order = c->order;
+    if (c->order != out.order) return std::nullopt;
     if (c->value != nullptr) out.list.push_back(c->value);
     out.list.insert(out.list.end(), c->list.begin(), c->list.end());
     out.exact = out.exact && c->exact && branch.complete && branch.conditions.size() == 1;
   }
   out.share = kEqualShare * std::min(5.0, out.list_size());
   return out;
+}
+
+const Collation* order_of_bounds(const std::vector<KeyBranch>& branches, uint32_t column) {
+  for (const KeyBranch& branch : branches)
+    for (const ColumnCondition& c : branch.conditions)
+      if (c.column == column && c.order != nullptr) return c.order;
+  return nullptr;
 }
 
 class KeyFinder {
@@ -179,8 +188,9 @@ class KeyFinder {
         keep(std::move(list));
         continue;
       }
-      keep(common_bound(*branches, column, true));
-      keep(common_bound(*branches, column, false));
+      const Collation* const order = order_of_bounds(*branches, column);
+      keep(common_bound(*branches, column, order, true));
+      keep(common_bound(*branches, column, order, false));
     }
   }
 
@@ -199,9 +209,9 @@ void add_column_conditions(const Expr& conjunct, uint32_t relation, const TableD
 }
 
 std::optional<ColumnCondition> common_bound(const std::vector<KeyBranch>& branches, uint32_t column,
-                                            bool lower) {
+                                            const Collation* order, bool lower) {
   const auto bounds = [&](const ColumnCondition& c) {
-    return c.column == column && !c.is_list() &&
+    return c.column == column && !c.is_list() && fits_order(c, order) &&
            (c.kind == ComparisonKind::kEqual || (lower ? c.is_lower() : c.is_upper()));
   };
   if (branches.empty()) return std::nullopt;
@@ -218,15 +228,17 @@ std::optional<ColumnCondition> common_bound(const std::vector<KeyBranch>& branch
   }
   ColumnCondition out = *first;
   out.kind = lower ? ComparisonKind::kGreaterEqual : ComparisonKind::kLessEqual;
+  out.order = order;
   out.exact = false;
   out.share = kOtherShare;
   out.branches = at_bound;
   return out;
 }
 
-const ColumnCondition* equality_in(const KeyBranch& branch, uint32_t column) {
-  const auto c = std::ranges::find_if(branch.conditions, [column](const ColumnCondition& x) {
-    return x.column == column && x.kind == ComparisonKind::kEqual && !x.is_list();
+const ColumnCondition* equality_in(const KeyBranch& branch, const IndexKey& key) {
+  const auto c = std::ranges::find_if(branch.conditions, [&key](const ColumnCondition& x) {
+    return x.column == key.column && x.kind == ComparisonKind::kEqual && !x.is_list() &&
+           fits_order(x, key.order);
   });
   return c != branch.conditions.end() ? &*c : nullptr;
 }

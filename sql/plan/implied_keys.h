@@ -31,9 +31,9 @@ void add_column_conditions(const Expr& conjunct, uint32_t relation, const TableD
 // An inclusive bound on `column` that holds in all these branches, or nullopt. Its own `branches`
 // are those in which the column may equal the bound.
 std::optional<ColumnCondition> common_bound(const std::vector<KeyBranch>& branches, uint32_t column,
-                                            bool lower);
+                                            const Collation* order, bool lower);
 
 // The equality on `column` in that branch, or null.
-const ColumnCondition* equality_in(const KeyBranch& branch, uint32_t column);
+const ColumnCondition* equality_in(const KeyBranch& branch, const IndexKey& key);
 
 }  // namespace quorate::sql

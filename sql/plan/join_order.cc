@@ -1,5 +1,6 @@
 // In which order inner and left joins are done, and whether by index. No node is made here.
 #include "base/work_meter.h"
+#include "sql/analyze/collations.h"
 #include "sql/plan/cost.h"
 #include "sql/plan/join_search.h"
 #include "sql/plan/planner_impl.h"
@@ -81,7 +82,8 @@ Result<QueryPlanner::JoinStep> QueryPlanner::next_step(
   step.probes = !item.needs.empty();
   const double matches = alone.rows * estimator_.share(links, given_);  // of one row
   step.rows = std::max(1.0, rows * matches);
-  const bool hashed = std::ranges::any_of(links, [](const Expr* e) { return is_equality(*e); });
+  const bool hashed = std::ranges::any_of(
+      links, [](const Expr* e) { return is_equality(*e) || is_collated_equality(*e); });
   const KeyedQuery* by_key =
       kind != JoinKind::kFull ? keyed_query(item, have, conditions) : nullptr;
   // Of catalogs and functions only sizes are known: the smallest comes next.

@@ -73,7 +73,8 @@ std::vector<uint32_t> PartitionFilter::leaves(const PartitionTree& tree, const F
     if (const auto found = conditions.find(tables[i]); found != conditions.end())
       for (const Condition& c : found->second)
         if (auto values = pruning_values(c, frame))
-          restrict_key(key[c.column].type, c.kind, std::move(*values), &restrictions[c.column]);
+          restrict_key(partition_key_type(key[c.column]), c.kind, std::move(*values),
+                       &restrictions[c.column]);
     for (Oid oid : sorted_once(level->second.matching(restrictions))) tables.push_back(oid);
   }
   std::ranges::sort(out);

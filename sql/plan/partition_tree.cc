@@ -10,6 +10,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/plan/table_expressions.h"
 #include "values/functions/partition_hash.h"
+#include "values/types/collation.h"
 #include "values/types/key_encoding.h"
 
 namespace quorate::sql {
@@ -19,6 +20,16 @@ uint32_t position_by_name(const TableDescriptor& table, std::string_view name) {
   const ColumnDescriptor* column = table.column(name);
   CHECK(column != nullptr);
   return static_cast<uint32_t>(column - table.columns.data());
+}
+
+// As in PostgreSQL, a nondeterministic collation hashes ICU's sort key in place of the text.
+uint64_t add_column_hash(uint64_t hash, const PartitionColumn& column, const Datum& v) {
+  if (column.order.is_bytewise() || v.is_null())
+    return add_partition_hash(hash, column.type.oid, v);
+  const Collation* order = collation_of_order(
+      column.order.deterministic ? TextOrder{.ascii_letters = true} : column.order);
+  return add_partition_hash(hash, oid::kText,
+                            Datum::of_bytes(collated_key(stored_as(column.type.oid), *order, v)));
 }
 
 }  // namespace
@@ -46,7 +57,8 @@ Result<PartitionLevel> PartitionLevel::build(const CatalogPtr& catalog, TablePtr
     ASSIGN_OR_RETURN(out.keys_.emplace_back(), compile_over_row(*e));
   }
   for (Oid oid : partitions) {
-    const PartitionBound& bound = catalog->table(oid)->bound;
+    const TablePtr partition = with_current_bound(*parent->partition_key, catalog->table(oid));
+    const PartitionBound& bound = partition->bound;
     if (bound.is_default) out.default_ = oid;
     if (bound.modulus != 0) out.hashed_[bound.modulus][bound.remainder] = oid;
     if (!bound.lower.empty())
@@ -89,7 +101,7 @@ Result<std::vector<Datum>> PartitionLevel::key_of(std::span<const Datum> row,
 Bytes PartitionLevel::encoded(std::span<const Datum> key) const {
   Bytes out;
   for (size_t i = 0; i < key.size(); ++i)
-    encode_key(table_->partition_key->columns[i].type, key[i], false, false, out);
+    encode_key(partition_key_type(table_->partition_key->columns[i]), key[i], false, false, out);
   return out;
 }
 
@@ -99,7 +111,7 @@ Oid PartitionLevel::find(std::span<const Datum> key) const {
     uint64_t hash = 0;
     for (size_t i = 0, own = by.columns.size(); i < by.columns.size(); ++i) {
       if (by.columns[i].operator_class < kFirstUserOid)
-        hash = add_partition_hash(hash, by.columns[i].type.oid, key[i]);
+        hash = add_column_hash(hash, by.columns[i], key[i]);
       else if (const Datum& column = key[own++]; !column.is_null())
         hash = add_partition_hash(hash, static_cast<uint64_t>(column.as_int()));
     }

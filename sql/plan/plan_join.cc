@@ -1,4 +1,5 @@
 // The nodes of joins.
+#include "sql/analyze/collations.h"
 #include "sql/plan/cost.h"
 #include "sql/plan/plan_depth.h"
 #include "sql/plan/planner_impl.h"
@@ -9,9 +10,16 @@ namespace {
 
 bool gives_left_only(JoinKind kind) { return kind == JoinKind::kSemi || kind == JoinKind::kAnti; }
 
-bool is_hashable(const Expr& e) {
-  return is_equality(e) && hashes_alike(e.args[0]->type, e.args[1]->type) &&
-         hash_fn(e.args[0]->type.oid) != nullptr;
+bool has_hashable_sides(const Expr& e) {
+  return hashes_alike(e.args[0]->type, e.args[1]->type) && hash_fn(e.args[0]->type.oid) != nullptr;
+}
+
+bool is_hashable(const Expr& e) { return is_equality(e) && has_hashable_sides(e); }
+
+// A hash join also takes an equality that a collation decides.
+bool is_hash_key(const Expr& e) {
+  return is_hashable(e) ||
+         (e.kind == ExprKind::kCall && is_collated_equality(e) && has_hashable_sides(e));
 }
 
 // The column by which a node's rows ascend, apart from nulls.
@@ -29,7 +37,9 @@ std::optional<Ascending> ascending_column(const PlanNode& node) {
   if (!n.covered) return std::nullopt;
   const IndexDescriptor& index = n.table->indexes[n.range.index];
   const size_t at = n.range.equal.size();
-  if (at >= index.columns.size() || index.columns[at].descending != n.reverse) return std::nullopt;
+  if (at >= index.columns.size() || index.columns[at].descending != n.reverse ||
+      !index.columns[at].order.is_bytewise())
+    return std::nullopt;
   for (uint32_t slot = 0; slot < n.columns.size(); ++slot) {
     const uint32_t c = n.columns[slot];
     if (c < n.table->columns.size() && n.table->columns[c].id == index.columns[at].column)
@@ -330,7 +340,7 @@ Result<Planned> QueryPlanner::hash_join(Planned left, Planned right, JoinKind ki
   for (const Expr* e : std::span(conditions).subspan(keys.size())) {
     bool keyed = false;
     const bool equality =
-        !merges && state_.context.hash_joins && is_hashable(*e) && !runs_subquery(*e);
+        !merges && state_.context.hash_joins && is_hash_key(*e) && !runs_subquery(*e);
     for (int side = 0; side < 2 && equality && !keyed; ++side) {
       const Expr &a = *e->args[side], &b = *e->args[1 - side];
       if (!computable(a, &left.layout, outer_) || !computable(b, &right.layout, outer_) ||
@@ -341,7 +351,7 @@ Result<Planned> QueryPlanner::hash_join(Planned left, Planned right, JoinKind ki
       ASSIGN_OR_RETURN(CompiledExpr r, compile(b, right.layout));
       node->left_keys.push_back(std::move(l));
       node->right_keys.push_back(std::move(r));
-      node->key_types.push_back(a.type);
+      node->key_types.push_back(key_type_of(a.type, e->input_collation));
       keyed = true;
     }
     (keyed ? keys : rest).push_back(e);

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "sql/analyze/ctid.h"
+#include "sql/analyze/text_rules.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/planner_impl.h"
 
@@ -180,6 +181,8 @@ Result<LockTarget> QueryPlanner::lock_target(uint32_t relation, const Layout& la
     target.codec = address_codec(target.partitions);
     key.push_back(hidden);
   } else {
+    // The key of a row to lock is computed from its values.
+    RETURN_IF_ERROR(check_index_rules(state_.context.catalog, target.table, 0));
     target.codec = state_.context.codec(target.table);
     for (const IndexColumn& c : table.indexes[0].columns)
       key.push_back(

@@ -3,9 +3,9 @@
 // That is all of ORDER BY or, under a LIMIT, its first items: the rows that tie in these are then
 // sorted, or grouped, run by run (sql/exec/sorted_runs.h).
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/gin.h"
 #include "sql/plan/planner_impl.h"
-#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {
@@ -50,6 +50,17 @@ std::optional<uint32_t> expression_key(const Expr& e, uint32_t relation, const T
   return std::nullopt;
 }
 
+// Whether rows that the query groups as equal by a collation may stand apart in the order of `e`.
+bool may_split_groups(const Query& q, const Expr& e) {
+  const auto differs = [&e](const ExprPtr& key) {
+    const Collation* equality = equality_of_collation(key->collation);
+    return equality != nullptr && equality != order_of_collation(e.collation);
+  };
+  return (is_collatable(e.type.oid) || holds_rows(e.type.oid)) &&
+         (std::ranges::any_of(q.group_by, differs) ||
+          (q.distinct && std::ranges::any_of(q.targets, differs, &Target::expr)));
+}
+
 }  // namespace
 
 // The first items of ORDER BY that are columns of the leading table, or expressions of its indexes. Without ORDER BY, groups may
@@ -57,7 +68,7 @@ std::optional<uint32_t> expression_key(const Expr& e, uint32_t relation, const T
 std::vector<QueryPlanner::OrderKey> QueryPlanner::order_keys() const {
   if (!wish_relation_) return {};
   const auto key_of = [this](const Expr& e) -> std::optional<uint32_t> {
-    if (order_of_collation(e.collation) != nullptr) return std::nullopt;  // indexes go by bytes
+    if (may_split_groups(query_, e)) return std::nullopt;
     // Of the casts that keep a value, only that of varchar to text surely keeps its order.
     const Expr* column = plain_column(e);
     if (column != nullptr && column->relation == wish_relation_ &&
@@ -69,13 +80,16 @@ std::vector<QueryPlanner::OrderKey> QueryPlanner::order_keys() const {
   std::vector<OrderKey> out;
   if (query_.order_by.empty() && !query_.group_by.empty()) {
     if (const std::optional<uint32_t> key = key_of(*query_.group_by[0]))
-      out.push_back({query_.group_by[0].get(), {*key, false, false}, 0});
+      out.push_back({query_.group_by[0].get(),
+                     {*key, false, false, order_of_collation(query_.group_by[0]->collation)},
+                     0});
   }
   for (size_t i = 0; i < query_.order_by.size(); ++i) {
     const SortItem& item = query_.order_by[i];
     const Expr& e = *query_.targets[item.target].expr;
     if (const std::optional<uint32_t> key = key_of(e))
-      out.push_back({&e, {*key, item.descending, item.nulls_first}, i + 1});
+      out.push_back(
+          {&e, {*key, item.descending, item.nulls_first, order_of_collation(e.collation)}, i + 1});
     else if (!is_stable(e) || find_kind(e, ExprKind::kSetReturning) != nullptr)
       break;
     else if (!out.empty())
@@ -161,7 +175,8 @@ void QueryPlanner::add_presorted_keys(SortNode* node) const {
 void QueryPlanner::add_presorted_keys(const Planned& input, AggregateNode* node) const {
   for (const PathWish::Order& key : presorted_) {
     const uint32_t slot = *input.layout.column(*wish_relation_, key.column);
-    node->presorted.push_back({slot, input.node->types[slot], key.descending, key.nulls_first});
+    node->presorted.push_back(
+        {slot, input.node->types[slot], key.descending, key.nulls_first, key.order});
   }
 }
 

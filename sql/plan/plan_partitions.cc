@@ -6,6 +6,7 @@
 #include "sql/plan/implied_keys.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/planner_impl.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {
@@ -91,14 +92,16 @@ Status QueryPlanner::add_key_conditions(uint32_t relation, const TableDescriptor
         filter->conditions[level.oid].push_back({k, ComparisonKind::kNone, {}, false});
       std::vector<ColumnCondition> all;
       if (column.column == 0) {
-        if (auto c = key_condition(*e, key_of, usable)) all.push_back(std::move(*c));
+        if (auto c = key_condition(*e, key_of, usable, true)) all.push_back(std::move(*c));
       } else if (e->kind != ExprKind::kOr) {
         add_column_conditions(*e, relation, *top, usable, state_.context.rules, &all);
       }
       for (ColumnCondition& found : all) {
         const bool compares =
             found.kind == ComparisonKind::kEqual || found.is_lower() || found.is_upper();
-        if (!compares || found.column != key->index) continue;
+        if (!compares || found.column != key->index ||
+            !fits_order(found, collation_of_order(column.order)))
+          continue;
         PartitionFilter::Condition condition{k, found.kind, {}, found.array != nullptr};
         if (found.list.empty()) found.list.push_back(condition.array ? found.array : found.value);
         for (const Expr* value : found.list) {
@@ -230,7 +233,7 @@ Result<Planned> QueryPlanner::plan_partitions(uint32_t relation,
   for (const PathWish::Order& o : wish.order)
     if (ordered)
       node.sort.push_back({*out.layout.column(relation, o.column), r.table->columns[o.column].type,
-                           o.descending, o.nulls_first, nullptr});
+                           o.descending, o.nulls_first, o.order});
   return out;
 }
 

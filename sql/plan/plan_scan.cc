@@ -21,7 +21,8 @@ Status add_ties(const ColumnCondition& bound, const ScanNode& node, size_t at, b
   const bool starts = bound.is_lower() != keys[at].descending;
   std::shared_ptr<const std::vector<KeyBranch>> tied = bound.branches;
   while (++at < keys.size()) {
-    const auto tie = common_bound(*tied, keys[at].column, starts != keys[at].descending);
+    const auto tie =
+        common_bound(*tied, keys[at].column, keys[at].order, starts != keys[at].descending);
     if (!tie) break;
     ASSIGN_OR_RETURN(out->ties.emplace_back(), scope.compile(*tie->value));
     tied = tie->branches;

@@ -1,6 +1,7 @@
 // Sub-queries in expressions. Each is planned when the expression that holds it is compiled, so it
 // may stand wherever an expression does. An uncorrelated one has a single plan, and so a single
 // value, however often it is compiled: as a key, as a filter, or for each partition.
+#include "sql/analyze/collations.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/plan/planner_impl.h"
 
@@ -75,6 +76,8 @@ Result<uint32_t> QueryPlanner::plan_subquery(const Expr& e, const ExprScope& sco
   parents.insert(parents.begin(), &query_);
   QueryPlanner planner(state_, *e.subquery, &row, std::move(parents));
   ASSIGN_OR_RETURN(sub->plan, planner.plan_select());
+  for (size_t i = 0; i < e.args.size(); ++i)
+    sub->key_types.push_back(key_type_of(sub->plan->types[i], compared_collation(e, i)));
   const auto number = static_cast<uint32_t>(state_.subplans.size());
   if (!known.first_plan) known.first_plan = number;
   if (known.correlated && e.index != 0) {

@@ -1,5 +1,6 @@
 #include "sql/analyze/analyze.h"
 #include "sql/analyze/text_rules.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/types.h"
 #include "sql/plan/identity_checks.h"
 #include "sql/plan/planner_impl.h"
@@ -61,11 +62,24 @@ range::LockMode conflict_lock(const TableDescriptor& table,
              : range::LockMode::kNoKeyExclusive;
 }
 
+// A child refers to what the parent's index finds equal, whatever its own collation is.
+const Collation* referenced_equality(const TableDescriptor& parent, const ForeignKeyDescriptor& fk,
+                                     ColumnId referenced) {
+  const auto index = std::ranges::find(parent.indexes, fk.referenced_index, &IndexDescriptor::id);
+  if (index == parent.indexes.end()) return nullptr;
+  const auto key = std::ranges::find(index->columns, referenced, &IndexColumn::column);
+  return key != index->columns.end() ? key_equality(*key) : nullptr;
+}
+
 template <class Step>
-void add_conversions(const TableDescriptor& child, const TableDescriptor& parent, Step* step) {
-  for (size_t i = 0; i < step->columns.size(); ++i)
-    step->conversions.emplace_back(child.columns[step->columns[i]].type,
-                                   parent.columns[step->parent_columns[i]].type);
+void add_conversions(const TableDescriptor& child, const TableDescriptor& parent,
+                     const ForeignKeyDescriptor& fk, Step* step) {
+  for (size_t i = 0; i < step->columns.size(); ++i) {
+    const ColumnDescriptor& to = parent.columns[step->parent_columns[i]];
+    step->conversions.emplace_back(
+        child.columns[step->columns[i]].type,
+        Type{to.type.oid, to.type.typmod, referenced_equality(parent, fk, to.id)});
+  }
   if (std::ranges::none_of(step->conversions, &KeyConversion::needed)) step->conversions.clear();
 }
 
@@ -99,7 +113,7 @@ Result<ParentStep> parent_step(const TableDescriptor& child, const ForeignKeyDes
     }
   }
   step.match_full = fk.match_full;
-  add_conversions(child, *parent, &step);
+  add_conversions(child, *parent, fk, &step);
   step.parent = std::move(parent);
   return step;
 }
@@ -122,7 +136,13 @@ ChildStep child_step(const TableDescriptor& parent, TablePtr child, const Foreig
     if (index.partial() || !is_btree(index)) continue;
     std::vector<ColumnId> prefix;
     for (size_t k = 0; k < fk.columns.size(); ++k) prefix.push_back(index.columns[k].column);
-    if (std::is_permutation(prefix.begin(), prefix.end(), fk.columns.begin())) {
+    const auto is_equal_alike = [&](const IndexColumn& key) {
+      const auto at = std::ranges::find(fk.columns, key.column) - fk.columns.begin();
+      return key_equality(key) ==
+             referenced_equality(parent, fk, fk.referenced_columns[static_cast<size_t>(at)]);
+    };
+    if (std::is_permutation(prefix.begin(), prefix.end(), fk.columns.begin()) &&
+        std::ranges::all_of(std::span(index.columns).first(prefix.size()), is_equal_alike)) {
       step.index = i;
       order = prefix;
     }
@@ -135,7 +155,7 @@ ChildStep child_step(const TableDescriptor& parent, TablePtr child, const Foreig
   }
   for (ColumnId id : fk.set_on_delete.empty() ? fk.columns : fk.set_on_delete)
     step.set_on_delete.push_back(constraint_column(*child, id));
-  add_conversions(*child, parent, &step);
+  add_conversions(*child, parent, fk, &step);
   if (!std::ranges::all_of(step.conversions, &KeyConversion::reversible)) step.index.reset();
   step.declared_on = child;
   for (const ForeignKeyDescriptor* key = &fk; key->parent != 0; step.name = key->name) {

@@ -183,7 +183,8 @@ bool QueryPlanner::extreme_of_index(std::vector<const Expr*>* conjuncts) {
     conjuncts->push_back(extreme_not_null_.get());
   }
   const bool max = found[0]->aggregate->info->name == "max";
-  wish_.order.push_back({column->index, max, max});
+  wish_.order.push_back(
+      {column->index, max, max, order_of_collation(found[0]->args[0]->collation)});
   wish_.limit = 1;
   return true;
 }

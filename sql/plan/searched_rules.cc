@@ -29,7 +29,7 @@ Status check_searched_rules(const CatalogPtr& catalog, const TablePtr& table, ui
     });
   };
   for (size_t i = 0; i < table->indexes.size(); ++i) {
-    const bool chosen = i == path.index && (i != 0 || !path.equal.empty());
+    const bool chosen = i == path.index && (i != 0 || !path.equal.empty() || path.ordered);
     if (chosen || is_searched(i)) RETURN_IF_ERROR(check_index_rules(catalog, table, i));
   }
   return {};

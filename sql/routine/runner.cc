@@ -225,7 +225,11 @@ Result<Datum> Runner::run_block(std::string_view text, int32_t position) {
 Result<bool> Runner::fire(const TriggerCall& call, std::span<Datum> result) {
   if (call.trigger->function == kSuppressRedundantUpdates) return changes_row(call);
   if (call.trigger->function == kUpdateVector || call.trigger->function == kUpdateVectorByColumn) {
-    RETURN_IF_ERROR(interruptibly([&] { return update_vector(host.eval(), call, result); }));
+    const Alphabet alphabet = Collations(host.catalog().get(), *call.table).ascii_letters()
+                                  ? Alphabet::kAscii
+                                  : Alphabet::kUnicode;
+    RETURN_IF_ERROR(
+        interruptibly([&] { return update_vector(host.eval(), alphabet, call, result); }));
     return true;
   }
   if (const TriggerFunction* own = find_trigger_function(call.trigger->function)) {

@@ -55,12 +55,14 @@ Result<Oid> trigger_configuration(const IoContext& io, const TriggerCall& call) 
 
 }  // namespace
 
-Status update_vector(EvalContext& eval, const TriggerCall& call, std::span<Datum> row) {
+Status update_vector(EvalContext& eval, Alphabet alphabet, const TriggerCall& call,
+                     std::span<Datum> row) {
   RETURN_IF_ERROR(check_vector_trigger(call));
   ASSIGN_OR_RETURN(const size_t target,
                    argument_column(call, 0, oid::kTsvector, "tsvector column"));
   ASSIGN_OR_RETURN(const Oid oid, trigger_configuration(eval.io, call));
-  ASSIGN_OR_RETURN(search::Configuration configuration, search::Configuration::open(oid, eval.io));
+  ASSIGN_OR_RETURN(search::Configuration configuration,
+                   search::Configuration::open(oid, eval.io, alphabet));
   std::vector<size_t> sources;
   bool needed = call.event == TriggerEvent::kInsert;
   for (size_t i = 2; i < call.trigger->arguments.size(); ++i) {

@@ -6,6 +6,7 @@
 namespace quorate::sql::routine {
 
 // The trigger's arguments: that column, a configuration or a column that holds one, text columns.
-Status update_vector(EvalContext& eval, const TriggerCall& call, std::span<Datum> row);
+Status update_vector(EvalContext& eval, Alphabet alphabet, const TriggerCall& call,
+                     std::span<Datum> row);
 
 }  // namespace quorate::sql::routine

@@ -1,7 +1,9 @@
 // ALTER COLUMN: its type and its identity.
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/extension.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/collations.h"
 #include "values/types/date_time.h"
 #include "values/types/extended/type_ops.h"
 #include "values/types/time_zone.h"
@@ -133,10 +135,13 @@ Result<CompiledExpr> set_column_type(CatalogWriter& w, DdlContext& c, const Tabl
     for (IndexColumn& key : index.columns)
       if (key.column != 0) key.name.clear();
   }
-  // Another collation can change what checks and index expressions give.
-  const bool stays = keeps_values(*e, at, c.io != nullptr ? c.io->time_zone : nullptr) &&
-                     column.collation == s.collation && column.generated_sql.empty() &&
-                     !(computed_from && has_other_operators(column.type, s.type));
+  // Another collation can change the keys of indexes, and what checks and index expressions give.
+  RETURN_IF_ERROR(check_collation_usable(w, s.collation));
+  const Collations collations(&w.data(), c.database);
+  const bool stays =
+      keeps_values(*e, at, c.io != nullptr ? c.io->time_zone : nullptr) &&
+      collations.of_column(column) == collations.of_column(s.type.oid, s.collation) &&
+      column.generated_sql.empty() && !(computed_from && has_other_operators(column.type, s.type));
   column.type = s.type;
   column.hints.storage = 0;
   column.collation = s.collation;

@@ -1,11 +1,13 @@
 // CREATE TABLE, SEQUENCE, SCHEMA, and the parts that ALTER TABLE adds.
 #include "base/limits.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/key_conversion.h"
 #include "sql/catalog/name_list.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/collations.h"
 #include "sql/schema/exclusion.h"
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/tablespaces.h"
@@ -155,6 +157,7 @@ Status add_column(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const Col
   RETURN_IF_ERROR(check_member_type(w.data(), c.database, row_type_of(t->oid), d.type.oid));
   if (t->composite && !d.collation.empty() && !w.active(kOwnCollations))
     return kOwnCollations.refusal();
+  RETURN_IF_ERROR(check_collation_usable(w, d.collation));
   if (t->columns.size() >= kColumnsMax)
     return ddl_error(sqlstate::kTooManyColumns,
                      "tables can have at most " + std::to_string(kColumnsMax) + " columns");
@@ -255,7 +258,11 @@ Status add_plain_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, cons
                     column.expression_sql};
     key.class_options = column.class_options;
     key.excluded_by = column.excluded_by;
-    if (w.active(kIndexCollations)) key.collation = column.collation;
+    RETURN_IF_ERROR(check_collation_usable(w, column.collation));
+    if (w.active(kIndexCollations))
+      key.collation = column.collation;
+    else if (order_of_collation(collation_oid(column.collation)) != nullptr)
+      return kIndexCollations.refusal();
     add_distinct_name(column.name, &names);
     if (column.expression_sql.empty()) {
       ASSIGN_OR_RETURN(key.column, id_of(column.name));
@@ -500,6 +507,9 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
   for (const auto& key : s.foreign_keys) RETURN_IF_ERROR(add_foreign_key(w, c, &t, key));
   RETURN_IF_ERROR(check_generated_columns(w, t));
   t.partition_key = s.partition_key;
+  for (size_t i = 0; t.partition_key && i < t.partition_key->columns.size(); ++i)
+    if (!t.partition_key->columns[i].order.is_bytewise() && !w.active(kOwnCollations))
+      return kOwnCollations.refusal();
   RETURN_IF_ERROR(settle_partitioned(w.data(), &t));
   RETURN_IF_ERROR(record_text_rules(w, &t));
   return w.put(std::move(t));

@@ -1,12 +1,13 @@
 #include "sql/schema/database.h"
 
+#include "fmt/format.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/role.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/subscriptions.h"
 #include "sql/schema/tablespaces.h"
-#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {
@@ -60,6 +61,59 @@ Status choose_ctype(const CreateDatabase& s, const DdlContext& c, NewDatabase* m
   return {};
 }
 
+// What the statement makes of the template's locale, which `d` has.
+Status apply_locale_options(const CreateDatabase& s, DatabaseDescriptor* d) {
+  DatabaseLocale& locale = d->locale;
+  if (!s.collate.empty()) locale.collate = s.collate;
+  if (!s.ctype.empty()) locale.ctype = s.ctype;
+  const bool icu = s.provider.empty() ? !locale.icu_locale.empty() : s.provider == "icu";
+  if (!icu && !s.icu_locale.empty())
+    return ddl_error(sqlstate::kInvalidObjectDefinition,
+                     "ICU locale cannot be specified unless locale provider is ICU");
+  if (!icu || !s.icu_locale.empty()) locale.icu_locale = s.icu_locale;
+  if (icu && locale.icu_locale.empty())
+    return invalid_argument("ICU locale must be specified", sqlstate::kInvalidParameterValue);
+  const CollationRules rules = default_rules(*d);
+  if (icu) RETURN_IF_ERROR(rules.check());
+  if (rules.order().is_bytewise())
+    locale = {};
+  else if (!s.collation_version.empty())
+    locale.version = s.collation_version;
+  return {};
+}
+
+Status choose_order(const CreateDatabase& s, const DdlContext& c, NewDatabase* made) {
+  DatabaseDescriptor& d = made->descriptor;
+  const DatabaseDescriptor source = d;
+  RETURN_IF_ERROR(apply_locale_options(s, &d));
+  const bool icu = !d.locale.icu_locale.empty();
+  if (const bool active = c.manager->client().active(kOwnCollations);
+      !d.locale.collate.empty() || icu) {
+    if (icu && !active) return kOwnCollations.refusal();
+    // Earlier releases accepted any locale, and dumps name those of other systems.
+    const std::string name = d.locale.collate;
+    if (!icu && (!active || !CollationRules{CollationProvider::kLibc, name, "C"}.check().ok())) {
+      made->warnings.push_back(fmt::format(
+          R"(database "{}" sorts and compares text by its bytes, since the locale "{}" {})", s.name,
+          name, active ? "is not known" : "has no effect until the upgrade is finalized"));
+      d.locale = {};
+    }
+  }
+  if (made->source == 0) {
+    if (s.collation_version.empty()) d.locale.version = default_rules(d).version();
+    return {};
+  }
+  if (default_rules(d).order() == default_rules(source).order()) return {};
+  const auto named = [](const DatabaseDescriptor& database) {
+    return default_rules(database).locale;
+  };
+  return invalid_argument(fmt::format("new collation ({}) is incompatible with the collation of "
+                                      "the template database ({})",
+                                      named(d), named(source)))
+      .with_hint(
+          "Use the same collation as in the template database, or use template0 as template.");
+}
+
 }  // namespace
 
 Result<NewDatabase> describe_database(const CatalogData& data, const DdlContext& c,
@@ -78,12 +132,9 @@ Result<NewDatabase> describe_database(const CatalogData& data, const DdlContext&
   RETURN_IF_ERROR(set_tablespace(data, c, s.tablespace, &d));
   if (source != nullptr && !is_as_created(data, source->oid)) out.source = source->oid;
   if (source != nullptr) d.ascii_letters = source->ascii_letters;
+  if (source != nullptr) d.locale = source->locale;
   RETURN_IF_ERROR(choose_ctype(s, c, &out));
-  // Earlier releases accepted any locale, and dumps from PostgreSQL name one, so this is no error.
-  if (!s.collate.empty() && !is_c_locale(s.collate) && !s.collate.starts_with("C."))
-    out.warnings.push_back("database \"" + s.name +
-                           "\" sorts and compares text by its bytes, not by the locale \"" +
-                           s.collate + "\"; write COLLATE where the order matters");
+  RETURN_IF_ERROR(choose_order(s, c, &out));
   return out;
 }
 

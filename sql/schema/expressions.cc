@@ -2,13 +2,13 @@
 #include "sql/analyze/normal/normal_form.h"
 #include "sql/analyze/routines.h"
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/extents.h"
 #include "sql/catalog/gin.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/exclusion.h"
 #include "values/types/btree_classes.h"
-#include "values/types/collation.h"
 #include "values/types/compare.h"
 #include "values/types/key_encoding.h"
 
@@ -54,13 +54,12 @@ Status settle_operator_class(Oid type, IndexColumn* key) {
 }
 
 // The key's own collation is not kept, so that the index follows a change of the column's.
-Status settle_key_collation(Oid type, Oid own, IndexColumn* key) {
+Status settle_key_collation(const Collations& collations, Oid type, Oid own, IndexColumn* key) {
   if (key->collation.empty()) return {};
   if (type_info(type).collation == 0)
     return ddl_error(sqlstate::kDatatypeMismatch,
                      "collations are not supported by type " + format_type(type));
-  if (find_collation(key->collation)->oid() == (own != 0 ? own : type_info(type).collation))
-    key->collation.clear();
+  if (collations.of_name(key->collation) == without_ascii_letters(own)) key->collation.clear();
   return {};
 }
 
@@ -109,6 +108,7 @@ Status bind_index(CatalogWriter& w, const TableDescriptor& t, IndexDescriptor* i
     if (!is_immutable(*e))
       return invalid_definition("functions in index predicate must be marked IMMUTABLE");
   }
+  const Collations collations(&w.data(), t);
   for (IndexColumn& key : index->columns) {
     if (key.column == kRowidColumn) continue;
     Oid collation = 0;
@@ -118,10 +118,10 @@ Status bind_index(CatalogWriter& w, const TableDescriptor& t, IndexDescriptor* i
         return invalid_definition("functions in index expression must be marked IMMUTABLE");
       key.type = e->type;
       collation = e->collation;
-    } else if (const Collation* declared = find_collation(t.column(key.column)->collation)) {
-      collation = declared->oid();
+    } else {
+      collation = collations.of_column(*t.column(key.column));
     }
-    RETURN_IF_ERROR(settle_key_collation(indexed_type(t, key), collation, &key));
+    RETURN_IF_ERROR(settle_key_collation(collations, indexed_type(t, key), collation, &key));
     const IndexMethod method = index_method(*index);
     RETURN_IF_ERROR(method == IndexMethod::kBtree
                         ? settle_operator_class(indexed_type(t, key), &key)

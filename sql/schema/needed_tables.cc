@@ -3,6 +3,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/partition.h"
 #include "sql/schema/access/access.h"
+#include "sql/schema/collations.h"
 #include "sql/schema/dependencies.h"
 #include "sql/schema/names.h"
 #include "sql/schema/partition/partition.h"
@@ -85,6 +86,8 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
     out = tables_of_drop(data, c, out, true);
   } else if (const auto* s = std::get_if<SearchChange>(&ddl)) {
     out = tables_of_search_change(data, c, *s->statement);
+  } else if (const auto* s = std::get_if<CollationChange>(&ddl)) {
+    out = tables_of_collation_change(data, c, *s->statement);
   } else if (const auto* s = std::get_if<Truncate>(&ddl)) {
     out = truncated_tables(data, c, *s);
   } else if (const auto* s = std::get_if<AlterTable>(&ddl)) {

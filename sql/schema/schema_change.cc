@@ -4,6 +4,7 @@
 #include "sql/schema/access/access.h"
 #include "sql/schema/access/policies.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/collations.h"
 #include "sql/schema/extension.h"
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/published_tables.h"
@@ -40,6 +41,8 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<ChangeExtension>(&ddl)) return change_extension(w, c, *s);
   if (const auto* s = std::get_if<SearchChange>(&ddl))
     return change_text_search(w, c, *s->statement);
+  if (const auto* s = std::get_if<CollationChange>(&ddl))
+    return change_collation(w, c, *s->statement);
   if (const auto* s = std::get_if<ChangeTablespace>(&ddl)) return change_tablespace(w, c, *s);
   if (const auto* s = std::get_if<PublicationChange>(&ddl))
     return change_publication(w, c, *s->statement);

@@ -1,6 +1,7 @@
 #include "sql/schema/types.h"
 
 #include "sql/catalog/temporary_schema.h"
+#include "sql/schema/collations.h"
 
 namespace quorate::sql {
 namespace {
@@ -104,6 +105,12 @@ Status define_domain(CatalogWriter& w, DdlContext& c, const CreateType& s, TypeD
   const TypePtr below = type_descriptor(w.data(), t->base.oid);
   t->default_sql = s.default_sql.empty() && below ? below->default_sql : s.default_sql;
   t->not_null = s.not_null;
+  if (!s.collation.empty()) {
+    if (!w.active(kOwnCollations)) return kOwnCollations.refusal();
+    RETURN_IF_ERROR(check_collation_usable(w, s.collation));
+    t->format = 3;
+    t->domain_collation = s.collation;
+  }
   for (const CheckDefinition& check : s.checks) RETURN_IF_ERROR(add_domain_check(w, check, t));
   return {};
 }

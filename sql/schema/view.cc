@@ -1,4 +1,5 @@
 // CREATE [OR REPLACE] VIEW, and the schema changes of materialized views.
+#include "sql/catalog/collation.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
 #include "sql/schema/text_rules.h"
@@ -6,11 +7,14 @@
 namespace quorate::sql {
 namespace {
 
-Status check_replacement(const TableDescriptor& old, const std::vector<ColumnDefinition>& columns) {
+Status check_replacement(const CatalogData& data, const TableDescriptor& old,
+                         const std::vector<ColumnDefinition>& columns) {
   const auto refuse = [](std::string message) {
     return ddl_error(sqlstate::kInvalidTableDefinition, std::move(message));
   };
-  const auto collation = [](const std::string& name) { return name.empty() ? "default" : name; };
+  const auto collation = [&data](const auto& column) {
+    return collation_name(&data, Collations(&data, 0).of_column(column.type.oid, column.collation));
+  };
   if (!old.view) return ddl_error(sqlstate::kWrongObjectType, "\"" + old.name + "\" is not a view");
   if (columns.size() < old.columns.size()) return refuse("cannot drop columns from view");
   for (size_t i = 0; i < old.columns.size(); ++i) {
@@ -24,7 +28,7 @@ Status check_replacement(const TableDescriptor& old, const std::vector<ColumnDef
                     format_type(a.type) + " to " + format_type(b.type));
     if (a.collation != b.collation)
       return refuse("cannot change collation of view column \"" + a.name + "\" from \"" +
-                    collation(a.collation) + "\" to \"" + collation(b.collation) + "\"");
+                    collation(a) + "\" to \"" + collation(b) + "\"");
   }
   return {};
 }
@@ -51,7 +55,7 @@ Status create_view(CatalogWriter& w, DdlContext& c, const CreateView& s) {
     return {};
   }
   if (const TablePtr old = w.data().table(schema->oid, s.name.name); old && s.replace) {
-    RETURN_IF_ERROR(check_replacement(*old, s.columns));
+    RETURN_IF_ERROR(check_replacement(w.data(), *old, s.columns));
   } else {
     CreateTable empty;
     empty.name = s.name;

@@ -14,6 +14,7 @@
 #include "sql/services/other_sessions.h"
 #include "sql/settings/cluster_settings.h"
 #include "sql/system/catalog_functions.h"
+#include "sql/system/collations.h"
 #include "sql/system/io_functions.h"
 #include "sql/system/publications.h"
 #include "sql/system/statistics_objects.h"
@@ -42,6 +43,7 @@ const FunctionRegistration kCatalogFunctions{
     system::updatable_functions(), system::visibility_functions()};
 const FunctionRegistration kLargeObjectFamily{large_objects::functions()};
 const FunctionRegistration kTypeFunctions{system::callable_io_functions()};
+const FunctionRegistration kFunctionsOnCollations{system::collation_functions()};
 const FunctionRegistration kTextSearchFunctions{
     search::vector_functions(), search::query_functions(), search::document_functions(),
     system::search_functions()};

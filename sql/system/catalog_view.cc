@@ -6,6 +6,7 @@
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/system/catalog_reader.h"
+#include "sql/system/collations.h"
 #include "sql/system/extensions.h"
 #include "sql/system/hints.h"
 #include "sql/system/rows.h"
@@ -218,7 +219,8 @@ static std::string index_clauses(const CatalogView& view, const TableDescriptor&
     const IndexColumn& c = index.columns[i];
     if (i > 0) out += ", ";
     out += index_column_definition(view, table, index, i + 1, style);
-    if (!c.collation.empty()) out += " COLLATE " + quoted_identifier(c.collation);
+    if (!c.collation.empty())
+      out += " COLLATE " + collation_names(view).shown(collation_oid(c.collation));
     out += class_clause(view, table, c);
     if (c.descending) out += " DESC";
     if (c.nulls_first != c.descending) out += c.nulls_first ? " NULLS FIRST" : " NULLS LAST";

@@ -7,6 +7,7 @@
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_functions.h"
+#include "sql/system/collations.h"
 #include "sql/system/extensions.h"
 #include "sql/system/publications.h"
 #include "sql/system/routines.h"
@@ -57,6 +58,8 @@ void visit_other_comments(const CatalogSnapshot& catalog, Oid database,
     visit(p->oid, kPublicationClass, 0, p->comment);
   for (const auto& r : routines_in(catalog, database, 0))
     visit(r->oid, catalog_of(r), 0, r->comment);
+  for (const CollationPtr& d : collations_in(catalog, database))
+    visit(d->oid, kCollationClass, 0, d->comment);
   visit_search_objects(catalog, database, [&](Oid object, Oid in, const std::string& comment) {
     visit(object, in, 0, comment);
   });

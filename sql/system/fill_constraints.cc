@@ -9,6 +9,7 @@
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_reader.h"
 #include "sql/system/catalog_view.h"
+#include "sql/system/collations.h"
 #include "sql/system/publications.h"
 #include "sql/system/routines.h"
 #include "sql/system/rows.h"
@@ -30,7 +31,7 @@ Oid type_of(const TableDescriptor& table, ColumnId id) {
   return c != nullptr ? c->type.oid : 0;
 }
 
-void add_index(const TableDescriptor& t, const IndexDescriptor& index, Rows* out) {
+void add_index(const Source& s, const TableDescriptor& t, const IndexDescriptor& index, Rows* out) {
   std::vector<Oid> collations, classes;
   std::vector<int> options;
   std::string expressions;
@@ -41,7 +42,7 @@ void add_index(const TableDescriptor& t, const IndexDescriptor& index, Rows* out
         c.operator_class != 0 ? find_btree_class(c.operator_class) : btree_class_of(type);
     const ColumnDescriptor* column = t.column(c.column);
     const bool own = c.collation.empty() && column != nullptr;
-    collations.push_back(collation_of(type, own ? column->collation : c.collation));
+    collations.push_back(collation_of(s.catalog, type, own ? column->collation : c.collation));
     if (const IndexClass* other = class_of(t, c))
       classes.push_back(other->oid);
     else
@@ -78,7 +79,7 @@ void add_index(const TableDescriptor& t, const IndexDescriptor& index, Rows* out
 void fill_index(const Source& s, Rows* out) {
   for (const TablePtr& t : s.catalog.tables(s.database))
     for (const IndexDescriptor& i : t->indexes)
-      if (i.oid != 0) add_index(*t, i, out);
+      if (i.oid != 0) add_index(s, *t, i, out);
 }
 
 // --- pg_constraint ---

@@ -3,6 +3,7 @@
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
+#include "sql/system/collations.h"
 #include "sql/system/definitions.h"
 #include "sql/system/rows.h"
 #include "sql/system/type_precision.h"
@@ -62,6 +63,14 @@ struct DataType {
   }
 };
 
+// The database, schema and name of a column's collation, unless it is the default one.
+std::array<Datum, 3> collation_columns(const Names& names, Oid type, std::string_view declared) {
+  const Oid oid = collation_of(names.view.catalog(), type, declared);
+  if (oid == 0 || oid == kDefaultCollation) return {null(), null(), null()};
+  const auto [schema, name] = name_of_collation(names.view.catalog(), oid);
+  return {names.database, names.schema(schema), text(name)};
+}
+
 void fill_domains(const Source& s, Rows* out) {
   const Names names(s);
   for (const TypePtr& t : enums_and_domains(s.catalog, s.database)) {
@@ -70,12 +79,13 @@ void fill_domains(const Source& s, Rows* out) {
     const Precision p = precision_of(t->base);
     const Datum initial =
         t->default_sql.empty() ? null() : text(names.view.shown_expression(t->default_sql));
+    const std::array<Datum, 3> collation = collation_columns(names, t->oid, {});
     out->add({names.database, names.schema(t->parent),
               text(t->name),  base.kind,
               p.length,       p.octets,
               null(),         null(),
-              null(),         null(),
-              null(),         null(),
+              null(),         collation[0],
+              collation[1],   collation[2],
               p.precision,    p.radix,
               p.scale,        p.datetime,
               p.interval,     null(),
@@ -195,8 +205,7 @@ void add_column(const Names& names, const Column& c, Rows* out, bool writable = 
   const bool identity = c.identity != Identity::kNone;
   const bool numbered = identity && c.sequence;
   const auto of_sequence = [&](int64_t v) { return text(std::to_string(v)); };
-  const Oid collation = collation_of(c.type.oid, c.collation);
-  const bool other_collation = collation != 0 && collation != kDefaultCollation;
+  const std::array<Datum, 3> collation = collation_columns(names, c.type.oid, c.collation);
   out->add({names.database,
             names.schema(c.relation->schema),
             text(c.relation->name),
@@ -217,9 +226,9 @@ void add_column(const Names& names, const Column& c, Rows* out, bool writable = 
             null(),
             null(),
             null(),
-            other_collation ? names.database : null(),
-            other_collation ? text("pg_catalog") : null(),
-            other_collation ? text(find_collation(collation)->name()) : null(),
+            collation[0],
+            collation[1],
+            collation[2],
             domain ? names.database : null(),
             domain ? names.schema(domain->parent) : null(),
             domain ? text(domain->name) : null(),

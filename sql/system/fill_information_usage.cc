@@ -1,6 +1,7 @@
 // The views of information_schema that tell what uses what, and those of character sets.
 #include "sql/catalog/dependency_graph.h"
 #include "sql/system/access/access.h"
+#include "sql/system/collations.h"
 #include "sql/system/routines.h"
 #include "sql/system/user_types.h"
 
@@ -180,11 +181,15 @@ void fill_character_sets(const Source& s, Rows* out) {
 void fill_information_collations(const Source& s, Rows* out) {
   for (const Collation& c : all_collations())
     add_joined({full_name(s, kPgCatalog, c.name()), {text("NO PAD")}}, out);
+  for (const CollationPtr& d : collations_in(s.catalog, s.database))
+    add_joined({full_name(s, d->parent, d->name), {text("NO PAD")}}, out);
 }
 
 void fill_collation_character_sets(const Source& s, Rows* out) {
   for (const Collation& c : all_collations())
     add_joined({full_name(s, kPgCatalog, c.name()), {null(), null(), text("UTF8")}}, out);
+  for (const CollationPtr& d : collations_in(s.catalog, s.database))
+    add_joined({full_name(s, d->parent, d->name), {null(), null(), text("UTF8")}}, out);
 }
 
 constexpr SystemRelation kInformationUsageTables[] = {

@@ -7,6 +7,7 @@
 #include "sql/catalog/temporary_schema.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
+#include "sql/system/collations.h"
 #include "sql/system/column_statistics.h"
 #include "sql/system/comments.h"
 #include "sql/system/definitions.h"
@@ -32,10 +33,13 @@ void fill_namespace(const Source& s, Rows* out) {
 
 void fill_database(const Source& s, Rows* out) {
   for (const DatabaseDescriptor* d : s.catalog.databases()) {
-    out->add({num(d->oid), text(d->name), num(d->ownership.owner), num(6), letter('c'),
+    const bool icu = !d->locale.icu_locale.empty();
+    out->add({num(d->oid), text(d->name), num(d->ownership.owner), num(6), letter(icu ? 'i' : 'c'),
               flag(d->is_template()), flag(d->allow_connections), num(d->connection_limit), num(0),
-              num(0), num(tablespace_of_database(s.catalog, d->oid)), text("C"), text(d->ctype()),
-              null(), null(), acl_datum(s.catalog, d->ownership.acl)});
+              num(0), num(tablespace_of_database(s.catalog, d->oid)), text(d->collate()),
+              text(d->ctype()), icu ? text(d->locale.icu_locale) : null(),
+              d->locale.version.empty() ? null() : text(d->locale.version),
+              acl_datum(s.catalog, d->ownership.acl)});
   }
 }
 
@@ -176,7 +180,7 @@ struct Attribute {
   bool inherited = false;
 };
 
-void add_attribute(const Attribute& a, Rows* out) {
+void add_attribute(const Source& s, const Attribute& a, Rows* out) {
   const TypeInfo* t = find_type(a.type.oid);
   const bool is_array = t != nullptr && t->is_array();
   out->add({num(a.relation),
@@ -202,7 +206,7 @@ void add_attribute(const Attribute& a, Rows* out) {
             flag(a.dropped),
             flag(!a.inherited),
             num(a.inherited),
-            num(collation_of(a.type.oid, a.collation)),
+            num(collation_of(s.catalog, a.type.oid, a.collation)),
             a.acl,
             parameter_array(a.hints.parameters),
             null(),
@@ -216,7 +220,8 @@ std::string dropped_name(ColumnId id) {
 void table_attributes(const Source& s, const Relation& r, Rows* out) {
   for (const ColumnDescriptor& c : r.table->columns) {
     const std::string name = c.dropped ? dropped_name(c.id) : c.name;
-    add_attribute({r.oid, name, c.type, c.id, c.not_null && !c.dropped,
+    add_attribute(s,
+                  {r.oid, name, c.type, c.id, c.not_null && !c.dropped,
                    !c.default_sql.empty() && !c.dropped && c.identity == Identity::kNone, c.dropped,
                    !c.missing_sql.empty(), c.identity, c.collation, !c.generated_sql.empty(),
                    c.acl.empty() || c.dropped ? null() : acl_datum(s.catalog, c.acl), c.hints,
@@ -239,7 +244,7 @@ Attribute class_attribute(const Relation& r, const IndexColumn& key, int64_t num
   return out;
 }
 
-void index_attributes(const Relation& r, Rows* out) {
+void index_attributes(const Source& s, const Relation& r, Rows* out) {
   int64_t number = 0;
   const auto of_column = [&](ColumnId id, const std::string& former_name) {
     const ColumnDescriptor& c = *r.table->column(id);
@@ -253,25 +258,26 @@ void index_attributes(const Relation& r, Rows* out) {
                   : key.column == 0 ? Attribute{r.oid, key.name, key.type, ++number}
                                     : of_column(key.column, key.name);
     if (!key.collation.empty() && type_info(a.type.oid).collation != 0) a.collation = key.collation;
-    add_attribute(a, out);
+    add_attribute(s, a, out);
   }
-  for (ColumnId id : r.index->included) add_attribute(of_column(id, ""), out);
+  for (ColumnId id : r.index->included) add_attribute(s, of_column(id, ""), out);
 }
 
 void fill_attribute(const Source& s, Rows* out) {
   for (const Relation& r : view_of(s).relations()) {
     if (r.index != nullptr) {
-      index_attributes(r, out);
+      index_attributes(s, r, out);
     } else if (r.table) {
       table_attributes(s, r, out);
     } else if (r.sequence) {
-      add_attribute({r.oid, "last_value", {oid::kInt8, -1}, 1, true}, out);
-      add_attribute({r.oid, "log_cnt", {oid::kInt8, -1}, 2, true}, out);
-      add_attribute({r.oid, "is_called", {oid::kBool, -1}, 3, true}, out);
+      add_attribute(s, {r.oid, "last_value", {oid::kInt8, -1}, 1, true}, out);
+      add_attribute(s, {r.oid, "log_cnt", {oid::kInt8, -1}, 2, true}, out);
+      add_attribute(s, {r.oid, "is_called", {oid::kBool, -1}, 3, true}, out);
     } else {
       const auto columns = r.system->columns();
       for (size_t i = 0; i < columns.size(); ++i)
-        add_attribute({r.oid, columns[i].name, columns[i].type, static_cast<int64_t>(i) + 1,
+        add_attribute(s,
+                      {r.oid, columns[i].name, columns[i].type, static_cast<int64_t>(i) + 1,
                        r.system->not_null(i)},
                       out);
     }

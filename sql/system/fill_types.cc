@@ -4,6 +4,7 @@
 #include "sql/catalog/index_method.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
+#include "sql/system/collations.h"
 #include "sql/system/extensions.h"
 #include "sql/system/io_functions.h"
 #include "sql/system/routines.h"
@@ -89,7 +90,7 @@ void add_type(const Source& s, const TypeInfo& t, const TypeName& name, Rows* ou
             num(domain ? domain->base.oid : 0),
             num(domain ? domain->base.typmod : -1),
             num(domain && element_type(domain->base.oid) != 0),
-            num(t.collation),
+            num(collation_of(s.catalog, t.oid)),
             has_default ? text(domain->default_sql) : null(),
             has_default ? text(CatalogView(s.catalog, s.database, s.path())
                                    .shown_expression(domain->default_sql))
@@ -267,7 +268,7 @@ void fill_cast(const Source& s, Rows* out) {
                 letter(context_letter(c.context)), letter(c.method)});
 }
 
-// --- access methods, collations, languages ---
+// --- access methods, languages ---
 
 void fill_am(const Source&, Rows* out) {
   out->add({num(kHeapAm), text("heap"), num(3), letter('t')});
@@ -299,17 +300,6 @@ void fill_opfamily(const Source& s, Rows* out) {
       out->add({num(c.family), num(method_oid(c.method)),
                 text(c.family_name.empty() ? c.name : c.family_name), num(schema),
                 num(kSuperuser)});
-  }
-}
-
-void fill_collation(const Source&, Rows* out) {
-  for (const Collation& c : all_collations()) {
-    const Datum locale = c.locale().empty() ? null() : text(c.locale());
-    const bool icu = c.provider() == CollationProvider::kIcu;
-    const int encoding = c.name() == "ucs_basic" ? find_character_set("UTF8")->number : -1;
-    out->add({num(c.oid()), text(c.name()), num(kPgCatalog), num(kSuperuser),
-              letter(static_cast<char>(c.provider())), flag(true), num(encoding),
-              icu ? null() : locale, icu ? null() : locale, icu ? locale : null(), null()});
   }
 }
 

@@ -4,6 +4,7 @@
 #include "sql/catalog/attachment.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/index_method.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 
@@ -25,10 +26,7 @@ std::string column_values(const TableDescriptor& table, const IndexDescriptor& i
   std::string out;
   for (const IndexColumn& c : index.columns) {
     if (rest.empty()) return out;
-    const ColumnDescriptor* column = table.column(c.column);
-    const Type type = c.column == 0       ? c.type
-                      : column == nullptr ? Type{oid::kInt8, -1}
-                                          : column->type;
+    const Type type = key_type(table, c);
     if (is_user_type(stored_as(type.oid))) break;
     BytesView in = rest;
     Datum value;

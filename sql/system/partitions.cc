@@ -6,6 +6,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/routine.h"
 #include "sql/system/catalog_functions.h"
+#include "sql/system/collations.h"
 #include "values/functions/row_list.h"
 #include "values/types/btree_classes.h"
 #include "values/types/text_io.h"
@@ -172,10 +173,10 @@ void fill_partitioned_table(const Source& s, Rows* out) {
       const BtreeClass* usual = btree_class_of(c.type.oid);
       columns.push_back(c.column);
       classes.push_back(c.operator_class != 0 || usual == nullptr ? c.operator_class : usual->oid);
-      collations.push_back(
-          c.collation != 0
-              ? c.collation
-              : collation_of(c.type.oid, c.column != 0 ? t->column(c.column)->collation : ""));
+      collations.push_back(c.collation != 0
+                               ? c.collation
+                               : collation_of(s.catalog, c.type.oid,
+                                              c.column != 0 ? t->column(c.column)->collation : ""));
       if (c.column == 0) expressions += (expressions.empty() ? "" : ", ") + c.expression_sql;
     }
     const TablePtr rest = default_partition(s.catalog, *t);
@@ -196,8 +197,7 @@ Result<Datum> partition_key_definition(const CatalogReader& r, Args args) {
     std::string& column = columns.emplace_back(
         c.column != 0 ? partition_column_text(*t, c, false)
                       : r.view().shown_expression(c.expression_sql, normal::key_of(*t)));
-    if (c.collation != 0)
-      column += fmt::format(" COLLATE \"{}\"", find_collation(c.collation)->name());
+    if (c.collation != 0) column += " COLLATE " + collation_names(r.view()).shown(c.collation);
     if (const RoutinePtr own = find_routine(r.view().catalog(), c.operator_class))
       column +=
           " " + RoutinePath{r.view().catalog(), r.view().database(), r.view().path()}.name(*own);

@@ -7,7 +7,6 @@
 #include "base/work_meter.h"
 #include "sql/catalog/system_table.h"
 #include "values/types/array.h"
-#include "values/types/collation.h"
 
 namespace quorate::sql::system {
 
@@ -124,14 +123,6 @@ Datum int2vector(const Numbers& numbers) {
 template <class Numbers>
 Datum oidvector(const Numbers& numbers) {
   return number_array(oid::kOid, numbers, 0);
-}
-
-// Of a column with that type and declared collation.
-inline Oid collation_of(Oid type, std::string_view declared) {
-  if (const Collation* c = declared.empty() ? nullptr : find_collation(declared); c != nullptr)
-    return c->oid();
-  const TypeInfo* t = find_type(type);
-  return t != nullptr ? t->collation : 0;
 }
 
 }  // namespace quorate::sql::system

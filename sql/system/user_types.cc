@@ -3,6 +3,7 @@
 #include "sql/catalog/dependency_graph.h"
 #include "sql/catalog/extension_members.h"
 #include "sql/system/access/access.h"
+#include "sql/system/collations.h"
 #include "sql/system/publications.h"
 #include "sql/system/routines.h"
 #include "sql/system/text_search.h"
@@ -33,8 +34,9 @@ void fill_enum(const Source& s, Rows* out) {
 }
 
 void add_type_dependencies(const Source& s, Rows* depend) {
-  // Of a routine, configuration or dictionary; else 0.
+  // Of a routine, collation, configuration or dictionary; else 0.
   const auto class_of = [&](Oid object) -> Oid {
+    if (object_as<CollationDescriptor>(s.catalog.object(object))) return kCollationClass;
     if (const SearchPtr d = object_as<SearchDescriptor>(s.catalog.object(object)))
       return search_class(*d);
     const RoutinePtr routine = find_routine(s.catalog, object);

@@ -9,7 +9,6 @@
 #include "sql/system/names.h"
 #include "values/functions/quote.h"
 #include "values/types/btree_classes.h"
-#include "values/types/collation.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -62,9 +61,6 @@ Result<Datum> opfamily_is_visible(const CatalogReader& r, Args a) {
     if (c.family == oid_of(a[0])) return class_is_visible(r.view(), c.oid);
   return null();
 }
-Result<Datum> collation_is_visible(const CatalogReader&, Args a) {
-  return find_collation(oid_of(a[0])) != nullptr ? flag(true) : null();
-}
 
 Result<Datum> my_temporary_schema(const CatalogReader& r, Args) {
   const std::optional<SchemaName> schema = r.view().schema(kTemporaryAlias);
@@ -77,7 +73,6 @@ Result<Datum> other_temporary_schema(const CatalogReader& r, Args a) {
 
 constexpr FunctionInfo kVisibilityFunctions[] = {
     // clang-format off
-    catalog_function<collation_is_visible>(3815, "pg_collation_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<always_null>(2093, "pg_conversion_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<function_is_visible>(2081, "pg_function_is_visible", oid::kBool, {oid::kOid}),
     catalog_function<other_temporary_schema>(2855, "pg_is_other_temp_schema", oid::kBool, {oid::kOid}),

@@ -32,7 +32,7 @@ void search_in(std::string_view document, std::string_view wanted, std::string_v
   CHECK(joined == document);
 
   EvalContext context;
-  Configuration english = *Configuration::open(kEnglish, context.io);
+  Configuration english = *Configuration::open(kEnglish, context.io, Alphabet::kUnicode);
   VectorBuilder builder;
   Words(context, english).add_to(builder, document);
   const Result<Datum> vector = builder.finish();

@@ -37,11 +37,13 @@ FUZZ_TARGET(trigram_search) {
     const Result<Datum> matches = find_function(op->function)->fn(context, std::span(args));
     CHECK(!matches.ok() || !matches->as_bool());
   }
-  const Trigrams sought = trigrams_of(pattern);
+  const Trigrams sought = trigrams_of(pattern, Alphabet::kUnicode);
   Trigrams shared;
-  std::ranges::set_intersection(sought, trigrams_of(text), std::back_inserter(shared));
+  std::ranges::set_intersection(sought, trigrams_of(text, Alphabet::kUnicode),
+                                std::back_inserter(shared));
   for (const Extent extent : {Extent::kWhole, Extent::kStretch, Extent::kWords})
-    CHECK(*similarity(extent, pattern, text) <= share_of(shared.size(), sought.size()));
+    CHECK(*similarity(extent, pattern, text, Alphabet::kUnicode) <=
+          share_of(shared.size(), sought.size()));
 }
 
 FUZZ_SEEDS(trigram_search) {

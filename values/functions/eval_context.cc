@@ -16,6 +16,11 @@ Result<const Collation*> EvalContext::letters(std::string_view what) const {
       .with_hint("Use the COLLATE clause to set the collation explicitly.");
 }
 
+Alphabet EvalContext::alphabet() const {
+  const Collation* c = collation != 0 ? find_collation(collation) : nullptr;
+  return c != nullptr ? c->alphabet() : Alphabet::kUnicode;
+}
+
 Result<const Collation*> EvalContext::open_order() const {
   ASSIGN_OR_RETURN(const Collation* c, letters("string comparison"));
   return c->order();

@@ -81,6 +81,7 @@ struct CallJournal {
   size_t replayed = 0;
 };
 
+enum class Alphabet : uint8_t;
 class RegexCache;
 
 // One per executing statement; calls change nothing in it but `types` (set by the caller) and
@@ -125,6 +126,8 @@ struct EvalContext {
   }
   // Whose letters the call knows; `what` names it in the error: "lower() function".
   Result<const Collation*> letters(std::string_view what) const;
+  // The same for a function that goes by the database's letters, so its inputs can't conflict.
+  Alphabet alphabet() const;
   // Compiled LIKE, SIMILAR and ~ patterns, bounded; made at the first use.
   RegexCache& regexes();
 

@@ -86,14 +86,14 @@ Status Dictionary::set(const std::string& option, const std::string& value) {
 
 bool Dictionary::is_filter() const { return template_ == unaccent::kTemplate; }
 
-std::optional<std::string> Dictionary::lexize(std::string_view word) const {
+std::optional<std::string> Dictionary::lexize(std::string_view word, Alphabet alphabet) const {
   count_work(kCallWork + kItemWork * word.size());
   if (is_filter()) {
     std::string plain = unaccent::without_accents(word);
     if (plain == word) return std::nullopt;
     return plain;
   }
-  std::string lower = lower_text(word);
+  std::string lower = lower_text(word, alphabet);
   if (lower.empty() || (stop_words_ != nullptr && stop_words_->contains(lower))) return "";
   if (!accepts_) return std::nullopt;
   if (stemmer_ == nullptr || word.size() > kStemmedBytesMax) return lower;
@@ -105,9 +105,11 @@ std::optional<std::string> Dictionary::lexize(std::string_view word) const {
   return lower;
 }
 
-Result<Configuration> Configuration::open(Oid configuration, const IoContext& io) {
+Result<Configuration> Configuration::open(Oid configuration, const IoContext& io,
+                                          Alphabet alphabet) {
   Configuration c;
   c.io_ = &io;
+  c.alphabet_ = alphabet;
   ASSIGN_OR_RETURN(c.definition_, find_definition(oid::kRegconfig, configuration, io));
   return c;
 }
@@ -129,7 +131,7 @@ std::optional<std::string> Configuration::lexize(Token token) {
   std::string filtered;
   for (const Oid oid : dictionaries_for(token.type)) {
     const Dictionary& d = dictionary(oid);
-    std::optional<std::string> lexeme = d.lexize(token.text);
+    std::optional<std::string> lexeme = d.lexize(token.text, alphabet_);
     if (!lexeme) continue;
     if (!d.is_filter()) return lexeme;
     token.text = filtered = std::move(*lexeme);

@@ -16,7 +16,7 @@ class Dictionary {
   static Result<Dictionary> open(Oid dictionary, const IoContext& io);
 
   // None for a word that it does not know; empty for a stop word.
-  std::optional<std::string> lexize(std::string_view word) const;
+  std::optional<std::string> lexize(std::string_view word, Alphabet alphabet) const;
   // What it gives goes on to the next dictionary.
   bool is_filter() const;
 
@@ -31,7 +31,9 @@ class Dictionary {
 
 class Configuration {
  public:
-  static Result<Configuration> open(Oid configuration, const IoContext& io);
+  static Result<Configuration> open(Oid configuration, const IoContext& io, Alphabet alphabet);
+
+  Alphabet alphabet() const { return alphabet_; }  // of the database
 
   std::span<const Oid> dictionaries_for(TokenType type) const;
   // One of those. Throws a Refusal if it can't be opened.
@@ -41,6 +43,7 @@ class Configuration {
 
  private:
   const IoContext* io_ = nullptr;
+  Alphabet alphabet_ = Alphabet::kUnicode;
   std::shared_ptr<const Definition> definition_;
   std::map<Oid, Dictionary> opened_;
 };

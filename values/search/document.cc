@@ -27,7 +27,7 @@ void add_operand(Words words, const QueryNode& operand, NodeKind joint, QueryBui
 }  // namespace
 
 void Words::read(std::string_view text, const std::function<void(Word)>& take) {
-  Tokenizer tokens(text);
+  Tokenizer tokens(text, configuration_.alphabet());
   while (const std::optional<Token> token = tokens.next()) {
     std::optional<std::string> lexeme;
     if (token->text.size() <= kLexemeBytesMax) lexeme = configuration_.lexize(*token);

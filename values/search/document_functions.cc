@@ -23,7 +23,8 @@ auto with_configuration(EvalContext& context, Args a)
     -> decltype(kFn(context, std::declval<Configuration&>(), a)) {
   const bool named = a[0].holds_int();
   ASSIGN_OR_RETURN(const Oid oid, configuration_of_call(context, a));
-  ASSIGN_OR_RETURN(Configuration configuration, Configuration::open(oid, context.io));
+  ASSIGN_OR_RETURN(Configuration configuration,
+                   Configuration::open(oid, context.io, context.alphabet()));
   return kFn(context, configuration, a.subspan(named ? 1 : 0));
 }
 
@@ -54,7 +55,8 @@ Result<Datum> text_to_query(EvalContext& context, Args a) {
   std::tuple key(oid, static_cast<int>(kSyntax), std::string(text.substr(0, kKeptBytesMax + 1)));
   if (const auto found = kept.find(key); found != kept.end()) return found->second;
 
-  ASSIGN_OR_RETURN(Configuration configuration, Configuration::open(oid, context.io));
+  ASSIGN_OR_RETURN(Configuration configuration,
+                   Configuration::open(oid, context.io, context.alphabet()));
   ASSIGN_OR_RETURN(Datum query, query_of_text(context, configuration, text, kSyntax));
   // A user's configuration may change, and an empty query comes with a notice.
   if (text.size() > kKeptBytesMax || std::ranges::count(builtins(), oid, &Builtin::oid) == 0 ||
@@ -93,8 +95,8 @@ Result<Datum> session_configuration(EvalContext& context, Args) {
   return Datum::of_int(oid);
 }
 
-Datum lexeme_array(const Dictionary& dictionary, std::string_view word) {
-  const std::optional<std::string> lexeme = dictionary.lexize(word);
+Datum lexeme_array(const Dictionary& dictionary, std::string_view word, Alphabet alphabet) {
+  const std::optional<std::string> lexeme = dictionary.lexize(word, alphabet);
   if (!lexeme) return {};
   return Array::of(kText, std::vector(lexeme->empty() ? 0 : 1, Datum::view(*lexeme))).to_datum();
 }
@@ -102,7 +104,7 @@ Datum lexeme_array(const Dictionary& dictionary, std::string_view word) {
 Result<Datum> lexize_word(EvalContext& context, Args a) {
   ASSIGN_OR_RETURN(const Dictionary dictionary,
                    Dictionary::open(static_cast<Oid>(a[0].as_int()), context.io));
-  return lexeme_array(dictionary, a[1].as_bytes());
+  return lexeme_array(dictionary, a[1].as_bytes(), context.alphabet());
 }
 
 Status check_parser(const Datum& parser) {
@@ -129,7 +131,8 @@ constexpr OutColumn kTokenColumns[] = {{"tokid", kInt4}, {"token", kText}};
 class TokenRows final : public RowGenerator {
  public:
   using RowOfToken = std::function<std::vector<Datum>(Token)>;
-  TokenRows(const Datum& text, RowOfToken row_of) : text_(text.own()), row_of_(std::move(row_of)) {}
+  TokenRows(const Datum& text, Alphabet alphabet, RowOfToken row_of)
+      : text_(text.own()), tokens_(text_.as_bytes(), alphabet), row_of_(std::move(row_of)) {}
 
   Result<bool> next(std::vector<Datum>* row) override {
     const std::optional<Token> token = tokens_.next();
@@ -139,13 +142,13 @@ class TokenRows final : public RowGenerator {
 
  private:
   const Datum text_;
-  Tokenizer tokens_{text_.as_bytes()};
+  Tokenizer tokens_;
   RowOfToken row_of_;
 };
 
-RowsResult list_tokens(EvalContext&, Args a) {
+RowsResult list_tokens(EvalContext& context, Args a) {
   RETURN_IF_ERROR(check_parser(a[0]));
-  return RowsResult(std::make_unique<TokenRows>(a[1], [](Token t) {
+  return RowsResult(std::make_unique<TokenRows>(a[1], context.alphabet(), [](Token t) {
     return std::vector{Datum::of_int(static_cast<int>(t.type)), Datum::of_bytes(t.text)};
   }));
 }
@@ -164,7 +167,7 @@ std::vector<Datum> explain_token(Configuration& configuration, Token t) {
   for (const Oid oid : configuration.dictionaries_for(t.type)) {
     asked.push_back(Datum::of_int(oid));
     if (!lexemes.is_null()) continue;
-    lexemes = lexeme_array(configuration.dictionary(oid), t.text);
+    lexemes = lexeme_array(configuration.dictionary(oid), t.text, configuration.alphabet());
     if (!lexemes.is_null()) answering = asked.back();
   }
   const TokenName& name = token_names()[static_cast<size_t>(t.type) - 1];
@@ -178,7 +181,8 @@ std::vector<Datum> explain_token(Configuration& configuration, Token t) {
 
 RowsResult explain_tokens(EvalContext&, Configuration& configuration, Args a) {
   return RowsResult(std::make_unique<TokenRows>(
-      a[0], [configuration](Token t) mutable { return explain_token(configuration, t); }));
+      a[0], configuration.alphabet(),
+      [configuration](Token t) mutable { return explain_token(configuration, t); }));
 }
 
 constexpr FunctionInfo kDocumentFunctions[] = {
@@ -229,5 +233,11 @@ constexpr FunctionInfo kDocumentFunctions[] = {
 }  // namespace
 
 std::span<const FunctionInfo> document_functions() { return kDocumentFunctions; }
+
+bool uses_database_ctype(const FunctionInfo& f) {
+  return std::ranges::count(kDocumentFunctions, f.oid, &FunctionInfo::oid) > 0 ||
+         f.name == "unaccent" || f.name == "show_trgm" ||
+         f.name.find("similarity") != std::string_view::npos;
+}
 
 }  // namespace quorate::sql::search

@@ -77,6 +77,13 @@ uint64_t hash_of_icu_locales() {
   return hash.value();
 }
 
+// 0 for ICU 72. A release may change the order of one language and keep the version of the root.
+uint64_t other_icu_release() {
+  UVersionInfo version;
+  u_getVersion(version);
+  return version[0] ^ 72u;
+}
+
 // A script's sample is a root with every ending of up to two letters, and words with the longer
 // endings and the exceptions that stemmers have rules for.
 struct StemmerSample {
@@ -158,9 +165,10 @@ uint64_t hash_of_stemmers() {
 }  // namespace
 
 const LibraryFingerprints& library_fingerprints() {
-  static const LibraryFingerprints fingerprints{hash_of_letters() ^ kReferenceLetters,
-                                                hash_of_icu_locales() ^ kReferenceIcuLocales,
-                                                hash_of_stemmers() ^ kReferenceStemmers};
+  static const LibraryFingerprints fingerprints{
+      hash_of_letters() ^ kReferenceLetters,
+      hash_of_icu_locales() ^ kReferenceIcuLocales ^ other_icu_release(),
+      hash_of_stemmers() ^ kReferenceStemmers};
   return fingerprints;
 }
 

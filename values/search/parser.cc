@@ -56,6 +56,7 @@ bool is_accent(char32_t c) {
 struct Cursor {
   std::string_view text;
   size_t at = 0;
+  Alphabet alphabet = Alphabet::kUnicode;
 
   bool ended() const { return at >= text.size(); }
   int classes() const {
@@ -63,6 +64,7 @@ struct Cursor {
     if (ended()) return 0;
     if (const char c = text[at]; (c & 0x80) == 0)
       return is_alpha(c) ? kLatin : is_digit(c) ? kFigure : is_blank(c) ? kSpace : 0;
+    if (alphabet == Alphabet::kAscii) return kOtherLetter;
     size_t size = 0;
     const char32_t c = first_character(text.substr(at), &size);
     if (is_in_class(LetterClass::kAlpha, c)) return kOtherLetter;
@@ -86,7 +88,7 @@ struct Cursor {
   }
   // Takes one of `separators` only if a character of these classes follows.
   bool take_before(std::string_view separators, int wanted, std::string_view others = {}) {
-    return !ended() && Cursor{text, next_character(text, at)}.sees(wanted, others) &&
+    return !ended() && Cursor{text, next_character(text, at), alphabet}.sees(wanted, others) &&
            take(0, separators);
   }
   // Gives the classes that it has passed.
@@ -205,7 +207,7 @@ std::optional<Token> Tokenizer::next() {
 }
 
 Tokenizer::Cut Tokenizer::cut(size_t at) {
-  Cursor c{text_, at};
+  Cursor c{text_, at, alphabet_};
   if (c.take("<")) return {kTag, tag_end(c.at)};
   if (in_script_) return {};
   if (c.sees(kLetter | kFigure)) return word_or_number(at);
@@ -222,7 +224,7 @@ Tokenizer::Cut Tokenizer::cut(size_t at) {
 }
 
 Tokenizer::Cut Tokenizer::blank(size_t at) const {
-  Cursor c{text_, at};
+  Cursor c{text_, at, alphabet_};
   do {
     c.advance();
   } while (!c.ended() && !(in_script_ ? c.sees(0, "<") : c.sees(kLetter | kFigure, "<-+&/")));
@@ -230,7 +232,7 @@ Tokenizer::Cut Tokenizer::blank(size_t at) const {
 }
 
 Tokenizer::Cut Tokenizer::word_or_number(size_t at) {
-  Cursor c{text_, at};
+  Cursor c{text_, at, alphabet_};
   int classes = c.skip(kFigure);
   const Cut number = classes != 0 ? fraction(c.at) : Cut();
   if (number.end != 0 && !c.sees(0, ".")) return number;  // 1e5.com is no host, but 1.5.com is
@@ -258,7 +260,7 @@ Tokenizer::Cut Tokenizer::word_or_number(size_t at) {
 // From behind the first label. A host ends with a dot and two letters or more.
 Tokenizer::Cut Tokenizer::address(size_t at) {
   constexpr std::string_view kInUrl = "!#$%&'()*+,-./:;=?@[]_~";
-  Cursor c{text_, at};
+  Cursor c{text_, at, alphabet_};
   size_t host = 0;
   while (c.take_before(".-_", kLatin | kFigure)) {
     const size_t label = c.at;
@@ -276,7 +278,7 @@ Tokenizer::Cut Tokenizer::address(size_t at) {
 
 // From the "@". What follows must be a host by itself, and so no further email address.
 Tokenizer::Cut Tokenizer::email(size_t at) {
-  if (!Cursor{text_, at}.take_before("@", kLatin | kFigure)) return {};
+  if (!Cursor{text_, at, alphabet_}.take_before("@", kLatin | kFigure)) return {};
   if (last_email_.first != at) {
     check_stack();
     const Cut host = word_or_number(at + 1);
@@ -287,7 +289,7 @@ Tokenizer::Cut Tokenizer::email(size_t at) {
 
 // From behind an integer: what makes more of it.
 Tokenizer::Cut Tokenizer::fraction(size_t at) const {
-  Cursor c{text_, at};
+  Cursor c{text_, at, alphabet_};
   Cut found;
   while (c.take_before(".", kFigure)) {
     c.skip(kFigure);
@@ -299,7 +301,7 @@ Tokenizer::Cut Tokenizer::fraction(size_t at) const {
 }
 
 Tokenizer::Cut Tokenizer::compound_part(size_t at) const {
-  Cursor c{text_, at};
+  Cursor c{text_, at, alphabet_};
   if (c.take_before("-", kInWord)) return {kBlank, c.at};
   const int classes = take_part(c);
   return classes != 0 ? Cut{by_letters(classes, kAsciiPart, kPart, kNumPart), c.at} : Cut();
@@ -307,7 +309,7 @@ Tokenizer::Cut Tokenizer::compound_part(size_t at) const {
 
 // From behind the "<".
 size_t Tokenizer::tag_end(size_t at) {
-  Cursor c{text_, at};
+  Cursor c{text_, at, alphabet_};
   if (c.take("!--")) return comment_end(c);
   if (c.take("!D") || c.take("!d") || c.take("?x")) return attributes_end(c);
   const bool closes = c.take("/");

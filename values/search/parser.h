@@ -6,6 +6,7 @@
 #include <span>
 #include <string_view>
 
+#include "values/types/letters.h"
 #include "values/types/type.h"
 
 namespace quorate::sql::search {
@@ -55,7 +56,9 @@ struct Token {
 
 class Tokenizer {
  public:
-  explicit Tokenizer(std::string_view text) : text_(text) {}
+  // With kAscii, all other characters count as letters.
+  explicit Tokenizer(std::string_view text, Alphabet alphabet = Alphabet::kUnicode)
+      : text_(text), alphabet_(alphabet) {}
   // May throw a Refusal.
   std::optional<Token> next();
 
@@ -77,6 +80,7 @@ class Tokenizer {
   size_t tag_end(size_t at);
 
   const std::string_view text_;
+  const Alphabet alphabet_;
   size_t at_ = 0;
   Cut url_;  // whose parts are being given
   bool in_compound_ = false;

@@ -197,6 +197,7 @@ const Collation* Collation::field(size_t position) const {
 
 Alphabet Collation::alphabet() const {
   if (provider() == CollationProvider::kIcu) return Alphabet::kIcu;
+  if (provider() == CollationProvider::kDefault) return folding_of(order_);
   return is_c_locale(rules_.ctype) ? Alphabet::kAscii : Alphabet::kUnicode;
 }
 

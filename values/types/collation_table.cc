@@ -94,6 +94,7 @@ class CollationTable {
 
  private:
   static constexpr Oid kFirstMadeId = 0x8000'0000;
+  static constexpr Oid kEnUs = 12338, kEnUsUtf8 = 12339;
   static constexpr Oid kUcsBasic = 12340, kCUtf8 = 12341, kFirstIcu = 12342;
   // Of all collations of rows together.
   static constexpr size_t kRowFieldsMax = 1 << 20;
@@ -103,6 +104,9 @@ class CollationTable {
     add_builtin(kDefaultCollation, "default", {P::kDefault, "", ""});
     add_builtin(kCCollation, "C", {P::kLibc, "C", "C"});
     add_builtin(kPosixCollation, "POSIX", {P::kLibc, "POSIX", "POSIX"});
+    // Most installations of PostgreSQL have these, so dumps name them.
+    add_builtin(kEnUs, "en_US", {P::kLibc, "en_US.utf8", "en_US.utf8"});
+    add_builtin(kEnUsUtf8, "en_US.utf8", {P::kLibc, "en_US.utf8", "en_US.utf8"});
     add_builtin(kUcsBasic, "ucs_basic", {P::kLibc, "C", "C"});
     add_builtin(kCUtf8, "C.utf8", {P::kLibc, "C.utf8", "C.utf8"});
     // The root's rules, then one collation a locale, as initdb makes them.
@@ -161,11 +165,20 @@ const Collation* find_collation(std::string_view builtin_name) {
 }
 
 const Collation& defined_collation(Oid oid, const CollationRules& rules) {
-  return CollationTable::instance().defined(oid, rules, false);
+  // Each statement asks for its database's.
+  thread_local const Collation* last = nullptr;
+  if (last == nullptr || last->oid() != oid || last->rules() != rules)
+    last = &CollationTable::instance().defined(oid, rules, false);
+  return *last;
 }
 
 const Collation* collation_of_order(const TextOrder& order) {
-  return order.is_bytewise() ? nullptr : CollationTable::instance().of_order(order);
+  if (order.is_bytewise()) return nullptr;
+  // Plans ask again and again for the same one.
+  thread_local const Collation* last = nullptr;
+  if (last == nullptr || last->text_order() != order)
+    last = CollationTable::instance().of_order(order);
+  return last;
 }
 
 Oid with_ascii_letters(Oid id) {

@@ -89,16 +89,6 @@ bool is_text_key(Oid type) {
          type == oid::kBpchar || find_collated_extension_type(type) != nullptr;
 }
 
-void put_collated(Oid type, const Collation& order, const Datum& v, Bytes& out) {
-  Bytes key;
-  if (const ExtensionType* own = find_collated_extension_type(type))
-    order.append_sort_key(own->collated_text(v, folding_of(&order)), key);
-  else
-    order.append_sort_key(
-        type == oid::kBpchar ? without_trailing_blanks(v.as_bytes()) : v.as_bytes(), key);
-  put_ordered_bytes(key, out);
-}
-
 void put_array(const Collation* order, const Datum& v, Bytes& out) {
   Array a = Array::open(v);
   for (const Datum& e : a.values) encode_key(Type{a.element, -1, order}, e, false, false, out);
@@ -136,7 +126,8 @@ void put_ascending(Oid type, const Collation* order, const Datum& v, Bytes& out)
     case Rep::kBytes:
       break;
   }
-  if (order != nullptr && is_text_key(type)) return put_collated(type, *order, v, out);
+  if (order != nullptr && is_text_key(type))
+    return put_ordered_bytes(collated_key(type, *order, v), out);
   switch (type) {
     case oid::kBpchar:
       return put_ordered_bytes(without_trailing_blanks(v.as_bytes()), out);
@@ -296,6 +287,16 @@ bool key_is_exact(Oid type) {
   if (const ExtensionType* own = find_extension_type(type)) return own->ops.to_key == nullptr;
   return type != oid::kNumeric && type != oid::kBpchar && type != oid::kInterval &&
          type != oid::kJsonb && type != oid::kTsquery && t.rep != Rep::kDouble;
+}
+
+Bytes collated_key(Oid type, const Collation& order, const Datum& v) {
+  Bytes key;
+  if (const ExtensionType* own = find_collated_extension_type(type))
+    order.append_sort_key(own->collated_text(v, folding_of(&order)), key);
+  else
+    order.append_sort_key(
+        type == oid::kBpchar ? without_trailing_blanks(v.as_bytes()) : v.as_bytes(), key);
+  return key;
 }
 
 bool key_is_exact(Type type) {

@@ -35,6 +35,9 @@ bool key_is_exact(Oid type);
 // The same with its collation. A key in a nondeterministic one can be skipped, but not decoded.
 bool key_is_exact(Type type);
 
+// The bytes that stand for a text of this type in a key with this order.
+Bytes collated_key(Oid type, const Collation& order, const Datum& v);
+
 // Appends. `v` may be null.
 void encode_key(Type type, const Datum& v, bool descending, bool nulls_first, Bytes& out);
 // Removes what it reads from the front of `in`. Corruption where the bytes aren't an encoding.

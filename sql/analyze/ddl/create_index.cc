@@ -5,10 +5,10 @@ extern "C" {
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/normal/normal_form.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/index_method.h"
 #include "values/types/btree_classes.h"
-#include "values/types/collation.h"
 
 namespace quorate::sql {
 
@@ -126,24 +126,20 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s, Table
     const PgQuery__IndexElem& e = *s.index_params[i]->index_elem;
     CreateIndex::Column c;
     c.name = text_of(e.name);
-    // Entries stand in the order of bytes, whatever collation the column has.
     if (e.n_collation > 0) {
       PgQuery__CollateClause clause = PG_QUERY__COLLATE_CLAUSE__INIT;
       std::tie(clause.collname, clause.n_collname) = std::pair(e.collation, e.n_collation);
       clause.location = -1;
       ASSIGN_OR_RETURN(const Oid collation, a_.collation_clause(clause, oid::kText));
-      if (order_of_collation(collation) != nullptr)
-        return a_.unsupported("an index in the order of a collation other than \"C\"");
-      c.collation = find_collation(collation)->name();
+      c.collation = stored_collation_name(collation);
     }
     if (const Node* written = e.expr; written != nullptr) {
       ASSIGN_OR_RETURN(ExprPtr key, bind(written, Place::kIndexExpression, oid::kText));
       c.name = figure_column_name(written);
       if (c.name == "?column?") c.name = "expr";
       // (a COLLATE "C") means a COLLATE "C".
-      if (written->node_case == PG_QUERY__NODE__NODE_COLLATE_CLAUSE &&
-          order_of_collation(key->collate) == nullptr) {
-        if (c.collation.empty()) c.collation = find_collation(key->collate)->name();
+      if (written->node_case == PG_QUERY__NODE__NODE_COLLATE_CLAUSE) {
+        if (c.collation.empty()) c.collation = stored_collation_name(key->collate);
         while (written->node_case == PG_QUERY__NODE__NODE_COLLATE_CLAUSE)
           written = written->collate_clause->arg;
         ASSIGN_OR_RETURN(key, bind(written, Place::kIndexExpression, oid::kText));

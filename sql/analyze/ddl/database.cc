@@ -2,6 +2,7 @@
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
+#include <absl/strings/ascii.h>
 #include <strings.h>
 
 #include "sql/analyze/access/access_analyzer.h"
@@ -31,6 +32,7 @@ static Status check_copy_strategy(const std::string& name) {
 
 Result<CreateDatabase> DdlAnalyzer::create_database(const PgQuery__CreatedbStmt& s) {
   CreateDatabase out{text_of(s.dbname), a_.context().role};
+  bool names_icu_locale = false;
   for (size_t i = 0; i < s.n_options; ++i) {
     const PgQuery__DefElem& d = *s.options[i]->def_elem;
     const std::string name = text_of(d.defname);
@@ -52,6 +54,11 @@ Result<CreateDatabase> DdlAnalyzer::create_database(const PgQuery__CreatedbStmt&
     if (name == "tablespace") out.tablespace = value;
     if (name == "lc_collate" || (name == "locale" && out.collate.empty())) out.collate = value;
     if (name == "lc_ctype" || (name == "locale" && out.ctype.empty())) out.ctype = value;
+    if (name == "icu_locale" || (name == "locale" && out.icu_locale.empty()))
+      out.icu_locale = value;
+    names_icu_locale |= name == "icu_locale";
+    if (name == "locale_provider") out.provider = absl::AsciiStrToLower(value);
+    if (name == "collation_version") out.collation_version = value;
     if (name == "connection_limit") {
       const int64_t limit = integer(d.arg).value_or(-1);
       if (limit < -1 || limit > INT32_MAX)
@@ -62,9 +69,13 @@ Result<CreateDatabase> DdlAnalyzer::create_database(const PgQuery__CreatedbStmt&
     bool known = flag || name == "strategy" || name == "template" || name == "owner" ||
                  name == "encoding" || name == "lc_collate" || name == "lc_ctype" ||
                  name == "locale" || name == "tablespace" || name == "connection_limit" ||
-                 (name == "locale_provider" && value == "libc");
+                 name == "locale_provider" || name == "icu_locale" || name == "collation_version";
     if (!known) return a_.unsupported("CREATE DATABASE ... " + name);
   }
+  if (!out.provider.empty() && out.provider != "libc" && out.provider != "icu")
+    return a_.fail(sqlstate::kInvalidObjectDefinition,
+                   "unrecognized locale provider: " + out.provider);
+  if (!names_icu_locale && out.provider != "icu") out.icu_locale.clear();
   return out;
 }
 

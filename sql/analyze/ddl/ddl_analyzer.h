@@ -47,6 +47,7 @@ std::string default_creation_schema(const AnalyzeContext& context);
 Status place_relation(const AnalyzeContext& context, bool temporary, ObjectName* name);
 // None for a statement that is not about text search.
 Result<std::optional<Ddl>> analyze_search_ddl(const Node& n, const AnalyzeContext& context);
+Result<std::optional<Ddl>> analyze_collation_ddl(const Node& n, Analyzer& a);
 // The same for a table, with its PgQuery__OnCommitAction.
 Status place_table(const AnalyzeContext& context, const PgQuery__RangeVar& name, int on_commit,
                    CreateTable* table);

@@ -132,7 +132,7 @@ Status DdlAnalyzer::partition_by(const PgQuery__PartitionSpec& spec, const Table
     PartitionColumn& column = key.columns.emplace_back();
     column.type = e->type;
     for (uint32_t at : read) column.columns_read.push_back(shape->columns[at].id);
-    column.collation = std::exchange(e->collate, 0);
+    Oid written = std::exchange(e->collate, 0);
     if (e->kind == ExprKind::kColumn) column.column = shape->columns[e->index].id;
     ASSIGN_OR_RETURN(column.expression_sql, storable(*e, shape));
     if (column.column == 0)
@@ -143,12 +143,25 @@ Status DdlAnalyzer::partition_by(const PgQuery__PartitionSpec& spec, const Table
       clause.n_collname = elem.n_collation;
       clause.collname = elem.collation;
       clause.location = -1;
-      ASSIGN_OR_RETURN(column.collation, a_.collation_clause(clause, column.type.oid));
+      ASSIGN_OR_RETURN(written, a_.collation_clause(clause, column.type.oid));
     }
-    if (key.strategy == PartitionStrategy::kRange &&
-        order_of_collation(column.collation != 0 ? column.collation : e->collation) != nullptr)
-      return a_.unsupported("range partitioning in the order of a collation other than \"C\"");
+    if (written != 0) column.collation = find_collation(written)->oid();
+    const Collations collations = a_.collations();
+    const Oid collation = collations.for_type(
+        written != 0 ? collations.of_oid(column.collation) : e->collation, column.type.oid);
+    if (const Collation* order = key.strategy == PartitionStrategy::kRange
+                                     ? order_of_collation(collation)
+                                     : equality_of_collation(collation)) {
+      const bool hashed_array =
+          key.strategy == PartitionStrategy::kHash && element_type(stored_as(column.type.oid)) != 0;
+      if (holds_rows(column.type.oid) || hashed_array)
+        return a_.unsupported("partitioning by rows or arrays with this collation");
+      column.order = order->text_order();
+    }
     RETURN_IF_ERROR(check_partition_type(a_.context(), elem, key.strategy, &column));
+    if (const BtreeClass* c = find_btree_class(column.operator_class);
+        c != nullptr && c->name.ends_with("pattern_ops") && column.order.deterministic)
+      column.order.icu_locale.clear();
   }
   return {};
 }

@@ -61,6 +61,8 @@ std::string_view unfit_for_row_filter(const Expr& e, const TableDescriptor& tabl
     return "System columns are not allowed.";
   if (e.op != nullptr && is_added(e.op->oid)) return "User-defined operators are not allowed.";
   if (is_added(e.type.oid)) return "User-defined types are not allowed.";
+  if (const Collation* c = find_collation(e.collation); c != nullptr && is_added(c->oid()))
+    return "User-defined collations are not allowed.";
   const auto is_fixed = [](const ExprPtr& arg) { return is_immutable(*arg); };
   if ((e.function != nullptr && is_added(e.function->oid)) || is_added(e.cast.function) ||
       called_routine(e) != 0 || is_volatile_call(e) ||

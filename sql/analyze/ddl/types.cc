@@ -6,7 +6,6 @@ extern "C" {
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/catalog/extension_members.h"
 #include "sql/parse/tokens.h"
-#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {
@@ -153,7 +152,7 @@ class TypeDdlAnalyzer {
     if (s.coll_clause != nullptr) {
       ASSIGN_OR_RETURN(const Oid collation,
                        unplaced(a_.collation_clause(*s.coll_clause, base.oid)));
-      if (collation != kDefaultCollation) return a_.unsupported("COLLATE in a domain");
+      out.collation = a_.collations().stored_for(collation, base.oid);
     }
     std::optional<bool> not_null;
     for (size_t i = 0; i < s.n_constraints; ++i) {

@@ -142,8 +142,7 @@ Term any_expression(Printer& p, const Node* n) {
     }
     case PG_QUERY__NODE__NODE_COLLATE_CLAUSE: {
       const PgQuery__CollateClause& c = *n->collate_clause;
-      return p.make.collated(expression(p, c.arg),
-                             quoted_identifier(string_of(c.collname[c.n_collname - 1])));
+      return p.make.collated(expression(p, c.arg), p.meanings.collation(c));
     }
     case PG_QUERY__NODE__NODE_GROUPING_FUNC: {
       const Terms keys = expressions(p, {n->grouping_func->args, n->grouping_func->n_args});

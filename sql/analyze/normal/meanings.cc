@@ -208,6 +208,13 @@ Callee Meanings::sample_method(const std::string& name) const {
   return out;
 }
 
+std::string Meanings::collation(const PgQuery__CollateClause& clause) {
+  const Oid id = must(analyzer_.collation_clause(clause, oid::kText));
+  if (route_.to_stored) return quoted_identifier(stored_collation_name(id));
+  return CollationNames{*context_.catalog, context_.database, reader_.context.search_path}.shown(
+      find_collation(id)->oid());
+}
+
 bool Meanings::selects_field(const PgQuery__FuncCall& call, Oid type) {
   Placeholder place;
   Node* argument = place.stand_for(0);

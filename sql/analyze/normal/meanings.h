@@ -46,6 +46,7 @@ class Meanings {
   Callee operation(const OperatorUse& use, const std::vector<Oid>& types);
   Callee sample_method(const std::string& name) const;
 
+  std::string collation(const PgQuery__CollateClause& clause);
   std::string type_name(Type type) const;
   std::string value_text(const Expr& constant) const;
   std::string quoted(std::string_view text) const;

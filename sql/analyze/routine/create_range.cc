@@ -39,19 +39,24 @@ Status RoutineAnalyzer::range_order(Options& options, RangeDefinition* range) {
     if (name_of({name.names, name.n_names}).name != usual->name)
       return unimplemented("a range type with another operator class than the default one");
   }
-  range->collation = type_info(range->subtype).collation;
-  if (options["collation"] == nullptr) return {};
-  if (range->collation == 0)
-    return a_.fail(sqlstate::kWrongObjectType,
-                   "range collation specified but subtype does not support collation");
-  const PgQuery__TypeName name = option_as_name(*options["collation"]);
-  PgQuery__CollateClause clause{};
-  clause.collname = name.names;
-  clause.n_collname = name.n_names;
-  clause.location = -1;
-  ASSIGN_OR_RETURN(range->collation, a_.collation_clause(clause, range->subtype));
-  if (order_of_collation(range->collation) == nullptr) return {};
-  return unimplemented("a range type in the order of a collation other than \"C\"");
+  Oid collation = is_collatable(range->subtype) ? a_.collations().of_type(range->subtype) : 0;
+  if (options["collation"] != nullptr) {
+    if (collation == 0)
+      return a_.fail(sqlstate::kWrongObjectType,
+                     "range collation specified but subtype does not support collation");
+    const PgQuery__TypeName name = option_as_name(*options["collation"]);
+    PgQuery__CollateClause clause{};
+    clause.collname = name.names;
+    clause.n_collname = name.n_names;
+    clause.location = -1;
+    ASSIGN_OR_RETURN(collation, a_.collation_clause(clause, range->subtype));
+    if (collation == kDefaultCollation) collation = a_.collations().database_default();
+  }
+  if (order_of_collation(collation) != nullptr)
+    return unimplemented("a range type in the order of a collation other than \"C\"")
+        .with_hint("Add the option COLLATION = \"C\".");
+  range->collation = collation != 0 ? find_collation(collation)->oid() : 0;
+  return {};
 }
 
 Result<std::optional<Ddl>> RoutineAnalyzer::create_range(const PgQuery__CreateRangeStmt& s) {

@@ -1,5 +1,6 @@
 // id IN (SELECT ... LIMIT 10 FOR UPDATE SKIP LOCKED): the few rows it names are looked up, so that
 // the statement reads no others. As a condition it equals id = ANY (ARRAY(SELECT ...)).
+#include "sql/analyze/collations.h"
 #include "sql/analyze/ctid.h"
 #include "sql/plan/rules/rewrites.h"
 
@@ -39,6 +40,7 @@ void name_rows(const Query& q, ExprPtr& condition) {
   list->subquery = std::move(e.subquery);
   auto any = make_comparison(equal, std::move(e.args[0]), std::move(list));
   any->kind = ExprKind::kAnyOf;
+  set_input_collation(any.get(), compared_collation(e, 0));
   condition = std::move(any);
 }
 

@@ -8,6 +8,7 @@
 #include "sql/plan/cost.h"
 #include "sql/plan/rules/rewrites.h"
 #include "sql/plan/trial_plan.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {
@@ -19,6 +20,9 @@ std::optional<UncorrelatedExists> listed_keys(const Expr& e) {
   if (e.kind != ExprKind::kInSubquery) return uncorrelate(e);
   if (e.negated || e.args.size() != 1 || !is_closed(*e.subquery) || !chooses_rows(*e.subquery) ||
       has_effects(*e.subquery) || !e.subquery->distinct_on.empty() || !e.subquery->order_by.empty())
+    return std::nullopt;
+  if (e.input_collation != 0 ||
+      equality_of_collation(e.subquery->targets[0].expr->collation) != nullptr)
     return std::nullopt;
   UncorrelatedExists out{clone_query(*e.subquery)};
   out.values.push_back(clone(*e.args[0]));

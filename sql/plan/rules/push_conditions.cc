@@ -12,6 +12,7 @@
 // that runs once. Only silent conditions pass a security barrier (safety: row-security). A
 // condition that can fail goes only where it meets no row that it would not have met outside.
 #include "base/stack.h"
+#include "sql/catalog/collation.h"
 #include "sql/plan/leakproof.h"
 #include "sql/plan/rewrite.h"
 #include "sql/plan/rules/rewrites.h"
@@ -64,6 +65,13 @@ struct Grouping {
   bool decides(const Expr& e, bool only_compared = false) const {
     check_stack();
     if (relations_of(e).empty()) return true;
+    // Texts that a collation finds equal differ for a function, and for any other collation.
+    const auto is_collated = [](const Expr* k) {
+      return equality_of_collation(k->collation) != nullptr;
+    };
+    if ((is_collatable(e.type.oid) || holds_rows(e.type.oid)) &&
+        std::ranges::any_of(keys, is_collated))
+      return false;
     if (std::ranges::any_of(keys, [&](const Expr* key) { return same_expr(*key, e); }))
       return only_compared || equal_means_same(e.type.oid);
     if (e.kind == ExprKind::kColumn) return other_columns_depend;

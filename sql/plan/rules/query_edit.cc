@@ -303,6 +303,8 @@ std::optional<size_t> inner_side(Expr& e) {
     return std::nullopt;
   for (size_t side = 0; side < 2; ++side) {
     ExprPtr &mine = e.args[side], &other = e.args[1 - side];
+    // It would be grouped by its own collation, and not as it is compared.
+    if (equality_of_collation(mine->collation) != nullptr) continue;
     if (!relations_at(mine, 0).empty() && relations_at(mine, 1).empty() &&
         relations_at(other, 0).empty() && !relations_at(other, 1).empty())
       return side;

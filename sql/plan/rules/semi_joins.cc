@@ -5,6 +5,7 @@
 //
 // It stays a sub-query if it has volatile functions or row locks. With LIMIT, aggregates or a set
 // operation, only an IN that does not refer to the outer row is joined.
+#include "sql/analyze/collations.h"
 #include "sql/analyze/ctid.h"
 #include "sql/plan/rules/rewrites.h"
 
@@ -89,6 +90,7 @@ bool join_sublink(Query& q, FromPtr& from, ExprPtr& condition, std::vector<ExprP
         comparison_operator(ComparisonKind::kEqual, link.e->args[i]->type.oid);
     ExprPtr same =
         make_comparison(equal, std::move(link.e->args[i]), std::move(inner.targets[i].expr));
+    set_input_collation(same.get(), compared_collation(*link.e, i));
     pairs.push_back(unknown ? make_test(ExprKind::kIsNotFalse, std::move(same)) : std::move(same));
   }
   for (ExprPtr& c : take_conjuncts(inner.where)) {

@@ -6,13 +6,14 @@
 #include "sql/catalog/gin.h"
 #include "sql/plan/access_path.h"
 #include "sql/plan/rules/rewrites.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {
 
 // Whether an index has the column right after those that WHERE fixes, and WHERE asks about no
 // others. The first entry that is read then is the answer.
-bool is_at_end_of_index(const Query& q, uint32_t column) {
+bool is_at_end_of_index(const Query& q, uint32_t column, const Collation* order) {
   const TableDescriptor& table = *q.relations[0].table;
   std::vector<const Expr*> conjuncts;
   split_conjuncts(q.where.get(), &conjuncts);
@@ -32,7 +33,8 @@ bool is_at_end_of_index(const Query& q, uint32_t column) {
       return false;
     const auto is_fixed = [&](const IndexColumn& c) { return fixed.contains(c.column); };
     return std::ranges::all_of(std::span(index.columns).first(fixed.size()), is_fixed) &&
-           index.columns[fixed.size()].column == table.columns[column].id;
+           index.columns[fixed.size()].column == table.columns[column].id &&
+           collation_of_order(index.columns[fixed.size()].order) == order;
   });
 }
 
@@ -66,7 +68,8 @@ void split_extremes(Query& q, const PlanContext&) {
     visit_places(t.expr, [&](ExprPtr& e, uint32_t) {
       if (e->kind != ExprKind::kAggregate) return true;
       const Expr* column = extreme_column(*e, *q.relations[0].table);
-      splits = splits && column != nullptr && is_at_end_of_index(q, column->index);
+      splits = splits && column != nullptr &&
+               is_at_end_of_index(q, column->index, order_of_collation(e->args[0]->collation));
       aggregates.push_back(&e);
       return false;
     });

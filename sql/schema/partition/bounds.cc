@@ -19,7 +19,8 @@ Result<BoundValue> compute_bound_value(CatalogWriter& w, DdlContext& c, const Ta
   BoundValue out;
   out.kind = given.kind;
   if (out.kind != BoundValue::Kind::kValue) return out;
-  ASSIGN_OR_RETURN(const ExprPtr e, bind_stored(given.sql, parent, w.snapshot(), type));
+  ASSIGN_OR_RETURN(const ExprPtr e,
+                   bind_stored(given.sql, parent, w.snapshot(), Type{type.oid, type.typmod}));
   ASSIGN_OR_RETURN(const CompiledExpr compiled, compile_over_row(*e));
   const TypeScope none(nullptr);  // it may call a function that waits
   EvalContext plain;
@@ -147,13 +148,14 @@ Result<PartitionBound> make_bound(CatalogWriter& w, DdlContext& c, const TablePt
     for (size_t i = 0; i < from->size(); ++i) {
       ASSIGN_OR_RETURN(
           to->emplace_back(),
-          compute_bound_value(w, c, parent, key.columns[i % key.columns.size()].type, (*from)[i]));
+          compute_bound_value(w, c, parent, partition_key_type(key.columns[i % key.columns.size()]),
+                              (*from)[i]));
       if (to != &out.values && to->back().kind == BoundValue::Kind::kNull)
         return invalid_bound("cannot specify NULL in range bound");
     }
   }
   std::vector<TablePtr> others;
-  for (Oid oid : parent->partitions) others.push_back(w.data().table(oid));
+  for (Oid oid : parent->partitions) others.push_back(with_current_bound(key, w.data().table(oid)));
   NewBound bound(given, out, name, std::move(others));
   RETURN_IF_ERROR(out.is_default                             ? bound.check_default()
                   : key.strategy == PartitionStrategy::kList ? bound.check_list()

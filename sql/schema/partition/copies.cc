@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "sql/analyze/normal/sameness.h"
+#include "sql/catalog/index_method.h"
 #include "sql/schema/partition/partition.h"
 
 namespace quorate::sql {
@@ -180,7 +181,11 @@ Status settle_partitioned(const CatalogData& data, TableDescriptor* t) {
                    fmt::format("unsupported {} constraint with partition key definition", kind))
             .with_detail(fmt::format(
                 "{} constraints cannot be used when partition keys include expressions.", kind));
-      if (std::ranges::count(index.columns, key.column, &IndexColumn::column) == 0)
+      // Rows with equal keys must lie in one partition.
+      const auto holds_key = [&key](const IndexColumn& c) {
+        return c.column == key.column && (key_equality(c) == nullptr || c.order == key.order);
+      };
+      if (std::ranges::none_of(index.columns, holds_key))
         return ddl_error(
                    sqlstate::kFeatureNotSupported,
                    "unique constraint on partitioned table must include all partitioning columns")

@@ -73,3 +73,15 @@ ANALYZE keyed, named;
 CREATE TABLE guarded (k int PRIMARY KEY, m mood, r regclass);
 CREATE POLICY mild ON guarded TO guest USING (small(k) AND m > 'sad' AND r <> 'keyed'::regclass AND EXISTS (SELECT FROM named));
 CREATE PUBLICATION some_guarded FOR TABLE guarded (k, m) WHERE (k > 0);
+
+CREATE COLLATION n.folded (PROVIDER = icu, LOCALE = 'und-u-ks-level2', DETERMINISTIC = false);
+CREATE COLLATION numbered (PROVIDER = icu, LOCALE = 'en-u-kn-true');
+CREATE DOMAIN release AS text COLLATE numbered;
+CREATE TABLE spelled (name text COLLATE n.folded PRIMARY KEY, r release, t text CHECK (t < 'rc99' COLLATE numbered), ms mood[]);
+CREATE INDEX ON spelled (t COLLATE numbered, name);
+CREATE INDEX ON spelled (ms);
+INSERT INTO spelled VALUES ('Ada', 'rc10', 'rc10', '{glad}'), ('bob', 'rc9', 'rc9', '{sad}');
+CREATE TABLE shelved (t text) PARTITION BY RANGE (t COLLATE numbered);
+CREATE TABLE shelved_early PARTITION OF shelved FOR VALUES FROM ('rc2') TO ('rc11');
+INSERT INTO shelved SELECT t FROM spelled;
+CREATE VIEW spellings AS SELECT min(r) AS r, min(t COLLATE numbered) AS t FROM spelled WHERE name IN ('ADA', 'BOB');

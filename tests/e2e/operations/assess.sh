@@ -27,7 +27,7 @@ done
 says 0 - "1 definitions: 0 refused" <<<"BEGIN; CREATE TABLE t (a int)"
 says 0 - "0 refused" <<<"SELECT 1 AS a INTO t; CREATE INDEX ON t (a);"
 says 0 - "0 refused" <<<"CREATE EXTENSION ltree; CREATE TABLE t (p ltree); CREATE INDEX ON t USING gist (p);"
-says 0 - "ordered by its bytes" <<<"CREATE DATABASE d LOCALE = 'de_DE.UTF-8';"
+says 0 - "ICU stands in for this locale" <<<"CREATE DATABASE d LOCALE = 'de_DE.UTF-8';"
 says 3 - "(line 2)" <<<$'CREATE TABLE t (a int);\nCREATE TABLE u (a int,);'
 head -n 30 plain >short
 head -c 600 zipped >short.gz

@@ -2,6 +2,8 @@
 
 A column's text passes through a few constructs that should keep, change or drop its collation. Then something
 that depends on the collation shows which one has arrived. The words sort differently in each collation.
+Other statements search keys, indexes and partitions in their own collation or in another. All of it runs twice:
+in a database that sorts by bytes, and in one with an ICU locale.
 """
 
 import random
@@ -11,9 +13,13 @@ rng = random.Random(int(sys.argv[1]))
 pick = rng.choice
 
 WORDS = ["a", "A", "ä", "Ä", "b", "B", "ab", "aB", "Ab", "z", "Z", "ö", "v", "w", "rc9", "rc10", "RC9", "_a", "é", "E"]
-COLLATIONS = {"plain": '"default"', "en": '"en-x-icu"', "sv": '"sv-x-icu"', "c": '"C"'}
+COLLATIONS = {"plain": '"default"', "en": '"en-x-icu"', "sv": '"sv-x-icu"', "c": '"C"',
+              "no_case": "no_case", "by_number": "by_number"}
 
 SCHEMA = """
+CREATE COLLATION no_case (PROVIDER = icu, LOCALE = 'und-u-ks-level2', DETERMINISTIC = false);
+CREATE COLLATION by_number (PROVIDER = icu, LOCALE = 'en-u-kn-true');
+CREATE DOMAIN release AS text COLLATE by_number;
 CREATE TYPE pair AS (n int, name text COLLATE "sv-x-icu");
 CREATE DOMAIN word AS text;
 CREATE FUNCTION same_sql(x text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT x';
@@ -41,6 +47,7 @@ CREATE FUNCTION rows_sql() RETURNS SETOF words STABLE LANGUAGE sql AS 'SELECT * 
 CREATE FUNCTION rows_pl() RETURNS SETOF words LANGUAGE plpgsql AS 'BEGIN RETURN QUERY SELECT * FROM words; END';
 CREATE FUNCTION row_of(k int) RETURNS words LANGUAGE sql AS 'SELECT * FROM words WHERE id = k';
 """
+KEYED = ["key", "index", "range", "list", "hash"]
 SOURCES = ["words", "words", "shown", "copied", "rows_sql()", "rows_pl()", "(SELECT * FROM words OFFSET 0)",
            "(SELECT (row_of(id)).* FROM words)", "(SELECT (x).* FROM (SELECT w AS x FROM words w OFFSET 0) s)",
            "unnest(ARRAY(SELECT w FROM words w))", "(WITH m AS MATERIALIZED (SELECT * FROM words) SELECT * FROM m)",
@@ -49,7 +56,7 @@ SOURCES = ["words", "words", "shown", "copied", "rows_sql()", "rows_pl()", "(SEL
 # {0} stands for a text.
 PASSAGES = ["same_sql({0})", "same_pl({0})", "(same_any({0})).y", "(same_any({0})).z", "({0} || '')",
             "coalesce({0}, NULL)", "CASE WHEN id > 0 THEN {0} END", "(ARRAY[{0}])[1]", "(SELECT {0})", "{0}::word",
-            "{0}::varchar(9)", "nullif({0}, 'none')", "(ROW(1, {0})::pair).name",
+            "{0}::release", "{0}::varchar(9)", "nullif({0}, 'none')", "(ROW(1, {0})::pair).name",
             "(SELECT (p).f2 FROM (SELECT ROW(1, {0}) AS p OFFSET 0) s)", "(SELECT u FROM unnest(ARRAY[{0}]) u)",
             "(SELECT y FROM same_any({0}))", "(SELECT v FROM (VALUES ({0})) s (v))", "(to_jsonb({0}) #>> '{{}}')",
             "(SELECT max(u) FROM sorted(ARRAY[{0}::text]) u)"]
@@ -79,7 +86,8 @@ class Text:
             self.sql = pick(["{0}", "same_pl({0})", "({0} || '')"]).format(self.sql)
 
     def shown(self, value: str) -> str:
-        return value
+        """Any of the texts that are equal may stand for them."""
+        return f'lower(({value}) COLLATE "und-x-icu")' if "no_case" in self.sql else value
 
 
 def literal() -> str:
@@ -175,6 +183,57 @@ def stored() -> str:
             "ROLLBACK;")
 
 
+def keyed_tables() -> None:
+    """For each collation, a table with it in its primary key, one with indexes, and partitioned ones."""
+    for name, collation in COLLATIONS.items():
+        column = f"x {pick(['text', 'varchar(9)'])} COLLATE {collation}"
+        other = pick(list(COLLATIONS.values()))
+        print(f"CREATE TABLE key_{name} ({column} PRIMARY KEY, id int); CREATE INDEX ON key_{name} ((id % 2));")
+        print(f"CREATE TABLE index_{name} ({column}, id int PRIMARY KEY);")
+        for key in rng.sample(["x", "x DESC", "x, id", f"x COLLATE {other}", "(id % 2), x", "(x || '')"], 3):
+            print(f"CREATE INDEX ON index_{name} ({key});")
+        for kind, bounds in [("range", ["FROM (MINVALUE) TO ('b')", "FROM ('b') TO ('v')", "FROM ('v') TO (MAXVALUE)"]),
+                             ("list", ["IN ('a', 'z')", "IN ('Ab', 'rc9')"]),
+                             ("hash", [f"WITH (MODULUS 2, REMAINDER {i})" for i in range(2)])]:
+            print(f"CREATE TABLE {kind}_{name} ({column}, id int) PARTITION BY {kind} (x);")
+            for i, bound in enumerate([f"FOR VALUES {b}" for b in bounds] + ["DEFAULT"] * (kind == "list")):
+                print(f"CREATE TABLE {kind}_{name}_{i} PARTITION OF {kind}_{name} {bound};")
+        print(f"CREATE INDEX ON range_{name} (x);")
+        for kind in KEYED:
+            print(f"INSERT INTO {kind}_{name} SELECT c, id FROM words WHERE c IS NOT NULL ORDER BY id "
+                  "ON CONFLICT DO NOTHING;")
+
+
+def search() -> str:
+    name, direction = pick(list(COLLATIONS)), pick(["", " DESC"])
+    table = f"{pick(KEYED + KEYED[:2])}_{name}"
+
+    def key() -> str:
+        return pick(["x"] * 5 + ["(x || '')", f"(x COLLATE {pick(list(COLLATIONS.values()))})"])
+
+    def test() -> str:
+        return pick(["{0} = {1}", "{0} < {1}", "{0} >= {1}", "{0} > {1} AND {0} <= {2}", "{0} IN ({1}, {2})",
+                     "{0} = ANY (ARRAY[{1}, {2}])", "({0} = {1} OR {3} = {2})", "({0}, id) > ({1}, 9)",
+                     "id % 2 = 0 AND {0} >= {1}", "({0} < {1} OR {3} = {1})", "{0} <> {1}",
+                     "{0} COLLATE \"C\" LIKE 'a%'"]).format(key(), literal(), literal(), key())
+
+    ids, x = "SELECT string_agg(id::text, ' ' ORDER BY id)", key()
+    lower = 'lower({} COLLATE "und-x-icu")'.format
+    return f"SET enable_seqscan = {pick(['on', 'off', 'off'])}; " + pick([
+        f"{ids} FROM {table} WHERE {test()}", f"{ids} FROM {table} WHERE {test()} AND {test()}",
+        f"SELECT id FROM {table} ORDER BY {x}{direction}, id{direction} LIMIT 6",
+        f"SELECT id FROM {table} WHERE {test()} ORDER BY {x}{direction}, id LIMIT 6",
+        f"SELECT {lower(f'min({x})')}, {lower(f'max({x})')} FROM {table}",
+        f"SELECT min(id), count(*) FROM {table} GROUP BY {x} ORDER BY {x}{direction} LIMIT 4",
+        f"SELECT count(*), sum(t.id * w.id) FROM words w JOIN {table} t ON {x} = w.{name}",
+        f"SELECT count(*), sum(t.id * u.id) FROM {table} t JOIN key_{name} u USING (x)",
+        f"{ids} FROM {table} WHERE {x} IN (SELECT {name} FROM words ORDER BY id LIMIT 4)",
+        f"SELECT tableoid::regclass, count(*), sum(id) FROM {table} GROUP BY 1 ORDER BY 1",
+        f"BEGIN; DELETE FROM {table} WHERE {test()}; {ids} FROM {table}; ROLLBACK",
+        f"BEGIN; INSERT INTO key_{name} VALUES ({literal()}, 99) ON CONFLICT (x) DO UPDATE SET id = -key_{name}.id "
+        "RETURNING x, id; ROLLBACK"]) + ";"
+
+
 def database(count: int) -> None:
     print(SCHEMA)
     columns = ", ".join(f"{name} text COLLATE {collation}" for name, collation in COLLATIONS.items())
@@ -183,8 +242,12 @@ def database(count: int) -> None:
             for i, word in enumerate(rng.sample(WORDS, len(WORDS)) + ["", "a", "z"], 1))
     print(f"INSERT INTO words VALUES {', '.join(rows)};")
     print(OVER_WORDS)
+    keyed_tables()
     for _ in range(count):
-        print(pick([query] * 14 + [variables] * 3 + [trigger, stored])())
+        print(pick([query] * 14 + [search] * 12 + [variables] * 3 + [trigger, stored])())
 
 
-database(int(sys.argv[2]))
+database(int(sys.argv[2]) // 2)
+print("CREATE DATABASE danish TEMPLATE template0 ENCODING 'UTF8' LOCALE_PROVIDER icu ICU_LOCALE 'da';")
+print("\\c danish")
+database(int(sys.argv[2]) // 2)

@@ -15,12 +15,12 @@ namespace {
 
 using Args = std::span<const Datum>;
 
-Result<Datum> show_trgm(EvalContext&, Args a) {
+Result<Datum> show_trgm(EvalContext& context, Args a) {
   const auto readable = [](char c) {
     return c == ' ' || is_in_class(LetterClass::kAlnum, static_cast<uint8_t>(c), Alphabet::kAscii);
   };
   std::vector<Datum> shown;
-  for (const Trigram trigram : trigrams_of(a[0].as_bytes())) {
+  for (const Trigram trigram : trigrams_of(a[0].as_bytes(), context.alphabet())) {
     count_work(kCallWork);
     const Bytes bytes = bytes_of(trigram);
     shown.push_back(
@@ -44,9 +44,9 @@ Result<Datum> set_limit(EvalContext& context, Args a) {
 
 // The argument at `kSought` is looked for in the other.
 template <Extent kExtent, size_t kSought = 0>
-Result<Datum> likeness(EvalContext&, Args a) {
-  ASSIGN_OR_RETURN(const float value,
-                   similarity(kExtent, a[kSought].as_bytes(), a[1 - kSought].as_bytes()));
+Result<Datum> likeness(EvalContext& context, Args a) {
+  ASSIGN_OR_RETURN(const float value, similarity(kExtent, a[kSought].as_bytes(),
+                                                 a[1 - kSought].as_bytes(), context.alphabet()));
   return Datum::of_double(value);
 }
 

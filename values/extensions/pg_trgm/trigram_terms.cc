@@ -14,7 +14,7 @@ namespace {
 constexpr size_t kPatternBytesMax = 16384, kPatternDepthMax = 32, kBracketMembersMax = 16;
 
 void add_trigram_terms(TermColumn column, const Datum& text, Terms* out) {
-  for (const Trigram trigram : trigrams_of(text.as_bytes()))
+  for (const Trigram trigram : trigrams_of(text.as_bytes(), folding_of(column.order)))
     out->push_back(column.hashed(bytes_of(trigram)));
 }
 
@@ -23,7 +23,8 @@ class PatternTerms {
  public:
   explicit PatternTerms(const TermSearch& search, TrigramReader reader = {})
       : search_(search),
-        by_language_(order_of_collation(search.op.collation) != nullptr),
+        indexed_(folding_of(search.column.order)),
+        matched_(find_collation(search.op.collation)),
         reader_(reader) {}
 
   void add(Symbol symbol) {
@@ -34,7 +35,12 @@ class PatternTerms {
 
   // A language may give these another lower case than trigrams do: Turkish I, a final sigma.
   Symbol symbol(char32_t c) const {
-    return by_language_ && (c >= 0x80 || c == 'i' || c == 'I') ? kWildcard : symbol_of(c);
+    const Alphabet alphabet = matched_ != nullptr ? matched_->alphabet() : Alphabet::kUnicode;
+    if (c >= 0x80 && alphabet != Alphabet::kAscii && alphabet != indexed_) return kWildcard;
+    if ((c == 'i' || c == 'I') && alphabet == Alphabet::kIcu &&
+        matched_->lower("I\u0300") != "i\u0300")
+      return kWildcard;
+    return symbol_of(c, indexed_);
   }
 
   void add(const RegexTree& tree, const RegexNode& node, size_t depth) {
@@ -79,7 +85,8 @@ class PatternTerms {
   }
 
   const TermSearch& search_;
-  const bool by_language_;
+  const Alphabet indexed_;
+  const Collation* const matched_;  // of the operator; may be null
   TrigramReader reader_;
   Terms terms_;
   std::vector<TermQuery> choices_;

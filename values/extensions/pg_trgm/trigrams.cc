@@ -4,7 +4,6 @@
 
 #include "base/work_meter.h"
 #include "values/types/legacy_crc.h"
-#include "values/types/letters.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql::pg_trgm {
@@ -23,11 +22,11 @@ Trigram make_trigram(Symbol a, Symbol b, Symbol c) {
 
 // Calls `visit(trigram, ends_word)` for each, in the order of the text.
 template <class Visit>
-void read_trigrams(std::string_view text, Visit visit) {
+void read_trigrams(std::string_view text, Alphabet alphabet, Visit visit) {
   TrigramReader reader;
   for (size_t size = 0; !text.empty(); text.remove_prefix(size)) {
     count_work(kItemWork);
-    const Symbol symbol = symbol_of(first_character(text, &size));
+    const Symbol symbol = symbol_of(first_character(text, &size), alphabet);
     if (const auto trigram = reader.take(symbol)) visit(*trigram, symbol == kBetweenWords);
   }
   if (const auto trigram = reader.take(kBetweenWords)) visit(*trigram, true);
@@ -105,8 +104,10 @@ Bytes bytes_of(Trigram trigram) {
           static_cast<char>(trigram)};
 }
 
-Symbol symbol_of(char32_t character) {
-  return is_in_class(LetterClass::kAlnum, character) ? lower_character(character) : kBetweenWords;
+Symbol symbol_of(char32_t character, Alphabet alphabet) {
+  return is_in_class(LetterClass::kAlnum, character, alphabet)
+             ? lower_character(character, alphabet)
+             : kBetweenWords;
 }
 
 std::optional<Trigram> TrigramReader::take(Symbol symbol) {
@@ -117,10 +118,10 @@ std::optional<Trigram> TrigramReader::take(Symbol symbol) {
   return make_trigram(first, second, symbol);
 }
 
-Trigrams trigrams_of(std::string_view text) {
+Trigrams trigrams_of(std::string_view text, Alphabet alphabet) {
   Trigrams out;
   size_t distinct = 0;
-  read_trigrams(text, [&](Trigram trigram, bool) {
+  read_trigrams(text, alphabet, [&](Trigram trigram, bool) {
     out.push_back(trigram);
     if (out.size() < 2 * distinct + kUnsortedTrigramsMax) return;
     keep_distinct(&out);
@@ -130,18 +131,20 @@ Trigrams trigrams_of(std::string_view text) {
   return out;
 }
 
-Result<float> similarity(Extent extent, std::string_view sought, std::string_view text) {
+Result<float> similarity(Extent extent, std::string_view sought, std::string_view text,
+                         Alphabet alphabet) {
   if (extent != Extent::kWhole && text.size() > kSearchedTextBytesMax)
     return resource_exhausted("text is too long for word similarity, maximum is " +
                               std::to_string(kSearchedTextBytesMax) + " bytes");
-  const Trigrams wanted = trigrams_of(sought), present = trigrams_of(text);
+  const Trigrams wanted = trigrams_of(sought, alphabet), present = trigrams_of(text, alphabet);
   if (extent == Extent::kWhole) {
     const auto shared = static_cast<size_t>(
         std::ranges::count_if(wanted, [&](Trigram t) { return has_trigram(present, t); }));
     return share_of(shared, wanted.size() + present.size() - shared);
   }
   BestRun run(wanted, present, extent == Extent::kWords);
-  read_trigrams(text, [&](Trigram trigram, bool ends_word) { run.add(trigram, ends_word); });
+  read_trigrams(text, alphabet,
+                [&](Trigram trigram, bool ends_word) { run.add(trigram, ends_word); });
   return run.best();
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "values/functions/eval_context.h"
+#include "values/types/letters.h"
 
 namespace quorate::sql::pg_trgm {
 
@@ -22,7 +23,7 @@ Bytes bytes_of(Trigram trigram);
 using Symbol = char32_t;
 inline constexpr Symbol kBetweenWords = ' ';
 inline constexpr Symbol kWildcard = 0;  // of a pattern: any number of any characters
-Symbol symbol_of(char32_t character);
+Symbol symbol_of(char32_t character, Alphabet alphabet);
 
 // Follows a text symbol by symbol.
 class TrigramReader {
@@ -35,7 +36,7 @@ class TrigramReader {
 };
 
 // Sorted and distinct.
-Trigrams trigrams_of(std::string_view text);
+Trigrams trigrams_of(std::string_view text, Alphabet alphabet);
 
 // What of the second text is compared with the first.
 enum class Extent : uint8_t {
@@ -45,7 +46,8 @@ enum class Extent : uint8_t {
 };
 // Shared trigrams, divided by those of both together. Never more than share_of(shared, those of
 // `sought`).
-Result<float> similarity(Extent extent, std::string_view sought, std::string_view text);
+Result<float> similarity(Extent extent, std::string_view sought, std::string_view text,
+                         Alphabet alphabet);
 inline float share_of(size_t part, size_t whole) {
   return whole == 0 ? 0 : static_cast<float>(part) / static_cast<float>(whole);
 }

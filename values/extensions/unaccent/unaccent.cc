@@ -17,7 +17,7 @@ Result<Datum> by_dictionary(EvalContext& ctx, std::span<const Datum> a) {
   const auto oid = static_cast<Oid>(a[0].as_int());
   if (oid == kDictionary) return strip_accents(ctx, a.last(1));
   ASSIGN_OR_RETURN(const search::Dictionary dictionary, search::Dictionary::open(oid, ctx.io));
-  const std::optional<std::string> lexeme = dictionary.lexize(a[1].as_bytes());
+  const std::optional<std::string> lexeme = dictionary.lexize(a[1].as_bytes(), ctx.alphabet());
   return lexeme && (dictionary.is_filter() || !lexeme->empty()) ? Datum::of_bytes(*lexeme) : a[1];
 }
 

@@ -421,6 +421,7 @@ class PathEvaluator {
       return b.is(JsonKind::kString) ? Truth(text.starts_with(*json_unquote(b.json))) : Truth();
     const auto has = [&](char flag) { return s.flags.find(flag) != std::string::npos; };
     RegexOptions options;
+    options.alphabet = ctx_.alphabet();
     options.ignore_case = has('i');
     options.literal = has('q');
     options.newline_stops = !has('q') && !has('s');

@@ -31,6 +31,25 @@ CREATE TABLE parted (name text) PARTITION BY LIST (lower(name));
 CREATE TABLE accented PARTITION OF parted FOR VALUES IN ('É');
 INSERT INTO parted VALUES ('É');
 SELECT * FROM parted WHERE lower(name) = lower('É');
+-- So do citext, text search, trigrams and like_regex.
+CREATE EXTENSION citext;
+CREATE EXTENSION pg_trgm;
+SELECT 'É'::citext = 'é', 'E'::citext = 'e', 'É'::citext < 'é', 'É'::citext LIKE 'é', 'É'::citext ~ 'é', strpos('aÉ'::citext, 'é');
+CREATE TABLE nick (name citext PRIMARY KEY, words tsvector, body text);
+CREATE INDEX ON nick USING gin (body gin_trgm_ops);
+CREATE TRIGGER words BEFORE INSERT ON nick FOR EACH ROW EXECUTE FUNCTION tsvector_update_trigger(words, 'pg_catalog.simple', body);
+INSERT INTO nick (name, body) VALUES ('Éa', 'École—Été'), ('éa', 'caféteria');
+INSERT INTO nick (name) VALUES ('ÉA');
+SELECT name, words FROM nick ORDER BY name;
+SELECT count(DISTINCT name), count(*) FILTER (WHERE name IN ('éA', 'b', 'c', 'd', 'e')) FROM nick;
+SET enable_seqscan = off;
+SELECT name FROM nick WHERE name = 'éA';
+SELECT name FROM nick WHERE body LIKE '%aféter%' OR body % 'cole' ORDER BY 1;
+RESET enable_seqscan;
+SELECT to_tsvector('english', 'Écoles €5 Cats' COLLATE "C.utf8"), to_tsquery('simple', 'ÉA'), ts_lexize('simple', 'ÉA');
+SELECT alias, token, lexemes FROM ts_debug('simple', 'É→a');
+SELECT show_trgm('Été'), similarity('été', 'ôtô'), word_similarity('t', 'été');
+SELECT '"É"'::jsonb @? '$ ? (@ like_regex "é" flag "i")', jsonb_path_query_array('["é", "a"]', '$[*] ? (@ like_regex "\\w")');
 -- A copy keeps the letters of its template.
 \c letters
 CREATE DATABASE copied TEMPLATE ascii;
