@@ -5,6 +5,7 @@
 #include "backup/restore/restored_parts.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/dependency_graph.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/next_oid.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/role.h"
@@ -77,7 +78,8 @@ class RestorePlanner {
         copy(object);
     for (const Oid relation : wanted_.relations) {
       copy(relation);
-      for (const sql::TablePtr& part : sql::with_partitions(saved_, saved_.table(relation)))
+      for (const sql::TablePtr& part :
+           sql::with_partitions(saved_, sql::family_of(saved_, saved_.table(relation))))
         copy(part->oid);
     }
     for (const sql::SequencePtr& sequence : saved_.sequences(wanted_.source))

@@ -3,6 +3,7 @@
 #include "backup/restore/counterparts.h"
 #include "backup/restore/renumbered_rows.h"
 #include "sql/catalog/gin.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/types.h"
 #include "sql/schema/changes.h"
 
@@ -76,6 +77,14 @@ sql::TableDescriptor restored_part(const sql::CatalogData& saved, const RestoreP
   std::erase_if(table.publications, [&](const auto& e) { return is_left_out(e.publication); });
   std::erase_if(table.referenced_by, is_left_out);
   std::erase_if(table.partitions, is_left_out);
+  std::erase_if(table.children, is_left_out);
+  if (std::erase_if(table.parents, is_left_out) > 0) {
+    tell("table \"" + table.name + "\" no longer inherits from tables that are not restored");
+    for (sql::ColumnDescriptor& column : table.columns)
+      column.local |= sql::parents_with_column(saved, table, column.name) == 0;
+    for (sql::CheckDescriptor& check : table.checks)
+      check.local |= sql::parents_with_check(saved, table, check.name) == 0;
+  }
   for (sql::ColumnDescriptor& column : table.columns)
     if (is_left_out(column.owned_sequence)) column.owned_sequence = 0;
   std::erase_if(table.indexes, [&](const sql::IndexDescriptor& index) {

@@ -82,8 +82,11 @@ Task<Status> ChangeWriter::truncation_text(Changes changes, std::string* out,
   CO_ASSIGN_OR_RETURN(const std::vector<Group> groups, group(changes, true, *session));
   if (groups.empty()) co_return Status();
   std::vector<std::string> names;
-  for (const Group& g : groups)
-    names.push_back(qualified_name({g.target->remote.schema, g.target->remote.name}));
+  for (const Group& g : groups) {
+    const sql::TablePtr table = session->transaction.catalog->table(g.table->oid);
+    names.push_back((table && !table->children.empty() ? "ONLY " : "") +
+                    qualified_name({g.target->remote.schema, g.target->remote.name}));
+  }
   // A table that was copied later may refer to these, and TRUNCATE would insist on it.
   if (groups.size() < changes.size())
     *out = fmt::format("DELETE FROM {}", fmt::join(names, "; DELETE FROM "));

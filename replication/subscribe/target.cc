@@ -39,7 +39,9 @@ Status Target::match_columns(sql::TablePtr table) {
 
 std::string Target::statement_text(ChangeKind kind) const {
   const std::string table = qualified_name({remote.schema, remote.name});
-  if (kind == ChangeKind::kDelete) return "DELETE FROM " + table;
+  // The publisher sends the changes of each child by itself.
+  const std::string only = table_->children.empty() ? "" : "ONLY ";
+  if (kind == ChangeKind::kDelete) return "DELETE FROM " + only + table;
   std::vector<std::string> names, values;
   for (const uint32_t at : positions_) {
     const sql::ColumnDescriptor& column = table_->columns[at];
@@ -51,7 +53,7 @@ std::string Target::statement_text(ChangeKind kind) const {
                        (column.identity == sql::Identity::kAlways ? "DEFAULT" : names.back()));
   }
   if (kind == ChangeKind::kUpdate)
-    return fmt::format("UPDATE {} SET {}", table, fmt::join(values, ","));
+    return fmt::format("UPDATE {} SET {}", only + table, fmt::join(values, ","));
   if (names.empty()) return "INSERT INTO " + table + " DEFAULT VALUES";
   return fmt::format("INSERT INTO {} ({}) OVERRIDING SYSTEM VALUE VALUES ({})", table,
                      fmt::join(names, ","), fmt::join(values, ","));

@@ -573,6 +573,8 @@ class Analyzer {
     return *scope_->query->relations[scope_->query->target].table;
   }
   void use_table(Oid oid, TableMode mode = TableMode::kAccessShare);
+  // Gives family_of() the table, whose members it uses. Null stays null.
+  TablePtr use_family(TablePtr table, TableMode mode);
   // For FOR UPDATE and its like.
   void use_for_row_locks(const Relation& relation);
   const IoContext& io() const;

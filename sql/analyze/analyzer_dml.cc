@@ -9,6 +9,7 @@ extern "C" {
 #include "sql/analyze/stored_expr.h"
 #include "sql/analyze/xmin_uses.h"
 #include "sql/catalog/attachment.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/partition.h"
 
 namespace quorate::sql {
@@ -139,6 +140,12 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
     ASSIGN_OR_RETURN(ViewTarget target, view_target(table, scope_->query->command));
     table = target.table;
     scope_->view_target = std::make_unique<ViewTarget>(std::move(target));
+  }
+  // New rows go to the named table itself.
+  if (scope_->query->command == Command::kInsert) {
+    if (is_family(*table)) table = context_.catalog->table(table->oid);
+  } else if (scope_->view_target ? is_family(*table) : v.inh != 0) {
+    table = use_family(std::move(table), TableMode::kRowExclusive);
   }
   Relation r;
   r.kind = Relation::Kind::kTable;
@@ -662,7 +669,9 @@ Result<std::unique_ptr<Query>> Analyzer::copy_target(const PgQuery__RangeVar& na
     RETURN_IF_ERROR(open_target(name, where != nullptr));
     q->from.reset();
   } else {
-    ASSIGN_OR_RETURN(q->from, range_var(name, &scope->items));
+    PgQuery__RangeVar without_children = name;
+    without_children.inh = 0;
+    ASSIGN_OR_RETURN(q->from, range_var(without_children, &scope->items));
   }
   const Relation& r = q->relations[0];
   if (!from && r.table && r.table->partition_key)

@@ -7,6 +7,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/group_keys.h"
+#include "sql/catalog/inheritance.h"
 #include "values/functions/library/special_calls.h"
 
 namespace quorate::sql {
@@ -267,7 +268,7 @@ class GroupCheck {
           g->index == e.index)
         return nullptr;
     if (!key_is_grouped(q_, e.relation)) return &e;
-    const Oid key = q_.relations[e.relation].table->indexes[0].oid;
+    const Oid key = grouping_key(*q_.relations[e.relation].table)->oid;
     if (keys != nullptr && std::ranges::count(*keys, key) == 0) keys->push_back(key);
     q_.group_by.push_back(make_column(e.relation, e.index, e.type));
     return nullptr;

@@ -6,6 +6,7 @@ extern "C" {
 #include "base/work_meter.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/partition.h"
 #include "values/types/array.h"
 
@@ -49,7 +50,17 @@ void Analyzer::use_table(Oid oid, TableMode mode) {
   for (const TablePtr& t : with_partitions(*context_.catalog, table)) use({t->oid, mode});
 }
 
+TablePtr Analyzer::use_family(TablePtr table, TableMode mode) {
+  table = family_of(*context_.catalog, std::move(table));
+  if (table && is_family(*table))
+    for (const TablePtr& member : with_partitions(*context_.catalog, table))
+      use_table(member->oid, mode);
+  return table;
+}
+
 void Analyzer::use_for_row_locks(const Relation& relation) {
+  if (relation.table && is_family(*relation.table))
+    use_family(relation.table, TableMode::kRowShare);
   if (const TablePtr& t = relation.table ? relation.table : relation.view)
     use_table(t->oid, TableMode::kRowShare);
   if (relation.kind == Relation::Kind::kSubquery && relation.subquery)

@@ -107,7 +107,8 @@ Result<std::unique_ptr<FromNode>> Analyzer::stored_relation(const PgQuery__Range
                                                             std::vector<ScopeItem>* items) {
   Relation r;
   std::string_view schema;
-  if (!v.inh) table = without_partitions(std::move(table));
+  table = v.inh ? use_family(std::move(table), TableMode::kAccessShare)
+                : without_partitions(std::move(table));
   const Oid id = system != nullptr ? system->oid() : table->oid;
   const AccessList::Entry entry = access.add(table, system, open_views_, privilege::kSelect);
   if (system != nullptr) {

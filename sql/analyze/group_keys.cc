@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sql/catalog/inheritance.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -16,9 +18,9 @@ bool is_table_column(const Query& q, const Expr& e, uint32_t relation, ColumnId 
 bool key_is_grouped(const Query& q, uint32_t relation) {
   const Relation& r = q.relations[relation];
   if (!r.table || r.kind != Relation::Kind::kTable) return false;
-  const IndexDescriptor& primary = r.table->indexes[0];
-  if (!primary.primary) return false;
-  for (const IndexColumn& c : primary.columns) {
+  const IndexDescriptor* primary = grouping_key(*r.table);
+  if (primary == nullptr) return false;
+  for (const IndexColumn& c : primary->columns) {
     const auto found = std::ranges::find_if(
         q.group_by, [&](const ExprPtr& g) { return is_table_column(q, *g, relation, c.column); });
     if (found == q.group_by.end()) return false;
@@ -43,7 +45,7 @@ bool is_dependent_key(const Query& q, uint32_t key) {
   if (e.kind != ExprKind::kColumn || e.levels_up != 0 || !key_is_grouped(q, e.relation))
     return false;
   return std::ranges::none_of(
-      q.relations[e.relation].table->indexes[0].columns,
+      grouping_key(*q.relations[e.relation].table)->columns,
       [&](const IndexColumn& c) { return is_table_column(q, e, e.relation, c.column); });
 }
 

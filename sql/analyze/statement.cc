@@ -327,6 +327,7 @@ Status add_locked_tables(const AnalyzeContext& context, const TablePtr& named, b
   for (size_t i = out->tables.size() - 1; i < out->tables.size(); ++i) {
     const TablePtr t = out->tables[i];
     for (Oid partition : t->partitions) add(catalog.table(partition));
+    for (Oid child : t->children) add(catalog.table(child));
     if (!t->view) continue;
     const Rights rights(catalog, context.database,
                         t->view->security_invoker ? context.role : t->ownership.owner);

@@ -310,7 +310,7 @@ class ViewPrinter {
     }
     if (kind(begin - 1) == '(' && kind(begin - 2) == PG_QUERY__TOKEN__ONLY) --begin, ++end;
     if (kind(begin - 1) == PG_QUERY__TOKEN__ONLY) --begin;
-    if (!v.inh && t->partition_key) text = "ONLY " + text;
+    if (!v.inh) text = "ONLY " + text;
     if (kind(end) == '*') ++end;
     if (v.alias != nullptr) {
       end += kind(end) == PG_QUERY__TOKEN__AS ? 2 : 1;

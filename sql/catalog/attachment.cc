@@ -24,6 +24,7 @@ Bytes fixed_part_of_attached(TableDescriptor table) {
   }
   for (IndexDescriptor& index : table.indexes) index.comment = index.constraint_comment = "";
   table.partitions.clear();
+  table.children.clear();
   return encode(table);
 }
 
@@ -60,6 +61,7 @@ Status check_not_attached(const TableDescriptor& table, std::string_view verb) {
 // When a backup is detached, partitions may go before their parent.
 Status check_attached_change(const TableDescriptor& before, const TableDescriptor& after) {
   if (!is_attached(before) || (std::ranges::includes(before.partitions, after.partitions) &&
+                               std::ranges::includes(before.children, after.children) &&
                                fixed_part_of_attached(before) == fixed_part_of_attached(after)))
     return {};
   return check_not_attached(before, after.referenced_by.empty() ? "change" : "reference");

@@ -191,6 +191,7 @@ void CatalogData::keep_dates(const TableDescriptor& before, Timestamp stored_bef
   const bool same_shape = now->name == before.name && now->schema == before.schema &&
                           now->next_column == before.next_column &&
                           now->partitions == before.partitions &&
+                          now->children == before.children && now->parents == before.parents &&
                           now->partition_of == before.partition_of;
   Dates kept{old.storage, same_shape ? old.shape : stored_at(before.oid), {}, old.attached_from};
   for (const IndexDescriptor& index : before.indexes)

@@ -115,6 +115,7 @@ struct DependencyList {
 
   void add_partitioning(const TableDescriptor& t) {
     if (t.partition_of != 0) list.push_back({{t.oid}, t.partition_of, 0, true});
+    for (const Oid parent : t.parents) list.push_back({{t.oid}, parent});
     for (size_t i = 0; t.partition_key && i < t.partition_key->columns.size(); ++i) {
       const PartitionColumn& key = t.partition_key->columns[i];
       add_text({t.oid}, key.expression_sql);

@@ -58,6 +58,9 @@ void take_remarks(TableDescriptor& t, const TableDescriptor& after) {
   t.publications = after.publications;
   t.tablespace = after.tablespace;
   if (std::ranges::includes(after.partitions, t.partitions)) t.partitions = after.partitions;
+  // Before the first child, statements take the table for an ordinary one.
+  if (!t.children.empty() && std::ranges::includes(after.children, t.children))
+    t.children = after.children;
   for (size_t i = 0; i < t.columns.size(); ++i) {
     t.columns[i].comment = after.columns[i].comment;
     t.columns[i].hints = after.columns[i].hints;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sql/catalog/expression_text.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/stored_names.h"
 #include "values/types/collation.h"
 #include "values/types/key_encoding.h"
@@ -37,6 +38,7 @@ std::vector<TablePtr> with_ancestors(const CatalogSnapshot& catalog, TablePtr ta
 }
 
 std::vector<TablePtr> with_partitions(const CatalogSnapshot& catalog, TablePtr table) {
+  if (table && is_family(*table)) return with_descendants(catalog, catalog.table(table->oid));
   std::vector<TablePtr> out;
   if (table) out.push_back(std::move(table));
   for (size_t i = 0; i < out.size(); ++i)

@@ -9,7 +9,7 @@ namespace quorate::sql {
 
 // The table, its parent, and so on up to the root.
 std::vector<TablePtr> with_ancestors(const CatalogSnapshot& catalog, TablePtr table);
-// The table and all below it, level by level.
+// The table and all below it, level by level. For a family (inheritance.h): its tables.
 std::vector<TablePtr> with_partitions(const CatalogSnapshot& catalog, TablePtr table);
 // What `ONLY table` stands for.
 TablePtr without_partitions(TablePtr table);

@@ -1,4 +1,5 @@
 // DDL, alone or in a block (sql/schema does it).
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/partition.h"
 #include "sql/commands/handlers.h"
 #include "sql/commands/large_object.h"
@@ -32,7 +33,7 @@ Status check_none_deferred(const SessionContext& session, const CatalogData& dat
     tag = "TRUNCATE";
   }
   for (const ObjectName& name : names) {
-    for (const TablePtr& t : with_partitions(data, lookup_table(data, c, name))) {
+    for (const TablePtr& t : with_partitions(data, family_of(data, lookup_table(data, c, name)))) {
       if (!session.transaction.deferred.pending_on(t->oid)) continue;
       // It moves the rows, which deferred checks know by their keys. PostgreSQL allows it.
       if (tag == "REINDEX") return unimplemented("REINDEX of a table with pending trigger events");

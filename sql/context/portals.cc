@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "sql/catalog/inheritance.h"
 #include "sql/context/context.h"
 #include "sql/plan/nodes/lock.h"
+#include "sql/plan/partition_tree.h"
 
 namespace quorate::sql {
 
@@ -295,6 +297,10 @@ Result<std::optional<std::vector<Datum>>> Portals::current_row(const std::string
     return failed_precondition(
         "table \"" + table.name + "\" was rewritten since cursor \"" + cursor + "\" was opened",
         sqlstate::kObjectInUse);
+  // The cursor knows its row by an address if it has read the table with its children.
+  if (!table.children.empty() && !slots.empty() &&
+      is_family(table) != (slots.size() == 1 && p.keyed->columns[slots[0]].type.oid == oid::kBytea))
+    return unimplemented("WHERE CURRENT OF with ONLY in just one of the cursor and the statement");
   if (slots.size() != table.indexes[0].columns.size()) return std::optional<std::vector<Datum>>();
   if (p.current.empty()) {
     return Status(StatusCode::kFailedPrecondition, sqlstate::kInvalidCursorState,
@@ -303,7 +309,10 @@ Result<std::optional<std::vector<Datum>>> Portals::current_row(const std::string
   std::vector<Datum> key;
   for (size_t slot : slots) key.push_back(p.current[slot]);
   std::vector<Bytes> stored;
-  add_stored_keys(s_.preparer.plan_context(), table.oid, key, &stored);
+  if (is_family(table))
+    stored.emplace_back(PartitionLeaf::key_in(key.back()));
+  else
+    add_stored_keys(s_.preparer.plan_context(), table.oid, key, &stored);
   for (const Bytes& k : stored) {
     if (s_.transaction.vacated_keys.has_since(p.vacated_mark, k))
       return unimplemented("WHERE CURRENT OF a row whose primary key or partition has changed");

@@ -2,6 +2,7 @@
 
 #include "base/mark.h"
 #include "sql/catalog/catalog_manager.h"
+#include "sql/catalog/inheritance.h"
 
 namespace quorate::sql {
 namespace {
@@ -9,7 +10,7 @@ namespace {
 bool has_newer_partitions(const CatalogData& data, Oid oid, Timestamp snapshot) {
   if (data.stored_at(oid) <= snapshot) return false;
   const TablePtr table = data.table(oid);
-  return table != nullptr && table->partition_key && data.dates(oid).shape > snapshot;
+  return table != nullptr && takes_members(*table) && data.dates(oid).shape > snapshot;
 }
 
 Status partition_attached() {
@@ -23,7 +24,7 @@ void UnseenChanges::note_parents(const CatalogSnapshot& catalog, const TableUses
                                  Timestamp known) {
   for (const TableUse& use : tables) {
     const TablePtr table = catalog.table(use.table);
-    if (table == nullptr || !table->partition_key) continue;
+    if (table == nullptr || !takes_members(*table)) continue;
     Timestamp& oldest = parents_.try_emplace(use.table, known).first->second;
     oldest = std::min(oldest, known);
   }
@@ -45,7 +46,8 @@ Status UnseenChanges::check_parents(const CatalogManager& catalog, Timestamp sna
   const CatalogData& newest = *catalog.newest();
   for (const auto& [parent, known] : parents_) {
     if (snapshot <= known || !has_newer_partitions(newest, parent, known)) continue;
-    for (const Oid partition : newest.table(parent)->partitions) {
+    const TablePtr table = newest.table(parent);
+    for (const Oid partition : table->partition_key ? table->partitions : table->children) {
       const CatalogData::Dates dates = newest.dates(partition);
       if (dates.shape <= known || dates.attached_from > snapshot) continue;
       MARK("sql: a snapshot has a partition that its statement lacked");

@@ -69,6 +69,7 @@ class Append : public OperatorOf<AppendNode> {
   // read only when the earlier ones have run out. A default partition may have rows of any range.
   bool bounds_give_order() const {
     const PartitionKey& key = *node_.table->partition_key;
+    if (key.strategy == PartitionStrategy::kInheritance) return false;
     const PartitionColumn& by = key.columns[0];
     const uint32_t sorted = node_.columns[node_.sort[0].slot];
     const PartitionLeaf& last = step_.tree->leaves()[step_.children[inputs_.back().child].leaf];

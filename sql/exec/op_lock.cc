@@ -191,7 +191,11 @@ class LockRows : public OperatorOf<LockRowsNode> {
     for (size_t c = 0; c < target.columns.size(); ++c) {
       const uint32_t slot = target.row_slots[c];
       const Datum& value = locked[target.columns[c]];
-      if ((changed || ahead_) && !identical_values(node_.types[slot], row[slot], value)) {
+      // Only the locked row has the stored value that a family keeps in a dropped column.
+      const bool dropped = target.columns[c] < target.table->columns.size() &&
+                           target.table->columns[target.columns[c]].dropped;
+      if ((changed || ahead_) && !dropped &&
+          !identical_values(node_.types[slot], row[slot], value)) {
         if (!changed) return false;
         slots->insert(slot);
       }

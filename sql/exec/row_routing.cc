@@ -136,9 +136,11 @@ runtime::Task<Status> RowWriter::update_routed(std::span<const Datum> old,
                                                std::optional<Timestamp> version, NewRow* updated) {
   RowWriter* const writer = holder_of(old);
   const PartitionLeaf& leaf = *writer->leaf_;
-  const std::vector<Datum> before = leaf.to_leaf(old);
+  std::vector<Datum> before = leaf.to_leaf(old);
+  CO_RETURN_IF_ERROR(add_extra_columns(*write_.table, leaf, old, before));
   NewRow stored;
   stored.values = leaf.to_leaf(updated->values);
+  CO_RETURN_IF_ERROR(add_extra_columns(*write_.table, leaf, old, stored.values));
   stored.may_move = updated->may_move;
   CO_RETURN_IF_ERROR(co_await writer->update_row(before, version, &stored));
   skipped_ = writer->skipped_;
@@ -154,7 +156,8 @@ runtime::Task<Status> RowWriter::update_routed(std::span<const Datum> old,
 runtime::Task<Status> RowWriter::remove_routed(std::span<const Datum> old,
                                                std::optional<Timestamp> version) {
   RowWriter* const writer = holder_of(old);
-  const std::vector<Datum> before = writer->leaf_->to_leaf(old);
+  std::vector<Datum> before = writer->leaf_->to_leaf(old);
+  CO_RETURN_IF_ERROR(add_extra_columns(*write_.table, *writer->leaf_, old, before));
   CO_RETURN_IF_ERROR(co_await writer->remove_row(before, version));
   skipped_ = writer->skipped_;
   co_return Status();

@@ -220,7 +220,8 @@ Status TableTriggers::finish() {
 
 // All partitions share one count, since the writer of each is made only when it is needed.
 static Oid counted_as(const TableWrite& write) {
-  return write.bound || write.partitions ? 0 : write.table->oid;
+  const TableDescriptor& t = *write.table;
+  return write.bound || write.partitions || !t.parents.empty() || !t.children.empty() ? 0 : t.oid;
 }
 
 RowWriter::RowWriter(const TableWrite& write, ExecContext& context, RowWriter* top)

@@ -6,6 +6,7 @@
 #include "base/work_meter.h"
 #include "sql/analyze/collations.h"
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/partition.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/cost.h"
@@ -75,7 +76,11 @@ Estimator::Facts Estimator::find_facts(TablePtr of) const {
   f.table = std::move(of);
   const TableDescriptor& table = *f.table;
   double stored = context_.rows ? context_.rows(table) : 0;
-  if (table.partition_key && context_.statistics) {
+  if (is_family(table) && context_.rows) {
+    stored = 0;
+    for (const TablePtr& member : with_partitions(*context_.catalog, f.table))
+      stored += context_.rows(*member);
+  } else if (table.partition_key && context_.statistics) {
     for (const TablePtr& part : with_partitions(*context_.catalog, f.table))
       if (const StatisticsPtr counted = context_.statistics(*part)) stored += counted->rows;
   }

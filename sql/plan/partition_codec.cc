@@ -1,4 +1,5 @@
 // Codecs that let row locks, ON CONFLICT and foreign keys treat a partitioned table as one table.
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/xmin.h"
 #include "sql/plan/partition_tree.h"
 
@@ -29,7 +30,9 @@ class AddressCodec : public RowCodec {
         row[c] = leaf.address(key);
       } else if (c == xmin_position(table())) {
         row[c] = Datum::of_int(xmin_of(value));
-      } else if (leaf.columns[c] != PartitionLeaf::kNone) {
+      } else if (is_family(table()) && c == first_extra_column(table())) {
+        row[c] = Datum::of_bytes(value);
+      } else if (!table().columns[c].dropped) {
         here.push_back(c);
         there.push_back(leaf.columns[c]);
       }

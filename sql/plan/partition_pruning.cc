@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "sql/catalog/inheritance.h"
+#include "sql/plan/check_exclusion.h"
 #include "sql/plan/partition_tree.h"
 #include "values/types/array.h"
 #include "values/types/key_encoding.h"
@@ -60,6 +62,7 @@ std::vector<uint32_t> sorted_once(std::vector<uint32_t> list) {
 }  // namespace
 
 std::vector<uint32_t> PartitionFilter::leaves(const PartitionTree& tree, const Frame* frame) const {
+  if (is_family(*tree.top())) return leaves_allowed_by_checks(*this, tree, frame);
   std::vector<uint32_t> out;
   std::vector<Oid> tables{tree.top()->oid};
   for (size_t i = 0; i < tables.size(); ++i) {

@@ -7,6 +7,7 @@
 #include "range/keys.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/routine.h"
 #include "sql/plan/table_expressions.h"
 #include "values/functions/partition_hash.h"
@@ -32,7 +33,40 @@ uint64_t add_column_hash(uint64_t hash, const PartitionColumn& column, const Dat
                             Datum::of_bytes(collated_key(stored_as(column.type.oid), *order, v)));
 }
 
+Result<PartitionLeaf> family_leaf(const TableDescriptor& family, const TablePtr& table,
+                                  std::shared_ptr<const RowCodec> codec) {
+  constexpr uint32_t kNone = PartitionLeaf::kNone;
+  PartitionLeaf leaf{table, std::move(codec), std::vector(family.columns.size(), kNone),
+                     std::vector(family.indexes.size(), kNone),
+                     table->columns.size() == family.columns.size()};
+  uint32_t extra = first_extra_column(family);
+  for (uint32_t at = 0; at < table->columns.size(); ++at) {
+    if (table->columns[at].dropped) continue;
+    const ColumnDescriptor* shared = family.column(std::string_view(table->columns[at].name));
+    const uint32_t place = shared ? static_cast<uint32_t>(shared - family.columns.data()) : extra++;
+    if (place < leaf.columns.size()) leaf.columns[place] = at;
+    leaf.same_layout &= shared != nullptr && place == at;
+  }
+  for (uint32_t place = 0; place < family.columns.size(); ++place)
+    if (!family.columns[place].dropped && leaf.columns[place] == kNone)
+      return failed_precondition(fmt::format("child table \"{}\" is missing column \"{}\"",
+                                             table->name, family.columns[place].name),
+                                 sqlstate::kDatatypeMismatch);
+  return leaf;
+}
+
 }  // namespace
+
+Status add_extra_columns(const TableDescriptor& top, const PartitionLeaf& leaf,
+                         std::span<const Datum> row, std::span<Datum> leaf_row) {
+  if (!is_family(top)) return {};
+  const uint32_t first = first_extra_column(top);
+  std::vector<uint32_t> extra(leaf.columns.begin() + first, leaf.columns.end());
+  std::erase(extra, PartitionLeaf::kNone);
+  if (extra.empty()) return {};
+  return leaf.codec->decode_primary(PartitionLeaf::key_in(row.back()), row[first].as_bytes(), extra,
+                                    leaf_row);
+}
 
 Result<PartitionLevel> PartitionLevel::build(const CatalogPtr& catalog, TablePtr parent,
                                              const std::vector<Oid>& partitions,
@@ -223,6 +257,14 @@ Result<PartitionTreePtr> PartitionTree::build(const CatalogPtr& catalog, const T
                                               const Codecs& codecs) {
   auto out = std::make_shared<PartitionTree>();
   out->top_ = top;
+  if (is_family(*top)) {
+    for (const TablePtr& member : with_partitions(*catalog, top)) {
+      out->by_oid_[member->oid] = out->by_storage_[member->storage] =
+          static_cast<uint32_t>(out->leaves_.size());
+      ASSIGN_OR_RETURN(out->leaves_.emplace_back(), family_leaf(*top, member, codecs(member)));
+    }
+    return PartitionTreePtr(std::move(out));
+  }
   std::vector<uint32_t> indexes(top->indexes.size());
   std::iota(indexes.begin(), indexes.end(), 0u);
   RETURN_IF_ERROR(out->add(catalog, top, indexes, codecs));

@@ -109,6 +109,11 @@ class PartitionTree {
 };
 using PartitionTreePtr = std::shared_ptr<const PartitionTree>;
 
+// After to_leaf(), for a family (sql/catalog/inheritance.h): fills in the columns that only the leaf
+// has. `row` was read by address_codec(). The values may be views of it.
+Status add_extra_columns(const TableDescriptor& top, const PartitionLeaf& leaf,
+                         std::span<const Datum> row, std::span<Datum> leaf_row);
+
 // --- partition_codec.cc ---
 
 // Reads the entries of any leaf as rows of the top. The primary key of a row is its address.

@@ -3,10 +3,13 @@
 
 #include "base/stack.h"
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/inheritance.h"
+#include "sql/plan/check_exclusion.h"
 #include "sql/plan/implied_keys.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/planner_impl.h"
 #include "values/types/collation.h"
+#include "values/types/key_encoding.h"
 
 namespace quorate::sql {
 namespace {
@@ -114,10 +117,62 @@ Status QueryPlanner::add_key_conditions(uint32_t relation, const TableDescriptor
   return {};
 }
 
+// See check_exclusion.h.
+Status QueryPlanner::add_check_conditions(uint32_t relation, const PartitionTree& tree,
+                                          const std::vector<const Expr*>& conjuncts,
+                                          PartitionFilter* filter) {
+  const TableDescriptor& top = *tree.top();
+  // `of` is the relation in the conjuncts, and `table` has its columns.
+  const auto add = [&](Oid list, const std::vector<const Expr*>& parts, uint32_t of,
+                       const TableDescriptor& table) -> Status {
+    const auto usable = [&](const Expr& v) {
+      return computable(v, nullptr, list == kQueryConditions ? outer_ : nullptr);
+    };
+    std::vector<ColumnCondition> all;
+    for (const Expr* e : parts)
+      if (e->kind != ExprKind::kOr)
+        if (auto c = column_condition(*e, of, table, usable)) all.push_back(std::move(*c));
+    for (ColumnCondition& found : all) {
+      if (found.column >= table.columns.size() || found.is_null) continue;
+      const ColumnDescriptor* column =
+          top.column(std::string_view(table.columns[found.column].name));
+      if (column == nullptr || !can_be_key(column->type.oid) || !column->collation.empty())
+        continue;
+      // The order of strings depends on a collation.
+      const bool orders = (found.is_lower() || found.is_upper()) && !found.is_list() &&
+                          type_info(column->type.oid).collation == 0;
+      if (found.kind != ComparisonKind::kEqual && !orders) continue;
+      PartitionFilter::Condition condition{
+          static_cast<size_t>(column - top.columns.data()), found.kind, {}, found.array != nullptr};
+      if (found.list.empty()) found.list.push_back(condition.array ? found.array : found.value);
+      for (const Expr* value : found.list) {
+        ASSIGN_OR_RETURN(condition.values.emplace_back(), scope(nullptr, outer_).compile(*value));
+      }
+      filter->conditions[list].push_back(std::move(condition));
+    }
+    return {};
+  };
+  RETURN_IF_ERROR(add(kQueryConditions, conjuncts, relation, top));
+  if (filter->conditions.empty()) return {};
+  for (const PartitionLeaf& leaf : tree.leaves()) {
+    for (const CheckDescriptor& check : leaf.table->checks) {
+      if (!check.validated) continue;
+      ASSIGN_OR_RETURN(const ExprPtr e,
+                       bind_stored(check.expression_sql, leaf.table, state_.context.catalog));
+      std::vector<const Expr*> parts;
+      split_conjuncts(e.get(), &parts);
+      std::erase_if(parts, [](const Expr* part) { return !is_immutable(*part); });
+      RETURN_IF_ERROR(add(leaf.table->oid, parts, 0, *leaf.table));
+    }
+  }
+  return {};
+}
+
 Status QueryPlanner::partition_filter(uint32_t relation, const PartitionTree& tree,
                                       const std::vector<const Expr*>& conjuncts,
                                       PartitionFilter* filter) {
   check_stack();
+  if (is_family(*tree.top())) return add_check_conditions(relation, tree, conjuncts, filter);
   for (const auto& [oid, level] : tree.levels())
     RETURN_IF_ERROR(add_key_conditions(relation, level.table(), conjuncts, filter));
   for (const Expr* e : conjuncts) {
@@ -142,7 +197,7 @@ Status QueryPlanner::append_leaf(uint32_t relation, uint32_t at,
   const PartitionLeaf& leaf = step->tree->leaves()[at];
   const auto width = static_cast<uint32_t>(leaf.columns.size());
   const auto stored = [&](uint32_t c) {
-    return c < width ? leaf.columns[c] != PartitionLeaf::kNone : c == xmin_position(*append->table);
+    return c < width ? !append->table->columns[c].dropped : c == xmin_position(*append->table);
   };
   Relation as_relation;
   as_relation.table = in_order_of_top(leaf);
@@ -249,6 +304,8 @@ Status QueryPlanner::add_partitions(TableWrite* write, TableWrite* root) {
   for (const PartitionLeaf& leaf : write->partitions->leaves()) {
     ASSIGN_OR_RETURN(const TableWrite* of_leaf, action_target(leaf.table, root));
     write->leaves.push_back(of_leaf);
+    // The statement itself may write the rows that refer to this one.
+    root->remembers_rows |= is_family(*write->table) && !leaf.table->referenced_by.empty();
     for (const TriggerDescriptor& t : leaf.table->triggers)
       write->leaves_interrupt |= t.for_each_row && t.fires_on(TriggerEvent::kInsert) &&
                                  (t.timing != TriggerTiming::kAfter || !t.when_sql.empty());

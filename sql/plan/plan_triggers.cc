@@ -51,7 +51,9 @@ Status QueryPlanner::add_statement_triggers(TableWrite* write) const {
   const uint8_t of_actions =
       acts ? trigger_events(Command::kUpdate) | trigger_events(Command::kDelete) : 0;
   for (const auto& other : write->others) {
-    const uint8_t events = of_actions | (other->bound && write->partitions ? write->events : 0);
+    const bool is_leaf =
+        write->partitions && (other->bound || std::ranges::count(write->leaves, other.get()) > 0);
+    const uint8_t events = of_actions | (is_leaf ? write->events : 0);
     RETURN_IF_ERROR(add_triggers(state_.context, events, other.get()));
   }
   return add_triggers(state_.context, write->events | of_actions, write);

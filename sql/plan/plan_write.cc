@@ -1,6 +1,7 @@
 #include "sql/analyze/analyze.h"
 #include "sql/analyze/text_rules.h"
 #include "sql/catalog/index_method.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/types.h"
 #include "sql/plan/identity_checks.h"
 #include "sql/plan/planner_impl.h"
@@ -221,9 +222,10 @@ Status QueryPlanner::add_foreign_keys(TableWrite* write, TableWrite* root) {
     return Status();
   const TablePtr table = write->table;
   const auto find = [&](Oid oid) {
-    return oid == table->oid         ? table
-           : oid == root->table->oid ? root->table
-                                     : state_.context.catalog->table(oid);
+    return oid == table->oid ? table
+           : oid == root->table->oid && !is_family(*root->table)
+               ? root->table
+               : state_.context.catalog->table(oid);
   };
   for (const ForeignKeyDescriptor& fk : table->foreign_keys) {
     TablePtr parent = find(fk.referenced_table);
@@ -288,7 +290,7 @@ Status QueryPlanner::add_referencing_keys(const TableDescriptor& referenced, Tab
 }
 
 Result<const TableWrite*> QueryPlanner::action_target(TablePtr table, TableWrite* root) {
-  if (table->oid == root->table->oid) return root;
+  if (table->oid == root->table->oid && !is_family(*root->table)) return root;
   for (const auto& other : root->others) {
     if (other->table->oid == table->oid) return other.get();
   }

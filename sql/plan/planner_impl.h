@@ -316,6 +316,8 @@ class QueryPlanner {
                                   PathWish wish, std::vector<const Expr*>* left_over);
   Status append_leaf(uint32_t relation, uint32_t at, const std::vector<const Expr*>& conjuncts,
                      const PathWish& wish, AppendStep* step, AppendNode* append);
+  Status add_check_conditions(uint32_t relation, const PartitionTree& tree,
+                              const std::vector<const Expr*>& conjuncts, PartitionFilter* filter);
   Status partition_filter(uint32_t relation, const PartitionTree& tree,
                           const std::vector<const Expr*>& conjuncts, PartitionFilter* filter);
   Status add_key_conditions(uint32_t relation, const TableDescriptor& level,

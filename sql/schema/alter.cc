@@ -10,6 +10,7 @@
 #include "sql/schema/access/policies.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
+#include "sql/schema/inheritance/inheritance.h"
 #include "sql/schema/reindex.h"
 #include "sql/schema/routines.h"
 #include "sql/schema/tablespaces.h"
@@ -228,7 +229,7 @@ class Alteration {
   }
 
   Status run(const AlterNothing&) { return {}; }
-  Status run(const SetParent&) { return unimplemented("ALTER TABLE ... INHERIT"); }
+  Status run(const SetParent& a) { return set_parent(w_, c_, a, &t_); }
   Status run(const SetHint& a) {
     if (a.kind == SetHint::Kind::kUnlogged && t_.hints.unlogged != old_->hints.unlogged)
       return ddl_error(sqlstate::kFeatureNotSupported, "cannot change persistence setting twice");

@@ -9,6 +9,7 @@
 #include "sql/schema/changes.h"
 #include "sql/schema/collations.h"
 #include "sql/schema/exclusion.h"
+#include "sql/schema/inheritance/inheritance.h"
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/tablespaces.h"
 #include "sql/schema/temporary.h"
@@ -170,6 +171,7 @@ Status add_column(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const Col
   out.default_sql = d.default_sql;
   out.generated_sql = d.generated_sql;
   out.identity = d.identity;
+  out.local = d.local;
   if (d.serial || d.identity != Identity::kNone)
     RETURN_IF_ERROR(own_sequence(w, *t, d.sequence, &out));
   t->columns.push_back(std::move(out));
@@ -300,6 +302,8 @@ Status add_check(CatalogWriter& w, TableDescriptor* t, const CheckDefinition& ch
   CheckDescriptor d;
   d.expression_sql = check.expression_sql;
   d.validated = !check.not_valid;
+  d.local = check.local;
+  d.no_inherit = check.no_inherit && w.active(kInheritance);
   if (check.name.empty()) {
     d.name = choose_constraint_name(*t, w.data(), check.columns.size() == 1 ? check.columns[0] : "",
                                     "check");
@@ -506,6 +510,8 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
   for (const auto& like : s.likes) RETURN_IF_ERROR(copy_like(w, like, &t));
   for (const auto& key : s.foreign_keys) RETURN_IF_ERROR(add_foreign_key(w, c, &t, key));
   RETURN_IF_ERROR(check_generated_columns(w, t));
+  for (const TablePtr& parent : s.parents) RETURN_IF_ERROR(link_to_parent(w, parent->oid, &t));
+  c.notices.insert(c.notices.end(), s.notices.begin(), s.notices.end());
   t.partition_key = s.partition_key;
   for (size_t i = 0; t.partition_key && i < t.partition_key->columns.size(); ++i)
     if (!t.partition_key->columns[i].order.is_bytewise() && !w.active(kOwnCollations))

@@ -4,6 +4,7 @@
 
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/extension_members.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
@@ -170,6 +171,13 @@ Status remove_whole(CatalogWriter& w, Oid object) {
   if (const TablePtr parent = w.data().table(t->partition_of)) {
     TableDescriptor changed = *parent;
     std::erase(changed.partitions, object);
+    RETURN_IF_ERROR(w.put(std::move(changed)));
+  }
+  for (const Oid oid : t->parents) {
+    const TablePtr parent = w.data().table(oid);
+    if (!parent) continue;
+    TableDescriptor changed = *parent;
+    std::erase(changed.children, object);
     RETURN_IF_ERROR(w.put(std::move(changed)));
   }
   w.discard_storage(*t);
@@ -350,6 +358,10 @@ Status drop_column_dependents(CatalogWriter& w, DdlContext& c, Oid table, Column
   std::vector<ObjectPart> columns;
   for (const TablePtr& t : with_partitions(w.data(), top))
     if (const ColumnDescriptor* d = t->column(std::string_view(top->column(column)->name)))
+      columns.push_back({t->oid, PartKind::kColumn, d->id});
+  for (const TablePtr& t : with_descendants(w.data(), top))
+    if (const ColumnDescriptor* d = t->column(std::string_view(top->column(column)->name));
+        t != top && d != nullptr && !d->local && top->column(column)->owned_sequence != 0)
       columns.push_back({t->oid, PartKind::kColumn, d->id});
   return drop_dependents(w, c, columns, cascade);
 }

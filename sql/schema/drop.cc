@@ -189,9 +189,9 @@ Status drop_database(CatalogWriter& w, DdlContext& c, const DropDatabase& s) {
 
 Status truncate_tables(CatalogWriter& w, DdlContext& c, const Truncate& s) {
   std::vector<Oid> list;
-  for (const auto& name : s.names) {
-    ASSIGN_OR_RETURN(TablePtr t, require_table(w.data(), c, name));
-    for (const TablePtr& part : with_partitions(w.data(), t))
+  for (size_t i = 0; i < s.names.size(); ++i) {
+    ASSIGN_OR_RETURN(TablePtr t, require_table(w.data(), c, s.names[i]));
+    for (const TablePtr& part : truncated_with(w.data(), s, i, t))
       if (std::ranges::count(list, part->oid) == 0) list.push_back(part->oid);
   }
   for (size_t i = 0; i < list.size(); ++i) {

@@ -1,6 +1,7 @@
 #include "sql/schema/needed_tables.h"
 
 #include "sql/catalog/extension.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/partition.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/collations.h"
@@ -46,10 +47,17 @@ std::vector<Oid> objects_named(const CatalogData& data, const DdlContext& c, con
 
 }  // namespace
 
+std::vector<TablePtr> truncated_with(const CatalogData& data, const Truncate& s, size_t name,
+                                     const TablePtr& table) {
+  const bool only = name < s.only.size() && s.only[name];
+  return with_partitions(data, only ? table : family_of(data, table));
+}
+
 std::vector<Oid> truncated_tables(const CatalogData& data, const DdlContext& c, const Truncate& s) {
   std::vector<Oid> out;
-  for (const auto& n : s.names)
-    for (const TablePtr& t : with_partitions(data, lookup_table(data, c, n))) out.push_back(t->oid);
+  for (size_t i = 0; i < s.names.size(); ++i)
+    for (const TablePtr& t : truncated_with(data, s, i, lookup_table(data, c, s.names[i])))
+      out.push_back(t->oid);
   // Tables may refer to themselves and to each other.
   for (size_t i = 0; s.cascade && i < out.size(); ++i)
     for (Oid child : referencing_tables(data, data.table(out[i])))

@@ -258,7 +258,7 @@ std::string key_definition(const TableDescriptor& table, const IndexDescriptor& 
 std::string check_definition(const CatalogView& view, const TableDescriptor& table,
                              const CheckDescriptor& check, Style style) {
   return "CHECK (" + view.shown_expression(check.expression_sql, {&table}, style) + ")" +
-         (check.validated ? "" : " NOT VALID");
+         (check.no_inherit ? " NO INHERIT" : "") + (check.validated ? "" : " NOT VALID");
 }
 
 std::string foreign_key_definition(const CatalogView& view, const TableDescriptor& table,

@@ -2,6 +2,7 @@
 
 #include "sql/catalog/extent_index.h"
 #include "sql/catalog/index_method.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/role.h"
@@ -96,7 +97,8 @@ struct Constraint {
   std::string_view expression;
   const TypeDescriptor* domain = nullptr;  // instead of `table`
   Oid parent = 0;
-  bool inherited = false;
+  int inherited = 0;  // from how many parents
+  bool local = true;
 };
 
 Oid index_oid(const Source& s, const ForeignKeyDescriptor& key) {
@@ -146,7 +148,7 @@ void add_constraint(const Constraint& c, Rows* out, const TriggerDescriptor* tri
        letter(k != nullptr ? static_cast<char>(k->on_update) : ' '),
        letter(k != nullptr ? static_cast<char>(k->on_delete) : ' '),
        letter(k != nullptr ? (k->match_full ? 'f' : 's') : ' '),
-       flag(!c.inherited),
+       flag(c.local),
        num(c.inherited),
        flag(c.no_inherit),
        c.columns.empty() ? null() : number_array(oid::kInt2, c.columns),
@@ -172,7 +174,13 @@ void note_inheritance(const Source& s, Constraint* c) {
   }
   c->inherited =
       c->parent != 0 || (c->type == 'c' && is_inherited_check(s.catalog, *c->table, c->name));
-  c->no_inherit &= !c->inherited;
+  c->local = c->inherited == 0;
+  c->no_inherit &= c->local;
+  if (c->type != 'c' || parent) return;
+  const CheckDescriptor& check = *check_named(*c->table, c->name);
+  c->inherited = parents_with_check(s.catalog, *c->table, c->name);
+  c->local = check.local;
+  c->no_inherit = check.no_inherit;
 }
 
 // Every constraint of the database, by table: checks, keys, foreign keys.
@@ -332,6 +340,8 @@ void fill_depend(const Source& s, Rows* out) {
     const Object table{kRelationClass, t->oid};
     add_dependency(table, {kNamespaceClass, t->schema}, 'n', out);
     if (t->partition_of != 0) partition_dependencies(*t, out);
+    for (const Oid parent : t->parents)
+      add_dependency({kRelationClass, t->oid}, {kRelationClass, parent}, 'n', out);
     if (t->query()) add_view_dependencies(s, *t, out);
     add_policy_dependencies(s, *t, out);
     for (const TriggerDescriptor& g : t->triggers) trigger_dependencies(*t, g, out);

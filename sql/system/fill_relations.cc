@@ -2,6 +2,7 @@
 #include <cmath>
 
 #include "sql/catalog/index_method.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/pages.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/temporary_schema.h"
@@ -149,7 +150,8 @@ void fill_class(const Source& s, Rows* out) {
               num(static_cast<int64_t>(f.checks)),
               flag(r.kind == 'v' || r.kind == 'm'),  // a view is a rule
               flag(f.triggers),
-              flag(r.table && !r.table->partitions.empty()),
+              flag(r.table && (!r.table->partitions.empty() ||
+                               (r.index == nullptr && !r.table->children.empty()))),
               flag(f.row_security),
               flag(f.forces_row_security),
               flag(r.kind != 'm' || r.table->populated),
@@ -177,7 +179,8 @@ struct Attribute {
   bool generated = false;
   Datum acl = null();
   ColumnHints hints = {};
-  bool inherited = false;
+  int inherited = 0;  // from how many parents
+  bool local = true;
 };
 
 void add_attribute(const Source& s, const Attribute& a, Rows* out) {
@@ -204,7 +207,7 @@ void add_attribute(const Source& s, const Attribute& a, Rows* out) {
             a.identity == Identity::kNone ? no_letter() : letter(static_cast<char>(a.identity)),
             a.generated ? letter('s') : no_letter(),
             flag(a.dropped),
-            flag(!a.inherited),
+            flag(a.local),
             num(a.inherited),
             num(collation_of(s.catalog, a.type.oid, a.collation)),
             a.acl,
@@ -225,7 +228,10 @@ void table_attributes(const Source& s, const Relation& r, Rows* out) {
                    !c.default_sql.empty() && !c.dropped && c.identity == Identity::kNone, c.dropped,
                    !c.missing_sql.empty(), c.identity, c.collation, !c.generated_sql.empty(),
                    c.acl.empty() || c.dropped ? null() : acl_datum(s.catalog, c.acl), c.hints,
-                   r.table->partition_of != 0 && !c.dropped},
+                   c.dropped                    ? 0
+                   : r.table->partition_of != 0 ? 1
+                                                : parents_with_column(s.catalog, *r.table, c.name),
+                   c.dropped || (c.local && r.table->partition_of == 0)},
                   out);
   }
 }

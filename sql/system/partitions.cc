@@ -162,6 +162,9 @@ void fill_inherits(const Source& s, Rows* out) {
   for (const Relation& r : CatalogView(s.catalog, s.database).own_relations())
     if (const Oid parent = partition_parent(r))
       out->add({num(r.oid), num(parent), num(1), flag(false)});
+  for (const TablePtr& t : s.catalog.tables(s.database))
+    for (size_t i = 0; i < t->parents.size(); ++i)
+      out->add({num(t->oid), num(t->parents[i]), num(static_cast<int64_t>(i) + 1), flag(false)});
 }
 
 void fill_partitioned_table(const Source& s, Rows* out) {

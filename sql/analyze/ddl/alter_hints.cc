@@ -154,7 +154,8 @@ Result<AlterAction> DdlAnalyzer::alter_hint(const PgQuery__AlterTableCmd& c,
     case PG_QUERY__ALTER_TABLE_TYPE__AT_AddInherit:
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropInherit:
       if (table->of_type == 0 && table->partition_of == 0 && !table->partition_key)
-        return a_.unsupported("inheritance");
+        return AlterAction(SetParent{name_of(*c.def->range_var),
+                                     c.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AddInherit});
       return a_.fail(sqlstate::kWrongObjectType,
                      std::string("cannot change inheritance of ") +
                          (table->of_type != 0        ? "typed table"

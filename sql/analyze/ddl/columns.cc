@@ -245,6 +245,7 @@ Result<CheckDefinition> DdlAnalyzer::check(const PgQuery__Constraint& c, const T
   CheckDefinition out;
   out.name = text_of(c.conname);
   out.not_valid = c.skip_validation != 0;
+  out.no_inherit = c.is_no_inherit != 0;
   ASSIGN_OR_RETURN(out.expression_sql,
                    bound_text(c.raw_expr, table, Place::kCheck, std::nullopt, "", &out.columns));
   return out;

@@ -5,6 +5,7 @@ extern "C" {
 
 #include "sql/analyze/ddl/coming_relations.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/analyze/ddl/inherits.h"
 #include "values/types/collation.h"
 
 namespace quorate::sql {
@@ -80,10 +81,15 @@ Status DdlAnalyzer::columns_from(const TableDescriptor& source, const PgQuery__C
 
 Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
   CreateTable out;
-  if (s.n_inh_relations > 0 && s.partbound == nullptr)
-    return s.partspec == nullptr ? a_.unsupported("INHERITS")
-                                 : a_.fail(sqlstate::kInvalidObjectDefinition,
-                                           "cannot create partitioned table as inheritance child");
+  for (size_t i = 0; i < s.n_inh_relations && s.partbound == nullptr; ++i) {
+    if (s.partspec != nullptr)
+      return a_.fail(sqlstate::kInvalidObjectDefinition,
+                     "cannot create partitioned table as inheritance child");
+    const Result<TablePtr> parent = a_.table_of(*s.inh_relations[i]->range_var);
+    if (!parent.ok()) return Status(parent.status()).with_position(0);
+    RETURN_IF_ERROR(check_can_be_parent(**parent, false));
+    out.parents.push_back(*parent);
+  }
   out.tablespace = text_of(s.tablespacename);
   if (!text_of(s.access_method).empty() && text_of(s.access_method) != "heap")
     return a_.unsupported("USING an access method");
@@ -121,6 +127,7 @@ Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
   for (size_t i = 0; i < s.n_constraints; ++i)
     RETURN_IF_ERROR(constraint(*s.constraints[i]->constraint, "", parts));
   merge_equal_keys(&out.keys);
+  if (!out.parents.empty()) RETURN_IF_ERROR(merge_inherited_columns(&defaults, &out));
   const auto shape = shape_of(out.columns, out.name.name);
   const ComingRelations coming(a_.context(), out.name.name);
   for (auto [node, index] : defaults) {
@@ -136,6 +143,7 @@ Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
     ASSIGN_OR_RETURN(auto d, check(*c, shape));
     out.checks.push_back(std::move(d));
   }
+  if (!out.parents.empty()) RETURN_IF_ERROR(merge_inherited_checks(&out));
   for (ColumnDefinition& c : out.columns) coming.put_names(&c.default_sql);
   for (CheckDefinition& c : out.checks) coming.put_names(&c.expression_sql);
   return out;

@@ -48,6 +48,7 @@ Result<Truncate> DdlAnalyzer::truncate(const PgQuery__TruncateStmt& s) {
   Truncate out;
   for (size_t i = 0; i < s.n_relations; ++i) {
     const ObjectName& name = out.names.emplace_back(name_of(*s.relations[i]->range_var));
+    out.only.push_back(!s.relations[i]->range_var->inh);
     const TablePtr t = find_table(a_.context(), name.schema, name.name);
     if (t && t->partition_key && !s.relations[i]->range_var->inh)
       return a_.fail(sqlstate::kWrongObjectType, "cannot truncate only a partitioned table")

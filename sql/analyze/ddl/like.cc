@@ -83,6 +83,7 @@ Status DdlAnalyzer::like(const PgQuery__TableLikeClause& clause, CreateTable* ou
       CheckDefinition& d = out->checks.emplace_back();
       d.name = c.name;
       d.expression_sql = c.expression_sql;
+      d.no_inherit = c.no_inherit;
     }
   }
   if (system == nullptr)

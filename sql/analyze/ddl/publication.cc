@@ -16,6 +16,7 @@ extern "C" {
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/inheritance.h"
 
 namespace quorate::sql {
 namespace {
@@ -187,12 +188,27 @@ class PublicationAnalyzer {
     else
       return Status(table.status()).with_position(0);
     if (kind.empty()) return table;
+    return unpublishable(name, kind);
+  }
+
+  static Status unpublishable(const std::string& name, std::string_view kind) {
     return invalid_argument("cannot add relation \"" + name + "\" to publication")
         .with_detail(fmt::format("This operation is not supported for {}.", kind));
   }
 
   Status add_table(const PgQuery__PublicationTable& t) {
     ASSIGN_OR_RETURN(const TablePtr table, publishable_table(*t.relation));
+    if (!t.relation->inh) return add_table(t, table);
+    for (const TablePtr& member : with_descendants(*a_.context().catalog, table)) {
+      const std::string_view kind = unpublishable_kind(*a_.context().catalog, *member);
+      if (out_.kind != Kind::kDropMembers && !kind.empty())
+        return unpublishable(member->name, kind);
+      RETURN_IF_ERROR(add_table(t, member));
+    }
+    return {};
+  }
+
+  Status add_table(const PgQuery__PublicationTable& t, const TablePtr& table) {
     const auto twice = std::ranges::find(out_.tables, table, &PublicationStatement::Table::table);
     if (twice != out_.tables.end()) {
       const bool filters = t.where_clause != nullptr || !twice->entry.filter_sql.empty();

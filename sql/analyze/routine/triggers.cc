@@ -65,6 +65,9 @@ Status RoutineAnalyzer::transition_tables(const PgQuery__CreateTrigStmt& s,
               "ROW triggers with transition tables are not supported on partitioned tables.");
     if (t.for_each_row && out->table->partition_of != 0)
       return missing("ROW triggers with transition tables are not supported on partitions");
+    if (t.for_each_row && !out->table->parents.empty())
+      return missing(
+          "ROW triggers with transition tables are not supported on inheritance children");
     if (t.timing != TriggerTiming::kAfter)
       return wrong("transition table name can only be specified for an AFTER trigger");
     if (t.fires_on(TriggerEvent::kTruncate))

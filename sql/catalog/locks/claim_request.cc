@@ -5,6 +5,7 @@
 #include "base/mark.h"
 #include "base/shared.h"
 #include "sql/catalog/catalog_manager.h"
+#include "sql/catalog/inheritance.h"
 #include "txn/retry.h"
 
 namespace quorate::sql::locks {
@@ -173,7 +174,7 @@ Task<Result<ClaimRequest::Outcome>> ClaimRequest::wait_until_clear() {
   // must know that a partition may be attached (safety: partitions-read).
   const bool asks_nodes = std::ranges::any_of(claim_.tables, [this](const TableUse& use) {
     const TablePtr table = catalog_.newest()->table(use.table);
-    return conflict(use.mode, TableMode::kRowExclusive) || (table && table->partition_key);
+    return conflict(use.mode, TableMode::kRowExclusive) || (table && takes_members(*table));
   });
   asked_.clear();
   runtime::TaskScope questions(executor_);

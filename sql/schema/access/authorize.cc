@@ -4,6 +4,7 @@
 #include "sql/schema/access/policies.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/needed_tables.h"
 #include "sql/schema/routines.h"
 #include "values/types/user_oid.h"
 
@@ -36,6 +37,7 @@ class Authorizer {
   Status operator()(const CreateTable& s) const {
     RETURN_IF_ERROR(create_in(s.name));
     if (s.partition_of) RETURN_IF_ERROR(own(s.partition_of->parent));
+    for (const TablePtr& parent : s.parents) RETURN_IF_ERROR(own(parent->oid));
     for (const LikeSource& like : s.likes)
       RETURN_IF_ERROR(need(like.table->oid, privilege::kSelect));
     for (const ColumnDefinition& column : s.columns) RETURN_IF_ERROR(use_type(column.type.oid));
@@ -123,8 +125,15 @@ class Authorizer {
   Status operator()(const Truncate& s) const {
     for (const ObjectName& name : s.names) RETURN_IF_ERROR(look_in(name));
     const std::vector<Oid> tables = tables_of(data_, c_, s);
+    std::set<Oid> below_named;  // the privilege on a parent covers these
+    for (size_t i = 0; i < s.names.size(); ++i) {
+      const TablePtr named = lookup_table(data_, c_, s.names[i]);
+      for (const TablePtr& t : truncated_with(data_, s, i, named))
+        if (t->oid != named->oid) below_named.insert(t->oid);
+    }
     for (Oid table : tables) {
-      if (!std::ranges::binary_search(tables, data_.table(table)->partition_of))
+      if (!std::ranges::binary_search(tables, data_.table(table)->partition_of) &&
+          !below_named.contains(table))
         RETURN_IF_ERROR(need(table, privilege::kTruncate));
       if (!s.restart_identity) continue;
       for (const SequencePtr& sequence : data_.owned_sequences(table))

@@ -66,6 +66,10 @@ Status check_same_checks(CatalogWriter& w, const TableDescriptor& parent,
 Status check_attachable(const CatalogData& data, const TablePtr& parent, const TableDescriptor& t) {
   if (t.partition_of != 0)
     return ddl_error(sqlstate::kWrongObjectType, "\"" + t.name + "\" is already a partition");
+  if (!t.parents.empty() || !t.children.empty())
+    return ddl_error(sqlstate::kWrongObjectType,
+                     fmt::format("cannot attach inheritance {} as partition",
+                                 t.parents.empty() ? "parent" : "child"));
   if (t.of_type != 0)
     return ddl_error(sqlstate::kWrongObjectType, "cannot attach a typed table as partition");
   if (with_ancestors(data, parent).back()->oid == t.oid)

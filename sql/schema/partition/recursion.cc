@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "sql/catalog/types.h"
+#include "sql/schema/inheritance/inheritance.h"
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/temporary.h"
 
@@ -317,7 +318,8 @@ Status alter_member(CatalogWriter& w, DdlContext& c, Oid table,
 bool changes_partitions(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<CreateTable>(&ddl)) return s->partition_of.has_value();
   if (const auto* s = std::get_if<AlterTable>(&ddl))
-    return s->partition || in_a_tree(lookup_table(data, c, s->name));
+    return s->partition || in_a_tree(lookup_table(data, c, s->name)) ||
+           in_a_hierarchy(lookup_table(data, c, s->name));
   const auto* s = std::get_if<CreateIndex>(&ddl);
   const TablePtr t = s != nullptr ? lookup_table(data, c, s->table) : nullptr;
   return t && t->partition_key;
@@ -332,7 +334,9 @@ Result<Change> change_partitions(CatalogWriter& w, DdlContext& c, const Ddl& ddl
   if (const auto* s = std::get_if<CreateIndex>(&ddl)) RETURN_IF_ERROR(index_tree(w, c, *s, &all));
   if (const auto* s = std::get_if<AlterTable>(&ddl))
     RETURN_IF_ERROR(s->partition ? attach_or_detach(w, c, *s, &all)
-                                 : alter_tree(w, c, *s, nullptr, &all));
+                    : in_a_hierarchy(lookup_table(w.data(), c, s->name))
+                        ? alter_hierarchy(w, c, *s, &all)
+                        : alter_tree(w, c, *s, nullptr, &all));
   order_jobs(w, &all);
   return all;
 }
@@ -354,7 +358,8 @@ void add_partition_tables(const CatalogData& data, const DdlContext& c, const Dd
   if (alter != nullptr && changes_partitions(data, c, ddl)) {
     add(lookup_table(data, c, alter->name));
     const ObjectName& changed = alter->partition ? alter->partition->name : alter->name;
-    for (const TablePtr& t : with_partitions(data, lookup_table(data, c, changed))) add(t);
+    for (const TablePtr& t : with_partitions(data, family_of(data, lookup_table(data, c, changed))))
+      add(t);
     for (const TablePtr& t : with_ancestors(data, lookup_index(data, c, changed, &position)))
       tables->push_back(t->oid);
   }
@@ -373,6 +378,7 @@ void add_partition_tables(const CatalogData& data, const DdlContext& c, const Dd
 
 Result<std::vector<TablePtr>> tables_to_rename_in(const CatalogData& data, const Rename& s,
                                                   const TablePtr& table) {
+  if (in_a_hierarchy(table)) return heirs_to_rename_in(data, s, table);
   const bool column = s.kind == Rename::Kind::kColumn;
   const bool shared =
       column ? table->column(std::string_view(s.old_part)) != nullptr

@@ -129,6 +129,13 @@ CREATE TABLE vat_oak PARTITION OF vat FOR VALUES IN ('oak', NULL);
 INSERT INTO harvest SELECT n, to_timestamp(n * 4e8) FROM generate_series(1, 12) n;
 INSERT INTO vat VALUES (5, to_timestamp(2e9), 'Oak');
 
+CREATE TABLE tool (id integer NOT NULL CHECK (id > 0), label text DEFAULT 'none', CHECK (id < 9) NO INHERIT);
+CREATE TABLE cellar.sharp (edge integer);
+CREATE TABLE knife (handle text) INHERITS (tool, cellar.sharp);
+ALTER TABLE ONLY knife ALTER label SET DEFAULT 'knife';
+INSERT INTO tool VALUES (1);
+INSERT INTO knife (id, edge, handle) VALUES (10, 3, 'ash');
+
 INSERT INTO cellar.grower VALUES (1, E'Tab\there', NULL), (2, 'O''Neill', E'two\nlines\\');
 INSERT INTO cellar.bottle (grower_id, year, colour) VALUES (1, 1999, 'red'), (2, NULL, NULL);
 INSERT INTO parcel VALUES (1, 2, 'a', 100), (2, NULL, 'A', NULL);
