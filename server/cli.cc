@@ -508,18 +508,21 @@ CLI::App* add_inspect_command(CLI::App& app, InspectFlags& flags) {
   return sub->require_option();
 }
 
-CLI::App* add_assess_command(CLI::App& app, std::string& source) {
+CLI::App* add_assess_command(CLI::App& app, std::string& source, std::string& queries) {
   CLI::App* sub = app.add_subcommand(
       "assess", "tell what in a PostgreSQL schema is refused or behaves differently");
   sub->add_option(
          "source", source,
          "URL of a database, or a dump in any format; - for standard input. It is only read")
       ->required();
+  sub->add_option("--queries", queries,
+                  "also check an application's statements: a file of SQL, or the URL of a database "
+                  "with pg_stat_statements");
   return sub->footer("Exit status: 0 if nothing is refused, 3 if something is, 1 after a failure.");
 }
 
-int run_assess(const std::string& source) {
-  const Result<size_t> refusals = assess(source);
+int run_assess(const std::string& source, const std::string& queries) {
+  const Result<size_t> refusals = assess(source, queries);
   if (!refusals.ok()) return fail(refusals.status());
   return *refusals == 0 ? 0 : kExitRefused;
 }
@@ -682,7 +685,8 @@ int run_command_line(int argc, char** argv) {
                          "make a new cluster without asking the other nodes whether they have one");
 
   ClientCommands client_commands(app, address);
-  CLI::App* assess_command = add_assess_command(app, target);
+  std::string queries;
+  CLI::App* assess_command = add_assess_command(app, target, queries);
 
   DemoFlags demo_flags;
   CLI::App* demo_command = app.add_subcommand("demo", "run a cluster in one process and open psql");
@@ -742,7 +746,7 @@ int run_command_line(int argc, char** argv) {
   }
   if (start_command->parsed()) return start(flags, given_options(start_command));
   if (admin_flags.command) return administer(admin_flags, flags.certs);
-  if (assess_command->parsed()) return run_assess(target);
+  if (assess_command->parsed()) return run_assess(target, queries);
   if (inspect_command->parsed()) return inspect(inspect_flags);
   if (cert_command->parsed()) {
     const Status made = run_cert_command(cert_request);

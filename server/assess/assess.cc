@@ -7,13 +7,15 @@
 
 #include "runtime/real/signals.h"
 #include "server/assess/dump_reader.h"
+#include "server/assess/query_source.h"
 #include "server/assess/schema_trial.h"
 #include "server/node_thread.h"
 
 namespace quorate::server {
 namespace {
 
-Result<size_t> assess_in(const std::string& directory, DumpReader& dump) {
+Result<size_t> assess_in(const std::string& directory, DumpReader& dump,
+                         std::span<const DumpStatement> queries) {
   NodeThread::Options options;
   options.node.subscriber.connects = false;
   options.env.data_directory = directory;
@@ -28,12 +30,19 @@ Result<size_t> assess_in(const std::string& directory, DumpReader& dump) {
   RETURN_IF_ERROR(trial.use_database("postgres"));
   RETURN_IF_ERROR(dump.read([&](const DumpStatement& s) { return trial.run(s); },
                             [&](const std::string& name) { return trial.use_database(name); }));
-  return trial.finish();
+  return trial.finish(queries);
 }
 
 }  // namespace
 
-Result<size_t> assess(const std::string& source) {
+Result<size_t> assess(const std::string& source, const std::string& queries) {
+  std::vector<DumpStatement> statements;
+  if (!queries.empty()) {
+    if (queries == "-" && source == "-")
+      return invalid_argument("the schema and the queries cannot both come from standard input");
+    ASSIGN_OR_RETURN(statements, read_queries(queries));
+    if (statements.empty()) return invalid_argument("found no query");
+  }
   DumpReader dump;
   RETURN_IF_ERROR(dump.open(source));
   // These were meant for the source.
@@ -53,7 +62,7 @@ Result<size_t> assess(const std::string& source) {
     remove();
     std::_Exit(1);
   });
-  Result<size_t> refusals = assess_in(directory, dump);
+  Result<size_t> refusals = assess_in(directory, dump, statements);
   remove();
   return refusals;
 }

@@ -14,7 +14,8 @@ namespace quorate::server {
 
 inline constexpr int kExitRefused = 3;
 
-// Prints the report, and returns the number of refusals. It only reads `source`.
-Result<size_t> assess(const std::string& source);
+// Prints the report, and returns the number of refusals. It only reads its sources.
+// `queries` names the application's statements (query_source.h), or is empty.
+Result<size_t> assess(const std::string& source, const std::string& queries);
 
 }  // namespace quorate::server

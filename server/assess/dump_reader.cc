@@ -58,16 +58,18 @@ DumpReader::~DumpReader() {
   ::waitpid(child_, nullptr, 0);
 }
 
-// Unlike --schema-only, the two sections name the large objects.
+bool names_a_server(const std::string& source) {
+  return (source.find("://") != std::string::npos || source.find('=') != std::string::npos) &&
+         ::access(source.c_str(), F_OK) != 0;
+}
+
 Status DumpReader::open(const std::string& source) {
-  const bool server = source.find("://") != std::string::npos || source.find('=') != source.npos;
-  if (server && ::access(source.c_str(), F_OK) != 0) {
-    return spawn({"pg_dump", "--section=pre-data", "--section=post-data", "--create",
-                  "--encoding=UTF8", "--lock-wait-timeout=60s", "--dbname=" + source});
+  if (names_a_server(source)) {
+    return spawn({"pg_dump", "--schema-only", "--create", "--encoding=UTF8",
+                  "--lock-wait-timeout=60s", "--dbname=" + source});
   }
   if (is_dump_archive(source))
-    return spawn({"pg_restore", "--section=pre-data", "--section=post-data", "--create", "--file=-",
-                  "--", source});
+    return spawn({"pg_restore", "--schema-only", "--create", "--file=-", "--", source});
   file_ = source == "-" ? gzdopen(::dup(STDIN_FILENO), "r") : gzopen(source.c_str(), "r");
   if (file_ != nullptr) return {};
   return not_found(fmt::format("could not open \"{}\": {}", source, std::strerror(errno)));

@@ -14,6 +14,9 @@ namespace quorate::server {
 
 using DumpStatement = sql::ScriptSplitter::Statement;
 
+// Whether it is a URL or a connection string, and not the name of a file.
+bool names_a_server(const std::string& source);
+
 class DumpReader {
  public:
   DumpReader() = default;

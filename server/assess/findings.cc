@@ -13,7 +13,12 @@ struct Remedy {
 };
 
 const Remedy kRemedies[] = {
-    {{"inherit"}, "Use a partitioned table, or separate tables and a view with UNION ALL."},
+    {{"two-phase"}, "Commit in one step. To change another system too, write to an outbox table."},
+    {{"standard_conforming_strings"}, "Turn it on, and write strings with escapes as E'...'."},
+    {{"base type", "shell type", "CREATE TYPE is"}, "Use a domain, an enum or a composite type."},
+    {{"postgis"}, "For points on the earth, use earthdistance. Keep other geometry in PostgreSQL."},
+    {{"\"vector\""}, "Keep the vectors in a real[] column, and search them in another system."},
+    {{"\"bloom\""}, "Index the most selective of the columns with B-trees."},
     {{"CREATE RULE"}, "Use a trigger; on a view, an INSTEAD OF trigger."},
     {{"event trigger"}, "Run its work from the migrations. --audit logs all DDL."},
     {{"foreign table", "foreign data", "_fdw", "dblink", "CREATE SERVER", "user mapping"},
@@ -23,7 +28,7 @@ const Remedy kRemedies[] = {
     {{"tablespace"}, "Restore with --no-tablespaces. Here a tablespace places replicas."},
     {{"language"}, "Write the routine in SQL or PL/pgSQL, or move it into the application."},
     {{"extension"}, "Remove it and what uses it. pg_available_extensions lists those that work."},
-    {{"large object", " lo_"}, "Keep the bytes in a bytea column, up to 64 MiB a value."},
+    {{"lo_import", "lo_export"}, "Let the client read or write the file."},
     {{"xml", "xpath"}, "An xml column keeps its text. Process it in the application."},
     {{"CREATE STATISTICS"}, "Leave it out: it changes plans, never results."},
     {{"CREATE DATABASE", "encoding"},
@@ -56,19 +61,9 @@ constexpr Difference kDifferences[] = {
      "The index is stored in another form. It may be larger or serve fewer conditions, and does "
      "not order by distance.",
      "Check its queries with EXPLAIN."},
-    {"SELECT 'index ' || name FROM rel JOIN pg_index ON indexrelid = rel.oid "
-     "JOIN pg_am a ON a.oid = relam WHERE amname = 'btree' AND indexprs IS NOT NULL",
-     "An index on an expression finds rows, but does not order them.",
-     "For ORDER BY, index a stored generated column."},
     {"SELECT 'column ' || name FROM col JOIN pg_collation c ON c.oid = attcollation "
      "WHERE collprovider = 'c' AND collcollate !~ '^(C|POSIX|C[.].*)$'",
      kOrderOfText.what, kOrderOfText.remedy},
-    {"SELECT 'statistics ' || quote_ident(stxname) FROM pg_statistic_ext",
-     "They are kept and dumped, but the planner does not use them.",
-     "Check the queries that needed them with EXPLAIN."},
-    {"SELECT 'column ' || name FROM col WHERE atttypid = 'oid'::regtype",
-     "If it names large objects: these are not supported.",
-     "Move them into a bytea column with lo_get() before the dump."},
     {"SELECT 'relation ' || rel.name FROM (SELECT ev_class, refobjid, pg_get_viewdef(ev_class) "
      "FROM pg_rewrite r JOIN pg_depend ON objid = r.oid AND classid = 'pg_rewrite'::regclass "
      "UNION SELECT adrelid, adrelid, pg_get_expr(adbin, adrelid) FROM pg_attrdef "
@@ -83,9 +78,8 @@ constexpr Difference kDifferences[] = {
      "If it applies one of them to citext, write that with = before the dump."},
     {"SELECT 'sequence ' || name FROM rel WHERE relkind = 'S' AND rel.oid NOT IN (SELECT objid "
      "FROM pg_depend WHERE classid = 'pg_class'::regclass AND deptype IN ('a', 'i'))",
-     "As for serial columns, several nodes leave gaps, and numbers drawn within 250 ms may be out "
-     "of order.",
-     "Where the order matters, count in a row of a table."},
+     "As for serial columns, a crash leaves larger gaps, and CACHE reserves values for each node.",
+     "Where numbers must be consecutive, count in a row of a table."},
     {"SELECT 'routine ' || oid::regprocedure FROM pg_proc WHERE oid >= 16384 "
      "AND prosrc ~* '\\m(serialization_failure|deadlock_detected)\\M'",
      "No exception handler catches a conflict between transactions.",

@@ -18,9 +18,11 @@ bool is_among(std::string_view word, std::initializer_list<std::string_view> wor
   return std::ranges::find(words, word) != words.end();
 }
 
-// Rows, blocks and the source's logins are no part of the schema.
+// Rows, large objects, blocks and the source's logins are no part of the schema.
 bool belongs_to_schema(const DumpStatement& s) {
   if (s.words.size() < 2) return !s.words.empty() && s.words[0] == "do";
+  if (s.text.substr(0, s.text.find_first_of("('$")).find(" LARGE OBJECT ") != std::string::npos)
+    return false;
   if (s.words[0] == "select")
     return s.text.find("set_config(") != std::string::npos ||
            ::strcasestr(s.text.c_str(), "into") != nullptr;
@@ -45,9 +47,15 @@ std::string title_of(std::string_view text) {
   return title;
 }
 
-bool is_of_large_object(const DumpStatement& s) {
-  return s.text.starts_with("SELECT pg_catalog.lo_create(") ||
-         title_of(s.text).find(" LARGE OBJECT ") != std::string::npos;
+// The start of a query, on one line.
+std::string excerpt_of(std::string_view text) {
+  std::string out;
+  for (const char c : text) {
+    const bool blank = std::isspace(static_cast<unsigned char>(c)) != 0;
+    if (blank && out.size() > kTitleMax) return out + " ...";
+    if (!blank || !out.ends_with(' ')) out += blank ? ' ' : c;
+  }
+  return out.substr(0, out.find_last_not_of(" ;") + 1);
 }
 
 // `t` for `relation "s.t" does not exist` and for `function s.t(integer) does not exist`.
@@ -123,6 +131,7 @@ Status SchemaTrial::use_database(const std::string& name) {
   // Its own CREATE DATABASE may be missing, or refused.
   if (connection_) ask("CREATE DATABASE " + sql::quoted_identifier(name));
   databases_.insert(name);
+  last_database_ = name;
   return connect(name);
 }
 
@@ -139,11 +148,6 @@ Status SchemaTrial::try_statement(const std::string& sql) {
 }
 
 Status SchemaTrial::run(const DumpStatement& s) {
-  if (is_of_large_object(s)) {
-    if (missing_.insert("large objects").second)
-      report("large objects", unimplemented("a large object"), "");
-    return {};
-  }
   if (!belongs_to_schema(s)) return {};
   const bool creates = s.words[0] == "create";
   definitions_ += creates || s.words[0] == "do";
@@ -166,10 +170,11 @@ Status SchemaTrial::run(const DumpStatement& s) {
   std::vector<std::string> names;
   for (const sql::ScannedToken& token : sql::scan_tokens(title))
     names.push_back(name_of_token(title, token));
-  const auto owner = std::ranges::find(names, "owner");
-  const bool owns_missing =
-      owner != names.end() && owner != names.begin() && !adds && missing_.contains(*(owner - 1));
-  if (!missing_.contains(missing_name(error.message())) && !owns_missing) {
+  // The object's name stands before this word.
+  const auto after = std::ranges::find(names, s.words[0] == "comment" ? "is" : "owner");
+  const bool is_on_missing =
+      after != names.end() && after != names.begin() && !adds && missing_.contains(*(after - 1));
+  if (!missing_.contains(missing_name(error.message())) && !is_on_missing) {
     report(object, error, s.text);
   } else if (adds) {
     ++blocked_;
@@ -236,7 +241,52 @@ void SchemaTrial::report(const Difference& difference, const std::vector<std::st
   different_ += objects.size();
 }
 
-Result<size_t> SchemaTrial::finish() {
+// A query is only prepared, so it needs no values. A command that sets or defines something runs in
+// a transaction that is rolled back. Only a refusal counts for it, since its objects may exist already.
+Status SchemaTrial::try_query(const DumpStatement& query) {
+  const std::string& verb = query.words[0];
+  if (is_among(verb, {"select", "insert", "update", "delete", "merge", "with", "values", "table",
+                      "call"}))
+    return status_of({PQprepare(connection_.get(), "", query.text.c_str(), 0, nullptr), PQclear});
+  const bool two_phase = query.words.size() > 1 &&
+                         is_among(query.words[1], {"transaction", "prepared"}) &&
+                         is_among(verb, {"prepare", "commit", "rollback"});
+  if (!two_phase &&
+      !is_among(verb, {"set", "create", "alter", "declare", "import", "cluster", "load"}))
+    return {};
+  ask("BEGIN");
+  const Status error = status_of(ask(query.text));
+  ask("ROLLBACK");
+  return error.sqlstate() == sqlstate::kFeatureNotSupported ? error : Status();
+}
+
+Status SchemaTrial::check_queries(std::span<const DumpStatement> queries) {
+  RETURN_IF_ERROR(connect(last_database_));
+  size_t refused = 0, blocked = 0, unclear = 0;
+  for (const DumpStatement& query : queries) {
+    const Status error = try_query(query);
+    if (error.ok()) continue;
+    std::string title = excerpt_of(query.text);
+    if (query.line != 0) title += fmt::format(" (line {})", query.line);
+    if (PQstatus(connection_.get()) != CONNECTION_OK)
+      return aborted(fmt::format("the session ended at {}: {}", title, error.message()));
+    if (error.sqlstate() == sqlstate::kFeatureNotSupported) {
+      ++refused;
+      report(title, error, query.text);
+      continue;
+    }
+    // Any other error may be the query's own, or come from a parameter whose type is not known here.
+    const bool needs_refused = missing_.contains(missing_name(error.message()));
+    ++(needs_refused ? blocked : unclear);
+    fmt::print("{}  {}\n         {}\n\n", needs_refused ? "blocked" : "unclear", title,
+               error.message());
+  }
+  fmt::print("{} queries: {} refused, {} blocked, {} unclear\n", queries.size(), refused, blocked,
+             unclear);
+  return {};
+}
+
+Result<size_t> SchemaTrial::finish(std::span<const DumpStatement> queries) {
   if (definitions_ == 0) return invalid_argument("found no CREATE statement");
   for (const std::string& database : databases_) {
     RETURN_IF_ERROR(connect(database));
@@ -245,6 +295,10 @@ Result<size_t> SchemaTrial::finish() {
   }
   fmt::print("{} definitions: {} refused, {} blocked by those, {} different\n", definitions_,
              refused_, blocked_, different_);
+  if (!queries.empty()) {
+    fmt::print("\n");
+    RETURN_IF_ERROR(check_queries(queries));
+  }
   return refused_;
 }
 

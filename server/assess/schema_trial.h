@@ -18,8 +18,9 @@ class SchemaTrial {
   // These fail only if the trial can't go on.
   Status use_database(const std::string& name);
   Status run(const DumpStatement& statement);
-  // Returns the number of refusals.
-  Result<size_t> finish();
+  // Also tries the application's statements, in the database that was used last. Returns the number
+  // of refusals.
+  Result<size_t> finish(std::span<const DumpStatement> queries);
 
  private:
   Status connect(const std::string& database);
@@ -31,10 +32,13 @@ class SchemaTrial {
   Status check_routines();
   Status refused_call(std::string_view body);
   Status list_differences();
+  Status try_query(const DumpStatement& query);
+  Status check_queries(std::span<const DumpStatement> queries);
 
   const std::string port_;
   PqConnection connection_{nullptr, PQfinish};
   std::set<std::string> databases_;
+  std::string last_database_;
   std::set<std::string> missing_;        // the names in the titles of failed CREATE statements
   std::map<std::string, Status> calls_;  // by the function's name
   size_t definitions_ = 0, refused_ = 0, blocked_ = 0, different_ = 0;

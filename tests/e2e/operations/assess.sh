@@ -1,14 +1,14 @@
 #!/bin/bash
 # `quorate assess` gives one report for a server and for each form of its dump, and fails on a dump that is not whole.
 set -u
-source "$(dirname "$0")/../fixture/postgres.bash"
+pg_settings="-c shared_preload_libraries=pg_stat_statements" source "$(dirname "$0")/../fixture/postgres.bash"
 fail() { echo "FAILED: $*"; exit 1; }
 expected=$PWD/assess.out url=${PG_URL%/*}/my%20shop
 psql -Xq -v ON_ERROR_STOP=1 "$PG_URL" -c 'CREATE ROLE "shop.owner"' -c 'CREATE DATABASE "my shop"' -c '\c "my shop"' -f assess.sql \
   -c 'ALTER ROLE postgres SET default_transaction_read_only = on' || exit 1
 cd "$pg_dir" && mkdir scratch || exit 1
-assess() { # status, source
-  TMPDIR=$PWD/scratch "$build_dir/quorate" assess "$2" >report 2>&1
+assess() { # status, source. $queries: the source of queries
+  TMPDIR=$PWD/scratch "$build_dir/quorate" assess "$2" ${queries:+--queries "$queries"} >report 2>&1
   [ $? = "$1" ] || fail "$2: the status is not $1: $(cat report)"
   sed -i "/WARNING: ASan doesn't fully support makecontext/d" report
   [ -z "$(ls scratch)" ] || fail "$2: files are left"
@@ -29,6 +29,28 @@ says 0 - "0 refused" <<<"SELECT 1 AS a INTO t; CREATE INDEX ON t (a);"
 says 0 - "0 refused" <<<"CREATE EXTENSION ltree; CREATE TABLE t (p ltree); CREATE INDEX ON t USING gist (p);"
 says 0 - "ICU stands in for this locale" <<<"CREATE DATABASE d LOCALE = 'de_DE.UTF-8';"
 says 3 - "(line 2)" <<<$'CREATE TABLE t (a int);\nCREATE TABLE u (a int,);'
+cat >refused <<'SQL'
+CREATE EXTENSION postgis; CREATE EXTENSION vector; CREATE TYPE shell;
+CREATE FUNCTION f(int) RETURNS int LANGUAGE c AS 'library', 'f';
+SET standard_conforming_strings = off;
+SQL
+says 3 refused "4 definitions: 5 refused"
+if grep "Write it without this part" report; then fail "a refused feature has no remedy of its own"; fi
+
+cat >application <<'SQL'
+SELECT body FROM notes WHERE id = $1 AND body <> 'a;b';
+SELECT cmin FROM notes;
+SELECT * FROM far_notes;
+SELECT nothing FROM notes;
+PREPARE TRANSACTION 'x';
+SQL
+queries=application says 3 plain "5 queries: 2 refused, 1 blocked, 1 unclear"
+export PGOPTIONS='-c default_transaction_read_only=off'
+psql -Xq -v ON_ERROR_STOP=1 "$PG_URL" -o /dev/null -c 'CREATE EXTENSION pg_stat_statements' -c 'CREATE TABLE t (at date)' \
+  -c 'SELECT pg_stat_statements_reset()' -c "SELECT cmax, extract(year FROM at) FROM t WHERE at > now() - interval '1 day'" ||
+  fail "pg_stat_statements"
+queries=$PG_URL says 3 "$PG_URL" "the system column cmax"
+queries=$url says 1 plain "pg_stat_statements is not installed"
 head -n 30 plain >short
 head -c 600 zipped >short.gz
 iconv -t UTF-16 plain >wide
