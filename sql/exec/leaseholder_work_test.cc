@@ -215,6 +215,12 @@ TEST_F(LeaseholderWorkTest, nor_do_those_for_the_last_release) {
   node_.client.gate = nullptr;
 }
 
+TEST_F(LeaseholderWorkTest, a_group_has_the_type_of_its_cast) {
+  const std::string sql = "SELECT a::numeric, k::numeric, count(*) FROM t GROUP BY 1, 2";
+  EXPECT_EQ(handled(sql), 320);
+  EXPECT_EQ(sorted_answer(sql, "").rows, sorted_answer(sql, "scan_programs").rows);
+}
+
 TEST_F(LeaseholderWorkTest, usual_queries_send_no_rows) {
   for (const char* sql :
        {"SELECT count(*) FROM t WHERE small < id OR c = 'a' OR s LIKE '%b%' OR f > 1 OR e = 'mid'",

@@ -54,11 +54,12 @@ std::optional<ColumnTest> as_column_test(std::span<const ScanStep> steps) {
   return test;
 }
 
-// In which a response gives a value that is not compared. Fields of a value go as they are stored.
+// In which a response gives a group's value. A field that is not read goes as it is stored.
 ValueForm form_of_group(const ScanExpression& value, Oid type) {
-  const ScanStepKind last = value.steps.back().kind;
-  if (last == ScanStepKind::kSlot || last == ScanStepKind::kEntryField)
-    return value.steps.back().form;
+  const ScanStep& last = value.steps.back();
+  if ((last.kind == ScanStepKind::kSlot || last.kind == ScanStepKind::kEntryField) &&
+      last.form == ValueForm::kBytes)
+    return last.form;
   const std::optional<StoredFamily> family = stored_family(type);
   if (family) return family->form;
   return type_info(stored_as(type)).rep == Rep::kInt ? ValueForm::kInteger : ValueForm::kBytes;
