@@ -109,10 +109,11 @@ void ProgramRunner::run(std::span<const storage::RowRef> rows, Lanes present, Ro
     returned |= values.unknown & passed;
     passed = values.true_in(passed);
   }
-  MARK_IF(returned != 0, "range: a program returns a row that it cannot decide");
   summary_.removed += lane_count(present & ~passed & ~returned);
   Lanes ranked = 0;
   if (passed != 0 && aggregates_rows_) passed &= ~aggregate(passed);
+  MARK_IF(returned != 0 || (aggregates_rows_ && passed != 0),
+          "range: a program returns a row that it cannot decide");
   if (passed != 0 && order_) passed &= ~outrank(passed, &ranked);
   returned |= passed;
   for_lanes(answer_ == Answer::kOfGet ? first_lanes(rows.size()) : returned, [&](size_t lane) {
