@@ -7,7 +7,7 @@ needs cc
 if grep -qE '__[at]san_init' "$quorate"; then skip "a sanitizer must be the first library"; fi
 ldd "$quorate" | grep -q libstemmer || skip "the libraries are linked statically"
 
-# The other stemmer drops an r at the start of a stem. The other ICU gives É no lower case.
+# The other stemmer drops an r at the start of a stem. The other ICU gives É no lower case, and its collators another version.
 cc -shared -fPIC -xc -o "$cluster_dir/stemmer.so" - <<'EOF' || fail "cc"
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -27,12 +27,16 @@ cc -shared -fPIC -xc -o "$cluster_dir/icu.so" - <<'EOF' || fail "cc"
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <unicode/uchar.h>
+#include <unicode/ucol.h>
 #define TEXT(name) #name
 #define VERSIONED(name) TEXT(name)
 UChar32 u_tolower(UChar32 c) {
   static UChar32 (*real)(UChar32);
   if (!real) real = dlsym(RTLD_NEXT, VERSIONED(u_tolower));
   return c == 0xc9 ? c : real(c);
+}
+void ucol_getVersion(const UCollator* collator, UVersionInfo version) {
+  for (int i = 0; i < U_MAX_VERSION_LENGTH; ++i) version[i] = 1;
 }
 EOF
 restart_with() { # node, library
@@ -60,6 +64,8 @@ gives 1 "CREATE EXTENSION citext; CREATE EXTENSION pg_trgm;
   CREATE TABLE account (name citext PRIMARY KEY); CREATE TABLE login (name citext REFERENCES account);
   CREATE TABLE animal (name text); CREATE INDEX trigrams ON animal USING gin (name gin_trgm_ops);
   CREATE TABLE plain (name text PRIMARY KEY); CREATE INDEX ON plain (md5(name));
+  CREATE COLLATION swedish (PROVIDER = icu, LOCALE = 'sv'); CREATE TABLE sorted (name text COLLATE swedish PRIMARY KEY);
+  INSERT INTO sorted VALUES ('a');
   INSERT INTO by_expression VALUES (1, 'running'); INSERT INTO by_column VALUES ('running');
   INSERT INTO by_hand VALUES (1, to_tsvector('running')); INSERT INTO parted VALUES (1, 'Émile');
   INSERT INTO account VALUES ('Émile'); INSERT INTO animal VALUES ('Éland')" ""
@@ -96,6 +102,14 @@ refuses 3 "SELECT * FROM parted WHERE lower(name) = lower('Émile')" 'index "par
 refuses 3 "INSERT INTO parted VALUES (2, 'Éva')" 'index "part_lower_idx"'
 refuses 3 "SELECT * FROM animal WHERE name LIKE 'Éla%'" 'index "trigrams"'
 gives 3 "TABLE account; INSERT INTO plain VALUES ('Émile')" "Émile"
+for statement in "TABLE sorted ORDER BY name" "SELECT FROM sorted WHERE name > 'a'" "TABLE sorted FOR UPDATE" \
+  "INSERT INTO sorted VALUES ('b')" "CREATE INDEX ON sorted (md5(name))"; do
+  refuses 3 "$statement" 'index "sorted_pkey" was built with another version of ICU'
+done
+grep -q 'collation "swedish" has version mismatch' "$cluster_dir/n3.log" || fail "no warning about the collation"
+gives 3 "TABLE sorted" a
+gives 3 "REINDEX TABLE sorted; TABLE sorted ORDER BY name" a
+gives 1 "REINDEX TABLE sorted" ""
 gives 3 "REINDEX TABLE parted" ""
 gives 3 "SET enable_seqscan = off; SELECT id FROM parted WHERE lower(name) = lower('Émile')" 1
 gives 1 "REINDEX TABLE parted" ""
