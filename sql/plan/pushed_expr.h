@@ -2,7 +2,7 @@
 // gives exactly what SQL would, or else "unknown", also wherever SQL would raise an error.
 #pragma once
 
-#include "range/scan_program.h"
+#include "range/api.h"
 #include "sql/catalog/descriptor.h"
 #include "sql/plan/scope.h"
 
