@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "base/mark.h"
 #include "base/memory.h"
+#include "pgwire/client_text.h"
 #include "pgwire/row_encoder.h"
 #include "runtime/contain.h"
 #include "sql/context/changed_result.h"
@@ -292,7 +293,9 @@ bool Connection::put_notifications() {
   while (out_.size() - before < kOutBytesMax) {
     const sql::notify::NotificationPtr n = session_->next_notification();
     if (n == nullptr) break;
+    const size_t start = out_.size();
     put_notification(out_, n->pid, n->channel, n->payload);
+    convert_for_client(encoding(), start, sizeof(int32_t), out_);
   }
   return out_.size() > before;
 }
@@ -381,14 +384,17 @@ bool Connection::dispatch_now(const Frame& frame) {
     case 'D': {
       Result<TargetMessage> m = decode_target(frame.body, 'D');
       sql::Session::Description d;
-      if (!m.ok() || m->kind != 'P' || !session_->describe_portal_now(m->name, &d)) return false;
+      if (!m.ok() || m->kind != 'P' || needs_conversion(m->name) ||
+          !session_->describe_portal_now(m->name, &d))
+        return false;
       tell(d);
       return true;
     }
     case 'E': {
       Result<ExecuteMessage> m = decode_execute(frame.body);
-      return m.ok() && session_->execute_now(m->portal, static_cast<uint64_t>(m->rows_max),
-                                             sync_follows(), this);
+      return m.ok() && !needs_conversion(m->portal) &&
+             session_->execute_now(m->portal, static_cast<uint64_t>(m->rows_max), sync_follows(),
+                                   this);
     }
     case 'S':
       if (!session_->sync_now(this)) return false;
@@ -449,8 +455,11 @@ Task<bool> Connection::dispatch(Frame frame) {
 
 Task<void> Connection::query(BytesView body) {
   Result<std::string_view> text = decode_query(body);
-  if (!text.ok()) {
-    put_error(out_, 'E', "ERROR", text.status());
+  Bytes converted;
+  if (const Status read =
+          text.ok() ? convert_from_client(encoding(), {&*text}, &converted) : text.status();
+      !read.ok()) {
+    put_error(out_, 'E', "ERROR", read);
     co_await session_->fail();
     ready();
     co_return;
@@ -495,6 +504,8 @@ Task<Status> Connection::extended(Frame frame) {
 Task<Status> Connection::parse(BytesView body) {
   Result<ParseMessage> m = decode_parse(body);
   if (!m.ok()) co_return m.status();
+  Bytes converted;
+  CO_RETURN_IF_ERROR(convert_from_client(encoding(), {&m->statement, &m->text}, &converted));
   CO_RETURN_IF_ERROR(co_await session_->parse(m->statement, m->text, m->types, this));
   put_empty(out_, '1');
   co_return Status();
@@ -502,6 +513,9 @@ Task<Status> Connection::parse(BytesView body) {
 
 Status Connection::bind(BytesView body, bool in_place) {
   RETURN_IF_ERROR(decode_bind(body, &bind_));
+  Bytes converted;
+  if (const sql::ClientEncoding* const from = encoding()) [[unlikely]]
+    RETURN_IF_ERROR(convert_from_client(from, {&bind_.portal, &bind_.statement}, &converted));
   bound_.resize(bind_.params.size());
   for (size_t i = 0; i < bound_.size(); ++i) {
     bound_[i].bytes = bind_.params[i];
@@ -518,6 +532,8 @@ Status Connection::bind(BytesView body, bool in_place) {
 Task<Status> Connection::describe(BytesView body) {
   Result<TargetMessage> m = decode_target(body, 'D');
   if (!m.ok()) co_return m.status();
+  Bytes converted;
+  CO_RETURN_IF_ERROR(convert_from_client(encoding(), {&m->name}, &converted));
   Result<sql::Session::Description> d(Status(internal_error("not described")));
   if (m->kind == 'S')
     d = co_await session_->describe_statement(m->name);
@@ -531,16 +547,19 @@ Task<Status> Connection::describe(BytesView body) {
 
 void Connection::tell(const sql::Session::Description& d) {
   if (d.has_rows)
-    put_shape(out_, d.shape);
+    put_shape(out_, d.shape, encoding());
   else
     put_empty(out_, 'n');
 }
 
 Task<Status> Connection::execute(BytesView body) {
   Result<ExecuteMessage> m = decode_execute(body);
-  if (!m.ok()) {
+  Bytes converted;
+  if (const Status read =
+          m.ok() ? convert_from_client(encoding(), {&m->portal}, &converted) : m.status();
+      !read.ok()) {
     co_await session_->fail();
-    co_return m.status();
+    co_return read;
   }
   co_return co_await session_->execute(m->portal, static_cast<uint64_t>(m->rows_max),
                                        sync_follows(), this);
@@ -549,6 +568,8 @@ Task<Status> Connection::execute(BytesView body) {
 Status Connection::close(BytesView body) {
   Result<TargetMessage> m = decode_target(body, 'C');
   if (!m.ok()) return m.status();
+  Bytes converted;
+  RETURN_IF_ERROR(convert_from_client(encoding(), {&m->name}, &converted));
   if (m->kind == 'S')
     session_->close_statement(m->name);
   else
@@ -587,7 +608,7 @@ bool Connection::tell_error(const Status& error) {
     shutdown_ = error;  // run() sends it as FATAL
     return false;
   }
-  put_error(out_, 'E', "ERROR", error);
+  put_client_error(encoding(), "ERROR", error, out_);
   if (lost_sync_) {
     fatal(violation("terminating connection because protocol synchronization was lost"));
     ending_ = true;
@@ -596,13 +617,13 @@ bool Connection::tell_error(const Status& error) {
 }
 
 void Connection::fatal(const Status& error) {
-  put_error(out_, 'E', "FATAL", error);
+  put_client_error(encoding(), "FATAL", error, out_);
   flush_wanted_ = true;
 }
 
 // --- results ---
 
-void Connection::describe(const sql::ResultShape& shape) { put_shape(out_, shape); }
+void Connection::describe(const sql::ResultShape& shape) { put_shape(out_, shape, encoding()); }
 
 Status Connection::add_rows(const sql::ResultShape& shape, const sql::RowBatch& rows, size_t begin,
                             size_t end, const sql::IoContext& io) {
@@ -620,13 +641,17 @@ void Connection::empty_query() { put_empty(out_, 'I'); }
 
 void Connection::notice(std::string_view severity, const Status& notice) {
   if (notices_to_ != mark()) notices_from_ = mark();
+  const size_t start = out_.size();
   put_error(out_, 'N', severity, notice);
+  convert_for_client(encoding(), start, 0, out_);
   notices_to_ = mark();
   schedule_notices();
 }
 
 void Connection::parameter_status(std::string_view name, std::string_view value) {
+  const size_t start = out_.size();
   put_parameter_status(out_, name, value);
+  convert_for_client(encoding(), start, 0, out_);
 }
 
 bool Connection::should_flush() const { return out_.size() >= kOutBytesMax; }
@@ -703,6 +728,8 @@ Task<Result<std::optional<BytesView>>> Connection::copy_in_read() {
       case 'f': {
         Result<std::string_view> why = decode_copy_fail(frame.body);
         if (!why.ok()) co_return why.status();
+        Bytes converted;
+        CO_RETURN_IF_ERROR(convert_from_client(encoding(), {&*why}, &converted));
         if (options_.planted.has<"copy_fail_ends">()) co_return std::optional<BytesView>();
         co_return Status(StatusCode::kCancelled, sqlstate::kQueryCanceled,
                          "COPY from stdin failed: " + std::string(*why));

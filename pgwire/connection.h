@@ -125,6 +125,13 @@ class Connection final : private sql::ResultSink {
   // Sends the error of a message. False: the connection ends, and must not say that it is ready.
   bool tell_error(const Status& error);
   void fatal(const Status& error);
+  // Null: the client's text is UTF-8, or it has no session yet.
+  const sql::ClientEncoding* encoding() const {
+    return session_ != nullptr ? session_->client_encoding() : nullptr;
+  }
+  bool needs_conversion(std::string_view name) const {
+    return !name.empty() && encoding() != nullptr;
+  }
 
   // --- bytes ---
   BytesView pending() const { return BytesView(in_).substr(in_at_); }

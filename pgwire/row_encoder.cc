@@ -5,6 +5,7 @@
 #include "base/work_meter.h"
 #include "pgwire/codec.h"
 #include "values/types/binary_io.h"
+#include "values/types/client_encoding.h"
 #include "values/types/text_io.h"
 
 namespace quorate::pgwire {
@@ -24,6 +25,9 @@ void put_decimal(Bytes& out, int64_t v) {
 // The types that benchmarks and most tables are made of are written here, without the detour
 // through the type's own functions.
 Status put_value(Bytes& out, Type type, int16_t format, const Datum& v, const sql::IoContext& io) {
+  if (io.client_encoding != nullptr) [[unlikely]]
+    return interruptibly(
+        [&] { return (format == 1 ? sql::send_binary : sql::send_as_text)(type, v, io, out); });
   switch (type.oid) {
     case sql::oid::kText:
     case sql::oid::kVarchar:
@@ -91,11 +95,11 @@ Status put_rows(Bytes& out, const sql::ResultShape& shape, const sql::RowBatch& 
   return Status();
 }
 
-void put_shape(Bytes& out, const sql::ResultShape& shape) {
+void put_shape(Bytes& out, const sql::ResultShape& shape, const sql::ClientEncoding* encoding) {
   // What is kept with the plan is told by the first column's format: 0 or 1 for all columns.
   bool uniform = shape.formats.size() <= 1;
   Bytes* kept = nullptr;
-  if (uniform && shape.description != nullptr) {
+  if (uniform && shape.description != nullptr && encoding == nullptr) {
     kept = &shape.description[shape.formats.empty() ? 0 : (shape.formats[0] & 1)];
     if (!kept->empty()) {
       out.append(*kept);
@@ -114,6 +118,11 @@ void put_shape(Bytes& out, const sql::ResultShape& shape) {
                       .type_size = type != nullptr ? type->len : int16_t{-1},
                       .type_modifier = c.type.typmod,
                       .format = shape.format(i)});
+  }
+  std::vector<Bytes> names(encoding != nullptr ? fields.size() : 0);
+  for (size_t i = 0; i < names.size(); ++i) {
+    (void)encoding->encode(fields[i].name, names[i], sql::Unmapped::kBecomesQuestionMark);
+    fields[i].name = names[i];
   }
   size_t at = out.size();
   put_row_description(out, fields);

@@ -12,6 +12,6 @@ Status put_value(Bytes& out, sql::Type type, int16_t format, const sql::Datum& v
 Status put_rows(Bytes& out, const sql::ResultShape& shape, const sql::RowBatch& rows, size_t begin,
                 size_t end, const sql::IoContext& io);
 // The RowDescription message of a result.
-void put_shape(Bytes& out, const sql::ResultShape& shape);
+void put_shape(Bytes& out, const sql::ResultShape& shape, const sql::ClientEncoding* encoding);
 
 }  // namespace quorate::pgwire

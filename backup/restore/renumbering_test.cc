@@ -70,7 +70,7 @@ TEST(Renumbering, knows_every_stored_field) {
   EXPECT_EQ(stored_fields<sql::TableDescriptor>(), 218);
   EXPECT_EQ(stored_fields<sql::SequenceDescriptor>(), 20);
   EXPECT_EQ(stored_fields<sql::SchemaDescriptor>(), 12);
-  EXPECT_EQ(stored_fields<sql::DatabaseDescriptor>(), 16);
+  EXPECT_EQ(stored_fields<sql::DatabaseDescriptor>(), 17);
   EXPECT_EQ(stored_fields<sql::TypeDescriptor>(), 27);
   EXPECT_EQ(stored_fields<sql::RoutineDescriptor>(), 59);
   EXPECT_EQ(stored_fields<sql::RoleDescriptor>(), 34);

@@ -69,6 +69,7 @@ class ObjectMaker {
 
   Result<RestoredObjects> make() {
     RETURN_IF_ERROR(add_database());
+    if (!out_.database) RETURN_IF_ERROR(check_encodings());
     for (const Oid object : plan_.reused)
       if (!fits(saved_, present_, object, plan_.numbers))
         return failed_precondition(heading_of(saved_, object).text() +
@@ -84,6 +85,15 @@ class ObjectMaker {
   }
 
  private:
+  // The same stored text means other bytes in the other encoding.
+  Status check_encodings() const {
+    const auto* from = sql::database_by_oid(saved_, plan_.selection.source);
+    const auto* to = sql::database_by_oid(present_, plan_.selection.target);
+    if (from == nullptr || to == nullptr || from->sql_ascii == to->sql_ascii) return {};
+    return unimplemented(fmt::format("bringing tables from a database in {} into one in {}",
+                                     from->encoding(), to->encoding()));
+  }
+
   Status check_callees() {
     const auto unfit = [this](Oid callee) {
       return heading_of(saved_, callee).text() +

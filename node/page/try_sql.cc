@@ -100,6 +100,7 @@ runtime::Task<Status> run_in_session(sql::NodeServices* services, pgwire::Cancel
   sql::SessionOptions options;
   options.user = options.database = "postgres";
   options.settings.emplace_back("application_name", "quorate page");
+  options.settings.emplace_back("client_encoding", "UTF8");
   options.backend_pid = static_cast<int32_t>(pid.key.pid);
   options.client_addr = "127.0.0.1";
   // In a secure demo the page's token stands in for the client certificate.

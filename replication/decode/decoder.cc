@@ -1,6 +1,7 @@
 #include "replication/decode/decoder.h"
 
 #include "base/ordered_encoding.h"
+#include "base/work_meter.h"
 #include "range/interleaving.h"
 #include "replication/decode/plugin.h"
 #include "replication/decode/table_rows.h"
@@ -208,7 +209,10 @@ class RowDecoder final : public Decoder {
   Result<bool> sends(Source* source, uint8_t action) {
     if (source->rows == nullptr) {
       ASSIGN_OR_RETURN(SentTable sent, plugin_->choose(catalog_, source->table));
-      source->description = plugin_->describe(*catalog_, sent);
+      RETURN_IF_ERROR(interruptibly([&] {
+        source->description = plugin_->describe(*catalog_, sent);
+        return Status();
+      }));
       ASSIGN_OR_RETURN(TableRows rows, TableRows::open(catalog_, std::move(sent)));
       source->rows = std::make_unique<TableRows>(std::move(rows));
     }
@@ -303,14 +307,18 @@ class RowDecoder final : public Decoder {
       if (!passes) row->reset();
     }
     message_.clear();
-    if (rows.old && rows.now) {
-      const bool with_old = source->rows->sends_old_row(*rows.old, *rows.now);
-      plugin_->update(t, with_old ? *rows.old : RowValues(), *rows.now, &message_);
-    } else if (rows.old) {
-      plugin_->remove(t, *rows.old, &message_);
-    } else if (rows.now) {
-      plugin_->insert(t, *rows.now, &message_);
-    }
+    // A value may have a character that the client's encoding lacks.
+    RETURN_IF_ERROR(interruptibly([&] {
+      if (rows.old && rows.now) {
+        const bool with_old = source->rows->sends_old_row(*rows.old, *rows.now);
+        plugin_->update(t, with_old ? *rows.old : RowValues(), *rows.now, &message_);
+      } else if (rows.old) {
+        plugin_->remove(t, *rows.old, &message_);
+      } else if (rows.now) {
+        plugin_->insert(t, *rows.now, &message_);
+      }
+      return Status();
+    }));
     if (message_.empty()) return {};
     introduce(*source);
     send_change();

@@ -77,7 +77,7 @@ class Decoder {
     sql::Oid database = 0;
     CatalogVersion catalog;                    // just before the first change
     std::function<sql::CatalogPtr()> present;  // for a row filter that fails
-    sql::IoContext io;  // the session's; only its styles and time zone are used
+    sql::IoContext io;  // the session's; only its styles, time zone and encoding are used
     std::vector<std::string> search_path;
     PlantedBugs planted;
   };

@@ -5,12 +5,14 @@
 
 #include <set>
 
+#include "base/defect.h"
 #include "base/ordered_encoding.h"
 #include "pgwire/codec.h"
 #include "replication/decode/plugin.h"
 #include "sql/catalog/types.h"
 #include "sql/settings/settings.h"
 #include "values/types/binary_io.h"
+#include "values/types/client_encoding.h"
 #include "values/types/text_io.h"
 
 namespace quorate::replication {
@@ -167,7 +169,10 @@ class Pgoutput final : public Plugin {
 
  private:
   static char old_kind(const SentTable& t) { return sql::has_full_identity(*t.named) ? 'O' : 'K'; }
-  static void put_name(std::string_view name, Bytes* out) { out->append(name).push_back('\0'); }
+  void put_name(std::string_view name, Bytes* out) const {
+    if (Status s = sql::text_to_client(io_, name, *out); !s.ok()) throw Refusal(std::move(s));
+    out->push_back('\0');
+  }
   static void put_head(char kind, const SentTable& t, Bytes* out) {
     *out += kind;
     put_ordered_u32(t.named->oid, *out);
@@ -202,7 +207,8 @@ class Pgoutput final : public Plugin {
     const bool binary = options_.binary && sql::send_binary(type, value, io_, *out).ok();
     if (!binary) {
       out->resize(data);
-      sql::output_text(type, value, io_, *out);
+      if (Status s = sql::send_as_text(type, value, io_, *out); !s.ok())
+        throw Refusal(std::move(s));
     }
     (*out)[head] = binary ? 'b' : 't';
     for (size_t at = data, size = out->size() - data; --at > head; size >>= 8)

@@ -105,7 +105,9 @@ Task<Status> ApplySession::open() {
   if (catalog->object(subscription_->oid) == nullptr) co_return subscription_changed();
   sql::SessionOptions options;
   options.user = sql::role_name(*catalog, subscription_->ownership.owner);
-  options.database = sql::database_by_oid(*catalog, subscription_->parent)->name;
+  const sql::DatabaseDescriptor& database = *sql::database_by_oid(*catalog, subscription_->parent);
+  options.database = database.name;
+  options.settings.emplace_back("client_encoding", database.encoding());
   catalog.reset();
   options.backend_pid = static_cast<int32_t>(key_.pid);
   options.settings.emplace_back("application_name", subscription_->name);

@@ -17,10 +17,13 @@ namespace {
 constexpr int kHasRowFilters = 15, kPublishesGenerated = 18;
 
 constexpr std::pair<const char*, const char*> kPublisherSettings[] = {
-    {"replication", "database"}, {"client_encoding", "UTF8"},
-    {"datestyle", "ISO"},        {"intervalstyle", "postgres"},
-    {"extra_float_digits", "3"}, {"search_path", ""},
-    {"statement_timeout", "0"},  {"idle_in_transaction_session_timeout", "0"},
+    {"replication", "database"},
+    {"datestyle", "ISO"},
+    {"intervalstyle", "postgres"},
+    {"extra_float_digits", "3"},
+    {"search_path", ""},
+    {"statement_timeout", "0"},
+    {"idle_in_transaction_session_timeout", "0"},
     {"row_security", "off"}};
 
 // Replication commands have keywords of their own, and no escapes.
@@ -44,13 +47,14 @@ std::string qualified_name(const sql::PublishedName& name) {
   return command_word(name.schema) + "." + command_word(name.name);
 }
 
-Task<Status> Publisher::connect() {
+Task<Status> Publisher::connect(const char* encoding) {
   if (!context_.options.connects) co_return unimplemented("connecting a subscription in a trial");
   CO_ASSIGN_OR_RETURN(auto target, pgwire::parse_connection_string(about_.connection));
   auto& parameters = target.login.parameters;
   // The last of a name counts.
   parameters.emplace(parameters.begin(), "application_name", about_.subscription);
   for (const auto& setting : kPublisherSettings) parameters.emplace_back(setting);
+  parameters.emplace_back("client_encoding", encoding);
   const Status connected =
       co_await pgwire::connect_to(&client_, target, &context_.options.tls, cancel_);
   CO_RETURN_IF_ERROR(cancel_.status());

@@ -21,7 +21,8 @@ class Publisher {
   // Connects if the request needs it.
   runtime::Task<Result<sql::PublisherAnswer>> answer();
 
-  runtime::Task<Status> connect();
+  // Rows come in that encoding.
+  runtime::Task<Status> connect(const char* encoding = "UTF8");
   pgwire::Client& client() { return client_; }
 
   struct Copy {

@@ -25,10 +25,7 @@ constexpr size_t kShownValueBytesMax = 64, kShownColumnsMax = 16;
 
 Result<Datum> received_value(sql::Type type, const SentValue& value, const sql::IoContext& io) {
   if (value.kind == SentValue::Kind::kNull) return Datum::null();
-  if (value.kind == SentValue::Kind::kText) {
-    RETURN_IF_ERROR(sql::check_utf8(value.bytes));
-    return sql::input_text(type, value.bytes, io);
-  }
+  if (value.kind == SentValue::Kind::kText) return sql::receive_as_text(type, value.bytes, io);
   ASSIGN_OR_RETURN(Datum read, sql::receive_binary(type, value.bytes, io));
   if (!sql::needs_length_coercion(sql::Type{type.oid, -1}, type)) return read;
   return sql::length_coercion(io, type, false, std::move(read));

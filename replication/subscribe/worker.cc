@@ -126,7 +126,11 @@ Task<Status> SubscriptionWorker::work() {
                                     .slot = state_.slot,
                                     .publications = subscription_->publications};
   Publisher publisher(context_, about, stop);
-  CO_RETURN_IF_ERROR(co_await publisher.connect());
+  CO_ASSIGN_OR_RETURN(sql::CatalogPtr catalog, co_await context_.services.catalog.acquire(stop));
+  if (catalog->object(subscription_->oid) == nullptr) co_return subscription_changed();
+  const char* const encoding = sql::database_by_oid(*catalog, subscription_->parent)->encoding();
+  catalog.reset();
+  CO_RETURN_IF_ERROR(co_await publisher.connect(encoding));
   CO_RETURN_IF_ERROR(co_await publisher.log_end(state_.position));
   ApplySession session(context_, subscription_, state_.generation, recovered_, &stop_);
   CO_RETURN_IF_ERROR(co_await session.open());

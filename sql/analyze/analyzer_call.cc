@@ -6,6 +6,7 @@ extern "C" {
 #include "base/stack.h"
 #include "sql/analyze/analyzer.h"
 #include "values/functions/library/special_calls.h"
+#include "values/functions/raw_text.h"
 
 namespace quorate::sql {
 namespace {
@@ -133,6 +134,9 @@ Result<ExprPtr> Analyzer::call(std::string_view name, std::vector<ExprPtr> args,
   auto e = std::make_unique<Expr>();
   e->location = location;
   e->function = f->function;
+  if (const FunctionInfo* variant = raw_text_variant(f->function);
+      variant != f->function && has_raw_text())
+    e->function = variant;
   e->type = Type{f->result, -1};
   e->kind = f->function->returns_set() ? ExprKind::kSetReturning : ExprKind::kCall;
   for (size_t i = 0; i < args.size(); ++i) {
@@ -160,6 +164,18 @@ Result<ExprPtr> Analyzer::call(std::string_view name, std::vector<ExprPtr> args,
   e->args = std::move(args);
   if (f->function->returns_set()) RETURN_IF_ERROR(allow_set_function(location));
   return e;
+}
+
+// A stored expression is bound without a session, so its table tells the database.
+bool Analyzer::has_raw_text() const {
+  if (context_.catalog == nullptr) return false;
+  Oid in = context_.database;
+  if (const Query* q = scope_ != nullptr ? scope_->query : nullptr;
+      in == 0 && q != nullptr && !q->relations.empty() && q->relations[0].table != nullptr)
+    if (const SchemaDescriptor* schema = context_.catalog->schema(q->relations[0].table->schema))
+      in = schema->database;
+  const DatabaseDescriptor* database = context_.catalog->database(in);
+  return database != nullptr && database->sql_ascii;
 }
 
 Status Analyzer::allow_set_function(int32_t location) {

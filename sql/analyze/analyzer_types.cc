@@ -11,6 +11,7 @@ extern "C" {
 #include "sql/analyze/depth.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/text_search.h"
+#include "values/functions/raw_text.h"
 #include "values/types/extended/ranges.h"
 #include "values/types/search/ts_vector.h"
 #include "values/types/text_io.h"
@@ -183,8 +184,10 @@ Result<ExprPtr> Analyzer::coerce(ExprPtr e, Type target, CastContext how) {
     }
   }
   bool is_explicit = how == CastContext::kExplicit;
-  if (e->kind == ExprKind::kConst && !depends_on_session(e->type.oid) &&
-      !depends_on_session(target.oid) && !writes_by_settings(e->type.oid, target.oid)) {
+  if (target.oid == oid::kBytea && cast.method == 'i' && has_raw_text()) {
+    cast.fn = raw_text_to_bytea;
+  } else if (e->kind == ExprKind::kConst && !depends_on_session(e->type.oid) &&
+             !depends_on_session(target.oid) && !writes_by_settings(e->type.oid, target.oid)) {
     // What can't be cast is an error only where it is executed.
     auto v = cast_value(io(), e->type, target, is_explicit, e->value);
     if (v.ok()) {

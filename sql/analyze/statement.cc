@@ -589,8 +589,7 @@ class CopyBuilder {
       return unsupported_option("COPY delimiter must not appear in the NULL specification");
     if (csv && o.null_text.find(o.quote) != std::string::npos)
       return unsupported_option("CSV quote character must not appear in the NULL specification");
-    if (binary && o.encoding != nullptr && !o.encoding->is_utf8())
-      return unimplemented("ENCODING of a binary COPY");
+    if (o.encoding != nullptr && !binary) RETURN_IF_ERROR(check_convertible(*o.encoding));
     for (const Force& f : forces) RETURN_IF_ERROR(column_list(f.option, f.columns));
     return {};
   }

@@ -78,6 +78,7 @@ struct IndexColumn {
 
 inline constexpr Feature kIndexCollations{Version::kFourthRelease, "COLLATE in an index"};
 inline constexpr Feature kOwnCollations{Version::kFourthRelease, "this use of a collation"};
+inline constexpr Feature kSqlAsciiDatabases{Version::kFourthRelease, "a database in SQL_ASCII"};
 inline constexpr Feature kDatabaseCtype{Version::kFourthRelease, "LC_CTYPE 'C'"};
 inline constexpr Feature kTextRules{
     Version::kFourthRelease, "an index that depends on another version of libstemmer or ICU"};
@@ -592,6 +593,7 @@ struct DatabaseDescriptor {
   bool ascii_letters = false;
   bool sql_ascii = false;  // its encoding is SQL_ASCII (values/types/client_encoding.h)
   DatabaseLocale locale;
+  const char* encoding() const { return sql_ascii ? "SQL_ASCII" : "UTF8"; }
   bool needs_newest_format() const { return ascii_letters || locale != DatabaseLocale(); }
   const char* collate() const { return locale.collate.empty() ? "C" : locale.collate.c_str(); }
   const char* ctype() const {
@@ -611,7 +613,7 @@ struct DatabaseDescriptor {
     if (format >= 3) a(ownership, settings, connection_limit, allow_connections);
     if (format >= 4) a(tablespace);
     if (format >= 5) a(template_flag);
-    if (format >= 6) a(ascii_letters, locale);
+    if (format >= 6) a(ascii_letters, locale, sql_ascii);
   }
 };
 

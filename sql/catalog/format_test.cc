@@ -381,7 +381,7 @@ TEST(CatalogFormats, rules_for_text) {
   d.ascii_letters = true;
   d.locale = {"a", "b", "c", "d"};
   EXPECT_EQ(to_hex(encode(in_format(6, d)).substr(encode(in_format(5, d)).size())),
-            "010161016201630164");
+            "01016101620163016400");
 }
 
 TEST(CatalogFormats, names_in_stored_expressions) {

@@ -109,13 +109,12 @@ Status read_fields(const CopyTarget& target, const CopyReader& reader, bool bina
   return Status();
 }
 
-// Null: the data is in UTF-8, or nothing is known of it but that it is text.
-Result<std::optional<EncodingConverter>> converter_of(const CopyOptions& options) {
-  const Encoding* e = options.encoding;
-  if (e == nullptr || e->is_utf8() || e->name == "SQL_ASCII")
-    return std::optional<EncodingConverter>();
-  ASSIGN_OR_RETURN(EncodingConverter converter, EncodingConverter::open(*e));
-  return std::optional<EncodingConverter>(std::move(converter));
+// Null: the data needs no conversion. As in PostgreSQL, binary values convert their own text, and go
+// by the client's encoding alone.
+const ClientEncoding* encoding_of_data(const CopyOptions& options, const IoContext& io) {
+  if (options.format == CopyOptions::Format::kBinary) return nullptr;
+  if (options.encoding == nullptr) return io.client_encoding;
+  return ClientEncoding::of(*options.encoding, has_raw_text(io));
 }
 
 // Where nothing is done with it, the mark would be data without a word.
@@ -189,10 +188,9 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, const Plan* 
   CO_RETURN_IF_ERROR(writer.begin());
   const bool singly = writer.row_by_row() || std::ranges::any_of(target.node->column_defaults,
                                                                  &CompiledExpr::needs_single_rows);
-  CO_ASSIGN_OR_RETURN(std::optional<EncodingConverter> decoder, converter_of(s->options));
   std::vector<std::string> names;
   for (uint32_t c : target.columns) names.push_back(table.columns[c].name);
-  CopyReader reader(s->options, std::move(names), std::move(decoder));
+  CopyReader reader(s->options, std::move(names), encoding_of_data(s->options, session.eval.io));
   std::vector<CopyReader::Field> fields;
   CopyBatch batch(target.table);
   NewRow loaded;  // its memory serves one row after the other
@@ -284,12 +282,12 @@ Task<Status> RowSender::read(const PlanRef* plan, Execution* execution) {
   const std::vector<PlanColumn>& columns = (*plan)->columns;
   const bool binary = options_.format == CopyOptions::Format::kBinary;
   const size_t width = columns.size();
-  CO_ASSIGN_OR_RETURN(std::optional<EncodingConverter> encoder, converter_of(options_));
+  const ClientEncoding* const encoder = encoding_of_data(options_, session_.eval.io);
   CopyWriter writer(options_, width);
   sink_->copy_out_begin(binary, width);
   Bytes row, value, encoded;
   const auto send = [&]() -> Status {
-    if (!encoder) {
+    if (encoder == nullptr) {
       sink_->copy_out_data(row);
       return Status();
     }

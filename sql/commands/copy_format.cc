@@ -70,10 +70,10 @@ std::string_view byte_order_hint(BytesView text) {
 }
 
 CopyReader::CopyReader(const CopyOptions& options, std::vector<std::string> columns,
-                       std::optional<EncodingConverter> decoder)
+                       const ClientEncoding* decoder)
     : options_(options),
       columns_(std::move(columns)),
-      decoder_(std::move(decoder)),
+      decoder_(decoder),
       header_done_(!options.header && options.format != Format::kBinary) {}
 
 void CopyReader::add(BytesView piece) {
@@ -82,14 +82,17 @@ void CopyReader::add(BytesView piece) {
     buffer_.erase(0, at_);
     at_ = 0;
   }
-  if (!decoder_)
+  if (decoder_ == nullptr) {
     buffer_.append(piece);
-  else if (undecoded_.ok())
-    undecoded_ = decoder_->decode(piece, false, buffer_);
+  } else if (undecoded_.ok()) {
+    size_t used = 0;
+    undecoded_ = decoder_->decode(begun_.append(piece), buffer_, &used);
+    begun_.erase(0, used);
+  }
 }
 
 void CopyReader::end() {
-  if (decoder_ && undecoded_.ok()) undecoded_ = decoder_->decode({}, true, buffer_);
+  if (decoder_ != nullptr && undecoded_.ok()) undecoded_ = decoder_->decode(begun_, buffer_);
   ended_ = true;
 }
 
@@ -325,7 +328,12 @@ void CopyReader::split_text(BytesView row, std::vector<Field>* fields) {
       if (row[i] == '\\' && i + 1 < row.size()) {
         escapes = true;
         ++i;
-        scratch_.push_back(unescape(row, &i));
+        const bool by_number = (row[i] & 0x80) == 0;
+        const char byte = unescape(row, &i);
+        if (by_number && decoder_ != nullptr && decoder_->has_raw_text())
+          append_raw_text({&byte, 1}, scratch_);
+        else
+          scratch_.push_back(byte);
       } else {
         scratch_.push_back(row[i++]);
       }

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/status.h"
 #include "sql/analyze/statement.h"
-#include "values/types/text_encoding.h"
+#include "values/types/client_encoding.h"
 
 namespace quorate::sql {
 
@@ -21,9 +21,9 @@ namespace quorate::sql {
 // limits::kClientMessageBytesMax is refused. Errors are 22P04 with PostgreSQL's messages.
 class CopyReader {
  public:
-  // `columns`: the names that a header must match. `decoder`: of data that is not in UTF-8.
+  // `columns`: the names that a header must match. `decoder`: null if the data is UTF-8.
   CopyReader(const CopyOptions& options, std::vector<std::string> columns,
-             std::optional<EncodingConverter> decoder);
+             const ClientEncoding* decoder);
 
   void add(BytesView piece);
   // No more will come.
@@ -63,7 +63,8 @@ class CopyReader {
 
   const CopyOptions& options_;
   const std::vector<std::string> columns_;
-  std::optional<EncodingConverter> decoder_;
+  const ClientEncoding* const decoder_;
+  Bytes begun_;       // the first bytes of a character that the next piece completes
   Status undecoded_;  // why what follows the buffer cannot be read
   Bytes buffer_;
   size_t at_ = 0;                         // what is before it has been given

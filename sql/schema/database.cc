@@ -114,6 +114,23 @@ Status choose_order(const CreateDatabase& s, const DdlContext& c, NewDatabase* m
           "Use the same collation as in the template database, or use template0 as template.");
 }
 
+// In SQL_ASCII only the letters of ASCII have a case, whatever the locale.
+Status choose_encoding(const CreateDatabase& s, const DdlContext& c,
+                       const DatabaseDescriptor* source, NewDatabase* made) {
+  DatabaseDescriptor& d = made->descriptor;
+  const bool inherited = source != nullptr && source->sql_ascii;
+  d.sql_ascii = s.sql_ascii.value_or(inherited);
+  if (d.sql_ascii != inherited && made->source != 0)
+    return invalid_argument(std::string("new encoding (") + d.encoding() +
+                            ") is incompatible with the encoding of the template database (" +
+                            source->encoding() + ")")
+        .with_hint(
+            "Use the same encoding as in the template database, or use template0 as template.");
+  if (!d.sql_ascii) return {};
+  d.ascii_letters = true;
+  return c.manager->client().active(kSqlAsciiDatabases) ? Status() : kSqlAsciiDatabases.refusal();
+}
+
 }  // namespace
 
 Result<NewDatabase> describe_database(const CatalogData& data, const DdlContext& c,
@@ -135,6 +152,7 @@ Result<NewDatabase> describe_database(const CatalogData& data, const DdlContext&
   if (source != nullptr) d.locale = source->locale;
   RETURN_IF_ERROR(choose_ctype(s, c, &out));
   RETURN_IF_ERROR(choose_order(s, c, &out));
+  RETURN_IF_ERROR(choose_encoding(s, c, source, &out));
   return out;
 }
 

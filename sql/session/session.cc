@@ -119,6 +119,7 @@ Task<Status> SessionImpl::start(SessionOptions options, Oid role) {
   ++s_.usage.of_database()[Use::kSessions];
   s_.block.show_modes();
   (void)s_.settings.take_reports();
+  s_.follow_settings();
   watch_client();
   s_.versions.drop_catalog();
   co_return s;
@@ -144,6 +145,11 @@ Status SessionImpl::admit() {
     if (database.connection_limit >= 0 && of_database > database.connection_limit)
       return resource_exhausted("too many connections for database \"" + database.name + "\"",
                                 sqlstate::kTooManyConnections);
+  }
+  if (database.sql_ascii) {
+    s_.settings.force("server_encoding", "SQL_ASCII");
+    RETURN_IF_ERROR(s_.settings.set("client_encoding", "SQL_ASCII", false, SettingInput::kStartup));
+    s_.settings.make_default("client_encoding", SettingSource::kDatabase);
   }
   s_.roles.log_in(*role, database);
   return {};

@@ -38,7 +38,8 @@ Status violation(std::string message) {
 Status of_parameter(Status s, std::string_view portal, size_t parameter, int16_t format) {
   std::string where = portal.empty() ? "unnamed portal" : "portal \"" + std::string(portal) + "\"";
   where += " parameter $" + std::to_string(parameter + 1);
-  if (format == 0) where += " = '...'";
+  const bool undecoded = s.sqlstate() == sqlstate::kCharacterNotInRepertoire;
+  if (format == 0 && !undecoded) where += " = '...'";
   return std::move(s).with_where(std::move(where));
 }
 
@@ -148,8 +149,7 @@ Status SessionImpl::bind_now(std::string_view portal_name, std::string_view stat
       return invalid_argument("unsupported format code: " + std::to_string(params[i].format));
     Result<Datum> v = interruptibly([&]() -> Result<Datum> {
       if (params[i].format == 1) return receive_binary(types[i], *params[i].bytes, s_.eval.io);
-      RETURN_IF_ERROR(check_utf8(*params[i].bytes));
-      return input_text(types[i], *params[i].bytes, s_.eval.io);
+      return receive_as_text(types[i], *params[i].bytes, s_.eval.io);
     });
     if (!v.ok()) return of_parameter(v.status(), portal_name, i, params[i].format);
     portal->params.push_back(std::move(*v).own());

@@ -234,9 +234,8 @@ Result<std::string> read_encoding(const SettingInfo& info, std::string_view give
   if (encoding == nullptr) return invalid_value(info, given);
   // Old versions of JDBC ask for this spelling, and expect it back.
   if (given == "UNICODE") return std::string(given);
-  // Text that is ASCII alone is the same in both; COPY converts others by its option.
-  if (encoding->is_utf8() || encoding->name == "SQL_ASCII") return std::string(encoding->name);
-  return unimplemented("the client encoding " + std::string(given));
+  RETURN_IF_ERROR(check_convertible(*encoding));
+  return std::string(encoding->name);
 }
 
 Result<std::string> read_time_zone(const SettingInfo& info, std::string_view given) {

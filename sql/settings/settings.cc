@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "sql/settings/cluster_settings.h"
+#include "values/types/client_encoding.h"
 #include "values/types/date_time_fields.h"
 
 namespace quorate::sql {
@@ -412,6 +413,11 @@ void Settings::apply_typed(std::string_view name, const std::string& v) {
                           : v == "sql_standard"   ? IntervalStyle::kSqlStandard
                           : v == "iso_8601"       ? IntervalStyle::kIso8601
                                                   : IntervalStyle::kPostgres;
+  } else if (name == "client_encoding" || name == "server_encoding") {
+    const Encoding* client = find_encoding(*find("client_encoding"));
+    t.io.client_encoding =
+        client != nullptr ? ClientEncoding::of(*client, *find("server_encoding") == "SQL_ASCII")
+                          : nullptr;
   } else if (name == "bytea_output") {
     t.io.bytea_output = v == "escape" ? ByteaOutput::kEscape : ByteaOutput::kHex;
   } else if (name == "xmloption") {

@@ -18,6 +18,7 @@
 #include "sql/system/session_lists.h"
 #include "sql/system/views.h"
 #include "values/functions/quote.h"
+#include "values/types/text_encoding.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -35,7 +36,8 @@ void fill_namespace(const Source& s, Rows* out) {
 void fill_database(const Source& s, Rows* out) {
   for (const DatabaseDescriptor* d : s.catalog.databases()) {
     const bool icu = !d->locale.icu_locale.empty();
-    out->add({num(d->oid), text(d->name), num(d->ownership.owner), num(6), letter(icu ? 'i' : 'c'),
+    out->add({num(d->oid), text(d->name), num(d->ownership.owner),
+              num(d->sql_ascii ? kSqlAsciiNumber : kUtf8Number), letter(icu ? 'i' : 'c'),
               flag(d->is_template()), flag(d->allow_connections), num(d->connection_limit), num(0),
               num(0), num(tablespace_of_database(s.catalog, d->oid)), text(d->collate()),
               text(d->ctype()), icu ? text(d->locale.icu_locale) : null(),

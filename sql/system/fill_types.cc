@@ -13,7 +13,6 @@
 #include "sql/system/user_types.h"
 #include "values/functions/registry.h"
 #include "values/types/btree_classes.h"
-#include "values/types/character_set.h"
 #include "values/types/extended/ranges.h"
 
 namespace quorate::sql::system {

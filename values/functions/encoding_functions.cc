@@ -5,10 +5,10 @@
 #include "fmt/format.h"
 #include "values/functions/digest.h"
 #include "values/functions/families.h"
-#include "values/types/character_set.h"
 #include "values/types/combining_marks.h"
 #include "values/types/scalar_io.h"
 #include "values/types/scan.h"
+#include "values/types/text_encoding.h"
 
 namespace quorate::sql {
 namespace {
@@ -51,36 +51,44 @@ Result<Datum> decode(EvalContext&, Args a) {
   return invalid_argument(fmt::format("unrecognized encoding: \"{}\"", how));
 }
 
-Result<const CharacterSet*> character_set(BytesView name, std::string_view side) {
-  const CharacterSet* set = find_character_set(name);
-  if (set == nullptr)
+Result<const Encoding*> named_encoding(BytesView name, std::string_view side) {
+  const Encoding* found = find_encoding(name);
+  if (found == nullptr)
     return invalid_argument(fmt::format("invalid {} encoding name \"{}\"", side, name));
-  return set;
+  return found;
 }
 
 Result<Datum> convert_from(EvalContext&, Args a) {
-  ASSIGN_OR_RETURN(const CharacterSet* from, character_set(a[1].as_bytes(), "source"));
-  ASSIGN_OR_RETURN(std::string text, decode_text(*from, a[0].as_bytes()));
+  ASSIGN_OR_RETURN(const Encoding* from, named_encoding(a[1].as_bytes(), "source"));
+  std::string text;
+  RETURN_IF_ERROR(decode_text(*from, a[0].as_bytes(), text));
   return Datum::of_bytes(text);
 }
 Result<Datum> convert_to(EvalContext&, Args a) {
-  ASSIGN_OR_RETURN(const CharacterSet* to, character_set(a[1].as_bytes(), "destination"));
-  ASSIGN_OR_RETURN(Bytes bytes, encode_text(*to, a[0].as_bytes()));
+  ASSIGN_OR_RETURN(const Encoding* to, named_encoding(a[1].as_bytes(), "destination"));
+  Bytes bytes;
+  RETURN_IF_ERROR(encode_text(*to, a[0].as_bytes(), bytes));
   return Datum::of_bytes(bytes);
 }
-// PostgreSQL converts only where one side is UTF-8 or both are the same.
+// One side must be UTF-8 or SQL_ASCII, or both the same.
 Result<Datum> convert(EvalContext&, Args a) {
-  ASSIGN_OR_RETURN(const CharacterSet* from, character_set(a[1].as_bytes(), "source"));
-  ASSIGN_OR_RETURN(const CharacterSet* to, character_set(a[2].as_bytes(), "destination"));
-  const CharacterSet* utf8 = find_character_set("UTF8");
-  if (from != utf8 && to != utf8 && from != to) {
+  ASSIGN_OR_RETURN(const Encoding* from, named_encoding(a[1].as_bytes(), "source"));
+  ASSIGN_OR_RETURN(const Encoding* to, named_encoding(a[2].as_bytes(), "destination"));
+  if (from == to || from->is_sql_ascii() || to->is_sql_ascii()) {
+    const Encoding& known = from->is_sql_ascii() ? *to : *from;
+    RETURN_IF_ERROR(check_convertible(known));
+    RETURN_IF_ERROR(check_text(known, a[0].as_bytes()));
+    return a[0];
+  }
+  if (!from->is_utf8() && !to->is_utf8()) {
     return not_found(fmt::format("default conversion function for encoding \"{}\" to \"{}\" does "
                                  "not exist",
                                  from->name, to->name),
                      sqlstate::kUndefinedFunction);
   }
-  ASSIGN_OR_RETURN(std::string text, decode_text(*from, a[0].as_bytes()));
-  ASSIGN_OR_RETURN(Bytes bytes, encode_text(*to, text));
+  Bytes text, bytes;
+  RETURN_IF_ERROR(decode_text(*from, a[0].as_bytes(), text));
+  RETURN_IF_ERROR(encode_text(*to, text, bytes));
   return Datum::of_bytes(bytes);
 }
 
@@ -124,13 +132,11 @@ Result<Datum> is_normalized(EvalContext& context, Args a) {
 }
 
 Result<Datum> character_set_number(EvalContext&, Args a) {
-  const CharacterSet* set = find_character_set(a[0].as_bytes());
+  const Encoding* set = find_encoding(a[0].as_bytes());
   return Datum::of_int(set == nullptr ? -1 : set->number);
 }
 Result<Datum> character_set_name(EvalContext&, Args a) {
-  const int64_t number = a[0].as_int();
-  const CharacterSet* set =
-      number == static_cast<int>(number) ? find_character_set(static_cast<int>(number)) : nullptr;
+  const Encoding* set = find_encoding(a[0].as_int());
   return Datum::of_bytes(set == nullptr ? "" : set->name);
 }
 

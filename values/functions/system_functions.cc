@@ -3,6 +3,7 @@
 #include "values/functions/families.h"
 #include "values/functions/row_list.h"
 #include "values/types/array.h"
+#include "values/types/client_encoding.h"
 #include "values/types/compare.h"
 #include "values/types/text_io.h"
 
@@ -62,7 +63,9 @@ Result<Datum> format_type_of(EvalContext& ctx, Args a) {
 }
 
 // The one encoding that there is.
-Result<Datum> database_encoding(EvalContext&, Args) { return Datum::of_bytes("UTF8"); }
+Result<Datum> database_encoding(EvalContext& ctx, Args) {
+  return Datum::of_bytes(has_raw_text(ctx.io) ? "SQL_ASCII" : "UTF8");
+}
 
 // Of what no object here is or has: partitions.
 

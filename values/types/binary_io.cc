@@ -7,6 +7,7 @@
 #include "fmt/format.h"
 #include "values/types/array.h"
 #include "values/types/cast.h"
+#include "values/types/client_encoding.h"
 #include "values/types/date_time.h"
 #include "values/types/extended/type_ops.h"
 #include "values/types/interval.h"
@@ -155,6 +156,23 @@ Result<Datum> receive_plain(Type type, BytesView in) {
 
 }  // namespace
 
+Result<Datum> receive_as_text(Type type, BytesView in, const IoContext& io) {
+  if (io.client_encoding == nullptr) {
+    RETURN_IF_ERROR(check_utf8(in));
+    return input_text(type, in, io);
+  }
+  Bytes text;
+  RETURN_IF_ERROR(io.client_encoding->decode(in, text));
+  ASSIGN_OR_RETURN(Datum value, input_text(type, text, io));
+  return std::move(value).own();
+}
+
+Status send_as_text(Type type, const Datum& v, const IoContext& io, Bytes& out) {
+  const size_t start = out.size();
+  output_text(type, v, io, out);
+  return io.client_encoding != nullptr ? io.client_encoding->encode_tail(start, out) : Status();
+}
+
 Result<Datum> receive_binary(Type type, BytesView in, const IoContext& io) {
   count_work(kItemWork + in.size());
   if (size_t width = plain_width(type.oid); width != 0) {
@@ -177,12 +195,10 @@ Result<Datum> receive_binary(Type type, BytesView in, const IoContext& io) {
             fmt::format("unsupported jsonb version number {}", in.empty() ? 0 : int{in[0]}),
             sqlstate::kInternalError);
       }
-      RETURN_IF_ERROR(check_utf8(in.substr(1)));
-      return jsonb_input(in.substr(1));
+      return receive_as_text(type, in.substr(1), io);
     case oid::kJsonPath:
       if (in.empty() || in[0] != 1) return bad_format();
-      RETURN_IF_ERROR(check_utf8(in.substr(1)));
-      return json_path_input(in.substr(1));
+      return receive_as_text(type, in.substr(1), io);
     case oid::kText:
     case oid::kRefcursor:
     case oid::kVarchar:
@@ -191,8 +207,7 @@ Result<Datum> receive_binary(Type type, BytesView in, const IoContext& io) {
     case oid::kUnknown:
     case oid::kJson:
     case oid::kXml:
-      RETURN_IF_ERROR(check_utf8(in));
-      return input_text(type, in, io);
+      return receive_as_text(type, in, io);
     default:
       break;
   }
@@ -245,8 +260,17 @@ Status send_binary(Type type, const Datum& v, const IoContext& io, Bytes& out) {
     case oid::kJsonb:
     case oid::kJsonPath:
       out.push_back('\1');
-      out += v.as_bytes();
-      return {};
+      return text_to_client(io, v.as_bytes(), out);
+    case oid::kText:
+    case oid::kRefcursor:
+    case oid::kVarchar:
+    case oid::kBpchar:
+    case oid::kName:
+    case oid::kUnknown:
+    case oid::kCstring:
+    case oid::kPgNodeTree:
+    case oid::kJson:
+      return text_to_client(io, v.as_bytes(), out);
     case oid::kRecord:
       return record_send(v, io, out);
     case oid::kVoid:
@@ -255,8 +279,7 @@ Status send_binary(Type type, const Datum& v, const IoContext& io, Bytes& out) {
       return invalid_argument("no binary output function available for type aclitem",
                               sqlstate::kUndefinedFunction);
     case oid::kXml:
-      output_text(type, v, io, out);
-      return {};
+      return send_as_text(type, v, io, out);
     default:
       break;
   }

@@ -11,4 +11,8 @@ Result<Datum> receive_binary(Type type, BytesView data, const IoContext& io);
 // function available for type ...`) for types without a binary form.
 Status send_binary(Type type, const Datum& v, const IoContext& io, Bytes& out);
 
+// The text form in the client's encoding. Binary forms also have their text in that encoding.
+Result<Datum> receive_as_text(Type type, BytesView data, const IoContext& io);
+Status send_as_text(Type type, const Datum& v, const IoContext& io, Bytes& out);
+
 }  // namespace quorate::sql

@@ -1,48 +1,61 @@
-// The character sets that PostgreSQL has, by its names; text inside is always UTF-8.
+// PostgreSQL's encodings, and conversions between them and UTF-8, in which all text is held.
+// Each has the characters of ASCII as their own bytes.
 #pragma once
 
-#include <memory>
 #include <string_view>
 
 #include "base/bytes.h"
 #include "base/status.h"
 
-struct UConverter;
-
 namespace quorate::sql {
 
+inline constexpr int kSqlAsciiNumber = 0, kUtf8Number = 6;
+inline constexpr size_t kEncodingCount = 42;
+
+// Which bytes make a character.
+enum class CodeForm : uint8_t {
+  kSingleByte,
+  kEuc,
+  kEucJp,
+  kEucTw,
+  kShiftJis,
+  kDoubleByte,
+  kGb18030
+};
+
 struct Encoding {
-  std::string_view name;  // "WIN1252"
-  std::string_view icu;   // the library's name for it; empty: it cannot be converted
-  bool is_utf8() const { return name == "UTF8"; }
+  int number = 0;             // pg_char_to_encoding()
+  std::string_view name;      // "WIN1252"
+  std::string_view aliases;   // in lower case without punctuation, separated by blanks
+  const char* icu = nullptr;  // ICU's name, if it is converted by a table
+  CodeForm form = CodeForm::kSingleByte;
+
+  bool is_utf8() const { return number == kUtf8Number; }
+  // Bytes of which nothing is known. They are never converted.
+  bool is_sql_ascii() const { return number == kSqlAsciiNumber; }
+  // PostgreSQL has no database in it, because it hides bytes of ASCII inside other characters.
+  bool is_for_clients_only() const { return number >= 35; }
 };
 
 // "latin1", "ISO-8859-1", "windows-1252": case and punctuation do not matter. Null where PostgreSQL
-// has no such encoding (UTF-16, for one).
+// has no such encoding.
 const Encoding* find_encoding(std::string_view name);
+const Encoding* find_encoding(int64_t number);
 
-// Converts a stream, whose pieces may end anywhere.
-class EncodingConverter {
- public:
-  // 0A000 where the encoding cannot be converted.
-  static Result<EncodingConverter> open(const Encoding& encoding);
+// 0A000 for an encoding of which only the name is known.
+Status check_convertible(const Encoding& encoding);
 
-  // Appends UTF-8. What comes before an error is appended too: 22021 for bytes that are no
-  // character, 22P05 for one that Unicode does not have. `end`: no more will come.
-  Status decode(BytesView bytes, bool end, Bytes& out);
-  // Appends UTF-8 text as bytes of the encoding; 22P05 for a character that it does not have.
-  Status encode(BytesView text, Bytes& out);
+// The functions below fail with 22021 for bytes that are no character, and with 22P05 for a
+// character that the other side lacks. What came before the error has been appended.
+// With `used`, the bytes may end inside a character. It gets how many of them were whole characters.
 
- private:
-  struct Close {
-    void operator()(UConverter* c) const;
-  };
-  EncodingConverter(const Encoding& encoding, UConverter* converter)
-      : encoding_(&encoding), converter_(converter) {}
+Status check_text(const Encoding& encoding, BytesView bytes, size_t* used = nullptr);
+// Appends UTF-8.
+Status decode_text(const Encoding& from, BytesView bytes, Bytes& out, size_t* used = nullptr);
 
-  const Encoding* encoding_;
-  std::unique_ptr<UConverter, Close> converter_;
-  std::u16string text_;
-};
+enum class Unmapped : bool { kFails, kBecomesQuestionMark };
+// Zero bytes in `text` stay as they are.
+Status encode_text(const Encoding& to, std::string_view text, Bytes& out,
+                   Unmapped unmapped = Unmapped::kFails);
 
 }  // namespace quorate::sql

@@ -6,6 +6,7 @@
 #include "fmt/format.h"
 #include "values/types/array.h"
 #include "values/types/binary_io.h"
+#include "values/types/client_encoding.h"
 #include "values/types/record.h"
 #include "values/types/scan.h"
 #include "values/types/text_io.h"
@@ -160,8 +161,9 @@ Result<Datum> user_type_receive(Oid type, BytesView data, const IoContext& io) {
   check_stack();
   const TypeScope scope(io);
   if (is_enum(type)) {
-    RETURN_IF_ERROR(check_utf8(data));
-    return enum_input(type, data);
+    Bytes buffer;
+    ASSIGN_OR_RETURN(const std::string_view label, text_from_client(io, data, &buffer));
+    return enum_input(type, label);
   }
   if (is_composite(type)) return composite_receive(type, data, io);
   return with_constraints(type,
@@ -185,7 +187,9 @@ Status user_type_send(Oid type, const Datum& v, const IoContext& io, Bytes& out)
   if (is_domain(type)) return send_binary(base_type(Type{type}), v, io, out);
   if (is_user_array(type)) return array_send(type, v, io, out);
   if (is_composite(type)) return record_send(named_record(type, v, io), io, out);
-  return enum_output(type, v, out);
+  Bytes label;
+  RETURN_IF_ERROR(enum_output(type, v, label));
+  return text_to_client(io, label, out);
 }
 
 }  // namespace quorate::sql

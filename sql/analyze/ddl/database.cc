@@ -9,6 +9,7 @@ extern "C" {
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/options.h"
 #include "sql/catalog/role.h"
+#include "values/types/text_encoding.h"
 
 namespace quorate::sql {
 
@@ -47,10 +48,18 @@ Result<CreateDatabase> DdlAnalyzer::create_database(const PgQuery__CreatedbStmt&
       ASSIGN_OR_RETURN(target, bool_option(d));
     }
     if (name == "strategy" && d.arg != nullptr) RETURN_IF_ERROR(check_copy_strategy(value));
-    std::string encoding = name == "encoding" ? value : "";
-    for (char& c : encoding) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
-    if (!encoding.empty() && encoding != "utf8" && encoding != "utf-8" && encoding != "unicode")
-      return a_.unsupported("CREATE DATABASE ... ENCODING " + value);
+    if (name == "encoding" && d.arg != nullptr) {
+      const std::optional<int64_t> number = integer(d.arg);
+      const Encoding* encoding = number ? find_encoding(*number) : find_encoding(value);
+      if (encoding == nullptr || encoding->is_for_clients_only())
+        return a_.fail(sqlstate::kUndefinedObject,
+                       number ? std::to_string(*number) + " is not a valid encoding code"
+                              : value + " is not a valid encoding name",
+                       d.location);
+      if (!encoding->is_utf8() && !encoding->is_sql_ascii())
+        return a_.unsupported("CREATE DATABASE ... ENCODING " + std::string(encoding->name));
+      out.sql_ascii = encoding->is_sql_ascii();
+    }
     if (name == "tablespace") out.tablespace = value;
     if (name == "lc_collate" || (name == "locale" && out.collate.empty())) out.collate = value;
     if (name == "lc_ctype" || (name == "locale" && out.ctype.empty())) out.ctype = value;

@@ -5,6 +5,7 @@
 #include "values/extensions/available.h"
 #include "values/extensions/pgcrypto/encryption.h"
 #include "values/functions/library/crypto.h"
+#include "values/functions/raw_text.h"
 #include "values/types/scan.h"
 #include "values/types/text_io.h"
 
@@ -136,6 +137,16 @@ constexpr FunctionInfo kFunctions[] = {
     {13734, "dearmor", 17, {25}, Volatility::kImmutable, true, dearmor},
     {13735, "pgp_armor_headers", 2249, {25}, Volatility::kImmutable, true, nullptr, armor_headers, 0, false, 0, kHeaderColumns},
 };
+
+// Those that take data or a password as text.
+constexpr FunctionInfo kRawTextVariants[] = {
+    with_raw_text<13700>(), with_raw_text<13702>(), with_raw_text<13704>(),
+    with_raw_text<13713>(), with_raw_text<13714>(), with_raw_text<13715>(), with_raw_text<13716>(),
+    with_raw_text<13717, unseal<kByPassword, kOfText>>(), with_raw_text<13718, unseal<kByPassword, kOfText>>(),
+    with_raw_text<13719>(), with_raw_text<13720>(), with_raw_text<13721>(), with_raw_text<13722>(),
+    with_raw_text<13725, unseal<kByKey, kOfText>>(), with_raw_text<13726, unseal<kByKey, kOfText>>(),
+    with_raw_text<13727, unseal<kByKey, kOfText>>(), with_raw_text<13729>(), with_raw_text<13730>(),
+};
 // clang-format on
 
 }  // namespace
@@ -147,7 +158,8 @@ ExtensionInfo pgcrypto_extension() {
           .comment = "cryptographic functions",
           .first_oid = 13700,
           .last_oid = 13749,
-          .functions = pgcrypto::kFunctions};
+          .functions = pgcrypto::kFunctions,
+          .raw_text_functions = pgcrypto::kRawTextVariants};
 }
 
 }  // namespace quorate::sql

@@ -212,7 +212,11 @@ Result<Datum> encoded_length(EvalContext& ctx, Args a) {
   return Datum::of_int(static_cast<int64_t>(utf8_length(text.as_bytes())));
 }
 
-Result<Datum> pg_client_encoding(EvalContext&, Args) { return Datum::of_bytes("UTF8"); }
+Result<Datum> pg_client_encoding(EvalContext& ctx, Args) {
+  if (ctx.session == nullptr) return unavailable("a session's function");
+  ASSIGN_OR_RETURN(const std::string name, ctx.session->setting("client_encoding"));
+  return Datum::of_bytes(name == "UNICODE" ? "UTF8" : name);
+}
 
 Result<Datum> oidvectortypes(EvalContext&, Args a) {
   const Array types = Array::open(a[0]);

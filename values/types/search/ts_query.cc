@@ -4,6 +4,7 @@
 
 #include "base/work_meter.h"
 #include "fmt/format.h"
+#include "values/types/client_encoding.h"
 #include "values/types/hash.h"
 #include "values/types/legacy_crc.h"
 #include "values/types/search/syntax.h"
@@ -74,10 +75,23 @@ void query_output(Oid, const Datum& v, const IoContext&, Bytes& out) {
   out += TsQuery::open(v).to_text();
 }
 
-Result<Datum> query_receive(Type, WireReader& in, const IoContext&) {
-  ASSIGN_OR_RETURN(const TsQuery query, take_binary_query(in));
-  for (const QueryNode& n : query.nodes) RETURN_IF_ERROR(check_utf8(n.text));
+Result<Datum> query_receive(Type, WireReader& in, const IoContext& io) {
+  ASSIGN_OR_RETURN(TsQuery query, take_binary_query(in));
+  Bytes buffer;
+  for (QueryNode& n : query.nodes) {
+    ASSIGN_OR_RETURN(const std::string_view text, text_from_client(io, n.text, &buffer));
+    n.text = std::string(text);
+  }
   return query.to_datum();
+}
+
+Status query_send(Oid, const Datum& v, const IoContext& io, Bytes& out) {
+  TsQuery query = TsQuery::open(v);
+  for (QueryNode& n : query.nodes)
+    RETURN_IF_ERROR(text_to_client(io, std::exchange(n.text, ""), n.text));
+  ASSIGN_OR_RETURN(const Datum sent, query.to_datum());
+  out += sent.as_bytes();
+  return {};
 }
 
 // By the number of nodes, by the bytes of all lexemes, and then by the tree: a node's kind
@@ -249,6 +263,7 @@ std::string TsQuery::to_text() const {
 const TypeOps kTsqueryOps = {.input = search::query_input,
                              .output = search::query_output,
                              .receive = search::query_receive,
+                             .send = search::query_send,
                              .compare = search::query_compare,
                              .hash = search::query_hash,
                              .to_key = search::query_to_key,

@@ -4,6 +4,7 @@
 
 #include "base/work_meter.h"
 #include "fmt/format.h"
+#include "values/types/client_encoding.h"
 #include "values/types/hash.h"
 #include "values/types/scan.h"
 #include "values/types/search/syntax.h"
@@ -86,15 +87,26 @@ void vector_output(Oid, const Datum& v, const IoContext&, Bytes& out) {
   }
 }
 
-Result<Datum> vector_receive(Type, WireReader& in, const IoContext&) {
+Status vector_send(Oid, const Datum& v, const IoContext& io, Bytes& out) {
+  const std::vector<Lexeme> lexemes = lexemes_of(v);
+  out += big_endian(lexemes.size(), 4);
+  for (const Lexeme& lexeme : lexemes) {
+    RETURN_IF_ERROR(text_to_client(io, lexeme.text, out));
+    out.append(1, '\0').append(big_endian(lexeme.count(), 2)).append(lexeme.packed);
+  }
+  return {};
+}
+
+Result<Datum> vector_receive(Type, WireReader& in, const IoContext& io) {
   VectorBuilder out;
+  Bytes buffer;
   for (uint64_t n = in.number(4); n > 0 && !out.is_overfull(); --n) {
     const Lexeme lexeme = take_binary_lexeme(in);
     if (lexeme.text.empty()) return invalid_binary("invalid tsvector: empty lexeme");
-    RETURN_IF_ERROR(check_utf8(lexeme.text));
+    ASSIGN_OR_RETURN(const std::string_view text, text_from_client(io, lexeme.text, &buffer));
     if (lexeme.count() > kPositionsMax)
       return invalid_binary("unexpected number of tsvector positions");
-    std::vector<Position>& positions = out[lexeme.text];
+    std::vector<Position>& positions = out[text];
     int last = 0;
     for (const Position p : lexeme.positions()) {
       if (p.at <= std::exchange(last, p.at))
@@ -207,6 +219,7 @@ Result<Datum> VectorBuilder::finish() {
 const TypeOps kTsvectorOps = {.input = search::vector_input,
                               .output = search::vector_output,
                               .receive = search::vector_receive,
+                              .send = search::vector_send,
                               .compare = search::vector_compare,
                               .hash = search::vector_hash,
                               .to_key = search::vector_to_key,
