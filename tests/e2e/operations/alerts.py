@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Iterator
 
-import yaml
+import yaml  # type: ignore[import]
 
 ROOT = Path(__file__).resolve().parents[3]
 PROGRAM, BASE, SCRATCH, LONE_PID = sys.argv[1], int(sys.argv[2]), Path(sys.argv[3]), int(sys.argv[4])

@@ -11,7 +11,7 @@ import time
 from pathlib import Path
 from typing import Callable
 
-import yaml
+import yaml  # type: ignore[import]
 
 from hosts import Hosts
 

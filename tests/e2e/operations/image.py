@@ -7,7 +7,7 @@ import tarfile
 import time
 from pathlib import Path
 
-import yaml
+import yaml  # type: ignore[import]
 
 from hosts import Hosts
 
