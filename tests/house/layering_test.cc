@@ -71,7 +71,8 @@ const std::vector<Room>& rooms() {
     // Of range/, sql/ knows the plain data only.
     stack({"base/", "runtime/", "values/", "txn/", "range/api", "range/keys", "range/interleaving",
            "range/descriptor", "range/large_gets", "range/locality", "range/policy",
-           "range/extent_lock", "range/recovery_mark", "range/row_view", "range/trace_"},
+           "range/change_record_key", "range/extent_lock", "range/recovery_mark", "range/row_view",
+           "range/trace_"},
           {"sql/catalog/", "sql/jobs/",     "sql/statistics/", "sql/parse/",    "sql/analyze/",
            "sql/eval/",    "sql/plan/",     "sql/exec/",       "sql/schema/",   "sql/system/",
            "sql/routine/", "sql/verify/",   "sql/monitor/",    "sql/settings/", "sql/auth/",
