@@ -20,6 +20,8 @@ constexpr size_t kAnalyzedMax = 256;
 constexpr double kRowsBeforeLoadMax = 1000;
 // So are the tables that a transaction loads after so many others, since each sample takes memory.
 constexpr size_t kSampledLoadsMax = 16;
+// The client waits for the answer to a statement that has succeeded, and has not asked for these.
+constexpr runtime::Duration kUnaskedStatisticsPatience = std::chrono::seconds(3);
 constexpr size_t kCopiedLoadBytesMax = 1u << 20;
 
 bool takes_own_statistics(const CatalogSnapshot& catalog, const TableDescriptor& table) {
@@ -33,17 +35,30 @@ bool has_outgrown(double counted, double stored) {
   return stored > 2 * counted + kStoredRowsError;
 }
 
+Task<Status> publish_unasked(NodeContext* node, StatisticsPtr made) {
+  runtime::Executor* executor = node->client.env().executor;
+  runtime::CancelSource limit;
+  const runtime::CancelToken token = limit.token();
+  const runtime::TimerId timer = executor->schedule_after(
+      kUnaskedStatisticsPatience,
+      [limit]() mutable { limit.cancel(unavailable("statistics cannot be stored now")); });
+  const Status done =
+      co_await statistics_store::publish(&node->client, node->table_statistics.get(), made, token);
+  if (!token.cancelled()) executor->cancel_timer(timer);
+  co_return done;
+}
+
 Task<Status> publish_load(SessionContext* session, RowSample* sample) {
   NodeContext& node = session->node;
   if (has_outgrown(sample->rows_seen(), node.server->table_rows(sample->table())))
     co_return Status();
   SampleOptions options;
   options.cancel = session->cancel;
+  const Timestamp taken = node.client.now();
   CO_ASSIGN_OR_RETURN(const StatisticsPtr made,
-                      co_await summarize_sample(&node.client, sample, node.client.now(), options));
+                      co_await summarize_sample(&node.client, sample, taken, options));
   MARK("sql: a load leaves statistics");
-  co_return co_await statistics_store::publish(&node.client, node.table_statistics.get(), made,
-                                               options.cancel);
+  co_return co_await publish_unasked(&node, made);
 }
 
 }  // namespace
@@ -139,8 +154,8 @@ Task<void> analyze_after_index(SessionContext* session, TablePtr table) {
   const Result<StatisticsPtr> made = co_await sample_table(&node.client, table, options);
   if (!made.ok() || (*made)->rows < OwnStatistics::kLoadedRowsMin) co_return;
   MARK("sql: a new index leaves statistics");
-  (void)co_await statistics_store::publish(&node.client, node.table_statistics.get(), *made,
-                                           options.cancel);
+  const StatisticsPtr large = *made;
+  (void)co_await publish_unasked(&node, large);
 }
 
 }  // namespace quorate::sql
