@@ -164,8 +164,10 @@ struct DependencyList {
       add_extension_calls({o->oid}, r->bound->names);
     }
     if (const RoutinePtr r = object_as<RoutineDescriptor>(o)) {
-      for (Oid used : {r->result, r->implementation, r->aggregate.state_type,
-                       r->aggregate.transition, r->aggregate.final_function, r->aggregate.combine})
+      // As in PostgreSQL, a function in C needs only the extension's code, which is always there.
+      if (r->language != Language::kC) add_member({o->oid}, r->implementation);
+      for (Oid used : {r->result, r->aggregate.state_type, r->aggregate.transition,
+                       r->aggregate.final_function, r->aggregate.combine})
         add_member({o->oid}, used);
       for (const RoutineParameter& p : r->parameters) {
         add_member({o->oid}, p.type);

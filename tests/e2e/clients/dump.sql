@@ -70,12 +70,12 @@ CREATE EXTENSION moddatetime;
 CREATE EXTENSION tsm_system_rows;
 CREATE EXTENSION tablefunc;
 CREATE TABLE outlet (path ltree PRIMARY KEY CHECK (path ~ 'eu.*'), serves lquery, words ltxtquery, area cube, place earth,
-  lat float8, lng float8, tags int[], wanted query_int DEFAULT '1 & !2', changed timestamptz);
+  tags int[], wanted query_int DEFAULT '1 & !2', changed timestamptz);
 CREATE INDEX ON outlet USING gist (path, area);
-CREATE INDEX ON outlet USING gist (ll_to_earth(lat, lng));
+CREATE INDEX ON outlet USING gist (place);
 CREATE INDEX ON outlet USING gin (tags gin__int_ops);
 CREATE TRIGGER stamp BEFORE UPDATE ON outlet FOR EACH ROW EXECUTE FUNCTION moddatetime(changed);
-INSERT INTO outlet VALUES ('eu.de', '*.de|at', 'de & !ch', '(3,1),(2,5)', '(6378168,0,0)', 52.5, 13.4, '{1,3}');
+INSERT INTO outlet VALUES ('eu.de', '*.de|at', 'de & !ch', '(3,1),(2,5)', '(6378168,0,0)', '{1,3}');
 CREATE VIEW some_outlet AS SELECT nlevel(path), cube_dim(place) FROM outlet TABLESAMPLE system_rows (1) WHERE tags @@ wanted;
 CREATE FUNCTION pivot(text, OUT name text, OUT first int) RETURNS SETOF record LANGUAGE c AS '$libdir/tablefunc', 'crosstab';
 
