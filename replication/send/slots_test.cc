@@ -22,7 +22,10 @@ TEST(Slots, the_row_is_frozen) {
 
 TEST(Slots, a_transaction_is_sent_again_until_its_end_is_confirmed) {
   const Timestamp at = Timestamp::from_micros(1000, 7);
-  for (const Lsn lsn : {change_lsn(at, 0), change_lsn(at, 4092) + 1, commit_lsn(at)})
+  const uint64_t changes[] = {4000};
+  const TransactionLsns placed = place_transactions(at, changes)[0];
+  EXPECT_EQ(placed.end(), end_lsn(at));
+  for (const Lsn lsn : {placed.first_change, placed.commit - 1, placed.commit})
     EXPECT_EQ(streamed_after(lsn).packed, end_lsn(at.add_micros(-1)));
   for (const Lsn lsn : {end_lsn(at), end_lsn(at) + 1})
     EXPECT_EQ(streamed_after(lsn).packed, end_lsn(at));
