@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "pgwire/connection.h"
-#include "sql/parse/passphrase.h"
 
 namespace quorate::pgwire {
 namespace {
@@ -32,7 +31,7 @@ std::string sampled_error(BytesView fields) {
 
 void TransactionSample::add(Step step) {
   // A syntax error quotes a token, which may be the password that the text hides.
-  if (step.text.empty() || step.text.ends_with(sql::kHiddenSecret))
+  if (step.text.empty() || step.text.ends_with("********"))
     for (std::string* text : {&step.outcome, &error})
       text->resize(std::min(text->size(), text->find(" at or near ")));
   shorten_sampled(step.text);

@@ -199,6 +199,9 @@ void renumber(const Renumbering& numbers, sql::ObjectDescriptor* object) {
 }
 
 void renumber(const Renumbering& numbers, sql::TableStatistics* statistics) {
+  // Their texts and values may hold OIDs. The next ANALYZE brings them back.
+  statistics->expressions.clear();
+  statistics->groups.clear();
   for (sql::ColumnStatistics& column : statistics->columns) {
     for (auto& [key, share] : column.common) key = numbers.key(column.type, key);
     for (Bytes& key : column.bounds) key = numbers.key(column.type, key);

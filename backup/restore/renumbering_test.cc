@@ -67,16 +67,16 @@ TEST(Renumbering, knows_every_stored_field) {
       "Does the new field hold an OID, an expression or a value? Then add it to "
       "renumbered_descriptors.cc, or to restored_objects.cc for a role or tablespace, and to "
       "tests/e2e/backup/renumbered.sql. Only then change the number here.");
-  EXPECT_EQ(stored_fields<sql::TableDescriptor>(), 218);
+  EXPECT_EQ(stored_fields<sql::TableDescriptor>(), 229);
   EXPECT_EQ(stored_fields<sql::SequenceDescriptor>(), 20);
   EXPECT_EQ(stored_fields<sql::SchemaDescriptor>(), 12);
-  EXPECT_EQ(stored_fields<sql::DatabaseDescriptor>(), 17);
-  EXPECT_EQ(stored_fields<sql::TypeDescriptor>(), 27);
+  EXPECT_EQ(stored_fields<sql::DatabaseDescriptor>(), 21);
+  EXPECT_EQ(stored_fields<sql::TypeDescriptor>(), 28);
   EXPECT_EQ(stored_fields<sql::RoutineDescriptor>(), 59);
   EXPECT_EQ(stored_fields<sql::RoleDescriptor>(), 34);
   EXPECT_EQ(stored_fields<sql::ExtensionDescriptor>(), 11);
   EXPECT_EQ(stored_fields<sql::LanguageDescriptor>(), 11);
-  EXPECT_EQ(stored_fields<sql::TableStatistics>(), 13);
+  EXPECT_EQ(stored_fields<sql::TableStatistics>(), 30);
 }
 
 TEST(Renumbering, changes_references_once_and_no_other_text) {
