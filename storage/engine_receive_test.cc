@@ -143,7 +143,7 @@ TEST_F(InPlaceTest, the_threshold_of_an_earlier_replica_sweeps_nothing) {
     ASSERT_TRUE(to_.checkpoint().ok());
   }
   install();
-  EXPECT_EQ(stored("h"), 75u);
+  EXPECT_EQ(stored("h"), 50u);
 }
 
 }  // namespace

@@ -72,7 +72,7 @@ INSERT INTO trap VALUES (2, 'SELECT count(*) FROM pg_authid'), (3, 'SET SESSION 
 RESET SESSION AUTHORIZATION;
 RESET ROLE;
 SET work_mem = 1000;
-ALTER TABLE trap ALTER a TYPE bigint;
+ALTER TABLE trap ALTER a TYPE bigint USING a + 0;
 SHOW work_mem;
 
 -- Each partition's index is built as its own owner.
@@ -86,7 +86,7 @@ ALTER TABLE of_bob OWNER TO bob;
 CREATE INDEX ON tree (who('partition ' || a));
 ALTER TABLE tree ATTACH PARTITION of_bob FOR VALUES IN (2);
 REINDEX TABLE tree;
-ALTER TABLE tree ALTER b TYPE bigint;
+ALTER TABLE tree ALTER b TYPE bigint USING b + 0;
 
 -- EXECUTE counts when a function is called, wherever the call is stored.
 CREATE FUNCTION secret(int) RETURNS int LANGUAGE plpgsql IMMUTABLE SECURITY DEFINER AS 'BEGIN RETURN $1; END';
