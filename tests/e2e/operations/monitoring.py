@@ -207,7 +207,9 @@ def partition_owner():
 
 def dashboard():
     board = json.loads((ROOT / "packaging/grafana-dashboard.json").read_text())
-    served = {name.split("{")[0] for name in metrics()} | {"quorate_backup_destination_age_seconds"}  # after a backup
+    # These appear only after a backup, and after a slot was read.
+    served = {"quorate_backup_destination_age_seconds", "quorate_replication_sent_transactions_total"}
+    served |= {name.split("{")[0] for name in metrics()}
     queries = [target["expr"] for panel in board["panels"] for target in panel["targets"]]
     queries += [v["query"] for v in board["templating"]["list"] if v["type"] == "query"]
     for query in queries:

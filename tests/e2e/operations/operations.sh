@@ -36,6 +36,7 @@ sql 1 "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2)" || fa
 
 run "node drain" || fail "drain"
 eventually returns 0 "SELECT count(*) FROM quorate.ranges WHERE leaseholder = 1"
+run "node undrain" || fail "undrain"
 
 for n in 1 2 3; do
   kill -TERM "${node_pid[$n]}"
