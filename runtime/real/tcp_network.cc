@@ -647,7 +647,9 @@ void TcpNetwork::broke(Connection* connection, const Status& why) {
     log_.info("connection to {} broke: {}", peer->address, why.message());
     drop_queue(*peer);
     tell_loss(peer->id, false);
-    peer->connection = connection_to(peer->id);
+    // A connection has two peers if it was dialled by another name, but it sends for only one.
+    Connection* const other = connection_to(peer->id);
+    peer->connection = other != nullptr && other->sender == nullptr ? other : nullptr;
     if (peer->connection != nullptr) peer->connection->sender = peer;
   } else if (connection->from == 0) {
     log_.info("a peer's connection was refused: {}", why.message());
