@@ -28,6 +28,19 @@ bool has_late_call(const Query& q, const Expr& e) {
          });
 }
 
+// Such a key is computed before the windows, and the select list may name that same value.
+bool has_volatile_window_key(const Query& q) {
+  bool found = false;
+  for (const Target& t : q.targets) {
+    walk(*t.expr, [&found](const Expr& e) {
+      if (e.kind != ExprKind::kWindow) return;
+      for (size_t i = e.window->partition_at(); i < e.window->offsets_at(); ++i)
+        found = found || calls_volatile(*e.args[i]);
+    });
+  }
+  return found;
+}
+
 bool is_late_target(const Query& q, uint32_t target) {
   const Expr& e = *q.targets[target].expr;
   return calls_volatile(e) && has_late_call(q, e) &&
@@ -41,6 +54,7 @@ bool has_late_targets(const Query& q) {
       q.set_operation != SetOperation::kNone || q.distinct || !q.distinct_on.empty() ||
       q.has_set_returning || (q.offset && q.with_ties))
     return false;
+  if (q.has_windows && has_volatile_window_key(q)) return false;
   // With OFFSET only the sort moves, since skipped rows are evaluated too.
   if (q.offset && (q.order_by.empty() || !q.locks.empty())) return false;
   for (uint32_t i = 0; i < q.targets.size(); ++i) {
