@@ -68,7 +68,8 @@ def changed_rows() -> None:
 
 
 def keys_stay_hidden() -> None:
-    policy("tenant + 0 = 1")
+    # A hidden row conflicts only under a policy that the leaseholder cannot evaluate.
+    policy("md5(tenant::text) = md5('1')")
     ok(ann, f"BEGIN; {COUNT}; UPDATE doc SET n = -1 WHERE id = 1")
     ok(admin, "SELECT sum(n) FROM doc; UPDATE doc SET tenant = 0 WHERE id = 2777")
     error = ann("COMMIT")
