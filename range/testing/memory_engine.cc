@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "storage/changed_keys.h"
+#include "storage/row_weight.h"
 #include "storage/run_body.h"
 
 namespace quorate::range {
@@ -28,6 +29,15 @@ class MemoryRows : public storage::RowIterator {
   explicit MemoryRows(std::vector<Row> rows) : rows_(std::move(rows)) {}
   bool valid() const override { return at_ < rows_.size(); }
   void next() override { ++at_; }
+  size_t take(std::span<storage::RowRef> out) override {
+    size_t count = 0;
+    while (count < out.size() && valid()) {
+      out[count++] = {key(), value(), ts()};
+      next();
+      if (storage::is_large_row(out[count - 1].value)) break;
+    }
+    return count;
+  }
   BytesView key() const override { return *rows_[at_].key; }
   Timestamp ts() const override { return rows_[at_].cell->ts; }
   BytesView value() const override { return rows_[at_].cell->value; }

@@ -18,6 +18,11 @@ constexpr size_t kSpanKeysLeast = 512;
 // A response with more groups than this may have met the leaseholder's limit.
 constexpr size_t kManyGroups = 100;
 
+// Without the policy among its tests, a conflict would tell whether a hidden row matches the others.
+bool may_narrow_conflicts(const TableScanNode& node, bool has_whole_filter) {
+  return has_whole_filter || !node.tests_policy;
+}
+
 Status damaged_partial() { return corruption("partial aggregate from a leaseholder"); }
 
 Result<Datum> partial_result(const Pushdown::Aggregate& aggregate, const range::PartialValue& v) {
@@ -111,8 +116,8 @@ void LeaseholderWork::prepare_short(const Read& read, const Frame& frame,
     return;
   ProgramBuilder builder(*node_.codec, read.index, frame,
                          context_.client->active(range::kScanExpressions));
-  add_tests(builder);
-  if (!tests_.empty()) options->tests = &tests_;
+  const bool is_whole = add_tests(builder);
+  if (!tests_.empty() && may_narrow_conflicts(node_, is_whole)) options->tests = &tests_;
 }
 
 void LeaseholderWork::prepare(const Read& read, const Frame& frame, txn::ReadOptions* options) {
@@ -125,7 +130,7 @@ void LeaseholderWork::prepare(const Read& read, const Frame& frame, txn::ReadOpt
   read_ = read;
   program_ = range::ScanProgram();
   summary_ = range::ScanSummary();
-  const bool decides = add_tests(builder) && read.gives_rows;
+  const bool is_whole = add_tests(builder), decides = is_whole && read.gives_rows;
   program_.tests = tests_;
   if (decides && node_.pushdown->aggregates_rows && sink_ != nullptr && !too_many_groups_ &&
       sink_->takes_partials())
@@ -137,7 +142,7 @@ void LeaseholderWork::prepare(const Read& read, const Frame& frame, txn::ReadOpt
   // A large fetch is remembered as one span, of which these tell the rows that the index has found.
   for (size_t i = 0; read.keys >= kSpanKeysLeast && i < node_.pushdown->key_tests.size(); ++i)
     if (auto test = builder.test(node_.pushdown->key_tests[i])) tests_.push_back(std::move(*test));
-  if (!tests_.empty()) options->tests = &tests_;
+  if (!tests_.empty() && may_narrow_conflicts(node_, is_whole)) options->tests = &tests_;
   const bool has_work = !program_.tests.empty() || program_.aggregates_rows() ||
                         program_.first_rows || program_.unused_slots != 0 || program_.unused_keys;
   if (!has_work || (read.keys > 0 && !has_expressions)) return;

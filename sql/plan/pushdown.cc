@@ -117,6 +117,7 @@ void push_down_filter(PlanNode* top, uint32_t relation, const std::vector<const 
   ExprPusher pusher(find_column, scope);
   Pushdown out;
   out.has_filter = !conjuncts.empty();
+  scan->tests_policy |= top->tests_policy;
   for (const Expr* e : conjuncts)
     if (std::optional<PushedExpr> test = pusher.condition(*e))
       out.tests.push_back(std::move(*test));

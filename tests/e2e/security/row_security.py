@@ -67,6 +67,17 @@ def changed_rows() -> None:
             ok(admin, "UPDATE doc SET tenant = 1, word = '1' WHERE id = 1")
 
 
+def conflicts_tell_nothing() -> None:
+    """Whether the change of a hidden row is a conflict must not depend on the reader's own condition."""
+    for condition, wanted in [("tenant + 0 = 1", "COMMIT"), ("abs(tenant) = 1", "40001")]:
+        policy(condition)
+        for word in ("hidden", "absent"):
+            ok(ann, f"BEGIN; {COUNT} WHERE word = '{word}'; UPDATE doc SET n = -1 WHERE id = 1")
+            ok(admin, "SELECT sum(n) FROM doc; UPDATE doc SET tenant = tenant + 100 WHERE id = 2777")
+            assert ann("COMMIT") == wanted, (condition, word)
+            ok(admin, "UPDATE doc SET n = 1 WHERE id = 1")
+
+
 def keys_stay_hidden() -> None:
     # A hidden row conflicts only under a policy that the leaseholder cannot evaluate.
     policy("md5(tenant::text) = md5('1')")
@@ -168,6 +179,6 @@ ok(ann, "SET ROLE ann; SET app.t = 1")
 gives(COUNT, 3000)
 ok(admin, f"ALTER TABLE doc ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON doc TO ann USING ({OWN})")
 gives(COUNT, 30)
-for case in (plans, counts_tell_nothing, changed_rows, keys_stay_hidden, key_actions_show_no_hidden_row, the_past,
-             backups):
+for case in (plans, counts_tell_nothing, changed_rows, conflicts_tell_nothing, keys_stay_hidden,
+             key_actions_show_no_hidden_row, the_past, backups):
     case()
