@@ -334,7 +334,7 @@ TEST(CatalogFormats, collation) {
   auto d = object<CollationDescriptor>();
   d.rules = {CollationProvider::kIcu, "a", "b", false};
   d.version = "c";
-  expect_descriptor(d, 'c', "018680019811016f14010115160301026f630117d20101610162000163");
+  expect_descriptor(d, 'c', "018680019811016f14010115160301026f6301176901610162000163");
 }
 
 TEST(CatalogFormats, tablespaces) {

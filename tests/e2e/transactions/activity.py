@@ -113,7 +113,8 @@ def outcomes():
     for end in "COMMIT", "ROLLBACK":
         a("BEGIN")
         xid = a("SELECT pg_current_xact_id()")[0][0]
-        check("a running transaction is the xmin", b("SELECT pg_snapshot_xmin(pg_current_snapshot())"), [[xid]])
+        becomes("a running transaction is the xmin", lambda: b("SELECT pg_snapshot_xmin(pg_current_snapshot())"),
+                [[xid]])
         check("it is not visible", visible(xid), "f")
         a(end)
         becomes(f"visible after {end}", lambda: visible(xid), "t")
