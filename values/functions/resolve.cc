@@ -161,7 +161,10 @@ Oid replace(Oid param, const Polymorphic& p) {
 Status settle(std::span<const Oid> params, std::span<const Oid> given, Oid declared_result,
               Types* args, Oid* result) {
   std::optional<Polymorphic> p = bind_polymorphic(params, given);
-  CHECK(p.has_value());  // only candidates that bind are chosen
+  // Only an exact match can fail to bind: one for an argument such as NULL::anyarray.
+  if (!p)
+    return invalid_argument("cannot determine element type of \"anyarray\" argument",
+                            sqlstate::kDatatypeMismatch);
   // anycompatible among literals only is text; anyelement must know.
   for (size_t i = 0; i < params.size(); ++i) {
     if (p->compatible == 0 &&

@@ -88,6 +88,7 @@ SELECT t.typname, a.typname FROM pg_type t JOIN pg_type a ON a.oid = t.typarray
 SELECT '{a}'::___e, '{b}'::__e;
 
 SELECT NULL::bit(83886080), pg_typeof(NULL::anyarray);
+DO $$ BEGIN PERFORM NULL::anyarray = NULL::anyarray; EXCEPTION WHEN datatype_mismatch THEN RAISE INFO '%', SQLERRM; END $$;
 SELECT NULL::bit(83886081);
 PREPARE with_void AS SELECT now($1::void) IS NOT NULL;
 SELECT parameter_types FROM pg_prepared_statements;
