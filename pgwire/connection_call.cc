@@ -5,7 +5,6 @@
 
 #include "pgwire/connection.h"
 #include "pgwire/row_encoder.h"
-#include "values/functions/quote.h"
 #include "values/functions/registry.h"
 
 namespace quorate::pgwire {
@@ -86,7 +85,7 @@ Result<const sql::FunctionInfo*> called_function(const FunctionCallMessage& call
 // The session has failed its transaction if this fails.
 Task<Status> run_function_call(sql::Session* session, const sql::FunctionInfo* f,
                                const FunctionCallMessage* call, CallResult* result) {
-  std::string text = "SELECT pg_catalog." + sql::quoted_identifier(f->name) + "(";
+  std::string text = fmt::format("SELECT pg_catalog.\"{}\"(", f->name);
   std::vector<sql::Oid> types;
   std::vector<sql::BoundParameter> args;
   for (size_t i = 0; i < call->args.size(); ++i) {

@@ -55,7 +55,7 @@ const std::vector<Room>& rooms() {
         {"values/extensions/", {"base/", "values/"}},
         {"pgwire/",
          {"base/", "runtime/", "sql/session/", "sql/context/result_sink",
-          "sql/context/changed_result", "values/types/"}},
+          "sql/context/changed_result", "values/types/", "values/functions/registry"}},
         {"check/",
          {"base/", "runtime/", "range/keys", "range/interleaving", "txn/", "pgwire/codec",
           "pgwire/client/", "replication/"}},
