@@ -46,7 +46,8 @@ def stories():
     replicas = story["Steps"][-1]["Events"][-1]["Events"]
     expect(f"{story['Commit Round Trips']} {[r['In Quorum'] for r in replicas]}", r"1 \[True, True, False\]")
     expect(a("EXPLAIN (CONSENSUS) SELECT 1"), "22023", "requires ANALYZE")
-    expect(a(EXPLAIN + "SELECT (SELECT balance FROM accounts WHERE id = g % 40 LIMIT 1) FROM generate_series(1, 500) g"),
+    expect(a(EXPLAIN + "SELECT (SELECT balance FROM accounts WHERE id = g % 40 LIMIT 1) "
+             "FROM generate_series(1, 500) g"),
            "steps not shown", "nothing was written")
     expect(psql("BEGIN", "SET LOCAL quorate.trace_consensus = on", UPDATE.format(1), EXPLAIN + UPDATE.format(60),
                 "COMMIT", UPDATE.format(2)), "NOTICE", "Statement: UPDATE", "id=1", "id=60", "Statement: COMMIT",

@@ -78,7 +78,8 @@ def compatible_types_keep_the_rows(a: Session, b: Session, c: Session) -> None:
     for zone, change, stays in [("UTC", "id TYPE bigint", True), ("UTC", "n TYPE bigint", True),
                                 ("UTC", "at TYPE timestamptz", True), ("UTC", "w TYPE text", True),
                                 ("UTC", "m TYPE bigint", False), ("UTC", "n TYPE int", False),
-                                ("UTC", "at TYPE timestamptz(0)", False), ("Europe/London", "at TYPE timestamp", False)]:
+                                ("UTC", "at TYPE timestamptz(0)", False),
+                                ("Europe/London", "at TYPE timestamp", False)]:
         do(a, f"SET TimeZone = '{zone}'", "UPDATE t SET m = m")
         before = a("SELECT xmin FROM t")
         do(a, f"ALTER TABLE t ALTER {change}")
@@ -107,7 +108,8 @@ def a_concurrent_drop_of_an_index_keeps_nobody_out(a: Session, b: Session, c: Se
     table(a)
     do(a, "CREATE UNIQUE INDEX by_n ON t (n)", "CREATE TABLE r (n int REFERENCES t (n))")
     expect(b("DROP INDEX CONCURRENTLY by_n"), "2BP01")
-    do(a, "DROP TABLE r", "BEGIN", "SET LOCAL enable_seqscan = off", "DECLARE old CURSOR FOR SELECT id FROM t WHERE n > 0")
+    do(a, "DROP TABLE r", "BEGIN", "SET LOCAL enable_seqscan = off",
+       "DECLARE old CURSOR FOR SELECT id FROM t WHERE n > 0")
     start_waiting(b, "DROP INDEX CONCURRENTLY by_n")
     do(c, "SET lock_timeout = '100ms'", "INSERT INTO t VALUES (2, 2)")
     expect(c("INSERT INTO t VALUES (3, 2)"), "23505")

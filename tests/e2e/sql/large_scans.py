@@ -48,7 +48,8 @@ assert handled("SELECT * FROM orders WHERE state LIKE 'p%' ORDER BY total, id DE
 
 # A sum in pieces sees both sides of each transfer, or neither.
 for i in range(1, 6):
-    writer.send(f"UPDATE orders SET total = total + CASE WHEN id < 100 THEN 1 ELSE -1 END WHERE id IN ({i}, {ROWS - i})")
+    writer.send(f"UPDATE orders SET total = total + CASE WHEN id < 100 THEN 1 ELSE -1 END "
+                f"WHERE id IN ({i}, {ROWS - i})")
     must(reader, "SELECT sum(total), count(*) FROM orders", [[f"{ROWS * 2.5:.2f}", str(ROWS)]])
     assert writer.result() == "UPDATE 2"
 
