@@ -168,7 +168,10 @@ Task<Status> ReadAhead::send_round(std::vector<Batch>* batches, size_t* answered
   std::vector<Batch> again;
   for (size_t i = 0; i < answers.size(); ++i) {
     Batch& batch = (*batches)[i];
-    if (answers[i].outcome == Outcome::kNeedTimestamp) again.push_back(std::move(batch));
+    if (answers[i].outcome == Outcome::kNeedTimestamp) {
+      again.push_back(std::move(batch));
+      continue;
+    }
     if (answers[i].outcome != Outcome::kOk) continue;
     *answered += answers[i].responses.size();
     for (size_t k = 0; k < answers[i].responses.size(); ++k)
