@@ -28,7 +28,7 @@ ONLY_POSTGRES_REFUSES = ("55006", "55P04")
 
 CATALOG = """
 SELECT json_build_array((SELECT json_agg(json_build_array(relname, relkind, relispopulated,
-  (SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid = c.oid),
+  (SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid = c.oid AND c.relispartition),
   (SELECT partstrat FROM pg_partitioned_table WHERE partrelid = c.oid),
   (SELECT json_agg(json_build_array(attname,
       (SELECT CASE typtype WHEN 'd' THEN typbasetype ELSE oid END::regtype FROM pg_type WHERE oid = atttypid),
@@ -140,7 +140,8 @@ class History:
             (9, self.create_table), (3, self.create_partitioned), (34, self.alter_table), (8, self.create_index),
             (3, self.change_index), (5, self.truncate), (4, self.reindex), (4, self.create_as), (3, self.drop),
             (3, self.rename), (3, self.copy_and_swap), (7, self.change_partitions), (6, self.change_type),
-            (5, self.change_view), (2, self.change_schema), (4, self.change_key), (3, self.add_foreign_key)]
+            (5, self.change_view), (2, self.change_schema), (4, self.change_key), (3, self.add_foreign_key),
+            (5, self.change_inheritance)]
         # Each history favors some kinds, so that rare ones meet each other.
         self.weights = [weight * self.random.choice([0.3, 1, 1, 4]) for weight, _ in changes]
         self.changes = [change for _, change in changes]
@@ -448,6 +449,27 @@ class History:
         table = self.table("rpm")
         yield self.pick([f"REINDEX TABLE {table.name}", f"ANALYZE {table.name}"]
                         + [f"REINDEX INDEX {index.name}" for index in table.indexes[-1:]])
+
+    # Inheritance
+
+    def change_inheritance(self) -> Statements:
+        parent, name = self.table("r"), self.table_name()
+        # Quorate refuses to add a serial column to a parent (docs/sql/inheritance.md), so the child does not stay.
+        if self.chance(0.5):
+            yield f"CREATE TABLE {name} ({self.name('c')} {self.type()}) INHERITS ({parent.name})"
+            yield from self.fill(name)
+        else:
+            yield f"CREATE TABLE {name} (LIKE {parent.name} INCLUDING GENERATED INCLUDING CONSTRAINTS)"
+            yield from self.fill(name)
+            yield f"ALTER TABLE {name} INHERIT {parent.name}"
+        column = self.column(parent)
+        yield f"UPDATE {parent.name} SET {column.name} = {self.value(column.type)} WHERE {self.condition(parent)}"
+        yield f"ALTER {self.pick(['TABLE', 'TABLE', 'TABLE ONLY'])} {parent.name} " + self.pick([
+            f"ADD {self.name('c')} int DEFAULT 7", f"DROP {column.name}", f"RENAME {column.name} TO {self.name('c')}",
+            f"ALTER {column.name} TYPE text USING {column.name}::text", f"ALTER {column.name} SET NOT NULL",
+            "ADD CHECK (id > 0)"])
+        yield f"DELETE FROM {parent.name} WHERE id % 5 = 1"
+        yield f"ALTER TABLE {name} NO INHERIT {parent.name}"
 
     # Partitions
 
