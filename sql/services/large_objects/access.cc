@@ -146,9 +146,7 @@ Header Access::restamped(Header object) const {
   return object;
 }
 
-bool Access::checks_privileges() const {
-  return s_.settings.find("lo_compat_privileges") != "on";
-}
+bool Access::checks_privileges() const { return s_.settings.find("lo_compat_privileges") != "on"; }
 
 Status Access::require(const Header& object, uint32_t privilege) const {
   const Securable securable = securable_of(object);
