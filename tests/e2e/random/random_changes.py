@@ -268,7 +268,8 @@ def main() -> int:
         try:
             for _ in range(min(args.round, args.count - done)):
                 run(theirs, statements.r.choice(nodes), statements.transaction(), told.append)
-            works(theirs, "SELECT pg_current_xact_id()")  # flushes a last nontransactional message
+            # Only a commit that has written something flushes a last nontransactional message.
+            works(theirs, f"COMMENT ON TABLE unsent IS '{done}'")
             for name, expected, got in streams:
                 sent = expected.read()
                 compare(name, sent, got.read())
