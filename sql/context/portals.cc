@@ -6,6 +6,7 @@
 #include "sql/context/context.h"
 #include "sql/plan/nodes/lock.h"
 #include "sql/plan/partition_tree.h"
+#include "sql/plan/rules/inline_functions.h"
 
 namespace quorate::sql {
 
@@ -228,6 +229,9 @@ Result<PlanRef> Portals::plan_with_keys(const CachedStatement& statement) {
       q->targets.push_back({std::move(key), "key", false, table->oid});
   }
   PlanContext tables = s_.preparer.plan_context();
+  // The statement's own plan has inlined the same functions, and has their tables locked.
+  TableUses used = std::move(context.used_tables);
+  if (tables.rules.enabled("inline_functions")) inline_functions(*q, context, &used);
   tables.for_cursor = true;
   tables.tables = statement.plan->tables;
   return plan(*q, tables);

@@ -147,6 +147,16 @@ bool where_decides_alone(const Query& q) {
          (!q.where || !has_subquery(*q.where));
 }
 
+// The columns of other relations count as given values.
+bool fails_for_no_row_of(const Expr& condition, uint32_t relation) {
+  const ExprPtr copy = clone(condition);
+  visit_expr(*copy, [relation](Expr& e, uint32_t depth) {
+    if (e.kind == ExprKind::kColumn && e.levels_up == depth && e.relation != relation)
+      ++e.levels_up;
+  });
+  return fails_for_no_row(*copy);
+}
+
 bool uses_outer_rows(ExprPtr& e) {
   bool found = false;
   visit_expr(*e, [&](Expr& x, uint32_t depth) { found |= x.levels_up > depth; });
@@ -180,7 +190,9 @@ class ConditionPusher {
       return push(*moved, 0, *inner.right, way) && left;
     }
     if (way.behind_barrier && !is_silent(*moved, *context_.catalog)) return false;
-    if (!fails_for_no_row(*moved) && !(way.may_fail && where_decides_alone(inner))) return false;
+    // A constant of the select list is a row's value too, and that row may never come out.
+    const bool is_safe = fails_for_no_row_of(condition, relation) && fails_for_no_row(*moved);
+    if (!is_safe && !(way.may_fail && where_decides_alone(inner))) return false;
     std::vector<const Expr*> present;
     split_conjuncts(inner.where.get(), &present);
     if (std::ranges::any_of(present, [&](const Expr* e) { return same_expr(*e, *moved); }))

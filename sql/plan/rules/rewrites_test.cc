@@ -352,6 +352,27 @@ TEST_F(RuleLimits, a_case_that_values_decide_hides_no_index) {
               "Sort");
 }
 
+TEST_F(RuleLimits, a_condition_does_not_fail_for_a_constant_that_except_removes) {
+  stays("push_conditions", {"SELECT * FROM (SELECT v FROM a EXCEPT SELECT 0) s WHERE 100 / v > 20",
+                            "SELECT * FROM (SELECT v::text t FROM a UNION ALL SELECT 'x' EXCEPT "
+                            "SELECT 'x') s WHERE t::int > 0"});
+}
+
+TEST_F(RuleLimits, a_hypothetical_row_has_a_rank_among_no_rows) {
+  stays("subqueries_as_groups",
+        {"SELECT id, (SELECT rank(3) WITHIN GROUP (ORDER BY k) FROM b WHERE b.v = a.v) FROM a"});
+}
+
+TEST_F(RuleLimits, a_cursor_runs_with_its_functions_inlined) {
+  session_.set_up(
+      "CREATE FUNCTION failing() RETURNS SETOF int STABLE LANGUAGE sql AS 'SELECT 1 / (v - v) FROM "
+      "b'; BEGIN");
+  // Only an inlined body leaves out the column that nobody reads.
+  const Answer fetched =
+      session_.run("DECLARE c CURSOR FOR SELECT 7 FROM failing() LIMIT 1; FETCH c");
+  EXPECT_EQ(fetched.rows, std::vector<std::string>{"7"}) << fetched.status.to_string();
+}
+
 TEST_F(RuleLimits, an_inner_order_stays_if_it_can_be_seen) {
   stays("drop_inner_orders",
         {"SELECT k, id FROM (SELECT * FROM a ORDER BY k, id DESC) s ORDER BY 1",

@@ -7,6 +7,7 @@
 // The same goes for an EXISTS that did not become a semi join. All groups are computed, so nothing
 // in the sub-query may be able to fail.
 #include "sql/plan/rules/rewrites.h"
+#include "values/functions/library/special_calls.h"
 
 namespace quorate::sql {
 namespace {
@@ -49,6 +50,11 @@ ExprPtr join_groups(Query& q, Expr& e) {
   std::vector<ExprPtr> conditions = take_conditions(inner);
   std::vector<Link> links;
   bool joinable = exists || never_fails(*inner.targets[0].expr);
+  // A hypothetical row has a rank even among no rows, which over_nothing() does not know.
+  for (const Target& t : inner.targets)
+    walk(*t.expr, [&](const Expr& x) {
+      joinable &= !x.aggregate || hypothetical_aggregate(x.aggregate->info->name) == nullptr;
+    });
   for (ExprPtr& c : conditions) {
     const std::optional<size_t> side = inner_side(*c);
     joinable = joinable && (side ? !is_indexed(inner, *c->args[*side])
