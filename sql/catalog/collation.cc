@@ -38,10 +38,11 @@ Status mismatch_warning(std::string message, std::string_view noun, const std::s
 
 std::vector<CollationPtr> collations_in(const CatalogSnapshot& catalog, Oid database) {
   std::vector<CollationPtr> out;
-  for (const auto& [oid, object] : catalog.objects())
-    if (CollationPtr d = object_as<CollationDescriptor>(object);
-        d != nullptr && catalog.schema(d->parent)->database == database)
-      out.push_back(std::move(d));
+  for (const auto& [oid, object] : catalog.objects()) {
+    CollationPtr d = object_as<CollationDescriptor>(object);
+    const SchemaDescriptor* schema = d != nullptr ? catalog.schema(d->parent) : nullptr;
+    if (schema != nullptr && schema->database == database) out.push_back(std::move(d));
+  }
   return out;
 }
 

@@ -8,6 +8,9 @@ extern "C" {
 
 #include <algorithm>
 
+#include "sql/catalog/collation.h"
+#include "values/types/user_type.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -27,7 +30,11 @@ Status check_same_type(const ColumnDefinition& first, const ColumnDefinition& se
                        fmt::format("{} \"{}\" has a type conflict", what, first.name))
         .with_detail(format_type(first.type) + " versus " + format_type(second.type));
   if (first.collation == second.collation) return {};
-  const auto shown = [](const std::string& name) { return name.empty() ? "default" : name; };
+  const auto shown = [](const std::string& name) -> std::string {
+    if (const Oid own = stored_collation(name); own != 0 && TypeScope::current() != nullptr)
+      return TypeScope::current()->collation_name(own);
+    return name.empty() ? "default" : name;
+  };
   return merge_error(sqlstate::kCollationMismatch,
                      fmt::format("{} \"{}\" has a collation conflict", what, first.name))
       .with_detail(

@@ -147,8 +147,11 @@ Status DdlAnalyzer::partition_by(const PgQuery__PartitionSpec& spec, const Table
     }
     if (written != 0) column.collation = find_collation(written)->oid();
     const Collations collations = a_.collations();
+    // A plain column was bound without the session, so it lacks the database's default.
+    const Oid own =
+        elem.expr == nullptr ? collations.of_column(shape->columns[e->index]) : e->collation;
     const Oid collation = collations.for_type(
-        written != 0 ? collations.of_oid(column.collation) : e->collation, column.type.oid);
+        written != 0 ? collations.of_oid(column.collation) : own, column.type.oid);
     if (const Collation* order = key.strategy == PartitionStrategy::kRange
                                      ? order_of_collation(collation)
                                      : equality_of_collation(collation)) {

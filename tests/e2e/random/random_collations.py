@@ -235,6 +235,7 @@ def search() -> str:
 
 
 def database(count: int) -> None:
+    print("SET jit = off;")  # without enable_seqscan, PostgreSQL would compile most queries
     print(SCHEMA)
     columns = ", ".join(f"{name} text COLLATE {collation}" for name, collation in COLLATIONS.items())
     print(f"CREATE TABLE words (id int PRIMARY KEY, {columns}); CREATE TABLE seen (id int);")

@@ -82,7 +82,7 @@ CREATE UNIQUE INDEX ON spread (name COLLATE no_case);
 DROP TABLE twice, spread;
 
 -- An index in a collation's order serves ranges and ORDER BY.
-CREATE DOMAIN release AS text COLLATE by_number CHECK (VALUE < 'rc100');
+CREATE DOMAIN release AS text COLLATE by_number CHECK (VALUE < 'rc100' COLLATE by_number);
 CREATE TABLE build (r release PRIMARY KEY, name text, CHECK (name < 'ö' COLLATE other.swedish));
 CREATE INDEX by_name ON build (name COLLATE other.swedish DESC);
 INSERT INTO build VALUES ('rc9', 'ä'), ('rc10', 'z'), ('rc2', 'a');
@@ -128,6 +128,16 @@ CREATE DATABASE bad TEMPLATE template0 LOCALE_PROVIDER other;
 \c swedish
 CREATE TABLE word (w text PRIMARY KEY CHECK (w < 'Ö'));
 INSERT INTO word VALUES ('ä'), ('Z'), ('a');
+CREATE TABLE half (w text) PARTITION BY RANGE (w);
+CREATE TABLE second_half PARTITION OF half FOR VALUES FROM ('n') TO (MAXVALUE);
+INSERT INTO half VALUES ('Z');
+CREATE DOMAIN late AS text CHECK (VALUE > 'n') DEFAULT greatest('a', 'Z');
+CREATE FUNCTION later(x text DEFAULT greatest('a', 'Z')) RETURNS text RETURN greatest(x, 'b');
+CREATE TABLE filled (l late, w text DEFAULT greatest('a', 'Z'));
+INSERT INTO filled DEFAULT VALUES;
+ALTER TABLE filled ADD added text DEFAULT greatest('a', 'Z');
+ALTER DOMAIN late ADD CHECK (VALUE > 'x');
+SELECT *, later(), 'Y'::late FROM filled;
 \c postgres
 CREATE DATABASE copied TEMPLATE swedish;
 SELECT datname, datlocprovider, datcollate, datctype, daticulocale, datcollversion = pg_database_collation_actual_version(oid)
