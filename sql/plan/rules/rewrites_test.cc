@@ -363,6 +363,12 @@ TEST_F(RuleLimits, a_hypothetical_row_has_a_rank_among_no_rows) {
         {"SELECT id, (SELECT rank(3) WITHIN GROUP (ORDER BY k) FROM b WHERE b.v = a.v) FROM a"});
 }
 
+TEST_F(RuleLimits, no_group_fails_that_no_outer_row_asks_for) {
+  stays("subqueries_as_groups",
+        {"SELECT id, (SELECT jsonb_object_agg(id, k) FROM b WHERE b.v = a.v) FROM a",
+         "SELECT id, (SELECT sum(k::float8) FROM b WHERE b.v = a.v) FROM a"});
+}
+
 TEST_F(RuleLimits, a_cursor_runs_with_its_functions_inlined) {
   session_.set_up(
       "CREATE FUNCTION failing() RETURNS SETOF int STABLE LANGUAGE sql AS 'SELECT 1 / (v - v) FROM "

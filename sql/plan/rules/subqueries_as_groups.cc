@@ -25,6 +25,17 @@ ExprPtr over_nothing(const Expr& e) {
   return out;
 }
 
+// Whether the aggregate can fail for some rows: by a null key, by arrays that do not fit together, or
+// by the overflow of a float or an interval.
+bool aggregate_may_fail(const Expr& call) {
+  const std::string_view name = call.aggregate->info->name;
+  if (name.ends_with("object_agg")) return true;
+  if (name == "array_agg") return element_type(call.args[0]->type.oid) != 0;
+  const Oid type = call.type.oid;
+  return name != "min" && name != "max" &&
+         (type == oid::kFloat4 || type == oid::kFloat8 || type == oid::kInterval);
+}
+
 // inner = outer, either way around.
 struct Link {
   ExprPtr condition;
@@ -53,7 +64,8 @@ ExprPtr join_groups(Query& q, Expr& e) {
   // A hypothetical row has a rank even among no rows, which over_nothing() does not know.
   for (const Target& t : inner.targets)
     walk(*t.expr, [&](const Expr& x) {
-      joinable &= !x.aggregate || hypothetical_aggregate(x.aggregate->info->name) == nullptr;
+      joinable &= !x.aggregate || (hypothetical_aggregate(x.aggregate->info->name) == nullptr &&
+                                   !aggregate_may_fail(x));
     });
   for (ExprPtr& c : conditions) {
     const std::optional<size_t> side = inner_side(*c);
