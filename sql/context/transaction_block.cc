@@ -171,7 +171,7 @@ void TransactionBlock::show_modes() {
 // After a statement that took a lock: the next ones should see what its last holder committed. Above
 // READ COMMITTED only a transaction that has read nothing can move its snapshot.
 Task<Status> TransactionBlock::renew_snapshot() {
-  if (t_.writer != nullptr || t_.modes.as_of || t_.holds_rows()) co_return Status();
+  if (t_.writer != nullptr || t_.modes.as_of || t_.exported || t_.holds_rows()) co_return Status();
   for (const auto& entry : s_.portals.open)
     if (entry.second->execution != nullptr) co_return Status();
   const bool one_snapshot = t_.txn->isolation() != txn::Isolation::kReadCommitted;

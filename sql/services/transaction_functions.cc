@@ -91,10 +91,9 @@ class TakenSnapshots final : public Participant {
   bool has_work() const override { return false; }
 
   // A read may move the timestamp within a statement. All rows must be judged by one snapshot, and
-  // an older one is safe.
+  // an older one is safe. A later statement gets the snapshot of the rows that it reads.
   std::optional<Datum> current() const {
-    const bool renewed = t_.txn->isolation() == txn::Isolation::kReadCommitted &&
-                         statement_ != t_.begun && moment_ != t_.txn->read_timestamp();
+    const bool renewed = statement_ != t_.begun && moment_ != t_.txn->read_timestamp();
     return renewed ? std::nullopt : current_;
   }
   Task<Result<Datum>> read_current() {

@@ -118,6 +118,19 @@ def outcomes():
         check("it is not visible", visible(xid), "f")
         a(end)
         becomes(f"visible after {end}", lambda: visible(xid), "t")
+    b("BEGIN ISOLATION LEVEL SERIALIZABLE")
+    b("SELECT pg_current_snapshot()")
+    xid = a("INSERT INTO noted VALUES (4) RETURNING pg_current_xact_id()")[0][0]
+    seen = b("SELECT count(*) > 0 FROM noted WHERE a = 4")[0][0]
+    check("the snapshot agrees with the rows", visible(xid), seen)
+    b("COMMIT")
+    b("BEGIN ISOLATION LEVEL REPEATABLE READ")
+    b("SELECT pg_export_snapshot()")
+    a("INSERT INTO noted VALUES (5)")
+    b("SELECT pg_advisory_xact_lock(5)")
+    check("a lock does not move an exported snapshot", b("SELECT count(*) FROM noted WHERE a = 5"), [["0"]])
+    check("min and max", b("SELECT min(x), max(x) FROM unnest('{7,10}'::xid8[]) x"), [["7", "10"]])
+    b("COMMIT")
     a.close()
     b.close()
 
