@@ -29,6 +29,14 @@ Task<Status> join_again(KvNode* node, std::string at) {
   co_return answer.status();
 }
 
+// Sends a range's descriptor to a node, as a leaseholder does after it has removed a replica.
+Task<Status> tell(KvNode* from, NodeId to, range::RangeDescriptor descriptor) {
+  const runtime::Instant deadline = from->env().executor->now() + std::chrono::seconds(5);
+  auto answer = co_await from->store().rpc().call(
+      from->cluster().peer(to), range::Method::kDescriptor, proto::encode(descriptor), deadline);
+  co_return answer.status();
+}
+
 // Both begin within one step; `first` is the split if `split_first`.
 Task<std::pair<Status, Status>> split_and_add(range::Replica* replica, Bytes at, NodeId to,
                                               bool split_first) {
@@ -276,6 +284,37 @@ TEST_F(ReplacementTest, a_child_outlives_its_parents_replica_and_a_restart) {
   ASSERT_EQ(cluster->wait_healthy(std::chrono::seconds(60)), "");
   EXPECT_EQ(count(victim, "value"), kRows);
   EXPECT_EQ(judge_agreement(*cluster), "");
+}
+
+TEST_F(ReplacementTest, a_child_that_is_removed_before_its_birth_goes_soon_after_it) {
+  form(29, 4, std::chrono::minutes(5));
+  put(0, "value");
+  size_t at = 0;
+  range::Replica* parent = leader(RangeId(3), &at);
+  ASSERT_NE(parent, nullptr);
+  std::set<NodeId> followers = voters(RangeId(3));
+  followers.erase(cluster->node(at)->id());
+  const NodeId leaving = *followers.begin();
+  const size_t victim = host_of(leaving), third = host_of(*followers.rbegin());
+  const RangeId child_id(500);
+  world->network().cut(cluster->host(at), cluster->host(victim));
+  ASSERT_TRUE(cluster->run(at, split_at(parent, row(9), child_id)).ok());
+  ASSERT_TRUE(
+      world->run_until([&] { return leader(child_id, &at) != nullptr; }, std::chrono::seconds(5)));
+  range::Replica* child = leader(child_id, &at);
+  range::RangeDescriptor after = child->descriptor();
+  const range::ReplicaDescriptor gone = *after.find(StoreId(leaving.value));
+  std::erase(after.replicas, gone);
+  raft::ConfChange steps;
+  steps.steps = {{raft::ConfChangeOp::kRemove, gone.replica, gone.store}};
+  ASSERT_TRUE(cluster->run(at, change(child, std::move(steps), std::move(after))).ok());
+  ASSERT_TRUE(cluster->run(third, tell(cluster->node(third), leaving, child->descriptor())).ok());
+
+  const auto has_child = [&] { return cluster->node(victim)->store().find(child_id) != nullptr; };
+  ASSERT_FALSE(has_child());
+  world->network().heal_all();
+  ASSERT_TRUE(world->run_until(has_child, std::chrono::seconds(10)));
+  EXPECT_TRUE(world->run_until([&] { return !has_child(); }, std::chrono::seconds(3)));
 }
 
 // Two members came past the split by snapshots of the parent, and the leader at birth restarted

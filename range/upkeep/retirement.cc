@@ -20,6 +20,7 @@ constexpr auto kAskPatience = std::chrono::seconds(1);
 constexpr auto kChangeLook = std::chrono::milliseconds(20);
 constexpr auto kReportEvery = std::chrono::seconds(5);
 constexpr size_t kDamagedMax = 10'000;
+constexpr size_t kToldMax = 1'000;
 
 bool is_outgoing(const Replica& replica) {
   return replica.started() && replica.leaseholder() == nullptr && replica.conf().joint() &&
@@ -67,6 +68,7 @@ runtime::Task<Result<Bytes>> Retirement::on_describe(Bytes request) {
 runtime::Task<Result<Bytes>> Retirement::on_descriptor(Bytes request) {
   RangeDescriptor now;
   CO_RETURN_IF_ERROR(proto::decode(request, now));
+  if (told_.size() < kToldMax) told_[now.id] = {now, env_.executor->now() + kAskEvery};
   CO_RETURN_IF_ERROR(co_await end_if_removed(std::move(now)));
   co_return Bytes();
 }
@@ -195,6 +197,10 @@ void Retirement::step(const std::vector<Replica*>& replicas) {
       // Nobody tells a former leaseholder that its successor has finished the change.
       questions_.add(replica->range());
     }
+  }
+  std::erase_if(told_, [&](const auto& e) { return e.second.until <= env_.executor->now(); });
+  for (const auto& [range, told] : told_) {
+    if (removes(told.descriptor, store_.replica_id(range))) questions_.add(range);
   }
   for (const RangeId range : next_to_ask(replicas)) {
     looked_at_[range] = env_.executor->now();

@@ -67,6 +67,13 @@ class Retirement {
   std::map<RangeId, runtime::Instant> leaderless_;  // since when
   std::map<RangeId, runtime::Instant> looked_at_;
   std::map<RangeId, ReplicaId> damaged_;  // of other stores, as they say
+  // The removals that leaseholders have announced lately. An announcement can overtake the split
+  // that creates the replica here, so the store keeps it and acts on it when it can.
+  struct Told {
+    RangeDescriptor descriptor;
+    runtime::Instant until;
+  };
+  std::map<RangeId, Told> told_;
   // Last, so that their tasks are destroyed first.
   RangeQueue removals_, questions_;
   runtime::TaskScope reports_;

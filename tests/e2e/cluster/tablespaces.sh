@@ -42,10 +42,12 @@ says "$(admin cluster balance --rate 32MB)" "up to 32 MiB a second"
 says "$(admin node wait)" "up to date"
 says "$(admin node decommission 2)" "a tablespace needs 5 replicas"
 
-# A removed replica gives sizes until it learns of its removal, which may take over half a minute.
-removed="SELECT ranges - (SELECT count(*) FROM quorate.ranges WHERE 1 = ANY (replicas)) FROM quorate.nodes WHERE node_id = 1"
-for _ in $(seq 100); do [ "$(sql 1 "$removed")" = 0 ] && break; sleep 0.3; done
-soon "$removed" 0
+# A removed replica gives sizes until it learns of its removal. It never gets these rows, so node 1 has none when it counts them.
+run "INSERT INTO s SELECT generate_series(2, 5000)"
+counted="SELECT pg_table_size('s') > 32768"
+for _ in $(seq 100); do [ "$(sql 1 "$counted")" = t ] && break; sleep 0.3; done
+soon "$counted" t
+run "DELETE FROM s WHERE id > 1"
 node_kill 3
 soon "SELECT ($(zones_of w '*')) LIKE '%b*%'" t
 run "INSERT INTO w VALUES (2, 2)"
