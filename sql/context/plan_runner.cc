@@ -182,9 +182,9 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
     }
     if (s_.transaction.modes.as_of) co_return past_error(s_, std::move(s));
     if (s_.statement.irreversible_calls != irreversible_calls) co_return s;
-    if (!may_retry(s, attempt) ||
-        (s_.transaction.in_block() && !s_.transaction.txn->can_restart(s)))
-      co_return s;
+    // A block has no transaction if this statement failed to begin one.
+    const bool restarts = s_.transaction.txn != nullptr && s_.transaction.txn->can_restart(s);
+    if (!may_retry(s, attempt) || (s_.transaction.in_block() && !restarts)) co_return s;
     if (!s_.node.client.planted.has<"rows_sent_twice">() && !r.sink->rewind(mark)) {
       // A notice may have taken the RowDescription with it, but no row.
       if (!r.sink->rewind(rows_mark)) co_return s;
