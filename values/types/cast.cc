@@ -125,6 +125,9 @@ Result<Datum> int_to_oid(const IoContext&, Type from, Type, bool, const Datum& v
 Result<Datum> oid_to_int(const IoContext&, Type, Type to, bool, const Datum& v) {
   return Datum::of_int(to.oid == oid::kInt4 ? static_cast<int32_t>(v.as_int()) : v.as_int());
 }
+Result<Datum> xid8_to_xid(const IoContext&, Type, Type, bool, const Datum& v) {
+  return Datum::of_int(static_cast<uint32_t>(v.as_int()));
+}
 Result<Datum> text_to_regclass(const IoContext& io, Type, Type to, bool, const Datum& v) {
   return reg_input(to.oid, v.as_bytes(), io);
 }
@@ -448,7 +451,7 @@ constexpr CastInfo kCasts[] = {
     {10116, 4096, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regrole>int8
     {10117, 4096, 23, 0, CastContext::kAssignment, 'b', oid_to_int},  // regrole>int4
     {10112, 4096, 26, 0, CastContext::kImplicit, 'b', nullptr},  // regrole>oid
-    {10036, 5069, 28, 5071, CastContext::kExplicit, 'f', oid_to_int},  // xid8>xid
+    {10036, 5069, 28, 5071, CastContext::kExplicit, 'f', xid8_to_xid},  // xid8>xid
     // clang-format on
 };
 
