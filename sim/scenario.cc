@@ -175,6 +175,9 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   }
   // Peers that know a store's history refuse it before Raft has to cope with its lost tail.
   if (options.often == "rot-tail" && o.make_node == nullptr) o.binary = kPreviousBinary;
+  // Without change records, a stream sends net changes.
+  if (options.workload.name == "sql-feed" && copy.fork("release").chance(0.3))
+    o.binary = kPreviousBinary;
   Random snapshots = copy.fork("snapshots");
   // Mostly none, or hardly a snapshot would be sent.
   n.engine.log_held_bytes = snapshots.chance(0.3) ? n.engine.log_retained_bytes * 2 : 0;

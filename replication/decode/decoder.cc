@@ -31,6 +31,7 @@ class RowDecoder final : public Decoder {
   }
 
   bool is_binary() const override { return plugin_->is_binary(); }
+  bool sends_unpublished() const override { return plugin_->sends_unpublished(); }
 
   std::vector<sql::TablePtr> tables(const sql::CatalogSnapshot& catalog) const override {
     std::vector<sql::TablePtr> out = catalog.tables(setup_.database);
@@ -54,6 +55,8 @@ class RowDecoder final : public Decoder {
   void begin_record(const sql::RecordHead& head) override {
     is_left_out_ = !head.origin.empty() && plugin_->only_local();
     is_transactional_ = head.transactional;
+    if (!sends_unpublished()) return;
+    for (const sql::LateTable& table : head.late) sent_as_net_.insert(table.oid);
   }
 
   Status add_recorded(const sql::RecordEntry& entry) override {
@@ -70,7 +73,7 @@ class RowDecoder final : public Decoder {
                                      : publishes::kUpdate;
     const BytesView old_key = entry.old_key.empty() ? entry.key : entry.old_key;
     ASSIGN_OR_RETURN(Source* const source, source_of(old_key, action));
-    if (source == nullptr) return {};
+    if (source == nullptr || sent_as_net_.contains(source->table->oid)) return {};
     Versions rows;
     if (!deletes) {
       ASSIGN_OR_RETURN(rows.now, source->rows->new_row(entry.key, entry.value));
@@ -86,6 +89,7 @@ class RowDecoder final : public Decoder {
 
   void end_record() override {
     changing_.reset();
+    sent_as_net_.clear();
     is_left_out_ = false;
     if (catalog_ != committed_) use_catalog(committed_);
   }
@@ -200,9 +204,17 @@ class RowDecoder final : public Decoder {
   Status add_descriptor(sql::Oid oid, BytesView descriptor) {
     if (setup_.planted.has<"own_schema_changes_ignored">()) return {};
     if (changing_ == nullptr) changing_ = std::make_shared<sql::CatalogData>(*catalog_);
-    if (!descriptor.empty())
-      return sql::catalog_store::decode_descriptor(descriptor, changing_.get());
-    changing_->remove(oid);
+    if (descriptor.empty()) {
+      changing_->remove(oid);
+      return {};
+    }
+    RETURN_IF_ERROR(sql::catalog_store::decode_descriptor(descriptor, changing_.get()));
+    // At the commit, another publication may have its name.
+    const sql::ObjectPtr object = changing_->object(oid);
+    if (object == nullptr || object->kind() != sql::ObjectKind::kPublication) return {};
+    for (const sql::ObjectPtr& other :
+         changing_->objects(object->kind(), object->parent, object->name))
+      if (other->oid != oid) changing_->remove(other->oid);
     return {};
   }
 
@@ -331,7 +343,7 @@ class RowDecoder final : public Decoder {
     for (sql::Oid oid = 0; take_ordered_u32(oids, oid);) {
       const sql::TablePtr table = catalog_->table(oid);
       const auto found = table != nullptr ? sources_.find(table->storage) : sources_.end();
-      if (found == sources_.end()) continue;
+      if (found == sources_.end() || sent_as_net_.contains(oid)) continue;
       ASSIGN_OR_RETURN(const bool wanted, sends_truncation(&found->second));
       if (wanted) truncated.push_back(&found->second);
     }
@@ -398,7 +410,7 @@ class RowDecoder final : public Decoder {
   Bytes key_, message_;
   CatalogVersion committed_;
 
-  // Of the catalog in use. Within a record that is `committed_` with its transaction's own changes.
+  // Of the catalog in use. Within a record that is `committed_` with the descriptors that it carries.
   CatalogVersion catalog_;
   std::optional<sql::CatalogReader> names_;
   std::map<TableId, Source> sources_;
@@ -410,6 +422,7 @@ class RowDecoder final : public Decoder {
 
   // Of the record:
   std::shared_ptr<sql::CatalogData> changing_;  // the next catalog to use
+  std::set<sql::Oid> sent_as_net_;              // tables whose entries are left out
   bool is_left_out_ = false, is_transactional_ = true;
 
   // Of the net changes of a timestamp:

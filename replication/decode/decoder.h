@@ -89,6 +89,8 @@ class Decoder {
   virtual ~Decoder() = default;
 
   virtual bool is_binary() const = 0;
+  // Whether it needs all net changes of a record's late tables, instead of their entries.
+  virtual bool sends_unpublished() const = 0;
   // The tables whose changes are wanted while that version of the catalog holds.
   virtual std::vector<sql::TablePtr> tables(const sql::CatalogSnapshot& catalog) const = 0;
   virtual void change_catalog(CatalogVersion catalog) = 0;

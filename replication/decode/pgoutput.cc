@@ -75,6 +75,7 @@ class Pgoutput final : public Plugin {
 
   bool is_binary() const override { return true; }
   bool only_local() const override { return options_.only_local; }
+  bool sends_unpublished() const override { return false; }
 
   // While a publication is missing, a change of any table is an error.
   bool wants(const sql::CatalogSnapshot& catalog, const sql::TablePtr& table) const override {

@@ -20,6 +20,8 @@ class Plugin {
   virtual bool is_binary() const = 0;
   // Whether it leaves out the transactions that have a replication origin.
   virtual bool only_local() const = 0;
+  // Whether it also sends what was written to a table while that was in no publication.
+  virtual bool sends_unpublished() const = 0;
   // False only if choose() would find nothing to send.
   virtual bool wants(const sql::CatalogSnapshot& catalog, const sql::TablePtr& table) const = 0;
   virtual Result<SentTable> choose(const sql::CatalogPtr& catalog,

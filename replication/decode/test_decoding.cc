@@ -32,6 +32,7 @@ class TestDecoding final : public Plugin {
 
   bool is_binary() const override { return binary_; }
   bool only_local() const override { return only_local_; }
+  bool sends_unpublished() const override { return true; }
   bool wants(const sql::CatalogSnapshot&, const sql::TablePtr&) const override { return true; }
   Result<SentTable> choose(const sql::CatalogPtr& catalog,
                            const sql::TablePtr& table) const override {

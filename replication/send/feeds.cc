@@ -7,6 +7,7 @@
 #include "replication/send/feed.h"
 #include "replication/send/positions.h"
 #include "replication/send/sender.h"
+#include "sql/catalog/publication.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/slot_name.h"
 #include "sql/context/past.h"
@@ -23,6 +24,7 @@ namespace {
 constexpr runtime::Duration kBusySlotPatience = std::chrono::milliseconds(500);
 // A function may be waiting for its own transaction's bulk load.
 constexpr runtime::Duration kSlotFunctionPatience = std::chrono::seconds(30);
+constexpr size_t kTablesAwaitedAtOnce = 1000;
 
 Status check_slot_use(const SessionContext& session) {
   const sql::RolePtr role = sql::find_role(*session.present(), session.roles.current());
@@ -47,6 +49,28 @@ Status check_slot_snapshot(const SessionContext& session, Command::Snapshot snap
     return refusal("use", "be called in REPEATABLE READ isolation mode transaction");
   if (t.txn != nullptr || t.modes.as_of) return refusal("use", "be called before any query");
   return Status();
+}
+
+// An open transaction may have written a table before it was published. No stream sends those changes,
+// so they must be in the snapshot of a new slot (safety: slot-after-writers).
+Task<Status> wait_for_published_writers(SessionContext* session) {
+  const txn::Client& client = session->node.client;
+  if (client.gate != nullptr && !client.gate->may_be_active(sql::kChangeRecords))
+    co_return Status();
+  if (client.planted.has<"slot_beside_writers">()) co_return Status();
+  CO_RETURN_IF_ERROR(co_await session->node.catalog.catch_up(session->cancel));
+  const sql::CatalogPtr catalog = session->node.catalog.last_known();
+  sql::TableUses tables;
+  for (const sql::TablePtr& table : catalog->tables(session->state.own_database))
+    if (sql::is_published(*catalog, table)) tables.push_back({table->oid, sql::TableMode::kShare});
+  sql::normalize(&tables);
+  for (std::span<const sql::TableUse> rest = tables; !rest.empty();) {
+    const auto first = rest.first(std::min(rest.size(), kTablesAwaitedAtOnce));
+    rest = rest.subspan(first.size());
+    sql::TableUses awaited(first.begin(), first.end());
+    CO_RETURN_IF_ERROR(co_await session->tables.wait_for_holders(std::move(awaited)));
+  }
+  co_return Status();
 }
 
 struct AnswerField {
@@ -145,6 +169,9 @@ class ReactorFeeds final : public sql::Feeds {
           "cannot create logical replication slot in transaction that has performed writes",
           sqlstate::kActiveSqlTransaction);
     }
+    // test_decoding sends those changes too.
+    if (wanted.plugin == "pgoutput")
+      CO_RETURN_IF_ERROR(co_await wait_for_published_writers(session));
     Slot slot;
     slot.name = wanted.name;
     slot.plugin = wanted.plugin;

@@ -40,6 +40,7 @@ class Sender final : private Feed::Consumer {
   Sender(sql::SessionContext& session, const StoreSide& store, SlotHold hold, Slot from)
       : session_(session),
         client_(*session.client),
+        store_(store),
         executor_(*store.here),
         hold_(std::move(hold)),
         timeout_(std::chrono::milliseconds(setting_number(session, "wal_sender_timeout"))),
@@ -58,6 +59,10 @@ class Sender final : private Feed::Consumer {
   Task<Status> run(PluginOptions options) {
     scope_.spawn(stop_after(watch()));
     CO_RETURN_IF_ERROR(co_await feed_.open(std::move(options)));
+    // Other sessions must know the role of this stream before its client can act on it.
+    hold_->lock()->holder.stream = shown_;
+    auto saving = store_.call(token_, &Slots::save, store_.slots, hold_, Slots::Then::kKeep);
+    CO_RETURN_IF_ERROR(co_await saving);
     CO_RETURN_IF_ERROR(co_await client_.copy_both_begin());
     heard_ = executor_.now();
     scope_.spawn(stop_after(listen()));
@@ -212,6 +217,7 @@ class Sender final : private Feed::Consumer {
 
   sql::SessionContext& session_;
   sql::ResultSink& client_;
+  const StoreSide& store_;
   runtime::Executor& executor_;
   const SlotHold hold_;
   const runtime::Duration timeout_;  // zero: none

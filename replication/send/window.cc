@@ -147,7 +147,8 @@ Task<Status> ChangeWindow::follow_catalog(const Decoder* decoder, CatalogVersion
 void ChangeWindow::add_catalog_step(const CatalogStep& step) {
   Bytes unrecorded;
   for (const TableId storage : step.truncated)
-    if (!recorded_storage_.contains(storage)) put_ordered_u64(storage.value, unrecorded);
+    if (!recorded_storage_.contains(storage) && !is_unpublished(step.at, storage))
+      put_ordered_u64(storage.value, unrecorded);
   if (!unrecorded.empty()) add({Entry::Kind::kNetChanges, step.at, 1});
   add({.kind = Entry::Kind::kCatalog, .at = step.at, .bytes = unrecorded});
 }
@@ -175,33 +176,46 @@ Status ChangeWindow::add_piece(BytesView key, Timestamp at, BytesView piece) {
     ASSIGN_OR_RETURN(const sql::RecordHead head, sql::take_record_head(&piece));
     add({Entry::Kind::kTransaction, at, head.entries});
     recorded_storage_.insert(head.new_storage.begin(), head.new_storage.end());
+    late_in_record_.clear();
+    for (const sql::LateTable& table : head.late) {
+      late_[{at, table.storage}].insert(table.xmin);
+      if (sends_unpublished_) late_in_record_.insert(table.storage);
+    }
   }
   for (record_.add(piece);;) {
     ASSIGN_OR_RETURN(const std::optional<sql::RecordEntry> entry, record_.next());
     if (!entry) return Status();
     if (entry->old_key.empty()) continue;
     const Bytes deleted = range::keys::stored_key(entry->old_key);
-    if (tables_->version_of(deleted, at) != ReadTables::Version::kUnwanted)
+    if (tables_->version_of(deleted, at) != ReadTables::Version::kUnwanted &&
+        (late_in_record_.empty() || !late_in_record_.contains(storage_of_version(deleted))))
       add_deletion(at, deleted, std::nullopt);
   }
+}
+
+bool ChangeWindow::is_unpublished(Timestamp at, TableId storage) const {
+  return !sends_unpublished_ && late_.contains({at, storage});
 }
 
 // None if the version is not wanted, or if a record describes it. A deletion can't tell the latter.
 std::optional<WindowKind> ChangeWindow::kind_of_version(const range::RowSet& page, size_t i) const {
   const sql::RowNote note = page.present(i) ? sql::row_note_of(page.value(i)) : sql::RowNote::kNone;
-  if (note == sql::RowNote::kRecorded && steps_.empty()) return std::nullopt;
-  switch (tables_->version_of(page.key(i), page.ts(i))) {
-    case ReadTables::Version::kUnwanted:
-      return std::nullopt;
-    case ReadTables::Version::kOfNewStorage:
-      // Such a record lies in the shared home, which has been read by now.
-      if (recorded_storage_.contains(storage_of_version(page.key(i)))) return std::nullopt;
-      return Entry::Kind::kNet;
-    case ReadTables::Version::kChange:
-      break;
-  }
-  if (note == sql::RowNote::kRecorded) return std::nullopt;
-  return note == sql::RowNote::kSoleChange ? Entry::Kind::kSole : Entry::Kind::kNet;
+  if (note == sql::RowNote::kRecorded && steps_.empty() && late_.empty()) return std::nullopt;
+  const Timestamp at = page.ts(i);
+  const ReadTables::Version version = tables_->version_of(page.key(i), at);
+  if (version == ReadTables::Version::kUnwanted) return std::nullopt;
+  if (version == ReadTables::Version::kChange && note == sql::RowNote::kSoleChange)
+    return Entry::Kind::kSole;
+  // Records with new storage or late tables lie in the shared home, which has been read by now.
+  const TableId storage = storage_of_version(page.key(i));
+  if (is_unpublished(at, storage)) return std::nullopt;
+  const auto late = late_.find({at, storage});
+  const bool is_described =
+      version == ReadTables::Version::kOfNewStorage
+          ? recorded_storage_.contains(storage)
+          : note == sql::RowNote::kRecorded &&
+                (late == late_.end() || !late->second.contains(sql::xmin_of(page.value(i))));
+  return is_described ? std::nullopt : std::optional(Entry::Kind::kNet);
 }
 
 // A key's versions descend, and may go on in the following page. What its oldest one replaced is read.
@@ -304,6 +318,7 @@ Task<Status> ChangeWindow::add_unrecorded_deletions() {
 Task<Result<uint64_t>> ChangeWindow::read(const Decoder* decoder, CatalogVersion catalog,
                                           const ReadTables* tables) {
   CO_ASSIGN_OR_RETURN(std::deque<Timestamp> times, co_await catalog_times());
+  sends_unpublished_ = decoder->sends_unpublished();
   ReadTables changing;
   tables_ = times.empty() ? tables : &(changing = *tables);
   if (!times.empty())

@@ -12,6 +12,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <set>
 
 #include "replication/send/history.h"
@@ -69,6 +70,8 @@ class ChangeWindow {
   runtime::Task<Status> add_page(const range::RowSet* page, const range::RowSet* following);
   Status add_piece(BytesView key, Timestamp at, BytesView piece);
   std::optional<Entry::Kind> kind_of_version(const range::RowSet& page, size_t i) const;
+  // Whether the unrecorded writes of that time to that storage came before it was published.
+  bool is_unpublished(Timestamp at, TableId storage) const;
   void add_change(Entry::Kind kind, Timestamp at, const StoredChange& change);
   void add_deletion(Timestamp at, BytesView key, std::optional<BytesView> before);
   runtime::Task<Status> add_unrecorded_deletions();
@@ -84,7 +87,11 @@ class ChangeWindow {
   const ReadTables* tables_ = nullptr;
   std::vector<CatalogStep> steps_;
   std::set<TableId> recorded_storage_;  // see sql::RecordHead::new_storage
-  sql::RecordReader record_;            // whose pieces are being read
+  // The xmins of the records that have a storage among their late tables, by their time.
+  std::map<std::pair<Timestamp, TableId>, std::set<uint32_t>> late_;
+  bool sends_unpublished_ = false;
+  std::set<TableId> late_in_record_;  // if these are sent as net changes
+  sql::RecordReader record_;          // whose pieces are being read
 
   const std::vector<sql::SortKey> by_time_, by_key_;
   sql::RowSorter sorter_;

@@ -29,8 +29,6 @@ Status FeedMirror::take(BytesView data) {
   Message message;
   if (outer.keepalive) {
     streamed_ = std::max(streamed_, outer.lsn);
-  } else if (outer.payload.starts_with('M')) {
-    RETURN_IF_ERROR(add(outer.lsn, outer.payload, false));
   } else {
     RETURN_IF_ERROR(read_message(outer.payload, &message));
     if (message.kind == Message::Kind::kRelation)
@@ -63,10 +61,7 @@ Status FeedMirror::add(uint64_t lsn, BytesView payload, bool begins) {
 
 Status FeedMirror::check_stories(const Transaction& sent) {
   std::vector<int64_t> codes;
-  bool may_be_several = false;
   for (const auto& [lsn, payload] : sent) {
-    constexpr size_t kPrefixAt = 10;  // behind the kind, a flag and an LSN
-    may_be_several |= payload[0] == 'M' && payload.substr(kPrefixAt).starts_with(kNetPrefix);
     if (payload[0] != 'I') continue;
     Message message;
     RETURN_IF_ERROR(read_message(payload, &message));
@@ -78,7 +73,7 @@ Status FeedMirror::check_stories(const Transaction& sent) {
         codes[i] != event_code(codes[i - static_cast<size_t>(event)] / (kEvents + 1), event + 1))
       return internal_error(fmt::format("the events {} are no story", fmt::join(codes, ", ")));
   }
-  if (std::ssize(codes) <= kEvents || may_be_several) return Status();
+  if (std::ssize(codes) <= kEvents) return Status();
   return internal_error("two transactions are sent as one");
 }
 
@@ -91,7 +86,6 @@ Status FeedMirror::commit(uint64_t end) {
   applied_[end] = sent;
   RETURN_IF_ERROR(check_stories(sent));
   for (const auto& [lsn, payload] : sent) {
-    if (payload[0] == 'M') continue;
     Message message;
     RETURN_IF_ERROR(read_message(payload, &message));
     RETURN_IF_ERROR(apply(message));

@@ -23,9 +23,6 @@ class FeedMirror {
   using Tables = std::map<std::string, std::map<int64_t, Row>>;
 
   static constexpr int64_t kEvents = 3;
-  // The prefix of the logical message by which a transaction says that it has unrecorded writes. Its
-  // microsecond is sent as one transaction.
-  static constexpr std::string_view kNetPrefix = "net";
   // Event 0 is always rolled back.
   static int64_t event_code(int64_t story, int64_t event) { return story * (kEvents + 1) + event; }
 

@@ -116,12 +116,7 @@ std::vector<std::string> SqlFeed::draw_transaction(Random* random) {
   const auto put_first = [&texts](std::string text) {
     texts.insert(texts.begin(), std::move(text));
   };
-  if (random->chance(2 * schema_chance_)) {
-    put_first("ALTER PUBLICATION feed DROP TABLE seats");
-    texts.insert(texts.begin() + 2, "ALTER PUBLICATION feed ADD TABLE seats");
-    put_first(
-        fmt::format("SELECT pg_logical_emit_message(true, '{}', '')", FeedMirror::kNetPrefix));
-  } else if (random->chance(schema_chance_)) {
+  if (random->chance(schema_chance_)) {
     texts.insert(texts.begin() + 1,
                  kFeedSchemaChanges[random->below(std::size(kFeedSchemaChanges))]);
   }
@@ -200,7 +195,7 @@ Task<Status> SqlFeed::create_slot(Link* link) {
 Task<Status> SqlFeed::start(Link* link) {
   const uint64_t from = random_.chance(0.5) ? mirror_->position() : 0;
   return link->begin_copy(fmt::format("START_REPLICATION SLOT {} LOGICAL {} (proto_version '1', "
-                                      "publication_names 'feed', messages)",
+                                      "publication_names 'feed')",
                                       slot(), replication::lsn_text(from)),
                           {});
 }

@@ -20,9 +20,25 @@ namespace quorate::sql {
 inline constexpr Feature kChangeRecords{Version::kFourthRelease,
                                         "a logical message or a replication origin"};
 
+// The lock by which a change of publications waits for commits that are under way (safety:
+// published-as-changed). It is the OID of pg_publication.
+inline constexpr Oid kPublicationsLock = 6104;
+
+// A table that was published after the transaction had begun to write it. The entries have only the
+// later changes, and the earlier ones are not published.
+struct LateTable {
+  Oid oid = 0;
+  TableId storage;    // at the commit
+  uint32_t xmin = 0;  // of the transaction's rows
+  template <class A>
+  void serialize(A& a) {
+    a(oid, storage, xmin);
+  }
+};
+
 struct RecordHead {
   uint8_t format = 1;
-  uint32_t xid = 0;  // the xmin of its rows
+  uint32_t xid = 0;  // the lower half of its pg_current_xact_id(), or else the xmin of its rows
   uint64_t entries = 0;
   bool transactional = true;  // false: one message that was committed by itself
   std::string origin;         // empty: none
@@ -30,9 +46,10 @@ struct RecordHead {
   int64_t origin_time = 0;  // in microseconds since 2000-01-01; 0: not given
   // Storage that the transaction has given to tables, and whose rows the entries account for.
   std::vector<TableId> new_storage;
+  std::vector<LateTable> late = {};
   template <class A>
   void serialize(A& a) {
-    a(format, xid, entries, transactional, origin, origin_lsn, origin_time, new_storage);
+    a(format, xid, entries, transactional, origin, origin_lsn, origin_time, new_storage, late);
   }
 };
 
@@ -45,8 +62,9 @@ struct RecordEntry {
     kDelete = 'D',
     kTruncate = 'T',  // `value` has the OIDs, of 4 bytes each, and `number` has the options
     kMessage = 'M',   // `key` is its prefix, and `value` is its content
-    // The transaction's own schema changes, before the first entry that follows them. `number` is an
-    // OID, and `value` is its descriptor, or empty if the object was dropped.
+    // A definition that holds for the entries behind it: one of the transaction's own schema changes,
+    // or one that others have replaced before the commit. `number` is an OID, and `value` is its
+    // descriptor, or empty if the object was dropped.
     kDescriptor = 'S',
   };
   static constexpr uint32_t kCascade = 1, kRestartIdentity = 2;

@@ -13,10 +13,10 @@ namespace {
 
 TEST(ChangeRecord, head_and_entries_are_frozen) {
   Bytes record;
-  append_record_head({1, 2, 3, true, "o", 4, 5, {TableId(6)}}, &record);
+  append_record_head({1, 2, 3, true, "o", 4, 5, {TableId(6)}, {{7, TableId(8), 9}}}, &record);
   append_record_entry({RecordEntry::Kind::kUpdate, 300, "a", "", "bc", "d"}, &record);
   EXPECT_EQ(to_hex(record),
-            "0a01020301016f040a0106"
+            "0e01020301016f040a010601070809"
             "55ac020161000262630164");
 }
 

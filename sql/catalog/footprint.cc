@@ -2,6 +2,7 @@
 
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
+#include "sql/catalog/change_record.h"
 #include "sql/catalog/dependency_graph.h"
 #include "sql/catalog/reserved_tables.h"
 #include "sql/catalog/role.h"
@@ -200,6 +201,7 @@ void Outline::add_object(const CatalogData& data, const ObjectPtr& object) {
   for (const Dependency& d : dependencies_of(data, object)) add_reference(data, d.on, d.column);
   references.merge(selected_fields(data, object));
   const RolePtr role = object_as<RoleDescriptor>(object);
+  is_publication = object->kind() == ObjectKind::kPublication;
   only_named = role != nullptr || object->kind() == ObjectKind::kTablespace;
   if (role == nullptr) return;
   for (const RoleMembership& m : role->member_of) add_reference(data, m.role, 0);
@@ -219,6 +221,10 @@ Footprint::Footprint(Oid oid, const Outline& before, const Outline& after) {
     tables.push_back({oid, mode});
     breaks = mode == TableMode::kAccessExclusive;
   }
+  if (before.is_publication || after.is_publication ||
+      (before.table != nullptr && after.table != nullptr &&
+       encode(before.table->publications) != encode(after.table->publications)))
+    tables.push_back({kPublicationsLock, TableMode::kShare});
   if (before.table != nullptr && after.table != nullptr)
     for (const ForeignKeyDescriptor& key : after.table->foreign_keys)
       if (is_checked_again(key, *before.table, *after.table))

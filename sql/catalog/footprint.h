@@ -19,6 +19,7 @@ struct Outline {
 
   bool exists = false, temporary = false;
   bool only_named = false;  // what refers to it cares only that it exists
+  bool is_publication = false;
   TablePtr table;
   std::set<Bytes> names;
   std::set<std::pair<Oid, ColumnId>> references;

@@ -10,6 +10,7 @@
 #include "sql/catalog/publication.h"
 #include "sql/catalog/xmin.h"
 #include "sql/context/context.h"
+#include "sql/context/used_publications.h"
 #include "sql/exec/kept_rows.h"
 
 namespace quorate::sql {
@@ -169,38 +170,80 @@ bool key_identifies_row(const TableWrite& write) {
   });
 }
 
+// What a record needs to know of a transaction that may never get one. It is kept with the session, so
+// that such a transaction needs no participant.
+struct RecordNotes {
+  TxnId of;
+  bool could_record = false;  // by the cluster version, when the notes began
+  // Tables that it has written while they were not published, with the catalog version that said so last.
+  absl::flat_hash_map<Oid, uint64_t> unpublished;
+  uint64_t number = 0;  // its pg_current_xact_id(); 0: it has not asked
+  const TableUsesPtr publications_lock =
+      std::make_shared<const TableUses>(1, TableUse{kPublicationsLock, TableMode::kRowExclusive});
+
+  // Forgets what an earlier transaction has left.
+  RecordNotes& current(const SessionContext& session) {
+    const txn::Transaction* const txn = session.transaction.txn.get();
+    const TxnId id = txn != nullptr ? txn->id() : TxnId();
+    if (id == of) return *this;
+    of = id;
+    could_record = session.node.client.active(kChangeRecords);
+    unpublished.clear();
+    number = 0;
+    return *this;
+  }
+};
+
 class ChangeRecorder final : public Participant {
  public:
   static constexpr Turn kTurn = Turn::kChangeRecord;
-  explicit ChangeRecorder(SessionContext& session)
-      : s_(session), t_(session.transaction), entries_(session), began_(s_.node.client.now()) {}
+  ChangeRecorder(SessionContext& session, RecordNotes& notes)
+      : s_(session),
+        t_(session.transaction),
+        notes_(notes),
+        entries_(session),
+        began_(s_.node.client.now()) {}
 
-  bool has_work() const override { return entries_.size() > 0; }
+  bool has_work() const override { return entries_.size() > 0 || !late_.empty(); }
   bool needs_txn() const override { return has_work(); }
   uint64_t mark() const override { return entries_.size(); }
   void undo_statement(uint64_t mark) override {
     if (s_.node.client.planted.has<"record_keeps_undone">()) return;
     entries_.cut(mark);
+    publications_.repeat_changes();
+    for (auto& [oid, table] : tables_) table.version = 0;
     while (!catalogs_.empty() && catalogs_.back().entries > mark) catalogs_.pop_back();
   }
 
   Task<Status> before_commit() override {
-    if (const std::optional<RecordEntry> sole = sole_change()) {
+    const UsedPublications::Descriptors replaced = replaced_definitions();
+    const bool is_plain = replaced.empty() && late_.empty();
+    const uint64_t number = notes_.current(s_).number;
+    if (const std::optional<RecordEntry> sole = sole_change(); sole && is_plain && number == 0) {
       MARK("sql: a row stands for its transaction's change record");
       Bytes value(sole->value);
       set_row_note(RowNote::kSoleChange, &value);
       co_return t_.txn->put(sole->key, value, 0, std::nullopt);
     }
+    if (t_.txn->has_guessed()) co_return aborted("a guessed write cannot have a change record");
+    has_home_ &= is_plain;
     RecordHead head;
-    head.xid = xmin_of(t_.txn->id());
-    head.entries = entries_.size();
+    head.xid = number != 0 ? static_cast<uint32_t>(number) : xmin_of(t_.txn->id());
+    head.entries = entries_.size() + replaced.size();
     head.new_storage = new_storage();
+    head.late = late_tables();
     // Its LSNs end at its commit. They must not reach back to a transaction that ended before it.
     if (head.entries > kLsnsOfMicrosecond / 2)
       t_.commit_above.forward(
           began_.add_micros(static_cast<int64_t>(head.entries / kLsnsOfMicrosecond) + 2));
     PieceWriter writer(s_, *t_.txn, has_home_ ? home_ : shared_record_home(), std::move(head));
-    if (!entries_.only_block().empty()) co_return writer.finish(entries_.only_block());
+    for (const auto& definition : replaced) {
+      Bytes entry;
+      append_record_entry(descriptor_entry(definition.first, definition.second), &entry);
+      CO_RETURN_IF_ERROR(co_await writer.add(entry));
+    }
+    if (replaced.empty() && !entries_.only_block().empty())
+      co_return writer.finish(entries_.only_block());
     CO_RETURN_IF_ERROR(co_await entries_.write(&writer));
     co_return writer.finish();
   }
@@ -209,26 +252,33 @@ class ChangeRecorder final : public Participant {
 
   bool is_recorded(Oid table) const {
     const auto known = tables_.find(table);
-    return known != tables_.end() && known->second.is_recorded;
+    return known != tables_.end() && known->second.is_recorded && !is_late(table);
   }
+  bool is_late(Oid table) const { return late_.contains(table); }
+  bool knows(Oid table) const { return tables_.contains(table); }
 
+  // For a table that is published, or was so earlier in the transaction.
   // `own_truncations`: how many of the table's truncations belong to the statement that asks.
-  bool records(const TableDescriptor& table, bool published, uint64_t own_truncations) {
+  bool records(const TableDescriptor& table, uint64_t own_truncations) {
     const auto known = tables_.find(table.oid);
     if (known != tables_.end()) return known->second.is_recorded;
-    if (!published) return false;
+    if (notes_.current(s_).could_record && notes_.unpublished.contains(table.oid)) {
+      MARK("sql: a table is published after a transaction has written it");
+      if (!s_.node.client.planted.has<"earlier_writes_published">()) late_.insert(table.oid);
+      return tables_[table.oid].is_recorded = true;
+    }
     const TablePtr old = t_.writer != nullptr ? t_.writer->published().table(table.oid) : nullptr;
     const bool is_untouched =
         !s_.usage.has_written(table.oid) &&
         (old == nullptr || old->truncations.count + own_truncations == table.truncations.count);
-    MARK_IF(!is_untouched, "sql: a table is published after a transaction has written it");
-    const bool may_record = s_.node.client.active(kChangeRecords) &&
-                            (is_untouched || s_.node.client.planted.has<"record_begins_late">());
-    return tables_[table.oid].is_recorded = may_record;
+    return tables_[table.oid].is_recorded = is_untouched &&
+                                            !notes_.unpublished.contains(table.oid) &&
+                                            s_.node.client.active(kChangeRecords);
   }
 
   Recording recording(const TableWrite& write) {
-    if (!records(*write.table, write.published, 0)) return Recording::kNone;
+    if (!records(*write.table, 0)) return Recording::kNone;
+    last_asked_ = write.table->oid;
     Table& known = tables_[write.table->oid];
     if (known.descriptor != write.table) {
       known.descriptor = write.table;
@@ -237,7 +287,9 @@ class ChangeRecorder final : public Participant {
     return known.recording;
   }
 
+  // Of the table that recording() was last asked about.
   Status add_row(const RowChange& change) {
+    RETURN_IF_ERROR(note_publications(last_asked_));
     RETURN_IF_ERROR(note_catalog());
     const bool inserts = change.old_key.empty(), deletes = change.new_key.empty();
     note_home(deletes ? change.old_key : change.new_key);
@@ -256,10 +308,27 @@ class ChangeRecorder final : public Participant {
     return entries_.add(entry);
   }
 
+  // Before a change of a recorded table.
+  Status note_publications(Oid table) {
+    const uint64_t version = s_.node.catalog.newest()->version();
+    if (std::exchange(tables_[table].version, version) == version) return Status();
+    const auto newest = std::static_pointer_cast<const CatalogData>(s_.node.catalog.last_known());
+    // It may be newer than the statement's (safety: commit-above-catalog).
+    t_.commit_above.forward(newest->published_at());
+    const auto changed = publications_.use(newest, s_.state.own_database, table);
+    if (changed.empty()) return Status();
+    MARK("sql: publications change between two writes of a transaction");
+    const std::set<Oid> own = t_.writer != nullptr ? t_.writer->changed_objects() : std::set<Oid>();
+    for (const auto& [oid, descriptor] : changed)
+      if (!own.contains(oid)) RETURN_IF_ERROR(entries_.add(descriptor_entry(oid, descriptor)));
+    return Status();
+  }
+
  private:
   struct Table {
     bool is_recorded = false;
-    TablePtr descriptor;  // that `recording` was found for
+    uint64_t version = 0;  // of the catalog at its last change
+    TablePtr descriptor;   // that `recording` was found for
     Recording recording = Recording::kNone;
   };
   // The first `entries` entries have the transaction's first `changes` schema changes.
@@ -268,6 +337,33 @@ class ChangeRecorder final : public Participant {
     size_t changes = 0;
   };
 
+  static RecordEntry descriptor_entry(Oid oid, BytesView descriptor) {
+    return {.kind = EntryKind::kDescriptor, .number = oid, .value = descriptor};
+  }
+
+  // Empty if the catalog at the commit will have them. With the lock, whoever changes a publication
+  // commits after this transaction. A schema change can't tell, since it still waits for its turn.
+  UsedPublications::Descriptors replaced_definitions() {
+    const PlantedBugs& planted = s_.node.client.planted;
+    if (tables_.empty() || planted.has<"published_as_committed">()) return {};
+    if (t_.writer == nullptr &&
+        (planted.has<"publications_not_locked">() || t_.locks.try_lock(notes_.publications_lock)) &&
+        publications_.are_unchanged(*s_.node.catalog.newest()))
+      return {};
+    MARK("sql: a change record carries the definitions of publications");
+    return publications_.first_definitions();
+  }
+
+  std::vector<LateTable> late_tables() const {
+    std::vector<LateTable> out;
+    for (const Oid oid : late_) {
+      const CatalogData& now = t_.writer != nullptr ? t_.writer->data() : *s_.node.catalog.newest();
+      if (const TablePtr table = now.table(oid))
+        out.push_back({oid, table->storage, xmin_of(t_.txn->id())});
+    }
+    return out;
+  }
+
   Status note_catalog() {
     if (t_.writer == nullptr) return Status();
     const size_t noted = catalogs_.empty() ? 0 : catalogs_.back().changes;
@@ -275,8 +371,7 @@ class ChangeRecorder final : public Participant {
     for (const auto& [oid, descriptor] :
          t_.writer->descriptors_since(noted < t_.writer->mark() ? noted : 0)) {
       has_home_ = false;
-      RETURN_IF_ERROR(
-          entries_.add({.kind = EntryKind::kDescriptor, .number = oid, .value = descriptor}));
+      RETURN_IF_ERROR(entries_.add(descriptor_entry(oid, descriptor)));
     }
     catalogs_.push_back({entries_.size(), t_.writer->mark()});
     return Status();
@@ -324,9 +419,13 @@ class ChangeRecorder final : public Participant {
 
   SessionContext& s_;
   TransactionState& t_;
+  RecordNotes& notes_;
   EntryList entries_;
   const Timestamp began_;
   absl::flat_hash_map<Oid, Table> tables_;  // that were published when it wrote them
+  std::set<Oid> late_;                      // those that it had written before
+  Oid last_asked_ = 0;
+  UsedPublications publications_;
   std::vector<NotedCatalog> catalogs_;
   Bytes place_, home_;  // of its first row: the table or group, and the prefix for the record
   bool has_home_ = true;
@@ -337,11 +436,9 @@ ChangeRecorder* change_recorder_of(const SessionContext& session) {
   return participants.empty() ? nullptr : participants.find<ChangeRecorder>();
 }
 
-// Null if the transaction has nothing to record.
-ChangeRecorder* change_recorder_for(SessionContext& session, bool published) {
-  ChangeRecorder* const recorder = change_recorder_of(session);
-  if (recorder != nullptr || !published) return recorder;
-  return &session.transaction.participants.join<ChangeRecorder>(session);
+bool is_published_in(const CatalogData& catalog, Oid oid) {
+  const TablePtr table = catalog.publications().empty() ? nullptr : catalog.table(oid);
+  return table != nullptr && is_published(catalog, table);
 }
 
 class SessionChangeSink final : public ChangeSink {
@@ -349,7 +446,7 @@ class SessionChangeSink final : public ChangeSink {
   explicit SessionChangeSink(SessionContext& session) : s_(session) {}
 
   Recording recording(const TableWrite& write) override {
-    ChangeRecorder* const recorder = change_recorder_for(s_, write.published);
+    ChangeRecorder* const recorder = recorder_for(write.table->oid, write.published);
     return recorder != nullptr ? recorder->recording(write) : Recording::kNone;
   }
   Status add(const RowChange& change) override { return change_recorder_of(s_)->add_row(change); }
@@ -359,9 +456,34 @@ class SessionChangeSink final : public ChangeSink {
   }
   Task<Status> relieve() override { return change_recorder_of(s_)->entries().relieve(); }
 
+  RecordNotes& notes() { return notes_.current(s_); }
+  ChangeRecorder& recorder() {
+    return s_.transaction.participants.join<ChangeRecorder>(s_, notes_);
+  }
+
+  // For a change of the table. Null if it is not published. `planned`: it is so by the statement's
+  // catalog, which a long statement outlives.
+  ChangeRecorder* recorder_for(Oid table, bool planned) {
+    if (planned) return &recorder();
+    if (ChangeRecorder* const known = change_recorder_of(s_); known && known->knows(table))
+      return known;
+    const CatalogData& newest = *s_.node.catalog.newest();
+    auto& unpublished = notes().unpublished;
+    const auto checked = unpublished.find(table);
+    if (checked != unpublished.end() && checked->second == newest.version()) return nullptr;
+    if (is_published_in(newest, table)) return &recorder();
+    unpublished[table] = newest.version();
+    return nullptr;
+  }
+
  private:
   SessionContext& s_;
+  RecordNotes notes_;
 };
+
+SessionChangeSink& change_sink_of(SessionContext& session) {
+  return static_cast<SessionChangeSink&>(*session.changes);
+}
 
 Task<Result<Timestamp>> commit_lone_message(SessionContext* session, RecordEntry message) {
   const std::unique_ptr<txn::Transaction> txn = session->node.client.begin({});
@@ -391,10 +513,11 @@ Status record_truncation(SessionContext& session, std::span<const Oid> tables, b
   Bytes recorded;
   for (const Oid oid : tables) {
     const TablePtr table = catalog.table(oid);
-    const bool published = is_published(catalog, table);
-    ChangeRecorder* const recorder = change_recorder_for(session, published);
-    if (recorder != nullptr && recorder->records(*table, published, 1))
-      put_ordered_u32(oid, recorded);
+    ChangeRecorder* const recorder =
+        change_sink_of(session).recorder_for(oid, is_published(catalog, table));
+    if (recorder == nullptr || !recorder->records(*table, 1)) continue;
+    RETURN_IF_ERROR(recorder->note_publications(oid));
+    put_ordered_u32(oid, recorded);
   }
   if (recorded.empty()) return Status();
   return change_recorder_of(session)->add_other(
@@ -407,6 +530,29 @@ Status record_truncation(SessionContext& session, std::span<const Oid> tables, b
 bool is_recorded(const SessionContext& session, Oid table) {
   const ChangeRecorder* const recorder = change_recorder_of(session);
   return recorder != nullptr && recorder->is_recorded(table);
+}
+
+bool is_recorded_late(const SessionContext& session, Oid table) {
+  const ChangeRecorder* const recorder = change_recorder_of(session);
+  return recorder != nullptr && recorder->is_late(table);
+}
+
+void record_late_tables(SessionContext& session) {
+  const CatalogWriter* const writer = session.transaction.writer.get();
+  const CatalogData& newest = *session.node.catalog.newest();
+  const CatalogData& own = writer != nullptr ? writer->data() : newest;
+  if (newest.publications().empty() && own.publications().empty()) return;
+  SessionChangeSink& sink = change_sink_of(session);
+  for (const auto& [oid, version] : sink.notes().unpublished) {
+    if (writer == nullptr && version == newest.version()) continue;
+    const TablePtr table = own.table(oid);
+    if (table != nullptr && (is_published(own, table) || is_published_in(newest, oid)))
+      sink.recorder().records(*table, 0);
+  }
+}
+
+void record_transaction_number(SessionContext& session, uint64_t number) {
+  change_sink_of(session).notes().number = number;
 }
 
 Task<Result<uint64_t>> record_message(SessionContext* session, bool transactional, Bytes prefix,
@@ -426,7 +572,7 @@ Task<Result<uint64_t>> record_message(SessionContext* session, bool transactiona
         "cannot emit a transactional logical message in a read-only transaction",
         sqlstate::kReadOnlySqlTransaction);
   }
-  ChangeRecorder* const recorder = change_recorder_for(*session, true);
+  ChangeRecorder* const recorder = &change_sink_of(*session).recorder();
   CO_RETURN_IF_ERROR(recorder->add_other(message));
   if (recorder->entries().needs_relief())
     CO_RETURN_IF_ERROR(co_await recorder->entries().relieve());

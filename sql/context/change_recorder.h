@@ -5,8 +5,9 @@
 // savepoint only cuts the list. A transaction whose only change is one INSERT, or one UPDATE that
 // keeps the key, marks that row instead of writing a record.
 //
-// A table that the transaction has written before it knew the table to be published stays unrecorded
-// to the end. A stream sends its net changes (safety: changes-described).
+// A change is published by the definitions of its own moment (safety: published-as-changed). So the
+// record of a table begins when the node hears that the table is published, and the record's head tells
+// streams to leave out what the transaction has written there before.
 #pragma once
 
 #include <memory>
@@ -26,6 +27,12 @@ Status record_truncation(SessionContext& session, std::span<const Oid> tables, b
                          bool restart_identity);
 // Whether all that the transaction has done to the table is in its record.
 bool is_recorded(const SessionContext& session, Oid table);
+// Whether its record has only what it has done since the table was published.
+bool is_recorded_late(const SessionContext& session, Oid table);
+// Before the commit. Finds the tables that were published after the transaction last wrote them.
+void record_late_tables(SessionContext& session);
+// Streams will show the transaction under this pg_current_xact_id().
+void record_transaction_number(SessionContext& session, uint64_t number);
 
 // For pg_logical_emit_message(). Gives the end of the microsecond in which the message has committed,
 // which is its LSN unless others follow it there. For a `transactional` one it gives a position of the

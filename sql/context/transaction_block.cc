@@ -237,8 +237,9 @@ Task<Status> TransactionBlock::rollback_to_savepoint(size_t index) {
 static Status seal_catalog(const SessionContext& session) {
   CatalogWriter& writer = *session.transaction.writer;
   const auto recorded = [&session](Oid table) { return is_recorded(session, table); };
+  const auto late = [&session](Oid table) { return is_recorded_late(session, table); };
   if (writer.publishes())
-    RETURN_IF_ERROR(settle_written_tables(writer, session.usage.rows(), recorded));
+    RETURN_IF_ERROR(settle_written_tables(writer, session.usage.rows(), recorded, late));
   return writer.seal();
 }
 
@@ -282,6 +283,7 @@ Task<Status> TransactionBlock::commit_txn() {
     std::vector<Oid> all;
     CO_RETURN_IF_ERROR(co_await s_.runner.run_deferred_checks(std::move(all)));
   }
+  if (t_.has_writes()) record_late_tables(s_);
   if (!t_.participants.empty() && t_.participants.have_work())
     CO_RETURN_IF_ERROR(co_await t_.participants.before_commit());
   if (const SessionOrigin& origin = s_.state.origin;

@@ -25,9 +25,10 @@ class ChangeSink {
   };
 
   virtual ~ChangeSink() = default;
-  // Whether it is kNone stays the same for a table until the transaction ends.
+  // Before each change. Once a table is recorded, it stays so until the transaction ends.
   virtual Recording recording(const TableWrite& write) = 0;
-  // Only for a table that is recorded. 53200 if too much has been added without relieve().
+  // Right after recording() has said that its table is recorded. 53200 if too much has been added
+  // without relieve().
   virtual Status add(const RowChange& change) = 0;
   virtual bool needs_relief() const = 0;
   // Only then. Moves what exceeds its share of memory to a temporary file.

@@ -207,9 +207,6 @@ void RowWriter::count_change(Use use) const {
 Status RowWriter::record_change(KeyedRow old, const IndexEntry* primary) const {
   const ChangeSink::Recording recording = recording_of(context_, write_);
   if (recording == ChangeSink::Recording::kNone) return Status();
-  // The table was published after the row was made, and a routine has written it in between.
-  if (primary != nullptr && row_note_of(primary->value) == RowNote::kNone)
-    return concurrent_schema_change();
   Bytes key, value;
   if (!old.key.empty() && recording == ChangeSink::Recording::kOldRows)
     RETURN_IF_ERROR(write_.codec->encode_primary(old.values, &key, &value));

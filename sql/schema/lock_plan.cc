@@ -1,6 +1,7 @@
 #include "sql/schema/lock_plan.h"
 
 #include "sql/analyze/routine/statement.h"
+#include "sql/catalog/change_record.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/sequence_feature.h"
 #include "sql/catalog/temporary_schema.h"
@@ -138,6 +139,7 @@ void LockPlan::add_alter(const AlterTable& s) {
 
 void LockPlan::add(const TableUses& changed, const Change& change) {
   for (const TableUse& use : changed) {
+    if (use.table == kPublicationsLock) tables_.push_back(use);
     add(use.table, use.mode);
     // Who writes a partition holds only ACCESS SHARE on the tables above it.
     if (use.mode == TableMode::kShare || use.mode == TableMode::kShareRowExclusive)

@@ -3,6 +3,7 @@
 #include <absl/cleanup/cleanup.h>
 
 #include "base/mark.h"
+#include "sql/catalog/change_record.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/lock_plan.h"
 #include "sql/schema/temporary.h"
@@ -54,8 +55,9 @@ Task<Status> change_under_locks(const Ddl* ddl, CatalogWriter* w, DdlContext* c,
     } else {
       // An error counts only when those who hold the table have ended.
       TableUses tables = plan.tables();
-      const bool waits_for_writers =
-          std::ranges::any_of(tables, [](TableUse u) { return u.mode >= TableMode::kShare; });
+      const bool waits_for_writers = std::ranges::any_of(tables, [](TableUse u) {
+        return u.mode >= TableMode::kShare && u.table != kPublicationsLock;
+      });
       CO_ASSIGN_OR_RETURN(const bool lacked, co_await c->lock_tables(std::move(tables)));
       CO_ASSIGN_OR_RETURN(const bool stands, co_await lock_and_confirm(w, c, mark, !lacked));
       if (change.status().sqlstate() == sqlstate::kFeatureNotSupported) c->notices.resize(notices);

@@ -305,17 +305,18 @@ Status change_publication(CatalogWriter& w, DdlContext& c, const PublicationStat
 }
 
 Status settle_written_tables(CatalogWriter& w, const std::vector<UsageRow>& usage,
-                             const std::function<bool(Oid table)>& is_recorded) {
+                             const std::function<bool(Oid table)>& is_recorded,
+                             const std::function<bool(Oid table)>& is_recorded_late) {
   for (const Oid oid : w.changed_objects()) {
     const WrittenTable t{w.published().table(oid), w.data().table(oid), publishes::kTruncate};
-    if (t.old != nullptr && t.now != nullptr && !is_recorded(oid) &&
+    if (t.old != nullptr && t.now != nullptr && !is_recorded(oid) && !is_recorded_late(oid) &&
         t.old->truncations.count != t.now->truncations.count)
       RETURN_IF_ERROR(check_publications(w, w.data().schema(t.now->schema)->database, t));
   }
   for (const UsageRow& row : usage) {
     WrittenTable t{w.published().table(row.object), w.data().table(row.object), actions_in(row)};
     if (t.old == nullptr || t.actions == 0 || is_recorded(row.object)) continue;
-    RETURN_IF_ERROR(check_publications(w, row.database, t));
+    if (!is_recorded_late(row.object)) RETURN_IF_ERROR(check_publications(w, row.database, t));
     if (!t.rewritten() || !unpublishable_kind(w.data(), *t.now).empty()) continue;
     TableDescriptor truncated = *t.now;
     truncated.truncations = {truncated.truncations.count + 1};

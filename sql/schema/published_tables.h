@@ -10,9 +10,10 @@ Status change_publication(CatalogWriter& w, DdlContext& c, const PublicationStat
 
 // Before the commit, with the transaction's counts. Writes that are not in its change record are
 // decoded by the catalog that it leaves: 0A000 if a table that stays published would miss some. An
-// unpublished table that was both written and rewritten counts as truncated, so that test_decoding
-// sends all its rows.
+// table that was rewritten, and written while it was not published, counts as truncated, so that
+// test_decoding sends all its rows.
 Status settle_written_tables(CatalogWriter& w, const std::vector<UsageRow>& usage,
-                             const std::function<bool(Oid table)>& is_recorded);
+                             const std::function<bool(Oid table)>& is_recorded,
+                             const std::function<bool(Oid table)>& is_recorded_late);
 
 }  // namespace quorate::sql

@@ -1,8 +1,11 @@
 // Functions on transactions: their numbers (txn_status.h) and snapshots.
 #include <fmt/format.h>
 
+#include "sql/catalog/role.h"
+#include "sql/context/change_recorder.h"
 #include "sql/services/functions.h"
 #include "sql/services/running_txns.h"
+#include "sql/system/replication_slots.h"
 
 namespace quorate::sql {
 
@@ -42,6 +45,7 @@ class TransactionNumber final : public Participant {
     }
     owner_ = t_.txn->id();
     xid_ = xid;
+    record_transaction_number(s_, xid);
     co_return Datum::of_int(static_cast<int64_t>(xid));
   }
 
@@ -83,6 +87,27 @@ class TransactionNumber final : public Participant {
   std::unique_ptr<txn::Transaction> proxy_;  // locks and writes for a read-only transaction
 };
 
+// A transaction that never asks for its number has an xid in a stream that no snapshot can judge. A
+// consumer that compared the two would drop changes without an error.
+Task<Status> check_role_reads_no_stream(SessionContext* session) {
+  const Oid login = session->state.about.role;
+  const CatalogPtr catalog = session->present();
+  const RolePtr role = catalog->publications().empty() ? nullptr : find_role(*catalog, login);
+  if (role == nullptr || !(role->superuser || role->replication)) co_return Status();
+  CO_ASSIGN_OR_RETURN(const auto slots, co_await session->lists->replication_slots());
+  for (const ReplicationSlot& slot : slots) {
+    if (slot.database != session->state.own_database || !slot.holder || !slot.holder->stream ||
+        slot.holder->stream->role != login)
+      continue;
+    co_return unimplemented("pg_current_snapshot() for a role that streams from a replication slot")
+        .with_detail(fmt::format("The transaction IDs in the stream of slot \"{}\" cannot be "
+                                 "compared with snapshots.",
+                                 slot.name))
+        .with_hint("If you do not compare them, let the stream use a role of its own.");
+  }
+  co_return Status();
+}
+
 // The snapshots that a transaction has asked for.
 class TakenSnapshots final : public Participant {
  public:
@@ -97,6 +122,7 @@ class TakenSnapshots final : public Participant {
     return renewed ? std::nullopt : current_;
   }
   Task<Result<Datum>> read_current() {
+    CO_RETURN_IF_ERROR(co_await check_role_reads_no_stream(&s_));
     const Timestamp moment = t_.txn->read_timestamp();
     CO_ASSIGN_OR_RETURN(const SnapshotValue snapshot,
                         co_await snapshot_at(&s_.node.client, moment, s_.cancel));

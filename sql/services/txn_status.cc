@@ -53,8 +53,8 @@ Task<Result<std::string>> status_once(txn::Client* client, uint64_t xid,
 }  // namespace
 
 Task<Result<bool>> claim_txn_number(txn::Transaction* txn, uint64_t xid) {
-  // The text of a snapshot cannot hold a number whose lower half is zero.
-  if (static_cast<uint32_t>(xid) == 0) co_return false;
+  // Snapshots and change streams show its lower half, of which PostgreSQL reserves 0 to 2.
+  if (static_cast<uint32_t>(xid) < 3) co_return false;
   Result<range::RowSet> row = co_await locked_row(txn, xid);
   // Another node has drawn the same number.
   if (row.status().sqlstate() == sqlstate::kLockNotAvailable) co_return false;

@@ -145,7 +145,8 @@ def real_faults() -> Iterator[Job]:
 
 
 def simulations() -> Iterator[Job]:
-    own = {"sql-backup": ("backup/", "objects/"), "sql-feed": ("replication/",), "sql-subscribe": ("replication/",)}
+    own = {"sql-backup": ("backup/", "objects/"), "sql-feed": ("replication/",), "sql-publish": ("replication/",),
+           "sql-subscribe": ("replication/",)}
     for name in workloads():
         above = ("sql/", "pgwire/") if name.startswith("sql") else ()
         yield Job(f"sim/{name}", f"build/quorate sim --scenario {name} --seeds {{seed}}..$(({{seed}} + 49)) --jobs 1",

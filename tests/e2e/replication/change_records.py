@@ -118,15 +118,39 @@ def one_microsecond() -> None:
 
 
 def late_publication() -> None:
-    """Neither the publication nor the slot waits for a writer, and the slot gets all that it has written."""
-    run("CREATE TABLE late (id int PRIMARY KEY, v text); INSERT INTO late VALUES (9)")
-    writer = Session(PORT)
-    run("BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO late VALUES (1); DELETE FROM late WHERE id = 9", writer)
-    run("CREATE PUBLICATION late FOR TABLE late")
+    """A statement that outlasts ALTER PUBLICATION sends the rows that it writes afterwards."""
+    run("CREATE TABLE late (id int PRIMARY KEY); CREATE PUBLICATION late; SELECT pg_advisory_lock(1)")
     run("SELECT pg_create_logical_replication_slot('late', 'pgoutput')")
-    run("UPDATE late SET v = 'x'; INSERT INTO late VALUES (2); COMMIT", writer)
-    expect(kinds("late"), "BDIIC")
+    writer = Session(PORT)
+    writer.send("WITH first AS (INSERT INTO late VALUES (1) RETURNING id) "
+                "INSERT INTO late SELECT id + 1 FROM first WHERE pg_advisory_xact_lock(id) IS NOT NULL")
+    soon(lambda: bool(run("SELECT 1 FROM pg_locks WHERE NOT granted")), "the writer does not wait")
+    run("ALTER PUBLICATION late ADD TABLE late")
+    run("SELECT pg_advisory_unlock(1)")
+    expect(writer.result(60 * SLOWER), "INSERT 0 1")
+    expect(kinds("late"), "BIC")
     drop_slot("late")
+
+
+def transaction_ids() -> None:
+    """A stream shows the ID that a transaction has asked for. Its role gets no snapshots to compare with the others."""
+    publish("numbered")
+    asked = [run(f"INSERT INTO numbered VALUES {rows} RETURNING pg_current_xact_id()::xid")[0]
+             for rows in ("(1)", "(2), (3)")]
+    expect(run("SELECT xid FROM pg_logical_slot_get_changes('numbered', NULL, NULL) WHERE data LIKE 'BEGIN%'"), asked)
+    run("CREATE ROLE consumer LOGIN REPLICATION")
+    consumer = Session(PORT, user="consumer")
+    run("SELECT pg_current_snapshot()", consumer)
+    link = psycopg2.connect(f"host=127.0.0.1 port={PORT} user=consumer dbname=postgres",
+                            connection_factory=psycopg2.extras.LogicalReplicationConnection)
+    link.cursor().start_replication("numbered")
+    for function in "pg_current_snapshot", "txid_current_snapshot":
+        expect(consumer(f"SELECT {function}()"), "0A000")
+        run(f"SELECT {function}()")
+    link.close()
+    soon(lambda: run("SELECT active FROM pg_replication_slots") == [["f"]], "the slot stays in use")
+    run("SELECT pg_current_snapshot()", consumer)
+    drop_slot("numbered")
 
 
 def origins() -> None:
