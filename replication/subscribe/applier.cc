@@ -1,5 +1,6 @@
 #include "replication/subscribe/applier.h"
 
+#include "base/mark.h"
 #include "replication/subscribe/errors.h"
 
 namespace quorate::replication {
@@ -10,6 +11,9 @@ namespace {
 
 constexpr size_t kJoinedChangesMax = 4096, kKnownRelationsMax = 100'000;
 constexpr runtime::Duration kIdleCommitInterval = std::chrono::milliseconds(400);
+// Only after a commit that was quicker than this may the next one be larger.
+constexpr runtime::Duration kQuickApply = std::chrono::seconds(1);
+constexpr int kAbortsInARowMax = 10;
 
 size_t held_bytes(const ReceivedChange& change) { return sizeof change + change.data.size(); }
 
@@ -31,7 +35,8 @@ Applier::Applier(const SubscriberContext& context, ApplySession& session, pgwire
       progress_(progress),
       skip_lsn_(state.skip_lsn),
       position_(state.position),
-      next_idle_commit_(context.env.executor->now()) {}
+      next_idle_commit_(context.env.executor->now()),
+      joined_max_(kJoinedChangesMax) {}
 
 Status Applier::note_change(uint32_t relation, Bytes data) {
   const auto target = targets_.find(relation);
@@ -103,7 +108,10 @@ Task<Status> Applier::commit(Lsn position, std::optional<int64_t> time) {
     state.received = protocol_time(static_cast<int64_t>(context_.env.clock->wall_micros()));
   };
   session_.origin_time = time.value_or(0);
-  CO_RETURN_IF_ERROR(co_await session_.commit(&advance));
+  progress_->is_committing = true;
+  const Status committed = co_await session_.commit(&advance);
+  progress_->is_committing = false;
+  CO_RETURN_IF_ERROR(committed);
   if (time || position > position_) ++progress_->commits;
   if (time) progress_->applied_until = *time;
   position_ = position;
@@ -125,14 +133,27 @@ Task<Status> Applier::apply_together(std::span<const Commit> commits, size_t cha
 
 Task<Status> Applier::apply_commits() {
   size_t most = SIZE_MAX;  // halved until the transaction that fails is alone
+  int aborts = 0;
   for (std::span<const Commit> rest = arrived_; !rest.empty();) {
     size_t count = 1, changes = rest[0].changes;
     while (uncommitted_ == 0 && count < std::min(most, rest.size()) &&
-           changes + rest[count].changes <= kJoinedChangesMax)
+           changes + rest[count].changes <= joined_max_)
       changes += rest[count++].changes;
+    const runtime::Instant began = context_.env.executor->now();
     const Status applied = co_await apply_together(rest.first(count), changes);
     if (applied.ok()) {
+      if (context_.env.executor->now() - began < kQuickApply)
+        joined_max_ = std::min(kJoinedChangesMax, 2 * joined_max_);
       rest = rest.subspan(count);
+      aborts = 0;
+      continue;
+    }
+    // The first part of a large transaction is no longer at hand.
+    if (applied.code() == StatusCode::kAborted && uncommitted_ == 0 &&
+        ++aborts <= kAbortsInARowMax) {
+      MARK("replication: an aborted commit of a subscription is repeated");
+      CO_RETURN_IF_ERROR(co_await session_.rollback());
+      joined_max_ = std::max<size_t>(changes / 2, 1);
       continue;
     }
     if (count == 1) co_return naming_transaction(applied, rest[0].lsn);

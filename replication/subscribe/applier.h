@@ -3,6 +3,9 @@
 // Those that arrive during a commit are joined in the next one. None is divided, but a large one is
 // written while it arrives. The position commits with the rows, and only then is it confirmed
 // (safety: applied-once).
+//
+// Readers abort a commit that takes seconds, as one may on an overloaded cluster. It is then repeated
+// with fewer transactions, on the same stream.
 #pragma once
 
 #include "replication/subscribe/change_writer.h"
@@ -13,6 +16,7 @@ namespace quorate::replication {
 struct ApplyProgress {
   uint64_t changes = 0, commits = 0;
   int64_t applied_until = 0;  // by the publisher's clock, in microseconds since 2000-01-01
+  bool is_committing = false;
 };
 
 class Applier {
@@ -57,6 +61,7 @@ class Applier {
   std::vector<Commit> arrived_;
   std::vector<ReceivedChange> pending_;  // of those
   size_t pending_bytes_ = 0;
+  size_t joined_max_;       // how many changes may commit together at present
   size_t written_ = 0;      // of pending_
   size_t uncommitted_ = 0;  // changes of a large transaction that have left pending_
 };

@@ -177,8 +177,11 @@ Task<void> SubscriptionWorker::watch() {
     const Status slept =
         co_await runtime::sleep_for(*context_.env.executor, kSubscriptionLookInterval, job_.cancel);
     if (!slept.ok()) break;
-    auto looking = runtime::contained(&context_.env, "watching a subscription", look());
-    (void)co_await looking;
+    // Its read would wait for the commit, and abort a slow one. The commit checks the generation.
+    if (!progress_.is_committing) {
+      auto looking = runtime::contained(&context_.env, "watching a subscription", look());
+      (void)co_await looking;
+    }
     // Until then the last error stays to be seen.
     if (looks % kLooksPerProgress != 0 || (progress_.commits == 0 && copying_.empty())) continue;
     auto saving = runtime::contained(&context_.env, "saving a subscription's progress",

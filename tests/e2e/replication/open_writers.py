@@ -109,8 +109,8 @@ class Server:
     def stream(self):
         """The messages of each case, with the names of tables for their OIDs."""
         cases, names, case = {}, {}, []
-        for row in run(self.admin, "SELECT encode(data, 'hex') FROM pg_logical_slot_get_binary_changes('s', NULL, NULL, "
-                       "'proto_version', '1', 'publication_names', 'p', 'messages', 'true')"):
+        for row in run(self.admin, "SELECT encode(data, 'hex') FROM pg_logical_slot_get_binary_changes('s', NULL, "
+                       "NULL, 'proto_version', '1', 'publication_names', 'p', 'messages', 'true')"):
             data = bytes.fromhex(row[0])
             if data[:1] == b"R":
                 names[data[1:5]] = data[5:].split(b"\0")[1]
