@@ -31,22 +31,29 @@ std::set<int64_t> post_numbers(const check::SqlAnswer& answer) {
 
 }  // namespace
 
-// Each attempt inserts other rows.
+// Each attempt inserts other rows. It rests after each, so that redefinitions come in between.
 class SqlPublish::Posting final : public Script {
  public:
-  Posting(SqlPublish& workload, size_t inserts) : w_(workload), inserts_(inserts) {}
-  void begin() override { numbers_.clear(); }
+  Posting(SqlPublish& workload, Random* random)
+      : w_(workload),
+        inserts_(1 + random->below(4)),
+        rest_ms_(random->below(uint64_t{4} << random->below(10))) {}
+  void begin() override {
+    numbers_.clear();
+    has_inserted_ = false;
+  }
 
   std::string next(const check::SqlAnswer&) override {
-    if (!numbers_.empty()) {
+    if (std::exchange(has_inserted_, false)) {
       Post& post = w_.posts_[numbers_.back()];
       if (numbers_.size() > 1) post.previous = numbers_[numbers_.size() - 2];
       if (is_undisturbed()) post.is_sent = w_.sends_;
+      return fmt::format("SELECT pg_sleep({} / 1000.0)", rest_ms_);
     }
     redefinitions_ = w_.redefinitions_;
     was_known_ = w_.sends_.has_value();
-
     if (numbers_.size() == inserts_) return {};
+    has_inserted_ = true;
     numbers_.push_back(++w_.last_post_);
     return fmt::format("INSERT INTO posts VALUES (-{})", numbers_.back());
   }
@@ -64,7 +71,8 @@ class SqlPublish::Posting final : public Script {
   bool is_undisturbed() const { return was_known_ && redefinitions_ == w_.redefinitions_; }
 
   SqlPublish& w_;
-  const size_t inserts_;
+  const uint64_t inserts_, rest_ms_;
+  bool has_inserted_ = false;  // by its last statement
   std::vector<int64_t> numbers_;
   uint64_t redefinitions_ = 0;  // these two are of the time when its last statement was sent
   bool was_known_ = false;
@@ -81,13 +89,13 @@ std::vector<std::string> SqlPublish::definitions() const {
 }
 
 Task<void> SqlPublish::step(check::SqlClient* client, Random* random) {
-  if (!is_redefining_ && random->chance(0.1)) {
+  if (!is_redefining_ && random->chance(0.3)) {
     is_redefining_ = true;
     co_await redefine(client, random);
     is_redefining_ = false;
     co_return;
   }
-  Posting posting(*this, 1 + random->below(4));
+  Posting posting(*this, random);
   Task<Status> writing = transact(client, random, &posting, "BEGIN");
   const Status outcome = co_await writing;
   posting.end(outcome);
