@@ -1,6 +1,7 @@
 #include "backup/restore/restore_target.h"
 
 #include "sql/catalog/next_oid.h"
+#include "sql/catalog/publication.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/storage_use.h"
 #include "sql/catalog/tablespace.h"
@@ -45,7 +46,7 @@ std::string user_object_text(const sql::CatalogData& data, Oid oid) {
     case sql::ObjectKind::kRoutine:
       return named("routine", object->name);
     case sql::ObjectKind::kPublication:
-      return named("publication", object->name);
+      return sql::is_hidden_publication(*object) ? "" : named("publication", object->name);
     case sql::ObjectKind::kSubscription:
       return named("subscription", object->name);
     case sql::ObjectKind::kRole:

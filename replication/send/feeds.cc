@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "replication/send/feed.h"
+#include "replication/send/hidden_publication.h"
 #include "replication/send/positions.h"
 #include "replication/send/sender.h"
 #include "sql/catalog/publication.h"
@@ -169,9 +170,13 @@ class ReactorFeeds final : public sql::Feeds {
           "cannot create logical replication slot in transaction that has performed writes",
           sqlstate::kActiveSqlTransaction);
     }
-    // test_decoding sends those changes too.
-    if (wanted.plugin == "pgoutput")
-      CO_RETURN_IF_ERROR(co_await wait_for_published_writers(session));
+    // test_decoding need not wait, since it sends the earlier writes of open transactions too.
+    Task<Status> preparing =
+        needs_hidden_publication(wanted.plugin)
+            ? renew_hidden_publication(&session->node.catalog, session->state.own_database,
+                                       session->cancel)
+            : wait_for_published_writers(session);
+    CO_RETURN_IF_ERROR(co_await preparing);
     Slot slot;
     slot.name = wanted.name;
     slot.plugin = wanted.plugin;

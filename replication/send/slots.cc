@@ -5,6 +5,7 @@
 #include "base/archive.h"
 #include "range/keys.h"
 #include "replication/lsn.h"
+#include "replication/send/hidden_publication.h"
 #include "replication/send/positions.h"
 #include "runtime/contain.h"
 #include "sql/catalog/change_record.h"
@@ -286,7 +287,7 @@ std::vector<HeldSlot> Slots::held() const {
   return out;
 }
 
-Task<Status> Slots::tidy(txn::Transaction* txn) {
+Task<Status> Slots::tidy(std::set<sql::Oid>* decoded_whole, txn::Transaction* txn) {
   const KeySpan all = all_slots();
   const Token never;
   CO_ASSIGN_OR_RETURN(const std::vector<Slot> slots, co_await read(txn, all, never));
@@ -300,6 +301,7 @@ Task<Status> Slots::tidy(txn::Transaction* txn) {
     }
     ++count;
     if (slot.lost.empty()) {
+      if (needs_hidden_publication(slot.plugin)) decoded_whole->insert(slot.database);
       oldest = std::min(oldest, std::max(slot.position, slot.quiet_until));
       continue;
     }
@@ -314,11 +316,14 @@ Task<Status> Slots::tidy(txn::Transaction* txn) {
   co_return Status();
 }
 
-// Removes void slots and the protections of lost ones, and sets the metrics.
+// Removes void slots and the protections of lost ones, sets the metrics, and looks after hidden publications.
 Task<Status> Slots::sweep() {
-  const Body body = std::bind_front(&Slots::tidy, this);
+  const Timestamp began = client_.now();
+  std::set<sql::Oid> decoded_whole;
+  const Body body = std::bind_front(&Slots::tidy, this, &decoded_whole);
   const Token never;
-  co_return co_await sql::in_transaction(&client_, &body, never);
+  CO_RETURN_IF_ERROR(co_await sql::in_transaction(&client_, &body, never));
+  co_return co_await settle_hidden_publications(&catalog_, std::move(decoded_whole), began);
 }
 
 }  // namespace quorate::replication

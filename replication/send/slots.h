@@ -7,6 +7,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 
 #include "base/shared.h"
 #include "range/route/range_router.h"
@@ -66,7 +67,8 @@ class Slots {
   runtime::Task<Status> update(SlotHold hold, Then then, Slot* row, Token token,
                                txn::Transaction* txn);
   runtime::Task<void> keep(SlotHold hold);
-  runtime::Task<Status> tidy(txn::Transaction* txn);
+  // Adds the databases that need a hidden publication.
+  runtime::Task<Status> tidy(std::set<sql::Oid>* decoded_whole, txn::Transaction* txn);
   runtime::Task<Status> sweep();
 
   range::RangeRouter& router_;

@@ -48,16 +48,21 @@ bool PublicationDescriptor::has_schema(Oid schema) const {
   return std::ranges::count(schemas, schema, &PublishedSchema::schema) > 0;
 }
 
+bool has_hidden_publication(const CatalogSnapshot& catalog, Oid database) {
+  return !catalog.objects(ObjectKind::kPublication, database, "").empty();
+}
+
 PublicationPtr find_publication(const CatalogSnapshot& catalog, Oid database,
                                 std::string_view name) {
   const std::vector<ObjectPtr> found = catalog.objects(ObjectKind::kPublication, database, name);
-  return found.empty() ? nullptr : object_as<PublicationDescriptor>(found[0]);
+  return found.empty() || name.empty() ? nullptr : object_as<PublicationDescriptor>(found[0]);
 }
 
 std::vector<PublicationPtr> publications_in(const CatalogSnapshot& catalog, Oid database) {
   std::vector<PublicationPtr> out;
   for (const Oid oid : catalog.publications())
-    if (const ObjectPtr object = catalog.object(oid); object && object->parent == database)
+    if (const ObjectPtr object = catalog.object(oid);
+        object && object->parent == database && !is_hidden_publication(*object))
       out.push_back(object_as<PublicationDescriptor>(object));
   return out;
 }
@@ -104,10 +109,13 @@ TablePtr published_as(const CatalogSnapshot& catalog, const PublicationDescripto
 bool is_published(const CatalogSnapshot& catalog, const TablePtr& table) {
   const SchemaDescriptor* schema =
       catalog.publications().empty() ? nullptr : catalog.schema(table->schema);
-  return schema != nullptr &&
-         std::ranges::any_of(publications_in(catalog, schema->database), [&](const auto& p) {
-           return published_as(catalog, *p, table) != nullptr;
-         });
+  if (schema == nullptr) return false;
+  if (has_hidden_publication(catalog, schema->database) && !table->partition_key &&
+      unpublishable_kind(catalog, *table).empty())
+    return true;
+  return std::ranges::any_of(publications_in(catalog, schema->database), [&](const auto& p) {
+    return published_as(catalog, *p, table) != nullptr;
+  });
 }
 
 const IndexDescriptor* replica_identity_index(const TableDescriptor& table) {

@@ -36,6 +36,13 @@ struct PublicationDescriptor : ObjectOf<PublicationDescriptor, ObjectKind::kPubl
 };
 using PublicationPtr = std::shared_ptr<const PublicationDescriptor>;
 
+// One without a name only makes transactions record their changes to all tables of its database
+// (replication/send/hidden_publication.h). Among these functions, only is_published() counts it.
+inline bool is_hidden_publication(const ObjectDescriptor& publication) {
+  return publication.name.empty();
+}
+bool has_hidden_publication(const CatalogSnapshot& catalog, Oid database);
+
 PublicationPtr find_publication(const CatalogSnapshot& catalog, Oid database,
                                 std::string_view name);
 std::vector<PublicationPtr> publications_in(const CatalogSnapshot& catalog, Oid database);

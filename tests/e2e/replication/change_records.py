@@ -132,6 +132,23 @@ def late_publication() -> None:
     drop_slot("late")
 
 
+def without_publication() -> None:
+    """test_decoding gets each change of any table, and leaves nothing to be seen in the catalog."""
+    run("CREATE DATABASE bare")
+    bare = Session(PORT, database="bare")
+    run("CREATE TABLE outbox (id int PRIMARY KEY); CREATE TABLE heap (id int)", bare)
+    run("SELECT pg_create_logical_replication_slot('bare', 'test_decoding')", bare)
+    run("INSERT INTO outbox VALUES (2), (1); INSERT INTO heap VALUES (3); DELETE FROM outbox WHERE id = 2; "
+        "UPDATE heap SET id = 4", bare)
+    expect([row[0] for row in run("SELECT substr(data, 14) FROM pg_logical_slot_get_changes('bare', NULL, NULL) "
+                                  "WHERE data LIKE 'table%'", bare)],
+           ["outbox: INSERT: id[integer]:2", "outbox: INSERT: id[integer]:1", "heap: INSERT: id[integer]:3",
+            "outbox: DELETE: id[integer]:2", "heap: UPDATE: id[integer]:4"])
+    expect(run("SELECT pubname FROM pg_publication UNION ALL SELECT pubname FROM pg_publication_tables", bare), [])
+    bare.close()
+    drop_slot("bare")
+
+
 def transaction_ids() -> None:
     """A stream shows the ID that a transaction has asked for. Its role gets no snapshots to compare with the others."""
     publish("numbered")

@@ -137,11 +137,11 @@ def compare_with_postgres(ours):
 
 
 def new_slot(ours):
-    """It waits for the writer, whose first row no stream sends. test_decoding sends that row too."""
+    """It waits for the writer, whose first rows pgoutput leaves out. test_decoding gets their net changes."""
     admin, writer = ours.admin, ours.writers[0]
     ours.begin_case("FOR TABLE b.u", "new slot")
-    run(admin, "SELECT pg_create_logical_replication_slot('all', 'test_decoding')")
     run(writer, "BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO a.t VALUES (1); DELETE FROM a.t WHERE id = 0")
+    run(admin, "SELECT pg_create_logical_replication_slot('all', 'test_decoding')")
     run(admin, "CREATE PUBLICATION q FOR ALL TABLES")
     admin.send("SELECT pg_create_logical_replication_slot('new', 'pgoutput')")
     assert is_waiting(admin, ours.writers[1]), "a new slot does not wait"

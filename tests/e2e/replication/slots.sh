@@ -26,7 +26,7 @@ works "UPDATE t SET id = 2"
 node_kill 1
 node_start 1
 wait_sql 1
-expect "$(changes)" "BEGIN|table public.t: DELETE: id[integer]:1|table public.t: INSERT: id[integer]:2|COMMIT" "after a crash"
+expect "$(changes)" "BEGIN|table public.t: UPDATE: old-key: id[integer]:1 new-tuple: id[integer]:2|COMMIT" "after a crash"
 works "BACKUP INTO 'file://b'"
 works "RESTORE TABLE t FROM 'file://b' INTO SCHEMA back"
 expect "$(changes)" "BEGIN|table back.t: INSERT: id[integer]:2|COMMIT" "restored rows"

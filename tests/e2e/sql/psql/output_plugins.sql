@@ -1,4 +1,4 @@
--- The messages of test_decoding and pgoutput. They differ in the order of rows within a statement, and for a table that is in no publication.
+-- The messages of test_decoding and pgoutput. They differ in the order of rows within a statement.
 \pset format unaligned
 \pset tuples_only on
 CREATE TYPE mood AS ENUM ('calm');
