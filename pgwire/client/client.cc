@@ -131,8 +131,9 @@ Task<Result<Answer>> Client::receive_answer(bool streams, Token token) {
   bool next_statement = true;
   for (size_t bytes = 0; bytes <= kAnswerBytesMax;) {
     const Result<Frame> m = co_await receive(token);
-    // An error that ends the connection comes without ReadyForQuery.
-    if (!m.ok()) co_return error.ok() ? m.status() : error;
+    // An error that ends the connection comes without ReadyForQuery. After a cancelled wait that
+    // message may still come, so the caller must not take the answer for complete.
+    if (!m.ok()) co_return error.ok() || token.cancelled() ? m.status() : error;
     switch (m->type) {
       case 'T':
         if (std::exchange(next_statement, false)) answer.rows.clear();
