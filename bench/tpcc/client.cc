@@ -3,8 +3,20 @@
 #include <atomic>
 #include <charconv>
 #include <cstdlib>
+#include <utility>
 
 namespace quorate::bench {
+namespace {
+
+// libpq reports an error as a notice if it arrives while no statement runs.
+void keep_farewell(void* state, const PGresult* notice) {
+  const char* severity = PQresultErrorField(notice, PG_DIAG_SEVERITY_NONLOCALIZED);
+  const char* code = PQresultErrorField(notice, PG_DIAG_SQLSTATE);
+  if (severity != nullptr && code != nullptr && std::string_view(severity) == "FATAL")
+    *static_cast<std::string*>(state) = code;
+}
+
+}  // namespace
 
 int64_t Rows::integer(int row, int column) const {
   const std::string_view t = text(row, column);
@@ -111,7 +123,8 @@ void Client::connect() {
     connection_.reset();
     throw SqlError("08001", message, true);
   }
-  PQsetNoticeProcessor(connection_.get(), [](void*, const char*) {}, nullptr);
+  farewell_->clear();
+  PQsetNoticeReceiver(connection_.get(), keep_farewell, farewell_.get());
   if (!options_.isolation.empty()) {
     exec("SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL " + options_.isolation);
   }
@@ -122,9 +135,22 @@ void Client::fail(PGresult* result) {
   const char* primary = result ? PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY) : nullptr;
   const bool lost = PQstatus(connection_.get()) != CONNECTION_OK;
   std::string message = primary ? primary : PQerrorMessage(connection_.get());
-  std::string code = state ? state : "08006";
+  std::string code = state ? state : farewell_->empty() ? "08006" : *farewell_;
   PQclear(result);
   throw SqlError(code, message, lost);
+}
+
+// PQexec() would replace the server's last error with libpq's own about the closed connection.
+Rows Client::answer(int sent) {
+  if (sent != 1) fail(nullptr);
+  PGresult* result = PQgetResult(connection_.get());
+  while (result != nullptr && PQresultStatus(result) != PGRES_COPY_IN) {
+    PGresult* next = PQgetResult(connection_.get());
+    if (next == nullptr) break;
+    PQclear(PQresultStatus(result) == PGRES_FATAL_ERROR ? next : std::exchange(result, next));
+    if (PQstatus(connection_.get()) != CONNECTION_OK) break;
+  }
+  return take(result);
 }
 
 Rows Client::take(PGresult* result) {
@@ -141,7 +167,7 @@ Rows Client::take(PGresult* result) {
 
 Rows Client::exec(const std::string& sql) {
   if (!connection_) throw SqlError("08003", "not connected", true);
-  return take(PQexec(connection_.get(), sql.c_str()));
+  return answer(PQsendQuery(connection_.get(), sql.c_str()));
 }
 
 Rows Client::exec(const Statement& statement, const Params& params) {
@@ -149,13 +175,13 @@ Rows Client::exec(const Statement& statement, const Params& params) {
   if (!options_.prepared) return exec_simple(statement, params);
   if (prepared_.size() <= statement.id()) prepared_.resize(statement.id() + 1);
   if (!prepared_[statement.id()]) {
-    take(PQprepare(connection_.get(), statement.name().c_str(), statement.text().c_str(), 0,
-                   nullptr));
+    answer(PQsendPrepare(connection_.get(), statement.name().c_str(), statement.text().c_str(), 0,
+                         nullptr));
     prepared_[statement.id()] = true;
   }
   const std::vector<const char*> values = params.pointers();
-  return take(PQexecPrepared(connection_.get(), statement.name().c_str(), params.size(),
-                             values.data(), nullptr, nullptr, 0));
+  return answer(PQsendQueryPrepared(connection_.get(), statement.name().c_str(), params.size(),
+                                    values.data(), nullptr, nullptr, 0));
 }
 
 Rows Client::exec_simple(const Statement& statement, const Params& params) {

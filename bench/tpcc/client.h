@@ -112,12 +112,17 @@ class Client {
   void copy_end();
 
  private:
+  // Waits for the answer to what a PQsend function has sent, given that function's result.
+  Rows answer(int sent);
   Rows take(PGresult* result);
   [[noreturn]] void fail(PGresult* result);
   Rows exec_simple(const Statement& statement, const Params& params);
 
   std::string url_;
   ClientOptions options_;
+  // The SQLSTATE with which the server has ended the connection between two statements, or empty.
+  // libpq holds its address, which must outlast a move.
+  std::unique_ptr<std::string> farewell_ = std::make_unique<std::string>();
   std::unique_ptr<PGconn, void (*)(PGconn*)> connection_{nullptr, PQfinish};
   std::vector<bool> prepared_;  // by Statement::id, on this connection
 };
