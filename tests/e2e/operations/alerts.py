@@ -9,12 +9,14 @@ import sys
 import time
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Iterator
+from typing import Callable, Iterator
 
 import yaml  # type: ignore[import]
 
 ROOT = Path(__file__).resolve().parents[3]
 PROGRAM, BASE, SCRATCH, LONE_PID = sys.argv[1], int(sys.argv[2]), Path(sys.argv[3]), int(sys.argv[4])
+LONE_PORT = BASE + 180
+WAIT = 8  # Seconds, in place of each rule's own wait and window. Rates rely on a wait as long as their window.
 PATIENCE = 60 * int(os.environ.get("QUORATE_SLOWER", "1"))
 # These depend on the machine that runs the test, and the lone node has no backup.
 IGNORED = {"DiskFilling", "DiskSlow", "MemoryHigh", "NodeStalling", "BackupMissing"}
@@ -28,8 +30,8 @@ def demo(command: str) -> str:
     return quorate("demo", "--port", BASE + 1, "--", *command.split())
 
 
-def sql(text: str, check: bool = True) -> str:
-    command = ["psql", "-XAtq", "-h", "127.0.0.1", "-p", str(BASE + 1), "-U", "postgres", "-c", text]
+def sql(text: str, check: bool = True, port: int = BASE + 1) -> str:
+    command = ["psql", "-XAtq", "-h", "127.0.0.1", "-p", str(port), "-U", "postgres", "-c", text]
     return subprocess.run(command, check=check, capture_output=True, text=True).stdout.strip()
 
 
@@ -37,8 +39,9 @@ def start_prometheus() -> subprocess.Popen[bytes]:
     rules = yaml.safe_load((ROOT / "packaging/prometheus-alerts.yml").read_text())
     for rule in (rule for group in rules["groups"] for rule in group["rules"]):
         if "for" in rule:
-            rule["for"] = "6s"
-        rule["expr"] = re.sub(r"\[\d+[mh]]", "[10s]", rule["expr"]).replace("> 900", "> 20")
+            rule["for"] = f"{WAIT}s"
+        window = "[30s]" if rule["alert"] == "QuorateNodeRestarting" else f"[{WAIT}s]"
+        rule["expr"] = re.sub(r"(seconds.*) > (300|900)$", r"\1 > 20", re.sub(r"\[\d+[mh]]", window, rule["expr"]))
     (SCRATCH / "rules.yml").write_text(yaml.safe_dump(rules))
     jobs = {"demo": [node["http"] for node in json.loads(demo("state"))["nodes"]], "lone": [f"127.0.0.1:{BASE + 182}"]}
     (SCRATCH / "prometheus.yml").write_text(yaml.safe_dump({
@@ -66,18 +69,29 @@ def await_silence() -> None:
 
 
 @contextmanager
-def raises(expected: str, may_follow: str = "", seconds: int = 0) -> Iterator[None]:
-    """The body causes a fault. Exactly the expected alerts must fire then, perhaps with some consequences."""
+def raises(expected: str, may_follow: str = "") -> Iterator[None]:
+    """The body causes a fault. Exactly the expected alerts must fire then, perhaps with some consequences.
+
+    The fault lasts until every alert that was pending beside them has had the time to fire too.
+    """
     await_silence()
     yield
-    began, wanted = time.time(), set(expected.split())
-    while True:
-        firing = alerts("firing")
-        assert firing <= wanted | set(may_follow.split()), f"expected {wanted}, and got {firing}"
-        if wanted <= firing:
-            print(f"after {time.time() - began:.0f} s: {' '.join(sorted(firing))}", flush=True)
-            return
-        assert time.time() < began + PATIENCE + seconds, f"expected {wanted}, and got only {firing}"
+    began, wanted, seen = time.time(), set(expected.split()), set[str]()
+    end, has_fired = began + PATIENCE + 120, False
+    while time.time() < end:
+        seen |= alerts("firing")
+        assert seen <= wanted | set(may_follow.split()), f"expected {wanted}, and got {seen}"
+        if wanted <= seen and not has_fired:
+            print(f"after {time.time() - began:.0f} s: {' '.join(sorted(seen))}", flush=True)
+            end, has_fired = time.time() + WAIT + 2, True
+        time.sleep(0.5)
+    assert has_fired, f"expected {wanted}, and got only {seen}"
+
+
+def wait_until(condition: Callable[[], bool]) -> None:
+    end = time.time() + PATIENCE
+    while not condition():
+        assert time.time() < end
         time.sleep(0.5)
 
 
@@ -92,9 +106,12 @@ def faults_of_nodes() -> None:
     absent = "NodeDown RangesUnderReplicated"
     for commands, expected, may_follow in [
             (["kill 3"], absent + " NodeNotScraped", ""),
+            (["pause 3"], absent + " NodeNotScraped", ""),
             (["isolate 3"], absent + " NodeNotServing", ""),
             (["kill 2", "kill 3"], "ClusterUnavailable NodeNotScraped", "RangesUnderReplicated"),
-            (["cut 1 2"], "LinkDown", ""),
+            # A node stops serving if the leaseholder of its schema lease is at the other end.
+            (["cut 1 2"], "LinkDown", "NodeNotServing"),
+            (["cut 1 2 one-way"], "LinkDown", "NodeNotServing"),
             (["delay 2 3 300"], "LinkSlow", ""),
             (["clock 2 300"], "ClockDrifting", ""),
             (["clock 2 -2000"], "ClockWrong", absent + " NodeNotServing"),
@@ -106,6 +123,55 @@ def faults_of_nodes() -> None:
         demo("heal")
 
 
+def crash_loop() -> None:
+    with raises("NodeRestarting", "NodeDown NodeNotScraped RangesUnderReplicated"):
+        for _ in range(3):
+            time.sleep(4)  # Prometheus must see each life of the node.
+            demo("kill 3")
+            demo("start 3")
+
+
+def lost_range() -> None:
+    """The cluster serves, but the only replica of one table is down."""
+    sql("CREATE TABLESPACE one LOCATION '' WITH (replicas = 1)")
+    sql("CREATE TABLE cache (id int PRIMARY KEY) TABLESPACE one")
+    place = "SELECT replicas FROM quorate.ranges WHERE range_id = quorate.range_of('cache', 1)"
+    wait_until(lambda: "," not in sql(place))
+    with raises("RangesUnavailable NodeDown NodeNotScraped RangesUnderReplicated"):
+        demo("kill " + sql(place).strip("{}"))
+    demo("heal")
+
+
+def faults_of_slots() -> None:
+    with raises("SlotBehind"):
+        sql("SELECT pg_create_logical_replication_slot('unread', 'pgoutput')")
+    sql("SELECT pg_drop_replication_slot('unread')")
+    with raises("SlotLost", "SlotBehind"):
+        sql("SELECT pg_create_logical_replication_slot('unread', 'pgoutput')")
+        sql("ALTER SYSTEM SET quorate.max_protection = '30s'")
+    sql("ALTER SYSTEM RESET quorate.max_protection")
+    sql("SELECT pg_drop_replication_slot('unread')")
+
+
+def faults_of_subscriptions() -> None:
+    """The lone node is the publisher."""
+    for port in BASE + 1, LONE_PORT:
+        sql("CREATE TABLE item (id int PRIMARY KEY)", port=port)
+    sql("CREATE PUBLICATION items FOR TABLE item", port=LONE_PORT)
+    sql(f"CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port={LONE_PORT} dbname=postgres' PUBLICATION items")
+    wait_until(lambda: sql("SELECT srsubstate FROM pg_subscription_rel") == "r")
+    with raises("SubscriptionFailing JobPaused", "SlotBehind SubscriptionBehind"):
+        for port in BASE + 1, LONE_PORT:
+            sql("INSERT INTO item VALUES (1)", port=port)
+    sql("DELETE FROM item")
+    sql("ALTER SUBSCRIPTION s ENABLE")
+    with raises("SubscriptionBehind NodeNotScraped", "SubscriptionFailing JobRetrying"):
+        os.kill(LONE_PID, signal.SIGSTOP)
+    os.kill(LONE_PID, signal.SIGCONT)
+    await_silence()
+    sql("DROP SUBSCRIPTION s")
+
+
 def faults_of_backups() -> None:
     with raises("BackupFailed"):
         sql("BACKUP INTO 's3://no-endpoint/b'", check=False)
@@ -114,7 +180,7 @@ def faults_of_backups() -> None:
         sql(f"PAUSE JOB {job}")
     sql(f"RESUME JOB {job}")
     directory = SCRATCH / "demo/backups"
-    with raises("JobRetrying ContinuousBackupBehind", seconds=120):
+    with raises("JobRetrying ContinuousBackupBehind"):
         directory.rename(SCRATCH / "away")
     (SCRATCH / "away").rename(directory)
 
@@ -127,10 +193,11 @@ def main() -> None:
             renew_certificate(5)
         renew_certificate(365)
         faults_of_nodes()
-        with raises("SlotBehind"):
-            sql("SELECT pg_create_logical_replication_slot('unread', 'pgoutput')")
-        sql("SELECT pg_drop_replication_slot('unread')")
+        crash_loop()
+        faults_of_slots()
+        faults_of_subscriptions()
         faults_of_backups()
+        lost_range()
         await_silence()
     finally:
         prometheus.kill()
