@@ -22,6 +22,18 @@ expect_soon 1 "SHOW BACKUPS IN 's3://bucket/prod'" ""
 refused 1 "BACKUP INTO 's3://absent/prod'" 42704 'bucket "absent" does not exist'
 refused 1 "CHECK BACKUP 's3://bucket/prod'" 58P01 "there is no backup"
 
+# A bucket with Object Lock and a default retention.
+s3_put() { # PATH CURL-ARGUMENT...
+  curl -qfsS --noproxy '*' -X PUT --aws-sigv4 aws:amz:us-east-1:s3 -u dummy-key:dummy-secret \
+    -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "${@:2}" "$minio_endpoint/$1" || fail "PUT $1"
+}
+s3_put locked -H 'x-amz-bucket-object-lock-enabled: true'
+s3_put 'locked?object-lock=' --data-binary '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule>
+  <DefaultRetention><Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>'
+for statement in "BACKUP INTO" "BACKUP INTO" "CHECK BACKUP"; do
+  out=$(sql 1 "$statement 's3://locked/prod'") || fail "$statement with Object Lock: $out"
+done
+
 out=$(sql 1 "BACKUP INTO 's3://bucket/prod'") || fail "$out"
 expect "$(sql 1 "DELETE FROM t WHERE id % 7 = 0; UPDATE t SET v = upper(v) WHERE id % 100 = 1")" ""
 wanted=$(sql 1 "$sum")
