@@ -4,7 +4,8 @@
 set -u
 source "$(dirname "$0")/../fixture/cluster.bash"
 needs haproxy curl
-start() { node_flags="--http 127.0.0.1:$((base_port + 50 + $1)) --drain-wait 3" node_start "$1"; }
+# With this limit, a node never gives up on a transaction, which its client would also see as 57P01.
+start() { node_flags="--http 127.0.0.1:$((base_port + 50 + $1)) --drain-wait 3 --drain-limit 3600" node_start "$1"; }
 for n in 1 2 3; do start $n; done
 cluster_init
 edits=(-e "s/127.0.0.1:5432/127.0.0.1:$(sql_port 9)/")
@@ -17,26 +18,26 @@ wait_sql 9
 tpcc() { "$quorate" bench tpcc "$1" -q --url "postgresql://postgres@127.0.0.1:$(sql_port 9)/postgres" --warehouses 1 "${@:2}"; }
 tpcc load >"$cluster_dir/tpcc.log" 2>&1 || fail "the load"
 wait_replicated
-"$quorate" bench tpcc run -q --url "postgresql://postgres@127.0.0.1:$(sql_port 9)/postgres" --warehouses 1 --terminals 6 \
-  --duration "$(within 45)" --json "$cluster_dir/run.json" --acked-log "$cluster_dir/acked" --no-wait >>"$cluster_dir/tpcc.log" 2>&1 &
-node_pid[clients]=$!
-expect_soon 1 "SELECT count(*) >= 6 FROM pg_stat_activity WHERE pid <> pg_backend_pid()" t
 for n in 1 2 3; do
+  tpcc run --terminals 6 --no-wait --duration "$(within 20)" --json "$cluster_dir/run$n.json" \
+    --acked-log "$cluster_dir/acked" >>"$cluster_dir/tpcc.log" 2>&1 &
+  node_pid[clients]=$!
+  expect_soon 1 "SELECT count(*) >= 6 FROM pg_stat_activity WHERE pid <> pg_backend_pid()" t
   kill "${node_pid[$n]}"
   wait "${node_pid[$n]}" || fail "node $n exits with $?"
   start $n
   "$quorate" node wait --rpc "127.0.0.1:$(rpc_port $n)" >/dev/null 2>&1 || fail "node $n does not catch up"
   wait_sql $n
+  wait "${node_pid[clients]}" || fail "the run"
 done
-kill -0 "${node_pid[clients]}" || fail "the clients have ended before the restarts"
-wait "${node_pid[clients]}" || fail "the run"
-python3 - "$cluster_dir/run.json" <<'PY' || fail "clients have seen errors"
-import json, sys
-run = json.load(open(sys.argv[1]))
-print(run["transactions"], "transactions; errors:", run["errors"])
-# 57P01 is the node's last message on a connection that it closes. Each client meets up to three stopping nodes.
-assert set(run["errors"]) == {"57P01"} and run["errors"]["57P01"] <= 18
-assert not any(kind["unknown"] for kind in run["kinds"].values())
+python3 - "$cluster_dir"/run*.json <<'PY' || fail "clients have seen errors"
+import collections, json, sys
+runs = [json.load(open(path)) for path in sys.argv[1:]]
+errors = sum((collections.Counter(run["errors"]) for run in runs), collections.Counter())
+print(sum(run["transactions"] for run in runs), "transactions; errors:", dict(errors))
+# 57P01 is the node's last message on a connection that it closes. Each client meets at most one stopping node in a run.
+assert set(errors) == {"57P01"} and errors["57P01"] <= 18
+assert not any(kind["unknown"] for run in runs for kind in run["kinds"].values())
 PY
 tpcc check --acked-log "$cluster_dir/acked" >>"$cluster_dir/tpcc.log" 2>&1 || fail "the consistency check"
 echo "haproxy: passed"
