@@ -206,9 +206,11 @@ Task<Result<CatalogPtr>> CatalogManager::acquire(runtime::CancelToken token) {
     if (c) co_return c;
     if (executor_.now() >= deadline) {
       MARK("sql: no lease on the catalog can be had");
-      co_return unavailable(
-          "the catalog is not available: " +
-          (failure_.ok() ? "could not acquire a schema lease" : failure_.message()));
+      // A client would take the unknown outcome of the lease's commit for that of its own.
+      const bool explains = !failure_.ok() && failure_.code() != StatusCode::kAmbiguous;
+      co_return unavailable("the catalog is not available: " +
+                            (explains ? failure_.message()
+                                      : "could not acquire a schema lease, which needs a quorum"));
     }
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor_, options_.poll, token));
   }

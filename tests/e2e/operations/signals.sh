@@ -66,6 +66,8 @@ node_kill 2
 node_kill 3
 soon 'no quorum.*503' get 1 /health
 has "$(get 1 /live)" 200
+refusal=$(sql 1 "SELECT 1")
+[[ $refusal == *"not available"* && $refusal != *COMMIT* ]] || fail "a new client is told: $refusal"
 report alone --rpc "$(rpc 1)"
 own=$cluster_dir/alone/nodes/127.0.0.1_$(rpc_port 1)
 has "$(cat "$own/log.txt")" "ranges have no quorum"
