@@ -54,7 +54,7 @@ math(EXPR e2e_timeout "600 * ${QUORATE_SLOWER}")
 # These have limits of a second or a few, and nothing runs beside them.
 set(alone activity locks membership)
 # These take minutes. `./dev soak` runs them, and so does `./dev test -C slow`.
-set(slow alerts haproxy image
+set(slow alerts haproxy image manifests
          cut_over round_trip subscription_gaps subscription_recovery subscriptions subscriptions_18
          check full_history lost_disks many_large_rows postgres_subscriber restore_scripts tpcc_check tpcc_split)
 file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/e2e/*/*.sh)
