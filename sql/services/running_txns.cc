@@ -53,7 +53,8 @@ Task<Result<bool>> unlist_if_ended(txn::Client* client, RunningEntry entry,
                                    runtime::CancelToken cancel) {
   CO_ASSIGN_OR_RETURN(const std::string status, co_await txn_status(client, entry.xid, cancel));
   if (status == "in progress") co_return false;
-  if (status == "committed") co_return true;
+  // Even a committed number can have an entry: that of another session, which was listed at the
+  // same timestamp, lost the claim and was then cancelled.
   MARK("sql: an abandoned transaction is taken off the list");
   CO_RETURN_IF_ERROR(co_await unlist_ended(client, std::move(entry), cancel));
   co_return true;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "sql/services/running_txns.h"
 #include "txn/testing/node_fixture.h"
 
 namespace quorate::sql {
@@ -32,6 +33,22 @@ TEST_F(TxnStatusTest, a_number_that_another_transaction_holds_is_passed_over) {
   ASSERT_TRUE(run(ours->commit()).ok());
   EXPECT_EQ(*run(txn_status(client_.get(), *xid, {})), "committed");
   run(other->rollback());
+  settle();
+}
+
+// The session that left the entry had lost its number to another one, and was then cancelled.
+TEST_F(TxnStatusTest, an_entry_whose_number_another_transaction_has_committed_is_removed) {
+  start();
+  const auto txn = client_->begin({});
+  txn->begin_statement();
+  const Result<RunningEntry> entry = run(list_as_running(client_.get(), txn.get(), 7, {}));
+  ASSERT_TRUE(entry.ok()) << entry.status().message();
+  ASSERT_TRUE(record_commit(txn.get(), entry->xid).ok());
+  ASSERT_TRUE(run(txn->commit()).ok());
+  ASSERT_TRUE(run(runtime::sleep_for(executor_, std::chrono::seconds(2))).ok());
+
+  EXPECT_EQ(run(snapshot_at(client_.get(), client_->now(), {}))->xmin, entry->xid);
+  EXPECT_GT(run(snapshot_at(client_.get(), client_->now(), {}))->xmin, entry->xid);
   settle();
 }
 
