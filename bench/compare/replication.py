@@ -4,7 +4,7 @@
   apply    a subscription to PostgreSQL: the first copy, then backlogs of pgbench's transactions and of large ones
   drain    the same backlogs, read from a slot by pg_recvlogical
   lag      from sending an INSERT until pg_recvlogical has it
-  traffic  TPC-C with and without a slot that is read
+  traffic  TPC-C with a publication and a slot that is read, and with neither
   memory   one transaction of --gigabytes into a node, and out again. Memory is anonymous and shared
 """
 
@@ -169,12 +169,12 @@ def traffic(name: str, args: argparse.Namespace) -> Figures:
     tpcc = workloads.Tpcc(args.warehouses)
     with server(name) as system:
         tpcc.prepare(system, args)
-        fill(system, 0)
         restart(system, [])  # or the load's checkpoint falls into one of the runs
         tpcc.run(system, args.clients, WARMUP_SECONDS)
         done, cpu = {False: 0, True: 0}, {False: 0.0, True: 0.0}
         # The tables grow, so each goes first once.
         for fed in False, True, True, False:
+            system.sql("DROP PUBLICATION IF EXISTS p" + fed * "; CREATE PUBLICATION p FOR ALL TABLES")
             os.sync()
             before = system.cpu()
             with reading(system, subprocess.DEVNULL) if fed else contextlib.nullcontext():
