@@ -30,7 +30,8 @@ void UsedPublications::use_object(const Catalog& newest, Oid oid, bool is_public
 UsedPublications::Descriptors UsedPublications::use(const Catalog& newest, Oid database,
                                                     Oid table) {
   Descriptors changed;
-  if (std::exchange(version_, newest->version()) != version_) {
+  if (version_ != newest->version()) {
+    version_ = newest->version();
     for (const auto& [oid, use] : uses_)
       if (use.is_publication && newest->object(oid) == nullptr)
         use_object(newest, oid, true, &changed);
