@@ -92,10 +92,19 @@ bool is_in_icu_class(LetterClass k, UChar32 c) {
   }
 }
 
+constexpr size_t kAsciiRunMax = 4096;
+
+// `map` must give ASCII for ASCII.
 template <class Map>
 std::string map_text(std::string_view s, Map map) {
-  std::string out;
-  out.reserve(s.size());
+  // A leading run of ASCII is mapped in place, in a loop without calls.
+  const std::string_view ascii = s.substr(0, kAsciiRunMax);
+  std::string out(ascii.begin(),
+                  std::ranges::find_if(ascii, [](char c) { return (c & 0x80) != 0; }));
+  count_work(kByteWork * out.size());
+  for (char& c : out) c = static_cast<char>(map(static_cast<char32_t>(c) & 0x7f));
+  s.remove_prefix(out.size());
+  out.reserve(out.size() + s.size());
   for (size_t size = 0; !s.empty(); s.remove_prefix(size)) {
     count_work(kItemWork);
     put_character(map(first_character(s, &size)), out);
