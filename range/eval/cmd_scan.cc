@@ -191,11 +191,15 @@ Verdict read_row_by_row(Scan& s) {
   return end_step(s, it.valid() ? std::optional(Bytes(it.key())) : std::nullopt);
 }
 
+bool is_for_helper(const Scan& s) {
+  const uint64_t rows = s.request.rows_max == 0 ? limits::kScanRowsMax : s.request.rows_max;
+  return s.e.may_detach && rows >= s.e.context.limits().detached_scan_rows;
+}
+
 // Only after a first step, which has shown that the span is not short.
 bool wants_helper(const Scan& s) {
-  const uint64_t rows = s.request.rows_max == 0 ? limits::kScanRowsMax : s.request.rows_max;
-  return s.e.may_detach && s.progress.scanned != nullptr && !s.output.is_full() &&
-         !s.step.empty() && rows >= s.e.context.limits().detached_scan_rows;
+  return is_for_helper(s) && s.progress.scanned != nullptr && !s.output.is_full() &&
+         !s.step.empty();
 }
 
 Verdict read_on_helper(Scan& s) {
@@ -238,7 +242,9 @@ Verdict read_step(Scan& s) {
   if (s.locking() || has_own_runs(e, s.step)) return read_row_by_row(s);
   const std::unique_ptr<storage::RowIterator> rows = e.view->rows(step_options(s));
   if (rows->valid() && wants_helper(s)) return read_on_helper(s);
-  ScanOutput::Stop stop = s.output.read(*rows, rows_of_step(s));
+  // A piece is known to be long, so its first step only enters it into the timestamp cache.
+  const bool hands_over = s.request.is_piece && e.may_yield && is_for_helper(s);
+  ScanOutput::Stop stop = s.output.read(*rows, hands_over ? 1 : rows_of_step(s));
   return stop.status.ok() ? end_step(s, stop.next) : e.fail(std::move(stop.status));
 }
 
