@@ -90,6 +90,14 @@ class SharedRoundTrips : public ClusterFixture {
   Session near, far;
 };
 
+runtime::Task<void> keep_changing_orders(check::SqlClient* writer, const bool* stop) {
+  while (!*stop) {
+    std::string text = "UPDATE orders SET total = total + 1 WHERE id IN (1, 100)";
+    const auto changed = co_await writer->query(std::move(text), std::chrono::seconds(30));
+    EXPECT_TRUE(changed.ok()) << changed.status().to_string();
+  }
+}
+
 constexpr char kLatestOrders[] =
     "SELECT u.id, o.total FROM users u, LATERAL (SELECT total FROM orders WHERE buyer = u.id "
     "ORDER BY id DESC LIMIT 2) o";
@@ -156,6 +164,88 @@ TEST_F(SharedRoundTrips, writes_find_and_lock_their_rows_together) {
     run(far, fmt::format("SET default_transaction_isolation = '{}'", level));
     expect_at_most(8, "DELETE FROM users WHERE id <= 30", "TABLE notes");
   }
+}
+
+TEST_F(SharedRoundTrips, changed_keys_are_locked_together) {
+  run(near,
+      "CREATE TABLE carts (id int PRIMARY KEY, code int UNIQUE);"
+      "CREATE TABLE items (cart int REFERENCES carts ON UPDATE CASCADE, n int, label int, "
+      "  PRIMARY KEY (cart, n), UNIQUE (cart, label));"
+      "CREATE TABLE logs (id int, day int, PRIMARY KEY (id, day)) PARTITION BY RANGE (day);"
+      "CREATE TABLE old_logs PARTITION OF logs FOR VALUES FROM (0) TO (10);"
+      "CREATE TABLE new_logs PARTITION OF logs FOR VALUES FROM (10) TO (20)");
+  run(near,
+      "INSERT INTO carts SELECT i, i FROM generate_series(1, 50) i;"
+      "INSERT INTO items SELECT id, n, n FROM carts, generate_series(1, 2) n;"
+      "INSERT INTO logs SELECT i, 1 FROM generate_series(1, 50) i");
+  lead_all();
+  for (const char* level : {"serializable", "read committed"}) {
+    run(far, fmt::format("SET default_transaction_isolation = '{}'", level));
+    expect_at_most(4, "UPDATE carts SET code = code + 100", "TABLE carts");
+    expect_at_most(9, "UPDATE carts SET id = id + 100", "TABLE items");
+    expect_at_most(5, "UPDATE logs SET day = day + 10", "TABLE new_logs");
+    // A key that is taken, by an earlier row of the statement or by a row that stays.
+    for (const char* sql :
+         {"UPDATE carts SET code = 100 + id % 40", "UPDATE carts SET code = id + 40 WHERE id < 30",
+          "UPDATE logs SET day = 11, id = id % 40"}) {
+      EXPECT_THAT(attempt(far, sql), HasSubstr("duplicate key"));
+      EXPECT_EQ(attempt(far, sql), attempt(near, sql));
+    }
+  }
+}
+
+TEST_F(SharedRoundTrips, calls_of_functions_that_read_are_rehearsed) {
+  run(near,
+      "CREATE FUNCTION spent(u int) RETURNS bigint STABLE LANGUAGE sql AS "
+      "  'SELECT sum(total) FROM orders WHERE buyer = u';"
+      "CREATE FUNCTION totals(u int) RETURNS SETOF int LANGUAGE plpgsql AS "
+      "  'BEGIN RETURN QUERY SELECT total FROM orders WHERE buyer = u; END';"
+      "CREATE FUNCTION label(u int) RETURNS text LANGUAGE plpgsql SECURITY DEFINER AS $$"
+      "DECLARE who text; BEGIN"
+      "  SELECT name INTO STRICT who FROM users WHERE id = u;"
+      "  IF u > 10 THEN RETURN who || ' ' || spent(u); END IF;"
+      "  RETURN who;"
+      "EXCEPTION WHEN OTHERS THEN RETURN 'nobody'; END $$");
+  world->run_for(std::chrono::seconds(5));
+  expect_at_most(5, "SELECT id, spent(id) FROM users");
+  expect_at_most(5, "SELECT id FROM users WHERE spent(id) > 150");
+  expect_at_most(5, "SELECT sum(spent(id)) FROM users");
+  expect_at_most(5, "SELECT id, t FROM users, totals(id) t");
+  // The first call on each branch reads by itself.
+  expect_at_most(6, "SELECT label(i) FROM generate_series(1, 45) i");
+  run(far, "SET default_transaction_isolation = 'read committed'");
+  expect_at_most(5, "SELECT id, spent(id) FROM users");
+}
+
+TEST_F(SharedRoundTrips, a_rehearsed_function_has_no_effect) {
+  run(far,
+      "CREATE SEQUENCE s; CREATE TABLE seen (id int PRIMARY KEY, n int);"
+      "CREATE FUNCTION note(u int) RETURNS bigint LANGUAGE plpgsql AS $$"
+      "DECLARE c refcursor; who text; BEGIN"
+      "  SELECT name INTO who FROM users WHERE id = u;"
+      "  IF u % 4 = 0 THEN INSERT INTO seen VALUES (u, 0); END IF;"
+      "  IF u % 4 = 1 THEN PERFORM nextval('s'); END IF;"
+      "  IF u % 4 = 2 THEN OPEN c FOR SELECT u; END IF;"
+      "  IF u % 4 = 3 THEN PERFORM set_config('a.b', current_setting('a.b') || 'x', false); END IF;"
+      "  RETURN (SELECT count(*) FROM seen); END $$");
+  run(far, "SET a.b = ''; BEGIN");
+  std::string counts;
+  for (int u = 1; u <= 30; ++u) counts += std::to_string(u / 4) + "\n";
+  EXPECT_EQ(run(far, "SELECT note(i) FROM generate_series(1, 40) i LIMIT 30"), counts);
+  EXPECT_EQ(run(far,
+                "SELECT (SELECT count(*) FROM seen), currval('s'), (SELECT count(*) FROM "
+                "pg_cursors), current_setting('a.b')"),
+            "7|8|8|xxxxxxx\n");
+}
+
+TEST_F(SharedRoundTrips, a_search_of_dense_terms_reads_ever_longer_chunks) {
+  run(near,
+      "CREATE TABLE goods (id int PRIMARY KEY, tags int[]); CREATE INDEX ON goods USING gin "
+      "(tags)");
+  run(near, "INSERT INTO goods SELECT i, ARRAY[0, i % 100 + 1] FROM generate_series(1, 3000) i");
+  lead_all();
+  run(far, "SET enable_seqscan = off");
+  expect_at_most(6, "SELECT sum(id) FROM goods WHERE tags @> '{0, 7}'");
 }
 
 TEST_F(SharedRoundTrips, policies_are_tested_together_and_show_no_traffic) {
@@ -235,6 +325,25 @@ TEST_F(SharedRoundTrips, explain_shows_the_traffic_of_each_step) {
                             ".*Network: round trips=2 bytes=[1-9][0-9]+ nodes=1\n"));
   EXPECT_THAT(run(near, "EXPLAIN (ANALYZE, CONSENSUS, FORMAT JSON) TABLE users"),
               ContainsRegex("\"Round Trips\": 0,\n *\"Bytes Received\": 0,\n *\"Nodes\": .1."));
+}
+
+// The join has sent rows when it first meets the node that has its last orders.
+TEST_F(SharedRoundTrips, a_query_that_sends_rows_as_it_reads_is_not_aborted) {
+  run(near, fmt::format("SELECT quorate.transfer_lease(quorate.range_of('orders', 100), {})",
+                        cluster->node(1)->id().value));
+  world->run_for(std::chrono::seconds(1));
+  bool stop = false;
+  cluster->spawn(0, keep_changing_orders(&*near.client, &stop));
+  for (const char* level : {"serializable", "read committed"}) {
+    run(far, fmt::format("SET default_transaction_isolation = '{}'", level));
+    for (int i = 0; i < 3; ++i) {
+      run(far,
+          "SELECT total, repeat('x', 300) FROM generate_series(0, 1600) i LEFT JOIN orders ON id = "
+          "CASE WHEN i < 1600 THEN 1 ELSE 100 END");
+    }
+  }
+  stop = true;
+  world->run_for(std::chrono::seconds(1));
 }
 
 // The second row was written after the snapshot, on a node that the reader has not met yet.

@@ -62,6 +62,25 @@ class RoundTrips : public ClusterFixture {
     return at == text.npos ? 0 : std::stod(text.substr(at + label.size()));
   }
 
+  // Each `#` in the statement is another number each time that it runs.
+  std::string numbered(std::string sql) {
+    const std::string number = std::to_string(++numbers);
+    for (size_t at = sql.find('#'); at != sql.npos; at = sql.find('#')) sql.replace(at, 1, number);
+    return sql;
+  }
+
+  // Of three runs. Now and then a node does not guess, as when its store is busy.
+  double least_ms(const std::string& sql) {
+    runtime::Duration least = kPatience;
+    for (int i = 0; i < 3; ++i) {
+      const runtime::Instant began = world->now();
+      run(numbered(sql));
+      least = std::min<runtime::Duration>(least, world->now() - began);
+      world->run_for(std::chrono::milliseconds(300));
+    }
+    return static_cast<double>(least.count()) / 1e6;
+  }
+
   std::string expect_cost(const std::string& sql, int round_trips, int ms) {
     run(sql);  // fills the router's cache
     world->run_for(std::chrono::seconds(1));
@@ -77,6 +96,7 @@ class RoundTrips : public ClusterFixture {
   }
 
   size_t host = 0;
+  int numbers = 100;
   std::optional<check::SqlClient> client;
 };
 
@@ -98,6 +118,94 @@ TEST_F(RoundTrips, elsewhere_each_visit_to_the_leaseholders_adds_one) {
   run("SET quorate.guess_writes = off");
   expect_cost("UPDATE t SET v = v + 1 WHERE id = 1", 3, 2 * kFarMs + kNearMs);
   expect_cost("UPDATE t SET v = v + 1 WHERE id IN (1, 2, 3)", 3, 2 * kFarMs + kNearMs);
+}
+
+TEST_F(RoundTrips, an_insert_or_upsert_through_a_follower_takes_two) {
+  run("CREATE TABLE named (id int PRIMARY KEY, name int UNIQUE)");
+  connect(2);
+  const std::string add = " ON CONFLICT (id) DO UPDATE SET v = t.v + 1";
+  for (const std::string& sql : std::vector<std::string>{
+           "INSERT INTO t VALUES (1, 0)" + add, "INSERT INTO t VALUES (#, 0)",
+           "INSERT INTO t VALUES (#, 0), (#000, 0)",
+           "INSERT INTO t VALUES (#, 0) ON CONFLICT DO NOTHING",
+           "INSERT INTO t VALUES (#, 0)" + add, "INSERT INTO named VALUES (#, #)",
+           "INSERT INTO named VALUES (#, #) ON CONFLICT (name) DO UPDATE SET id = 0"})
+    EXPECT_NEAR(least_ms(sql), kFarMs + kNearMs, kSlackMs) << sql;
+  EXPECT_EQ(run("SELECT v FROM t WHERE id = 1"), "3\n");
+  EXPECT_NEAR(least_ms("INSERT INTO t VALUES (1, 0) ON CONFLICT DO NOTHING"), kFarMs, kSlackMs);
+  run("SET quorate.guess_writes = off");
+  EXPECT_NEAR(least_ms("INSERT INTO t VALUES (#, 0)"), 2 * kFarMs + kNearMs, kSlackMs);
+}
+
+TEST_F(RoundTrips, a_key_that_was_guessed_free_may_be_taken) {
+  const std::pair<std::string, std::string> cases[] = {
+      {"", "23505"}, {"ON CONFLICT DO NOTHING", ""}, {"ON CONFLICT (id) DO UPDATE SET v = 9", "9"}};
+  for (const auto& [clause, expected] : cases) {
+    connect(2);
+    run("TABLE t");  // fills the router's cache
+    world->run_for(std::chrono::seconds(1));
+    check::SqlClient rival(cluster->node(0)->env());
+    const std::string address = cluster->host(0) + ":" + std::string(kSqlPort);
+    ASSERT_TRUE(cluster->run(0, rival.connect(address, kPatience)).ok());
+    const std::string insert = numbered("INSERT INTO t VALUES (#, 5) ");
+    ASSERT_TRUE(cluster->run(0, rival.query(insert, kPatience)).ok());
+    const auto late = cluster->run(2, client->query(insert + clause + " RETURNING v", kPatience));
+    const std::string told = !late.ok()           ? std::string(late.status().sqlstate().view())
+                             : late->rows.empty() ? ""
+                                                  : late->rows[0][0].value_or("");
+    EXPECT_EQ(told, expected) << clause;
+  }
+}
+
+// The tables and statements of TPC-C, without the columns that do not matter here.
+class OrderEntry : public RoundTrips {
+ protected:
+  void SetUp() override {
+    RoundTrips::SetUp();
+    run("CREATE TABLE warehouse (w int PRIMARY KEY, tax int);"
+        "CREATE TABLE customer (w int, c int, last text, PRIMARY KEY (w, c));"
+        "CREATE TABLE orders (w int, o int, c int, PRIMARY KEY (w, o), "
+        "  FOREIGN KEY (w, c) REFERENCES customer);"
+        "CREATE TABLE lines (w int, o int, n int, sent bool, PRIMARY KEY (w, o, n), "
+        "  FOREIGN KEY (w, o) REFERENCES orders)");
+    run("INSERT INTO warehouse VALUES (1, 0); INSERT INTO customer VALUES (1, 1, 'a');"
+        "INSERT INTO orders VALUES (1, 1, 1), (1, 2, 1);"
+        "INSERT INTO lines VALUES (1, 1, 1), (1, 1, 2), (1, 2, 1)");
+    connect(2);
+    run("TABLE warehouse; TABLE customer; TABLE orders; TABLE lines");  // fills the router's cache
+    world->run_for(std::chrono::seconds(1));
+  }
+
+  uint64_t requests_of(const std::string& sql) {
+    const std::string so_far = "EXPLAIN ANALYZE SELECT 1";
+    const double before = number_after(run(so_far), "remote=");
+    run(sql);
+    return static_cast<uint64_t>(number_after(run(so_far), "remote=") - before);
+  }
+};
+
+TEST_F(OrderEntry, each_statement_sends_at_most_one_request) {
+  run("BEGIN");
+  const std::pair<const char*, uint64_t> cases[] = {
+      {"SELECT last, tax FROM customer k, warehouse h WHERE h.w = 1 AND k.w = 1 AND c = 1", 1},
+      {"INSERT INTO orders VALUES (1, 3, 1)", 1},
+      {"INSERT INTO lines VALUES (1, 3, 1), (1, 3, 2)", 0},
+      {"SELECT n FROM lines WHERE w = 1 AND o = 2 ORDER BY n LIMIT 1 FOR UPDATE", 1},
+      {"DELETE FROM lines WHERE w = 1 AND o = 2 AND n = 1", 0},
+      {"UPDATE lines SET sent = true WHERE w = 1 AND o = 1", 1}};
+  for (const auto& [sql, requests] : cases) EXPECT_EQ(requests_of(sql), requests) << sql;
+  run("COMMIT");
+  EXPECT_EQ(run("SELECT concat(o, n, sent) FROM lines"), "11t\n12t\n31\n32\n");
+}
+
+TEST_F(OrderEntry, a_scan_locks_only_the_rows_that_are_wanted) {
+  run("BEGIN; SELECT n FROM lines WHERE w = 1 ORDER BY o, n LIMIT 1 FOR UPDATE");
+  check::SqlClient other(cluster->node(0)->env());
+  const std::string address = cluster->host(0) + ":" + std::string(kSqlPort);
+  ASSERT_TRUE(cluster->run(0, other.connect(address, kPatience)).ok());
+  const auto free = cluster->run(0, other.query("TABLE lines FOR UPDATE SKIP LOCKED", kPatience));
+  ASSERT_TRUE(free.ok());
+  EXPECT_EQ(free->rows.size(), 2);
 }
 
 TEST_F(RoundTrips, a_row_that_was_just_written_is_guessed_right) {

@@ -1,5 +1,6 @@
-// The one row of a transaction that was read from this node's replica, or from a version that is only
-// proposed. The write that is made from it verifies it (safety: guess-verified).
+// What a transaction has read without its leaseholder: one row, from this node's replica or from a
+// version that is only proposed, or keys that this node's replica shows to be free. The writes that are
+// made from them verify them (safety: guess-verified).
 #pragma once
 
 #include "txn/txn_channel.h"
@@ -10,22 +11,30 @@ class GuessedRow {
  public:
   explicit GuessedRow(TxnChannel& channel) : channel_(channel) {}
 
-  // See Transaction::allow_guess(). The permission is for the next try_get().
-  void allow() { allowed_ = true; }
-  bool take_permission() { return std::exchange(allowed_, false); }
-  // Reads the row from this node's replica. It is neither locked nor remembered as read.
-  bool try_guess(const Bytes& key, range::RowSet* out);
+  void allow(Transaction::Guessable what) { allowed_ = what; }
+  // Answers a locking get from this node's replica. Nothing is locked or remembered as read.
+  bool try_guess(std::span<const Bytes> keys, const ReadOptions& options, range::RowSet* out);
   // Whether this read may be given a proposed version (range::GetRequest::follows).
   bool asks_to_follow(const ReadOptions& options);
   void note_proposed(const range::RowSet& rows);
 
-  bool is_guessed() const { return guess_ != 0; }
+  bool is_guessed() const { return !guesses_.empty(); }
   void add_to(CommitWork* work) const;
+  // False if a key that was guessed is not written, so that the commit would not check it.
+  bool is_verified_by(const CommitWork& work) const;
 
  private:
+  struct Guess {
+    Bytes key;
+    uint64_t value = 0;  // see range::RowWrite::guess
+  };
+
+  bool guess_free(std::span<const Bytes> keys, range::RowSet* out);
+  void note(BytesView key, uint64_t value);
+
   TxnChannel& channel_;
-  uint64_t guess_ = 0;  // see range::RowWrite
-  bool allowed_ = false;
+  std::vector<Guess> guesses_;  // one row, or free keys
+  Transaction::Guessable allowed_ = Transaction::Guessable::kNothing;
   bool follows_ = false;  // a read has asked to
 };
 

@@ -27,6 +27,11 @@ Bytes encoding_of(range::Request* request) {
   return encoding;
 }
 
+bool is_locking_get(const range::Request& request) {
+  const auto* get = std::get_if<range::GetRequest>(&request);
+  return get != nullptr && get->lock != LockMode::kNone;
+}
+
 }  // namespace
 
 Status postponed() { return failed_precondition(std::string(kPostponedMessage)); }
@@ -41,12 +46,19 @@ bool ReadAhead::is_remote(RangeId range) const {
   return leaseholder ? leaseholder != sender.node() : sender.has_peers();
 }
 
+bool ReadAhead::is_remote(BytesView key) const {
+  const range::RangeDescriptor* range = channel_.node().sender.cached(key);
+  return range != nullptr && is_remote(range->id);
+}
+
 // Rows that go from the write buffer into runs would be missing from the answers.
 void ReadAhead::drop_if_outdated() {
   const bool moved = fetched_at_ != channel_.header.read_ts &&
                      !channel_.node().options.bugs.has<"fetched_past_refresh">();
   fetched_at_ = channel_.header.read_ts;
-  if (moved || bulk_.has_runs()) newer_ = older_ = Answers();
+  if (!moved && !bulk_.has_runs()) return;
+  newer_ = older_ = Answers();
+  forget_locked();
 }
 
 const range::Response* ReadAhead::find(const Bytes& key) {
@@ -69,16 +81,19 @@ bool ReadAhead::postpone(const ReadOptions& options, RangeId range, uint64_t gen
                          range::Request* request) {
   const bool rehearses = options.postpone == Postpone::kRehearsal;
   const VersionGate* gate = channel_.node().options.gate;
-  if (options.lock != LockMode::kNone || given_up_ || bulk_.has_runs() ||
+  const bool locks = options.lock != LockMode::kNone;
+  if ((locks && (rehearses || !is_locking_get(*request))) || given_up_ || bulk_.has_runs() ||
       (gate != nullptr && !gate->active(range::kBatchBudget)))
     return rehearses;
   if (!is_remote(range)) return false;
   Bytes key = encoding_of(request);
-  if (find(key) != nullptr) return false;
+  if (find(key) != nullptr || locked_.contains(key)) return false;
   if (!has_room() || !postponed_keys_.insert(key).second) return true;
   auto batch = std::ranges::find_if(
       batches_, [&](const Batch& b) { return b.range == range && b.generation == generation; });
   if (batch == batches_.end()) batch = batches_.insert(batch, Batch{range, generation, {}, {}});
+  batch->locks |= locks;
+  batch->needed |= !rehearses;
   ++postponed_;
   postponed_bytes_ += key.size();
   batch->requests.push_back(*request);
@@ -102,6 +117,12 @@ Task<BatchResponse> ReadAhead::send(const ReadOptions& options, RangeId range, u
       return answered_with(*found);
     }
     if (rehearses) return send_and_keep(range, generation, std::move(request), std::move(key));
+  } else if (options.lock != LockMode::kNone && !locked_.empty()) {
+    drop_if_outdated();
+    if (auto found = locked_.extract(encoding_of(&request))) {
+      MARK("txn: a lock was fetched together with other reads");
+      return answered_with(std::move(found.mapped()));
+    }
   }
   return channel_.send_one(range, generation, std::move(request));
 }
@@ -127,7 +148,7 @@ Task<Status> ReadAhead::fetch(size_t bytes_max) {
   if (runtime::fires(env.faults, runtime::FaultPoint::kSmallBatches))
     bytes_max_ = size_t{1} << env.random->below(12);
   // A single read can as well ask for itself.
-  size_t answered = asked > 1 ? 0 : asked;
+  size_t answered = asked == 1 && batches[0].needed ? 1 : 0;
   for (int n = 0; answered < asked && !batches.empty() && n < kFetchRoundsMax; ++n)
     CO_RETURN_IF_ERROR(co_await send_round(&batches, &answered, n));
   MARK_IF(answered < asked, "txn: a fetch ahead leaves reads unanswered");
@@ -141,15 +162,23 @@ Task<Status> ReadAhead::send_round(std::vector<Batch>* batches, size_t* answered
   const auto share = static_cast<uint32_t>(bytes_max_ / batches->size() + 1);
   std::vector<Task<BatchResponse>> sends;
   for (const Batch& b : *batches) {
-    const uint64_t patience_ms = sends.empty() ? kRequestPatienceMs : kUncertainNeedPatienceMs;
+    const uint64_t patience_ms = b.needed ? kRequestPatienceMs : kUncertainNeedPatienceMs;
     sends.push_back(
         channel_.send(b.range, b.generation, b.requests, channel_.token, patience_ms, share));
   }
   auto sending = runtime::when_all(channel_.node().sender.executor(), std::move(sends));
   std::vector<BatchResponse> answers = co_await sending;
   CO_RETURN_IF_ERROR(channel_.token.status());
-  // That range would keep the waiting reader as long again.
-  if (n == 0 && answers[0].error.code() == StatusCode::kUnavailable) co_return answers[0].error;
+  for (size_t i = 0; i < answers.size(); ++i) {
+    const Batch& batch = (*batches)[i];
+    const Status error = answers[i].error;
+    // Such a range, or the holder of a lock, would keep the waiting reader as long again.
+    if (batch.needed && error.code() == StatusCode::kUnavailable) co_return error;
+    if (batch.locks && answers[i].outcome == Outcome::kError && !range::is_get_too_large(error)) {
+      BatchResponse refusal = answers[i];
+      CO_RETURN_IF_ERROR(co_await pacer_.prepare_resend(std::move(refusal), n));
+    }
+  }
   BatchResponse uncertain;
   for (BatchResponse& answer : answers) {
     given_up_ |= answer.outcome == Outcome::kError && !range::is_get_too_large(answer.error);
@@ -174,8 +203,13 @@ Task<Status> ReadAhead::send_round(std::vector<Batch>* batches, size_t* answered
     }
     if (answers[i].outcome != Outcome::kOk) continue;
     *answered += answers[i].responses.size();
-    for (size_t k = 0; k < answers[i].responses.size(); ++k)
-      keep(std::move(batch.keys[k]), std::move(answers[i].responses[k]));
+    drop_if_outdated();
+    for (size_t k = 0; k < answers[i].responses.size(); ++k) {
+      if (is_locking_get(batch.requests[k]))
+        locked_.insert_or_assign(std::move(batch.keys[k]), std::move(answers[i].responses[k]));
+      else
+        keep(std::move(batch.keys[k]), std::move(answers[i].responses[k]));
+    }
   }
   *batches = std::move(again);
   co_return Status();
@@ -189,6 +223,7 @@ void ReadAhead::forget() {
   requests_max_ = kRequestsMax;
   given_up_ = false;
   newer_ = older_ = Answers();
+  forget_locked();
   fetched_at_ = Timestamp();
 }
 

@@ -9,6 +9,9 @@
 // reader notes it as read, and lays the transaction's own writes over it. An answer that nobody asks
 // for is no read of the transaction, and causes no conflict (safety: read-ahead).
 //
+// A get that locks may be postponed only if its caller is certain to repeat it. Its answer is given
+// once, and only within the statement.
+//
 // Memory: a fetch brings about its budget, and two generations of answers are kept.
 #pragma once
 
@@ -41,6 +44,11 @@ class ReadAhead {
     return postponed_ < requests_max_ && postponed_bytes_ < kRequestBytesMax;
   }
   void forget();
+  void forget_locked() {
+    if (!locked_.empty()) locked_.clear();
+  }
+  // Whether another node is likely to serve the key. False if its range is not known.
+  bool is_remote(BytesView key) const;
 
  private:
   // Of one fetch.
@@ -52,6 +60,8 @@ class ReadAhead {
     uint64_t generation = 0;
     std::vector<range::Request> requests;
     std::vector<Bytes> keys;
+    bool locks = false;
+    bool needed = false;  // by a real read, not only by rehearsals
   };
   struct Answers {
     absl::flat_hash_map<Bytes, range::Response> by_request;
@@ -73,7 +83,7 @@ class ReadAhead {
   const BulkWriter& bulk_;
   ReadPacer& pacer_;
 
-  std::vector<Batch> batches_;  // the first request of the first one is needed for certain
+  std::vector<Batch> batches_;
   absl::flat_hash_set<Bytes> postponed_keys_;
   size_t postponed_ = 0, postponed_bytes_ = 0;
   size_t requests_max_ = kRequestsMax;  // fewer after a fetch whose answers did not fit
@@ -82,6 +92,7 @@ class ReadAhead {
 
   Timestamp fetched_at_;
   Answers newer_, older_;
+  absl::flat_hash_map<Bytes, range::Response> locked_;  // the answers to gets that lock
 };
 
 }  // namespace quorate::txn

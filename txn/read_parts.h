@@ -1,6 +1,7 @@
 // The parts of a transaction that every read works with. TransactionImpl owns them.
 #pragma once
 
+#include "txn/locked_rows.h"
 #include "txn/read_ahead.h"
 
 namespace quorate::txn {
@@ -12,12 +13,18 @@ struct ReadParts {
   ReadTracker& tracker;
   Snapshot& snapshot;
   HeldLocks& locks;
+  LockedRows& locked_rows;
   BulkWriter& bulk;
   ReadPacer& pacer;
   ReadAhead& ahead;
 
   Timestamp read_ts() const { return channel.header.read_ts; }
   RangeSender& sender() const { return channel.node().sender; }
+  // Whether rows that are locked so go into `locked_rows`. Not where a rollback to a savepoint may
+  // release the lock.
+  bool may_keep_locked(LockMode lock) const {
+    return is_exclusive(lock) && state.is_serializable() && !buffer.has_savepoints();
+  }
 };
 
 }  // namespace quorate::txn

@@ -100,10 +100,10 @@ bool RowGetter::needs_stronger_lock(BytesView key, const ReadOptions& options) c
   return !txn_.locks.holds_exclusive(key);
 }
 
-// Not where a rollback to a savepoint may release the lock.
+// Rows with a weaker lock were read to be written, and are found in the write buffer afterwards.
 bool RowGetter::keeps_rows(const ReadOptions& options) const {
   return options.lock == LockMode::kExclusive && locks_rows(options) &&
-         txn_.state.is_serializable() && !txn_.buffer.has_savepoints();
+         txn_.may_keep_locked(options.lock);
 }
 
 // The range must keep writers of any column above the read of a row that is kept.
@@ -113,7 +113,8 @@ ColumnSet RowGetter::columns_to_ask(const ReadOptions& options) const {
 
 bool RowGetter::get_kept(std::span<const Bytes> keys, const ReadOptions& options, RowSet* out) {
   const Timestamp at = txn_.read_ts();
-  if (!locks_rows(options) || txn_.bulk.has_runs() || !locked_rows_.get(keys, at, out))
+  if (!locks_rows(options) || txn_.bulk.has_runs() ||
+      !txn_.locked_rows.get(keys, at, options.lock, out))
     return false;
   // Who locks a row of a system table again wants to know that the lock is still there.
   const auto must_ask = [this](const Bytes& key) {
@@ -161,10 +162,9 @@ bool RowGetter::try_get_unconfirmed(std::span<const Bytes> keys, const ReadOptio
     if (is_too_long(key)) return false;
   }
   if (get_kept(keys, options, out)) return true;
-  const bool may_guess = guess_.take_permission();
   if (txn_.buffer.empty() ||
       std::ranges::none_of(keys, [this](const Bytes& k) { return is_own(k); }))
-    return try_get_in_range(keys, options, out) || (may_guess && try_guess(keys, options, out));
+    return try_get_in_range(keys, options, out) || try_guess(keys, options, out);
   std::vector<Bytes> others;
   for (const Bytes& key : keys) {
     if (!is_own(key))
@@ -188,10 +188,24 @@ bool RowGetter::try_get_unconfirmed(std::span<const Bytes> keys, const ReadOptio
 }
 
 bool RowGetter::try_guess(std::span<const Bytes> keys, const ReadOptions& options, RowSet* out) {
-  if (keys.size() != 1 || !is_exclusive(options.lock) || txn_.locks.any() || !txn_.buffer.empty() ||
-      txn_.bulk.has_runs() || txn_.bulk.has_piles())
+  if (txn_.locks.any() || !txn_.buffer.empty() || txn_.bulk.has_runs() || txn_.bulk.has_piles())
     return false;
-  return guess_.try_guess(keys[0], out);
+  return guess_.try_guess(keys, options, out);
+}
+
+// A parent with a base other than zero had children until a moment ago, and a write with a base of
+// zero would be refused for their tombstones (safety: inferred-key).
+bool RowGetter::infer_free(std::span<const Bytes> keys, std::span<const Bytes> parents) {
+  const auto is_created = [this](const Bytes& key) { return txn_.buffer.creates(key); };
+  const auto is_unusual = [this](const Bytes& key) {
+    return is_too_long(key) || (txn_.buffer.find(key, txn_.buffer.sequence()) != nullptr &&
+                                !txn_.channel.node().options.bugs.has<"own_key_inferred">());
+  };
+  if (txn_.bulk.has_runs() || txn_.bulk.has_piles() || !txn_.ahead.is_remote(keys[0]) ||
+      !std::ranges::all_of(parents, is_created) || std::ranges::any_of(keys, is_unusual))
+    return false;
+  MARK("txn: the keys of a new parent's children are taken to be free");
+  return has_inferred_ = true;
 }
 
 // Of keys that the transaction has not written.
@@ -220,7 +234,7 @@ bool RowGetter::try_get_in_range(std::span<const Bytes> keys, const ReadOptions&
     txn_.channel.trace->read_in_place(TraceStep::Kind::kRead, local.descriptor->id, keys[0],
                                       keys.size(), options.lock);
   if (is_exclusive(options.lock)) txn_.locks.note_floor(got_.floor);
-  if (keeps_rows(options)) locked_rows_.add(*out, txn_.read_ts());
+  if (keeps_rows(options)) txn_.locked_rows.add(*out, txn_.read_ts(), options.lock);
   const bool noted = txn_.tracker.note_as_span(*out, options, txn_.read_ts());
   for (size_t i = 0; i < keys.size(); ++i) {
     if (passed_over(options, *out, i)) continue;
@@ -274,7 +288,7 @@ Task<Result<RowSet>> RowGetter::get_one(Bytes key, ReadOptions options) {
     if (got.proposed) guess_.note_proposed(got.rows);
     if (passed_over(options, got.rows, 0)) co_return std::move(got.rows);
     txn_.tracker.note_point(got.rows, 0, options, at);
-    if (keeps_rows(options)) locked_rows_.add(got.rows, at);
+    if (keeps_rows(options)) txn_.locked_rows.add(got.rows, at, options.lock);
     if (takes_lock(options)) {
       if (is_exclusive(options.lock)) txn_.locks.note_floor(got.floor);
       Status s = note_locked(got.rows, 0, options);
@@ -400,7 +414,7 @@ Task<Status> RowGetter::get_round(std::vector<Slot>* slots, const std::vector<By
     auto& got = std::get<GetResponse>(answers[i].responses[0]);
     if (is_exclusive(options.lock)) txn_.locks.note_floor(got.floor);
     txn_.pacer.count(got.rows.bytes());
-    if (keeps_rows(options)) locked_rows_.add(got.rows, at);
+    if (keeps_rows(options)) txn_.locked_rows.add(got.rows, at, options.lock);
     add_summary(got, options);
     const bool noted =
         options.lock == LockMode::kNone && txn_.tracker.note_as_span(got.rows, options, at);

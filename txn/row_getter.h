@@ -3,7 +3,6 @@
 #pragma once
 
 #include "txn/guessed_row.h"
-#include "txn/locked_rows.h"
 #include "txn/read_parts.h"
 
 namespace quorate::txn {
@@ -15,7 +14,8 @@ class RowGetter {
 
   runtime::Task<Result<range::RowSet>> get(std::vector<Bytes> keys, ReadOptions options);
   bool try_get(std::span<const Bytes> keys, const ReadOptions& options, range::RowSet* out);
-  void forget_locked_rows() { locked_rows_.clear(); }
+  bool infer_free(std::span<const Bytes> keys, std::span<const Bytes> parents);
+  bool has_inferred() const { return has_inferred_; }
 
  private:
   struct Slot;  // of a get over several ranges
@@ -35,7 +35,7 @@ class RowGetter {
   Status note_locked(const range::RowSet& rows, size_t row, const ReadOptions& options) {
     return txn_.locks.note_locked(rows, row, options, txn_.bulk.has_runs());
   }
-  bool keeps_rows(const ReadOptions& options) const;  // in locked_rows_
+  bool keeps_rows(const ReadOptions& options) const;  // in LockedRows
   ColumnSet columns_to_ask(const ReadOptions& options) const;
   bool get_kept(std::span<const Bytes> keys, const ReadOptions& options, range::RowSet* out);
   bool is_own(BytesView key) const {
@@ -48,7 +48,7 @@ class RowGetter {
 
   const ReadParts txn_;
   GuessedRow& guess_;
-  LockedRows locked_rows_;
+  bool has_inferred_ = false;
   range::GetResponse got_;  // used again by reads in place
 };
 

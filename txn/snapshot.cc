@@ -122,6 +122,19 @@ Task<Status> Snapshot::observe(KeySpan span) {
   co_return co_await raise_for_read(std::min(now, channel_.header.uncertainty));
 }
 
+Task<Status> Snapshot::end_uncertainty() {
+  const range::TxnHeader& h = channel_.header;
+  RangeSender& sender = channel_.node().sender;
+  if (h.read_ts >= h.uncertainty || !sender.has_peers()) co_return Status();
+  // Once the uncertainty has passed, nobody is asked.
+  const bool has_passed = sender.clock().peek() >= h.uncertainty;
+  co_await observe_all_clocks(&channel_);
+  const Timestamp certain =
+      has_passed ? h.uncertainty : std::min(h.uncertainty, channel_.latest_observed());
+  MARK_IF(certain > h.read_ts, "txn: a snapshot moves above all clocks before rows leave");
+  co_return co_await raise_for_read(certain);
+}
+
 // A read-only block that has answered can't be run again, and may go on to any table.
 std::optional<KeySpan> Snapshot::span_to_observe(const ScanOptions& options,
                                                  const range::RangeDescriptor* first) const {

@@ -61,6 +61,7 @@ class Snapshot {
   std::optional<KeySpan> span_to_observe(const ScanOptions& options,
                                          const range::RangeDescriptor* first) const;
   static KeySpan all_tables();
+  runtime::Task<Status> end_uncertainty();  // see Transaction
 
   void note_results_seen() { seen_ = true; }
   bool results_seen() const { return seen_; }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/mark.h"
 #include "txn/read_kinds.h"
 
 namespace quorate::txn {
@@ -42,9 +43,26 @@ Task<void> find_cuts(const ReadParts* txn, KeySpan rest, std::vector<Bytes> told
 
 }  // namespace
 
+// Only at SERIALIZABLE does a locking scan give the rows that a plain one would. Own writes among them
+// could leave a locked row beyond the chunk.
+bool SpanScanner::should_lock_ahead(const ScanOptions& options) const {
+  return txn_.may_keep_locked(options.will_lock) && options.lock == LockMode::kNone &&
+         !txn_.bulk.has_runs() && txn_.ahead.is_remote(options.span.start) &&
+         !txn_.buffer.overlaps(options.span);
+}
+
 // One range after the other until there are rows to give.
 Task<Result<RowSet>> SpanScanner::scan(ScanOptions options, KeySpan* rest) {
   if (txn_.pacer.must_yield()) CO_RETURN_IF_ERROR(co_await txn_.pacer.let_others_run());
+  const bool locks_ahead = should_lock_ahead(options);
+  if (locks_ahead) {
+    MARK("txn: a scan locks the rows that its caller will lock");
+    options.lock = options.will_lock;
+    options.columns = range::kAllColumns;
+    options.postpone = Postpone::kNever;
+    options.program = nullptr;
+    options.cuts = nullptr;
+  }
   Status ready = txn_.state.usable(options.lock != LockMode::kNone);
   if (!ready.ok()) co_return ready;
   shorten_bounds(&options.span);
@@ -67,6 +85,7 @@ Task<Result<RowSet>> SpanScanner::scan(ScanOptions options, KeySpan* rest) {
         Status confirmed = co_await txn_.bulk.confirm_runs();
         if (!confirmed.ok()) co_return confirmed;
       }
+      if (rows.ok() && locks_ahead) txn_.locked_rows.add(*rows, txn_.read_ts(), options.lock);
       *rest = std::move(left);
       co_return std::move(rows);
     }

@@ -15,6 +15,7 @@ class SpanScanner {
   bool try_scan(const ScanOptions& options, KeySpan* rest, range::RowSet* out);
 
  private:
+  bool should_lock_ahead(const ScanOptions& options) const;
   // One chunk, from the range at the scan's near end.
   runtime::Task<Result<range::RowSet>> scan_range(ScanOptions options, KeySpan* rest);
   // For the part `here` of the scan, which lies in one range.

@@ -65,9 +65,11 @@ struct TxnOptions {
   Timestamp began = {};
   // Its client sees results before it ends, so it cannot be run again after its first statement.
   bool interactive = false;
+  bool may_infer_keys = false;  // see Transaction::infer_free()
 };
 
-// Whether a read without a lock may fail with postponed(), and wait for fetch_postponed().
+// Whether a read may fail with postponed(), and wait for fetch_postponed(). A read that locks can
+// only be a get with kIfRemote. It takes its locks when it is fetched.
 enum class Postpone : uint8_t {
   kNever,
   kIfRemote,   // if it needs a round trip to another node
@@ -123,6 +125,9 @@ struct ScanOptions : ReadOptions {
   // If given, scan() may put ascending cuts of its `*rest` there. Not in reverse, nor with a lock.
   std::vector<ScanCut>* cuts = nullptr;
   bool is_piece = false;  // the span ends at a cut with `ends_piece`
+  // The caller will lock every row of this chunk by a get. scan() may take these locks itself, where
+  // that saves the get its round trip.
+  LockMode will_lock = LockMode::kNone;
 };
 
 // What EXPLAIN ANALYZE tells.
@@ -203,12 +208,22 @@ class Transaction {
   virtual bool can_postpone_more() const { return false; }
   virtual void forget_fetched() {}
 
-  // For a transaction that locks one row, writes it with that base, and commits.
-  // try_get() may then give the row as this node's replica has it, without a lock. If it has, only a
-  // successful commit shows that the row was right (safety: guess-verified). A refused one is kAborted,
-  // with any SQLSTATE. Such a transaction does not restart().
-  virtual void allow_guess() {}
+  // For a transaction of one statement, which locks one row or some free keys and then writes them.
+  // try_get() may then answer as this node's replica would, without a lock. If it has, only a
+  // successful commit shows that the answer was right (safety: guess-verified). A refused one is
+  // kAborted, with any SQLSTATE. Such a transaction does not restart().
+  enum class Guessable : uint8_t { kNothing, kRow, kRowOrFreeKeys };
+  virtual void allow_guess(Guessable) {}
   virtual bool has_guessed() const { return false; }
+
+  // Saves the round trip that would lock the free keys of new rows. The caller knows that a row with
+  // one of `keys` must refer to one of `parents`. True if this transaction has created all of those,
+  // and has written none of the keys. The caller then writes the keys with a base of zero, and the
+  // commit fails with 40001 if one was taken after all (safety: inferred-key).
+  virtual bool infer_free(std::span<const Bytes> /*keys*/, std::span<const Bytes> /*parents*/) {
+    return false;
+  }
+  virtual bool has_inferred() const { return false; }
 
   // --- writes; buffered, so they only fail on limits (53200, 54000) ---
   // `base`: the version the write was made from, RowSet::ts of the row read (with its lock where it
@@ -266,6 +281,9 @@ class Transaction {
   // Before the first read of one that may go on to any table (txn/observe_clocks.h). The read
   // timestamp may move. Does nothing after a read.
   virtual runtime::Task<Status> observe_all_nodes() { co_return Status(); }
+  // Moves the read timestamp above the clocks of all nodes, so that no later read has to move it.
+  // 40001 if something that was read has changed. A new attempt starts above those clocks.
+  virtual runtime::Task<Status> end_uncertainty() { co_return Status(); }
   virtual Timestamp commit_timestamp() const = 0;  // after a successful commit
   virtual TxnId id() const = 0;
   virtual TxnStats stats() const = 0;

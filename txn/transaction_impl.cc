@@ -123,7 +123,11 @@ void TransactionImpl::open_statement() {
   channel_.forget_obstacle();
   channel_.header.own.upto = buffer_.begin_statement();
   bulk_.end_load();
-  ahead_.forget();
+  // The statements of a routine may use what was fetched for the statement that calls it.
+  if (snapshot_.is_suspended())
+    ahead_.forget_locked();
+  else
+    ahead_.forget();
   statement_seen_ = false;
 }
 
@@ -244,7 +248,7 @@ Task<Status> TransactionImpl::restart() {
   bulk_.runs().clear();
   tracker_.clear();
   locks_.clear();
-  getter_.forget_locked_rows();
+  locked_rows_.clear();
   commit_tried_ = false;
   // The client's real time is still that of the first attempt, and so are the clocks observed.
   begin_attempt();
@@ -282,6 +286,13 @@ bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& op
   if (!getter_.try_get(stored_keys(keys), options, out)) return false;
   to_index_form(out);
   return true;
+}
+
+bool TransactionImpl::infer_free(std::span<const Bytes> keys, std::span<const Bytes> parents) {
+  if (!state_.options.may_infer_keys || !state_.usable(true).ok()) return false;
+  if (!any_in_index_form(keys) && !any_in_index_form(parents))
+    return getter_.infer_free(keys, parents);
+  return getter_.infer_free(stored_keys(keys), stored_keys(parents));
 }
 
 Task<Result<range::RowSet>> TransactionImpl::scan(ScanOptions options, KeySpan* rest) {
@@ -428,8 +439,7 @@ Task<Status> TransactionImpl::commit() {
   if (bulk && has_guessed()) co_return state_.fail(aborted("the guessed row is too large"));
   if (bulk) co_return co_await commit_bulk();
   CommitWork work = commit_work();
-  if (work.writes.empty() && has_guessed())
-    co_return state_.fail(aborted("no write verifies the guess"));
+  if (!guess_.is_verified_by(work)) co_return state_.fail(aborted("no write verifies the guess"));
   if (work.writes.empty()) {
     commit_ts_ = std::max(channel_.header.read_ts, deadline_.after.next());
     co_await rollback();  // lets locks go; there is nothing else

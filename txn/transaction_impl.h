@@ -8,7 +8,8 @@
 //   snapshot      the read timestamp, and the proofs that move it
 //   held_locks    its row locks
 //   bulk_writer   writes that outgrow the buffer
-//   guessed_row   a row that was read without its leaseholder
+//   guessed_row   a row or free keys that were read without their leaseholder
+//   locked_rows   the rows that it has locked last
 //   read_pacer    the waits between requests
 //   read_ahead    reads that share a round trip
 //   row_getter    reads by key
@@ -56,8 +57,10 @@ class TransactionImpl : public Transaction {
   }
   bool can_postpone_more() const override { return ahead_.has_room(); }
   void forget_fetched() override { ahead_.forget(); }
-  void allow_guess() override { guess_.allow(); }
+  void allow_guess(Guessable what) override { guess_.allow(what); }
   bool has_guessed() const override { return guess_.is_guessed(); }
+  bool infer_free(std::span<const Bytes> keys, std::span<const Bytes> parents) override;
+  bool has_inferred() const override { return getter_.has_inferred(); }
 
   Status put(BytesView key, BytesView value, ColumnSet changed,
              std::optional<Timestamp> base) override;
@@ -91,6 +94,7 @@ class TransactionImpl : public Transaction {
   void fix_read_timestamp() override;
   void move_as_of(Timestamp to) override;
   runtime::Task<Status> observe_all_nodes() override;
+  runtime::Task<Status> end_uncertainty() override { return snapshot_.end_uncertainty(); }
   Timestamp commit_timestamp() const override { return commit_ts_; }
   TxnId id() const override { return channel_.header.id; }
   TxnStats stats() const override { return channel_.stats; }
@@ -99,7 +103,8 @@ class TransactionImpl : public Transaction {
   using Phase = TxnState::Phase;
 
   ReadParts read_parts() {
-    return {state_, channel_, buffer_, tracker_, snapshot_, locks_, bulk_, pacer_, ahead_};
+    return {state_, channel_,     buffer_, tracker_, snapshot_,
+            locks_, locked_rows_, bulk_,   pacer_,   ahead_};
   }
   runtime::Task<Status> await_turn(runtime::CancelToken token);
   runtime::Task<Status> await_turn_and_clocks(runtime::CancelToken token);
@@ -122,6 +127,7 @@ class TransactionImpl : public Transaction {
   ReadTracker tracker_{state_, channel_, buffer_};
   Snapshot snapshot_{state_, channel_, tracker_};
   HeldLocks locks_{state_, channel_, buffer_, tracker_.savepoint_log(), snapshot_};
+  LockedRows locked_rows_;
   BulkWriter bulk_{state_, channel_, buffer_, locks_};
   GuessedRow guess_{channel_};
   ReadPacer pacer_{state_, channel_, snapshot_};

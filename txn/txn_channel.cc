@@ -51,6 +51,12 @@ bool TxnChannel::has_observed(StoreId store) const {
   return std::ranges::any_of(observed_, [store](const auto& seen) { return seen.first == store; });
 }
 
+Timestamp TxnChannel::latest_observed() const {
+  Timestamp latest;
+  for (const auto& [store, clock] : observed_) latest.forward(clock);
+  return latest;
+}
+
 void TxnChannel::note_store(RangeId range, StoreId store, Timestamp now) {
   if (!has_observed(store)) observed_.emplace_back(store, now);
   for (auto& [r, served_by] : served_by_) {

@@ -55,6 +55,7 @@ class TxnChannel {
   runtime::Task<Status> observe_clock(Target target, uint64_t patience_ms);
   // Observes all nodes that answer within `patience`.
   runtime::Task<void> observe_peers(runtime::Duration patience);
+  Timestamp latest_observed() const;
   // A new real-time bound begins (a statement of READ COMMITTED): clocks seen before mean nothing.
   void forget_observed() { observed_.clear(); }
   using Observed = std::vector<std::pair<StoreId, Timestamp>>;

@@ -114,6 +114,11 @@ bool WriteBuffer::only_updated(BytesView key, uint64_t sequence) const {
                               [](const Version& v) { return v.changed == range::kAllColumns; });
 }
 
+bool WriteBuffer::creates(BytesView key) const {
+  const auto it = rows_.find(key);
+  return it != rows_.end() && it->second.base == Timestamp() && !it->second.versions.back().deleted;
+}
+
 Timestamp WriteBuffer::base(BytesView key) const {
   auto it = rows_.find(key);
   return it == rows_.end() ? Timestamp() : it->second.base.value_or(Timestamp());

@@ -68,6 +68,8 @@ class WriteBuffer {
   bool only_updated(BytesView key, uint64_t sequence) const;
   // The version that the first write of `key` was made from; zero when none was told.
   Timestamp base(BytesView key) const;
+  // Whether the key has a row now, and had no version when the transaction first wrote it.
+  bool creates(BytesView key) const;
   bool overlaps(const KeySpan& span) const;
   // Lays the buffer over `rows`, which are all committed rows of `covered` in the scan's direction.
   // At most `rows_max` rows; where more there are, `*left` is what of `covered` is not in the

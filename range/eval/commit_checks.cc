@@ -53,14 +53,16 @@ static Verdict check_guess(Evaluation& e, const RowWrite& write, bool staged) {
     auto found = e.view->newest(write.key);
     if (!found.ok()) return e.fail(found.status());
     std::optional<storage::Version>& row = *found;
-    if (row && row->ts > *write.base) {
+    const bool of_free_key = write.guess == kGuessOfFreeKey;
+    if (!of_free_key && row && row->ts > *write.base) {
       MARK("range: a guessed row has changed");
       return e.fail(aborted("the row has a later version than the guess"));
     }
     const bool proposed = e.state.proposed.overlay(write.key, &row);
     MARK_IF(proposed, "range: a guess is checked against a proposal");
-    passes = passes && row && row->ts == *write.base && !row->deleted &&
-             guess_of(row->value) == write.guess;
+    passes = passes && (of_free_key ? !base_of(e, row)
+                                    : row && row->ts == *write.base && !row->deleted &&
+                                          guess_of(row->value) == write.guess);
   }
   const auto intent = e.foreign_intent(write.key);
   if (!intent.ok()) return e.fail(intent.status());

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "range/guess.h"
+
 namespace quorate::range {
 
 namespace {
@@ -244,7 +246,8 @@ const CommitRequest* plain_commit_of(const BatchRequest& batch) {
 // Only these two look at RangeState::proposed: a get that asks for it, and the check of a guess.
 bool follows_commits(const BatchRequest& batch) {
   if (const CommitRequest* commit = plain_commit_of(batch))
-    return std::ranges::all_of(commit->writes, [](const RowWrite& w) { return w.guess != 0; });
+    return std::ranges::all_of(commit->writes,
+                               [](const RowWrite& w) { return w.guess > kGuessOfFreeKey; });
   const auto* get = std::get_if<GetRequest>(&batch.requests[0]);
   return get != nullptr && get->follows && batch.requests.size() == 1;
 }

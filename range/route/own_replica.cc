@@ -65,11 +65,16 @@ bool RangeRouter::guess_row(BytesView key, RowSet* out) {
   if (!row) {
     const storage::Prefetcher* cold = store_.engine().prefetcher_if_cold();
     if (cold != nullptr && !cold->is_recent(key)) return false;
-    if (const auto stored = store_.engine().view_now().newest(key); stored.ok()) row = *stored;
+    const auto stored = store_.engine().view_now().newest(key);
+    if (!stored.ok()) return false;
+    row = *stored;
   }
-  if (!row || row->deleted || row->value.size() > kGuessedRowBytesMax) return false;
+  if (row && row->value.size() > kGuessedRowBytesMax) return false;
   out->clear();
-  out->add(key, row->value, row->ts);
+  if (row && !row->deleted)
+    out->add(key, row->value, row->ts);
+  else
+    out->add_absent(key, row ? row->ts : Timestamp());
   return true;
 }
 

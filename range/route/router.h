@@ -37,7 +37,8 @@ class Router {
   virtual Local local(BytesView) { return {}; }
   // The node that probably holds the lease; zero: not known.
   virtual NodeId likely_leaseholder(RangeId) { return {}; }
-  // The newest row that this node's replica has, if another node leads the range. It may be out of date.
+  // The newest row that this node's replica has, or its absence, if another node leads the range. It may
+  // be out of date.
   virtual bool guess_row(BytesView /*key*/, RowSet* /*out*/) { return false; }
   // As FollowerReads::closed_time().
   virtual std::optional<Timestamp> closed_time(Timestamp /*oldest*/) { return std::nullopt; }

@@ -20,7 +20,7 @@ namespace {
 constexpr int kAttemptsMax = 30;
 // After so many conflicts a statement pauses, and even a short one locks rows as it reads them.
 constexpr int kHopefulAttempts = 2;
-constexpr uint64_t kHeldOutputMax = 16u << 20;
+constexpr uint64_t kHeldOutputMax = 16u << 20, kUncertainOutputMax = 2u << 20;
 
 // A routine would find such a view half filled. PostgreSQL shows its old rows.
 Status check_no_view_is_filled(const Plan& plan, const Routines& routines) {
@@ -208,19 +208,21 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
   }
 }
 
-// A straight UPDATE or DELETE writes each row that it finds, and does nothing else.
+// A straight UPDATE or DELETE writes each row that it finds, and does nothing else. The same goes for
+// an INSERT and the keys that it finds free.
 PlanRunner::Guess PlanRunner::allowed_guess(const Invocation& r) {
-  const StraightPlan* plan = r.statement->plan->straight.get();
+  const Plan& whole = *r.statement->plan;
+  const StraightPlan* plan = whole.straight.get();
+  const bool changes = plan != nullptr && plan->lookup != nullptr && plan->write != nullptr;
   const TransactionState& t = s_.transaction;
   const bool allowed =
-      r.commits && plan != nullptr && plan->lookup != nullptr && plan->write != nullptr &&
-      t.txn == nullptr && t.statements == 0 && t.writer == nullptr &&
-      s_.settings.typed().guess_writes &&
+      r.commits && (changes || inserts_by_keys_alone(whole)) && t.txn == nullptr &&
+      t.statements == 0 && t.writer == nullptr && s_.settings.typed().guess_writes &&
       !runtime::fires(s_.node.client.env().faults, runtime::FaultPoint::kGeneralPath);
   if (!allowed) return Guess::kNone;
   // These also write a change record or the progress of an origin, and only one row may be guessed.
   if (!s_.state.origin.name.empty() ||
-      (plan->write->write->published && plan->write->kind == NodeKind::kDelete))
+      (changes && plan->write->write->published && plan->write->kind == NodeKind::kDelete))
     return Guess::kNone;
   return guess_pace_.take_turn() ? Guess::kProposalOrReplica : Guess::kProposal;
 }
@@ -250,7 +252,11 @@ Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, 
   if (!s_.portals.open.empty())
     CO_RETURN_IF_ERROR(co_await s_.portals.settle_portals(r->statement->plan.get()));
   s_.block.begin_statement();
-  if (guess == Guess::kProposalOrReplica) s_.transaction.txn->allow_guess();
+  if (guess == Guess::kProposalOrReplica) {
+    using enum txn::Transaction::Guessable;
+    const bool inserts = r->statement->plan->command == Command::kInsert;
+    s_.transaction.txn->allow_guess(inserts ? kRowOrFreeKeys : kRow);
+  }
   if (r->statement->plan->calls_routines && !s_.in_routine())
     s_.statement.top_level_call =
         r->statement->parsed.is_call() &&
@@ -272,7 +278,7 @@ Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, 
   if (gives_rows && r->describe) r->sink->describe(shape);
   *rows_mark = r->sink->mark();
   exec.take_back_output = [sink = r->sink, mark = *rows_mark] { return sink->rewind(mark); };
-  for (;;) {
+  for (bool has_asked = false;;) {
     CO_RETURN_IF_ERROR(co_await execution->next(&batch));
     s_.perhaps_fail_check();
     if (batch.rows() == 0) break;
@@ -280,11 +286,30 @@ Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, 
       const size_t end = gives_rows ? batch.piece_end(at) : batch.rows();
       if (gives_rows) CO_RETURN_IF_ERROR(r->sink->add_rows(shape, batch, at, end, s_.eval.io));
       at = end;
-      if (r->sink->should_flush()) CO_RETURN_IF_ERROR(co_await send_output(r->sink));
+      if (!r->sink->should_flush()) continue;
+      // The first rows wait for the next batch, so that the statement can still start over.
+      if (r->sink->mark() - *rows_mark < kUncertainOutputMax &&
+          (exec.ends_uncertainty || (!std::exchange(has_asked, true) && may_end_uncertainty(*r)))) {
+        exec.ends_uncertainty = true;
+        continue;
+      }
+      has_asked = true;
+      exec.ends_uncertainty = false;
+      CO_RETURN_IF_ERROR(co_await send_output(r->sink));
     }
   }
   *rows = execution->rows_affected();
   co_return Status();
+}
+
+// Once rows have left, an uncertain row on a node that is met late would fail the statement. Before,
+// it can still start over.
+bool PlanRunner::may_end_uncertainty(const Invocation& r) const {
+  const Plan& plan = *r.statement->plan;
+  const bool can_start_over = s_.transaction.txn->isolation() == txn::Isolation::kReadCommitted ||
+                              may_retry(aborted(""), 0);
+  return plan.read_only && can_start_over && !s_.transaction.modes.as_of && !plan.calls_routines &&
+         !plan.waits && may_meet_nodes_late(plan);
 }
 
 // The commit of a statement that writes at SERIALIZABLE may fail. It can run again only if none of

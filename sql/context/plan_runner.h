@@ -89,6 +89,7 @@ class PlanRunner final : public SessionEffects {
                                       uint64_t* rows, uint64_t* rows_mark);
   Guess allowed_guess(const Invocation& r);
   Status judge_guess(Guess guess, Status outcome, bool from_commit);
+  bool may_end_uncertainty(const Invocation& r) const;
   bool holds_output(const ResultSink& sink);
   runtime::Task<Status> start_over(Status failure, int attempt, Invocation* r);
   runtime::Task<Status> run_deferred_triggers(const std::vector<Oid>* constraints);

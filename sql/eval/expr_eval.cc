@@ -151,7 +151,11 @@ bool call(const Node& n, const Frame& f, std::span<const Datum> args, Datum* out
 }
 
 bool call_once(const Node& n, const Frame& f, std::span<const Datum> args, Datum* out) {
-  if (f.context->rehearses) return fail(f, failed_precondition("this call is not rehearsed"));
+  if (f.context->rehearses) {
+    // A routine stops by itself where it would have an effect.
+    if (n.function->name == kStoredRoutinePrefix) return call(n, f, args, out);
+    return fail(f, failed_precondition("this call is not rehearsed"));
+  }
   CallJournal& journal = f.context->journal;
   for (size_t i = 0; n.shared != 0 && i < journal.replayed; ++i) {
     if (journal.results[i].shared != n.shared) continue;

@@ -11,7 +11,10 @@
 #include "sql/exec/subquery_runner.h"
 #include "sql/exec/with_state.h"
 #include "sql/plan/custom_plans.h"
+#include "sql/plan/nodes/aggregate.h"
 #include "sql/plan/nodes/compute.h"
+#include "sql/plan/nodes/scan.h"
+#include "sql/plan/nodes/sort.h"
 
 namespace quorate::sql {
 namespace {
@@ -61,6 +64,8 @@ class ExecutionImpl : public Execution {
         if (s.ok()) s = context_.cancel.status();
         if (s.ok()) s = co_await root_->next(out);
         if (subqueries_ != nullptr) s = subqueries_->judge(std::move(s));
+        if (s.ok() && std::exchange(context_.ends_uncertainty, false) && out->rows() > 0)
+          s = co_await context_.txn->end_uncertainty();
         if (s.ok()) break;
         if (!start_over(s)) co_return s;
       }
@@ -71,7 +76,8 @@ class ExecutionImpl : public Execution {
       plan_->custom->wanted = true;
     rows_ += out->rows();
     finished_ = out->rows() == 0 || (plan_->at_most_one_row && rows_ > 0);
-    if (finished_ && context_.look_ahead != nullptr) context_.txn->forget_fetched();
+    if (finished_ && context_.look_ahead != nullptr && !is_inside_routine())
+      context_.txn->forget_fetched();
     co_return Status();
   }
 
@@ -118,6 +124,11 @@ class ExecutionImpl : public Execution {
     SessionEffects::Mark effects;
     DeferredChecks::Mark deferred;
   };
+
+  bool is_inside_routine() const {
+    return context_.rehearsal_of != nullptr ||
+           (context_.routines != nullptr && context_.routines->depth > 0);
+  }
 
   OperatorPtr make_root() {
     stable_values_.clear();
@@ -201,7 +212,7 @@ class FiberExecution final : public ExecutionImpl {
  public:
   // `nests`: a routine may run inside it, or it inside a routine.
   FiberExecution(const PlanRef& plan, ExecContext& context, bool nests)
-      : ExecutionImpl(plan, context) {
+      : ExecutionImpl(plan, context), nesting_(nests ? &context : nullptr) {
     if (nests) active_.emplace(*plan, context);
   }
   runtime::Task<Status> next(RowBatch* out) override { return on_fiber(step(out)); }
@@ -209,11 +220,13 @@ class FiberExecution final : public ExecutionImpl {
 
  private:
   runtime::Task<Status> step(RowBatch* out) {
+    const RunningExecution running(nesting_ != nullptr ? nesting_->routines : nullptr, nesting_);
     const Status done = co_await ExecutionImpl::next(out);
     if (!done.ok() || out->rows() == 0) active_.reset();
     co_return done;
   }
 
+  ExecContext* const nesting_;
   std::optional<ActiveExecution> active_;
 };
 
@@ -239,6 +252,22 @@ bool locks_as_fetched(const Plan& plan, bool limited) {
     node = node->children[0].get();
   }
   return node->kind == NodeKind::kLockRows;
+}
+
+bool may_meet_nodes_late(const Plan& plan) {
+  if (plan.tables == nullptr) return false;
+  if (!plan.subplans.empty()) return true;
+  const PlanNode* node = plan.root.get();
+  for (;; node = node->children[0].get()) {
+    if (const auto* sort = node->get_if<SortNode>(); sort != nullptr && sort->presorted.empty())
+      return false;
+    if (const auto* groups = node->get_if<AggregateNode>();
+        groups != nullptr && groups->presorted.empty())
+      return false;
+    if (node->children.size() != 1 || node->kind == NodeKind::kLookupJoin) break;
+  }
+  const auto* scan = node->get_if<TableScanNode>();
+  return scan != nullptr ? !scan->covered : node->kind != NodeKind::kPointGet;
 }
 
 Status run_statement_again(ExecContext& context) {

@@ -194,6 +194,8 @@ struct ExecContext {
   SessionEffects* effects = nullptr;  // null: the statement is never run again
   // Takes back the rows and notices that were given so far. False or empty: they have left.
   std::function<bool()> take_back_output;
+  // Asks the next call of Execution::next() for Transaction::end_uncertainty(), if that gives rows.
+  bool ends_uncertainty = false;
   ScanLocks* scan_locks = nullptr;
   int attempt = 0;         // how often the statement has started over
   bool run_again = false;  // see run_statement_again()
@@ -210,6 +212,9 @@ Status check_read_only(const Plan& plan, const ExecContext& context);
 // Whether a query's rows come straight from its row locks, so that they can be locked as they are
 // fetched. `limited`: also through a LIMIT or OFFSET.
 bool locks_as_fetched(const Plan& plan, bool limited);
+// Whether a query may read from a further node after it has given its first rows. A single scan
+// observes all its nodes first, and a sort has read everything by then.
+bool may_meet_nodes_late(const Plan& plan);
 // The error by which an operator makes its statement start over.
 Status run_statement_again(ExecContext& context);
 

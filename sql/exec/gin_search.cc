@@ -12,8 +12,10 @@
 namespace quorate::sql {
 namespace {
 
-// Entries in memory: of all lists together, and of one.
-constexpr size_t kSearchEntries = 16384, kListEntriesMin = 4, kListEntriesMax = 256;
+// Entries in memory: of all lists together, and of one. A list's chunk doubles each time that it has
+// cost a round trip.
+constexpr size_t kSearchEntries = 16384, kListEntriesMin = 4, kListEntries = 256;
+constexpr size_t kListDoublingsMax = 4;
 // Ranges of terms with more than this are left to the check of the row.
 constexpr size_t kTermRangeBytesMax = 4u << 20;
 constexpr size_t kListReadSteps = 1024, kSearchStepsPerRest = 16 * kListReadSteps;
@@ -143,7 +145,8 @@ txn::ScanOptions GinSearch::next_scan(const Part& list) const {
     scan.span.end = std::min(scan.span.end, prefix_successor(from));
   else
     scan.span.start = std::max(scan.span.start, from);
-  scan.rows_max = std::clamp(kSearchEntries / parts_.size(), kListEntriesMin, kListEntriesMax);
+  const size_t most = kListEntries << std::min(list.remote_chunks, kListDoublingsMax);
+  scan.rows_max = std::clamp(kSearchEntries / parts_.size(), kListEntriesMin, most);
   return scan;
 }
 
@@ -172,6 +175,7 @@ runtime::Task<Status> GinSearch::read_rows(Part* list) {
     auto read = co_await scan_looking_ahead(&context_, scan, &list->rest);
     if (!read.ok()) co_return Operator::of_relation(read.status(), *node_.table);
     chunk = std::move(*read);
+    if (reads_remotely(context_)) ++list->remote_chunks;
   }
   size_t bytes = 0;
   for (size_t i = 0; i < chunk.size(); ++i)

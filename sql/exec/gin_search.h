@@ -38,6 +38,7 @@ class GinSearch {
     bool is_range = false;
     std::vector<Bytes> rows;
     size_t at = 0, bytes = 0;
+    size_t remote_chunks = 0;
 
     // Of a combination.
     size_t needed = 0;

@@ -2,6 +2,8 @@
 //
 // As in PostgreSQL, all deleted and changed parents stand in one queue, to which the actions add. So
 // they run level by level, also across the parts of a WITH, and each sees what was written before it.
+#include <numeric>
+
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/row_image.h"
 #include "sql/exec/row_locks.h"
@@ -148,6 +150,7 @@ runtime::Task<Status> RowWriter::run_level() {
     const size_t most = !groups ? 1 : wants_small_batches(context_.client) ? 2 : kGroupParents;
     const size_t end = std::min(level.size(), i + most);
     search.begin_group(std::span(level).subspan(i, end - i));
+    forget_foreseen();
     // Whoever held a parent's lock before may have added children.
     const NewSnapshot snapshot(context_.txn);
     for (; s.ok() && i < end; ++i) {
@@ -157,6 +160,7 @@ runtime::Task<Status> RowWriter::run_level() {
     }
   }
   search_ = nullptr;
+  forget_foreseen();
   co_return s;
 }
 
@@ -208,21 +212,48 @@ runtime::Task<Status> RowWriter::check_child(const PendingChild* pending,
   co_return still_referenced(*write_.table, step, pending->values, context_.eval->io);
 }
 
+static std::vector<uint32_t> all_positions(const RowCodec& codec) {
+  std::vector<uint32_t> all(codec.row_width());
+  std::iota(all.begin(), all.end(), 0);
+  return all;
+}
+
+// A default may be volatile, so it is not computed twice. Errors are left to the action itself.
+void RowWriter::foresee_action(const PendingChild& pending, const range::RowSet& rows, size_t row) {
+  const ChildStep& step = *pending.step;
+  if (pending.removes() || pending.action() == ForeignKeyAction::kSetDefault || !rows.present(row))
+    return;
+  RowWriter* const writer = writer_of(step);
+  if (!writer->may_lock_ahead(step.columns)) return;
+  const std::vector<uint32_t> all = all_positions(*step.codec);
+  std::vector<Datum> old(all.size());
+  if (!step.codec->decode_primary(rows.key(row), rows.value(row), all, old).ok()) return;
+  Result<std::vector<Datum>> updated = changed_child(pending, old);
+  if (updated.ok()) (void)writer->foresee_update(old, std::move(*updated));
+}
+
 // CASCADE, SET NULL, SET DEFAULT.
 runtime::Task<Status> RowWriter::act(const PendingChild* pending, PrimaryKeys keys) {
   const ChildStep& step = *pending->step;
   RowWriter* const writer = writer_of(step);
   const RunsAsOwner as_owner(context_.routines, *step.declared_on);
   if (triggers_) {
-    const bool removes = pending->deleted && pending->action() == ForeignKeyAction::kCascade;
-    CO_RETURN_IF_ERROR(writer->begin_action(removes ? TriggerEvent::kDelete : TriggerEvent::kUpdate,
-                                            pending->deleted ? step.set_on_delete : step.columns));
+    const TriggerEvent event = pending->removes() ? TriggerEvent::kDelete : TriggerEvent::kUpdate;
+    CO_RETURN_IF_ERROR(
+        writer->begin_action(event, pending->deleted ? step.set_on_delete : step.columns));
   }
   if (keys.empty()) co_return Status();
   CO_ASSIGN_OR_RETURN(const range::RowSet rows,
                       co_await top().search_->lock_children(pending, std::move(keys)));
-  std::vector<uint32_t> all(step.codec->row_width());
-  for (uint32_t i = 0; i < all.size(); ++i) all[i] = i;
+  if (!triggers_ && context_.txn->stats().remote_requests > 0) {
+    for (size_t i = 0; i < rows.size(); ++i) foresee_action(*pending, rows, i);
+    top().search_->visit_locked_ahead(
+        [this](const PendingChild& later, const range::RowSet& locked, size_t row) {
+          writer_for(later.parent)->foresee_action(later, locked, row);
+        });
+    CO_RETURN_IF_ERROR(co_await writer->lock_foreseen());
+  }
+  const std::vector<uint32_t> all = all_positions(*step.codec);
   for (size_t i = 0; i < rows.size(); ++i) {
     std::vector<Datum> row(all.size());
     if (rows.present(i))
@@ -238,33 +269,41 @@ runtime::Task<Status> RowWriter::act(const PendingChild* pending, PrimaryKeys ke
   co_return Status();
 }
 
-runtime::Task<Status> RowWriter::act_on_row(const PendingChild* pending, RowWriter* writer,
-                                            std::vector<Datum> row, Timestamp version) {
-  const ChildStep& step = *pending->step;
-  const ForeignKeyAction action = pending->action();
-  if (action == ForeignKeyAction::kCascade && pending->deleted)
-    co_return co_await writer->remove_row(row, version);
-  NewRow updated;
-  for (const Datum& d : row) updated.values.push_back(d.own());
+Result<std::vector<Datum>> RowWriter::changed_child(const PendingChild& pending,
+                                                    std::span<const Datum> row) {
+  const ChildStep& step = *pending.step;
+  const ForeignKeyAction action = pending.action();
+  std::vector<Datum> updated;
+  for (const Datum& d : row) updated.push_back(d.own());
   for (size_t c = 0; c < step.columns.size(); ++c) {
-    if (pending->deleted && std::ranges::count(step.set_on_delete, step.columns[c]) == 0) continue;
-    Datum& value = updated.values[step.columns[c]];
+    if (pending.deleted && std::ranges::count(step.set_on_delete, step.columns[c]) == 0) continue;
+    Datum& value = updated[step.columns[c]];
     if (action == ForeignKeyAction::kCascade) {
       const TypeScope domains(context_.eval->io);
       const KeyConversion types(step.child->columns[step.columns[c]].type,
                                 write_.table->columns[step.parent_columns[c]].type);
-      CO_ASSIGN_OR_RETURN(value, types.assign(pending->updated[c], context_.eval->io));
+      ASSIGN_OR_RETURN(value, types.assign(pending.updated[c], context_.eval->io));
     } else if (action == ForeignKeyAction::kSetDefault && step.defaults[c].valid()) {
       Frame f;
       f.context = context_.eval;
-      if (!step.defaults[c].eval(f, &value)) co_return f.error;
+      if (!step.defaults[c].eval(f, &value)) return f.error;
       value = value.own();
     } else {
       value = Datum::null();
     }
-    const Oid type = writer->write_.table->columns[step.columns[c]].type.oid;
-    CO_RETURN_IF_ERROR(check_domain(type, value, context_.eval->io));
+    const Oid type = step.child->columns[step.columns[c]].type.oid;
+    RETURN_IF_ERROR(check_domain(type, value, context_.eval->io));
   }
+  return updated;
+}
+
+runtime::Task<Status> RowWriter::act_on_row(const PendingChild* pending, RowWriter* writer,
+                                            std::vector<Datum> row, Timestamp version) {
+  const ChildStep& step = *pending->step;
+  const ForeignKeyAction action = pending->action();
+  if (pending->removes()) co_return co_await writer->remove_row(row, version);
+  NewRow updated;
+  CO_ASSIGN_OR_RETURN(updated.values, changed_child(*pending, row));
   const IoContext& io = context_.eval->io;
   const bool by_default = action == ForeignKeyAction::kSetDefault;
   // The default may be the old key, and the child's type may round the new key to the old one.

@@ -5,6 +5,7 @@
 #include "base/defect.h"
 #include "base/mark.h"
 #include "base/stack.h"
+#include "sql/exec/routines.h"
 #include "sql/exec/small_batches.h"
 #include "sql/exec/subquery_runner.h"
 
@@ -35,9 +36,21 @@ bool may_look_ahead(const ExecContext& context, const txn::ReadOptions& options)
          context.executor != nullptr && !context.skips_damaged_rows;
 }
 
-Task<Status> look_ahead_from(ExecContext* context) {
+LookAhead& look_ahead_of(ExecContext* context) {
   if (context->look_ahead == nullptr) context->look_ahead = std::make_shared<LookAhead>(*context);
-  return context->look_ahead->look();
+  return *context->look_ahead;
+}
+
+Task<Status> look_ahead_from(ExecContext* context) { return look_ahead_of(context).look(); }
+
+// A rehearsal gets only what reading needs: no counters, temporary files or WITH queries.
+void lend_for_reading(const ExecContext& from, ExecContext* to) {
+  to->txn = from.txn;
+  to->eval = from.eval;
+  to->executor = from.executor;
+  to->cancel = from.cancel;
+  to->client = from.client;
+  to->read_only = true;
 }
 
 txn::Postpone first_try_in(const ExecContext& context) {
@@ -82,6 +95,17 @@ Task<Result<range::RowSet>> get_looking_ahead(ExecContext* context, std::vector<
   if (context->rehearsal_of == nullptr && !may_look_ahead(*context, options))
     return context->txn->get(std::move(keys), options);
   return postpone_get(context, std::move(keys), options);
+}
+
+Task<Status> look_ahead_after_call(ExecContext* caller, bool has_planned) {
+  if (!may_look_ahead(*caller, {})) return finished_with(Status());
+  return look_ahead_of(caller).look_after_call(has_planned);
+}
+
+void share_rehearsal(const ExecContext& rehearsal, ExecContext* inner) {
+  lend_for_reading(rehearsal, inner);
+  inner->rehearsal_of = rehearsal.rehearsal_of;
+  inner->memory.restrict_to(kRehearsalBytesMax);
 }
 
 Status not_rehearsed() { return failed_precondition("this step is not rehearsed"); }
@@ -133,7 +157,7 @@ Datum RehearsedRow::value_of(const CompiledExpr& e) {
 }
 
 void RehearsedRow::compute(const CompiledExpr& e) {
-  if (e.has_subquery()) value_of(e);
+  if (e.has_subquery() || e.may_wait()) value_of(e);
 }
 
 void RehearsedRow::test(std::span<const CompiledExpr> conditions) {
@@ -160,35 +184,48 @@ LookAhead::LookAhead(ExecContext& context)
 
 LookAhead::~LookAhead() = default;
 
-// A rehearsal gets only what reading needs: no counters, temporary files, routines or WITH queries.
-void LookAhead::prepare_rehearsal() {
-  rehearsal_.txn = context_.txn;
-  rehearsal_.eval = context_.eval;
-  rehearsal_.executor = context_.executor;
+Task<void> LookAhead::rehearse(bool next_only) {
+  if (depth_ == 0) work_ = 0;
+  if (depth_ >= kRehearsalDepthMax || context_.memory.is_short() ||
+      stack_room() < kRehearsalStackBytes || context_.eval == nullptr)
+    co_return;
+  lend_for_reading(context_, &rehearsal_);
   rehearsal_.params = context_.params;
-  rehearsal_.cancel = context_.cancel;
-  rehearsal_.client = context_.client;
   rehearsal_.stable_values = context_.stable_values;
-  rehearsal_.read_only = true;
+  EvalContext& eval = *context_.eval;
+  Routines* const routines = first_.context_.routines;
+  ExecContext* const outer =
+      routines != nullptr ? std::exchange(routines->rehearsal, &rehearsal_) : nullptr;
+  const absl::Cleanup restore = [&eval, routines, outer, journal = std::exchange(eval.journal, {}),
+                                 was = std::exchange(eval.rehearses, true)]() mutable {
+    eval.journal = std::move(journal);
+    eval.rehearses = was;
+    if (routines != nullptr) routines->rehearsal = outer;
+  };
+  for (Foresight* f = context_.foresight; f != nullptr && has_room(); f = f->outer_)
+    co_await rehearse_items(f, next_only);
 }
 
 Task<Status> LookAhead::look() {
   ++first_.postponed_;
-  if (depth_ == 0) work_ = 0;
-  if (depth_ < kRehearsalDepthMax && !context_.memory.is_short() &&
-      stack_room() >= kRehearsalStackBytes && context_.eval != nullptr) {
-    prepare_rehearsal();
-    EvalContext& eval = *context_.eval;
-    const absl::Cleanup restore = [&eval, journal = std::exchange(eval.journal, {}),
-                                   was = std::exchange(eval.rehearses, true)]() mutable {
-      eval.journal = std::move(journal);
-      eval.rehearses = was;
-    };
-    for (Foresight* f = context_.foresight; f != nullptr && has_room(); f = f->outer_)
-      co_await rehearse_items(f);
-  }
+  co_await rehearse(false);
   if (depth_ > 0) co_return txn::postponed();
   co_return co_await context_.txn->fetch_postponed(kLookAheadBytes);
+}
+
+// Each round gets the later calls one read further. The calls are rehearsed from here, and not from
+// within the routine, because that may have another role and other settings.
+Task<Status> LookAhead::look_after_call(bool has_planned) {
+  for (Foresight* f = context_.foresight; has_planned && f != nullptr; f = f->outer_)
+    f->marks_.clear();
+  for (uint8_t round = 0; round < kItemAttemptsMax; ++round) {
+    const uint64_t before = postponed_;
+    co_await rehearse(true);
+    if (postponed_ == before) break;
+    MARK("sql: the reads of later calls of a routine are fetched");
+    CO_RETURN_IF_ERROR(co_await context_.txn->fetch_postponed(kLookAheadBytes));
+  }
+  co_return Status();
 }
 
 bool LookAhead::has_room() const {
@@ -204,10 +241,10 @@ size_t LookAhead::window_of(const Foresight& foresight) const {
   return std::min<uint64_t>(likely, foresight.window_max_);
 }
 
-Task<void> LookAhead::rehearse_items(Foresight* foresight) {
+Task<void> LookAhead::rehearse_items(Foresight* foresight, bool next_only) {
   Foresight::Items& items = foresight->items_;
   if (items.counter != nullptr) items.current = *items.counter;
-  const size_t first = items.current + (items.counter != nullptr ? 0 : 1);
+  const size_t first = items.current + (items.counter != nullptr && !next_only ? 0 : 1);
   std::vector<Foresight::Mark>& marks = foresight->marks_;
   const auto shrink = [foresight] { foresight->window_max_ = foresight->window_max_ / 4 + 1; };
   if (items.current < marks.size() && marks[items.current].finished) {

@@ -11,7 +11,7 @@
 //                    row 3: index ────┘       rows ────┘
 //
 // Nothing comes of a rehearsal but postponed reads. Its rows and errors are dropped, and it stops where
-// it would lock, write or call a routine or a volatile function. So results, errors and their order are
+// it would lock, write or call a volatile built-in function, also inside a routine. So results, errors and their order are
 // those of the real execution alone. While all reads stay on this node, nothing is rehearsed.
 //
 // Bounds: see look_ahead.cc. At each of them a read travels by itself.
@@ -41,6 +41,12 @@ Status not_rehearsed();
 inline bool reads_remotely(const ExecContext& context) {
   return context.look_ahead != nullptr || context.rehearsal_of != nullptr;
 }
+
+// After a routine has read from another node for `caller`'s present row: fetches what its later rows
+// will read. `has_planned`: the call has planned a statement, at which rehearsals may have stopped.
+runtime::Task<Status> look_ahead_after_call(ExecContext* caller, bool has_planned);
+// Makes `inner` the context of a statement that a routine runs within `rehearsal`.
+void share_rehearsal(const ExecContext& rehearsal, ExecContext* inner);
 
 // The work that one operator has before it, as numbered items that it does in order: the rows of a
 // batch, its inputs, or the spans of a scan.
@@ -140,8 +146,8 @@ class SecondInput {
   Foresight foresight_;
 };
 
-// Evaluates expressions over one row for the sake of their sub-queries. One that has to wait is taken
-// to be null, so that the others are met too.
+// Evaluates expressions over one row for the sake of their sub-queries and routines. A sub-query that
+// has to wait is taken to be null, so that the others are met too.
 class RehearsedRow final : private Subqueries {
  public:
   RehearsedRow(ExecContext* rehearsal, const Frame& row);
@@ -149,7 +155,7 @@ class RehearsedRow final : private Subqueries {
   void move_to(std::span<const Datum> row) { frame_.row = row; }
   // The value; null after an error.
   Datum value_of(const CompiledExpr& e);
-  // Does nothing for an expression without a sub-query.
+  // Does nothing for an expression that cannot read.
   void compute(const CompiledExpr& e);
   // Up to the first that is false.
   void test(std::span<const CompiledExpr> conditions);
@@ -172,16 +178,19 @@ class LookAhead {
 
   // After a read was postponed: rehearses. In the real execution it then fetches all postponed reads.
   runtime::Task<Status> look();
+  // See look_ahead_after_call().
+  runtime::Task<Status> look_after_call(bool has_planned);
   // For the rehearsal's long loops: fails once the present item has had its share of work.
   Status may_go_on();
   // The present item needs what the real execution is waiting for, so it is to be tried again.
   Status wait_for_real();
 
  private:
-  void prepare_rehearsal();
+  // `next_only`: the present items need nothing more.
+  runtime::Task<void> rehearse(bool next_only);
   bool has_room() const;
   size_t window_of(const Foresight& foresight) const;
-  runtime::Task<void> rehearse_items(Foresight* foresight);
+  runtime::Task<void> rehearse_items(Foresight* foresight, bool next_only);
   runtime::Task<Status> rehearse_item(Foresight* foresight, size_t item);
 
   ExecContext& context_;

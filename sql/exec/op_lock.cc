@@ -32,7 +32,7 @@ class LockRows : public OperatorOf<LockRowsNode> {
     batch_.reset(0);
     row_ = 0;
     given_ = 0;
-    at_end_ = false;
+    at_end_ = has_read_ = false;
     at_a_time_ = UINT64_MAX;
     if (node_.rows_hint.valid()) {
       Frame f = frame({});
@@ -64,6 +64,7 @@ class LockRows : public OperatorOf<LockRowsNode> {
     out->reset(node_.width);
     while (out->rows() == 0) {
       if (row_ >= batch_.rows()) {
+        if (!std::exchange(has_read_, true) && !ahead_) announce_locks();
         runtime::Task<Status> reading = ahead_ ? next_from_ahead() : input_->next(&batch_);
         CO_RETURN_IF_ERROR(co_await reading);
         row_ = 0;
@@ -105,6 +106,13 @@ class LockRows : public OperatorOf<LockRowsNode> {
   }
 
  private:
+  // To a scan directly below, of which no row is filtered out.
+  void announce_locks() {
+    if (node_.locks.size() != 1 || node_.locks[0].wait != range::WaitPolicy::kBlock) return;
+    input_->will_lock(node_.locks[0].mode,
+                      std::min<uint64_t>({wanted_, at_a_time_, RowBatch::kRows}));
+  }
+
   runtime::Task<Status> next_from_ahead() {
     batch_.reset(node_.children[0]->width);
     CO_RETURN_IF_ERROR(co_await ahead_->read(taken_from_ahead_, &batch_));
@@ -261,8 +269,8 @@ class LockRows : public OperatorOf<LockRowsNode> {
   uint64_t at_a_time_ = UINT64_MAX;               // rows; what a LIMIT above asks for
   std::map<size_t, std::set<uint32_t>> changed_;  // rows of the batch, and their slots that differ
   uint64_t wanted_ = UINT64_MAX;
-  bool at_end_ = false;            // of the input
-  std::optional<KeptRows> ahead_;  // the rest of the input, after read_ahead()
+  bool has_read_ = false, at_end_ = false;  // of the input
+  std::optional<KeptRows> ahead_;           // the rest of the input, after read_ahead()
   uint64_t taken_from_ahead_ = 0;
   Timestamp read_ahead_at_;
   MovedRows moved_{context_, snapshot_};

@@ -177,13 +177,21 @@ class LookupJoin : public OperatorOf<LookupJoinNode> {
   LookupJoin(const LookupJoinNode& node, ExecContext& context, const Frame* outer)
       : OperatorOf(node, context, outer), left_(make_operator(*node.children[0], context, outer)) {}
 
-  runtime::Task<Status> open() override { return left_->open(); }
+  runtime::Task<Status> open() override {
+    has_read_ = false;
+    return left_->open();
+  }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     while (out->rows() == 0) {
       RowBatch left;
-      CO_RETURN_IF_ERROR(co_await left_->next(&left));
+      {
+        const bool foresees = !std::exchange(has_read_, true) && has_fixed_key();
+        if (foresees) fixed_lookup_.renew();
+        const Foresight::Scope foreseen = fixed_lookup_.after(0, foresees ? 2 : 1);
+        CO_RETURN_IF_ERROR(co_await left_->next(&left));
+      }
       if (left.rows() == 0) co_return Status();
       std::vector<Bytes> keys;
       std::vector<int64_t> place(left.rows(), -1);
@@ -220,6 +228,23 @@ class LookupJoin : public OperatorOf<LookupJoinNode> {
       (*place)[r] = it->second;
     }
     return Status();
+  }
+
+  // The same for all left rows, so that its row can be read together with the first of them.
+  bool has_fixed_key() const {
+    return node_.lock == range::LockMode::kNone &&
+           std::ranges::all_of(node_.key, &CompiledExpr::is_plain_input);
+  }
+
+  runtime::Task<Status> rehearse_fixed_lookup(ExecContext* rehearsal) {
+    RowBatch any_row;
+    any_row.add();
+    std::vector<Bytes> keys;
+    std::vector<int64_t> place(1);
+    CO_RETURN_IF_ERROR(make_keys(any_row, &keys, &place));
+    if (keys.empty()) co_return Status();
+    const auto fetched = co_await fetch_rows(node_, *rehearsal, std::move(keys));
+    co_return fetched.status();
   }
 
   // The conditions on the pair may have sub-queries, as those of a policy often do.
@@ -279,6 +304,10 @@ class LookupJoin : public OperatorOf<LookupJoinNode> {
   }
 
   OperatorPtr left_;
+  bool has_read_ = false;
+  Foresight fixed_lookup_{context_, [this](ExecContext* rehearsal, size_t) {
+                            return rehearse_fixed_lookup(rehearsal);
+                          }};
 };
 
 }  // namespace

@@ -31,6 +31,7 @@ class TableScan : public OperatorOf<TableScanNode> {
   runtime::Task<Status> open() override {
     chunk_.reset();
     unfetched_.clear();
+    gathered_.clear();
     pieces_.reset();
     work_.open();
     position_ = skip_ = 0;
@@ -42,6 +43,7 @@ class TableScan : public OperatorOf<TableScanNode> {
       CO_RETURN_IF_ERROR(co_await search_->start());
       if (!search_->narrows()) read_table_instead();
     }
+    scan_.will_lock = range::LockMode::kNone;
     scan_.reverse = node_.reverse;
     scan_.columns = node_.used;
     scan_.wait = node_.wait;
@@ -78,6 +80,11 @@ class TableScan : public OperatorOf<TableScanNode> {
   }
 
   void skip(uint64_t rows) override { skip_ = rows; }
+  void want(uint64_t rows) override { wants_all_ = rows == UINT64_MAX; }
+  void will_lock(range::LockMode mode, uint64_t rows) override {
+    if (index_ == 0 && !search_ && spans_ == 1 && chunk_rows_ <= rows && !done_)
+      scan_.will_lock = mode;
+  }
   void send_partials_to(PartialSink* sink) override { work_.send_partials_to(sink); }
   void skip_beyond(const SortKey& key, const Datum& last) override { work_.skip_beyond(key, last); }
   void keep_first(const SortKey& key, uint64_t rows) override { work_.keep_first(key, rows); }
@@ -89,6 +96,8 @@ class TableScan : public OperatorOf<TableScanNode> {
            out.pinned_bytes() < 2 * limits::kScanBytesMax &&
            out.rows() < std::min<uint64_t>(RowBatch::kRows, goal_or_all());
   }
+  // The rows behind the few entries of many spans are fetched together.
+  bool gathers_keys() const { return spans_ > 1 && wants_all_ && !node_.goal.limit.valid(); }
   uint64_t goal_or_all() const { return goal_left_ > 0 ? goal_left_ : UINT64_MAX; }
 
   runtime::Task<Status> rehearse_span(ExecContext* rehearsal, size_t span) {
@@ -101,6 +110,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     copy.is_small_ = is_small_;
     copy.index_ = index_;
     copy.covered_ = covered_;
+    copy.reads_only_entries_ = gathers_keys();
     copy.chunk_rows_ = chunk_rows_;
     copy.goal_left_ = goal_left_;
     copy.scratch_.resize(scratch_.size());
@@ -192,6 +202,7 @@ class TableScan : public OperatorOf<TableScanNode> {
       runtime::Task<Status> read = pieces_ ? take_piece() : request_chunk();
       CO_RETURN_IF_ERROR(co_await read);
     }
+    scan_.will_lock = range::LockMode::kNone;
     count_scanned(context_, index_chunk_->size());
     span_ended_ = scan_.span.empty() && !later_.empty();
     if (scan_.span.empty())
@@ -205,11 +216,16 @@ class TableScan : public OperatorOf<TableScanNode> {
     }
     const size_t skipped = std::min<uint64_t>(skip_, index_chunk_->size());
     skip_ -= skipped;
-    std::vector<Bytes> keys(index_chunk_->size() - skipped);
-    for (size_t i = 0; i < keys.size(); ++i) {
-      CO_RETURN_IF_ERROR(node_.codec->primary_key_of(index_, index_chunk_->key(skipped + i),
-                                                     index_chunk_->value(skipped + i), &keys[i]));
+    chunk_.reset();
+    if (reads_only_entries_) co_return Status();
+    size_t at = gathered_.size();
+    gathered_.resize(at + index_chunk_->size() - skipped);
+    for (size_t i = skipped; i < index_chunk_->size(); ++i) {
+      CO_RETURN_IF_ERROR(node_.codec->primary_key_of(index_, index_chunk_->key(i),
+                                                     index_chunk_->value(i), &gathered_[at++]));
     }
+    if (span_ended_ && gathers_keys() && gathered_.size() < kFirstChunk) co_return Status();
+    std::vector<Bytes> keys = std::exchange(gathered_, {});
     co_return co_await fetch_behind(std::move(keys));
   }
 
@@ -241,6 +257,8 @@ class TableScan : public OperatorOf<TableScanNode> {
     txn::ScanOptions options = scan_;
     options.cuts = wants_pieces() ? &cuts : nullptr;
     auto read = co_await scan_looking_ahead(&context_, std::move(options), &scan_.span);
+    if (!read.ok() && scan_.will_lock != range::LockMode::kNone)
+      co_return row_lock_error(read.status(), *node_.table, node_.with_version);
     if (!read.ok()) co_return of_relation(read.status(), *node_.table);
     *index_chunk_ = std::move(*read);
     if (!cuts.empty() && scan_.span.contains(cuts[0].key) && context_.rehearsal_of == nullptr) {
@@ -387,12 +405,14 @@ class TableScan : public OperatorOf<TableScanNode> {
   std::unique_ptr<ScanPieces> pieces_;  // if set, they are what is left of scan_.span
   bool is_small_ = false;               // see small_batches.h
   size_t index_ = 0;
-  bool covered_ = false, done_ = false;
+  bool covered_ = false, done_ = false, wants_all_ = true;
+  bool reads_only_entries_ = false;  // a rehearsal of one of the spans whose keys are gathered
   uint64_t chunk_rows_ = kFirstChunk;
   uint64_t goal_left_ = 0;  // rows, with those of the next chunk
   uint64_t skip_ = 0;       // index entries whose rows are not wanted
   std::shared_ptr<range::RowSet> index_chunk_, chunk_;
   size_t position_ = 0;
+  std::vector<Bytes> gathered_;   // keys of the rows behind earlier spans
   std::vector<Bytes> unfetched_;  // keys of the rows behind the index chunk
   size_t fetch_rows_ = 0;         // how many of them are asked for at a time
   std::vector<Datum> scratch_;

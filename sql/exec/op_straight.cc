@@ -37,9 +37,7 @@ class Straight final : public Operator {
     }
     group.reset();
     while (step == Step::kRead) {
-      std::vector<Bytes> keys(run->keys().begin(), run->keys().end());
-      const txn::ReadOptions options = run->options();
-      Result<range::RowSet> found = co_await get_or_wait(&context_, std::move(keys), options);
+      Result<range::RowSet> found = co_await read_for(run.get());
       if (!found.ok() && plan_.lookup != nullptr)
         co_return row_lock_error(found.status(), *plan_.lookup->table, true);
       if (!found.ok()) co_return found.status();
@@ -60,6 +58,32 @@ class Straight final : public Operator {
     co_return co_await context_.txn->settle();
   }
 
+  runtime::Task<Result<range::RowSet>> read_for(StraightRun* run) {
+    std::vector<Bytes> keys(run->keys().begin(), run->keys().end());
+    if (has_fetched_ || plan_.lookup != nullptr || plan_.write->write->parents.empty())
+      return get_or_wait(&context_, std::move(keys), run->options());
+    return read_with_later_ones(run, std::move(keys));
+  }
+
+  // If the present read needs another node, the later ones travel with it.
+  runtime::Task<Result<range::RowSet>> read_with_later_ones(StraightRun* run,
+                                                            std::vector<Bytes> keys) {
+    txn::ReadOptions options = run->options();
+    options.postpone = txn::Postpone::kIfRemote;
+    Result<range::RowSet> found = co_await context_.txn->get(keys, options);
+    if (found.ok() || !txn::is_postponed(found.status())) co_return std::move(found);
+    has_fetched_ = true;
+    std::vector<StraightRun::Read> later = run->later_reads();
+    for (StraightRun::Read& read : later) {
+      read.options.postpone = txn::Postpone::kIfRemote;
+      found = co_await context_.txn->get(std::move(read.keys), read.options);
+      if (!found.ok() && !txn::is_postponed(found.status())) co_return std::move(found);
+    }
+    CO_RETURN_IF_ERROR(co_await context_.txn->fetch_postponed(limits::kScanBytesMax));
+    options.postpone = txn::Postpone::kNever;
+    co_return co_await context_.txn->get(std::move(keys), options);
+  }
+
   runtime::Task<Status> run_operators(RowBatch* out) {
     MARK("sql: the straight path leaves a statement to operators");
     general_ = make_operator(*plan_.root, context_, nullptr);
@@ -71,7 +95,7 @@ class Straight final : public Operator {
 
   const StraightPlan& plan_;
   OperatorPtr general_;
-  bool done_ = false;
+  bool done_ = false, has_fetched_ = false;
 };
 
 }  // namespace

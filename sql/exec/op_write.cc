@@ -421,7 +421,11 @@ class Update : public WriteOf<UpdateNode> {
       return rehearse_update(rehearsal, batch.row(row));
     });
     const Foresight::Scope foreseen = later_rows.along(&r, batch.rows());
-    for (; r < batch.rows(); ++r) {
+    for (bool has_locked = one_of_several(); r < batch.rows(); ++r) {
+      if (!has_locked && r + 1 < batch.rows() && context_.txn->stats().remote_requests > 0) {
+        has_locked = true;
+        CO_RETURN_IF_ERROR(co_await lock_ahead(&batch, r));
+      }
       std::span<const Datum> row = batch.row(r);
       for (size_t i = 0; i < old.size(); ++i) old[i] = row[node_.target_slots[i]];
       // Joined with several rows: the first one counts.
@@ -441,7 +445,30 @@ class Update : public WriteOf<UpdateNode> {
       CO_RETURN_IF_ERROR(give_back(updated.values, row, &updated));
       if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     }
+    writer_.forget_foreseen();
     co_return Status();
+  }
+
+  // Takes the locks that the rows from `first` on will need, up to the first one that will fail.
+  runtime::Task<Status> lock_ahead(const RowBatch* batch, size_t first) {
+    const auto is_repeatable = [](const auto& assignment) {
+      return !assignment.second.may_wait() && !assignment.second.has_subquery();
+    };
+    std::vector<uint32_t> assigned;
+    for (const auto& assignment : node_.assignments) assigned.push_back(assignment.first);
+    if (!writer_.may_lock_ahead(assigned) || !std::ranges::all_of(node_.assignments, is_repeatable))
+      co_return Status();
+    for (size_t r = first; r < batch->rows() && foresee(batch->row(r));) ++r;
+    co_return co_await writer_.lock_foreseen();
+  }
+
+  bool foresee(std::span<const Datum> input) {
+    std::vector<Datum> old;
+    for (const uint32_t slot : node_.target_slots) old.push_back(input[slot]);
+    std::vector<Datum> updated = old;
+    for (const auto& [column, e] : node_.assignments)
+      if (!e.eval(frame(input), &updated[column])) return false;
+    return writer_.foresee_update(old, std::move(updated)).ok();
   }
 
   runtime::Task<Status> rehearse_update(ExecContext* rehearsal,

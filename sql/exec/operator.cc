@@ -81,6 +81,7 @@ class Measured final : public Operator {
   void keep_first(const SortKey& key, uint64_t rows) override { inner_->keep_first(key, rows); }
   void want(uint64_t rows) override { inner_->want(rows); }
   void skip(uint64_t rows) override { inner_->skip(rows); }
+  void will_lock(range::LockMode mode, uint64_t rows) override { inner_->will_lock(mode, rows); }
 
  private:
   // Counts the traffic so far for the node that has run, and returns that node.

@@ -31,6 +31,8 @@ class Operator {
   virtual void skip_beyond(const SortKey&, const Datum& /*last*/) {}
   // Until open(), a row may be left out if so many others come strictly before it in this order.
   virtual void keep_first(const SortKey&, uint64_t /*rows*/) {}
+  // After open(): the caller will lock the first so many rows, so a scan may do that as it reads them.
+  virtual void will_lock(range::LockMode, uint64_t /*rows*/) {}
   // See Execution::read_ahead().
   virtual runtime::Task<Status> read_ahead() { co_return Status(); }
 

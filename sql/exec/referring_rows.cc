@@ -247,6 +247,7 @@ void ChildSearch::begin_group(std::span<const PendingChild> parents) {
   later_parents_.renew();
   locked_.clear();
   locked_rows_.clear();
+  locked_ahead_.clear();
   locked_until_ = 0;
 }
 
@@ -311,7 +312,11 @@ Task<Status> ChildSearch::add_later_children(const PendingChild* parent, Primary
     }
     if (found.size() > kLockedAheadMax) break;
     locked_until_ = i + 1;
-    if (later.writes()) std::ranges::move(found, std::back_inserter(*keys));
+    if (!later.writes()) continue;
+    for (Bytes& key : found) {
+      if (!later.removes()) locked_ahead_.emplace_back(&later, key);
+      keys->push_back(std::move(key));
+    }
   }
   co_return Status();
 }

@@ -33,6 +33,7 @@ struct PendingChild {
   bool deleted;
 
   ForeignKeyAction action() const { return deleted ? step->on_delete : step->on_update; }
+  bool removes() const { return deleted && action() == ForeignKeyAction::kCascade; }
   bool writes() const {
     return action() != ForeignKeyAction::kNoAction && action() != ForeignKeyAction::kRestrict;
   }
@@ -55,6 +56,15 @@ class ChildSearch {
                                                  std::span<const PendingChild> later);
   // Locks the children that were found, and gives their rows.
   runtime::Task<Result<range::RowSet>> lock_children(const PendingChild* parent, PrimaryKeys keys);
+  // Calls `each(parent, rows, row)` for the children that lock_children() has locked for later parents,
+  // once.
+  template <class Each>
+  void visit_locked_ahead(Each each) {
+    for (const auto& [parent, key] : std::exchange(locked_ahead_, {})) {
+      if (const auto at = locked_.find(key); at != locked_.end() && at->second)
+        each(*parent, locked_rows_, *at->second);
+    }
+  }
   void note_removed(Oid table, BytesView primary, std::span<const Datum> row);
   void note_written(Oid table, BytesView primary, std::span<const Datum> row);
 
@@ -74,6 +84,7 @@ class ChildSearch {
   range::RowSet locked_rows_;
   // Their places there. None: the statement has written the row since.
   absl::flat_hash_map<Bytes, std::optional<size_t>> locked_;
+  std::vector<std::pair<const PendingChild*, Bytes>> locked_ahead_;  // those that will be updated
   size_t locked_until_ = 0;
   bool locks_ahead_ = true;  // false: the rows are too large
   std::map<const ChildStep*, const PendingChild*> scanned_in_group_;  // by the group's first parent

@@ -42,8 +42,28 @@ class Routines : public RoutineCalls {
   std::map<Oid, uint64_t> writers;
   // Unfinished executions that call routines or run in one.
   std::vector<std::pair<const Plan*, ExecContext*>> executions;
+  // The execution whose expressions are being evaluated. Null between the statements of a routine.
+  ExecContext* running = nullptr;
+  // While EvalContext::rehearses: the context of that rehearsal.
+  ExecContext* rehearsal = nullptr;
 
   bool uses_table(Oid table) const;
+};
+
+// Sets Routines::running while it lives. Without routines it does nothing.
+class RunningExecution {
+ public:
+  RunningExecution(Routines* routines, ExecContext* context)
+      : routines_(routines),
+        before_(routines != nullptr ? std::exchange(routines->running, context) : nullptr) {}
+  ~RunningExecution() {
+    if (routines_ != nullptr) routines_->running = before_;
+  }
+  RunningExecution(const RunningExecution&) = delete;
+
+ private:
+  Routines* const routines_;
+  ExecContext* const before_;
 };
 
 // While it lives, the table's owner is the current role. Null: does nothing.

@@ -320,7 +320,8 @@ runtime::Task<Status> RowWriter::keep_own_entries(std::vector<IndexEntry>* remov
 }
 
 // Whether the change concerns a secondary key that a foreign key could refer to.
-static bool changes_unique_key(const TableDescriptor& table, const std::vector<bool>& differs) {
+bool RowWriter::changes_unique_key(const std::vector<bool>& differs) const {
+  const TableDescriptor& table = *write_.table;
   for (size_t i = 1; i < table.indexes.size(); ++i) {
     const IndexDescriptor& index = table.indexes[i];
     if (!index.unique || index.has_expressions()) continue;
@@ -331,11 +332,12 @@ static bool changes_unique_key(const TableDescriptor& table, const std::vector<b
 }
 
 // Waits for those who hold the row FOR KEY SHARE.
-static runtime::Task<Status> lock_exclusively(ExecContext* context, Bytes key) {
+runtime::Task<Status> RowWriter::lock_exclusively(Bytes key) {
+  if (top().future_keys_.holds_row(key)) co_return Status();
   txn::ReadOptions options;
   options.lock = txn::LockMode::kExclusive;
   std::vector<Bytes> keys(1, std::move(key));
-  const Result<range::RowSet> locked = co_await get_or_wait(context, std::move(keys), options);
+  const Result<range::RowSet> locked = co_await get_or_wait(&context_, std::move(keys), options);
   co_return locked.status();
 }
 
@@ -350,7 +352,7 @@ runtime::Task<Status> RowWriter::update_row(std::span<const Datum> old,
     if (!fits) {
       IndexEntry primary;
       CO_RETURN_IF_ERROR(make_primary(old, true, &primary));
-      CO_RETURN_IF_ERROR(co_await lock_exclusively(&context_, std::move(primary.key)));
+      CO_RETURN_IF_ERROR(co_await lock_exclusively(std::move(primary.key)));
       co_return co_await move_row(old, version, updated);
     }
   }
@@ -372,9 +374,9 @@ runtime::Task<Status> RowWriter::update_row(std::span<const Datum> old,
   CO_RETURN_IF_ERROR(make_entries(old, true, &differs, &before));
   const bool moved = before[0].key != updated->entries[0].key;
   // The statement has chosen its lock by what it assigns, which a trigger may add to.
-  if ((moved && triggers_) || (before.size() > 1 && changes_unique_key(*write_.table, differs))) {
+  if ((moved && triggers_) || (before.size() > 1 && changes_unique_key(differs))) {
     Bytes key = before[0].key;
-    CO_RETURN_IF_ERROR(co_await lock_exclusively(&context_, std::move(key)));
+    CO_RETURN_IF_ERROR(co_await lock_exclusively(std::move(key)));
   }
   if (std::ranges::any_of(before, [this](const IndexEntry& e) { return may_be_shared(e); }))
     CO_RETURN_IF_ERROR(co_await keep_own_entries(&before));

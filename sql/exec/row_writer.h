@@ -13,6 +13,7 @@
 #include "sql/exec/exclusion_checks.h"
 #include "sql/exec/execution.h"
 #include "sql/exec/foreign_keys.h"
+#include "sql/exec/future_keys.h"
 #include "sql/exec/referring_rows.h"
 #include "sql/exec/triggers.h"
 
@@ -123,6 +124,14 @@ class RowWriter {
     if (write_.partitions) return remove_routed(old, version);
     return remove_row(old, version);
   }
+  // Whether updates of these columns may each cost a round trip, which lock_foreseen() would save.
+  bool may_lock_ahead(std::span<const uint32_t> assigned) const;
+  // Notes the locks that update() would take. It may fail as update() would (future_keys.cc).
+  Status foresee_update(std::span<const Datum> old, std::vector<Datum> updated);
+  runtime::Task<Status> lock_foreseen() {
+    return top().future_keys_.lock(&context_, write_.codec.get());
+  }
+  void forget_foreseen() { top().future_keys_.clear(); }
   // False when this statement has written or removed the row already.
   bool first_touch(std::span<const Datum> row);
   // Whether the statement itself has written the primary key of the row.
@@ -180,6 +189,9 @@ class RowWriter {
   runtime::Task<Status> keep_own_entries(std::vector<IndexEntry>* removals);
   runtime::Task<Status> read_entries(const std::vector<IndexEntry*>* entries,
                                      txn::ReadOptions options);
+  bool take_foreseen(const std::vector<IndexEntry*>& entries);
+  bool changes_unique_key(const std::vector<bool>& differs) const;
+  runtime::Task<Status> lock_exclusively(Bytes key);
   bool is_key(const IndexEntry& e) const;
   void note_removed(const IndexEntry& e);
   bool may_be_shared(const IndexEntry& e) const {
@@ -216,8 +228,15 @@ class RowWriter {
   runtime::Task<Status> check_child(const PendingChild* pending,
                                     std::span<const PendingChild> later);
   runtime::Task<Status> act(const PendingChild* pending, PrimaryKeys keys);
+  void foresee_action(const PendingChild& pending, const range::RowSet& rows, size_t row);
+  Result<std::vector<Datum>> changed_child(const PendingChild& pending, std::span<const Datum> row);
   runtime::Task<Status> act_on_row(const PendingChild* pending, RowWriter* writer,
                                    std::vector<Datum> row, Timestamp version);
+
+  // --- future_keys.cc ---
+  Status foresee_keys(std::span<const Datum> row, const std::vector<bool>* differs,
+                      std::span<const IndexEntry> before);
+  Status foresee_move(std::span<const Datum> row);
 
   // --- policy_checks.cc ---
   Status test_policies(PolicyRow which, std::span<const Datum> row) const;
@@ -261,6 +280,7 @@ class RowWriter {
   KeySet written_, removed_;               // by this statement
   std::vector<IndexEntry> spare_entries_;  // of the row that was removed last, for their memory
   KeySet touched_;
+  FutureKeys future_keys_;
   absl::flat_hash_set<ParentKeys> known_parents_;  // keys in parents_
   size_t gin_entries_ = 0;                         // since relieve_entries()
   bool shares_keys_ = false;

@@ -1,6 +1,7 @@
 #include "sql/exec/set_rows.h"
 
 #include "base/memory.h"
+#include "sql/catalog/routine.h"
 #include "sql/exec/look_ahead.h"
 
 namespace quorate::sql {
@@ -8,7 +9,9 @@ namespace quorate::sql {
 Result<std::unique_ptr<SetRows>> SetRows::start(const FunctionInfo& function,
                                                 std::span<const Datum> args, EvalContext& context,
                                                 StatementMemory& memory) {
-  if (context.rehearses && function.volatility == Volatility::kVolatile) return not_rehearsed();
+  if (context.rehearses && function.volatility == Volatility::kVolatile &&
+      function.name != kStoredRoutinePrefix)
+    return not_rehearsed();
   const size_t limit = context.io.memory_limit;
   ASSIGN_OR_RETURN(std::unique_ptr<RowGenerator> rows,
                    within_limits(limit, [&] { return function.set_fn(context, args); }));

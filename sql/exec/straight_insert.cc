@@ -1,5 +1,5 @@
 // INSERT on the straight path: one read locks the unique keys of all rows, then one for each foreign
-// key finds the parents.
+// key finds the parents. Those of these reads that need other nodes share a round trip.
 #include "sql/exec/foreign_keys.h"
 #include "sql/exec/row_image.h"
 #include "sql/exec/row_locks.h"
@@ -99,8 +99,8 @@ bool StraightRun::take_free_keys() {
   return true;
 }
 
-bool StraightRun::ask_for_parents(const ParentStep& step) {
-  key_count_ = 0;
+template <class Add>
+bool StraightRun::make_parent_keys(const ParentStep& step, Add add) {
   key_values_.resize(step.columns.size());
   for (size_t r = 0; r < rows_; ++r) {
     bool repeated = r > 0;
@@ -112,8 +112,46 @@ bool StraightRun::ask_for_parents(const ParentStep& step) {
       key_values_[i] = value;
     }
     if (repeated || std::ranges::any_of(key_values_, &Datum::is_null)) continue;
-    if (!step.codec->encode_prefix(0, key_values_, &add_key()).ok()) return false;
+    if (!step.codec->encode_prefix(0, key_values_, &add()).ok()) return false;
   }
+  return true;
+}
+
+// As ask_for_parents() will ask for them.
+std::vector<Bytes> StraightRun::parent_keys_of(const ParentStep& step) {
+  std::vector<Bytes> keys;
+  if (!make_parent_keys(step, [&keys]() -> Bytes& { return keys.emplace_back(); })) return {};
+  std::ranges::sort(keys);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  return keys;
+}
+
+// A row that this transaction has created has no children but those that it writes itself.
+bool StraightRun::infer_free_keys() {
+  if (!parents_asked_.empty()) return false;
+  const auto proves_free = [this](uint32_t parent) {
+    const std::vector<Bytes> parents = parent_keys_of(write_->parents[parent]);
+    return !parents.empty() && context_->txn->infer_free(keys(), parents);
+  };
+  if (std::ranges::none_of(plan_->key_parents, proves_free)) return false;
+  found_.clear();
+  for (const Bytes& key : keys()) found_.add_absent(key, Timestamp());
+  return true;
+}
+
+std::vector<StraightRun::Read> StraightRun::later_reads() {
+  std::vector<Read> reads;
+  if (plan_->lookup != nullptr) return reads;
+  for (const ParentStep& step : std::span(write_->parents).subspan(parents_asked_.size())) {
+    std::vector<Bytes> keys = parent_keys_of(step);
+    if (!keys.empty()) reads.push_back({std::move(keys), parent_read_options(step, *context_)});
+  }
+  return reads;
+}
+
+bool StraightRun::ask_for_parents(const ParentStep& step) {
+  key_count_ = 0;
+  if (!make_parent_keys(step, [this]() -> Bytes& { return add_key(); })) return false;
   sort_keys();
   if (context_->client->planted.has<"straight_parent_unread">()) key_count_ = 0;
   options_ = parent_read_options(step, *context_);

@@ -56,7 +56,8 @@ StraightRun::Step StraightRun::resume(range::RowSet rows) {
 StraightRun::Step StraightRun::read() {
   for (;;) {
     found_.clear();
-    if (key_count_ > 0 && !context_->txn->try_get(keys(), options_, &found_)) return Step::kRead;
+    if (key_count_ > 0 && !context_->txn->try_get(keys(), options_, &found_) && !infer_free_keys())
+      return Step::kRead;
     if (const Step step = take_found(); step != Step::kRead) return step;
   }
 }

@@ -28,6 +28,12 @@ class StraightRun {
   Step start(const StraightPlan& plan, ExecContext& context, RowBatch* out);
   std::span<const Bytes> keys() const { return {keys_.data(), key_count_}; }
   const txn::ReadOptions& options() const { return options_; }
+  // At kRead: the reads that will follow, unless the statement declines. They depend on no answer.
+  struct Read {
+    std::vector<Bytes> keys;
+    txn::ReadOptions options;
+  };
+  std::vector<Read> later_reads();
   Step resume(range::RowSet rows);
   Step resume_after_wait();
   // Buffers the writes. An error fails the statement, because some rows may already have been
@@ -78,6 +84,11 @@ class StraightRun {
   bool insert_row(std::span<Datum> row);
   bool ask_for_free_keys();
   bool take_free_keys();
+  bool infer_free_keys();
+  // Calls `add()` for the place of each row's key in the parent. False if one cannot be encoded.
+  template <class Add>
+  bool make_parent_keys(const ParentStep& step, Add add);
+  std::vector<Bytes> parent_keys_of(const ParentStep& step);
   bool ask_for_parents(const ParentStep& step);
   Step go_on_inserting();
 

@@ -69,6 +69,17 @@ runtime::Task<Status> RowWriter::read_entries(const std::vector<IndexEntry*>* en
   co_return Status();
 }
 
+// True if all these keys were found free, and locked, ahead of their row.
+bool RowWriter::take_foreseen(const std::vector<IndexEntry*>& entries) {
+  bool all = true;
+  for (IndexEntry* e : entries) {
+    const std::optional<Timestamp> base = top().future_keys_.take_free_key(e->key);
+    all = all && base && !top().written_.contains(e->key);
+    if (base) e->base = *base;
+  }
+  return all;
+}
+
 runtime::Task<Status> RowWriter::probe(std::vector<NewRow>* rows, txn::LockMode existing) {
   const NewestRows newest = see_newest();
   std::vector<IndexEntry*> entries;
@@ -79,7 +90,7 @@ runtime::Task<Status> RowWriter::probe(std::vector<NewRow>* rows, txn::LockMode 
       secondary |= e.probed && e.index != 0;
     }
   }
-  if (entries.empty()) co_return Status();
+  if (take_foreseen(entries)) co_return Status();
   txn::ReadOptions options;
   const bool updates = existing != txn::LockMode::kNone;
   if (updates && !secondary) {

@@ -58,18 +58,48 @@ bool is_straight_parent(const ParentStep& step) {
          step.deferral.deferrable == Deferrable::kNo && step.parent->oid != step.deferral.child;
 }
 
-bool admit_insert(const InsertNode& root, StraightPlan* out) {
+// Whether every row with the same primary key as a new one must have the same parent.
+bool is_implied_by_key(const TableDescriptor& table, const ParentStep& step) {
+  const auto key =
+      std::ranges::find(table.foreign_keys, step.deferral.constraint, &ForeignKeyDescriptor::oid);
+  const auto is_in_key = [&table](uint32_t position) {
+    return std::ranges::any_of(table.indexes[0].columns, [&](const IndexColumn& c) {
+      return c.column == table.columns[position].id && c.order.deterministic;
+    });
+  };
+  return key != table.foreign_keys.end() && key->validated &&
+         std::ranges::all_of(step.columns, is_in_key);
+}
+
+std::vector<uint32_t> key_parents_of(const TableWrite& write) {
+  std::vector<uint32_t> found;
+  if (std::ranges::count(write.table->indexes, true, &IndexDescriptor::unique) > 1) return found;
+  for (uint32_t i = 0; i < write.parents.size(); ++i)
+    if (is_implied_by_key(*write.table, write.parents[i])) found.push_back(i);
+  return found;
+}
+
+// None unless they are few, and have no effect.
+std::span<const std::vector<CompiledExpr>> inserted_values(const InsertNode& root) {
   const PlanNode& source = *root.children[0];
-  if (source.kind == NodeKind::kValues) out->values = source.as<ValuesNode>().value_rows;
   static const std::vector<CompiledExpr> kNoValues;
-  if (source.kind == NodeKind::kResult) out->values = {&kNoValues, 1};
+  if (source.kind == NodeKind::kResult) return {&kNoValues, 1};
+  const auto* values = source.get_if<ValuesNode>();
+  if (values == nullptr || values->value_rows.size() > StraightPlan::kRowsMax ||
+      !std::ranges::all_of(values->value_rows, have_no_effect))
+    return {};
+  return values->value_rows;
+}
+
+bool admit_insert(const InsertNode& root, StraightPlan* out) {
+  out->values = inserted_values(root);
+  out->key_parents = key_parents_of(*root.write);
   const TableDescriptor& table = *root.write->table;
   for (uint32_t c = 0; c < table.columns.size(); ++c) out->assigned.push_back(c);
   for (uint32_t i = 1; i < table.indexes.size(); ++i) out->indexes.push_back(i);
   out->draws = !have_no_effect(root.column_defaults);
-  return !out->values.empty() && out->values.size() <= StraightPlan::kRowsMax &&
-         std::ranges::all_of(out->values, have_no_effect) && root.conflict == nullptr &&
-         !root.condition.valid() && std::ranges::all_of(root.write->parents, is_straight_parent);
+  return !out->values.empty() && root.conflict == nullptr && !root.condition.valid() &&
+         std::ranges::all_of(root.write->parents, is_straight_parent);
 }
 
 // The input is the locked row in the table's order, then its version.
@@ -149,13 +179,24 @@ bool admit_write(const WriteNode& root, StraightPlan* out) {
   return true;
 }
 
+bool is_single_step(const Plan& plan) {
+  return !plan.calls_routines && !plan.waits && plan.subplans.empty() && plan.shared_ctes == 0 &&
+         plan.partitions == 0;
+}
+
 }  // namespace
+
+bool inserts_by_keys_alone(const Plan& plan) {
+  const auto* root = plan.root->get_if<InsertNode>();
+  if (root == nullptr || !root->write->parents.empty()) return false;
+  if (plan.straight != nullptr) return true;
+  return root->conflict != nullptr && is_single_step(plan) && !inserted_values(*root).empty() &&
+         is_straight_table(*root->write, root->kind);
+}
 
 std::shared_ptr<const StraightPlan> straight_plan(const Plan& plan) {
   const PlanNode& root = *plan.root;
-  if (plan.calls_routines || plan.waits || !plan.subplans.empty() || plan.shared_ctes != 0 ||
-      plan.partitions != 0)
-    return nullptr;
+  if (!is_single_step(plan)) return nullptr;
   StraightPlan out;
   out.root = &root;
   out.write = root.get_if<WriteNode>();

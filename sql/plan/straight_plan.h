@@ -16,6 +16,9 @@ struct StraightPlan {
   const PointGetNode* lookup = nullptr;               // null: it inserts
   std::span<const std::vector<CompiledExpr>> values;  // INSERT
   bool draws = false;                                 // INSERT: a default is volatile
+  // INSERT: the foreign keys whose columns are all in the primary key, if that is the only unique one.
+  // Their positions in TableWrite::parents.
+  std::vector<uint32_t> key_parents;
   // Of the written table, ascending.
   std::vector<uint32_t> decoded, assigned;
   std::vector<uint32_t> not_null;  // of those that get a value
@@ -24,5 +27,9 @@ struct StraightPlan {
 
 // Null: the plan has something that only operators do.
 std::shared_ptr<const StraightPlan> straight_plan(const Plan& plan);
+
+// Whether the plan inserts a few rows of values, perhaps with ON CONFLICT, and reads nothing but their
+// unique keys and the rows that have them.
+bool inserts_by_keys_alone(const Plan& plan);
 
 }  // namespace quorate::sql

@@ -4,6 +4,7 @@
 
 #include "base/defect.h"
 #include "sql/catalog/collation.h"
+#include "sql/exec/look_ahead.h"
 #include "sql/plan/nodes/compute.h"
 
 namespace quorate::sql::routine {
@@ -244,8 +245,14 @@ Result<std::shared_ptr<const Prepared>> Activation::start(Source source,
   follow_row_types();
   Sql& sql = *source.sql;
   std::shared_ptr<const Prepared> p = sql.prepared;
-  if (p == nullptr || !p->cacheable || p->generation != runner_.generation() ||
-      p->key != host_.plan_key() || !read_inputs(*p, params) || !host_.try_use(*p->plan)) {
+  const bool is_valid = p != nullptr && p->cacheable && p->generation == runner_.generation() &&
+                        p->key == host_.plan_key() && read_inputs(*p, params);
+  // A rehearsal takes neither table locks nor a snapshot.
+  if (runner_.rehearses()) {
+    if (is_valid && p->plan->read_only && !sql.parsed.is_call()) return p;
+    return not_rehearsed();
+  }
+  if (!is_valid || !host_.try_use(*p->plan)) {
     auto made = std::make_shared<Prepared>();
     Names names(*this, source, made.get());
     const Result<PlanRef> plan = host_.plan(sql.parsed, &names, &made->cacheable);
@@ -259,6 +266,7 @@ Result<std::shared_ptr<const Prepared>> Activation::start(Source source,
     made->simple = simple_expression(**plan);
     const bool selects = (*plan)->command == Command::kSelect && !sql.parsed.is_call();
     if (selects || !(*plan)->columns.empty()) made->shape = shape_of((*plan)->columns);
+    if (made->cacheable && source.arguments == nullptr) ++runner_.plans_made;
     p = sql.prepared = std::move(made);
     read_inputs(*p, params);
   }
@@ -281,6 +289,7 @@ Status Activation::compute(const CompiledExpr& e, std::span<const Datum> params,
     frame.context = &host_.eval();
     if (e.eval(frame, out)) return {};
     if (frame.error.code() != StatusCode::kUnavailable) return frame.error;
+    if (runner_.rehearses()) return not_rehearsed();
     RETURN_IF_ERROR(runner_.check_may_wait());
     RETURN_IF_ERROR(host_.await_missing());
   }
@@ -302,6 +311,7 @@ Result<Activation::Outcome> Activation::run_plan(const Sql* sql, const Prepared&
   RETURN_IF_ERROR(runner_.check_may_wait());
   ExecContext context;
   running_ = sql;
+  if (runner_.rehearses()) share_rehearsal(*runner_.rehearsal, &context);
   ASSIGN_OR_RETURN(const std::unique_ptr<Execution> execution,
                    host_.start(p.plan, &context, params));
   const bool reads = p.plan->command == Command::kSelect || p.plan->command == Command::kValues;
@@ -319,6 +329,7 @@ Result<Activation::Outcome> Activation::run_plan(const Sql* sql, const Prepared&
 }
 
 Result<Activation::Outcome> Activation::run_utility(Source source, const RowHandler& handler) {
+  if (runner_.rehearses()) return not_rehearsed();
   running_ = source.sql;
   RETURN_IF_ERROR(check_volatile(source.sql->parsed.tag()));
   Names names(*this, source, nullptr);

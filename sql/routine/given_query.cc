@@ -1,5 +1,6 @@
 // A query that a built-in function is given as text. It runs like the body of a stable SQL function.
 #include "base/work_meter.h"
+#include "sql/exec/look_ahead.h"
 #include "sql/routine/activation.h"
 
 namespace quorate::sql::routine {
@@ -38,6 +39,7 @@ class GivenQuery final : public Activation {
 
 Status Runner::read_query(std::string_view sql, const ColumnCheck& check, const RowReader& read) {
   if (!runtime::Fiber::inside()) return unimplemented("a function that runs a query in this place");
+  if (rehearses()) return not_rehearsed();
   return enter([&]() -> Status {
     auto r = std::make_shared<RoutineDescriptor>();
     r->language = Language::kSql;

@@ -55,7 +55,7 @@ class Host {
   virtual bool try_use(const Plan& plan) = 0;
   // Takes a new snapshot.
   virtual Status begin_statement(const Plan& plan) = 0;
-  // `exec` outlives the execution.
+  // `exec` outlives the execution. If it is a rehearsal's, it gets only the parameters.
   virtual Result<std::unique_ptr<Execution>> start(const PlanRef& plan, ExecContext* exec,
                                                    std::span<const Datum> params) = 0;
   // For who keeps rows without a plan.

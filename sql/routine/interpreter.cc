@@ -2,6 +2,7 @@
 
 #include "base/defect.h"
 #include "base/work_meter.h"
+#include "sql/exec/look_ahead.h"
 #include "sql/parse/passphrase.h"
 #include "values/types/array.h"
 
@@ -172,8 +173,17 @@ Status Interpreter::run_step(const Step& s) {
   return done;
 }
 
+// Queries are judged by their plans. Cursors belong to the session.
+static bool can_be_rehearsed(const Step& s) {
+  using enum Step::Kind;
+  constexpr Step::Kind kWithEffects[] = {kCall,      kOpen,   kFetch,   kClose,
+                                         kForCursor, kCommit, kRollback};
+  return !s.dynamic && std::ranges::count(kWithEffects, s.kind) == 0;
+}
+
 Status Interpreter::dispatch(const Step& s) {
   using enum Step::Kind;
+  if (runner_.rehearses() && !can_be_rehearsed(s)) return not_rehearsed();
   switch (s.kind) {
     case kBlock:
       return block(s);
@@ -252,7 +262,9 @@ Status Interpreter::initialize(int variable) {
 Status Interpreter::block(const Step& s) {
   for (int variable : s.declared) RETURN_IF_ERROR(initialize(variable));
   phase_.clear();
-  RETURN_IF_ERROR(s.branches.empty() ? run_steps(s.body) : guarded_block(s));
+  // No handler may take the end of a rehearsal for an error.
+  const bool guards = !s.branches.empty() && !runner_.rehearses();
+  RETURN_IF_ERROR(guards ? guarded_block(s) : run_steps(s.body));
   if (jump_ != nullptr && !s.label.empty() && jump_->label == s.label) jump_ = nullptr;
   return {};
 }

@@ -3,6 +3,8 @@
 #include "base/memory.h"
 #include "base/work_meter.h"
 #include "sql/catalog/collation.h"
+#include "sql/exec/look_ahead.h"
+#include "sql/exec/operator.h"
 #include "sql/routine/extension_calls.h"
 #include "sql/routine/interpreter.h"
 #include "sql/routine/vector_trigger.h"
@@ -24,6 +26,10 @@ Result<Datum> construct(const RoutineDescriptor& r, std::span<const Datum> args)
   if (!is_user_multirange(r.result)) return construct_range(r.result, args);
   const bool as_given = !args.empty() && (args[0].is_null() || is_user_range(r.parameters[0].type));
   return as_given ? args[0].own() : construct_multirange(r.result, args);
+}
+
+uint64_t remote_requests_of(const ExecContext* context) {
+  return context != nullptr && context->txn != nullptr ? context->txn->stats().remote_requests : 0;
 }
 
 Result<bool> changes_row(const TriggerCall& call) {
@@ -84,6 +90,7 @@ Status Runner::check_may_wait() const {
 
 Status Runner::rest() {
   constexpr uint64_t kTicksWithoutWaiting = 100'000;
+  if (rehearses()) return runtime::Fiber::wait(breathe(*rehearsal));
   return may_wait ? host.breathe() : ticks_ > kTicksWithoutWaiting ? check_may_wait() : Status();
 }
 
@@ -101,7 +108,7 @@ Status Runner::enter_without_waiting(const std::function<Status()>& work) {
 }
 
 Status Runner::enter(const std::function<Status()>& work) {
-  if (host.eval().rehearses) return failed_precondition("a routine is not rehearsed");
+  if (rehearses() && !runtime::Fiber::inside()) return not_rehearsed();
   const AllocationLimit::Lifted lifted;  // of the calling expression
   if (!runtime::Fiber::inside()) return enter_without_waiting(work);
   if (depth >= kCallDepthMax || runtime::Fiber::stack_left() < kStackReserveBytes)
@@ -112,6 +119,7 @@ Status Runner::enter(const std::function<Status()>& work) {
   const Interruptible between(false);
   count_work(kCallWork);
   CallJournal journal = std::exchange(host.eval().journal, {});
+  const RunningExecution none(this, nullptr);
   ++depth;
   // The host must get to clean up.
   const Status done = host.nested([&work]() -> Status {
@@ -141,6 +149,7 @@ Result<std::shared_ptr<Program>> Runner::program(const RoutinePtr& r, const std:
   auto key = std::tuple(r->oid, trigger, types);
   if (collation != 0) std::get<2>(key).push_back(collation);
   if (const auto known = programs_.find(key); known != programs_.end()) return known->second;
+  if (rehearses()) return not_rehearsed();
   AnalyzeContext context = host.analyze_context();
   auto made = compile(r, types, context);
   if (!made.ok()) return Status(made.status()).with_position(0);
@@ -151,12 +160,26 @@ Result<std::shared_ptr<Program>> Runner::program(const RoutinePtr& r, const std:
   return programs_[std::move(key)] = *made;
 }
 
+// At READ COMMITTED each statement of a volatile routine has a snapshot of its own, for which nothing
+// can be fetched ahead.
+Status Runner::check_may_rehearse(Oid oid) const {
+  if (!rehearses()) return {};
+  if (rehearsal == nullptr || !may_wait || host.catalog() == nullptr) return not_rehearsed();
+  const RoutinePtr r = find_routine(*host.catalog(), oid);
+  if (r == nullptr || r->is_procedure()) return not_rehearsed();
+  const bool may_change =
+      r->language == Language::kC || rehearsal->txn->isolation() == txn::Isolation::kReadCommitted;
+  return r->volatility == 'v' && may_change ? not_rehearsed() : Status();
+}
+
 Result<Datum> Runner::call(const EvalContext& caller, std::span<const Datum> args) {
+  RETURN_IF_ERROR(check_may_rehearse(static_cast<Oid>(args.back().as_int())));
   return call_from_expression(caller, args, nullptr);
 }
 
 Result<std::unique_ptr<RowGenerator>> Runner::call_set(const EvalContext& caller,
                                                        std::span<const Datum> args) {
+  RETURN_IF_ERROR(check_may_rehearse(static_cast<Oid>(args.back().as_int())));
   if (args.back().as_int() == kVerifyRoutine)
     return host.verify(args.size() > 1 ? args.data() : nullptr);
   auto rows = std::make_unique<RowSet>(host, 1);
@@ -171,6 +194,9 @@ Result<Datum> Runner::call_from_expression(const EvalContext& caller, std::span<
   std::vector<Oid> types;
   for (size_t i = 0; i < args.size(); ++i) types.push_back(caller.arg_types[i].oid);
   const Oid collation = caller.collation;
+  ExecContext* const looking = rehearses() ? nullptr : running;
+  const uint64_t remote_before = remote_requests_of(looking);
+  const uint64_t plans_before = plans_made;
   Datum result;
   RETURN_IF_ERROR(enter([&]() -> Status {
     if (const RoutinePtr r = find_routine(*host.catalog(), oid); r && depth != unchecked_depth)
@@ -180,7 +206,18 @@ Result<Datum> Runner::call_from_expression(const EvalContext& caller, std::span<
                                                  : invoke(oid, args, types, collation, rows));
     return {};
   }));
+  if (remote_requests_of(looking) > remote_before)
+    RETURN_IF_ERROR(look_ahead(looking, plans_made != plans_before));
   return result;
+}
+
+Status Runner::look_ahead(ExecContext* caller, bool has_planned) {
+  const AllocationLimit::Lifted lifted;  // of the calling expression
+  const Status looked = interruptibly(
+      [&] { return runtime::Fiber::wait(look_ahead_after_call(caller, has_planned)); });
+  // To the calling expression kUnavailable would mean that it is to be evaluated again.
+  if (looked.code() != StatusCode::kUnavailable) return looked;
+  return failed_precondition(looked.message(), looked.sqlstate());
 }
 
 Result<Datum> Runner::invoke(Oid oid, std::span<const Datum> args, const std::vector<Oid>& types,

@@ -39,7 +39,12 @@ class Runner final : public Routines {
   // Gives an error its context, unless it has one.
   Status located(Status error) const;
 
+  // Whether the call is made only to see what it reads (sql/exec/look_ahead.h). It then runs only
+  // queries that have been planned before, and fails with not_rehearsed() at anything else.
+  bool rehearses() const { return host.eval().rehearses; }
+
   Host& host;
+  uint64_t plans_made = 0;  // that are kept
   // False where a domain's constraint calls a function while a literal or a parameter is read: that
   // happens on no fiber, so the function can only compute.
   bool may_wait = true;
@@ -52,6 +57,8 @@ class Runner final : public Routines {
   Status enter(const std::function<Status()>& work);
   Result<Datum> call_from_expression(const EvalContext& caller, std::span<const Datum> args,
                                      RowSet* rows);
+  Status check_may_rehearse(Oid oid) const;
+  Status look_ahead(ExecContext* caller, bool has_planned);
   Result<Datum> invoke(Oid oid, std::span<const Datum> args, const std::vector<Oid>& types,
                        Oid collation, RowSet* rows);
   Result<Datum> run_block(std::string_view text, int32_t position);

@@ -65,6 +65,7 @@ class RoutineSink final : public ResultSink {
 }  // namespace
 
 Status RoutineHost::notice(std::string_view severity, const Status& notice) {
+  if (runner.rehearses()) return {};
   if (severity == "LOG")
     s_.node.client.env().log.info("session {}: {}", s_.state.about.pid, notice.message());
   if (severity == "LOG" || severity == "DEBUG") {
@@ -244,6 +245,14 @@ Status RoutineHost::begin_statement(const Plan& plan) {
   s_.transaction.txn->set_lock_timeout_ms(
       static_cast<uint64_t>(s_.settings.typed().lock_timeout_ms));
   return {};
+}
+
+Result<std::unique_ptr<Execution>> RoutineHost::start(const PlanRef& plan, ExecContext* exec,
+                                                      std::span<const Datum> params) {
+  PlanRef chosen = plan_for_values(s_, plan, params);
+  if (exec->rehearsal_of == nullptr) return s_.runner.start(chosen, exec, params);
+  exec->params = params;
+  return Execution::create(std::move(chosen), *exec);
 }
 
 Result<UtilityResult> RoutineHost::collect(

@@ -43,9 +43,7 @@ class RoutineHost final : public routine::Host {
     s_.runner.fill_exec(exec, params);
   }
   Result<std::unique_ptr<Execution>> start(const PlanRef& plan, ExecContext* exec,
-                                           std::span<const Datum> params) override {
-    return s_.runner.start(plan_for_values(s_, plan, params), exec, params);
-  }
+                                           std::span<const Datum> params) override;
   Result<routine::UtilityResult> run_utility(const ParsedStatement& parsed,
                                              Variables* names) override;
   Status open_cursor(std::string* name, const ParsedStatement& query, Variables* names,

@@ -154,8 +154,8 @@ constexpr SettingInfo kSettings[] = {
     planned(text("quorate.disabled_rules", "",
                  "Optimizations that the planner must not use, by name, or all.")),
     boolean("quorate.guess_writes", "on",
-            "Whether an autocommit write of one row may run optimistically, without first waiting "
-            "for the row's lock."),
+            "Whether a simple write may run optimistically, without first waiting for the locks on "
+            "its keys."),
     cluster_time("quorate.history", "30s", "How far back AS OF SYSTEM TIME can read."),
     integer("quorate.lock_queue_timeout", "5s", 0, kIntMax, kMs,
             "How long a waiting request for a table lock blocks later requests; 0 means no limit."),
