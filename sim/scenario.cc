@@ -163,6 +163,9 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   // Where nobody is replaced for being silent, who is known to be gone must be.
   Random patience = copy.fork("patience");
   if (o.nodes == 3 && patience.chance(0.5)) n.upkeep.replace_after = ms(600'000);
+  // Its tables are small, and it is to test the scans of large ones.
+  if (workload.name() == "sql-report" && copy.fork("helpers").chance(0.6))
+    n.limits.detached_scan_rows = n.limits.scan_yield_rows = 2;
   // Open transactions hold the threshold back, up to a limit that late writes must outlast.
   if (workload.name() == "overwrite" && copy.fork("history").chance(0.6))
     n.upkeep.history_most = n.upkeep.history;

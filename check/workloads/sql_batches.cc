@@ -10,7 +10,6 @@ using runtime::Task;
 namespace {
 
 constexpr int64_t kCoinsOfMember = 100;
-constexpr char kNobodyOnDuty[] = "nobody is on duty (write skew)";
 
 int64_t only_number(const SqlAnswer& answer) { return sql_int(answer.rows.at(0).at(0)); }
 
@@ -26,10 +25,10 @@ SqlBatches::SqlBatches(Random random)
 
 std::vector<std::string> SqlBatches::tables() const {
   std::vector<std::string> statements{
-      "CREATE TABLE members (id int PRIMARY KEY, team int NOT NULL, coins int NOT NULL, on_duty "
+      "CREATE TABLE members (id int PRIMARY KEY, team int NOT NULL, coins int NOT NULL, turns "
       "int NOT NULL)",
       "CREATE INDEX ON members (team)",
-      fmt::format("INSERT INTO members SELECT i, i % {}, {}, (i IN (1, 2))::int FROM "
+      fmt::format("INSERT INTO members SELECT i, i % {}, {}, 0 FROM "
                   "generate_series(0, {}) i",
                   teams_, kCoinsOfMember, members() - 1),
       "CREATE TABLE purses (id int PRIMARY KEY, coins int NOT NULL) PARTITION BY HASH (id)"};
@@ -56,6 +55,23 @@ std::vector<std::string> SqlBatches::splits() const {
           "ALTER TABLE invitations SPLIT AT VALUES (0)"};
 }
 
+// A volatile function takes a new snapshot for each of its statements at READ COMMITTED.
+std::vector<std::string> SqlBatches::definitions() const {
+  std::vector<std::string> functions;
+  for (const char* column : {"coins", "turns"}) {
+    functions.push_back(fmt::format(
+        "CREATE OR REPLACE FUNCTION {0}_of_member(m int) RETURNS int STABLE LANGUAGE sql AS "
+        "'SELECT {0} FROM members WHERE id = m'",
+        column));
+    functions.push_back(fmt::format(
+        "CREATE OR REPLACE FUNCTION {0}_of_team(t int) RETURNS int {1} LANGUAGE plpgsql AS "
+        "'DECLARE m int; n int := 0; BEGIN FOR m IN SELECT id FROM members WHERE team = t LOOP "
+        "n := n + {0}_of_member(m); END LOOP; RETURN n; END'",
+        column, level() == Level::kReadCommitted ? "STABLE" : "VOLATILE"));
+  }
+  return functions;
+}
+
 std::string SqlBatches::sum_of(std::string_view column, uint64_t way) const {
   const std::string teams = fmt::format("generate_series(0, {}) t", teams_ - 1);
   const std::string list = fmt::format("ARRAY(SELECT t FROM {})", teams);
@@ -74,6 +90,15 @@ std::string SqlBatches::sum_of(std::string_view column, uint64_t way) const {
           "SELECT (SELECT sum({0}) FROM members WHERE id < {1}) + (SELECT sum({0}) FROM members "
           "WHERE id >= {1})",
           column, members() / 2);
+    case 4:
+      return fmt::format(
+          "SELECT sum((SELECT {} FROM members WHERE id = m)) FROM generate_series(0, {}) m", column,
+          members() - 1);
+    case 5:
+      return fmt::format("SELECT sum({}_of_member(m)) FROM generate_series(0, {}) m", column,
+                         members() - 1);
+    case 6:
+      return fmt::format("SELECT sum({}_of_team(t)) FROM {}", column, teams);
     default:
       return fmt::format(
           "SELECT sum(n) FROM {}, LATERAL (SELECT (SELECT {} FROM members WHERE id = m.id) AS n "
@@ -82,30 +107,10 @@ std::string SqlBatches::sum_of(std::string_view column, uint64_t way) const {
   }
 }
 
-// Signs a member off if another one is on duty, and else signs one on.
-class SqlBatches::Sign : public SqlWorkload::Script {
- public:
-  Sign(std::string count, uint64_t member) : count_(std::move(count)), member_(member) {}
-  void begin() override { at_ = 0; }
-  std::string next(const SqlAnswer& answer) override {
-    if (at_++ == 0) return count_;
-    if (at_ > 2) return {};
-    on_duty = only_number(answer);
-    return fmt::format("UPDATE members SET on_duty = {} WHERE id = {}", on_duty > 1 ? 0 : 1,
-                       member_);
-  }
-  int64_t on_duty = 0;  // as it has counted them
-
- private:
-  const std::string count_;
-  const uint64_t member_;
-  int at_ = 0;
-};
-
 Task<void> SqlBatches::step(SqlClient* client, Random* random) {
   const uint64_t choice = random->below(10);
   if (choice < 3) return pay(client, random);
-  if (choice < 6) return sign(client, random);
+  if (choice < 6) return take_turn(client, random);
   return choice < 9 ? look(client, random) : party(client, random);
 }
 
@@ -131,15 +136,17 @@ Task<void> SqlBatches::pay(SqlClient* client, Random* random) {
   }
 }
 
-// Only two members are ever on duty, so the last but one is often signed off. Neither is in the first
-// team, whose rows a statement reads before it has looked ahead.
-Task<void> SqlBatches::sign(SqlClient* client, Random* random) {
-  std::string count = sum_of("on_duty", random->below(kWays));
-  Sign script(std::move(count), 1 + random->below(2));
-  std::string begin = "BEGIN";
+// The turn is added to one member, so only the reads of the others keep two turns apart.
+Task<void> SqlBatches::take_turn(SqlClient* client, Random* random) {
+  std::string count = sum_of("turns", random->below(kWays));
+  Statements script(
+      {std::move(count), fmt::format("UPDATE members SET turns = turns + 1 WHERE id = {}",
+                                     random->below(members()))});
+  std::string begin = "BEGIN ISOLATION LEVEL SERIALIZABLE";
   const Status done = co_await transact(client, random, &script, std::move(begin));
-  if (done.ok() && script.on_duty == 0 && level() == Level::kSerializable)
-    find(kNobodyOnDuty, script.trail);
+  if (!done.ok()) co_return;
+  if (const int64_t before = only_number(script.answers[0]); !counts_.insert(before).second)
+    find(fmt::format("two turns follow {} others (write skew)", before), script.trail);
 }
 
 // Each invitation refers to three parties, which one statement may cancel together.
@@ -165,7 +172,7 @@ Task<void> SqlBatches::party(SqlClient* client, Random* random) {
 }
 
 std::vector<std::string> SqlBatches::questions(uint64_t way) const {
-  return {sum_of("coins", way), "SELECT sum(coins) FROM purses", sum_of("on_duty", way),
+  return {sum_of("coins", way), "SELECT sum(coins) FROM purses",
           "SELECT count(*) FROM invitations, unnest(ARRAY[party, earlier, later]) p WHERE p NOT IN "
           "(SELECT id FROM parties)"
           " AND p IS NOT NULL"};
@@ -177,8 +184,7 @@ std::string SqlBatches::judge_answers(const std::vector<SqlAnswer>& answers) con
     if (only_number(answers[i]) != coins)
       return fmt::format("there are {} coins, not {}", only_number(answers[i]), coins);
   }
-  if (level() == Level::kSerializable && only_number(answers[2]) == 0) return kNobodyOnDuty;
-  return only_number(answers[3]) == 0 ? "" : "an invitation refers to a cancelled party";
+  return only_number(answers[2]) == 0 ? "" : "an invitation refers to a cancelled party";
 }
 
 Task<void> SqlBatches::look(SqlClient* client, Random* random) {

@@ -20,9 +20,10 @@ SqlReport::SqlReport(Random random)
 
 std::vector<std::string> SqlReport::tables() const {
   return {
-      "CREATE TABLE ledger (id int PRIMARY KEY, branch int, balance int, visits int, duty bool)",
+      "CREATE TABLE ledger (id int PRIMARY KEY, branch int, balance int, visits int, duty bool, "
+      "glances int)",
       "CREATE INDEX ON ledger (branch)",
-      fmt::format("INSERT INTO ledger SELECT i, i % {0}, {1}, 0, i < 2 * {0} "
+      fmt::format("INSERT INTO ledger SELECT i, i % {0}, {1}, 0, i < 2 * {0}, 0 "
                   "FROM generate_series(0, {2}) i ON CONFLICT DO NOTHING",
                   kLedgerBranches, kLedgerOpening, kLedgerBranches * accounts_ - 1)};
 }
@@ -92,13 +93,15 @@ class SqlReport::RosterScript : public SqlWorkload::Script {
 };
 
 Task<void> SqlReport::step(SqlClient* client, Random* random) {
-  const uint64_t kind = random->below(8);
+  const uint64_t kind = random->below(9);
   if (kind < 2) {
     co_await transfer(client, random);
   } else if (kind < 3) {
     co_await visit(client, random);
   } else if (kind < 5) {
     co_await change_roster(client, random);
+  } else if (kind < 6) {
+    co_await change_and_glance(client, random);
   } else {
     co_await report(client, random);
   }
@@ -132,6 +135,29 @@ Task<void> SqlReport::visit(SqlClient* client, Random* random) {
   std::string begin = "BEGIN";
   const Status done = co_await transact(client, random, &script, std::move(begin));
   if (done.ok()) ++visits_;
+}
+
+// Another node reads the last account right after its change, when its clock may still be behind. The
+// scan lies in one range, so it asks for no clock first, and a helper thread may find the change.
+Task<void> SqlReport::change_and_glance(SqlClient* client, Random* random) {
+  constexpr int kRounds = 6;
+  SqlClient other(env(), login());
+  std::string address = addresses()[random->below(addresses().size())];
+  const Status connected = co_await other.connect(std::move(address), std::chrono::seconds(2));
+  if (!connected.ok()) co_return;
+  const std::string change = fmt::format("UPDATE ledger SET glances = glances + 1 WHERE id = {}",
+                                         kLedgerBranches * accounts_ - 1);
+  const std::string glance =
+      fmt::format("SELECT sum(glances) FROM ledger WHERE id >= {}", split_ ? 2 * accounts_ : 0);
+  for (int n = 0; n < kRounds && !stopped(); ++n) {
+    const Result<SqlAnswer> changed = co_await once(client, change);
+    if (!changed.ok()) co_return;
+    const int64_t least = ++glances_;
+    const Result<SqlAnswer> seen = co_await once(&other, glance);
+    if (!seen.ok()) co_return;
+    if (const int64_t sum = sql_int(seen->rows.at(0).at(0)); sum < least && real_time())
+      violated(fmt::format("a scan has {} of {} acknowledged changes", sum, least));
+  }
 }
 
 Task<void> SqlReport::report(SqlClient* client, Random* random) {

@@ -24,13 +24,14 @@ class SqlReport : public SqlWorkload {
   runtime::Task<void> change_roster(SqlClient* client, runtime::Random* random);
   runtime::Task<void> transfer(SqlClient* client, runtime::Random* random);
   runtime::Task<void> visit(SqlClient* client, runtime::Random* random);
+  runtime::Task<void> change_and_glance(SqlClient* client, runtime::Random* random);
   runtime::Task<void> report(SqlClient* client, runtime::Random* random);
   // Each gives one value, which is true in every snapshot.
   std::vector<std::string> claims(uint64_t branch) const;
 
   const uint64_t accounts_;  // of a branch
   const bool split_;
-  int64_t visits_ = 0;  // that were acknowledged
+  int64_t visits_ = 0, glances_ = 0;  // that were acknowledged
 };
 
 }  // namespace quorate::check

@@ -9,6 +9,7 @@
 #include "check/workloads/sql_bulk.h"
 #include "check/workloads/sql_catalog.h"
 #include "check/workloads/sql_chain.h"
+#include "check/workloads/sql_claims.h"
 #include "check/workloads/sql_copy.h"
 #include "check/workloads/sql_counter.h"
 #include "check/workloads/sql_extensions.h"
@@ -89,6 +90,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-xmin", make_workload<SqlXmin>},
       {"sql-bulk", make_workload<SqlBulk>},
       {"sql-batches", make_workload<SqlBatches>},
+      {"sql-claims", make_workload<SqlClaims>},
       {"sql-tenants", make_workload<SqlTenants>},
       {"sql-rooms", make_workload<SqlRooms>},
       {"sql-extensions", make_workload<SqlExtensions>},
