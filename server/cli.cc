@@ -103,7 +103,8 @@ struct StartFlags {
                               : std::min(runtime::machine_memory() / 16, uint64_t{768} << 20);
   uint32_t cores = std::min(runtime::machine_cores(), runtime::kCoresMax);
   std::string spread = "auto";
-  double cpu_limit = 0;
+  double cpu_limit = 0, thread_cpu_limit = 0;
+  bool measure_locks = false;
 };
 
 LogLevel parse_level(const std::string& name) {
@@ -190,6 +191,11 @@ int start(const StartFlags& flags, const std::string& flags_text) {
   options.env.cpu_limit = flags.cpu_limit;
   if (flags.cpu_limit > 0)
     options.env.cores = std::min(flags.cores, static_cast<uint32_t>(std::ceil(flags.cpu_limit)));
+  if (flags.thread_cpu_limit > 0) {
+    options.env.cpu_limit = flags.thread_cpu_limit;
+    options.env.limits_each_thread = true;
+  }
+  options.env.measures_locks = flags.measure_locks;
   if (flags.spread == "always") options.env.spread = runtime::SpreadMode::kAlways;
   if (flags.spread == "shuffle") options.env.spread = runtime::SpreadMode::kShuffle;
   options.first = flags.single;
@@ -662,6 +668,13 @@ int run_command_line(int argc, char** argv) {
       ->check(CLI::Range(1, 600))
       ->group("");
   add_cpu_limit(*start_command, flags.cpu_limit);
+  // These two are for bench/cores, so --help leaves them out. The first holds each reactor to a
+  // fraction of a core. The second adds metrics of the time under locks, which cost some speed.
+  start_command->add_option("--thread-cpu-limit", flags.thread_cpu_limit)
+      ->check(CLI::Range(0.01, 1.0))
+      ->excludes("--cpu-limit")
+      ->group("");
+  start_command->add_flag("--measure-locks", flags.measure_locks)->group("");
   start_command->add_option("--log-level", flags.log_level, "debug, info, warning or error")
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}))
       ->capture_default_str();

@@ -41,6 +41,11 @@ Reactor::Reactor(Metrics& metrics, Logger log, ReactorOptions options)
       poller_(options.portable_poller ? make_portable_poller(*context_)
                                       : make_standing_poller(*context_)) {
   owner_ = this_thread_mark();
+  if (!options.measures_lock) return;
+  constexpr uint32_t kHoldsPerSample = 8;
+  lock_meter_.emplace(metrics.counter("quorate_store_lock_microseconds_total",
+                                      "CPU time for which the storage thread kept readers out"),
+                      kHoldsPerSample);
 }
 
 Reactor::~Reactor() = default;
@@ -77,15 +82,30 @@ void Reactor::run_wakes() {
 
 void Reactor::hold() {
   if (holds_) return;
-  lock_.lock();
+  keep_readers_out();
   holds_ = true;
   excluding = this;
+  set_closed_gate(this);
 }
 
 void Reactor::let_go() {
   excluding = nullptr;
-  if (!lock_.is_open()) return;
+  set_closed_gate(nullptr);
+  if (!lock_.is_open()) {
+    if (lock_meter_) lock_meter_->end();
+    return;
+  }
   holds_ = false;
+  let_readers_in();
+}
+
+void Reactor::keep_readers_out() {
+  lock_.lock();
+  if (lock_meter_) lock_meter_->begin();
+}
+
+void Reactor::let_readers_in() {
+  if (lock_meter_) lock_meter_->end();
   lock_.unlock();
 }
 

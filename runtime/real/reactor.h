@@ -15,14 +15,17 @@
 
 #include <atomic>
 #include <mutex>
+#include <optional>
 #include <vector>
 
 #include "base/log.h"
 #include "base/metrics.h"
+#include "runtime/beside_readers.h"
 #include "runtime/executor.h"
 #include "runtime/long_work.h"
 #include "runtime/real/compute_pool.h"
 #include "runtime/real/cpu_limit.h"
+#include "runtime/real/hold_meter.h"
 #include "runtime/real/poller.h"
 #include "runtime/real/reader_lock.h"
 #include "runtime/sync.h"
@@ -38,9 +41,10 @@ struct ReactorOptions {
   Duration spin{0};
   bool portable_poller = false;   // also where the faster one exists: for tests
   CpuLimit* cpu_limit = nullptr;  // outlives the reactor
+  bool measures_lock = false;     // counts the time for which it keeps readers out
 };
 
-class Reactor : public Executor, public LongWork {
+class Reactor : public Executor, public LongWork, private ReaderGate {
  public:
   Reactor(Metrics& metrics, Logger log, ReactorOptions options = {});
   ~Reactor() override;
@@ -108,6 +112,8 @@ class Reactor : public Executor, public LongWork {
   void wake();
   void hold();
   void let_go();
+  void let_readers_in() override;
+  void keep_readers_out() override;
   void run_wakes();
 
   Logger log_;
@@ -130,6 +136,7 @@ class Reactor : public Executor, public LongWork {
   TimerId next_timer_ = 1;
   Callback turn_end_;
   bool holds_ = true;
+  std::optional<HoldMeter> lock_meter_;
   std::vector<Callback> wakes_due_, taken_;
   Semaphore turn_of_long_work_{*this, 1};
 

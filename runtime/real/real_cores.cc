@@ -44,10 +44,12 @@ struct RealCores::Thread {
   Thread(RealCores& cores, CoreId core)
       : metrics(cores.env_.metrics->add_part()),
         random(random_seed()),
+        own_limit(cores.options_.cpu_limit),
         reactor(metrics, cores.env_.log,
                 {.stall_counted = cores.options_.stall_counted,
                  .stall_logged = cores.options_.stall_logged,
-                 .cpu_limit = cores.store_.cpu_limit()}),
+                 .cpu_limit =
+                     cores.options_.limits_each_thread ? &own_limit : cores.store_.cpu_limit()}),
         files(reactor, cores.helpers_, cores.background_, metrics, cores.options_.data_directory) {
     env.executor = &reactor;
     env.clock = cores.env_.clock;
@@ -55,6 +57,12 @@ struct RealCores::Thread {
     env.metrics = &metrics;
     env.log = cores.env_.log;
     env.entropy = [this](char* out, size_t bytes) { entropy.take(out, bytes); };
+    if (cores.options_.measures_locks) {
+      constexpr uint32_t kHoldsPerSample = 64;
+      range_locks.emplace(metrics.counter("quorate_range_lock_microseconds_total",
+                                          "CPU time of session threads under the locks of ranges"),
+                          kHoldsPerSample);
+    }
     std::future<void> ready = adopted.get_future();
     thread = start_thread([this, core] { run(core); });
     if (!cores.cpus_.empty()) bind_to_cpu(thread.native_handle(), cores.cpus_[core - 1]);
@@ -63,6 +71,7 @@ struct RealCores::Thread {
   void run(CoreId core) {
     ::pthread_setname_np(::pthread_self(), fmt::format("sessions-{}", core).c_str());
     const RunningOn running(core);
+    if (range_locks) observe_range_locks(&*range_locks);
     reactor.adopt();
     load.emplace();
     adopted.set_value();
@@ -73,6 +82,8 @@ struct RealCores::Thread {
   Metrics& metrics;
   Random random;
   EntropyPool entropy;
+  CpuLimit own_limit;
+  std::optional<HoldMeter> range_locks;
   Reactor reactor;
   PosixDisk files;
   Env env;

@@ -41,7 +41,9 @@ struct RealEnvOptions {
   uint32_t cores = 1;  // threads that sessions may spread over; 1: the store's own
   SpreadMode spread = SpreadMode::kAuto;
   double cpu_limit = 0;  // in cores, for all its threads (runtime/real/cpu_limit.h); 0: none
-  Duration spin{0};      // how long the reactor polls before it sleeps
+  bool limits_each_thread = false;  // each reactor has that limit to itself
+  bool measures_locks = false;      // counts the time under locks (runtime/real/hold_meter.h)
+  Duration spin{0};                 // how long the reactor polls before it sleeps
   Duration stall_counted = std::chrono::milliseconds(1);
   Duration stall_logged = std::chrono::milliseconds(100);
   bool portable_poller = false;                // runtime/real/poller.h; for tests
