@@ -2,6 +2,7 @@
 
 #include "base/mark.h"
 #include "base/span.h"
+#include "runtime/beside_readers.h"
 
 namespace quorate::storage {
 namespace {
@@ -11,6 +12,11 @@ constexpr size_t kDeadSpansMax = 2048;  // then all are forgotten
 constexpr int64_t kJoinedAfterMicros = 1'000'000;
 
 }  // namespace
+
+void DeadSpans::note_write(BytesView key) {
+  const MutexLock lock(runtime::is_beside_readers() ? &mutex_ : nullptr);
+  if (!spans_.empty()) cut(key);
+}
 
 void DeadSpans::cut(BytesView key) {
   const auto it = spans_.upper_bound(key);
@@ -23,6 +29,7 @@ void DeadSpans::cut(BytesView key) {
 }
 
 void DeadSpans::add(DeadSpan span) {
+  if (writing_) return;
   const MutexLock lock(&mutex_);
   if (spans_.size() >= kDeadSpansMax) clear();
   const auto next = spans_.upper_bound(span.start);

@@ -1,8 +1,8 @@
 // Spans in which every row is deleted, so that a scan passes them with one seek: the head of a queue.
 // Scans note them, and a write cuts the span that it falls in (safety: dead-spans).
 //
-// Readers under the store lock may call add() and next() at the same time. The other calls are the
-// store's.
+// Readers under the store lock may call add() and next() at the same time, also while the store
+// calls note_write(). The other calls are the store's.
 #pragma once
 
 #include <map>
@@ -27,9 +27,12 @@ class DeadSpans {
 
   // Only a view of the present state may use or add spans.
   bool describes(uint64_t sequence) const { return sequence == sequence_; }
-  void advance(uint64_t sequence) { sequence_ = sequence; }
-  void note_write(BytesView key) {
-    if (!spans_.empty()) cut(key);
+  // Until advance(), add() does nothing: views do not show the rows that are being written.
+  void begin_writes() { writing_ = true; }
+  void note_write(BytesView key);
+  void advance(uint64_t sequence) {
+    sequence_ = sequence;
+    writing_ = false;
   }
   void clear() { spans_.clear(); }
 
@@ -47,6 +50,7 @@ class DeadSpans {
 
   const size_t least_;
   uint64_t sequence_ = 0;
+  bool writing_ = false;
   Mutex mutex_;
   std::map<Bytes, Rest, std::less<>> spans_;  // by end; disjoint
 };

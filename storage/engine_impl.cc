@@ -7,6 +7,7 @@
 #include "base/archive.h"
 #include "base/limits.h"
 #include "base/mark.h"
+#include "runtime/beside_readers.h"
 #include "runtime/store_lock.h"
 #include "storage/engine_format.h"
 #include "storage/format_file.h"
@@ -143,10 +144,14 @@ void EngineImpl::apply(RangeId range, LogIndex index, std::shared_ptr<const Byte
   CHECK_MSG(index == applied_index(range).next(),
             fmt::format("r{}: applies {} after {}", range.value, index.value,
                         applied_index(range).value));
-  dead_.advance(++sequence_);
   const size_t before = active_->bytes();
   if (!operations.empty()) active_->retain(std::move(payload));
-  if (Status done = apply_operations(operations); !done.ok()) {
+  // Views see the entry only when all of it is there (safety: beside-readers).
+  dead_.begin_writes();
+  const Status done = apply_operations(operations);
+  dead_.advance(++sequence_);
+  active_->drop_outgrown();
+  if (!done.ok()) {
     (void)note_failure(done.with_context(fmt::format("r{}: entry {}", range.value, index.value)));
     return;
   }
@@ -160,15 +165,27 @@ void EngineImpl::apply(RangeId range, LogIndex index, std::shared_ptr<const Byte
 
 Status EngineImpl::apply_operations(BytesView operations) {
   WriteBatchReader reader(operations);
+  // Readers come in from the first row on. They pass over deleted intents by the memtable's list of
+  // present ones, which shows no earlier state. So they stay out once an intent changes.
+  std::optional<runtime::BesideReaders> beside_readers;
+  bool has_intents = false;
   while (reader.next()) {
+    has_intents = has_intents || reader.keyspace == Keyspace::kIntent;
+    if (has_intents)
+      beside_readers.reset();
+    else if (!beside_readers &&
+             (reader.keyspace == Keyspace::kRow || reader.op == WriteBatch::Op::kPublishRun))
+      beside_readers.emplace();
     if (reader.op == WriteBatch::Op::kPublishRun) {
       RETURN_IF_ERROR(publish_run(reader.key, reader.ts));
     } else if (reader.op == WriteBatch::Op::kJoin) {
+      beside_readers.reset();
+      has_intents = true;  // perhaps
       RETURN_IF_ERROR(join_pieces(reader.key));
     } else {
       const bool deleted =
           reader.op == WriteBatch::Op::kDeleteVersion || reader.op == WriteBatch::Op::kDelete;
-      active_->put(reader.keyspace, reader.key, reader.ts, sequence_, reader.value, deleted);
+      active_->put(reader.keyspace, reader.key, reader.ts, sequence_ + 1, reader.value, deleted);
       if (reader.keyspace == Keyspace::kRow && !options_.planted.has<"dead_span_uncut">())
         dead_.note_write(reader.key);
     }
@@ -200,7 +217,7 @@ Status EngineImpl::join_pieces(BytesView last) {
   active_->retain(removed);
   for (size_t at = 0; at < removed->size(); at += last.size()) {
     active_->put(Keyspace::kRange, BytesView(*removed).substr(at, last.size()), Timestamp(),
-                 sequence_, {}, true);
+                 sequence_ + 1, {}, true);
   }
   active_->retain(joined);
   return apply_operations(*joined);
@@ -235,12 +252,12 @@ Status EngineImpl::publish_run(BytesView key, Timestamp ts) {
   for (int i = 0; i < kRowsAhead && run.next(&later_at, later); ++i) active_->expect_row(later.key);
   while (run.next(&at, r)) {
     if (run.next(&later_at, later)) active_->expect_row(later.key);
-    active_->put(Keyspace::kRow, r.key, ts, sequence_, r.value, r.deleted);
+    active_->put(Keyspace::kRow, r.key, ts, sequence_ + 1, r.value, r.deleted);
     dead_.note_write(r.key);
   }
   if (at != run.end()) return corruption("a run to be published is malformed");
-  active_->put(Keyspace::kRun, key, Timestamp(), sequence_, {}, true);
-  active_->put(Keyspace::kRunBody, key, Timestamp(), sequence_, {}, true);
+  active_->put(Keyspace::kRun, key, Timestamp(), sequence_ + 1, {}, true);
+  active_->put(Keyspace::kRunBody, key, Timestamp(), sequence_ + 1, {}, true);
   return Status();
 }
 
@@ -332,7 +349,7 @@ void add_growth(ViewSources older, const KeySpan& span, SpanStats& stats) {
         rows += times;
         bytes += times * static_cast<int64_t>(row.key.size() + value.size());
       };
-      if (!row.newest->deleted) count(row.newest->value, weight);
+      if (const MemVersion& v = *follow_link(row.newest); !v.deleted) count(v.value, weight);
       const auto old = below.newest_again(row.key, Timestamp::max());
       if (old.ok() && *old && !(*old)->deleted) count((*old)->value, -weight);
     }
@@ -416,6 +433,7 @@ Bytes EngineImpl::middle_key(const KeySpan& span) {
 }
 
 Space EngineImpl::space() const {
+  if (!runtime::on_store_core()) return space_;  // as the store reactor saw it last
   runtime::Instant now = env_.executor->now();
   if (space_known_ && now < space_seen_ + kSpaceLookInterval) return space_;
   space_seen_ = now;

@@ -6,8 +6,10 @@
 // costs nothing to make. Plain keys are rows whose versions have no timestamp.
 //
 // Rows are found by hash (point reads) or walked in order (row_order.h). Rows stay where they are:
-// a cursor lives over insertions. One executor inserts. A helper may walk on from a row that it
-// was given, and may search a memtable once it is frozen.
+// a cursor lives over insertions. The store reactor inserts. Session reactors may call all const
+// members meanwhile (safety: beside-readers): find() takes no lock, and the others wait for at most
+// one insertion. A helper may walk on from a row that it was given, and may search a memtable once
+// it is frozen.
 #pragma once
 
 #include <absl/container/btree_map.h>
@@ -17,6 +19,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/shared.h"
 #include "base/timestamp.h"
 #include "storage/row_order.h"
 #include "storage/write_batch.h"
@@ -33,6 +36,8 @@ class Memtable {
   void retain(std::shared_ptr<const Bytes> bytes);
   void put(Keyspace keyspace, BytesView key, Timestamp ts, uint64_t sequence, BytesView value,
            bool deleted);
+  // Frees what put() has kept for readers beside it, when these have left.
+  void drop_outgrown();
   // Some rows before their put(), where many come in a row: each would wait for memory.
   void expect_row(BytesView key) const { indexes_[slot(Keyspace::kRow)]->by_key.prefetch(key); }
 
@@ -50,13 +55,13 @@ class Memtable {
       const KeySpan& span) const;  // of its first row, and after its last
 
   // Memory held, log entries included.
-  size_t bytes() const { return arena_.bytes() + retained_bytes_ + hash_bytes_; }
-  bool empty() const { return rows_ == 0; }
-  size_t rows() const { return rows_; }
+  size_t bytes() const { return totals().bytes; }
+  bool empty() const { return rows() == 0; }
+  size_t rows() const { return totals().rows; }
   // Of the plain rows that are present. A checkpoint writes them in one transaction.
-  size_t plain_bytes() const { return plain_bytes_; }
-  Timestamp newest() const { return newest_; }
-  uint64_t sequence() const { return sequence_; }  // of the latest put()
+  size_t plain_bytes() const { return totals().plain_bytes; }
+  Timestamp newest() const { return totals().newest; }
+  uint64_t sequence(Keyspace keyspace) const;  // of the latest put() there
 
   // Rows and bytes of values and keys in a span, from a sample where it is large.
   struct Estimate {
@@ -75,19 +80,26 @@ class Memtable {
     RowHash by_key;
     // Of plain rows. Nearly all intents and records are deleted again within milliseconds.
     absl::btree_map<BytesView, const MemRow*> present;
+    uint64_t sequence = 0;
   };
+  struct Totals {
+    size_t bytes = 0, rows = 0, plain_bytes = 0;
+    Timestamp newest;
+  };
+  MutexLock lock_to_search() const;
+  MutexLock lock_to_insert();
+  Totals totals() const;
   static size_t slot(Keyspace keyspace);
   void note_plain(Index& index, const MemRow& row);
 
-  Arena arena_;
   std::unique_ptr<Index> indexes_[kIndexes];
+  alignas(64) Arena arena_;
   std::vector<std::shared_ptr<const Bytes>> retained_;
   size_t retained_bytes_ = 0;
   size_t hash_bytes_ = 0;
-  size_t rows_ = 0;
-  uint64_t sequence_ = 0;
-  size_t plain_bytes_ = 0;
-  Timestamp newest_;
+  // Guards totals_, and all of an Index but its hash.
+  alignas(64) mutable Mutex mutex_;
+  Totals totals_;
 };
 
 }  // namespace quorate::storage

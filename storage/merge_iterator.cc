@@ -51,9 +51,9 @@ void KeyMerge::seek(BytesView key) {
 
 inline void KeyMerge::load_row(int memtable, const MemRow* row) {
   const auto keyspace = static_cast<Keyspace>(keyspace_);
-  if (keyspace != Keyspace::kRow && row != nullptr && row->newest->deleted) {
+  if (keyspace != Keyspace::kRow && row != nullptr && follow_link(row->newest)->deleted) {
     const Memtable& m = *sources_.memtables[memtable];
-    if (m.sequence() <= sources_.sequence) row = m.next_present(keyspace, row->key);
+    if (m.sequence(keyspace) <= sources_.sequence) row = m.next_present(keyspace, row->key);
   }
   if (row != nullptr) {
     // Rows lie in the order of their arrival.

@@ -250,28 +250,30 @@ MemRow* RowOrder::at(size_t rank) const {
 uint64_t RowHash::hash_of(BytesView key) { return absl::Hash<BytesView>()(key); }
 
 MemRow* RowHash::find(BytesView key) const {
-  if (size_ == 0) return nullptr;
+  if (empty_.load(std::memory_order_relaxed)) return nullptr;
   const uint64_t hash = hash_of(key);
-  const std::vector<Slot>& slots = shards_[hash >> (64 - kShardBits)].slots;
-  if (slots.empty()) return nullptr;
-  const size_t mask = slots.size() - 1;
-  for (size_t i = hash & mask; slots[i].row != nullptr; i = (i + 1) & mask) {
-    if (slots[i].hash == hash && slots[i].row->key == key) return slots[i].row;
+  const Table* const table = follow_link(published_[hash >> (64 - kShardBits)]);
+  if (table == nullptr) return nullptr;
+  const Slot* const slots = table->data();
+  const size_t mask = table->size() - 1;
+  for (size_t i = hash & mask;; i = (i + 1) & mask) {
+    MemRow* const row = follow_link(slots[i].row);
+    if (row == nullptr || (slots[i].hash == hash && row->key == key)) return row;
   }
-  return nullptr;
 }
 
 void RowHash::prefetch(BytesView key) const {
   const uint64_t hash = hash_of(key);
-  const std::vector<Slot>& slots = shards_[hash >> (64 - kShardBits)].slots;
-  if (!slots.empty()) __builtin_prefetch(&slots[hash & (slots.size() - 1)]);
+  if (const Table* const table = follow_link(published_[hash >> (64 - kShardBits)]))
+    __builtin_prefetch(&(*table)[hash & (table->size() - 1)]);
 }
 
 MemRow** RowHash::place(BytesView key) {
   const uint64_t hash = hash_of(key);
-  Shard& shard = shards_[hash >> (64 - kShardBits)];
-  std::vector<Slot>& slots = shard.slots;
-  if (8 * (shard.size + 1) > 5 * slots.size()) shard.grow();
+  const size_t number = hash >> (64 - kShardBits);
+  Shard& shard = shards_[number];
+  if (shard.table == nullptr || 8 * (shard.size + 1) > 5 * shard.table->size()) grow(number);
+  Table& slots = *shard.table;
   const size_t mask = slots.size() - 1;
   size_t i = hash & mask;
   for (; slots[i].row != nullptr; i = (i + 1) & mask) {
@@ -283,16 +285,24 @@ MemRow** RowHash::place(BytesView key) {
   return &slots[i].row;
 }
 
-void RowHash::Shard::grow() {
-  std::vector<Slot> old(std::max<size_t>(16, 2 * slots.size()), Slot{0, nullptr});
-  old.swap(slots);
-  const size_t mask = slots.size() - 1;
-  for (const Slot& s : old) {
-    if (s.row == nullptr) continue;
-    size_t i = s.hash & mask;
-    while (slots[i].row != nullptr) i = (i + 1) & mask;
-    slots[i] = s;
+void RowHash::grow(size_t shard) {
+  std::unique_ptr<Table>& table = shards_[shard].table;
+  auto larger =
+      std::make_unique<Table>(table == nullptr ? 16 : 2 * table->size(), Slot{0, nullptr});
+  if (table != nullptr) {
+    Table& slots = *larger;
+    const size_t mask = slots.size() - 1;
+    for (const Slot& s : *table) {
+      if (s.row == nullptr) continue;
+      size_t i = s.hash & mask;
+      while (slots[i].row != nullptr) i = (i + 1) & mask;
+      slots[i] = s;
+    }
+    outgrown_.push_back(std::move(table));
   }
+  table = std::move(larger);
+  publish_link(published_[shard], table.get());
+  empty_.store(false, std::memory_order_relaxed);
 }
 
 }  // namespace quorate::storage

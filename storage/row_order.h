@@ -6,10 +6,11 @@
 // A search compares numbers within a node and looks at a key only where two numbers are equal: some
 // three cache lines a level, where a skip list touches two a comparison. Rows stay where they are,
 // so that a cursor on one lives over insertions. One thread inserts. Others may follow the list
-// meanwhile, but may search only once nothing is inserted any more.
+// meanwhile, but must not search during an insertion.
 #pragma once
 
 #include <array>
+#include <atomic>
 
 #include "storage/mem_row.h"
 
@@ -61,14 +62,17 @@ class RowOrder {
 
 // Rows by key: open addressing over hashes, which are kept, so that growing touches no key. In
 // shards, each of which grows by itself, so that no insertion moves millions of rows.
+//
+// One thread inserts. Others may call find() and prefetch() meanwhile.
 class RowHash {
  public:
   MemRow* find(BytesView key) const;
-  // Where the row of this key is, or null to be set by the caller.
+  // Where the row of this key is, or null, which the caller replaces with publish_link().
   // The place is good until the next call.
   MemRow** place(BytesView key);
+  // Frees the tables that have grown into larger ones. No other thread may be searching.
+  void drop_outgrown() { outgrown_.clear(); }
   void prefetch(BytesView key) const;  // its place, into the processor's cache
-  bool empty() const { return size_ == 0; }
   // On the average: the hash differs from run to run, and this must not.
   size_t bytes() const { return size_ * sizeof(Slot) * 5 / 2; }
 
@@ -77,15 +81,21 @@ class RowHash {
     uint64_t hash;
     MemRow* row;
   };
-  static uint64_t hash_of(BytesView key);
+  using Table = std::vector<Slot>;  // a power of two of them, at most 5/8 used
   struct Shard {
-    void grow();
-    std::vector<Slot> slots;  // a power of two of them, at most 5/8 used
+    std::unique_ptr<Table> table;
     size_t size = 0;
   };
   static constexpr int kShardBits = 5;
-  std::array<Shard, 1u << kShardBits> shards_;
+  static uint64_t hash_of(BytesView key);
+  void grow(size_t shard);
+
+  // What searches read is kept apart from what each insertion writes.
+  alignas(64) std::array<const Table*, 1u << kShardBits> published_ = {};
+  std::atomic<bool> empty_{true};
+  alignas(64) std::array<Shard, 1u << kShardBits> shards_;
   size_t size_ = 0;
+  std::vector<std::unique_ptr<Table>> outgrown_;
 };
 
 }  // namespace quorate::storage

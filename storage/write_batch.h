@@ -60,6 +60,7 @@ class WriteBatch {
   // Applies the batch that pieces 0 to `last` make up, and removes all pieces of the range.
   void join(RangeId range, uint8_t last);
   void append(const WriteBatch& other);
+  void reserve_more(size_t bytes) { bytes_.reserve(bytes_.size() + bytes); }
 
   bool empty() const { return bytes_.empty(); }
   size_t count() const { return count_; }

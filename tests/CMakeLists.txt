@@ -18,6 +18,7 @@ foreach(f ${sources})
   quorate_covers(${name} PATHS tests/${name}.cc server NEEDS ${name})
 endforeach()
 target_link_libraries(statement_cost_test PRIVATE bench)
+target_link_libraries(parallel_reads_test PRIVATE storage_sim runtime_sim)
 target_link_libraries(object_store_test PRIVATE objects_sim)
 
 # Built on request: the micro-benchmarks, and SQL over a map in memory for trying clients out.
