@@ -5,6 +5,7 @@
 #include <span>
 
 #include "range/concurrency/key_hash.h"
+#include "runtime/range_lock.h"
 
 namespace quorate::range {
 
@@ -84,9 +85,13 @@ Latches::Guard::~Guard() {
 }
 bool Latches::Guard::granted() const { return group_ != nullptr && group_->blockers.empty(); }
 void Latches::Guard::release() {
-  if (group_ == nullptr) return;
-  group_->owner.remove(*group_);
+  release_and_keep_memory();
   group_.reset();
+}
+void Latches::Guard::release_and_keep_memory() {
+  if (group_ == nullptr) return;
+  if (group_->listed) group_->owner.remove(*group_);
+  group_->keep = false;
 }
 void Latches::Guard::keep_if_dropped() { group_->keep = true; }
 
@@ -97,6 +102,7 @@ Latches::~Latches() {
 
 template <class F>
 void Latches::for_conflicting(const Probe& probe, F f) const {
+  DCHECK(runtime::may_use_range());
   const auto meet = [&](const Entry& e) {
     if (probe.conflicts(*e.latch)) f(e);
   };
@@ -204,6 +210,7 @@ void Latches::list(Group& group) {
   }
   for (Point& point : group.points) chain(point);
   groups_.push_back(&group);
+  empty_.store(false, std::memory_order_relaxed);
   group.listed = true;
 }
 
@@ -261,6 +268,7 @@ void Latches::let_follow(Guard& guard) {
 }
 
 void Latches::remove(Group& group) {
+  DCHECK(runtime::may_use_range());
   if (!group.listed) return;
   for (const Point& point : group.points) {
     *point.link = point.next;
@@ -273,6 +281,7 @@ void Latches::remove(Group& group) {
       std::erase_if(*spans, [&](const Entry& e) { return e.group == &group; });
   }
   erase_one(groups_, &group);
+  if (groups_.empty()) empty_.store(true, std::memory_order_relaxed);
   for (Group* blocker : group.blockers) erase_one(blocker->blocked, &group);
   group.blockers.clear();
   for (Group* waiter : group.blocked) unblock(*waiter, group);

@@ -12,10 +12,13 @@
 // included: first come, first served, and no deadlock, since all waiting goes backwards in time.
 // Only a batch that *follows* passes those that let it (range/serve/early_release.h).
 //
-// One executor. Readers that find their span free (free_to_read) and evaluate without a wait need
-// not hold anything. Bounded by the batches in flight.
+// For the store reactor, and for session reactors under the range's lock. Those must wake nobody, so
+// they release only latches that they have taken under the same hold. Readers that find their
+// span free (free_to_read) and evaluate without a wait need not hold anything.
+// Bounded by the batches in flight.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <vector>
 
@@ -63,6 +66,8 @@ class Latches {
     // Of one that is not granted: the first batch in its way, and the key if they meet at one row.
     TraceEvent blocker() const;
     void release();
+    // Like release(), but the memory stays until the guard is destroyed, which any thread may do.
+    void release_and_keep_memory();
     // From now on, destroying the guard without release() leaves its latches in place until the
     // table itself goes: what was proposed may still be applied, so nobody may read around it.
     void keep_if_dropped();
@@ -77,7 +82,8 @@ class Latches {
   ~Latches();
   Latches(const Latches&) = delete;
 
-  bool empty() const { return groups_.empty(); }
+  // Needs no range lock.
+  bool empty() const { return empty_.load(std::memory_order_relaxed); }
   // No write latch, held or waited for, stands in the way of a read at `ts`.
   bool free_to_read(LatchSpace space, BytesView key, Timestamp ts) const;
   bool free_to_read(LatchSpace space, const KeySpan& span, Timestamp ts) const;
@@ -124,6 +130,7 @@ class Latches {
   uint64_t next_sequence_ = 1;
   // A key finds others by its hash. A span searches each group, whose written keys are sorted.
   std::vector<Group*> groups_;  // in the order of arrival
+  std::atomic<bool> empty_{true};
   std::vector<Point*> chains_;  // none, or a power of two
   size_t points_ = 0;
   std::vector<Entry> read_spans_, write_spans_;

@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "base/mark.h"
+#include "runtime/range_lock.h"
 
 namespace quorate::range {
 
@@ -123,6 +124,7 @@ void LockTable::unpack(const PackedLocks::Block& block) {
 }
 
 LockTable::Lock* LockTable::find(BytesView key) {
+  DCHECK(runtime::may_use_range());
   if (!packed_.empty()) unpack(key);
   auto it = locks_.find(key);
   return it == locks_.end() ? nullptr : &it->second;
@@ -131,6 +133,7 @@ const LockTable::Lock* LockTable::find(BytesView key) const {
   return const_cast<LockTable*>(this)->find(key);
 }
 LockTable::Lock& LockTable::make(BytesView key) {
+  DCHECK(runtime::may_use_range());
   if (!packed_.empty()) unpack(key);
   auto it = locks_.lower_bound(key);
   if (it == locks_.end() || it->first != key) {

@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/mark.h"
 #include "range/concurrency/key_hash.h"
+#include "runtime/range_lock.h"
 
 namespace quorate::range {
 
@@ -41,6 +42,7 @@ void TimestampCache::Mark::add(Timestamp ts, ColumnSet more, uint64_t by) {
 }
 
 void TimestampCache::add(BytesView key, Timestamp ts, ColumnSet columns, const TxnId& txn) {
+  DCHECK(runtime::may_use_range());
   if (ts <= low_water_) return;
   if (slots_.size() < limits::kTimestampCacheSlotsMax && ++adds_since_growth_ > 8 * slots_.size())
     grow();
@@ -60,6 +62,7 @@ void TimestampCache::add(BytesView key, Timestamp ts, ColumnSet columns, const T
 }
 
 void TimestampCache::add(const KeySpan& span, Timestamp ts, ColumnSet columns, const TxnId& txn) {
+  DCHECK(runtime::may_use_range());
   if (ts <= low_water_) return;
   const uint64_t head = head_of(span.start);
   for (auto bounds = bounds_.begin(); bounds != bounds_.end(); ++bounds) {
@@ -93,6 +96,7 @@ void TimestampCache::add_bounds(size_t at) {
 
 Timestamp TimestampCache::floor(BytesView key, ColumnSet columns, const TxnId& txn,
                                 Timestamp from) const {
+  DCHECK(runtime::may_use_range());
   const uint64_t writer = tag_of(txn);
   Timestamp floor = low_water_;
   const Slot& slot = slots_[key_hash(key) & (slots_.size() - 1)];

@@ -1,6 +1,7 @@
 #include "range/concurrency/written_keys.h"
 
 #include "base/mark.h"
+#include "runtime/store_lock.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
@@ -19,8 +20,10 @@ constexpr size_t kOldKeysPerLook = 16;
 }  // namespace
 
 void WrittenKeys::add(BytesView key, Timestamp ts) {
+  if (!listing_ && ts <= load_shared(forgotten_)) return;
+  const MutexLock lock(runtime::on_store_core() ? nullptr : &adding_);
   if (!listing_) {
-    forgotten_.forward(ts);
+    store_shared(forgotten_, std::max(forgotten_, ts));
     return;
   }
   if (!last_is_open_ || generations_.empty())

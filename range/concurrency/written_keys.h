@@ -9,6 +9,7 @@
 
 #include <deque>
 
+#include "base/shared.h"
 #include "base/timestamp.h"
 #include "runtime/executor.h"
 #include "runtime/task.h"
@@ -21,6 +22,7 @@ class WrittenKeys {
   WrittenKeys(runtime::Executor& executor, size_t bytes_max)
       : bytes_max_(bytes_max), aging_(executor) {}
 
+  // Session reactors may call this one beside each other, under the store lock.
   void add(BytesView key, Timestamp ts);
   // Somebody reads the changes of so long a time, and will probably do so again.
   void note_reader(runtime::Duration window);
@@ -40,6 +42,7 @@ class WrittenKeys {
   void drop_oldest();
 
   const size_t bytes_max_;
+  Mutex adding_;
   std::deque<Generation> generations_;
   size_t bytes_ = 0;
   Timestamp forgotten_;

@@ -80,14 +80,20 @@ Verdict prove_reads(Evaluation& e, const CommitRows& rows, Timestamp ts) {
   return e.fail_at(*conflict, read_changed(*conflict));
 }
 
-void write_rows(Evaluation& e, const CommitRows& rows, Timestamp ts) {
+void note_rows(Evaluation& e, const CommitRows& rows, Timestamp ts) {
   CHECK_RULE("refresh", e.planted, ts >= e.read_ts);
   CHECK_RULE("gc-threshold", e.planted, rows.writes.empty() || ts > e.context.gc_threshold());
   keep_locked_reads(e, rows.locked_reads, ts);
-  for (const RowWrite& w : rows.writes) {
-    e.write_version(w.key, {ts, w.deleted, w.value});
+  for (const RowWrite& w : rows.writes)
     e.state.recent.add(w.key, ts, w.deleted ? kAllColumns : w.changed, e.txn.id, e.txn.coordinator);
-  }
+}
+
+void write_rows(Evaluation& e, const CommitRows& rows, Timestamp ts) {
+  constexpr size_t kBesideRowBytes = 16, kRecordBytes = 64;
+  size_t bytes = e.txn.anchor.size() + kRecordBytes;
+  for (const RowWrite& w : rows.writes) bytes += w.key.size() + w.value.size() + kBesideRowBytes;
+  e.writes.reserve_more(bytes);
+  for (const RowWrite& w : rows.writes) e.write_version(w.key, {ts, w.deleted, w.value});
 }
 
 void write_commit_record(Evaluation& e, const CommitRequest& request, Timestamp ts) {
@@ -103,15 +109,13 @@ void write_commit_record(Evaluation& e, const CommitRequest& request, Timestamp 
 }
 
 // They need no latch: only garbage collection touches them, which removes them too.
-void remove_spent_records(Evaluation& e) {
-  for (const Bytes& key : e.state.spent_records) {
+void remove_spent_records(const RangeState& state, const KeySpan& range, storage::WriteBatch& out) {
+  for (const Bytes& key : state.spent_records) {
     MARK("range: a commit removes a spent record");
-    if (e.context.descriptor().span.contains(key))  // else it was split off
-      e.writes.remove(storage::Keyspace::kTxnRecord, key);
+    if (range.contains(key))  // else it was split off
+      out.remove(storage::Keyspace::kTxnRecord, key);
   }
-  e.state.spent_records.clear();
-  for (const Bytes& key : e.state.spent_parts) e.writes.remove(storage::Keyspace::kRange, key);
-  e.state.spent_parts.clear();
+  for (const Bytes& key : state.spent_parts) out.remove(storage::Keyspace::kRange, key);
 }
 
 Verdict eval_commit(Evaluation& e, const CommitRequest& request, CommitResponse& out) {
@@ -126,9 +130,11 @@ Verdict eval_commit(Evaluation& e, const CommitRequest& request, CommitResponse&
   if (v = check_rows(e, request, &ts); v != Verdict::kDone) return v;
   if (v = check_bounds(e, request, ts); v != Verdict::kDone || e.need) return v;
   if (v = prove_reads(e, request, ts); v != Verdict::kDone) return v;
+  note_rows(e, request, ts);
   write_rows(e, request, ts);
   write_commit_record(e, request, ts);
-  remove_spent_records(e);
+  remove_spent_records(e.state, e.context.descriptor().span, e.writes);
+  e.state.forget_spent();
   e.write_ts = ts;
   e.effects.unlocked.push_back(e.txn.id);
   out.commit_ts = ts;

@@ -64,7 +64,7 @@ Verdict plain_get(Evaluation& e, BytesView key, const GetView& request, RowSet& 
     return Verdict::kDone;
   }
   {
-    const MutexLock lock(e.reads_mutex);
+    const runtime::RangeHold hold(e.reads_mutex);
     e.state.reads.add(key, e.read_ts, used_columns(request.columns), e.txn.id);
   }
   if (version && !version->deleted) return give_row(e, rows, key, version->value, version->ts);

@@ -50,8 +50,12 @@ Verdict check_rows(Evaluation& e, const CommitRows& rows, Timestamp* lowest);
 // Sets e.need where `ts` is above what the coordinator has proved elsewhere.
 Verdict check_bounds(Evaluation& e, const CommitRequest& request, Timestamp ts);
 Verdict prove_reads(Evaluation& e, const CommitRows& rows, Timestamp ts);
+// Tells the timestamp cache and the recent commits.
+void note_rows(Evaluation& e, const CommitRows& rows, Timestamp ts);
+// These two and consult_record() do not use e.state, so they need no range lock.
 void write_rows(Evaluation& e, const CommitRows& rows, Timestamp ts);
 void write_commit_record(Evaluation& e, const CommitRequest& request, Timestamp ts);
-void remove_spent_records(Evaluation& e);
+// The caller tells the state that they are gone, with RangeState::forget_spent().
+void remove_spent_records(const RangeState& state, const KeySpan& range, storage::WriteBatch& out);
 
 }  // namespace quorate::range

@@ -74,7 +74,7 @@ void Evaluation::expire_if_change_record(BytesView key, Timestamp ts) {
 
 void Evaluation::remember_read(const KeySpan& span, Timestamp ts, ColumnSet columns) {
   if (span.empty()) return;
-  const MutexLock lock(reads_mutex);
+  const runtime::RangeHold hold(reads_mutex);
   if (is_point(span))
     state.reads.add(BytesView(span.start), ts, used_columns(columns), txn.id);
   else

@@ -27,6 +27,7 @@
 #include "range/eval/records.h"
 #include "range/eval/run_table.h"
 #include "range/replica_context.h"
+#include "runtime/range_lock.h"
 
 namespace quorate::range {
 
@@ -42,6 +43,10 @@ struct RangeState {
   void unlock(const TxnId& txn);
   // The write for which the transaction was added to `ending` has been applied or has failed.
   void remove_ending(const TxnId& txn);
+  void forget_spent() {
+    spent_records.clear();
+    spent_parts.clear();
+  }
   LockTable locks;
   // The transactions whose locks go when a write that is in the log has been applied. A hand-over
   // leaves their locks out, because nobody would release them at the next leaseholder.
@@ -160,7 +165,7 @@ struct Evaluation {
     return Verdict::kBlocked;
   }
   Verdict block_on_intent(BytesView key, const Intent& intent) {
-    const MutexLock guard(reads_mutex);
+    const runtime::RangeHold hold(reads_mutex);
     state.locks.add_staged(key, intent.header());
     blocked = {true, Bytes(key), LockMode::kNone, intent.txn, intent.anchor, false};
     return Verdict::kBlocked;

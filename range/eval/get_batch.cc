@@ -41,7 +41,7 @@ void remember_batch(Evaluation& e, const GetView& request) {
     if (e.planted.has<"batch_hull_short">()) hull.end.pop_back();
     return e.remember_read(hull, e.read_ts, request.columns);
   }
-  const MutexLock lock(e.reads_mutex);
+  const runtime::RangeHold hold(e.reads_mutex);
   for (const Bytes& key : request.keys)
     e.state.reads.add(BytesView(key), e.read_ts, used_columns(request.columns), e.txn.id);
 }

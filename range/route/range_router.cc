@@ -7,6 +7,7 @@
 #include "range/keys.h"
 #include "range/route/led_changes.h"
 #include "range/route/peer_clocks.h"
+#include "range/serve/commit_queue.h"
 #include "range/store/follower_reads.h"
 #include "range/tracing/batch_trace.h"
 #include "range/wire/rpc_methods.h"
@@ -95,6 +96,9 @@ void RangeRouter::start() {
   rpc_.handle(Method::kHybridClock, [this](runtime::PeerId, Bytes request) {
     return tell_hybrid_clock(&clock_, cluster_.self(), std::move(request));
   });
+  store_.commit_queue().on_session_commit = [this](const BatchRequest& batch) {
+    commits_.note(batch, cache_);
+  };
   scope_.spawn(watch_loop());
 }
 

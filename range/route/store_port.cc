@@ -1,6 +1,8 @@
 #include "range/route/store_port.h"
 
 #include "base/mark.h"
+#include "range/serve/one_phase_commit.h"
+#include "range/store/straight_commit.h"
 
 namespace quorate::range {
 
@@ -89,6 +91,26 @@ runtime::Task<Router::ClockReadings> StorePort::read_clocks(runtime::Duration pa
 
 runtime::Task<BatchResponse> StorePort::send(BatchRequest batch, runtime::CancelToken token) {
   calls_.add();
+  if (one_phase_commit_of(batch) != nullptr) return commit(std::move(batch), std::move(token));
+  return forward(std::move(batch), std::move(token));
+}
+
+runtime::Task<BatchResponse> StorePort::commit(BatchRequest batch, runtime::CancelToken token) {
+  auto shared = std::make_shared<BatchRequest>(std::move(batch));
+  std::optional<StraightCommit> straight;
+  if (const runtime::StoreLock::Hold hold = lock_.try_hold())
+    straight.emplace(router_.store(), shared);
+  if (straight && *straight) {
+    runtime::Task<std::optional<BatchResponse>> finishing = straight->finish(executor_);
+    std::optional<BatchResponse> answer = co_await finishing;
+    if (answer) co_return std::move(*answer);
+    shared = std::make_shared<BatchRequest>(*shared);  // the store may still look at the first
+  }
+  runtime::Task<BatchResponse> forwarding = forward(std::move(*shared), std::move(token));
+  co_return co_await forwarding;
+}
+
+runtime::Task<BatchResponse> StorePort::forward(BatchRequest batch, runtime::CancelToken token) {
   auto call =
       store_.call(executor_, std::move(token),
                   [router = &router_, batch = std::move(batch)](runtime::CancelToken t) mutable {

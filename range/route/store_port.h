@@ -1,5 +1,5 @@
-// The Router that a session reactor uses. It serves local reads that need not wait on its own
-// thread, under the store lock. It forwards all other requests to the node's router on the store
+// The Router that a session reactor uses. It serves local reads and evaluates local commits on its own
+// thread, under the store lock, if they need not wait. It forwards all other requests to the node's router on the store
 // reactor.
 #pragma once
 
@@ -31,6 +31,8 @@ class StorePort final : public Router {
 
  private:
   void drop_stale_copies();
+  runtime::Task<BatchResponse> commit(BatchRequest batch, runtime::CancelToken token);
+  runtime::Task<BatchResponse> forward(BatchRequest batch, runtime::CancelToken token);
   runtime::Task<BatchResponse> await_holding(runtime::Task<BatchResponse> call);
 
   runtime::Executor& executor_;

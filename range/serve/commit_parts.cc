@@ -27,10 +27,43 @@ std::vector<Latch> latches_of(const PartRecord& record) {
 
 }  // namespace
 
-void write_part_record(Evaluation& e, const PartRecord& record, Term term) {
-  const RangeId range = e.context.descriptor().id;
-  e.writes.put(Keyspace::kRange, keys::part_record_key(range, record.stamp), encode(record));
-  e.writes.put(Keyspace::kRange, keys::newest_part_key(range, term), encode(record.stamp));
+Bytes encode_part_head(const TxnId& txn, Timestamp commit_ts, Timestamp stamp) {
+  Bytes out;
+  Encoder encoder(out);
+  encoder(PartRecord().format, txn, commit_ts, stamp);
+  return out;
+}
+
+Bytes encode_part_body(BytesView anchor, std::span<const RowWrite> writes,
+                       std::span<const OtherPart> others) {
+  constexpr size_t kHeadBytesMax = 48, kBesideKeyBytes = 4;
+  size_t bytes = kHeadBytesMax + anchor.size();
+  for (const RowWrite& w : writes) bytes += w.key.size() + kBesideKeyBytes;
+  for (const OtherPart& other : others) bytes += other.range_start.size() + kBesideKeyBytes;
+  Bytes out;
+  out.reserve(bytes);
+  Encoder encoder(out);
+  const auto put_key = [&](BytesView key) {
+    encoder.varint(key.size());
+    out.append(key);
+  };
+  put_key(anchor);
+  encoder.varint(writes.size());
+  for (const RowWrite& w : writes) put_key(w.key);
+  encoder.varint(others.size());
+  for (const OtherPart& other : others) {
+    put_key(other.range_start);
+    encoder(other.term);
+  }
+  return out;
+}
+
+void write_part_record(RangeId range, Term term, Timestamp stamp, BytesView record,
+                       storage::WriteBatch& out) {
+  constexpr size_t kBesideRecordBytes = 64;
+  out.reserve_more(record.size() + kBesideRecordBytes);
+  out.put(Keyspace::kRange, keys::part_record_key(range, stamp), record);
+  out.put(Keyspace::kRange, keys::newest_part_key(range, term), encode(stamp));
 }
 
 CommitParts::CommitParts(Lease& lease, ConflictResolver& resolver)
@@ -64,10 +97,9 @@ Evaluation CommitParts::evaluation(const TxnHeader& txn) {
           .read_ts = txn.read_ts};
 }
 
-void CommitParts::committed(const PartRecord& record) {
+void CommitParts::committed(Timestamp stamp) {
   if (lease_.closed) return;
-  lease_.state.spent_parts.push_back(
-      keys::part_record_key(lease_.context.descriptor().id, record.stamp));
+  lease_.state.spent_parts.push_back(keys::part_record_key(lease_.context.descriptor().id, stamp));
   if (!std::exchange(removing_, true)) tasks_.spawn(remove_spent_later());
 }
 
@@ -99,7 +131,7 @@ Task<void> CommitParts::settle(PartRecord record, Latches::Guard guard) {
       ended = co_await undo(record);
     } else if (whole.ok()) {
       MARK("range: a part in doubt is committed");
-      committed(record);
+      committed(record.stamp);
     }
     if (ended.ok()) {
       guard.release();

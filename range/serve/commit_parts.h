@@ -1,4 +1,4 @@
-// A leaseholder's side of colocated commits (range/serve/colocated_commit.h).
+// A leaseholder's side of colocated commits (range/serve/one_phase_commit.h).
 //
 // A part's entry writes its versions at once, and a PartRecord. Normally all parts are applied and
 // the range's next entry removes the record. If a lease ends first, the record is in doubt. Its rows
@@ -9,6 +9,8 @@
 //
 // A range answers from the newest stamp that it applied in the part's term, which it keeps for good.
 #pragma once
+
+#include <span>
 
 #include "range/serve/lease.h"
 #include "range/serve/leaseholder.h"
@@ -29,8 +31,8 @@ class CommitParts {
 
   Lease& lease() { return lease_; }
   Evaluation evaluation(const TxnHeader& txn);
-  // All parts of the record's commit are applied.
-  void committed(const PartRecord& record);
+  // All parts of the commit with this stamp are applied.
+  void committed(Timestamp stamp);
   // This part is applied, and others may not be. `guard` holds its rows.
   void decide(PartRecord record, Latches::Guard guard);
 
@@ -50,7 +52,17 @@ class CommitParts {
   runtime::TaskScope tasks_;
 };
 
-// The record and its stamp, into the entry of a part.
-void write_part_record(Evaluation& e, const PartRecord& record, Term term);
+// The encoding of a PartRecord is these two, one after the other. The body is known when the commit
+// is evaluated, and the stamp only when it is proposed.
+struct OtherPart {
+  BytesView range_start;
+  Term term;
+};
+Bytes encode_part_head(const TxnId& txn, Timestamp commit_ts, Timestamp stamp);
+Bytes encode_part_body(BytesView anchor, std::span<const RowWrite> writes,
+                       std::span<const OtherPart> others);
+// The encoded record and its stamp, into the entry of a part.
+void write_part_record(RangeId range, Term term, Timestamp stamp, BytesView record,
+                       storage::WriteBatch& out);
 
 }  // namespace quorate::range

@@ -11,6 +11,8 @@
 
 namespace quorate::range {
 
+// Whether the batch asks for it, and the store has room.
+bool wants_early_release(Lease& lease, const BatchRequest& batch);
 // If so, the command must be proposed with Proposer::Entry::kAtOnce.
 bool may_release_early(Lease& lease, const BatchRequest& batch, const Command& command);
 // In the step of that proposal. The caller removes the commit from RangeState::proposed when it

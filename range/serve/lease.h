@@ -34,6 +34,8 @@ struct Lease {
   Reservations reservations;
   RangeState state;
   Proposer proposer;
+  // The range's lock (runtime/range_lock.h). As the last member it has a cache line to itself.
+  alignas(64) Mutex mutex;
 };
 
 }  // namespace quorate::range

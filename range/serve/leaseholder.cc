@@ -5,12 +5,14 @@
 #include "base/limits.h"
 #include "base/mark.h"
 #include "range/check_rule.h"
+#include "range/eval/early_lookups.h"
 #include "range/eval/evaluation.h"
 #include "range/eval/runs.h"
 #include "range/interleaving.h"
 #include "range/keys.h"
 #include "range/serve/admission.h"
 #include "range/serve/cold_rows.h"
+#include "range/serve/colocated_commit.h"
 #include "range/serve/commit_parts.h"
 #include "range/serve/early_release.h"
 #include "range/serve/intent_resolver.h"
@@ -84,9 +86,12 @@ class LeaseholderImpl final : public Leaseholder {
   bool try_get(const Reader& reader, const GetView& get, GetResponse* out) noexcept override;
   bool try_scan(const Reader& reader, const ScanRequest& scan, ScanResponse* out) noexcept override;
   void close(NodeId successor_hint) override;
-  CommitParts& join_commit(NodeId gateway) override {
-    count_request(gateway);
-    return parts_;
+  CommitParts* open_parts() override {
+    return parts_.open() && !runs_uncertain_ ? &parts_ : nullptr;
+  }
+  void count(const BatchRequest& batch) override {
+    count_request(batch.gateway);
+    if (sample_ != nullptr && colocated_commit_of(batch) == nullptr) sample_->add(batch);
   }
   void abandon() override {
     intents_.abandon();
@@ -128,8 +133,9 @@ class LeaseholderImpl final : public Leaseholder {
     return lease_.latches.free_to_read(LatchSpace::kRows, rows, at) ||
            lease_.planted.has<"read_past_latches">();
   }
-  MutexLock join_readers(Evaluation& e, LockMode lock);
-  bool open_in_place(Evaluation& e, NodeId gateway);
+  bool open_in_place(Evaluation& e);
+  template <class IsFree, class Read>
+  bool read_in_place(Evaluation& e, NodeId gateway, LockMode lock, IsFree is_free, Read read);
   void set_uncertainty(Evaluation& e, const LeaseView& lease);
   bool arrive(ServedBatch& batch);
   bool may_serve(ServedBatch& batch, Admitted admitted);
@@ -153,10 +159,8 @@ class LeaseholderImpl final : public Leaseholder {
   ConflictResolver& resolver_;
   CommitParts parts_{lease_, resolver_};
   std::shared_ptr<KeySample> sample_;
-  RangeLoad load_;
+  RangeLoad load_;  // under the range's lock
   uint64_t requests_taken_ = 0;
-  // Among session reactors: guards load_, the timestamp cache and the locks. On its own cache line.
-  alignas(64) Mutex readers_;
   alignas(64) bool runs_uncertain_ = false;  // a proposal's fate was unknown
   IntentResolver intents_{lease_, *this, resolver_};
 };
@@ -260,17 +264,6 @@ void LeaseholderImpl::set_uncertainty(Evaluation& e, const LeaseView& lease) {
     e.uncertainty = std::max(e.read_ts, std::min(e.uncertainty, e.txn.observed));
 }
 
-// Under the store lock rows, intents, latches and the lease stand still. A locking read has the
-// rest to itself. A plain one locks it only to note what it has read or met, which nobody needs
-// before the store's next step (safety: store-lock).
-MutexLock LeaseholderImpl::join_readers(Evaluation& e, LockMode lock) {
-  if (runtime::on_store_core()) return MutexLock(nullptr);
-  CHECK(runtime::holds_store_lock());
-  if (lock != LockMode::kNone) return MutexLock(&readers_);
-  e.reads_mutex = &readers_;
-  return MutexLock(nullptr);
-}
-
 // Session reactors count a sample of their plain reads, so that they seldom write shared memory.
 constexpr uint64_t kReadsPerSample = 16;
 bool is_load_sample(Timestamp read_ts) {
@@ -278,17 +271,12 @@ bool is_load_sample(Timestamp read_ts) {
 }
 
 // What admission and may_serve() look at, for a read that does not wait.
-bool LeaseholderImpl::open_in_place(Evaluation& e, NodeId gateway) {
+bool LeaseholderImpl::open_in_place(Evaluation& e) {
+  CHECK(runtime::may_read_store());
   e.read_ts = e.txn.read_ts;
   if (lease_.closed || runs_uncertain_ || !e.read_ts || !parts_.health().ok()) return false;
   if (!lease_.reservations.empty()) return false;
   if (!lease_.context.clock().update(e.read_ts).ok()) return false;
-  if (e.reads_mutex == nullptr) {
-    count_request(gateway);
-  } else if (is_load_sample(e.read_ts)) {
-    const MutexLock lock(e.reads_mutex);
-    count_request(gateway, kReadsPerSample);
-  }
   const LeaseView lease = lease_.context.lease(e.read_ts);
   if (!lease.held) return false;
   if (e.below_gc_threshold(e.read_ts)) return false;
@@ -297,22 +285,59 @@ bool LeaseholderImpl::open_in_place(Evaluation& e, NodeId gateway) {
   return true;
 }
 
+// Under the store lock the view and the lease stand still, and no latch is released. But other
+// session reactors evaluate commits, which take latches. A locking read keeps them out with the
+// range's lock. A plain one takes that lock only to note what it has read, and looks at the latches
+// afterwards. So a commit either finds the read in the timestamp cache, or the read finds the
+// commit's latches (safety: note-then-look).
+template <class IsFree, class Read>
+bool LeaseholderImpl::read_in_place(Evaluation& e, NodeId gateway, LockMode lock, IsFree is_free,
+                                    Read read) {
+  if (lock != LockMode::kNone || runtime::on_store_core()) {
+    const runtime::RangeHold hold(&lease_.mutex);
+    count_request(gateway);
+    return is_free() && read() == Verdict::kDone && !e.need;
+  }
+  e.reads_mutex = &lease_.mutex;
+  if (is_load_sample(e.read_ts)) {
+    const runtime::RangeHold hold(&lease_.mutex);
+    count_request(gateway, kReadsPerSample);
+  }
+  const auto is_free_now = [&] {
+    if (lease_.latches.empty()) return true;
+    const runtime::RangeHold hold(&lease_.mutex);
+    return is_free();
+  };
+  // Under a latch, intents and runs may disagree with what the range remembers of them.
+  if ((e.look_for_intents() || !lease_.state.runs.empty()) && !is_free_now()) return false;
+  if (read() != Verdict::kDone || e.need) return false;
+  return is_free_now() || lease_.planted.has<"noted_read_unchecked">();
+}
+
 bool LeaseholderImpl::try_get(const Reader& reader, const GetView& get, GetResponse* out) noexcept {
   Evaluation e{.context = lease_.context,
                .state = lease_.state,
                .planted = lease_.planted,
                .txn = reader.txn};
-  if (lease_.closed || has_cold_rows(lease_.context.engine(), get)) return false;
-  const MutexLock whole = join_readers(e, get.lock);
-  if (!open_in_place(e, reader.gateway)) return false;
+  if (lease_.closed || has_cold_rows(lease_.context.engine(), get) || !open_in_place(e))
+    return false;
   const KeySpan& span = lease_.context.descriptor().span;
-  const Timestamp at = get.lock == LockMode::kNone ? e.read_ts : Timestamp::max();
-  for (const Bytes& key : get.keys) {
-    if (!span.contains(key)) return false;
-    if (!(get.follows ? lease_.latches.free_to_follow(key) : free_to_read(BytesView(key), at)))
-      return false;
+  if (!std::ranges::all_of(get.keys, [&](const Bytes& key) { return span.contains(key); }))
+    return false;
+  std::optional<EarlyLookups> rows;
+  if (get.lock != LockMode::kNone && !runtime::on_store_core() && get.scope != LockScope::kExtent &&
+      get.keys.size() < lease_.context.limits().packed_locks_least) {
+    e.view = &rows.emplace(*e.view);
+    for (const Bytes& key : get.keys) rows->look_up(key);
   }
-  if (eval_get(e, get, *out) != Verdict::kDone || e.need) return false;
+  const Timestamp at = get.lock == LockMode::kNone ? e.read_ts : Timestamp::max();
+  const auto is_free = [&] {
+    return std::ranges::all_of(get.keys, [&](BytesView key) {
+      return get.follows ? lease_.latches.free_to_follow(key) : free_to_read(key, at);
+    });
+  };
+  if (!read_in_place(e, reader.gateway, get.lock, is_free, [&] { return eval_get(e, get, *out); }))
+    return false;
   if (sample_ != nullptr) sample_->add(reader.txn, get);
   return true;
 }
@@ -324,15 +349,15 @@ bool LeaseholderImpl::try_scan(const Reader& reader, const ScanRequest& scan,
                .state = lease_.state,
                .planted = lease_.planted,
                .txn = reader.txn};
-  if (lease_.closed || has_cold_rows(lease_.context.engine(), scan)) return false;
-  const MutexLock whole = join_readers(e, scan.lock);
-  if (!open_in_place(e, reader.gateway) || !lease_.context.descriptor().span.contains(scan.span))
+  if (lease_.closed || has_cold_rows(lease_.context.engine(), scan) || !open_in_place(e) ||
+      !lease_.context.descriptor().span.contains(scan.span))
     return false;
   const Timestamp at = scan.lock == LockMode::kNone ? e.read_ts : Timestamp::max();
-  if (!free_to_read(scan.span, at)) return false;
   e.may_yield = true;
   Progress progress;
-  if (eval_scan(e, scan, *out, progress) != Verdict::kDone || e.need) return false;
+  const auto is_free = [&] { return free_to_read(scan.span, at); };
+  const auto read = [&] { return eval_scan(e, scan, *out, progress); };
+  if (!read_in_place(e, reader.gateway, scan.lock, is_free, read)) return false;
   if (sample_ != nullptr) sample_->add(reader.txn, scan);
   return true;
 }

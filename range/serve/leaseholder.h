@@ -79,8 +79,11 @@ class Leaseholder {
   virtual bool try_get(const Reader& reader, const GetView& get, GetResponse* out) = 0;
   virtual bool try_scan(const Reader& reader, const ScanRequest& scan, ScanResponse* out) = 0;
 
-  // For a commit that this range has a part in (range/serve/colocated_commit.h).
-  virtual CommitParts& join_commit(NodeId gateway) = 0;
+  // For a commit that this range has a part in (range/serve/one_phase_commit.h). Null while only
+  // serve() may evaluate requests here. Session reactors may call it under the store lock.
+  virtual CommitParts* open_parts() = 0;
+  // Adds a batch that did not come through serve() to the range's load.
+  virtual void count(const BatchRequest& batch) = 0;
 
   // Answers everything that waits with kNotLeaseholder; serve() does so from now on. Proposals in
   // flight are still answered by their outcome.

@@ -46,6 +46,11 @@ runtime::Task<Status> Proposer::propose(Command command, Latches::Guard& guard, 
   UNREACHABLE("kind of entry");
 }
 
+runtime::Task<Status> Proposer::propose_now(Command command) {
+  CHECK_RULE("queue-checks", planted_, !closed_);
+  return context_.propose_now(std::move(command));
+}
+
 runtime::Task<Status> Proposer::propose(const storage::WriteBatch& writes) {
   CHECK_RULE("hand-over", planted_, !closed_);
   Command command;

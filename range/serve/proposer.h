@@ -32,6 +32,8 @@ class Proposer {
   // (safety: write-ends). Await the task in the same step.
   runtime::Task<Status> propose(Command command, Latches::Guard& guard, Timestamp write_ts,
                                 Entry entry);
+  // As Entry::kAtOnce, for commits that look after their latches themselves.
+  runtime::Task<Status> propose_now(Command command);
   // Writes that belong to no batch. The caller holds the latches that they need.
   runtime::Task<Status> propose(const storage::WriteBatch& writes);
 

@@ -7,8 +7,10 @@
 #include "range/eval/latch_plan.h"
 #include "range/keys.h"
 #include "range/serve/colocated_commit.h"
+#include "range/serve/commit_queue.h"
 #include "range/store/full_stores.h"
 #include "range/store/store_internal.h"
+#include "range/store/straight_commit.h"
 #include "range/wire/messages.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/shield.h"
@@ -119,6 +121,7 @@ Store::~Store() {
   for (const auto& leaseholder : all) leaseholder->abandon();
   all.clear();
   scope_.cancel_all();
+  commit_queue_.reset();
   replicas_.clear();
   raft_.reset();
   liveness_.reset();
@@ -144,6 +147,8 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
   CO_ASSIGN_OR_RETURN(engine_,
                       co_await storage::Engine::open(env_, engine_options, std::move(checkpoint)));
   written_keys_ = std::make_unique<WrittenKeys>(*env_.executor, options_.limits.written_key_bytes);
+  commit_queue_ =
+      std::make_unique<CommitQueue>(env_, options_.id, clock_, *engine_, options_.planted);
   births_ = std::make_unique<Births>(engine_->log());
   CO_RETURN_IF_ERROR(co_await open_history());
   Liveness::Options liveness_options = options_.liveness;
@@ -363,6 +368,11 @@ Leaseholder* Store::local_leaseholder(RangeId range) {
 runtime::Task<BatchResponse> Store::serve(std::shared_ptr<const BatchRequest> request,
                                           runtime::CancelToken token) {
   const RangeId range = request->range;
+  if (StraightCommit commit(*this, request); commit) {
+    runtime::Task<std::optional<BatchResponse>> finishing = commit.finish(*env_.executor);
+    std::optional<BatchResponse> answer = co_await finishing;
+    if (answer) co_return std::move(*answer);
+  }
   BatchResponse response;
   Replica* replica = find(range);
   if (replica != nullptr && replica->awaits_first_lease()) {
@@ -393,7 +403,8 @@ runtime::Task<BatchResponse> Store::serve(std::shared_ptr<const BatchRequest> re
       holders.push_back(other == nullptr ? nullptr : other->leaseholder());
     }
     runtime::Shield<BatchResponse> write(
-        scope_, commit_colocated(std::move(holders), std::move(request), std::move(token)));
+        scope_, commit_colocated(commit_queue_.get(), std::move(holders), std::move(request),
+                                 std::move(token)));
     response = co_await write;
   } else if (may_write(*request)) {
     // A write that went with its caller would never release its latches (safety: write-ends).

@@ -25,6 +25,7 @@
 
 namespace quorate::range {
 
+class CommitQueue;
 class StoreHistory;
 
 struct RangeStatus {
@@ -108,6 +109,7 @@ class Store {
   runtime::Hlc& clock() { return clock_; }
   storage::Engine& engine() { return *engine_; }
   WrittenKeys& written_keys() { return *written_keys_; }
+  CommitQueue& commit_queue() { return *commit_queue_; }
   Cluster& cluster() { return cluster_; }
   StoreHistory& history() { return *history_; }
   Liveness& liveness() { return *liveness_; }
@@ -235,6 +237,7 @@ class Store {
   SnapshotSender sender_;
   IncomingSnapshots incoming_;
   RefusedCommits refused_;
+  std::unique_ptr<CommitQueue> commit_queue_;
   KeptRows kept_{*this};
   std::map<RangeId, Bytes> absorbed_starts_;  // of the latest, for senders that still name them
   std::set<RangeId> suspects_;

@@ -135,7 +135,7 @@ Task<BatchResponse> LocalRanges::send(BatchRequest request, CancelToken token) {
       for (const CommitPart& part : commit->others)
         holders.push_back(find(part.range)->leaseholder);
       auto batch = std::make_shared<const BatchRequest>(std::move(request));
-      co_return co_await commit_colocated(std::move(holders), std::move(batch), token);
+      co_return co_await commit_colocated(&commits_, std::move(holders), std::move(batch), token);
     }
     BatchResponse response = co_await leaseholder->serve(request, token);
     if (response.outcome != Outcome::kNotLeaseholder) co_return response;

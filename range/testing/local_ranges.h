@@ -13,6 +13,7 @@
 #include "range/concurrency/written_keys.h"
 #include "range/replica_context.h"
 #include "range/route/pusher.h"
+#include "range/serve/commit_queue.h"
 #include "range/serve/leaseholder.h"
 #include "range/testing/memory_engine.h"
 #include "runtime/hlc.h"
@@ -109,6 +110,8 @@ class LocalRanges : public Router {
   runtime::Hlc& clock() { return clock_; }
   Pusher& pusher() { return pusher_; }
   MemoryEngine& engine() { return engine_; }
+  CommitQueue& commits() { return commits_; }
+  const std::shared_ptr<Leaseholder>& holder(size_t i) { return ranges_[i]->leaseholder; }
   size_t size() const { return ranges_.size(); }
   LocalReplica& replica(size_t i) { return *ranges_[i]->replica; }
   Leaseholder& leaseholder(size_t i) { return *ranges_[i]->leaseholder; }
@@ -141,6 +144,7 @@ class LocalRanges : public Router {
   WrittenKeys written_{env_.executor(), RangeLimits().written_key_bytes};
   Pusher pusher_;
   std::vector<std::unique_ptr<One>> ranges_;  // by start key
+  CommitQueue commits_{env_.env(), StoreId(1), clock_, engine_, planted_};
 };
 
 }  // namespace quorate::range

@@ -73,6 +73,7 @@ class MemoryView : public storage::ReadView {
  public:
   explicit MemoryView(MemoryEngine& engine) : engine_(engine) {}
   Result<std::optional<storage::Version>> get(BytesView key, Timestamp ts) override {
+    if (engine_.before_next_get) std::exchange(engine_.before_next_get, nullptr)();
     auto it = engine_.rows_.find(key);
     const MemoryEngine::Cell* cell =
         it == engine_.rows_.end() ? nullptr : at_or_below(it->second, ts);

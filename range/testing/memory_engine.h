@@ -4,6 +4,7 @@
 // not there and fails a check.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <vector>
 
@@ -40,7 +41,8 @@ class MemoryEngine : public storage::Engine {
   // Drops the rows that were deleted at or below `threshold`, as a checkpoint would.
   void collect(Timestamp threshold);
 
-  size_t searches = 0;  // calls of find_changed()
+  std::function<void()> before_next_get;  // called once, to let another thread overtake a read
+  size_t searches = 0;                    // calls of find_changed()
 
   // For checks of a test's end.
   const std::map<Bytes, Versions, std::less<>>& rows() const { return rows_; }

@@ -52,6 +52,9 @@ constexpr FaultPointInfo kInfos[] = {
      "operators run a statement that has a straight path", 1.0},
     {FaultPoint::kSmallBatches, "point-small-batches",
      "scans, top-N and index builds treat a few rows as many (only in sql-bulk)", 0},
+    {FaultPoint::kGeneralCommit, "point-general-commit",
+     "a commit that need not wait takes the general path", 1.0},
+    {FaultPoint::kLateQueue, "point-late-queue", "evaluated commits are proposed late", 0.05},
 };
 static_assert(std::size(kInfos) == kFaultPoints);
 

@@ -62,7 +62,7 @@ TSAN_SCRIPTS = (
     # Work in the background that reports to a session.
     "backup_jobs", "slots",
 )
-TSAN_PROGRAMS = ("runtime_test", "node_thread_test")
+TSAN_PROGRAMS = ("runtime_test", "node_thread_test", "parallel_commits_test", "parallel_reads_test")
 # These limit or count what the server's own allocator does, which a sanitizer replaces.
 NOT_SANITIZED = ("statement_cost_test", "out_of_memory", "many_large_rows", "small_followers")
 # The longest test programs are split, so that each part ends within the limit of a job.

@@ -1,0 +1,299 @@
+#include "range/serve/one_phase_commit.h"
+
+#include <algorithm>
+
+#include "base/mark.h"
+#include "range/check_rule.h"
+#include "range/eval/commit_checks.h"
+#include "range/eval/early_lookups.h"
+#include "range/eval/latch_plan.h"
+#include "range/serve/cold_rows.h"
+#include "range/serve/early_release.h"
+#include "range/tracing/batch_trace.h"
+
+namespace quorate::range {
+namespace {
+
+// A larger commit takes the general path, which can send it in pieces. It would also hold the locks
+// of its ranges for long.
+constexpr size_t kStraightKeysMax = 512, kStraightBytesMax = 64u << 10;
+
+}  // namespace
+
+const CommitRequest* one_phase_commit_of(const BatchRequest& batch) {
+  if (batch.requests.size() != 1) return nullptr;
+  const auto* commit = std::get_if<CommitRequest>(&batch.requests[0]);
+  return commit != nullptr && commit->kind == CommitKind::kOnePhase ? commit : nullptr;
+}
+
+OnePhaseCommit::OnePhaseCommit(std::shared_ptr<const BatchRequest> batch)
+    : batch_(std::move(batch)), request_(std::get<CommitRequest>(batch_->requests[0])) {
+  parts_.reserve(request_.others.size() + 1);
+}
+
+bool OnePhaseCommit::add(std::shared_ptr<Leaseholder> holder) {
+  CommitParts* const range = holder != nullptr ? holder->open_parts() : nullptr;
+  // A sender that has learned of a merge halfway may name a range twice.
+  if (range == nullptr || std::ranges::count(parts_, range, &Part::range) > 0) return false;
+  const CommitRows* rows = &request_;
+  if (!parts_.empty()) rows = &request_.others[parts_.size() - 1];
+  parts_.push_back({std::move(holder), range, rows});
+  written_ += parts_.back().is_written() ? 1 : 0;
+  return true;
+}
+
+bool OnePhaseCommit::is_open() const {
+  return std::ranges::all_of(parts_, [](const Part& part) { return part.range->open(); });
+}
+
+// What Admission asks of a batch, except for its latches and for room in the store.
+bool OnePhaseCommit::may_go_straight() {
+  const TxnHeader& txn = batch_->txn;
+  ReplicaContext& anchor = parts_[0].lease().context;
+  if (batch_->trace || !txn.id || !txn.read_ts || request_.writes.empty() ||
+      !request_.runs.empty() || !anchor.descriptor().span.contains(txn.anchor))
+    return false;
+  size_t keys = 0, bytes = 0;
+  for (const Part& part : parts_) {
+    keys += part.rows->writes.size() + part.rows->refresh.size() + part.rows->locked_reads.size();
+    if (keys > kStraightKeysMax) return false;
+    for (const RowWrite& w : part.rows->writes) bytes += w.key.size() + w.value.size();
+  }
+  if (bytes > std::min<size_t>(kStraightBytesMax, anchor.limits().entry_bytes / 2)) return false;
+  if (!anchor.clock().update(std::max(batch_->now, txn.read_ts)).ok()) return false;
+  for (Part& part : parts_) {
+    Lease& lease = part.lease();
+    const LeaseView view = lease.context.lease(txn.read_ts);
+    if (!view.held || !lease.reservations.empty() ||
+        !lies_in(*part.rows, lease.context.descriptor().span))
+      return false;
+    part.term = view.term;
+  }
+  const storage::Prefetcher* cold = anchor.engine().prefetcher_if_cold();
+  return cold == nullptr || cold_rows(*cold, *batch_).empty();
+}
+
+OnePhaseCommit::Evaluations OnePhaseCommit::begin(storage::ReadView& view) {
+  CHECK(parts_.size() == request_.others.size() + 1);
+  Evaluations evals;
+  evals.reserve(parts_.size());
+  for (Part& part : parts_) evals.emplace_back(part.range->evaluation(batch_->txn)).view = &view;
+  response_.store = evals[0].context.store();
+  response_.now = evals[0].context.clock().peek();
+  return evals;
+}
+
+// Latches are released only while no session reactor holds the store lock. So whatever is looked up
+// before the ranges are locked is still true if the latches are then found free (safety:
+// note-then-look).
+Evaluated OnePhaseCommit::try_evaluate() {
+  CHECK(runtime::may_read_store());
+  if (!may_go_straight()) return Evaluated::kDeclined;
+  EarlyLookups view(parts_[0].lease().context.engine().view_now());
+  // Other rows were mostly read under a lock, which remembers their newest version.
+  for (const Part& part : parts_) {
+    for (const RowWrite& w : part.rows->writes)
+      if (!w.base && !runtime::on_store_core()) view.look_up(w.key);
+  }
+  Evaluations evals = begin(view);
+  CommitResponse earlier;
+  bool answered = false;
+  if (consult_record(evals[0], request_, earlier, &answered) != Verdict::kDone || answered)
+    return Evaluated::kDeclined;
+  const Evaluated evaluated = latch_and_check(evals);
+  if (evaluated == Evaluated::kWrites) encode(evals);
+  // The general path keeps the reservations of a commit that is told to come back.
+  return evaluated == Evaluated::kNeedsTimestamp ? Evaluated::kDeclined : evaluated;
+}
+
+Evaluated OnePhaseCommit::latch_and_check(Evaluations& evals) {
+  constexpr size_t kUsualParts = 8;
+  const TxnHeader& txn = batch_->txn;
+  absl::InlinedVector<std::vector<Latch>, kUsualParts> latches;
+  absl::InlinedVector<std::pair<RangeId, Mutex*>, kUsualParts> mutexes;
+  for (const Part& part : parts_) {
+    latches.push_back(latches_of_part(*part.rows, txn, request_.commit_ts));
+    mutexes.emplace_back(part.lease().context.descriptor().id, &part.lease().mutex);
+  }
+  const bool follows = follows_commits(*batch_);
+  std::ranges::sort(mutexes);  // safety: lock-order
+  absl::InlinedVector<runtime::RangeHold, kUsualParts> holds;
+  if (evals[0].planted.has<"range_unlocked">()) mutexes.clear();
+  for (const auto& [range, mutex] : mutexes) holds.emplace_back(mutex);
+
+  bool granted = true;
+  for (size_t i = 0; i < parts_.size() && granted; ++i) {
+    Part& part = parts_[i];
+    part.guard =
+        part.lease().latches.enqueue(std::move(latches[i]), txn.id, txn.coordinator, follows);
+    granted = part.guard.granted() || evals[0].planted.has<"straight_past_latches">();
+  }
+  MARK_IF(!granted, "range: a latch sends a commit on the general path");
+  const Evaluated evaluated = granted ? check(evals) : Evaluated::kDeclined;
+  if (evaluated == Evaluated::kWrites) return evaluated;
+  for (Part& part : parts_) part.guard.release();
+  return evaluated;
+}
+
+Evaluated OnePhaseCommit::evaluate() {
+  const std::unique_ptr<storage::ReadView> view = parts_[0].lease().context.engine().view();
+  Evaluations evals = begin(*view);
+  for (const Part& part : parts_)
+    CHECK_RULE("all-parts", part.lease().planted, part.range->open() && part.guard.granted());
+  CommitResponse earlier;
+  bool answered = false;
+  if (Verdict v = consult_record(evals[0], request_, earlier, &answered); v != Verdict::kDone)
+    return refuse(evals[0], v);
+  if (answered) {
+    response_.responses.emplace_back(earlier);
+    return Evaluated::kCommittedBefore;
+  }
+  const Evaluated evaluated = check(evals);
+  if (evaluated == Evaluated::kWrites) encode(evals);
+  return evaluated;
+}
+
+// Under the latches, and under the locks of all ranges.
+Evaluated OnePhaseCommit::check(Evaluations& evals) {
+  ts_ = batch_->txn.read_ts;
+  for (size_t i = 0; i < parts_.size(); ++i) {
+    if (Verdict v = check_rows(evals[i], *parts_[i].rows, &ts_); v != Verdict::kDone)
+      return refuse(evals[i], v);
+  }
+  if (Verdict v = check_bounds(evals[0], request_, ts_); v != Verdict::kDone)
+    return refuse(evals[0], v);
+  if (evals[0].need) {
+    response_.outcome = Outcome::kNeedTimestamp;
+    response_.need = evals[0].need;
+    return Evaluated::kNeedsTimestamp;
+  }
+  for (size_t i = 0; i < parts_.size(); ++i) {
+    if (i > 0 && evals[i].planted.has<"parts_unproved">()) break;
+    if (Verdict v = prove_reads(evals[i], *parts_[i].rows, ts_); v != Verdict::kDone)
+      return refuse(evals[i], v);
+  }
+  evals[0].context.clock().forward(ts_);
+  for (size_t i = 0; i < parts_.size(); ++i) {
+    Part& part = parts_[i];
+    note_rows(evals[i], *part.rows, ts_);
+    // Of a part without writes, the timestamp cache holds all that was proved.
+    if (part.is_written())
+      part.lease().latches.raise(part.guard, ts_);
+    else
+      part.guard.release_and_keep_memory();
+  }
+  return Evaluated::kWrites;
+}
+
+// The general path and a staged commit know how to wait, and whose replica is damaged.
+Evaluated OnePhaseCommit::refuse(Evaluation& e, Verdict verdict) {
+  if (verdict != Verdict::kFailed || e.error.code() == StatusCode::kCorruption)
+    return Evaluated::kDeclined;
+  response_.outcome = Outcome::kError;
+  response_.error = std::move(e.error);
+  if (!e.conflict.empty()) report_conflict(*batch_, e, response_);
+  return Evaluated::kRefused;
+}
+
+void OnePhaseCommit::encode(Evaluations& evals) {
+  for (size_t i = 0; i < parts_.size(); ++i) {
+    Part& part = parts_[i];
+    if (!part.is_written()) continue;
+    write_rows(evals[i], *part.rows, ts_);
+    if (i == 0) write_commit_record(evals[0], request_, ts_);
+    part.writes = std::move(evals[i].writes);
+    if (written_ == 1) continue;
+    absl::InlinedVector<OtherPart, 16> others;
+    for (const Part& other : parts_) {
+      if (&other != &part && other.is_written())
+        others.push_back({other.lease().context.descriptor().span.start, other.term});
+    }
+    const BytesView anchor = i == 0 ? BytesView(batch_->txn.anchor) : BytesView();
+    part.record = encode_part_body(anchor, part.rows->writes, others);
+  }
+  spent_record_ = std::move(evals[0].effects.spent_record);
+  response_.responses.emplace_back(CommitResponse{ts_});
+  response_.proposals = static_cast<uint32_t>(written_);
+}
+
+void OnePhaseCommit::stamp_parts() {
+  if (written_ == 1) return;
+  stamp_ = parts_[0].lease().context.clock().now();
+  const Bytes head = encode_part_head(batch_->txn.id, ts_, stamp_);
+  for (Part& part : parts_) {
+    if (!part.is_written()) continue;
+    part.record.insert(0, head);
+    write_part_record(part.lease().context.descriptor().id, part.term, stamp_, part.record,
+                      part.writes);
+  }
+}
+
+void OnePhaseCommit::proposed() {
+  proposed_ = true;
+  for (Part& part : parts_) {
+    part.holder->count(*batch_);
+    part.lease().state.ending.push_back(batch_->txn.id);
+    if (part.is_written()) part.guard.keep_if_dropped();  // safety: write-ends
+  }
+  Lease& lease = parts_[0].lease();
+  released_early_ = wants_early_release(lease, *batch_);
+  if (released_early_) release_early(lease, batch_, parts_[0].guard, ts_);
+}
+
+void OnePhaseCommit::unlock() {
+  for (Part& part : parts_) part.lease().state.unlock(batch_->txn.id);
+}
+
+// A part's replica may be gone by now, so nothing here uses a Lease's context.
+bool OnePhaseCommit::finish() {
+  bool happened = proposed_;
+  if (proposed_) {
+    for (Part& part : parts_) part.lease().state.remove_ending(batch_->txn.id);
+    if (std::ranges::all_of(parts_, [](const Part& part) { return part.applied.ok(); }))
+      finish_applied();
+    else
+      happened = finish_failed();
+  }
+  for (Part& part : parts_) {
+    part.guard.release_and_keep_memory();
+    part.holder.reset();
+  }
+  return happened;
+}
+
+void OnePhaseCommit::finish_applied() {
+  MARK_IF(written_ > 1, "range: a colocated commit writes several ranges");
+  RangeState& anchor = parts_[0].lease().state;
+  if (released_early_) anchor.proposed.remove(*batch_);
+  if (!spent_record_.empty()) anchor.spent_records.push_back(std::move(spent_record_));
+  for (Part& part : parts_) {
+    if (!part.record.empty()) part.range->committed(stamp_);
+  }
+  unlock();
+}
+
+bool OnePhaseCommit::finish_failed() {
+  const Status failure =
+      std::ranges::find_if(parts_, [](const Part& part) { return !part.applied.ok(); })->applied;
+  if (written_ == 1 && failure.code() == StatusCode::kUnavailable) {
+    MARK("range: a queued commit is lost with its lease");
+    if (released_early_) parts_[0].lease().state.proposed.remove(*batch_);
+    return false;
+  }
+  MARK("range: a queued commit of unknown fate");
+  for (Part& part : parts_) {
+    if (!part.is_written()) continue;
+    // A range whose own entry is not confirmed has lost its lease. Its latches stay.
+    Latches::Guard kept = std::move(part.guard);
+    if (!part.applied.ok()) continue;
+    PartRecord record;
+    CHECK(decode(part.record, record).ok());
+    part.range->decide(std::move(record), std::move(kept));
+  }
+  response_.outcome = Outcome::kError;
+  response_.error = ambiguous("a commit may have happened: " + failure.message());
+  response_.responses.clear();
+  return true;
+}
+
+}  // namespace quorate::range
