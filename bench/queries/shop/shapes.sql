@@ -1,4 +1,5 @@
--- One statement for each further optimization that PostgreSQL's planner makes. ../README.md explains the header lines.
+-- One statement for each further optimization of PostgreSQL's planner, and some that could take a round trip for each row.
+-- ../README.md explains the header lines.
 
 -- name: equal_through_third_table
 SELECT d.id, p.id FROM documents d JOIN sessions s ON s.user_id = d.owner_id JOIN posts p ON p.user_id = s.user_id WHERE d.id IN (10, 11, 12)
@@ -325,3 +326,23 @@ SELECT id FROM documents WHERE tenant_id = 1 ORDER BY updated_at DESC LIMIT 10
 -- name: policy_by_function
 -- connection: SET app.user_id = '4040'; SET ROLE by_function
 SELECT id FROM documents WHERE title LIKE '%Report%' ORDER BY id
+
+-- name: function_for_each_row
+-- connection: CREATE OR REPLACE FUNCTION name_of(u int) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT name FROM users WHERE id = u); END'
+SELECT id, name_of(user_id) FROM orders WHERE id <= 200
+
+-- name: update_cascade
+-- before: CREATE TABLE baskets (id int PRIMARY KEY); INSERT INTO baskets SELECT generate_series(1, 200)
+-- before: CREATE TABLE basket_lines (basket_id int REFERENCES baskets ON UPDATE CASCADE, n int, PRIMARY KEY (basket_id, n))
+-- before: INSERT INTO basket_lines SELECT id, n FROM baskets, generate_series(1, 3) n
+-- check: SELECT count(*), sum(basket_id) FROM basket_lines
+-- after: DROP TABLE basket_lines, baskets
+UPDATE baskets SET id = id + 1000
+
+-- name: update_across_partitions
+-- before: CREATE TABLE tasks (id int, done bool, PRIMARY KEY (id, done)) PARTITION BY LIST (done)
+-- before: CREATE TABLE open_tasks PARTITION OF tasks FOR VALUES IN (false); CREATE TABLE done_tasks PARTITION OF tasks DEFAULT
+-- before: INSERT INTO tasks SELECT generate_series(1, 200), false
+-- check: SELECT count(*), sum(id) FROM done_tasks
+-- after: DROP TABLE tasks
+UPDATE tasks SET done = true
