@@ -59,13 +59,6 @@ void split_having(const Expr& e, const Layout& groups, std::vector<const Expr*>*
   for (const ExprPtr& arg : e.args) split_having(*arg, groups, out);
 }
 
-void collect_sets(const Expr& e, std::vector<const Expr*>* out) {
-  if (e.kind == ExprKind::kSetReturning) out->push_back(&e);
-  for (const ExprPtr& arg : e.args) {
-    if (arg) collect_sets(*arg, out);
-  }
-}
-
 // The relation's leaf, if all joins above it can go through its rows in their order.
 const FromNode* inner_leaf(const FromNode& n, uint32_t relation) {
   if (n.relation) return n.relation == relation ? &n : nullptr;
@@ -218,6 +211,7 @@ Status QueryPlanner::aggregate(Planned* p) {
     calls.push_back(state_.moved_aggregates.emplace_back(moved_out(*call)).get());
   std::vector<const Expr*> inputs;
   for (const ExprPtr& g : query_.group_by) inputs.push_back(g.get());
+  RETURN_IF_ERROR(expand_sets(inputs, p));
   RETURN_IF_ERROR(compute_volatile_inputs(calls, p));
   auto node = make_node<AggregateNode>();
   Layout layout;
@@ -292,48 +286,31 @@ Status QueryPlanner::aggregate(Planned* p) {
 
 // Makes a row of all targets, hidden ones too: their positions are the slots from here on.
 Status QueryPlanner::project(Planned* p) {
-  std::vector<const Expr*> sets;
-  for (const Target& t : query_.targets) collect_sets(*t.expr, &sets);
+  std::vector<const Expr*> targets;
+  for (const Target& t : query_.targets) targets.push_back(t.expr.get());
+  const PlanNode* const input = p->node.get();
+  RETURN_IF_ERROR(expand_sets(targets, p));
   auto node = make_node<ProjectNode>();
-  std::vector<SetCall> calls;
-  Layout input = p->layout;
-  uint32_t slot = p->node->width;
-  for (const Expr* e : sets) {
-    SetCall call;
-    call.function = e->function;
-    call.result = e->type;
-    call.collation = e->input_collation;
-    call.slot = slot + static_cast<uint32_t>(calls.size());
-    for (const ExprPtr& arg : e->args) {
-      ASSIGN_OR_RETURN(CompiledExpr c, compile(*arg, input));
-      call.args.push_back(std::move(c));
-      call.arg_types.push_back(arg->type);
-    }
-    compiled_so_far().add(*call.function);
-    calls.push_back(std::move(call));
-  }
-  for (const Expr* e : sets) input.add_computed(e, slot++);
-  bool identity = sets.empty() && query_.targets.size() == p->node->width;
-  for (uint32_t i = 0; i < query_.targets.size(); ++i) {
-    ASSIGN_OR_RETURN(CompiledExpr c, compile(*query_.targets[i].expr, input));
+  bool identity = targets.size() == p->node->width;
+  for (uint32_t i = 0; i < targets.size(); ++i) {
+    ASSIGN_OR_RETURN(CompiledExpr c, compile(*targets[i], p->layout));
     identity = identity && c.plain_slot() == i;
-    node->types.push_back(query_.targets[i].expr->type);
+    node->types.push_back(targets[i]->type);
     node->exprs.push_back(std::move(c));
   }
   node->width = static_cast<uint32_t>(node->exprs.size());
-  node->rows = p->node->rows * (sets.empty() ? 1 : 10);
-  if (identity || (sets.empty() && narrow_scan(*node, p->node.get()))) return Status();
-  if (sets.empty()) {
+  node->rows = p->node->rows;
+  if (identity || narrow_scan(*node, p->node.get())) return Status();
+  if (p->node.get() == input) {
     node->children.push_back(std::move(p->node));
     p->node = std::move(node);
     return Status();
   }
-  auto& expanding = put_above<ProjectSetNode>(&p->node);
-  expanding.calls = std::move(calls);
+  // The last expansion computes the targets itself.
+  auto& expanding = p->node->as<ProjectSetNode>();
   expanding.exprs = std::move(node->exprs);
   expanding.types = node->types;
   expanding.width = node->width;
-  expanding.rows = node->rows;
   return Status();
 }
 

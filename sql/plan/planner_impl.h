@@ -337,6 +337,8 @@ class QueryPlanner {
   Result<Planned> plan_core();
   Status aggregate(Planned* p);
   Status project(Planned* p);
+  // Gives a slot to each set-returning call in `exprs` that has none yet (plan_sets.cc).
+  Status expand_sets(const std::vector<const Expr*>& exprs, Planned* p);
   static bool narrow_scan(const ProjectNode& projection, PlanNode* below);
   Status distinct(Planned* p);
   Status sort(Planned* p);
