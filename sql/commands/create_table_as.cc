@@ -60,7 +60,7 @@ Task<Status> create_table_as(CommandContext call, const CreateTableAsStatement* 
 
   session.block.begin_implicit();
   std::vector<Datum> arguments;
-  std::vector<Type> types;
+  std::vector<Type> types = call.statement->params;
   if (s.execute) {
     CO_ASSIGN_OR_RETURN(const StatementRef target,
                         co_await execute_target(&session, &*s.execute, &arguments, false));
@@ -102,7 +102,7 @@ Task<Status> create_table_as(CommandContext call, const CreateTableAsStatement* 
   Oid& told = session.routines->filled_table;
   const absl::Cleanup restore = [&told, outer = told] { told = outer; };
   InsertAnalysis insert = [&](AnalyzeContext& context) -> Result<std::unique_ptr<Query>> {
-    if (s.execute) context.params = types;
+    context.params = types;
     Result<std::unique_ptr<Query>> rows = analyze_filling(session, s, context);
     const Oid before = std::exchange(filled, told = context.new_table);
     if (!rows.ok() || before == 0) return rows;

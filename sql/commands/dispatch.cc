@@ -27,7 +27,7 @@ Task<Result<Statement>> analyze_command(CommandContext call) {
   }
   Result<Statement> bound(Status(internal_error("not analyzed")));
   for (bool caught_up = false;;) {
-    AnalyzeContext context = session.preparer.analyze_context();
+    AnalyzeContext context = session.preparer.analyze_context(statement);
     bound = interruptibly([&] { return analyze_statement(statement.parsed, context); });
     TableUses used = std::move(context.used_tables);
     if (bound.ok())

@@ -71,7 +71,7 @@ void follow_catalog(const CommandContext& call, DdlContext* c,
     };
     t.visible = t.catalog = w.snapshot();
     return interruptibly([&]() -> Status {
-      AnalyzeContext context = session.preparer.analyze_context();
+      AnalyzeContext context = session.preparer.analyze_context(*statement);
       ASSIGN_OR_RETURN(Statement bound, analyze_statement(statement->parsed, context));
       RETURN_IF_ERROR(check_routine_body(session, &bound, statement->parsed));
       return take(std::move(bound.body));
@@ -98,8 +98,9 @@ void check_each_attempt(DdlContext* c, std::function<Status(const CatalogData&)>
 
 void tell_notices(const CommandContext& call, DdlContext* c) {
   for (const Status& n : std::exchange(c->notices, {})) {
-    const bool warns =
-        n.sqlstate().view().starts_with("01") || n.sqlstate() == sqlstate::kInvalidParameterValue;
+    const bool warns = n.sqlstate().view().starts_with("01") ||
+                       n.sqlstate() == sqlstate::kInvalidParameterValue ||
+                       n.sqlstate() == sqlstate::kWrongObjectType;
     call.session.notice(call.sink, warns ? "WARNING" : "NOTICE", n);
   }
 }

@@ -42,6 +42,10 @@ RuleSwitches rule_switches(const Settings& settings) {
   return rules.ok() ? *rules : RuleSwitches();
 }
 
+bool fills_new_table(const CachedStatement& statement) {
+  return statement.tag == "CREATE TABLE AS" || statement.tag == "SELECT INTO";
+}
+
 bool are_permanent_tables(const CatalogSnapshot& catalog, const TableUses& used) {
   return std::ranges::all_of(used, [&](const TableUse& use) {
     const TablePtr table = catalog.table(use.table);
@@ -112,6 +116,12 @@ AnalyzeContext Preparer::analyze_context() {
   return c;
 }
 
+AnalyzeContext Preparer::analyze_context(const CachedStatement& statement) {
+  AnalyzeContext c = analyze_context();
+  if (fills_new_table(statement)) c.params = statement.params;
+  return c;
+}
+
 constexpr double kAttachedRowsGuess = 100'000;
 
 PlanContext Preparer::plan_context(TableUses used) {
@@ -175,6 +185,13 @@ Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vect
         ASSIGN_OR_RETURN(const StatementRef inner, make_now(body, params, true, used));
         params = inner->params;
       }
+    }
+    if (infer && fills_new_table(*out) && parsed.text().find('$') != std::string_view::npos) {
+      AnalyzeContext context = analyze_context();
+      context.params = std::move(params);
+      context.infer_params = true;
+      RETURN_IF_ERROR(analyze_statement(parsed, context));
+      params = std::move(context.params);
     }
     out->params = std::move(params);
     return StatementRef(out);

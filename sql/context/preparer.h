@@ -17,6 +17,8 @@ class Preparer {
 
   // Of the catalog at hand, for the current role and settings.
   AnalyzeContext analyze_context();
+  // For a statement without a plan. It has the statement's parameters if that may use them.
+  AnalyzeContext analyze_context(const CachedStatement& statement);
   // `used`: for Plan::tables.
   PlanContext plan_context(TableUses used = {});
   // What all keys into the plan cache begin with. Plans hold as long as it is the same.
