@@ -131,24 +131,58 @@ Result<Datum> stop_remote_backend(SessionServices& services, int64_t pid, bool t
   return Datum::of_bool(true);
 }
 
+// Null if the session is on another reactor, or has ended.
+SessionHandle* session_on_this_reactor(const SessionServices& services, int32_t pid) {
+  for (SessionHandle* s : services.node.sessions)
+    if (s->activity().pid == pid) return s;
+  return nullptr;
+}
+
 bool stop_local_backend(SessionServices& services, int32_t pid, bool terminates) {
-  for (SessionHandle* s : services.node.sessions) {
-    if (s->activity().pid != pid) continue;
-    if (terminates) return s->terminate();
-    s->cancel(cancelled());
-    return true;
-  }
-  services.node.server->stop_session(pid, terminates);
+  SessionHandle* const session = session_on_this_reactor(services, pid);
+  if (session == nullptr)
+    services.node.server->stop_session(pid, terminates);
+  else if (terminates)
+    return session->terminate();
+  else
+    session->cancel(cancelled());
   return true;
 }
 
+// Gives whether the session of this node has ended in time, or true if that does not matter.
+Task<Result<Datum>> await_end(SessionServices* services, int32_t pid, int64_t millis,
+                              bool matters) {
+  for (int64_t waited = 0, pause = 1; services->node.directory.find(pid); waited += pause) {
+    if (waited >= millis) co_return Datum::of_bool(!matters);
+    pause = std::min<int64_t>({2 * pause, 50, millis - waited});
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*services->node.client.env().executor,
+                                                   std::chrono::milliseconds(pause),
+                                                   services->session.cancel));
+  }
+  co_return Datum::of_bool(true);
+}
+
+// A session on another reactor hears of its end later. The caller waits for that, so that a client
+// which goes on to use the terminated connection finds it broken, as in PostgreSQL.
 template <bool kTerminates>
 Result<Datum> stop_backend(SessionServices& services, Args args) {
-  const int64_t pid = args[0].as_int();
-  const std::optional<SessionDirectory::Entry> listed = services.node.directory.find(pid);
-  if (!listed) return stop_remote_backend(services, pid, kTerminates);
-  RETURN_IF_ERROR(may_signal(services.session, listed->role, kTerminates));
-  return Datum::of_bool(stop_local_backend(services, listed->pid, kTerminates));
+  constexpr int64_t kDeliveryMillisMax = 1000;
+  const int64_t pid = args[0].as_int(), timeout = args.size() > 1 ? args[1].as_int() : 0;
+  if (timeout < 0)
+    return invalid_argument("\"timeout\" must not be negative", sqlstate::kNumericValueOutOfRange);
+  const AwaitedKey key{"pg_terminate_backend", static_cast<uint64_t>(pid)};
+  if (!kTerminates || !services.session.statement.awaited.is_recorded(key)) {
+    const std::optional<SessionDirectory::Entry> listed = services.node.directory.find(pid);
+    if (!listed) return stop_remote_backend(services, pid, kTerminates);
+    RETURN_IF_ERROR(may_signal(services.session, listed->role, kTerminates));
+    const bool waits =
+        kTerminates && (timeout > 0 || session_on_this_reactor(services, listed->pid) == nullptr);
+    const bool stopped = stop_local_backend(services, listed->pid, kTerminates);
+    if (!stopped || !waits) return Datum::of_bool(stopped);
+  }
+  return services.session.await(key,
+                                await_end(&services, static_cast<int32_t>(pid),
+                                          timeout > 0 ? timeout : kDeliveryMillisMax, timeout > 0));
 }
 
 // (userid, dbid, queryid)

@@ -144,7 +144,9 @@ def cancels(sessions):
             else:
                 assert one(watcher, f"SELECT pg_cancel_backend({pid})") == "t"
             assert s.result(PATIENCE) == "57014"
-        assert one(watcher, f"SELECT pg_terminate_backend({pid})") == "t"
+        # With a timeout it returns when the session has ended, on whichever reactor.
+        assert one(watcher, f"SELECT pg_terminate_backend({pid}, {1000 * PATIENCE})") == "t"
+        assert one(watcher, f"SELECT pg_cancel_backend({pid})") == "f"
     until(watcher, ours, "1")
 
 
