@@ -277,7 +277,8 @@ class Analyzer {
   Result<ExprPtr> column_or_call(const PgQuery__ColumnRef& ref);
   // field(), or (e).f for f(e).
   Result<ExprPtr> field_or_call(ExprPtr e, Node* name);
-  // These two give null where the other meaning does not apply.
+  // These three give null where the other meaning does not apply.
+  Result<ExprPtr> call_as_cast(const PgQuery__FuncCall& f, std::vector<ExprPtr>* args);
   Result<ExprPtr> call_as_field(const PgQuery__FuncCall& f, std::vector<ExprPtr>* args);
   Result<ExprPtr> field_as_call(Node* name, const Expr& argument, int32_t location);
 
@@ -565,7 +566,8 @@ class Analyzer {
   Status on_conflict(const PgQuery__OnConflictClause& c);
   Result<std::vector<uint32_t>> arbiters(const PgQuery__OnConflictClause& c);
   Status set_clause(Node* const* nodes, size_t n, std::vector<Assignment>* out);
-  Result<ExprPtr> assigned_value(const Node* n, uint32_t column);
+  // If `n` is a star, `of_star` is the column of it that is assigned.
+  Result<ExprPtr> assigned_value(const Node* n, uint32_t column, ExprPtr of_star = nullptr);
   Result<ExprPtr> default_of(uint32_t column);
   std::vector<RelationColumn> target_relation_columns(const TableDescriptor& table) const;
   Result<uint32_t> open_target(const PgQuery__RangeVar& v, bool visible);
@@ -587,7 +589,8 @@ class Analyzer {
   ParsedStatement statement_;
   AnalyzeContext& context_;
   // So an Analyzer must not live across a co_await.
-  CatalogTypeScope types_{context_.catalog.get(), context_.database, context_.search_path};
+  CatalogTypeScope types_{context_.catalog.get(), context_.database, context_.search_path,
+                          context_.system_tables};
   bool stored_ = false, stored_needs_casts_ = false;
   std::vector<bool> literals_;  // parameters that stand for literal strings
   bool overriding_user_ = false, overriding_system_ = false;  // of the INSERT being read

@@ -347,6 +347,8 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
   if (routine) return routine;
   ASSIGN_OR_RETURN(ExprPtr selected, call_as_field(f, &args));
   if (selected) return selected;
+  ASSIGN_OR_RETURN(ExprPtr cast, call_as_cast(f, &args));
+  if (cast) return cast;
   const bool registered = builtin || visible.extensions != 0;
   if (registered && !aggregate && (f.over != nullptr || is_window_function_name(name)))
     return window_call(f, name, std::move(args));

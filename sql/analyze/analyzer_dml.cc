@@ -475,7 +475,7 @@ Status Analyzer::on_conflict(const PgQuery__OnConflictClause& c) {
   return {};
 }
 
-Result<ExprPtr> Analyzer::assigned_value(const Node* n, uint32_t column) {
+Result<ExprPtr> Analyzer::assigned_value(const Node* n, uint32_t column, ExprPtr of_star) {
   const ColumnDescriptor c = target_table().columns[column];
   if (is_set_to_default(n)) {
     ASSIGN_OR_RETURN(ExprPtr e, default_of(column));
@@ -487,6 +487,7 @@ Result<ExprPtr> Analyzer::assigned_value(const Node* n, uint32_t column) {
                   "column \"" + c.name + "\" can only be updated to DEFAULT")
         .with_detail("Column \"" + c.name +
                      "\" is an identity column defined as GENERATED ALWAYS.");
+  if (of_star) return assign(std::move(of_star), c.type, c.name);
   ASSIGN_OR_RETURN(ExprPtr e, expr_in(n, Place::kUpdate));
   return assign(std::move(e), c.type, c.name);
 }
@@ -557,6 +558,7 @@ Result<ExprPtr> Analyzer::column_of_subquery(const PgQuery__MultiAssignRef& m) {
 }
 
 Status Analyzer::set_clause(Node* const* nodes, size_t n, std::vector<Assignment>* out) {
+  std::vector<ValuesItem> items;  // of the row in the latest SET (...) = (...)
   for (size_t i = 0; i < n; ++i) {
     const PgQuery__ResTarget& r = *nodes[i]->res_target;
     ASSIGN_OR_RETURN(uint32_t column, target_column(r.name, r.location));
@@ -577,6 +579,7 @@ Status Analyzer::set_clause(Node* const* nodes, size_t n, std::vector<Assignment
         return fail(sqlstate::kSyntaxError,
                     "multiple assignments to same column \"" + std::string(r.name) + "\"");
     const Node* value = r.val;
+    ExprPtr of_star;
     if (value->node_case == PG_QUERY__NODE__NODE_MULTI_ASSIGN_REF) {
       const PgQuery__MultiAssignRef& m = *value->multi_assign_ref;
       if (m.source->node_case == PG_QUERY__NODE__NODE_SUB_LINK &&
@@ -591,14 +594,16 @@ Status Analyzer::set_clause(Node* const* nodes, size_t n, std::vector<Assignment
       if (m.source->node_case != PG_QUERY__NODE__NODE_ROW_EXPR)
         return unsupported("UPDATE ... SET (...) = this expression", r.location);
       const PgQuery__RowExpr& row = *m.source->row_expr;
-      if (std::any_of(row.args, row.args + row.n_args, [](const Node* n) { return is_star(*n); }))
-        return unsupported("UPDATE ... SET (...) = a row with *", row.location);
-      if (row.n_args != static_cast<size_t>(m.ncolumns))
+      if (m.colno == 1) {
+        ASSIGN_OR_RETURN(items, values_items(row.args, row.n_args));
+      }
+      if (items.size() != static_cast<size_t>(m.ncolumns))
         return fail(sqlstate::kSyntaxError, "number of columns does not match number of values",
                     row.location);
-      value = row.args[m.colno - 1];
+      value = items[m.colno - 1].node;
+      of_star = std::move(items[m.colno - 1].column);
     }
-    ASSIGN_OR_RETURN(ExprPtr e, assigned_value(value, column));
+    ASSIGN_OR_RETURN(ExprPtr e, assigned_value(value, column, std::move(of_star)));
     out->push_back({column, std::move(e)});
   }
   return {};

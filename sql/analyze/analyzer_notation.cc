@@ -1,6 +1,6 @@
 // The notations f(x) and x.f stand for each other, as in PostgreSQL. Each has its own meaning first:
 // f(x) selects a field only if no function fits, and x.f calls a function only if there is no such
-// field.
+// field. The name of a type can stand for a function too.
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
@@ -46,6 +46,32 @@ Result<ExprPtr> Analyzer::call_as_field(const PgQuery__FuncCall& f, std::vector<
           .with_hint("Write (row)." + name + " to select the field.");
   }
   return field(std::move(args->front()), name);
+}
+
+// mood(x) is a cast to the user-defined type mood if no function fits, and if the cast itself calls
+// no function.
+Result<ExprPtr> Analyzer::call_as_cast(const PgQuery__FuncCall& f, std::vector<ExprPtr>* args) {
+  PgQuery__FuncCall bare = f;
+  bare.n_funcname = 1;
+  const std::string name = string_of(f.funcname[f.n_funcname - 1]);
+  const std::string schema = written_schema(f.funcname, f.n_funcname);
+  if (!may_select_field(bare) || is_system_schema(schema)) return ExprPtr();
+  const Visibility visible = registry(schema, f.location).visible(name);
+  if (is_function_name(name, visible) || is_aggregate_name(name, visible) ||
+      is_window_function_name(name) || (schema.empty() && find_type_by_name(name) != nullptr))
+    return ExprPtr();
+  PgQuery__TypeName written = PG_QUERY__TYPE_NAME__INIT;
+  written.names = f.funcname;
+  written.n_names = f.n_funcname;
+  written.location = f.location;
+  const Oid source = args->front()->type.oid;
+  const Result<Oid> type = user_type(written);
+  if (!type.ok() || !is_user_type(*type) || is_composite(*type)) return ExprPtr();
+  const std::optional<CastPath> path =
+      find_cast(base_type(source), base_type(*type), CastContext::kExplicit);
+  if (!path || path->cast.method == 'f' || (is_row_type(source) && path->cast.method == 'i'))
+    return ExprPtr();
+  return explicit_cast(std::move(args->front()), Type{*type}, f.location);
 }
 
 Result<ExprPtr> Analyzer::field_as_call(Node* name, const Expr& argument, int32_t location) {

@@ -243,7 +243,8 @@ Result<std::vector<Analyzer::ValuesItem>> Analyzer::values_items(Node* const* no
       out.push_back({nodes[i], nullptr});
       continue;
     }
-    if (new_view_ != nullptr) return unsupported("* in VALUES of a view or an SQL function body");
+    if (new_view_ != nullptr)
+      return unsupported("* in VALUES or SET of a view or an SQL function body");
     const Place before = std::exchange(scope_->place, Place::kValues);
     Result<std::vector<ExprPtr>> columns = row_items(nodes + i, 1);
     scope_->place = before;

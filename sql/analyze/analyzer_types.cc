@@ -65,6 +65,16 @@ bool writes_by_settings(Oid from, Oid to) {
           type_info(from).category == 'G');
 }
 
+// The domains of information_schema stand for their base types, which its columns have here.
+std::optional<Type> information_type(std::string_view name) {
+  if (name == "cardinal_number") return Type{oid::kInt4};
+  if (name == "character_data") return Type{oid::kVarchar};
+  if (name == "sql_identifier") return Type{oid::kName};
+  if (name == "time_stamp") return Type{oid::kTimestamptz, 2};
+  if (name == "yes_or_no") return Type{oid::kVarchar, 7};
+  return std::nullopt;
+}
+
 bool is_unknown(const Expr& e) { return e.type.oid == oid::kUnknown; }
 
 }  // namespace
@@ -76,6 +86,10 @@ Result<Type> Analyzer::type_name(const PgQuery__TypeName& t) {
   for (size_t i = 0; i < t.n_names; ++i) full += (i > 0 ? "." : "") + string_of(t.names[i]);
   const TypeInfo* info = find_type_by_name(name);
   if (t.n_names > 1 && string_of(t.names[t.n_names - 2]) != "pg_catalog") info = nullptr;
+  const std::optional<Type> domain = written_schema(t.names, t.n_names) == "information_schema"
+                                         ? information_type(name)
+                                         : std::nullopt;
+  if (domain) info = find_type(domain->oid);
   if (info == nullptr || (t.n_names == 1 && hides_builtin_type(t))) {
     ASSIGN_OR_RETURN(const Oid user, user_type(t));
     info = find_type(user);
@@ -84,7 +98,7 @@ Result<Type> Analyzer::type_name(const PgQuery__TypeName& t) {
     if (info == nullptr && name == lacking) return unsupported("type " + name, t.location);
   if (info == nullptr)
     return fail(sqlstate::kUndefinedObject, "type \"" + full + "\" does not exist", t.location);
-  Type out{info->oid, -1};
+  Type out = domain.value_or(Type{info->oid, -1});
   if (t.n_typmods > 0) {
     std::vector<int32_t> args;
     for (size_t i = 0; i < t.n_typmods; ++i) {

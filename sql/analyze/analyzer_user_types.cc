@@ -64,6 +64,10 @@ Result<Oid> Analyzer::user_type(const PgQuery__TypeName& t) {
       if (is_new_table()) type = 0;
     }
   }
+  if (is_system_row_type(type) && new_view_ != nullptr)
+    return unsupported(
+        "the row type of a system relation in a view, a policy or an SQL function body",
+        t.location);
   if (type != 0 && new_view_ != nullptr) {
     new_view_->constants[t.location] = {type, ""};
     note_dependency(type, 0);

@@ -1,11 +1,14 @@
 #include "sql/catalog/types.h"
 
+#include <set>
+
 #include "sql/catalog/collation.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/text_search.h"
 #include "values/functions/quote.h"
+#include "values/types/ancestor_row.h"
 #include "values/types/scalar_io.h"
 
 namespace quorate::sql {
@@ -122,7 +125,18 @@ Oid CatalogTypes::find(std::string_view schema, std::string_view name) const {
         return array_type(element);
     }
   }
-  return 0;
+  const SystemTable* relation =
+      system_relations() != nullptr
+          ? system_relations()->find(schema.empty() ? "pg_catalog" : schema, name)
+          : nullptr;
+  return relation != nullptr ? row_type_of(relation->oid()) : 0;
+}
+
+const SystemTable* CatalogTypes::system_relation_of(Oid type) const {
+  if (!is_system_row_type(type) || system_relations() == nullptr) return nullptr;
+  const std::span<const SystemTable* const> all = system_relations()->all();
+  const auto found = std::ranges::find(all, defining_object(type), &SystemTable::oid);
+  return found != all.end() ? *found : nullptr;
 }
 
 std::shared_ptr<const search::Definition> CatalogTypes::search_definition(Oid object) const {
@@ -141,6 +155,10 @@ Oid CatalogTypes::find_before_builtin(std::string_view name) const {
 }
 
 std::string CatalogTypes::name(Oid type) const {
+  if (const SystemTable* relation = system_relation_of(type)) {
+    const std::string own(relation->name());
+    return find("", own) == type ? own : std::string(relation->schema()) + "." + own;
+  }
   const CatalogPtr c = catalog();
   const TypeName n = name_of_type(*c, database(), type);
   const SchemaDescriptor* schema = c->schema(n.schema);
@@ -157,9 +175,13 @@ EnumLabels CatalogTypes::labels_in(const CatalogSnapshot& catalog, Oid type) {
 }
 
 std::optional<RowFields> CatalogTypes::fields(Oid type) const {
+  RowFields out;
+  if (const SystemTable* relation = system_relation_of(type)) {
+    for (const SystemColumn& c : relation->columns()) out.push_back({std::string(c.name), c.type});
+    return out;
+  }
   const TablePtr t = catalog()->table(defining_object(type));
   if (!t) return std::nullopt;
-  RowFields out;
   out.reserve(t->columns.size());
   for (const ColumnDescriptor& c : t->columns)
     if (!c.dropped) out.push_back({c.name, c.type});
@@ -180,12 +202,28 @@ std::string CatalogTypes::with_routine_names(std::string_view stored_sql) const 
       CollationNames{*catalog(), database(), path()}.shown_in(sql));
 }
 
+// By inheritance or as a partition, at any depth.
+static bool descends_from(const CatalogSnapshot& catalog, const TableDescriptor& table,
+                          Oid ancestor) {
+  std::set<Oid> seen;
+  for (std::vector<Oid> open{table.oid}; !open.empty();) {
+    const TablePtr t = catalog.table(open.back());
+    open.pop_back();
+    if (t == nullptr || !seen.insert(t->oid).second) continue;
+    open.insert(open.end(), t->parents.begin(), t->parents.end());
+    if (t->partition_of != 0) open.push_back(t->partition_of);
+  }
+  return seen.contains(ancestor);
+}
+
 std::optional<CastInfo> CatalogTypes::cast(Oid source, Oid target) const {
   const RoutinePtr r = find_user_cast(*catalog(), source, target);
   if (r == nullptr) {
     const TablePtr t = is_composite(source) ? catalog()->table(defining_object(source)) : nullptr;
-    if (!t || t->of_type != target) return std::nullopt;
-    return CastInfo{0, source, target, 0, CastContext::kImplicit, 'b'};
+    if (!t || !is_composite(target)) return std::nullopt;
+    if (t->of_type == target) return CastInfo{0, source, target, 0, CastContext::kImplicit, 'b'};
+    if (!descends_from(*catalog(), *t, defining_object(target))) return std::nullopt;
+    return CastInfo{0, source, target, 0, CastContext::kImplicit, 'f', row_of_ancestor};
   }
   return CastInfo{r->oid,          source,
                   target,          r->implementation,

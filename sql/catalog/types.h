@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/system_table.h"
 #include "values/types/user_type.h"
 
 namespace quorate::sql {
@@ -56,6 +57,14 @@ TablePtr domain_row(Type base, Oid schema = 0);
 // The column's default, or its domain's. For a domain it is never empty: null must be checked too.
 std::string effective_default(const CatalogSnapshot& catalog, const ColumnDescriptor& column);
 
+// The row type of a relation such as pg_class, or its array. A routine's signature may name one. No
+// stored value may have it, because the columns of these relations change between releases.
+constexpr bool is_system_row_type(Oid type) {
+  return is_user_type(type) && defining_object(type) < kFirstUserOid;
+}
+inline constexpr Feature kSystemRowTypes{Version::kFourthRelease,
+                                         "the row type of a system relation"};
+
 class CatalogTypes : public TypeCatalog {
  public:
   Oid find(std::string_view schema, std::string_view name) const override;
@@ -74,14 +83,22 @@ class CatalogTypes : public TypeCatalog {
   virtual CatalogPtr catalog() const = 0;
   virtual Oid database() const = 0;
   virtual std::vector<std::string> path() const = 0;
+  virtual const SystemTables* system_relations() const = 0;  // null: they have no row types here
+
+ private:
+  const SystemTable* system_relation_of(Oid type) const;
 };
 
 // A TypeScope over a catalog and a search path that outlive it.
 class CatalogTypeScope final : public CatalogTypes {
  public:
   CatalogTypeScope(const CatalogSnapshot* catalog, Oid database,
-                   const std::vector<std::string>& path)
-      : catalog_(catalog), database_(database), path_(path), scope_(catalog ? this : nullptr) {}
+                   const std::vector<std::string>& path, const SystemTables* system = nullptr)
+      : catalog_(catalog),
+        database_(database),
+        path_(path),
+        system_(system),
+        scope_(catalog ? this : nullptr) {}
 
   std::optional<CastInfo> cast(Oid source, Oid target) const override {
     std::optional<CastInfo> found = CatalogTypes::cast(source, target);
@@ -94,10 +111,12 @@ class CatalogTypeScope final : public CatalogTypes {
   CatalogPtr catalog() const override { return CatalogPtr(CatalogPtr(), catalog_); }
   Oid database() const override { return database_; }
   std::vector<std::string> path() const override { return path_; }
+  const SystemTables* system_relations() const override { return system_; }
 
   const CatalogSnapshot* catalog_;
   Oid database_;
   const std::vector<std::string>& path_;
+  const SystemTables* system_;
   TypeScope scope_;
 };
 

@@ -5,7 +5,6 @@
 #include "sql/analyze/stored_expr.h"
 #include "sql/context/context.h"
 #include "sql/plan/table_expressions.h"
-#include "sql/system/system_tables.h"
 
 namespace quorate::sql {
 
@@ -18,15 +17,7 @@ CatalogPtr SessionTypes::catalog() const {
 
 Oid SessionTypes::database() const { return s_.state.database; }
 std::vector<std::string> SessionTypes::path() const { return s_.search_path(); }
-
-std::string SessionTypes::name(Oid type) const {
-  std::string own = CatalogTypes::name(type);
-  if (!own.empty() || !is_composite(type)) return own;
-  const SystemTable* table = system::find_system_table(defining_object(type));
-  if (table == nullptr) return own;
-  if (table->schema() != "pg_catalog") own = std::string(table->schema()) + ".";
-  return own.append(table->name());
-}
+const SystemTables* SessionTypes::system_relations() const { return s_.node.system_tables; }
 
 EnumLabels SessionTypes::newest_labels(Oid type) const {
   return labels_in(*s_.node.catalog.last_known(), type);

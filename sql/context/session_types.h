@@ -14,7 +14,6 @@ class SessionTypes final : public CatalogTypes {
  public:
   explicit SessionTypes(SessionContext& session) : s_(session) {}
 
-  std::string name(Oid type) const override;
   EnumLabels newest_labels(Oid type) const override;
   Status check(Oid domain, const Datum& v) const override;
 
@@ -27,6 +26,7 @@ class SessionTypes final : public CatalogTypes {
   CatalogPtr catalog() const override;
   Oid database() const override;
   std::vector<std::string> path() const override;
+  const SystemTables* system_relations() const override;
 
   SessionContext& s_;
   mutable std::weak_ptr<const CatalogSnapshot> compiled_for_;

@@ -176,7 +176,10 @@ class HashJoin : public OperatorOf<HashJoinNode> {
       if (right_slot_) keys_.prefetch(batch, *right_slot_);
       for (size_t r = 0; r < batch.rows(); ++r) {
         bool null = false;
-        CO_RETURN_IF_ERROR(make_key(node_.right_keys, batch.row(r), &null));
+        if (const Status made = make_key(node_.right_keys, batch.row(r), &null); !made.ok()) {
+          if (left_first) co_return made;
+          co_return co_await unless_left_is_empty(made);
+        }
         // It cannot match, and nobody misses it.
         if (null && !keeps_unmatched_right(node_.join)) continue;
         if (parts_ != nullptr) {
@@ -259,6 +262,19 @@ class HashJoin : public OperatorOf<HashJoinNode> {
   };
 
   size_t table_width() const { return node_.children[1]->width; }
+
+  // Without a left row nothing is compared, so a key that cannot be computed does no harm. Queries
+  // rely on that when they divide by the number of rows of the other side.
+  runtime::Task<Status> unless_left_is_empty(Status error) {
+    if (keeps_unmatched_right(node_.join) || !error.sqlstate().view().starts_with("22"))
+      co_return error;
+    clear_table();
+    parts_.reset();
+    CO_RETURN_IF_ERROR(co_await left_->open());
+    CO_RETURN_IF_ERROR(co_await left_->next(&batch_));
+    left_done_ = batch_.rows() == 0;
+    co_return left_done_ ? Status() : error;
+  }
 
   bool take_first_batch(RowBatch* out) {
     if (!first_batch_) return false;

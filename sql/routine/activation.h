@@ -92,6 +92,7 @@ class Activation {
   Result<std::shared_ptr<const Prepared>> start(Source source, std::vector<Datum>* params);
   Result<Outcome> execute(Source source, const RowHandler& handler);
   Result<Value> evaluate(Sql* expression);
+  Status check_volatile(std::string_view tag) const;
 
   Runner& runner_;
   Host& host_;
@@ -103,7 +104,6 @@ class Activation {
 
  private:
   bool read_inputs(const Prepared& p, std::vector<Datum>* params) const;
-  Status check_volatile(std::string_view tag) const;
   Status compute(const CompiledExpr& e, std::span<const Datum> params, Datum* out);
   Result<Outcome> run_plan(const Sql* sql, const Prepared& p, std::span<const Datum> params,
                            const RowHandler& handler);

@@ -16,6 +16,17 @@ Status gives_no_rows(const Sql& sql) {
                           sqlstate::kInvalidCursorDefinition);
 }
 
+// What the targets get when a query has no row. A row variable's fields become null even if their
+// domains forbid that, as in PostgreSQL.
+Value no_row_for(const std::vector<Reference>& targets, const Program& program, ShapePtr shape) {
+  const bool whole = targets.size() == 1 && targets[0].field.empty();
+  const Type type = whole ? program.variables[targets[0].variable].type : Type();
+  if (!is_composite(type.oid)) return Value::row(std::move(shape), {});
+  Value row = Value::of(type, Datum::null());
+  row.null_row = false;
+  return row;
+}
+
 }  // namespace
 
 Status Interpreter::statements_of(const Step& s) {
@@ -113,7 +124,8 @@ Status Interpreter::sql_statement(const Step& s) {
   if (counts && outcome.rows > 1)
     RETURN_IF_ERROR(
         report_finding(host_, *too_many_rows_, strict_error(s, statements_->list.back(), true)));
-  return assign_row(s.targets, first ? std::move(*first) : Value::row(outcome.shape, {}));
+  return assign_row(s.targets,
+                    first ? std::move(*first) : no_row_for(s.targets, *program_, outcome.shape));
 }
 
 Status Interpreter::call(const Step& s) {
@@ -159,7 +171,8 @@ Status Interpreter::for_rows(const Step& s) {
     if (more) RETURN_IF_ERROR(round(outcome.shape, row));
   }
   set_found(outcome.rows > 0);
-  return outcome.rows > 0 ? Status() : assign_row(s.targets, Value::row(outcome.shape, {}));
+  return outcome.rows > 0 ? Status()
+                          : assign_row(s.targets, no_row_for(s.targets, *program_, outcome.shape));
 }
 
 Status Interpreter::return_query(const Step& s) {
@@ -215,13 +228,20 @@ Status Interpreter::open(const Step& s) {
   }
   ASSIGN_OR_RETURN(const Source source,
                    d.cursor != nullptr ? Result<Source>(Source{d.cursor}) : query_of(s));
-  if (!source.sql->parsed.is_query()) return unimplemented("a cursor for this statement");
   std::vector<Datum> params;
-  ASSIGN_OR_RETURN(const auto p, start(source, &params));
-  if (p->shape == nullptr) return gives_no_rows(*source.sql);
+  PlanRef plan;
+  if (const std::string_view tag = source.sql->parsed.tag(); source.sql->parsed.is_query()) {
+    ASSIGN_OR_RETURN(const auto p, start(source, &params));
+    if (p->shape == nullptr) return gives_no_rows(*source.sql);
+    plan = p->plan;
+  } else if (tag == "EXECUTE" || tag == "EXPLAIN" || tag == "SHOW" || tag == "FETCH") {
+    RETURN_IF_ERROR(check_volatile(tag));
+  } else {
+    return gives_no_rows(*source.sql);
+  }
   std::string name(variable.as_bytes());
   Names names(*this, source, nullptr);
-  RETURN_IF_ERROR(host_.open_cursor(&name, source.sql->parsed, &names, p->plan, std::move(params),
+  RETURN_IF_ERROR(host_.open_cursor(&name, source.sql->parsed, &names, plan, std::move(params),
                                     d.scroll && s.scroll));
   variable = Datum::of_bytes(name);
   return {};
@@ -237,11 +257,12 @@ Status Interpreter::fetch(const Step& s) {
                               sqlstate::kNullValueNotAllowed);
     request.count = count.as_int();
   }
-  ASSIGN_OR_RETURN(UtilityResult result, host_.fetch(request));
+  ASSIGN_OR_RETURN(const UtilityResult result, host_.fetch(request));
   row_count_ = result.count;
   set_found(result.count > 0);
-  result.rows.resize(1);
-  return assign_row(s.targets, Value::row(shape_of(result.columns), result.rows[0]));
+  const ShapePtr shape = shape_of(result.columns);
+  return assign_row(s.targets, result.rows.empty() ? no_row_for(s.targets, *program_, shape)
+                                                   : Value::row(shape, result.rows[0]));
 }
 
 Status Interpreter::for_cursor(const Step& s) {

@@ -51,7 +51,12 @@ Result<Datum> SqlFunction::run_statements(RowSet* rows) {
   Datum result;
   std::optional<bool> whole;
   const RowHandler take = [&](const ShapePtr& shape, std::span<const Datum> row) -> Result<bool> {
-    if (!returns || statement_ < program_->sql.size()) return true;
+    if (statement_ < program_->sql.size()) return true;
+    if (!returns) {
+      // PostgreSQL passes on the value of a last query that is itself of type void.
+      if (row.size() == 1 && shape->types[0].oid == oid::kVoid) result = row[0].own();
+      return true;
+    }
     if (!whole) {
       ASSIGN_OR_RETURN(whole, check_result(shape.get(), wanted));
     }

@@ -23,6 +23,7 @@ class NewestTypes final : public CatalogTypes {
   CatalogPtr catalog() const override { return manager_.last_known(); }
   Oid database() const override { return database_; }
   std::vector<std::string> path() const override { return {}; }
+  const SystemTables* system_relations() const override { return nullptr; }
 
   const CatalogManager& manager_;
   const Oid database_;

@@ -92,6 +92,15 @@ Status apply_routine_change(CatalogWriter& w, DdlContext& c, const CreateRoutine
     if (!rights_in(data, c).superuser()) return denied("permission denied for language c");
     if (!w.active(kLibraryFunctions)) return kLibraryFunctions.refusal();
   }
+  if ((is_system_row_type(r.result) || is_system_row_type(r.aggregate.state_type) ||
+       std::ranges::any_of(r.parameters, is_system_row_type, &RoutineParameter::type)) &&
+      !w.active(kSystemRowTypes))
+    return kSystemRowTypes.refusal();
+  if (r.is_cast() && (is_domain(r.parameters[0].type) || is_domain(r.result)))
+    c.notices.push_back(
+        invalid_argument(fmt::format("cast will be ignored because the {} data type is a domain",
+                                     is_domain(r.parameters[0].type) ? "source" : "target"),
+                         sqlstate::kWrongObjectType));
   r.parent = c.database;
   if (!r.is_cast()) {
     ASSIGN_OR_RETURN(const SchemaDescriptor* schema, creation_schema(data, c, s.name));

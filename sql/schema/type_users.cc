@@ -153,6 +153,8 @@ Result<Change> prove_domain(CatalogWriter& w, DdlContext& c, const TypeDescripto
 
 Status check_member_type(const CatalogData& data, Oid database, Oid container, Oid member) {
   if (!is_user_type(member)) return {};
+  if (is_system_row_type(member))
+    return unimplemented("a column or domain with the row type of a system relation");
   if (name_of_type(data, member).schema == 0)
     return ddl_error(sqlstate::kUndefinedObject, "the type was dropped concurrently");
   const NestedTypes inside(data, database, member, NestedTypes::kInside);

@@ -62,6 +62,26 @@ class RoutineSink final : public ResultSink {
   StatementMemory memory_;
 };
 
+// A plan that gives these rows, as VALUES would.
+Result<PlanRef> plan_of_rows(UtilityResult result, const PlanContext& context) {
+  Query q;
+  q.command = Command::kValues;
+  q.from = std::make_unique<FromNode>();
+  q.from->relation = 0;
+  Relation& values = q.relations.emplace_back();
+  values.kind = Relation::Kind::kValues;
+  for (const PlanColumn& c : result.columns) {
+    q.targets.push_back({make_column(0, static_cast<uint32_t>(q.targets.size()), c.type), c.name});
+    values.columns.push_back({c.name, c.type});
+  }
+  for (std::vector<Datum>& row : result.rows) {
+    std::vector<ExprPtr>& constants = values.values.emplace_back();
+    for (size_t i = 0; i < row.size(); ++i)
+      constants.push_back(make_const(result.columns[i].type, std::move(row[i])));
+  }
+  return plan(q, context);
+}
+
 }  // namespace
 
 Status RoutineHost::notice(std::string_view severity, const Status& notice) {
@@ -305,14 +325,23 @@ Status RoutineHost::open_cursor(std::string* name, const ParsedStatement& query,
   if (s_.portals.open.contains(*name)) return taken;
   constexpr size_t kCursorsMax = 10'000;
   if (s_.portals.open.size() >= kCursorsMax) return resource_exhausted("too many open cursors");
+  if (plan == nullptr) {
+    ASSIGN_OR_RETURN(UtilityResult result, run_utility(query, names));
+    if (result.columns.empty())
+      return invalid_argument(fmt::format("cannot open {} query as cursor", query.tag()),
+                              sqlstate::kInvalidCursorDefinition);
+    ASSIGN_OR_RETURN(plan, plan_of_rows(std::move(result), s_.preparer.plan_context()));
+    RETURN_IF_ERROR(begin_statement(*plan));
+  }
   auto statement = std::make_shared<CachedStatement>();
   statement->plan = plan;
   auto portal = std::make_unique<Portal>();
   portal->name = *name;
   statement->parsed = query;
   s_.statement.variables = names;
-  const Result<PlanRef> keyed =
-      plan->command == Command::kSelect ? s_.portals.plan_with_keys(*statement) : plan;
+  const Result<PlanRef> keyed = query.is_query() && plan->command == Command::kSelect
+                                    ? s_.portals.plan_with_keys(*statement)
+                                    : plan;
   s_.statement.variables = nullptr;
   ASSIGN_OR_RETURN(portal->keyed, keyed);
   portal->statement = std::move(statement);

@@ -9,6 +9,7 @@
 #include "sql/catalog/types.h"
 #include "sql/system/catalog_reader.h"
 #include "sql/system/rows.h"
+#include "sql/system/system_tables.h"
 #include "values/functions/registry.h"
 
 namespace quorate::sql::system {
@@ -37,7 +38,7 @@ auto call_with_catalog(EvalContext& context, Args args)
     -> decltype(kFunction(std::declval<CatalogReader>(), args)) {
   ASSIGN_OR_RETURN(const CatalogReader reader, CatalogSession::reader_of(context));
   const CatalogTypeScope types(&reader.view().catalog(), reader.view().database(),
-                               reader.view().path());
+                               reader.view().path(), &system_tables());
   return kFunction(reader, args);
 }
 

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "values/types/array.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql::system {
@@ -392,13 +393,43 @@ Result<Datum> call_type_output(EvalContext& context, std::span<const Datum> args
   return Datum::of_bytes(to_text(context.arg_types[0], args[0], context.io));
 }
 
-// Null unless `f` reads or writes the text of a type that has values.
+// varchartypmodin('{10}') gives the modifier of varchar(10).
+template <Oid kType>
+Result<Datum> call_modifier_input(EvalContext& context, std::span<const Datum> args) {
+  std::vector<int32_t> written;
+  const Array given = Array::open(args[0]);
+  for (const Datum& text : given.values) {
+    if (text.is_null())
+      return invalid_argument("typmod array must not contain nulls",
+                              sqlstate::kNullValueNotAllowed);
+    ASSIGN_OR_RETURN(const Datum number, input_text(Type{oid::kInt4}, text.as_bytes(), context.io));
+    written.push_back(static_cast<int32_t>(number.as_int()));
+  }
+  if (written.empty()) return invalid_argument("invalid type modifier");
+  ASSIGN_OR_RETURN(const int32_t modifier, make_typmod(kType, written));
+  return Datum::of_int(modifier);
+}
+
+constexpr std::pair<std::string_view, ScalarFn> kModifierInputs[] = {
+    {"bittypmodin", call_modifier_input<oid::kBit>},
+    {"bpchartypmodin", call_modifier_input<oid::kBpchar>},
+    {"numerictypmodin", call_modifier_input<oid::kNumeric>},
+    {"timestamptypmodin", call_modifier_input<oid::kTimestamp>},
+    {"timestamptztypmodin", call_modifier_input<oid::kTimestamptz>},
+    {"timetypmodin", call_modifier_input<oid::kTime>},
+    {"timetztypmodin", call_modifier_input<oid::kTimetz>},
+    {"varbittypmodin", call_modifier_input<oid::kVarbit>},
+    {"varchartypmodin", call_modifier_input<oid::kVarchar>}};
+
+// Null unless `f` reads a type modifier, or reads or writes the text of a type that has values.
 ScalarFn implementation_of(const IoFunction& f) {
   const auto has_values = [](Oid type) {
     const TypeInfo* t = find_type(type);
     return t != nullptr && (!t->is_pseudo() || type == oid::kCstring);
   };
   if (f.args.size() == 0) return nullptr;
+  for (const auto& [name, fn] : kModifierInputs)
+    if (f.name == name) return fn;
   if (f.name.ends_with("in") && f.args[0] == oid::kCstring && has_values(f.result))
     return call_type_input;
   const bool of_many_types = f.name == "array_out" || f.name == "enum_out" ||

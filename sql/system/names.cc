@@ -7,6 +7,7 @@
 #include "sql/system/io_functions.h"
 #include "sql/system/object_names.h"
 #include "sql/system/rows.h"
+#include "sql/system/system_tables.h"
 #include "sql/system/text_search.h"
 #include "values/functions/quote.h"
 
@@ -211,7 +212,7 @@ std::string procedure_name(const CatalogView& view, Oid oid) {
 }  // namespace system
 
 Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
-  const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path());
+  const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path(), &system_tables());
   const bool signature = type == oid::kRegprocedure || type == oid::kRegoperator;
   ASSIGN_OR_RETURN(std::vector<std::string> parts,
                    system::split_name(signature ? name.substr(0, name.find('(')) : name));
@@ -251,7 +252,7 @@ Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
 }
 
 std::string CatalogReader::name_of(Oid type, Oid object) const {
-  const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path());
+  const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path(), &system_tables());
   switch (type) {
     case oid::kRegoper:
     case oid::kRegoperator:

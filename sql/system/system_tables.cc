@@ -50,7 +50,7 @@ class DataTable final : public ShapedTable {
  private:
   void fill(const Source& s, Rows* out) const {
     const std::vector<std::string> path = s.path();
-    const CatalogTypeScope types(&s.catalog, s.database, path);
+    const CatalogTypeScope types(&s.catalog, s.database, path, &system_tables());
     fill_(s, out);
   }
 

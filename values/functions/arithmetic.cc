@@ -287,7 +287,7 @@ Result<Datum> seed_random(EvalContext& ctx, Args a) {
         fmt::format("setseed parameter {} is out of allowed range [-1,1]", seed));
   }
   ctx.session->set_seed(seed);
-  return Datum::null();
+  return Datum::of_bytes("");
 }
 
 constexpr FunctionInfo kArithmeticFunctions[] = {

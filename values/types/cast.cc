@@ -515,7 +515,8 @@ std::optional<CastPath> find_cast(Oid source, Oid target, CastContext context) {
   if (is_domain(source) || is_domain(target)) return find_domain_cast(source, target, context);
   if ((is_user_type(source) || is_user_type(target)) && TypeScope::current() != nullptr) {
     if (std::optional<CastInfo> own = TypeScope::current()->cast(source, target)) {
-      if (own->method != 'b') own->fn = own->function != 0 ? through_user_function : through_text;
+      if (own->method != 'b' && own->fn == nullptr)
+        own->fn = own->function != 0 ? through_user_function : through_text;
       return own->context <= context ? std::optional(CastPath{*own}) : std::nullopt;
     }
   }

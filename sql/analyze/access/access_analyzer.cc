@@ -453,6 +453,7 @@ class AccessAnalyzer {
         return a_.fail(sqlstate::kFeatureNotSupported, "grantor must be current user");
     }
     for (const Node* n : Nodes(s.objects, s.n_objects)) {
+      if (everyone_has_it(context_, s, *n)) continue;
       if (s.targtype == PG_QUERY__GRANT_TARGET_TYPE__ACL_TARGET_ALL_IN_SCHEMA)
         RETURN_IF_ERROR(all_in_schema(*what, string_of(n), &out->objects));
       else if (what->kind == AclKind::kLargeObject)

@@ -5,6 +5,7 @@ extern "C" {
 }
 
 #include "sql/catalog/extension.h"
+#include "sql/catalog/privileges.h"
 
 namespace quorate::sql {
 namespace {
@@ -65,6 +66,25 @@ std::optional<GrantedMember> granted_member(Analyzer& a, AclKind kind, const Nod
         return GrantedMember{name};
   }
   return std::nullopt;
+}
+
+bool everyone_has_it(const AnalyzeContext& context, const PgQuery__GrantStmt& s,
+                     const Node& object) {
+  if (!s.is_grant || s.grant_option || s.n_privileges != 1 || context.system_tables == nullptr ||
+      s.privileges[0]->access_priv->n_cols > 0)
+    return false;
+  const std::string privilege = text_of(s.privileges[0]->access_priv->priv_name);
+  if (s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA)
+    return privilege == "usage" &&
+           (string_of(&object) == "pg_catalog" || string_of(&object) == "information_schema");
+  if (s.objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE || privilege != "select") return false;
+  if (s.targtype == PG_QUERY__GRANT_TARGET_TYPE__ACL_TARGET_ALL_IN_SCHEMA)
+    return string_of(&object) == "information_schema";
+  const std::string schema = text_of(object.range_var->schemaname),
+                    name = object.range_var->relname;
+  const SystemTable* table = find_system(context, schema, name);
+  return table != nullptr && find_table(context, schema, name) == nullptr &&
+         system_securable(table->schema(), name).ownership.acl->front().grantee == 0;
 }
 
 }  // namespace quorate::sql

@@ -138,6 +138,9 @@ class TypeDdlAnalyzer {
   }
 
   Result<std::string> default_text(const Node* n, Type base, const std::string& name) {
+    // A plain NULL is no default, unless it overrides that of the domain below.
+    if (n->node_case == PG_QUERY__NODE__NODE_A_CONST && n->a_const->isnull && !is_domain(base.oid))
+      return std::string();
     return unplaced(ddl_.bound_text(n, domain_row(base), Place::kDefault, base, name, nullptr));
   }
 

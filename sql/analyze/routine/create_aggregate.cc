@@ -101,8 +101,8 @@ Status RoutineAnalyzer::aggregate_functions(Options& options, RoutineDescriptor*
 
 Result<CreateRoutine> RoutineAnalyzer::create_aggregate(const PgQuery__DefineStmt& s) {
   static constexpr std::string_view kOptions[] = {
-      "sfunc",       "stype",    "initcond", "finalfunc", "finalfunc_extra",
-      "combinefunc", "basetype", "parallel", "sspace",    "finalfunc_modify"};
+      "sfunc",    "stype",    "initcond", "finalfunc",        "finalfunc_extra", "combinefunc",
+      "basetype", "parallel", "sspace",   "finalfunc_modify", "sortop"};
   CreateRoutine out{name_of({s.defnames, s.n_defnames}), s.replace != 0, {}};
   RoutineDescriptor& r = out.routine;
   r.name = out.name.name;

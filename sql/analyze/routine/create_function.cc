@@ -202,6 +202,7 @@ void RoutineAnalyzer::add_dependencies(RoutineDescriptor* r) {
     for (Oid oid : stored_references(p.default_sql))
       if (has_object(*a_.context().catalog, oid)) used.insert(oid);
   }
+  std::erase_if(used, is_system_row_type);
   r->depends_on.assign(used.lower_bound(kFirstUserOid), used.end());
 }
 
