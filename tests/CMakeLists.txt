@@ -39,6 +39,7 @@ endif()
 add_test(NAME soak_scheduler COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/soak/scheduler_test.py)
 add_test(NAME soak_jobs COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/soak/jobs_test.py ${CMAKE_BINARY_DIR})
 add_test(NAME lint_selection COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
+add_test(NAME suites_judge COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/suites/judge_test.py)
 add_test(NAME skipped_summary COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/skipped_test.py)
 add_test(NAME dev_loop COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/dev_loop_test.py)
 

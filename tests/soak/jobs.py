@@ -168,6 +168,14 @@ def applications() -> Iterator[Job]:
         yield Job(f"app/{name}", f"tests/apps/run.sh 3 {name}", (path, *shared, *SQL, "pgwire/"), (RELEASE,))
 
 
+def suites() -> Iterator[Job]:
+    shared = ("tests/apps/run.sh", "tests/apps/lib.bash", "tests/suites/lib.bash", "tests/suites/judge.py")
+    for path in sorted(glob.glob("tests/suites/*.failures")):
+        name = Path(path).stem
+        yield Job(f"suite/{name}", f"tests/suites/run.sh 1 {name}", (f"tests/suites/{name}.", *shared, *SQL, "pgwire/"),
+                  (RELEASE,))
+
+
 def planted_bugs() -> Iterator[Job]:
     """A planted bug is touched by the folders of its code, and by the workloads and checkers that must find it."""
     rows = re.findall(r"^[^#|\n]+\| (\w+) \| (.*) \|", read("tests/long/planted.txt"), re.MULTILINE)
@@ -270,7 +278,7 @@ def search() -> Iterator[Job]:
 
 
 FAMILIES: dict[int | None, tuple[Callable[[], Iterator[Job]], ...]] = {
-    1: (comparisons, real_faults, slow_scripts, simulations, applications, planted_bugs, upgrades),
+    1: (comparisons, real_faults, slow_scripts, simulations, applications, suites, planted_bugs, upgrades),
     2: (lint, asan_simulation, asan_programs, asan_scripts, fuzzers, tsan_tests),
     None: (search,),
 }
