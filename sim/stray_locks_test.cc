@@ -25,6 +25,22 @@ class StrayLocksTest : public ClusterFixture {
     *outcome = std::move(committed);
   }
 
+  // Locks row 0, keeps it for `pause`, and commits another row. The commit needs the lock.
+  static runtime::Task<void> rely_on_lock(node::KvNode* node, runtime::Duration pause,
+                                          std::optional<Status>* outcome) {
+    auto txn = node->txn().begin({.isolation = txn::Isolation::kReadCommitted});
+    txn->begin_statement();
+    std::vector<Bytes> keys{row(0)};
+    txn::ReadOptions options;
+    options.lock = txn::LockMode::kExclusive;
+    auto read = co_await txn->get(keys, options);
+    CHECK(read.ok());
+    (void)co_await runtime::sleep_for(*node->txn().env().executor, pause);
+    CHECK(txn->put(row(1), "new", range::kAllColumns, std::nullopt).ok());
+    Status committed = co_await txn->commit();
+    *outcome = std::move(committed);
+  }
+
   static runtime::Task<void> transfer(range::Replica* replica, NodeId to) {
     (void)co_await replica->transfer_lease(to);
   }
@@ -70,6 +86,24 @@ TEST_F(StrayLocksTest, a_lease_transfer_leaves_out_the_locks_of_a_commit_in_flig
       world->run_until([&] { return raft.log().last_index() > before; }, std::chrono::seconds(1)));
   ASSERT_NO_FATAL_FAILURE(move_lease());
   EXPECT_FALSE(is_locked());
+  ASSERT_TRUE(world->run_until([&] { return outcome_.has_value(); }, std::chrono::seconds(5)));
+  EXPECT_TRUE(outcome_->ok()) << outcome_->to_string();
+}
+
+TEST_F(StrayLocksTest, a_commit_that_a_transfer_turns_away_keeps_its_lock) {
+  form(1);
+  ASSERT_TRUE(write_rows(0, 0, 1, "old").ok());
+  replica_ = leader(RangeId(3), &host_);
+  ASSERT_NE(replica_, nullptr);
+  other_ = (host_ + 1) % 3;
+  // The transfer lasts until the other node has this write, and the commit comes meanwhile.
+  world->network().clog(cluster->host(host_), cluster->host(other_),
+                        std::chrono::milliseconds(200));
+  ASSERT_TRUE(write_rows(host_, 2, 3, "old").ok());
+  cluster->spawn(host_,
+                 rely_on_lock(cluster->node(host_), std::chrono::milliseconds(50), &outcome_));
+  ASSERT_TRUE(world->run_until([&] { return is_locked(); }, std::chrono::seconds(1)));
+  ASSERT_NO_FATAL_FAILURE(move_lease());
   ASSERT_TRUE(world->run_until([&] { return outcome_.has_value(); }, std::chrono::seconds(5)));
   EXPECT_TRUE(outcome_->ok()) << outcome_->to_string();
 }

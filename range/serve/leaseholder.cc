@@ -522,12 +522,18 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
   const Proposer::Entry entry = early                               ? Proposer::Entry::kAtOnce
                                 : may_share_proposal(batch.request) ? Proposer::Entry::kShared
                                                                     : Proposer::Entry::kOwn;
+  // A commit that does not get into the log goes to the next leaseholder, and needs its locks there.
+  const bool ends_locks =
+      entry != Proposer::Entry::kOwn ||
+      (!lease_.context.engine().write_stalled() && lease_.proposer.accepts(command));
+  const std::span<const TxnId> ending(batch.eval.effects.unlocked.data(),
+                                      ends_locks ? batch.eval.effects.unlocked.size() : 0);
   Task<Status> proposing =
       lease_.proposer.propose(std::move(command), batch.claim.guard, batch.eval.write_ts, entry);
   if (early) release_early(lease_, batch.shared, batch.claim.guard, batch.eval.write_ts);
-  for (const TxnId& id : batch.eval.effects.unlocked) lease_.state.ending.push_back(id);
+  for (const TxnId& id : ending) lease_.state.ending.push_back(id);
   Status applied = co_await proposing;
-  for (const TxnId& id : batch.eval.effects.unlocked) lease_.state.remove_ending(id);
+  for (const TxnId& id : ending) lease_.state.remove_ending(id);
   if (early && (applied.ok() || applied.code() == StatusCode::kUnavailable))
     lease_.state.proposed.remove(batch.request);
   if (applied.ok()) {

@@ -512,7 +512,8 @@ void Replica::drop_lease() {
 
 Bytes Replica::on_hand_over(ReplicaId to) {
   handing_over_ = true;
-  if (leaseholder_ == nullptr) return Bytes();
+  // A leader that has not begun to serve passes on the locks that it was given.
+  if (leaseholder_ == nullptr) return std::exchange(handed_over_locks_, Bytes());
   Bytes locks = leaseholder_->export_locks();
   NodeId successor;
   for (const auto& r : descriptor_.replicas) {
