@@ -34,13 +34,20 @@ NamedValues about_routine(const Source& s, const RoutineDescriptor& r, Oid type,
                   {"as_locator", text("NO")}};
   if (of_result && r.is_procedure()) return out;
   const bool user = is_user_type(type) || is_extension_type(type);
-  const TypeName name = name_of_type(s.catalog, s.database, type);
-  out["data_type"] = text(type_info(type).is_array() ? "ARRAY"
-                          : user                     ? "USER-DEFINED"
-                                                     : format_type(type));
+  TypeName name = name_of_type(s.catalog, s.database, type);
+  const SchemaDescriptor* schema = s.catalog.schema(name.schema);
+  std::string_view schema_name = "pg_catalog";
+  if (user && schema != nullptr) schema_name = schema->name;
+  if (const ShapedTable* relation =
+          is_system_row_type(type) ? find_system_table(defining_object(type)) : nullptr) {
+    schema_name = relation->schema();
+    name.name = fmt::format("{}{}", is_user_array(type) ? "_" : "", relation->name());
+  }
+  out["data_type"] = text(type_info(type).is_array()    ? "ARRAY"
+                          : schema_name != "pg_catalog" ? "USER-DEFINED"
+                                                        : format_type(type));
   out[of_result ? "type_udt_catalog" : "udt_catalog"] = text(s.database_name());
-  out[of_result ? "type_udt_schema" : "udt_schema"] =
-      text(user ? s.catalog.schema(name.schema)->name : "pg_catalog");
+  out[of_result ? "type_udt_schema" : "udt_schema"] = text(schema_name);
   out[of_result ? "type_udt_name" : "udt_name"] =
       user ? text(name.name) : text(type_info(type).name);
   return out;

@@ -34,7 +34,7 @@ Result<TablePtr> DdlAnalyzer::composite_named(const PgQuery__TypeName& name) {
   const Result<Type> type = a_.type_name(name);
   if (!type.ok()) return Status(type.status()).with_position(0);
   const TablePtr row = a_.context().catalog->table(defining_object(type->oid));
-  if (is_composite(type->oid) && row->composite) return row;
+  if (is_composite(type->oid) && row != nullptr && row->composite) return row;
   return a_.fail(sqlstate::kWrongObjectType,
                  "type " + format_type(type->oid) + " is not a composite type");
 }

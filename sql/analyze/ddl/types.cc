@@ -100,7 +100,8 @@ class TypeDdlAnalyzer {
                                           : unplaced(a_.type_name(*name.type_name)));
     if (kind != PG_QUERY__OBJECT_TYPE__OBJECT_TYPE && !is_domain(type.oid))
       return is_not(type, "a domain");
-    if (!is_user_type(type.oid)) return a_.unsupported("changing a built-in type");
+    if (!is_user_type(type.oid) || is_system_row_type(type.oid))
+      return a_.unsupported("changing a built-in type");
     if (is_user_array(type.oid))
       return a_.fail(sqlstate::kWrongObjectType, "cannot alter array type " + format_type(type))
           .with_hint("You can alter type " + format_type(element_type(type.oid)) +
@@ -221,7 +222,7 @@ class TypeDdlAnalyzer {
     if (const AnalyzeContext& c = a_.context(); is_extension_type(type))
       return required_by_extension(type, {*c.catalog, c.database, c.search_path});
     const std::string start = "cannot drop type " + format_type(type) + " because ";
-    if (!is_user_type(type))
+    if (!is_user_type(type) || is_system_row_type(type))
       return a_.fail(sqlstate::kDependentObjectsStillExist,
                      start + "it is required by the database system");
     const TablePtr t = a_.context().catalog->table(defining_object(type));

@@ -70,9 +70,10 @@ Result<CreateRoutine> RoutineAnalyzer::create_cast(const PgQuery__CreateCastStmt
                                  type == source ? "source" : "target", format_type(type)));
   if (source == r.result) return wrong("source data type and target data type are the same");
   // As in PostgreSQL, a cast for a domain is never applied. PostgREST reads such casts from pg_cast.
-  const auto is_own = [](Oid type) { return is_user_type(type) && !is_system_row_type(type); };
-  if (!is_own(source) && !is_own(r.result))
+  if (!(is_user_type(source) || is_user_type(r.result)))
     return unimplemented("CREATE CAST between built-in types");
+  if (is_system_row_type(source) || is_system_row_type(r.result))
+    return unimplemented("CREATE CAST for the row type of a system relation");
   if (s.func != nullptr) {
     ASSIGN_OR_RETURN(const RoutinePtr f, find(*s.func, PG_QUERY__OBJECT_TYPE__OBJECT_FUNCTION));
     if (f->input_types().size() != 1)

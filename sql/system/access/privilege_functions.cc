@@ -138,8 +138,9 @@ Result<std::optional<Securable>> object_argument(const CatalogReader& r, AclKind
       out->ownership = with_present_rights(r, *out).ownership;
   }
   if (kind == AclKind::kSchema) out->ownership.acl = Acl{{0, kPostgresRole, privilege::kUsage, 0}};
-  const bool is_type = is_user_type(id) ? name_of_type(r.view().catalog(), id).schema != 0
-                                        : find_type(id) != nullptr;
+  const bool is_type = is_system_row_type(id) ? r.view().relation(defining_object(id)).has_value()
+                       : is_user_type(id)     ? name_of_type(r.view().catalog(), id).schema != 0
+                                              : find_type(id) != nullptr;
   if (kind == AclKind::kDatabase || kind == AclKind::kTablespace ||
       (kind == AclKind::kType && !is_type) ||
       (kind == AclKind::kSchema && r.name_of(oid::kRegnamespace, id).empty()) ||

@@ -64,6 +64,11 @@ CREATE FUNCTION label(c information_schema.columns) RETURNS text LANGUAGE sql
 SELECT label(c) FROM information_schema.columns c WHERE table_name = 'item' ORDER BY ordinal_position;
 SELECT oid::regprocedure, pg_get_function_result(oid) FROM pg_proc
   WHERE proname IN ('roles_like', 'shouted', 'label') ORDER BY proname;
+SELECT data_type, type_udt_schema, type_udt_name FROM information_schema.routines WHERE routine_name = 'shouted';
+SELECT udt_schema, udt_name FROM information_schema.parameters WHERE specific_name LIKE 'label%';
+SELECT has_type_privilege('pg_class', 'USAGE');
+CREATE TABLE like_class OF pg_class;
+DROP TYPE pg_class;
 SELECT 'pg_class'::regtype::oid = reltype FROM pg_class WHERE relname = 'pg_class';
 DROP FUNCTION roles_like, shouted, label(information_schema.columns) CASCADE;
 SELECT 2::information_schema.cardinal_number + 1, 'YES'::information_schema.yes_or_no,
