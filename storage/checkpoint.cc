@@ -4,6 +4,7 @@
 
 #include "base/archive.h"
 #include "base/mark.h"
+#include "storage/change_buffer.h"
 #include "storage/engine_format.h"
 
 namespace quorate::storage {
@@ -11,9 +12,8 @@ namespace {
 
 constexpr size_t kDamagedMax = 16;  // told of a checkpoint
 
-// So many rows without a stored one between them are worth packing into full pages.
-constexpr size_t kPackedRowsLeast = 64;
-constexpr size_t kPackedBytesMax = 1u << 20;  // that are held in memory
+// After so many rows a checkpoint asks again whether a stored row lies between the next ones.
+constexpr size_t kRowsLookedAhead = 64;
 
 // What a row's entry of history counts for in a sweep, which holds the keys that it will remove.
 size_t sweep_weight(BytesView key) { return 1 + key.size() / 512; }
@@ -35,22 +35,21 @@ class RowWriter {
         buckets_(buckets),
         output_(output) {}
 
-  // Loads and ascending keys would leave pages half empty if they were put one by one.
   Status write_all(const MemRow* row, const MemRow* until) {
     while (row != until) {
       const MemRow* last = row;
       size_t count = 1;
-      for (; count < kPackedRowsLeast && last->next != until; ++count) last = last->next;
+      for (; count < kRowsLookedAhead && last->next != until; ++count) last = last->next;
       const std::optional<Bytes> stored =
-          count == kPackedRowsLeast ? first_stored(*row) : Bytes(row->key);
-      packs_ = !stored || *stored > last->key;
+          count == kRowsLookedAhead ? first_stored(*row) : Bytes(row->key);
+      are_new_ = !stored || *stored > last->key;
       const auto goes_on = [&] {
-        return packs_ ? !stored || row->key < *stored : row != last->next;
+        return are_new_ ? !stored || row->key < *stored : row != last->next;
       };
       for (; row != until && goes_on(); row = row->next) RETURN_IF_ERROR(write(*row));
-      RETURN_IF_ERROR(flush());
     }
-    return Status();
+    RETURN_IF_ERROR(rows_.flush());
+    return history_.flush();
   }
 
  private:
@@ -63,19 +62,6 @@ class RowWriter {
     return Bytes(cursor->key().substr(1));
   }
 
-  Status put_current(const StoredKey& at) {
-    if (!packs_) return writer_.put(at, encoded_);
-    packed_.emplace_back(at.view(), encoded_);
-    packed_bytes_ += at.view().size() + encoded_.size();
-    return packed_bytes_ < kPackedBytesMax ? Status() : flush();
-  }
-
-  Status flush() {
-    if (packed_.empty()) return Status();
-    packed_bytes_ = 0;
-    return writer_.put_packed(std::exchange(packed_, {}));
-  }
-
   Status write(const MemRow& row) {
     StoredKey at(Keyspace::kRow, row.key);
     RETURN_IF_ERROR(gather(row, at));
@@ -84,11 +70,11 @@ class RowWriter {
     uint64_t new_bytes = 0;
     Timestamp written;
     if (newest.deleted && newest.ts <= threshold) {
-      RETURN_IF_ERROR(writer_.remove(at));
+      RETURN_IF_ERROR(rows_.add(at, std::nullopt));
       RETURN_IF_ERROR(remove_history(row.key));
     } else {
       encode_version(row.key, newest, encoded_);
-      RETURN_IF_ERROR(put_current(at));
+      RETURN_IF_ERROR(rows_.add(at, encoded_));
       if (!newest.deleted) new_bytes = row.key.size() + encoded_.size();
       if (!newest.deleted || !misses_deletions_) written = newest.ts;
       // The sweep finds a tombstone through its row's history. Without any, it needs a reminder.
@@ -112,7 +98,7 @@ class RowWriter {
       if (!versions_.empty() && versions_.back().ts == v->ts) continue;
       versions_.push_back({v->ts, v->deleted, v->value});
     }
-    std::optional<BytesView> stored = packs_ ? std::nullopt : writer_.get(at);
+    std::optional<BytesView> stored = are_new_ ? std::nullopt : writer_.get(at);
     if (!stored) return Status();
     // Later writes of this transaction may move what we look at.
     current_.assign(*stored);
@@ -134,7 +120,7 @@ class RowWriter {
 
   Status put_history(BytesView key, Timestamp ts) {
     output_.history_written += sweep_weight(key);
-    return writer_.put(StoredKey(key, ts), encoded_);
+    return history_.add(StoredKey(key, ts), encoded_);
   }
 
   Status write_history(BytesView key, Timestamp threshold) {
@@ -149,6 +135,7 @@ class RowWriter {
   // and before `newer`. Under the least such timestamp all reads that it may concern meet it; its
   // bytes don't fit there even where only the checksum was damaged.
   Status set_aside(BytesView key, Timestamp newer) {
+    RETURN_IF_ERROR(history_.flush());
     Timestamp least(1);
     StoredKey last(key, Timestamp());
     std::unique_ptr<CheckpointCursor> cursor = writer_.cursor();
@@ -167,13 +154,15 @@ class RowWriter {
 
   Status remove_history(BytesView key) {
     StoredKey from(key, Timestamp::max()), last(key, Timestamp());
+    if (last.view() < next_history_) return Status();
     std::vector<Bytes> doomed;
     std::unique_ptr<CheckpointCursor> cursor = writer_.cursor();
-    for (bool more = cursor->seek(from); more; more = cursor->next()) {
-      if (cursor->key() > last.view()) break;
+    bool more = cursor->seek(from);
+    for (; more && cursor->key() <= last.view(); more = cursor->next())
       if (cursor->key().size() == last.view().size()) doomed.emplace_back(cursor->key());
-    }
-    for (const Bytes& stored : doomed) RETURN_IF_ERROR(writer_.remove(stored));
+    next_history_ = more ? cursor->key() : BytesView("\xff");
+    cursor.reset();
+    for (const Bytes& stored : doomed) RETURN_IF_ERROR(history_.add(stored, std::nullopt));
     return Status();
   }
 
@@ -185,9 +174,9 @@ class RowWriter {
   std::vector<StoredVersion> versions_;
   Bytes encoded_, current_;
   uint64_t old_bytes_ = 0;
-  bool packs_ = false;    // the rows that come are known not to be stored
-  StoredRecords packed_;  // their current versions that are not put yet
-  size_t packed_bytes_ = 0;
+  ChangeBuffer rows_{writer_}, history_{writer_};
+  Bytes next_history_;    // the rows that come have no history below this stored key
+  bool are_new_ = false;  // the rows that come are known not to be stored
   bool damaged_ = false;  // current_ is, and not among versions_
 };
 
@@ -267,8 +256,7 @@ Status sweep_history(GcThresholds::Sweep& sweep, size_t& budget, CheckpointWrite
   budget -= std::min(budget, looked + 1);
   // First the rows and then their history, each in order.
   std::ranges::stable_partition(doomed, [](const Bytes& stored) { return stored[0] != kHistory; });
-  for (const Bytes& stored : doomed) RETURN_IF_ERROR(writer.remove(stored));
-  return Status();
+  return writer.remove_all(doomed);
 }
 
 template <class F>

@@ -27,6 +27,12 @@ struct StoredRecord {
   BytesView key, value;
 };
 
+// Without a value it removes the key.
+struct StoredChange {
+  BytesView key;
+  std::optional<BytesView> value;
+};
+
 class CheckpointCursor {
  public:
   virtual ~CheckpointCursor() = default;
@@ -35,8 +41,9 @@ class CheckpointCursor {
       BytesView key) = 0;  // last key < key; an empty key means the last of all
   virtual bool next() = 0;
   // Gives some of the records after the present one, and stands on the last of them. They live as
-  // long as the reader. Zero: it has not moved, and next() tells what follows.
-  virtual size_t next_records(std::span<StoredRecord>) { return 0; }
+  // long as the reader, except for keys that it has written to `room`, which it shortens by them.
+  // Zero: it has not moved, and next() tells what follows.
+  virtual size_t next_records(std::span<StoredRecord>, std::span<char>& /*room*/) { return 0; }
   virtual bool prev() = 0;
   virtual bool valid() const = 0;
   virtual BytesView key()
@@ -54,18 +61,31 @@ class CheckpointReader {
   virtual Status status() const = 0;  // e.g. MDB_CORRUPTED met on the way
 };
 
-// Given to the writer function, on a helper thread in the real world.
 using StoredRecords = std::vector<std::pair<Bytes, Bytes>>;  // keys and values
 
+// Given to the writer function, on a helper thread in the real world.
 class CheckpointWriter {
  public:
   virtual ~CheckpointWriter() = default;
-  virtual Status put(BytesView key, BytesView value) = 0;
-  // As put() for each. They take less space if they ascend and no stored key lies between them.
-  virtual Status put_packed(const StoredRecords& records) {
-    for (const auto& [key, value] : records) RETURN_IF_ERROR(put(key, value));
+  // Lets this write use a layout that release 0.3 cannot read (storage/row_block.h).
+  virtual void allow_blocks() {}
+  // As put() or remove() for each in turn. It takes less time and space where the keys ascend.
+  virtual Status apply(std::span<const StoredChange> changes) {
+    for (const auto& [key, value] : changes)
+      RETURN_IF_ERROR(value ? put(key, *value) : remove(key));
     return Status();
   }
+  Status put_all(const StoredRecords& records) {
+    std::vector<StoredChange> changes;
+    for (const auto& [key, value] : records) changes.push_back({key, value});
+    return apply(changes);
+  }
+  Status remove_all(std::span<const Bytes> keys) {
+    std::vector<StoredChange> changes;
+    for (const Bytes& key : keys) changes.push_back({key, std::nullopt});
+    return apply(changes);
+  }
+  virtual Status put(BytesView key, BytesView value) = 0;
   virtual Status remove(BytesView key) = 0;
   virtual Status remove_span(BytesView start, BytesView end) = 0;
   virtual std::optional<BytesView> get(BytesView key) = 0;  // sees this write's own changes

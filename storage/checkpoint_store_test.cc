@@ -8,7 +8,9 @@
 #include <sys/resource.h>
 
 #include <filesystem>
+#include <fstream>
 #include <map>
+#include <sstream>
 
 #include "runtime/random.h"
 #include "runtime/sim/sim_env.h"
@@ -146,7 +148,9 @@ TEST_P(CheckpointStoreTest, pages_of_records_continue_a_walk_up_to_the_last_one)
   for (bool more = c->seek("k"); more; more = c->next()) {
     seen.push_back(Bytes(c->key()) + "=" + Bytes(c->value()));
     StoredRecord page[37];
-    for (const StoredRecord& record : std::span(page, c->next_records(page)))
+    char keys[1000];
+    std::span<char> room = keys;
+    for (const StoredRecord& record : std::span(page, c->next_records(page, room)))
       seen.push_back(Bytes(record.key) + "=" + Bytes(record.value));
     EXPECT_EQ(seen.back(), Bytes(c->key()) + "=" + Bytes(c->value()));
   }
@@ -244,7 +248,8 @@ using KeyModel = std::map<Bytes, Bytes>;
 
 // Of a reader or a writer. Keys are not printed: they are too long.
 template <class Source>
-void expect_as_in(const KeyModel& model, Source& source, runtime::Random& random) {
+void expect_as_in(const KeyModel& model, Source& source, runtime::Random& random,
+                  Bytes (*draw_key)(runtime::Random&) = draw_long_key) {
   const auto cursor = source.cursor();
   const auto stands_at = [&](KeyModel::const_iterator it) {
     if (it == model.end()) return !cursor->valid();
@@ -262,7 +267,7 @@ void expect_as_in(const KeyModel& model, Source& source, runtime::Random& random
   }
   ASSERT_FALSE(cursor->valid());
   for (int i = 0; i < 20; ++i) {
-    const Bytes key = draw_long_key(random);
+    const Bytes key = draw_key(random);
     ASSERT_EQ(source.get(key).has_value(), model.contains(key));
     auto it = model.lower_bound(key);
     if (i % 2 == 0) {
@@ -332,10 +337,59 @@ TEST_P(CheckpointStoreTest, packed_records_of_any_size_and_order_are_as_if_put) 
       records.emplace_back(key, expected[key]);
     }
     if (round % 2 == 0) std::ranges::stable_sort(records, {}, &std::pair<Bytes, Bytes>::first);
-    ASSERT_TRUE(write([&](CheckpointWriter& w) { return w.put_packed(records); }).ok());
+    ASSERT_TRUE(write([&](CheckpointWriter& w) { return w.put_all(records); }).ok());
     Strings all;
     for (const auto& [key, value] : expected) all.push_back(key + "=" + value);
     ASSERT_TRUE(walk(*store_->read()) == all) << round;
+  }
+}
+
+Bytes row_key(char keyspace, uint64_t n) {
+  return fmt::format("{}table{:04}", keyspace, n) + Bytes(n % 97 == 0 ? 600 : n % 3, 'k');
+}
+Bytes draw_row_key(runtime::Random& random) {
+  return row_key("dhi"[random.below(3)], random.below(600));
+}
+
+// A run of ascending keys that are put or removed, mostly with small values.
+Status change_rows_at_random(KeyModel& model, CheckpointWriter& w, runtime::Random& random) {
+  if (random.chance(0.05)) {
+    const Bytes start = draw_row_key(random), end = std::max(start, draw_row_key(random));
+    model.erase(model.lower_bound(start), model.lower_bound(end));
+    return w.remove_span(start, end);
+  }
+  const char keyspace = "ddhi"[random.below(4)];
+  const double removed = random.chance(0.3) ? 0.9 : 0.05;
+  const uint64_t step = 1 + random.below(3), size = 1 + random.below(150);
+  std::vector<std::pair<Bytes, std::optional<Bytes>>> owned;
+  for (uint64_t n = random.below(600), left = 1 + random.below(random.chance(0.5) ? 3 : 200);
+       n < 600 && left > 0; n += step, --left) {
+    auto& [key, value] = owned.emplace_back(row_key(keyspace, n), std::nullopt);
+    model.erase(key);
+    if (random.chance(removed)) continue;
+    value = model[key] = Bytes(random.below(random.chance(0.01) ? 3000 : size),
+                               static_cast<char>('a' + random.below(26)));
+  }
+  std::vector<StoredChange> changes;
+  for (const auto& [key, value] : owned)
+    changes.push_back({key, value ? std::optional<BytesView>(*value) : std::nullopt});
+  return w.apply(changes);
+}
+
+// safety: block-alone
+TEST_P(CheckpointStoreTest, rows_in_blocks_agree_with_an_ordered_map) {
+  store_ = with_long_keys(std::move(store_));
+  runtime::Random random(3);
+  KeyModel model;
+  for (int round = 0; round < 80 && !HasFailure(); ++round) {
+    ASSERT_TRUE(write([&](CheckpointWriter& w) {
+                  if (round % 5 != 4) w.allow_blocks();
+                  for (int i = 0; i < 6; ++i)
+                    RETURN_IF_ERROR(change_rows_at_random(model, w, random));
+                  expect_as_in(model, w, random, draw_row_key);
+                  return Status();
+                }).ok());
+    expect_as_in(model, *store_->read(), random, draw_row_key);
   }
 }
 
@@ -385,9 +439,37 @@ TEST_P(LmdbTest, packed_records_fill_their_pages_before_other_keys) {
     for (size_t i = 0; i < kBytes / size; ++i)
       records.emplace_back(fmt::format("d{:04}{:05}", size, i), Bytes(size - 10, 'v'));
     const uint64_t before = store_->used_bytes();
-    ASSERT_TRUE(write([&](CheckpointWriter& w) { return w.put_packed(records); }).ok());
+    ASSERT_TRUE(write([&](CheckpointWriter& w) { return w.put_all(records); }).ok());
     EXPECT_LT(store_->used_bytes() - before, kBytes * 13 / 10) << size;
   }
+}
+
+// Frozen.
+TEST_P(LmdbTest, a_block_has_these_bytes_and_a_damaged_one_is_reported) {
+  const StoredRecords rows{{"dab", "1"}, {"dac", ""}, {"dacd", "22"}, {"daz", "3"}};
+  const Bytes block("\4\0\2\0\xb6\15\0\20\0\22\0\27\0\1b1\1c\2cd22\1z3", 26);
+  const auto in_file = [this](const Bytes& bytes) {
+    std::ostringstream file;
+    file << std::ifstream(root_ + "/lmdb/data.mdb", std::ios::binary).rdbuf();
+    return file.view().find(bytes);
+  };
+  ASSERT_TRUE(write([&](CheckpointWriter& w) { return w.put_all(rows); }).ok());
+  EXPECT_EQ(in_file("daz" + block), Bytes::npos) << "release 0.3 may still have to read it";
+  ASSERT_TRUE(write([&](CheckpointWriter& w) {
+                w.allow_blocks();
+                RETURN_IF_ERROR(w.remove_span("d", "e"));
+                return w.put_all(rows);
+              }).ok());
+  const size_t at = in_file("daz" + block);
+  ASSERT_NE(at, Bytes::npos);
+  store_.reset();
+  std::fstream(root_ + "/lmdb/data.mdb").seekp(static_cast<std::streamoff>(at + 3)).put('\3');
+  open();
+  const auto reader = store_->read();
+  EXPECT_EQ(reader->get("dab"), std::nullopt);
+  EXPECT_EQ(reader->status().code(), StatusCode::kCorruption);
+  EXPECT_EQ(write([](CheckpointWriter& w) { return w.put("dac", "1"); }).code(),
+            StatusCode::kCorruption);
 }
 
 TEST_P(LmdbTest, scattered_free_pages_are_no_room_for_large_values) {

@@ -29,6 +29,8 @@ DurableLog::DurableLog(runtime::Env& env, LogOptions options)
       segments_(env, options_.directory, options_.segment_bytes),
       waiting_(*env.executor),
       scope_(*env.executor) {
+  // The load before the start may go on, so the spare segments stay at first.
+  written_bytes_.add(env.executor->now(), options_.retained_bytes + options_.replay_bytes);
   if (env.metrics != nullptr) {
     syncs_counter_ = &env.metrics->counter("quorate_log_syncs_total", "Syncs of the log");
     bytes_counter_ = &env.metrics->counter("quorate_log_bytes_total", "Bytes written to the log");

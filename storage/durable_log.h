@@ -23,6 +23,7 @@
 #include "runtime/sync.h"
 #include "storage/log_segments.h"
 #include "storage/log_store.h"
+#include "storage/recent_use.h"
 
 namespace quorate::storage {
 
@@ -175,6 +176,7 @@ class DurableLog : public LogStore {
   uint64_t staged_sequence_ = 0;  // records ever staged
   uint64_t synced_sequence_ = 0;  // of them synced
   uint64_t position_ = 0;
+  RecentUse written_bytes_;
   uint64_t next_batch_ = 1;
   uint64_t synced_batch_ = 0;
   Batches batches_;

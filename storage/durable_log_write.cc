@@ -45,7 +45,9 @@ runtime::Task<void> DurableLog::write_loop() {
   if (!failed_.ok()) co_return;
   arm_closing();
   if (over_limit()) start_reclaim();
-  const uint64_t spare_bytes = options_.retained_bytes + options_.extra().spare_bytes;
+  const uint64_t spare_bytes =
+      std::min(options_.retained_bytes + options_.extra().spare_bytes,
+               written_bytes_.at(env_.executor->now()) + options_.segment_bytes);
   co_await segments_.remove_spare(spare_bytes, synced_batch_);
   LogSegment& active = segments_.active();
   if (active.used > active.size / 2) {
@@ -107,6 +109,7 @@ runtime::Task<Status> DurableLog::write_batch(std::vector<LogRecord> records, ui
   }
   active->used += bytes.size();
   position_ += bytes.size();
+  written_bytes_.add(env_.executor->now(), bytes.size());
   active->last_batch = number;
   synced_batch_ = number;
   synced_sequence_ = sequence;

@@ -59,6 +59,7 @@ class RowIterator {
   virtual BytesView key() const = 0;
   virtual Timestamp ts() const = 0;
   virtual BytesView value() const = 0;
+  virtual bool deleted() const { return false; }  // see RowIteratorOptions::with_deleted
   // Gives the present row and some that follow, and moves past them. They live until the next call.
   // It stops early after large rows (storage/row_weight.h). Zero: the iterator is not valid().
   virtual size_t take(std::span<RowRef> out) {
@@ -88,7 +89,7 @@ struct RowIteratorOptions {
   Timestamp uncertain_until;
   Timestamp* uncertain = nullptr;
   bool reverse = false;
-  bool with_deleted = false;  // yields tombstones too (value empty, deleted() by ReadView::get)
+  bool with_deleted = false;  // yields tombstones too, with empty values
   Timestamp deleted_after;    // with_deleted: those at or below it may be left out
 };
 
@@ -141,6 +142,8 @@ struct EngineOptions {
   uint32_t session_reactors = 0;  // that may call view_now() and span_stats() under the store lock
   // Whether release 0.2 is shut out of the store for good. It can't read the times of buckets.
   std::function<bool()> may_store_times = [] { return false; };
+  // The same of release 0.3, which can't read blocks of rows (storage/row_block.h).
+  std::function<bool()> may_store_blocks = [] { return false; };
   // Of the calling thread, so far.
   uint64_t (*major_faults)() = [] { return uint64_t{0}; };
   bool always_cold = false;  // for tests of storage/prefetcher.h

@@ -159,7 +159,10 @@ runtime::Task<Result<size_t>> EngineImpl::write_part(std::shared_ptr<CheckpointI
   input->stores_times = options_.may_store_times();
   input->planted = options_.planted;
   auto output = std::make_shared<CheckpointOutput>();
-  auto fill = [input, output](CheckpointWriter& w) { return write_checkpoint(*input, w, *output); };
+  auto fill = [input, output, blocks = options_.may_store_blocks()](CheckpointWriter& w) {
+    if (blocks) w.allow_blocks();
+    return write_checkpoint(*input, w, *output);
+  };
   raises_.emplace();
   Status written = co_await checkpoint_->write(std::move(fill));
   for (const auto& [span, threshold] : *raises_) thresholds_.raise(span, threshold);
@@ -192,7 +195,9 @@ runtime::Task<Status> EngineImpl::write_extra(
   auto changes = std::make_shared<DurableLog::Changes>(log_->changes_for_checkpoint());
   for (auto& [range, meta] : metas) changes->groups[range] = std::move(meta);
   auto editor = std::make_shared<BucketEditor>(buckets_, options_.may_store_times());
-  auto work = [changes, editor, fill = std::move(fill), applied](CheckpointWriter& w) {
+  auto work = [changes, editor, fill = std::move(fill), applied,
+               blocks = options_.may_store_blocks()](CheckpointWriter& w) {
+    if (blocks) w.allow_blocks();
     RETURN_IF_ERROR(fill(w, *editor));
     for (auto [range, index] : applied) {
       RETURN_IF_ERROR(w.put(meta_applied_key(range), encode(index)));

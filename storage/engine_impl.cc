@@ -307,29 +307,21 @@ namespace {
 constexpr uint64_t kCountedRowsMax = 256;
 constexpr uint64_t kPassedRowsMax = 4096;  // deleted ones included
 
+// Nothing if the span is not small. After a large delete, a count would pass all its tombstones.
 std::optional<SpanStats> count_rows(ReadView& view, const KeySpan& span) {
   RowIteratorOptions options;
   options.span = span;
   options.ts = Timestamp::max();
+  options.with_deleted = true;
   SpanStats out;
+  uint64_t passed = 0;
   for (auto rows = view.rows(options); rows->valid(); rows->next()) {
+    if (++passed > kPassedRowsMax) return std::nullopt;
+    if (rows->deleted()) continue;
     if (++out.rows > kCountedRowsMax) return std::nullopt;
     out.bytes += rows->key().size() + rows->value().size();
   }
   return out;
-}
-
-// After a large delete, a count would pass all its tombstones.
-bool has_few_entries(ReadView& view, const KeySpan& span) {
-  RowIteratorOptions options;
-  options.span = span;
-  options.ts = Timestamp::max();
-  options.with_deleted = true;
-  uint64_t passed = 0, with_value = 0;
-  for (auto rows = view.rows(options); rows->valid(); rows->next())
-    if (++passed > kPassedRowsMax || (!rows->value().empty() && ++with_value > kCountedRowsMax))
-      return false;
-  return true;
 }
 
 // What the memtables add to the stored rows of a span or take from them, by a sample.
@@ -363,7 +355,7 @@ void add_growth(ViewSources older, const KeySpan& span, SpanStats& stats) {
 
 SpanStats EngineImpl::span_stats(const KeySpan& span) {
   Bucket stored = sum_buckets(buckets_, span);
-  if (stored.bytes <= bucket_bytes(buckets_) && has_few_entries(view_now(), span)) {
+  if (stored.bytes <= bucket_bytes(buckets_)) {
     if (auto counted = count_rows(view_now(), span)) return *counted;
   }
   SpanStats out{stored.bytes, stored.rows};

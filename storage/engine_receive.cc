@@ -52,7 +52,7 @@ Status move_in(CheckpointWriter& w, const Bytes& prefix, const std::vector<Store
       if (!any_contains(spans, key))
         return invalid_argument("a snapshot holds keys outside its range");
     }
-    RETURN_IF_ERROR(w.put_packed(run));
+    RETURN_IF_ERROR(w.put_all(run));
   }
 }
 
@@ -170,7 +170,7 @@ runtime::Task<Status> EngineImpl::Receiver::add_chunk(Bytes bytes) {
       else
         key.insert(0, prefix_);
     }
-    return w.put_packed(own->records);
+    return w.put_all(own->records);
   };
   CO_RETURN_IF_ERROR(co_await store_.write_extra(write, {}, {}));
   ++next_;

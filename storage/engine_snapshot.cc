@@ -100,7 +100,7 @@ runtime::Task<Status> EngineImpl::clear_span(RangeId range, KeySpan span, bool k
           buckets.remove(cursor->key(), cursor->value());
         }
       }
-      for (const Bytes& key : doomed) RETURN_IF_ERROR(w.remove(key));
+      RETURN_IF_ERROR(w.remove_all(doomed));
       *done = has_room();
       if (!*done) return Status();
       RETURN_IF_ERROR(w.remove(meta_applied_key(range)));

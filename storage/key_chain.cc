@@ -155,11 +155,12 @@ class ChainWriter final : public CheckpointWriter {
     return pieces_.put(last, value);
   }
 
-  Status put_packed(const StoredRecords& records) override {
-    const bool all_short = std::ranges::all_of(records, [](const auto& record) {
-      return record.first.size() < kLinkBytes && !record.first.starts_with(kNodes);
+  void allow_blocks() override { pieces_.allow_blocks(); }
+  Status apply(std::span<const StoredChange> changes) override {
+    const bool all_short = std::ranges::all_of(changes, [](const StoredChange& change) {
+      return change.key.size() < kLinkBytes && !change.key.starts_with(kNodes);
     });
-    return all_short ? pieces_.put_packed(records) : CheckpointWriter::put_packed(records);
+    return all_short ? pieces_.apply(changes) : CheckpointWriter::apply(changes);
   }
 
   // safety: key-chain
@@ -187,7 +188,7 @@ class ChainWriter final : public CheckpointWriter {
         doomed.emplace_back(at->key());
       }
       at.reset();
-      for (const Bytes& key : doomed) RETURN_IF_ERROR(remove(key));
+      RETURN_IF_ERROR(remove_all(doomed));
       if (doomed.size() < kKeysAtOnce) return Status();
     }
   }

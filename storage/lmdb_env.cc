@@ -3,7 +3,6 @@
 #include <absl/cleanup/cleanup.h>
 #include <fmt/format.h>
 #include <lmdb.h>
-#include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -14,11 +13,14 @@
 
 #include "runtime/memory_pressure.h"
 #include "storage/engine_format.h"
+#include "storage/lmdb_changes.h"
 #include "storage/lmdb_free_pages.h"
 #include "storage/lmdb_guard.h"
 #include "storage/lmdb_holes.h"
-#include "storage/lmdb_packing.h"
+#include "storage/lmdb_read_ahead.h"
 #include "storage/lmdb_usage.h"
+#include "storage/recent_use.h"
+#include "storage/row_block.h"
 #include "storage/row_weight.h"
 #include "storage/write_batch.h"
 
@@ -34,6 +36,8 @@ constexpr uint64_t kScatteredBytesMax = 128u << 20, kLargestValuesOnTheWay = 4;
 // With more room than this at the file's end, it does not matter how the free pages lie.
 constexpr uint64_t kAmpleBytes = uint64_t{1} << 30;
 
+// Free pages that stay in the file however little is written.
+constexpr uint64_t kIdleFreeBytes = 4u << 20;
 // So much goes back to the file system after one write, at most.
 constexpr uint64_t kPunchedBytesMax = 256u << 20;
 
@@ -83,19 +87,6 @@ Status lmdb_error(int rc, std::string_view what) {
 MDB_val to_val(BytesView b) { return {b.size(), const_cast<char*>(b.data())}; }
 BytesView to_view(const MDB_val& v) { return {static_cast<const char*>(v.mv_data), v.mv_size}; }
 
-// The map has no read-ahead, so a large value would come from the disk page by page.
-BytesView read_ahead(BytesView value) {
-  constexpr uintptr_t kPieceBytes = 128u << 10;  // the kernel may take no more at once
-  if (value.size() < kPieceBytes) return value;
-  const auto page = static_cast<uintptr_t>(::sysconf(_SC_PAGESIZE));
-  const uintptr_t in_page = reinterpret_cast<uintptr_t>(value.data()) % page;
-  char* const first = const_cast<char*>(value.data()) - in_page;
-  const uintptr_t bytes = in_page + value.size();
-  for (uintptr_t at = 0; at < bytes; at += kPieceBytes)
-    ::madvise(first + at, std::min(kPieceBytes, bytes - at), MADV_WILLNEED);
-  return value;
-}
-
 // Database 0 is LMDB's own list of free pages, by the transaction that freed them.
 template <class Visit>
 void visit_free_list(MDB_txn* txn, Visit visit) {
@@ -121,57 +112,6 @@ size_t oldest_read(MDB_env* mdb) {
   return mdb_reader_list(mdb, note, &oldest) < 0 || oldest == SIZE_MAX ? 0 : oldest;
 }
 
-// The same for a walk through pages that follow each other in the file.
-class WalkAhead {
- public:
-  void at(const char* place, size_t bytes) {
-    if (streak_ > 0) prefetch_next_page(place, bytes);
-    const uintptr_t block = reinterpret_cast<uintptr_t>(place) / kBlockBytes;
-    if (block == block_) return;
-    streak_ = block == block_ + 1 ? streak_ + 1 : 0;
-    block_ = block;
-    if (streak_ % 2 != 0 || streak_ == 0) return;
-    // Every second block asks for two; the first time also for the two that come at once.
-    char* const here = const_cast<char*>(place) - reinterpret_cast<uintptr_t>(place) % kBlockBytes;
-    if (streak_ == 2) ::madvise(here, 2 * kBlockBytes, MADV_WILLNEED);
-    ::madvise(here + 2 * kBlockBytes, 2 * kBlockBytes, MADV_WILLNEED);
-  }
-
- private:
-  // The processor does not look beyond a page by itself. Each row asks for its own place in the next.
-  [[gnu::always_inline]] static void prefetch_next_page(const char* place, size_t bytes) {
-    constexpr size_t kPageBytes = 4096, kLineBytes = 64, kRowBytesMax = 512;
-    const char* const next = place + kPageBytes;
-    __builtin_prefetch(next - reinterpret_cast<uintptr_t>(next) % kPageBytes);
-    for (size_t at = 0; at < std::min(bytes, kRowBytesMax); at += kLineBytes)
-      __builtin_prefetch(next + at);
-  }
-
-  static constexpr uintptr_t kBlockBytes = 64u << 10;
-  uintptr_t block_ = 0;
-  uint64_t streak_ = 0;
-};
-
-// A search in a leaf waits for memory half a dozen times, one after the other. Where the seeks of a
-// cursor go from page to page in the file, the processor is asked for the next pages as a whole.
-class SeekAhead {
- public:
-  void at(const char* key) {
-    constexpr uintptr_t kPageBytes = 4096, kLineBytes = 64, kNearPages = 4, kPagesAhead = 2;
-    const uintptr_t place = reinterpret_cast<uintptr_t>(key), page = place / kPageBytes;
-    const bool is_near = page - std::exchange(page_, page) <= kNearPages;
-    asked_ = is_near ? std::max(asked_, page) : page;
-    for (; is_near && asked_ < page + kPagesAhead; ++asked_) {
-      const char* const next = key + ((asked_ + 1) * kPageBytes - place);
-      for (uintptr_t at = 0; at < kPageBytes; at += kLineBytes) __builtin_prefetch(next + at, 0, 2);
-    }
-  }
-
- private:
-  uintptr_t page_ = 0;   // of the last seek
-  uintptr_t asked_ = 0;  // the last page that need not be asked for
-};
-
 class LmdbEnv;
 
 // A transaction to read, with the cursors that were opened in it and are idle.
@@ -192,13 +132,20 @@ class Walk {
     key_ = to_val(key);
     return key.empty() ? move(MDB_FIRST) : move(MDB_SET_RANGE);
   }
-  bool seek_before(BytesView key) {
-    if (key.empty() || !seek(key)) return move(MDB_LAST);
-    return move(MDB_PREV);
+  // Also looks into a block. Gives LMDB's code.
+  int find(BytesView key, BytesView& found) {
+    if (!seek(key)) return rc_;
+    found = value();
+    if (!RowBlock::is_block(record())) return this->key() == key ? 0 : MDB_NOTFOUND;
+    RowBlock block(record());
+    const std::optional<BytesView> row = block.find(key);
+    found = row.value_or(BytesView());
+    return block.is_damaged() ? MDB_CORRUPTED : row ? 0 : MDB_NOTFOUND;
   }
   int rc() const { return rc_; }
   BytesView key() const { return to_view(key_); }
   BytesView value() const { return to_view(value_); }
+  StoredRecord record() const { return {key(), value()}; }
   MDB_cursor* cursor() const { return cursor_; }
 
  private:
@@ -220,39 +167,70 @@ class LmdbCursor final : public CheckpointCursor {
     }
   }
   bool seek(BytesView key) override {
-    if (!check(walk_.seek(key))) return false;
+    if (!enter(walk_.seek(key))) return false;
     seeks_.at(walk_.key().data());
-    return true;
+    return stand(block_.size() > 0 ? block_.lower_bound(key) : 0);
   }
-  bool seek_before(BytesView key) override { return check(walk_.seek_before(key)); }
-  bool next() override {
-    if (!check(walk_.move(MDB_NEXT))) return false;
+  bool seek_before(BytesView key) override {
+    if (!key.empty() && seek(key)) return prev();
+    return status_->ok() && enter(walk_.move(MDB_LAST)) && stand_on_last();
+  }
+  bool next() override { return step() && stand(position_); }
+  size_t next_records(std::span<StoredRecord> out, std::span<char>& room) override {
+    size_t count = 0;
+    while (count < out.size() && room.size() >= sizeof key_ && step()) {
+      out[count++] = block_.size() > 0 ? block_.row(position_, room.data()) : walk_.record();
+      if (block_.size() > 0) room = room.subspan(out[count - 1].key.size());
+      if (block_.is_damaged() || is_large_row(out[count - 1].value)) break;
+    }
+    // It has passed the last record of all.
+    if (walk_.rc() == MDB_NOTFOUND && count > 0) seek(out[count - 1].key);
+    return valid_ && stand(position_) ? count : 0;
+  }
+  bool prev() override {
+    if (valid_ && position_ > 0) return stand(position_ - 1);
+    return valid_ && enter(walk_.move(MDB_PREV)) && stand_on_last();
+  }
+  bool valid() const override { return valid_; }
+  BytesView key() const override { return row_.key; }
+  BytesView value() const override { return read_ahead(row_.value); }
+
+ private:
+  // After a move to another of LMDB's records.
+  bool enter(bool found) {
+    valid_ = found || fail(walk_.rc());
+    position_ = 0;
+    block_ = found && RowBlock::is_block(walk_.record()) ? RowBlock(walk_.record()) : RowBlock();
+    return valid_;
+  }
+  // Moves on by a row, but leaves row_ as it is.
+  bool step() {
+    if (!valid_ || ++position_ < block_.size()) return valid_;
+    if (!enter(walk_.move(MDB_NEXT))) return false;
     ahead_.at(walk_.key().data(), walk_.key().size() + walk_.value().size());
     return true;
   }
-  size_t next_records(std::span<StoredRecord> out) override {
-    size_t count = 0;
-    while (count < out.size() && next()) {
-      out[count++] = {walk_.key(), walk_.value()};
-      if (is_large_row(walk_.value())) break;
-    }
-    // It has passed the last record of all.
-    if (walk_.rc() == MDB_NOTFOUND && count > 0) check(walk_.seek(out[count - 1].key));
-    return walk_.rc() == 0 ? count : 0;
+  bool stand(size_t position) {
+    position_ = position;
+    if (block_.size() == 0) row_ = walk_.record();
+    if (position < block_.size()) row_ = block_.row(position, key_);
+    return (!block_.is_damaged() && position < std::max<size_t>(block_.size(), 1)) ||
+           fail(MDB_CORRUPTED);
   }
-  bool prev() override { return check(walk_.move(MDB_PREV)); }
-  bool valid() const override { return walk_.rc() == 0; }
-  BytesView key() const override { return walk_.key(); }
-  BytesView value() const override { return read_ahead(walk_.value()); }
+  bool stand_on_last() { return stand(std::max<size_t>(block_.size(), 1) - 1); }
+  bool fail(int rc);  // always false
 
- private:
-  bool check(bool found);
   const LmdbEnv& env_;
   Walk walk_;
   std::vector<MDB_cursor*>* idle_;
   Status* status_;
   WalkAhead ahead_;
   SeekAhead seeks_;
+  bool valid_ = false;
+  RowBlock block_;  // empty where the record is a single row
+  size_t position_ = 0;
+  StoredRecord row_;
+  RowBlock::KeyBuffer key_;
 };
 
 // What stands in for a cursor that could not be opened.
@@ -281,63 +259,52 @@ class LmdbReader final : public CheckpointReader {
   Status status() const override { return status_; }
 
  private:
+  // Null after an error.
+  MDB_cursor* take_cursor();
+
   LmdbEnv& env_;
   ReadTxn read_;
   Status status_;
 };
 
-class LmdbWriter : public CheckpointWriter {
+class LmdbWriter final : public CheckpointWriter, RecordWriter {
  public:
-  LmdbWriter(const LmdbEnv& env, MDB_txn* txn, MDB_dbi dbi) : env_(env), txn_(txn), dbi_(dbi) {}
-  ~LmdbWriter() override {
-    if (cursor_ != nullptr) mdb_cursor_close(cursor_);
-    forget_places();
-  }
+  LmdbWriter(const LmdbEnv& env, MDB_txn* txn, MDB_dbi dbi, size_t page_bytes)
+      : env_(env), txn_(txn), dbi_(dbi), page_bytes_(page_bytes) {}
+  ~LmdbWriter() override { forget_places(); }
+  void allow_blocks() override { changes_.allow_blocks(); }
+  Status apply(std::span<const StoredChange> changes) override { return changes_.apply(changes); }
   Status put(BytesView key, BytesView value) override {
-    largest_value_ = std::max<uint64_t>(largest_value_, value.size());
-    MDB_val k = to_val(key), v = to_val(value);
-    MDB_cursor* const near = place_for(key);
-    return error(near != nullptr ? mdb_cursor_put(near, &k, &v, 0) : mdb_put(txn_, dbi_, &k, &v, 0),
-                 "write the checkpoint");
-  }
-  Status put_packed(const StoredRecords& records) override {
-    MDB_stat stat;
-    RETURN_IF_ERROR(error(mdb_stat(txn_, dbi_, &stat), "write the checkpoint"));
-    RETURN_IF_ERROR(put_page_fillers(*this, records, stat.ms_psize));
-    return CheckpointWriter::put_packed(records);
+    const StoredChange change{key, value};
+    return apply({&change, 1});
   }
   Status remove(BytesView key) override {
-    MDB_val k = to_val(key);
-    MDB_cursor* const near = place_for(key);
-    forget_places(near);
-    int rc = near != nullptr ? mdb_cursor_get(near, &k, nullptr, MDB_SET)
-                             : mdb_del(txn_, dbi_, &k, nullptr);
-    if (rc == 0 && near != nullptr) rc = mdb_cursor_del(near, 0);
-    return rc == MDB_NOTFOUND ? Status() : error(rc, "write the checkpoint");
+    const StoredChange change{key, std::nullopt};
+    return apply({&change, 1});
   }
   Status remove_span(BytesView start, BytesView end) override {
-    forget_places();
-    if (cursor_ == nullptr) {
-      int rc = mdb_cursor_open(txn_, dbi_, &cursor_);
-      if (rc != 0) return error(rc, "write the checkpoint");
-    }
-    Walk walk(cursor_);
-    for (bool more = walk.seek(start); more && (end.empty() || walk.key() < end);
-         more = walk.move(MDB_GET_CURRENT) || (walk.rc() == EINVAL && walk.move(MDB_NEXT))) {
-      int rc = mdb_cursor_del(cursor_, 0);
-      if (rc != 0) return error(rc, "write the checkpoint");
-    }
-    bool ended = walk.rc() == 0 || walk.rc() == MDB_NOTFOUND || walk.rc() == EINVAL;
-    return ended ? Status() : error(walk.rc(), "write the checkpoint");
+    constexpr size_t kKeysAtOnce = 4096;
+    std::vector<Bytes> doomed;
+    do {
+      doomed.clear();
+      std::unique_ptr<CheckpointCursor> at = cursor();
+      for (bool more = at->seek(start); more && doomed.size() < kKeysAtOnce; more = at->next()) {
+        if (!end.empty() && at->key() >= end) break;
+        doomed.emplace_back(at->key());
+      }
+      at.reset();
+      RETURN_IF_ERROR(status_);
+      RETURN_IF_ERROR(remove_all(doomed));
+    } while (doomed.size() == kKeysAtOnce);
+    return Status();
   }
   std::optional<BytesView> get(BytesView key) override {
-    MDB_val k = to_val(key), v;
-    MDB_cursor* const near = place_for(key);
-    int rc = near != nullptr ? mdb_cursor_get(near, &k, &v, MDB_SET) : mdb_get(txn_, dbi_, &k, &v);
-    if (rc != 0 && rc != MDB_NOTFOUND && status_.ok()) {
-      status_ = error(rc, "read the checkpoint");
-    }
-    return rc == 0 ? std::optional<BytesView>(to_view(v)) : std::nullopt;
+    MDB_cursor* near = nullptr;
+    BytesView value;
+    int rc = place_for(key, &near);
+    if (rc == 0) rc = Walk(near).find(key, value);
+    if (rc != 0 && rc != MDB_NOTFOUND && status_.ok()) status_ = error(rc, "read the checkpoint");
+    return rc == 0 ? std::optional<BytesView>(value) : std::nullopt;
   }
   std::unique_ptr<CheckpointCursor> cursor() override {
     MDB_cursor* c = nullptr;
@@ -348,16 +315,46 @@ class LmdbWriter : public CheckpointWriter {
   }
   const Status& status() const { return status_; }
   uint64_t largest_value() const { return largest_value_; }
+  // At least about as much as the pages that it has changed.
+  uint64_t changed_bytes() const { return changed_bytes_; }
 
  private:
+  Result<std::optional<StoredRecord>> first_record(BytesView key) override {
+    MDB_cursor* near = nullptr;
+    RETURN_IF_ERROR(error(place_for(key, &near), "write the checkpoint"));
+    Walk walk(near);
+    if (walk.seek(key)) return std::optional(walk.record());
+    if (walk.rc() != MDB_NOTFOUND) return error(walk.rc(), "write the checkpoint");
+    return std::optional<StoredRecord>();
+  }
+  Status put_record(BytesView key, BytesView value) override {
+    largest_value_ = std::max<uint64_t>(largest_value_, value.size());
+    changed_bytes_ += page_bytes_ + value.size();
+    MDB_val k = to_val(key), v = to_val(value);
+    MDB_cursor* near = nullptr;
+    int rc = place_for(key, &near);
+    if (rc == 0) rc = mdb_cursor_put(near, &k, &v, 0);
+    return rc == 0 ? Status() : error(rc, "write the checkpoint");
+  }
+  Status remove_record(BytesView key) override {
+    changed_bytes_ += page_bytes_;
+    MDB_val k = to_val(key);
+    MDB_cursor* near = nullptr;
+    int rc = place_for(key, &near);
+    forget_places(near);
+    if (rc == 0) rc = mdb_cursor_get(near, &k, nullptr, MDB_SET);
+    if (rc == 0) rc = mdb_cursor_del(near, 0);
+    return rc == 0 || rc == MDB_NOTFOUND ? Status() : error(rc, "write the checkpoint");
+  }
+  Status damaged_block() override { return error(MDB_CORRUPTED, "read a block of rows"); }
+
   Status error(int rc, std::string_view what) const;
   // Rows come in order, and so does their history. A cursor looks in its page first.
-  MDB_cursor* place_for(BytesView key) {
-    const bool is_row = key.starts_with(static_cast<char>(Keyspace::kRow));
-    if (!is_row && !key.starts_with(kHistory)) return nullptr;
-    MDB_cursor*& place = places_[is_row ? 0 : 1];
-    if (place == nullptr) (void)mdb_cursor_open(txn_, dbi_, &place);
-    return place;
+  int place_for(BytesView key, MDB_cursor** near) {
+    MDB_cursor*& place = places_[key.starts_with(kHistory) ? 1 : 0];
+    const int rc = place == nullptr ? mdb_cursor_open(txn_, dbi_, &place) : 0;
+    *near = place;
+    return rc;
   }
   // Before a removal, so that LMDB need not move other cursors when it merges pages.
   void forget_places(const MDB_cursor* except = nullptr) {
@@ -366,24 +363,29 @@ class LmdbWriter : public CheckpointWriter {
   }
 
   std::array<MDB_cursor*, 2> places_{};
-  uint64_t largest_value_ = 0;
+  uint64_t largest_value_ = 0, changed_bytes_ = 0;
   const LmdbEnv& env_;
   MDB_txn* txn_;
   MDB_dbi dbi_;
-  MDB_cursor* cursor_ = nullptr;
+  const size_t page_bytes_;
+  ChangeWriter changes_{*this, page_bytes_};
   Status status_;
 };
 
 class LmdbEnv : public CheckpointStore {
  public:
-  LmdbEnv(runtime::Env& env, LmdbOptions options) : env_(env), options_(options) {}
+  LmdbEnv(runtime::Env& env, LmdbOptions options) : env_(env), options_(options) {
+    // The load before the start may go on, so the free pages stay at first.
+    changed_bytes_.add(env.executor->now(), options.free_bytes_kept.value_or(0));
+    room_ = room_before_write();
+  }
   ~LmdbEnv() override;
   Status open(const std::string& path, const std::string& damage_file);
   runtime::Task<Status> write(std::function<Status(CheckpointWriter&)> fill) override;
   std::unique_ptr<CheckpointReader> read() override;
   uint64_t used_bytes() const override { return room_.used_bytes - room_.free_list_bytes; }
   uint64_t free_bytes() const override;
-  bool has_space_to_return() const override { return returnable_bytes(room_) > 0; }
+  bool has_space_to_return() const override { return returnable_bytes(room_before_write()) > 0; }
   MDB_dbi dbi() const { return dbi_; }
   void give_back(ReadTxn txn);
   // What `rc` means. A damaged tree is written down: the store is of no use any more.
@@ -397,6 +399,8 @@ class LmdbEnv : public CheckpointStore {
     uint64_t usable_bytes = 0;   // of the free list, for such values
     uint64_t hole_bytes = 0;     // of the free list too
     uint64_t stuck_bytes = 0;    // free, and found in no run that could be punched
+    uint64_t recent_bytes = 0;   // that the writes before this one have changed
+    uint64_t changed_bytes = 0;  // by this one
     int punch_error = 0;
     uint64_t spare_bytes() const { return free_list_bytes - std::min(free_list_bytes, hole_bytes); }
     // LMDB may fill all holes before it comes to the other free pages. It makes small ones itself.
@@ -406,6 +410,7 @@ class LmdbEnv : public CheckpointStore {
   };
   // On the helper: what it finds of the room goes to the executor's room_ with its result.
   Status write_blocking(const std::function<Status(CheckpointWriter&)>& fill, Room& room);
+  Room room_before_write() const;
   void measure(Room& room) const;
   uint64_t returnable_bytes(const Room& room) const;
   void return_space(Room& room) const;
@@ -421,6 +426,7 @@ class LmdbEnv : public CheckpointStore {
   LmdbGuard guard_;
   std::vector<ReadTxn> pool_;
   Room room_;  // as of the last write
+  RecentUse changed_bytes_;
   bool writing_ = false, told_of_holes_ = false;
 };
 
@@ -448,10 +454,9 @@ Status LmdbEnv::error(int rc, std::string_view what) const {
   return status;
 }
 
-bool LmdbCursor::check(bool found) {
-  if (!found && walk_.rc() != MDB_NOTFOUND && status_->ok())
-    *status_ = env_.error(walk_.rc(), "scan the checkpoint");
-  return found;
+bool LmdbCursor::fail(int rc) {
+  if (rc != MDB_NOTFOUND && status_->ok()) *status_ = env_.error(rc, "scan the checkpoint");
+  return valid_ = false;
 }
 
 Status LmdbWriter::error(int rc, std::string_view what) const { return env_.error(rc, what); }
@@ -461,16 +466,18 @@ LmdbReader::~LmdbReader() {
 }
 
 std::optional<BytesView> LmdbReader::peek(BytesView key) {
-  if (!status_.ok()) return std::nullopt;
-  MDB_val k = to_val(key), v;
-  int rc = mdb_get(read_.txn, env_.dbi(), &k, &v);
-  if (rc == 0) return to_view(v);
+  MDB_cursor* const c = take_cursor();
+  if (c == nullptr) return std::nullopt;
+  BytesView value;
+  const int rc = Walk(c).find(key, value);
+  read_.idle.push_back(c);
+  if (rc == 0) return value;
   if (rc != MDB_NOTFOUND) status_ = env_.error(rc, "read the checkpoint");
   return std::nullopt;
 }
 
-std::unique_ptr<CheckpointCursor> LmdbReader::cursor() {
-  if (!status_.ok()) return std::make_unique<NoCursor>();
+MDB_cursor* LmdbReader::take_cursor() {
+  if (!status_.ok()) return nullptr;
   MDB_cursor* c = nullptr;
   int rc = 0;
   if (!read_.idle.empty()) {
@@ -480,9 +487,15 @@ std::unique_ptr<CheckpointCursor> LmdbReader::cursor() {
   } else {
     rc = mdb_cursor_open(read_.txn, env_.dbi(), &c);
   }
-  if (rc == 0) return std::make_unique<LmdbCursor>(env_, c, &read_.idle, &status_);
+  if (rc == 0) return c;
   status_ = env_.error(rc, "read the checkpoint");
-  return std::make_unique<NoCursor>();
+  return nullptr;
+}
+
+std::unique_ptr<CheckpointCursor> LmdbReader::cursor() {
+  MDB_cursor* const c = take_cursor();
+  if (c == nullptr) return std::make_unique<NoCursor>();
+  return std::make_unique<LmdbCursor>(env_, c, &read_.idle, &status_);
 }
 
 LmdbEnv::~LmdbEnv() {
@@ -537,12 +550,15 @@ Status LmdbEnv::write_blocking(const std::function<Status(CheckpointWriter&)>& f
   int rc = mdb_txn_begin(mdb_, nullptr, 0, &txn);
   if (rc != 0) return error(rc, "begin a checkpoint");
   if (dbi_ == 0) rc = mdb_dbi_open(txn, nullptr, MDB_CREATE, &dbi_);
+  MDB_stat stat{};
+  if (rc == 0) rc = mdb_stat(txn, dbi_, &stat);
   Status filled = error(rc, "open the checkpoint");
   if (filled.ok()) {
-    LmdbWriter writer(*this, txn, dbi_);
+    LmdbWriter writer(*this, txn, dbi_, stat.ms_psize);
     filled = fill(writer);
     if (filled.ok()) filled = writer.status();
     room.largest_value = std::max(room.largest_value, writer.largest_value());
+    room.changed_bytes = writer.changed_bytes();
   }
   if (!filled.ok()) {
     mdb_txn_abort(txn);
@@ -582,13 +598,21 @@ void LmdbEnv::measure(Room& room) const {
   room.usable_bytes = std::min(room.free_list_bytes, free.in_runs() * stat.ms_psize + scattered);
 }
 
+LmdbEnv::Room LmdbEnv::room_before_write() const {
+  Room room = room_;
+  room.recent_bytes = changed_bytes_.at(env_.executor->now());
+  room.changed_bytes = 0;
+  return room;
+}
+
 // Zero unless it is worth a look at all free pages.
 uint64_t LmdbEnv::returnable_bytes(const Room& room) const {
   if (!options_.free_bytes_kept) return 0;
-  const uint64_t worthwhile = std::max(*options_.free_bytes_kept / 8, room.used_bytes / 1024);
+  const uint64_t needed =
+      std::min(*options_.free_bytes_kept, kIdleFreeBytes + room.recent_bytes + room.changed_bytes);
+  const uint64_t worthwhile = std::max(needed / 8, room.used_bytes / 1024);
   if (room.punch_error != 0 || room.spare_bytes() <= room.stuck_bytes + worthwhile) return 0;
-  const uint64_t kept =
-      room.can_fill_holes(env_.disk->free_bytes()) ? *options_.free_bytes_kept : 0;
+  const uint64_t kept = room.can_fill_holes(env_.disk->free_bytes()) ? needed : 0;
   return room.spare_bytes() > kept + worthwhile ? room.spare_bytes() - kept : 0;
 }
 
@@ -625,7 +649,7 @@ runtime::Task<Status> LmdbEnv::write(std::function<Status(CheckpointWriter&)> fi
     uint64_t bytes = 0, micros = 0;
   };
   auto outcome = std::make_shared<Outcome>();
-  outcome->room = room_;
+  outcome->room = room_before_write();
   auto work = [this, outcome, fill = std::move(fill)] {
     const uint64_t bytes = bytes_written_by_thread(), micros = cpu_micros_of_thread();
     outcome->status = write_blocking(fill, outcome->room);
@@ -635,6 +659,7 @@ runtime::Task<Status> LmdbEnv::write(std::function<Status(CheckpointWriter&)> fi
   co_await env_.disk->run_blocking(std::move(work));
   writing_ = false;
   room_ = outcome->room;
+  changed_bytes_.add(env_.executor->now(), room_.changed_bytes);
   // Not in the simulator, where nothing may depend on the host.
   if (env_.metrics != nullptr && options_.sync) {
     env_.metrics

@@ -6,7 +6,8 @@
 // kResourceExhausted 53100; MDB_CORRUPTED and its like are kCorruption, and the store stops; a page
 // that can't be read ends the process (storage/lmdb_guard.h).
 //
-// Free pages beyond `free_bytes_kept` go back to the file system after a write (storage/lmdb_holes.h).
+// Free pages go back to the file system after a write (storage/lmdb_holes.h), except for as many as
+// recent writes have changed, up to `free_bytes_kept`.
 //
 // Readers are pooled: making one renews a transaction and allocates no pages. All readers and
 // cursors must be gone before the store is. An environment is opened once in a process at a time.

@@ -10,6 +10,7 @@
 
 #include "runtime/sim/sim_env.h"
 #include "storage/lmdb_env.h"
+#include "storage/recent_use.h"
 #include "storage/testing/host_disk.h"
 
 namespace quorate::storage {
@@ -39,11 +40,11 @@ class HolesTest : public ::testing::Test {
     store_.reset();
     std::filesystem::remove_all(root_);
   }
-  void open() {
+  void open(uint64_t kept = kKept) {
     store_.reset();
     LmdbOptions options;
     options.map_bytes = uint64_t{1} << 36;
-    options.free_bytes_kept = kKept;
+    options.free_bytes_kept = kept;
     store_ = std::move(*env_.run(open_lmdb(env_.env(), "lmdb", options)));
   }
   static Bytes value(int n) { return fmt::format("{:x>900}", n); }
@@ -81,6 +82,19 @@ class HolesTest : public ::testing::Test {
   std::string root_;
   std::unique_ptr<CheckpointStore> store_;
 };
+
+TEST_F(HolesTest, free_pages_stay_while_the_store_is_written_and_go_when_it_is_idle) {
+  open(*LmdbOptions().free_bytes_kept);
+  const uint64_t full = on_disk();
+  drop("b");
+  write_a_little(3);
+  EXPECT_GE(on_disk(), full);
+  EXPECT_FALSE(store_->has_space_to_return());
+  world_.run_for(2 * RecentUse::kPeriod);
+  EXPECT_TRUE(store_->has_space_to_return());
+  write_a_little(1);
+  EXPECT_LT(on_disk(), full * 2 / 3 + 6 * kKept);
+}
 
 TEST_F(HolesTest, dropped_rows_give_their_space_back_and_holes_are_filled_again) {
   const uint64_t full = on_disk(), free_before = store_->free_bytes();

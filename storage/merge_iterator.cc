@@ -108,7 +108,10 @@ inline void KeyMerge::step_disk() {
   if (reverse_) return load_disk(cursor_->prev());
   if (++page_at_ >= page_size_) {
     page_at_ = 0;
-    page_size_ = read_ahead_ > 1 ? cursor_->next_records({page_, read_ahead_}) : 0;
+    const int free_room = kept_room_ == 0 ? 1 : 0;
+    std::span<char> room = key_rooms_[free_room];
+    page_size_ = read_ahead_ > 1 ? cursor_->next_records({page_, read_ahead_}, room) : 0;
+    page_room_ = room.size() < sizeof key_rooms_[0] ? free_room : kNoRoom;
     if (page_size_ == 0) return load_disk(cursor_->valid() && cursor_->next());
     page_inside_ = leading_count(std::span(page_, page_size_), [this](const StoredRecord& r) {
       return r.key.starts_with(keyspace_) &&
@@ -235,10 +238,12 @@ class Rows final : public RowIterator {
   BytesView key() const override { return keys_.key(); }
   Timestamp ts() const override { return version_.ts; }
   BytesView value() const override { return version_.value; }
+  bool deleted() const override { return version_.deleted; }
   Status status() const override { return status_; }
 
   size_t take(std::span<RowRef> out) override {
     keys_.read_ahead(out.size());
+    keys_.release_keys();
     size_t count = 0;
     for (copied_bytes_ = 0; valid_ && count < out.size();) {
       const std::optional<BytesView> key = lasting_key(count == 0);
@@ -257,7 +262,7 @@ class Rows final : public RowIterator {
   // The present key, where it stays until the next take(). Nothing if there is no room for a copy.
   std::optional<BytesView> lasting_key(bool is_first) {
     const BytesView key = keys_.key();
-    if (keys_.key_stays()) return key;
+    if (keys_.key_stays()) return keys_.keep_keys() ? std::optional(key) : std::nullopt;
     if (key.size() > sizeof copies_ - copied_bytes_)
       return is_first ? std::optional<BytesView>(long_copy_.assign(key)) : std::nullopt;
     char* const copy = copies_ + copied_bytes_;

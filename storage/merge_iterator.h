@@ -21,8 +21,16 @@ class KeyMerge {
   BytesView stored() const {
     return page_at_ + 1 < page_size_ ? page_[page_at_].value : cursor_->value();
   }
-  // Whether key() outlives the next move.
+  // Whether key() can be made to outlive the next moves, by keep_keys().
   bool key_stays() const { return at_[0] || at_[1] || page_size_ > 0; }
+  // Keeps key() and the keys of its run until release_keys(). False: it keeps other keys already, and
+  // has no room for these.
+  bool keep_keys() {
+    if (at_[0] || at_[1] || page_room_ == kNoRoom) return true;
+    if (kept_room_ == kNoRoom) kept_room_ = page_room_;
+    return kept_room_ == page_room_;
+  }
+  void release_keys() { kept_room_ = kNoRoom; }
   void next();
   // Forward only: to the first key >= `key`.
   void seek(BytesView key);
@@ -68,6 +76,10 @@ class KeyMerge {
   union {                   // not initialized, which would cost a short scan as much as a row
     StoredRecord page_[kPageRecords];
   };
+  // For keys that are not stored whole. A page takes the room that is not kept.
+  static constexpr int kNoRoom = -1;
+  int page_room_ = kNoRoom, kept_room_ = kNoRoom;
+  char key_rooms_[2][40 * kPageRecords];
 };
 
 std::unique_ptr<RowIterator> make_row_iterator(const ViewSources& sources,

@@ -1,5 +1,8 @@
 #include "storage/run_body.h"
 
+#include <bit>
+#include <cstring>
+
 #include "base/archive.h"
 
 namespace quorate::storage {
@@ -9,21 +12,29 @@ namespace {
 constexpr uint8_t kDeleted = 1, kHasBase = 2, kAbsent = 4;
 constexpr size_t kFrame = 5;  // format and number of rows
 
-void put_u32(uint32_t v, Bytes& out) {
-  char raw[4];
-  for (int i = 0; i < 4; ++i) raw[i] = static_cast<char>(v >> (8 * i));
-  out.append(raw, 4);
+static_assert(std::endian::native == std::endian::little);
+
+template <class Number>
+void put_raw(Number v, Bytes& out) {
+  out.append(reinterpret_cast<const char*>(&v), sizeof v);
 }
 
-uint64_t load(BytesView in, size_t at, size_t bytes) {
-  uint64_t v = 0;
-  for (size_t i = 0; i < bytes; ++i) {
-    v |= uint64_t{static_cast<unsigned char>(in[at + i])} << (8 * i);
-  }
+template <class Number>
+Number load_raw(BytesView in, size_t at) {
+  Number v;
+  std::memcpy(&v, in.data() + at, sizeof v);
   return v;
 }
 
-bool take_field(BytesView in, size_t* at, BytesView& field) {
+void put_field_size(size_t size, Bytes& out) {
+  if (size < 0x80)
+    out.push_back(static_cast<char>(size));
+  else
+    Encoder(out).varint(size);
+}
+
+// Each row of a load is parsed about ten times on its way.
+[[gnu::always_inline]] inline bool take_field(BytesView in, size_t* at, BytesView& field) {
   uint64_t size = 0;
   for (int shift = 0;; shift += 7) {
     if (*at >= in.size() || shift > 28) return false;
@@ -32,7 +43,7 @@ bool take_field(BytesView in, size_t* at, BytesView& field) {
     if (c < 0x80) break;
   }
   if (size > in.size() - *at) return false;
-  field = in.substr(*at, size);
+  field = BytesView(in.data() + *at, size);
   *at += size;
   return true;
 }
@@ -42,12 +53,11 @@ bool take_field(BytesView in, size_t* at, BytesView& field) {
 void append_run_row(const RunRow& row, Bytes& out) {
   out.push_back(static_cast<char>((row.deleted ? kDeleted : 0) | (row.base ? kHasBase : 0) |
                                   (row.absent ? kAbsent : 0)));
-  Encoder e(out);
-  e.varint(row.key.size());
+  put_field_size(row.key.size(), out);
   out.append(row.key);
-  if (row.base) e.fixed64(row.base->packed);
+  if (row.base) put_raw(row.base->packed, out);
   if (row.deleted) return;
-  e.varint(row.value.size());
+  put_field_size(row.value.size(), out);
   out.append(row.value);
 }
 
@@ -62,7 +72,7 @@ bool parse_run_row(BytesView bytes, size_t at, RunRow& row, size_t* end) {
   if (!take_field(bytes, &at, row.key)) return false;
   if ((flags & kHasBase) != 0) {
     if (bytes.size() - at < 8) return false;
-    row.base = Timestamp(load(bytes, at, 8));
+    row.base = Timestamp(load_raw<uint64_t>(bytes, at));
     at += 8;
   }
   if (!row.deleted && !take_field(bytes, &at, row.value)) return false;
@@ -72,8 +82,8 @@ bool parse_run_row(BytesView bytes, size_t at, RunRow& row, size_t* end) {
 
 Bytes RunBuilder::finish() {
   bytes_.reserve(bytes_.size() + 4 * offsets_.size() + 4);
-  for (uint32_t offset : offsets_) put_u32(offset, bytes_);
-  put_u32(static_cast<uint32_t>(offsets_.size()), bytes_);
+  bytes_.append(reinterpret_cast<const char*>(offsets_.data()), 4 * offsets_.size());
+  put_raw(static_cast<uint32_t>(offsets_.size()), bytes_);
   offsets_.clear();
   Bytes out = std::move(bytes_);
   bytes_.assign(1, '\1');
@@ -84,7 +94,7 @@ Result<RunReader> RunReader::open(BytesView body) {
   RunReader r;
   if (body.size() < kFrame) return corruption("a run is too short");
   if (body.front() != 1) return corruption("a run has an unknown format");
-  const uint64_t rows = load(body, body.size() - 4, 4);
+  const uint64_t rows = load_raw<uint32_t>(body, body.size() - 4);
   if (rows == 0 || rows > (body.size() - kFrame) / 4) return corruption("a run is malformed");
   r.body_ = body;
   r.rows_ = rows;
@@ -106,7 +116,7 @@ Status RunReader::check() const {
 }
 
 uint32_t RunReader::offset(size_t i) const {
-  return static_cast<uint32_t>(load(body_, offsets_at_ + 4 * i, 4));
+  return load_raw<uint32_t>(body_, offsets_at_ + 4 * i);
 }
 
 RunRow RunReader::row(size_t i) const {

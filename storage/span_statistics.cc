@@ -67,7 +67,13 @@ uint64_t bucket_bytes(const Buckets& buckets) {
 void BucketEditor::change(BytesView key, uint64_t old_bytes, uint64_t new_bytes,
                           Timestamp written) {
   if (old_bytes == 0 && new_bytes == 0 && !written) return;
-  Bucket& b = edit(std::prev(before_.upper_bound(key))->first);
+  if (last_ == nullptr || key < last_start_ || (!last_end_.empty() && key >= last_end_)) {
+    const auto next = before_.upper_bound(key);
+    last_start_ = std::prev(next)->first;
+    last_end_ = next != before_.end() ? BytesView(next->first) : BytesView();
+    last_ = &edit(last_start_);
+  }
+  Bucket& b = *last_;
   b.newest.forward(written);
   b.bytes -= std::min(b.bytes, old_bytes);
   b.bytes += new_bytes;

@@ -74,6 +74,8 @@ class BucketEditor {
   const bool stores_times_;
   BucketChanges changes_;
   std::vector<KeySpan> recounts_;
+  Bucket* last_ = nullptr;  // that change() edited last, and its keys
+  BytesView last_start_, last_end_;
 };
 
 Status load_buckets(CheckpointReader& reader, Buckets& out);

@@ -14,6 +14,7 @@
 #include "range/wire/messages.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/shield.h"
+#include "storage/row_block.h"
 
 namespace quorate::range {
 namespace {
@@ -143,6 +144,9 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
   // Checkpoints are written during a migration too, and the earlier release may come back then.
   engine_options.may_store_times = [this] {
     return cluster_.version().gate().may_be_active(Version::kThirdRelease);
+  };
+  engine_options.may_store_blocks = [this] {
+    return cluster_.version().gate().active(storage::kRowBlocks);
   };
   CO_ASSIGN_OR_RETURN(engine_,
                       co_await storage::Engine::open(env_, engine_options, std::move(checkpoint)));

@@ -32,11 +32,17 @@ class OverlaidCursor : public CheckpointCursor {
     return valid_;
   }
   // The simulator reads in one step, during which the rows stay where they are.
-  size_t next_records(std::span<StoredRecord> out) override {
+  size_t next_records(std::span<StoredRecord> out, std::span<char>& room) override {
     size_t count = 0;
     for (; count < out.size() && valid_ && stands_still() && std::next(at_) != base_->end();) {
       stand(std::next(at_));
-      out[count++] = {at_->first, *at_->second};
+      BytesView key = at_->first;
+      // As LMDB's store does with the keys of a block.
+      if (key.size() <= room.size()) {
+        key = BytesView(room.data(), key.copy(room.data(), key.size()));
+        room = room.subspan(key.size());
+      }
+      out[count++] = {key, *at_->second};
     }
     return count;
   }
