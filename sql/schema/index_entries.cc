@@ -9,7 +9,15 @@ namespace quorate::sql {
 
 IndexEntries::IndexEntries(std::shared_ptr<const BackfillJob> job)
     : job_(std::move(job)), codec_(RowCodec::create(job_->to)), decoded_(codec_->row_width()) {
-  for (uint32_t i = 0; i < codec_->row_width(); ++i) all_columns_.push_back(i);
+  const auto is_read_by = [this](size_t index, uint32_t column) {
+    return std::ranges::binary_search(job_->expressions.columns_read(index), column);
+  };
+  for (uint32_t column = 0; column < codec_->row_width(); ++column) {
+    const auto needs = [&](size_t index) {
+      return index == 0 || is_read_by(0, column) || is_read_by(index, column);
+    };
+    if (std::ranges::any_of(job_->indexes, needs)) columns_needed_.push_back(column);
+  }
   const auto computes = [this](size_t i) { return job_->to->indexes[i].has_expressions(); };
   if (context()->session != nullptr && std::ranges::any_of(job_->indexes, computes))
     routines_ = dynamic_cast<Routines*>(context()->session->routines);
@@ -22,7 +30,7 @@ Status IndexEntries::add(std::span<const Datum> row, std::vector<Entry>* out) co
 }
 
 Status IndexEntries::add_stored(BytesView key, BytesView value, std::vector<Entry>* out) const {
-  RETURN_IF_ERROR(codec_->decode_primary(key, value, all_columns_, decoded_));
+  RETURN_IF_ERROR(codec_->decode_primary(key, value, columns_needed_, decoded_));
   return add(decoded_, out);
 }
 

@@ -37,7 +37,7 @@ class IndexEntries {
   const std::shared_ptr<const BackfillJob> job_;
   const std::shared_ptr<const RowCodec> codec_;
   Routines* routines_ = nullptr;
-  std::vector<uint32_t> all_columns_;
+  std::vector<uint32_t> columns_needed_;
   mutable std::vector<Datum> decoded_;
   mutable EvalContext plain_context_;  // where nothing is asked of a session
 };
