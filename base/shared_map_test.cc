@@ -27,7 +27,7 @@ TEST(SharedMapTest, every_version_keeps_its_entries_while_its_copies_change) {
   std::vector<MapVersion> versions(1);
   for (int round = 0; round < 60; ++round) {
     MapVersion next = versions[versions.size() - 1 - random() % 2 % versions.size()];
-    // Runs of keys make chunks split, and make them empty.
+    // Runs of keys make nodes split, and make them empty.
     const int first = static_cast<int>(random() % 800);
     const bool erases = round % 3 == 2;
     for (int key = first; key < first + 300; key += 1 + round % 2) {
@@ -51,7 +51,7 @@ TEST(SharedMapTest, every_version_keeps_its_entries_while_its_copies_change) {
   }
 }
 
-TEST(SharedMapTest, a_change_copies_only_its_own_chunk) {
+TEST(SharedMapTest, a_change_copies_only_its_own_path) {
   SharedMap<int, int> before;
   for (int key = 0; key < 1000; ++key) before.put(key, key);
   SharedMap<int, int> after = before;
@@ -63,6 +63,17 @@ TEST(SharedMapTest, a_change_copies_only_its_own_chunk) {
   EXPECT_TRUE(after.empty());
   after.put(5, 5);
   EXPECT_EQ(after.differences(before).size(), 999);
+}
+
+TEST(SharedMapTest, a_change_and_its_difference_take_few_steps_in_a_large_map) {
+  SharedMap<int, int> before;
+  for (int key = 0; key < 50'000; ++key) before.put(2 * key, key);
+  const uint64_t steps = shared_map_steps;
+  SharedMap<int, int> after = before;
+  after.put(777, 1);
+  after.erase(90'000);
+  EXPECT_EQ(after.differences(before), (std::vector{777, 90'000}));
+  EXPECT_LT(shared_map_steps - steps, 400);
 }
 
 }  // namespace

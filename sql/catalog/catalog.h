@@ -43,7 +43,11 @@ class CatalogSnapshot {
   virtual SequencePtr sequence(Oid oid) const = 0;
   // The newest sequence that is OWNED BY the column; 0: none.
   virtual Oid owned_sequence(Oid table, ColumnId column) const = 0;
-  // Everything of a database, by oid: for the system catalogs.
+  // The relations and other objects whose descriptors name this one, by OID. Those in a schema name
+  // it, and those that use a type name its defining_object(). No descriptor names an extension.
+  virtual std::vector<Oid> referrers(Oid oid) const = 0;
+  // Everything of a database, by oid: for the system catalogs. A schema change must not use these,
+  // or objects() below, unless it concerns all that they give.
   virtual std::vector<const DatabaseDescriptor*> databases() const = 0;
   virtual std::vector<const SchemaDescriptor*> schemas(Oid database) const = 0;
   virtual std::vector<TablePtr> tables(Oid database) const = 0;
@@ -53,6 +57,8 @@ class CatalogSnapshot {
   virtual ObjectPtr object(Oid oid) const = 0;
   virtual std::vector<ObjectPtr> objects(ObjectKind kind, Oid parent,
                                          std::string_view name) const = 0;
+  // Of all databases, and no more than `most`.
+  virtual std::vector<ObjectPtr> objects_of_kind(ObjectKind kind, size_t most = SIZE_MAX) const = 0;
   virtual const SharedMap<Oid, ObjectPtr>& objects() const = 0;
   // Of all databases, sorted.
   virtual const std::vector<Oid>& publications() const = 0;

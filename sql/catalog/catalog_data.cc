@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sql/catalog/dependency_graph.h"
 #include "sql/catalog/large_objects.h"
 #include "sql/catalog/storage_use.h"
 
@@ -22,6 +23,16 @@ void for_each_part(const TableDescriptor& d, Visit visit) {
   each(d.row_security.policies);
 }
 
+// All that a table is found by, other than its OID.
+auto lookup_keys(const TableDescriptor& d) {
+  std::vector<std::string_view> names{d.name};
+  for (const IndexDescriptor& index : d.indexes) names.emplace_back(index.name);
+  std::vector<Oid> parts;
+  for_each_part(d, [&](Oid part) { parts.push_back(part); });
+  return std::tuple(d.schema, d.storage, has_storage(d), std::move(names), std::move(parts),
+                    objects_named_by(d));
+}
+
 // SQL must not find the schema of large objects by its name.
 std::string schema_lookup_name(const SchemaDescriptor& d) {
   return std::string(d.name == kLargeObjectSchema ? kLargeObjectSchemaKey : d.name);
@@ -34,10 +45,10 @@ Oid CatalogData::find(const ByName& names, Oid parent, std::string_view name) {
 }
 
 template <class Owner>
-std::vector<Oid> CatalogData::members_of(const Members<Owner>& members, Owner owner) {
+std::vector<Oid> CatalogData::members_of(const Members<Owner>& members, Owner owner, size_t most) {
   std::vector<Oid> out;
   for (auto it = members.lower_bound(std::pair(owner, Oid{0}));
-       it != members.end() && it->first.first == owner; ++it)
+       it != members.end() && it->first.first == owner && out.size() < most; ++it)
     out.push_back(it->first.second);
   return out;
 }
@@ -126,6 +137,14 @@ std::vector<ObjectPtr> CatalogData::objects(ObjectKind kind, Oid parent,
     if (ObjectPtr named = object(oid); named->kind() == kind) out.push_back(std::move(named));
   return out;
 }
+
+std::vector<ObjectPtr> CatalogData::objects_of_kind(ObjectKind kind, size_t most) const {
+  std::vector<ObjectPtr> out;
+  for (const Oid oid : members_of(kind_objects_, kind, most)) out.push_back(object(oid));
+  return out;
+}
+
+std::vector<Oid> CatalogData::referrers(Oid oid) const { return members_of(referrers_, oid); }
 
 TablePtr CatalogData::table_of_index(Oid schema, std::string_view name, size_t* position) const {
   Oid oid = find(index_names_, schema, name);
@@ -230,7 +249,10 @@ void CatalogData::put(SchemaDescriptor d) {
 
 void CatalogData::put(TableDescriptor d) {
   const Oid oid = d.oid;
+  if (const TablePtr old = table(oid); old != nullptr && lookup_keys(*old) == lookup_keys(d))
+    return tables_.put(oid, std::make_shared<const TableDescriptor>(std::move(d)));
   remove(oid);
+  for (const Oid named : objects_named_by(d)) referrers_.put({named, oid}, true);
   table_names_.put({d.schema, d.name}, oid);
   schema_tables_.put({d.schema, oid}, true);
   for (const auto& i : d.indexes)
@@ -246,6 +268,7 @@ void CatalogData::put(TableDescriptor d) {
 void CatalogData::put(SequenceDescriptor d) {
   const Oid oid = d.oid;
   remove(oid);
+  for (const Oid named : objects_named_by(d)) referrers_.put({named, oid}, true);
   sequence_names_.put({d.schema, d.name}, oid);
   schema_sequences_.put({d.schema, oid}, true);
   if (d.owner_table != 0) owned_sequences_.put({d.owner_table, oid}, true);
@@ -255,6 +278,8 @@ void CatalogData::put(SequenceDescriptor d) {
 void CatalogData::put(ObjectPtr d) {
   const Oid oid = d->oid;
   remove(oid);
+  for (const Oid on : objects_named_by(d)) referrers_.put({on, oid}, true);
+  kind_objects_.put({d->kind(), oid}, true);
   Name name{d->parent, d->name};
   std::vector<Oid> named = object_names_.get(name);
   named.insert(std::ranges::lower_bound(named, oid), oid);
@@ -265,6 +290,7 @@ void CatalogData::put(ObjectPtr d) {
 }
 
 void CatalogData::remove_table(const TableDescriptor& d) {
+  for (const Oid named : objects_named_by(d)) referrers_.erase({named, d.oid});
   table_names_.erase({d.schema, d.name});
   schema_tables_.erase({d.schema, d.oid});
   for (const auto& i : d.indexes) index_names_.erase({d.schema, i.name});
@@ -278,6 +304,7 @@ void CatalogData::remove(Oid oid) {
   if (const TablePtr t = table(oid)) {
     remove_table(*t);
   } else if (const SequencePtr q = sequence(oid)) {
+    for (const Oid named : objects_named_by(*q)) referrers_.erase({named, oid});
     sequence_names_.erase({q->schema, q->name});
     schema_sequences_.erase({q->schema, oid});
     owned_sequences_.erase({q->owner_table, oid});
@@ -290,6 +317,8 @@ void CatalogData::remove(Oid oid) {
     database_names_.erase({0, d->name});
     databases_.erase(oid);
   } else if (const ObjectPtr o = object(oid)) {
+    for (const Oid on : objects_named_by(o)) referrers_.erase({on, oid});
+    kind_objects_.erase({o->kind(), oid});
     Name name{o->parent, o->name};
     std::vector<Oid> named = object_names_.get(name);
     std::erase(named, oid);

@@ -41,6 +41,8 @@ class CatalogData final : public CatalogSnapshot {
   std::vector<SequencePtr> sequences(Oid database) const override;
   ObjectPtr object(Oid oid) const override;
   std::vector<ObjectPtr> objects(ObjectKind kind, Oid parent, std::string_view name) const override;
+  std::vector<Oid> referrers(Oid oid) const override;
+  std::vector<ObjectPtr> objects_of_kind(ObjectKind kind, size_t most = SIZE_MAX) const override;
   const SharedMap<Oid, ObjectPtr>& objects() const override { return objects_; }
   const std::vector<Oid>& publications() const override { return publications_; }
 
@@ -104,7 +106,8 @@ class CatalogData final : public CatalogSnapshot {
   using Members = SharedMap<std::pair<Owner, Oid>, bool>;
   static Oid find(const ByName& names, Oid parent, std::string_view name);
   template <class Owner>
-  static std::vector<Oid> members_of(const Members<Owner>& members, Owner owner);
+  static std::vector<Oid> members_of(const Members<Owner>& members, Owner owner,
+                                     size_t most = SIZE_MAX);
   // Of all schemas of the database, sorted.
   std::vector<Oid> members_in(const Members<Oid>& members, Oid database) const;
   void remove_table(const TableDescriptor& d);
@@ -126,6 +129,8 @@ class CatalogData final : public CatalogSnapshot {
   Members<Oid> database_schemas_, schema_tables_, schema_sequences_, owned_sequences_;
   Members<Oid> part_tables_;  // the table of an index, a constraint, a trigger or a policy
   Members<TableId> storage_users_;
+  Members<Oid> referrers_;
+  Members<ObjectKind> kind_objects_;
   std::vector<Oid> publications_;
   SharedMap<Name, std::vector<Oid>, Less> object_names_;  // sorted
   ByName database_names_, schema_names_, table_names_, sequence_names_, index_names_;

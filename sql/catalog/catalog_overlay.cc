@@ -125,6 +125,14 @@ Task<Result<bool>> CatalogWriter::lock_changed(size_t mark) {
   co_return co_await lock_footprint(txn_, std::move(wanted), &footprint_locked_);
 }
 
+Task<Status> CatalogWriter::lock_descriptors(TableUses tables) {
+  if (client_.planted.has<"changes_overlap">()) co_return Status();
+  Footprint wanted;
+  for (const TableUse& use : tables) wanted.add(use.table, txn::LockMode::kNoKeyExclusive);
+  const Result<bool> lacked = co_await lock_footprint(txn_, std::move(wanted), &footprint_locked_);
+  co_return lacked.status();
+}
+
 bool CatalogWriter::changes_only_temporary() const {
   return std::ranges::all_of(changes_, [](const Change& c) { return c.temporary || c.garbage; });
 }
@@ -153,6 +161,19 @@ Task<Result<bool>> CatalogWriter::erase_own_rows() {
   co_return true;
 }
 
+Task<Status> CatalogWriter::find_reused_garbage(txn::Transaction* reader) {
+  const std::vector<TablePtr> tables = tables_with_new_storage();
+  std::vector<Bytes> keys;
+  for (const TablePtr& t : tables) keys.push_back(catalog_store::garbage_key(t->storage));
+  CO_ASSIGN_OR_RETURN(const std::vector<range::RowSet> found,
+                      co_await catalog_store::get_rows(reader, std::move(keys)));
+  auto table = tables.begin();
+  for (const range::RowSet& rows : found)
+    for (size_t i = 0; i < rows.size(); ++i, ++table)
+      if (rows.present(i)) reused_garbage_.insert((*table)->storage);
+  co_return Status();
+}
+
 Task<Status> CatalogWriter::prepare_commit() {
   const bool leaves_nothing = std::ranges::none_of(changes_, [this](const Change& c) {
     return c.writes() && (base(c.oid) || Outline(*data_, c.oid).exists);
@@ -170,11 +191,14 @@ Task<Status> CatalogWriter::prepare_commit() {
   CO_ASSIGN_OR_RETURN(const catalog_store::HeadRow row,
                       co_await catalog_store::read_head(reader.get(), txn::LockMode::kNone));
   if (row.head.version != base_->version()) {
+    // The lists of changes may no longer reach back to the version of a long transaction.
+    auto known = std::static_pointer_cast<const CatalogData>(manager_.last_known());
+    if (known->version() < base_->version() || known->version() > row.head.version) known = base_;
     CO_ASSIGN_OR_RETURN(CatalogData newest,
-                        co_await catalog_store::load_after(reader.get(), row, base_.get()));
+                        co_await catalog_store::load_after(reader.get(), row, known.get()));
     CO_RETURN_IF_ERROR(move_onto(std::make_shared<const CatalogData>(std::move(newest))));
   }
-  CO_ASSIGN_OR_RETURN(garbage_, co_await list_garbage(reader.get()));
+  CO_RETURN_IF_ERROR(co_await find_reused_garbage(reader.get()));
   head_ = row.head;
   head_base_ = row.base.value_or(Timestamp());
   co_return co_await reader->commit();

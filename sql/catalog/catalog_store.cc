@@ -21,8 +21,7 @@ namespace {
 
 constexpr IndexId kOnlyIndex{1}, kChangesIndex{2}, kChangeListIndex{3}, kNextOidIndex{4},
     kHoldersIndex{2}, kRunningIndex{2};
-// Beyond this many changed descriptors a node scans them all.
-constexpr size_t kChangesReadMax = 256;
+constexpr size_t kRowsReadAtOnce = 256;
 
 // Frozen: on disk.
 enum class DescriptorKind : char { kDatabase = 'd', kSchema = 'n', kTable = 'r', kSequence = 'S' };
@@ -102,6 +101,21 @@ runtime::Task<Result<range::RowSet>> get_row(txn::Transaction* txn, Bytes key, t
   return txn->get(std::move(keys), options);
 }
 
+runtime::Task<Result<std::vector<range::RowSet>>> get_rows(txn::Transaction* txn,
+                                                           std::vector<Bytes> keys) {
+  const txn::ReadOptions plain;
+  std::vector<range::RowSet> out;
+  for (std::span<Bytes> rest = keys; !rest.empty();) {
+    const std::span<Bytes> now = rest.first(std::min(rest.size(), kRowsReadAtOnce));
+    rest = rest.subspan(now.size());
+    std::vector<Bytes> some(std::make_move_iterator(now.begin()),
+                            std::make_move_iterator(now.end()));
+    CO_ASSIGN_OR_RETURN(range::RowSet rows, co_await txn->get(std::move(some), plain));
+    out.push_back(std::move(rows));
+  }
+  co_return std::move(out);
+}
+
 Result<HeadRow> head_in(const range::RowSet& rows) {
   HeadRow out;
   out.present = rows.present(0);
@@ -151,14 +165,15 @@ runtime::Task<Status> add_all_descriptors(txn::Transaction* txn, CatalogData* da
 // Objects that some versions have changed, each with the time of its first change.
 using Changed = std::map<Oid, Timestamp>;
 
-Status replace_descriptors(const Changed& changed, const range::RowSet& rows, CatalogData* data) {
+Status replace_descriptors(const Changed& changed, std::span<const range::RowSet> rows,
+                           CatalogData* data) {
   std::map<Oid, std::pair<TablePtr, Timestamp>> before;
   // All go first, since one may have taken the name of another.
   for (const auto& [oid, first] : changed) {
     before[oid] = {data->table(oid), data->stored_at(oid)};
     data->remove(oid);
   }
-  RETURN_IF_ERROR(add_descriptors(rows, data));
+  for (const range::RowSet& some : rows) RETURN_IF_ERROR(add_descriptors(some, data));
   for (const auto& [oid, first] : changed) {
     number_missing_types(oid, data);
     const auto& [old, stored_at] = before[oid];
@@ -184,12 +199,12 @@ runtime::Task<Result<bool>> apply_changes(txn::Transaction* txn, uint64_t versio
     ChangeList list;
     if (lists.present(i)) CO_RETURN_IF_ERROR(decode(lists.value(i), list));
     for (const Oid oid : list.objects) changed.try_emplace(oid, lists.ts(i));
-    if (list.version != data->version() + 1 + i || changed.size() > kChangesReadMax)
-      co_return false;
+    if (list.version != data->version() + 1 + i) co_return false;
   }
   MARK_IF(lists.size() > 1, "sql: a node reads the changes of several versions");
   for (const auto& change : changed) keys.push_back(descriptor_key(change.first));
-  CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await txn->get(std::move(keys), plain));
+  CO_ASSIGN_OR_RETURN(const std::vector<range::RowSet> rows,
+                      co_await get_rows(txn, std::move(keys)));
   for (const auto& change : changed) data->last_changes().note(*data, change.first, version);
   CO_RETURN_IF_ERROR(replace_descriptors(changed, rows, data));
   for (const auto& change : changed) data->last_changes().note(*data, change.first, version);

@@ -127,6 +127,9 @@ struct HeadRow {
   bool present = false;
 };
 runtime::Task<Result<range::RowSet>> get_row(txn::Transaction* txn, Bytes key, txn::LockMode lock);
+// Any number of rows, in the order of their keys in the list, with a request for each RowSet.
+runtime::Task<Result<std::vector<range::RowSet>>> get_rows(txn::Transaction* txn,
+                                                           std::vector<Bytes> keys);
 // Of the first row.
 Result<HeadRow> head_in(const range::RowSet& rows);
 runtime::Task<Result<HeadRow>> read_head(txn::Transaction* txn, txn::LockMode lock);

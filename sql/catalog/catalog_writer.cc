@@ -87,21 +87,26 @@ Status CatalogWriter::write_descriptors() {
                    std::nullopt);
 }
 
+std::vector<TablePtr> CatalogWriter::tables_with_new_storage() const {
+  std::vector<TablePtr> out;
+  for (const Oid oid : changed_objects()) {
+    const TablePtr t = data_->table(oid), old = base_->table(oid);
+    if (t != nullptr && has_storage(*t) && (old == nullptr || old->storage != t->storage))
+      out.push_back(t);
+  }
+  return out;
+}
+
 // safety: own-storage
 Status CatalogWriter::write_garbage() {
   const auto refuse = [this](const TableDescriptor& t) {
     if (client_.planted.has<"storage_id_reused">()) return Status();
     return internal_error("table \"" + t.name + "\" would share its storage");
   };
-  for (const Change& c : changes_) {
-    const TablePtr t = data_->table(c.oid);
-    if (t == nullptr || !has_storage(*t)) continue;
-    const TableId storage = t->storage;
-    if (const TablePtr old = base_->table(t->oid); old && old->storage == storage) continue;
-    if (data_->storage_users(storage).size() > 1 || !base_->storage_users(storage).empty() ||
-        std::ranges::binary_search(garbage_, storage, {}, &Garbage::storage))
+  for (const TablePtr& t : tables_with_new_storage())
+    if (data_->storage_users(t->storage).size() > 1 || !base_->storage_users(t->storage).empty() ||
+        reused_garbage_.contains(t->storage))
       RETURN_IF_ERROR(refuse(*t));
-  }
   for (const Change& c : changes_) {
     if (!c.garbage) continue;
     const TableId storage = c.garbage->storage;

@@ -40,6 +40,8 @@ class CatalogWriter {
   TableUses tables_changed(size_t mark) const;
   // Locks their objects and names. True: it lacked some.
   runtime::Task<Result<bool>> lock_changed(size_t mark);
+  // Locks the descriptors of tables that later statements will change, with one request.
+  runtime::Task<Status> lock_descriptors(TableUses tables);
   // After a savepoint's rollback has released some of them.
   void forget_locks() { footprint_locked_ = {}; }
   // rollback_to() for a statement that is made again, which gets the same ids.
@@ -121,6 +123,9 @@ class CatalogWriter {
   Status record(Oid oid, Bytes descriptor, const std::function<Status()>& apply);
   Status move_onto(std::shared_ptr<const CatalogData> newer);
   runtime::Task<Result<bool>> erase_own_rows();
+  // The changed tables that are new, or have other storage than before.
+  std::vector<TablePtr> tables_with_new_storage() const;
+  runtime::Task<Status> find_reused_garbage(txn::Transaction* reader);
   Status write_descriptors();
   Status write_garbage();
   Status write_sequences();
@@ -141,7 +146,7 @@ class CatalogWriter {
   Footprint footprint_locked_;
   CatalogHead head_;
   Timestamp head_base_;
-  std::vector<Garbage> garbage_;
+  std::set<TableId> reused_garbage_;         // new storage that is listed as garbage
   std::shared_ptr<const CatalogData> base_;  // as published; data_ is that with changes_
   std::shared_ptr<CatalogData> data_;
   CatalogPtr published_;

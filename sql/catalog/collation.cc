@@ -38,7 +38,7 @@ Status mismatch_warning(std::string message, std::string_view noun, const std::s
 
 std::vector<CollationPtr> collations_in(const CatalogSnapshot& catalog, Oid database) {
   std::vector<CollationPtr> out;
-  for (const auto& [oid, object] : catalog.objects()) {
+  for (const ObjectPtr& object : catalog.objects_of_kind(ObjectKind::kCollation)) {
     CollationPtr d = object_as<CollationDescriptor>(object);
     const SchemaDescriptor* schema = d != nullptr ? catalog.schema(d->parent) : nullptr;
     if (schema != nullptr && schema->database == database) out.push_back(std::move(d));

@@ -66,6 +66,10 @@ class DatabaseCatalog final : public CatalogSnapshot {
                                  std::string_view name) const override {
     return all_.objects(kind, parent, name);
   }
+  std::vector<Oid> referrers(Oid oid) const override { return all_.referrers(oid); }
+  std::vector<ObjectPtr> objects_of_kind(ObjectKind kind, size_t most = SIZE_MAX) const override {
+    return all_.objects_of_kind(kind, most);
+  }
   const SharedMap<Oid, ObjectPtr>& objects() const override { return all_.objects(); }
   const std::vector<Oid>& publications() const override { return all_.publications(); }
 

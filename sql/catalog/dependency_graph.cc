@@ -16,15 +16,23 @@
 namespace quorate::sql {
 namespace {
 
+Oid database_of_parent(const CatalogSnapshot& catalog, Oid parent) {
+  const SchemaDescriptor* schema = catalog.schema(parent);
+  return schema != nullptr ? schema->database : parent;
+}
+
 struct DependencyList {
   using Kind = ObjectPart::Kind;
   std::vector<Dependency> list;
   std::vector<std::pair<const ExtensionInfo*, Oid>> extensions;
 
+  DependencyList() = default;  // it finds none on extensions
   DependencyList(const CatalogSnapshot& catalog, Oid database) {
-    for (const ExtensionInfo& e : available_extensions())
-      if (const ObjectPtr d = installed_extension(catalog, database, e.name))
-        extensions.emplace_back(&e, d->oid);
+    for (const ObjectPtr& d : catalog.objects_of_kind(ObjectKind::kExtension)) {
+      if (database_of_parent(catalog, d->parent) != database) continue;
+      for (const ExtensionInfo& e : available_extensions())
+        if (e.name == d->name) extensions.emplace_back(&e, d->oid);
+    }
   }
 
   // Does nothing for what is no member of an extension.
@@ -44,6 +52,7 @@ struct DependencyList {
   }
 
   void add_text(ObjectPart part, std::string_view sql) {
+    if (sql.empty()) return;
     for (Oid on : stored_references(sql)) list.push_back({part, on});
     if (extensions.empty()) return;
     for (Oid member : members_called(sql)) add_member(part, member);
@@ -122,6 +131,7 @@ struct DependencyList {
       if (key.operator_class >= kFirstUserOid) list.push_back({{t.oid}, key.operator_class});
       if (key.collation >= kFirstUserOid) list.push_back({{t.oid}, key.collation});
       for (ColumnId id : key.columns_read) {
+        if (t.column(id) == nullptr) continue;  // in a damaged descriptor
         add_type({t.oid}, t.column(id)->type.oid);
         add_collation({t.oid}, t.column(id)->collation);
       }
@@ -135,6 +145,11 @@ struct DependencyList {
       for (const TablePtr& part : with_partitions(catalog, referenced))
         if (part != referenced) list.push_back({{t.oid, Kind::kForeignKey, k.oid}, part->oid});
     }
+  }
+
+  void add_sequence(const SequenceDescriptor& s) {
+    list.push_back({{s.oid}, s.schema});
+    if (s.owner_table != 0) list.push_back({{s.oid}, s.owner_table, s.owner_column, true});
   }
 
   void add_search_object(const SearchDescriptor& d) {
@@ -183,11 +198,41 @@ struct DependencyList {
         add_text({t->oid, Kind::kCheck, c.oid}, c.expression_sql);
     }
   }
+
+  std::vector<Oid> named_objects() const {
+    std::vector<Oid> out;
+    for (const Dependency& d : list)
+      if (d.on != 0) out.push_back(defining_object(d.on));
+    std::ranges::sort(out);
+    out.erase(std::unique(out.begin(), out.end()), out.end());
+    return out;
+  }
 };
 
-Oid database_of_parent(const CatalogSnapshot& catalog, Oid parent) {
-  const SchemaDescriptor* schema = catalog.schema(parent);
-  return schema != nullptr ? schema->database : parent;
+// Of these descriptors, as far as they are in the database. Older dependents first.
+std::vector<Dependency> dependencies_from(const CatalogSnapshot& catalog, Oid database,
+                                          const std::set<Oid>& dependents) {
+  DependencyList out(catalog, database);
+  for (const Oid oid : dependents) {
+    if (const TablePtr t = catalog.table(oid)) {
+      if (database_of_parent(catalog, t->schema) != database) continue;
+      out.add_table(*t);
+      out.add_partitioning(*t);
+      out.add_referenced_partitions(catalog, *t);
+    } else if (const SequencePtr s = catalog.sequence(oid)) {
+      if (database_of_parent(catalog, s->schema) == database) out.add_sequence(*s);
+    } else if (const ObjectPtr o = catalog.object(oid); o != nullptr &&
+                                                        o->kind() != ObjectKind::kLanguage &&
+                                                        o->kind() != ObjectKind::kSubscription) {
+      if (database_of_parent(catalog, o->parent) == database) out.add_object(o);
+    }
+  }
+  std::ranges::stable_sort(out.list, {}, [&](const Dependency& d) {
+    const ObjectPart& p = d.dependent;
+    if (p.kind >= ObjectPart::Kind::kCheck) return p.id;
+    return is_user_type(p.object) ? type_descriptor(catalog, p.object)->created : p.object;
+  });
+  return std::move(out.list);
 }
 
 }  // namespace
@@ -207,27 +252,56 @@ std::vector<Dependency> dependencies_of(const CatalogSnapshot& catalog, const Ob
 }
 
 std::vector<Dependency> all_dependencies(const CatalogSnapshot& catalog, Oid database) {
-  DependencyList out(catalog, database);
-  for (const TablePtr& t : catalog.tables(database)) {
-    out.add_table(*t);
-    out.add_partitioning(*t);
-    out.add_referenced_partitions(catalog, *t);
+  std::set<Oid> all;
+  const auto add_members = [&](Oid parent) {
+    for (const Oid oid : catalog.referrers(parent)) all.insert(oid);
+  };
+  add_members(database);
+  for (const SchemaDescriptor* schema : catalog.schemas(database)) add_members(schema->oid);
+  return dependencies_from(catalog, database, all);
+}
+
+std::vector<Dependency> dependencies_on(const CatalogSnapshot& catalog, Oid database, Oid object) {
+  std::vector<Dependency> out;
+  if (const ObjectPtr o = catalog.object(object); o && o->kind() == ObjectKind::kExtension) {
+    out = all_dependencies(catalog, database);
+  } else {
+    const std::vector<Oid> referrers = catalog.referrers(object);
+    std::set<Oid> dependents(referrers.begin(), referrers.end());
+    // A foreign key also depends on the partitions of the table that it names.
+    for (TablePtr t = catalog.table(object); t != nullptr; t = catalog.table(t->partition_of))
+      dependents.insert(t->referenced_by.begin(), t->referenced_by.end());
+    out = dependencies_from(catalog, database, dependents);
   }
-  for (const SequencePtr& s : catalog.sequences(database)) {
-    out.list.push_back({{s->oid}, s->schema});
-    if (s->owner_table != 0) out.list.push_back({{s->oid}, s->owner_table, s->owner_column, true});
-  }
-  for (const auto& [oid, object] : catalog.objects()) {
-    if (object->kind() == ObjectKind::kLanguage) continue;
-    if (object->kind() == ObjectKind::kSubscription) continue;
-    if (database_of_parent(catalog, object->parent) == database) out.add_object(object);
-  }
-  std::ranges::stable_sort(out.list, {}, [&](const Dependency& d) {
-    const ObjectPart& p = d.dependent;
-    if (p.kind >= ObjectPart::Kind::kCheck) return p.id;
-    return is_user_type(p.object) ? type_descriptor(catalog, p.object)->created : p.object;
-  });
-  return std::move(out.list);
+  std::erase_if(out, [object](const Dependency& d) { return defining_object(d.on) != object; });
+  return out;
+}
+
+std::vector<Oid> objects_named_by(const TableDescriptor& table) {
+  DependencyList out;
+  out.add_table(table);
+  out.add_partitioning(table);
+  return out.named_objects();
+}
+
+std::vector<Oid> objects_named_by(const SequenceDescriptor& sequence) {
+  DependencyList out;
+  out.add_sequence(sequence);
+  return out.named_objects();
+}
+
+std::vector<Oid> objects_named_by(const ObjectPtr& object) {
+  DependencyList out;
+  out.add_object(object);
+  if (const TypePtr t = object_as<TypeDescriptor>(object)) out.add_type({t->oid}, t->base.oid);
+  return out.named_objects();
+}
+
+std::vector<TablePtr> referring_tables(const CatalogSnapshot& catalog, Oid object) {
+  std::vector<TablePtr> out;
+  for (const Oid oid : catalog.referrers(object))
+    if (TablePtr t = catalog.table(oid)) out.push_back(std::move(t));
+  return out;
 }
 
 }  // namespace quorate::sql

@@ -1,4 +1,5 @@
-// What depends on what in a database. It is computed from the descriptors, not stored.
+// What depends on what in a database. It is computed from the descriptors, not stored. The catalog keeps
+// in memory which descriptors name an object, so that only those need be read.
 #pragma once
 
 #include <compare>
@@ -37,9 +38,19 @@ struct Dependency {
 
 // Older dependents first.
 std::vector<Dependency> all_dependencies(const CatalogSnapshot& catalog, Oid database);
+// Those of them whose `on` is the object or one of its types, in the same order. Only for an extension
+// does it read all descriptors of the database.
+std::vector<Dependency> dependencies_on(const CatalogSnapshot& catalog, Oid database, Oid object);
 // What one descriptor names. The catalog may be halfway through a change.
 std::vector<Dependency> dependencies_of(const CatalogSnapshot& catalog,
                                         const TableDescriptor& table);
 std::vector<Dependency> dependencies_of(const CatalogSnapshot& catalog, const ObjectPtr& object);
+
+// For CatalogSnapshot::referrers(). Sorted.
+std::vector<Oid> objects_named_by(const TableDescriptor& table);
+std::vector<Oid> objects_named_by(const SequenceDescriptor& sequence);
+std::vector<Oid> objects_named_by(const ObjectPtr& object);
+// The tables, views and composite types among the referrers, by OID.
+std::vector<TablePtr> referring_tables(const CatalogSnapshot& catalog, Oid object);
 
 }  // namespace quorate::sql

@@ -76,9 +76,10 @@ Oid member_named_by(const ViewConstant& constant) {
 }
 
 ObjectPtr installed_extension(const CatalogSnapshot& catalog, Oid database, std::string_view name) {
-  for (const SchemaDescriptor* schema : catalog.schemas(database)) {
-    const std::vector<ObjectPtr> found = catalog.objects(ObjectKind::kExtension, schema->oid, name);
-    if (!found.empty()) return found[0];
+  for (const ObjectPtr& extension : catalog.objects_of_kind(ObjectKind::kExtension)) {
+    const SchemaDescriptor* schema =
+        extension->name == name ? catalog.schema(extension->parent) : nullptr;
+    if (schema != nullptr && schema->database == database) return extension;
   }
   return nullptr;
 }

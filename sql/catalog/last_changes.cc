@@ -23,7 +23,7 @@ void LastChanges::note(const CatalogSnapshot& catalog, Oid changed, uint64_t ver
   if (is_temporary_schema(catalog, schema)) {
     temporary_[schema] = version;
   } else if (schema != 0 || catalog.object(changed) != nullptr ||
-             std::ranges::count(catalog.databases(), changed, &DatabaseDescriptor::oid) > 0) {
+             catalog.database(changed) != nullptr) {
     note_for_all(version);
   } else {
     temporary_.erase(changed);  // if it was a schema

@@ -59,16 +59,17 @@ std::optional<Securable> find_securable(const CatalogSnapshot& catalog, Oid oid)
 
 std::vector<Securable> securables_in(const CatalogSnapshot& catalog, Oid database) {
   std::vector<Oid> oids;
-  for (const auto* s : catalog.schemas(database)) oids.push_back(s->oid);
-  for (const auto& t : catalog.tables(database)) oids.push_back(t->oid);
-  for (const auto& s : catalog.sequences(database)) oids.push_back(s->oid);
-  for (const auto& [oid, o] : catalog.objects()) {
-    const SchemaDescriptor* s = catalog.schema(o->parent);
-    if (o->parent != 0 && (s != nullptr ? s->database : o->parent) == database) oids.push_back(oid);
+  for (const auto* s : catalog.schemas(database)) {
+    oids.push_back(s->oid);
+    std::ranges::copy(catalog.referrers(s->oid), std::back_inserter(oids));
   }
-  std::sort(oids.begin(), oids.end());
+  std::ranges::copy(catalog.referrers(database), std::back_inserter(oids));
+  std::ranges::sort(oids);
+  oids.erase(std::unique(oids.begin(), oids.end()), oids.end());
   std::vector<Securable> out;
-  for (Oid oid : oids) out.push_back(*find_securable(catalog, oid));
+  for (Oid oid : oids)
+    if (std::optional<Securable> found = find_securable(catalog, oid))
+      out.push_back(std::move(*found));
   return out;
 }
 

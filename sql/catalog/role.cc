@@ -69,8 +69,8 @@ std::vector<RolePtr> all_roles(const CatalogSnapshot& catalog) {
   std::vector<RolePtr> out;
   for (const auto& [oid, name] : kBuiltInRoles)
     if (catalog.object(oid) == nullptr) out.push_back(built_in_role(oid, name));
-  for (const auto& [oid, object] : catalog.objects())
-    if (RolePtr role = object_as<RoleDescriptor>(object)) out.push_back(std::move(role));
+  for (const ObjectPtr& object : catalog.objects_of_kind(ObjectKind::kRole))
+    out.push_back(object_as<RoleDescriptor>(object));
   return out;
 }
 

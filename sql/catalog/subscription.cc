@@ -12,9 +12,8 @@ SubscriptionPtr find_subscription(const CatalogSnapshot& catalog, Oid database,
 
 std::vector<SubscriptionPtr> subscriptions_in(const CatalogSnapshot& catalog, Oid database) {
   std::vector<SubscriptionPtr> out;
-  for (const auto& [oid, object] : catalog.objects())
-    if (object->kind() == ObjectKind::kSubscription &&
-        (database == 0 || object->parent == database))
+  for (const ObjectPtr& object : catalog.objects_of_kind(ObjectKind::kSubscription))
+    if (database == 0 || object->parent == database)
       out.push_back(object_as<SubscriptionDescriptor>(object));
   return out;
 }

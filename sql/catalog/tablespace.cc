@@ -41,15 +41,13 @@ Result<TablespacePtr> tablespace_named(const CatalogSnapshot& catalog, std::stri
 std::vector<TablespacePtr> all_tablespaces(const CatalogSnapshot& catalog) {
   std::vector<TablespacePtr> out{find_tablespace(catalog, kDefaultTablespace),
                                  find_tablespace(catalog, kGlobalTablespace)};
-  for (const auto& [oid, object] : catalog.objects())
-    if (oid > kGlobalTablespace && object->kind() == ObjectKind::kTablespace)
-      out.push_back(object_as<TablespaceDescriptor>(object));
+  for (const ObjectPtr& object : catalog.objects_of_kind(ObjectKind::kTablespace))
+    if (object->oid > kGlobalTablespace) out.push_back(object_as<TablespaceDescriptor>(object));
   return out;
 }
 
 bool has_stored_tablespace(const CatalogSnapshot& catalog) {
-  return std::ranges::any_of(
-      catalog.objects(), [](const auto& o) { return o.second->kind() == ObjectKind::kTablespace; });
+  return !catalog.objects_of_kind(ObjectKind::kTablespace, 1).empty();
 }
 
 Oid tablespace_of_database(const CatalogSnapshot& catalog, Oid database) {

@@ -32,7 +32,7 @@ std::vector<SearchPtr> search_objects(const CatalogSnapshot& catalog, Oid databa
   std::vector<SearchPtr> all;
   for (const search::Builtin& b : search::builtins())
     if (const SearchPtr d = described(catalog, database, b)) all.push_back(d);
-  for (const auto& [oid, object] : catalog.objects())
+  for (const ObjectPtr& object : catalog.objects_of_kind(ObjectKind::kTextSearch))
     if (const SearchPtr d = search_object_of(catalog, database, object)) all.push_back(d);
   return all;
 }

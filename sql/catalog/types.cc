@@ -15,7 +15,7 @@ namespace quorate::sql {
 
 std::vector<TypePtr> enums_and_domains(const CatalogSnapshot& catalog, Oid database) {
   std::vector<TypePtr> out;
-  for (const auto& [oid, object] : catalog.objects()) {
+  for (const ObjectPtr& object : catalog.objects_of_kind(ObjectKind::kType)) {
     const SchemaDescriptor* schema = catalog.schema(object->parent);
     if (TypePtr t = object_as<TypeDescriptor>(object); t && schema && schema->database == database)
       out.push_back(std::move(t));

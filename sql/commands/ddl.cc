@@ -3,6 +3,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/commands/handlers.h"
 #include "sql/commands/large_object.h"
+#include "sql/commands/lock_ahead.h"
 #include "sql/commands/schema_change.h"
 #include "sql/commands/truncate_triggers.h"
 #include "sql/context/own_statistics.h"
@@ -150,6 +151,7 @@ Task<Status> ddl(CommandContext call, const Ddl* analyzed) {
     };
     CO_RETURN_IF_ERROR(check(static_cast<const CatalogData&>(*session.transaction.catalog)));
     check_each_attempt(&c, check);
+    plan_locks_ahead(call, *d, &c);
     Task<Status> change = fires ? truncate_with_triggers(call, d, &c) : ddl_in_block(call, d, &c);
     s = co_await change;
     tell_notices(call, &c);

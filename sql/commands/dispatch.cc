@@ -86,8 +86,7 @@ Status check_rules(const CommandContext& call, const CommandRules& rules) {
 }
 
 bool has_routines(const CatalogSnapshot& catalog) {
-  return std::ranges::any_of(
-      catalog.objects(), [](const auto& o) { return o.second->kind() == ObjectKind::kRoutine; });
+  return !catalog.objects_of_kind(ObjectKind::kRoutine, 1).empty();
 }
 
 Task<Status> analyze_and_run(CommandContext call) {

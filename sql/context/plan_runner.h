@@ -30,6 +30,7 @@ struct Invocation {
   bool describe = false;  // the simple protocol sends RowDescription
   bool commits = false;   // an implicit transaction ends with it
   bool extended = false;
+  std::span<const ParsedStatement> following = {};  // the rest of its query string
 };
 
 ResultShape shape_of(const CachedStatement& s, std::span<const int16_t> formats);

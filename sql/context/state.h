@@ -143,9 +143,10 @@ struct TransactionState {
   bool in_past = false;                   // `catalog` is that of AS OF SYSTEM TIME
   std::unique_ptr<CatalogWriter> writer;  // set if it changes the catalog
   locks::TransactionLocks locks;
-  bool locked_by_name = false;   // it has run LOCK TABLE
-  bool changes_origins = false;  // it has written the rows of replication origins
-  Timestamp commit_above;        // keeps its place in change streams behind what it has emitted
+  size_t statements_locked_ahead = 0;  // of those to come: see commands/lock_ahead.h
+  bool locked_by_name = false;         // it has run LOCK TABLE
+  bool changes_origins = false;        // it has written the rows of replication origins
+  Timestamp commit_above;  // keeps its place in change streams behind what it has emitted
   UnseenChanges unseen;
   SnapshotCatalog snapshot_catalog;
 

@@ -5,6 +5,8 @@ extern "C" {
 }
 
 #include <algorithm>
+#include <array>
+#include <cstring>
 #include <span>
 
 #include "base/memory.h"
@@ -65,8 +67,16 @@ int32_t error_position(std::string_view source, int32_t byte_offset) {
   count_work(kItemWork + source.size());
   if (byte_offset < 0) return 0;
   size_t end = std::min<size_t>(source.size(), static_cast<size_t>(byte_offset));
-  int32_t characters = 0;
-  for (size_t i = 0; i < end; ++i)
+  // Each name of a schema change asks, also in a long string of statements. Most of that is ASCII.
+  size_t ascii = 0;
+  for (std::array<uint64_t, 8> words{}; ascii + sizeof words <= end; ascii += sizeof words) {
+    std::memcpy(words.data(), source.data() + ascii, sizeof words);
+    const uint64_t bits =
+        words[0] | words[1] | words[2] | words[3] | words[4] | words[5] | words[6] | words[7];
+    if ((bits & 0x8080808080808080) != 0) break;
+  }
+  auto characters = static_cast<int32_t>(ascii);
+  for (size_t i = ascii; i < end; ++i)
     if ((static_cast<unsigned char>(source[i]) & 0xc0) != 0x80) ++characters;
   return characters + 1;
 }

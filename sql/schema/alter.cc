@@ -263,7 +263,7 @@ class Alteration {
       notice(&c_, message + ", skipping", sqlstate::kDuplicateColumn);
       return {};
     }
-    RETURN_IF_ERROR(add_column(w_, c_, &t_, a.column));
+    RETURN_IF_ERROR(add_column(w_, &t_, a.column));
     if (Oid sequence = t_.columns.back().owned_sequence; sequence != 0) {
       numbered_.push_back({newest_column(), w_.data().sequence(sequence)});
       rewrite();
@@ -704,7 +704,15 @@ Result<Change> alter_table(CatalogWriter& w, DdlContext& c, const AlterTable& s)
     RETURN_IF_ERROR(no_relation(&c, s.name, s.if_exists));
     return Change{};
   }
-  return alter_table(w, c, old, s.actions, nullptr);
+  if (!only_switches_triggers(s)) return alter_table(w, c, old, s.actions, nullptr);
+  // No row need be read, and a table without triggers and foreign keys stays as it is.
+  Change out;
+  TableDescriptor t = *old;
+  for (const AlterAction& action : s.actions)
+    RETURN_IF_ERROR(set_trigger_mode(w.data(), c, std::get<SetTriggerMode>(action), &t));
+  if (!t.triggers.empty() || t.foreign_keys_disabled != old->foreign_keys_disabled)
+    RETURN_IF_ERROR(w.put(std::move(t)));
+  return out;
 }
 
 }  // namespace quorate::sql

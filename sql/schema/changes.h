@@ -39,6 +39,8 @@ Status set_comment(CatalogWriter& w, DdlContext& c, const Comment& s);
 Status copy_like(CatalogWriter& w, const LikeSource& like, TableDescriptor* t);
 Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor index,
                   TableDescriptor* t);
+// Whether all its actions enable or disable triggers.
+bool only_switches_triggers(const AlterTable& s);
 // With all that depends on them, and without notices.
 Status drop_quietly(CatalogWriter& w, DdlContext& c, const std::vector<Oid>& relations);
 // All that it holds, but for sequences that its tables own, by oid.
@@ -53,7 +55,7 @@ Status add_check(CatalogWriter& w, TableDescriptor* t, const CheckDefinition& ch
 // Also changes the referenced table, which is put at once where it is another one.
 Status add_foreign_key(CatalogWriter& w, DdlContext& c, TableDescriptor* t,
                        const ForeignKeyDefinition& key);
-Status add_column(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const ColumnDefinition& d);
+Status add_column(CatalogWriter& w, TableDescriptor* t, const ColumnDefinition& d);
 // The primary index of a table without primary key.
 IndexDescriptor rowid_index();
 Status check_foreign_key_types(const TableDescriptor& child, const ForeignKeyDescriptor& key,

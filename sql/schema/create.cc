@@ -154,8 +154,8 @@ Status check_foreign_key_types(const TableDescriptor& child, const ForeignKeyDes
   return {};
 }
 
-Status add_column(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const ColumnDefinition& d) {
-  RETURN_IF_ERROR(check_member_type(w.data(), c.database, row_type_of(t->oid), d.type.oid));
+Status add_column(CatalogWriter& w, TableDescriptor* t, const ColumnDefinition& d) {
+  RETURN_IF_ERROR(check_member_type(w.data(), row_type_of(t->oid), d.type.oid));
   if (t->composite && !d.collation.empty() && !w.active(kOwnCollations))
     return kOwnCollations.refusal();
   RETURN_IF_ERROR(check_collation_usable(w, d.collation));
@@ -493,7 +493,7 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
   RETURN_IF_ERROR(choose_tablespace(w.data(), c, s, &t));
   ASSIGN_OR_RETURN(t.oid, w.allocate_oid());
   t.storage = TableId(t.oid);
-  for (const auto& d : s.columns) RETURN_IF_ERROR(add_column(w, c, &t, d));
+  for (const auto& d : s.columns) RETURN_IF_ERROR(add_column(w, &t, d));
   if (s.of_type != 0) RETURN_IF_ERROR(set_table_type(w.data(), c, s.of_type, &t));
   // The primary index comes first: on the key, or on a hidden rowid.
   t.next_index = t.next_index.next();

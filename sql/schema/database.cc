@@ -16,13 +16,11 @@ constexpr std::string_view kPublicSchemaComment = "standard public schema";
 
 bool is_as_created(const CatalogData& data, Oid database) {
   const SchemaDescriptor* schema = data.schema(database, "public");
-  if (schema == nullptr || data.schemas(database).size() > 1 || !data.tables(database).empty() ||
-      !data.sequences(database).empty() ||
+  if (schema == nullptr || data.schemas(database).size() > 1 ||
+      !data.referrers(schema->oid).empty() || !data.referrers(database).empty() ||
       (!schema->comment.empty() && schema->comment != kPublicSchemaComment) ||
       encode(schema->ownership) != encode(public_schema_ownership()))
     return false;
-  for (const auto& [oid, object] : data.objects())
-    if (object->parent == database || object->parent == schema->oid) return false;
   return std::ranges::none_of(all_roles(data), [database](const RolePtr& role) {
     return std::ranges::count(role->default_acls, database, &DefaultAcl::database) > 0;
   });

@@ -20,18 +20,18 @@ namespace {
 
 constexpr size_t kDependentsShownMax = 100;
 
-// The views, the policies and the routines with a bound body.
+// The views, the policies and the routines with a bound body that may use the table.
 std::vector<std::pair<ObjectPart, const ViewDefinition*>> bound_queries(const CatalogData& data,
-                                                                        Oid database) {
+                                                                        Oid table) {
   std::vector<std::pair<ObjectPart, const ViewDefinition*>> out;
-  for (const TablePtr& t : data.tables(database)) {
+  for (const TablePtr& t : referring_tables(data, table)) {
     if (t->query()) out.emplace_back(ObjectPart{t->oid}, &*t->query());
     for (const PolicyDescriptor& policy : t->row_security.policies)
       for (const ViewDefinition* condition : policy.conditions())
         out.emplace_back(ObjectPart{t->oid, ObjectPart::Kind::kPolicy, policy.oid}, condition);
   }
-  for (const auto& [oid, object] : data.objects())
-    if (const RoutinePtr r = object_as<RoutineDescriptor>(object); r && r->bound)
+  for (const Oid oid : data.referrers(table))
+    if (const RoutinePtr r = find_routine(data, oid); r && r->bound)
       out.emplace_back(ObjectPart{oid}, &r->bound->names);
   return out;
 }
@@ -110,11 +110,12 @@ bool goes_with_owner(const CatalogData& data, ObjectPart part, const std::set<Ob
 std::vector<Dependency> find_dependents(const CatalogData& data, const DdlContext& c,
                                         const std::vector<ObjectPart>& roots) {
   std::map<Oid, std::vector<Dependency>> users;
-  for (const Dependency& d : all_dependencies(data, c.database))
-    users[defining_object(d.on)].push_back(d);
   std::set<ObjectPart> going(roots.begin(), roots.end());
   std::vector<Dependency> stack, out;
   const auto push_users = [&](ObjectPart used) {
+    if (used.kind != PartKind::kWhole && used.kind != PartKind::kColumn) return;
+    if (!users.contains(used.object))
+      users[used.object] = dependencies_on(data, c.database, used.object);
     // An array type is older than any other user of its elements.
     for (const bool array : {true, false}) {
       for (const Dependency& d : users[used.object]) {
@@ -374,7 +375,7 @@ Status drop_key_dependents(CatalogWriter& w, DdlContext& c, const TableDescripto
   std::vector<Oid> views;
   std::set<ObjectPart> policies;
   std::vector<Dependent> list;
-  for (const auto& [part, names] : bound_queries(w.data(), c.database)) {
+  for (const auto& [part, names] : bound_queries(w.data(), table.oid)) {
     if (std::ranges::count(names->grouped_keys, key.oid) == 0) continue;
     if (part.kind == PartKind::kWhole)
       views.push_back(part.object);
@@ -394,7 +395,7 @@ Status check_column_may_be_retyped(const CatalogData& data, const DdlContext& c,
                      fmt::format("cannot alter type of a column used {}", use))
         .with_detail(fmt::format("{} depends on column \"{}\"", user, column.name));
   };
-  for (const auto& [part, names] : bound_queries(data, c.database)) {
+  for (const auto& [part, names] : bound_queries(data, table.oid)) {
     if (!std::ranges::binary_search(names->dependencies, std::pair(table.oid, column.id))) continue;
     const std::string user = describe_part(data, c, part);
     if (part.kind == PartKind::kPolicy) return refuse("in a policy definition", user);

@@ -94,15 +94,14 @@ Status find_schema_to_drop(CatalogWriter& w, DdlContext& c, const ObjectName& na
 
 std::vector<Oid> relations_in(const CatalogSnapshot& catalog, const SchemaDescriptor& schema) {
   std::vector<Oid> out;
-  for (const auto& t : catalog.tables(schema.database))
-    if (t->schema == schema.oid) out.push_back(t->oid);
-  for (const auto& s : catalog.sequences(schema.database)) {
-    const TablePtr owner = catalog.table(s->owner_table);
-    if (s->schema == schema.oid && (!owner || owner->schema != schema.oid)) out.push_back(s->oid);
+  for (const Oid oid : catalog.referrers(schema.oid)) {
+    const SequencePtr s = catalog.sequence(oid);
+    const TablePtr owner = s != nullptr ? catalog.table(s->owner_table) : nullptr;
+    const TablePtr t = catalog.table(oid);
+    const ObjectPtr object = catalog.object(oid);
+    const Oid parent = t ? t->schema : s ? s->schema : object ? object->parent : 0;
+    if (parent == schema.oid && (!owner || owner->schema != schema.oid)) out.push_back(oid);
   }
-  for (const auto& [oid, object] : catalog.objects())
-    if (object->parent == schema.oid) out.push_back(oid);
-  std::sort(out.begin(), out.end());
   return out;
 }
 
@@ -179,9 +178,12 @@ Status drop_database(CatalogWriter& w, DdlContext& c, const DropDatabase& s) {
   for (const auto& q : w.data().sequences(oid)) RETURN_IF_ERROR(w.remove(q->oid));
   std::vector<Oid> schemas;
   for (const auto* n : w.data().schemas(oid)) schemas.push_back(n->oid);
-  const SharedMap<Oid, ObjectPtr> objects = w.data().objects();
-  for (const auto& [id, object] : objects)
-    if (object->parent == oid || std::ranges::count(schemas, object->parent) > 0)
+  for (const Oid schema : schemas)
+    for (const Oid id : w.data().referrers(schema))
+      if (const ObjectPtr o = w.data().object(id); o && o->parent == schema)
+        RETURN_IF_ERROR(w.remove(id));
+  for (const Oid id : w.data().referrers(oid))
+    if (const ObjectPtr o = w.data().object(id); o && o->parent == oid)
       RETURN_IF_ERROR(w.remove(id));
   for (Oid n : schemas) RETURN_IF_ERROR(w.remove(n));
   return w.remove(oid);

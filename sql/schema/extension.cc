@@ -109,8 +109,8 @@ Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& 
 
 std::vector<ObjectPtr> extensions_in(const CatalogSnapshot& catalog, Oid schema) {
   std::vector<ObjectPtr> out;
-  for (const auto& [oid, object] : catalog.objects())
-    if (object->kind() == ObjectKind::kExtension && object->parent == schema) out.push_back(object);
+  for (const ObjectPtr& object : catalog.objects_of_kind(ObjectKind::kExtension))
+    if (object->parent == schema) out.push_back(object);
   return out;
 }
 

@@ -66,9 +66,8 @@ Task<Status> remove_table(txn::Client* client, const Garbage* table) {
 }  // namespace
 
 Task<Status> remove_garbage(CatalogManager* manager) {
-  const CatalogPtr catalog = manager->last_known();
+  const auto catalog = std::static_pointer_cast<const CatalogData>(manager->last_known());
   const Timestamp published = catalog->published_at();
-  const std::multimap<TableId, TablePtr> users = tables_by_storage(*catalog);
   CO_ASSIGN_OR_RETURN(const std::vector<Garbage> list,
                       co_await garbage_up_to(&manager->client(), published));
   // A long history holds many dropped tables. Their ranges need not refuse each in every round.
@@ -76,7 +75,7 @@ Task<Status> remove_garbage(CatalogManager* manager) {
   for (const Garbage& table : list) {
     if (history != 0 && table.since.add_micros(history * 1'000'000) > manager->client().now())
       continue;
-    if (users.contains(table.storage)) continue;
+    if (!catalog->storage_users(table.storage).empty()) continue;
     Status removed = co_await remove_table(&manager->client(), &table);
     // Where it may still be read, another time.
     if (!removed.ok() && removed.code() != StatusCode::kUnavailable) co_return removed;

@@ -9,7 +9,7 @@
 namespace quorate::sql {
 namespace {
 
-Status set_unlogged(CatalogWriter& w, DdlContext& c, bool unlogged, TableDescriptor* t) {
+Status set_unlogged(CatalogWriter& w, bool unlogged, TableDescriptor* t) {
   if (is_temporary_schema(w.data(), t->schema))
     return ddl_error(sqlstate::kInvalidTableDefinition, "cannot change logged status of table \"" +
                                                             t->name + "\" because it is temporary");
@@ -21,8 +21,7 @@ Status set_unlogged(CatalogWriter& w, DdlContext& c, bool unlogged, TableDescrip
         .with_detail("Unlogged relations cannot be replicated.");
   RETURN_IF_ERROR(check_logged_references(w.data(), *t, unlogged));
   t->hints.unlogged = unlogged;
-  for (const SequencePtr& sequence : w.data().sequences(c.database)) {
-    if (sequence->owner_table != t->oid) continue;
+  for (const SequencePtr& sequence : w.data().owned_sequences(t->oid)) {
     SequenceDescriptor changed = *sequence;
     changed.unlogged = unlogged;
     RETURN_IF_ERROR(w.put(std::move(changed)));
@@ -124,7 +123,7 @@ Status set_hint(CatalogWriter& w, DdlContext& c, const SetHint& s, TableDescript
   using Kind = SetHint::Kind;
   switch (s.kind) {
     case Kind::kUnlogged:
-      return set_unlogged(w, c, s.value != 0, t);
+      return set_unlogged(w, s.value != 0, t);
     case Kind::kColumnParameters:
     case Kind::kStatistics:
     case Kind::kStorage:

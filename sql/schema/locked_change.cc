@@ -15,6 +15,7 @@ using runtime::Task;
 namespace {
 
 bool may_take_oids(const Ddl& ddl) {
+  if (const auto* s = std::get_if<AlterTable>(&ddl)) return !only_switches_triggers(*s);
   return !std::holds_alternative<DropObjects>(ddl) && !std::holds_alternative<Comment>(ddl) &&
          !std::holds_alternative<Rename>(ddl) && !std::holds_alternative<DropTemporary>(ddl);
 }

@@ -85,7 +85,7 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
   } else if (const auto* s = std::get_if<RefreshView>(&ddl)) {
     add(s->name);
   } else if (const auto* s = std::get_if<AlterType>(&ddl)) {
-    out = tables_to_prove(data, c, *s);
+    out = tables_to_prove(data, *s);
   } else if (const auto* s = std::get_if<DropObjects>(&ddl)) {
     out = tables_of_drop(data, c, objects_named(data, c, *s), s->cascade);
   } else if (const auto* s = std::get_if<ChangeExtension>(&ddl); s != nullptr && s->cascade) {

@@ -8,6 +8,7 @@
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
 #include "sql/schema/access/access.h"
+#include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
 #include "sql/schema/names.h"
 #include "sql/schema/partition/partition.h"
@@ -299,6 +300,12 @@ Status set_trigger_mode(const CatalogData& data, const DdlContext& c, const SetT
     return denied("permission denied: the triggers of foreign keys are system triggers");
   t->foreign_keys_disabled = has_keys && s.mode == TriggerMode::kDisabled;
   return {};
+}
+
+bool only_switches_triggers(const AlterTable& s) {
+  return !s.actions.empty() && std::ranges::all_of(s.actions, [](const AlterAction& action) {
+    return std::holds_alternative<SetTriggerMode>(action);
+  });
 }
 
 void settle_triggers(const CatalogData& data, TableDescriptor* t) {

@@ -39,8 +39,10 @@ Status set_schema(CatalogWriter& w, DdlContext& c, Oid relation, const std::stri
     moved.schema = to;
     RETURN_IF_ERROR(w.put(std::move(moved)));
   }
-  for (const SequencePtr& s : w.data().sequences(c.database)) {
-    if ((s->oid != relation && s->owner_table != relation) || s->schema == to) continue;
+  std::vector<SequencePtr> sequences = w.data().owned_sequences(relation);
+  if (SequencePtr itself = w.data().sequence(relation)) sequences.push_back(std::move(itself));
+  for (const SequencePtr& s : sequences) {
+    if (s->schema == to) continue;
     RETURN_IF_ERROR(check_free(s->name));
     SequenceDescriptor moved = *s;
     moved.schema = to;

@@ -1,5 +1,6 @@
 #include "sql/schema/temporary.h"
 
+#include "sql/catalog/dependency_graph.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
@@ -84,8 +85,10 @@ Status drop_temporary_relations(CatalogWriter& w, DdlContext& c) {
 
 // Such tables are never published, so all of them are this transaction's.
 Status drop_at_commit(CatalogWriter& w, DdlContext& c) {
+  const SchemaDescriptor* schema = temporary_schema_of(w, c);
+  if (schema == nullptr) return {};
   std::vector<Oid> tables;
-  for (const TablePtr& t : w.data().tables(c.database))
+  for (const TablePtr& t : referring_tables(w.data(), schema->oid))
     if (t->on_commit == OnCommit::kDrop) tables.push_back(t->oid);
   return drop_quietly(w, c, tables);
 }

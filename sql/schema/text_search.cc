@@ -199,10 +199,10 @@ class SearchChanger {
 
   // A row's old index entries are found by computing them again, so their lexemes must not change.
   Status check_no_key_depends(const SearchDescriptor& d) const {
-    const std::vector<Dependency> all = all_dependencies(w_.data(), c_.database);
     std::vector<Oid> changing = {d.oid};
     for (size_t i = 0; i < changing.size(); ++i) {
-      for (const Dependency& edge : all) {
+      for (const Dependency& edge :
+           dependencies_on(w_.data(), c_.database, defining_object(changing[i]))) {
         if (edge.on != changing[i]) continue;
         const ObjectPart& part = edge.dependent;
         const TablePtr t = w_.data().table(part.object);

@@ -13,28 +13,38 @@ namespace {
 // Input, output and comparison recurse over nested types.
 constexpr size_t kTypeNestingMax = 32;
 
+// These give the objects that define the types one level away.
+std::set<Oid> types_inside(const CatalogData& data, Oid object) {
+  std::set<Oid> out;
+  const auto add = [&out](Oid member) {
+    if (is_user_type(member)) out.insert(defining_object(member));
+  };
+  if (const TablePtr t = data.table(object))
+    for (const ColumnDescriptor& c : t->columns)
+      if (!c.dropped) add(c.type.oid);
+  if (const TypePtr t = object_as<TypeDescriptor>(data.object(object))) add(t->base.oid);
+  return out;
+}
+
+std::set<Oid> types_around(const CatalogData& data, Oid object) {
+  std::set<Oid> out;
+  for (const Oid outer : data.referrers(object))
+    if (types_inside(data, outer).contains(object)) out.insert(outer);
+  return out;
+}
+
 // The objects that define a type and the types around it, or inside it.
 struct NestedTypes {
   enum Direction { kAround, kInside };
   std::set<Oid> objects;
   size_t levels = 0;
 
-  NestedTypes(const CatalogData& data, Oid database, Oid type, Direction direction) {
-    std::map<Oid, std::set<Oid>> next;
-    const auto add = [&](Oid outer, Oid member) {
-      if (!is_user_type(member)) return;
-      if (direction == kAround) next[defining_object(member)].insert(outer);
-      if (direction == kInside) next[outer].insert(defining_object(member));
-    };
-    for (const TablePtr& t : data.tables(database))
-      for (const ColumnDescriptor& c : t->columns)
-        if (!c.dropped) add(t->oid, c.type.oid);
-    for (const TypePtr& t : enums_and_domains(data, database)) add(t->oid, t->base.oid);
+  NestedTypes(const CatalogData& data, Oid type, Direction direction) {
     for (std::set<Oid> level{defining_object(type)}; !level.empty() && levels <= kTypeNestingMax;
          ++levels) {
       objects.insert(level.begin(), level.end());
       for (Oid object : std::exchange(level, {}))
-        level.insert(next[object].begin(), next[object].end());
+        level.merge(direction == kAround ? types_around(data, object) : types_inside(data, object));
     }
   }
   bool contains(Oid type) const {
@@ -48,12 +58,14 @@ struct StoredColumn {
   std::string name() const { return table->name + "." + table->columns[at].name; }
 };
 
-std::vector<StoredColumn> columns_holding(const CatalogData& data, Oid database, Oid type) {
-  const NestedTypes around(data, database, type, NestedTypes::kAround);
+std::vector<StoredColumn> columns_holding(const CatalogData& data, Oid type) {
+  const NestedTypes around(data, type, NestedTypes::kAround);
   std::vector<StoredColumn> out;
-  for (const TablePtr& t : data.tables(database))
-    for (uint32_t i = 0; !t->view && !t->composite && i < t->columns.size(); ++i)
+  for (const Oid object : around.objects) {
+    const TablePtr t = data.table(object);
+    for (uint32_t i = 0; t && !t->view && !t->composite && i < t->columns.size(); ++i)
       if (!t->columns[i].dropped && around.contains(t->columns[i].type.oid)) out.push_back({t, i});
+  }
   return out;
 }
 
@@ -64,35 +76,40 @@ Status type_is_stored(const std::string& name, const StoredColumn& column) {
 }
 
 // Whether a stored text may select the field by its name.
-bool field_is_named(const CatalogData& data, Oid database, const TableDescriptor& row,
+bool field_is_named(const CatalogData& data, const TableDescriptor& row,
                     const ColumnDescriptor& field) {
   const auto selects = [&](const ViewDefinition& names) {
     return std::ranges::binary_search(names.dependencies, std::pair(row.oid, field.id)) &&
            std::ranges::none_of(names.sources,
                                 [&](const auto& s) { return s.second.oid == row.oid; });
   };
-  bool named = false;
-  std::set<Oid> seen;
-  for (const Dependency& d : all_dependencies(data, database)) {
-    const TablePtr t = data.table(d.dependent.object);
-    const RoutinePtr r = find_routine(data, d.dependent.object);
-    if (t && t->query()) named |= selects(*t->query());
-    if (r && r->bound) named |= selects(r->bound->names);
-    if (d.dependent.kind == ObjectPart::Kind::kPolicy)
-      for (const PolicyDescriptor& policy : t->row_security.policies)
-        for (const ViewDefinition* names : policy.conditions()) named |= selects(*names);
-    if (!seen.insert(d.dependent.object).second) continue;
-    if (t) named |= selected_fields(data, *t).contains({row.oid, field.id});
-    if (const ObjectPtr object = data.object(d.dependent.object))
-      named |= selected_fields(data, object).contains({row.oid, field.id});
+  // A text reaches the field through the type, those around it, and objects that use any of them.
+  std::vector<Oid> reached{row.oid};
+  std::set<Oid> seen{row.oid};
+  for (size_t i = 0; i < reached.size(); ++i) {
+    for (const Oid oid : data.referrers(reached[i])) {
+      const TablePtr t = data.table(oid);
+      const ObjectPtr object = data.object(oid);
+      if (t && t->query() && selects(*t->query())) return true;
+      if (const RoutinePtr r = find_routine(data, oid); r && r->bound && selects(r->bound->names))
+        return true;
+      for (size_t n = 0; t && n < t->row_security.policies.size(); ++n)
+        for (const ViewDefinition* names : t->row_security.policies[n].conditions())
+          if (selects(*names)) return true;
+      if ((t && selected_fields(data, *t).contains({row.oid, field.id})) ||
+          (object && selected_fields(data, object).contains({row.oid, field.id})))
+        return true;
+      if ((object || types_inside(data, oid).contains(reached[i])) && seen.insert(oid).second)
+        reached.push_back(oid);
+    }
   }
-  return named;
+  return false;
 }
 
 // Whether a stored text may hold a constant of the type.
 bool type_is_in_expression(const CatalogData& data, Oid database, Oid type) {
-  const NestedTypes around(data, database, type, NestedTypes::kAround);
-  return std::ranges::any_of(all_dependencies(data, database), [&](const Dependency& d) {
+  const NestedTypes around(data, type, NestedTypes::kAround);
+  const auto holds_constant = [&](const Dependency& d) {
     if (!around.contains(d.on) || d.dependent.kind == ObjectPart::Kind::kColumn) return false;
     if (d.dependent.kind != ObjectPart::Kind::kWhole || data.table(d.dependent.object)) return true;
     if (const RoutinePtr r = find_routine(data, d.dependent.object); r && r->bound)
@@ -101,19 +118,22 @@ bool type_is_in_expression(const CatalogData& data, Oid database, Oid type) {
       });
     const TypePtr domain = type_descriptor(data, d.dependent.object);
     return domain && !domain->default_sql.empty();
+  };
+  return std::ranges::any_of(around.objects, [&](Oid object) {
+    return std::ranges::any_of(dependencies_on(data, database, object), holds_constant);
   });
 }
 
 }  // namespace
 
-std::vector<Oid> tables_to_prove(const CatalogData& data, const DdlContext& c, const AlterType& s) {
+std::vector<Oid> tables_to_prove(const CatalogData& data, const AlterType& s) {
   using Action = AlterType::Action;
   std::vector<Oid> out;
   if (is_composite(s.type) && data.table(defining_object(s.type)))
     out.push_back(defining_object(s.type));
   if (s.action == Action::kSetNotNull || s.action == Action::kValidateCheck ||
       (s.action == Action::kAddCheck && !s.lenient))
-    for (const StoredColumn& column : columns_holding(data, c.database, s.type))
+    for (const StoredColumn& column : columns_holding(data, s.type))
       out.push_back(column.table->oid);
   return out;
 }
@@ -121,7 +141,7 @@ std::vector<Oid> tables_to_prove(const CatalogData& data, const DdlContext& c, c
 Result<Change> prove_domain(CatalogWriter& w, DdlContext& c, const TypeDescriptor& domain,
                             const CheckDescriptor* check) {
   Change out;
-  for (const StoredColumn& column : columns_holding(w.data(), c.database, domain.oid)) {
+  for (const StoredColumn& column : columns_holding(w.data(), domain.oid)) {
     const ColumnDescriptor& d = column.table->columns[column.at];
     for (Oid type = d.type.oid; type != domain.oid;
          type = type_descriptor(w.data(), type)->base.oid)
@@ -151,18 +171,17 @@ Result<Change> prove_domain(CatalogWriter& w, DdlContext& c, const TypeDescripto
   return out;
 }
 
-Status check_member_type(const CatalogData& data, Oid database, Oid container, Oid member) {
+Status check_member_type(const CatalogData& data, Oid container, Oid member) {
   if (!is_user_type(member)) return {};
   if (is_system_row_type(member))
     return unimplemented("a column or domain with the row type of a system relation");
   if (name_of_type(data, member).schema == 0)
     return ddl_error(sqlstate::kUndefinedObject, "the type was dropped concurrently");
-  const NestedTypes inside(data, database, member, NestedTypes::kInside);
+  const NestedTypes inside(data, member, NestedTypes::kInside);
   if (inside.contains(container))
     return ddl_error(sqlstate::kInvalidTableDefinition, "composite type " + format_type(container) +
                                                             " cannot be made a member of itself");
-  if (inside.levels + NestedTypes(data, database, container, NestedTypes::kAround).levels <=
-      kTypeNestingMax)
+  if (inside.levels + NestedTypes(data, container, NestedTypes::kAround).levels <= kTypeNestingMax)
     return {};
   return ddl_error(sqlstate::kProgramLimitExceeded,
                    fmt::format("types can be nested at most {} deep", kTypeNestingMax));
@@ -177,10 +196,8 @@ Status check_row_type_change(const CatalogData& data, Oid database,
     const bool reshaped = before != nullptr
                               ? before->type != now.type || before->dropped != now.dropped
                               : !now.default_sql.empty();
-    if (!now.dropped && reshaped)
-      RETURN_IF_ERROR(check_member_type(data, database, type, now.type.oid));
-    if (const auto stored =
-            reshaped ? columns_holding(data, database, type) : std::vector<StoredColumn>();
+    if (!now.dropped && reshaped) RETURN_IF_ERROR(check_member_type(data, type, now.type.oid));
+    if (const auto stored = reshaped ? columns_holding(data, type) : std::vector<StoredColumn>();
         !stored.empty())
       return old.composite
                  ? type_is_stored(old.name, stored[0])
@@ -190,7 +207,7 @@ Status check_row_type_change(const CatalogData& data, Oid database,
                            "cannot alter table \"{}\" because column \"{}\" uses its row type",
                            old.name, stored[0].name()));
     if (before == nullptr || (!reshaped && before->name == now.name)) continue;
-    if (field_is_named(data, database, old, *before) ||
+    if (field_is_named(data, old, *before) ||
         (reshaped && type_is_in_expression(data, database, type)))
       return unimplemented(
           "changing a field of a row type that a view or a stored expression uses");

@@ -1,5 +1,6 @@
 #include "sql/schema/typed_tables.h"
 
+#include "sql/catalog/dependency_graph.h"
 #include "sql/schema/access/access.h"
 
 namespace quorate::sql {
@@ -27,7 +28,7 @@ Result<std::vector<Ddl>> repeat_for_tables(const CatalogData& data, const DdlCon
   if (named != nullptr && named->of_type != 0)
     return ddl_error(sqlstate::kWrongObjectType, fmt::format("cannot {} typed table", change));
   if (named == nullptr || !named->composite) return out;
-  for (const TablePtr& t : data.tables(c.database)) {
+  for (const TablePtr& t : referring_tables(data, named->oid)) {
     if (t->of_type != row_type_of(named->oid)) continue;
     if (!s.cascade)
       return ddl_error(sqlstate::kDependentObjectsStillExist,

@@ -93,14 +93,14 @@ Status put_type(CatalogWriter& w, TypeDescriptor& t) {
   return w.put(t);
 }
 
-Status define_domain(CatalogWriter& w, DdlContext& c, const CreateType& s, TypeDescriptor* t) {
+Status define_domain(CatalogWriter& w, const CreateType& s, TypeDescriptor* t) {
   t->base = *s.base;
   for (Oid tried = 0; t->oid == 0 || w.data().object(t->oid); ++tried) {
     if (tried == kDomainNumbers)
       return ddl_error(sqlstate::kProgramLimitExceeded, "too many domains over one type");
     t->oid = domain_type_of(t->created + tried, t->base.oid);
   }
-  RETURN_IF_ERROR(check_member_type(w.data(), c.database, t->oid, t->base.oid));
+  RETURN_IF_ERROR(check_member_type(w.data(), t->oid, t->base.oid));
   if (is_user_type(t->base.oid)) t->depends_on.push_back(t->base.oid);
   const TypePtr below = type_descriptor(w.data(), t->base.oid);
   t->default_sql = s.default_sql.empty() && below ? below->default_sql : s.default_sql;
@@ -191,7 +191,7 @@ Status create_type(CatalogWriter& w, DdlContext& c, const CreateType& s) {
   ASSIGN_OR_RETURN(t.created, w.allocate_oid());
   if (s.range) return create_range_type(w, c, *s.range, std::move(t));
   if (s.base) {
-    RETURN_IF_ERROR(define_domain(w, c, s, &t));
+    RETURN_IF_ERROR(define_domain(w, s, &t));
     return put_type(w, t);
   }
   t.oid = enum_type_of(t.created);

@@ -18,12 +18,12 @@ Status check_type_name_free(const CatalogData& data, Oid schema, const std::stri
 
 // --- type_users.cc ---
 // The tables that those jobs read.
-std::vector<Oid> tables_to_prove(const CatalogData& data, const DdlContext& c, const AlterType& s);
+std::vector<Oid> tables_to_prove(const CatalogData& data, const AlterType& s);
 // `check` null: NOT NULL.
 Result<Change> prove_domain(CatalogWriter& w, DdlContext& c, const TypeDescriptor& domain,
                             const CheckDescriptor* check);
 // Whether `container` may hold a `member`: it exists, and makes no cycle or too deep a nesting.
-Status check_member_type(const CatalogData& data, Oid database, Oid container, Oid member);
+Status check_member_type(const CatalogData& data, Oid container, Oid member);
 // 0A000 if stored values or expressions need the row type as the catalog has it.
 Status check_row_type_change(const CatalogData& data, Oid database, const TableDescriptor& changed);
 

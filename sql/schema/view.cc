@@ -64,7 +64,7 @@ Status create_view(CatalogWriter& w, DdlContext& c, const CreateView& s) {
   }
   TableDescriptor t = *w.data().table(schema->oid, s.name.name);
   for (size_t i = t.columns.size(); i < s.columns.size(); ++i)
-    RETURN_IF_ERROR(add_column(w, c, &t, s.columns[i]));
+    RETURN_IF_ERROR(add_column(w, &t, s.columns[i]));
   std::optional<ViewDefinition>& query = s.materialized ? t.materialized : t.view;
   query = s.definition;
   t.populated = !s.materialized || s.with_data;

@@ -1,5 +1,6 @@
 #include "sql/services/temporary_schema.h"
 
+#include "sql/catalog/dependency_graph.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/context/context.h"
 #include "sql/schema/temporary.h"
@@ -59,11 +60,13 @@ Task<Status> TemporaryTables::before_commit() {
     CO_RETURN_IF_ERROR(drop_at_commit(*s_.transaction.writer, c));
   }
   CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
-  const std::vector<TablePtr> tables = s_.transaction.catalog->tables(s_.state.database);
+  const SchemaDescriptor* schema =
+      s_.transaction.catalog->schema(s_.state.database, s_.state.temporary_schema);
+  if (schema == nullptr) co_return Status();
+  const Oid own = schema->oid;
+  const std::vector<TablePtr> tables = referring_tables(*s_.transaction.catalog, own);
   for (const TablePtr& t : tables) {
-    if (t->on_commit != OnCommit::kDeleteRows ||
-        s_.transaction.catalog->schema(t->schema)->name != s_.state.temporary_schema)
-      continue;
+    if (t->on_commit != OnCommit::kDeleteRows || t->schema != own) continue;
     CO_ASSIGN_OR_RETURN(PlanRef emptying, plan_emptying(*t));
     // The transaction may have become read-only after its writes.
     Task<Result<uint64_t>> deleting =

@@ -273,6 +273,7 @@ Task<Status> SessionImpl::run_many(std::vector<ParsedStatement> list, ResultSink
         co_await make_confirmed(&s_, std::move(list[i]), std::vector<Type>());
     if (!statement.ok()) co_return statement.status();
     Invocation r{.statement = *statement, .sink = sink, .describe = true};
+    r.following = std::span(list).subspan(i + 1);
     r.commits = i + 1 == list.size() && s_.transaction.block == Block::kImplicit;
     CO_RETURN_IF_ERROR(co_await run(r));
     if (i + 1 < list.size()) CO_RETURN_IF_ERROR(cancel_.token().status());
