@@ -15,6 +15,7 @@
 namespace quorate::sql {
 
 using runtime::Task;
+using Guessable = txn::Transaction::Guessable;
 
 namespace {
 constexpr int kAttemptsMax = 30;
@@ -253,9 +254,8 @@ Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, 
     CO_RETURN_IF_ERROR(co_await s_.portals.settle_portals(r->statement->plan.get()));
   s_.block.begin_statement();
   if (guess == Guess::kProposalOrReplica) {
-    using enum txn::Transaction::Guessable;
     const bool inserts = r->statement->plan->command == Command::kInsert;
-    s_.transaction.txn->allow_guess(inserts ? kRowOrFreeKeys : kRow);
+    s_.transaction.txn->allow_guess(inserts ? Guessable::kRowOrFreeKeys : Guessable::kRow);
   }
   if (r->statement->plan->calls_routines && !s_.in_routine())
     s_.statement.top_level_call =
