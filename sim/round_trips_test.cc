@@ -21,7 +21,7 @@ class RoundTrips : public ClusterFixture {
 
   void SetUp() override {
     SimCluster::Options options;
-    options.make_node = make_sql_node;
+    options.make_node = make_one_reactor_sql_node;  // a refused store lock would cost a guess
     form(1, options);
     world->run_for(std::chrono::seconds(2));
     connect(0);

@@ -18,9 +18,9 @@ std::unique_ptr<runtime::SimCores> draw_cores(runtime::Env& env) {
 
 class SqlNode : public SimNode {
  public:
-  SqlNode(runtime::Env& env, node::NodeOptions options)
+  SqlNode(runtime::Env& env, node::NodeOptions options, bool may_have_cores = true)
       : files_(env),
-        cores_(draw_cores(env)),
+        cores_(may_have_cores ? draw_cores(env) : nullptr),
         stores_(objects::make_stores(env, objects::S3Server::client_options())),
         node_(env, with_parts(std::move(options))) {}
   node::KvNode& kv() override { return node_.kv(); }
@@ -94,6 +94,10 @@ node::NodeOptions draw_node_options(runtime::Env& env, node::KvNodeOptions optio
 
 std::unique_ptr<SimNode> make_sql_node(runtime::Env& env, node::KvNodeOptions options) {
   return std::make_unique<SqlNode>(env, draw_node_options(env, std::move(options)));
+}
+
+std::unique_ptr<SimNode> make_one_reactor_sql_node(runtime::Env& env, node::KvNodeOptions options) {
+  return std::make_unique<SqlNode>(env, draw_node_options(env, std::move(options)), false);
 }
 
 SimCluster::MakeNode adjusted_sql_nodes(std::function<void(node::NodeOptions&)> adjust) {

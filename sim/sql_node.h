@@ -10,6 +10,8 @@ inline constexpr std::string_view kSqlPort = "5432";
 
 // For SimCluster::Options::make_node.
 std::unique_ptr<SimNode> make_sql_node(runtime::Env& env, node::KvNodeOptions options);
+// The same without session reactors, which are refused the store lock at random.
+std::unique_ptr<SimNode> make_one_reactor_sql_node(runtime::Env& env, node::KvNodeOptions options);
 // The same, with changes to the options that were drawn.
 SimCluster::MakeNode adjusted_sql_nodes(std::function<void(node::NodeOptions&)> adjust);
 // The same with --restore-from.
