@@ -134,13 +134,16 @@ CREATE AGGREGATE max(uuid) (SFUNC = larger, STYPE = uuid, SORTOP = OPERATOR(>));
 SELECT max(md5(id::text)::uuid) FROM item;
 
 -- Rows are dealt out to workers, of which there may be none.
-CREATE TABLE worker (id int);
-INSERT INTO worker SELECT generate_series(1, 300);
-ANALYZE worker, item;
-DELETE FROM worker;
-SELECT i.id, w.id FROM item i JOIN worker w ON w.id = i.id % (SELECT count(*) FROM worker) + 1;
-INSERT INTO worker VALUES (1);
-SELECT i.id, w.id FROM item i JOIN worker w ON w.id = i.id % (SELECT count(*) - 1 FROM worker) + 1;
+CREATE TABLE worker (id int PRIMARY KEY, alive bool);
+INSERT INTO worker VALUES (1, false);
+PREPARE deal (int) AS
+  WITH living AS (SELECT id, row_number() OVER () AS place FROM worker WHERE alive),
+    work AS (SELECT id, row_number() OVER () AS place FROM item)
+  UPDATE item SET n = living.id FROM work, living
+  WHERE item.id = work.id AND living.place = work.place % (SELECT count(*) - $1 FROM living) + 1;
+EXECUTE deal(0);
+UPDATE worker SET alive = true;
+EXECUTE deal(1);
 
 -- Shards and advisory locks are chosen by hash functions.
 SELECT hashint2('-3'), hashint4(-3), hashint8(-5000000000), hashoid(4000000000), hashfloat4(1.5), hashfloat8(0),
