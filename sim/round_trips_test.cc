@@ -208,6 +208,19 @@ TEST_F(OrderEntry, a_scan_locks_only_the_rows_that_are_wanted) {
   EXPECT_EQ(free->rows.size(), 2);
 }
 
+TEST_F(OrderEntry, a_child_without_a_parent_keeps_its_key) {
+  run("SET session_replication_role = replica; INSERT INTO lines VALUES (1, 7, 1, true);"
+      "RESET session_replication_role");
+  for (const SqlState error : {SqlState("40001"), SqlState("23505")}) {
+    run("BEGIN; INSERT INTO orders VALUES (1, 7, 1)");
+    const auto ended =
+        cluster->run(2, client->query("INSERT INTO lines VALUES (1, 7, 1); COMMIT", kPatience));
+    EXPECT_EQ(ended.status().sqlstate(), error);
+    run("ROLLBACK");
+  }
+  EXPECT_EQ(run("SELECT sent FROM lines WHERE o = 7"), "t\n");
+}
+
 TEST_F(RoundTrips, a_row_that_was_just_written_is_guessed_right) {
   connect(2);
   run("TABLE t");  // fills the router's cache

@@ -15,7 +15,6 @@ class GuessPace {
     --left_;
     return false;
   }
-  bool is_paused() const { return left_ > 0; }
   void note_right() { pause_ /= 2; }
   void note_wrong() { left_ = pause_ = std::min(4 * pause_ + 1, kPauseMax); }
 

@@ -80,6 +80,8 @@ struct SessionState {
   std::map<std::string, std::shared_ptr<void>> temporary_slots;  // each ends with its pointer
   std::optional<runtime::Random> seeded;                         // by setseed()
   SessionOrigin origin;
+  // A commit with inferred keys has failed, and none has succeeded since (safety: inferred-key).
+  bool reads_free_keys = false;
   uint64_t unnamed_cursors = 0;
   TidAliases tid_aliases;
   std::string query;  // the running or last one

@@ -61,7 +61,7 @@ Task<Status> TransactionBlock::need_txn() {
   options.obstacle = &obstacle_;
   options.fence = &s_.versions;
   options.interactive = t_.block != Block::kNone;
-  options.may_infer_keys = t.guess_writes && !inference_pace_.is_paused();
+  options.may_infer_keys = t.guess_writes && !s_.state.reads_free_keys;
   t_.txn = s_.node.client.begin(options);
   t_.charged_round_trips = 0;
   if (s_.is_traced()) s_.tracer.attach_trace();
@@ -309,8 +309,7 @@ Task<Status> TransactionBlock::commit_txn() {
     s = co_await t_.txn->commit();
     t_.locks.end_commit(s);
     // If a key was taken after all, only an attempt that reads it can report that.
-    if (writes_rows && s.ok() && inference_pace_.take_turn()) inference_pace_.note_right();
-    if (t_.txn->has_inferred() && !s.ok()) inference_pace_.note_wrong();
+    if (writes_rows && (s.ok() || t_.txn->has_inferred())) s_.state.reads_free_keys = !s.ok();
   }
   // safety: commit-above-catalog
   CHECK(!s.ok() || !writes_rows || !t_.catalog ||

@@ -12,7 +12,6 @@
 //   6. the commit of txn/
 #pragma once
 
-#include "sql/context/guess_pace.h"
 #include "sql/context/state.h"
 
 namespace quorate::sql {
@@ -93,7 +92,6 @@ class TransactionBlock {
   TransactionState& t_;
   txn::Obstacle obstacle_;  // outlives the transaction: its error is explained after the rollback
   bool unchosen_level_ = false;
-  GuessPace inference_pace_;  // of transactions that may infer free keys
 };
 
 }  // namespace quorate::sql
