@@ -105,7 +105,10 @@ TEST(BesideReaders, see_whole_entries_while_the_memtable_grows) {
     });
   }
   runtime::set_closed_gate(&lock);
-  for (uint64_t n = 2; n <= kGenerations; ++n) store.commit(RangeId(1), generation_entry(n));
+  for (uint64_t n = 2; n <= kGenerations; ++n) {
+    store.commit(RangeId(1), generation_entry(n));
+    const runtime::BesideReaders between_steps;  // only now do scans note spans of deleted rows
+  }
   runtime::set_closed_gate(nullptr);
   done = true;
   for (std::thread& reader : readers) reader.join();
