@@ -296,14 +296,19 @@ class Quorate(System):
             time.sleep(0.2)
         raise RuntimeError(f"quorate init: {done.stderr.strip()}")
 
-    def counters(self):
-        """Sums over all nodes, by the metric's name without `quorate_` and `_total`."""
-        sums = collections.Counter({"cpu_micros": round(1e6 * self.cpu())})
+    def metrics(self, suffix: str = "") -> collections.Counter[str]:
+        """Sums over all nodes, of the metrics whose names end so, by the name without `quorate_` and that end."""
+        sums: collections.Counter[str] = collections.Counter()
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         for address in self.http:
             with direct.open(f"http://{address}/metrics", timeout=30) as page:
-                for name, value in re.findall(r"^quorate_(\w+)_total (\d+)$", page.read().decode(), re.MULTILINE):
+                for name, value in re.findall(rf"^quorate_(\w+){suffix} (\d+)$", page.read().decode(), re.MULTILINE):
                     sums[name] += int(value)
+        return sums
+
+    def counters(self):
+        sums = self.metrics("_total")
+        sums["cpu_micros"] = round(1e6 * self.cpu())
         return sums
 
     def checkpoints(self) -> float | None:
