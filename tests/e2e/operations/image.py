@@ -1,11 +1,14 @@
 """image.py ARCHIVE SCRATCH: see image.sh. It does what Compose would do with the file's services."""
 import json
 import os
+import re
+import signal
 import subprocess
 import sys
 import tarfile
 import time
 from pathlib import Path
+from typing import Any, Sequence
 
 import yaml  # type: ignore[import]
 
@@ -14,6 +17,7 @@ from hosts import Hosts
 ROOT = Path(__file__).resolve().parents[3]
 ARCHIVE, SCRATCH = sys.argv[1], Path(sys.argv[2])
 SERVICES = yaml.safe_load((ROOT / "packaging/container/compose.yaml").read_text())["services"]
+MANUAL = (ROOT / "docs/containers.md").read_text()
 NODES = [name for name in SERVICES if name != "secrets"]
 FILES = SCRATCH / "bundle/rootfs"
 HOSTS = Hosts(SCRATCH)
@@ -25,6 +29,8 @@ def unpack() -> None:
     subprocess.run(["umoci", "unpack", "--image", f"{SCRATCH}/layout:latest", FILES.parent], check=True)
     secrets = [path for path in (FILES / "etc/quorate").rglob("*") if path.is_file() and path.name != "hba.conf"]
     assert not secrets, secrets
+    FILES.parent.chmod(0o755)
+    (FILES / "etc/hosts").touch()  # A runtime mounts its own file there.
 
 
 def volume(name: str, target: str) -> Path:
@@ -36,65 +42,102 @@ def volume(name: str, target: str) -> Path:
     return path
 
 
-def run(name: str, host: str, command: list[str], **more: str) -> subprocess.Popen[bytes]:
-    """Starts a container of the service `name` in the network of `host`, with a read-only root."""
-    service = SERVICES[name]
-    spec = json.loads((FILES.parent / "config.json").read_text())
-    spec["root"] = {"path": str(FILES), "readonly": True}
-    process = spec["process"]
-    assert process["user"]["uid"] != 0
-    process.update(terminal=False, args=command or process["args"], capabilities={}, rlimits=[])
-    process["env"] += [f"{key}={value}" for key, value in (service.get("environment", {}) | more).items()]
-    spec["mounts"] = [mount for mount in spec["mounts"] if mount["destination"] in ("/proc", "/dev")]
-    spec["mounts"].append({"destination": "/tmp", "type": "tmpfs", "source": "tmpfs"})
-    binds = [(HOSTS.file, "/etc/hosts", ["ro"])]
-    for source, target, *options in (entry.split(":") for entry in service["volumes"]):
-        binds.append((volume(source, target), target, options))
-    spec["mounts"] += [{"destination": target, "source": str(source), "options": ["bind", *options]}
-                       for source, target, options in binds]
-    spec["linux"] = {"namespaces": [{"type": "pid"}, {"type": "mount"}, {"type": "uts"}, {"type": "ipc"},
-                                    {"type": "network", "path": f"/run/netns/{host}"}]}
-    bundle = SCRATCH / f"{name}-{time.monotonic_ns()}"
-    bundle.mkdir()
-    (bundle / "config.json").write_text(json.dumps(spec))
-    with open(SCRATCH / f"{name}.log", "a") as log:
-        return subprocess.Popen(["crun", "--cgroup-manager=disabled", "run", "--bundle", bundle, bundle.name],
-                                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+class Container:
+    """A command of the image, which bubblewrap runs as the image's user in the network of `host`.
+
+    As under Docker, the command is process 1 and sees only the image's files and its volumes. Its root is read-only.
+    """
+
+    def __init__(self, host: str, service: dict[str, Any], command: Sequence[str] = (), **more: str) -> None:
+        process = json.loads((FILES.parent / "config.json").read_text())["process"]
+        user = process["user"]
+        assert user["uid"] != 0
+        words = [*HOSTS.on(host), "setpriv", f"--reuid={user['uid']}", f"--regid={user['gid']}", "--clear-groups",
+                 "bwrap", "--unshare-all", "--share-net", "--as-pid-1", "--hostname", host, "--chdir", process["cwd"],
+                 "--ro-bind", str(FILES), "/", "--proc", "/proc", "--dev", "/dev", "--tmpfs", "/tmp",
+                 "--ro-bind", str(HOSTS.file), "/etc/hosts", "--clearenv"]
+        variables = dict(entry.split("=", 1) for entry in process["env"]) | service.get("environment", {}) | more
+        for name, value in variables.items():
+            words += ["--setenv", name, value]
+        for source, target, *options in (entry.split(":") for entry in service["volumes"]):
+            words += ["--ro-bind" if "ro" in options else "--bind", str(volume(source, target)), target]
+        with open(SCRATCH / f"{host}.log", "a") as log:
+            self.runtime = subprocess.Popen([*words, *(command or service.get("entrypoint") or process["args"])],
+                                            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log, text=True)
+
+    def output(self) -> str:
+        """Waits until it has succeeded."""
+        text = self.runtime.communicate()[0]
+        assert self.runtime.returncode == 0, (self.runtime.returncode, text)
+        return text
+
+    def terminate(self) -> None:
+        pid = self.runtime.pid
+        os.kill(int(Path(f"/proc/{pid}/task/{pid}/children").read_text()), signal.SIGTERM)
 
 
-def start_all(first_address: int) -> list[subprocess.Popen[bytes]]:
+def await_health(containers: dict[str, Container]) -> None:
+    end = time.time() + 60 * int(os.environ.get("QUORATE_SLOWER", "1"))
+    for name, container in containers.items():
+        while Container(name, SERVICES[name], SERVICES[name]["healthcheck"]["test"][1:]).runtime.wait() != 0:
+            assert time.time() < end and container.runtime.poll() is None, f"{name} does not get healthy"
+            time.sleep(0.5)
+
+
+def compose_up(first_address: int) -> dict[str, Container]:
     for number, name in enumerate(NODES, first_address):
         HOSTS.place(name, number)
     HOSTS.publish(HOSTS.addresses)
-    assert run("secrets", NODES[0], SERVICES["secrets"]["entrypoint"]).wait() == 0
-    nodes = [run(name, name, []) for name in NODES]
-    end = time.time() + 30 * int(os.environ.get("QUORATE_SLOWER", "1"))
-    for name in NODES:
-        while run(name, name, SERVICES[name]["healthcheck"]["test"][1:]).wait() != 0:
-            assert time.time() < end and all(node.poll() is None for node in nodes), f"{name} does not get healthy"
-            time.sleep(0.5)
-    return nodes
+    Container(NODES[0], SERVICES["secrets"]).output()
+    containers = {name: Container(name, SERVICES[name]) for name in NODES}
+    await_health(containers)
+    return containers
 
 
-def inside(*command: str) -> None:
-    """As `docker compose exec quorate1`."""
-    password = (SCRATCH / "volumes/secrets/password").read_text().strip()
-    assert run(NODES[0], NODES[0], list(command), PGPASSWORD=password).wait() == 0, command
+def compose_exec(*command: str, **variables: str) -> str:
+    return Container(NODES[0], SERVICES[NODES[0]], command, **variables).output()
 
 
-def stop_all(nodes: list[subprocess.Popen[bytes]]) -> None:
-    for node in nodes:
-        node.terminate()
-    assert [node.wait() for node in nodes] == [0, 0, 0]
+def stop(containers: dict[str, Container]) -> None:
+    for container in containers.values():
+        container.terminate()
+    for container in containers.values():
+        container.output()
+
+
+def psql(host: str, text: str, password: str = "") -> str:
+    return subprocess.check_output(["psql", "-XAtq", "-h", host, "-p", "26257", "-U", "postgres", "-c", text],
+                                   env=os.environ | {"PGPASSWORD": password}, text=True).strip()
+
+
+def three_nodes_of_the_manual() -> None:
+    read_password, show_status = (line.split() for line in re.findall(r"compose exec quorate1 ([^)\n]*)", MANUAL))
+    [query] = re.findall(r"^psql .* -c '(.*)'$", MANUAL, re.MULTILINE)
+    running = compose_up(1)
+    password = compose_exec(*read_password).strip()
+    compose_exec("quorate", "node", "wait")
+    assert sorted(row.split("|", 1)[1] for row in psql(NODES[0], query, password).split()) == [
+        f"{name}:26357|t" for name in NODES]
+    assert all(name in compose_exec(*show_status) for name in NODES)
+    compose_exec("quorate", "sql", "-c", "CREATE TABLE t AS SELECT 7 AS n", PGPASSWORD=password)
+    report = compose_exec("quorate", "debug", "zip", "/tmp/report.zip", PGPASSWORD=password)
+    assert "are missing" not in report + (SCRATCH / f"{NODES[0]}.log").read_text()
+    stop(running)
+
+    running = compose_up(11)
+    assert [psql(name, "TABLE t", password) for name in NODES] == ["7"] * 3
+    stop(running)
+
+
+def single_node_of_the_manual() -> None:
+    [line] = re.findall(r"^docker run .*", MANUAL, re.MULTILINE)
+    service = {"environment": dict(re.findall(r"-e (\w+)=(\S+)", line)), "volumes": ["single:/var/lib/quorate"]}
+    running = {NODES[0]: Container(NODES[0], service)}
+    await_health(running)
+    assert psql(NODES[0], "SELECT count(*) FROM quorate.nodes") == "1"
+    stop(running)
 
 
 unpack()
-running = start_all(1)
-inside("quorate", "sql", "-c", "CREATE TABLE t AS SELECT 7 AS n")
-inside("quorate", "node", "wait")
-inside("quorate", "debug", "zip", "/tmp/report.zip")
-assert "are missing" not in (SCRATCH / f"{NODES[0]}.log").read_text()
-stop_all(running)
-running = start_all(11)
-inside("quorate", "sql", "-c", "SELECT 1 / count(*) FROM t WHERE n = 7")
-stop_all(running)
+three_nodes_of_the_manual()
+single_node_of_the_manual()
