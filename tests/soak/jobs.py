@@ -169,7 +169,8 @@ def applications() -> Iterator[Job]:
 
 
 def suites() -> Iterator[Job]:
-    shared = ("tests/apps/run.sh", "tests/apps/lib.bash", "tests/suites/lib.bash", "tests/suites/judge.py")
+    shared = ("tests/apps/run.sh", "tests/apps/lib.bash", "tests/suites/lib.bash", "tests/suites/judge.py",
+              "tests/suites/Outcomes.java")
     for path in sorted(glob.glob("tests/suites/*.failures")):
         name = Path(path).stem
         yield Job(f"suite/{name}", f"tests/suites/run.sh 1 {name}", (f"tests/suites/{name}.", *shared, *SQL, "pgwire/"),
