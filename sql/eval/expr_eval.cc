@@ -2,12 +2,12 @@
 
 #include <absl/container/inlined_vector.h>
 
-#include "base/mark.h"
 #include "base/memory.h"
 #include "base/work_meter.h"
 #include "sql/catalog/routine.h"
 #include "sql/eval/array_access.h"
-#include "sql/eval/stable_values.h"
+#include "sql/eval/expr_node.h"
+#include "sql/eval/stable_parts.h"
 #include "values/functions/large_call.h"
 #include "values/functions/verify_function.h"
 #include "values/types/array.h"
@@ -19,45 +19,14 @@
 namespace quorate::sql {
 
 namespace {
+
 constexpr size_t kArgsInline = 8;
 using Node = CompiledExpr::Node;
-using EvalFn = bool (*)(const Node&, const Frame&, Datum*);
-}  // namespace
-
-struct CompiledExpr::Node {
-  EvalFn run = nullptr;
-  EvalFn run_unchecked = nullptr;  // where `run` is eval_deep
-  Type type;
-  ExprKind kind = ExprKind::kConst;
-  Slot slot;
-  Datum value;
-  const FunctionInfo* function = nullptr;
-  Oid collation = 0;                 // Expr::input_collation where it isn't the default one
-  const Collation* order = nullptr;  // kGreatest, kLeast
-  ComparisonKind comparison = ComparisonKind::kNone;
-  uint32_t shared = 0;  // Expr::index of a volatile call
-  CastInfo cast;
-  bool is_explicit = false, coerce_length = false, negated = false, all_strict_ok = false;
-  Type source_type;
-  std::shared_ptr<const RowFields> fields;
-  bool whole_value = false;
-  std::vector<std::unique_ptr<Node>> args;
-  std::vector<Type> arg_types;
-  std::vector<std::string> names;  // kRow: of its fields, where it is a table's row
-  std::vector<Datum> set;          // kInList of constants: sorted
-  CompareFn set_compare = nullptr;
-  bool set_has_null = false;
-  bool stable = false;  // it has one value for all rows of an execution
-};
-
-namespace {
 
 bool fail(const Frame& f, Status s) {
   f.error = std::move(s);
   return false;
 }
-
-bool run(const Node& n, const Frame& f, Datum* out) { return n.run(n, f, out); }
 
 // Stands at every kLevelsPerStackCheck-th level, so that usual expressions pay nothing.
 constexpr size_t kLevelsPerStackCheck = 32;
@@ -474,33 +443,6 @@ bool eval_any_all(const Node& n, const Frame& f, Datum* out) {
   return true;
 }
 
-void sort_set(CompareFn compare, std::vector<Datum>* set) {
-  std::sort(set->begin(), set->end(), [compare](const Datum& a, const Datum& b) {
-    count_work(kItemWork);
-    return compare(a, b) < 0;
-  });
-}
-
-// The set is not empty, or has a null.
-bool look_in_set(const Node& n, const Frame& f, std::span<const Datum> set, bool has_null,
-                 Datum* out) {
-  Datum v;
-  if (!run(*n.args[0], f, &v)) return false;
-  *out = Datum::null();
-  if (v.is_null()) return true;
-  auto less = [&](const Datum& a, const Datum& b) { return n.set_compare(a, b) < 0; };
-  if (std::binary_search(set.begin(), set.end(), v, less)) {
-    *out = Datum::of_bool(!n.negated);
-  } else if (!has_null) {
-    *out = Datum::of_bool(n.negated);
-  }
-  return true;
-}
-
-bool eval_in_set(const Node& n, const Frame& f, Datum* out) {
-  return look_in_set(n, f, n.set, n.set_has_null, out);
-}
-
 bool eval_in_list(const Node& n, const Frame& f, Datum* out) {
   Datum v[2];
   if (!run(*n.args[0], f, &v[0])) return false;
@@ -520,54 +462,6 @@ bool eval_in_list(const Node& n, const Frame& f, Datum* out) {
   }
   *out = null ? Datum::null() : Datum::of_bool(n.negated);
   return true;
-}
-
-// A part that is the same for all rows.
-bool eval_stable(const Node& n, const Frame& f, Datum* out) {
-  StableValues* values = f.stable_values;
-  if (values == nullptr || !values->is_worth_keeping()) return run(*n.args[0], f, out);
-  const StableValues::Value* known = values->find(&n);
-  if (known != nullptr && known->usable) {
-    *out = known->value;
-    return true;
-  }
-  if (!run(*n.args[0], f, out)) return false;
-  MARK("sql: rule stable_values");
-  if (known == nullptr) values->keep(&n, {out->own()});
-  return true;
-}
-
-// The values of IN, or the elements of the array of ANY or ALL. A short list is not worth sorting.
-StableValues::Value stable_set(const Node& n, const Frame& f) {
-  constexpr size_t kSortedValuesMin = 5;
-  Frame quiet = f;  // a row may never come to the value that fails
-  StableValues::Value out{.usable = false};
-  for (size_t i = 1; i < n.args.size(); ++i)
-    if (!run(*n.args[i], quiet, &out.set.emplace_back())) return {.usable = false};
-  if (n.kind != ExprKind::kInList && !out.set[0].is_null()) {
-    const Datum array = std::move(out.set[0]);
-    out.set = Array::open(array).values;
-    for (Datum& element : out.set) element = element.own();
-  }
-  if (out.set.size() < kSortedValuesMin) return {.usable = false};
-  for (Datum& value : out.set) value = std::move(value).own();
-  out.set_has_null = std::erase_if(out.set, [](const Datum& v) { return v.is_null(); }) > 0;
-  sort_set(n.set_compare, &out.set);
-  out.usable = true;
-  return out;
-}
-
-// IN, = ANY or <> ALL with a list that is the same for all rows.
-template <EvalFn kOneByOne>
-bool eval_in_stable_set(const Node& n, const Frame& f, Datum* out) {
-  StableValues* values = f.stable_values;
-  if (values == nullptr || !values->is_worth_keeping()) return kOneByOne(n, f, out);
-  const StableValues::Value* known = values->find(&n);
-  if (known == nullptr) known = values->keep(&n, stable_set(n, f));
-  if (!known->usable) return kOneByOne(n, f, out);
-  MARK("sql: a list of values is searched as a set");
-  // The tested value may add to the table, which moves `known` but not its elements.
-  return look_in_set(n, f, known->set, known->set_has_null, out);
 }
 
 template <Datum (*kAccess)(const Datum&, std::span<const int64_t>)>
@@ -640,46 +534,6 @@ bool refuse(Compiler& c, Status s) {
   return false;
 }
 
-// Lets `x IN (...)`, `x = ANY (...)` or `x <> ALL (...)` search its values as a sorted set.
-void search_as_set(Node& n, const Expr& e) {
-  const bool listed = n.run == eval_in_list, all = e.kind == ExprKind::kAllOf;
-  if ((!listed && n.run != eval_any_all) || e.op == nullptr ||
-      e.op->comparison != (all ? ComparisonKind::kNotEqual : ComparisonKind::kEqual))
-    return;
-  const auto compared_as = [](Oid t) {
-    return t == oid::kInt2 || t == oid::kInt4 ? oid::kInt8 : t;
-  };
-  const Oid type = compared_as(e.args[0]->type.oid);
-  for (size_t i = 1; i < n.args.size(); ++i) {
-    const Oid given = e.args[i]->type.oid;
-    if (!n.args[i]->stable || compared_as(listed ? given : element_type(given)) != type) return;
-  }
-  if (is_row_type(stored_as(type)) || element_type(stored_as(type)) != 0 ||
-      compare_fn(type) == nullptr)
-    return;
-  n.set_compare = compare_fn(type);
-  n.negated = listed ? e.negated : all;
-  n.run = listed ? eval_in_stable_set<eval_in_list> : eval_in_stable_set<eval_any_all>;
-}
-
-// The arguments that are the same for all rows, of a node that is not, are computed only once.
-void keep_stable_parts(Node& n, const Expr& e) {
-  n.stable = !e.subquery && (e.function == nullptr || !has_effect(*e.function)) &&
-             std::ranges::all_of(n.args, [](const auto& arg) { return arg->stable; });
-  if (n.stable) return;
-  search_as_set(n, e);
-  for (std::unique_ptr<Node>& arg : n.args) {
-    const Node* value = arg.get();
-    while (value->run == eval_cast && value->cast.fn == nullptr) value = value->args[0].get();
-    if (!arg->stable || value->run == eval_const || value->run == eval_param) continue;
-    auto kept = std::make_unique<Node>();
-    kept->run = eval_stable;
-    kept->type = arg->type;
-    kept->args.push_back(std::move(arg));
-    arg = std::move(kept);
-  }
-}
-
 std::unique_ptr<Node> Compiler::compile(const Expr& e) {
   count_work(kCallWork);
   auto n = std::make_unique<Node>();
@@ -707,7 +561,11 @@ std::unique_ptr<Node> Compiler::compile(const Expr& e) {
   const bool checks_stack = depth-- % kLevelsPerStackCheck == 0;
   if (!choose(e, *n)) return nullptr;
   fold(*n, e);
-  keep_stable_parts(*n, e);
+  n->given = n->run == eval_const || n->run == eval_param ||
+             (n->run == eval_cast && n->cast.fn == nullptr && n->args[0]->given);
+  n->stable = !e.subquery && (e.function == nullptr || !has_effect(*e.function)) &&
+              std::ranges::all_of(n->args, [](const auto& arg) { return arg->stable; });
+  if (!n->stable) keep_stable_parts(*n, e);
   if (checks_stack && !n->args.empty()) n->run_unchecked = std::exchange(n->run, eval_deep);
   return n;
 }
@@ -849,28 +707,13 @@ bool Compiler::choose(const Expr& e, Node& n) {
       n.run = e.slice ? &eval_subscript<array_slice_at> : &eval_subscript<array_element_at>;
       if (type_info(e.args[0]->type.oid).category == 'G') n.run = &eval_subscript<shape_element_at>;
       return true;
-    case ExprKind::kInList: {
+    case ExprKind::kInList:
       n.function = e.function;
       n.run = eval_in_list;
-      n.set_compare = compare_fn(e.args[0]->type.oid);
-      bool constants = n.set_compare != nullptr && e.args.size() > 4 &&
-                       equality_of_collation(e.input_collation) == nullptr;
-      for (size_t i = 1; i < e.args.size(); ++i) {
-        constants =
-            constants && n.args[i]->run == eval_const && e.args[i]->type.oid == e.args[0]->type.oid;
-      }
-      if (!constants) return true;
-      for (size_t i = 1; i < n.args.size(); ++i) {
-        if (n.args[i]->value.is_null())
-          n.set_has_null = true;
-        else
-          n.set.push_back(n.args[i]->value);
-      }
-      sort_set(n.set_compare, &n.set);
-      n.args.resize(1);
-      n.run = eval_in_set;
+      if (std::all_of(n.args.begin() + 1, n.args.end(),
+                      [](const auto& arg) { return arg->run == eval_const; }))
+        sort_constant_list(n, e);
       return true;
-    }
     case ExprKind::kColumn:
       // A row gets it when it is written, after its checks.
       if (e.type.oid == oid::kXid)
