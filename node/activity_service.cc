@@ -4,6 +4,8 @@
 
 #include "base/proto.h"
 #include "range/wire/rpc_methods.h"
+#include "runtime/contain.h"
+#include "sql/statistics/store.h"
 #include "values/types/date_time.h"
 
 namespace quorate::node {
@@ -155,6 +157,14 @@ void ActivityService::add_locks(const sql::ActivityRequest& request, sql::Activi
 Task<Result<Bytes>> ActivityService::on_gather(Bytes request) {
   sql::ActivityRequest wanted;
   CO_RETURN_IF_ERROR(proto::decode(request, wanted));
+  // The sender waits, so that its client finds the new statistics on every node. After a failure
+  // they come with the next poll.
+  if (wanted.usage_reset && wanted.usage_reset->analyzed) {
+    Task<Status> reading = runtime::contained(
+        &node_.env(), "reading statistics",
+        sql::statistics_store::refresh(&services_.client, services_.table_statistics.get()));
+    (void)co_await reading;
+  }
   sql::Activity answer = co_await of_this_node(std::move(wanted));
   co_return proto::encode(answer);
 }

@@ -7,6 +7,7 @@
 #include "sql/plan/sampled_expressions.h"
 #include "sql/statistics/sample.h"
 #include "sql/statistics/store.h"
+#include "sql/system/activity.h"
 
 namespace quorate::sql {
 
@@ -46,6 +47,16 @@ Task<Status> publish_unasked(NodeContext* node, StatisticsPtr made) {
       co_await statistics_store::publish(&node->client, node->table_statistics.get(), made, token);
   if (!token.cancelled()) executor->cancel_timer(timer);
   co_return done;
+}
+
+// Returns when the other nodes have read the stored statistics, or after a second. It sends the
+// notice that follows ANALYZE, but names no database, so that no counter is reset.
+Task<void> announce_statistics(SessionContext* session) {
+  NodeContext& node = session->node;
+  if (node.server->activity() == nullptr) co_return;
+  ActivityRequest notice;
+  notice.usage_reset.emplace().analyzed = true;
+  co_await node.server->activity()->gather(*node.client.env().executor, notice, session->cancel);
 }
 
 Task<Status> publish_load(SessionContext* session, RowSample* sample) {
@@ -121,18 +132,20 @@ Task<void> OwnStatistics::rollback_to(uint64_t mark) {
   co_return;
 }
 
-// Those of ANALYZE are read back, since a savepoint may have undone some. After a failure the node
-// finds them as other nodes do, and the automatic ANALYZE makes up for those of a load.
+// Those of ANALYZE are read back, since a savepoint may have undone some. After a failure the nodes
+// find them by polling, and the automatic ANALYZE makes up for those of a load.
 Task<void> OwnStatistics::end(TransactionEnd how) {
+  if (!how.committed || !has_work()) co_return;
   NodeContext& node = session_.node;
   Status done;
-  for (size_t i = 0; how.committed && done.ok() && i < analyzed_.size(); ++i)
+  for (size_t i = 0; done.ok() && i < analyzed_.size(); ++i)
     done = co_await statistics_store::load(&node.client, node.table_statistics.get(),
                                            analyzed_[i]->storage, analyzed_[i]->taken);
   for (const auto& load : loads_) {
-    if (!how.committed || !done.ok() || !load.second.is_large()) continue;
+    if (!done.ok() || !load.second.is_large()) continue;
     done = co_await publish_load(&session_, load.second.sample.get());
   }
+  co_await announce_statistics(&session_);
 }
 
 Task<void> analyze_after_index(SessionContext* session, TablePtr table) {
@@ -155,7 +168,8 @@ Task<void> analyze_after_index(SessionContext* session, TablePtr table) {
   if (!made.ok() || (*made)->rows < OwnStatistics::kLoadedRowsMin) co_return;
   MARK("sql: a new index leaves statistics");
   const StatisticsPtr large = *made;
-  (void)co_await publish_unasked(&node, large);
+  const Status stored_now = co_await publish_unasked(&node, large);
+  if (stored_now.ok()) co_await announce_statistics(session);
 }
 
 }  // namespace quorate::sql
