@@ -78,9 +78,11 @@ std::unique_ptr<Query> run_once(std::unique_ptr<Query> q, const SubqueryUses& us
 
 void Analyzer::share_subquery(Expr& e) {
   const SubqueryUses uses = uses_of(*e.subquery);
-  if (!uses.volatile_calls && e.subquery->locks.empty()) return;
-  e.index = ++shared_calls_;
-  e.subquery = run_once(std::move(e.subquery), uses, scope_->query);
+  const bool has_effects = uses.volatile_calls || !e.subquery->locks.empty();
+  // The number also tells the planner that the copies in a row comparison are the same bound.
+  if (has_effects || (e.kind == ExprKind::kScalarSubquery && !uses.any_outer_row))
+    e.index = ++shared_calls_;
+  if (has_effects) e.subquery = run_once(std::move(e.subquery), uses, scope_->query);
 }
 
 Result<std::unique_ptr<Query>> Analyzer::subquery(const Node* n, bool resolve_unknowns) {
@@ -181,6 +183,20 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
                                  by_keys ? "" : written_schema(s.oper_name, s.n_oper_name)));
     in->negated = all;
     return in;
+  }
+  if (one_row && !uses.any_outer_row) {
+    // It runs once, and each column is a value of its own, which an index can search for.
+    q = once(true);
+    std::vector<ExprPtr> right;
+    for (size_t i = 0; i < left.size(); ++i) {
+      std::unique_ptr<Query> column = clone_query(*q);
+      std::swap(column->targets[0], column->targets[i]);
+      column->targets.resize(1);
+      const Type type = column->targets[0].expr->type;
+      right.push_back(with_query(ExprKind::kScalarSubquery, type, std::move(column), s.location));
+    }
+    return row_compare(name, std::move(left), std::move(right), s.location,
+                       written_schema(s.oper_name, s.n_oper_name));
   }
   if (one_row || left.size() != 1) {
     // The comparison moves into the sub-query.
