@@ -21,6 +21,8 @@ namespace {
 
 // Of a pattern that is not known yet: better than a full scan, worse than any other index.
 constexpr double kUnknownPatternShare = 0.15;
+// A scan that filters until it has enough rows reads a whole table if the value is rarer than guessed.
+constexpr double kGuessDoubt = 20;
 constexpr size_t kLikePrefixBytesMax = 256;
 
 // Types whose values have the same key form, so that a value of one can be looked up among the
@@ -53,12 +55,15 @@ int key_class(Oid type) {
   }
 }
 
-// A column under relabelling casts (varchar as text).
+// Whether the cast leaves each value's key as it is: varchar as text, or integer as bigint.
+bool keeps_keys(const Expr& cast) {
+  const Oid from = cast.args[0]->type.oid, to = cast.type.oid;
+  if (is_integer_type(from) && is_integer_type(to)) return node_cannot_fail(cast);
+  return cast.cast.fn == nullptr && !cast.coerce_length && key_class(from) == key_class(to);
+}
+
 const Expr* strip(const Expr* e) {
-  while (e->kind == ExprKind::kCast && e->cast.fn == nullptr && !e->coerce_length &&
-         key_class(e->type.oid) == key_class(e->args[0]->type.oid)) {
-    e = e->args[0].get();
-  }
+  while (e->kind == ExprKind::kCast && keeps_keys(*e)) e = e->args[0].get();
   return e;
 }
 
@@ -136,11 +141,17 @@ std::optional<size_t> keys_for_order(const TableDescriptor& table, std::span<con
 }
 
 // The share of the path's rows that the conditions it does not decide let through.
-double passing(const AccessPath& path, const std::vector<ColumnCondition>& conditions) {
+// An equality without statistics lets `doubt` times fewer through than it is guessed to.
+double passing(const AccessPath& path, const std::vector<ColumnCondition>& conditions,
+               double doubt = 1) {
   double share = 1;
   const std::vector<const ColumnCondition*> decided = path.conditions();
-  for (const ColumnCondition& c : conditions)
-    if (std::ranges::count(decided, c.conjunct, &ColumnCondition::conjunct) == 0) share *= c.share;
+  for (const ColumnCondition& c : conditions) {
+    if (std::ranges::count(decided, c.conjunct, &ColumnCondition::conjunct) > 0) continue;
+    const bool guessed =
+        c.kind == ComparisonKind::kEqual && c.basis == ColumnCondition::Basis::kGuess;
+    share *= guessed ? c.share / doubt : c.share;
+  }
   return std::max(share, 1e-9);
 }
 
@@ -174,11 +185,18 @@ double path_cost(const AccessPath& path, double table_rows,
   const std::vector<const ColumnCondition*> keys = path.conditions();
   const double passed = passing(path, conditions);
   double read = path.rows;
+  const bool large = table_rows > cost::kSmallTableRows;
   if (wish.limit > 0 && (path.ordered || wish.order.empty()))
-    read = std::min(read, wish.limit * 2 / passed);
+    read = std::min(read, wish.limit * 2 / passing(path, conditions, large ? kGuessDoubt : 1));
   double total = read * (path.covered ? 1 : 1 + cost::kFetch);
   // For an unknown value an index loses a small factor at worst, and a full scan may lose any.
-  if (std::ranges::count(keys, ColumnCondition::Basis::kAverage, &ColumnCondition::basis) > 0)
+  // The same holds for a bound on a large table without statistics.
+  const auto is_unknown = [large](const ColumnCondition* c) {
+    return c->basis == ColumnCondition::Basis::kAverage ||
+           (c->basis == ColumnCondition::Basis::kGuess && (c->is_lower() || c->is_upper()) &&
+            large);
+  };
+  if (std::ranges::any_of(keys, is_unknown))
     total = std::min(total, 0.9 * table_rows + 0.01 * total);
   total += cost::kSeek * (path.spans != nullptr ? std::max(1.0, path.spans->list_size()) : 1);
   if (!wish.order.empty() && !path.ordered) total += cost::sort(path.rows * passed);

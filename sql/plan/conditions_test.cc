@@ -27,6 +27,57 @@ TEST_F(Conditions, constant_parts_are_decided) {
   expect_no_effect("fold_conditions", where("now() > '2020-01-01' OR id = 7"));
 }
 
+TEST_F(Conditions, a_list_of_columns_is_searched_by_an_index_each) {
+  expect_gain("fold_conditions", where("100 IN (id, customer)"), 12);
+  expect_gain("fold_conditions", where("4 IN (id, cents / 2, NULL)"), 4);
+  expect_gain("fold_conditions",
+              "SELECT o.id FROM lines l JOIN orders o ON l.order_id IN (o.id, o.customer)"
+              " WHERE l.order_id = 100 AND l.number = 0",
+              13);
+  expect_no_effect("fold_conditions", where("100 NOT IN (id, customer)"));
+}
+
+TEST_F(Conditions, an_or_inside_a_branch_is_searched_by_index_too) {
+  const std::string nested = "id = 5 OR cents > 0 AND (customer = 5 OR id = 9 OR id = 305)";
+  expect_gain("or_by_indexes", where(nested), 14);
+  EXPECT_LE(rows_read("UPDATE orders SET paid = paid WHERE " + nested), 40);
+}
+
+TEST_F(Conditions, contradictions_and_nulls_read_nothing) {
+  expect_gain("propagate_constants", where("cents = 5 AND cents = 6"), 0);
+  expect_gain("propagate_constants",
+              "SELECT * FROM orders JOIN lines ON number = cents WHERE cents = 0 AND number = 1",
+              0);
+  EXPECT_EQ(session_.run(where("cents = 7 AND cents = 7::bigint")).rows.size(), 1u);
+  expect_gain("fold_conditions", where("state LIKE NULL"), 0);
+  expect_gain("fold_conditions", where("paid <> true"), 10);
+}
+
+TEST_F(Conditions, an_integer_column_is_a_key_also_as_a_wider_integer) {
+  EXPECT_EQ(rows_read(where("id::bigint = 7")), 1);
+  EXPECT_LE(rows_read(where("id::bigint > 5000000000")), 1);
+  EXPECT_LE(rows_read(where("id IN (SELECT product::bigint FROM lines WHERE order_id = 5)")), 4);
+  EXPECT_LE(rows_read("SELECT * FROM orders ORDER BY id::bigint DESC LIMIT 3"), 10);
+  // A narrower type fails for some rows.
+  EXPECT_EQ(rows_read(where("id::smallint = 7")), 3000);
+}
+
+TEST_F(Conditions, a_row_is_compared_with_a_subquery_by_index) {
+  const std::string line =
+      "(SELECT order_id, number FROM lines WHERE order_id = 700 AND number = 1)";
+  const auto lines = [](const std::string& condition) {
+    return "SELECT order_id, number FROM lines WHERE (order_id, number) " + condition;
+  };
+  EXPECT_EQ(rows_read(lines("= " + line)), 2);
+  for (const std::string& bound : {line, std::string("((SELECT 700), 1)")}) {
+    const std::string page = lines("> " + bound + " ORDER BY 1, 2 LIMIT 2");
+    EXPECT_LE(rows_read(page), 20);
+    EXPECT_EQ(session_.run(page).rows, (std::vector<std::string>{"701|0", "701|1"}));
+  }
+  EXPECT_EQ(session_.run("SELECT ((1, 2) <> (SELECT 3, 4 WHERE false)) IS NULL").rows[0], "t");
+  EXPECT_FALSE(session_.run(lines("= (SELECT order_id, number FROM lines)")).status.ok());
+}
+
 TEST_F(Conditions, a_condition_without_columns_is_tested_once) {
   expect_gain("one_time_filters", where("1 = 0"), 0);
   expect_gain("one_time_filters", where("current_user = 'nobody' AND cents > 0"), 0);

@@ -107,8 +107,9 @@ Result<PlanPtr> QueryPlanner::plan_function(const Expr& function) {
   return node;
 }
 
-// How many rows unnest() or generate_series() gives, where the arguments tell that.
+// How many rows a function gives, where its kind or its arguments tell that.
 static std::optional<double> rows_of_function(const Expr& call) {
+  if (call.kind == ExprKind::kCall && !call.function->returns_set()) return 1;
   if (call.kind != ExprKind::kSetReturning || call.args.empty()) return std::nullopt;
   const Expr& first = *call.args[0];
   if (call.function->name == "unnest" && element_type(first.type.oid) != 0) {

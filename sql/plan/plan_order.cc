@@ -5,6 +5,7 @@
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/collation.h"
 #include "sql/catalog/gin.h"
+#include "sql/plan/conditions.h"
 #include "sql/plan/planner_impl.h"
 
 namespace quorate::sql {
@@ -69,11 +70,13 @@ std::vector<QueryPlanner::OrderKey> QueryPlanner::order_keys() const {
   if (!wish_relation_) return {};
   const auto key_of = [this](const Expr& e) -> std::optional<uint32_t> {
     if (may_split_groups(query_, e)) return std::nullopt;
-    // Of the casts that keep a value, only that of varchar to text surely keeps its order.
+    // Of the casts that keep a value, only those to text or a wider integer surely keep its order.
     const Expr* column = plain_column(e);
-    if (column != nullptr && column->relation == wish_relation_ &&
-        (column == &e || (e.type.oid == oid::kText && !query_.has_aggregates)))
-      return column->index;
+    if (column != nullptr && column->relation == wish_relation_) {
+      const bool keeps_order = e.type.oid == oid::kText ||
+                               (is_integer_type(e.type.oid) && is_integer_type(column->type.oid));
+      if (column == &e || (keeps_order && !query_.has_aggregates)) return column->index;
+    }
     if (query_.has_aggregates || !enabled("order_by_expression")) return std::nullopt;
     return expression_key(e, *wish_relation_, estimator_.table(*wish_relation_), state_);
   };

@@ -1,4 +1,5 @@
 // The nodes that read one table.
+#include "base/stack.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/cost.h"
 #include "sql/plan/implied_keys.h"
@@ -333,20 +334,46 @@ Result<QueryPlanner::OrPath> QueryPlanner::cheapest_or(uint32_t relation,
   // The branches stand above the partitions, where a row lock could not find its row.
   const TableDescriptor& table = *estimator_.table(relation);
   if (table.partition_key && (relation == lock_relation_ || !query_.locks.empty())) return best;
-  const double seeks = cost::kSeek * static_cast<double>(table.partitions.size());
   for (const Expr* e : conjuncts) {
     if (!is_or(e) || e->args.size() > kOrBranchesMax || runs_subquery(*e)) continue;
-    OrPath path{e};
-    for (size_t i = 0; i < e->args.size() && path.cost < best.cost; ++i) {
-      ASSIGN_OR_RETURN(const TablePath found,
-                       best_path(relation, with_branch(conjuncts, e, i), known));
-      path.cost += found.path.cost + seeks;
-      path.rows += found.path.rows;
-    }
+    ASSIGN_OR_RETURN(OrPath path, path_by_branches(relation, conjuncts, e, known, best.cost));
     if (sorted) path.cost += cost::sort(path.rows);
     if (path.cost < best.cost) best = path;
   }
   return best;
+}
+
+Result<QueryPlanner::OrPath> QueryPlanner::cheapest_inner_or(
+    uint32_t relation, const std::vector<const Expr*>& conjuncts, const Expr& branch,
+    const std::vector<uint32_t>& known, double limit) const {
+  OrPath best{.cost = limit};
+  if (estimator_.table(relation)->partition_key) return best;
+  std::vector<const Expr*> parts;
+  split_conjuncts(&branch, &parts);
+  for (const Expr* e : parts) {
+    if (e->kind != ExprKind::kOr || e->args.size() > kOrBranchesMax) continue;
+    ASSIGN_OR_RETURN(const OrPath path, path_by_branches(relation, conjuncts, e, known, best.cost));
+    if (path.cost < best.cost) best = path;
+  }
+  return best;
+}
+
+Result<QueryPlanner::OrPath> QueryPlanner::path_by_branches(
+    uint32_t relation, const std::vector<const Expr*>& conjuncts, const Expr* either,
+    const std::vector<uint32_t>& known, double limit) const {
+  check_stack();
+  const double seeks =
+      cost::kSeek * static_cast<double>(estimator_.table(relation)->partitions.size());
+  OrPath path{either};
+  for (size_t i = 0; i < either->args.size() && path.cost < limit; ++i) {
+    const std::vector<const Expr*> mine = with_branch(conjuncts, either, i);
+    ASSIGN_OR_RETURN(const TablePath found, best_path(relation, mine, known));
+    ASSIGN_OR_RETURN(const OrPath inner,
+                     cheapest_inner_or(relation, mine, *either->args[i], known, found.path.cost));
+    path.cost += inner.cost + seeks;
+    path.rows += inner.either != nullptr ? inner.rows : found.path.rows;
+  }
+  return path;
 }
 
 // One scan a branch. Each leaves out the rows of earlier branches, so that nothing is remembered.
@@ -366,7 +393,10 @@ Result<Planned> QueryPlanner::plan_or(uint32_t relation, const std::vector<const
       ASSIGN_OR_RETURN(branch, add_filter(std::move(branch), left_over));
     } else {
       ASSIGN_OR_RETURN(const TablePath found, best_path(relation, mine, given_));
-      ASSIGN_OR_RETURN(branch, plan_path(relation, found, mine));
+      ASSIGN_OR_RETURN(const OrPath inner, cheapest_inner_or(relation, mine, *either->args[i],
+                                                             given_, found.path.cost));
+      ASSIGN_OR_RETURN(branch, inner.either != nullptr ? plan_or(relation, mine, inner.either)
+                                                       : plan_path(relation, found, mine));
     }
     not_earlier.push_back(
         node_around(make_expr(ExprKind::kIsNotTrue, oid::kBool), *either->args[i]));

@@ -157,6 +157,14 @@ class QueryPlanner {
   };
   Result<OrPath> cheapest_or(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                              const std::vector<uint32_t>& known, bool sorted, double limit) const;
+  // The same among the ORs that are parts of `branch`. These parts are among the conjuncts.
+  Result<OrPath> cheapest_inner_or(uint32_t relation, const std::vector<const Expr*>& conjuncts,
+                                   const Expr& branch, const std::vector<uint32_t>& known,
+                                   double limit) const;
+  // It stops adding up costs at `limit`.
+  Result<OrPath> path_by_branches(uint32_t relation, const std::vector<const Expr*>& conjuncts,
+                                  const Expr* either, const std::vector<uint32_t>& known,
+                                  double limit) const;
   Result<Planned> plan_or(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                           const Expr* either);
 

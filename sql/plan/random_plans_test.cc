@@ -167,6 +167,7 @@ TEST_F(RandomPlans, rules_costs_and_parameters_do_not_change_a_result) {
 }
 
 // The comparison above notices each of these. Only its first step is repeated here, to save time.
+// Release builds have no planted bugs, so the soak runs this as the job planted/random_plans.
 TEST_F(RandomPlans, planted_bugs_are_found) {
   constexpr int kDatabasesMax = 100;
   if (PlantedBugs::names().empty()) GTEST_SKIP() << "this build has no planted bugs";

@@ -15,7 +15,7 @@ constexpr Rule kRules[] = {
     {"inline_functions"},
     {"share_with_queries", share_with_queries, Rule::kFirst},
     {"simplify_exists", simplify_exists, Rule::kBeforeInnerQueries},
-    {"drop_unused_subqueries", drop_unused_subqueries, Rule::kBeforeInnerQueries},
+    {"drop_unused_outputs", drop_unused_outputs, Rule::kBeforeInnerQueries},
     // It comes first because a sub-query that no outer join can null is easier to pull up.
     {"reduce_outer_joins", reduce_outer_joins},
     {"drop_inner_orders", drop_inner_orders},

@@ -19,7 +19,7 @@ const std::map<std::string_view, std::string> kRuleExamples = {
     {"hashed_exists",
      "SELECT id FROM a WHERE v > 4 OR EXISTS (SELECT FROM b WHERE b.k = a.k AND b.id = 2)"},
     {"simplify_exists", "SELECT * FROM a WHERE EXISTS (SELECT 1 FROM b WHERE b.k = a.k LIMIT 1)"},
-    {"drop_unused_subqueries", "SELECT id FROM (SELECT id, (SELECT a.k) FROM a LIMIT 3) s"},
+    {"drop_unused_outputs", "SELECT id FROM (SELECT id, (SELECT a.k) FROM a LIMIT 3) s"},
     {"reduce_outer_joins", "SELECT * FROM a LEFT JOIN b ON a.k = b.k WHERE b.id = 3"},
     {"pull_up_subqueries",
      "SELECT * FROM a JOIN (SELECT id, v FROM b) s ON s.id = a.v WHERE a.id = 1"},

@@ -56,7 +56,9 @@ const std::map<std::string_view, std::string_view> kQueryGrammar = {
      "10 / (@.a + 1) > {int}|10 / (@.a + 1) > {int}|@.a + @.b = {int}|@.{number} IN ({int})|"
      "textregexeq(@.s, '^ab*')|starts_with(@.s, {text})|(@.{number} {op} {int}) = "
      "{bool}|at_most(@.a, {int})|"
-     "@.{number} {not}IN ({int}, {int}, {bigint}, 7, {int} + 5)"},
+     "@.{number} {not}IN ({int}, {int}, {bigint}, 7, {int} + 5)|"
+     "{int} {not}IN (@.a, @.{number})|~.{number} IN (@.b, @.id, {int})|"
+     "@.{number}::bigint {op} {bigint}|@.{number}::bigint = ~.{number}"},
     {"constant condition",
      "{int} {op} {int}|{bool}|{int} IS {not}NULL|{text} = ''|{int} IN ({int}, {int})"},
     {"last condition", "{comparison}"},
@@ -77,6 +79,8 @@ const std::map<std::string_view, std::string_view> kQueryGrammar = {
      "(@.b, @.id) {not}IN (({int}, {int}), ({int}, {int}), ({int}, {int}))|"
      "(@.{number} = {int} OR @.{number} = {int})|(@.id = {int} AND {comparison} OR @.id = {int})|"
      "@.a IN ({int}, {int}) AND @.b {op} {int}|@.a IS NULL AND @.b {op} {int}|"
+     "(@.id = {int} OR {comparison} AND (@.a = {int} OR @.{number} = {int}))|"
+     "@.{number} = {int} AND @.{number} = {bigint}|"
      // Optional filters.
      "(? IS NULL OR @.{number} = ?)|({constant condition} OR {comparison})|{constant condition}|"
      "CASE WHEN {constant condition} THEN {comparison} ELSE {condition} END|"
@@ -90,6 +94,7 @@ const std::map<std::string_view, std::string_view> kQueryGrammar = {
     {"sub-query condition",
      "{not}EXISTS (SELECT FROM {source} q WHERE q.{number} = @.{number})|"
      "{not}EXISTS (SELECT FROM {table} q WHERE q.a = @.a AND q.b {op} {int})|"
+     "{not}EXISTS (SELECT count(*) FROM {table} q WHERE q.{number} = @.a GROUP BY q.b)|"
      "@.{number} {not}IN (SELECT {number} FROM {source} q)|"
      "(@.a, @.id) {range op} ((SELECT max(a) - 2 FROM {table}), {int})|"
      "@.{time column} {op} (SELECT min({time column}) FROM {table} WHERE a = {int})|"
@@ -100,6 +105,9 @@ const std::map<std::string_view, std::string_view> kQueryGrammar = {
      "({comparison} OR {not}EXISTS (SELECT FROM {table} q WHERE q.a = @.b AND q.id = {int}))|"
      "({comparison} OR EXISTS (SELECT FROM t0 q WHERE q.a = @.a AND @.b = q.b AND q.id < 3))|"
      "@.{number} IN (SELECT b FROM {table} WHERE id = {int} UNION ALL SELECT {int})|"
+     "@.{number} {not}IN (SELECT {number}::bigint FROM {table} WHERE id < {int})|"
+     "@.{number} IN (SELECT (SELECT max(b) FROM t0 q WHERE q.a = p.a) FROM {table} p WHERE id < 3)|"
+     "(@.a, @.{number}) {op} (SELECT a, b FROM {table} WHERE id = {int} ORDER BY a, b LIMIT 1)|"
      "@.{number} IN (SELECT max(a) FROM {source} q WHERE id IN ({int}, {int}) GROUP BY b)"},
     {"scalar",
      "(SELECT count(*) FROM {table} q WHERE q.{number} = @.{number})|"
@@ -164,7 +172,7 @@ const std::map<std::string_view, std::string_view> kQueryGrammar = {
     // Orders that an index may give, wholly or in part.
     {"keys",
      "@.a|@.b|@.id|@.a,@.b|@.a,@.id|@.b,@.id|@.b,@.a,@.id|@.tz,@.id|@.s,@.a|@.a,~.b|"
-     "@.a + @.b|@.a + @.b,@.id|@.{column}|@.{column},~.{column}"},
+     "@.a + @.b|@.a + @.b,@.id|@.{number}::bigint|@.{column}|@.{column},~.{column}"},
     {"limit",
      " LIMIT {count}| LIMIT {count}| LIMIT {count} OFFSET {count}| LIMIT {int}|"
      " LIMIT {int} OFFSET {int}| OFFSET {count}|"},

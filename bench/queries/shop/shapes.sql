@@ -290,6 +290,30 @@ SELECT id FROM sessions ORDER BY token::text LIMIT 5
 -- name: index_order_with_constant
 SELECT id FROM orders WHERE tenant_id = 1 ORDER BY tenant_id, status = status, created_at LIMIT 0 + 5
 
+-- name: in_columns
+SELECT id FROM follows WHERE 77 IN (follower_id, followee_id)
+-- name: in_columns_join
+SELECT f.id FROM users u JOIN follows f ON u.id IN (f.follower_id, f.followee_id) WHERE u.email = 'User77@mail27.example'
+-- name: using_mixed_page
+SELECT id, title FROM posts JOIN orders USING (id) ORDER BY id LIMIT 5
+-- name: union_cast_join
+SELECT a.* FROM taggings g JOIN activity a ON a.id = g.taggable_id WHERE g.id = 77
+-- name: view_grouped_join_expr
+SELECT * FROM (SELECT u.email, count(*) n FROM users u JOIN orders o ON o.user_id = u.id GROUP BY 1) s WHERE lower(email) = 'user77@mail27.example'
+-- name: view_for_share
+SELECT id FROM (SELECT * FROM orders FOR SHARE) s WHERE id = 7
+-- name: in_mixed_types
+SELECT id FROM posts WHERE id IN (SELECT taggable_id FROM taggings WHERE tag_id = 1400 AND taggable_type = 'Post')
+-- name: in_with_subquery_target
+SELECT id FROM users WHERE id IN (SELECT (SELECT user_id FROM orders WHERE id = i.order_id) FROM order_items i WHERE product_id = 1500)
+-- name: in_row_subquery
+SELECT role FROM memberships WHERE (user_id, tenant_id) = (SELECT id, tenant_id FROM users WHERE id = 77)
+-- name: exists_nullable_side
+SELECT o.id FROM users u LEFT JOIN orders o ON o.user_id = u.id WHERE EXISTS (SELECT FROM order_items i WHERE i.order_id = o.id AND product_id = 1500)
+-- name: keyset_row_subquery
+SELECT id FROM orders WHERE (created_at, id) < (SELECT created_at, id FROM orders WHERE id = 7777) ORDER BY created_at DESC, id DESC LIMIT 25
+-- name: keyset_scalar_subqueries
+SELECT id FROM orders WHERE (created_at, id) < ((SELECT created_at FROM orders WHERE id = 7777), 7777) ORDER BY created_at DESC, id DESC LIMIT 25
 -- name: delete_using
 -- check: SELECT count(*) FROM taggings WHERE tag_id = 1
 DELETE FROM taggings t USING tags WHERE tags.id = t.tag_id AND tags.name = 'no such tag'

@@ -5,6 +5,8 @@
 //   CASE WHEN 'a' = '' THEN true ELSE s = 'a' END      s = 'a'
 //   id = coalesce(7, id)                               id = 7
 //   a IN (5), (a = 5) = true                           a = 5
+//   f <> true                                          f = false
+//   5 IN (a, b)                                        5 = a OR 5 = b
 //   NOT (a IS NULL OR a < 5)                           a IS NOT NULL AND a >= 5
 //
 // Values are not folded here, because the key of an expression index must match as it is written.
@@ -66,6 +68,33 @@ bool decide_sort_keys(Query& q) {
   return changed;
 }
 
+// An index serves a list of values for one column. A list of columns needs an index for each.
+bool is_better_as_equalities(const Expr& in) {
+  constexpr size_t kListedColumnsMax = 32, kTestedNodesMax = 16;
+  const Expr& tested = *in.args[0];
+  const auto items = std::span(in.args).subspan(1);
+  const auto fits = [&](const ExprPtr& item) { return hashes_alike(tested.type, item->type); };
+  if (in.negated || in.op == nullptr || items.size() > kListedColumnsMax ||
+      !std::ranges::all_of(items, fits))
+    return false;
+  const auto has_column = [](const ExprPtr& item) { return !relations_of(*item).empty(); };
+  return items.size() == 1 || (std::ranges::any_of(items, has_column) && !has_subquery(in) &&
+                               count_nodes(tested) <= kTestedNodesMax);
+}
+
+ExprPtr as_equalities(ExprPtr in) {
+  in->kind = ExprKind::kCall;
+  if (in->args.size() == 2) return in;
+  const std::vector<ExprPtr> args = std::exchange(in->args, {});
+  ExprPtr either = make_expr(ExprKind::kOr, oid::kBool);
+  for (const ExprPtr& item : std::span(args).subspan(1)) {
+    Expr& equality = *either->args.emplace_back(clone(*in));
+    equality.args.push_back(clone(*args[0]));
+    equality.args.push_back(clone(*item));
+  }
+  return either;
+}
+
 class ConditionFolder {
  public:
   // Returns a condition that is true exactly where `e` is true, or with `negated` where it is false.
@@ -92,12 +121,9 @@ class ConditionFolder {
         }
         break;
       case ExprKind::kInList:
-        if (e->negated || e->args.size() != 2 || e->op == nullptr ||
-            !hashes_alike(e->args[0]->type, e->args[1]->type))
-          break;
-        e->kind = ExprKind::kCall;
+        if (!is_better_as_equalities(*e)) break;
         changed = true;
-        break;
+        return fold(as_equalities(std::move(e)), negated);
       default:
         break;
     }
@@ -158,15 +184,29 @@ class ConditionFolder {
       for (ExprPtr& arg : e->args) {
         while (decide_case(arg)) changed = true;
         decide_coalesce(arg);
-        if (!is_constant(*arg) || !arg->value.is_null() || !e->function->strict) continue;
-        changed = true;
-        return truth_constant(false);
       }
     }
-    if (!negated) return e;
-    if (!invert(*e)) return make_expr(ExprKind::kNot, oid::kBool, std::move(e));
-    changed = true;
+    const auto is_null = [](const ExprPtr& arg) {
+      return is_constant(*arg) && arg->value.is_null();
+    };
+    if (e->kind == ExprKind::kCall && e->op != nullptr && e->function->strict &&
+        std::ranges::any_of(e->args, is_null)) {
+      changed = true;
+      return truth_constant(false);
+    }
+    if (negated && !invert(*e)) return make_expr(ExprKind::kNot, oid::kBool, std::move(e));
+    changed |= negated;
+    compare_with_other_truth(*e);
     return e;
+  }
+
+  // A boolean that differs from one value equals the other.
+  void compare_with_other_truth(Expr& e) {
+    if (!is_comparison(e) || e.op->comparison != ComparisonKind::kNotEqual ||
+        e.args[1]->type.oid != oid::kBool || !is_constant(*e.args[1]) || !invert(e))
+      return;
+    e.args[1] = truth_constant(!e.args[1]->value.as_bool());
+    changed = true;
   }
 
   // Turns a test into its opposite, if there is one.

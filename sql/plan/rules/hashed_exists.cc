@@ -9,6 +9,7 @@
 #include "sql/plan/cost.h"
 #include "sql/plan/estimate.h"
 #include "sql/plan/rules/rewrites.h"
+#include "sql/plan/rules/simplify.h"
 #include "sql/plan/trial_plan.h"
 
 namespace quorate::sql {
@@ -45,6 +46,16 @@ bool compares_by_hash(const Expr& a, const Expr& b) {
   const Oid type = a.type.oid;
   return hash_fn(type) != nullptr && compare_fn(type) != nullptr && !is_row_type(stored_as(type)) &&
          element_type(stored_as(type)) == 0 && (type == oid::kOid) == (b.type.oid == oid::kOid);
+}
+
+// What the EXISTS costs for one outer row. Without an index on a key it reads half of all rows.
+double search_cost(const Query& keys, const PlanEstimate& whole) {
+  const auto has_no_index = [&keys](const Target& key) {
+    const Expr* column = plain_column(*key.expr);
+    return column != nullptr && !is_in_a_btree(keys, *column);
+  };
+  return std::ranges::all_of(keys.targets, has_no_index) ? std::max(cost::kSeek, whole.cost / 2)
+                                                         : cost::kSeek;
 }
 
 }  // namespace
@@ -118,16 +129,24 @@ void hashed_exists(Query& q, const PlanContext& context) {
     if (!loops) loops = rows_to_test(q, context);
     const std::optional<PlanEstimate> once = estimate_plan(*parts->keys, context);
     // The keys are read twice.
-    if (!once || 2 * once->rows > kHashedKeysMax || 2 * once->cost >= *loops * cost::kSeek)
+    if (!once || 2 * once->rows > kHashedKeysMax ||
+        2 * once->cost >= *loops * search_cost(*parts->keys, *once))
       return false;
     MARK("sql: rule hashed_exists");
     e = hashed(std::move(*parts), clone(*e));
     return false;
   };
   for (Relation& r : q.relations) visit_places(r.policy, visit);
-  visit_places(q.where, visit);
-  if (q.command != Command::kSelect || q.has_aggregates) return;
-  for (Target& t : q.targets) visit_places(t.expr, visit);
+  for_each_condition(q, [&visit](ExprPtr& condition) { visit_places(condition, visit); });
+  if (q.command != Command::kSelect) return;
+  // Above an aggregation, only the arguments of the aggregates are computed for each row.
+  const PlaceVisitor visit_aggregates = [&visit](ExprPtr& e, uint32_t depth) {
+    if (depth > 0 || e->kind != ExprKind::kAggregate) return depth == 0;
+    for (ExprPtr& arg : e->args) visit_places(arg, visit);
+    visit_places(e->aggregate->filter, visit);
+    return false;
+  };
+  for (Target& t : q.targets) visit_places(t.expr, q.has_aggregates ? visit_aggregates : visit);
 }
 
 }  // namespace quorate::sql

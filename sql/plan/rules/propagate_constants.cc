@@ -4,6 +4,7 @@
 //   a LEFT JOIN b ON b.k = a.k WHERE a.k = 5      ON also gets b.k = 5
 //
 // The new condition can choose an index or a partition of b, or move into b if that is a view.
+// Where a column is fixed to two different values, WHERE gets `false`, and nothing is read.
 #include <map>
 
 #include "base/stack.h"
@@ -13,6 +14,8 @@
 
 namespace quorate::sql {
 namespace {
+
+void mark_propagation() { MARK("sql: rule propagate_constants"); }
 
 class ConstantPropagation {
  public:
@@ -31,6 +34,17 @@ class ConstantPropagation {
   }
   bool knows_any() const { return !fixed_.empty(); }
 
+  // Whether one of the equalities is false for the fixed values.
+  bool contradicts(const std::vector<const Expr*>& conditions) const {
+    return std::ranges::any_of(conditions, [this](const Expr* e) {
+      if (!is_transitive_equality(*e)) return false;
+      const Expr &left = value_of(*e->args[0]), &right = value_of(*e->args[1]);
+      if (&left == &right || !is_stable(left) || !is_stable(right)) return false;
+      const std::optional<Datum> equal = known_value(*equality_like(*e, left, right));
+      return equal && !equal->is_null() && !equal->as_bool();
+    });
+  }
+
   // The conditions that follow for columns of `targets` from equalities among `conditions`.
   std::vector<ExprPtr> derive(const std::vector<const Expr*>& conditions,
                               const std::vector<uint32_t>& targets) {
@@ -41,7 +55,7 @@ class ConstantPropagation {
           if (ExprPtr derived = derive_one(*e, side, targets)) out.push_back(std::move(derived));
       }
     }
-    MARK_IF(!out.empty(), "sql: rule propagate_constants");
+    if (!out.empty()) mark_propagation();
     return out;
   }
 
@@ -67,6 +81,18 @@ class ConstantPropagation {
   using ColumnKey = std::pair<uint32_t, uint32_t>;  // the relation, and its column
   static ColumnKey key_of(const Expr& column) { return {column.relation, column.index}; }
 
+  // What the expression is fixed to, or else itself.
+  const Expr& value_of(const Expr& e) const {
+    const Expr* column = plain_column(e);
+    if (column == nullptr || !fixed_.contains(key_of(*column))) return e;
+    const Expr& value = *fixed_.at(key_of(*column));
+    return can_stand_for(value, e) ? value : e;
+  }
+  static bool can_stand_for(const Expr& value, const Expr& e) {
+    return value.type.oid == e.type.oid ||
+           (is_integer_type(value.type.oid) && is_integer_type(e.type.oid));
+  }
+
   ExprPtr derive_one(const Expr& equality, size_t side, const std::vector<uint32_t>& targets) {
     const Expr* source = plain_column(*equality.args[side]);
     const Expr* target = plain_column(*equality.args[1 - side]);
@@ -78,9 +104,7 @@ class ConstantPropagation {
     if (table && !table->partition_key && is_one_row(source->relation)) return nullptr;
 
     const Expr& value = *fixed_.at(key_of(*source));
-    const Oid type = equality.args[side]->type.oid;
-    if (value.type.oid != type && (!is_integer_type(value.type.oid) || !is_integer_type(type)))
-      return nullptr;
+    if (!can_stand_for(value, *equality.args[side])) return nullptr;
     fixed_.emplace(key_of(*target), &value);
     return side == 0 ? equality_like(equality, value, *equality.args[1])
                      : equality_like(equality, *equality.args[0], value);
@@ -121,6 +145,11 @@ void propagate_constants(Query& q, const PlanContext&) {
   ConstantPropagation propagation(q);
   propagation.learn(conditions);
   if (!propagation.knows_any()) return;
+  const auto is_decided = [](const Expr* e) { return is_constant(*e); };
+  if (std::ranges::none_of(conditions, is_decided) && propagation.contradicts(conditions)) {
+    mark_propagation();
+    return add_conditions(q.where, make_const({oid::kBool, -1}, Datum::of_bool(false)));
+  }
   add_conditions(q.where, nullptr, all_of(propagation.derive(conditions, relations_in(*q.from))));
   propagation.enter_joins(*q.from);
 }

@@ -8,11 +8,16 @@
 // partition, as a whole. It goes into every branch of a set operation. A condition in HAVING moves
 // to WHERE in the same way.
 //
-// Nothing passes LIMIT, OFFSET, grouping sets, volatile calls or row locks, or enters a WITH query
-// that runs once. Only silent conditions pass a security barrier (safety: row-security). A
-// condition that can fail goes only where it meets no row that it would not have met outside.
+// As in PostgreSQL it also passes FOR UPDATE, which then locks only the rows that satisfy it.
+//
+// Nothing passes LIMIT, OFFSET, grouping sets or volatile calls, or enters a WITH query that runs
+// once. Only silent conditions pass a security barrier (safety: row-security). A condition that can
+// fail goes only where it meets no row that it would not have met outside.
 #include "base/stack.h"
 #include "sql/catalog/collation.h"
+#include "sql/catalog/inheritance.h"
+#include "sql/plan/access_path.h"
+#include "sql/plan/conditions.h"
 #include "sql/plan/leakproof.h"
 #include "sql/plan/rewrite.h"
 #include "sql/plan/rules/rewrites.h"
@@ -36,6 +41,14 @@ bool is_higher_than(const Query& q, size_t levels) {
 }
 
 bool takes_conditions(Query& q) { return !is_higher_than(q, kPushedLevelsMax) && !has_effects(q); }
+
+// The same for conditions that refer to no outer row, with which the query still runs only once.
+bool takes_fixed_conditions(Query& q) {
+  std::vector<RowLock> locks = std::exchange(q.locks, {});
+  const bool takes = takes_conditions(q);
+  q.locks = std::move(locks);
+  return takes;
+}
 
 // Whether equal values of the type are the same in every respect, which 1.0 and 1.00 are not.
 bool equal_means_same(Oid type) {
@@ -157,6 +170,31 @@ bool fails_for_no_row_of(const Expr& condition, uint32_t relation) {
   return fails_for_no_row(*copy);
 }
 
+// Whether the condition of `q` compares a given value with the expression of a whole index. The index
+// has computed that expression for every row, so it fails for none.
+bool compares_indexed_expression(const Expr& condition, Query& q, const CatalogPtr& catalog) {
+  const std::vector<uint32_t> used = relations_of(condition);
+  std::vector<FromPtr*> path;
+  if (used.size() != 1 || q.relations[used[0]].kind != Relation::Kind::kTable ||
+      !find_leaf(q.from, used[0], &path) || position_of(q, path).nullable)
+    return false;
+  const TablePtr& table = q.relations[used[0]].table;
+  if (is_family(*table) || table->partition_key) return false;  // a child may lack the index
+  const auto is_given = [](const Expr& value) { return relations_of(value).empty(); };
+  const Result<IndexMatches> found =
+      match_indexes(table, used[0], {&condition}, is_given, catalog, false);
+  return found.ok() && found->implied.empty() && found->decisive_params.empty() &&
+         (node_cannot_fail(condition) || is_pattern_match(condition)) &&
+         std::ranges::any_of(found->conditions, [](const ColumnCondition& c) { return !c.search; });
+}
+
+// Of any query.
+size_t count_columns(const Expr& e) {
+  size_t columns = 0;
+  walk(e, [&columns](const Expr& x) { columns += x.kind == ExprKind::kColumn ? 1 : 0; });
+  return columns;
+}
+
 bool uses_outer_rows(ExprPtr& e) {
   bool found = false;
   visit_expr(*e, [&](Expr& x, uint32_t depth) { found |= x.levels_up > depth; });
@@ -192,7 +230,10 @@ class ConditionPusher {
     if (way.behind_barrier && !is_silent(*moved, *context_.catalog)) return false;
     // A constant of the select list is a row's value too, and that row may never come out.
     const bool is_safe = fails_for_no_row_of(condition, relation) && fails_for_no_row(*moved);
-    if (!is_safe && !(way.may_fail && where_decides_alone(inner))) return false;
+    if (!is_safe && !(way.may_fail && where_decides_alone(inner)) &&
+        !(count_columns(condition) == count_columns(*moved) &&
+          compares_indexed_expression(*moved, inner, context_.catalog)))
+      return false;
     std::vector<const Expr*> present;
     split_conjuncts(inner.where.get(), &present);
     if (std::ranges::any_of(present, [&](const Expr* e) { return same_expr(*e, *moved); }))
@@ -250,7 +291,8 @@ void push_into_relation(Query& q, uint32_t relation, bool correlated, const Plan
     for (ExprPtr& c : take_conjuncts(*place)) {
       const bool is_own =
           relations_of(*c) == std::vector<uint32_t>{relation} && uses_outer_rows(c) == correlated;
-      if (is_own && !is_open) is_open = takes_conditions(inner);
+      if (is_own && !is_open)
+        is_open = correlated ? takes_conditions(inner) : takes_fixed_conditions(inner);
       if (is_own && *is_open && !has_effects(c) && pusher.push(*c, relation, inner, {all_moved}))
         continue;
       // So may a join.
@@ -262,14 +304,15 @@ void push_into_relation(Query& q, uint32_t relation, bool correlated, const Plan
   if (pusher.finish()) MARK("sql: rule push_conditions");
 }
 
-void move_having_to_where(Query& q) {
+void move_having_to_where(Query& q, const CatalogPtr& catalog) {
   if (!q.having || is_volatile(q)) return;
   // The parts of a key that is an AND are not known after the aggregation.
   if (std::ranges::any_of(q.group_by, [](const ExprPtr& g) { return g->kind == ExprKind::kAnd; }))
     return;
   std::vector<ExprPtr> kept;
   for (ExprPtr& c : take_conjuncts(q.having)) {
-    if (is_computed_from_one_row(*c) && passes_group_by(*c, q) && fails_for_no_row(*c))
+    if (is_computed_from_one_row(*c) && passes_group_by(*c, q) &&
+        (fails_for_no_row(*c) || compares_indexed_expression(*c, q, catalog)))
       add_conditions(q.where, nullptr, std::move(c));
     else
       kept.push_back(std::move(c));
@@ -281,7 +324,7 @@ void move_having_to_where(Query& q) {
 
 void push_conditions(Query& q, const PlanContext& context) {
   if (!q.from) return;
-  move_having_to_where(q);
+  move_having_to_where(q, context.catalog);
   for (uint32_t r = 0; r < q.relations.size(); ++r) {
     if (q.relations[r].subquery) push_into_relation(q, r, false, context);
   }

@@ -2,6 +2,7 @@
 
 #include "base/stack.h"
 #include "sql/analyze/query_walk.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/gin.h"
 #include "sql/plan/access_path.h"
 #include "sql/plan/conditions.h"
@@ -320,6 +321,19 @@ bool is_indexed(const Query& q, const Expr& key) {
     return i.state == SchemaState::kPublic && !i.partial() && is_btree(i) &&
            key.index < table.columns.size() && i.columns[0].column == table.columns[key.index].id;
   });
+}
+
+bool is_in_a_btree(const Query& q, const Expr& column) {
+  if (q.relations[column.relation].kind != Relation::Kind::kTable) return false;
+  const TableDescriptor& table = *q.relations[column.relation].table;
+  return column.index < table.columns.size() &&
+         std::ranges::any_of(
+             table.indexes,
+             [&](const IndexDescriptor& index) {
+               return is_btree(index) &&
+                      std::ranges::count(index.columns, table.columns[column.index].id,
+                                         &IndexColumn::column) > 0;
+             });
 }
 
 bool names_one_row(const Query& q, uint32_t relation, const std::vector<const Expr*>& conditions) {

@@ -61,6 +61,8 @@ std::set<uint32_t> relations_at(Query& q, uint32_t level);
 
 // Whether `key` is a column of a table, and an index finds the rows of one value of it.
 bool is_indexed(const Query& q, const Expr& key);
+// Whether the column is a key of a B-tree at any position, so that an index might serve it.
+bool is_in_a_btree(const Query& q, const Expr& column);
 // Whether the relation is a table, and the conditions equate each column of one of its unique keys
 // with a value that does not depend on its row.
 bool names_one_row(const Query& q, uint32_t relation, const std::vector<const Expr*>& conditions);

@@ -17,49 +17,54 @@ Relations common(const Relations& a, const Relations& b) {
 
 bool meet(const Relations& a, const Relations& b) { return !common(a, b).empty(); }
 
-// Relations whose row of nulls makes the value null.
-Relations null_with(const Expr& e) {
+// Relations, of the query `level` queries further out, whose row of nulls makes the value null.
+Relations null_with(const Expr& e, uint32_t level) {
   switch (e.kind) {
     case ExprKind::kColumn:
-      return e.levels_up == 0 ? Relations{e.relation} : Relations();
+      return e.levels_up == level ? Relations{e.relation} : Relations();
     case ExprKind::kCall: {
       if (e.function == nullptr || !e.function->strict) return {};
       Relations out;
-      for (const ExprPtr& arg : e.args) out = merged(std::move(out), null_with(*arg));
+      for (const ExprPtr& arg : e.args) out = merged(std::move(out), null_with(*arg, level));
       return out;
     }
     case ExprKind::kCast:
     case ExprKind::kNot:
     case ExprKind::kInList:  // x [NOT] IN (1, 2)
-      return null_with(*e.args[0]);
+      return null_with(*e.args[0], level);
     default:
       return {};
   }
 }
 
 // Relations whose row of nulls the condition refuses.
-Relations refused_by(const Expr& e) {
+Relations refused_by(const Expr& e, uint32_t level = 0) {
   switch (e.kind) {
     case ExprKind::kAnd: {
       Relations out;
-      for (const ExprPtr& arg : e.args) out = merged(std::move(out), refused_by(*arg));
+      for (const ExprPtr& arg : e.args) out = merged(std::move(out), refused_by(*arg, level));
       return out;
     }
     case ExprKind::kOr: {
-      Relations out = refused_by(*e.args[0]);
-      for (const ExprPtr& arg : e.args) out = common(out, refused_by(*arg));
+      Relations out = refused_by(*e.args[0], level);
+      for (const ExprPtr& arg : e.args) out = common(out, refused_by(*arg, level));
       return out;
     }
     case ExprKind::kIsNotNull:
-      return is_row_type(e.args[0]->type.oid) ? Relations() : null_with(*e.args[0]);
+      return is_row_type(e.args[0]->type.oid) ? Relations() : null_with(*e.args[0], level);
     case ExprKind::kIsTrue:
-      return refused_by(*e.args[0]);
+      return refused_by(*e.args[0], level);
     case ExprKind::kAnyOf:
-      return null_with(*e.args[0]);
+      return null_with(*e.args[0], level);
     case ExprKind::kInSubquery:  // null NOT IN (no rows) is true
-      return e.negated || e.args.size() != 1 ? Relations() : null_with(*e.args[0]);
+      return e.negated || e.args.size() != 1 ? Relations() : null_with(*e.args[0], level);
+    case ExprKind::kExists: {  // an aggregate gives a row even if WHERE lets none through
+      const Query& inner = *e.subquery;
+      return inner.where && !inner.has_aggregates ? refused_by(*inner.where, level + 1)
+                                                  : Relations();
+    }
     default:
-      return null_with(e);
+      return null_with(e, level);
   }
 }
 

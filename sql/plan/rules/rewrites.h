@@ -11,7 +11,7 @@ namespace quorate::sql {
 
 void share_with_queries(Query& statement, const PlanContext& context);
 void simplify_exists(Query& q, const PlanContext& context);
-void drop_unused_subqueries(Query& q, const PlanContext& context);
+void drop_unused_outputs(Query& q, const PlanContext& context);
 void reduce_outer_joins(Query& q, const PlanContext& context);
 void pull_up_subqueries(Query& q, const PlanContext& context);
 void fold_conditions(Query& q, const PlanContext& context);

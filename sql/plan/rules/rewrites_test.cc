@@ -128,6 +128,62 @@ TEST_F(RuleLimits, a_condition_that_can_fail_meets_no_further_rows) {
          "SELECT * FROM (SELECT v, max(v) m FROM a GROUP BY v) s WHERE m > 0 AND 6 / v = 3"});
 }
 
+TEST_F(RuleLimits, an_indexed_expression_fails_for_no_row) {
+  const std::string joined =
+      "SELECT * FROM (SELECT DISTINCT a.v FROM a JOIN b ON b.k = a.v) s WHERE ";
+  session_.set_up(
+      "CREATE INDEX ON a (abs(v)); CREATE INDEX ON a ((6 / v)) WHERE v IS NOT NULL AND v > 0");
+  applies("push_conditions", {joined + "abs(v) = 3"});
+  expect_plan("SELECT v, count(*) FROM a GROUP BY v HAVING abs(v) = 3", "a_abs_idx", "Seq Scan");
+  stays("push_conditions", {joined + "6 / v = 3", joined + "abs(v) = 6 / v",
+                            "SELECT * FROM (SELECT DISTINCT a.v FROM b LEFT JOIN a ON b.k = a.v) s "
+                            "WHERE abs(v) = 3"});
+}
+
+TEST_F(RuleLimits, conditions_pass_row_locks) {
+  applies("push_conditions", {"SELECT * FROM (SELECT * FROM a FOR UPDATE) s WHERE id = 5"});
+  stays("push_conditions",
+        {"SELECT * FROM (SELECT * FROM a ORDER BY id LIMIT 3 FOR UPDATE) s WHERE id = 5",
+         "WITH s AS (SELECT * FROM a FOR UPDATE) SELECT * FROM s WHERE id = 5"});
+}
+
+TEST_F(RuleLimits, unused_columns_are_not_computed) {
+  for (const char* inner :
+       {"SELECT id, 6 / v FROM a LIMIT 20", "SELECT id, sum(6 / v) FROM a GROUP BY id",
+        "SELECT id, sum(6 / v) OVER (ORDER BY 1 / v) FROM a",
+        "SELECT DISTINCT ON (id) id, 6 / v FROM a",
+        "SELECT id, 6 / v FROM a UNION ALL SELECT id, 1 / 0 FROM b WHERE false",
+        "SELECT * FROM (SELECT id, 6 / v FROM a OFFSET 0) deep OFFSET 0"})
+    EXPECT_EQ(session_.run("SELECT sum(id) FROM (" + std::string(inner) + ") s").rows,
+              std::vector<std::string>{"78"})
+        << inner;
+  applies("drop_unused_outputs", {"SELECT count(*) FROM (SELECT max(v) FROM a WHERE id < 0) s"});
+  stays("drop_unused_outputs", {"SELECT k FROM (SELECT DISTINCT k, v FROM a) s",
+                                "SELECT k FROM (SELECT k, v FROM a UNION SELECT k, v FROM b) s",
+                                "SELECT id FROM (SELECT id, v FROM a ORDER BY v, id LIMIT 3) s",
+                                "SELECT id FROM (SELECT id, generate_series(1, v) FROM a) s",
+                                "SELECT id FROM (SELECT id, random() FROM a) s",
+                                "SELECT s FROM (SELECT * FROM b LIMIT 9) s"});
+}
+
+TEST_F(RuleLimits, exists_refuses_the_nulls_that_its_conditions_refuse) {
+  const std::string joined = "SELECT * FROM a LEFT JOIN b ON b.k = a.v WHERE ";
+  applies("reduce_outer_joins", {joined + "EXISTS (SELECT FROM a c WHERE c.k = b.v)"});
+  stays("reduce_outer_joins", {joined + "NOT EXISTS (SELECT FROM a c WHERE c.k = b.v)",
+                               joined + "EXISTS (SELECT count(*) FROM a c WHERE c.k = b.v)",
+                               joined + "EXISTS (SELECT FROM a c WHERE c.k = b.v OR c.id = 1)",
+                               joined + "EXISTS (SELECT FROM a c, a d WHERE d.k = c.v)"});
+  applies("semi_joins",
+          {"SELECT * FROM a WHERE id IN (SELECT (SELECT v FROM a WHERE a.id = b.k) FROM b)"});
+}
+
+TEST_F(RuleLimits, without_statistics_a_large_table_is_not_read_for_few_rows) {
+  expect_plan("SELECT * FROM a WHERE k > 2", "a_k_idx", "Seq Scan");
+  session_.set_up("CREATE INDEX ON a (v); CREATE INDEX ON a (n)");
+  node_.server.rows["a"] = 1e5;
+  expect_plan("SELECT * FROM a WHERE v = 2 ORDER BY n LIMIT 20", "a_v_idx", "a_n_idx");
+}
+
 TEST_F(RuleLimits, only_silent_conditions_meet_hidden_rows) {
   session_.set_up(R"(
       CREATE VIEW guarded WITH (security_barrier) AS
@@ -240,13 +296,32 @@ TEST_F(RuleLimits, any_closed_subquery_can_lead_a_semi_join) {
 
 TEST_F(RuleLimits, exists_is_hashed_if_its_keys_are_few) {
   const std::string keyed = "EXISTS (SELECT FROM b WHERE b.k = a.k AND b.id IN (1, 5, 7)";
-  applies("hashed_exists", {"SELECT id FROM a WHERE v = 1 OR NOT " + keyed + ")",
-                            "SELECT id, " + keyed + " AND a.v = b.v) FROM a"});
+  applies("hashed_exists",
+          {"SELECT id FROM a WHERE v = 1 OR NOT " + keyed + ")",
+           "SELECT id, " + keyed + " AND a.v = b.v) FROM a",
+           "SELECT count(*) FILTER (WHERE " + keyed + ")) FROM a",
+           "SELECT a.id, c.id FROM a LEFT JOIN a c ON c.id = a.v AND (c.v = 1 OR " + keyed + "))"});
   stays("hashed_exists",
         {"SELECT " + keyed + ") FROM a WHERE id = 1", "SELECT " + keyed + " AND b.v < a.v) FROM a",
          "SELECT EXISTS (SELECT FROM b WHERE b.k = a.k AND b.id IN (1, 5) AND 6 / (b.id - 5) < 0) "
          "FROM a",
          "SELECT EXISTS (SELECT FROM b WHERE b.k = a.k) FROM a"});
+}
+
+TEST_F(RuleLimits, exists_is_hashed_for_few_rows_if_no_index_serves_it) {
+  node_.server.rows["b"] = 20'000;
+  node_.server.rows["a"] = 1000;
+  const std::string counted = "SELECT count(*) FILTER (WHERE EXISTS (SELECT FROM b WHERE ";
+  applies("hashed_exists", {counted + "b.v = a.k)) FROM a"});
+  stays("hashed_exists", {counted + "b.k = a.k)) FROM a"});
+}
+
+TEST_F(RuleLimits, exists_needs_no_groups) {
+  const std::string exists =
+      "SELECT id FROM a WHERE EXISTS (SELECT count(*) FROM b WHERE b.v = a.k ";
+  applies("semi_joins", {exists + "GROUP BY b.k)"});
+  stays("simplify_exists", {exists + ")", exists + "GROUP BY ROLLUP (b.k))",
+                            exists + "GROUP BY b.k HAVING count(*) > 1)"});
 }
 
 TEST_F(RuleLimits, a_policy_lists_its_keys) {

@@ -33,7 +33,9 @@ Sublink sublink_of(ExprPtr& condition) {
 // which is of the shape that can be joined. Without a reference to `q`, the inner query runs once.
 void wrap_listed_values(Expr& in) {
   Query& inner = *in.subquery;
-  const bool plain = inner.from && chooses_rows(inner) && inner.distinct_on.empty();
+  const auto runs_subquery = [](const Target& t) { return has_subquery(*t.expr); };
+  const bool plain = inner.from && chooses_rows(inner) && inner.distinct_on.empty() &&
+                     std::ranges::none_of(inner.targets, runs_subquery);
   if (plain || !relations_at(inner, 1).empty() || has_effects(inner) ||
       std::ranges::any_of(in.args, [](const ExprPtr& arg) { return is_ctid(*arg); }))
     return;

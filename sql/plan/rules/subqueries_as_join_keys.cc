@@ -4,25 +4,11 @@
 //   users u JOIN orders o ON o.id = (SELECT max(id) FROM orders WHERE user_id = u.id)
 //   users u CROSS JOIN LATERAL (SELECT (SELECT max(id) ...) AS value) k JOIN orders o ON o.id = k.value
 #include "base/stack.h"
-#include "sql/catalog/gin.h"
 #include "sql/plan/access_path.h"
 #include "sql/plan/rules/rewrites.h"
 
 namespace quorate::sql {
 namespace {
-
-bool is_in_a_btree(const Query& q, const Expr& column) {
-  if (q.relations[column.relation].kind != Relation::Kind::kTable) return false;
-  const TableDescriptor& table = *q.relations[column.relation].table;
-  return column.index < table.columns.size() &&
-         std::ranges::any_of(
-             table.indexes,
-             [&](const IndexDescriptor& index) {
-               return is_btree(index) &&
-                      std::ranges::count(index.columns, table.columns[column.index].id,
-                                         &IndexColumn::column) > 0;
-             });
-}
 
 // The side of an equality that could be such a key for a table of `searched`, and needs no other
 // relations than those of `known`; or null.

@@ -1,9 +1,10 @@
-// A sub-query in the select list of a view does not run if the query does not use that column:
+// A column of a view or sub-query is neither read nor computed if the query does not use it, so it
+// costs nothing and raises no error:
 //
 //   SELECT id FROM (SELECT id, (SELECT count(*) FROM b WHERE b.a = a.id) AS n FROM a LIMIT 10) s
 //   SELECT id FROM (SELECT id, NULL AS n FROM a LIMIT 10) s
 //
-// As in PostgreSQL, volatile expressions stay, and so does all of a WITH query that runs once.
+// As in PostgreSQL, volatile and set-returning expressions stay, and so does all of a WITH query that runs once.
 #include "base/stack.h"
 #include "sql/plan/rules/rewrites.h"
 
@@ -26,17 +27,17 @@ void drop_output(Query& q, uint32_t target) {
     return drop_output(*q.right, target);
   }
   ExprPtr& e = q.targets[target].expr;
-  // A column may come from a sub-query further in, which is looked at when its turn comes.
-  const bool passes_on = std::ranges::any_of(
-      relations_of(*e), [&q](uint32_t r) { return q.relations[r].subquery != nullptr; });
-  if ((!has_subquery(*e) && !passes_on) || is_volatile(e)) return;
-  MARK("sql: rule drop_unused_subqueries");
+  if (is_constant(*e) || is_volatile(e)) return;
+  MARK("sql: rule drop_unused_outputs");
   e = make_const(e->type, Datum::null());
+  q.has_windows = q.has_windows && std::ranges::any_of(q.targets, [](const Target& t) {
+                    return find_kind(*t.expr, ExprKind::kWindow) != nullptr;
+                  });
 }
 
 }  // namespace
 
-void drop_unused_subqueries(Query& q, const PlanContext&) {
+void drop_unused_outputs(Query& q, const PlanContext&) {
   const auto is_query = [](const Relation& r) { return r.subquery != nullptr; };
   if (std::ranges::none_of(q.relations, is_query)) return;
   std::set<std::pair<uint32_t, uint32_t>> used;
