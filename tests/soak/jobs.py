@@ -76,6 +76,7 @@ def build(name: str, command: str) -> Job:
 RELEASE = build("release", "./dev build --preset release quorate tpcc")
 SQL_TEST = build("sql_test", "./dev build --preset release sql_test")
 PLANTED = build("planted", "./dev build --preset planted quorate")
+PLANTED_SQL_TEST = build("planted-sql_test", "./dev build --preset planted sql_test")
 LAST_RELEASE = build("released", "tests/soak/build_released.sh build/released")
 RELEASE_0_2 = build("released-0.2", "tests/soak/build_released.sh build/released-0.2 13bb8ef")
 ASAN = build("asan", "./dev build --preset asan all fuzzer")
@@ -187,6 +188,11 @@ def planted_bugs() -> Iterator[Job]:
         yield Job(f"planted/{plant}",
                   f"tests/long/planted.sh --jobs 1 --results {{scratch}}/results {plant} # {search}",
                   (*sorted(folders), *SIMULATOR, "tests/long/planted.sh"), (PLANTED,))
+    # The random comparison of plans must find the planner's bugs too. A build without them would skip the test.
+    yield Job("planted/random_plans",
+              "build/planted/sql_test --gtest_filter=RandomPlans.planted_bugs_are_found"
+              " | awk '{{ print }} /PASSED.* 1 test/ {{ ok = 1 }} END {{ exit !ok }}'",
+              ("sql/plan/", "sql/testing/"), (PLANTED_SQL_TEST,))
 
 
 def upgrades() -> Iterator[Job]:
