@@ -31,8 +31,10 @@ BUDGET_SCALE = 0.1
 SAMPLE_SECONDS, REPEATS_MAX = 0.02, 100
 SAMPLES, SLOW_SECONDS = 3, 1.0
 SETUP_FILES = {"tables.sql", "rows.sql", "after.sql"}
-# A statement whose cost grows less than this on PostgreSQL returns a page, and must not grow more here.
+# A page is a statement whose CPU time and rows read grow less than this on PostgreSQL. Ours must not grow more.
 PAGE_GROWTH_MAX = 2
+# A page need not be full at the smaller scale, so fewer rows read count as this many.
+PAGE_ROWS = 20
 IDLE_SHARE, IDLE_WAITS_MAX = 0.015, 20
 
 
@@ -180,6 +182,7 @@ class Trial:
 class Outcome:
     problem: str = ""
     rows_read: int = 0
+    their_rows_read: int = 0
     round_trips: int | None = None  # on three nodes, without those of the commit
     ratio: float | None = None
     cpu_ms: tuple[float, float] | None = None  # PostgreSQL's and Quorate's
@@ -189,9 +192,10 @@ def compare(case: Case, servers: list[systems.System], options: argparse.Namespa
     trials = [Trial(case, system, options) for system in servers]
     outcome, figures = Outcome(), ""
     try:
-        (expected, their_reads), (result, outcome.rows_read) = [trial.result_and_rows_read() for trial in trials]
+        expected, outcome.their_rows_read = trials[0].result_and_rows_read()
+        result, outcome.rows_read = trials[1].result_and_rows_read()
         outcome.problem = "" if result == expected else "the results differ"
-        figures = f"{their_reads:10}{outcome.rows_read:10}"
+        figures = f"{outcome.their_rows_read:10}{outcome.rows_read:10}"
         if len(servers[1].ports) > 1:
             outcome.round_trips = trials[1].round_trips
             figures += f"{outcome.round_trips:13}"
@@ -258,14 +262,19 @@ def hold_to_budgets(outcomes: dict[str, Outcome], options: argparse.Namespace) -
 
 
 def hold_to_growth(small: dict[str, Outcome], large: dict[str, Outcome]) -> None:
-    for name, outcome in large.items():
-        before, after = small[name].cpu_ms, outcome.cpu_ms
-        outcome.problem = outcome.problem or small[name].problem
-        if outcome.problem or before is None or after is None:
+    print(f"{'growth of the pages':36}{'rows read':>10}{'CPU':>10}")
+    for name, after in large.items():
+        before = small[name]
+        after.problem = after.problem or before.problem
+        if after.problem or before.cpu_ms is None or after.cpu_ms is None:
             continue
-        theirs, ours = after[0] / before[0], after[1] / before[1]
-        if theirs <= PAGE_GROWTH_MAX < ours:
-            outcome.problem = f"its CPU time has grown {ours:.1f} times, and PostgreSQL's {theirs:.1f} times"
+        theirs = max(after.cpu_ms[0] / before.cpu_ms[0], after.their_rows_read / max(1, before.their_rows_read))
+        if theirs > PAGE_GROWTH_MAX:
+            continue
+        rows, cpu = after.rows_read / max(PAGE_ROWS, before.rows_read), after.cpu_ms[1] / before.cpu_ms[1]
+        print(f"{name:36}{rows:10.2f}{cpu:10.2f}")
+        if max(rows, cpu) > PAGE_GROWTH_MAX:
+            after.problem = f"it returns a page, but reads {rows:.1f} times the rows in {cpu:.1f} times the CPU time"
 
 
 def summarize(outcomes: dict[str, Outcome], ratio_max: float) -> None:
