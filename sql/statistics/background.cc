@@ -18,6 +18,9 @@ namespace {
 
 constexpr runtime::Duration kFollowInterval = std::chrono::seconds(2);
 constexpr runtime::Duration kRenewInterval = std::chrono::seconds(8);
+// A round pauses after so many tables, so that its share of the CPU does not grow with the catalog.
+constexpr size_t kTablesBetweenPauses = 100;
+constexpr runtime::Duration kRoundPause = std::chrono::milliseconds(50);
 constexpr std::chrono::microseconds kStatisticsAgeMax = std::chrono::hours(6);
 
 // By half, and by at least 50 rows.
@@ -86,8 +89,11 @@ struct Renewal {
     runtime::Env& env = catalog->client().env();
     const std::vector<TablePtr> tables = permanent_tables(*catalog->last_known());
     std::multimap<double, TablePtr> due;  // the smallest first
+    size_t seen = 0;
     for (const TablePtr& table : tables) {
       co_await runtime::yield(*env.executor);
+      if (++seen % kTablesBetweenPauses == 0)
+        CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env.executor, kRoundPause));
       if (is_switched_off(*table) || !leads_first_range(catalog->client(), *table)) continue;
       const double rows = stored_rows(*table);
       if (is_due(table->storage, rows)) due.emplace(rows, table);
