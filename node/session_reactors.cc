@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "range/route/store_port.h"
+#include "runtime/branches.h"
 
 namespace quorate::node {
 
@@ -18,6 +19,15 @@ namespace {
 
 constexpr runtime::Duration kArrivalPoll = std::chrono::milliseconds(1);
 constexpr runtime::Duration kBackgroundPoll = std::chrono::milliseconds(10);
+
+// So many reads for other nodes' sessions count as one transaction of this node's.
+constexpr uint64_t kDirectReadsPerTransaction = 8;
+
+std::unique_ptr<runtime::Network> give_branch(runtime::Env& env, runtime::Network& node) {
+  std::unique_ptr<runtime::Network> branch = node.make_branch(env);
+  env.network = branch.get();
+  return branch;
+}
 
 std::vector<sql::SessionRow> activity_of(const sql::NodeServices& services) {
   std::vector<sql::SessionRow> rows;
@@ -78,7 +88,8 @@ bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates)
 //     no_server past_catalogs usage
 struct SessionReactors::Parts {
   Parts(SessionReactors& node, runtime::Env& env, runtime::TemporarySpace* files)
-      : port(env, node.kv_.router(), node.store_, node.cores_.store_lock(),
+      : network(give_branch(env, *node.kv_.env().network)),
+        port(env, node.kv_.router(), node.store_, node.cores_.store_lock(),
              node.kv_.options().planted),
         attached(*env.executor, node.kv_.txn().attached_rows(), node.store_),
         client(port, env, node.kv_.txn()),
@@ -94,6 +105,7 @@ struct SessionReactors::Parts {
     host.options.finished = finished_counter(env);
     host.start();
   }
+  std::unique_ptr<runtime::Network> network;  // may be null
   range::StorePort port;
   AttachedPort attached;
   txn::NodeClient client;
@@ -104,9 +116,12 @@ struct SessionReactors::Parts {
 };
 
 struct SessionReactors::Reactor {
-  explicit Reactor(runtime::Env& env) : inbox(*env.executor), finished(finished_counter(env)) {}
+  explicit Reactor(runtime::Env& env)
+      : inbox(*env.executor),
+        finished(finished_counter(env)),
+        direct_reads(&runtime::branch_requests_counter(*env.metrics)) {}
   runtime::Inbox inbox;
-  const Counter* const finished;
+  const Counter *const finished, *const direct_reads;
   std::unique_ptr<Parts> parts;
 };
 
@@ -142,6 +157,7 @@ SessionReactors::~SessionReactors() = default;
 // From the outside in: connections, then what they use, then what they had asked of the store.
 void SessionReactors::stop() {
   scope_.cancel_all();
+  kv_.env().network->set_branches({}, 0);
   for (runtime::CoreId core = 1; core <= reactors_.size(); ++core) {
     cores_.stop(core, [reactor = reactors_[core - 1].get()] {
       reactor->inbox.close();
@@ -176,8 +192,25 @@ void SessionReactors::tell_all(const std::function<void(Parts&)>& function) {
 
 runtime::ClientLoad SessionReactors::load() const {
   runtime::ClientLoad load{listener_.host().options.finished->value(), listener_.connections()};
-  for (const auto& reactor : reactors_) load.finished += reactor->finished->value();
+  Metrics& metrics = *kv_.env().metrics;
+  uint64_t direct_reads = runtime::branch_requests_counter(metrics).value();
+  for (const auto& reactor : reactors_) {
+    load.finished += reactor->finished->value();
+    direct_reads += reactor->direct_reads->value();
+  }
+  // A leaseholder that has no clients of its own also needs its cores.
+  load.finished += direct_reads / kDirectReadsPerTransaction;
+  load.clients += runtime::branch_peers_counter(metrics).value();
   return load;
+}
+
+void SessionReactors::serve_direct_reads_on(uint32_t count) {
+  std::vector<runtime::Network*> branches;
+  for (uint32_t i = 0; i < ready_; ++i) {
+    if (runtime::Network* branch = reactors_[i]->parts->network.get()) branches.push_back(branch);
+  }
+  const size_t serving = std::min<size_t>(count, branches.size());
+  kv_.env().network->set_branches(std::move(branches), serving);
 }
 
 Task<void> SessionReactors::follow_spread() {
@@ -191,6 +224,7 @@ Task<void> SessionReactors::follow_spread() {
       spread.reactors = ready_;
     }
     if (draining_) co_return;
+    serve_direct_reads_on(spread.reactors);
     seating_.change(spread);
     in_use_.set(spread.reactors);
   }
@@ -264,6 +298,7 @@ Task<void> SessionReactors::stop_as_asked(int32_t pid, bool terminates) {
 
 Task<void> SessionReactors::drain(runtime::Instant deadline) {
   draining_ = true;
+  serve_direct_reads_on(0);
   store_.planted_loss = kv_.options().planted.has<"lose_hop_at_shutdown">();
   co_await listener_.drain(std::max(runtime::Duration(0), deadline - executor_.now()));
   while (executor_.now() < deadline) {

@@ -57,6 +57,8 @@ class SessionReactors {
   runtime::Task<std::vector<TxnId>> ended_among(std::vector<TxnId> txns);
   runtime::Task<void> await_arrivals(const pgwire::Seating::Freeze* freeze);
   runtime::ClientLoad load() const;
+  // Lets the first `count` session reactors serve the reads of other nodes' session reactors.
+  void serve_direct_reads_on(uint32_t count);
   // Runs `function` with the Parts of each session reactor, on that reactor.
   template <class Function>
   auto ask_all(Function function);

@@ -26,7 +26,8 @@ struct ClientLoad {
 class Cores {
  public:
   struct Core {
-    Env* env;  // without network and disk; lives as long as the Cores
+    Env*
+        env;  // without disk, and without network until its user makes a branch; lives as long as the Cores
     TemporarySpace* files;
   };
   virtual ~Cores() = default;

@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/status.h"
@@ -17,6 +18,8 @@
 #include "runtime/task.h"
 
 namespace quorate::runtime {
+
+struct Env;
 
 using PeerId = uint32_t;  // this process's number for an address; 0: none
 
@@ -96,6 +99,17 @@ class Network {
                                                                CancelToken token) = 0;
   // Where the peer's connection really comes from; address() is only what the peer says of itself.
   virtual std::string source_address(PeerId peer) const { return address(peer); }
+
+  // A branch is a network of its own for one session reactor, with its own connections to other
+  // nodes. It does not listen. The node's network accepts the connections of other nodes' branches,
+  // judges their greetings, and may then pass them on to its own branches. Nothing orders a
+  // branch's frames with those of its node.
+  //
+  // Called on the reactor of `env`, after listen(). Null if this network cannot have branches.
+  virtual std::unique_ptr<Network> make_branch(Env&) { return nullptr; }
+  // Names all branches. The first `serving` of them take the frames of other nodes' branches; with
+  // zero, this network takes them. A change breaks the connections that carry those frames.
+  virtual void set_branches(std::vector<Network*> /*all*/, size_t /*serving*/) {}
 };
 
 }  // namespace quorate::runtime

@@ -49,6 +49,12 @@ class MessageTap final : public runtime::Network {
       std::string address, runtime::CancelToken token) override {
     return network_.connect_stream(std::move(address), std::move(token));
   }
+  std::unique_ptr<Network> make_branch(runtime::Env& env) override {
+    return network_.make_branch(env);
+  }
+  void set_branches(std::vector<Network*> all, size_t serving) override {
+    network_.set_branches(std::move(all), serving);
+  }
 
  private:
   void sample(runtime::PeerId peer, runtime::Channel channel, BytesView payload, bool sent);

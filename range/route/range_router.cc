@@ -17,18 +17,11 @@ namespace quorate::range {
 namespace {
 
 constexpr auto kRetryPause = std::chrono::milliseconds(20);
-constexpr auto kWatchStep = std::chrono::milliseconds(200);
 // How long a split may take to arrive in the directory.
 constexpr auto kLocatePatience = std::chrono::seconds(5);
 // A range that serves nowhere is looked for in the directory so often, so long.
 constexpr auto kLookUpEvery = std::chrono::milliseconds(500);
 constexpr uint64_t kLookUpPatienceMs = 500;
-// Of a request's patience: what is left for the answer's way back, so that who waits at the other
-// end tells that it waited in vain; and for telling the client that nobody serves. At most an
-// eighth of it.
-constexpr runtime::Duration kAnswerTime = std::chrono::milliseconds(500);
-// Longer than a silent node takes to count as down, and than a failover takes.
-constexpr runtime::Duration kFailoverTime = std::chrono::seconds(5);
 
 bool has_effects(const BatchRequest& request) {
   for (const Request& r : request.requests) {
@@ -40,25 +33,9 @@ bool has_effects(const BatchRequest& request) {
   return false;
 }
 
-// Only such a request waits at its leaseholder for as long as another transaction lasts.
-bool locks_rows(const BatchRequest& request) {
-  return std::ranges::any_of(request.requests, [](const Request& r) {
-    const auto* get = std::get_if<GetRequest>(&r);
-    const auto* scan = std::get_if<ScanRequest>(&r);
-    return (get != nullptr && get->lock != LockMode::kNone) ||
-           (scan != nullptr && scan->lock != LockMode::kNone);
-  });
-}
-
 bool has_commit(const BatchRequest& request) {
   return std::any_of(request.requests.begin(), request.requests.end(),
                      [](const Request& r) { return std::holds_alternative<CommitRequest>(r); });
-}
-
-// A leaseholder refuses writes with this error when it hands its lease over. Nothing was proposed.
-bool is_lease_moving(const BatchResponse& response) {
-  return response.outcome == Outcome::kError && response.error.code() == StatusCode::kUnavailable &&
-         response.error.message().ends_with("proposal refused: leadership is moving");
 }
 
 void note_leaves_node(BatchRequest& request) {
@@ -76,6 +53,11 @@ runtime::Duration draw_late(runtime::Random& random) {
 
 }  // namespace
 
+bool is_lease_moving(const BatchResponse& response) {
+  return response.outcome == Outcome::kError && response.error.code() == StatusCode::kUnavailable &&
+         response.error.message().ends_with("proposal refused: leadership is moving");
+}
+
 RangeRouter::RangeRouter(runtime::Env& env, runtime::Hlc& clock, runtime::Rpc& rpc,
                          Cluster& cluster, Store& store)
     : env_(env),
@@ -85,6 +67,7 @@ RangeRouter::RangeRouter(runtime::Env& env, runtime::Hlc& clock, runtime::Rpc& r
       store_(store),
       system_(env, clock, *this, cluster.self()),
       follower_reads_(std::make_unique<FollowerReads>(store)),
+      remote_(rpc),
       scope_(*env.executor) {}
 
 RangeRouter::~RangeRouter() { scope_.cancel_all(); }
@@ -203,39 +186,10 @@ runtime::Task<BatchResponse> RangeRouter::deliver(NodeId to,
                                                   std::shared_ptr<const BatchRequest> request,
                                                   runtime::Instant deadline,
                                                   runtime::CancelToken token) {
-  if (to == cluster_.self()) co_return co_await store_.serve(std::move(request), std::move(token));
-  BatchResponse response;
-  response.outcome = Outcome::kError;
-  runtime::PeerId peer = cluster_.peer(to);
-  if (peer == 0) {
-    response.error = unavailable("no address of node " + to.to_string() + " is known");
-    co_return response;
-  }
-  Call call;
+  if (to == cluster_.self()) return store_.serve(std::move(request), std::move(token));
   const NodeInfo* node = cluster_.find(to);
-  call.incarnation = node == nullptr ? 0 : node->incarnation;
-  auto registered = calls_.emplace(to, &call);
-  struct Unregister {
-    std::multimap<NodeId, Call*>& calls;
-    std::multimap<NodeId, Call*>::iterator it;
-    ~Unregister() { calls.erase(it); }
-  } unregister{calls_, registered};
-  runtime::CancelHook forward;
-  forward.hook(token, [](void* c) { static_cast<Call*>(c)->cancel.cancel(cancelled()); }, &call);
-  if (token.cancelled()) call.cancel.cancel(cancelled());  // the hook is for later ones only
-  Bytes encoded = proto::encode(*request);
-  auto answer =
-      co_await rpc_.call(peer, Method::kBatch, std::move(encoded), deadline, call.cancel.token());
-  if (!answer.ok()) {
-    response.error = token.cancelled() ? token.status() : answer.status();
-    co_return response;
-  }
-  Status decoded = proto::decode(*answer, response);
-  if (!decoded.ok()) {
-    response.outcome = Outcome::kError;
-    response.error = decoded;
-  }
-  co_return response;
+  return remote_.send({to, cluster_.peer(to), node == nullptr ? 0 : node->incarnation},
+                      proto::encode(*request), deadline, std::move(token));
 }
 
 std::optional<Timestamp> RangeRouter::closed_time(Timestamp oldest) {
@@ -246,6 +200,15 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
   if (batch.read_from == ReadFrom::kLeaseholder)
     return send_to_leaseholder(std::move(batch), std::move(token));
   return send_to_nearest(std::move(batch), std::move(token));
+}
+
+runtime::Task<BatchResponse> RangeRouter::send_from(runtime::Executor& from, runtime::Inbox& store,
+                                                    BatchRequest batch,
+                                                    runtime::CancelToken token) {
+  return store.call(from, std::move(token),
+                    [this, batch = std::move(batch)](runtime::CancelToken t) mutable {
+                      return send(std::move(batch), std::move(t));
+                    });
 }
 
 runtime::Task<BatchResponse> RangeRouter::send_to_nearest(BatchRequest batch,
@@ -263,7 +226,7 @@ runtime::Task<BatchResponse> RangeRouter::send_to_leaseholder(BatchRequest batch
   runtime::Instant deadline =
       env_.executor->now() + std::chrono::milliseconds(request->patience_ms);
   const runtime::Duration patience = std::chrono::milliseconds(request->patience_ms);
-  const runtime::Duration way_back = std::min(kAnswerTime, patience / 8);
+  const runtime::Duration way_back = RemoteBatches::way_back(patience);
   const bool writes = has_effects(*request);
   const RangeId range = request->range;
   // All copies of a split name one generation, the latest known now (safety: split-once).
@@ -358,11 +321,11 @@ runtime::Task<BatchResponse> RangeRouter::send_to_leaseholder(BatchRequest batch
       }
     }
     cache_.forget_leaseholder(range);
-    if (const runtime::Instant now = env_.executor->now(); now - sent >= kFailoverTime &&
-                                                           now < deadline && locks_rows(*request) &&
-                                                           !std::exchange(prolonged, true)) {
+    if (const runtime::Instant now = env_.executor->now();
+        now - sent >= RemoteBatches::kFailoverTime && now < deadline && locks_rows(*request) &&
+        !std::exchange(prolonged, true)) {
       MARK("range: a wait for a lock loses its leaseholder");
-      deadline = std::max(deadline, now + kFailoverTime);
+      deadline = std::max(deadline, now + RemoteBatches::kFailoverTime);
     }
     if (env_.executor->now() + kRetryPause + way_back >= deadline) {
       MARK_IF(writes && sent_away, "range: a router does not know what became of a write");
@@ -428,22 +391,11 @@ runtime::Task<void> RangeRouter::repeat(NodeId to, std::shared_ptr<const BatchRe
   (void)co_await deliver(to, std::move(request), deadline, {});
 }
 
-// Calls to a node that has gone silent or was restarted are given up, so that they can be made
-// elsewhere.
 runtime::Task<void> RangeRouter::watch_loop() {
   for (;;) {
-    Status slept = co_await runtime::sleep_for(*env_.executor, kWatchStep);
+    Status slept = co_await runtime::sleep_for(*env_.executor, RemoteBatches::kWatchStep);
     if (!slept.ok()) co_return;
-    std::vector<Call*> lost;
-    for (auto& [node, call] : calls_) {
-      const NodeInfo* info = cluster_.find(node);
-      if (!cluster_.alive(node) || (info != nullptr && info->incarnation != call->incarnation))
-        lost.push_back(call);
-    }
-    for (Call* call : lost) {
-      MARK("range: calls to a node that went away are given up");
-      call->cancel.cancel(unavailable("node restarted or became unreachable"));
-    }
+    if (!remote_.is_idle()) remote_.give_up_except(RemoteBatches::live_nodes(cluster_));
   }
 }
 

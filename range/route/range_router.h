@@ -8,14 +8,19 @@
 #include "range/cluster/cluster.h"
 #include "range/route/commit_sampler.h"
 #include "range/route/range_cache.h"
+#include "range/route/remote_batches.h"
 #include "range/route/router.h"
 #include "range/route/system_kv.h"
 #include "range/store/store.h"
+#include "runtime/inbox.h"
 #include "runtime/rpc.h"
 
 namespace quorate::range {
 
 class FollowerReads;
+
+// Whether a leaseholder has refused the batch because it hands its lease over. Nothing was proposed.
+bool is_lease_moving(const BatchResponse& response);
 
 class RangeRouter : public Router {
  public:
@@ -35,6 +40,9 @@ class RangeRouter : public Router {
   runtime::Task<ClockReadings> read_clocks(runtime::Duration patience,
                                            runtime::CancelToken token) override;
   runtime::Task<BatchResponse> send(BatchRequest batch, runtime::CancelToken token) override;
+  // send() for a session reactor. `store` is the inbox of the store reactor.
+  runtime::Task<BatchResponse> send_from(runtime::Executor& from, runtime::Inbox& store,
+                                         BatchRequest batch, runtime::CancelToken token);
 
   Store& store() { return store_; }
   SystemKv& system() { return system_; }
@@ -47,10 +55,6 @@ class RangeRouter : public Router {
   uint64_t cache_version() const { return cache_.version(); }
 
  private:
-  struct Call {
-    runtime::CancelSource cancel;
-    uint64_t incarnation = 0;
-  };
   runtime::Task<BatchResponse> send_to_nearest(BatchRequest batch, runtime::CancelToken token);
   runtime::Task<BatchResponse> send_to_leaseholder(BatchRequest batch, runtime::CancelToken token);
   // In milliseconds, at least one.
@@ -86,7 +90,7 @@ class RangeRouter : public Router {
   RangeCache cache_;
   CommitSampler commits_;
   const std::unique_ptr<FollowerReads> follower_reads_;
-  std::multimap<NodeId, Call*> calls_;  // remote ones in progress
+  RemoteBatches remote_;
   runtime::TaskScope scope_;
 };
 

@@ -18,7 +18,9 @@ StorePort::StorePort(runtime::Env& env, RangeRouter& router, runtime::Inbox& sto
                                "Request batches that session threads sent to the storage thread")),
       refusals_(env.metrics->counter(
           "quorate_store_lock_refusals_total",
-          "Local reads that were sent to the storage thread because the store was locked")) {}
+          "Local reads that were sent to the storage thread because the store was locked")) {
+  if (env.network != nullptr) direct_.emplace(env, router, store, lock);
+}
 
 void StorePort::drop_stale_copies() {
   const uint64_t version = router_.cache_version();
@@ -90,6 +92,10 @@ runtime::Task<Router::ClockReadings> StorePort::read_clocks(runtime::Duration pa
 }
 
 runtime::Task<BatchResponse> StorePort::send(BatchRequest batch, runtime::CancelToken token) {
+  if (direct_ && DirectReads::carries(batch)) {
+    const NodeId holder = likely_leaseholder(batch.range);
+    if (direct_->reaches(holder)) return direct_->send(holder, std::move(batch), std::move(token));
+  }
   calls_.add();
   if (one_phase_commit_of(batch) != nullptr) return commit(std::move(batch), std::move(token));
   return forward(std::move(batch), std::move(token));
@@ -111,11 +117,7 @@ runtime::Task<BatchResponse> StorePort::commit(BatchRequest batch, runtime::Canc
 }
 
 runtime::Task<BatchResponse> StorePort::forward(BatchRequest batch, runtime::CancelToken token) {
-  auto call =
-      store_.call(executor_, std::move(token),
-                  [router = &router_, batch = std::move(batch)](runtime::CancelToken t) mutable {
-                    return router->send(std::move(batch), std::move(t));
-                  });
+  auto call = router_.send_from(executor_, store_, std::move(batch), std::move(token));
   if (planted_.has<"lock_across_wait">()) return await_holding(std::move(call));
   return call;
 }

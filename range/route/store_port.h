@@ -1,10 +1,11 @@
-// The Router that a session reactor uses. It serves local reads and evaluates local commits on its own
-// thread, under the store lock, if they need not wait. It forwards all other requests to the node's router on the store
-// reactor.
+// The Router that a session reactor uses. It serves local reads and evaluates local commits on its
+// own thread, under the store lock, if they need not wait, and sends reads for other nodes itself.
+// It forwards all other requests to the node's router on the store reactor.
 #pragma once
 
 #include <map>
 
+#include "range/route/direct_reads.h"
 #include "range/route/range_router.h"
 #include "runtime/inbox.h"
 
@@ -41,6 +42,7 @@ class StorePort final : public Router {
   runtime::StoreLock& lock_;
   const PlantedBugs planted_;
   Counter &calls_, &refusals_;
+  std::optional<DirectReads> direct_;  // if the reactor has a network
   // Descriptors copied from the router's cache as of version_, by start key.
   std::map<Bytes, RangeDescriptor, std::less<>> copies_;
   struct Lease {

@@ -106,6 +106,9 @@ class Store {
   std::function<runtime::Task<void>(RangeId, Timestamp dropped)> raise_gc_threshold;
 
   runtime::Env& env() { return env_; }
+  // Serves another node's batch if it is one read that need not wait. A session reactor may call
+  // this under the store lock.
+  bool serve_in_place(const BatchRequest& request, BatchResponse* response);
   runtime::Hlc& clock() { return clock_; }
   storage::Engine& engine() { return *engine_; }
   WrittenKeys& written_keys() { return *written_keys_; }
@@ -171,7 +174,6 @@ class Store {
                                            std::shared_ptr<const BatchRequest> request,
                                            runtime::CancelToken token);
   runtime::Task<Result<Bytes>> on_batch(Bytes request);
-  bool serve_in_place(const BatchRequest& request, BatchResponse* response);
   Replica& add_replica(ReplicaId id, RangeDescriptor descriptor, raft::ConfState conf);
   runtime::Task<void> reap_retired();
   void send_to_store(StoreId to, runtime::Channel channel, Bytes frame);

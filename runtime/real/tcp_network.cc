@@ -9,6 +9,7 @@
 
 #include "base/crc32c.h"
 #include "base/limits.h"
+#include "runtime/branches.h"
 #include "runtime/memory_pressure.h"
 #include "runtime/real/tls.h"
 #include "runtime/rpc_frames.h"
@@ -50,6 +51,7 @@ uint32_t get_u32(const char* in) {
 struct TcpNetwork::Peer {
   PeerId id = 0;
   std::string address;
+  bool is_branch = false;  // of another node: it dials, and is never dialled
   std::deque<Bytes> segments;
   size_t head_sent = 0;  // bytes of the first segment that have left
   size_t queued_bytes = 0;
@@ -63,6 +65,14 @@ struct TcpNetwork::Peer {
   bool dialling = false;
   Duration backoff = kBackoffMin;
   Instant not_before;  // for the next dial
+};
+
+// An accepted connection after its hello, on its way to another reactor.
+struct TcpNetwork::MovedConnection {
+  std::string address;
+  Fd fd;
+  std::unique_ptr<TlsSession> tls;
+  Bytes unparsed;
 };
 
 class TcpNetwork::Connection final : public IoHandler {
@@ -101,6 +111,18 @@ class TcpNetwork::Connection final : public IoHandler {
       network_.broke(this, deadline_exceeded("TLS: the handshake timed out"));
     });
     take_encrypted({});
+  }
+  MovedConnection leave() {
+    watch_.reset();
+    return {network_.address(from), std::move(fd_), std::move(tls_), std::move(in_)};
+  }
+  // Goes on where leave() has stopped.
+  void resume(std::unique_ptr<TlsSession> tls, BytesView unparsed) {
+    tls_ = std::move(tls);
+    welcome_ = true;
+    if (tls_ != nullptr) send_encrypted();
+    take(unparsed);
+    read_all();
   }
   bool is_open() const { return fd_.valid(); }
   std::string remote_address() const { return socket_peer_address(fd_.get()); }
@@ -197,6 +219,7 @@ class TcpNetwork::Connection final : public IoHandler {
       else
         take_encrypted(received);
       if (!fd_.valid()) return;
+      if (goes_to_ != nullptr) return network_.pass_on(this, goes_to_);
       // A short count means drained, but behind a hang-up the end is still to be read.
       if (static_cast<size_t>(n) < kReadBytes && !hung_up_) return watch_->expect_readable();
       total += n;
@@ -226,7 +249,7 @@ class TcpNetwork::Connection final : public IoHandler {
   size_t parse(BytesView bytes) {
     size_t at = 0;
     if (!judge_again()) return at;
-    while (fd_.valid()) {
+    while (fd_.valid() && goes_to_ == nullptr) {
       BytesView rest = bytes.substr(at);
       size_t taken = from == 0 ? parse_hello(rest) : parse_frame(rest);
       if (taken == 0) break;
@@ -257,11 +280,31 @@ class TcpNetwork::Connection final : public IoHandler {
       network_.broke(this, failed_precondition("malformed handshake"));
       return 0;
     }
+    if (dialled == 0 && is_branch_address(hello.address))
+      return admit_branch(hello) ? kHelloHeaderBytes + length : 0;
     network_.on_hello(this, hello.address);
     welcome_ = network_.greeter == nullptr || network_.greeter->welcome(from, hello.greeting);
     if (network_.greeter != nullptr) judged_under_ = network_.greeter->greeting();
     their_greeting_ = std::move(hello.greeting);
     return kHelloHeaderBytes + length;
+  }
+
+  // A branch is judged as its node. It would not hear a refusal, so it loses its connection.
+  bool admit_branch(const Hello& hello) {
+    const PeerId node = network_.peer(node_address_of(hello.address));
+    if (network_.greeter != nullptr && !network_.greeter->welcome(node, hello.greeting)) {
+      network_.broke(this, failed_precondition("the peer is not welcome"));
+      return false;
+    }
+    const size_t peers = network_.peers_.size();
+    from = network_.peer(hello.address);
+    branch_peers_counter(network_.metrics_).add(network_.peers_.size() - peers);
+    welcome_ = true;
+    their_greeting_ = hello.greeting;
+    if (network_.greeter != nullptr) judged_under_ = network_.greeter->greeting();
+    goes_to_ = network_.branch_for(from);
+    if (goes_to_ == nullptr) network_.on_hello(this, hello.address);
+    return true;
   }
 
   // A node that had no cluster may have founded another since. False: the connection is closed, so
@@ -345,6 +388,7 @@ class TcpNetwork::Connection final : public IoHandler {
   bool writable_ = true;
   bool hung_up_ = false;
   bool welcome_ = false;
+  TcpNetwork* goes_to_ = nullptr;  // the branch that takes it when this read ends
   Bytes their_greeting_;
   std::shared_ptr<const Bytes> judged_under_;       // our own greeting at that time
   Bytes in_;                                        // bounded by one frame and one read
@@ -371,7 +415,9 @@ TcpNetwork::TcpNetwork(Reactor& reactor, Metrics& metrics, Logger log, Random ra
           metrics.counter("quorate_network_frames_dropped_total",
                           "Frames dropped: queue full, no memory or connection broken")),
       dials_(metrics.counter("quorate_network_dials_total", "Connection attempts")),
+      branch_requests_(branch_requests_counter(metrics)),
       tasks_(reactor) {
+  branch_peers_counter(metrics);
   reactor_.at_turn_end([this] { flush_all(); });
 }
 
@@ -404,6 +450,7 @@ PeerId TcpNetwork::peer(const std::string& address) {
     auto peer = std::make_unique<Peer>();
     peer->id = at->second = static_cast<PeerId>(peers_.size() + 1);
     peer->address = address;
+    peer->is_branch = is_branch_address(address);
     peers_.push_back(std::move(peer));
   }
   return at->second;
@@ -495,6 +542,8 @@ size_t TcpNetwork::queued_large_bytes(PeerId to) const { return peers_.at(to - 1
 size_t TcpNetwork::queued_bytes(PeerId to) const { return peers_.at(to - 1)->queued_bytes; }
 
 void TcpNetwork::flush_all() {
+  if (!branches_.empty() && greeter != nullptr && greeter->greeting() != branch_greeting_)
+    renew_branches();
   for (size_t i = 0; i < dirty_.size(); ++i) {
     dirty_[i]->dirty = false;
     flush(*dirty_[i]);
@@ -505,6 +554,7 @@ void TcpNetwork::flush_all() {
 
 void TcpNetwork::flush(Peer& peer) {
   if (peer.connection == nullptr) {
+    if (peer.is_branch) return drop_queue(peer);
     if (!peer.segments.empty() && !std::exchange(peer.dialling, true)) {
       tasks_.spawn_now(dial(peer.id));
     }
@@ -558,8 +608,9 @@ void TcpNetwork::drop_queue(Peer& peer) {
 }
 
 Bytes TcpNetwork::hello() const {
-  Bytes body =
-      proto::encode(Hello{advertised_, greeter == nullptr ? Bytes() : *greeter->greeting()});
+  const std::shared_ptr<const Bytes> greeting =
+      greeter != nullptr ? greeter->greeting() : branch_greeting_;
+  Bytes body = proto::encode(Hello{advertised_, greeting == nullptr ? Bytes() : *greeting});
   Bytes out(kHelloHeaderBytes, '\0');
   std::memcpy(out.data(), kMagic, 4);
   put_u32(out.data() + 4, kProtocolVersion);
@@ -598,7 +649,9 @@ void TcpNetwork::on_hello(Connection* connection, const std::string& address) {
     if (connection->dialled != connection->from) tasks_.spawn(follow_name(connection->number));
     return;
   }
-  if (p.connection != nullptr) return;
+  // A branch dials again only after it has given up its connection.
+  if (p.is_branch && p.connection != nullptr) broke(p.connection, unavailable("it was replaced"));
+  if (p.connection != nullptr && p.connection != connection) return;
   p.connection = connection;
   connection->sender = &p;
   if (!p.segments.empty() && !std::exchange(p.dirty, true)) dirty_.push_back(&p);
@@ -625,6 +678,7 @@ Task<void> TcpNetwork::follow_name(uint64_t number) {
 
 void TcpNetwork::on_frame(PeerId from, Channel channel, BytesView payload) {
   frames_received_.add();
+  if (peers_[from - 1]->is_branch) branch_requests_.add();
   if (const auto& handler = handlers_[static_cast<size_t>(channel)]) handler(from, payload);
 }
 
@@ -644,9 +698,10 @@ void TcpNetwork::broke(Connection* connection, const Status& why) {
   // Accepted and then turned away: another protocol.
   if (connection->dialled != 0 && connection->from == 0) back_off(*peers_[connection->dialled - 1]);
   if (Peer* peer = std::exchange(connection->sender, nullptr)) {
-    log_.info("connection to {} broke: {}", peer->address, why.message());
+    if (!peer->is_branch && !is_branch_address(advertised_))
+      log_.info("connection to {} broke: {}", peer->address, why.message());
     drop_queue(*peer);
-    tell_loss(peer->id, false);
+    if (!peer->is_branch) tell_loss(peer->id, false);
     // A connection has two peers if it was dialled by another name, but it sends for only one.
     Connection* const other = connection_to(peer->id);
     peer->connection = other != nullptr && other->sender == nullptr ? other : nullptr;
@@ -698,6 +753,58 @@ Task<void> TcpNetwork::dial(PeerId to) {
   }
   peer->dialling = false;
   if (!peer->segments.empty() && !std::exchange(peer->dirty, true)) dirty_.push_back(peer);
+}
+
+std::unique_ptr<Network> TcpNetwork::make_branch(Env& env) {
+  auto branch = std::make_unique<TcpNetwork>(static_cast<Reactor&>(*env.executor), *env.metrics,
+                                             env.log, env.random->fork("network"), certificates_);
+  branch->advertised_ = branch_address(advertised_);
+  return branch;
+}
+
+void TcpNetwork::set_branches(std::vector<Network*> all, size_t serving) {
+  if (all.size() == branches_.size() && serving == serving_branches_) return;
+  branches_.clear();
+  for (Network* branch : all) branches_.push_back(static_cast<TcpNetwork*>(branch));
+  serving_branches_ = serving;
+  renew_branches();
+}
+
+// The other nodes' branches then dial again, and are judged and assigned anew.
+void TcpNetwork::renew_branches() {
+  if (greeter != nullptr) branch_greeting_ = greeter->greeting();
+  break_branch_connections();
+  for (TcpNetwork* branch : branches_) {
+    branch->reactor_.post([branch, greeting = branch_greeting_] {
+      branch->branch_greeting_ = greeting;
+      branch->break_branch_connections();
+    });
+  }
+}
+
+void TcpNetwork::break_branch_connections() {
+  for (const auto& peer : peers_) {
+    if (peer->is_branch) disconnect(peer->id);
+  }
+}
+
+TcpNetwork* TcpNetwork::branch_for(PeerId peer) const {
+  return serving_branches_ == 0 ? nullptr : branches_[peer % serving_branches_];
+}
+
+void TcpNetwork::pass_on(Connection* connection, TcpNetwork* branch) {
+  branch->reactor_.post(
+      [branch, moved = connection->leave()]() mutable { branch->take_over(std::move(moved)); });
+  broken_.push_back(std::move(connections_.extract(connection->number).mapped()));
+}
+
+void TcpNetwork::take_over(MovedConnection moved) {
+  const uint64_t number = next_connection_++;
+  Connection* connection =
+      (connections_[number] = std::make_unique<Connection>(*this, number, std::move(moved.fd), 0))
+          .get();
+  on_hello(connection, moved.address);
+  connection->resume(std::move(moved.tls), moved.unparsed);
 }
 
 Result<std::unique_ptr<Listener>> TcpNetwork::listen_stream(const std::string& address) {

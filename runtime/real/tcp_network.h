@@ -55,6 +55,8 @@ class TcpNetwork : public Network {
   Result<std::unique_ptr<Listener>> listen_stream(const std::string& address) override;
   Task<Result<std::unique_ptr<Stream>>> connect_stream(std::string address,
                                                        CancelToken token) override;
+  std::unique_ptr<Network> make_branch(Env& env) override;
+  void set_branches(std::vector<Network*> all, size_t serving) override;
 
   // Where messages arrive: with the port that was given for ":0".
   std::string local_address() const { return local_address_; }
@@ -64,6 +66,7 @@ class TcpNetwork : public Network {
  private:
   class Connection;
   struct Peer;
+  struct MovedConnection;
 
   Task<void> accept_all();
   void add_connection(Fd fd, PeerId dialled);
@@ -81,6 +84,12 @@ class TcpNetwork : public Network {
   void tell_loss(PeerId peer, bool refused);
   Connection* connection_to(PeerId peer) const;
   Bytes hello() const;
+  // Null if this network serves that branch of another node itself.
+  TcpNetwork* branch_for(PeerId peer) const;
+  void pass_on(Connection* connection, TcpNetwork* branch);
+  void take_over(MovedConnection moved);
+  void renew_branches();
+  void break_branch_connections();
 
   Reactor& reactor_;
   Metrics& metrics_;
@@ -89,6 +98,7 @@ class TcpNetwork : public Network {
   const std::shared_ptr<Certificates> certificates_;  // null: no TLS
   SocketCounters counters_;
   Counter &frames_sent_, &frames_received_, &frames_dropped_, &dials_;
+  Counter& branch_requests_;
 
   std::string advertised_, local_address_;
   std::unique_ptr<Acceptor> acceptor_;
@@ -100,6 +110,10 @@ class TcpNetwork : public Network {
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;
   std::vector<std::unique_ptr<Connection>> broken_;  // may be on the stack: freed at the turn's end
   uint64_t next_connection_ = 1;
+  std::vector<TcpNetwork*> branches_;
+  size_t serving_branches_ = 0;
+  // A branch has no greeter and sends this. Its node's network keeps here what it last gave them.
+  std::shared_ptr<const Bytes> branch_greeting_;
   TaskScope tasks_;  // accepting and dialling
 };
 

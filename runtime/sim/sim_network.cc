@@ -6,6 +6,8 @@
 
 #include "base/crc32c.h"
 #include "base/limits.h"
+#include "runtime/branches.h"
+#include "runtime/env.h"
 #include "runtime/sim/sim_stream.h"
 
 namespace quorate::runtime {
@@ -190,22 +192,60 @@ void SimNetwork::refuse(std::string from, std::string to) {
   });
 }
 
+static Counter& dropped_counter(Metrics& metrics) {
+  return metrics.counter("quorate_network_frames_dropped_total",
+                         "Frames dropped because a peer's queue was full");
+}
+
 SimEndpoint::SimEndpoint(SimNetwork& network, std::string host, SimExecutor& executor,
                          Metrics& metrics)
     : network_(network),
       host_(std::move(host)),
       executor_(executor),
-      dropped_(metrics.counter("quorate_network_frames_dropped_total",
-                               "Frames dropped because a peer's queue was full")) {
+      dropped_(dropped_counter(metrics)),
+      branch_requests_(branch_requests_counter(metrics)) {
   CHECK_MSG(network_.by_host_.emplace(host_, this).second, "the host is up already");
   network_.refusing_.erase(host_);
+}
+
+SimEndpoint::SimEndpoint(SimEndpoint& node, Env& env)
+    : network_(node.network_),
+      host_(node.host_),
+      executor_(static_cast<SimExecutor&>(*env.executor)),
+      attached_(node.attached_),
+      advertised_(branch_address(node.advertised_)),
+      dropped_(dropped_counter(*env.metrics)),
+      branch_requests_(branch_requests_counter(*env.metrics)) {
+  if (!attached_) return;
+  node_ = &node;
+  node.branches_.push_back(this);
+  CHECK(network_.by_address_.emplace(advertised_, this).second);
+}
+
+std::unique_ptr<Network> SimEndpoint::make_branch(Env& env) {
+  return std::unique_ptr<Network>(new SimEndpoint(*this, env));
+}
+
+// There are no connections to break. But the senders are told so, and their frames still arrive.
+void SimEndpoint::set_branches(std::vector<Network*>, size_t serving) {
+  if (std::exchange(serving_branches_, serving) == serving) return;
+  for (const std::string& address : std::exchange(branch_peers_, {})) {
+    const auto found = network_.by_address_.find(address);
+    if (found != network_.by_address_.end() && network_.connected(host_, found->second->host_))
+      found->second->refused_by(advertised_);
+  }
 }
 
 void SimEndpoint::detach(bool orderly) {
   if (!attached_) return;
   attached_ = false;
-  network_.by_host_.erase(host_);
-  if (orderly) network_.refusing_.insert(host_);
+  while (!branches_.empty()) branches_.back()->detach(orderly);
+  if (node_ != nullptr) {
+    std::erase(std::exchange(node_, nullptr)->branches_, this);
+  } else {
+    network_.by_host_.erase(host_);
+    if (orderly) network_.refusing_.insert(host_);
+  }
   std::erase_if(network_.by_address_, [this](const auto& e) { return e.second == this; });
   for (auto& message : inbox_) message.link->queued_bytes -= message.payload.size();
   inbox_.clear();
@@ -246,7 +286,8 @@ void SimEndpoint::send(PeerId to, Channel channel, Bytes payload) {
   if (!attached_) return;
   CHECK_MSG(!advertised_.empty(), "send() before listen()");
   CHECK(payload.size() <= limits::kFrameBytesMax);
-  SimNetwork::Greeting greeting = greeter == nullptr ? nullptr : greeter->greeting();
+  const Greeter* const source = node_ != nullptr ? node_->greeter : greeter;
+  SimNetwork::Greeting greeting = source == nullptr ? nullptr : source->greeting();
   if (!network_.send(advertised_, address(to), channel, std::move(payload), std::move(greeting)))
     dropped_.add();
 }
@@ -262,16 +303,30 @@ void SimEndpoint::arrived(Arrived message) {
   executor_.post([this] { handle_one(); });
 }
 
+bool SimEndpoint::welcomes(const Arrived& message) {
+  const PeerId from = peer(node_address_of(message.from));
+  if (greeter == nullptr || message.channel == Channel::kRefusal ||
+      welcomed_[from] == message.greeting)
+    return true;
+  if (!greeter->welcome(from, message.greeting ? *message.greeting : Bytes())) return false;
+  welcomed_[from] = message.greeting;
+  return true;
+}
+
 void SimEndpoint::handle_one() {
   if (inbox_.empty()) return;
   Arrived message = std::move(inbox_.front());
   inbox_.pop_front();
   message.link->queued_bytes -= message.payload.size();
-  PeerId from = peer(message.from);
-  if (greeter != nullptr && message.channel != Channel::kRefusal &&
-      welcomed_[from] != message.greeting) {
-    if (!greeter->welcome(from, message.greeting ? *message.greeting : Bytes())) return;
-    welcomed_[from] = message.greeting;
+  if (!welcomes(message)) return;
+  const PeerId from = peer(message.from);
+  if (is_branch_address(message.from) && message.channel == Channel::kRpcRequest) {
+    branch_peers_.insert(message.from);
+    if (const size_t serving = std::min(serving_branches_, branches_.size()); serving > 0) {
+      message.link->queued_bytes += message.payload.size();
+      return branches_[from % serving]->arrived(std::move(message));
+    }
+    branch_requests_.add();
   }
   if (const auto& handler = handlers_[static_cast<size_t>(message.channel)]) {
     handler(from, message.payload);

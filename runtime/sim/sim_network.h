@@ -142,6 +142,8 @@ class SimEndpoint : public Network {
   Result<std::unique_ptr<Listener>> listen_stream(const std::string& address) override;
   Task<Result<std::unique_ptr<Stream>>> connect_stream(std::string address,
                                                        CancelToken token) override;
+  std::unique_ptr<Network> make_branch(Env& env) override;
+  void set_branches(std::vector<Network*> all, size_t serving) override;
 
   // The incarnation is over: nothing arrives or leaves any more. `orderly`: the host's kernel lives
   // on and resets its streams.
@@ -158,6 +160,8 @@ class SimEndpoint : public Network {
     SimNetwork::Link* link;
     SimNetwork::Greeting greeting;
   };
+  SimEndpoint(SimEndpoint& node, Env& env);  // a branch
+  bool welcomes(const Arrived& message);
   void arrived(Arrived message);
   void handle_one();
   void refused_by(const std::string& address);
@@ -177,7 +181,11 @@ class SimEndpoint : public Network {
   std::map<uint64_t, SimStream*> streams_;  // alive, by number
   std::map<uint64_t, SimListener*> listeners_;
   uint64_t next_number_ = 1;
-  Counter& dropped_;
+  SimEndpoint* node_ = nullptr;         // of a branch, while both are attached
+  std::vector<SimEndpoint*> branches_;  // in the order of their making
+  size_t serving_branches_ = 0;
+  std::set<std::string> branch_peers_;  // that have sent since the last change of branches
+  Counter &dropped_, &branch_requests_;
 };
 
 }  // namespace quorate::runtime

@@ -54,7 +54,7 @@ ASAN_SCRIPTS = (
 # In these scripts, sessions on several reactors share something with each other or with the store's thread.
 TSAN_SCRIPTS = (
     # Sessions that move, are cancelled and are drained.
-    "cores", "wire", "load_balancer", "tls",
+    "cores", "wire", "load_balancer", "tls", "direct_reads",
     # Counters, views and settings that all reactors share.
     "monitoring", "usage_counts", "system_settings", "follower_reads",
     # Locks, notifications and the cached catalog.

@@ -1,0 +1,142 @@
+#include "range/route/direct_reads.h"
+
+#include <algorithm>
+
+#include "base/mark.h"
+#include "base/proto.h"
+#include "range/wire/rpc_methods.h"
+
+namespace quorate::range {
+namespace {
+
+// How long a reactor relies on what the store has told it about a node.
+constexpr runtime::Duration kNodeKnownFor = std::chrono::milliseconds(50);
+// After a failure, reads for that node go through the router for so long. By then the network has
+// ended its longest pause between two dials, which a direct read would have to wait out.
+constexpr runtime::Duration kPauseAfterFailure = std::chrono::seconds(1);
+
+uint64_t at_least_one_ms(runtime::Duration d) {
+  return static_cast<uint64_t>(std::max<int64_t>(1, d / std::chrono::milliseconds(1)));
+}
+
+// A read that does not wait for locks stays behind its session's earlier commits and unlocks, which
+// go through the router. Otherwise it could be refused because of a lock that they release.
+bool is_waiting_read(const Request& request) {
+  const auto waits = [](const auto* read) {
+    return read != nullptr && read->wait != WaitPolicy::kNoWait &&
+           read->wait != WaitPolicy::kSkipLocked;
+  };
+  return waits(std::get_if<GetRequest>(&request)) || waits(std::get_if<ScanRequest>(&request));
+}
+
+bool is_leaseholders_answer(const BatchResponse& response) {
+  return response.outcome == Outcome::kOk || response.outcome == Outcome::kNeedTimestamp ||
+         (response.outcome == Outcome::kError && response.now && !is_lease_moving(response));
+}
+
+}  // namespace
+
+DirectReads::DirectReads(runtime::Env& env, RangeRouter& router, runtime::Inbox& store,
+                         runtime::StoreLock& lock)
+    : env_(env),
+      router_(router),
+      store_(store),
+      lock_(lock),
+      rpc_(env),
+      remote_(rpc_),
+      watcher_(*env.executor) {
+  rpc_.handle(Method::kBatch, [this](runtime::PeerId, Bytes r) { return serve(std::move(r)); });
+}
+
+// --- sending ---
+
+bool DirectReads::carries(const BatchRequest& batch) {
+  return batch.read_from == ReadFrom::kLeaseholder && !batch.trace &&
+         std::ranges::all_of(batch.requests, is_waiting_read);
+}
+
+bool DirectReads::reaches(NodeId node) {
+  Known& known = nodes_[node];
+  if (env_.executor->now() >= known.until) {
+    const runtime::StoreLock::Hold hold = lock_.try_hold();
+    if (!hold) return false;
+    known = {look_up(node), env_.executor->now() + kNodeKnownFor};
+  }
+  return known.target.peer != 0;
+}
+
+RemoteBatches::Target DirectReads::look_up(NodeId node) {
+  Cluster& cluster = router_.store().cluster();
+  const NodeInfo* info = cluster.find(node);
+  if (info == nullptr || node == cluster.self() || info->address.empty() ||
+      cluster.displaced(node) || !cluster.alive(node) || !cluster.reachable(node) ||
+      !cluster.version().gate().active(kDirectReads))
+    return {};
+  return {node, env_.network->peer(info->address), info->incarnation};
+}
+
+runtime::Task<BatchResponse> DirectReads::send(NodeId node, BatchRequest batch,
+                                               runtime::CancelToken token) {
+  runtime::Hlc& clock = router_.store().clock();
+  const runtime::Instant sent = env_.executor->now();
+  const runtime::Duration patience = std::chrono::milliseconds(batch.patience_ms);
+  batch.now = clock.now();
+  batch.patience_ms = at_least_one_ms(patience - RemoteBatches::way_back(patience));
+  if (watcher_.size() == 0) watcher_.spawn(watch_calls());
+  auto sending = remote_.send(nodes_[node].target, proto::encode(batch), sent + patience, token);
+  BatchResponse response = co_await sending;
+  if (response.now) (void)clock.update(response.now);
+  if (is_leaseholders_answer(response) || (token.cancelled() && !response.now)) co_return response;
+
+  MARK("range: the router takes a direct read over");
+  const runtime::Instant now = env_.executor->now();
+  if (!response.now) nodes_[node] = {{}, now + kPauseAfterFailure};
+  runtime::Duration left = sent + patience - now;
+  // As in the router, a long wait for a lock outlasts the failover that has ended it.
+  if (left > runtime::Duration(0) && now - sent >= RemoteBatches::kFailoverTime &&
+      locks_rows(batch))
+    left = std::max(left, RemoteBatches::kFailoverTime);
+  batch.patience_ms = at_least_one_ms(left);
+  auto routing = router_.send_from(*env_.executor, store_, std::move(batch), std::move(token));
+  co_return co_await routing;
+}
+
+runtime::Task<void> DirectReads::watch_calls() {
+  for (;;) {
+    const Status slept = co_await runtime::sleep_for(*env_.executor, RemoteBatches::kWatchStep);
+    if (!slept.ok() || remote_.is_idle()) co_return;
+    auto asking = store_.ask(*env_.executor, [store = &router_.store()] {
+      return RemoteBatches::live_nodes(store->cluster());
+    });
+    const RemoteBatches::Incarnations live = co_await asking;
+    remote_.give_up_except(live);
+  }
+}
+
+// --- serving ---
+
+runtime::Task<Result<Bytes>> DirectReads::serve(Bytes encoded) {
+  auto request = std::make_shared<BatchRequest>();
+  CO_RETURN_IF_ERROR(proto::decode(encoded, *request));
+  if (!carries(*request)) co_return invalid_argument("only reads may be sent to a session thread");
+  BatchResponse response;
+  if (!serve_in_place(*request, &response)) {
+    MARK("range: a direct read goes on to the store reactor");
+    auto serving =
+        store_.call(*env_.executor, {},
+                    [store = &router_.store(), request = std::move(request)](
+                        runtime::CancelToken t) { return store->serve(request, std::move(t)); });
+    response = co_await serving;
+  }
+  co_return proto::encode(response);
+}
+
+bool DirectReads::serve_in_place(const BatchRequest& request, BatchResponse* response) {
+  Store& store = router_.store();
+  if (store.options().planted.has<"direct_read_unlocked">())
+    return store.serve_in_place(request, response);
+  const runtime::StoreLock::Hold hold = lock_.try_hold();
+  return hold && store.serve_in_place(request, response);
+}
+
+}  // namespace quorate::range

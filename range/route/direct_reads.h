@@ -1,0 +1,56 @@
+// Reads that travel between the session reactors of two nodes, on their own connections, and so wake
+// neither store reactor (docs/decisions/0107-direct-reads.md). Each session reactor has one of these
+// objects, which both sends such reads and serves them.
+//
+// Only a read's first attempt goes this way. Unless the leaseholder answers it, the node's router
+// takes over (safety: direct-once).
+#pragma once
+
+#include <map>
+
+#include "base/feature.h"
+#include "range/route/range_router.h"
+#include "range/route/remote_batches.h"
+#include "runtime/inbox.h"
+
+namespace quorate::range {
+
+inline constexpr Feature kDirectReads{Version::kFourthRelease,
+                                      "a connection between session threads"};
+
+class DirectReads {
+ public:
+  // `env` belongs to the session reactor, and its network is that reactor's branch. `store` is the
+  // inbox of the store reactor.
+  DirectReads(runtime::Env& env, RangeRouter& router, runtime::Inbox& store,
+              runtime::StoreLock& lock);
+
+  // Whether the batch is of a kind that may go this way.
+  static bool carries(const BatchRequest& batch);
+  // Whether `node` is another node that is known to take direct reads now.
+  bool reaches(NodeId node);
+  // Sends the batch to a node that reaches() has just accepted. The result is as of Router::send().
+  runtime::Task<BatchResponse> send(NodeId node, BatchRequest batch, runtime::CancelToken token);
+
+ private:
+  struct Known {
+    RemoteBatches::Target target;  // without a peer if the node takes no direct reads
+    runtime::Instant until;
+  };
+
+  RemoteBatches::Target look_up(NodeId node);
+  runtime::Task<void> watch_calls();
+  runtime::Task<Result<Bytes>> serve(Bytes encoded);
+  bool serve_in_place(const BatchRequest& request, BatchResponse* response);
+
+  runtime::Env& env_;
+  RangeRouter& router_;
+  runtime::Inbox& store_;
+  runtime::StoreLock& lock_;
+  runtime::Rpc rpc_;
+  RemoteBatches remote_;
+  std::map<NodeId, Known> nodes_;
+  runtime::TaskScope watcher_;
+};
+
+}  // namespace quorate::range
