@@ -18,7 +18,7 @@ echo "host all all samenet trust" >>"$PG_DATA/pg_hba.conf"
 pg_restart_hard
 scratch=$(mktemp -d)
 if /usr/bin/python3 -B all_features/main.py "$build_dir/quorate" "$scratch" "$pg_port" "$@"; then
-  rm -rf "$scratch"
+  umount "$scratch"/m? && rm -rf "$scratch"
 else
   cp "$pg_dir/log" "$scratch/postgresql.log"
   echo "FAILED: the logs and the backup are left in $scratch"

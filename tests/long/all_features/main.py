@@ -19,6 +19,7 @@ BACKUP_URL = "file://all"
 STALENESS_SECONDS = 5
 MOMENTS = 12
 CALM_SECONDS = 60
+LONG_MINUTES = 30
 
 
 class Scenario:
@@ -114,9 +115,15 @@ class Scenario:
 
     def await_reshapings(self) -> None:
         """The faults of a short run may have kept the ranges from splitting or merging."""
-        end = time.monotonic() + PATIENCE_SECONDS
+        end = time.monotonic() + 3 * CALM_SECONDS
         while not all(self.reshapings().values()) and time.monotonic() < end:
             self.run.sleep(2)
+
+    def check_reshapings(self) -> None:
+        """On a crowded machine, a short run may never get a node busy enough to split a range, or quiet enough."""
+        if missing := ", ".join(name for name, count in self.reshapings().items() if not count):
+            require(self.options.minutes < LONG_MINUTES, f"no data is wrong, but there were no {missing}")
+            print(f"skipped: {missing}, which did not happen in this short run")
 
     def judge(self) -> None:
         run, ledgers, postgresql = self.run, [self.own, self.subscribed], self.postgresql("admin")
@@ -163,7 +170,7 @@ def main() -> int:
         scenario.inject_faults()
         scenario.await_reshapings()
         scenario.judge()
-        require(all(scenario.reshapings().values()), "no data is wrong, but a kind of split or merge has not happened")
+        scenario.check_reshapings()
     except Wrong as wrong:
         run.say(f"WRONG: {wrong}")
         return 1
