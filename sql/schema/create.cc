@@ -263,10 +263,12 @@ Status add_plain_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, cons
     RETURN_IF_ERROR(check_collation_usable(w, column.collation));
     if (w.active(kIndexCollations))
       key.collation = column.collation;
+    else if (!column.collated_sql.empty())
+      key.expression_sql = column.collated_sql;
     else if (order_of_collation(collation_oid(column.collation)) != nullptr)
       return kIndexCollations.refusal();
     add_distinct_name(column.name, &names);
-    if (column.expression_sql.empty()) {
+    if (key.expression_sql.empty()) {
       ASSIGN_OR_RETURN(key.column, id_of(column.name));
     } else {
       key.name = names.back();
@@ -442,7 +444,7 @@ Status add_foreign_key(CatalogWriter& w, DdlContext& c, TableDescriptor* t,
       return ddl_error(sqlstate::kUndefinedObject,
                        "there is no primary key for referenced table \"" + parent.name + "\"");
     if (!parent.primary_key()->unique) return deferrable_parent("primary key", parent);
-    for (const auto& k : parent.indexes[0].columns) d.referenced_columns.push_back(k.column);
+    for (const auto& k : parent.primary_key()->columns) d.referenced_columns.push_back(k.column);
   }
   const IndexDescriptor* index = key_over(parent, d.referenced_columns);
   if (index == nullptr)
