@@ -156,8 +156,8 @@ void renumber(const Renumbering& numbers, const sql::CatalogSnapshot& saved,
   // Copies are numbered in their old order, so the lists of tables stay sorted.
   const FieldRenumbering fields(numbers);
   fields(t.oid, t.of_type, t.hints.statistics, t.columns, t.indexes, t.checks, t.foreign_keys,
-         t.referenced_by, t.partition_key, t.partitions, t.partition_of, t.parents, t.children,
-         t.view, t.materialized, t.triggers, t.row_security.policies, t.publications);
+         t.referenced_by, t.partition_key, t.partitions, t.detaching, t.partition_of, t.parents,
+         t.children, t.view, t.materialized, t.triggers, t.row_security.policies, t.publications);
 }
 
 void renumber(const Renumbering& numbers, sql::SequenceDescriptor* sequence) {

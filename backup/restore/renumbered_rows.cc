@@ -142,8 +142,7 @@ void RenumberedRows::renumber_columns(std::vector<Datum>* row) const {
 Status RenumberedRows::decode_row_key(BytesView columns, std::vector<Datum>* row) const {
   const sql::TableDescriptor& table = entry_codec_->table();
   for (const sql::IndexColumn& key : table.indexes[0].columns)
-    RETURN_IF_ERROR(sql::decode_key(key_type(table, key), columns, key.descending, key.nulls_first,
-                                    &(*row)[position_of(key.column)]));
+    RETURN_IF_ERROR(sql::decode_index_key(table, key, columns, &(*row)[position_of(key.column)]));
   return {};
 }
 
@@ -202,8 +201,7 @@ Status RenumberedRows::translate_term(size_t index, BytesView key, BytesView val
   renumber_columns(&row);
   const sql::TableDescriptor& table = entry_codec_->table();
   for (const sql::IndexColumn& c : table.indexes[0].columns)
-    sql::encode_key(key_type(table, c), row[position_of(c.column)], c.descending, c.nulls_first,
-                    out->key);
+    sql::encode_index_key(table, c, row[position_of(c.column)], out->key);
   return {};
 }
 

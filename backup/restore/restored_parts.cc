@@ -77,6 +77,7 @@ sql::TableDescriptor restored_part(const sql::CatalogData& saved, const RestoreP
   std::erase_if(table.publications, [&](const auto& e) { return is_left_out(e.publication); });
   std::erase_if(table.referenced_by, is_left_out);
   std::erase_if(table.partitions, is_left_out);
+  if (std::ranges::count(table.partitions, table.detaching) == 0) table.detaching = 0;
   std::erase_if(table.children, is_left_out);
   if (std::erase_if(table.parents, is_left_out) > 0) {
     tell("table \"" + table.name + "\" no longer inherits from tables that are not restored");

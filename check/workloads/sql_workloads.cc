@@ -22,6 +22,7 @@
 #include "check/workloads/sql_partition.h"
 #include "check/workloads/sql_queue.h"
 #include "check/workloads/sql_random.h"
+#include "check/workloads/sql_recipes.h"
 #include "check/workloads/sql_report.h"
 #include "check/workloads/sql_rooms.h"
 #include "check/workloads/sql_schema.h"
@@ -98,6 +99,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-prepared", make_prepared},
       {"sql-sequence", make_workload<SqlSequence>},
       {"sql-outbox", make_workload<SqlOutbox>},
+      {"sql-recipes", make_workload<SqlRecipes>},
   };
   return kKinds;
 }

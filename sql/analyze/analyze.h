@@ -56,6 +56,7 @@ struct AnalyzeContext {
   // Out: the tables that the statement names, with their partitions and the mode to lock them in.
   // Sorted. The tables above a partition have kNone.
   TableUses used_tables;
+  TableUses named_tables;  // out: the same without the partitions below those tables
   // Out: a plan of this statement holds only for this very analysis (a constant was read from the
   // clock, e.g. 'now').
   bool uncacheable = false;

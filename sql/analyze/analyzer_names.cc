@@ -38,16 +38,20 @@ const IoContext& Analyzer::io() const {
 }
 
 void Analyzer::use_table(Oid oid, TableMode mode) {
-  auto& used = context_.used_tables;
-  const auto use = [&used](TableUse one) {
+  const auto add = [](TableUses& used, TableUse one) {
     auto at = std::lower_bound(used.begin(), used.end(), one);
     if (at == used.end() || *at != one) used.insert(at, one);
+  };
+  const auto use = [&](TableUse one) {
+    add(context_.used_tables, one);
+    add(context_.named_tables, one);
   };
   use({oid, mode});
   const TablePtr table = context_.catalog->table(oid);
   for (const TablePtr& t : with_ancestors(*context_.catalog, table))
     if (t != table) use({t->oid, TableMode::kNone});
-  for (const TablePtr& t : with_partitions(*context_.catalog, table)) use({t->oid, mode});
+  for (const TablePtr& t : with_attached_partitions(*context_.catalog, table))
+    add(context_.used_tables, {t->oid, mode});
 }
 
 TablePtr Analyzer::use_family(TablePtr table, TableMode mode) {

@@ -33,7 +33,8 @@ ExprPtr presence_column(Relation& r, uint32_t relation, uint32_t levels) {
   if (r.table) {
     size_t i = 0;
     while (i < r.table->columns.size() && !r.table->columns[i].not_null) ++i;
-    return column(i);  // the hidden rowid comes after the others
+    if (i < r.table->columns.size()) return column(i);
+    return make_column(relation, static_cast<uint32_t>(i), r.table->rowid_type(), levels);
   }
   if (r.system_table != nullptr) return column(0);
   if (r.kind == Relation::Kind::kFunction) {

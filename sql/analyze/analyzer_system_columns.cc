@@ -26,7 +26,7 @@ ExprPtr row_address(const TableDescriptor& table, uint32_t relation) {
 
 // Inside a cast that does nothing, because a bare column is taken for a declared one.
 ExprPtr hidden_column(const TableDescriptor& table, uint32_t relation) {
-  const Oid type = table.partition_key ? oid::kBytea : oid::kInt8;
+  const Oid type = table.partition_key ? oid::kBytea : table.rowid_type().oid;
   return make_expr(
       ExprKind::kCast, type,
       make_column(relation, static_cast<uint32_t>(table.columns.size()), Type{type, -1}));
@@ -96,7 +96,8 @@ Result<ExprPtr> Analyzer::system_column(const ScopeItem& item, uint32_t levels,
                   make_column(*item.relation, xmin_position(*table), Type{oid::kXid, -1}));
   } else if (name == "ctid") {
     if (inserts && !table->indexes[0].primary)
-      return unsupported("ctid in an INSERT into a table without a primary key", location);
+      return unsupported("ctid in an INSERT into a table that is not stored by a primary key",
+                         location);
     e = make_ctid(*table, *item.relation);
   } else if (table->partition_key) {
     if (inserts && s->place != Place::kReturning)

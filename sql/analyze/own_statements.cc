@@ -52,7 +52,7 @@ Result<StatementBody> analyze_own(SplitAtSyntax s, const Node& stand_in, Analyze
     auto& values = out.rows.emplace_back();
     for (size_t k = 0; k < row.n_items; ++k) {
       const ColumnDescriptor* c = out.table->column(index.columns[k].column);
-      Type type = c != nullptr ? c->type : Type{oid::kInt8, -1};
+      Type type = c != nullptr ? c->type : out.table->rowid_type();
       if (index.columns[k].column == 0) type = index.columns[k].type;
       ASSIGN_OR_RETURN(ExprPtr e, a.expr_in(row.items[k], Place::kValues));
       ASSIGN_OR_RETURN(e, a.assign(std::move(e), type, c != nullptr ? c->name : "rowid"));

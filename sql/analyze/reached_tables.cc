@@ -42,14 +42,15 @@ RowChanges changes_of(const Query& q) {
 
 class Reach {
  public:
-  Reach(const CatalogSnapshot& catalog, TableUses* used) : catalog_(catalog), used_(used) {}
+  Reach(const CatalogSnapshot& catalog, TableUses* used, TableUses* named)
+      : catalog_(catalog), used_(used), named_(named) {}
 
   Status follow(RowChanges first) {
+    add({first.table->oid, TableMode::kRowExclusive}, false);
     for (pending_.push_back(std::move(first)); !pending_.empty();) {
       const RowChanges changes = std::move(pending_.back());
       pending_.pop_back();
-      use(changes.table->oid, TableMode::kRowExclusive);
-      for (const TablePtr& t : with_partitions(catalog_, changes.table)) {
+      for (const TablePtr& t : with_attached_partitions(catalog_, changes.table)) {
         RETURN_IF_ERROR(check_own_storage(catalog_, *t));
         RETURN_IF_ERROR(check_not_attached(*t));
         for (const ForeignKeyDescriptor& key : t->foreign_keys)
@@ -65,13 +66,22 @@ class Reach {
   }
 
  private:
-  // A partition's bound and foreign keys rest on the tables above it.
+  // For a table that a foreign key reaches.
   void use(Oid oid, TableMode mode) {
-    if (!seen_.insert({oid, mode}).second) return;
-    const TablePtr table = catalog_.table(oid);
+    if (seen_.insert({oid, mode}).second) add({oid, mode}, true);
+  }
+
+  // A partition's bound and foreign keys rest on the tables above it.
+  void add(TableUse use, bool names_partitions) {
+    const auto push = [this](TableUse one, bool named) {
+      used_->push_back(one);
+      if (named && named_ != nullptr) named_->push_back(one);
+    };
+    const TablePtr table = catalog_.table(use.table);
     for (const TablePtr& t : with_ancestors(catalog_, table))
-      used_->push_back({t->oid, TableMode::kAccessShare});
-    for (const TablePtr& t : with_partitions(catalog_, table)) used_->push_back({t->oid, mode});
+      push({t->oid, TableMode::kAccessShare}, true);
+    for (const TablePtr& t : with_attached_partitions(catalog_, table))
+      push({t->oid, use.mode}, names_partitions || t == table);
   }
 
   void follow_children(const TableDescriptor& parent, const RowChanges& changes) {
@@ -98,11 +108,12 @@ class Reach {
     if (!acted_.emplace(child->oid, key.oid, changes.deletes).second) return;
     if (!changes.deletes)
       for (ColumnId id : key.columns) changes.updated.insert(child->column(id)->name);
+    use(child->oid, TableMode::kRowExclusive);
     pending_.push_back(std::move(changes));
   }
 
   const CatalogSnapshot& catalog_;
-  TableUses* used_;
+  TableUses *used_, *named_;
   std::vector<RowChanges> pending_;
   std::set<TableUse> seen_;
   std::set<std::tuple<Oid, Oid, bool>> acted_;
@@ -110,13 +121,14 @@ class Reach {
 
 }  // namespace
 
-Status add_reached_tables(const CatalogSnapshot& catalog, const Query& query, TableUses* used) {
+Status add_reached_tables(const CatalogSnapshot& catalog, const Query& query, TableUses* used,
+                          TableUses* named) {
   for (const auto& cte : query.writing_ctes)
-    RETURN_IF_ERROR(add_reached_tables(catalog, *cte, used));
+    RETURN_IF_ERROR(add_reached_tables(catalog, *cte, used, named));
   if (query.command == Command::kSelect || query.command == Command::kValues ||
       query.relations[query.target].table == nullptr)
     return {};
-  return Reach(catalog, used).follow(changes_of(query));
+  return Reach(catalog, used, named).follow(changes_of(query));
 }
 
 }  // namespace quorate::sql

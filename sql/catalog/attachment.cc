@@ -24,6 +24,7 @@ Bytes fixed_part_of_attached(TableDescriptor table) {
   }
   for (IndexDescriptor& index : table.indexes) index.comment = index.constraint_comment = "";
   table.partitions.clear();
+  table.detaching = 0;
   table.children.clear();
   return encode(table);
 }

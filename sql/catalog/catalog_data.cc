@@ -209,7 +209,7 @@ void CatalogData::keep_dates(const TableDescriptor& before, Timestamp stored_bef
   if (now == nullptr || now->storage != before.storage) return;
   const bool same_shape = now->name == before.name && now->schema == before.schema &&
                           now->next_column == before.next_column &&
-                          now->partitions == before.partitions &&
+                          now->attached_partitions() == before.attached_partitions() &&
                           now->children == before.children && now->parents == before.parents &&
                           now->partition_of == before.partition_of;
   Dates kept{old.storage, same_shape ? old.shape : stored_at(before.oid), {}, old.attached_from};

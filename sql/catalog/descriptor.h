@@ -344,6 +344,23 @@ struct PartitionBound {
   }
 };
 
+inline constexpr Feature kConcurrentDetach{Version::kFourthRelease, "a pending detach"};
+
+inline constexpr Feature kKeysWithoutRewrite{Version::kFourthRelease,
+                                             "changing a primary key without a rewrite"};
+
+// A primary key that was dropped while the rows stayed under it. The key of each such row has become
+// its hidden row id (docs/decisions/0096-primary-keys-without-a-rewrite.md).
+struct FormerKey {
+  std::vector<IndexColumn> columns;  // empty: the table has no such rows
+  ColumnId next_column = 0;          // the table's, when the key was dropped
+  template <class A>
+  void serialize(A& a) {
+    a(columns, next_column);
+    for (auto& c : columns) a(c.order);
+  }
+};
+
 enum class OnCommit : char { kPreserveRows = 'p', kDeleteRows = 'r', kDrop = 'd' };
 
 struct TableDescriptor {
@@ -364,9 +381,11 @@ struct TableDescriptor {
   std::vector<Oid> referenced_by;                  // tables with a foreign key to this one, sorted
   ColumnId next_column = 1;
   IndexId next_index{1};
-  // A table without PRIMARY KEY has a hidden int8 column "rowid" (id kRowidColumn, not in
-  // `columns`) as its primary index: node-unique, ordered by time.
+  // A table that is not stored under a PRIMARY KEY has a hidden column "rowid" (id kRowidColumn, not
+  // in `columns`) as its primary index: node-unique, ordered by time. Its PRIMARY KEY, if it has one,
+  // is a secondary index.
   bool hidden_rowid = false;
+  FormerKey former_key;  // since format 8
   // Earlier releases set these while a schema change held the table (conversion.h). Otherwise zero.
   Timestamp offline_until;
   NodeId offline_by;
@@ -374,6 +393,9 @@ struct TableDescriptor {
   // holds the address of a row (sql/plan/partition_tree.h).
   std::optional<PartitionKey> partition_key;
   std::vector<Oid> partitions;  // sorted
+  // One of `partitions` that statements on this table leave out, because DETACH CONCURRENTLY has
+  // begun. Since format 8
+  Oid detaching = 0;
   Oid partition_of = 0;
   PartitionBound bound;
   // INHERITS: the parents in the order in which they were named, and the sorted children.
@@ -446,7 +468,7 @@ struct TableDescriptor {
       for (auto& i : indexes)
         for (auto& c : i.columns) a(c.class_options, c.excluded_by);
     if (format >= 7) a(of_type, hints.statistics, publications, truncations);
-    if (format >= 8) a(parents, children);
+    if (format >= 8) a(parents, children, former_key, detaching);
     if (format >= 8) {
       for (auto& c : columns) a(c.local);
       for (auto& c : checks) a(c.local, c.no_inherit);
@@ -467,8 +489,9 @@ struct TableDescriptor {
     return !parents.empty() || !children.empty();
   }
   bool needs_newest_format() const {
-    if (uses_inheritance()) return true;
+    if (uses_inheritance() || has_former_key() || detaching != 0) return true;
     for (const auto& i : indexes) {
+      if (i.primary && i.unique && &i != indexes.data()) return true;
       if (i.built_with != TextRules()) return true;
       for (const auto& c : i.columns)
         if (!c.collation.empty() || !c.order.is_bytewise()) return true;
@@ -491,6 +514,14 @@ struct TableDescriptor {
   // Of a view of either kind.
   const std::optional<ViewDefinition>& query() const { return view ? view : materialized; }
   const char* noun() const { return view ? "view" : materialized ? "materialized view" : "table"; }
+  bool has_former_key() const { return hidden_rowid && !former_key.columns.empty(); }
+  // Beside a former key, the row id is the bytes of the row's key.
+  Type rowid_type() const { return {has_former_key() ? oid::kBytea : oid::kInt8, -1}; }
+  std::vector<Oid> attached_partitions() const {
+    std::vector<Oid> out = partitions;
+    std::erase(out, detaching);
+    return out;
+  }
   const IndexDescriptor* primary_key() const {
     for (const auto& i : indexes)
       if (i.primary) return &i;

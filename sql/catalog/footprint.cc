@@ -58,7 +58,9 @@ void take_remarks(TableDescriptor& t, const TableDescriptor& after) {
   t.hints = after.hints;
   t.publications = after.publications;
   t.tablespace = after.tablespace;
-  if (std::ranges::includes(after.partitions, t.partitions)) t.partitions = after.partitions;
+  if (std::ranges::includes(after.partitions, t.attached_partitions()))
+    t.partitions = after.partitions;
+  t.detaching = after.detaching;
   // Before the first child, statements take the table for an ordinary one.
   if (!t.children.empty() && std::ranges::includes(after.children, t.children))
     t.children = after.children;

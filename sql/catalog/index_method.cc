@@ -21,12 +21,12 @@ IndexMethod index_method(const IndexDescriptor& index) {
 }
 
 Oid indexed_type(const TableDescriptor& table, const IndexColumn& key) {
-  if (key.column == kRowidColumn) return oid::kInt8;
+  if (key.column == kRowidColumn) return table.rowid_type().oid;
   return key.column == 0 ? key.type.oid : table.column(key.column)->type.oid;
 }
 
 Type key_type(const TableDescriptor& table, const IndexColumn& key) {
-  if (key.column == kRowidColumn) return {oid::kInt8, -1};
+  if (key.column == kRowidColumn) return table.rowid_type();
   Type type = key.column == 0 ? key.type : table.column(key.column)->type;
   type.order = collation_of_order(key.order);
   return type;

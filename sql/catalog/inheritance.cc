@@ -55,13 +55,14 @@ TablePtr family_of(const CatalogSnapshot& catalog, TablePtr table) {
   family->foreign_keys.clear();
   family->referenced_by.clear();
   family->hidden_rowid = true;
+  family->former_key = {};
   family->indexes.clear();
   IndexDescriptor& address = family->indexes.emplace_back();
   address.id = IndexId(1);
   address.unique = true;
   address.columns = {{kRowidColumn, false, false}};
-  if (table->indexes[0].primary) {  // for grouping_key() alone
-    IndexDescriptor& key = family->indexes.emplace_back(table->indexes[0]);
+  if (const IndexDescriptor* own = grouping_key(*table)) {  // for grouping_key() alone
+    IndexDescriptor& key = family->indexes.emplace_back(*own);
     key.primary = key.unique = false;
     key.state = SchemaState::kDropping;
   }
@@ -86,7 +87,8 @@ uint32_t first_extra_column(const TableDescriptor& family) { return family.next_
 
 const IndexDescriptor* grouping_key(const TableDescriptor& table) {
   if (is_family(table)) return table.indexes.size() > 1 ? &table.indexes[1] : nullptr;
-  return table.indexes[0].primary ? &table.indexes[0] : nullptr;
+  const IndexDescriptor* key = table.primary_key();
+  return key != nullptr && key->unique ? key : nullptr;
 }
 
 }  // namespace quorate::sql

@@ -46,10 +46,19 @@ std::vector<TablePtr> with_partitions(const CatalogSnapshot& catalog, TablePtr t
   return out;
 }
 
+std::vector<TablePtr> with_attached_partitions(const CatalogSnapshot& catalog, TablePtr table) {
+  if (!table || is_family(*table)) return with_partitions(catalog, std::move(table));
+  std::vector<TablePtr> out{std::move(table)};
+  for (size_t i = 0; i < out.size(); ++i)
+    for (Oid oid : out[i]->attached_partitions()) out.push_back(catalog.table(oid));
+  return out;
+}
+
 TablePtr without_partitions(TablePtr table) {
   if (!table || table->partitions.empty()) return table;
   auto alone = std::make_shared<TableDescriptor>(*table);
   alone->partitions.clear();
+  alone->detaching = 0;
   return alone;
 }
 

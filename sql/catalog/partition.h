@@ -11,6 +11,8 @@ namespace quorate::sql {
 std::vector<TablePtr> with_ancestors(const CatalogSnapshot& catalog, TablePtr table);
 // The table and all below it, level by level. For a family (inheritance.h): its tables.
 std::vector<TablePtr> with_partitions(const CatalogSnapshot& catalog, TablePtr table);
+// The same without those that are being detached: what a statement on the table reads or writes.
+std::vector<TablePtr> with_attached_partitions(const CatalogSnapshot& catalog, TablePtr table);
 // What `ONLY table` stands for.
 TablePtr without_partitions(TablePtr table);
 TablePtr default_partition(const CatalogSnapshot& catalog, const TableDescriptor& parent);

@@ -14,6 +14,10 @@
 // A slot at or beyond n belongs to a column that was added after the row was written: its value is
 // ColumnDescriptor::missing_sql.
 //
+// When a primary key is dropped without a rewrite (FormerKey), its columns get the next slots, as if
+// they had been added then. A row that lacks those slots has their values in its key. A row that is
+// inserted later has the key 03, followed by an ordered i64.
+//
 // Value of a secondary entry
 //
 //   byte     01: format
@@ -30,6 +34,7 @@
 #include <absl/container/inlined_vector.h>
 
 #include "base/limits.h"
+#include "base/ordered_encoding.h"
 #include "base/work_meter.h"
 #include "range/interleaving.h"
 #include "range/row_view.h"
@@ -53,6 +58,8 @@ using range::kRowFormat;
 using range::RowView;
 
 constexpr char kIndexFormat = 0x01;
+constexpr char kRowIdTag = 0x03;  // no value of a former key begins with it
+constexpr range::ColumnSet kLastColumnBit = range::ColumnSet{1} << 63;
 constexpr uint32_t kNowhere = UINT32_MAX;
 constexpr uint32_t kXminSlot = kNowhere - 1;
 
@@ -61,7 +68,33 @@ struct KeyColumn {
   Type type;
   bool descending = false, nulls_first = false;
   bool exact = true;
+  bool opaque = false;  // a row id beside a former key: all the remaining bytes, as they are
+
+  void encode(const Datum& v, Bytes& out) const {
+    if (opaque)
+      out.append(v.as_bytes());
+    else
+      encode_key(type, v, descending, nulls_first, out);
+  }
+  Status decode(BytesView& in, Datum* out) const {
+    if (!opaque) return decode_key(type, in, descending, nulls_first, out);
+    *out = Datum::of_bytes(std::exchange(in, {}));
+    return {};
+  }
 };
+
+KeyColumn key_column(const TableDescriptor& table, const IndexColumn& key) {
+  return {.type = key_type(table, key),
+          .descending = key.descending,
+          .nulls_first = key.nulls_first,
+          .opaque = key.column == kRowidColumn && table.has_former_key()};
+}
+
+// Whether the column's slot comes after those that the table had when it lost its former key.
+bool has_later_slot(const TableDescriptor& table, ColumnId column) {
+  if (!table.has_former_key()) return false;
+  return column >= table.former_key.next_column || is_in_former_key(table, column);
+}
 
 struct IndexLayout {
   std::vector<KeyColumn> columns;
@@ -85,7 +118,8 @@ struct StoredSlot {
   uint32_t slot = kNowhere;  // kNowhere: the key gives it
   Oid type = 0;
   Rep rep = Rep::kInt;
-  bool missing_unknown = false;  // it names a type that is gone (missing_value.h)
+  bool missing_unknown = false;        // it names a type that is gone (missing_value.h)
+  uint32_t former_ordinal = kNowhere;  // the column of the former key that gives a missing value
   Datum missing;
 };
 
@@ -207,7 +241,8 @@ class RowCodecImpl final : public RowCodec {
   bool splice(BytesView stored, std::span<const uint32_t> columns, std::span<const Datum> row,
               Bytes* value) const override {
     RowView view;
-    if (!view.parse(stored) || view.count > stored_.size()) return false;
+    if (!former_key_.columns.empty() || !view.parse(stored) || view.count > stored_.size())
+      return false;
     RowPieces pieces(stored_.size());
     auto next = columns.begin();
     for (uint32_t position : stored_) {
@@ -262,7 +297,7 @@ class RowCodecImpl final : public RowCodec {
     layout.begin_key(key);
     for (size_t i = 0; i < values.size(); ++i) {
       const KeyColumn& c = layout.columns[i];
-      encode_key(c.type, values[i], c.descending, c.nulls_first, *key);
+      if (!c.opaque || !values[i].is_null()) c.encode(values[i], *key);
     }
     return check_key_size(*key);
   }
@@ -271,13 +306,14 @@ class RowCodecImpl final : public RowCodec {
                         std::span<Datum> row) const override {
     RowView view;
     if (!view.parse(value)) return corruption("row value of table " + table_->name);
-    uint32_t key_columns = 0;
+    uint32_t key_columns = 0, former_columns = 0;
     for (uint32_t position : wanted) {
       const StoredSlot& s = slots_[position];
       if (s.slot == kNowhere) {
         key_columns |= 1u << indexes_[0].ordinal[position];
       } else if (s.slot >= view.count) {
         if (s.missing_unknown) return unknown_missing_value(table_->columns[position]);
+        if (s.former_ordinal != kNowhere) former_columns |= 1u << s.former_ordinal;
         row[position] = s.slot == kXminSlot ? Datum::of_int(xmin_of(value)) : s.missing;
       } else if (view.is_null(s.slot)) {
         row[position] = Datum::null();
@@ -289,6 +325,8 @@ class RowCodecImpl final : public RowCodec {
         }
       }
     }
+    if (former_columns != 0)
+      RETURN_IF_ERROR(decode_key_columns(former_key_, key, former_columns, row));
     return key_columns == 0 ? Status() : decode_key_columns(indexes_[0], key, key_columns, row);
   }
 
@@ -335,6 +373,7 @@ class RowCodecImpl final : public RowCodec {
     using enum range::ScanStepKind;
     const IndexLayout &layout = indexes_[index], &primary = indexes_[0];
     if (layout.extents || position >= row_width()) return std::nullopt;
+    if (index == 0 && slots_[position].former_ordinal != kNowhere) return std::nullopt;
     if (index == 0 && slots_[position].slot != kNowhere)
       return range::ScanStep{.kind = kSlot, .number = slots_[position].slot};
     if (index != 0 && layout.in_value[position]) {
@@ -346,7 +385,8 @@ class RowCodecImpl final : public RowCodec {
     const bool is_own = layout.ordinal[position] != kNowhere;
     const IndexLayout& holder = is_own ? layout : primary;
     const uint32_t ordinal = holder.ordinal[position];
-    if (ordinal == kNowhere || !holder.columns[ordinal].exact) return std::nullopt;
+    if (ordinal == kNowhere || !holder.columns[ordinal].exact || holder.columns[ordinal].opaque)
+      return std::nullopt;
     if (holder.columns[ordinal].type.order != nullptr) return std::nullopt;  // it is a sort key
     range::ScanStep step{.kind = kRowKeyField};
     if (is_own || !layout.unique) {
@@ -410,7 +450,7 @@ class RowCodecImpl final : public RowCodec {
     out.ordinal.assign(row_width(), kNowhere);
     CHECK_MSG(index.columns.size() <= 32, "index " + index.name);
     for (const auto& c : index.columns) {
-      KeyColumn k{0, key_type(*table_, c), c.descending, c.nulls_first, true};
+      KeyColumn k = key_column(*table_, c);
       if (c.column == 0) {
         k.position = static_cast<uint32_t>(out.ordinal.size());
         out.ordinal.push_back(kNowhere);
@@ -445,22 +485,50 @@ class RowCodecImpl final : public RowCodec {
   }
 
   void lay_out_slots() {
+    const TableDescriptor& t = *table_;
     slots_.resize(read_width());
     slots_.back().slot = kXminSlot;
-    for (size_t i = 0; i < table_->columns.size(); ++i) {
-      const ColumnDescriptor& c = table_->columns[i];
-      uint32_t k = indexes_[0].ordinal[i];
-      if (k != kNowhere && indexes_[0].columns[k].exact) continue;
-      slots_[i].slot = static_cast<uint32_t>(stored_.size());
-      slots_[i].type = c.type.oid;
-      slots_[i].rep = type_info(c.type.oid).rep;
-      Result<Datum> missing = read_missing_value(c);
-      CHECK_MSG(missing.ok() || holds_object_ids(c.type.oid), "missing value of column " + c.name);
-      slots_[i].missing_unknown = !missing.ok() && !c.dropped;
-      slots_[i].missing = missing.ok() ? std::move(missing).value() : Datum::null();
-      stored_.push_back(static_cast<uint32_t>(i));
+    for (uint32_t i = 0; i < t.columns.size(); ++i) {
+      const uint32_t k = indexes_[0].ordinal[i];
+      if ((k != kNowhere && indexes_[0].columns[k].exact) || has_later_slot(t, t.columns[i].id))
+        continue;
+      add_slot(i);
       stored_set_ |= range::column_bit(i);
     }
+    if (t.has_former_key()) lay_out_later_slots();
+  }
+
+  void lay_out_later_slots() {
+    const TableDescriptor& t = *table_;
+    stored_set_ |= kLastColumnBit;
+    former_key_.name = t.name;
+    former_key_.prefix = indexes_[0].prefix;
+    for (const IndexColumn& key : t.former_key.columns) {
+      // The planner's view of a partition lacks dropped columns, and decodes no row.
+      if (t.column(key.column) == nullptr) break;
+      KeyColumn& k = former_key_.columns.emplace_back(key_column(t, key));
+      k.position = position_of(key.column);
+      if (!is_in_former_key(t, key.column)) continue;
+      add_slot(k.position);
+      slots_[k.position].missing_unknown = false;
+      if (!t.columns[k.position].dropped)
+        slots_[k.position].former_ordinal = static_cast<uint32_t>(former_key_.columns.size() - 1);
+    }
+    for (uint32_t i = 0; i < t.columns.size(); ++i)
+      if (t.columns[i].id >= t.former_key.next_column && slots_[i].slot == kNowhere) add_slot(i);
+  }
+
+  void add_slot(uint32_t position) {
+    const ColumnDescriptor& c = table_->columns[position];
+    StoredSlot& s = slots_[position];
+    s.slot = static_cast<uint32_t>(stored_.size());
+    s.type = c.type.oid;
+    s.rep = type_info(c.type.oid).rep;
+    Result<Datum> missing = read_missing_value(c);
+    CHECK_MSG(missing.ok() || holds_object_ids(c.type.oid), "missing value of column " + c.name);
+    s.missing_unknown = !missing.ok() && !c.dropped;
+    s.missing = missing.ok() ? std::move(missing).value() : Datum::null();
+    stored_.push_back(position);
   }
 
   uint32_t position_of(ColumnId id) const {
@@ -479,7 +547,7 @@ class RowCodecImpl final : public RowCodec {
     for (const KeyColumn& c : layout.columns) {
       const Datum& v = row[c.position];
       has_null |= v.is_null();
-      encode_key(c.type, v, c.descending, c.nulls_first, key);
+      c.encode(v, key);
     }
     return has_null;
   }
@@ -511,7 +579,7 @@ class RowCodecImpl final : public RowCodec {
     for (uint32_t k = 0; mask >> k != 0; ++k) {
       const KeyColumn& c = layout.columns[k];
       if ((mask >> k & 1) != 0)
-        RETURN_IF_ERROR(decode_key(c.type, in, c.descending, c.nulls_first, &row[c.position]));
+        RETURN_IF_ERROR(c.decode(in, &row[c.position]));
       else
         RETURN_IF_ERROR(skip_key(c.type, in, c.descending));
       if (k == 31) break;
@@ -572,12 +640,45 @@ class RowCodecImpl final : public RowCodec {
 
   TablePtr table_;
   std::vector<IndexLayout> indexes_;
+  IndexLayout former_key_;         // without columns if there is none
   std::vector<StoredSlot> slots_;  // by row position
   std::vector<uint32_t> stored_;   // by slot: the row position
   range::ColumnSet stored_set_ = 0;
 };
 
 }  // namespace
+
+// A leaseholder takes the n-th bit of stored_columns() for the n-th slot, and the last bit for all
+// further slots. Later slots are not in the order of their columns, so they all count as that bit.
+range::ColumnSet columns_behind(const TableDescriptor& table, uint32_t position) {
+  if (position == xmin_position(table)) return range::kAllColumns;
+  const bool later =
+      position < table.columns.size() && has_later_slot(table, table.columns[position].id);
+  return range::column_bit(position) | (later ? kLastColumnBit : 0);
+}
+
+bool is_in_former_key(const TableDescriptor& table, ColumnId column) {
+  const auto& keys = table.former_key.columns;
+  const auto key = std::ranges::find(keys, column, &IndexColumn::column);
+  return table.has_former_key() && key != keys.end() && key_is_exact(key_type(table, *key));
+}
+
+void encode_index_key(const TableDescriptor& table, const IndexColumn& key, const Datum& value,
+                      Bytes& out) {
+  key_column(table, key).encode(value, out);
+}
+
+Status decode_index_key(const TableDescriptor& table, const IndexColumn& key, BytesView& in,
+                        Datum* out) {
+  return key_column(table, key).decode(in, out);
+}
+
+Datum make_row_id(const TableDescriptor& table, int64_t number) {
+  if (!table.has_former_key()) return Datum::of_int(number);
+  Bytes id(1, kRowIdTag);
+  put_ordered_i64(number, id);
+  return Datum::of_bytes(id);
+}
 
 std::shared_ptr<const RowCodec> RowCodec::create(TablePtr table) {
   return std::make_shared<RowCodecImpl>(std::move(table));

@@ -29,10 +29,22 @@ namespace quorate::sql {
 inline uint32_t xmin_position(const TableDescriptor& table) {
   return static_cast<uint32_t>(table.columns.size()) + 2;
 }
-// What a read of that position depends on. Any write changes xmin.
-inline range::ColumnSet columns_behind(const TableDescriptor& table, uint32_t position) {
-  return position == xmin_position(table) ? range::kAllColumns : range::column_bit(position);
+// Of a position behind the table's columns.
+inline Type system_column_type(const TableDescriptor& table, size_t position) {
+  return position == table.columns.size() ? table.rowid_type() : Type{oid::kInt8, -1};
 }
+// What a read of that position depends on. Any write changes xmin.
+range::ColumnSet columns_behind(const TableDescriptor& table, uint32_t position);
+// Whether older rows may have the column in their key instead of their value.
+bool is_in_former_key(const TableDescriptor& table, ColumnId column);
+
+// As encode_key() and decode_key() for one key of an index, which may be the hidden row id.
+void encode_index_key(const TableDescriptor& table, const IndexColumn& key, const Datum& value,
+                      Bytes& out);
+Status decode_index_key(const TableDescriptor& table, const IndexColumn& key, BytesView& in,
+                        Datum* out);
+// The row id of a new row, made of a number that no other row has.
+Datum make_row_id(const TableDescriptor& table, int64_t number);
 
 class RowCodec {
  public:

@@ -96,8 +96,8 @@ std::string StoredTable::key_text(size_t index, BytesView key) const {
     const bool rowid = c.column == kRowidColumn;
     const Type type = key_type(*table, c);
     Datum v;
-    if (!decode_key(type, rest, c.descending, c.nulls_first, &v).ok() ||
-        !is_value_of(type.oid, v) || (rowid && v.is_null()))
+    if (!decode_index_key(*table, c, rest, &v).ok() || !is_value_of(type.oid, v) ||
+        (rowid && v.is_null()))
       return in_hex(key);
     if (rowid)
       return "(ctid)=(" +

@@ -1,5 +1,6 @@
 // DECLARE, FETCH, MOVE and CLOSE.
 #include "sql/commands/handlers.h"
+#include "sql/context/partition_locks.h"
 #include "sql/context/prepared_moment.h"
 
 namespace quorate::sql::commands {
@@ -132,6 +133,9 @@ Task<Status> declare(CommandContext call, const DeclareStatement* s) {
   }
   // By the catalog that its tables were locked for: the transaction may begin with a newer one.
   CO_ASSIGN_OR_RETURN(const PlanRef keyed, session.portals.plan_with_keys(**made));
+  CO_ASSIGN_OR_RETURN(const bool again, co_await lock_reached_partitions(
+                                            &session, keyed, call.params, Restart::kImpossible));
+  if (again) co_return co_await declare(call, s);
   CO_RETURN_IF_ERROR(co_await session.block.need_txn());
   if (!session.portals.open.empty())
     CO_RETURN_IF_ERROR(co_await session.portals.settle_portals((*made)->plan.get()));
@@ -145,6 +149,7 @@ Task<Status> declare(CommandContext call, const DeclareStatement* s) {
   portal->scroll = !s->no_scroll && !locks;
   portal->hold = s->hold;
   portal->keyed = keyed;
+  lock_partitions_on_demand(&session, keyed, &portal->exec);
   CO_RETURN_IF_ERROR(co_await session.portals.start_cursor(portal.get()));
   session.portals.open[s->name] = std::move(portal);
   co_return co_await call.finish();

@@ -8,6 +8,7 @@
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/database.h"
+#include "sql/schema/partition/partition.h"
 #include "sql/services/other_sessions.h"
 
 namespace quorate::sql::commands {
@@ -131,7 +132,7 @@ Task<Status> alone_once(CommandContext call, const Ddl* d, DdlContext* c) {
   }
   const auto& data = static_cast<const CatalogData&>(*session.transaction.catalog);
   bool online = drops_online(data, *c, *d);
-  if (is_online(data, *c, *d)) {
+  if (builds_online(data, *c, *d)) {
     CO_ASSIGN_OR_RETURN(const bool locked, co_await lock_for_index(&session, d, c));
     online = !locked;
   }
@@ -141,9 +142,7 @@ Task<Status> alone_once(CommandContext call, const Ddl* d, DdlContext* c) {
   co_return co_await fenced(call, c, change_online(d, c));
 }
 
-}  // namespace
-
-Task<Status> ddl_alone(CommandContext call, const Ddl* d, DdlContext* c) {
+Task<Status> alone_with_retries(CommandContext call, const Ddl* d, DdlContext* c) {
   SessionContext& session = call.session;
   const DdlContext fresh = *c;
   for (int attempt = 1;; ++attempt) {
@@ -157,6 +156,17 @@ Task<Status> ddl_alone(CommandContext call, const Ddl* d, DdlContext* c) {
     call.services.temporary.claim(*d);
     c->search_path = session.search_path();
   }
+}
+
+}  // namespace
+
+Task<Status> ddl_alone(CommandContext call, const Ddl* d, DdlContext* c) {
+  CO_RETURN_IF_ERROR(co_await alone_with_retries(call, d, c));
+  const std::optional<Ddl> finalize = finalizing_step(*call.session.node.catalog.newest(), *c, *d);
+  if (!finalize) co_return Status();
+  c->analyze_again = DdlContext().analyze_again;
+  CO_RETURN_IF_ERROR(co_await call.session.versions.need_catalog());
+  co_return co_await alone_with_retries(call, &*finalize, c);
 }
 
 }  // namespace quorate::sql::commands

@@ -180,6 +180,7 @@ DdlContext SessionContext::ddl_context() {
   c.await_missing = [this] { return statement.awaited.finish(); };
   c.use_catalog = [this](CatalogPtr used) { transaction.visible = std::move(used); };
   c.lock_tables = [this](TableUses wanted) { return tables.lock(std::move(wanted)); };
+  c.usage = &usage;
   c.wait_for_holders = [this](TableUses of) { return tables.wait_for_holders(std::move(of)); };
   c.lock_timeout_ms = static_cast<uint64_t>(settings.typed().lock_timeout_ms);
   c.cancel = cancel;

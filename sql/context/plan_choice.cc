@@ -54,6 +54,7 @@ PlanRef custom_plan(SessionContext& session, const Plan& generic, std::span<cons
   const TypeScope types(session.eval.io);
   PlanContext context = session.preparer.plan_context();
   context.tables = generic.tables;
+  context.named_tables = generic.named_tables;
   const Result<PlanRef> made = interruptibly([&] {
     return within_limits(session.eval.io.memory_limit, [&] {
       return plan(*with_values(*custom.query, params, values), context);

@@ -7,6 +7,7 @@
 #include "runtime/sync.h"
 #include "sql/context/context.h"
 #include "sql/context/own_statistics.h"
+#include "sql/context/partition_locks.h"
 #include "sql/context/past.h"
 #include "sql/context/plan_choice.h"
 #include "sql/plan/nodes/write.h"
@@ -21,6 +22,7 @@ namespace {
 constexpr int kAttemptsMax = 30;
 // After so many conflicts a statement pauses, and even a short one locks rows as it reads them.
 constexpr int kHopefulAttempts = 2;
+constexpr int kPartitionWaitsMax = 1000;  // of one statement
 constexpr uint64_t kHeldOutputMax = 16u << 20, kUncertainOutputMax = 2u << 20;
 
 // A routine would find such a view half filled. PostgreSQL shows its old rows.
@@ -105,7 +107,7 @@ Result<std::unique_ptr<Execution>> PlanRunner::start(const PlanRef& plan, ExecCo
   fill_exec(exec, params);
   if (read_only == ReadOnly::kIgnored) exec->read_only = false;
   RETURN_IF_ERROR(check_read_only(*plan, *exec));
-  RETURN_IF_ERROR(s_.tables.check_start(*plan));
+  RETURN_IF_ERROR(s_.tables.check_start(*plan, exec->lock_partition != nullptr));
   if (s_.settings.typed().restricts_views)
     RETURN_IF_ERROR(check_uses_no_view(*plan, *s_.present()));
   if (s_.in_routine()) RETURN_IF_ERROR(check_no_view_is_filled(*plan, *s_.routines));
@@ -156,7 +158,10 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
     uint64_t rows = 0, rows_mark = mark;
     bool from_commit = false;
     const Guess guess = attempt == 0 ? allowed_guess(r) : Guess::kNone;
-    Status s = co_await run_plan_once(&r, reader, guess, &rows, &rows_mark);
+    Task<Status> once = s_.tables.locks_on_demand(*r.statement->plan)
+                            ? run_on_partitions(&r, reader, attempt, &rows, &rows_mark)
+                            : run_plan_once(&r, reader, guess, &rows, &rows_mark);
+    Status s = co_await once;
     if (s.ok()) s = s_.versions.check_locks(*r.statement->plan);
     if (s.ok() && !r.commits && s_.statement.lock_taken)
       CO_RETURN_IF_ERROR(co_await s_.block.renew_snapshot());
@@ -206,6 +211,33 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
     if (s_.settings.mark() != settings_mark) s_.undo_settings(settings_mark);
     CO_RETURN_IF_ERROR(co_await start_over(s, attempt, &r));
     if (described != nullptr && !has_same_columns(*described, *r.statement->plan)) co_return s;
+  }
+}
+
+Task<Status> PlanRunner::run_on_partitions(Invocation* r, PlanReader* reader, int attempt,
+                                           uint64_t* rows, uint64_t* rows_mark) {
+  TransactionState& t = s_.transaction;
+  for (int round = 1;; ++round) {
+    CO_ASSIGN_OR_RETURN(r->statement,
+                        co_await lock_partitions(&s_, r->statement, r->params, Restart::kPossible));
+    // A transaction of one statement starts over as a whole, and needs no savepoint.
+    const bool is_retried = r->commits && may_retry(concurrent_schema_change(), attempt);
+    if (r->statement->plan->read_only || is_retried)
+      co_return co_await run_plan_once(r, reader, Guess::kNone, rows, rows_mark);
+    CO_RETURN_IF_ERROR(co_await s_.block.need_txn());
+    const Mark effects = mark_effects();
+    const DeferredChecks::Mark deferred = t.deferred.mark();
+    const uint64_t output = r->sink->mark(), savepoint = t.txn->savepoint();
+    const Status done = co_await run_plan_once(r, reader, Guess::kNone, rows, rows_mark);
+    const bool again = !done.ok() && !s_.statement.wanted_partitions.empty() &&
+                       round < kPartitionWaitsMax && can_undo_effects(effects) &&
+                       r->sink->rewind(output) && t.txn->rollback_to(savepoint).ok();
+    t.txn->release(savepoint);
+    if (!again) co_return done;
+    MARK("sql: a statement is undone to wait for a partition");
+    undo_effects(effects);
+    t.deferred.rollback_to(deferred);
+    s_.statement.warnings.clear();
   }
 }
 
@@ -266,6 +298,7 @@ Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, 
   exec.follows = guess != Guess::kNone;
 
   const CachedStatement& statement = *r->statement;
+  lock_partitions_on_demand(&s_, statement.plan, &exec);
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<Execution> execution,
                       start(statement.plan, &exec, r->params));
   if (reader != nullptr) {

@@ -88,6 +88,9 @@ class PlanRunner final : public SessionEffects {
   // `rows_mark` gets the sink's mark between the RowDescription and the first row.
   runtime::Task<Status> run_plan_once(const Invocation* r, PlanReader* reader, Guess guess,
                                       uint64_t* rows, uint64_t* rows_mark);
+  // The same with the partitions that it reaches. It runs again if it has to wait for one.
+  runtime::Task<Status> run_on_partitions(Invocation* r, PlanReader* reader, int attempt,
+                                          uint64_t* rows, uint64_t* rows_mark);
   Guess allowed_guess(const Invocation& r);
   Status judge_guess(Guess guess, Status outcome, bool from_commit);
   bool may_end_uncertainty(const Invocation& r) const;

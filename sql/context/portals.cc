@@ -4,6 +4,7 @@
 
 #include "sql/catalog/inheritance.h"
 #include "sql/context/context.h"
+#include "sql/context/partition_locks.h"
 #include "sql/plan/nodes/lock.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/rules/inline_functions.h"
@@ -79,6 +80,12 @@ Task<Status> Portals::execute_some(Portal* portal, uint64_t rows_max, ResultSink
 }
 
 Task<Status> Portals::run_some(Portal* portal, uint64_t rows_max, ResultSink* sink) {
+  if (!portal->started) {
+    CO_ASSIGN_OR_RETURN(
+        portal->statement,
+        co_await lock_partitions(&s_, portal->statement, portal->params, Restart::kImpossible));
+    lock_partitions_on_demand(&s_, portal->statement->plan, &portal->exec);
+  }
   const CachedStatement& statement = *portal->statement;
   if (portal->done && portal->execution == nullptr) {
     sink->complete(complete_tag(statement, 0));
@@ -234,6 +241,7 @@ Result<PlanRef> Portals::plan_with_keys(const CachedStatement& statement) {
   if (tables.rules.enabled("inline_functions")) inline_functions(*q, context, &used);
   tables.for_cursor = true;
   tables.tables = statement.plan->tables;
+  tables.named_tables = statement.plan->named_tables;
   return plan(*q, tables);
 }
 
@@ -297,7 +305,8 @@ Result<std::optional<std::vector<Datum>>> Portals::current_row(const std::string
   // A rewrite may have given the cursor's keys to other rows.
   if (const TablePtr then =
           p.exec.system.catalog ? p.exec.system.catalog->table(table.oid) : nullptr;
-      !slots.empty() && then != nullptr && then->storage != table.storage)
+      !slots.empty() && then != nullptr &&
+      (then->storage != table.storage || then->has_former_key() != table.has_former_key()))
     return failed_precondition(
         "table \"" + table.name + "\" was rewritten since cursor \"" + cursor + "\" was opened",
         sqlstate::kObjectInUse);

@@ -209,12 +209,16 @@ Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vect
       inline_functions(*query, context, used);
       return Status();
     }));
+  TableUses named = std::move(context.named_tables);
   if (!s_.node.client.planted.has<"reached_table_unlisted">())
-    RETURN_IF_ERROR(add_reached_tables(*s_.transaction.catalog, *query, used));
+    RETURN_IF_ERROR(add_reached_tables(*s_.transaction.catalog, *query, used, &named));
   s_.perhaps_fail_check();
   const TypeScope types(s_.eval.io);
   const CompiledCounts before = compiled_so_far();
-  const PlanContext planning = plan_context(*used);
+  PlanContext planning = plan_context(*used);
+  // The node's catalog could not tell whether a transaction's own partitions have changed.
+  if (named.size() < used->size() && s_.transaction.writer == nullptr)
+    planning.named_tables = plan_context(std::move(named)).tables;
   // Constants are computed here.
   ASSIGN_OR_RETURN(out->plan,
                    within_limits(s_.eval.io.memory_limit, [&] { return plan(*query, planning); }));
@@ -259,15 +263,15 @@ Task<Result<StatementRef>> Preparer::make_statement(ParsedStatement parsed,
     }
     if (!made.ok()) co_return made;
     const PlanRef& plan = (*made)->plan;
-    if (plan != nullptr && plan->tables != nullptr) {
+    const TableUsesPtr wanted = plan != nullptr ? s_.tables.first_locks(*plan) : nullptr;
+    if (wanted != nullptr) {
       // After a wait the names may mean other tables.
-      if (locked != nullptr && !std::ranges::includes(*plan->tables, *locked))
+      if (locked != nullptr && !std::ranges::includes(*wanted, *locked))
         s_.transaction.locks.release_since(locks_mark);
-      locked = plan->tables;
+      locked = wanted;
     }
-    Task<Result<bool>> locking = plan != nullptr && plan->tables != nullptr
-                                     ? s_.tables.use(plan->tables)
-                                     : s_.versions.use_tables(std::move(used));
+    Task<Result<bool>> locking =
+        wanted != nullptr ? s_.tables.use(wanted) : s_.versions.use_tables(std::move(used));
     CO_ASSIGN_OR_RETURN(const bool again, co_await locking);
     if (!again) co_return made;
   }

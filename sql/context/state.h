@@ -172,7 +172,8 @@ struct StatementState {
   // The sorted tables whose newest indexes the statement must not use, because its snapshot is
   // older.
   std::vector<Oid> hidden_indexes_of;
-  bool catalog_fixed = false;  // it goes by definitions of its snapshot's time, without locks
+  TableUses wanted_partitions;  // it could not have them without a wait or a new plan
+  bool catalog_fixed = false;   // it goes by definitions of its snapshot's time, without locks
   AwaitedCalls awaited;
   // Counts effects that a rollback cannot undo, such as taking a session-level advisory lock. After
   // such an effect, the statement is not retried.

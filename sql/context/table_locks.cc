@@ -1,6 +1,7 @@
 #include "sql/context/table_locks.h"
 
 #include "base/mark.h"
+#include "sql/catalog/partition.h"
 #include "sql/context/context.h"
 #include "sql/system/wait_graph.h"
 
@@ -24,6 +25,9 @@ bool is_newer(const IndexDescriptor& index, const CatalogData& data, Oid table,
 }  // namespace
 
 bool TableLocks::apply() const { return !t_.modes.as_of && !s_.statement.catalog_fixed; }
+
+// A statement in a routine cannot be planned again once it runs.
+bool TableLocks::may_lock_on_demand() const { return apply() && !s_.in_routine(); }
 
 // --- statements ---
 
@@ -57,8 +61,8 @@ Task<Result<bool>> TableLocks::use(TableUsesPtr tables) {
   }
   std::vector<Oid> indexed;
   const Fit fit = fit_before_start(*tables, &indexed);
-  if (fit == Fit::kNewerIndex) {
-    hide_newer_indexes(indexed);
+  if (fit == Fit::kNewerPart) {
+    hide_newer_parts(indexed);
     co_return true;
   }
   if (fit == Fit::kFits) co_return false;
@@ -69,6 +73,12 @@ Task<Result<bool>> TableLocks::use(TableUsesPtr tables) {
     CO_RETURN_IF_ERROR(co_await t_.txn->advance(to));
   }
   co_return !std::exchange(s_.statement.hidden_indexes_of, {}).empty();
+}
+
+bool TableLocks::try_lock_late(TableUses tables) {
+  const bool fits = fit_of(tables, nullptr) == Fit::kFits;
+  return fits && !t_.locks.are_lost() &&
+         t_.locks.try_lock(std::make_shared<const TableUses>(std::move(tables)));
 }
 
 // A transaction that has done nothing under them takes them again.
@@ -144,14 +154,23 @@ TableLocks::Fit TableLocks::fit_of(const TableUses& tables, std::vector<Oid>* in
       return Fit::kNewerTable;
     // A write may need the index to check a key.
     const bool only_reads = use.mode == TableMode::kAccessShare;
-    if (!only_reads && std::ranges::binary_search(s_.statement.hidden_indexes_of, use.table))
+    if (!only_reads && !table->partition_key &&
+        std::ranges::binary_search(s_.statement.hidden_indexes_of, use.table))
       return Fit::kNewerTable;
+    if (t_.unseen.had_detaching_partition(*table) &&
+        !s_.node.client.planted.has<"detaching_partition_lost">()) {
+      // The detach has proved that no row refers to the partition, and that must stay so.
+      if (t_.writer != nullptr || (!only_reads && !referencing_tables(data, table).empty()))
+        return Fit::kNewerTable;
+      fit = Fit::kNewerPart;
+      if (indexed != nullptr) indexed->push_back(use.table);
+    }
     if (std::ranges::none_of(table->indexes, [&](const IndexDescriptor& index) {
           return is_newer(index, data, use.table, dates, snapshot);
         }))
       continue;
     if (!only_reads || t_.writer != nullptr) return Fit::kNewerTable;
-    fit = Fit::kNewerIndex;
+    fit = Fit::kNewerPart;
     if (indexed != nullptr) indexed->push_back(use.table);
   }
   return fit;
@@ -164,12 +183,12 @@ TableLocks::Fit TableLocks::fit_before_start(const TableUses& tables,
   const bool renews = t_.txn->isolation() == txn::Isolation::kReadCommitted;
   if (renews && !s_.in_routine()) return Fit::kFits;
   const Fit fit = fit_of(tables, indexed);
-  if (fit == Fit::kNewerIndex && t_.statements == 0) return Fit::kNewerTable;
+  if (fit == Fit::kNewerPart && t_.statements == 0) return Fit::kNewerTable;
   return renews && fit == Fit::kNewerTable && s_.statement.hidden_indexes_of.empty() ? Fit::kFits
                                                                                      : fit;
 }
 
-void TableLocks::hide_newer_indexes(const std::vector<Oid>& tables) {
+void TableLocks::hide_newer_parts(const std::vector<Oid>& tables) {
   MARK("sql: a snapshot reads without a newer index");
   const auto data = std::make_shared<CatalogData>(static_cast<const CatalogData&>(*t_.catalog));
   std::vector<Oid>& hidden = s_.statement.hidden_indexes_of;
@@ -179,18 +198,20 @@ void TableLocks::hide_newer_indexes(const std::vector<Oid>& tables) {
     for (IndexDescriptor& index : table.indexes)
       if (is_newer(index, *data, oid, dates, t_.txn->read_timestamp()))
         index.state = SchemaState::kWriteOnly;
+    if (t_.unseen.had_detaching_partition(table)) table.detaching = 0;
     data->put(std::move(table));
     hidden.insert(std::ranges::lower_bound(hidden, oid), oid);
   }
   t_.visible = t_.catalog = data;
 }
 
-Status TableLocks::check_start(const Plan& plan) const {
+Status TableLocks::check_start(const Plan& plan, bool on_demand) const {
   if (!apply() || t_.txn == nullptr) return {};
   RETURN_IF_ERROR(check_lease(t_.txn->read_timestamp()));
   if (plan.tables == nullptr) return {};
   // safety: lock-before-use
-  CHECK(t_.locks.holds(plan.tables) || t_.locks.missing(*plan.tables).empty());
+  const TableUsesPtr& held = on_demand ? first_locks(plan) : plan.tables;
+  CHECK(t_.locks.holds(held) || t_.locks.missing(*held).empty());
   if (!t_.savepoints.empty() && t_.txn->isolation() != txn::Isolation::kReadCommitted &&
       !s_.node.client.planted.has<"released_table_unseen">())
     t_.unseen.note_use_in_savepoint(*plan.tables);
@@ -202,7 +223,7 @@ Status TableLocks::check_start(const Plan& plan) const {
     t_.unseen.note_parents(*t_.catalog, *plan.tables, known);
     RETURN_IF_ERROR(t_.unseen.check_parents(s_.node.catalog, t_.txn->read_timestamp()));
   }
-  return fit_of(*plan.tables, nullptr) == Fit::kFits ? Status() : concurrent_schema_change();
+  return fit_of(*held, nullptr) == Fit::kFits ? Status() : concurrent_schema_change();
 }
 
 Status TableLocks::check_move(Timestamp from, size_t mark) const {

@@ -3,7 +3,8 @@
 // A statement resolves its names, locks the tables, and then takes its snapshot. If the catalog has
 // changed by then it is planned again. A snapshot that is older than a table's storage moves on, or
 // the statement gets 40001. One that is older than an index reads without it (safety:
-// scan-after-grant).
+// scan-after-grant). At REPEATABLE READ, a transaction keeps a partition that it had when DETACH
+// CONCURRENTLY began (safety: detach-waits).
 #pragma once
 
 #include "sql/context/state.h"
@@ -19,9 +20,20 @@ class TableLocks {
 
   // For a statement that was made by the transaction's catalog, without a wait. False: make it again.
   bool try_use(const Plan* plan) {
-    return plan == nullptr || plan->tables == nullptr || !apply() || t_.locks.holds(plan->tables) ||
-           try_lock(plan->tables);
+    if (plan == nullptr || plan->tables == nullptr || !apply()) return true;
+    const TableUsesPtr& tables = first_locks(*plan);
+    return t_.locks.holds(tables) || try_lock(tables);
   }
+  // Whether the plan's partitions are locked only when it reaches them (partition_locks.h).
+  bool locks_on_demand(const Plan& plan) const {
+    return plan.named_tables != nullptr && may_lock_on_demand();
+  }
+  // What must be locked before the values of its parameters are known.
+  const TableUsesPtr& first_locks(const Plan& plan) const {
+    return locks_on_demand(plan) ? plan.named_tables : plan.tables;
+  }
+  // In the middle of a statement, without a wait. False: they are closed, or newer than its snapshot.
+  bool try_lock_late(TableUses tables);
   // The same with waits. True: take the catalog anew, and analyze again.
   runtime::Task<Result<bool>> use(TableUsesPtr tables);
   // Only locks. True: the transaction lacked some.
@@ -34,7 +46,8 @@ class TableLocks {
   // Waits for an expired lease to be renewed. Fails with 40001 if the locks were lost with it.
   runtime::Task<Status> confirm_lease();
   // For a plan that starts. 40001 where its snapshot does not fit its tables.
-  Status check_start(const Plan& plan) const;
+  // `on_demand`: the caller locks the partitions that it reaches, if there are any.
+  Status check_start(const Plan& plan, bool on_demand = false) const;
   // 40001 unless the locks count at that time.
   Status check_lease(Timestamp time) const;
   // 40001 if the snapshot may not leave `from`: see UnseenChanges. Locks from `mark` on are unused yet.
@@ -49,14 +62,15 @@ class TableLocks {
   std::vector<TableLockRow> list() const;
 
  private:
-  enum class Fit : uint8_t { kFits, kNewerIndex, kNewerTable };
+  enum class Fit : uint8_t { kFits, kNewerPart, kNewerTable };
   bool apply() const;
+  bool may_lock_on_demand() const;
   bool try_lock(const TableUsesPtr& tables);
-  // Against the present snapshot. Adds the tables that have newer indexes.
+  // Against the present snapshot. Adds the tables that have newer parts, which can be hidden.
   Fit fit_of(const TableUses& tables, std::vector<Oid>* indexed) const;
   // The same as far as the statement can still do something about it.
   Fit fit_before_start(const TableUses& tables, std::vector<Oid>* indexed) const;
-  void hide_newer_indexes(const std::vector<Oid>& tables);
+  void hide_newer_parts(const std::vector<Oid>& tables);
   Status forget_lost();
   locks::WaitOptions wait_options(bool nowait);
   runtime::Task<locks::Cycle> look_for_cycle();

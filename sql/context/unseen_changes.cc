@@ -13,9 +13,9 @@ bool has_newer_partitions(const CatalogData& data, Oid oid, Timestamp snapshot) 
   return table != nullptr && takes_members(*table) && data.dates(oid).shape > snapshot;
 }
 
-Status partition_attached() {
+Status partitions_changed() {
   return concurrent_schema_change().with_detail(
-      "A partition was attached to a table that the transaction has used.");
+      "A partition was attached to or detached from a table that the transaction has used.");
 }
 
 }  // namespace
@@ -25,9 +25,15 @@ void UnseenChanges::note_parents(const CatalogSnapshot& catalog, const TableUses
   for (const TableUse& use : tables) {
     const TablePtr table = catalog.table(use.table);
     if (table == nullptr || !takes_members(*table)) continue;
-    Timestamp& oldest = parents_.try_emplace(use.table, known).first->second;
-    oldest = std::min(oldest, known);
+    Parent& parent = parents_.try_emplace(use.table, Parent{known, table->detaching}).first->second;
+    parent.known = std::min(parent.known, known);
   }
+}
+
+bool UnseenChanges::had_detaching_partition(const TableDescriptor& parent) const {
+  if (parent.detaching == 0) return false;
+  const auto used = parents_.find(parent.oid);
+  return used != parents_.end() && used->second.detaching != parent.detaching;
 }
 
 // Each node has read the claim on a partitioned table before it is granted (ClaimRequest).
@@ -44,14 +50,17 @@ Status UnseenChanges::check_parents(const CatalogManager& catalog, Timestamp sna
   const PlantedBugs& planted = catalog.client().planted;
   if (planted.has<"old_partitions_trusted">() || planted.has<"new_partition_unseen">()) return {};
   const CatalogData& newest = *catalog.newest();
-  for (const auto& [parent, known] : parents_) {
+  for (const auto& [parent, use] : parents_) {
+    const Timestamp known = use.known;
     if (snapshot <= known || !has_newer_partitions(newest, parent, known)) continue;
     const TablePtr table = newest.table(parent);
+    if (had_detaching_partition(*table) && newest.dates(parent).shape <= snapshot)
+      return partitions_changed();
     for (const Oid partition : table->partition_key ? table->partitions : table->children) {
       const CatalogData::Dates dates = newest.dates(partition);
       if (dates.shape <= known || dates.attached_from > snapshot) continue;
       MARK("sql: a snapshot has a partition that its statement lacked");
-      return partition_attached();
+      return partitions_changed();
     }
   }
   return {};
@@ -86,7 +95,7 @@ Status UnseenChanges::check(const CatalogManager& catalog, const locks::Holder& 
     for (const TableUse& use : *holder.entries[i].tables)
       if (is_weak(use.mode) && has_newer_partitions(newest, use.table, snapshot) &&
           !catalog.client().planted.has<"new_partition_unseen">())
-        return partition_attached();
+        return partitions_changed();
   if (used_.empty()) return {};
   const TableUses tables = released();
   const auto has_changed = [&](const TableUse& use) {

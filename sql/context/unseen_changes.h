@@ -2,6 +2,7 @@
 //
 // ATTACH PARTITION does not wait for who reads the parent, whose reads cover none of the new keys
 // (safety: partitions-read). Its commit may even lie below a snapshot whose node has not heard of it yet.
+// The same holds for the first step of DETACH CONCURRENTLY.
 // After ROLLBACK TO, a table that was read can get other storage or lose an
 // index, and nobody writes the old keys any more (safety: released-reads).
 #pragma once
@@ -20,10 +21,12 @@ class UnseenChanges {
  public:
   // Before a statement that has the partitions of the time `known`.
   void note_parents(const CatalogSnapshot& catalog, const TableUses& tables, Timestamp known);
+  // Whether it has used the table before DETACH CONCURRENTLY hid a partition of it.
+  bool had_detaching_partition(const TableDescriptor& parent) const;
   bool has_parents() const { return !parents_.empty(); }
   // Whether another transaction may have attached a partition that the node has not heard of.
   bool may_lack_partition(const CatalogManager& catalog, const locks::Holder& holder) const;
-  // For a partition that the snapshot has, and that a statement has left out.
+  // For a partition that the snapshot has and a statement has left out, or the reverse.
   Status check_parents(const CatalogManager& catalog, Timestamp snapshot) const;
 
   void note_use_in_savepoint(const TableUses& tables);
@@ -42,8 +45,11 @@ class UnseenChanges {
 
   // With the time of its descriptor when it was first released; none while it has not been.
   std::map<Oid, std::optional<Timestamp>> used_;
-  // Partitioned tables, with the time of the oldest catalog by which they were used.
-  std::map<Oid, Timestamp> parents_;
+  struct Parent {
+    Timestamp known;    // of the oldest catalog by which it was used
+    Oid detaching = 0;  // at its first use
+  };
+  std::map<Oid, Parent> parents_;  // partitioned tables
 };
 
 }  // namespace quorate::sql

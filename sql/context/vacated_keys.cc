@@ -30,7 +30,10 @@ void add_stored_keys(const PlanContext& context, Oid table, std::span<const Datu
     Bytes stored;
     if (context.codec(t)->encode_prefix(0, key, &stored).ok()) out->push_back(std::move(stored));
   } else if (t->indexes[0].primary && t->indexes[0].state == SchemaState::kPublic) {
-    for (const Oid part : t->partitions) add_stored_keys(context, part, key, out);
+    // In a partition that is stored by another key, the row stays where it is.
+    for (const Oid part : t->partitions)
+      if (context.catalog->table(part)->indexes[0].primary)
+        add_stored_keys(context, part, key, out);
   } else {
     out->emplace_back(PartitionLeaf::key_in(key.back()));
   }

@@ -48,7 +48,7 @@ txn::ReadOptions Exclusion::read_options() const {
   options.stored = codec_.stored_columns();
   options.columns = ~options.stored;
   for (const uint32_t column : expressions_.columns_read(index_))
-    options.columns |= range::column_bit(column);
+    options.columns |= columns_behind(codec_.table(), column);
   return options;
 }
 

@@ -101,6 +101,7 @@ class ChangeSink;       // sql/exec/change_sink.h
 class DeferredChecks;   // sql/exec/deferred_checks.h
 class Foresight;        // sql/exec/look_ahead.h
 class LookAhead;        // sql/exec/look_ahead.h
+class PartitionTree;    // sql/plan/partition_tree.h
 class Routines;         // sql/exec/routines.h
 class SessionUsage;     // sql/statistics/usage.h
 class SnapshotCatalog;  // sql/catalog/snapshot_catalog.h
@@ -197,6 +198,9 @@ struct ExecContext {
   // Asks the next call of Execution::next() for Transaction::end_uncertainty(), if that gives rows.
   bool ends_uncertainty = false;
   ScanLocks* scan_locks = nullptr;
+  // Set if the statement holds only its plan's named tables, and the partitions that its scans have
+  // at their start. It must be called before the first row goes to a leaf.
+  std::function<Status(const PartitionTree&, uint32_t leaf)> lock_partition;
   int attempt = 0;         // how often the statement has started over
   bool run_again = false;  // see run_statement_again()
 

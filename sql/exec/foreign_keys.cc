@@ -55,7 +55,7 @@ runtime::Task<Result<range::RowSet>> read_parents(ExecContext* context, const Pa
                                                   std::vector<Bytes> keys) {
   count_read(*context, *step->parent, step->parent->indexes[step->index].oid, keys.size(),
              keys.size());
-  if (step->index == 0) co_return co_await lock_parents(context, step, std::move(keys));
+  if (step->reads_rows) co_return co_await lock_parents(context, step, std::move(keys));
   const txn::ReadOptions options = parent_read_options(*step, *context);
   // Without free slots, the lock on a row that was merely updated would fail.
   if (context->txn->isolation() == txn::Isolation::kReadCommitted || options.free_slots != 0) {
@@ -80,7 +80,7 @@ txn::ReadOptions parent_read_options(const ParentStep& step, const ExecContext& 
   options.check = true;
   options.columns = 0;
   options.stored = step.codec->stored_columns();
-  for (uint32_t c : step.parent_columns) options.columns |= range::column_bit(c);
+  for (uint32_t c : step.parent_columns) options.columns |= columns_behind(*step.parent, c);
   // The partitions differ in their slots. But the referenced columns are in the key that is read, so
   // it is enough that it stays: these two make the proof compare no slot.
   if (step.parent->partition_key && options.stored == 0) {

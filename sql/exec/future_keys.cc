@@ -96,9 +96,13 @@ Status RowWriter::foresee_move(std::span<const Datum> row) {
   const PartitionLevel* last = nullptr;
   ASSIGN_OR_RETURN(const uint32_t leaf, write_.partitions->route(row, context_.eval, &last));
   if (leaf == PartitionLeaf::kNone) return Status();
+  // A leaf that has a writer counts as locked. The real move reports one that cannot be.
+  if (context_.lock_partition && writer_for(write_.leaves[leaf])->router_ != this &&
+      !context_.lock_partition(*write_.partitions, leaf).ok())
+    return Status();
   RowWriter* const writer = leaf_writer(leaf);
   std::vector<Datum> stored = writer->leaf_->to_leaf(row);
-  if (writer->write_.table->hidden_rowid) stored.back() = Datum::of_int(0);
+  if (writer->write_.table->hidden_rowid) stored.back() = make_row_id(*writer->write_.table, 0);
   RETURN_IF_ERROR(writer->write_.expressions.generate(stored, context_.eval));
   return writer->foresee_keys(stored, nullptr, {});
 }

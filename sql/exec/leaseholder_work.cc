@@ -55,13 +55,13 @@ void omit_unused_columns(const ScanNode& node, const ExecContext& context,
   uint64_t used = 0;
   size_t in_value = 0;
   for (const uint32_t position : node.columns) {
-    const auto slot = std::ranges::lower_bound(stored, position);
-    if (slot == stored.end() || *slot != position) continue;
+    const auto slot = std::ranges::find(stored, position);
+    if (slot == stored.end()) continue;
     used |= uint64_t{1} << std::min(static_cast<uint32_t>(slot - stored.begin()), kLastBit);
     ++in_value;
   }
   if (in_value < stored.size()) program->unused_slots = ~used;
-  program->unused_keys = in_value == node.columns.size();
+  program->unused_keys = in_value == node.columns.size() && !node.table->has_former_key();
 }
 
 void LeaseholderWork::open() {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/mark.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/exec/look_ahead.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/pushdown.h"
@@ -37,7 +38,13 @@ class Append : public OperatorOf<AppendNode> {
     drained_ = nullptr;
     later_inputs_.renew();
     const Frame f = frame({});
+    if (context_.lock_partition && locked_.empty() && !is_family(*node_.table))
+      locked_ = step_.filter.tables_at_start(*step_.tree, f);
     for (uint32_t leaf : step_.filter.leaves(*step_.tree, &f)) {
+      // Pruning by more conditions may keep a leaf that fewer have shown to hold no match.
+      if (!locked_.empty() &&
+          !std::ranges::binary_search(locked_, step_.tree->leaves()[leaf].table->oid))
+        continue;
       const auto child =
           std::ranges::lower_bound(step_.children, leaf, {}, &AppendStep::Child::leaf);
       if (child != step_.children.end() && child->leaf == leaf)
@@ -199,6 +206,7 @@ class Append : public OperatorOf<AppendNode> {
   }
 
   const AppendStep& step_ = *node_.append;
+  std::vector<Oid> locked_;  // empty: the statement holds all partitions
   std::vector<Input> inputs_;
   PartialSink* sink_ = nullptr;
   std::optional<std::pair<SortKey, uint64_t>> first_rows_;  // see keep_first()

@@ -128,7 +128,7 @@ txn::ScanOptions child_scan(const ChildStep& step, KeySpan span) {
   if (step.index.value_or(0) != 0) return options;
   options.stored = step.codec->stored_columns();
   options.columns = 0;
-  for (uint32_t c : step.columns) options.columns |= range::column_bit(c);
+  for (uint32_t c : step.columns) options.columns |= columns_behind(*step.child, c);
   return options;
 }
 

@@ -21,9 +21,9 @@ inline bool stored_alike(Type type, const Datum& a, const Datum& b) {
 
 // Ordered by time and never twice on this node: a transaction can't meet its own rows. Should two
 // nodes draw the same, the commit of one is refused and tried again.
-inline Datum new_row_id(const ExecContext& context) {
+inline Datum new_row_id(const ExecContext& context, const TableDescriptor& table) {
   CHECK(context.client != nullptr);
-  return Datum::of_int(static_cast<int64_t>(context.client->now().packed & INT64_MAX));
+  return make_row_id(table, static_cast<int64_t>(context.client->now().packed & INT64_MAX));
 }
 
 inline ChangeSink::Recording recording_of(const ExecContext& context, const TableWrite& write) {

@@ -112,6 +112,8 @@ Status RowWriter::prepare_routed(NewRow* row) {
   ASSIGN_OR_RETURN(const uint32_t leaf,
                    write_.partitions->route(row->values, context_.eval, &last));
   if (leaf == PartitionLeaf::kNone) return no_partition(*last, row->values, context_);
+  if (context_.lock_partition && writer_for(write_.leaves[leaf])->router_ != this)
+    RETURN_IF_ERROR(context_.lock_partition(*write_.partitions, leaf));
   RowWriter* const writer = leaf_writer(leaf);
   NewRow stored;
   stored.values = writer->leaf_->to_leaf(row->values);

@@ -31,7 +31,7 @@ bool maintained(SchemaState s, bool for_removal) {
 }
 
 Type column_type(const TableDescriptor& table, size_t i) {
-  return i < table.columns.size() ? table.columns[i].type : Type{oid::kInt8, -1};
+  return i < table.columns.size() ? table.columns[i].type : system_column_type(table, i);
 }
 
 uint32_t column_position(const TableDescriptor& table, ColumnId id) {
@@ -179,7 +179,7 @@ Status RowWriter::prepare(NewRow* row) {
   if (triggers_) RETURN_IF_ERROR(before_row(TriggerEvent::kInsert, {}, row->values));
   if (skipped_) return Status();
   if (write_.table->hidden_rowid && row->values.back().is_null())
-    row->values.back() = new_row_id(context_);
+    row->values.back() = new_row_id(context_, *write_.table);
   RETURN_IF_ERROR(write_.expressions.generate(row->values, context_.eval));
   RETURN_IF_ERROR(
       check_policies(moving() ? PolicyRow::kUpdated : PolicyRow::kInserted, row->values));

@@ -66,7 +66,7 @@ bool StraightRun::insert_row(std::span<Datum> row) {
   Write& w = add_write();
   w.probed = !write_->table->hidden_rowid;
   if (!w.probed) {
-    row.back() = new_row_id(*context_);
+    row.back() = new_row_id(*context_, *write_->table);
     w.base = Timestamp();
   }
   if (!satisfies_checks(row) || !write_->codec->encode_primary(row, &w.key, &w.value).ok())

@@ -96,8 +96,7 @@ std::string RowNames::row(BytesView key) const {
     values += quoted_identifier(column != nullptr ? column->name : rowid ? "rowid" : c.name) + "=";
     Datum value;
     // Not every type's value can be read back from a key.
-    if (is_user_type(stored_as(type.oid)) ||
-        !decode_key(type, rest, c.descending, c.nulls_first, &value).ok())
+    if (is_user_type(stored_as(type.oid)) || !decode_index_key(*p.table, c, rest, &value).ok())
       return name + values + "...";
     const std::string text =
         value.is_null() ? "NULL" : key_literal(to_text(Type{stored_as(type.oid), -1}, value, io_));

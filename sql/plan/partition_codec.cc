@@ -95,6 +95,16 @@ class ReferencedCodec final : public AddressCodec {
     return leaf.codec->encode_prefix(leaf.indexes[index], values, key);
   }
 
+  // Here `index` is a position in the top. A leaf may keep its rows in that index.
+  Status primary_key_of(size_t index, BytesView key, BytesView value,
+                        Bytes* primary_key) const override {
+    const PartitionLeaf& leaf = leaf_of(key);
+    if (leaf.indexes[index] != 0)
+      return leaf.codec->primary_key_of(leaf.indexes[index], key, value, primary_key);
+    primary_key->assign(key);
+    return {};
+  }
+
  private:
   const std::shared_ptr<const RowCodec> top_;
   range::ColumnSet stored_;

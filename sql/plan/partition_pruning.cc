@@ -63,6 +63,19 @@ std::vector<uint32_t> sorted_once(std::vector<uint32_t> list) {
 
 std::vector<uint32_t> PartitionFilter::leaves(const PartitionTree& tree, const Frame* frame) const {
   if (is_family(*tree.top())) return leaves_allowed_by_checks(*this, tree, frame);
+  return prune(tree, frame, nullptr);
+}
+
+std::vector<Oid> PartitionFilter::tables_at_start(const PartitionTree& tree,
+                                                  const Frame& frame) const {
+  std::vector<Oid> out;
+  for (const uint32_t leaf : prune(tree, &frame, &out))
+    out.push_back(tree.leaves()[leaf].table->oid);
+  return sorted_once(std::move(out));
+}
+
+std::vector<uint32_t> PartitionFilter::prune(const PartitionTree& tree, const Frame* frame,
+                                             std::vector<Oid>* levels) const {
   std::vector<uint32_t> out;
   std::vector<Oid> tables{tree.top()->oid};
   for (size_t i = 0; i < tables.size(); ++i) {
@@ -71,11 +84,12 @@ std::vector<uint32_t> PartitionFilter::leaves(const PartitionTree& tree, const F
       out.push_back(tree.leaf_of(tables[i]));
       continue;
     }
+    if (levels != nullptr) levels->push_back(tables[i]);
     const std::vector<PartitionColumn>& key = level->second.table().partition_key->columns;
     std::vector<KeyRestriction> restrictions(key.size());
     if (const auto found = conditions.find(tables[i]); found != conditions.end())
       for (const Condition& c : found->second)
-        if (auto values = pruning_values(c, frame))
+        if (auto values = pruning_values(c, levels == nullptr || c.fixed ? frame : nullptr))
           restrict_key(partition_key_type(key[c.column]), c.kind, std::move(*values),
                        &restrictions[c.column]);
     for (Oid oid : sorted_once(level->second.matching(restrictions))) tables.push_back(oid);
@@ -84,8 +98,10 @@ std::vector<uint32_t> PartitionFilter::leaves(const PartitionTree& tree, const F
   for (const std::vector<PartitionFilter>& branches : any_of) {
     if (out.size() <= 1) break;
     std::vector<bool> wanted(tree.leaves().size());
+    std::vector<Oid> ignored;
     for (const PartitionFilter& branch : branches)
-      for (uint32_t leaf : branch.leaves(tree, frame)) wanted[leaf] = true;
+      for (uint32_t leaf : branch.prune(tree, frame, levels != nullptr ? &ignored : nullptr))
+        wanted[leaf] = true;
     std::erase_if(out, [&](uint32_t leaf) { return !wanted[leaf]; });
   }
   return out;

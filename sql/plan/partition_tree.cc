@@ -238,8 +238,9 @@ std::vector<Datum> PartitionLeaf::to_leaf(std::span<const Datum> row) const {
     TableId storage;
     IndexId index;
     BytesView rest;
-    const bool read = range::keys::parse_table_key(key_in(row.back()), storage, index, rest) &&
-                      decode_key(Type{oid::kInt8, -1}, rest, false, false, &out.back()).ok();
+    const bool read =
+        range::keys::parse_table_key(key_in(row.back()), storage, index, rest) &&
+        decode_index_key(*table, table->indexes[0].columns[0], rest, &out.back()).ok();
     CHECK(read);
   }
   return out;
@@ -287,7 +288,8 @@ Status PartitionTree::add(const CatalogPtr& catalog, const TablePtr& table,
     return {};
   }
   PartitionLevel& level = levels_[table->oid];
-  ASSIGN_OR_RETURN(level, PartitionLevel::build(catalog, table, table->partitions, top_));
+  ASSIGN_OR_RETURN(level,
+                   PartitionLevel::build(catalog, table, table->attached_partitions(), top_));
   for (Oid oid : level.partitions()) {
     const TablePtr child = catalog->table(oid);
     std::vector<uint32_t> below(indexes.size(), kNone);

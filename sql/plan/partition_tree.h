@@ -134,12 +134,20 @@ struct PartitionFilter {
     ComparisonKind kind = ComparisonKind::kNone;  // kNone: IS NULL
     std::vector<CompiledExpr> values;             // several for IN
     bool array = false;                           // = ANY (values[0])
+    bool fixed = true;  // its values follow from the statement's parameters alone
   };
   std::map<Oid, std::vector<Condition>> conditions;  // by level
   std::vector<std::vector<PartitionFilter>> any_of;  // the branches of each OR
 
   // The leaves that may have matching rows, sorted. Without a frame only constants count.
   std::vector<uint32_t> leaves(const PartitionTree& tree, const Frame* frame) const;
+  // The leaves that the fixed conditions leave, and the partitioned tables that decide it. Sorted.
+  std::vector<Oid> tables_at_start(const PartitionTree& tree, const Frame& frame) const;
+
+ private:
+  // With `levels`, only fixed conditions count, and it gets the partitioned tables that are visited.
+  std::vector<uint32_t> prune(const PartitionTree& tree, const Frame* frame,
+                              std::vector<Oid>* levels) const;
 };
 
 // How a kAppend reads a partitioned table.

@@ -25,6 +25,8 @@
 
 namespace quorate::sql {
 
+struct AppendStep;  // sql/plan/partition_tree.h
+
 enum class NodeKind : uint8_t {
   kResult,
   kValues,
@@ -120,6 +122,7 @@ struct ParentStep {
   TablePtr parent;
   std::shared_ptr<const RowCodec> codec;
   size_t index = 0;               // position of the referenced index in parent->indexes
+  bool reads_rows = false;        // that index holds the rows, also in each partition
   std::vector<uint32_t> columns;  // of the child, in the order of the index's columns
   std::vector<uint32_t> parent_columns;
   Deferral deferral;
@@ -273,7 +276,11 @@ struct Plan {
   std::set<uint32_t> estimated_params;
   bool costly = false;                          // planning it again costs little beside running it
   mutable std::shared_ptr<CustomPlans> custom;  // null: it runs for all values
-  TableUsesPtr tables;         // to be locked before it runs. Null: none that others can use
+  TableUsesPtr tables;  // to be locked before it runs. Null: none that others can use
+  // If set, a client's statement locks only these at first, and each of the other `tables`, which are
+  // partitions, when it finds that it reaches it (sql/context/partition_locks.h).
+  TableUsesPtr named_tables;
+  std::vector<std::shared_ptr<const AppendStep>> appends;  // all scans of partitions
   Timestamp partitions_as_of;  // those that were attached later are not in it
 };
 using PlanRef = std::shared_ptr<const Plan>;

@@ -270,7 +270,8 @@ Result<bool> QueryPlanner::lookup_join(Planned* left, uint32_t relation, JoinKin
   for (uint32_t c : used_columns_[relation]) {
     both.add_column(relation, c, base + static_cast<uint32_t>(node->columns.size()));
     node->columns.push_back(c);
-    types.push_back(c < r.table->columns.size() ? r.table->columns[c].type : Type{oid::kInt8, -1});
+    types.push_back(c < r.table->columns.size() ? r.table->columns[c].type
+                                                : system_column_type(*r.table, c));
     node->used |= columns_behind(*r.table, c);
   }
   if (node->used == 0) node->used = range::kAllColumns;

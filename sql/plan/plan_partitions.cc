@@ -109,6 +109,8 @@ Status QueryPlanner::add_key_conditions(uint32_t relation, const TableDescriptor
         if (found.list.empty()) found.list.push_back(condition.array ? found.array : found.value);
         for (const Expr* value : found.list) {
           ASSIGN_OR_RETURN(condition.values.emplace_back(), scope(nullptr, outer_).compile(*value));
+          condition.fixed &=
+              is_stable(*value) && is_immutable(*value) && !condition.values.back().may_wait();
         }
         filter->conditions[level.oid].push_back(std::move(condition));
       }
@@ -252,6 +254,7 @@ Result<Planned> QueryPlanner::plan_partitions(uint32_t relation,
   node.table = r.table;
   node.label = r.alias;
   node.append = step;
+  if (!is_family(*r.table)) state_.appends.push_back(step);
   const auto give = [&](uint32_t column, Type type) {
     if (!locked && !used_columns_[relation].contains(column)) return;
     out.layout.add_column(relation, column, node.width++);

@@ -296,10 +296,10 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
   for (uint32_t c : found.used) {
     out.layout.add_column(relation, c, node.width++);
     node.types.push_back(c < r.table->columns.size() ? r.table->columns[c].type
-                                                     : Type{oid::kInt8, -1});
+                                                     : system_column_type(*r.table, c));
     node.used |= columns_behind(*r.table, c);
   }
-  for (const ColumnCondition& c : found.conditions) node.used |= range::column_bit(c.column);
+  for (const ColumnCondition& c : found.conditions) node.used |= columns_behind(*r.table, c.column);
   if (found.used.empty()) node.used = range::kAllColumns;
   if (relation == lock_relation_) {
     node.with_version = true;

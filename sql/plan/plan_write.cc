@@ -2,6 +2,7 @@
 #include "sql/analyze/text_rules.h"
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/inheritance.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/types.h"
 #include "sql/plan/identity_checks.h"
 #include "sql/plan/planner_impl.h"
@@ -105,6 +106,10 @@ Result<ParentStep> parent_step(const TableDescriptor& child, const ForeignKeyDes
   auto index = index_position(*parent, fk.referenced_index);
   if (!index) return internal_error("the index behind foreign key " + fk.name + " is gone");
   step.index = *index;
+  step.reads_rows =
+      *index == 0 && std::ranges::all_of(with_partitions(*context.catalog, parent), [&](auto& t) {
+        return t->oid == parent->oid || (t->indexes[0].primary && t->indexes[0].parent != 0);
+      });
   RETURN_IF_ERROR(check_index_rules(context.catalog, parent, *index));
   for (const IndexColumn& c : parent->indexes[*index].columns) {
     for (size_t i = 0; i < fk.referenced_columns.size(); ++i) {

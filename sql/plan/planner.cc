@@ -656,7 +656,10 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
   if (const TableWrite* write = written_by(*out->root); write != nullptr && out->partitions > 0)
     for (const auto& other : write->others)
       out->partitions += other->children.size() / 4;  // a step is smaller than a scan
-  if (out->partitions > 0) out->partitions_as_of = context.catalog->published_at();
+  out->named_tables = context.named_tables;
+  out->appends = std::move(state.appends);
+  if (out->partitions > 0 || out->named_tables != nullptr)
+    out->partitions_as_of = context.catalog->published_at();
   out->writes_in_with = state.writes_in_with;
   out->at_most_one_row = at_most_one_row(*out->root);
   out->command = query.command;

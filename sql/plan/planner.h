@@ -26,7 +26,7 @@ struct PlanContext {
   EvalContext* clock = nullptr;  // for estimates with now() and the time zone; may be null
   bool for_cursor = false;       // rows are locked as they are fetched
   PlantedBugs planted;
-  TableUsesPtr tables;  // for Plan::tables
+  TableUsesPtr tables, named_tables;  // for those of the Plan
 };
 
 Result<PlanRef> plan(const Query& query, const PlanContext& context);

@@ -64,6 +64,7 @@ struct PlanState {
   bool writes_in_with = false;
   std::set<uint32_t> decisive_params = {}, estimated_params = {};  // see Plan
   std::map<const TableDescriptor*, PartitionTreePtr> partition_trees = {};
+  std::vector<std::shared_ptr<const AppendStep>> appends = {};  // see Plan
   std::map<Oid, std::shared_ptr<const RowCodec>> referenced_codecs = {};
   range::LockMode lock = range::LockMode::kNone;  // see Plan
   bool avoids_waits = false;

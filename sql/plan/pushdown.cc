@@ -101,6 +101,7 @@ std::optional<ValueForm> stored_form(Oid type) {
 }
 
 std::optional<uint32_t> stored_slot(const RowCodec& codec, ColumnId column) {
+  if (is_in_former_key(codec.table(), column)) return std::nullopt;
   const std::span<const uint32_t> positions = codec.stored_positions();
   for (uint32_t slot = 0; slot < positions.size(); ++slot)
     if (codec.table().columns[positions[slot]].id == column) return slot;

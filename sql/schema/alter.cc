@@ -3,16 +3,19 @@
 #include "sql/analyze/text_rules.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/index_method.h"
+#include "sql/catalog/missing_value.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/access/policies.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/checked_values.h"
 #include "sql/schema/dependencies.h"
 #include "sql/schema/inheritance/inheritance.h"
 #include "sql/schema/reindex.h"
 #include "sql/schema/routines.h"
+#include "sql/schema/row_key.h"
 #include "sql/schema/tablespaces.h"
 #include "sql/schema/text_rules.h"
 #include "sql/schema/typed_tables.h"
@@ -29,6 +32,13 @@ std::string quote(std::string_view text) {
     out += c;
   }
   return out + "'";
+}
+
+void set_missing_value(const Datum& v, ColumnDescriptor* column) {
+  if (v.is_null()) return;
+  const Type type = column->type;
+  column->missing_sql =
+      quote(is_user_type(type.oid) ? stored_constant(type.oid, v) : stored_literal(type, v));
 }
 
 class Alteration {
@@ -72,11 +82,13 @@ class Alteration {
     for (const size_t at : retyped_)
       RETURN_IF_ERROR(check_column_may_be_retyped(w_.data(), c_, t_, t_.columns[at]));
     RETURN_IF_ERROR(check_row_type_change(w_.data(), c_.database, t_));
-    RETURN_IF_ERROR(check_interleave(t_));
+    if (!interleave_name(t_).empty() && is_stored_apart_from_key(t_)) rewrite();
     if (interleave_group(t_) != interleave_group(*old_)) rewrite();
     if (rewrites_) {
+      RETURN_IF_ERROR(store_under_primary_key(w_, &t_));
       ASSIGN_OR_RETURN(t_.storage, w_.allocate_storage());
     }
+    RETURN_IF_ERROR(check_interleave(t_));
     Change out;
     if (!retyped_.empty()) {
       RETURN_IF_ERROR(restate_expressions(w_, std::make_shared<const TableDescriptor>(t_), &t_));
@@ -89,9 +101,9 @@ class Alteration {
     if (rewrites_) RETURN_IF_ERROR(adopt_text_rules());
     auto to = std::make_shared<const TableDescriptor>(t_);
     auto job = std::make_shared<BackfillJob>();
-    auto from = std::make_shared<TableDescriptor>(*old_);
+    auto from = std::make_shared<TableDescriptor>(rewrites_ ? *old_ : t_);
     from->columns = t_.columns;  // old rows read with the new columns' missing values
-    std::ranges::copy(old_->columns, from->columns.begin());
+    if (rewrites_) std::ranges::copy(old_->columns, from->columns.begin());
     job->from = std::move(from);
     job->to = to;
     job->schema = w_.data().schema(to->schema)->name;
@@ -102,7 +114,7 @@ class Alteration {
     job->converted = converted_;
     job->old_columns = old_->columns.size();
     for (size_t at : not_null_)
-      if (t_.columns[at].not_null && (rewrites_ || !is_checked_not_null(at)))
+      if (t_.columns[at].not_null && (rewrites_ || !is_known_not_null(at)))
         job->not_null.push_back(at);
     job->numbered = std::move(numbered_);
     job->computed = std::move(computed_);
@@ -156,6 +168,7 @@ class Alteration {
         return !stays_equal && std::ranges::count(columns, t_.columns[at].id) > 0;
       });
     };
+    const auto is_null = [this](ColumnId id) { return is_known_null(id); };
     auto job = std::make_shared<BackfillJob>();
     job->from = job->to = child;
     job->catalog = w_.snapshot();
@@ -167,6 +180,7 @@ class Alteration {
       const bool changed = (child == altered && converts(f.columns)) ||
                            (parent == altered && converts(f.referenced_columns));
       if (changed) RETURN_IF_ERROR(check_foreign_key_types(*child, f, *parent));
+      if (child == altered && std::ranges::all_of(f.columns, is_null)) continue;
       if (f.validated && (changed || std::ranges::count(new_keys_, f.oid) > 0))
         job->foreign_keys.emplace_back(f, std::move(parent));
     }
@@ -184,18 +198,14 @@ class Alteration {
            std::ranges::any_of(revalued_, [&](uint32_t at) { return read.contains(at); });
   }
 
-  // Whether a valid check, which the table had before, says that the column IS NOT NULL.
-  bool is_checked_not_null(size_t at) const {
-    const auto requires_value = [at](const ExprPtr& e) {
-      return e->kind == ExprKind::kIsNotNull && e->args[0]->kind == ExprKind::kColumn &&
-             e->args[0]->index == at;
-    };
-    return std::ranges::any_of(old_->checks, [&](const CheckDescriptor& check) {
-      if (!check.validated) return false;
-      const Result<ExprPtr> e = bind_stored(check.expression_sql, old_, before_);
-      return e.ok() && (requires_value(*e) || ((*e)->kind == ExprKind::kAnd &&
-                                               std::ranges::any_of((*e)->args, requires_value)));
-    });
+  // Whether the rows that the table had before have a value in the column, as the catalog shows.
+  bool is_known_not_null(size_t at) const {
+    if (at >= old_->columns.size()) return !t_.columns[at].missing_sql.empty();
+    return CheckedValues(before_, old_).are_not_null(at);
+  }
+  // Whether none of those rows has one.
+  bool is_known_null(ColumnId id) const {
+    return !rewrites_ && old_->column(id) == nullptr && t_.column(id)->missing_sql.empty();
   }
 
   bool is_new(IndexId id) const {
@@ -319,9 +329,7 @@ class Alteration {
       rewrite();
       return {};
     }
-    if (!v.is_null())
-      column.missing_sql = quote(is_user_type(column.type.oid) ? stored_constant(column.type.oid, v)
-                                                               : stored_literal(column.type, v));
+    set_missing_value(v, &column);
     return {};
   }
 
@@ -357,15 +365,14 @@ class Alteration {
     if (key.name != k.using_index)
       notice(&c_, "ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index " + name + " to \"" +
                       key.name + "\"");
-    if (k.primary || k.deferrable != Deferrable::kNo) {
-      // The entries of these have another form, so the index is built anew.
+    if (k.deferrable != Deferrable::kNo) {
+      // Its entries have another form, so the index is built anew.
       key.deferrable = k.deferrable;
       if (index->tablespace != 0)
         key.tablespace = find_tablespace(w_.data(), index->tablespace)->name;
       key.nulls_not_distinct = index->nulls_not_distinct && !k.primary;
       if (!release_index(*index, false, "").ok())
-        return unimplemented(std::string(k.primary ? "PRIMARY KEY" : "DEFERRABLE") +
-                             " USING INDEX of an index that a foreign key uses");
+        return unimplemented("DEFERRABLE USING INDEX of an index that a foreign key uses");
       const bool identifies = index->hints.replica_identity;
       t_.indexes.erase(index);
       RETURN_IF_ERROR(add_key(key));
@@ -373,11 +380,19 @@ class Alteration {
         if (made.name == key.name) made.hints.replica_identity = identifies;
       return {};
     }
+    if (k.primary && t_.primary_key() != nullptr)
+      return ddl_error(sqlstate::kInvalidTableDefinition,
+                       "multiple primary keys for table \"" + t_.name + "\" are not allowed");
     if (constraint_exists(t_, key.name) ||
         (key.name != k.using_index && index_name_taken(w_.data(), t_, key.name)))
       return ddl_error(sqlstate::kDuplicateTable, "relation \"" + key.name + "\" already exists");
     index->name = key.name;
     index->constraint = true;
+    if (!k.primary) return {};
+    index->primary = true;
+    index->nulls_not_distinct = false;
+    for (const std::string& column : key.columns) RETURN_IF_ERROR(run(SetNotNull{column, true}));
+    if (!w_.active(kKeysWithoutRewrite)) rewrite();
     return {};
   }
 
@@ -462,7 +477,14 @@ class Alteration {
       rewrite();
     if (value.valid() || has_other_operators(old_->columns[at].type, a.type))
       revalued_.insert(static_cast<uint32_t>(at));
-    if (!value.valid()) return {};
+    if (!value.valid()) {
+      // A user's type has another form for it.
+      const bool restates = is_user_type(a.type.oid) != is_user_type(old_->columns[at].type.oid);
+      if (const Result<Datum> missing = read_missing_value(old_->columns[at]);
+          restates && missing.ok())
+        set_missing_value(*missing, &t_.columns[at]);
+      return {};
+    }
     converted_.emplace_back(static_cast<uint32_t>(at), std::move(value));
     not_null_.push_back(at);
     rewrite();
@@ -557,9 +579,8 @@ class Alteration {
       t_.indexes.erase(t_.indexes.begin() + static_cast<ptrdiff_t>(at));
       return {};
     }
-    t_.indexes[0] = rowid_index();
-    t_.hidden_rowid = true;
-    rewrite();
+    store_under_row_id(&t_);
+    if (!w_.active(kKeysWithoutRewrite) || t_.partition_key) rewrite();
     return {};
   }
 
@@ -596,7 +617,7 @@ class Alteration {
   Status run(const DropConstraint& a) {
     for (size_t i = 0; i < t_.indexes.size(); ++i) {
       if (!t_.indexes[i].constraint || t_.indexes[i].name != a.name) continue;
-      if (i == 0) RETURN_IF_ERROR(drop_key_dependents(w_, c_, t_, a.cascade));
+      if (t_.indexes[i].primary) RETURN_IF_ERROR(drop_key_dependents(w_, c_, t_, a.cascade));
       return remove_index(i, a.cascade, "constraint " + a.name + " on table " + t_.name);
     }
     if (std::erase_if(t_.checks, [&](const auto& x) { return x.name == a.name; }) > 0) return {};

@@ -2,8 +2,10 @@
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/collation.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/types.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/collations.h"
+#include "values/types/cast.h"
 #include "values/types/date_time.h"
 #include "values/types/extended/type_ops.h"
 #include "values/types/time_zone.h"
@@ -19,30 +21,83 @@ bool is_always_utc(const TimeZone* zone) {
       [zone](int64_t time) { return zone_offset_at_local(zone, time) == 0; });
 }
 
-// Whether every value of `from` is a value of `to`, with the same bytes in rows and keys.
-bool only_widens(Type from, Type to, const TimeZone* zone) {
-  if (from == to) return true;
-  from = base_type(from);
-  const auto both = [&](std::initializer_list<Oid> types) {
-    return std::ranges::count(types, from.oid) > 0 && std::ranges::count(types, to.oid) > 0;
+// Whether a value with the modifier of `from` also fits that of `to`, without rounding.
+bool modifier_widens(Type from, Type to) {
+  constexpr int32_t kLowHalf = 0xffff, kSecondsDigitsMax = 6;
+  if (to.typmod < 0 || to.typmod == from.typmod) return true;
+  const auto digits = [](int32_t typmod) {
+    return std::min(typmod & kLowHalf, int32_t{kSecondsDigitsMax});
   };
-  if (both({oid::kInt2, oid::kInt4, oid::kInt8}))
-    return type_info(to.oid).len >= type_info(from.oid).len;
-  const bool longer = to.typmod < 0 || (from.typmod >= 0 && to.typmod >= from.typmod);
-  if (both({oid::kText, oid::kVarchar}) || both({oid::kTime}) || both({oid::kVarbit}))
-    return longer;
-  if (both({oid::kTimestamp, oid::kTimestamptz}))
-    return longer && (from.oid == to.oid || is_always_utc(zone));
-  // The low half of a numeric's modifier is its scale.
-  if (both({oid::kNumeric}))
-    return longer && (to.typmod < 0 || (from.typmod & 0xffff) == (to.typmod & 0xffff));
-  return from == to;
+  switch (to.oid) {
+    case oid::kVarchar:
+    case oid::kVarbit:
+      return from.typmod >= 0 && to.typmod >= from.typmod;
+    case oid::kNumeric:  // the low half is its scale
+      return from.typmod >= 0 && to.typmod >= from.typmod &&
+             (from.typmod & kLowHalf) == (to.typmod & kLowHalf);
+    case oid::kTime:
+    case oid::kTimetz:
+    case oid::kTimestamp:
+    case oid::kTimestamptz:
+      return digits(to.typmod) >= digits(from.typmod);
+    case oid::kInterval: {  // the high half has its fields
+      const auto fields = [](int32_t typmod) { return typmod >> 16 & 0x7fff; };
+      return (fields(to.typmod) == fields(-1) || fields(to.typmod) == fields(from.typmod)) &&
+             digits(to.typmod) >= digits(from.typmod);
+    }
+    default:
+      return false;
+  }
 }
 
-bool keeps_values(const Expr& e, size_t column, const TimeZone* zone) {
-  if (e.kind == ExprKind::kColumn) return e.index == column;
-  return e.kind == ExprKind::kCast && only_widens(e.args[0]->type, e.type, zone) &&
-         keeps_values(*e.args[0], column, zone);
+bool is_constrained_domain(const CatalogSnapshot& catalog, Oid type) {
+  for (TypePtr d; is_domain(type) && (d = type_descriptor(catalog, type)); type = d->base.oid)
+    if (d->not_null || !d->checks.empty()) return true;
+  return false;
+}
+
+// Tells whether a change of a column's type leaves the stored bytes as they are.
+struct StoredBytes {
+  const CatalogSnapshot& catalog;
+  const TimeZone* zone;
+  bool in_key;  // of an index or a foreign key
+
+  bool stay_under(const Expr& e, size_t column) const {
+    if (e.kind == ExprKind::kColumn) return e.index == column;
+    return e.kind == ExprKind::kCast && stay(e.args[0]->type, e.type) &&
+           stay_under(*e.args[0], column);
+  }
+
+  bool stay(Type from, Type to) const {
+    if (from == to) return true;
+    if (is_constrained_domain(catalog, to.oid)) return false;
+    from = base_type(catalog, from);
+    to = base_type(catalog, to);
+    const auto both = [&](std::initializer_list<Oid> types) {
+      return std::ranges::count(types, from.oid) > 0 && std::ranges::count(types, to.oid) > 0;
+    };
+    if (both({oid::kInt2, oid::kInt4, oid::kInt8}))
+      return type_info(to.oid).len >= type_info(from.oid).len;
+    if (from.oid == to.oid || both({oid::kText, oid::kVarchar})) return modifier_widens(from, to);
+    if (both({oid::kTimestamp, oid::kTimestamptz}))
+      return modifier_widens(from, to) && is_always_utc(zone);
+    // Any other cast that only relabels a value. Its key may change, as from text to char.
+    const std::optional<CastPath> cast = find_cast(from.oid, to.oid, CastContext::kAssignment);
+    return cast && cast->binary() && to.typmod < 0 && type_info(from.oid).rep == Rep::kBytes &&
+           !is_user_type(from.oid) && !is_user_type(to.oid) && element_type(from.oid) == 0 &&
+           (!in_key || both({oid::kCidr, oid::kInet}) || both({oid::kBit, oid::kVarbit}));
+  }
+};
+
+bool is_in_any_key(const TableDescriptor& t, ColumnId id) {
+  const auto has_it = [id](const std::vector<IndexColumn>& keys) {
+    return std::ranges::count(keys, id, &IndexColumn::column) > 0;
+  };
+  return has_it(t.former_key.columns) ||
+         std::ranges::any_of(t.indexes, has_it, &IndexDescriptor::columns) ||
+         std::ranges::any_of(t.foreign_keys, [id](const ForeignKeyDescriptor& key) {
+           return std::ranges::count(key.columns, id) > 0;
+         });
 }
 
 // Whether the predicate or a key's expression reads the column.
@@ -138,8 +193,10 @@ Result<CompiledExpr> set_column_type(CatalogWriter& w, DdlContext& c, const Tabl
   // Another collation can change the keys of indexes, and what checks and index expressions give.
   RETURN_IF_ERROR(check_collation_usable(w, s.collation));
   const Collations collations(&w.data(), c.database);
+  const StoredBytes bytes{w.data(), c.io != nullptr ? c.io->time_zone : nullptr,
+                          is_in_any_key(*t, column.id)};
   const bool stays =
-      keeps_values(*e, at, c.io != nullptr ? c.io->time_zone : nullptr) &&
+      bytes.stay_under(*e, at) &&
       collations.of_column(column) == collations.of_column(s.type.oid, s.collation) &&
       column.generated_sql.empty() && !(computed_from && has_other_operators(column.type, s.type));
   column.type = s.type;

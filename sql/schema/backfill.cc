@@ -107,7 +107,7 @@ class Backfiller {
       if (!value.ok()) co_return value.status();
       row[n.column] = Datum::of_int(*value);
     }
-    if (job_->to->hidden_rowid && !job_->from->hidden_rowid)
+    if (job_->to->hidden_rowid && (!job_->from->hidden_rowid || job_->from->has_former_key()))
       row.back() = Datum::of_int(static_cast<int64_t>(at));
     std::vector<Datum> values(job_->converted.size());
     for (size_t i = 0; i < values.size(); ++i)

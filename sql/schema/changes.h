@@ -19,6 +19,9 @@ struct Change {
 Result<Change> begin_change(CatalogWriter& w, DdlContext& c, const Ddl& ddl);
 // The rest, once nobody else uses the tables.
 runtime::Task<Status> finish_change(const Change* change, CatalogWriter* w, DdlContext* c);
+// The same for VALIDATE CONSTRAINT, with the scans in a transaction of their own.
+runtime::Task<Status> finish_validation_apart(const Change* change, CatalogWriter* w,
+                                              DdlContext* c);
 
 // Nothing in these needs rows.
 Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s);

@@ -172,6 +172,7 @@ Status remove_whole(CatalogWriter& w, Oid object) {
   if (const TablePtr parent = w.data().table(t->partition_of)) {
     TableDescriptor changed = *parent;
     std::erase(changed.partitions, object);
+    if (changed.detaching == object) changed.detaching = 0;
     RETURN_IF_ERROR(w.put(std::move(changed)));
   }
   for (const Oid oid : t->parents) {
@@ -369,7 +370,7 @@ Status drop_column_dependents(CatalogWriter& w, DdlContext& c, Oid table, Column
 
 Status drop_key_dependents(CatalogWriter& w, DdlContext& c, const TableDescriptor& table,
                            bool cascade) {
-  const IndexDescriptor& key = table.indexes[0];
+  const IndexDescriptor& key = *table.primary_key();
   const std::string object =
       "constraint " + key.name + " on " + describe_object(w.data(), c, table.oid);
   std::vector<Oid> views;

@@ -149,7 +149,7 @@ Status begin_index(CatalogWriter& w, DdlContext& c, const CreateIndex& s, Schema
   return w.put(std::move(t));
 }
 
-bool is_online(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
+bool builds_online(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
   return std::holds_alternative<CreateIndex>(ddl) && !changes_partitions(data, c, ddl);
 }
 

@@ -8,6 +8,8 @@
 #include "sql/schema/access/access.h"
 #include "sql/schema/key_partners.h"
 #include "sql/schema/names.h"
+#include "sql/schema/partition/partition.h"
+#include "sql/statistics/usage.h"
 #include "values/types/user_oid.h"
 
 namespace quorate::sql {
@@ -104,10 +106,15 @@ void LockPlan::add_tree(const TablePtr& table, TableMode mode) {
 void LockPlan::add_partition_command(const TablePtr& parent, const PartitionCommand& command) {
   if (parent == nullptr) return;
   const bool attaches = command.kind == PartitionCommand::Kind::kAttach;
-  add(parent->oid, attaches ? TableMode::kShareUpdateExclusive : TableMode::kAccessExclusive);
+  const bool in_steps = detaches_in_steps(c_, command);
+  add(parent->oid,
+      attaches || in_steps ? TableMode::kShareUpdateExclusive : TableMode::kAccessExclusive);
+  const bool only_marks = in_steps && command.kind != PartitionCommand::Kind::kFinalize;
   const TablePtr partition = lookup_table(w_.data(), c_, command.name);
   if (partition != nullptr && rights_in(w_.data(), c_).acts_as(partition->ownership.owner))
-    add_tree(partition, TableMode::kAccessExclusive);
+    add_tree(partition,
+             only_marks ? TableMode::kShareUpdateExclusive : TableMode::kAccessExclusive);
+  if (only_marks) return;  // it fails if there is a default partition
   // Its bound changes, though its descriptor does not.
   add_tree(default_partition(w_.data(), *parent), TableMode::kAccessExclusive);
 }
@@ -130,11 +137,31 @@ void LockPlan::add_alter(const AlterTable& s) {
       for (const Oid other : checked_partners(w_.data(), *t, action))
         add(other, TableMode::kAccessShare);
   }
-  // All writers obey the constraint already. At SERIALIZABLE each of them would fail the scan.
-  validates_beside_writers_ = w_.txn()->isolation() != txn::Isolation::kSerializable &&
-                              std::ranges::all_of(s.actions, [](const AlterAction& a) {
-                                return std::holds_alternative<ValidateConstraint>(a);
-                              });
+  only_validates_ = std::ranges::all_of(s.actions, [](const AlterAction& a) {
+    return std::holds_alternative<ValidateConstraint>(a);
+  });
+}
+
+// Whether other transactions know the job's constraints, and see the same rows as this one.
+bool LockPlan::can_scan_apart(const BackfillJob& job) const {
+  const auto is_untouched = [this](const TablePtr& t) {
+    const TablePtr known = w_.published().table(t->oid);
+    return known != nullptr && known->storage == t->storage && c_.usage != nullptr &&
+           !c_.usage->has_written(t->oid);
+  };
+  if (!is_untouched(job.from)) return false;
+  const TablePtr known = w_.published().table(job.from->oid);
+  const auto is_known_check = [&](const auto& check) {
+    const Oid oid = std::ranges::find(job.to->checks, check.first, &CheckDescriptor::name)->oid;
+    return std::ranges::count(known->checks, oid, &CheckDescriptor::oid) > 0;
+  };
+  const auto is_known_key = [&](const auto& key) {
+    const TablePtr parent = w_.data().table(key.second->oid);
+    return std::ranges::count(known->foreign_keys, key.first.oid, &ForeignKeyDescriptor::oid) > 0 &&
+           std::ranges::all_of(with_partitions(w_.data(), parent), is_untouched);
+  };
+  return std::ranges::all_of(job.checks, is_known_check) &&
+         std::ranges::all_of(job.foreign_keys, is_known_key);
 }
 
 void LockPlan::add(const TableUses& changed, const Change& change) {
@@ -145,11 +172,17 @@ void LockPlan::add(const TableUses& changed, const Change& change) {
     if (use.mode == TableMode::kShare || use.mode == TableMode::kShareRowExclusive)
       add_tree(w_.data().table(use.table), use.mode);
   }
-  const TableMode scan = validates_beside_writers_ ? TableMode::kRowShare : TableMode::kShare;
+  // All writers obey a constraint that is validated. At SERIALIZABLE each of them would fail the scan.
+  const bool serializable = w_.txn()->isolation() == txn::Isolation::kSerializable;
+  validates_apart_ =
+      only_validates_ && serializable && !change.jobs.empty() &&
+      std::ranges::all_of(change.jobs, [this](auto& job) { return can_scan_apart(*job); });
+  const bool beside_writers = only_validates_ && (!serializable || validates_apart_);
+  const TableMode scan = beside_writers ? TableMode::kRowShare : TableMode::kShare;
   for (const auto& job : change.jobs) {
     add(job->from->oid, scan);
     for (const auto& [key, parent] : job->foreign_keys)
-      add_tree(w_.data().table(parent->oid), scan);
+      add_tree(w_.data().table(parent->oid), job->detached ? TableMode::kRowShare : scan);
   }
 }
 

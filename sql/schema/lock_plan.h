@@ -13,16 +13,19 @@ class LockPlan {
   void add(const TableUses& changed, const Change& change);
   // Sorted. None is on a table that only this session knows.
   TableUses tables();
+  // Whether the locks let writers go on that would fail a scan in the change's own transaction.
+  bool validates_apart() const { return validates_apart_; }
 
  private:
   void add(Oid table, TableMode mode);
   void add_tree(const TablePtr& table, TableMode mode);
   void add_alter(const AlterTable& s);
   void add_partition_command(const TablePtr& parent, const PartitionCommand& command);
+  bool can_scan_apart(const BackfillJob& job) const;
 
   CatalogWriter& w_;
   const DdlContext& c_;
-  bool validates_beside_writers_ = false;
+  bool only_validates_ = false, validates_apart_ = false;
   TableUses tables_;
 };
 

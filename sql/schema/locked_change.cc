@@ -6,6 +6,7 @@
 #include "sql/catalog/change_record.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/lock_plan.h"
+#include "sql/schema/partition/partition.h"
 #include "sql/schema/temporary.h"
 
 namespace quorate::sql {
@@ -33,6 +34,7 @@ Task<Result<bool>> lock_and_confirm(CatalogWriter* w, DdlContext* c, size_t mark
 Task<Status> change_under_locks(const Ddl* ddl, CatalogWriter* w, DdlContext* c,
                                 std::function<Timestamp()> granted_at) {
   const absl::Cleanup unpin = [w] { w->pinned = false; };
+  CO_RETURN_IF_ERROR(co_await wait_before_finalizing(ddl, w, c));
   const size_t mark = w->mark(), oids = w->own_oids().size(), notices = c->notices.size();
   if (may_take_oids(*ddl))
     CO_RETURN_IF_ERROR(co_await w->reserve_oids(creates_temporary_relation(*ddl), c->cancel));
@@ -69,7 +71,9 @@ Task<Status> change_under_locks(const Ddl* ddl, CatalogWriter* w, DdlContext* c,
         if (scans && !c->manager->client().planted.has<"scan_before_wait">())
           CO_RETURN_IF_ERROR(
               co_await w->txn()->advance(std::max(granted_at(), w->data().published_at())));
-        co_return co_await finish_change(&*change, w, c);
+        Task<Status> rest = plan.validates_apart() ? finish_validation_apart(&*change, w, c)
+                                                   : finish_change(&*change, w, c);
+        co_return co_await rest;
       }
       MARK("sql: a schema change is made again after its wait");
     }

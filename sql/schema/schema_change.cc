@@ -16,6 +16,7 @@
 #include "sql/schema/text_search.h"
 #include "sql/schema/typed_tables.h"
 #include "sql/schema/types.h"
+#include "sql/statistics/usage.h"
 
 namespace quorate::sql {
 
@@ -66,6 +67,16 @@ Status note_numbers(CatalogWriter& w, const BackfillJob& job, uint64_t rows) {
     state->is_called = true;
   }
   return {};
+}
+
+Task<Status> run_job(std::shared_ptr<const BackfillJob> job, txn::Transaction* txn,
+                     CatalogWriter* w, DdlContext* c) {
+  if (c->use_catalog) c->use_catalog(w->snapshot());
+  const Result<uint64_t> rows = co_await run_backfill(job, txn, c->cancel);
+  if (c->use_catalog) c->use_catalog(nullptr);
+  if (!rows.ok()) co_return rows.status();
+  if (c->usage != nullptr) c->usage->count_read(*job->from, 0, 1, *rows);
+  co_return *rows > 0 ? note_numbers(*w, *job, *rows) : Status();
 }
 
 Result<Change> begin_plain_index(CatalogWriter& w, DdlContext& c, const CreateIndex& s) {
@@ -151,14 +162,24 @@ Task<Status> finish_change(const Change* change, CatalogWriter* w, DdlContext* c
   for (size_t i = 0; i < change->jobs.size(); ++i) {
     auto job = change->jobs[i];
     if (i > 0) w->txn()->begin_statement();  // to see what the job before has written
-    if (c->use_catalog) c->use_catalog(w->snapshot());
-    auto rows = co_await run_backfill(job, w->txn(), c->cancel);
-    if (c->use_catalog) c->use_catalog(nullptr);
-    if (!rows.ok()) co_return rows.status();
-    if (*rows > 0) CO_RETURN_IF_ERROR(note_numbers(*w, *job, *rows));
+    CO_RETURN_IF_ERROR(co_await run_job(job, w->txn(), w, c));
   }
   for (const TableDescriptor& t : change->tables) CO_RETURN_IF_ERROR(w->put(t));
   for (const TablePtr& old : change->garbage) w->discard_storage(*old);
+  co_return Status();
+}
+
+Task<Status> finish_validation_apart(const Change* change, CatalogWriter* w, DdlContext* c) {
+  txn::TxnOptions options;
+  options.isolation = txn::Isolation::kReadCommitted;
+  const std::unique_ptr<txn::Transaction> scans = c->manager->client().begin(options);
+  scans->set_cancel(c->cancel);
+  scans->begin_statement();
+  CO_RETURN_IF_ERROR(co_await scans->advance(w->txn()->read_timestamp()));
+  for (const auto& job : change->jobs) CO_RETURN_IF_ERROR(co_await run_job(job, scans.get(), w, c));
+  // The constraint must not become valid before the last row that broke it was gone.
+  CO_RETURN_IF_ERROR(co_await w->txn()->advance(scans->read_timestamp()));
+  for (const TableDescriptor& t : change->tables) CO_RETURN_IF_ERROR(w->put(t));
   co_return Status();
 }
 

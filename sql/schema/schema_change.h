@@ -17,6 +17,8 @@
 
 namespace quorate::sql {
 
+class SessionUsage;  // sql/statistics/usage.h
+
 // Of one statement, and made anew for each.
 struct DdlContext {
   CatalogManager* manager = nullptr;
@@ -57,13 +59,14 @@ struct DdlContext {
   std::function<runtime::Task<Result<bool>>(TableUses)> lock_tables;
   // As TransactionLocks::wait_for_holders(), for the session.
   std::function<runtime::Task<Status>(TableUses)> wait_for_holders;
+  SessionUsage* usage = nullptr;  // what its transaction has read and written; null: no session
   uint64_t lock_timeout_ms = 0;
 };
 
 // 25001 for a command that PostgreSQL refuses in a transaction block.
 Status check_allowed_in_block(const Ddl& ddl);
 // Whether build_index() can carry it out.
-bool is_online(const CatalogData& data, const DdlContext& context, const Ddl& ddl);
+bool builds_online(const CatalogData& data, const DdlContext& context, const Ddl& ddl);
 runtime::Task<Status> build_index(const CreateIndex* s, DdlContext* context);
 // Whether retire_index() can carry it out.
 bool drops_online(const CatalogData& data, const DdlContext& context, const Ddl& ddl);

@@ -100,8 +100,10 @@ Datum log_record(std::vector<range::ReplicaLog>& logs, const RowNames& names) {
 
 Result<Bytes> primary_key_from(const TablePtr& table, std::span<const Datum> texts,
                                const IoContext& io) {
-  if (table->hidden_rowid || table->indexes.empty())
+  if (table->primary_key() == nullptr)
     return failed_precondition("table \"" + table->name + "\" has no primary key");
+  if (table->hidden_rowid)
+    return failed_precondition("table \"" + table->name + "\" is not stored by its primary key");
   const std::vector<IndexColumn>& columns = table->indexes[0].columns;
   if (texts.size() != columns.size())
     return invalid_argument(fmt::format("the primary key of table \"{}\" has {}, not {}",

@@ -64,7 +64,7 @@ bool SessionImpl::query_now(const CachedStatement& statement, const Portal& port
   s_.meter.note_query(portal.prepared->text);
   if (!alone) {
     s_.block.begin_statement();
-    if (!s_.tables.check_start(*statement.plan).ok()) return false;
+    if (!s_.tables.check_start(*statement.plan, true).ok()) return false;
   }
   const uint64_t mark = sink->mark();
   uint64_t rows = 0;
@@ -107,7 +107,7 @@ bool SessionImpl::straight_now(const CachedStatement& statement, const Portal& p
   s_.client_text = portal.prepared->text;
   s_.meter.note_query(portal.prepared->text);
   s_.block.begin_statement();
-  if (!s_.tables.check_start(plan).ok()) return false;
+  if (!s_.tables.check_start(plan, true).ok()) return false;
   const uint64_t mark = sink->mark();
   const StraightUse run(&straight_);
   RowBatch& result = s_.runner.batch;

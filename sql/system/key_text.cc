@@ -5,7 +5,7 @@
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/index_method.h"
-#include "values/types/key_encoding.h"
+#include "sql/catalog/row_codec.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql::system {
@@ -30,7 +30,7 @@ std::string column_values(const TableDescriptor& table, const IndexDescriptor& i
     if (is_user_type(stored_as(type.oid))) break;
     BytesView in = rest;
     Datum value;
-    if (!decode_key(type, in, c.descending, c.nulls_first, &value).ok()) break;
+    if (!decode_index_key(table, c, in, &value).ok()) break;
     out += "/" + (value.is_null() ? std::string("NULL") : to_text(type, value, IoContext()));
     rest = in;
   }

@@ -226,15 +226,19 @@ Result<AlterTable> DdlAnalyzer::cluster(const PgQuery__ClusterStmt& s) {
                    "\"" + table.name + "\" is not a table or materialized view");
   if (table.partition_key) return a_.unsupported("CLUSTER of a partitioned table");
   std::string name = text_of(s.indexname);
+  bool moves_rows = false;
   for (const IndexDescriptor& index : table.indexes) {
     if (name.empty() && index.hints.clustered) name = index.name;
-    if (name == index.name && &index != table.indexes.data())
+    if (name != index.name || &index == table.indexes.data()) continue;
+    if (!index.primary || !index.unique)
       return a_.unsupported("CLUSTER by another index than the primary key");
+    moves_rows = true;
   }
   if (name.empty())
     return not_found("there is no previously clustered index for table \"" + table.name + "\"");
   AlterTable out = alteration_of(*a_.context().catalog, table);
   out.actions.emplace_back(SetHint{SetHint::Kind::kClustered, name, 0, {}});
+  if (moves_rows) out.actions.emplace_back(RebuildTable());
   return out;
 }
 

@@ -148,7 +148,8 @@ class FunctionInliner {
   // The statement takes over what the body needs, and the body's own calls are inlined.
   void adopt(Body& body) {
     MARK("sql: rule inline_functions");
-    used_->insert(used_->end(), body.analysis.used_tables.begin(), body.analysis.used_tables.end());
+    for (TableUses* list : {used_, &context_.named_tables})
+      std::ranges::copy(body.analysis.used_tables, std::back_inserter(*list));
     context_.policy_reads_tables |= body.analysis.policy_reads_tables;
     open_.push_back(body.routine->oid);
     visit(*body.query);

@@ -263,8 +263,10 @@ class Authorizer {
       const ColumnDescriptor* column = parent->column(std::string_view(name));
       columns.push_back(column != nullptr ? column->id : 0);
     }
+    const IndexDescriptor* primary = parent->primary_key();
     if (columns.empty())
-      for (const IndexColumn& k : parent->indexes[0].columns) columns.push_back(k.column);
+      for (const IndexColumn& k : (primary != nullptr ? *primary : parent->indexes[0]).columns)
+        columns.push_back(k.column);
     for (ColumnId column : columns)
       if (!(rights_.held(*parent, column) & privilege::kReferences))
         return need(parent->oid, privilege::kReferences);

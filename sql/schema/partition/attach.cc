@@ -1,10 +1,11 @@
-// A table becomes a partition, or stops being one. The tables whose bounds change are locked
+// A table becomes a partition. The tables whose bounds change are locked
 // meanwhile, so no node writes a row between its check and the new bound.
 #include <fmt/format.h>
 
 #include "sql/analyze/normal/sameness.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/plan/partition_tree.h"
+#include "sql/schema/checked_values.h"
 #include "sql/schema/partition/partition.h"
 
 namespace quorate::sql {
@@ -90,27 +91,21 @@ Status check_attachable(const CatalogData& data, const TablePtr& parent, const T
   return {};
 }
 
-std::shared_ptr<BackfillJob> reading_job(CatalogWriter& w, DdlContext& c, const TablePtr& table) {
-  auto job = std::make_shared<BackfillJob>();
-  job->from = job->to = table;
-  job->schema = w.data().schema(table->schema)->name;
-  job->eval = c.eval;
-  return job;
-}
-
-// `narrowed`: it is the default partition, and a sibling has come.
-Status prove_bounds(CatalogWriter& w, DdlContext& c, const TablePtr& partition, bool narrowed,
-                    Change* all) {
+// `sibling`: it has come, and narrows the bound of `partition`, which is the default one.
+Status prove_bounds(CatalogWriter& w, DdlContext& c, const TablePtr& partition,
+                    const TablePtr& sibling, Change* all) {
   if (c.manager->client().planted.has<"attach_unchecked">()) return {};
   for (const TablePtr& leaf : with_partitions(w.data(), partition)) {
     if (leaf->partition_key) continue;
+    const CheckedValues checked(w.snapshot(), leaf);
+    if (sibling ? checked.lie_outside(sibling) : checked.lie_within(partition)) continue;
     const auto job = reading_job(w, c, leaf);
     ASSIGN_OR_RETURN(job->bound, PartitionConstraint::build(w.snapshot(), leaf));
     job->violation = ddl_error(sqlstate::kCheckViolation,
-                               narrowed ? "updated partition constraint for default partition \"" +
-                                              leaf->name + "\" would be violated by some row"
-                                        : "partition constraint of relation \"" + leaf->name +
-                                              "\" is violated by some row")
+                               sibling ? "updated partition constraint for default partition \"" +
+                                             leaf->name + "\" would be violated by some row"
+                                       : "partition constraint of relation \"" + leaf->name +
+                                             "\" is violated by some row")
                          .with_table(job->schema, leaf->name);
     all->jobs.push_back(job);
   }
@@ -139,7 +134,7 @@ Status link_partition(CatalogWriter& w, DdlContext& c, const BoundDefinition& bo
     return ddl_error(
         sqlstate::kProgramLimitExceeded,
         fmt::format("a partitioned table can have at most {} levels", kPartitionLevelsMax));
-  return prove_bounds(w, c, default_partition(w.data(), *parent), true, all);
+  return prove_bounds(w, c, default_partition(w.data(), *parent), w.data().table(t.oid), all);
 }
 
 Status attach_partition(CatalogWriter& w, DdlContext& c, const TablePtr& parent, const TablePtr& t,
@@ -150,7 +145,7 @@ Status attach_partition(CatalogWriter& w, DdlContext& c, const TablePtr& parent,
   const std::vector<TablePtr> members = with_partitions(w.data(), t);
   RETURN_IF_ERROR(link_partition(w, c, bound, *t, "attach", all));
   RETURN_IF_ERROR(check_same_checks(w, *parent, *t));
-  RETURN_IF_ERROR(prove_bounds(w, c, w.data().table(t->oid), false, all));
+  RETURN_IF_ERROR(prove_bounds(w, c, w.data().table(t->oid), nullptr, all));
   for (const TablePtr& member : members) {
     before[member->oid] = member;
     const TableEdit inherit = [&](TableDescriptor* d) {
@@ -159,48 +154,6 @@ Status attach_partition(CatalogWriter& w, DdlContext& c, const TablePtr& parent,
     RETURN_IF_ERROR(alter_member(w, c, member->oid, {}, inherit, all));
   }
   return update_trigger_copies(w, t->oid, false);
-}
-
-// No row may be left that refers to one of the detached partition.
-void prove_references(CatalogWriter& w, DdlContext& c, Oid parent, const TablePtr& detached,
-                      const CatalogPtr& before, Change* all) {
-  for (const TablePtr& referenced : with_ancestors(w.data(), w.data().table(parent))) {
-    for (Oid oid : referenced->referenced_by) {
-      const auto job = reading_job(w, c, w.data().table(oid));
-      job->detached = detached;
-      job->before_detach = before;
-      for (const ForeignKeyDescriptor& key : job->to->foreign_keys)
-        if (key.referenced_table == referenced->oid)
-          job->foreign_keys.emplace_back(key, referenced);
-      all->jobs.push_back(job);
-    }
-  }
-}
-
-Status detach_partition(CatalogWriter& w, DdlContext& c, TableDescriptor parent, TableDescriptor t,
-                        PartitionCommand::Kind kind, Change* all) {
-  if (kind == PartitionCommand::Kind::kDetachConcurrently && default_partition(w.data(), parent))
-    return ddl_error(sqlstate::kObjectNotInPrerequisiteState,
-                     "cannot detach partitions concurrently when a default partition exists");
-  if (t.partition_of != parent.oid)
-    return ddl_error(
-        sqlstate::kUndefinedTable,
-        fmt::format("relation \"{}\" is not a partition of relation \"{}\"", t.name, parent.name));
-  if (kind == PartitionCommand::Kind::kFinalize)
-    return ddl_error(sqlstate::kObjectNotInPrerequisiteState,
-                     "cannot complete detaching partition \"" + t.name + "\"")
-        .with_detail("There's no pending concurrent detach.");
-  const CatalogPtr before = w.snapshot();
-  std::erase(parent.partitions, t.oid);
-  t.partition_of = 0;
-  t.bound = {};
-  for (IndexDescriptor& index : t.indexes) index.parent = 0;
-  for (ForeignKeyDescriptor& key : t.foreign_keys) key.parent = 0;
-  std::erase_if(t.triggers, [](const TriggerDescriptor& trigger) { return trigger.parent != 0; });
-  RETURN_IF_ERROR(w.put(parent));
-  RETURN_IF_ERROR(w.put(t));
-  prove_references(w, c, parent.oid, w.data().table(t.oid), before, all);
-  return update_trigger_copies(w, t.oid, false);
 }
 
 }  // namespace
@@ -235,7 +188,7 @@ Status attach_or_detach(CatalogWriter& w, DdlContext& c, const AlterTable& s, Ch
   ASSIGN_OR_RETURN(const TablePtr t, require_table(w.data(), c, command.name));
   if (command.kind == PartitionCommand::Kind::kAttach)
     return attach_partition(w, c, parent, t, command.bound, all);
-  return detach_partition(w, c, *parent, *t, command.kind, all);
+  return detach_partition(w, c, parent, t, command.kind, all);
 }
 
 }  // namespace quorate::sql

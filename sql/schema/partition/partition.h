@@ -20,6 +20,8 @@ void add_partition_tables(const CatalogData& data, const DdlContext& c, const Dd
 // Alters one table and puts it; `all` gathers the work on rows.
 Status alter_member(CatalogWriter& w, DdlContext& c, Oid table,
                     const std::vector<AlterAction>& actions, const TableEdit& edit, Change* all);
+// A job that reads the table's rows and writes nothing.
+std::shared_ptr<BackfillJob> reading_job(CatalogWriter& w, DdlContext& c, const TablePtr& table);
 // The tables that a RENAME of a column or constraint of `table` applies to.
 Result<std::vector<TablePtr>> tables_to_rename_in(const CatalogData& data, const Rename& s,
                                                   const TablePtr& table);
@@ -28,6 +30,24 @@ Result<std::vector<TablePtr>> tables_to_rename_in(const CatalogData& data, const
 
 Status create_partition(CatalogWriter& w, DdlContext& c, const CreateTable& s, Change* all);
 Status attach_or_detach(CatalogWriter& w, DdlContext& c, const AlterTable& s, Change* all);
+
+// --- detach.cc ---
+//
+// DETACH CONCURRENTLY is two transactions, neither of which closes the parent (safety: detach-waits).
+// The first marks the partition as detaching, so that new statements on the parent leave it out. The
+// second is DETACH FINALIZE: it waits for the transactions that use the parent, and then locks and
+// detaches the partition.
+
+Status detach_partition(CatalogWriter& w, DdlContext& c, const TablePtr& parent, const TablePtr& t,
+                        PartitionCommand::Kind kind, Change* all);
+// Whether the command is one of those two transactions.
+bool detaches_in_steps(const DdlContext& c, const PartitionCommand& command);
+// After the statement has committed: the second transaction, if it was the first.
+std::optional<Ddl> finalizing_step(const CatalogData& data, const DdlContext& c, const Ddl& ddl);
+// The wait before DETACH FINALIZE. It returns at once for other statements.
+runtime::Task<Status> wait_before_finalizing(const Ddl* ddl, CatalogWriter* w, DdlContext* c);
+// 55000 for a partition that is marked as detaching.
+Status check_not_detaching(const CatalogData& data, const TableDescriptor& t);
 
 // --- bounds.cc ---
 

@@ -226,6 +226,11 @@ std::vector<AlterAction> actions_for_partition(const AlterTable& s, const TableD
 Status alter_tree(CatalogWriter& w, DdlContext& c, const AlterTable& s, const CreateIndex* index,
                   Change* all) {
   const TablePtr top = lookup_table(w.data(), c, s.name);
+  const auto rebuilds = [](const AlterAction& a) {
+    return std::holds_alternative<RebuildTable>(a);
+  };
+  if (!std::ranges::all_of(s.actions, rebuilds))
+    RETURN_IF_ERROR(check_not_detaching(w.data(), *top));
   const TreeRules rules(w, top, s.only);
   for (const AlterAction& action : s.actions) RETURN_IF_ERROR(std::visit(rules, action));
   const std::vector<TablePtr> members = with_partitions(w.data(), top);
@@ -305,6 +310,14 @@ void add_key_neighbours(const CatalogData& data, const TablePtr& t, std::vector<
 }
 
 }  // namespace
+
+std::shared_ptr<BackfillJob> reading_job(CatalogWriter& w, DdlContext& c, const TablePtr& table) {
+  auto job = std::make_shared<BackfillJob>();
+  job->from = job->to = table;
+  job->schema = w.data().schema(table->schema)->name;
+  job->eval = c.eval;
+  return job;
+}
 
 Status alter_member(CatalogWriter& w, DdlContext& c, Oid table,
                     const std::vector<AlterAction>& actions, const TableEdit& edit, Change* all) {

@@ -404,11 +404,12 @@ class History:
         drop = [f"DROP CONSTRAINT {name} CASCADE" for name, kind in table.constraints if kind == "p"]
         column, index = self.column(table).name, self.name("i")
         add = self.pick(["ADD PRIMARY KEY (id)", f"ADD PRIMARY KEY (id, {column})", f"ADD PRIMARY KEY ({column}, id)",
-                         f"ADD {self.name('s')} serial PRIMARY KEY", f"ADD PRIMARY KEY USING INDEX {index}"])
+                         f"ADD {self.name('s')} serial PRIMARY KEY", *[f"ADD PRIMARY KEY USING INDEX {index}"] * 4])
         if "USING" in add:
-            yield f"CREATE UNIQUE INDEX {index} ON {table.name} (id)"
+            yield f"CREATE UNIQUE INDEX {index} ON {table.name} ({self.pick(['id', f'{column}, id', column])})"
         for actions in [", ".join([*drop, add])] if self.chance(0.4) else [*drop, add]:
             yield f"ALTER TABLE {table.name} {actions}"
+        yield from self.fill(table.name)
 
     def add_foreign_key(self) -> Statements:
         table, references = self.table(), self.references()
@@ -480,9 +481,16 @@ class History:
         columns = f"id int{key}, {self.name('c')} {self.type()}, {self.new_column()}"
         yield f"CREATE TABLE {name} ({columns}) PARTITION BY {by}"
         bounds = [f"FOR VALUES {bound}" for bound in self.random.sample(BOUNDS[strategy], 2)]
-        for bound in bounds if strategy == "h" else [bounds[0], "DEFAULT"]:
+        for bound in bounds if strategy == "h" or self.chance(0.3) else [bounds[0], "DEFAULT"]:
             yield f"CREATE TABLE {self.name('p')} PARTITION OF {name} {bound}"
         yield from self.fill(name)
+
+    def check_on_id(self) -> str:
+        """One that may imply a bound, or just miss it."""
+        low, high = sorted(self.random.sample([0, 7, 8, 15, 16, 17, 39, 40, 41, 100000], 2))
+        return self.maybe("id IS NOT NULL AND ", 0.7) + self.pick([
+            f"id >= {low} AND id < {high}", f"id BETWEEN {low} AND {high}", f"(id < {low} OR id >= {high})",
+            f"id > {low}", f"NOT id >= {high}", f"id % 4 IN ({low % 4}, {high % 4})", f"id % 4 <> {low % 4}"])
 
     def change_partitions(self) -> Statements:
         parent, name = self.table("p"), self.name("p")
@@ -497,6 +505,8 @@ class History:
         elif kind == 2:
             yield f"CREATE TABLE {name} (LIKE {parent.name} INCLUDING GENERATED INCLUDING CONSTRAINTS)"
             yield from self.fill(name)
+            if self.chance(0.6):
+                yield f"ALTER TABLE {name} ADD CHECK ({self.check_on_id()})" + self.maybe(" NOT VALID", 0.1)
             yield f"{attach} {name} {bound}"
         else:
             name = self.pick([r.name for r in self.relations() if r.parent == parent.name])
@@ -505,7 +515,7 @@ class History:
                     SELECT FROM pg_constraint c JOIN pg_constraint p ON p.oid = c.conparentid
                     WHERE c.confrelid = '{name}'::regclass AND p.confrelid = c.confrelid); END $$""") == "P0004":
                 raise NothingFits
-            yield f"ALTER TABLE {parent.name} DETACH PARTITION {name}"
+            yield f"ALTER TABLE {parent.name} DETACH PARTITION {name}" + self.maybe(" CONCURRENTLY", 0.5)
             yield from self.pick([self.write, self.alter_table, self.reindex])()
             for bound in [f"FOR VALUES {b}" for b in BOUNDS[parent.strategy or ""]] + ["DEFAULT"]:
                 if not self.reference.would_fail(f"{attach} {name} {bound}"):

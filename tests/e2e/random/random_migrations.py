@@ -97,6 +97,8 @@ class Postgres:
         if self.in_failed_block():
             return "25P02"
         inside = self.session.in_block()
+        if not inside and " DETACH PARTITION " in statement:
+            statement = statement.removesuffix(" CONCURRENTLY")
         must(self.session, "SAVEPOINT trial" if inside else "BEGIN")
         result = answer(self.session, self.translated(statement))
         must(self.session, "ROLLBACK TO trial; RELEASE trial" if inside else "ROLLBACK")

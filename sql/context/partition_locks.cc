@@ -1,0 +1,119 @@
+#include "sql/context/partition_locks.h"
+
+#include "base/mark.h"
+#include "sql/context/changed_result.h"
+#include "sql/context/context.h"
+#include "sql/context/plan_choice.h"
+#include "sql/plan/partition_tree.h"
+
+namespace quorate::sql {
+
+using runtime::Task;
+
+namespace {
+
+// Each further plan is caused by another schema change.
+constexpr int kPlansForPartitionsMax = 100;
+
+// Adds the table in the modes that the plan needs.
+void add_planned_use(const Plan& plan, Oid table, TableUses* out) {
+  std::ranges::copy(std::ranges::equal_range(*plan.tables, table, {}, &TableUse::table),
+                    std::back_inserter(*out));
+}
+
+TableUses scanned_partitions(SessionContext& session, const Plan& plan,
+                             std::span<const Datum> params) {
+  Frame frame;
+  frame.params = params;
+  frame.context = &session.eval;
+  TableUses out;
+  for (const auto& append : plan.appends)
+    for (const Oid table : append->filter.tables_at_start(*append->tree, frame))
+      add_planned_use(plan, table, &out);
+  return out;
+}
+
+// For tables that are locked. The bound of a default partition changes with its parent alone, so the
+// tables above a partition must be among them.
+bool have_changed(const SessionContext& session, const Plan& plan, const TableUses& tables) {
+  const CatalogData& newest = *session.node.catalog.newest();
+  return newest.published_at() > plan.partitions_as_of &&
+         std::ranges::any_of(tables, [&](const TableUse& use) {
+           return newest.table(use.table) == nullptr ||
+                  newest.stored_at(use.table) > plan.partitions_as_of;
+         });
+}
+
+Status lock_written_partition(SessionContext& session, const Plan& plan, const PartitionTree& tree,
+                              uint32_t leaf) {
+  const TableDescriptor* table = tree.leaves()[leaf].table.get();
+  const std::string& name = table->name;
+  TableUses path;
+  for (;; table = &tree.levels().at(table->partition_of).table()) {
+    add_planned_use(plan, table->oid, &path);
+    if (table->oid == tree.top()->oid) break;
+  }
+  normalize(&path);
+  locks::TransactionLocks& held = session.transaction.locks;
+  // A routine may have locked it during the statement, by a newer catalog.
+  if (!plan.calls_routines && held.missing(path).empty()) return {};
+  const size_t mark = held.mark();
+  if (session.tables.try_lock_late(path) &&
+      (!have_changed(session, plan, path) ||
+       session.node.client.planted.has<"late_partition_trusted">()))
+    return {};
+  MARK("sql: a row goes to a partition that is locked or has changed");
+  held.release_since(mark);
+  session.statement.wanted_partitions = std::move(path);
+  return concurrent_schema_change().with_detail(
+      fmt::format("A row belongs to partition \"{}\", which is locked or has changed.", name));
+}
+
+Task<Result<StatementRef>> plan_again(SessionContext* session, StatementRef old,
+                                      std::span<const Datum> params) {
+  CO_ASSIGN_OR_RETURN(const StatementRef made,
+                      co_await session->preparer.make_statement(old->parsed, old->params, false));
+  const auto type_of = [](const PlanColumn& column) { return column.type; };
+  if (!std::ranges::equal(old->plan->columns, made->plan->columns, {}, type_of, type_of))
+    co_return changed_result();
+  co_return statement_for_values(*session, made, params);
+}
+
+}  // namespace
+
+Task<Result<bool>> lock_reached_partitions(SessionContext* session, PlanRef plan,
+                                           std::span<const Datum> params, Restart restart) {
+  if (!session->tables.locks_on_demand(*plan)) co_return false;
+  const bool routes = plan->command != Command::kSelect || plan->writes_in_with;
+  TableUses uses = routes && restart == Restart::kImpossible
+                       ? *plan->tables
+                       : scanned_partitions(*session, *plan, params);
+  for (const TableUse& use : session->statement.wanted_partitions)
+    add_planned_use(*plan, use.table, &uses);
+  CO_RETURN_IF_ERROR(co_await session->versions.need_catalog());
+  CO_ASSIGN_OR_RETURN(const bool again, co_await session->versions.use_tables(uses));
+  if (again || have_changed(*session, *plan, uses)) co_return true;
+  session->statement.wanted_partitions.clear();
+  co_return false;
+}
+
+Task<Result<StatementRef>> lock_partitions(SessionContext* session, StatementRef statement,
+                                           std::span<const Datum> params, Restart restart) {
+  for (int plans = 0; plans < kPlansForPartitionsMax; ++plans) {
+    CO_ASSIGN_OR_RETURN(const bool again, co_await lock_reached_partitions(session, statement->plan,
+                                                                           params, restart));
+    if (!again) co_return statement;
+    MARK("sql: a statement is planned again for a partition");
+    CO_ASSIGN_OR_RETURN(statement, co_await plan_again(session, statement, params));
+  }
+  co_return concurrent_schema_change();
+}
+
+void lock_partitions_on_demand(SessionContext* session, const PlanRef& plan, ExecContext* exec) {
+  if (!session->tables.locks_on_demand(*plan)) return;
+  exec->lock_partition = [session, plan](const PartitionTree& tree, uint32_t leaf) {
+    return lock_written_partition(*session, *plan, tree, leaf);
+  };
+}
+
+}  // namespace quorate::sql

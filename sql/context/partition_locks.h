@@ -1,0 +1,33 @@
+// Locks only those partitions that a client's statement reaches (safety: partition-on-demand).
+//
+// The statement has locked the tables that it names (Plan::named_tables). Before it starts, it locks
+// the partitions that its scans may read with the values of its parameters. The partition that a new
+// row goes to is known only later, and is locked then, without a wait. If that is not possible, or
+// if the partition has changed since the plan was made, the statement is undone. It then waits for
+// the partition, is planned again and starts over (PlanRunner).
+#pragma once
+
+#include "runtime/task.h"
+#include "sql/exec/execution.h"
+#include "sql/plan/cached_statement.h"
+
+namespace quorate::sql {
+
+class SessionContext;
+
+// Whether the caller can undo the statement and run it again.
+enum class Restart : uint8_t { kPossible, kImpossible };
+
+// Locks the partitions that the statement reads, and those that its last attempt has wanted. One that
+// writes and cannot restart locks all. True: it must be planned again.
+runtime::Task<Result<bool>> lock_reached_partitions(SessionContext* session, PlanRef plan,
+                                                    std::span<const Datum> params, Restart restart);
+// The same until the plan holds. Gives the statement to run.
+runtime::Task<Result<StatementRef>> lock_partitions(SessionContext* session, StatementRef statement,
+                                                    std::span<const Datum> params, Restart restart);
+
+// For an execution of a plan that lock_partitions() has given. If it cannot lock a partition, it fails
+// with 40001 and leaves StatementState::wanted_partitions.
+void lock_partitions_on_demand(SessionContext* session, const PlanRef& plan, ExecContext* exec);
+
+}  // namespace quorate::sql
