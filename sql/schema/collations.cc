@@ -167,15 +167,6 @@ Status change_collation(CatalogWriter& w, DdlContext& c, const CollationStatemen
   return CollationChanger(w, c, s).run();
 }
 
-std::vector<Oid> tables_of_collation_change(const CatalogData& data, const DdlContext& c,
-                                            const CollationStatement& s) {
-  if (!s.cascade) return {};
-  std::vector<Oid> going;
-  for (const ObjectName& name : s.names)
-    going.push_back(CollationNames{data, c.database, c.search_path}.find(name.schema, name.name));
-  return tables_of_drop(data, c, going, true);
-}
-
 Status check_collation_usable(CatalogWriter& w, const std::string& stored_name) {
   if (const Oid own = stored_collation(stored_name); own != 0)
     return w.data().object(own) != nullptr ? Status() : changed_since_analysis();

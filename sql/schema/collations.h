@@ -7,9 +7,6 @@ namespace quorate::sql {
 
 // Checks the current role's rights too.
 Status change_collation(CatalogWriter& w, DdlContext& c, const CollationStatement& s);
-// Those that lose a part by DROP ... CASCADE.
-std::vector<Oid> tables_of_collation_change(const CatalogData& data, const DdlContext& c,
-                                            const CollationStatement& s);
 
 // Fails unless every node knows the collation with this stored name, which may be empty.
 Status check_collation_usable(CatalogWriter& w, const std::string& stored_name);

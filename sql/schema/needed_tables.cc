@@ -1,15 +1,17 @@
 #include "sql/schema/needed_tables.h"
 
+#include "sql/analyze/ddl/collation.h"
+#include "sql/analyze/ddl/text_search.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/inheritance.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/text_search.h"
 #include "sql/schema/access/access.h"
-#include "sql/schema/collations.h"
 #include "sql/schema/dependencies.h"
 #include "sql/schema/names.h"
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/routines.h"
-#include "sql/schema/text_search.h"
 #include "sql/schema/types.h"
 
 namespace quorate::sql {
@@ -45,12 +47,34 @@ std::vector<Oid> objects_named(const CatalogData& data, const DdlContext& c, con
   return out;
 }
 
+// For the kinds of objects that have a DROP statement of their own.
+std::vector<Oid> objects_dropped_with_cascade(const CatalogData& data, const DdlContext& c,
+                                              const Ddl& ddl) {
+  std::vector<Oid> out;
+  if (const auto* s = std::get_if<ChangeExtension>(&ddl); s != nullptr && s->cascade)
+    for (const std::string& name : s->names)
+      if (const ObjectPtr e = installed_extension(data, c.database, name)) out.push_back(e->oid);
+  if (const auto* s = std::get_if<SearchChange>(&ddl); s != nullptr && s->statement->cascade) {
+    const SearchNames names{data, c.database, c.search_path};
+    for (const ObjectName& name : s->statement->names)
+      if (const auto d = names.find(s->statement->type, name.schema, name.name); d.ok())
+        out.push_back((*d)->oid);
+  }
+  if (const auto* s = std::get_if<CollationChange>(&ddl); s != nullptr && s->statement->cascade) {
+    const CollationNames names{data, c.database, c.search_path};
+    for (const ObjectName& name : s->statement->names)
+      out.push_back(names.find(name.schema, name.name));
+  }
+  std::erase_if(out, [&data](Oid oid) { return data.object(oid) == nullptr; });
+  return out;
+}
+
 }  // namespace
 
 std::vector<TablePtr> truncated_with(const CatalogData& data, const Truncate& s, size_t name,
                                      const TablePtr& table) {
   const bool only = name < s.only.size() && s.only[name];
-  return with_partitions(data, only ? table : family_of(data, table));
+  return with_attached_partitions(data, only ? table : family_of(data, table));
 }
 
 std::vector<Oid> truncated_tables(const CatalogData& data, const DdlContext& c, const Truncate& s) {
@@ -88,14 +112,9 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
     out = tables_to_prove(data, *s);
   } else if (const auto* s = std::get_if<DropObjects>(&ddl)) {
     out = tables_of_drop(data, c, objects_named(data, c, *s), s->cascade);
-  } else if (const auto* s = std::get_if<ChangeExtension>(&ddl); s != nullptr && s->cascade) {
-    for (const std::string& name : s->names)
-      if (const ObjectPtr e = installed_extension(data, c.database, name)) out.push_back(e->oid);
-    out = tables_of_drop(data, c, out, true);
-  } else if (const auto* s = std::get_if<SearchChange>(&ddl)) {
-    out = tables_of_search_change(data, c, *s->statement);
-  } else if (const auto* s = std::get_if<CollationChange>(&ddl)) {
-    out = tables_of_collation_change(data, c, *s->statement);
+  } else if (const std::vector<Oid> going = objects_dropped_with_cascade(data, c, ddl);
+             !going.empty()) {
+    out = tables_of_drop(data, c, going, true);
   } else if (const auto* s = std::get_if<Truncate>(&ddl)) {
     out = truncated_tables(data, c, *s);
   } else if (const auto* s = std::get_if<AlterTable>(&ddl)) {

@@ -245,16 +245,4 @@ Status change_text_search(CatalogWriter& w, DdlContext& c, const SearchStatement
   return SearchChanger(w, c, s).run();
 }
 
-std::vector<Oid> tables_of_search_change(const CatalogData& data, const DdlContext& c,
-                                         const SearchStatement& s) {
-  if (!s.cascade) return {};
-  std::vector<Oid> going;
-  for (const ObjectName& name : s.names) {
-    const auto d =
-        SearchNames{data, c.database, c.search_path}.find(s.type, name.schema, name.name);
-    if (d.ok() && data.object((*d)->oid)) going.push_back((*d)->oid);
-  }
-  return tables_of_drop(data, c, going, true);
-}
-
 }  // namespace quorate::sql
