@@ -141,8 +141,7 @@ std::optional<Ddl> finalizing_step(const CatalogData& data, const DdlContext& c,
 
 runtime::Task<Status> wait_before_finalizing(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
   const TablePtr parent = detaching_parent(w->data(), *c, *ddl, DetachKind::kFinalize);
-  if (parent == nullptr || c->manager->client().planted.has<"detach_waits_for_nobody">())
-    co_return Status();
+  if (parent == nullptr) co_return Status();
   CO_RETURN_IF_ERROR(authorize_ddl(*w, *c, *ddl));
   MARK("sql: a detach waits for the users of the parent");
   TableUses users(1, TableUse{parent->oid, TableMode::kAccessExclusive});
