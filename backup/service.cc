@@ -49,7 +49,10 @@ runtime::Task<Result<uint64_t>> Service::start_backup(sql::BackupRequest request
                                                       runtime::CancelToken cancel) {
   auto starting = wake_after(create_backup_job(&context_, std::move(request), cancel));
   const Result<uint64_t> job = co_await starting;
-  if (!job.ok() && !cancel.cancelled()) workers_->metrics.failures.add();
+  if (!job.ok() && !cancel.cancelled()) {
+    workers_->metrics.failures.add();
+    context_.env.log.warning("a backup could not start: {}", job.status().message());
+  }
   co_return job;
 }
 

@@ -307,6 +307,15 @@ Task<void> KvNode::hand_over_leases() {
   if (!moved.ok()) env_.log.info("could not transfer leases after clock skew: {}", moved.message());
 }
 
+// A drained node still wins elections, and some leases have no taker until another node is back.
+Task<void> KvNode::shed_leases() {
+  while ((co_await runtime::sleep_for(*env_.executor, kHandOverTime)).ok()) {
+    if (!cluster_->mutable_self().draining) break;
+    (void)co_await store_->drain(env_.executor->now() + kHandOverTime);
+  }
+  sheds_leases_ = false;
+}
+
 void KvNode::report_failure(Status failure) {
   if (std::exchange(failed_, true) || !on_failure) return;
   on_failure(std::move(failure));
@@ -315,6 +324,7 @@ void KvNode::report_failure(Status failure) {
 Task<Status> KvNode::drain(runtime::Instant deadline) {
   leaves_leases_ = false;
   cluster_->mutable_self().draining = true;
+  if (!std::exchange(sheds_leases_, true)) scope_.spawn(shed_leases());
   store_->history().save_seen();  // the process may end before the next renewal of liveness
   while (txn_->background() > 0 && env_.executor->now() < deadline) {
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, std::chrono::milliseconds(20)));

@@ -153,6 +153,7 @@ class KvNode {
   runtime::Task<void> confirm_cluster();
   void leave_leases(bool leave);
   runtime::Task<void> hand_over_leases();
+  runtime::Task<void> shed_leases();
   void report_failure(Status failure);
   std::vector<range::LockInfo> local_locks();
   runtime::Task<Result<Bytes>> on_locks();
@@ -178,6 +179,7 @@ class KvNode {
   bool started_ = false;
   bool failed_ = false;
   bool departing_ = false;
+  bool sheds_leases_ = false;   // shed_leases() is running
   bool leaves_leases_ = false;  // told as draining, since its clock is out
   // In the order in which each needs the ones before; the destructor says how they go.
   std::unique_ptr<range::Cluster> cluster_;

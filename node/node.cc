@@ -319,7 +319,12 @@ runtime::Task<Result<Bytes>> Node::on_admin(Bytes request) {
 runtime::Task<Result<Bytes>> Node::on_drain() {
   if (!serving()) co_return unavailable("the node is not serving yet");
   kv_.cluster().mutable_self().draining = true;
-  CO_RETURN_IF_ERROR(co_await kv_.drain(env_.executor->now() + std::chrono::seconds(30)));
+  Status drained = co_await kv_.drain(env_.executor->now() + std::chrono::seconds(30));
+  if (!drained.ok()) {
+    co_return std::move(drained).with_hint(
+        "The node stays draining, and gives its leases away when it can. `quorate.ranges` shows "
+        "which it holds, and `quorate node undrain` ends the drain.");
+  }
   co_return Bytes();
 }
 

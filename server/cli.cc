@@ -154,6 +154,14 @@ bool check_start_flags(const StartFlags& flags, const StartMessages& messages) {
         flag, listens);
     return false;
   }
+  if (flags.witness && flags.single) {
+    fmt::print(stderr, "quorate: --single excludes --witness\n");
+    return false;
+  }
+  if (flags.audit && parse_level(flags.log_level) > LogLevel::kInfo) {
+    messages.tell(LogLevel::kWarning, "quorate: warning: ",
+                  "--audit records only refused logins unless --log-level is info or debug");
+  }
   if (flags.newest < version_number(kOldestVersion)) {
     messages.tell(
         LogLevel::kWarning, "quorate: warning: ",
@@ -590,11 +598,10 @@ int run_command_line(int argc, char** argv) {
           CLI::Validator([](std::string& text) { return range::check_locality(text).message(); },
                          "NAME=VALUE,..."));
   start_command->add_flag("--single", flags.single, "run a single-node cluster");
-  start_command
-      ->add_flag("--witness", flags.witness,
-                 "run a tie-breaker for two data nodes: it votes and keeps the Raft log, but "
-                 "stores no rows")
-      ->excludes("--single");
+  start_command->add_flag(
+      "--witness", flags.witness,
+      "run a tie-breaker for two data nodes: it votes and keeps the Raft log, but "
+      "stores no rows");
   start_command
       ->add_option("--join", flags.join, "RPC addresses of cluster nodes; may include this node")
       ->delimiter(',')
