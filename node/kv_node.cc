@@ -309,8 +309,9 @@ Task<void> KvNode::hand_over_leases() {
 
 // A drained node still wins elections, and some leases have no taker until another node is back.
 Task<void> KvNode::shed_leases() {
-  while ((co_await runtime::sleep_for(*env_.executor, kHandOverTime)).ok()) {
-    if (!cluster_->mutable_self().draining) break;
+  for (;;) {
+    const Status slept = co_await runtime::sleep_for(*env_.executor, kHandOverTime);
+    if (!slept.ok() || !cluster_->mutable_self().draining) break;
     (void)co_await store_->drain(env_.executor->now() + kHandOverTime);
   }
   sheds_leases_ = false;

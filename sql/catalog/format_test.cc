@@ -376,7 +376,7 @@ TEST(CatalogFormats, rules_for_text) {
   index.columns[0].order = {"sv", false, true};
   EXPECT_TRUE(t.needs_newest_format());
   EXPECT_EQ(to_hex(encode(in_format(8, t)).substr(encode(in_format(7, t)).size())),
-            "00000102030101430273760001");
+            "00000000000102030101430273760001");
   DatabaseDescriptor d;
   d.ascii_letters = true;
   d.locale = {"a", "b", "c", "d"};
