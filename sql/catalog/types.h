@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/catalog_store.h"
 #include "sql/catalog/system_table.h"
 #include "values/types/user_type.h"
 
