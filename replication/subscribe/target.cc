@@ -4,6 +4,7 @@
 
 #include "replication/subscribe/publisher.h"
 #include "sql/catalog/subscription.h"
+#include "sql/context/partition_locks.h"
 #include "sql/plan/nodes/write.h"
 #include "values/functions/quote.h"
 
@@ -66,7 +67,19 @@ Task<Status> Target::make_plan(sql::SessionContext* session, ChangeKind kind) {
   if (statement.current == nullptr) {
     CO_ASSIGN_OR_RETURN(statement.parsed, sql::parse_one(statement_text(kind), nullptr));
   }
-  CO_ASSIGN_OR_RETURN(const sql::StatementRef made, co_await session->preparer.current(&statement));
+  // The changes cannot start over, so all partitions are locked before the first is applied.
+  sql::StatementRef made;
+  constexpr int kPlansMax = 100;
+  for (int plans = 1;; ++plans) {
+    CO_ASSIGN_OR_RETURN(made, co_await session->preparer.current(&statement));
+    Task<Result<bool>> locking =
+        sql::lock_reached_partitions(session, made->plan, {}, sql::Restart::kImpossible);
+    CO_ASSIGN_OR_RETURN(const bool again, co_await locking);
+    if (!again) break;
+    if (plans == kPlansMax) co_return aborted("the partitions of \"" + name() + "\" keep changing");
+    statement.current = nullptr;
+    CO_RETURN_IF_ERROR(co_await session->versions.need_catalog());
+  }
   CHECK(sql::written_by(*made->plan->root) != nullptr);
   calls_routines_ |= made->plan->calls_routines;
   co_return Status();
