@@ -13,7 +13,8 @@ class ScaleTest : public ClusterFixture {
  protected:
   static constexpr uint64_t kRows = 5'000;
   static constexpr std::chrono::microseconds kStep{250};
-  static constexpr int kClientsANode = 16;
+  // Enough to keep nine nodes busy, although a commit waits a step in its store's queue.
+  static constexpr int kClientsANode = 32;
   // They stand for the gateway's own work on a statement: receiving, running and answering it.
   static constexpr int kGatewaySteps = 3;
 
