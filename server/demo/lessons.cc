@@ -357,8 +357,7 @@ Lesson join_round_trips() {
   const std::string join =
       "SELECT sum(last.total) FROM lesson_buyers b, LATERAL (SELECT total FROM lesson_sales\n"
       "  WHERE buyer = b.id ORDER BY id DESC LIMIT 1) last WHERE b.id > 0";
-  const std::string by_function =
-      "SELECT sum(lesson_last_total(id)) FROM lesson_buyers WHERE id BETWEEN 1 AND 10";
+  const std::string by_loop = "SELECT lesson_last_totals(10)";
   const std::string explain = "EXPLAIN (ANALYZE, CONSENSUS, COSTS OFF, TIMING OFF) ";
   const auto leads = [](Text table, int node) {
     return soon(1, fmt::format("SELECT quorate.transfer_lease(quorate.range_of('{}', 1), {})",
@@ -366,7 +365,7 @@ Lesson join_round_trips() {
   };
   const LessonAction drops = soon(1,
                                   "DROP TABLE IF EXISTS lesson_buyers, lesson_sales;\nDROP "
-                                  "FUNCTION IF EXISTS lesson_last_total");
+                                  "FUNCTION IF EXISTS lesson_last_totals");
   return {
       "A join in three round trips",
       {{"Three nodes stand in three regions. A client in Frankfurt, on node 1, wants the last sale "
@@ -389,14 +388,15 @@ Lesson join_round_trips() {
         "rehearses the other 149 and sends them along. It does the same for the rows. With the "
         "buyers, that makes three round trips.",
         {soon(1, explain + join, "for 150 reads.*for 150 reads.*Round Trips: 3 ")}},
-       {"A function cannot be rehearsed, since it may have effects. So the same search inside "
-        "one travels alone, as it would from a loop in your application. Ten buyers now cost far "
-        "more than 150 did.",
+       {"A loop cannot be rehearsed, since each turn may depend on the one before. So the same "
+        "search inside one travels alone, as it would from your application. Ten buyers now cost "
+        "far more than 150 did.",
         {once(1,
-              "CREATE FUNCTION lesson_last_total(who int) RETURNS int LANGUAGE plpgsql AS $$\n"
-              "BEGIN RETURN (SELECT total FROM lesson_sales WHERE buyer = who ORDER BY id DESC "
-              "LIMIT 1);\nEND $$"),
-         soon(1, explain + by_function, "Round Trips: 2[0-9] "), demo("heal"), drops}}}};
+              "CREATE FUNCTION lesson_last_totals(n int) RETURNS int LANGUAGE plpgsql AS $$\n"
+              "DECLARE so_far int := 0; BEGIN FOR who IN 1..n LOOP so_far := so_far +\n"
+              "  (SELECT total FROM lesson_sales WHERE buyer = who ORDER BY id DESC LIMIT 1);\n"
+              "END LOOP; RETURN so_far; END $$"),
+         soon(1, explain + by_loop, "Round Trips: 2[0-9] "), demo("heal"), drops}}}};
 }
 
 // Balance leaves a range alone whose lease was placed by hand.
