@@ -3,6 +3,7 @@
 #include "base/mark.h"
 #include "sql/catalog/partition.h"
 #include "sql/context/context.h"
+#include "sql/plan/partition_tree.h"
 #include "sql/system/wait_graph.h"
 
 namespace quorate::sql {
@@ -20,6 +21,17 @@ bool is_newer(const IndexDescriptor& index, const CatalogData& data, Oid table,
   const auto known = dates.indexes.find(index.oid);
   return index.state == SchemaState::kPublic && index.id != IndexId(1) &&
          (known != dates.indexes.end() ? known->second : data.stored_at(table)) > snapshot;
+}
+
+// Whether a concurrent detach has begun or ended between the plan's catalog and this one.
+bool has_other_detach(const Plan& plan, const CatalogSnapshot& catalog) {
+  for (const auto& append : plan.appends) {
+    for (const auto& [oid, level] : append->tree->levels()) {
+      const TablePtr now = catalog.table(oid);
+      if (now != nullptr && now->detaching != level.table().detaching) return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -220,6 +232,7 @@ Status TableLocks::check_start(const Plan& plan, bool on_demand) const {
     const Timestamp known = s_.node.client.planted.has<"plan_dated_at_start">()
                                 ? t_.catalog->published_at()
                                 : plan.partitions_as_of;
+    if (has_other_detach(plan, *t_.catalog)) return concurrent_schema_change();
     t_.unseen.note_parents(*t_.catalog, *plan.tables, known);
     RETURN_IF_ERROR(t_.unseen.check_parents(s_.node.catalog, t_.txn->read_timestamp()));
   }
