@@ -21,7 +21,6 @@
 // pauses that grow from 50 ms to 1 s; frames wait meanwhile, up to limits::kPeerQueueBytesMax.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <memory>
 #include <string>
@@ -76,8 +75,7 @@ class TcpNetwork : public Network {
   Task<void> dial(PeerId to);
   Task<void> follow_name(uint64_t number);
   void back_off(Peer& peer);
-  void queue_frame(Peer& peer, Channel channel, Bytes payload);
-  void queue_piece(Peer& peer);
+  void flush_soon(Peer& peer);
   void flush_all();
   void flush(Peer& peer);
   void drop_queue(Peer& peer);
