@@ -145,7 +145,12 @@ Status Node::health() const {
   if (!kv_.clock().standing().ok()) return kv_.clock().standing();
   RETURN_IF_ERROR(kv_.migration());
   if (restoring_ && serving()) return unavailable("the cluster is being restored from a backup");
-  return serving() ? Status() : unavailable("not serving yet");
+  if (serving()) return Status();
+  if (catalog_ != nullptr)
+    return unavailable("not serving yet: this node waits for a quorum to read the schema");
+  if (kv_.id() != NodeId())
+    return unavailable("not serving yet: this node is checking its clock and opening its store");
+  return unavailable("not serving yet: this node has not joined a cluster; its log says why");
 }
 
 // The schema lease is renewed by a commit, so it proves a quorum, and no statement runs without it.

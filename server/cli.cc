@@ -183,8 +183,7 @@ bool check_start_flags(const StartFlags& flags, const StartMessages& messages) {
   return false;
 }
 
-// `flags_text` is what `quorate debug zip` shows of them.
-int start(const StartFlags& flags, const std::string& flags_text) {
+int start(const StartFlags& flags, const CLI::App* command) {
   const bool json = flags.log_format == "json";
   std::atomic<uint64_t> node_id = 0;
   const auto to_stderr = make_stderr_sink(json ? LogFormat::kJson : LogFormat::kText, &node_id);
@@ -207,6 +206,7 @@ int start(const StartFlags& flags, const std::string& flags_text) {
   if (flags.spread == "always") options.env.spread = runtime::SpreadMode::kAlways;
   if (flags.spread == "shuffle") options.env.spread = runtime::SpreadMode::kShuffle;
   options.first = flags.single;
+  const std::string flags_text = given_options(command);  // for `quorate debug zip`
   options.prepare = [&](node::Node& node) { serve_debug_files(node.kv(), flags_text, *sink); };
   options.storage = flags.storage;
   options.node.sql_listen = flags.sql;
@@ -273,6 +273,8 @@ int start(const StartFlags& flags, const std::string& flags_text) {
 
   log.info("starting quorate {}: data in \"{}\", SQL on {}, RPC on {}", kVersion, flags.data,
            flags.sql, flags.rpc);
+  for (const std::string& warning : misspelt_variables(environ, environment_variables(command)))
+    log.warning("{}", warning);
   NodeThread node(options);
   runtime::Signals signals(
       [&node](int count) {
@@ -764,7 +766,7 @@ int run_command_line(int argc, char** argv) {
     fmt::print("quorate {}\n", kVersion);
     return 0;
   }
-  if (start_command->parsed()) return start(flags, given_options(start_command));
+  if (start_command->parsed()) return start(flags, start_command);
   if (admin_flags.command) return administer(admin_flags, flags.certs);
   if (assess_command->parsed()) return run_assess(target, queries);
   if (inspect_command->parsed()) return inspect(inspect_flags);

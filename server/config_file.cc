@@ -88,4 +88,19 @@ std::string nearest_key(const std::string& key, const std::vector<std::string>& 
   return std::ranges::min(known, {}, [&key](const std::string& k) { return key_distance(key, k); });
 }
 
+std::vector<std::string> misspelt_variables(const char* const* environment,
+                                            const std::vector<std::string>& known) {
+  constexpr size_t kMistakesMax = 2;
+  std::vector<std::string> warnings;
+  for (; *environment != nullptr; ++environment) {
+    const std::string name(*environment, std::strcspn(*environment, "="));
+    if (!name.starts_with("QUORATE_") || name == "QUORATE_PORT") continue;
+    const std::string nearest = nearest_key(name, known);
+    if (nearest != name && key_distance(name, nearest) <= kMistakesMax)
+      warnings.push_back(
+          fmt::format("the unknown variable {} is ignored; did you mean {}?", name, nearest));
+  }
+  return warnings;
+}
+
 }  // namespace quorate::server

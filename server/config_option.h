@@ -67,6 +67,14 @@ inline void add_environment_variables(CLI::App* command) {
   }
 }
 
+inline std::vector<std::string> environment_variables(const CLI::App* command) {
+  std::vector<std::string> names;
+  for (const CLI::Option* option : command->get_options()) {
+    if (!option->get_envname().empty()) names.push_back(option->get_envname());
+  }
+  return names;
+}
+
 // One a line, from whichever source. No option's value is a secret: those are in files.
 inline std::string given_options(const CLI::App* command) {
   std::string out;

@@ -160,9 +160,14 @@ def a_wiped_first_node_makes_no_second_cluster() -> None:
     move([31, 32, 33])
     shutil.rmtree(SCRATCH / NAMES[0])
     (SCRATCH / f"{NAMES[0]}.log").unlink()
-    start(NAMES[0])
+    start(NAMES[0], QUORATE_SQL_MEMROY="1GB", QUORATE_PORT="tcp://10.0.0.1:26257", QUORATE_SERVICE_HOST="10.0.0.1")
     log = SCRATCH / f"{NAMES[0]}.log"
     soon("a wiped node waits", 30 * SLOWER, lambda: "may hold this cluster's data" in log.read_text())
+    text = log.read_text()
+    assert "QUORATE_SQL_MEMROY is ignored; did you mean QUORATE_SQL_MEMORY?" in text, text
+    assert "QUORATE_PORT" not in text and "QUORATE_SERVICE" not in text, text
+    health = subprocess.check_output(["curl", "-s", "--noproxy", "*", f"{HOSTS.addresses[NAMES[0]]}:26287/health"])
+    assert b"has not joined a cluster" in health, health
     for name in NAMES[1:]:
         start(name)
     soon("it has joined", 30 * SLOWER, lambda: sql(NAMES[0], "TABLE t") == "7")
