@@ -102,6 +102,7 @@ bool may_exclude(const IndexClass* c, std::string_view op) {
       break;
   }
   if (c == nullptr || c->method != IndexMethod::kGist) return op == "=";
+  if (std::ranges::count(c->excludes_by, op) > 0) return true;
   return c->terms == &kOrderedTerms ? is_among(op, {"=", "<>"})
                                     : op == "=" && c->type == oid::kText;
 }
@@ -131,10 +132,15 @@ bool has_extent_class(const IndexDescriptor& index) {
   });
 }
 
+bool excludes_by_comparison(const IndexColumn& key) {
+  return is_among(key.excluded_by, {"=", "<>"});
+}
+
 const OperatorInfo* exclusion_operator(const TableDescriptor& table, const IndexColumn& key) {
   const IndexClass* c = class_of(table, key);
   if (!may_exclude(c, key.excluded_by)) return nullptr;
-  if (extent_kind(c) != ExtentKind::kNone) return find_operator(key.excluded_by, c->type, c->type);
+  if (extent_kind(c) != ExtentKind::kNone || !excludes_by_comparison(key))
+    return find_operator(key.excluded_by, c->type, c->type);
   const Oid type = stored_as(indexed_type(table, key));
   const BtreeClass* usual = btree_class_of(type);
   // As citext under a class of text.
@@ -165,9 +171,10 @@ ExtentIndex::ExtentIndex(const TableDescriptor& table, const IndexDescriptor& in
     Column& c = columns_.emplace_back();
     c.type = stored_as(indexed_type(table, key));
     c.excluded_by = key.excluded_by;
-    if (!is_among(c.excluded_by, {"=", "<>"})) c.kind = extent_kind(class_of(table, key));
+    if (!excludes_by_comparison(key)) c.kind = extent_kind(class_of(table, key));
+    const bool overlaps = !c.excluded_by.empty() && !excludes_by_comparison(key);
     c.opaque = !can_be_key(c.type) || is_row_type(c.type) || is_user_array(c.type) ||
-               holds_object_ids(c.type);
+               holds_object_ids(c.type) || (overlaps && c.kind == ExtentKind::kNone);
     c.slot = slots_;
     slots_ += std::max(1u, 2 * c.sides());
     if (c.kind != ExtentKind::kNone)
@@ -302,9 +309,11 @@ std::optional<ExtentProbe> ExtentIndex::rivals(std::span<const Datum> values) co
   std::vector<ExtentProbe> probes(1, ExtentProbe(columns_.size()));
   for (size_t i = 0; i < columns_.size(); ++i) {
     const Column& c = columns_[i];
-    const SearchOperator op{
-        c.excluded_by, c.excluded_by == "=" ? ComparisonKind::kEqual : ComparisonKind::kNotEqual,
-        c.kind == ExtentKind::kRange ? oid::kAnyRange : c.type};
+    // All values of an opaque column have one token, whatever its operator is.
+    const bool equal = c.excluded_by == "=" || (c.opaque && c.kind == ExtentKind::kNone);
+    const SearchOperator op{c.excluded_by,
+                            equal ? ComparisonKind::kEqual : ComparisonKind::kNotEqual,
+                            c.kind == ExtentKind::kRange ? oid::kAnyRange : c.type};
     narrow(i, op, values.subspan(i, 1), &probes);
   }
   if (probes.empty()) return std::nullopt;

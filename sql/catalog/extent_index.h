@@ -6,6 +6,7 @@
 //
 // A token stands for a value that has no extent: its key encoding, with a hash in place of what
 // follows the first 64 bytes. Values that may hold OIDs all have one token, so a restore keeps it.
+// So do values that exclude each other by overlapping but have no extent, such as arrays.
 // Level and low end are those of the first column with extents. An extent of level k is shorter than
 // 16^k, so those that meet a given one begin within one window of each level.
 //
@@ -77,6 +78,8 @@ class ExtentIndex {
   uint32_t slots_ = 0;
 };
 
+// Whether the operator of an exclusion constraint's column is = or <>.
+bool excludes_by_comparison(const IndexColumn& key);
 // The operator of an exclusion constraint's column. Null if its class has no such one that commutes.
 const OperatorInfo* exclusion_operator(const TableDescriptor& table, const IndexColumn& key);
 

@@ -73,7 +73,7 @@ Result<bool> Exclusion::in_conflict(const Row& a, const Row& b) const {
   for (size_t i = 0; i < a.values.size(); ++i) {
     const IndexColumn& key = descriptor().columns[i];
     const Datum both[] = {a.values[i], b.values[i]};
-    if (layout_.kind(i) == ExtentKind::kNone) {
+    if (excludes_by_comparison(key)) {
       const bool same =
           compare(indexed_type(table(), key), key_equality(key), both[0], both[1]) == 0;
       if (same != (key.excluded_by == "=")) return false;

@@ -214,8 +214,18 @@ constexpr OperatorInfo kOperators[] = {
 // clang-format on
 
 constexpr BtreeClass kBtreeClasses[] = {{15430, "cube_ops", 15431, kCube, 15380, "cube_ops"}};
-constexpr IndexClass kClasses[] = {
-    {15432, IndexMethod::kGist, "gist_cube_ops", 15433, kCube, 0, true, &kCellTerms}};
+constexpr IndexClass kClasses[] = {{15432,
+                                    IndexMethod::kGist,
+                                    "gist_cube_ops",
+                                    15433,
+                                    kCube,
+                                    0,
+                                    true,
+                                    &kCellTerms,
+                                    false,
+                                    ClassOptions::kNone,
+                                    {},
+                                    {"=", "&&"}}};
 
 constexpr TypeInfo kInfo = {.oid = kCube,
                             .name = "cube",

@@ -218,8 +218,8 @@ constexpr OperatorInfo kOperators[] = {
 };
 
 constexpr IndexClass kClasses[] = {
-    {15630, IndexMethod::kGist, "gist__int_ops", 15631, kList, 0, true, &kNumberTerms, false, ClassOptions::kRangeCount},
-    {15632, IndexMethod::kGist, "gist__intbig_ops", 15633, kList, 0, false, &kNumberTerms, false, ClassOptions::kSignature},
+    {15630, IndexMethod::kGist, "gist__int_ops", 15631, kList, 0, true, &kNumberTerms, false, ClassOptions::kRangeCount, {}, {"=", "&&"}},
+    {15632, IndexMethod::kGist, "gist__intbig_ops", 15633, kList, 0, false, &kNumberTerms, false, ClassOptions::kSignature, {}, {"=", "&&"}},
     {15634, IndexMethod::kGin, "gin__int_ops", 15635, kList, kInt4, false, &kNumberTerms},
 };
 // clang-format on

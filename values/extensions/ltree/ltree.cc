@@ -282,7 +282,7 @@ constexpr BtreeClass kBtreeClasses[] = {{15250, "ltree_ops", 15251, kPath, 15130
 
 // PostgreSQL has the class for hash indexes since version 17.
 constexpr IndexClass kClasses[] = {
-    {15252, IndexMethod::kGist, "gist_ltree_ops", 15253, kPath, 0, true, &kPathTerms, false, ClassOptions::kSignature},
+    {15252, IndexMethod::kGist, "gist_ltree_ops", 15253, kPath, 0, true, &kPathTerms, false, ClassOptions::kSignature, {}, {"="}},
     {15254, IndexMethod::kGist, "gist__ltree_ops", 15255, kPaths, 0, true, &kPathArrayTerms, false, ClassOptions::kSignature},
     {15256, IndexMethod::kHash, "hash_ltree_ops", 15257, kPath, 0, true, &kEqualTerms},
 };

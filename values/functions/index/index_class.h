@@ -4,6 +4,7 @@
 // terms (terms.h), or an index of extents. Its classes decide which (sql/catalog/gin.h).
 #pragma once
 
+#include <array>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -53,6 +54,8 @@ struct IndexClass {
   bool keyed = false;  // a B-tree of the values serves it
   ClassOptions options = ClassOptions::kNone;
   std::string_view family_name = {};  // empty: `name`
+  // Of an extension's GiST class: the operators that an exclusion constraint may use.
+  std::array<std::string_view, 2> excludes_by = {};
 };
 
 std::span<const IndexClass> builtin_index_classes();
