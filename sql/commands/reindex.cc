@@ -29,6 +29,9 @@ Task<Result<TablePtr>> mend_indexes(SessionContext* session, const RebuildTable*
     if (!how->concerns(index)) continue;
     if (index.state == SchemaState::kPublic)
       CO_RETURN_IF_ERROR(co_await mend_index(c, catalog, table, i));
+    else if (how->of_index)
+      co_return unimplemented("rebuilding the invalid index \"" + index.name + "\" concurrently")
+          .with_hint("Drop the index and create it again. Neither blocks the table.");
     else
       c->notices.push_back(failed_precondition(
           "cannot reindex invalid index \"" + index.name + "\" concurrently, skipping",

@@ -1,6 +1,7 @@
 // ALTER TABLE on a table that nobody else uses.
 #include "sql/analyze/stored_expr.h"
 #include "sql/analyze/text_rules.h"
+#include "sql/catalog/collation.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/missing_value.h"
@@ -475,7 +476,9 @@ class Alteration {
     if (stored_as(a.type.oid) != stored_as(old_->columns[at].type.oid) &&
         std::ranges::any_of(t_.indexes, has_extents))
       rewrite();
-    if (value.valid() || has_other_operators(old_->columns[at].type, a.type))
+    const Collations collations(&w_.data(), c_.database);
+    if (value.valid() || has_other_operators(old_->columns[at].type, a.type) ||
+        collations.of_column(old_->columns[at]) != collations.of_column(t_.columns[at]))
       revalued_.insert(static_cast<uint32_t>(at));
     if (!value.valid()) {
       // A user's type has another form for it.

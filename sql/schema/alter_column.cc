@@ -83,8 +83,9 @@ struct StoredBytes {
       return modifier_widens(from, to) && is_always_utc(zone);
     // Any other cast that only relabels a value. Its key may change, as from text to char.
     const std::optional<CastPath> cast = find_cast(from.oid, to.oid, CastContext::kAssignment);
-    return cast && cast->binary() && to.typmod < 0 && type_info(from.oid).rep == Rep::kBytes &&
-           !is_user_type(from.oid) && !is_user_type(to.oid) && element_type(from.oid) == 0 &&
+    return cast && cast->cast.method == 'b' && to.typmod < 0 &&
+           type_info(from.oid).rep == Rep::kBytes && !is_user_type(from.oid) &&
+           !is_user_type(to.oid) && element_type(from.oid) == 0 &&
            (!in_key || both({oid::kCidr, oid::kInet}) || both({oid::kBit, oid::kVarbit}));
   }
 };
@@ -190,15 +191,16 @@ Result<CompiledExpr> set_column_type(CatalogWriter& w, DdlContext& c, const Tabl
     for (IndexColumn& key : index.columns)
       if (key.column != 0) key.name.clear();
   }
-  // Another collation can change the keys of indexes, and what checks and index expressions give.
+  // Another collation can change the keys of indexes, and what their expressions give.
   RETURN_IF_ERROR(check_collation_usable(w, s.collation));
   const Collations collations(&w.data(), c.database);
   const StoredBytes bytes{w.data(), c.io != nullptr ? c.io->time_zone : nullptr,
                           is_in_any_key(*t, column.id)};
-  const bool stays =
-      bytes.stay_under(*e, at) &&
-      collations.of_column(column) == collations.of_column(s.type.oid, s.collation) &&
-      column.generated_sql.empty() && !(computed_from && has_other_operators(column.type, s.type));
+  const bool same_collation =
+      collations.of_column(column) == collations.of_column(s.type.oid, s.collation);
+  const bool stays = bytes.stay_under(*e, at) && column.generated_sql.empty() &&
+                     (same_collation || !(bytes.in_key || computed_from)) &&
+                     !(computed_from && has_other_operators(column.type, s.type));
   column.type = s.type;
   column.hints.storage = 0;
   column.collation = s.collation;

@@ -91,7 +91,7 @@ def a_valid_check_spares_the_scan_of_set_not_null(a, b, c):
 @case
 def types_change_in_the_catalog_alone(a, b, c):
     do(a, "CREATE DOMAIN plain AS text; CREATE DOMAIN short AS text CHECK (length(VALUE) < 9)",
-       "SET TimeZone = 'UTC'")
+       "CREATE EXTENSION citext", "SET TimeZone = 'UTC'")
     for old, value, new, stays in [
             ("varchar(5)", "x", "varchar(9)", True), ("varchar(9)", "x", "varchar(5)", False),
             ("varchar(5)", "x", "text", True), ("text", "x", "varchar", True), ("text", "x", "varchar(5)", False),
@@ -102,11 +102,12 @@ def types_change_in_the_catalog_alone(a, b, c):
             ("interval day", "2 days", "interval", True), ("cidr", "10.1/16", "inet", True),
             ("inet", "10.1.1.1/16", "cidr", False), ("bit(2)", "10", "varbit", True),
             ("text", "x", "plain", True), ("short", "x", "text", True), ("text", "x", "short", False),
-            ("char(3)", "x", "text", False)]:
+            ("text", "X", "citext", True), ("citext", "X", "varchar", True), ("citext", "X", "varchar(5)", False),
+            ("text", "x", 'text COLLATE "und-x-icu"', True), ("char(3)", "x", "text", False)]:
         # Only the last row stores the value.
         do(a, f"CREATE TABLE t AS SELECT generate_series(2, {ROWS}) AS id; ALTER TABLE t ADD v {old} DEFAULT '{value}';"
               "INSERT INTO t VALUES (1); ALTER TABLE t ALTER v DROP DEFAULT")
-        expected = do(a, f"SELECT DISTINCT v::{new}::text FROM t")
+        expected = do(a, f"SELECT DISTINCT (v::{new})::text FROM t")
         same((old, new, rows_read(a, f"ALTER TABLE t ALTER v TYPE {new}")), (old, new, 0 if stays else ROWS))
         same(do(a, "SELECT DISTINCT v::text FROM t"), expected)
         do(a, "DROP TABLE t")
@@ -120,6 +121,26 @@ def an_index_follows_a_new_type(a, b, c):
     do(a, "ALTER TABLE t ALTER name TYPE text", "INSERT INTO t VALUES ('10.1.0.1/16', 'ada')")
     same(do(a, "SELECT name FROM t WHERE net = '10.1.0.0/16' UNION ALL SELECT name FROM t WHERE name = 'Ada'"),
          [["Ada"], ["Ada"]])
+
+
+@case
+def checks_and_indexes_follow_a_new_collation(a, b, c):
+    do(a, """CREATE TABLE t (v text COLLATE "C" CHECK (v < 'a'), k text COLLATE "C" UNIQUE)""",
+       "INSERT INTO t VALUES ('B', 'B'), ('C', 'a')", "SET enable_seqscan = off")
+    same(a('ALTER TABLE t ALTER v TYPE text COLLATE "und-x-icu"', PATIENCE), "23514")
+    do(a, 'ALTER TABLE t ALTER k TYPE text COLLATE "und-x-icu"')
+    same(do(a, "SELECT k FROM t WHERE k >= 'a' ORDER BY k"), [["a"], ["B"]])
+
+
+@own_case
+def an_invalid_index_is_not_passed_over(a, b, c):
+    do(a, "CREATE TABLE t (v int); CREATE INDEX i ON t (v); INSERT INTO t VALUES (1)", "BEGIN; TABLE t")
+    waits_for(b, a, "DROP INDEX CONCURRENTLY i")
+    do(c, f"SELECT pg_cancel_backend({b.pid})")
+    same(b.result(), "57014")
+    do(a, "COMMIT")
+    same(b("REINDEX INDEX CONCURRENTLY i", PATIENCE), "0A000")
+    do(b, "DROP INDEX CONCURRENTLY i", "CREATE INDEX CONCURRENTLY i ON t (v)")
 
 
 @case
