@@ -38,6 +38,10 @@ void report_left_out_keys(const sql::CatalogData& saved, const RestorePlan& plan
                       name_after_restore(saved, plan, *table), sql::quoted_identifier(key.name),
                       sql::system::foreign_key_definition(
                           *table, key, target.get(), name_after_restore(saved, plan, *target)))};
+      if (!key.comment.empty())
+        left.statement +=
+            fmt::format("; COMMENT ON CONSTRAINT {} ON {} IS {}", sql::quoted_identifier(key.name),
+                        name_after_restore(saved, plan, *table), sql::quoted_literal(key.comment));
       if (may_add && restored && plan.selection.schema_names.empty()) {
         outcome->format = 2;
         outcome->keys.push_back(std::move(left));

@@ -200,19 +200,23 @@ Result<Task<Result<uint64_t>>> start_backup_job(SessionContext& session, const B
   return backups.start_backup(std::move(request), session.cancel);
 }
 
-// In a transaction of its own, which validates the key.
+// Each statement runs in a transaction of its own. The first one validates the key.
 Task<Status> add_left_out_key(CommandContext call, const LeftOutKey* key) {
   SessionContext& session = call.session;
-  CO_RETURN_IF_ERROR(co_await session.versions.need_catalog());
-  const auto statement = std::make_shared<CachedStatement>(*call.statement);
-  CO_ASSIGN_OR_RETURN(statement->parsed, parse_one(key->statement, nullptr));
-  call.statement = statement;
-  AnalyzeContext context = session.preparer.analyze_context();
-  CO_ASSIGN_OR_RETURN(Statement bound, analyze_statement(statement->parsed, context));
-  Ddl* const d = &std::get<Ddl>(bound.body);
-  DdlContext c = session.ddl_context();
-  follow_catalog(call, &c, d);
-  co_return co_await ddl_alone(call, d, &c);
+  CO_ASSIGN_OR_RETURN(const std::vector<ParsedStatement> statements, parse(key->statement));
+  for (const ParsedStatement& parsed : statements) {
+    CO_RETURN_IF_ERROR(co_await session.versions.need_catalog());
+    const auto statement = std::make_shared<CachedStatement>(*call.statement);
+    statement->parsed = parsed;
+    call.statement = statement;
+    AnalyzeContext context = session.preparer.analyze_context();
+    CO_ASSIGN_OR_RETURN(Statement bound, analyze_statement(statement->parsed, context));
+    Ddl* const d = &std::get<Ddl>(bound.body);
+    DdlContext c = session.ddl_context();
+    follow_catalog(call, &c, d);
+    CO_RETURN_IF_ERROR(co_await ddl_alone(call, d, &c));
+  }
+  co_return Status();
 }
 
 }  // namespace

@@ -130,6 +130,10 @@ NOTICE:  foreign key "woven_p_fkey" of table "woven" is left out. To add it, run
 keys_of_stock="SELECT count(*) FROM pg_constraint WHERE conrelid = 'stock'::regclass AND contype = 'f' AND convalidated"
 run original -c 'DROP TABLE stock CASCADE' -c "RESTORE TABLE stock FROM 'file://second'" >/dev/null 2>&1
 expect "$(run original -c "$keys_of_stock")" 1 "a foreign key to a live table"
+run original -c "COMMENT ON CONSTRAINT stock_shop_fkey ON stock IS 'it''s; ours'" -c "BACKUP INTO 'file://commented'" \
+  -c 'DROP TABLE stock' -c "RESTORE TABLE stock FROM 'file://commented'" >/dev/null 2>&1
+expect "$(run original -c "SELECT obj_description(oid, 'pg_constraint') FROM pg_constraint
+  WHERE conrelid = 'stock'::regclass AND contype = 'f'")" "it's; ours" "the comment of a foreign key to a live table"
 [[ $(run original -c 'DROP TABLE stock' -c 'TRUNCATE shop CASCADE' -c "RESTORE TABLE stock FROM 'file://second'" 2>&1) == \
   *'could not add foreign key "stock_shop_fkey"'*'violates'*'ALTER TABLE public.stock ADD'* ]] || fail "a key that does not hold"
 expect "$(run original -c "$keys_of_stock")" 0 "a foreign key that does not hold"
