@@ -248,10 +248,24 @@ Status SchemaTrial::try_query(const DumpStatement& query) {
   if (is_among(verb, {"select", "insert", "update", "delete", "merge", "with", "values", "table",
                       "call"}))
     return status_of({PQprepare(connection_.get(), "", query.text.c_str(), 0, nullptr), PQclear});
+  const std::vector<sql::ScannedToken> tokens = sql::scan_tokens(query.text);
+  if (verb == "do") {
+    const auto is_body = [&](const sql::ScannedToken& t) {
+      return query.text[t.start] == '$' && query.text[t.end - 1] == '$';
+    };
+    const auto body = std::ranges::find_if(tokens, is_body);
+    if (body == tokens.end()) return {};
+    const size_t tag = query.text.find('$', body->start + 1) + 1 - body->start;
+    return refused_call(query.text.substr(body->start + tag, body->end - body->start - 2 * tag));
+  }
+  const auto is_client = [&](const sql::ScannedToken& t) {
+    return is_among(name_of_token(query.text, t), {"stdin", "stdout"});
+  };
+  const bool copies_file = verb == "copy" && std::ranges::none_of(tokens, is_client);
   const bool two_phase = query.words.size() > 1 &&
                          is_among(query.words[1], {"transaction", "prepared"}) &&
                          is_among(verb, {"prepare", "commit", "rollback"});
-  if (!two_phase &&
+  if (!two_phase && !copies_file &&
       !is_among(verb, {"set", "create", "alter", "declare", "import", "cluster", "load"}))
     return {};
   ask("BEGIN");

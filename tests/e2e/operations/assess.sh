@@ -43,8 +43,12 @@ SELECT cmin FROM notes;
 SELECT * FROM far_notes;
 SELECT nothing FROM notes;
 PREPARE TRANSACTION 'x';
+COPY notes TO STDOUT;
+COPY notes TO 'a file';
+DO $body$BEGIN PERFORM xpath('/a', '<a/>'); END$body$;
+DO $$BEGIN PERFORM lower('A'); END$$;
 SQL
-queries=application says 3 plain "5 queries: 2 refused, 1 blocked, 1 unclear"
+queries=application says 3 plain "9 queries: 4 refused, 1 blocked, 1 unclear"
 export PGOPTIONS='-c default_transaction_read_only=off'
 psql -Xq -v ON_ERROR_STOP=1 "$PG_URL" -o /dev/null -c 'CREATE EXTENSION pg_stat_statements' -c 'CREATE TABLE t (at date)' \
   -c 'SELECT pg_stat_statements_reset()' -c "SELECT cmax, extract(year FROM at) FROM t WHERE at > now() - interval '1 day'" ||
