@@ -8,11 +8,30 @@ extern "C" {
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/ctid.h"
 #include "sql/analyze/depth.h"
+#include "sql/parse/shape_scanner.h"
 #include "values/types/array.h"
 #include "values/types/extension_type.h"
 
 namespace quorate::sql {
 namespace {
+
+// Whether the literal at that offset is E'...' with an octal or hexadecimal escape above 127. The
+// grammar reads such bytes as UTF-8, where an SQL_ASCII database would keep each by itself.
+bool has_high_byte_escape(std::string_view source, size_t offset) {
+  const std::string_view rest = source.substr(std::min(offset, source.size()));
+  if (!rest.starts_with("E'") && !rest.starts_with("e'")) return false;
+  ShapeScanner literal(rest);
+  literal.next();
+  const std::string_view text = literal.text;
+  for (size_t at = text.find('\\'); at < text.size() - 1; at = text.find('\\', at + 2)) {
+    const bool hex = text[at + 1] == 'x';
+    const std::string_view digits = text.substr(at + 1 + hex, hex ? 2 : 3);
+    unsigned byte = 0;
+    std::from_chars(digits.data(), digits.data() + digits.size(), byte, hex ? 16 : 8);
+    if (byte > 127) return true;
+  }
+  return false;
+}
 
 ExprPtr node(ExprKind kind, Type type, int32_t location) {
   auto e = std::make_unique<Expr>();
@@ -89,6 +108,12 @@ Result<ExprPtr> Analyzer::constant(const PgQuery__AConst& c) {
         return coerce_unknown(std::move(e), type);
       }
       case PG_QUERY__A__CONST__VAL_SVAL:
+        if (c.location >= 0 && has_high_byte_escape(statement_.source(), c.location) &&
+            has_raw_text())
+          return fail(sqlstate::kFeatureNotSupported,
+                      "an escape for a byte above 127 is not supported in an SQL_ASCII database",
+                      c.location)
+              .with_hint("Write the byte 0xe9 as E'\\u00e9' or chr(233).");
         value = Datum::of_bytes(c.sval->sval);
         break;
       case PG_QUERY__A__CONST__VAL_BSVAL: {

@@ -45,7 +45,11 @@ names="SELECT string_agg(encode(convert_to(name, 'SQL_ASCII'), 'hex'), ',' ORDER
 soon "$ours" bytes "$names" e9
 must "$pg_port" bytes -c "INSERT INTO file VALUES (E'\xc3\xa9\xff')"
 soon "$ours" bytes "$names" c3a9ff,e9
-must "$ours" bytes -c "DROP SUBSCRIPTION s"
+must "$ours" bytes -c "DROP SUBSCRIPTION s" -c "INSERT INTO file VALUES (E'\x41\101\\\\303')" -c "DELETE FROM file WHERE name LIKE 'A%'"
+for literal in "E'\xc3\xa9'" "e'a''\303\251'"; do
+  out=$(run "$ours" bytes -c "INSERT INTO file VALUES ($literal)")
+  [[ $out == "ERROR:  0A000"* ]] || fail "escapes that would give other bytes: $out"
+done
 
 unset PGCLIENTENCODING
 must "$pg_port" -c "DROP DATABASE bytes WITH (FORCE)"
