@@ -1,6 +1,7 @@
 #include "sql/catalog/dependency_graph.h"
 
 #include <algorithm>
+#include <charconv>
 #include <set>
 
 #include "sql/catalog/catalog_store.h"
@@ -56,12 +57,24 @@ struct DependencyList {
     for (Oid on : stored_references(sql)) list.push_back({part, on});
     if (extensions.empty()) return;
     for (Oid member : members_called(sql)) add_member(part, member);
-    for (const StoredName& name : scan_stored_names(sql)) add_member(part, name.type);
+    for (const StoredName& name : scan_stored_names(sql)) {
+      add_member(part, name.type);
+      if (holds_object_ids(name.type)) add_numbered_member(part, name.constant(sql));
+    }
+  }
+
+  // For a constant such as 'unaccent'::regdictionary. As in PostgreSQL, an array depends on nothing.
+  void add_numbered_member(ObjectPart part, std::string_view number) {
+    Oid member = 0;
+    std::from_chars(number.data(), number.data() + number.size(), member);
+    add_member(part, member);
   }
 
   void add_extension_calls(ObjectPart part, const ViewDefinition& names) {
-    for (const auto& [location, constant] : names.constants)
+    for (const auto& [location, constant] : names.constants) {
       add_member(part, member_named_by(constant));
+      if (holds_object_ids(constant.type)) add_numbered_member(part, constant.text);
+    }
   }
 
   void add_policy(Oid table, const PolicyDescriptor& policy) {

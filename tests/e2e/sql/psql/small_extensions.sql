@@ -48,6 +48,14 @@ CREATE FUNCTION plain(text) RETURNS text LANGUAGE sql IMMUTABLE RETURN bare('una
 CREATE UNIQUE INDEX ON sale (plain(city || month));
 INSERT INTO sale VALUES ('c', 'ý', 3, 0);
 \sf bare
+-- A constant that names the dictionary keeps its extension.
+BEGIN;
+CREATE VIEW lexemes AS SELECT ts_lexize('unaccent', 'ý');
+CREATE TABLE stem (lexemes text[] DEFAULT ts_lexize('unaccent', 'ý'));
+\set VERBOSITY default
+DROP EXTENSION unaccent;
+\set VERBOSITY terse
+ROLLBACK;
 CREATE FUNCTION by_month(text, OUT shop text, OUT first int) RETURNS SETOF record LANGUAGE c AS '$libdir/tablefunc', 'crosstab';
 SELECT * FROM by_month('SELECT shop, month, amount FROM sale ORDER BY 1, 2');
 CREATE ROLE plain_user;
