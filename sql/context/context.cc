@@ -67,18 +67,36 @@ void SessionContext::undo_settings(size_t mark) {
   follow_settings();
 }
 
+namespace {
+
+// A missing privilege is reported before an invalid value.
+Result<Settings::Shown> check_value_to_store(Settings& settings, const std::string& name,
+                                             const std::vector<std::string>& values,
+                                             bool superuser) {
+  Result<Settings::Shown> checked = settings.check_for_catalog(name, values);
+  if (!checked.ok() && checked.status().sqlstate() != sqlstate::kInvalidParameterValue)
+    return checked;
+  const Result<Settings::Shown> known = settings.show(name);
+  if (known.ok() && is_superuser_setting(known->name) && !superuser)
+    return denied(fmt::format("permission denied to set parameter \"{}\"", known->name));
+  return checked;
+}
+
+}  // namespace
+
 Result<std::pair<std::string, std::string>> SessionContext::setting_value(
     const std::string& name, const std::vector<std::string>& values) {
   ASSIGN_OR_RETURN(const Settings::Shown shown,
-                   values.empty() ? settings.show(name) : settings.check_for_catalog(name, values));
-  if (!values.empty() && is_superuser_setting(shown.name) && !rights().superuser())
-    return denied(fmt::format("permission denied to set parameter \"{}\"", shown.name));
+                   values.empty()
+                       ? settings.show(name)
+                       : check_value_to_store(settings, name, values, rights().superuser()));
   return std::pair(std::string(shown.name), shown.value);
 }
 
 Result<std::pair<std::string, std::string>> SessionContext::check_stored_setting(
     const std::string& name, const std::vector<std::string>& values) {
-  ASSIGN_OR_RETURN(const Settings::Shown shown, settings.check_for_catalog(name, values));
+  ASSIGN_OR_RETURN(const Settings::Shown shown,
+                   check_value_to_store(settings, name, values, rights().superuser()));
   if (shown.name == "session_authorization") return unimplemented("a stored session authorization");
   return std::pair(std::string(shown.name), shown.value);
 }

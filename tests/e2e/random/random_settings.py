@@ -179,6 +179,8 @@ class History:
         self.log: list[str] = []
         self.user = self.rng.choice(["boss", "boss", "tenant"])
         others = FIXED + [name for name, s in settings.items() if s.valid and not name.startswith("transaction_")]
+        # With this setting PostgreSQL reads pg_settings in a worker, which has other reset values than its session.
+        others = ["work_mem" if name == "force_parallel_mode" else name for name in others]
         names = [self.rng.choice(self.rng.choice([FAVOURITES, FAVOURITES, others])) for _ in range(2)]
         if "session_authorization" in names:
             names.append("role")
