@@ -10,7 +10,8 @@ namespace quorate::backup {
 namespace {
 
 // An earlier release would take the next image as if its base had these rows.
-constexpr Feature kLostTablesLeftOut{Version::kFourthRelease, "a backup without a lost table"};
+constexpr Feature kDroppedTablesLeftOut{Version::kFourthRelease,
+                                        "a backup without a dropped table"};
 // A gap costs an image, so a restart of the table's nodes is waited for.
 constexpr runtime::Duration kLostRangeSilence = std::chrono::seconds(30);
 
@@ -23,7 +24,8 @@ bool has_lost_its_quorum(const range::Cluster& cluster, const range::RangeDescri
 
 runtime::Task<Result<std::vector<range::RangeDescriptor>>> ranges_without_quorum(
     const Context* context, runtime::CancelToken cancel) {
-  if (!context->client.active(kLostTablesLeftOut)) co_return std::vector<range::RangeDescriptor>();
+  if (!context->client.active(kDroppedTablesLeftOut))
+    co_return std::vector<range::RangeDescriptor>();
   auto reading = runtime::until_cancelled(*context->env.executor,
                                           range::read_directory(&context->router.system()), cancel);
   CO_ASSIGN_OR_RETURN(std::vector<range::RangeDescriptor> ranges, co_await reading);
@@ -55,7 +57,7 @@ runtime::Task<Result<std::vector<KeySpan>>> spans_left_out(const Context* contex
                                                            Timestamp base,
                                                            runtime::CancelToken cancel) {
   std::map<TableId, KeySpan> spans;
-  if (base) {
+  if (base && context->client.active(kDroppedTablesLeftOut)) {
     // What is collected after `from` is still read.
     std::optional<Timestamp> as_of;
     if (from < context->client.now()) as_of = from;

@@ -124,9 +124,16 @@ for round in $(seq "$rounds"); do
   sql 1 "CREATE INDEX ON t$round (a varchar_pattern_ops) WITH (fillfactor = 50)" || fail "an index with hints"
   sql 1 "ANALYZE t$round; CREATE SEQUENCE s$round CACHE 10" || fail "ANALYZE and a sequence"
   expect "$(sql 1 "SELECT setval('s$round', 50), nextval('s$round')")" "50|51" "a block of a sequence"
+  # The old binary continues a chain of backups that began while a dropped table lay between two others.
+  psql -XqAt -v ON_ERROR_STOP=1 -h 127.0.0.1 -p "$(sql_port 1)" -U postgres -d "d$round" -c "CREATE TABLE a AS SELECT 1;
+    CREATE TABLE b AS SELECT 2; CREATE TABLE c AS SELECT 3" -c "ALTER SYSTEM SET quorate.history = '1h'" -c "DROP TABLE b" ||
+    fail "a dropped table"
   back_up "held$round" "$from"
+  says "$(sql 1 "BACKUP INTO 'file://held$round'")" incremental
   roll old
   use_objects
+  says "$(insist 3 "BACKUP INTO 'file://held$round'")" incremental
+  sql 3 "ALTER SYSTEM RESET quorate.history" || fail "the usual history"
   restore_backup "held$round" "by_old$round"
   expect "$(insist 3 "SELECT setval('s$round', 7)")" 7 "setval after going back"
   expect "$(insist 3 "INSERT INTO t$round (a) VALUES ('old'); SELECT count(*) FROM t$round")" 2 "after going back"
