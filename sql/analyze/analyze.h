@@ -46,6 +46,7 @@ struct AnalyzeContext {
       setting_value;
   // For constants: settings, time, and the catalog's names for regclass literals.
   const IoContext* io = nullptr;
+  bool may_store_recent_builtins = true;  // see sql/catalog/released_builtins.h
 
   // In: the declared types of parameters (oid kUnknown or 0: to be inferred). Out: all of them.
   std::vector<Type> params;

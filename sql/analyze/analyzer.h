@@ -190,6 +190,8 @@ struct Scope {
   std::map<size_t, Type> inserted_parts;  // entries of an INSERT's list like a.b or a[1]
   bool lateral_active = false;
   Place place = Place::kSelect;
+  bool is_stored =
+      false;  // a descriptor will keep the expression, though its place does not say so
 };
 
 class Analyzer {
@@ -234,6 +236,10 @@ class Analyzer {
   Status fail(SqlState state, std::string message, int32_t location = -1) const;
   Status at(Status s, int32_t location) const;
   Status unsupported(std::string_view construct, int32_t location = -1) const;
+  // Whether a descriptor will keep what is being analyzed.
+  bool is_defining() const;
+  // For something that the previous release lacks: fails in a definition that such a node may read.
+  Status allow_recent(std::string_view what, int32_t location) const;
   // The text comes from a descriptor (sql/catalog/stored_names.h).
   // It calls the functions of users' casts itself, unless it `needs_casts` for a changed type.
   void read_stored_names(bool needs_casts = false) {

@@ -5,6 +5,7 @@ extern "C" {
 
 #include "base/stack.h"
 #include "sql/analyze/analyzer.h"
+#include "sql/catalog/released_builtins.h"
 #include "values/functions/library/special_calls.h"
 #include "values/functions/raw_text.h"
 
@@ -123,6 +124,8 @@ Result<ExprPtr> Analyzer::call(std::string_view name, std::vector<ExprPtr> args,
   auto f = registry(schema, location).function(name, types, variadic);
   if (!f.ok()) return has_position(f.status()) ? at(f.status(), location) : f.status();
   if (f->is_cast) return explicit_cast(std::move(args[0]), Type{f->result, -1}, location);
+  if (is_recent_function(f->function->oid))
+    RETURN_IF_ERROR(allow_recent(fmt::format("this form of {}()", name), location));
   if (variadic && f->function->variadic == oid::kAny) {
     if (element_type(args.back()->type.oid) == 0)
       return fail(sqlstate::kDatatypeMismatch, "VARIADIC argument must be an array",
@@ -205,6 +208,8 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
                         : registry(written_schema(f.funcname, f.n_funcname), f.location)
                               .aggregate(name, types, f.agg_star != 0);
   if (!r.ok()) return has_position(r.status()) ? at(r.status(), f.location) : r.status();
+  if (!hypothetical && is_recent_function(r->aggregate->oid))
+    RETURN_IF_ERROR(allow_recent(fmt::format("this form of {}()", name), f.location));
   if (!hypothetical && r->aggregate->ordered_set != (f.agg_within_group != 0))
     return fail(sqlstate::kWrongObjectType,
                 f.agg_within_group

@@ -8,6 +8,7 @@ extern "C" {
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/inheritance.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/released_builtins.h"
 #include "values/types/array.h"
 
 namespace quorate::sql {
@@ -23,6 +24,19 @@ Status Analyzer::fail(SqlState state, std::string message, int32_t location) con
 
 Status Analyzer::unsupported(std::string_view construct, int32_t location) const {
   return at(unimplemented(construct), location);
+}
+
+bool Analyzer::is_defining() const {
+  if (new_view_ != nullptr || scope_ == nullptr) return new_view_ != nullptr;
+  const Place p = scope_->place;
+  return scope_->is_stored || p == Place::kDefault || p == Place::kCheck ||
+         p == Place::kIndexExpression || p == Place::kIndexPredicate || p == Place::kPartitionKey ||
+         p == Place::kGenerated || p == Place::kTransform || p == Place::kTriggerWhen;
+}
+
+Status Analyzer::allow_recent(std::string_view what, int32_t location) const {
+  if (context_.may_store_recent_builtins || !is_defining()) return {};
+  return at(recent_builtin_refusal(what), location);
 }
 
 Analyzer::Analyzer(const ParsedStatement& statement, AnalyzeContext& context)

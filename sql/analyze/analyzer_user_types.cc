@@ -21,12 +21,6 @@ ExprPtr domain_cast_node(ExprPtr e, Type target) {
   return out;
 }
 
-bool is_stored_place(Place p) {
-  return p == Place::kDefault || p == Place::kCheck || p == Place::kIndexExpression ||
-         p == Place::kIndexPredicate || p == Place::kPartitionKey || p == Place::kGenerated ||
-         p == Place::kTransform || p == Place::kTriggerWhen;
-}
-
 }  // namespace
 
 ExprPtr as_base_type(ExprPtr e) {
@@ -70,8 +64,7 @@ Result<Oid> Analyzer::user_type(const PgQuery__TypeName& t) {
       if (is_new_table()) type = 0;
     }
   }
-  if (is_system_row_type(type) &&
-      (new_view_ != nullptr || (scope_ != nullptr && is_stored_place(scope_->place))))
+  if (is_system_row_type(type) && is_defining())
     return unsupported("the row type of a system relation in a stored query or expression",
                        t.location);
   if (type != 0 && new_view_ != nullptr) {

@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/catalog/released_builtins.h"
 
 namespace quorate::sql {
 namespace {
@@ -213,6 +214,8 @@ Status Analyzer::resolve_window_function(const PgQuery__FuncCall& f, const std::
     if (r->aggregate->ordered_set)
       return fail(sqlstate::kWrongObjectType,
                   "WITHIN GROUP is required for ordered-set aggregate " + name, f.location);
+    if (is_recent_function(r->aggregate->oid))
+      RETURN_IF_ERROR(allow_recent("this form of " + name + "()", f.location));
     call->aggregate = r->aggregate;
     call->name = r->aggregate->name;
     e->type = Type{r->result, -1};

@@ -5,6 +5,7 @@
 #include "runtime/fault_points.h"
 #include "sql/analyze/reached_tables.h"
 #include "sql/catalog/attachment.h"
+#include "sql/catalog/released_builtins.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/context/changed_result.h"
 #include "sql/context/context.h"
@@ -105,6 +106,7 @@ AnalyzeContext Preparer::analyze_context() {
   c.reader = s_.roles.outer();
   c.row_security = s_.settings.find("row_security") != "off";
   c.io = &s_.eval.io;
+  c.may_store_recent_builtins = s_.node.client.active(kRecentBuiltins);
   c.variables = s_.statement.variables;
   c.setting_value = [this](const std::string& name, const std::vector<std::string>& values) {
     return s_.setting_value(name, values);

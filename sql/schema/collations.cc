@@ -3,6 +3,7 @@
 #include "fmt/format.h"
 #include "sql/analyze/ddl/collation.h"
 #include "sql/catalog/collation.h"
+#include "sql/catalog/released_builtins.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
@@ -170,10 +171,7 @@ Status change_collation(CatalogWriter& w, DdlContext& c, const CollationStatemen
 Status check_collation_usable(CatalogWriter& w, const std::string& stored_name) {
   if (const Oid own = stored_collation(stored_name); own != 0)
     return w.data().object(own) != nullptr ? Status() : changed_since_analysis();
-  // Earlier releases had no built-in collation for a language of libc.
-  const Collation* builtin = find_collation(stored_name);
-  const bool is_new =
-      builtin != nullptr && builtin->provider() == CollationProvider::kLibc && !builtin->by_bytes();
+  const bool is_new = is_recent_collation(collation_oid(stored_name));
   return is_new && !w.active(kOwnCollations) ? kOwnCollations.refusal() : Status();
 }
 

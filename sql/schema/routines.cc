@@ -4,6 +4,7 @@
 
 #include "sql/analyze/routine/statement.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/released_builtins.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
@@ -97,11 +98,16 @@ Status apply_routine_change(CatalogWriter& w, DdlContext& c, const CreateRoutine
        std::ranges::any_of(r.parameters, is_system_row_type, &RoutineParameter::type)) &&
       !w.active(kSystemRowTypes))
     return kSystemRowTypes.refusal();
-  if (r.is_cast() && (is_domain(r.parameters[0].type) || is_domain(r.result)))
+  for (const Oid f : {r.aggregate.transition, r.aggregate.final_function, r.aggregate.combine})
+    if (is_recent_function(f) && !w.active(kRecentBuiltins))
+      return recent_builtin_refusal("a function of this aggregate");
+  if (r.is_cast() && (is_domain(r.parameters[0].type) || is_domain(r.result))) {
+    if (!w.active(kRecentBuiltins)) return recent_builtin_refusal("casts for domains");
     c.notices.push_back(
         invalid_argument(fmt::format("cast will be ignored because the {} data type is a domain",
                                      is_domain(r.parameters[0].type) ? "source" : "target"),
                          sqlstate::kWrongObjectType));
+  }
   r.parent = c.database;
   if (!r.is_cast()) {
     ASSIGN_OR_RETURN(const SchemaDescriptor* schema, creation_schema(data, c, s.name));

@@ -15,6 +15,7 @@ Result<ExprPtr> DdlAnalyzer::row_expression(const Node* n, const TablePtr& table
                                             Oid literal) {
   Query q;
   ScopeGuard scope(a_, &q);
+  scope->is_stored = place != Place::kPartitionBound;  // of which only the value is kept
   RETURN_IF_ERROR(a_.open_table(q, table));
   ASSIGN_OR_RETURN(ExprPtr e, a_.expr_in(n, place));
   if (e->type.oid == oid::kUnknown || (e->type.oid == oid::kRecord && is_row_type(literal))) {
