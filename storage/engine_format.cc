@@ -42,10 +42,9 @@ bool parse_history_key(BytesView stored, BytesView& key, Timestamp& ts) {
 }
 
 void encode_version(BytesView key, const StoredVersion& version, Bytes& out) {
-  out.clear();
-  put_le(0, 4, out);
-  out.push_back(version.deleted ? kDeletedFlag : 0);
-  put_le(version.ts.packed, 8, out);
+  out.resize(kVersionPrefix);
+  out[4] = version.deleted ? kDeletedFlag : 0;
+  std::memcpy(out.data() + 5, &version.ts.packed, 8);
   out.append(version.value);
   uint32_t crc = crc32c_joined(static_cast<char>(Keyspace::kRow), key, BytesView(out).substr(4));
   std::memcpy(out.data(), &crc, 4);

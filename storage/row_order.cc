@@ -6,6 +6,7 @@
 #include <bit>
 #include <cstring>
 #include <numeric>
+#include <span>
 
 #include "base/check.h"
 
@@ -30,6 +31,7 @@ namespace {
 size_t common_bytes(BytesView a, BytesView b, size_t most) {
   most = std::min({most, a.size(), b.size()});
   size_t n = 0;
+  while (n + 8 <= most && std::memcmp(a.data() + n, b.data() + n, 8) == 0) n += 8;
   while (n < most && a[n] == b[n]) ++n;
   return n;
 }
@@ -152,23 +154,22 @@ void RowOrder::link(MemRow* row, MemRow* before) {
   publish_link(row->next == nullptr ? last_ : row->next->prev, row);
 }
 
-void RowOrder::insert(MemRow* row) {
-  if (root_ == nullptr) root_ = make_node(true);
-  struct Step {
-    Inner* node;
-    int child;
-  };
-  Step path[kDepthMax];
-  int depth = 0;
-  Node* node = root_;
-  const bool at_end = last_ == nullptr || last_->key < row->key;  // loads come in order
+// Rows that come at random do not pay for the comparisons.
+bool RowOrder::follows_latest(BytesView key) const {
+  constexpr uint8_t kRecentRows = 0b11;
+  return place_.leaf != nullptr && (followers_ & kRecentRows) != 0 && latest_->key < key &&
+         (latest_->next == nullptr || key < latest_->next->key);
+}
+
+// A row before all others also becomes the lower bound of the nodes on its way.
+void RowOrder::find_place(MemRow* row, bool at_end) {
   const bool at_begin = first_ != nullptr && row->key < first_->key;
-  while (!node->leaf) {
+  Node* node = root_;
+  for (place_.depth = 0; !node->leaf;) {
     auto* inner = static_cast<Inner*>(node);
     const int child = at_end ? inner->count - 1 : child_for(*inner, row->key);
-    CHECK(depth < kDepthMax);
-    path[depth++] = {inner, child};
-    ++inner->sizes[child];
+    CHECK(place_.depth < kDepthMax);
+    place_.path[place_.depth++] = {inner, child};
     if (at_begin) {
       make_room(*inner, row->key);
       inner->rows[0] = row;
@@ -176,9 +177,23 @@ void RowOrder::insert(MemRow* row) {
     }
     node = inner->children[child];
   }
-  int at = at_end ? node->count : position(*node, row->key);
+  place_.leaf = node;
+  place_.at = at_end ? node->count : position(*node, row->key);
+}
+
+void RowOrder::insert(MemRow* row) {
+  if (root_ == nullptr) root_ = make_node(true);
+  const bool follows = follows_latest(row->key);
+  const bool at_end = follows ? latest_ == last_ : last_ == nullptr || last_->key < row->key;
+  if (!follows) find_place(row, at_end);
+  int depth = place_.depth, at = place_.at++;
+  for (const Place::Step& step : std::span(place_.path).first(depth))
+    ++step.node->sizes[step.child];
+  Node* node = place_.leaf;
   link(row, at > 0 ? node->rows[at - 1] : node->count > 0 ? node->rows[0]->prev : nullptr);
   ++size_;
+  followers_ = static_cast<uint8_t>(followers_ << 1 | (row->prev == latest_ ? 1 : 0));
+  latest_ = row;
 
   // From the leaf up, as long as nodes are full.
   MemRow* bound = row;
@@ -189,6 +204,7 @@ void RowOrder::insert(MemRow* row) {
       put_at(*node, at, bound, below, below_size);
       return;
     }
+    place_.leaf = nullptr;
     Node* right = split(*node, at_end);
     const bool goes_right = at > node->count;
     put_at(goes_right ? *right : *node, goes_right ? at - node->count : at, bound, below,
@@ -203,7 +219,7 @@ void RowOrder::insert(MemRow* row) {
       root_ = top;
       return;
     }
-    const Step& up = path[--depth];
+    const Place::Step& up = place_.path[--depth];
     up.node->sizes[up.child] -= below_size;
     node = up.node;
     at = up.child + 1;

@@ -7,6 +7,9 @@
 // three cache lines a level, where a skip list touches two a comparison. Rows stay where they are,
 // so that a cursor on one lives over insertions. One thread inserts. Others may follow the list
 // meanwhile, but must not search during an insertion.
+//
+// The rows of a load come in order, but seldom behind all others. So the way to the latest row is
+// kept, and a row that belongs right behind that one needs no search.
 #pragma once
 
 #include <array>
@@ -41,6 +44,20 @@ class RowOrder {
   static constexpr int kDepthMax = 12;  // each level but the root's is at least half full, or last
   static constexpr size_t kPrefixMax = 32;
 
+  // A position in a leaf, and the way to it from the root.
+  struct Place {
+    struct Step {
+      Inner* node;
+      int child;
+    };
+    Step path[kDepthMax];
+    int depth = 0;
+    Node* leaf = nullptr;
+    int at = 0;
+  };
+
+  bool follows_latest(BytesView key) const;
+  void find_place(MemRow* row, bool at_end);
   static uint64_t number_at(BytesView key, size_t skip);
   static int position(const Node& node, BytesView key);  // how many of its keys are < key
   static int child_for(const Node& node, BytesView key);
@@ -58,6 +75,9 @@ class RowOrder {
   MemRow* first_ = nullptr;
   MemRow* last_ = nullptr;
   size_t size_ = 0;
+  const MemRow* latest_ = nullptr;
+  Place place_;            // right behind latest_; without a leaf once a split has changed the way
+  uint8_t followers_ = 0;  // a bit for each recent row that came right behind the one before it
 };
 
 // Rows by key: open addressing over hashes, which are kept, so that growing touches no key. In

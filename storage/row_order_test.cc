@@ -58,8 +58,8 @@ class RowOrderTest : public ::testing::TestWithParam<int> {};
 
 TEST_P(RowOrderTest, agrees_with_a_map) {
   std::mt19937_64 random(GetParam());
-  const int kind = GetParam() % 6;
-  uint64_t counter = 1 << 20;
+  const int kind = GetParam() % 7;
+  uint64_t counter = 1 << 20, stride = 1;
   const auto draw = [&]() -> Bytes {
     const auto number = [&](uint64_t below) {
       Bytes out(8, '\0');
@@ -87,6 +87,14 @@ TEST_P(RowOrderTest, agrees_with_a_map) {
       }
       case 4:  // three numbers: what differs lies far behind
         return Bytes(40, 'p') + number(2) + number(3) + number(2'000);
+      case 5: {  // runs in order, which begin anywhere and pass the rows of earlier runs
+        if (random() % 100 == 0) {
+          counter = random() % 20'000;
+          stride = 1 + random() % 9;
+        }
+        counter += stride;
+        return "t" + std::to_string(100'000 + counter);
+      }
       default: {
         Bytes out(random() % 20, '\0');
         for (char& c : out) c = static_cast<char>(random());
@@ -107,7 +115,7 @@ TEST_P(RowOrderTest, agrees_with_a_map) {
   for (int i = 0; i < 500; ++i) rows.check_key(draw());
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, RowOrderTest, ::testing::Range(1, 31));
+INSTANTIATE_TEST_SUITE_P(Seeds, RowOrderTest, ::testing::Range(1, 36));
 
 }  // namespace
 }  // namespace quorate::storage
