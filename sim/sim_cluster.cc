@@ -5,6 +5,7 @@
 #include <map>
 
 #include "range/cluster/store_history.h"
+#include "storage/row_block.h"
 
 namespace quorate::sim {
 
@@ -92,8 +93,12 @@ void SimCluster::start(size_t i) {
   if (!options_.localities.empty())
     options.upkeep.placement.locality = options_.localities[i % options_.localities.size()];
   for (const auto& other : slots_) options.join.push_back(address_of(other->host));
-  options.open_checkpoint = [disk = slot.checkpoint, lmdb = slot.lmdb](runtime::Env& env) {
-    return lmdb == nullptr ? open_map(&env, disk) : storage::LmdbCheckpointDisk::open(&env, lmdb);
+  options.open_checkpoint = [disk = slot.checkpoint, lmdb = slot.lmdb, newest = options.newest,
+                             planted = options.planted](runtime::Env& env) {
+    CHECK_MSG(newest >= storage::kRowBlocks || !disk->may_have_blocks,
+              "a release without blocks opens a store that has some (safety: version-gate)");
+    return lmdb == nullptr ? open_map(&env, disk)
+                           : storage::LmdbCheckpointDisk::open(&env, lmdb, planted);
   };
   options.remove_checkpoint = [disk = slot.checkpoint, lmdb = slot.lmdb] {
     *disk = storage::MapCheckpointDisk();

@@ -53,6 +53,8 @@ Result<size_t> ChangeWriter::apply_first(std::span<const StoredChange> changes) 
       RowBlock::KeyBuffer buffer;
       const BytesView first = block.is_damaged() ? BytesView() : block.row(0, buffer).key;
       if (block.is_damaged()) return records_.damaged_block();
+      if (planted_.has<"row_inside_block">() && !block.find(key))
+        return fill_gap(next->key, changes);
       return key < first ? fill_gap(first, changes) : change_block(*next, changes);
     }
     if (next->key != key) return fill_gap(next->key, changes);
@@ -86,7 +88,9 @@ Result<size_t> ChangeWriter::change_block(StoredRecord stored,
   join_rows(RowBlock::kBytesMax);
   if (joined_.size() > 1) join_rows(kSplitBlockBytes);
   // From the last on, so that what has shrunk makes room for the others.
-  if (joined_.empty() || joined_.back().key != last) RETURN_IF_ERROR(records_.remove_record(last));
+  const bool is_replaced = !joined_.empty() && joined_.back().key == last;
+  if (!is_replaced && !planted_.has<"old_block_stays">())
+    RETURN_IF_ERROR(records_.remove_record(last));
   for (auto record = joined_.rbegin(); record != joined_.rend(); ++record)
     RETURN_IF_ERROR(records_.put_record(record->key, record->value));
   return run.size();

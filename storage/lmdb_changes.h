@@ -2,6 +2,7 @@
 // (row_block.h), a change inside a block writes it anew, and long runs of new rows fill their pages.
 #pragma once
 
+#include "base/planted.h"
 #include "storage/checkpoint_store.h"
 
 namespace quorate::storage {
@@ -20,8 +21,8 @@ class RecordWriter {
 
 class ChangeWriter {
  public:
-  ChangeWriter(RecordWriter& records, size_t page_bytes)
-      : records_(records), page_bytes_(page_bytes) {}
+  ChangeWriter(RecordWriter& records, size_t page_bytes, PlantedBugs planted)
+      : records_(records), page_bytes_(page_bytes), planted_(planted) {}
 
   // Without it only the blocks that are stored already are written again.
   void allow_blocks() { makes_blocks_ = true; }
@@ -42,6 +43,7 @@ class ChangeWriter {
 
   RecordWriter& records_;
   const size_t page_bytes_;
+  const PlantedBugs planted_;
   bool makes_blocks_ = false;
   // Kept only for their memory.
   std::vector<StoredRecord> rows_, joined_;

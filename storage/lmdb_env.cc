@@ -269,8 +269,12 @@ class LmdbReader final : public CheckpointReader {
 
 class LmdbWriter final : public CheckpointWriter, RecordWriter {
  public:
-  LmdbWriter(const LmdbEnv& env, MDB_txn* txn, MDB_dbi dbi, size_t page_bytes)
-      : env_(env), txn_(txn), dbi_(dbi), page_bytes_(page_bytes) {}
+  LmdbWriter(const LmdbEnv& env, MDB_txn* txn, MDB_dbi dbi, size_t page_bytes, PlantedBugs planted)
+      : env_(env),
+        txn_(txn),
+        dbi_(dbi),
+        page_bytes_(page_bytes),
+        changes_(*this, page_bytes, planted) {}
   ~LmdbWriter() override { forget_places(); }
   void allow_blocks() override { changes_.allow_blocks(); }
   Status apply(std::span<const StoredChange> changes) override { return changes_.apply(changes); }
@@ -368,7 +372,7 @@ class LmdbWriter final : public CheckpointWriter, RecordWriter {
   MDB_txn* txn_;
   MDB_dbi dbi_;
   const size_t page_bytes_;
-  ChangeWriter changes_{*this, page_bytes_};
+  ChangeWriter changes_;
   Status status_;
 };
 
@@ -554,7 +558,7 @@ Status LmdbEnv::write_blocking(const std::function<Status(CheckpointWriter&)>& f
   if (rc == 0) rc = mdb_stat(txn, dbi_, &stat);
   Status filled = error(rc, "open the checkpoint");
   if (filled.ok()) {
-    LmdbWriter writer(*this, txn, dbi_, stat.ms_psize);
+    LmdbWriter writer(*this, txn, dbi_, stat.ms_psize, options_.planted);
     filled = fill(writer);
     if (filled.ok()) filled = writer.status();
     room.largest_value = std::max(room.largest_value, writer.largest_value());

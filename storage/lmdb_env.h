@@ -13,6 +13,7 @@
 // cursors must be gone before the store is. An environment is opened once in a process at a time.
 #pragma once
 
+#include "base/planted.h"
 #include "runtime/env.h"
 #include "storage/checkpoint_store.h"
 
@@ -31,6 +32,7 @@ struct LmdbOptions {
   std::string damage_file;
   // The pages of so much of the file stay in memory once they have been read.
   uint64_t locked_bytes = 0;
+  PlantedBugs planted;
 };
 
 // `directory` is made if need be, relative to the node's data directory.

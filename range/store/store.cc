@@ -145,8 +145,10 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
   engine_options.may_store_times = [this] {
     return cluster_.version().gate().may_be_active(Version::kThirdRelease);
   };
+  // safety: version-gate
   engine_options.may_store_blocks = [this] {
-    return cluster_.version().gate().active(storage::kRowBlocks);
+    return cluster_.version().gate().active(storage::kRowBlocks) ||
+           options_.planted.has<"blocks_before_version">();
   };
   CO_ASSIGN_OR_RETURN(engine_,
                       co_await storage::Engine::open(env_, engine_options, std::move(checkpoint)));

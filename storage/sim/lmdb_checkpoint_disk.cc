@@ -62,7 +62,7 @@ void LmdbCheckpointDisk::put_back(BytesView image) {
 }
 
 runtime::Task<Result<std::unique_ptr<CheckpointStore>>> LmdbCheckpointDisk::open(
-    runtime::Env* env, std::shared_ptr<LmdbCheckpointDisk> disk) {
+    runtime::Env* env, std::shared_ptr<LmdbCheckpointDisk> disk, PlantedBugs planted) {
   if (disk->before_) {
     MARK("storage: a crash comes during a write of the real LMDB");
     const Bytes before = *std::exchange(disk->before_, std::nullopt);
@@ -72,6 +72,7 @@ runtime::Task<Result<std::unique_ptr<CheckpointStore>>> LmdbCheckpointDisk::open
   options.map_bytes = uint64_t{4} << 30;
   options.host_directory = disk->path_;
   options.sync = false;
+  options.planted = planted;
   options.free_bytes_kept.reset();  // a run must not depend on the host's file system
   auto opened = co_await open_lmdb(*env, "store/lmdb", options);
   if (!opened.ok()) co_return opened.status();

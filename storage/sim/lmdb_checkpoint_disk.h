@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "base/planted.h"
 #include "runtime/env.h"
 #include "storage/checkpoint_store.h"
 
@@ -23,7 +24,7 @@ class LmdbCheckpointDisk {
 
   // One at a time; the store before must be gone.
   static runtime::Task<Result<std::unique_ptr<CheckpointStore>>> open(
-      runtime::Env* env, std::shared_ptr<LmdbCheckpointDisk> disk);
+      runtime::Env* env, std::shared_ptr<LmdbCheckpointDisk> disk, PlantedBugs planted = {});
   // The file as it is, while no store is open; and another in its place.
   Bytes image() const;
   void put_back(BytesView image);

@@ -128,7 +128,9 @@ class MapReader : public CheckpointReader {
 
 class MapWriter : public CheckpointWriter {
  public:
-  MapWriter(const Map& base, Map& over) : base_(base), over_(over) {}
+  MapWriter(MapCheckpointDisk& disk, Map& over)
+      : disk_(disk), base_(disk.synced->rows), over_(over) {}
+  void allow_blocks() override { disk_.may_have_blocks = true; }
   Status put(BytesView key, BytesView value) override {
     CHECK(!key.empty() && key.size() <= 511);
     over_[Bytes(key)] = std::make_shared<const Bytes>(value);
@@ -158,6 +160,7 @@ class MapWriter : public CheckpointWriter {
   }
 
  private:
+  MapCheckpointDisk& disk_;
   const Map& base_;
   Map& over_;
 };
@@ -178,7 +181,7 @@ class MapCheckpointStore : public CheckpointStore {
     auto work = [disk = disk_, result, fill = std::move(fill)] {
       Map changes;
       if (result->ok()) {
-        MapWriter writer(disk->synced->rows, changes);
+        MapWriter writer(*disk, changes);
         *result = fill(writer);
       }
       if (result->ok()) disk->writing = std::move(changes);
@@ -218,6 +221,7 @@ MapCheckpointDisk& MapCheckpointDisk::operator=(const MapCheckpointDisk& other) 
   synced->bytes = other.synced->bytes;
   writing = other.writing;
   capacity = other.capacity;
+  may_have_blocks = other.may_have_blocks;
   fail_next_write = other.fail_next_write;
   writes = other.writes;
   return *this;

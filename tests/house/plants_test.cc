@@ -42,7 +42,7 @@ std::vector<Row> rows_of(const std::string& list) {
   for (std::string line; std::getline(lines, line);) {
     if (line.empty() || line[0] == '#') continue;
     static const std::regex kRow(
-        R"rx(([^|]+) \| (\w+) \| ([a-z-]+)(?: --favor-fault [a-z-]+)? \| (\d+)(?:\.\.\d+)? \| (?:\d+|-))rx");
+        R"rx(([^|]+) \| (\w+) \| ([a-z-]+)(?: --(?:favor-fault|checkpoint) [a-z-]+)? \| (\d+)(?:\.\.\d+)? \| (?:\d+|-))rx");
     std::smatch m;
     if (std::regex_match(line, m, kRow))
       out.push_back({m[2], m[3], std::stoi(m[4])});

@@ -50,7 +50,7 @@ seen_as() {
 
 # campaign PLANT WORKLOAD SEEDS ends with 1 at the first seed that shows the bug.
 campaign() {
-  # shellcheck disable=SC2086  # --favor-fault may come with the workload
+  # shellcheck disable=SC2086  # options may come with the workload
   "$quorate" sim --seeds "$3" --scenario $2 --inject-bug "$1" --first --no-timeline --jobs 1 >"$dir/$1" 2>&1
 }
 
