@@ -173,9 +173,10 @@ def number(v):
 
 def baseline_of(system, running):
     """What a system is held against: replicated Quorate against PostgreSQL with its standbys, all else against
-    PostgreSQL alone."""
+    PostgreSQL alone. Another build with as many nodes comes before these."""
     names = [s.name for s in running]
-    for candidate in (["pg+2", "pg"] if system.name == "q3" else ["pg"]):
+    builds = [name for name in names if name.startswith(system.name + "=")]
+    for candidate in builds + (["pg+2", "pg"] if system.name == "q3" else ["pg"]):
         if candidate in names and candidate != system.name:
             return candidate
     return None
@@ -256,6 +257,8 @@ def main():
         progress = Progress(len(names) * len(clients) * len(chosen) * options.rounds)
         for name in names:
             system = systems.make(name, directory)
+            if any(other.name == system.name for other in running):
+                raise RuntimeError(f"two systems are called {system.name}: builds need different file names")
             progress.show(f"starting {system.title}")
             running.append(system)
             system.start()

@@ -4,10 +4,13 @@
 It also deletes many rows of a table with one index. Each CPU time includes a checkpoint, and for the deletion
 PostgreSQL's VACUUM. PostgreSQL's space is that of the database without its log. Quorate's is the allocated
 blocks of the whole data directory.
+
+--only-delete compares programs by the deletion alone. They take turns, each time on a new node, and the median counts.
 """
 
 import argparse
 import re
+import statistics
 import time
 from pathlib import Path
 
@@ -60,12 +63,30 @@ def build_indexes(system: systems.System, db: Connection, folder: Path) -> Figur
     return {f"CPU time of {len(indexes)} indexes, s": seconds}
 
 
-def delete_rows(system: systems.System, db: Connection, rows: int) -> Figures:
+def deletion_seconds(system: systems.System, db: Connection, rows: int) -> float:
     db.run("CREATE TABLE deleted (id int PRIMARY KEY, k int, c text)")
     db.run(f"INSERT INTO deleted SELECT i, i::bigint * 7919 % {rows}, repeat('x', 100) "
            f"FROM generate_series(1, {rows}) i")
     db.run("CREATE INDEX ON deleted (k)")
-    return {f"CPU time to delete {rows:,} rows, s": cpu_seconds(system, db, ["DELETE FROM deleted", "VACUUM deleted"])}
+    return cpu_seconds(system, db, ["DELETE FROM deleted", "VACUUM deleted"])
+
+
+def delete_rows(system: systems.System, db: Connection, rows: int) -> Figures:
+    return {f"CPU time to delete {rows:,} rows, s": deletion_seconds(system, db, rows)}
+
+
+def compare_deletions(names: list[str], rows: int, rounds: int) -> None:
+    seconds: list[list[float]] = [[] for _ in names]
+    for _ in range(rounds):
+        for name, runs in zip(names, seconds):
+            with systems.running(name) as system:
+                runs.append(deletion_seconds(system, Connection(system.ports[0], "postgres"), rows))
+    print(f"| system | CPU time to delete {rows:,} rows, s | each round | ratio to the last system |")
+    print("|---" * 4 + "|")
+    for name, runs in zip(names, seconds):
+        median = statistics.median(runs)
+        print(f"| {name} | {median:.2f} | {', '.join(f'{s:.2f}' for s in runs)} "
+              f"| {median / statistics.median(seconds[-1]):.2f} |")
 
 
 def disk_when_idle(system: systems.System, seconds: int) -> Figures:
@@ -90,7 +111,11 @@ def main() -> None:
     parser.add_argument("--scale", type=float, default=1, help="the size of the large tables")
     parser.add_argument("--idle", type=int, default=150, help="seconds between the load and the last look at the disk")
     parser.add_argument("--deleted", type=int, default=1_000_000, help="rows; 0 leaves the deletion out")
+    parser.add_argument("--only-delete", action="store_true", help="without the shop and without PostgreSQL")
+    parser.add_argument("--rounds", type=int, default=3, help="of --only-delete; about two minutes for each system")
     args = parser.parse_args()
+    if args.only_delete:
+        return compare_deletions(args.systems.split(","), args.deleted, args.rounds)
     results: dict[str, Figures] = {}
     with systems.running("pg") as postgres:
         for setting in [*POSTGRES_SETTINGS, "max_parallel_maintenance_workers = 0"]:

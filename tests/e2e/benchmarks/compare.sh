@@ -83,4 +83,9 @@ else
   skip_part "--lock-pages needs ulimit -l 8192"
 fi
 if python3 bench/compare/compare.py --systems nonsense --results - 2>/dev/null; then echo "accepted nonsense"; exit 1; fi
+ln -s "$(python3 -B -c 'import sys; sys.path.insert(0, "bench/compare"); import systems; print(systems.BUILD)')/quorate" "$results.other"
+trap 'rm -f "$results" "$results.other"' EXIT
+builds() { python3 bench/compare/compare.py --systems "$1" --only select-only --seconds 1 --rounds 1 --scale 1 --results - 2>&1; }
+[[ $(builds "q1,q1=$results.other") == *"× q1="* ]] || { echo "no ratio between two builds"; exit 1; }
+[[ $(builds "q1=$results.other,q1=$results.other") == *"different file names"* ]] || { echo "accepted one name twice"; exit 1; }
 echo passed
