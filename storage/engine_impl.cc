@@ -19,6 +19,14 @@ namespace {
 
 // LMDB's free space is asked for at most this often.
 constexpr runtime::Duration kSpaceLookInterval = std::chrono::milliseconds(500);
+// The places of so many later rows are fetched from memory while one is put into the memtable.
+constexpr int kRowsAhead = 16;
+
+// From its first row on, or from the removals of spent records with which an entry of commits begins.
+bool lets_readers_in(const WriteBatchReader& at) {
+  return at.keyspace == Keyspace::kRow || at.op == WriteBatch::Op::kPublishRun ||
+         (at.keyspace == Keyspace::kTxnRecord && at.op == WriteBatch::Op::kDelete);
+}
 
 }  // namespace
 
@@ -165,17 +173,19 @@ void EngineImpl::apply(RangeId range, LogIndex index, std::shared_ptr<const Byte
 
 Status EngineImpl::apply_operations(BytesView operations) {
   WriteBatchReader reader(operations);
-  // Readers come in from the first row on. They pass over deleted intents by the memtable's list of
-  // present ones, which shows no earlier state. So they stay out once an intent changes.
+  // Readers pass over deleted intents by the memtable's list of present ones, which shows no earlier
+  // state. So they stay out once an intent changes.
   std::optional<runtime::BesideReaders> beside_readers;
   bool has_intents = false;
-  while (reader.next()) {
+  WriteBatchReader later(operations);
+  for (int ahead = 0; reader.next(); --ahead) {
     has_intents = has_intents || reader.keyspace == Keyspace::kIntent;
     if (has_intents)
       beside_readers.reset();
-    else if (!beside_readers &&
-             (reader.keyspace == Keyspace::kRow || reader.op == WriteBatch::Op::kPublishRun))
+    else if (!beside_readers && lets_readers_in(reader))
       beside_readers.emplace();
+    for (; ahead < kRowsAhead && later.next(); ++ahead)
+      active_->expect_row(later.key, later.keyspace);
     if (reader.op == WriteBatch::Op::kPublishRun) {
       RETURN_IF_ERROR(publish_run(reader.key, reader.ts));
     } else if (reader.op == WriteBatch::Op::kJoin) {
@@ -246,7 +256,6 @@ Status EngineImpl::publish_run(BytesView key, Timestamp ts) {
   }
   if (body.empty()) return corruption("sorted run to publish is missing");
   ASSIGN_OR_RETURN(RunReader run, RunReader::open(body));
-  constexpr int kRowsAhead = 16;
   RunRow r, later;
   size_t at = 1, later_at = 1;
   for (int i = 0; i < kRowsAhead && run.next(&later_at, later); ++i) active_->expect_row(later.key);

@@ -39,7 +39,9 @@ class Memtable {
   // Frees what put() has kept for readers beside it, when these have left.
   void drop_outgrown();
   // Some rows before their put(), where many come in a row: each would wait for memory.
-  void expect_row(BytesView key) const { indexes_[slot(Keyspace::kRow)]->by_key.prefetch(key); }
+  void expect_row(BytesView key, Keyspace keyspace = Keyspace::kRow) const {
+    indexes_[slot(keyspace)]->by_key.prefetch(key);
+  }
 
   const MemRow* find(Keyspace keyspace, BytesView key) const;
   const MemRow* seek(Keyspace keyspace, BytesView key) const;  // first >= key

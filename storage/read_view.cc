@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "runtime/store_lock.h"
 #include "storage/merge_iterator.h"
 #include "storage/row_weight.h"
 
@@ -136,6 +137,8 @@ std::unique_ptr<RowIterator> View::rows(const RowIteratorOptions& options) {
 
 std::unique_ptr<PlainIterator> View::plains(Keyspace keyspace, const KeySpan& span) {
   CHECK(keyspace != Keyspace::kRow);
+  // Other records go while session reactors read, and a walk could miss one (safety: beside-readers).
+  CHECK(keyspace == Keyspace::kIntent || runtime::on_store_core());
   return make_plain_iterator(sources_, keyspace, span);
 }
 

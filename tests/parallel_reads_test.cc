@@ -52,6 +52,7 @@ Bytes generation_key(uint64_t generation, uint64_t row) {
 
 WriteBatch generation_entry(uint64_t n) {
   WriteBatch batch;
+  batch.remove(Keyspace::kTxnRecord, std::to_string(n - 1));
   batch.put_version("head", Timestamp(n), std::to_string(n));
   for (uint64_t row = 0; row < kGenerationRows; ++row) {
     batch.put_version(generation_key(n, row), Timestamp(n), std::to_string(n));
@@ -69,6 +70,7 @@ void expect_one_whole_generation(Engine& engine) {
     EXPECT_EQ((*view.newest(generation_key(n, row))).value_or(Version()).value, head);
   EXPECT_TRUE(view.plain(Keyspace::kTxnRecord, head)->has_value());
   EXPECT_FALSE(view.plain(Keyspace::kTxnRecord, std::to_string(n + 1))->has_value());
+  EXPECT_FALSE(view.plain(Keyspace::kTxnRecord, std::to_string(n - 1))->has_value());
   for (const bool reverse : {false, true}) {
     RowIteratorOptions options;
     options.span = KeySpan::prefix("row");
@@ -114,6 +116,33 @@ TEST(BesideReaders, see_whole_entries_while_the_memtable_grows) {
   for (std::thread& reader : readers) reader.join();
   lock.end();
   expect_one_whole_generation(*store.engine);
+}
+
+TEST(BesideReaders, come_in_for_removed_records_and_may_not_walk_them) {
+  struct CountingGate final : runtime::ReaderGate {
+    void let_readers_in() override { ++openings; }
+    void keep_readers_out() override {}
+    int openings = 0;
+  } gate;
+  EngineOptions options = testing::StoreWorld::small_options();
+  options.session_reactors = 1;
+  testing::StoreWorld store(1, options);
+  ASSERT_TRUE(store.open().ok());
+  const auto openings_for = [&](Keyspace keyspace) {
+    WriteBatch batch;
+    batch.remove(keyspace, "key");
+    runtime::set_closed_gate(&gate);
+    store.commit(RangeId(1), batch);
+    runtime::set_closed_gate(nullptr);
+    return std::exchange(gate.openings, 0);
+  };
+  EXPECT_EQ(openings_for(Keyspace::kTxnRecord), 1);
+  EXPECT_EQ(openings_for(Keyspace::kIntent), 0);
+
+  ReadView& view = store.engine->view_now();
+  const runtime::RunningOn running(1);
+  EXPECT_FALSE(view.plains(Keyspace::kIntent, KeySpan::all())->valid());
+  EXPECT_DEATH(view.plains(Keyspace::kTxnRecord, KeySpan::all()), "on_store_core");
 }
 
 }  // namespace

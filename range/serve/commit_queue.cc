@@ -129,7 +129,9 @@ CommitQueue::Entry& CommitQueue::entry_of(Part& part) {
   if (found != entries_.end()) return *found;
   Entry& entry = entries_.emplace_back(Entry{&lease});
   storage::WriteBatch removals;
-  removals.reserve_more(std::min(2 * part.writes.bytes().size(), SharedProposals::kSharedBytesMax));
+  // Mostly the other commits are of the same kind, and join it.
+  const size_t expected = (draining_.size() + 1) * part.writes.bytes().size();
+  removals.reserve_more(std::min(expected + expected / 4, SharedProposals::kSharedBytesMax));
   remove_spent_records(lease.state, lease.context.descriptor().span, removals);
   entry.command.lease_term = part.term;
   entry.command.operations = removals.take_bytes();
