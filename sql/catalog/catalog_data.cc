@@ -5,6 +5,7 @@
 #include "sql/catalog/dependency_graph.h"
 #include "sql/catalog/large_objects.h"
 #include "sql/catalog/storage_use.h"
+#include "sql/catalog/types.h"
 
 namespace quorate::sql {
 
@@ -23,6 +24,23 @@ void for_each_part(const TableDescriptor& d, Visit visit) {
   each(d.row_security.policies);
 }
 
+// Of the constraints that have no index.
+std::vector<std::string> constraint_names(const TableDescriptor& d) {
+  std::vector<std::string> out;
+  for (const CheckDescriptor& check : d.checks) out.push_back(check.name);
+  for (const ForeignKeyDescriptor& key : d.foreign_keys) out.push_back(key.name);
+  for (const TriggerDescriptor& trigger : d.triggers)
+    if (trigger.constraint) out.push_back(trigger.name);
+  return out;
+}
+
+std::vector<std::string> constraint_names(const ObjectPtr& object) {
+  std::vector<std::string> out;
+  if (const TypePtr type = object_as<TypeDescriptor>(object))
+    for (const CheckDescriptor& check : type->checks) out.push_back(check.name);
+  return out;
+}
+
 // All that a table is found by, other than its OID.
 auto lookup_keys(const TableDescriptor& d) {
   std::vector<std::string_view> names{d.name};
@@ -30,7 +48,7 @@ auto lookup_keys(const TableDescriptor& d) {
   std::vector<Oid> parts;
   for_each_part(d, [&](Oid part) { parts.push_back(part); });
   return std::tuple(d.schema, d.storage, has_storage(d), std::move(names), std::move(parts),
-                    objects_named_by(d));
+                    objects_named_by(d), constraint_names(d));
 }
 
 // SQL must not find the schema of large objects by its name.
@@ -168,6 +186,15 @@ bool CatalogData::relation_exists(Oid schema, std::string_view name) const {
          find(index_names_, schema, name) != 0;
 }
 
+std::vector<Oid> CatalogData::constraint_owners(Oid schema, const std::string& name) const {
+  std::vector<Oid> out = members_of(constraint_owners_, Name(schema, name));
+  size_t position = 0;
+  if (const TablePtr t = table_of_index(schema, name, &position);
+      t != nullptr && (t->indexes[position].constraint || t->indexes[position].primary))
+    out.push_back(t->oid);
+  return out;
+}
+
 bool CatalogData::shares_storage(const TableDescriptor& table) const {
   return shared_storage_.contains(table.storage) && has_storage(table) &&
          storage_users(table.storage).size() > 1;
@@ -258,6 +285,7 @@ void CatalogData::put(TableDescriptor d) {
   for (const auto& i : d.indexes)
     if (!i.name.empty()) index_names_.put({d.schema, i.name}, oid);
   for_each_part(d, [&](Oid part) { part_tables_.put({part, oid}, true); });
+  for (const auto& name : constraint_names(d)) constraint_owners_.put({{d.schema, name}, oid}, true);
   if (has_storage(d)) {
     if (!storage_users(d.storage).empty()) storage_of_several_tables_.insert(d.storage);
     storage_users_.put({d.storage, oid}, true);
@@ -280,6 +308,8 @@ void CatalogData::put(ObjectPtr d) {
   remove(oid);
   for (const Oid on : objects_named_by(d)) referrers_.put({on, oid}, true);
   kind_objects_.put({d->kind(), oid}, true);
+  for (const auto& check : constraint_names(d))
+    constraint_owners_.put({{d->parent, check}, oid}, true);
   Name name{d->parent, d->name};
   std::vector<Oid> named = object_names_.get(name);
   named.insert(std::ranges::lower_bound(named, oid), oid);
@@ -295,6 +325,7 @@ void CatalogData::remove_table(const TableDescriptor& d) {
   schema_tables_.erase({d.schema, d.oid});
   for (const auto& i : d.indexes) index_names_.erase({d.schema, i.name});
   for_each_part(d, [&](Oid part) { part_tables_.erase({part, d.oid}); });
+  for (const auto& name : constraint_names(d)) constraint_owners_.erase({{d.schema, name}, d.oid});
   storage_users_.erase({d.storage, d.oid});
   if (storage_users(d.storage).size() < 2) storage_of_several_tables_.erase(d.storage);
   tables_.erase(d.oid);
@@ -319,6 +350,7 @@ void CatalogData::remove(Oid oid) {
   } else if (const ObjectPtr o = object(oid)) {
     for (const Oid on : objects_named_by(o)) referrers_.erase({on, oid});
     kind_objects_.erase({o->kind(), oid});
+    for (const auto& check : constraint_names(o)) constraint_owners_.erase({{o->parent, check}, oid});
     Name name{o->parent, o->name};
     std::vector<Oid> named = object_names_.get(name);
     std::erase(named, oid);

@@ -49,6 +49,8 @@ class CatalogData final : public CatalogSnapshot {
   std::vector<SequencePtr> owned_sequences(Oid table) const;
   // Tables, indexes and sequences share their names within a schema.
   bool relation_exists(Oid schema, std::string_view name) const;
+  // The tables and domains of the schema that have a constraint of this name.
+  std::vector<Oid> constraint_owners(Oid schema, const std::string& name) const;
 
   // The tables that have this storage. Only release 0.2 could make several.
   std::vector<Oid> storage_users(TableId storage) const;
@@ -128,6 +130,7 @@ class CatalogData final : public CatalogSnapshot {
   SharedMap<Oid, ObjectPtr> objects_;
   Members<Oid> database_schemas_, schema_tables_, schema_sequences_, owned_sequences_;
   Members<Oid> part_tables_;  // the table of an index, a constraint, a trigger or a policy
+  Members<Name> constraint_owners_;  // without keys, which have the names of their indexes
   Members<TableId> storage_users_;
   Members<Oid> referrers_;
   Members<ObjectKind> kind_objects_;

@@ -37,11 +37,7 @@ std::string joined(const std::vector<std::string>& names) {
 Result<std::string> name_of_key(const CatalogData& data, const TableDescriptor& t,
                                 const std::string& given, const std::string& columns,
                                 const std::string& label) {
-  for (int pass = 0; given.empty(); ++pass) {
-    std::string name =
-        make_object_name(t.name, columns, pass == 0 ? label : label + std::to_string(pass));
-    if (!index_name_taken(data, t, name) && !constraint_exists(t, name)) return name;
-  }
+  if (given.empty()) return choose_index_name(t, data, columns, label, true);
   if (index_name_taken(data, t, given))
     return ddl_error(sqlstate::kDuplicateTable, "relation \"" + given + "\" already exists");
   if (constraint_exists(t, given))
@@ -501,10 +497,10 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
   t.next_index = t.next_index.next();
   t.hidden_rowid = true;
   t.indexes.push_back(rowid_index());
+  for (const auto& check : s.checks) RETURN_IF_ERROR(add_check(w, &t, check));
   for (bool primary : {true, false})
     for (const auto& k : s.keys)
       if (k.primary == primary) RETURN_IF_ERROR(add_index(w, c, &t, k));
-  for (const auto& check : s.checks) RETURN_IF_ERROR(add_check(w, &t, check));
   for (ColumnDescriptor& column : t.columns)
     RETURN_IF_ERROR(number_new_relations(w.data(), c, t, &column.default_sql));
   for (CheckDescriptor& check : t.checks)

@@ -33,16 +33,12 @@ Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor inde
                             : index.excludes() ? "excl"
                             : index.constraint ? "key"
                                                : "idx";
-  for (int pass = 0;; ++pass) {
-    index.name =
-        make_object_name(t->name, columns, pass == 0 ? label : label + std::to_string(pass));
-    if (!index_name_taken(w.data(), *t, index.name)) break;
-  }
+  index.name = choose_index_name(*t, w.data(), columns, label, label != "idx");
   ASSIGN_OR_RETURN(index.oid, w.allocate_oid());
   RETURN_IF_ERROR(record_text_rules(w, *t, &index));
   index.parent = 0;
   index.constraint_comment.clear();
-  index.hints.clustered = index.hints.replica_identity = false;
+  index.hints = {.parameters = std::move(index.hints.parameters)};
   if (!like.comments) index.comment.clear();
   if (index.primary && index.unique) {
     index.id = t->indexes[0].id;

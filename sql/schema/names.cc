@@ -60,6 +60,32 @@ std::string choose(std::string_view table, std::string_view columns, std::string
   }
 }
 
+bool descends_from(const CatalogData& data, Oid table, Oid ancestor) {
+  if (table == ancestor) return true;
+  const TablePtr t = data.table(table);
+  const auto leads_there = [&](Oid parent) { return descends_from(data, parent, ancestor); };
+  return t != nullptr &&
+         (leads_there(t->partition_of) || std::ranges::any_of(t->parents, leads_there));
+}
+
+bool has_constraint_or_its_trigger(const TableDescriptor& t, const std::string& name) {
+  return constraint_exists(t, name) ||
+         std::ranges::any_of(t.triggers, [&](const TriggerDescriptor& trigger) {
+           return trigger.constraint && trigger.name == name;
+         });
+}
+
+// The catalog does not show yet what the statement has done to `t`. A constraint that it has dropped
+// is about to leave the tables below `t` too.
+bool constraint_name_taken(const CatalogData& data, const TableDescriptor& t,
+                           const std::string& name) {
+  if (has_constraint_or_its_trigger(t, name)) return true;
+  std::vector<Oid> owners = data.constraint_owners(t.schema, name);
+  if (std::ranges::count(owners, t.oid) > 0)
+    std::erase_if(owners, [&](Oid owner) { return descends_from(data, owner, t.oid); });
+  return !owners.empty();
+}
+
 }  // namespace
 
 std::string make_object_name(std::string_view name1, std::string_view name2,
@@ -99,8 +125,22 @@ bool constraint_exists(const TableDescriptor& table, std::string_view name) {
 
 std::string choose_constraint_name(const TableDescriptor& table, const CatalogData& data,
                                    std::string_view columns, std::string_view label) {
+  return choose(table.name, columns, label,
+                [&](const std::string& name) { return constraint_name_taken(data, table, name); });
+}
+
+std::string choose_index_name(const TableDescriptor& table, const CatalogData& data,
+                              std::string_view columns, std::string_view label, bool constraint) {
   return choose(table.name, columns, label, [&](const std::string& name) {
-    return constraint_exists(table, name) || data.relation_exists(table.schema, name);
+    return index_name_taken(data, table, name) ||
+           (constraint && constraint_name_taken(data, table, name));
+  });
+}
+
+std::string choose_check_name(const TypeDescriptor& domain, const CatalogData& data) {
+  return choose(domain.name, "", "check", [&](const std::string& name) {
+    return std::ranges::count(domain.checks, name, &CheckDescriptor::name) > 0 ||
+           !data.constraint_owners(domain.parent, name).empty();
   });
 }
 

@@ -1,6 +1,7 @@
 // Names that PostgreSQL chooses, and where the names of a DDL statement lead.
 #pragma once
 
+#include "sql/catalog/types.h"
 #include "sql/schema/schema_change.h"
 
 namespace quorate::sql {
@@ -11,9 +12,13 @@ std::string make_object_name(std::string_view name1, std::string_view name2,
 // The first of these that is free in the schema: a number is added to the label.
 std::string choose_relation_name(const CatalogData& data, Oid schema, std::string_view table,
                                  std::string_view columns, std::string_view label);
-// The same among the table's constraints.
+// The same for an index of `table`. That of a constraint also avoids the schema's constraints.
+std::string choose_index_name(const TableDescriptor& table, const CatalogData& data,
+                              std::string_view columns, std::string_view label, bool constraint);
+// The same among the schema's constraints, for one without an index.
 std::string choose_constraint_name(const TableDescriptor& table, const CatalogData& data,
                                    std::string_view columns, std::string_view label);
+std::string choose_check_name(const TypeDescriptor& domain, const CatalogData& data);
 bool constraint_exists(const TableDescriptor& table, std::string_view name);
 // The statement may have added indexes to `t` or dropped some, which the catalog does not show yet.
 bool index_name_taken(const CatalogData& data, const TableDescriptor& t, const std::string& name);

@@ -81,8 +81,7 @@ Status check_constraint_name_free(const TypeDescriptor& t, const std::string& na
 Status add_domain_check(CatalogWriter& w, const CheckDefinition& d, TypeDescriptor* t) {
   RETURN_IF_ERROR(check_constraint_name_free(*t, d.name));
   CheckDescriptor check{0, d.name, d.expression_sql, !d.not_valid};
-  for (int n = 0; check.name.empty() || !check_constraint_name_free(*t, check.name).ok(); ++n)
-    check.name = make_object_name(t->name, "", n == 0 ? "check" : "check" + std::to_string(n));
+  if (check.name.empty()) check.name = choose_check_name(*t, w.data());
   ASSIGN_OR_RETURN(check.oid, w.allocate_oid());
   t->checks.push_back(std::move(check));
   return {};
