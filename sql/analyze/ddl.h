@@ -269,6 +269,7 @@ struct SetHint {
     kIndexParameters,
     kColumnParameters,
     kStatistics,
+    kIndexStatistics,
     kStorage,
     kUnlogged,
     kClustered,
@@ -277,6 +278,9 @@ struct SetHint {
   std::string part;  // a column or an index
   int32_t value = 0;
   Parameters parameters;  // a name without "=" is reset
+  // A column of the index, by name or else by number.
+  std::string column = {};
+  uint32_t column_number = 0;
 };
 struct SetTablespace {
   std::string tablespace;

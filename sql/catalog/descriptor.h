@@ -77,6 +77,8 @@ struct IndexColumn {
 };
 
 inline constexpr Feature kIndexCollations{Version::kFourthRelease, "COLLATE in an index"};
+inline constexpr Feature kIndexStatistics{Version::kFourthRelease,
+                                          "a statistics target of an index"};
 inline constexpr Feature kOwnCollations{Version::kFourthRelease, "this use of a collation"};
 inline constexpr Feature kSqlAsciiDatabases{Version::kFourthRelease, "a database in SQL_ASCII"};
 inline constexpr Feature kDatabaseCtype{Version::kFourthRelease, "LC_CTYPE 'C'"};
@@ -475,7 +477,7 @@ struct TableDescriptor {
     }
     if (format >= 8) {
       for (auto& i : indexes) {
-        a(i.built_with);
+        a(i.built_with, i.hints.statistics);
         for (auto& c : i.columns) a(c.collation, c.order);
       }
       if (partition_key)
@@ -492,7 +494,7 @@ struct TableDescriptor {
     if (uses_inheritance() || has_former_key() || detaching != 0) return true;
     for (const auto& i : indexes) {
       if (i.primary && i.unique && &i != indexes.data()) return true;
-      if (i.built_with != TextRules()) return true;
+      if (i.built_with != TextRules() || !i.hints.statistics.empty()) return true;
       for (const auto& c : i.columns)
         if (!c.collation.empty() || !c.order.is_bytewise()) return true;
     }

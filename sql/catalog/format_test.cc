@@ -366,6 +366,14 @@ TEST(CatalogFormats, row_security) {
             to_hex(stored));
 }
 
+TEST(CatalogFormats, statistics_targets_of_an_index) {
+  TableDescriptor t;
+  t.indexes.emplace_back().hints.statistics = {{2, 7}};
+  EXPECT_TRUE(t.needs_newest_format());
+  EXPECT_EQ(to_hex(encode(in_format(8, t)).substr(encode(in_format(7, t)).size())),
+            "00000000000000000001020e");
+}
+
 TEST(CatalogFormats, rules_for_text) {
   TableDescriptor t;
   IndexDescriptor& index = t.indexes.emplace_back();
@@ -376,7 +384,7 @@ TEST(CatalogFormats, rules_for_text) {
   index.columns[0].order = {"sv", false, true};
   EXPECT_TRUE(t.needs_newest_format());
   EXPECT_EQ(to_hex(encode(in_format(8, t)).substr(encode(in_format(7, t)).size())),
-            "00000000000102030101430273760001");
+            "0000000000010203010001430273760001");
   DatabaseDescriptor d;
   d.ascii_letters = true;
   d.locale = {"a", "b", "c", "d"};

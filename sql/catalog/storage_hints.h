@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,7 @@ struct TableHints {
 struct IndexHints {
   Parameters parameters;
   bool clustered = false, replica_identity = false;
+  std::map<uint32_t, int32_t> statistics = {};  // targets of expressions, by attnum. Since format 8
   template <class A>
   void serialize(A& a) {
     a(parameters, clustered, replica_identity);

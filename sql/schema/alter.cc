@@ -97,6 +97,7 @@ class Alteration {
         forget_default_classes(&index);
         RETURN_IF_ERROR(bind_index(w_, t_, &index));
       }
+      RETURN_IF_ERROR(reset_index_statistics());
     }
     RETURN_IF_ERROR(check_generated_columns(w_, t_));
     if (rewrites_) RETURN_IF_ERROR(adopt_text_rules());
@@ -138,6 +139,19 @@ class Alteration {
   }
 
  private:
+  // PostgreSQL creates each index anew that reads a column with a new type.
+  Status reset_index_statistics() {
+    for (size_t i = 0; i < t_.indexes.size(); ++i) {
+      if (t_.indexes[i].hints.statistics.empty()) continue;
+      ASSIGN_OR_RETURN(
+          const auto expressions,
+          TableExpressions::compile(std::make_shared<const TableDescriptor>(t_), w_.snapshot()));
+      for (const size_t at : expressions.columns_read(i))
+        if (retyped_.contains(at)) t_.indexes[i].hints.statistics.clear();
+    }
+    return {};
+  }
+
   // A rewrite computes all keys with this node's rules for text, so stored columns must follow.
   Status adopt_text_rules() {
     for (uint32_t at = 0; at < old_->columns.size(); ++at) {

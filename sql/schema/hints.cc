@@ -1,4 +1,6 @@
 // ALTER of storage hints and view options.
+#include <fmt/format.h>
+
 #include "sql/analyze/ddl/parameters.h"
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/temporary_schema.h"
@@ -68,6 +70,45 @@ Status check_replica_identity(const TableDescriptor& t, const IndexDescriptor& i
   return {};
 }
 
+// As in pg_attribute: the keys, then the included columns.
+std::vector<std::string> column_names_of(const TableDescriptor& t, const IndexDescriptor& index) {
+  std::vector<std::string> out;
+  for (const IndexColumn& key : index.columns)
+    out.push_back(key.name.empty() ? t.column(key.column)->name : key.name);
+  for (const ColumnId id : index.included) out.push_back(t.column(id)->name);
+  return out;
+}
+
+Status set_index_statistics(CatalogWriter& w, DdlContext& c, const SetHint& s, TableDescriptor* t) {
+  const auto index = std::ranges::find(t->indexes, s.part, &IndexDescriptor::name);
+  if (index == t->indexes.end()) return changed_since_analysis();
+  ASSIGN_OR_RETURN(const int32_t target, statistics_target(c, s.value));
+  const std::vector<std::string> names = column_names_of(*t, *index);
+  const size_t at = s.column.empty()
+                        ? s.column_number - 1
+                        : static_cast<size_t>(std::ranges::find(names, s.column) - names.begin());
+  if (at >= names.size())
+    return ddl_error(sqlstate::kUndefinedColumn,
+                     fmt::format("column {} of relation \"{}\" does not exist",
+                                 s.column.empty() ? fmt::format("number {}", s.column_number)
+                                                  : "\"" + s.column + "\"",
+                                 s.part));
+  const auto refusal = [&](const char* kind) {
+    return ddl_error(sqlstate::kFeatureNotSupported,
+                     fmt::format("cannot alter statistics on {} column \"{}\" of index \"{}\"",
+                                 kind, names[at], s.part));
+  };
+  if (at >= index->columns.size()) return refusal("included");
+  if (index->columns[at].column != 0)
+    return refusal("non-expression").with_hint("Alter statistics on table column instead.");
+  const auto number = static_cast<uint32_t>(at + 1);
+  index->hints.statistics.erase(number);
+  if (target == -1) return {};
+  if (!w.active(kIndexStatistics)) return kIndexStatistics.refusal();
+  index->hints.statistics.emplace(number, target);
+  return {};
+}
+
 Status set_index_hint(const CatalogData& data, const SetHint& s, TableDescriptor* t) {
   if (!s.part.empty() && std::ranges::count(t->indexes, s.part, &IndexDescriptor::name) == 0) {
     size_t position = 0;
@@ -128,6 +169,8 @@ Status set_hint(CatalogWriter& w, DdlContext& c, const SetHint& s, TableDescript
     case Kind::kStatistics:
     case Kind::kStorage:
       return set_column_hint(c, s, t);
+    case Kind::kIndexStatistics:
+      return set_index_statistics(w, c, s, t);
     case Kind::kIndexParameters:
     case Kind::kClustered:
     case Kind::kReplicaIdentity:

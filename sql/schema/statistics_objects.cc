@@ -72,7 +72,7 @@ Result<int32_t> statistics_target(DdlContext& c, int32_t wanted) {
     return invalid_argument("statistics target " + std::to_string(wanted) + " is too low");
   if (wanted > kStatisticsTargetMax)
     notice(&c, "lowering statistics target to " + std::to_string(kStatisticsTargetMax),
-           sqlstate::kWarning);
+           sqlstate::kInvalidParameterValue);
   return std::min(wanted, kStatisticsTargetMax);
 }
 

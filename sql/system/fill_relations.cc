@@ -266,6 +266,9 @@ void index_attributes(const Source& s, const Relation& r, Rows* out) {
                   : key.column == 0 ? Attribute{r.oid, key.name, key.type, ++number}
                                     : of_column(key.column, key.name);
     if (!key.collation.empty() && type_info(a.type.oid).collation != 0) a.collation = key.collation;
+    const auto& targets = r.index->hints.statistics;
+    if (const auto set = targets.find(static_cast<uint32_t>(number)); set != targets.end())
+      a.hints.statistics = set->second;
     add_attribute(s, a, out);
   }
   for (ColumnId id : r.index->included) add_attribute(s, of_column(id, ""), out);

@@ -192,6 +192,16 @@ Result<Ddl> DdlAnalyzer::alter_index(const PgQuery__AlterTableStmt& s,
       out.actions.emplace_back(SetTablespace{c.name, s.relation->relname});
       continue;
     }
+    if (c.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetStatistics) {
+      out.only = !s.relation->inh;
+      out.actions.emplace_back(SetHint{.kind = SetHint::Kind::kIndexStatistics,
+                                       .part = s.relation->relname,
+                                       .value = c.def->integer->ival,
+                                       .parameters = {},
+                                       .column = text_of(c.name),
+                                       .column_number = static_cast<uint32_t>(c.num)});
+      continue;
+    }
     if (c.newowner != nullptr) {
       ASSIGN_OR_RETURN(const Oid owner, resolve_role(a_.context(), *c.newowner));
       if (owner != table.ownership.owner)

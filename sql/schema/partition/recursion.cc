@@ -188,8 +188,20 @@ std::vector<AlterAction> lost_constraints(const TableDescriptor& before,
   return out;
 }
 
+// Whether the index is attached, directly or through others, to the one that `top` has under `name`.
+bool is_attached_to(const CatalogData& data, const IndexDescriptor& index, const ObjectName& top,
+                    const std::string& name) {
+  const TablePtr above = data.table_of_part(index.parent);
+  if (above == nullptr) return false;
+  const auto parent = std::ranges::find(above->indexes, index.parent, &IndexDescriptor::oid);
+  if (above->name == top.name && data.schema(above->schema)->name == top.schema)
+    return parent->name == name;
+  return is_attached_to(data, *parent, top, name);
+}
+
 // Actions on columns are repeated in each partition. Constraints are copied instead.
-std::vector<AlterAction> actions_for_partition(const AlterTable& s, const TableDescriptor& before,
+std::vector<AlterAction> actions_for_partition(const CatalogData& data, const AlterTable& s,
+                                               const TableDescriptor& before,
                                                const TableDescriptor& parent,
                                                const TableDescriptor& t) {
   const bool cascade = std::ranges::any_of(s.actions, [](const AlterAction& a) {
@@ -212,6 +224,10 @@ std::vector<AlterAction> actions_for_partition(const AlterTable& s, const TableD
     } else if (const auto* hint = std::get_if<SetHint>(&a)) {
       if (hint->kind == SetHint::Kind::kStatistics || hint->kind == SetHint::Kind::kStorage)
         out.push_back(a);
+      for (const IndexDescriptor& index : t.indexes)
+        if (hint->kind == SetHint::Kind::kIndexStatistics &&
+            is_attached_to(data, index, s.name, hint->part))
+          std::get<SetHint>(out.emplace_back(a)).part = index.name;
     } else if (std::holds_alternative<DropColumn>(a) || std::holds_alternative<SetDefault>(a) ||
                std::holds_alternative<SetNotNull>(a) || std::holds_alternative<SetColumnType>(a) ||
                std::holds_alternative<DropExpression>(a) ||
@@ -258,8 +274,9 @@ Status alter_tree(CatalogWriter& w, DdlContext& c, const AlterTable& s, const Cr
       return inherit_parts(w, s.only ? parent.get() : old.get(), t);
     };
     RETURN_IF_ERROR(alter_member(
-        w, c, member->oid, actions_for_partition(s, *old, *parent, *w.data().table(member->oid)),
-        inherit, all));
+        w, c, member->oid,
+        actions_for_partition(w.data(), s, *old, *parent, *w.data().table(member->oid)), inherit,
+        all));
   }
   // The named table has said so already.
   c.notices.erase(

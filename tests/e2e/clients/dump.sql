@@ -149,6 +149,8 @@ CREATE UNLOGGED TABLE shelf (rack int, place int, id serial UNIQUE WITH (fillfac
   PRIMARY KEY (place) INITIALLY DEFERRED) WITH (fillfactor = 70, autovacuum_enabled = off);
 ALTER TABLE shelf ADD FOREIGN KEY (rack, id) REFERENCES shelf (rack, place) MATCH FULL ON DELETE SET NULL (rack), CLUSTER ON shelf_id_key,
   REPLICA IDENTITY FULL, ALTER note SET STORAGE MAIN, ALTER note SET STATISTICS 10, ALTER note SET (n_distinct = 5);
+CREATE INDEX shelf_note ON shelf (rack, lower(note));
+ALTER INDEX shelf_note ALTER 2 SET STATISTICS 300;
 CREATE VIEW low_shelf WITH (security_barrier) AS SELECT rack, place FROM shelf WHERE place < 3;
 ALTER VIEW low_shelf ALTER rack SET DEFAULT 1;
 CREATE MATERIALIZED VIEW sold AS SELECT count(*) AS n FROM sale;
