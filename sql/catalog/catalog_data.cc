@@ -51,6 +51,11 @@ auto lookup_keys(const TableDescriptor& d) {
                     objects_named_by(d), constraint_names(d));
 }
 
+ptrdiff_t unfinished_indexes_of(const TableDescriptor& d) {
+  return std::ssize(d.indexes) -
+         std::ranges::count(d.indexes, SchemaState::kPublic, &IndexDescriptor::state);
+}
+
 // SQL must not find the schema of large objects by its name.
 std::string schema_lookup_name(const SchemaDescriptor& d) {
   return std::string(d.name == kLargeObjectSchema ? kLargeObjectSchemaKey : d.name);
@@ -276,8 +281,11 @@ void CatalogData::put(SchemaDescriptor d) {
 
 void CatalogData::put(TableDescriptor d) {
   const Oid oid = d.oid;
-  if (const TablePtr old = table(oid); old != nullptr && lookup_keys(*old) == lookup_keys(d))
+  unfinished_indexes_ += unfinished_indexes_of(d);
+  if (const TablePtr old = table(oid); old != nullptr && lookup_keys(*old) == lookup_keys(d)) {
+    unfinished_indexes_ -= unfinished_indexes_of(*old);
     return tables_.put(oid, std::make_shared<const TableDescriptor>(std::move(d)));
+  }
   remove(oid);
   for (const Oid named : objects_named_by(d)) referrers_.put({named, oid}, true);
   table_names_.put({d.schema, d.name}, oid);
@@ -285,7 +293,8 @@ void CatalogData::put(TableDescriptor d) {
   for (const auto& i : d.indexes)
     if (!i.name.empty()) index_names_.put({d.schema, i.name}, oid);
   for_each_part(d, [&](Oid part) { part_tables_.put({part, oid}, true); });
-  for (const auto& name : constraint_names(d)) constraint_owners_.put({{d.schema, name}, oid}, true);
+  for (const auto& name : constraint_names(d))
+    constraint_owners_.put({{d.schema, name}, oid}, true);
   if (has_storage(d)) {
     if (!storage_users(d.storage).empty()) storage_of_several_tables_.insert(d.storage);
     storage_users_.put({d.storage, oid}, true);
@@ -321,6 +330,7 @@ void CatalogData::put(ObjectPtr d) {
 
 void CatalogData::remove_table(const TableDescriptor& d) {
   for (const Oid named : objects_named_by(d)) referrers_.erase({named, d.oid});
+  unfinished_indexes_ -= unfinished_indexes_of(d);
   table_names_.erase({d.schema, d.name});
   schema_tables_.erase({d.schema, d.oid});
   for (const auto& i : d.indexes) index_names_.erase({d.schema, i.name});
@@ -350,7 +360,8 @@ void CatalogData::remove(Oid oid) {
   } else if (const ObjectPtr o = object(oid)) {
     for (const Oid on : objects_named_by(o)) referrers_.erase({on, oid});
     kind_objects_.erase({o->kind(), oid});
-    for (const auto& check : constraint_names(o)) constraint_owners_.erase({{o->parent, check}, oid});
+    for (const auto& check : constraint_names(o))
+      constraint_owners_.erase({{o->parent, check}, oid});
     Name name{o->parent, o->name};
     std::vector<Oid> named = object_names_.get(name);
     std::erase(named, oid);

@@ -51,6 +51,8 @@ class CatalogData final : public CatalogSnapshot {
   bool relation_exists(Oid schema, std::string_view name) const;
   // The tables and domains of the schema that have a constraint of this name.
   std::vector<Oid> constraint_owners(Oid schema, const std::string& name) const;
+  // Whether any table has an index that is not public.
+  bool has_unfinished_index() const { return unfinished_indexes_ > 0; }
 
   // The tables that have this storage. Only release 0.2 could make several.
   std::vector<Oid> storage_users(TableId storage) const;
@@ -122,6 +124,7 @@ class CatalogData final : public CatalogSnapshot {
   LastChanges last_changes_;
   LeaseTermPtr lease_;
   Oid oid_floor_ = 0;
+  ptrdiff_t unfinished_indexes_ = 0;
   SharedMap<Oid, std::shared_ptr<const Dates>> dates_;  // of tables that were seen to change
   SharedMap<Oid, std::shared_ptr<const DatabaseDescriptor>> databases_;
   SharedMap<Oid, std::shared_ptr<const SchemaDescriptor>> schemas_;
@@ -129,7 +132,7 @@ class CatalogData final : public CatalogSnapshot {
   SharedMap<Oid, SequencePtr> sequences_;
   SharedMap<Oid, ObjectPtr> objects_;
   Members<Oid> database_schemas_, schema_tables_, schema_sequences_, owned_sequences_;
-  Members<Oid> part_tables_;  // the table of an index, a constraint, a trigger or a policy
+  Members<Oid> part_tables_;         // the table of an index, a constraint, a trigger or a policy
   Members<Name> constraint_owners_;  // without keys, which have the names of their indexes
   Members<TableId> storage_users_;
   Members<Oid> referrers_;

@@ -5,6 +5,7 @@
 
 #include "sql/catalog/dependency_graph.h"
 #include "sql/catalog/locks/claims.h"
+#include "sql/schema/schema_change.h"
 #include "sql/testing/client_session.h"
 
 namespace quorate::sql {
@@ -92,6 +93,28 @@ TEST_F(CatalogGrowthTest, no_usual_change_walks_the_catalog) {
                            "CREATE TABLE many{0} (id serial PRIMARY KEY); CREATE SCHEMA s{0}; "
                            "CREATE FUNCTION f{0}() RETURNS int LANGUAGE sql RETURN 1"));
   for (const std::string_view sql : kUsualChanges) EXPECT_LT(steps_of(sql), kEach) << sql;
+}
+
+TEST_F(CatalogGrowthTest, the_look_for_abandoned_index_builds_does_not_walk_the_catalog) {
+  session_.set_up(repeated(300, "CREATE TABLE many{0} (a int)"));
+  const uint64_t before = shared_map_steps;
+  EXPECT_TRUE(run_task(node_.client.executor(), index_build_jobs().list(&node_.catalog)).ok());
+  EXPECT_LT(shared_map_steps - before, 300);
+}
+
+TEST_F(CatalogGrowthTest, the_catalog_knows_whether_an_index_is_unfinished) {
+  const auto unfinished_after = [this](std::string_view sql) {
+    session_.set_up(sql);
+    return node_.catalog.newest()->has_unfinished_index();
+  };
+  for (const std::string_view sql : kUsualChanges) EXPECT_FALSE(unfinished_after(sql)) << sql;
+  session_.set_up(
+      "CREATE TABLE p (a int) PARTITION BY LIST (a); CREATE TABLE q PARTITION OF p DEFAULT");
+  EXPECT_TRUE(unfinished_after("CREATE INDEX i ON ONLY p (a)"));
+  EXPECT_TRUE(unfinished_after("CREATE INDEX j ON q (a); COMMENT ON TABLE p IS 'c'"));
+  EXPECT_FALSE(unfinished_after("ALTER INDEX i ATTACH PARTITION j"));
+  EXPECT_TRUE(unfinished_after("CREATE INDEX ON ONLY p (a)"));
+  EXPECT_FALSE(unfinished_after("DROP TABLE p"));
 }
 
 TEST_F(CatalogGrowthTest, a_node_follows_a_large_change_without_reading_other_descriptors) {

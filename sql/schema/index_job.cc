@@ -29,14 +29,6 @@ class NewestTypes final : public CatalogTypes {
   const Oid database_;
 };
 
-bool has_unfinished_index(const CatalogSnapshot& catalog) {
-  for (const DatabaseDescriptor* database : catalog.databases())
-    for (const TablePtr& t : catalog.tables(database->oid))
-      for (const IndexDescriptor& index : t->indexes)
-        if (index.state != SchemaState::kPublic) return true;
-  return false;
-}
-
 // Only a session can run the routines of users, also those of casts and domains.
 bool needs_session(const IndexDescriptor& index) {
   std::string sql = index.predicate_sql;
@@ -65,7 +57,8 @@ class IndexBuildJobs final : public JobKind {
     std::vector<Job> jobs;
     std::erase_if(manager->owed(),
                   [now = manager->client().now()](const auto& o) { return o.second <= now; });
-    if (const CatalogPtr now = manager->snapshot(); !now || !has_unfinished_index(*now))
+    if (const CatalogPtr now = manager->snapshot();
+        !now || !static_cast<const CatalogData&>(*now).has_unfinished_index())
       co_return std::move(jobs);
     const runtime::CancelToken never;
     CO_ASSIGN_OR_RETURN(const auto builds, co_await list_index_builds(&manager->client(), never));
