@@ -67,12 +67,13 @@ Task<void> SqlRecipes::step(SqlClient* client, Random* random) {
   (void)co_await once(client, std::move(update));
 }
 
-// The statement has its plan long before its row finds a partition.
+// The statement has its plan long before its row finds a partition. Some run in a routine.
 Task<void> SqlRecipes::insert_late(SqlClient* client, Random* random) {
   const int64_t id = ++last_id_;
   const uint64_t zone = random->below(kRecipeZones);
   std::string insert = fmt::format("INSERT INTO log SELECT {0}, {1}, 'row {0}' FROM {2}", id, zone,
                                    draw_recipe_pause(*random));
+  if (id % 3 == 0) insert = "DO $$BEGIN " + insert + "; END$$";
   Status done;
   if (random->chance(0.5)) {
     const Result<SqlAnswer> answer = co_await once(client, std::move(insert));

@@ -55,7 +55,7 @@ class Reach {
         RETURN_IF_ERROR(check_not_attached(*t));
         for (const ForeignKeyDescriptor& key : t->foreign_keys)
           if (changes.inserts || changes.updates(*t, key.columns))
-            use(key.referenced_table, TableMode::kRowShare);
+            use(key.referenced_table, TableMode::kRowShare, key.deferrable != Deferrable::kNo);
         follow_children(*t, changes);
       }
       for (const TablePtr& t :
@@ -67,8 +67,8 @@ class Reach {
 
  private:
   // For a table that a foreign key reaches.
-  void use(Oid oid, TableMode mode) {
-    if (seen_.insert({oid, mode}).second) add({oid, mode}, true);
+  void use(Oid oid, TableMode mode, bool names_partitions = true) {
+    if (seen_.emplace(oid, mode, names_partitions).second) add({oid, mode}, names_partitions);
   }
 
   // A partition's bound and foreign keys rest on the tables above it.
@@ -115,7 +115,7 @@ class Reach {
   const CatalogSnapshot& catalog_;
   TableUses *used_, *named_;
   std::vector<RowChanges> pending_;
-  std::set<TableUse> seen_;
+  std::set<std::tuple<Oid, TableMode, bool>> seen_;
   std::set<std::tuple<Oid, Oid, bool>> acted_;
 };
 

@@ -102,7 +102,8 @@ struct CopyStatement {
   // COPY TO: the SELECT whose rows go out.
   std::unique_ptr<Query> query;
   std::optional<ParsedStatement> body;  // of COPY (query) TO
-  TableUses tables;                     // all that it reaches; set by who locks them
+  // Set by who locks them: all that it reaches, and those that are locked (see Plan::named_tables).
+  TableUses tables, named_tables;
 };
 
 struct CreateTableAsStatement {

@@ -2,10 +2,15 @@
 //
 // FROM goes the way of INSERT without its plan: fields are read into the columns' types, rows get
 // their defaults, and RowWriter checks and writes them a batch at a time. What the client has sent
-// cannot be asked for again, so it is never run again inside.
+// cannot be asked for again, so it is never run again inside. If a row has to wait for its partition,
+// the rows so far end as a statement of their own, and the rest get a new plan.
+#include "base/mark.h"
 #include "base/work_meter.h"
+#include "sql/catalog/partition.h"
 #include "sql/commands/copy_format.h"
+#include "sql/commands/dispatch.h"
 #include "sql/commands/handlers.h"
+#include "sql/context/partition_locks.h"
 #include "sql/exec/row_group.h"
 #include "sql/exec/row_writer.h"
 #include "sql/plan/nodes/write.h"
@@ -166,12 +171,117 @@ Task<Status> copy_defaults(SessionContext* session, const InsertNode* node,
   co_return Status();
 }
 
-Task<Status> copy_rows(CommandContext call, const CopyStatement* s, const Plan* plan,
+// What a COPY FROM has to lock before its next row. That leaves out the partitions of its table if
+// the rows may as well be several statements: no routine sees them, and none is another's parent.
+TableUses locks_before_rows(const CatalogSnapshot& catalog, const Plan& plan) {
+  if (plan.calls_routines) return *plan.tables;
+  const TablePtr& top = plan.root->as<InsertNode>().write->table;
+  std::set<Oid> below, parents;
+  for (const TablePtr& t : with_partitions(catalog, top)) {
+    below.insert(t->oid);
+    for (const ForeignKeyDescriptor& key : t->foreign_keys) parents.insert(key.referenced_table);
+  }
+  for (const Oid parent : parents)
+    for (const TablePtr& t : with_partitions(catalog, catalog.table(parent)))
+      if (below.contains(t->oid)) return *plan.tables;
+  TableUses out = *plan.tables;
+  std::erase_if(out,
+                [&](TableUse use) { return use.table != top->oid && below.contains(use.table); });
+  return out;
+}
+
+// Writes rows of a COPY FROM by one plan.
+struct CopyPart {
+  CopyPart(SessionContext& session, PlanRef made, std::span<const Datum> params, bool on_demand)
+      : plan(std::move(made)),
+        node(plan->root->as<InsertNode>()),
+        active(*plan, filled(session, params)),
+        writer(*node.write, exec),
+        singly(writer.row_by_row() ||
+               std::ranges::any_of(node.column_defaults, &CompiledExpr::needs_single_rows)) {
+    if (on_demand) lock_partitions_on_demand(&session, plan, &exec);
+  }
+
+  Status begin() {
+    RETURN_IF_ERROR(writer.begin());
+    group.emplace(exec.row_group, singly ? 1 : RowGroup::kUnknownRows);
+    return Status();
+  }
+  ExecContext& filled(SessionContext& session, std::span<const Datum> params) {
+    session.runner.fill_exec(&exec, params);
+    exec.calls_routines = plan->calls_routines;
+    return exec;
+  }
+
+  const PlanRef plan;
+  const InsertNode& node;
+  ExecContext exec;
+  const ActiveExecution active;
+  RowWriter writer;
+  const bool singly;
+  std::optional<RowGroup> group;
+};
+
+Result<PlanRef> plan_of_copy(SessionContext& session, const CopyStatement& s) {
+  return plan(*s.query, session.preparer.plan_context(s.tables, s.named_tables));
+}
+
+Task<Result<PlanRef>> plan_copy_again(CommandContext call, Oid table) {
+  CO_ASSIGN_OR_RETURN(const Statement bound, co_await analyze_command(call));
+  CO_ASSIGN_OR_RETURN(PlanRef made,
+                      plan_of_copy(call.session, std::get<CopyStatement>(bound.body)));
+  const bool lacks_fiber = made->calls_routines && !runtime::Fiber::inside();
+  if (made->root->as<InsertNode>().write->table->oid != table || lacks_fiber)
+    co_return concurrent_schema_change();
+  co_return made;
+}
+
+// Locks the partitions that it needs, with a new plan if they have changed, and takes a snapshot.
+Task<Result<std::unique_ptr<CopyPart>>> begin_copy_part(CommandContext call, PlanRef plan) {
+  SessionContext& session = call.session;
+  TableUses& wanted = session.statement.wanted_partitions;
+  bool on_demand = false;
+  for (int plans = 0; session.tables.locks_on_demand(*plan); ++plans) {
+    if (plans == kPlansForPartitionsMax) co_return concurrent_schema_change();
+    const TableUses first = locks_before_rows(*session.transaction.catalog, *plan);
+    wanted.insert(wanted.end(), first.begin(), first.end());
+    normalize(&wanted);
+    CO_ASSIGN_OR_RETURN(const bool again,
+                        co_await lock_reached_partitions(&session, plan, {}, Restart::kPossible));
+    on_demand = !again && first.size() < plan->tables->size();
+    if (!again) break;
+    CO_ASSIGN_OR_RETURN(
+        plan, co_await plan_copy_again(call, plan->root->as<InsertNode>().write->table->oid));
+  }
+  wanted.clear();
+  CO_RETURN_IF_ERROR(co_await session.block.need_txn());
+  if (!session.portals.open.empty())
+    CO_RETURN_IF_ERROR(co_await session.portals.settle_portals(nullptr));
+  session.block.begin_statement();
+  CO_RETURN_IF_ERROR(session.tables.check_start(*plan, on_demand));
+  co_return std::make_unique<CopyPart>(session, std::move(plan), call.params, on_demand);
+}
+
+Task<Status> wait_for_partition(CommandContext call, std::unique_ptr<CopyPart>* part,
+                                CopyBatch* batch, uint64_t* rows) {
+  MARK("sql: a COPY waits for a partition");
+  CO_RETURN_IF_ERROR(co_await copy_batch(batch, &(*part)->writer, rows));
+  CO_RETURN_IF_ERROR(co_await (*part)->writer.finish());
+  call.session.block.end_statement();
+  const PlanRef plan = (*part)->plan;
+  part->reset();
+  CO_ASSIGN_OR_RETURN(*part, co_await begin_copy_part(call, plan));
+  co_return (*part)->begin();
+}
+
+Task<Status> copy_rows(CommandContext call, const CopyStatement* s, std::unique_ptr<CopyPart> part,
                        uint64_t* rows) {
   SessionContext& session = call.session;
   const bool binary = s->options.format == CopyOptions::Format::kBinary;
   CopyTarget target;
-  target.node = &plan->root->as<InsertNode>();
+  // The table itself is locked, so its columns and their defaults are the same in all parts.
+  const PlanRef first_plan = part->plan;
+  target.node = &part->node;
   const TableDescriptor& table = *target.node->write->table;
   target.table = table.name;
   target.given.resize(table.columns.size());
@@ -180,14 +290,7 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, const Plan* 
     target.types.push_back(table.columns[c].type);
     target.given[c] = true;
   }
-  ExecContext exec;
-  session.runner.fill_exec(&exec, call.params);
-  exec.calls_routines = plan->calls_routines;
-  const ActiveExecution active(*plan, exec);
-  RowWriter writer(*target.node->write, exec);
-  CO_RETURN_IF_ERROR(writer.begin());
-  const bool singly = writer.row_by_row() || std::ranges::any_of(target.node->column_defaults,
-                                                                 &CompiledExpr::needs_single_rows);
+  CO_RETURN_IF_ERROR(part->begin());
   std::vector<std::string> names;
   for (uint32_t c : target.columns) names.push_back(table.columns[c].name);
   CopyReader reader(s->options, std::move(names), encoding_of_data(s->options, session.eval.io));
@@ -196,7 +299,6 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, const Plan* 
   NewRow loaded;  // its memory serves one row after the other
   bool ended = false;
   size_t input_bytes = 0;  // since the last batch
-  RowGroup group(exec.row_group, singly ? 1 : RowGroup::kUnknownRows);
   while (!ended) {
     Result<std::optional<BytesView>> piece = co_await call.sink->copy_in_read();
     if (!piece.ok()) {
@@ -217,7 +319,7 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, const Plan* 
       Status next = reader.next(&fields, &got);
       if (!next.ok()) co_return with_line(next, target, reader, reader.column(), {}, !binary);
       if (!got) break;
-      const bool loads = *rows >= kLoadAfterRows && batch.rows.empty() && writer.may_load();
+      bool loads = *rows >= kLoadAfterRows && batch.rows.empty() && part->writer.may_load();
       if (!loads) loaded = NewRow();
       NewRow& row = loaded;
       row.values.assign(target.node->write->codec->row_width(), Datum::null());
@@ -238,7 +340,16 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, const Plan* 
         if (!s.ok()) co_return with_line(s, target, reader, std::nullopt, {}, !binary);
         if (wanted.is_null() || !wanted.as_bool()) continue;
       }
-      Status prepared = table.view ? writer.write_view({}, row.values) : writer.prepare(&row);
+      Status prepared =
+          table.view ? part->writer.write_view({}, row.values) : part->writer.prepare(&row);
+      while (!prepared.ok() && part->exec.lock_partition &&
+             !session.statement.wanted_partitions.empty()) {
+        for (Datum& value : row.values) value = std::move(value).own();
+        loads = false;
+        CO_RETURN_IF_ERROR(co_await wait_for_partition(call, &part, &batch, rows));
+        prepared = part->writer.prepare(&row);
+      }
+      RowWriter& writer = part->writer;
       if (!prepared.ok()) co_return with_line(prepared, target, reader, std::nullopt, {}, !binary);
       if (writer.skipped() || table.view) {
         *rows += table.view.has_value();
@@ -254,13 +365,14 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, const Plan* 
       }
       batch.rows.push_back(std::move(row));
       batch.lines.push_back(reader.line());
-      if (batch.rows.size() < kBatchRows && input_bytes < kBatchInputBytes && !singly) continue;
+      if (batch.rows.size() < kBatchRows && input_bytes < kBatchInputBytes && !part->singly)
+        continue;
       input_bytes = 0;
       CO_RETURN_IF_ERROR(co_await copy_batch(&batch, &writer, rows));
     }
   }
-  CO_RETURN_IF_ERROR(co_await copy_batch(&batch, &writer, rows));
-  co_return co_await writer.finish();
+  CO_RETURN_IF_ERROR(co_await copy_batch(&batch, &part->writer, rows));
+  co_return co_await part->writer.finish();
 }
 
 // Sends the rows of COPY TO.
@@ -348,7 +460,7 @@ Task<Status> copy_to(CommandContext call, const CopyStatement* s) {
   query->parsed = s->body.value_or(call.statement->parsed);
   query->params = call.statement->params;
   query->catalog_version = session.transaction.catalog->version();
-  CO_ASSIGN_OR_RETURN(query->plan, plan(*s->query, session.preparer.plan_context(s->tables)));
+  CO_ASSIGN_OR_RETURN(query->plan, plan_of_copy(session, *s));
   const bool commits = call.ends_transaction();
   RowSender sender(call, s->options);
   Invocation run{.statement = query, .params = call.params, .sink = call.sink, .commits = commits};
@@ -361,20 +473,14 @@ Task<Status> copy_to(CommandContext call, const CopyStatement* s) {
 
 Task<Status> copy_from(CommandContext call, const CopyStatement* s) {
   SessionContext& session = call.session;
-  Result<PlanRef> made = plan(*s->query, session.preparer.plan_context(s->tables));
-  if (!made.ok()) co_return made.status();
-  PlanRef plan = *made;
+  CO_ASSIGN_OR_RETURN(PlanRef plan, plan_of_copy(session, *s));
   CHECK(plan->root->kind == NodeKind::kInsert);
-  CO_RETURN_IF_ERROR(co_await session.block.need_txn());
-  if (!session.portals.open.empty())
-    CO_RETURN_IF_ERROR(co_await session.portals.settle_portals(nullptr));
-  session.block.begin_statement();
-  CO_RETURN_IF_ERROR(session.tables.check_start(*plan));
+  CO_ASSIGN_OR_RETURN(std::unique_ptr<CopyPart> part, co_await begin_copy_part(call, plan));
 
   const bool binary = s->options.format == CopyOptions::Format::kBinary;
   CO_RETURN_IF_ERROR(co_await call.sink->copy_in_begin(binary, s->query->insert_columns.size()));
   uint64_t rows = 0;
-  Status status = co_await copy_rows(call, s, plan.get(), &rows);
+  Status status = co_await copy_rows(call, s, std::move(part), &rows);
   call.sink->copy_in_end();
   CO_RETURN_IF_ERROR(status);
   session.block.end_statement();

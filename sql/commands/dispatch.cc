@@ -12,8 +12,6 @@ namespace quorate::sql::commands {
 
 using runtime::Task;
 
-namespace {
-
 Task<Result<Statement>> analyze_command(CommandContext call) {
   SessionContext& session = call.session;
   const CachedStatement& statement = *call.statement;
@@ -38,8 +36,15 @@ Task<Result<Statement>> analyze_command(CommandContext call) {
          std::holds_alternative<ExplainStatement>(bound->body) ||
          std::holds_alternative<CreateTableAsStatement>(bound->body))) {
       if (auto* copy = std::get_if<CopyStatement>(&bound->body)) {
-        CO_RETURN_IF_ERROR(add_reached_tables(*session.transaction.catalog, *copy->query, &used));
+        TableUses& named = context.named_tables;
+        CO_RETURN_IF_ERROR(
+            add_reached_tables(*session.transaction.catalog, *copy->query, &used, &named));
         copy->tables = used;
+        // COPY TO is planned again by the text of its query.
+        if ((copy->from || copy->body) &&
+            session.preparer.plan_context(used, named).named_tables != nullptr)
+          used = named;
+        copy->named_tables = used;
       }
       CO_ASSIGN_OR_RETURN(const bool waited, co_await session.versions.use_tables(std::move(used)));
       if (!waited) break;
@@ -53,6 +58,8 @@ Task<Result<Statement>> analyze_command(CommandContext call) {
   }
   co_return std::move(bound);
 }
+
+namespace {
 
 // Of the open transaction, or of the one that the statement would begin.
 bool would_be_read_only(const SessionContext& session) {

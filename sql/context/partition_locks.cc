@@ -12,9 +12,6 @@ using runtime::Task;
 
 namespace {
 
-// Each further plan is caused by another schema change.
-constexpr int kPlansForPartitionsMax = 100;
-
 // Adds the table in the modes that the plan needs.
 void add_planned_use(const Plan& plan, Oid table, TableUses* out) {
   std::ranges::copy(std::ranges::equal_range(*plan.tables, table, {}, &TableUse::table),
@@ -44,8 +41,8 @@ bool have_changed(const SessionContext& session, const Plan& plan, const TableUs
          });
 }
 
-Status lock_written_partition(SessionContext& session, const Plan& plan, const PartitionTree& tree,
-                              uint32_t leaf) {
+Status lock_partition_late(SessionContext& session, const Plan& plan, const PartitionTree& tree,
+                           uint32_t leaf) {
   const TableDescriptor* table = tree.leaves()[leaf].table.get();
   const std::string& name = table->name;
   TableUses path;
@@ -66,7 +63,7 @@ Status lock_written_partition(SessionContext& session, const Plan& plan, const P
   held.release_since(mark);
   session.statement.wanted_partitions = std::move(path);
   return concurrent_schema_change().with_detail(
-      fmt::format("A row belongs to partition \"{}\", which is locked or has changed.", name));
+      fmt::format("A row needs partition \"{}\", which is locked or has changed.", name));
 }
 
 Task<Result<StatementRef>> plan_again(SessionContext* session, StatementRef old,
@@ -83,9 +80,11 @@ Task<Result<StatementRef>> plan_again(SessionContext* session, StatementRef old,
 
 Task<Result<bool>> lock_reached_partitions(SessionContext* session, PlanRef plan,
                                            std::span<const Datum> params, Restart restart) {
-  if (!session->tables.locks_on_demand(*plan)) co_return false;
-  const bool routes = plan->command != Command::kSelect || plan->writes_in_with;
-  TableUses uses = routes && restart == Restart::kImpossible
+  if (!session->tables.locks_on_demand(*plan)) {
+    session->statement.wanted_partitions.clear();
+    co_return false;
+  }
+  TableUses uses = may_reach_partitions_late(*plan) && restart == Restart::kImpossible
                        ? *plan->tables
                        : scanned_partitions(*session, *plan, params);
   for (const TableUse& use : session->statement.wanted_partitions)
@@ -112,8 +111,33 @@ Task<Result<StatementRef>> lock_partitions(SessionContext* session, StatementRef
 void lock_partitions_on_demand(SessionContext* session, const PlanRef& plan, ExecContext* exec) {
   if (!session->tables.locks_on_demand(*plan)) return;
   exec->lock_partition = [session, plan](const PartitionTree& tree, uint32_t leaf) {
-    return lock_written_partition(*session, *plan, tree, leaf);
+    return lock_partition_late(*session, *plan, tree, leaf);
   };
+}
+
+PartitionAttempt::PartitionAttempt(SessionContext& session)
+    : s_(session),
+      effects_(s_.runner.mark_effects()),
+      deferred_(s_.transaction.deferred.mark()),
+      warnings_(s_.statement.warnings.size()),
+      savepoint_(s_.transaction.txn->savepoint()) {}
+
+PartitionAttempt::~PartitionAttempt() {
+  if (s_.transaction.txn != nullptr) s_.transaction.txn->release(savepoint_);
+}
+
+bool PartitionAttempt::may_be_undone() const {
+  return !s_.statement.wanted_partitions.empty() && s_.runner.can_undo_effects(effects_);
+}
+
+bool PartitionAttempt::undo() {
+  if (!s_.transaction.txn->rollback_to(savepoint_).ok()) return false;
+  MARK("sql: a statement is undone to wait for a partition");
+  s_.runner.undo_effects(effects_);
+  s_.transaction.deferred.rollback_to(deferred_);
+  auto& warnings = s_.statement.warnings;
+  while (warnings.size() > warnings_) warnings.pop_back();
+  return true;
 }
 
 }  // namespace quorate::sql

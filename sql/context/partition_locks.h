@@ -1,13 +1,14 @@
-// Locks only those partitions that a client's statement reaches (safety: partition-on-demand).
+// Locks only those partitions that a statement reaches (safety: partition-on-demand).
 //
 // The statement has locked the tables that it names (Plan::named_tables). Before it starts, it locks
 // the partitions that its scans may read with the values of its parameters. The partition that a new
-// row goes to is known only later, and is locked then, without a wait. If that is not possible, or
-// if the partition has changed since the plan was made, the statement is undone. It then waits for
-// the partition, is planned again and starts over (PlanRunner).
+// row goes to, or in which it looks for its parent, is known only later, and is locked then, without
+// a wait. If that is not possible, or if the partition has changed since the plan was made, the
+// statement is undone. It then waits for the partition, is planned again and starts over.
 #pragma once
 
 #include "runtime/task.h"
+#include "sql/exec/deferred_checks.h"
 #include "sql/exec/execution.h"
 #include "sql/plan/cached_statement.h"
 
@@ -17,6 +18,11 @@ class SessionContext;
 
 // Whether the caller can undo the statement and run it again.
 enum class Restart : uint8_t { kPossible, kImpossible };
+
+// Whether it may find a partition to lock while it runs.
+inline bool may_reach_partitions_late(const Plan& plan) {
+  return plan.command != Command::kSelect || plan.writes_in_with;
+}
 
 // Locks the partitions that the statement reads, and those that its last attempt has wanted. One that
 // writes and cannot restart locks all. True: it must be planned again.
@@ -29,5 +35,25 @@ runtime::Task<Result<StatementRef>> lock_partitions(SessionContext* session, Sta
 // For an execution of a plan that lock_partitions() has given. If it cannot lock a partition, it fails
 // with 40001 and leaves StatementState::wanted_partitions.
 void lock_partitions_on_demand(SessionContext* session, const PlanRef& plan, ExecContext* exec);
+
+// A savepoint around such an execution. The session must have a transaction.
+class PartitionAttempt {
+ public:
+  explicit PartitionAttempt(SessionContext& session);
+  ~PartitionAttempt();
+  PartitionAttempt(const PartitionAttempt&) = delete;
+
+  // After a failure: whether a partition was the reason, and nothing was done that must stay.
+  bool may_be_undone() const;
+  // False: the failure stands.
+  bool undo();
+
+ private:
+  SessionContext& s_;
+  const SessionEffects::Mark effects_;
+  const DeferredChecks::Mark deferred_;
+  const size_t warnings_;
+  const uint64_t savepoint_;
+};
 
 }  // namespace quorate::sql

@@ -22,7 +22,6 @@ namespace {
 constexpr int kAttemptsMax = 30;
 // After so many conflicts a statement pauses, and even a short one locks rows as it reads them.
 constexpr int kHopefulAttempts = 2;
-constexpr int kPartitionWaitsMax = 1000;  // of one statement
 constexpr uint64_t kHeldOutputMax = 16u << 20, kUncertainOutputMax = 2u << 20;
 
 // A routine would find such a view half filled. PostgreSQL shows its old rows.
@@ -216,7 +215,6 @@ Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
 
 Task<Status> PlanRunner::run_on_partitions(Invocation* r, PlanReader* reader, int attempt,
                                            uint64_t* rows, uint64_t* rows_mark) {
-  TransactionState& t = s_.transaction;
   for (int round = 1;; ++round) {
     CO_ASSIGN_OR_RETURN(r->statement,
                         co_await lock_partitions(&s_, r->statement, r->params, Restart::kPossible));
@@ -225,19 +223,12 @@ Task<Status> PlanRunner::run_on_partitions(Invocation* r, PlanReader* reader, in
     if (r->statement->plan->read_only || is_retried)
       co_return co_await run_plan_once(r, reader, Guess::kNone, rows, rows_mark);
     CO_RETURN_IF_ERROR(co_await s_.block.need_txn());
-    const Mark effects = mark_effects();
-    const DeferredChecks::Mark deferred = t.deferred.mark();
-    const uint64_t output = r->sink->mark(), savepoint = t.txn->savepoint();
+    PartitionAttempt undoable(s_);
+    const uint64_t output = r->sink->mark();
     const Status done = co_await run_plan_once(r, reader, Guess::kNone, rows, rows_mark);
-    const bool again = !done.ok() && !s_.statement.wanted_partitions.empty() &&
-                       round < kPartitionWaitsMax && can_undo_effects(effects) &&
-                       r->sink->rewind(output) && t.txn->rollback_to(savepoint).ok();
-    t.txn->release(savepoint);
+    const bool again = !done.ok() && round < kPlansForPartitionsMax && undoable.may_be_undone() &&
+                       r->sink->rewind(output) && undoable.undo();
     if (!again) co_return done;
-    MARK("sql: a statement is undone to wait for a partition");
-    undo_effects(effects);
-    t.deferred.rollback_to(deferred);
-    s_.statement.warnings.clear();
   }
 }
 

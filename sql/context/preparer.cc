@@ -126,6 +126,14 @@ AnalyzeContext Preparer::analyze_context(const CachedStatement& statement) {
 
 constexpr double kAttachedRowsGuess = 100'000;
 
+PlanContext Preparer::plan_context(const TableUses& used, TableUses named) {
+  PlanContext c = plan_context(used);
+  // The node's catalog could not tell whether a transaction's own partitions have changed.
+  if (named.size() < used.size() && s_.transaction.writer == nullptr)
+    c.named_tables = plan_context(std::move(named)).tables;
+  return c;
+}
+
 PlanContext Preparer::plan_context(TableUses used) {
   PlanContext c;
   if (!used.empty()) {
@@ -217,10 +225,7 @@ Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vect
   s_.perhaps_fail_check();
   const TypeScope types(s_.eval.io);
   const CompiledCounts before = compiled_so_far();
-  PlanContext planning = plan_context(*used);
-  // The node's catalog could not tell whether a transaction's own partitions have changed.
-  if (named.size() < used->size() && s_.transaction.writer == nullptr)
-    planning.named_tables = plan_context(std::move(named)).tables;
+  const PlanContext planning = plan_context(*used, std::move(named));
   // Constants are computed here.
   ASSIGN_OR_RETURN(out->plan,
                    within_limits(s_.eval.io.memory_limit, [&] { return plan(*query, planning); }));

@@ -21,6 +21,8 @@ class Preparer {
   AnalyzeContext analyze_context(const CachedStatement& statement);
   // `used`: for Plan::tables.
   PlanContext plan_context(TableUses used = {});
+  // For a plan that locks the others of `used` on demand, where that is possible (partition_locks.h).
+  PlanContext plan_context(const TableUses& used, TableUses named);
   // What all keys into the plan cache begin with. Plans hold as long as it is the same.
   const std::string& cache_prefix();
   // After a change of the temporary schema.

@@ -38,9 +38,6 @@ bool has_other_detach(const Plan& plan, const CatalogSnapshot& catalog) {
 
 bool TableLocks::apply() const { return !t_.modes.as_of && !s_.statement.catalog_fixed; }
 
-// A statement in a routine cannot be planned again once it runs.
-bool TableLocks::may_lock_on_demand() const { return apply() && !s_.in_routine(); }
-
 // --- statements ---
 
 // The lock comes first: a table opens only with the catalog that its last holder has left.

@@ -25,9 +25,7 @@ class TableLocks {
     return t_.locks.holds(tables) || try_lock(tables);
   }
   // Whether the plan's partitions are locked only when it reaches them (partition_locks.h).
-  bool locks_on_demand(const Plan& plan) const {
-    return plan.named_tables != nullptr && may_lock_on_demand();
-  }
+  bool locks_on_demand(const Plan& plan) const { return plan.named_tables != nullptr && apply(); }
   // What must be locked before the values of its parameters are known.
   const TableUsesPtr& first_locks(const Plan& plan) const {
     return locks_on_demand(plan) ? plan.named_tables : plan.tables;
@@ -64,7 +62,6 @@ class TableLocks {
  private:
   enum class Fit : uint8_t { kFits, kNewerPart, kNewerTable };
   bool apply() const;
-  bool may_lock_on_demand() const;
   bool try_lock(const TableUsesPtr& tables);
   // Against the present snapshot. Adds the tables that have newer parts, which can be hidden.
   Fit fit_of(const TableUses& tables, std::vector<Oid>* indexed) const;

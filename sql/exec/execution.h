@@ -152,6 +152,9 @@ struct ScanLocks {
   void start_over() { wanted |= std::exchange(rows_scanned, 0) > kLongRows; }
 };
 
+// Each further plan of a statement is caused by another schema change or another locked partition.
+inline constexpr int kPlansForPartitionsMax = 1000;
+
 struct ExecContext {
   txn::Transaction* txn = nullptr;
   EvalContext* eval = nullptr;
@@ -199,7 +202,7 @@ struct ExecContext {
   bool ends_uncertainty = false;
   ScanLocks* scan_locks = nullptr;
   // Set if the statement holds only its plan's named tables, and the partitions that its scans have
-  // at their start. It must be called before the first row goes to a leaf.
+  // at their start. It must be called before a row goes to a leaf or looks for its parent there.
   std::function<Status(const PartitionTree&, uint32_t leaf)> lock_partition;
   int attempt = 0;         // how often the statement has started over
   bool run_again = false;  // see run_statement_again()

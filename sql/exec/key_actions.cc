@@ -37,11 +37,25 @@ Status RowWriter::note_parent(const ParentStep& step, KeyedRow row, Status error
   PendingParent pending{&step, {}, {}, std::move(error)};
   for (uint32_t c : step.columns) pending.values.push_back(row.values[c].own());
   RETURN_IF_ERROR(parent_keys(step, pending.values, context_.eval->io, &pending.keys));
+  RETURN_IF_ERROR(lock_partitions_of_parent(step, pending.keys));
   const bool may_change = top().rows_may_change();
   if (!may_change && !known_parents_.insert(pending.keys).second) return {};
   if (may_change && !row.key.empty())
     (*top().checked_rows_)[{step.deferral.constraint, Bytes(row.key)}] = {this, parents_.size()};
   parents_.push_back(std::move(pending));
+  return {};
+}
+
+Status RowWriter::lock_partitions_of_parent(const ParentStep& step, const ParentKeys& keys) {
+  const PartitionTree* const tree =
+      context_.lock_partition ? referenced_tree(*step.codec) : nullptr;
+  if (tree == nullptr) return {};
+  for (const Bytes& key : keys) {
+    const uint32_t leaf = tree->find_leaf_of_key(key);
+    if (leaf != PartitionLeaf::kNone &&
+        top().locked_parents_.insert(tree->leaves()[leaf].table->oid).second)
+      RETURN_IF_ERROR(context_.lock_partition(*tree, leaf));
+  }
   return {};
 }
 

@@ -219,6 +219,7 @@ class RowWriter {
   Status note_nulls(const ParentStep& step, std::span<const Datum> row);
   bool rows_may_change() const;
   Status note_parent(const ParentStep& step, KeyedRow row, Status error = {});
+  Status lock_partitions_of_parent(const ParentStep& step, const ParentKeys& keys);
   bool withdraw_check(const ParentStep& step, BytesView key);
   Status note_references(KeyedRow old, KeyedRow row);
   Status note_children(std::span<const Datum> old, const std::vector<Datum>* updated);
@@ -282,6 +283,7 @@ class RowWriter {
   KeySet touched_;
   FutureKeys future_keys_;
   absl::flat_hash_set<ParentKeys> known_parents_;  // keys in parents_
+  std::set<Oid> locked_parents_;                   // partitions
   size_t gin_entries_ = 0;                         // since relieve_entries()
   bool shares_keys_ = false;
   bool finishing_ = false;

@@ -78,6 +78,7 @@ class ReferencedCodec final : public AddressCodec {
       if (!leaf.same_layout || leaf.codec->stored_columns() != stored_) stored_ = 0;
   }
 
+  const PartitionTree& tree() const { return *tree_; }
   range::ColumnSet stored_columns() const override { return stored_; }
 
   Status encode_prefix(size_t index, std::span<const Datum> values, Bytes* key) const override {
@@ -123,6 +124,11 @@ Result<std::shared_ptr<const RowCodec>> referenced_codec(const CatalogPtr& catal
   ASSIGN_OR_RETURN(PartitionTreePtr tree, PartitionTree::build(catalog, table, codecs));
   return std::shared_ptr<const RowCodec>(
       std::make_shared<ReferencedCodec>(std::move(tree), codecs(table)));
+}
+
+const PartitionTree* referenced_tree(const RowCodec& codec) {
+  if (!codec.table().partition_key) return nullptr;
+  return &static_cast<const ReferencedCodec&>(codec).tree();
 }
 
 }  // namespace quorate::sql

@@ -304,13 +304,18 @@ Status PartitionTree::add(const CatalogPtr& catalog, const TablePtr& table,
 }
 
 uint32_t PartitionTree::leaf_of_key(BytesView key) const {
+  const uint32_t leaf = find_leaf_of_key(key);
+  CHECK(leaf != PartitionLeaf::kNone);
+  return leaf;
+}
+
+uint32_t PartitionTree::find_leaf_of_key(BytesView key) const {
   TableId storage;
   IndexId index;
   BytesView rest;
   const bool known =
       range::keys::parse_table_key(key, storage, index, rest) && by_storage_.contains(storage);
-  CHECK(known);
-  return by_storage_.at(storage);
+  return known ? by_storage_.at(storage) : PartitionLeaf::kNone;
 }
 
 Result<uint32_t> PartitionTree::route(std::span<const Datum> row, EvalContext* context,

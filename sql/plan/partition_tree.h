@@ -93,6 +93,7 @@ class PartitionTree {
   const std::vector<PartitionLeaf>& leaves() const { return leaves_; }
   uint32_t leaf_of(Oid table) const { return by_oid_.at(table); }
   uint32_t leaf_of_key(BytesView key) const;
+  uint32_t find_leaf_of_key(BytesView key) const;  // or kNone
   // Where no leaf takes the row: kNone, and `*last` is the level that has no partition for it.
   Result<uint32_t> route(std::span<const Datum> row, EvalContext* context,
                          const PartitionLevel** last) const;
@@ -124,6 +125,8 @@ std::shared_ptr<const RowCodec> address_codec(PartitionTreePtr tree);
 Result<std::shared_ptr<const RowCodec>> referenced_codec(const CatalogPtr& catalog,
                                                          const TablePtr& table,
                                                          const PartitionTree::Codecs& codecs);
+// Of such a codec. Null if its table is not partitioned.
+const PartitionTree* referenced_tree(const RowCodec& codec);
 
 // --- partition_pruning.cc ---
 

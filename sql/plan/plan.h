@@ -277,7 +277,7 @@ struct Plan {
   bool costly = false;                          // planning it again costs little beside running it
   mutable std::shared_ptr<CustomPlans> custom;  // null: it runs for all values
   TableUsesPtr tables;  // to be locked before it runs. Null: none that others can use
-  // If set, a client's statement locks only these at first, and each of the other `tables`, which are
+  // If set, the statement locks only these at first, and each of the other `tables`, which are
   // partitions, when it finds that it reaches it (sql/context/partition_locks.h).
   TableUsesPtr named_tables;
   std::vector<std::shared_ptr<const AppendStep>> appends;  // all scans of partitions

@@ -239,8 +239,39 @@ Status Activation::check_volatile(std::string_view tag) const {
                           sqlstate::kFeatureNotSupported);
 }
 
-Result<std::shared_ptr<const Prepared>> Activation::start(Source source,
-                                                          std::vector<Datum>* params) {
+Result<std::shared_ptr<const Prepared>> Activation::prepare(Source source,
+                                                            std::vector<Datum>* params) {
+  Sql& sql = *source.sql;
+  auto made = std::make_shared<Prepared>();
+  Names names(*this, source, made.get());
+  const Result<PlanRef> plan = host_.plan(sql.parsed, &names, &made->cacheable);
+  if (!plan.ok()) {
+    running_ = &sql;
+    return plan.status();
+  }
+  made->plan = *plan;
+  made->generation = runner_.generation();
+  made->key = host_.plan_key();
+  made->simple = simple_expression(**plan);
+  const bool selects = (*plan)->command == Command::kSelect && !sql.parsed.is_call();
+  if (selects || !(*plan)->columns.empty()) made->shape = shape_of((*plan)->columns);
+  if (made->cacheable && source.arguments == nullptr) ++runner_.plans_made;
+  sql.prepared = made;
+  read_inputs(*made, params);
+  return sql.prepared;
+}
+
+// False: the plan must be made again.
+Result<bool> Activation::lock_partitions(const PlanRef& plan, std::span<const Datum> params,
+                                         PlanRef* on_partitions) {
+  if (plan->named_tables == nullptr) return true;
+  if (on_partitions == nullptr) return host_.lock_all_partitions(*plan);
+  ASSIGN_OR_RETURN(*on_partitions, host_.lock_partitions(plan, params));
+  return *on_partitions != nullptr;
+}
+
+Result<std::shared_ptr<const Prepared>> Activation::start(Source source, std::vector<Datum>* params,
+                                                          PlanRef* on_partitions) {
   host_.follow_settings();
   follow_row_types();
   Sql& sql = *source.sql;
@@ -252,23 +283,16 @@ Result<std::shared_ptr<const Prepared>> Activation::start(Source source,
     if (is_valid && p->plan->read_only && !sql.parsed.is_call()) return p;
     return not_rehearsed();
   }
-  if (!is_valid || !host_.try_use(*p->plan)) {
-    auto made = std::make_shared<Prepared>();
-    Names names(*this, source, made.get());
-    const Result<PlanRef> plan = host_.plan(sql.parsed, &names, &made->cacheable);
-    if (!plan.ok()) {
-      running_ = &sql;
-      return plan.status();
+  for (int plans = 0;; ++plans) {
+    if (plans > 0 || !is_valid || !host_.try_use(*p->plan)) {
+      ASSIGN_OR_RETURN(p, prepare(source, params));
     }
-    made->plan = *plan;
-    made->generation = runner_.generation();
-    made->key = host_.plan_key();
-    made->simple = simple_expression(**plan);
-    const bool selects = (*plan)->command == Command::kSelect && !sql.parsed.is_call();
-    if (selects || !(*plan)->columns.empty()) made->shape = shape_of((*plan)->columns);
-    if (made->cacheable && source.arguments == nullptr) ++runner_.plans_made;
-    p = sql.prepared = std::move(made);
-    read_inputs(*p, params);
+    const Result<bool> locked = lock_partitions(p->plan, *params, on_partitions);
+    if (locked.ok() && *locked) break;
+    running_ = &sql;
+    RETURN_IF_ERROR(locked);
+    if (plans == kPlansForPartitionsMax) return concurrent_schema_change();
+    running_ = nullptr;
   }
   if (p->simple != nullptr && !p->simple->may_wait() && !p->plan->calls_routines) return p;
   const std::string_view tag = sql.parsed.tag();
@@ -297,23 +321,30 @@ Status Activation::compute(const CompiledExpr& e, std::span<const Datum> params,
   return refusal.status();
 }
 
-Result<Activation::Outcome> Activation::run_plan(const Sql* sql, const Prepared& p,
-                                                 std::span<const Datum> params,
-                                                 const RowHandler& handler) {
+Result<std::optional<Activation::Outcome>> Activation::run_plan(const Sql* sql, const Prepared& p,
+                                                                const PlanRef& on_partitions,
+                                                                std::span<const Datum> params,
+                                                                const RowHandler& handler) {
   if (p.simple != nullptr) {
     Datum value;
     running_ = sql->kind == Sql::Kind::kStatement ? sql : nullptr;
     RETURN_IF_ERROR(compute(*p.simple, params, &value));
     running_ = nullptr;
     RETURN_IF_ERROR(handler(p.shape, {&value, 1}));
-    return Outcome{p.shape, 1};
+    return std::optional(Outcome{p.shape, 1});
   }
   RETURN_IF_ERROR(runner_.check_may_wait());
   ExecContext context;
   running_ = sql;
   if (runner_.rehearses()) share_rehearsal(*runner_.rehearsal, &context);
   ASSIGN_OR_RETURN(const std::unique_ptr<Execution> execution,
-                   host_.start(p.plan, &context, params));
+                   on_partitions != nullptr
+                       ? host_.start_on_partitions(on_partitions, &context, params)
+                       : host_.start(p.plan, &context, params));
+  if (execution == nullptr) {
+    running_ = nullptr;
+    return std::optional<Outcome>();
+  }
   const bool reads = p.plan->command == Command::kSelect || p.plan->command == Command::kValues;
   uint64_t rows = 0;
   bool wanted = true;
@@ -325,7 +356,7 @@ Result<Activation::Outcome> Activation::run_plan(const Sql* sql, const Prepared&
       ASSIGN_OR_RETURN(wanted, handler(p.shape, batch.row(i).first(p.shape->types.size())));
     }
   }
-  return Outcome{p.shape, reads ? rows : execution->rows_affected()};
+  return std::optional(Outcome{p.shape, reads ? rows : execution->rows_affected()});
 }
 
 Result<Activation::Outcome> Activation::run_utility(Source source, const RowHandler& handler) {
@@ -350,20 +381,27 @@ static bool may_be_inlined(const RoutineDescriptor& r) {
 
 Result<Activation::Outcome> Activation::execute(Source source, const RowHandler& handler) {
   if (!source.sql->parsed.is_query()) return run_utility(source, handler);
-  std::vector<Datum> params;
-  ASSIGN_OR_RETURN(const auto p, start(source, &params));
-  // PostgreSQL inlines such a function before it makes the table, so the name means another there.
-  if (const Oid filled = runner_.filled_table;
-      filled != 0 && may_be_inlined(routine_) && p->plan->tables != nullptr &&
-      covers(*p->plan->tables, {filled, TableMode::kAccessShare}))
-    return unimplemented("an SQL function that returns rows of the table that it fills")
-        .with_hint("Qualify the table's name in the function with its schema.");
-  return run_plan(source.sql, *p, params, handler);
+  for (int round = 0; round < kPlansForPartitionsMax; ++round) {
+    std::vector<Datum> params;
+    PlanRef on_partitions;
+    ASSIGN_OR_RETURN(const auto p, start(source, &params, &on_partitions));
+    // PostgreSQL inlines such a function before it makes the table, so the name means another there.
+    if (const Oid filled = runner_.filled_table;
+        filled != 0 && may_be_inlined(routine_) && p->plan->tables != nullptr &&
+        covers(*p->plan->tables, {filled, TableMode::kAccessShare}))
+      return unimplemented("an SQL function that returns rows of the table that it fills")
+          .with_hint("Qualify the table's name in the function with its schema.");
+    ASSIGN_OR_RETURN(std::optional<Outcome> outcome,
+                     run_plan(source.sql, *p, on_partitions, params, handler));
+    if (outcome) return std::move(*outcome);
+  }
+  return concurrent_schema_change();
 }
 
 Result<Value> Activation::evaluate(Sql* expression) {
   std::vector<Datum> params;
-  ASSIGN_OR_RETURN(const auto p, start({expression}, &params));
+  PlanRef on_partitions;  // an expression writes nothing, so it is never undone
+  ASSIGN_OR_RETURN(const auto p, start({expression}, &params, &on_partitions));
   if (p->shape->types.size() != 1)
     return invalid_argument(
         fmt::format("{} returned {} columns",
@@ -376,7 +414,7 @@ Result<Value> Activation::evaluate(Sql* expression) {
     return Value::of_column(*p->shape, 0, std::move(out));
   }
   bool found = false;
-  RETURN_IF_ERROR(run_plan(expression, *p, params,
+  RETURN_IF_ERROR(run_plan(expression, *p, on_partitions, params,
                            [&](const ShapePtr&, std::span<const Datum> row) -> Result<bool> {
                              if (std::exchange(found, true))
                                return invalid_argument("query returned more than one row",

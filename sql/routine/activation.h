@@ -88,8 +88,10 @@ class Activation {
   Result<size_t> field_position(const Reference& r) const;
   Status read(const Reference& r, Type* type, Datum* datum) const;
   Result<Oid> collation_of(const Reference& r) const;  // see Expr::declared_collation
-  // Plans the query if need be, gives its parameters, and takes its snapshot.
-  Result<std::shared_ptr<const Prepared>> start(Source source, std::vector<Datum>* params);
+  // Plans the query if need be, gives its parameters, locks its tables and takes its snapshot. With
+  // `on_partitions` it may leave partitions unlocked, and then sets that for run_plan().
+  Result<std::shared_ptr<const Prepared>> start(Source source, std::vector<Datum>* params,
+                                                PlanRef* on_partitions = nullptr);
   Result<Outcome> execute(Source source, const RowHandler& handler);
   Result<Value> evaluate(Sql* expression);
   Status check_volatile(std::string_view tag) const;
@@ -105,8 +107,13 @@ class Activation {
  private:
   bool read_inputs(const Prepared& p, std::vector<Datum>* params) const;
   Status compute(const CompiledExpr& e, std::span<const Datum> params, Datum* out);
-  Result<Outcome> run_plan(const Sql* sql, const Prepared& p, std::span<const Datum> params,
-                           const RowHandler& handler);
+  Result<std::shared_ptr<const Prepared>> prepare(Source source, std::vector<Datum>* params);
+  Result<bool> lock_partitions(const PlanRef& plan, std::span<const Datum> params,
+                               PlanRef* on_partitions);
+  // None: it was undone to wait for a partition, and is to be started again.
+  Result<std::optional<Outcome>> run_plan(const Sql* sql, const Prepared& p,
+                                          const PlanRef& on_partitions,
+                                          std::span<const Datum> params, const RowHandler& handler);
   Result<Outcome> run_utility(Source source, const RowHandler& handler);
 };
 

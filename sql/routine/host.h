@@ -53,11 +53,21 @@ class Host {
                                bool* cacheable) = 0;
   // Locks the tables of a plan that was made earlier. False: make it again.
   virtual bool try_use(const Plan& plan) = 0;
+  // Those two leave out partitions (Plan::named_tables). This locks all of them. False: plan again.
+  virtual Result<bool> lock_all_partitions(const Plan& plan) = 0;
+  // Or those that it reads with these values. Gives the plan for start_on_partitions(), or null if
+  // it must be made again.
+  virtual Result<PlanRef> lock_partitions(const PlanRef& plan, std::span<const Datum> params) = 0;
   // Takes a new snapshot.
   virtual Status begin_statement(const Plan& plan) = 0;
   // `exec` outlives the execution. If it is a rehearsal's, it gets only the parameters.
   virtual Result<std::unique_ptr<Execution>> start(const PlanRef& plan, ExecContext* exec,
                                                    std::span<const Datum> params) = 0;
+  // A plan that writes runs to its end here. Null: it was undone to wait for another partition,
+  // which the next lock_partitions() does.
+  virtual Result<std::unique_ptr<Execution>> start_on_partitions(const PlanRef& plan,
+                                                                 ExecContext* exec,
+                                                                 std::span<const Datum> params) = 0;
   // For who keeps rows without a plan.
   virtual void fill_exec(ExecContext* exec, std::span<const Datum> params) = 0;
   virtual Result<UtilityResult> run_utility(const ParsedStatement& parsed,

@@ -5,6 +5,8 @@
 #include "sql/analyze/routine/statement.h"
 #include "sql/commands/dispatch.h"
 #include "sql/commands/handlers.h"
+#include "sql/context/partition_locks.h"
+#include "sql/exec/kept_rows.h"
 #include "sql/exec/row_group.h"
 #include "sql/services/verify_tables.h"
 
@@ -44,8 +46,11 @@ class RoutineSink final : public ResultSink {
   void parameter_status(std::string_view, std::string_view) override {}
   bool should_flush() const override { return false; }
   runtime::Task<Status> flush() override { co_return Status(); }
-  uint64_t mark() const override { return 0; }
-  bool rewind(uint64_t) override { return false; }
+  uint64_t mark() const override { return result.rows.size(); }
+  bool rewind(uint64_t mark) override {
+    result.rows.resize(mark);
+    return true;
+  }
   void copy_out_begin(bool, size_t) override {}
   void copy_out_data(BytesView) override {}
   void copy_out_end() override {}
@@ -256,6 +261,20 @@ Result<PlanRef> RoutineHost::plan(const ParsedStatement& parsed, Variables* name
   return (*made)->plan;
 }
 
+Result<bool> RoutineHost::lock_all_partitions(const Plan& plan) {
+  if (!runner.may_wait) return true;
+  ASSIGN_OR_RETURN(const bool again, Fiber::wait(s_.tables.use(plan.tables)));
+  return !again;
+}
+
+Result<PlanRef> RoutineHost::lock_partitions(const PlanRef& plan, std::span<const Datum> params) {
+  RETURN_IF_ERROR(runner.check_may_wait());
+  PlanRef chosen = plan_for_values(s_, plan, params);
+  ASSIGN_OR_RETURN(const bool again,
+                   Fiber::wait(lock_reached_partitions(&s_, chosen, params, Restart::kPossible)));
+  return again ? nullptr : chosen;
+}
+
 Status RoutineHost::begin_statement(const Plan& plan) {
   if (!runner.may_wait) return {};
   if (!plan.read_only && s_.statement.in_schema_change)
@@ -273,6 +292,23 @@ Result<std::unique_ptr<Execution>> RoutineHost::start(const PlanRef& plan, ExecC
   if (exec->rehearsal_of == nullptr) return s_.runner.start(chosen, exec, params);
   exec->params = params;
   return Execution::create(std::move(chosen), *exec);
+}
+
+Result<std::unique_ptr<Execution>> RoutineHost::start_on_partitions(const PlanRef& plan,
+                                                                    ExecContext* exec,
+                                                                    std::span<const Datum> params) {
+  lock_partitions_on_demand(&s_, plan, exec);
+  if (plan->read_only || !may_reach_partitions_late(*plan))
+    return s_.runner.start(plan, exec, params);
+  PartitionAttempt attempt(s_);
+  s_.block.begin_statement();
+  ASSIGN_OR_RETURN(std::unique_ptr<Execution> execution, s_.runner.start(plan, exec, params));
+  RowBatch batch;
+  const Status done = Fiber::wait(keep_rest(&execution, exec, plan->root->width, &batch, 0));
+  if (done.ok()) return execution;
+  execution.reset();
+  if (!attempt.may_be_undone() || !attempt.undo()) return done;
+  return execution;
 }
 
 Result<UtilityResult> RoutineHost::collect(

@@ -38,12 +38,16 @@ class RoutineHost final : public routine::Host {
   Status end_transaction(bool commit, bool chain) override;
   Result<PlanRef> plan(const ParsedStatement& parsed, Variables* names, bool* cacheable) override;
   bool try_use(const Plan& plan) override { return !runner.may_wait || s_.tables.try_use(&plan); }
+  Result<bool> lock_all_partitions(const Plan& plan) override;
+  Result<PlanRef> lock_partitions(const PlanRef& plan, std::span<const Datum> params) override;
   Status begin_statement(const Plan& plan) override;
   void fill_exec(ExecContext* exec, std::span<const Datum> params) override {
     s_.runner.fill_exec(exec, params);
   }
   Result<std::unique_ptr<Execution>> start(const PlanRef& plan, ExecContext* exec,
                                            std::span<const Datum> params) override;
+  Result<std::unique_ptr<Execution>> start_on_partitions(const PlanRef& plan, ExecContext* exec,
+                                                         std::span<const Datum> params) override;
   Result<routine::UtilityResult> run_utility(const ParsedStatement& parsed,
                                              Variables* names) override;
   Status open_cursor(std::string* name, const ParsedStatement& query, Variables* names,

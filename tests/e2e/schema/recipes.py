@@ -18,6 +18,7 @@ IS_QUORATE = sys.argv[1] == "quorate"
 PORTS = [int(p) for p in sys.argv[2].split(",")]
 PATIENCE = 30 * int(os.environ.get("QUORATE_SLOWER", 1))
 LEVELS = ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")
+PSQL = ["psql", "-XAt", "-h", "127.0.0.1", "-p", str(PORTS[0]), "-U", "postgres"]
 ROWS = 20
 EVENTS = """CREATE TABLE event (month int, id int, note text, PRIMARY KEY (month, id)) PARTITION BY LIST (month);
 CREATE TABLE event_1 PARTITION OF event FOR VALUES IN (1); CREATE TABLE event_2 PARTITION OF event FOR VALUES IN (2);
@@ -348,6 +349,133 @@ def statements_lock_the_partitions_that_they_reach(a, b, c):
     waits_for(c, b, "SELECT count(*) FROM event")
     do(b, "COMMIT")
     same(c.result(PATIENCE), [["15"]])
+
+
+@case
+def routines_lock_the_partitions_that_they_reach(a, b, c):
+    do(a, EVENTS, """
+        CREATE FUNCTION add(m int, n int) RETURNS int LANGUAGE sql AS 'INSERT INTO event VALUES (m, n) RETURNING id';
+        CREATE FUNCTION tally(m int) RETURNS bigint LANGUAGE plpgsql STABLE AS
+          'BEGIN RETURN (SELECT count(*) FROM event WHERE month = m); END';
+        CREATE PROCEDURE touch(m int) LANGUAGE plpgsql AS 'DECLARE r record; BEGIN
+          FOR r IN UPDATE event SET note = ''x'' WHERE month = m RETURNING id LOOP
+            EXECUTE ''DELETE FROM event WHERE month = $1 AND id = $2'' USING m, -r.id;
+          END LOOP; END'""")
+    do(b, "BEGIN", "ALTER TABLE event_1 ADD CHECK (id > 0)")
+    for number, level in enumerate(LEVELS, 2):
+        do(a, f"BEGIN ISOLATION LEVEL {level}", f"SELECT add(2, {number})", "CALL touch(2)")
+        same(one(a, "SELECT tally(2)"), str(number))
+        same(locked(a), ["event_2"])
+        do(a, "COMMIT")
+    waits_for(c, b, "SELECT tally(1)")
+    do(b, "COMMIT")
+    same(c.result(PATIENCE), [["1"]])
+
+
+@case
+def a_row_of_a_routine_waits_for_its_partition_and_obeys_the_change(a, b, c):
+    do(a, EVENTS, "CREATE TABLE audit (id int)", """
+        CREATE FUNCTION add(n int) RETURNS SETOF int LANGUAGE plpgsql AS 'BEGIN
+          INSERT INTO audit VALUES (n);
+          RETURN QUERY INSERT INTO event SELECT CASE WHEN g < 1500 THEN 2 ELSE 1 END, n + g
+            FROM generate_series(1, 1500) g RETURNING month; END'""", "PREPARE one AS INSERT INTO event VALUES (1, 2)")
+    for number, level in enumerate((None, *LEVELS), 1):
+        if level:
+            do(a, f"BEGIN ISOLATION LEVEL {level}", "INSERT INTO audit VALUES (0)")
+        do(b, "BEGIN", "TRUNCATE event_1")
+        waits_for(a, b, f"SELECT count(*), sum(add) FROM add({number}0000)")
+        do(b, "COMMIT")
+        same(a.result(PATIENCE), [["1500", "2999"]])
+        do(a, "COMMIT")
+        same(do(c, f"SELECT id, (SELECT count(*) FROM audit WHERE id = {number}0000) FROM event_1"),
+             [[f"{number}1500", "1"]])
+    do(b, "BEGIN", "ALTER TABLE event_1 ADD CHECK (id > 2)")
+    waits_for(a, b, "DO 'BEGIN EXECUTE ''EXECUTE one''; END'")
+    do(b, "COMMIT")
+    same(a.result(PATIENCE), "23514")
+
+
+def start_copy(rows: list[tuple[int, int]], level: str) -> tuple[subprocess.Popen[str], int]:
+    """Gives a psql that sends the rows, and its pid at the server."""
+    psql = subprocess.Popen([*PSQL, "-v", "VERBOSITY=sqlstate"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                            stderr=subprocess.STDOUT, text=True)
+    assert psql.stdin and psql.stdout
+    print(f"SELECT pg_backend_pid() FROM set_config('default_transaction_isolation', '{level}', false);",
+          "COPY recipes.event (month, id) FROM STDIN;", *(f"{month}\t{n}" for month, n in rows), "\\.",
+          sep="\n", file=psql.stdin, flush=True)
+    return psql, int(psql.stdout.readline())
+
+
+def copy_answer(psql: subprocess.Popen[str]) -> str:
+    assert psql.stdin and psql.stdout
+    psql.stdin.close()
+    psql.wait(PATIENCE)
+    return psql.stdout.read().strip()
+
+
+def copy_after(holder: Session, rows: list[tuple[int, int]], level: str = "read committed") -> str:
+    """The answer of a COPY that has waited for the holder's commit."""
+    psql, pid = start_copy(rows, level)
+    end = time.time() + PATIENCE
+    while one(observer, f"SELECT {holder.pid} = ANY (pg_blocking_pids({pid}))") != "t":
+        assert time.time() < end, "COPY did not wait"
+        time.sleep(0.01)
+    do(holder, "COMMIT")
+    return copy_answer(psql)
+
+
+@case
+def copy_locks_the_partitions_that_it_reaches(a, b, c):
+    do(a, EVENTS)
+    do(b, "BEGIN", "ALTER TABLE event_1 ADD CHECK (id > 0)")
+    same(copy_answer(start_copy([(2, 2), (2, 3)], "read committed")[0]), "COPY 2")
+    dumped = subprocess.run([*PSQL, "-c", "COPY (SELECT id FROM recipes.event WHERE month = 2 ORDER BY 1) TO STDOUT"],
+                            capture_output=True, text=True, timeout=PATIENCE)
+    same(dumped.stdout, "1\n2\n3\n")
+
+
+@case
+def a_copied_row_waits_for_its_partition_and_obeys_the_change(a, b, c):
+    do(a, EVENTS)
+    for number, (level, before) in enumerate(zip(LEVELS, (4700, 0, 3)), 1):
+        do(b, "BEGIN", "TRUNCATE event_1", "CREATE INDEX ON event_1 (id)")
+        rows = [(2, number * 10000 + n) for n in range(before)] + [(1, 5), (2, -number), (1, 6)]
+        same(copy_after(b, rows, level), f"COPY {before + 3}")
+        same(do(c, "SELECT id FROM event_1 ORDER BY 1"), [["5"], ["6"]])
+    same(one(c, "SELECT count(*) FROM event_2"), "4707")
+    # An error after the wait takes back the rows before it, and those count for the keys of later ones.
+    for rows, state in ([(2, 7), (1, 7)], "23514"), ([(2, 7), (1, 8), (2, 7)], "23505"):
+        do(b, "BEGIN", "ALTER TABLE event_1 ADD CHECK (id <> 7)")
+        same(copy_after(b, rows), f"ERROR:  {state}")
+    same(one(c, "SELECT count(*) FROM event"), "4709")
+    # A parent may come after its child.
+    do(a, "ALTER TABLE event ADD up int GENERATED ALWAYS AS (CASE id WHEN 20 THEN 21 END) STORED",
+       "ALTER TABLE event ADD FOREIGN KEY (month, up) REFERENCES event")
+    do(b, "BEGIN", "CREATE INDEX ON event_1 (note)")
+    same(copy_after(b, [(2, 20), (1, 9), (2, 21)]), "COPY 3")
+
+
+@case
+def a_foreign_key_locks_the_partition_of_the_parent(a, b, c):
+    do(a, EVENTS, "CREATE TABLE child (month int, id int, FOREIGN KEY (month, id) REFERENCES event)",
+       "SET plan_cache_mode = force_custom_plan")
+    for level in LEVELS:
+        do(b, "BEGIN", "LOCK event_1")
+        do(a, f"BEGIN ISOLATION LEVEL {level}", "INSERT INTO child VALUES (2, 1)", "UPDATE child SET id = 1")
+        same(locked(a), ["event_2"])
+        do(a, "COMMIT", f"BEGIN ISOLATION LEVEL {level}")
+        same(a("INSERT INTO child VALUES (3, 1)", PATIENCE), "23503")
+        do(a, "ROLLBACK")
+        do(b, "COMMIT")
+    # The parent must be looked for in the storage that the partition has after the wait.
+    for number, begin in enumerate(("SELECT 1", "BEGIN"), 2):
+        do(b, "BEGIN", "REINDEX TABLE event_1", "LOCK event_1", f"INSERT INTO event_1 VALUES (1, {number})")
+        do(a, begin)
+        waits_for(a, b, f"INSERT INTO child VALUES (2, 1), (1, {number})")
+        do(b, "COMMIT")
+        same(a.result(PATIENCE), "INSERT 0 2")
+        do(a, "COMMIT")
+    same(one(c, "SELECT count(*) FROM child"), "7")
 
 
 @case
