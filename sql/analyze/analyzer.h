@@ -73,6 +73,7 @@ struct PgQuery__SQLValueFunction;
 struct PgQuery__ResTarget;
 struct PgQuery__MultiAssignRef;
 struct PgQuery__CollateClause;
+struct PgQuery__XmlExpr;
 
 namespace quorate::sql {
 
@@ -351,6 +352,7 @@ class Analyzer {
   Result<ExprPtr> array_expr(const Node* n, Oid element, int32_t typmod = -1);
   Result<ExprPtr> subscripts(ExprPtr array, Node* const* steps, size_t n);
   // In analyzer_special_calls.cc.
+  Result<ExprPtr> xml_expr(const PgQuery__XmlExpr& x);
   Result<ExprPtr> jsonb_subscript(const Node* step, int32_t location);
   Result<ResolvedAggregate> resolve_hypothetical(const PgQuery__FuncCall& f,
                                                  const std::string& name,

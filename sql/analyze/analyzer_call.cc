@@ -533,6 +533,8 @@ int figure_name(const Node* n, std::string* name) {
       return good(sql_value_name(n->sqlvalue_function->op));
     case PG_QUERY__NODE__NODE_GROUPING_FUNC:
       return good("grouping");
+    case PG_QUERY__NODE__NODE_XML_EXPR:
+      return good("xmlparse");  // the others are refused
     default:
       return 0;
   }

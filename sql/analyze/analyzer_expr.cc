@@ -885,6 +885,7 @@ Result<ExprPtr> Analyzer::expr(const Node* n) {
     case PG_QUERY__NODE__NODE_GROUPING_FUNC:
       return grouping_call(n);
     case PG_QUERY__NODE__NODE_XML_EXPR:
+      return xml_expr(*n->xml_expr);
     case PG_QUERY__NODE__NODE_XML_SERIALIZE:
       return unsupported("XML");
     case PG_QUERY__NODE__NODE_NAMED_ARG_EXPR:

@@ -1,4 +1,4 @@
-// Subscripts of jsonb, hypothetical-set aggregates, and the functions of extensions.
+// Subscripts of jsonb, XMLPARSE, hypothetical-set aggregates, and the functions of extensions.
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
@@ -19,6 +19,21 @@ Result<ExprPtr> Analyzer::jsonb_subscript(const Node* step, int32_t location) {
   return fail(sqlstate::kDatatypeMismatch,
               "subscript type " + format_type(key->type.oid) + " is not supported", key->location)
       .with_hint("jsonb subscript must be coercible to either integer or text.");
+}
+
+Result<ExprPtr> Analyzer::xml_expr(const PgQuery__XmlExpr& x) {
+  if (x.op != PG_QUERY__XML_EXPR_OP__IS_XMLPARSE) return unsupported("XML");
+  ASSIGN_OR_RETURN(ExprPtr given, expr(x.args[0]));
+  // Every type has this cast.
+  ASSIGN_OR_RETURN(ExprPtr text,
+                   coerce(std::move(given), Type{oid::kText}, CastContext::kAssignment));
+  const auto flag = [](bool value) { return make_const(Type{oid::kBool}, Datum::of_bool(value)); };
+  ExprPtr call = make_expr(ExprKind::kCall, oid::kXml, std::move(text),
+                           flag(x.xmloption == PG_QUERY__XML_OPTION_TYPE__XMLOPTION_DOCUMENT),
+                           flag(x.args[1]->a_const->boolval->boolval != 0));
+  call->function = xml_parse_function();
+  call->location = x.location;
+  return call;
 }
 
 // `args` holds the values and then the sort keys; their directions are added.

@@ -8,6 +8,7 @@
 #include "sql/analyze/routines.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/stored_names.h"
+#include "values/functions/library/special_calls.h"
 #include "values/functions/quote.h"
 #include "values/types/text_io.h"
 
@@ -134,6 +135,10 @@ std::string Deparser::call(const Expr& e) const {
     }
     return out + ")";
   }
+  if (e.function == xml_parse_function())
+    return fmt::format("XMLPARSE({} {} {} WHITESPACE)",
+                       e.args[1]->value.as_bool() ? "DOCUMENT" : "CONTENT", text(*e.args[0]),
+                       e.args[2]->value.as_bool() ? "PRESERVE" : "STRIP");
   std::string_view name = e.function->name;
   // Functions with a syntax of their own are printed as calls: both forms read back the same.
   if (e.args.empty() && (name == "current_user" || name == "session_user" ||

@@ -186,6 +186,7 @@ DdlContext SessionContext::ddl_context() {
   c.search_path = search_path();
   c.system_tables = node.system_tables;
   c.default_tablespace = *settings.find("default_tablespace");
+  c.wants_md5_passwords = settings.find("password_encryption") == "md5";
   c.user = state.about.user;
   c.pid = state.about.pid;
   c.role = roles.current();

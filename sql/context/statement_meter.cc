@@ -123,6 +123,11 @@ void StatementMeter::record_statement(const CachedStatement* statement, const St
   // The text of a PREPARE stands for its executions.
   s_.node.statements.count(statement != nullptr && statement->tag == "PREPARE" ? nullptr : row,
                            cost);
+  if (s_.settings.typed().log_plans && statement != nullptr && statement->plan != nullptr) {
+    const TypeScope types(s_.eval.io);
+    s_.node.client.env().log.info("session {}: plan: {}", s_.state.about.pid,
+                                  slow_plan_text(*statement));
+  }
   const int64_t limit = s_.settings.typed().slow_statement_ms;
   const bool slow =
       row != nullptr && limit >= 0 && cost.micros >= static_cast<uint64_t>(limit) * 1000;

@@ -53,6 +53,7 @@ class ExecutionImpl : public Execution {
   runtime::Task<Status> next(RowBatch* out) override {
     try {
       const Interruptible scope;
+      CO_RETURN_IF_ERROR(held_error_);
       for (;;) {
         Status s;
         if (!open_) {
@@ -62,8 +63,11 @@ class ExecutionImpl : public Execution {
           s = co_await root_->open();
         }
         if (s.ok()) s = context_.cancel.status();
-        if (s.ok()) s = co_await root_->next(out);
-        if (subqueries_ != nullptr) s = subqueries_->judge(std::move(s));
+        if (s.ok()) {
+          s = co_await root_->next(out);
+          if (comes_after_rows(s, *out)) held_error_ = std::exchange(s, Status());
+        }
+        if (subqueries_ != nullptr && held_error_.ok()) s = subqueries_->judge(std::move(s));
         if (s.ok() && std::exchange(context_.ends_uncertainty, false) && out->rows() > 0)
           s = co_await context_.txn->end_uncertainty();
         if (s.ok()) break;
@@ -89,6 +93,7 @@ class ExecutionImpl : public Execution {
 
   runtime::Task<Status> read_ahead() override {
     start_.reset();  // it would undo the statement that comes next
+    CO_RETURN_IF_ERROR(held_error_);
     try {
       const Interruptible scope;
       Status s;
@@ -124,6 +129,15 @@ class ExecutionImpl : public Execution {
     SessionEffects::Mark effects;
     DeferredChecks::Mark deferred;
   };
+
+  // An operator cannot hold back the error of a sub-query, which may have stopped halfway through
+  // rows that others read too. But after the topmost one, nothing runs any more.
+  bool comes_after_rows(const Status& error, const RowBatch& out) const {
+    if (error.ok() || plan_->root->kind != NodeKind::kProject || out.rows() == 0) return false;
+    return plan_->read_only && !plan_->calls_routines && !plan_->waits &&
+           (error.sqlstate() == sqlstate::kCardinalityViolation ||
+            error.sqlstate().view().starts_with("22"));
+  }
 
   bool is_inside_routine() const {
     return context_.rehearsal_of != nullptr ||
@@ -161,6 +175,7 @@ class ExecutionImpl : public Execution {
     if (rows_ > 0 && !taken_back) return false;
     MARK("sql: a statement starts over");
     root_.reset();
+    held_error_ = Status();
     context_.look_ahead.reset();
     context_.running_node = nullptr;
     subqueries_.reset();
@@ -198,6 +213,7 @@ class ExecutionImpl : public Execution {
 
   PlanRef plan_;
   ExecContext& context_;
+  Status held_error_;
   StableValues stable_values_;
   std::unique_ptr<WithState> with_;
   std::unique_ptr<SubqueryRunner> subqueries_;

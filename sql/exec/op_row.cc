@@ -187,7 +187,7 @@ std::optional<SortKey> key_of_input(const ProjectNode& node, const SortKey& key)
 }
 
 // Values of a batch's short strings stand in the input batch, which is replaced only with the
-// output.
+// output. After an error in a row's data, the output has the rows before that one.
 class Project : public OperatorOf<ProjectNode> {
  public:
   Project(const ProjectNode& node, ExecContext& context, const Frame* outer)
@@ -246,8 +246,11 @@ class Project : public OperatorOf<ProjectNode> {
             out->drop_last();
             co_return held_.hold(f.error, node_.exprs[i], *out);
           }
-          CO_RETURN_IF_ERROR(co_await evaluate(node_.exprs[i], f, &row[i]));
-          f.error = Status();
+          f.error = co_await evaluate(node_.exprs[i], f, &row[i]);
+          if (!f.error.ok()) {
+            out->drop_last();
+            co_return f.error;
+          }
         }
         bytes += row[i].heap_bytes();
         if (bytes > limits::kBatchBytesMax &&

@@ -50,7 +50,7 @@ Result<Planned> QueryPlanner::add_filter(Planned input, const std::vector<const 
   for (const Expr* e : in_order) {
     ASSIGN_OR_RETURN(const bool listed, add_system_key_list(*e, input.layout, &node));
     if (listed) continue;
-    ASSIGN_OR_RETURN(node.exprs.emplace_back(), compile(*e, input.layout));  // all must hold
+    ASSIGN_OR_RETURN(node.exprs.emplace_back(), compile_filter(*e, input.layout));  // all must hold
   }
   add_note("Filter", in_order, &node);
   show_subplans_under(&node);

@@ -1,6 +1,7 @@
 // Scans of system tables. Tools read the catalogs with correlated sub-queries and count on
 // PostgreSQL's indexes there; a scan with keys stands in for these (sql/exec/op_system.cc).
 #include "sql/plan/planner_impl.h"
+#include "values/functions/library/special_calls.h"
 
 namespace quorate::sql {
 namespace {
@@ -56,6 +57,20 @@ Status QueryPlanner::add_system_keys(Planned* input, const std::vector<const Exp
     }
   }
   return Status();
+}
+
+// Drivers pass the name of a table as a pattern, and PostgreSQL looks that up in an index.
+Result<CompiledExpr> QueryPlanner::compile_filter(const Expr& e, const Layout& layout) {
+  const bool is_like = e.kind == ExprKind::kCall && e.function != nullptr &&
+                       e.function->oid == kNameLikeFunction && !runs_subquery(e);
+  const Expr* const column = is_like ? e.args[0].get() : nullptr;
+  if (column == nullptr || column->kind != ExprKind::kColumn || column->levels_up != 0 ||
+      column->relation >= query_.relations.size() ||
+      query_.relations[column->relation].kind != Relation::Kind::kSystemTable)
+    return compile(e, layout);
+  const ExprPtr indexed = clone(e);
+  indexed->function = indexed_name_like();
+  return compile(*indexed, layout);
 }
 
 // (nspname = 'a' AND relname = 'b') OR ..., with a term for each table of an application, becomes

@@ -288,6 +288,7 @@ class QueryPlanner {
   // plan_system.cc
   Planned plan_system_scan(uint32_t relation);
   Status add_system_keys(Planned* input, const std::vector<const Expr*>& conjuncts);
+  Result<CompiledExpr> compile_filter(const Expr& e, const Layout& layout);
   Result<bool> add_system_key_list(const Expr& e, const Layout& layout, FilterNode* filter);
   Status plan_system_key_subqueries(Planned* left, const FromNode& right,
                                     const std::vector<const Expr*>& conditions);

@@ -27,6 +27,7 @@ struct DdlContext {
   std::vector<std::string> search_path;
   const SystemTables* system_tables = nullptr;
   std::string default_tablespace;
+  bool wants_md5_passwords = false;  // password_encryption
   std::string user;
   int32_t pid = 0;
   std::optional<int64_t> sequence_value;  // ALTER SEQUENCE: the current one

@@ -486,6 +486,8 @@ void Settings::apply_typed(std::string_view name, const std::string& v) {
     t.log_min_duration_ms = milliseconds(v);
   } else if (name == "log_duration") {
     t.log_duration = v == "on";
+  } else if (name == "debug_print_plan") {
+    t.log_plans = v == "on";
   } else if (name == "work_mem") {
     t.work_mem = bytes_of(v);
   } else if (name == "hash_mem_multiplier") {

@@ -177,7 +177,7 @@ class Settings {
     bool foreign_keys = true;     // checked and followed
     int log_statements = 0;       // 1 ddl, 2 mod, 3 all
     int64_t log_min_duration_ms = -1;
-    bool log_duration = false;
+    bool log_duration = false, log_plans = false;
     int64_t slow_statement_ms = -1;
     std::optional<TraceParent> trace_parent;
     bool logs() const { return log_statements > 0 || log_min_duration_ms >= 0 || log_duration; }

@@ -55,7 +55,6 @@ constexpr SettingInfo kUnusedSettings[] = {
     integer("debug_discard_caches", "0", 0, 0),
     boolean("debug_pretty_print", "on"),
     only("off", boolean("debug_print_parse", "off")),
-    only("off", boolean("debug_print_plan", "off")),
     only("off", boolean("debug_print_rewritten", "off")),
     text("dynamic_library_path", "$libdir"),
     fixed(choice("dynamic_shared_memory_type", "posix", "posix sysv mmap"), kPostmaster),

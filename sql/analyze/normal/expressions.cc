@@ -95,6 +95,15 @@ Term value_keyword(Printer& p, const Node* n) {
   return {Shape::kKeywordCall, p.meanings.value(n)->type, std::move(text)};
 }
 
+Term xml_parse(Printer& p, const PgQuery__XmlExpr& x) {
+  const Term given = p.make.coerced(expression(p, x.args[0]), oid::kText);
+  const bool document = x.xmloption == PG_QUERY__XML_OPTION_TYPE__XMLOPTION_DOCUMENT;
+  return {
+      Shape::kKeywordCall, Type{oid::kXml},
+      fmt::format("XMLPARSE({} {} {} WHITESPACE)", document ? "DOCUMENT" : "CONTENT", given.text,
+                  x.args[1]->a_const->boolval->boolval != 0 ? "PRESERVE" : "STRIP")};
+}
+
 Term any_expression(Printer& p, const Node* n) {
   switch (n->node_case) {
     case PG_QUERY__NODE__NODE_A_CONST:
@@ -123,6 +132,8 @@ Term any_expression(Printer& p, const Node* n) {
       return truth_test(p, *n->boolean_test);
     case PG_QUERY__NODE__NODE_SQLVALUE_FUNCTION:
       return value_keyword(p, n);
+    case PG_QUERY__NODE__NODE_XML_EXPR:
+      return xml_parse(p, *n->xml_expr);
     case PG_QUERY__NODE__NODE_SET_TO_DEFAULT:
       return {Shape::kClosed, {}, "DEFAULT"};
     case PG_QUERY__NODE__NODE_COALESCE_EXPR:

@@ -44,6 +44,9 @@ Result<std::string> verifier_of(DdlContext& c, const std::string& password) {
     notice(&c, "empty string is not a valid password, clearing password");
     return std::string();
   }
+  if (c.wants_md5_passwords)
+    return unimplemented("an MD5 password hash")
+        .with_hint("Set password_encryption to scram-sha-256.");
   Bytes salt(scram::kSaltBytes, 0);
   c.manager->client().env().entropy(salt.data(), salt.size());
   return scram::Verifier::of(password, std::move(salt)).text();

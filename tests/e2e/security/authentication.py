@@ -119,8 +119,15 @@ def passwords(admin, theirs):
         for view in "pg_stat_activity", "pg_stat_statements", "quorate.slow_statements":
             rows = run(watcher, f"SELECT query FROM {view}")
             assert isinstance(rows, list) and rows and "secret" not in repr(rows), (view, rows)
+    run(admin, "SET password_encryption = md5")
+    same(run(admin, "ALTER ROLE wide PASSWORD 'md5-secret'"), "0A000")
+    same(run(admin, f"ALTER ROLE wide PASSWORD '{verifier}'"), [])
+    run(admin, "RESET ALL; SET debug_print_plan = on")
+    run(admin, "SELECT FROM pg_am WHERE amname = 'secret'")
     run(admin, "RESET ALL; SELECT set_config('role', 'wide', true)")
+    run(admin, "SELECT FROM pg_cast")
     log = LOG.read_text()
+    assert "plan: System Scan on pg_am" in log and "Scan on pg_cast" not in log
     assert "secret" not in log and verifier not in log and "two\nlines" not in log
     assert "audit: login refused" in log
     for text in ("CREATE DATABASE ann", "ALTER ROLE wide PASSWORD ********", "DROP PROCEDURE renew",

@@ -1,5 +1,5 @@
-// Functions of the geometric types. Most of those that relate a line, lseg or path to another shape
-// are listed only to be refused by name.
+// Functions of the geometric types. Most of those that relate a line or path to another shape, or
+// that measure from an lseg, are listed only to be refused by name.
 #include <numbers>
 
 #include "fmt/format.h"
@@ -126,6 +126,62 @@ bool shapes_differ(const Shape& a, const Shape& b) { return !shapes_same(a, b); 
 template <auto kTest>
 bool by_area(const Shape& a, const Shape& b) {
   return kTest(area(a), area(b));
+}
+
+// --- line segments ---
+
+Shape end_of(const Shape& segment, size_t end) { return {oid::kPoint, {segment.points[end]}}; }
+template <auto kTest>
+auto of_ends(const Shape& segment) {
+  return kTest(end_of(segment, 0), end_of(segment, 1));
+}
+template <auto kTest>
+bool by_length(const Shape& a, const Shape& b) {
+  return kTest(length(a), length(b));
+}
+bool segments_equal(const Shape& a, const Shape& b) {
+  return a.points[0].same(b.points[0]) && a.points[1].same(b.points[1]);
+}
+bool segments_differ(const Shape& a, const Shape& b) { return !segments_equal(a, b); }
+bool parallel(const Shape& a, const Shape& b) {
+  return near_eq(of_ends<slope>(a), of_ends<slope>(b));
+}
+bool perpendicular(const Shape& a, const Shape& b) {
+  const Point from = b.points[0], to = b.points[1];
+  const double across = of_ends<vertical>(b)     ? 0
+                        : of_ends<horizontal>(b) ? INFINITY
+                                                 : (from.x - to.x) / (to.y - from.y);
+  return near_eq(of_ends<slope>(a), across);
+}
+bool passes_through(const Shape& segment, Point p) {
+  return near_eq(p.distance(segment.points[0]) + p.distance(segment.points[1]), length(segment));
+}
+bool on_segment(const Shape& point, const Shape& segment) {
+  return passes_through(segment, point.points[0]);
+}
+// As in PostgreSQL, parallel segments never intersect.
+bool segments_intersect(const Shape& a, const Shape& b) {
+  if (parallel(a, b)) return false;
+  const Shape k = Shape::line_through(a.points[0], a.points[1]);
+  const Shape l = Shape::line_through(b.points[0], b.points[1]);
+  const Point m = k.points[0], n = l.points[0];
+  const double determinant = m.x * n.y - n.x * m.y;
+  const Point crossing{(m.y * l.scalar - n.y * k.scalar) / determinant,
+                       (n.x * k.scalar - m.x * l.scalar) / determinant};
+  return passes_through(a, crossing) && passes_through(b, crossing);
+}
+bool inside_box(const Shape& segment, const Shape& box) {
+  return shape_contains(box, end_of(segment, 0)) && shape_contains(box, end_of(segment, 1));
+}
+bool meets_box(const Shape& segment, const Shape& box) {
+  if (!shapes_overlap(segment.bounds(), box)) return false;
+  if (shape_contains(box, end_of(segment, 0)) || shape_contains(box, end_of(segment, 1)))
+    return true;
+  const Point high = box.points[0], low = box.points[1];
+  for (const Point corner : {Point{low.x, high.y}, Point{high.x, low.y}})
+    for (const Point next : {high, low})
+      if (segments_intersect({oid::kLseg, {corner, next}}, segment)) return true;
+  return false;
 }
 
 enum Corner : uint8_t { kHigh, kLow };
@@ -283,6 +339,24 @@ constexpr FunctionInfo kShapeFunctions[] = {
     pure(3275, "dist_ppoly", 701, {600, 604}, of_shapes<600, 604, shape_distance>),
     pure(991, "point_distance", 701, {600, 600}, of_shapes<600, 600, shape_distance>),
     pure(729, "poly_distance", 701, {604, 604}, of_shapes<604, 604, shape_distance>),
+    pure(373, "inter_sb", 16, {601, 603}, of_shapes<601, 603, meets_box>),
+    pure(1411, "ishorizontal", 16, {601}, of_shape<601, of_ends<horizontal>>),
+    pure(998, "lseg_horizontal", 16, {601}, of_shape<601, of_ends<horizontal>>),
+    pure(1410, "isvertical", 16, {601}, of_shape<601, of_ends<vertical>>),
+    pure(997, "lseg_vertical", 16, {601}, of_shape<601, of_ends<vertical>>),
+    pure(1408, "isparallel", 16, {601, 601}, of_shapes<601, 601, parallel>),
+    pure(995, "lseg_parallel", 16, {601, 601}, of_shapes<601, 601, parallel>),
+    pure(1409, "isperp", 16, {601, 601}, of_shapes<601, 601, perpendicular>),
+    pure(996, "lseg_perp", 16, {601, 601}, of_shapes<601, 601, perpendicular>),
+    pure(999, "lseg_eq", 16, {601, 601}, of_shapes<601, 601, segments_equal>),
+    pure(1482, "lseg_ne", 16, {601, 601}, of_shapes<601, 601, segments_differ>),
+    pure(1486, "lseg_ge", 16, {601, 601}, of_shapes<601, 601, by_length<near_ge>>),
+    pure(1485, "lseg_gt", 16, {601, 601}, of_shapes<601, 601, by_length<near_gt>>),
+    pure(1484, "lseg_le", 16, {601, 601}, of_shapes<601, 601, by_length<near_le>>),
+    pure(1483, "lseg_lt", 16, {601, 601}, of_shapes<601, 601, by_length<near_lt>>),
+    pure(994, "lseg_intersect", 16, {601, 601}, of_shapes<601, 601, segments_intersect>),
+    pure(369, "on_ps", 16, {600, 601}, of_shapes<600, 601, on_segment>),
+    pure(372, "on_sb", 16, {601, 603}, of_shapes<601, 603, inside_box>),
     pure(979, "area", 701, {602}, refused<979>),
     pure(1488, "close_ls", 600, {628, 601}, refused<1488>),
     pure(1489, "close_lseg", 600, {601, 601}, refused<1489>),
@@ -300,15 +374,10 @@ constexpr FunctionInfo kShapeFunctions[] = {
     pure(727, "dist_sl", 701, {601, 628}, refused<727>),
     pure(380, "dist_sp", 701, {601, 600}, refused<380>),
     pure(278, "inter_lb", 16, {628, 603}, refused<278>),
-    pure(373, "inter_sb", 16, {601, 603}, refused<373>),
     pure(277, "inter_sl", 16, {601, 628}, refused<277>),
-    pure(1411, "ishorizontal", 16, {601}, refused<1411>),
     pure(1415, "ishorizontal", 16, {628}, refused<1415>),
-    pure(1408, "isparallel", 16, {601, 601}, refused<1408>),
     pure(1412, "isparallel", 16, {628, 628}, refused<1412>),
-    pure(1409, "isperp", 16, {601, 601}, refused<1409>),
     pure(1413, "isperp", 16, {628, 628}, refused<1413>),
-    pure(1410, "isvertical", 16, {601}, refused<1410>),
     pure(1414, "isvertical", 16, {628}, refused<1414>),
     pure(239, "line_distance", 701, {628, 628}, refused<239>),
     pure(1492, "line_eq", 16, {628, 628}, refused<1492>),
@@ -319,22 +388,9 @@ constexpr FunctionInfo kShapeFunctions[] = {
     pure(1497, "line_perp", 16, {628, 628}, refused<1497>),
     pure(1498, "line_vertical", 16, {628}, refused<1498>),
     pure(361, "lseg_distance", 701, {601, 601}, refused<361>),
-    pure(999, "lseg_eq", 16, {601, 601}, refused<999>),
-    pure(1486, "lseg_ge", 16, {601, 601}, refused<1486>),
-    pure(1485, "lseg_gt", 16, {601, 601}, refused<1485>),
-    pure(998, "lseg_horizontal", 16, {601}, refused<998>),
     pure(362, "lseg_interpt", 600, {601, 601}, refused<362>),
-    pure(994, "lseg_intersect", 16, {601, 601}, refused<994>),
-    pure(1484, "lseg_le", 16, {601, 601}, refused<1484>),
-    pure(1483, "lseg_lt", 16, {601, 601}, refused<1483>),
-    pure(1482, "lseg_ne", 16, {601, 601}, refused<1482>),
-    pure(995, "lseg_parallel", 16, {601, 601}, refused<995>),
-    pure(996, "lseg_perp", 16, {601, 601}, refused<996>),
-    pure(997, "lseg_vertical", 16, {601}, refused<997>),
     pure(959, "on_pl", 16, {600, 628}, refused<959>),
     pure(137, "on_ppath", 16, {600, 602}, refused<137>),
-    pure(369, "on_ps", 16, {600, 601}, refused<369>),
-    pure(372, "on_sb", 16, {601, 603}, refused<372>),
     pure(960, "on_sl", 16, {601, 628}, refused<960>),
     pure(1435, "path_add", 602, {602, 602}, refused<1435>),
     pure(1426, "path_contain_pt", 16, {602, 600}, refused<1426>),

@@ -8,6 +8,7 @@
 #include "values/types/array.h"
 #include "values/types/compare.h"
 #include "values/types/key_encoding.h"
+#include "values/types/xml.h"
 
 namespace quorate::sql {
 namespace {
@@ -99,7 +100,37 @@ constexpr AggregateInfo kRankings[] = {
     ranking<Ranking::kDense>(3992, "dense_rank", oid::kInt8),
 };
 
+Result<Datum> parse_xml(EvalContext&, Args a) {
+  return xml_input(a[0].as_bytes(), a[1].as_bool() ? XmlOption::kDocument : XmlOption::kContent);
+}
+
+Result<Datum> like_by_index(EvalContext& ctx, Args a) {
+  static const FunctionInfo* const like = find_function(kNameLikeFunction);
+  Result<Datum> matches = like->fn(ctx, a);
+  if (matches.status().sqlstate() != sqlstate::kInvalidEscapeSequence) return matches;
+  const BytesView pattern = a[1].as_bytes();
+  for (size_t i = 0; i < pattern.size(); i += pattern[i] == '\\' ? 2 : 1)
+    if (pattern[i] == '%' || pattern[i] == '_') return matches;
+  return Datum::of_bool(false);
+}
+
 }  // namespace
+
+const FunctionInfo* xml_parse_function() {
+  static constexpr FunctionInfo kInfo{.name = "xmlparse",
+                                      .result = oid::kXml,
+                                      .args = {oid::kText, oid::kBool, oid::kBool},
+                                      .fn = parse_xml};
+  return &kInfo;
+}
+
+const FunctionInfo* indexed_name_like() {
+  static constexpr FunctionInfo kInfo{.name = "namelike",
+                                      .result = oid::kBool,
+                                      .args = {oid::kName, oid::kText},
+                                      .fn = like_by_index};
+  return &kInfo;
+}
 
 const FunctionInfo* spreading_function(const FunctionInfo& f) {
   // num_nulls, num_nonnulls, concat, concat_ws, format, and those that build JSON.

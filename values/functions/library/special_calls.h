@@ -15,6 +15,13 @@ const FunctionInfo* jsonb_assignment();
 // Arguments: the old composite value, the field's position from 0, its new value.
 const FunctionInfo* field_assignment();
 
+// XMLPARSE. Arguments: the text, whether it is a DOCUMENT, and PRESERVE WHITESPACE, which has no effect.
+const FunctionInfo* xml_parse_function();
+// name LIKE text as an index answers it: a pattern without a wildcard is only looked up, so an
+// escape character at its end is no error.
+const FunctionInfo* indexed_name_like();
+inline constexpr Oid kNameLikeFunction = 858;
+
 // rank(...) WITHIN GROUP and its like, or null. Arguments: the n values, the n sort keys, and a
 // bytea with a digit for each key: 1 for DESC plus 2 for NULLS FIRST.
 const AggregateInfo* hypothetical_aggregate(std::string_view name);
