@@ -135,6 +135,8 @@ def comparisons() -> Iterator[Job]:
     yield job("definitions", "{seed} 8000", "sql/analyze/", "values/")
     yield job("windows", "{seed} 20000", "sql/")
     yield job("search", "{seed} 20000", "values/")
+    yield job("collations", "{seed}", "values/", "sql/")
+    yield job("extensions", "{seed} 10000", "values/", "sql/plan/", "sql/exec/")
     yield job("expressions", "{seed}", "values/", "sql/eval/", "sql/analyze/")
     yield job("times", "100 $(({seed} % 1000000))", "values/")
     yield job("sqlsmith", "10000 {seed}", *SQL)

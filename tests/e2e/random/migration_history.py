@@ -12,7 +12,10 @@ from typing import Callable, Iterator, Optional, Protocol, Sequence, TypeVar
 T = TypeVar("T")
 Statements = Iterator[str]
 
-SET_UP = ["CREATE SCHEMA other", "SET search_path = public, other, moved"]
+SET_UP = ["CREATE SCHEMA other", "SET search_path = public, other, moved",
+          "CREATE COLLATION natural_order (provider = icu, locale = 'und-u-kn')",
+          "CREATE FUNCTION shout(text) RETURNS text LANGUAGE sql AS 'SELECT upper($1)'"]
+COLLATIONS = ['"C"', '"en-x-icu"', "natural_order"]
 LEVELS = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"]
 NUMBERS = ["smallint", "integer", "bigint", "numeric"]
 TEXTS = ["text", "character varying"]
@@ -141,7 +144,7 @@ class History:
             (3, self.change_index), (5, self.truncate), (4, self.reindex), (4, self.create_as), (3, self.drop),
             (3, self.rename), (3, self.copy_and_swap), (7, self.change_partitions), (6, self.change_type),
             (5, self.change_view), (2, self.change_schema), (4, self.change_key), (3, self.add_foreign_key),
-            (5, self.change_inheritance)]
+            (5, self.change_inheritance), (5, self.follow_recipe)]
         # Each history favors some kinds, so that rare ones meet each other.
         self.weights = [weight * self.random.choice([0.3, 1, 1, 4]) for weight, _ in changes]
         self.changes = [change for _, change in changes]
@@ -360,9 +363,12 @@ class History:
         if column.type in NUMBERS:
             choices += ["int", "bigint", "bigint", "smallint", "numeric", "numeric(14,2)", "numeric(9,1)"]
         if column.type in TEXTS:
-            choices += ["varchar(2)", "varchar(60)", "varchar", f"int USING {column.name}::int", 'text COLLATE "C"']
+            choices += ["varchar(2)", "varchar(60)", "varchar", f"int USING {column.name}::int"]
+            choices += [f"text COLLATE {collation}" for collation in COLLATIONS]
         if column.type == "date":
             choices += ["timestamp"] * 4
+        if column.type == "timestamp without time zone":
+            choices += ["timestamp(3)", "timestamp(6)"] * 2
         return f"ALTER {column.name} TYPE {self.pick(choices)}"
 
     def alter_column(self, table: Relation) -> str:
@@ -387,7 +393,7 @@ class History:
 
     def add_constraint(self, table: Relation) -> str:
         column = self.column(table)
-        return f"ADD CONSTRAINT {self.name('k')} " + self.pick([
+        return "ADD " + self.maybe(f"CONSTRAINT {self.name('k')} ", 0.5) + self.pick([
             f"UNIQUE ({column.name})" + self.maybe(" DEFERRABLE", 0.2), f"UNIQUE ({column.name}, id)",
             f"UNIQUE NULLS NOT DISTINCT ({column.name})", "UNIQUE (id)",
             f"CHECK ({column.name} <> {self.value(column.type)})" + self.maybe(" NOT VALID"),
@@ -436,7 +442,9 @@ class History:
         keys = [column.name] * 3 + [f"{column.name} DESC", f"{column.name} NULLS FIRST, id", f"{column.name}, id DESC"]
         if not column.masked:
             keys += [f"({column.name} + 1)"] * (column.type in NUMBERS)
-            keys += [f"lower({column.name})"] * (column.type in TEXTS)
+            if column.type in TEXTS:
+                keys += [f"lower({column.name})", f"shout({column.name})",
+                         f"{column.name} COLLATE {self.pick(COLLATIONS)}"]
         yield (f"CREATE {self.maybe('UNIQUE ', 0.25)}{head} ({self.pick(keys)})"
                + self.maybe(f" INCLUDE ({self.pick(table.columns).name})", 0.2) + self.maybe(" WHERE id % 2 = 0", 0.2))
 
@@ -444,12 +452,37 @@ class History:
         table = self.table("rpm")
         name = self.pick(table.indexes).name
         yield self.pick([f"DROP INDEX {name}", f"DROP INDEX {name}", f"ALTER INDEX {name} RENAME TO {self.name('i')}",
+                         f"ALTER INDEX {name} ALTER 1 SET STATISTICS {self.random.randrange(-1, 9)}",
                          f"ALTER TABLE {table.name} ADD UNIQUE USING INDEX {name}"])
 
     def reindex(self) -> Statements:
         table = self.table("rpm")
         yield self.pick([f"REINDEX TABLE {table.name}", f"ANALYZE {table.name}"]
                         + [f"REINDEX INDEX {index.name}" for index in table.indexes[-1:]])
+
+    # Recipes that avoid a long lock
+
+    def follow_recipe(self) -> Statements:
+        table, name = self.table("r"), self.name("k")
+        column, alter = self.column(table), f"ALTER TABLE {table.name}"
+        kind = self.random.randrange(4)
+        if kind < 2:
+            # The check may prove that there is no null, or just miss it.
+            present = f"{column.name} IS NOT NULL"
+            check = self.pick([present, present, f"NOT {column.name} IS NULL AND id > 0", f"{present} OR id > 0",
+                               f"{column.name} = {column.name}"])
+            yield f"{alter} ADD CONSTRAINT {name} CHECK ({check}) NOT VALID"
+            if self.chance(0.6):
+                yield f"UPDATE {table.name} SET {column.name} = {self.value(column.type)} WHERE {column.name} IS NULL"
+            if self.chance(0.8):
+                yield f"{alter} VALIDATE CONSTRAINT {name}"
+            last = [f"ALTER {column.name} SET NOT NULL", f"DROP CONSTRAINT {name}"]
+            for actions in [", ".join(last)] if self.chance(0.3) else last:
+                yield f"{alter} {actions}"
+        elif kind == 2:
+            yield f"CREATE INDEX CONCURRENTLY ON {table.name} ({column.name}, id)"
+        else:
+            yield f"{self.pick(['DROP', 'REINDEX'])} INDEX CONCURRENTLY {self.pick(table.indexes).name}"
 
     # Inheritance
 

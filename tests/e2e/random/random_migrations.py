@@ -23,6 +23,12 @@ from shrink import shrink
 Source = Union[int, list[str]]  # a seed, or the statements themselves
 HANG_SECONDS = 180
 VERIFY = "SELECT * FROM quorate.verify()"
+# Generated names, and the statistics targets of indexes. Only PostgreSQL has a foreign key for each partition of a parent.
+NAMES = """
+SELECT relname, conname FROM pg_constraint JOIN pg_class c ON c.oid = conrelid
+WHERE c.oid >= 16384 AND contype <> 'f' AND pg_table_is_visible(c.oid) UNION ALL
+SELECT relname, attstattarget::text FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
+WHERE c.oid >= 16384 AND relkind IN ('i', 'I') AND attnum = 1 AND pg_table_is_visible(c.oid)"""
 WRITES = ("INSERT", "UPDATE", "DELETE", "SAVEPOINT", "RELEASE", "BEGIN")
 databases = itertools.count()
 
@@ -97,8 +103,8 @@ class Postgres:
         if self.in_failed_block():
             return "25P02"
         inside = self.session.in_block()
-        if not inside and " DETACH PARTITION " in statement:
-            statement = statement.removesuffix(" CONCURRENTLY")
+        if not inside and not statement.startswith("REFRESH"):
+            statement = statement.replace(" CONCURRENTLY", "")
         must(self.session, "SAVEPOINT trial" if inside else "BEGIN")
         result = answer(self.session, self.translated(statement))
         must(self.session, "ROLLBACK TO trial; RELEASE trial" if inside else "ROLLBACK")
@@ -175,6 +181,7 @@ class Run:
                 self.compare_tables()
         if postgres.session.in_block():
             self.execute(postgres, "ROLLBACK")
+        self.compare("the catalog", {NAMES: must(postgres.session, NAMES)})
         self.count_indexes_used(postgres.catalog())
         self.verify()
         self.ended = time.monotonic()

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Prints random tables with nulls and indexes, and random queries and writes over them: joins, sub-queries, WITH,
-grouping, views, windows and set operations. Some queries have parameters, and some are sent by a role with policies.
+grouping, views, windows and set operations. Some tables have partitions or children. Some queries have parameters, and some are sent by a role with policies.
 
     random_queries.py SEED COUNT
 """
@@ -15,7 +15,14 @@ rng = random.Random(int(sys.argv[1]))
 pick = rng.choice
 NUMBERS = ["id", "a", "b"]
 INDEXES = ["(a)", "(a)", "(b)", "(a DESC)", "(b NULLS FIRST)", "(b, a)", "(a, b DESC)", "(s)", "(s DESC)", "(b, s)",
-           "(a) INCLUDE (b, s)", "(a) WHERE b > 2", "((a + b))"]
+           "(a) INCLUDE (b, s)", "(a) WHERE b > 2", "((a + b))", "(total(a, b))", "(ending(s))", "(b) WHERE is_small(a)"]
+# They are not declared immutable, and may be indexed only because they are inlined.
+FUNCTIONS = ["total(x int8, y int) RETURNS int8 LANGUAGE sql STABLE AS 'SELECT x + y'",
+             "ending(s text) RETURNS text LANGUAGE sql AS 'SELECT right(s, 2)'",
+             "is_small(x int8) RETURNS bool LANGUAGE sql RETURN x < 40"]
+# What the checks of children say. A child gets the rows that pass its check, also by a null.
+CHILD_CHECKS = ["id < 8", "id >= 8 AND id < 300", "a BETWEEN 3 AND 12", "b IN (1, 2)", "b = 0", "a > 12 AND b <= 5",
+                "s IN ('3', '12', '1é')", "a < 5 OR b = 3", "b IS NULL"]
 PATTERNS = ["1%", "12%", "2_", "%3", "", "é%", "1\\%%", "3", "1é%"]
 LARGE = ["t0", "t1"]  # above the size up to which the planner treats all tables alike
 SMALL = ["t2", "t3"]
@@ -29,6 +36,7 @@ VIEWS = {
 POLICIES = ["b <> 1", "a > 100 OR s LIKE '1%'", "b IN (SELECT b FROM t2)", "id % 3 = 0 AND b < length(current_user)",
             "EXISTS (SELECT FROM t0 WHERE t0.id = t1.a AND t0.b = 2)"]
 aliases = 0
+parents: set[str] = set()
 
 
 def chance(p):
@@ -40,7 +48,8 @@ def make_table(name):
     key = pick([", PRIMARY KEY (id)"] * 3 + [", UNIQUE (id)", ", UNIQUE (b, id)", ""])
     print(f"DROP TABLE IF EXISTS {name} CASCADE;")
     create = f"CREATE TABLE {name} (id int, a {pick(['int', 'int8'])}, b int, s {pick(['text', 'varchar(9)'])}{key})"
-    if chance(0.2):
+    partitioned = chance(0.2)
+    if partitioned:
         create += (f" PARTITION BY RANGE (id); CREATE TABLE {name}_rest PARTITION OF {name} DEFAULT;"
                    f" CREATE TABLE {name}_low PARTITION OF {name} FOR VALUES FROM (0) TO (8)")
     print(f"{create};")
@@ -52,6 +61,27 @@ def make_table(name):
         values.append(f"({i}, " + ", ".join("NULL" if chance(0.1) else str(v) for v in row) + ")")
     if values:
         print(f"INSERT INTO {name} VALUES {', '.join(values)};")
+    parents.discard(name)
+    if not partitioned and chance(0.35):
+        parents.add(name)
+        make_children(name)
+
+
+def make_children(name: str) -> None:
+    """Moves rows into children and grandchildren. Some have more columns, or their columns in another order."""
+    family = [name]
+    for check in rng.sample(CHILD_CHECKS, rng.randint(1, 4)):
+        parent, child = pick([name, pick(family)]), f"{name}_{len(family)}"
+        if parent == name and chance(0.4):
+            print(f"CREATE TABLE {child} AS SELECT s, 1 AS own, b, a, id FROM {name} LIMIT 0;"
+                  f" ALTER TABLE {child} ALTER id SET NOT NULL, ADD CHECK ({check}), INHERIT {name};")
+        else:
+            print(f"CREATE TABLE {child} (extra{len(family)} int DEFAULT 1, CHECK ({check})) INHERITS ({parent});")
+        if chance(0.6):
+            print(f"CREATE INDEX ON {child} {pick(INDEXES)};")
+        print(f"WITH moved AS (DELETE FROM ONLY {parent} WHERE ({check}) IS NOT FALSE AND id % 4 > 0 RETURNING *)"
+              f" INSERT INTO {child} (id, a, b, s) SELECT id, a, b, s FROM moved;")
+        family.append(child)
 
 
 def make_views_and_policy() -> None:
@@ -94,6 +124,8 @@ def simple(r):
         f"{c} BETWEEN {constant()} AND {constant()}", f"{c} IS {pick(['', '', 'NOT '])}NULL",
         f"{c} {pick(['', '', 'NOT '])}IN ({constant()}, {constant()}, {constant()})",
         f"{c} = ANY ('{{{literal()},{literal()}}}')", f"{r}.s LIKE '{pick(PATTERNS)}'", f"{r}.a + {r}.b IN (7, 9)",
+        pick([f"total({r}.a, {r}.b) {pick(['=', '<'])} {constant()}", f"ending({r}.s) = '{pick(['12', '1é', '3'])}'",
+              f"is_small({r}.a) AND {r}.b = {constant()}", f"{r}.s IN ('3', '{pick(['12', '13', '1é'])}')"]),
         f"{r}.s ~ '^1{pick(['', '2', '2?', '2*é', '.%'])}'",
         f"{c} {pick(['= ANY', '<> ALL'])} (ARRAY[{', '.join(constant() for _ in range(6))}, 0])"])
 
@@ -161,6 +193,7 @@ def query():
     for i, r in enumerate(names):
         source = derived() if chance(0.2) else pick(LARGE * 2 + SMALL + ["w"] * (4 if head else 0))
         source = pick(list(VIEWS)) if chance(0.15) else source
+        source = f"ONLY {source}" if source in LARGE + SMALL and chance(0.1) else source
         kind = pick(["", "", "", "LEFT ", "LEFT ", "RIGHT ", "FULL "])
         on = link(r, pick(names[:i]), kind != "FULL ") if i else ""
         body += f" {kind}JOIN {source} {r} ON {on}" if i else f" {source} {r}"
@@ -179,14 +212,33 @@ def query():
     return f"{head}SELECT count(*), sum(1::int8 * {product}){pick(['', f', max({names[-1]}.s)'])} {body};"
 
 
+def insert_sets() -> str:
+    """Set-returning functions in one row of VALUES run side by side."""
+    def numbers() -> str:
+        return pick([f"generate_series({constant()}, 9)", f"unnest(ARRAY[{constant()}, 1, {constant()}])", constant(),
+                     f"generate_series(1, generate_series(0, 3)) + {constant()}", "DEFAULT",
+                     f"generate_series(0, (SELECT max(b) FROM {pick(SMALL)}))"])
+    words = pick(["regexp_split_to_table('a b é', ' ')", "'x'", "unnest('{1,NULL}'::text[])", "generate_series(1, 2)"])
+    return (f"WITH w AS (INSERT INTO made VALUES ({numbers()}, {numbers()}, {words}) RETURNING *) "
+            "SELECT array_agg(w ORDER BY w) FROM w;")
+
+
 def write():
-    change = pick(["UPDATE {} r SET a = a + 1, b = b + 1", "DELETE FROM {} r"]).format(pick(LARGE))
+    if chance(0.25):
+        return insert_sets()
+    # A child's check may refuse other values.
+    change = pick(["UPDATE {} r SET a = a + {more}, b = b + {more}", "DELETE FROM {} r"])
+    table = pick(LARGE)
+    only = table in parents and chance(0.4)
+    change = change.format("ONLY " * only + table, more=int(only or table not in parents))
     return (f"BEGIN; WITH w AS ({change} WHERE {condition(['r'])} RETURNING *) "
             "SELECT count(*), sum(id), sum(a) FROM w; ROLLBACK;")
 
 
 grouping = Grouping(rng)
 print("SET client_min_messages = warning; SET jit = off; SET timezone = 'UTC'; CREATE ROLE reader;")
+print(*(f"CREATE FUNCTION {text};" for text in FUNCTIONS), sep="\n")
+print("CREATE TABLE made (a int8 DEFAULT 7, b numeric(5, 1), s text);")
 print(*grouping.types(), sep="\n")
 for n in range(int(sys.argv[2])):
     aliases = 0

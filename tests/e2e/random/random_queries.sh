@@ -1,6 +1,6 @@
 #!/bin/bash
 # Random joins, sub-queries, grouping, views, windows, set operations and index conditions give what PostgreSQL gives,
-# with and without statistics, parameters and policies.
+# with and without statistics, parameters, policies, partitions and inheritance.
 #
 #   random_queries.sh [SEED [COUNT]]
 set -u
