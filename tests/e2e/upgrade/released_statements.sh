@@ -58,11 +58,14 @@ recent=("ALTER TABLE r ADD CHECK (hashint4(a) <> 0)" "ALTER TABLE r ALTER b SET 
   "CREATE MATERIALIZED VIEW m AS SELECT hashint4(a) FROM r" "CREATE FUNCTION f1(a int) RETURNS int RETURN hashint4(a)"
   "CREATE FUNCTION f2(a int DEFAULT hashint4(1)) RETURNS int LANGUAGE sql AS 'SELECT a'"
   "CREATE AGGREGATE hashed(int8) (sfunc = hashint8extended, stype = int8)" "CREATE SCHEMA s CREATE VIEW v AS SELECT hashint4(1)"
-  "CREATE CAST (plain AS int) WITH INOUT")
+  "CREATE CAST (plain AS int) WITH INOUT" "ALTER TABLE r ADD CHECK (XMLPARSE(CONTENT c) IS NOT NULL)")
 for statement in "${recent[@]}"; do
   out=$(sql 1 "$statement")
   [[ $out == *"this definition needs cluster version 5"* ]] || fail "$statement: $out"
 done
+target="ALTER INDEX doubled ALTER 1 SET STATISTICS 5"
+out=$(sql 1 "CREATE INDEX doubled ON r ((a * 2)); $target")
+[[ $out == *"a statistics target of an index needs cluster version 5"* ]] || fail "$target: $out"
 
 # The previous release takes every stored row for one that the backup before has, even if its table was dropped.
 expect "$(sql 1 "DROP TABLE computed")" "" "a dropped table"
