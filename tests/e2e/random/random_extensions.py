@@ -43,7 +43,8 @@ def path_pattern() -> str:
     def level() -> str:
         if rng.random() < 0.3:
             return "*" + pick(["", "", "", "{1}", "{,1}", "{1,2}", "{0}"])
-        return pick(["", "", "", "!"]) + several(label_pattern, 1, pick([1, 2]), "|") + pick([""] * 6 + ["{,1}", "{1,}"])
+        times = pick([""] * 6 + ["{,1}", "{1,}"])
+        return pick(["", "", "", "!"]) + several(label_pattern, 1, pick([1, 2]), "|") + times
     return f"'{several(level, 1, 3, '.')}{pick(['', '.*'])}'::lquery"
 
 

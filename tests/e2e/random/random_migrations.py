@@ -23,7 +23,7 @@ from shrink import shrink
 Source = Union[int, list[str]]  # a seed, or the statements themselves
 HANG_SECONDS = 180
 VERIFY = "SELECT * FROM quorate.verify()"
-# Generated names, and the statistics targets of indexes. Only PostgreSQL has a foreign key for each partition of a parent.
+# Generated names, and indexes' statistics targets. Only PostgreSQL has a foreign key for each partition of a parent.
 NAMES = """
 SELECT relname, conname FROM pg_constraint JOIN pg_class c ON c.oid = conrelid
 WHERE c.oid >= 16384 AND contype <> 'f' AND pg_table_is_visible(c.oid) UNION ALL

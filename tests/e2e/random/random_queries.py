@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Prints random tables with nulls and indexes, and random queries and writes over them: joins, sub-queries, WITH,
-grouping, views, windows and set operations. Some tables have partitions or children. Some queries have parameters, and some are sent by a role with policies.
+grouping, views, windows and set operations. Some tables have partitions or children.
+Some queries have parameters, and some are sent by a role with policies.
 
     random_queries.py SEED COUNT
 """
@@ -15,7 +16,8 @@ rng = random.Random(int(sys.argv[1]))
 pick = rng.choice
 NUMBERS = ["id", "a", "b"]
 INDEXES = ["(a)", "(a)", "(b)", "(a DESC)", "(b NULLS FIRST)", "(b, a)", "(a, b DESC)", "(s)", "(s DESC)", "(b, s)",
-           "(a) INCLUDE (b, s)", "(a) WHERE b > 2", "((a + b))", "(total(a, b))", "(ending(s))", "(b) WHERE is_small(a)"]
+           "(a) INCLUDE (b, s)", "(a) WHERE b > 2", "((a + b))",
+           "(total(a, b))", "(ending(s))", "(b) WHERE is_small(a)"]
 # They are not declared immutable, and may be indexed only because they are inlined.
 FUNCTIONS = ["total(x int8, y int) RETURNS int8 LANGUAGE sql STABLE AS 'SELECT x + y'",
              "ending(s text) RETURNS text LANGUAGE sql AS 'SELECT right(s, 2)'",
