@@ -11,6 +11,7 @@ import subprocess
 import sys
 import time
 import traceback
+from typing import Any
 
 from sessions import Error, Session
 
@@ -413,7 +414,7 @@ def copy_answer(psql: subprocess.Popen[str]) -> str:
     return psql.stdout.read().strip()
 
 
-def copy_after(holder: Session, rows: list[tuple[int, int]], level: str = "read committed") -> str:
+def copy_after(holder: Any, rows: list[tuple[int, int]], level: str = "read committed") -> str:
     """The answer of a COPY that has waited for the holder's commit."""
     psql, pid = start_copy(rows, level)
     end = time.time() + PATIENCE
@@ -520,6 +521,15 @@ def a_row_goes_to_the_storage_that_its_partition_has_by_then(a, b, c):
     do(b, "SELECT pg_advisory_unlock(1)")
     same(a.result(PATIENCE), "INSERT 0 1")
     same(do(c, "SELECT id FROM event_1"), [["7"]])
+
+
+@case
+def no_index_is_dropped_concurrently_in_a_block(a, b, c):
+    do(a, "CREATE TABLE t (n int); CREATE INDEX i ON t (n)")
+    drop = "DROP INDEX CONCURRENTLY i"
+    for text in f"SELECT 1; {drop}", f"DO 'BEGIN {drop}; END'", f"BEGIN; {drop}":
+        same((text, a(text, PATIENCE)), (text, "25001"))
+    do(a, "ROLLBACK", drop)
 
 
 # --- DETACH CONCURRENTLY ---
