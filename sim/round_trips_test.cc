@@ -221,6 +221,16 @@ TEST_F(OrderEntry, a_child_without_a_parent_keeps_its_key) {
   EXPECT_EQ(run("SELECT sent FROM lines WHERE o = 7"), "t\n");
 }
 
+TEST_F(OrderEntry, a_child_that_is_older_than_its_foreign_key_keeps_its_key) {
+  run("ALTER TABLE lines DROP CONSTRAINT lines_w_o_fkey");
+  run("INSERT INTO lines VALUES (1, 7, 1, true)");
+  run("BEGIN; INSERT INTO orders VALUES (1, 7, 1);"
+      "ALTER TABLE lines ADD FOREIGN KEY (w, o) REFERENCES orders");
+  const auto again =
+      cluster->run(2, client->query("INSERT INTO lines VALUES (1, 7, 1)", kPatience));
+  EXPECT_EQ(again.status().sqlstate(), SqlState("23505"));
+}
+
 TEST_F(RoundTrips, a_row_that_was_just_written_is_guessed_right) {
   connect(2);
   run("TABLE t");  // fills the router's cache

@@ -201,7 +201,7 @@ bool RowGetter::infer_free(std::span<const Bytes> keys, std::span<const Bytes> p
     return is_too_long(key) || (txn_.buffer.find(key, txn_.buffer.sequence()) != nullptr &&
                                 !txn_.channel.node().options.bugs.has<"own_key_inferred">());
   };
-  if (txn_.bulk.has_runs() || txn_.bulk.has_piles() || !txn_.ahead.is_remote(keys[0]) ||
+  if (!infers_ || txn_.bulk.has_runs() || txn_.bulk.has_piles() || !txn_.ahead.is_remote(keys[0]) ||
       !std::ranges::all_of(parents, is_created) || std::ranges::any_of(keys, is_unusual))
     return false;
   MARK("txn: the keys of a new parent's children are taken to be free");

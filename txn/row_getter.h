@@ -16,6 +16,7 @@ class RowGetter {
   bool try_get(std::span<const Bytes> keys, const ReadOptions& options, range::RowSet* out);
   bool infer_free(std::span<const Bytes> keys, std::span<const Bytes> parents);
   bool has_inferred() const { return has_inferred_; }
+  void stop_inferring() { infers_ = false; }
 
  private:
   struct Slot;  // of a get over several ranges
@@ -48,7 +49,7 @@ class RowGetter {
 
   const ReadParts txn_;
   GuessedRow& guess_;
-  bool has_inferred_ = false;
+  bool infers_ = true, has_inferred_ = false;
   range::GetResponse got_;  // used again by reads in place
 };
 

@@ -224,6 +224,8 @@ class Transaction {
     return false;
   }
   virtual bool has_inferred() const { return false; }
+  // A schema change may give a row that the transaction has created children that existed before.
+  virtual void stop_inferring() {}
 
   // --- writes; buffered, so they only fail on limits (53200, 54000) ---
   // `base`: the version the write was made from, RowSet::ts of the row read (with its lock where it

@@ -61,6 +61,7 @@ class TransactionImpl : public Transaction {
   bool has_guessed() const override { return guess_.is_guessed(); }
   bool infer_free(std::span<const Bytes> keys, std::span<const Bytes> parents) override;
   bool has_inferred() const override { return getter_.has_inferred(); }
+  void stop_inferring() override { getter_.stop_inferring(); }
 
   Status put(BytesView key, BytesView value, ColumnSet changed,
              std::optional<Timestamp> base) override;

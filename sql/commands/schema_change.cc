@@ -110,6 +110,7 @@ Task<Status> ddl_under_locks(SessionContext* session, const Ddl* d, DdlContext* 
   session->block.begin_statement();
   if (t.writer == nullptr)
     t.writer = std::make_unique<CatalogWriter>(t.txn.get(), session->node.catalog);
+  t.txn->stop_inferring();
   CO_RETURN_IF_ERROR(t.writer->follow_node());
   // By this, functions know that a schema change calls them.
   session->versions.drop_catalog();
