@@ -657,6 +657,7 @@ int run_command_line(int argc, char** argv) {
                    "keep up to this much of the data file in memory once it has been read, for "
                    "kernels that evict idle pages. Default: none")
       ->transform(CLI::AsSizeValue(false))
+      ->check(CLI::Range(uint64_t{0}, uint64_t{1} << 50))
       ->type_name("SIZE (4GB)");
   start_command
       ->add_option(
