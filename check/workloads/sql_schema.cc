@@ -69,9 +69,6 @@ Task<void> SqlSchema::change(SqlClient* client, Random* random) {
     count(env(), done.status(), "a change", 0);
     co_return;
   }
-  constexpr std::string_view kOnlyAlone = " CONCURRENTLY";
-  for (std::string& text : texts)
-    if (const size_t at = text.find(kOnlyAlone); at != text.npos) text.erase(at, kOnlyAlone.size());
   Statements script(std::move(texts));
   std::string begin = "BEGIN";
   (void)co_await transact(client, random, &script, std::move(begin));

@@ -96,6 +96,9 @@ class Postgres:
             self.known, self.stale = Catalog.parse(must(self.session, "EXECUTE catalog")[0][0]), False
         return self.known
 
+    def in_block(self) -> bool:
+        return bool(self.session.in_block())
+
     def in_failed_block(self) -> bool:
         return bool(self.session.in_failed_block())
 

@@ -523,15 +523,6 @@ def a_row_goes_to_the_storage_that_its_partition_has_by_then(a, b, c):
     same(do(c, "SELECT id FROM event_1"), [["7"]])
 
 
-@case
-def no_index_is_dropped_concurrently_in_a_block(a, b, c):
-    do(a, "CREATE TABLE t (n int); CREATE INDEX i ON t (n)")
-    drop = "DROP INDEX CONCURRENTLY i"
-    for text in f"SELECT 1; {drop}", f"DO 'BEGIN {drop}; END'", f"BEGIN; {drop}":
-        same((text, a(text, PATIENCE)), (text, "25001"))
-    do(a, "ROLLBACK", drop)
-
-
 # --- DETACH CONCURRENTLY ---
 
 @case
