@@ -55,6 +55,8 @@ class ReplicaContext {
   virtual void watch_proposal(uint64_t) {}
   // A request begins to wait for a lock: the search for deadlocks has to look here.
   virtual void note_lock_wait() {}
+  // Whether the node has several clients, or serves several requests of other nodes.
+  virtual bool is_crowded() const { return false; }
   // What a quorum of its stores has, as far as is known (range/store/full_stores.h).
   virtual storage::Space space() const = 0;
   // What the range's applied commands say (safety: gc-threshold, record-mark): reads from below the

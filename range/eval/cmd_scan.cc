@@ -14,6 +14,7 @@
 #include "base/mark.h"
 #include "range/eval/runs.h"
 #include "range/eval/scan_output.h"
+#include "runtime/offer_core.h"
 #include "runtime/sync.h"
 #include "storage/row_weight.h"
 
@@ -24,6 +25,8 @@ namespace {
 // A scan that finds no free helper waits so long, so often, and then answers with what it has.
 constexpr runtime::Duration kHelperWait = std::chrono::milliseconds(50);
 constexpr size_t kHelperWaitsMax = 20;
+// A helper offers its core to other threads after so many rows, which take it less than 0.1 ms.
+constexpr size_t kHelperTurnRows = 1024;
 
 struct Scan {
   Evaluation& e;
@@ -202,13 +205,23 @@ bool wants_helper(const Scan& s) {
          !s.step.empty();
 }
 
+ScanOutput::Stop read_in_turns(ScanOutput& output, storage::RowIterator& rows, size_t turn_rows) {
+  for (;; runtime::offer_core()) {
+    ScanOutput::Stop stop = output.read(rows, turn_rows);
+    if (!stop.next || output.is_full()) return stop;
+  }
+}
+
 Verdict read_on_helper(Scan& s) {
   Progress& progress = s.progress;
   // The wall may be gone when the helper ends, so its key is where the scan goes on.
   std::optional<Bytes> wall_key = s.wall ? std::optional(s.wall_key) : std::nullopt;
+  // The only client of a node would give way to nothing but other processes.
+  const size_t turn_rows = s.e.context.is_crowded() ? kHelperTurnRows : SIZE_MAX;
   progress.detached = s.e.context.engine().read_detached(
-      step_options(s), [output = progress.scanned, wall_key](storage::RowIterator& rows) {
-        ScanOutput::Stop stop = output->read(rows, SIZE_MAX);
+      step_options(s),
+      [output = progress.scanned, wall_key, turn_rows](storage::RowIterator& rows) {
+        ScanOutput::Stop stop = read_in_turns(*output, rows, turn_rows);
         if (!stop.next) stop.next = wall_key;
         output->detached_stop = std::move(stop);
       });

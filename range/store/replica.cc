@@ -72,6 +72,8 @@ runtime::Hlc& Replica::clock() { return store_.clock(); }
 storage::Engine& Replica::engine() { return store_.engine(); }
 NodeId Replica::node() const { return store_.options().node; }
 StoreId Replica::store() const { return store_.options().id; }
+bool Replica::is_crowded() const { return store_.crowded && store_.crowded(); }
+
 storage::Space Replica::space() const {
   const storage::Space own = store_.engine().space();
   return group_ == nullptr ? own : room_of(*this, store_.cluster(), own);

@@ -76,6 +76,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   runtime::Task<Status> propose_now(Command command) override;
   void watch_proposal(uint64_t id) override;
   void note_lock_wait() override;
+  bool is_crowded() const override;
   storage::Space space() const override;
   bool coordinator_alive(NodeId node, uint64_t incarnation) const override;
   const RangeLimits& limits() const override;

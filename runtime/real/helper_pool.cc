@@ -1,11 +1,13 @@
 #include "runtime/real/helper_pool.h"
 
+#include <sched.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
 
+#include "runtime/offer_core.h"
 #include "runtime/real/start_thread.h"
 
 namespace quorate::runtime {
@@ -54,6 +56,7 @@ void HelperPool::add_thread() {
   threads_.push_back(start_thread([this] {
     ::pthread_setname_np(::pthread_self(), name_);
     if (nice_ > 0) stand_behind(nice_);
+    core_internal::yield_core = ::sched_yield;
     serve();
   }));
 }
