@@ -67,7 +67,7 @@ TEST(Renumbering, knows_every_stored_field) {
       "Does the new field hold an OID, an expression or a value? Then add it to "
       "renumbered_descriptors.cc, or to restored_objects.cc for a role or tablespace, and to "
       "tests/e2e/backup/renumbered.sql. Only then change the number here.");
-  EXPECT_EQ(stored_fields<sql::TableDescriptor>(), 237);
+  EXPECT_EQ(stored_fields<sql::TableDescriptor>(), 238);
   EXPECT_EQ(stored_fields<sql::SequenceDescriptor>(), 20);
   EXPECT_EQ(stored_fields<sql::SchemaDescriptor>(), 12);
   EXPECT_EQ(stored_fields<sql::DatabaseDescriptor>(), 21);
