@@ -10,7 +10,8 @@ namespace {
 constexpr size_t kTypeAndLengthBytes = 5;
 
 bool may_be_replaced(const Status& error) {
-  const std::string_view kind = error.sqlstate().view().substr(0, 2);
+  const SqlState state = error.sqlstate();
+  const std::string_view kind = state.view().substr(0, 2);
   return kind != "08" && kind != "40" && kind != "57";
 }
 
