@@ -317,6 +317,33 @@ TEST_F(ReplacementTest, a_child_that_is_removed_before_its_birth_goes_soon_after
   EXPECT_TRUE(world->run_until([&] { return !has_child(); }, std::chrono::seconds(3)));
 }
 
+// The removed replica left as soon as the leader had applied the removal. The leader then lost
+// power before its log said that the change was committed, and needed the other's vote for ever.
+TEST_F(ReplacementTest, the_last_voter_leads_after_a_power_failure_right_behind_a_removal) {
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    ClusterFixture::form(seed, {.has_own_policies = true});
+    put(0, "value");
+    for (size_t i = 0; i < cluster->size(); ++i) {
+      runtime::SimDiskFaults& disk = cluster->machine(i).disk().faults();
+      disk.sync_min = disk.sync_max = std::chrono::milliseconds(100);
+    }
+    const std::vector<range::PolicyMap::Entry> entries{{{row(1), row(2)}, {.replicas = 1}}};
+    cluster->set_policies(std::make_shared<range::PolicyMap>(entries, range::Policy()));
+    std::vector<size_t> holders;
+    const auto one_is_left = [&] {
+      holders.clear();
+      for (size_t i = 0; i < cluster->size(); ++i)
+        if (cluster->node(i)->store().find_by_key(row(1)) != nullptr) holders.push_back(i);
+      return holders.size() == 1;
+    };
+    ASSERT_TRUE(world->run_until(one_is_left, std::chrono::seconds(60)));
+    cluster->kill(holders[0], SimCrash::kPower);
+    cluster->start(holders[0]);
+    ASSERT_EQ(cluster->wait_healthy(std::chrono::seconds(60)), "") << "seed " << seed;
+    EXPECT_EQ(count(0, "value"), kRows);
+  }
+}
+
 // Two members came past the split by snapshots of the parent, and the leader at birth restarted
 // before it had sent them the child's (found by `append` 412 beside a planted bug).
 TEST_F(ReplacementTest, a_child_with_one_replica_is_elected_by_members_without_rows) {

@@ -332,10 +332,13 @@ HardState Raft::current_hard_state() const {
   return state;
 }
 
+bool Raft::conf_is_written() const {
+  return hard_handed_.commit >= conf_applied_ || config_.planted.has<"forget_change_committed">();
+}
+
 bool Raft::hard_state_changed() const {
   return hard_.term != hard_handed_.term || hard_.vote != hard_handed_.vote ||
-         hard_.binding != hard_handed_.binding ||
-         (hard_handed_.commit < conf_applied_ && !config_.planted.has<"forget_change_committed">());
+         hard_.binding != hard_handed_.binding || !conf_is_written();
 }
 
 bool Raft::has_ready() const {

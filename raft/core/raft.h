@@ -194,6 +194,8 @@ class Raft {
   ReplicaId leader() const { return leader_; }
   const HardState& hard_state() const { return hard_; }
   const ConfState& conf() const { return conf_; }
+  // False from applying a membership change until the write that calls it committed is handed out.
+  bool conf_is_written() const;
   const LogView& log() const { return log_; }
   const std::map<ReplicaId, Progress>& progress() const { return progress_; }
   size_t uncommitted_bytes() const { return uncommitted_bytes_; }  // of a leader's own proposals

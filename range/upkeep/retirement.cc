@@ -60,9 +60,13 @@ runtime::Task<Result<Bytes>> Retirement::on_describe(Bytes request) {
   Replica* replica = store_.find(range);
   if (replica == nullptr || !replica->started())
     co_return not_found("no replica of range " + range.to_string() + " on this node");
-  if (replica->conf().joint())
+  if (replica->conf().joint() || !replica->group().core().conf_is_written())
     co_return unavailable("range " + range.to_string() + " is changing its replicas");
-  co_return proto::encode(replica->descriptor());
+  Bytes answer = proto::encode(replica->descriptor());
+  // The asker may delete its replica, so a restart here must not bring back a configuration that
+  // needs its vote (safety: replica-id).
+  CO_RETURN_IF_ERROR(co_await store_.engine().log().sync());
+  co_return std::move(answer);
 }
 
 runtime::Task<Result<Bytes>> Retirement::on_descriptor(Bytes request) {
