@@ -23,6 +23,16 @@ runtime::Task<void> read_without_pause(node::KvNode* node, uint64_t number) {
   }
 }
 
+runtime::Task<void> scan_without_pause(node::KvNode* node, txn::ScanOptions options) {
+  for (;;) {
+    auto txn = node->txn().begin({});
+    txn->begin_statement();
+    KeySpan rest;
+    (void)co_await txn->scan(options, &rest);
+    (void)co_await runtime::sleep_for(*node->env().executor, std::chrono::milliseconds(20));
+  }
+}
+
 class AllocatorTest : public ClusterFixture {
  protected:
   static constexpr uint64_t kRows = 60;
@@ -281,6 +291,28 @@ TEST_F(AllocatorTest, a_hot_range_splits_and_its_parts_spread) {
   for (size_t i = 0; i < 3; ++i) EXPECT_GE(leases_on(i), 1u) << "host " << i;
   world->run_for(seconds(30));
   EXPECT_EQ(replicas_on(0), ranges);
+}
+
+// The range was split at the bound of a scan, between a row and the records of the transactions that
+// it anchors (found by `append --favor-fault split` 609).
+TEST_F(AllocatorTest, a_hot_range_splits_at_rows_and_not_at_the_bounds_of_scans) {
+  SimCluster::Options options;
+  options.node.upkeep.placement.request_cost = std::chrono::microseconds(500);
+  form_split(std::move(options), 0);
+  std::set<Bytes> rows;
+  for (uint64_t n = 0; n < kRows; ++n) {
+    rows.insert(row(n));
+    txn::ScanOptions next_row;
+    next_row.span = {key_successor(row(n)), row(kRows)};
+    next_row.rows_max = 1;
+    cluster->spawn(n % 3, scan_without_pause(cluster->node(n % 3), std::move(next_row)));
+  }
+  world->run_for(seconds(30));
+  EXPECT_GT(replicas_on(0), 3u);
+  for (const auto& [range, replica] : cluster->node(0)->store().replicas()) {
+    const Bytes& start = replica->descriptor().span.start;
+    EXPECT_TRUE(range.value <= 3 || rows.contains(start)) << escape_bytes(start);
+  }
 }
 
 TEST_F(AllocatorTest, a_hot_row_causes_no_split_and_is_named) {

@@ -117,4 +117,12 @@ Status confirm_split(const std::vector<KeyExtent>& later, BytesView key) {
   return failed_precondition("hot, but its keys are sequential; PARTITION BY HASH spreads them");
 }
 
+Result<Bytes> boundary_at_first_row(storage::ReadView& view, KeySpan span) {
+  const auto rows =
+      view.rows({.span = std::move(span), .ts = Timestamp::max(), .with_deleted = true});
+  RETURN_IF_ERROR(rows->status());
+  if (!rows->valid()) return failed_precondition("hot, but much of the load is beyond its rows");
+  return Bytes(border_at(rows->key()));
+}
+
 }  // namespace quorate::range

@@ -6,6 +6,7 @@
 
 #include "base/shared.h"
 #include "range/api.h"
+#include "storage/engine.h"
 
 namespace quorate::range {
 
@@ -39,5 +40,8 @@ class KeySample {
 Result<Bytes> choose_split(const std::vector<KeyExtent>& sample, BytesView start);
 // Whether a later sample still lies on both sides of the key.
 Status confirm_split(const std::vector<KeyExtent>& later, BytesView key);
+// The boundary at the first stored row of `span`. A sampled key may be the bound of a scan that lies
+// between a row and its history, where no range may begin (safety: whole-row).
+Result<Bytes> boundary_at_first_row(storage::ReadView& view, KeySpan span);
 
 }  // namespace quorate::range

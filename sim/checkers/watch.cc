@@ -162,6 +162,7 @@ void Watch::look_at_owners() {
 }
 
 void Watch::look_at(range::Replica& replica, size_t node) {
+  if (!ranges_.contains(replica.range())) look_at_boundary(replica);
   RangeSeen& seen = ranges_[replica.range()];
   const raft::Raft& core = replica.group().core();
   if (core.leads()) {
@@ -176,6 +177,18 @@ void Watch::look_at(range::Replica& replica, size_t node) {
     look_at_lease(seen, replica, node);
   }
   look_at_log(seen, replica, node);
+}
+
+void Watch::look_at_boundary(range::Replica& replica) {
+  const Bytes& start = replica.descriptor().span.start;
+  if (start.empty()) return;
+  const auto view = replica.engine().view();
+  const auto before = view->rows(
+      {.span = {Bytes(), start}, .ts = Timestamp::max(), .reverse = true, .with_deleted = true});
+  if (before->valid() && start.starts_with(before->key())) {
+    report(fmt::format("r{} begins inside of the row {}", replica.range().value,
+                       escape_bytes(before->key())));
+  }
 }
 
 void Watch::look_at_lease(RangeSeen& seen, range::Replica& replica, size_t node) {

@@ -7,6 +7,7 @@
 //  - a store's clock begins each life above every time at which it could serve in an earlier one
 //    (safety: restart-clock);
 //  - one owner a key: no two ranges whose leases are held at one time share a key;
+//  - no range begins between a row and its history (safety: whole-row);
 //  - committed prefix: every replica that knows entry i of a range to be committed has the same
 //    entry there;
 //  - a command once: no two entries of a range carry one command;
@@ -64,6 +65,7 @@ class Watch {
     std::map<std::pair<uint64_t, uint64_t>, LogIndex> commands;
   };
   void look_at(range::Replica& replica, size_t node);
+  void look_at_boundary(range::Replica& replica);
   void look_at_lease(RangeSeen& seen, range::Replica& replica, size_t node);
   void look_at_owners();
   void look_at_clock(node::KvNode& node, size_t host);
