@@ -249,6 +249,8 @@ class Nemesis {
   uint64_t fars_ = 0;
   std::map<size_t, uint64_t> drained_;  // told to drain, in this life, and not restarted yet
   std::set<NodeId> decommissioned_;
+  // The latest request to split at each key. A copy of it arrives late, after a merge there.
+  std::map<Bytes, std::shared_ptr<const range::BatchRequest>> splits_;
   runtime::Instant moves_until_;  // a move that the allocator knows nothing of may be under way
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::map<std::string, uint64_t> done_;

@@ -8,12 +8,14 @@ namespace {
 constexpr auto kMergeSetUp = std::chrono::milliseconds(300);
 constexpr auto kMergeStepPatience = std::chrono::seconds(2);
 
-runtime::Task<void> run_merge(node::KvNode* node, RangeId left, Bytes border) {
+runtime::Task<void> run_merge(node::KvNode* node, RangeId left, Bytes border,
+                              std::shared_ptr<const range::BatchRequest> late_split) {
   range::BatchRequest unpin;
   unpin.requests.emplace_back(range::MergeRequest{range::MergeStep::kUnpin, border});
   (void)co_await node->system().send(border, std::move(unpin));
   const Status merged = co_await node->upkeep().merger().merge(left);
   node->env().log.info("operator: merge into r{}: {}", left.value, merged.to_string());
+  if (merged.ok() && late_split != nullptr) (void)co_await node->store().serve(late_split, {});
 }
 
 runtime::Task<void> run_hand_over(node::KvNode* node, RangeId range, NodeId to) {
@@ -65,7 +67,7 @@ void Nemesis::merge_at(const Bytes& border, runtime::Random own) {
   const size_t leader = leaseholder_of(border);
   const range::Replica* left = left_of(cluster_.node(leader), border);
   if (left == nullptr) return;
-  cluster_.spawn(leader, run_merge(cluster_.node(leader), left->range(), border));
+  cluster_.spawn(leader, run_merge(cluster_.node(leader), left->range(), border, splits_[border]));
   if (own.chance(0.5)) {
     const Bytes again = own.chance(0.5) ? border : workload_.split_key(own);
     later(std::chrono::milliseconds(own.between(50, 1'500)), [this, again] {

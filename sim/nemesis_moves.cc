@@ -106,6 +106,7 @@ Task<void> Nemesis::run_split(Nemesis* nemesis, KvNode* node, Bytes at) {
   batch.now = node->clock().now();
   const bool may_merge = *id % 2 == 0;
   batch.requests.emplace_back(range::SplitRequest{at, RangeId(*id), may_merge});
+  nemesis->splits_[at] = std::make_shared<const range::BatchRequest>(batch);
   (void)co_await node->router().send(std::move(batch), {});
   nemesis->perhaps_trouble(nemesis->leaseholder_of(at), std::chrono::milliseconds(200));
 }

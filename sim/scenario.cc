@@ -18,6 +18,7 @@
 #include "sim/timeline/replica_sampler.h"
 #include "sim/upgrader.h"
 #include "sim/workloads/kv_workload.h"
+#include "txn/retry.h"
 
 namespace quorate::sim {
 
@@ -178,6 +179,13 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   }
   // Peers that know a store's history refuse it before Raft has to cope with its lost tail.
   if (options.often == "rot-tail" && o.make_node == nullptr) o.binary = kPreviousBinary;
+  // A commit that its node has given up on can only land if the schema lease outlasts that wait.
+  if (options.often == "delay-commit" && o.make_node != nullptr) {
+    o.make_node = adjusted_sql_nodes([](node::NodeOptions& node) {
+      node.catalog.lease = txn::kCommitPatience + std::chrono::milliseconds(2'500);
+      node.catalog.grace = {};
+    });
+  }
   // Without change records, a stream sends net changes.
   if (options.workload.name == "sql-feed" && copy.fork("release").chance(0.3))
     o.binary = kPreviousBinary;

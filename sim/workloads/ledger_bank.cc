@@ -188,7 +188,9 @@ Task<void> LedgerBank::book(SqlClient* client, Random* random, size_t number,
 }
 
 Task<void> LedgerBank::note_ledger(SqlClient* client, Random* random) {
-  const int64_t moment = true_time() - random->between(0, 3'000'000);
+  // A recent moment pushes the writers that are still open into the same microsecond.
+  const int64_t oldest = random->chance(0.5) ? 3'000'000 : 20'000;
+  const int64_t moment = true_time() - random->between(0, oldest);
   const std::string text =
       fmt::format("SELECT entry FROM ledger AS OF SYSTEM TIME '{}'", shown_time(moment));
   const Result<SqlAnswer> read = co_await once(client, text);
