@@ -41,7 +41,7 @@ Result<Bytes> choose_split(const std::vector<KeyExtent>& sample, BytesView start
 // Whether a later sample still lies on both sides of the key.
 Status confirm_split(const std::vector<KeyExtent>& later, BytesView key);
 // The boundary at the first stored row of `span`. A sampled key may be the bound of a scan that lies
-// between a row and its history, where no range may begin (safety: whole-row).
+// between a row and its history, where no range may begin (safety: row-boundary).
 Result<Bytes> boundary_at_first_row(storage::ReadView& view, KeySpan span);
 
 }  // namespace quorate::range

@@ -7,7 +7,7 @@
 //  - a store's clock begins each life above every time at which it could serve in an earlier one
 //    (safety: restart-clock);
 //  - one owner a key: no two ranges whose leases are held at one time share a key;
-//  - no range begins between a row and its history (safety: whole-row);
+//  - no range begins between a row and its history (safety: row-boundary);
 //  - committed prefix: every replica that knows entry i of a range to be committed has the same
 //    entry there;
 //  - a command once: no two entries of a range carry one command;
