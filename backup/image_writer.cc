@@ -196,7 +196,7 @@ runtime::Task<Status> ImageWriter::copy_piece(KeySpan* rest) {
 }
 
 runtime::Task<Status> ImageWriter::record(ImagePiece piece) {
-  const sql::JobPiece row{fmt::format("{}.{}.{}", layer_.id, run_.claim.number, ++pieces_named_),
+  const sql::JobPiece row{fmt::format("{}.{}.{}.", layer_.id, run_.claim.number, ++pieces_named_),
                           encode(piece)};
   const sql::TransactionBody body = [this, &row](txn::Transaction* txn) {
     return sql::put_job_piece(txn, run_.claim, row);

@@ -137,7 +137,7 @@ runtime::Task<Status> save_job_progress(txn::Transaction* txn, JobClaim claim,
                                         JobProgress progress);
 
 struct JobPiece {
-  Bytes name, value;  // a name has at most 256 bytes
+  Bytes name, value;  // a name has at most 256 bytes, and is no prefix of another
 };
 runtime::Task<Status> put_job_piece(txn::Transaction* txn, JobClaim claim, JobPiece piece);
 // Up to `limit`, by name, from `first` on.
