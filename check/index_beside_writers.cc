@@ -19,8 +19,8 @@ class BuildsBesideWriters {
 
   Task<Result<std::string>> run(std::vector<std::string> addresses) {
     for (const std::string& address : addresses) {
-      CO_RETURN_IF_ERROR(co_await builders_.emplace_back(env_).connect(address, kPatience));
-      CO_RETURN_IF_ERROR(co_await writers_.emplace_back(env_).connect(address, kPatience));
+      CO_RETURN_IF_ERROR(co_await connect(&builders_.emplace_back(env_), address));
+      CO_RETURN_IF_ERROR(co_await connect(&writers_.emplace_back(env_), address));
     }
     std::vector<std::string> texts = {
         "CREATE TABLE beside_builds (id int PRIMARY KEY, v int, u int)",
@@ -40,9 +40,19 @@ class BuildsBesideWriters {
   }
 
  private:
-  static constexpr std::chrono::seconds kPatience{60};
-  static constexpr std::chrono::milliseconds kPause{2};
+  static constexpr std::chrono::seconds kPatience{60}, kStartTime{15};
+  static constexpr std::chrono::milliseconds kPause{2}, kConnectPause{100};
   static constexpr size_t kRows = 60;
+
+  // A node that has restarted may still wait for the timeout of a message that was lost.
+  Task<Status> connect(SqlClient* client, std::string address) {
+    const runtime::Instant end = env_.executor->now() + kStartTime;
+    for (;;) {
+      const Status connected = co_await client->connect(address, kPatience);
+      if (connected.ok() || env_.executor->now() >= end) co_return connected;
+      CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, kConnectPause));
+    }
+  }
 
   Task<Status> build() {
     static constexpr const char* kBuilds[] = {"CREATE INDEX ON beside_builds (v)",

@@ -196,8 +196,8 @@ std::set<Bytes> Disaster::surviving_rows() {
       if (other->range() != replica->range() || last_term(other) < newest[other->range()] ||
           other->group().core().log().first_index() > replica->applied().next())
         continue;
-      // A replica that was removed takes no entries of a witness.
-      if (!has_rows(*other) && !other->conf().member(replica->id())) continue;
+      // A replica that was removed takes no entries of another (recovery/plan.cc).
+      if (other != replica && !other->conf().member(replica->id())) continue;
       for (const range::Command& command : commands_after(*other, replica->applied())) {
         for (storage::WriteBatchReader op(command.operations); op.next();)
           if (op.op == storage::WriteBatch::Op::kPutVersion) rows.emplace(op.key);
