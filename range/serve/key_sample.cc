@@ -42,16 +42,20 @@ Status too_few_sampled() { return failed_precondition("too few transactions to c
 
 }  // namespace
 
-void KeySample::add(const TxnHeader& txn, BytesView least, BytesView greatest, bool writes) {
+void KeySample::add(const TxnHeader& txn, BytesView least, BytesView greatest, Access access) {
+  const bool writes = access == Access::kWrite, is_row = access != Access::kScan;
   const auto extents = extents_.lock();
   const std::pair name(txn.id, txn.id ? Timestamp() : txn.read_ts);
   if (extents->size() == kTransactions && !extents->contains(name)) return;
   const auto [found, added] = extents->try_emplace(name);
   KeyExtent& e = found->second;
   if (added || writes > e.writes) {
-    e = {Bytes(least), Bytes(greatest), writes};
+    e = {Bytes(least), Bytes(greatest), writes, is_row};
   } else if (writes == e.writes) {
-    if (least < e.least) e.least = least;
+    if (least < e.least) {
+      e.least = least;
+      e.begins_at_row = is_row;
+    }
     if (greatest > e.greatest) e.greatest = greatest;
   }
 }
@@ -59,7 +63,7 @@ void KeySample::add(const TxnHeader& txn, BytesView least, BytesView greatest, b
 void KeySample::add(const TxnHeader& txn, const GetView& get) {
   if (get.keys.empty()) return;
   const auto [least, greatest] = std::ranges::minmax_element(get.keys);
-  add(txn, *least, *greatest, false);
+  add(txn, *least, *greatest, Access::kGet);
 }
 
 // One with a small limit ends near where it begins.
@@ -68,7 +72,7 @@ void KeySample::add(const TxnHeader& txn, const ScanRequest& scan) {
                   end = scan.span.end.empty() ? BytesView("\xff") : BytesView(scan.span.end);
   const bool short_scan = scan.rows_max > 0 && scan.rows_max < limits::kScanYieldRows;
   add(txn, short_scan && scan.reverse ? end : start, short_scan && !scan.reverse ? start : end,
-      false);
+      Access::kScan);
 }
 
 void KeySample::add(const BatchRequest& batch) {
@@ -78,7 +82,7 @@ void KeySample::add(const BatchRequest& batch) {
     const auto* commit = std::get_if<CommitRequest>(&request);
     if (commit == nullptr || commit->writes.empty()) continue;
     const auto [least, greatest] = std::ranges::minmax_element(commit->writes, {}, &RowWrite::key);
-    add(batch.txn, least->key, greatest->key, true);
+    add(batch.txn, least->key, greatest->key, Access::kWrite);
   }
 }
 
@@ -117,11 +121,14 @@ Status confirm_split(const std::vector<KeyExtent>& later, BytesView key) {
   return failed_precondition("hot, but its keys are sequential; PARTITION BY HASH spreads them");
 }
 
-Result<Bytes> boundary_at_first_row(storage::ReadView& view, KeySpan span) {
+Result<Bytes> boundary_at_row(const std::vector<KeyExtent>& sample, storage::ReadView& view,
+                              KeySpan rest) {
+  for (const KeyExtent& e : sample)
+    if (e.begins_at_row && border_at(e.least) == rest.start) return std::move(rest.start);
   const auto rows =
-      view.rows({.span = std::move(span), .ts = Timestamp::max(), .with_deleted = true});
+      view.rows({.span = std::move(rest), .ts = Timestamp::max(), .with_deleted = true});
   RETURN_IF_ERROR(rows->status());
-  if (!rows->valid()) return failed_precondition("hot, but much of the load is beyond its rows");
+  if (!rows->valid()) return failed_precondition("hot, but its scans begin behind its last row");
   return Bytes(border_at(rows->key()));
 }
 

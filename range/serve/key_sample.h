@@ -15,6 +15,7 @@ namespace quorate::range {
 struct KeyExtent {
   Bytes least, greatest;
   bool writes = false;
+  bool begins_at_row = true;  // false: `least` is the bound of a scan
 };
 
 // Takes the first transactions that it meets. For any reactor.
@@ -29,7 +30,8 @@ class KeySample {
   std::vector<KeyExtent> extents() const;
 
  private:
-  void add(const TxnHeader& txn, BytesView least, BytesView greatest, bool writes);
+  enum class Access { kScan, kGet, kWrite };
+  void add(const TxnHeader& txn, BytesView least, BytesView greatest, Access access);
 
   // A transaction that only reads may have no id.
   Guarded<std::map<std::pair<TxnId, Timestamp>, KeyExtent>> extents_;
@@ -40,8 +42,9 @@ class KeySample {
 Result<Bytes> choose_split(const std::vector<KeyExtent>& sample, BytesView start);
 // Whether a later sample still lies on both sides of the key.
 Status confirm_split(const std::vector<KeyExtent>& later, BytesView key);
-// The boundary at the first stored row of `span`. A sampled key may be the bound of a scan that lies
-// between a row and its history, where no range may begin (safety: row-boundary).
-Result<Bytes> boundary_at_first_row(storage::ReadView& view, KeySpan span);
+// The start of `rest` if the sample has it as a row's key, or else the first stored row of `rest`.
+// The bound of a scan may lie between a row and its history (safety: row-boundary).
+Result<Bytes> boundary_at_row(const std::vector<KeyExtent>& sample, storage::ReadView& view,
+                              KeySpan rest);
 
 }  // namespace quorate::range

@@ -58,7 +58,7 @@ runtime::Task<Status> split_for_load(Store* store, SystemKv* system, RangeId ran
   CO_ASSIGN_OR_RETURN(Bytes key, choose_split(first, start));
   if (!store->options().planted.has<"split_inside_row">()) {
     const auto view = store->engine().view();
-    CO_ASSIGN_OR_RETURN(key, boundary_at_first_row(*view, {key, descriptor.span.end}));
+    CO_ASSIGN_OR_RETURN(key, boundary_at_row(first, *view, {key, descriptor.span.end}));
   }
   CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*store->env().executor, apart));
   const std::vector<KeyExtent> second = co_await sample_keys(store, range);
