@@ -228,6 +228,10 @@ Status Replay::lose(const FoundBatch& batch) {
       g.entries_of = e.replica;
     }
     g.drop_from(e.first);
+    // The batch has replaced the entry whose term differed, so later entries continue this log.
+    if (e.first <= g.meta.truncated &&
+        (e.last > g.meta.truncated || e.last_term == g.meta.truncated_term))
+      g.other_history = false;
     if (e.last > g.meta.truncated) g.losses.push_back({e.first, e.last, e.last_term});
   }
   return Status();
