@@ -205,7 +205,8 @@ class Soak:
         except subprocess.CalledProcessError:  # A file vanished while git read it.
             self.latest = Sources()
         verdict, note = PASSED, ""
-        if hangs or code not in (0, SKIP_CODE):
+        # libFuzzer ends with the same code when it has found a crash.
+        if hangs or code not in (0, SKIP_CODE) or (code == SKIP_CODE and b"SUMMARY: " in log.read_bytes()):
             # This copy outlives a later pass.
             kept = shutil.copy(log, self.folder / f"failed-{self.scratch(job).name}.log")
             verdict, note = FAILED, f"; {'it does not end' if hangs else f'exit code {code}'}; see {kept}"

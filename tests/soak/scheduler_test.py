@@ -141,6 +141,10 @@ class SchedulerTest(unittest.TestCase):
         self.assertEqual(verdicts(), {"skips": SKIPPED, "ctest": SKIPPED, "still_failed": FAILED, "a": NOT_RUN,
                                       "broken": FAILED, "hangs": FAILED, "edits": NOT_RUN, "later": NOT_RUN})
 
+    def test_a_crash_of_a_fuzzer_is_not_taken_for_a_skip(self):
+        self.soak(job("crashes", "echo 'SUMMARY: libFuzzer: deadly signal'; exit 77"))
+        self.assertEqual(verdicts(), {"crashes": FAILED})
+
     def test_a_job_that_does_not_fit_gives_way_and_a_build_keeps_its_longest_time(self):
         write(record.PATH, "long passed - - 1000 -\nbuilt passed - - 900 -\n")
         jobs = job("long"), job("short", needs=(build("built"),))
