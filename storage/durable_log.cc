@@ -21,6 +21,13 @@ struct DamageRecord {
 };
 Bytes damage_key(RangeId range) { return Bytes(kDamagePrefix) + range.to_string(); }
 
+LogRecord truncation(RangeId range, LogIndex index, Term term) {
+  LogRecord record{.type = RecordType::kTruncate, .range = range};
+  record.index = index;
+  record.term = term;
+  return record;
+}
+
 }  // namespace
 
 DurableLog::DurableLog(runtime::Env& env, LogOptions options)
@@ -96,6 +103,11 @@ runtime::Task<Status> DurableLog::recover(LogCheckpoint checkpoint) {
     }
   }
   for (const auto& [key, value] : locals_) dirty_locals_.insert(key);
+  // The damaged batch may be gone at the next start, which would then find a hole.
+  for (const RangeId range : recovered.truncated) {
+    const LogGroupMeta& meta = groups_.at(range).meta;
+    stage(truncation(range, meta.truncated, meta.truncated_term));
+  }
   CO_RETURN_IF_ERROR(recall_damage());
   // Nothing is dropped for room before the owner could say what it holds.
   reclaiming_ = true;
@@ -279,10 +291,7 @@ void DurableLog::truncate_prefix(RangeId range, LogIndex index, Term term) {
   CHECK(index <= it->second.last());
   drop_prefix(it->second, index, term);
   dirty_groups_.insert(range);
-  LogRecord record{.type = RecordType::kTruncate, .range = range};
-  record.index = index;
-  record.term = term;
-  stage(std::move(record));
+  stage(truncation(range, index, term));
   start_reclaim();
 }
 

@@ -244,6 +244,7 @@ LogGroup Replay::settle(RangeId range, Replayed& g) {
     if (l.last <= g.applied && l.last > g.meta.truncated && l.last_term) {
       g.meta.truncated = l.last;
       g.meta.truncated_term = l.last_term;
+      out_.truncated.push_back(range);
     }
   }
   std::erase_if(g.losses, [&](const auto& l) { return l.last <= g.meta.truncated; });

@@ -25,7 +25,8 @@ struct RecoveredLog {
   std::map<RangeId, LogGroup> groups;
   std::map<Bytes, Bytes> locals;
   std::vector<DamagedReplica> damaged;
-  uint64_t last_batch = 0;  // the tail; the next batch is written with the number after it
+  std::vector<RangeId> truncated;  // past applied entries that a damaged batch has taken along
+  uint64_t last_batch = 0;         // the tail; the next batch is written with the number after it
   uint64_t log_start = 1;
   uint64_t life_max = 0;
   uint64_t torn_batch = 0;    // what was cut, for the log line; 0: none
