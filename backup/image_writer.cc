@@ -196,6 +196,7 @@ runtime::Task<Status> ImageWriter::copy_piece(KeySpan* rest) {
 }
 
 runtime::Task<Status> ImageWriter::record(ImagePiece piece) {
+  // The last dot keeps the name of piece 5 from being a prefix of the name of piece 50.
   const sql::JobPiece row{fmt::format("{}.{}.{}.", layer_.id, run_.claim.number, ++pieces_named_),
                           encode(piece)};
   const sql::TransactionBody body = [this, &row](txn::Transaction* txn) {

@@ -228,7 +228,8 @@ Status Replay::lose(const FoundBatch& batch) {
       g.entries_of = e.replica;
     }
     g.drop_from(e.first);
-    // The batch has replaced the entry whose term differed, so later entries continue this log.
+    // The lost batch rewrote the entry at the truncated index. An older entry there with another
+    // term then no longer shows that a snapshot has replaced this log.
     if (e.first <= g.meta.truncated &&
         (e.last > g.meta.truncated || e.last_term == g.meta.truncated_term))
       g.other_history = false;

@@ -25,8 +25,9 @@ struct RecoveredLog {
   std::map<RangeId, LogGroup> groups;
   std::map<Bytes, Bytes> locals;
   std::vector<DamagedReplica> damaged;
-  std::vector<RangeId> truncated;  // past applied entries that a damaged batch has taken along
-  uint64_t last_batch = 0;         // the tail; the next batch is written with the number after it
+  // Recovery has truncated these logs, because a damaged batch held only applied entries of them.
+  std::vector<RangeId> truncated;
+  uint64_t last_batch = 0;  // the tail; the next batch is written with the number after it
   uint64_t log_start = 1;
   uint64_t life_max = 0;
   uint64_t torn_batch = 0;    // what was cut, for the log line; 0: none

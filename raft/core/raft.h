@@ -194,7 +194,7 @@ class Raft {
   ReplicaId leader() const { return leader_; }
   const HardState& hard_state() const { return hard_; }
   const ConfState& conf() const { return conf_; }
-  // False from applying a membership change until the write that calls it committed is handed out.
+  // Whether a Ready has handed out a commit index that covers the last applied membership change.
   bool conf_is_written() const;
   const LogView& log() const { return log_; }
   const std::map<ReplicaId, Progress>& progress() const { return progress_; }

@@ -42,8 +42,9 @@ class KeySample {
 Result<Bytes> choose_split(const std::vector<KeyExtent>& sample, BytesView start);
 // Whether a later sample still lies on both sides of the key.
 Status confirm_split(const std::vector<KeyExtent>& later, BytesView key);
-// The start of `rest` if the sample has it as a row's key, or else the first stored row of `rest`.
-// The bound of a scan may lie between a row and its history (safety: row-boundary).
+// Gives a key at which a range may begin: the start of `rest` if it was sampled as a row's key, and
+// otherwise the first stored row of `rest`. The bound of a scan cannot be used, because it may lie
+// between a row and that row's old versions (safety: row-boundary).
 Result<Bytes> boundary_at_row(const std::vector<KeyExtent>& sample, storage::ReadView& view,
                               KeySpan rest);
 
