@@ -6,12 +6,15 @@ backups=$cluster_dir/backups
 mkdir "$backups"
 node_flags="--backup-dir $backups" cluster_start
 wait_replicated
-sql 1 "CREATE TABLE t (id serial PRIMARY KEY)" || fail "a table"
+sql 1 "CREATE TABLE t (id serial PRIMARY KEY); CREATE TABLE beat (at timestamptz)" || fail "the tables"
 job=$(sql 1 "BACKUP INTO 'file://b' WITH (continuous, period = '1s')" | tail -1 | cut -d'|' -f1)
 of_job() { echo "SELECT $1 FROM quorate.jobs WHERE job_id = $job"; }
+# The recovery point waits for a minute while nothing changes, so a second write follows the moment that it must pass.
 saves_a_row() {
   sql 2 "INSERT INTO t DEFAULT VALUES" || fail "an insert"
-  expect_soon 2 "$(of_job "state, error, recovery_point > '$(sql 2 'SELECT now()')'")" "running||t"
+  local moment
+  moment=$(sql 2 "INSERT INTO beat VALUES (now()) RETURNING at") || fail "a later insert"
+  expect_soon 2 "$(of_job "state, error, recovery_point >= '$moment'")" "running||t"
 }
 
 # Its node comes back without the flag, sooner than others would take the job over.
