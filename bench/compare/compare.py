@@ -21,7 +21,6 @@ import tempfile
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import locked_pages
 import systems
 import workloads
 
@@ -46,7 +45,7 @@ def arguments():
     p.add_argument("--uniform", action="store_true", help="sysbench draws uniform keys in place of its hot ones")
     p.add_argument("--at-leaseholder", action="store_true", help="TPC-C connects to the first node only, as the others do")
     p.add_argument("--procedures", action="store_true", help="TPC-C as PL/pgSQL procedures")
-    locked_pages.add_option(p)
+    systems.add_lock_pages_option(p)
     p.add_argument("--directory", default="", help="where the servers keep their data; default: a temporary one")
     p.add_argument("--results", default=os.path.join(systems.TOP, "bench", "RESULTS.md"), help="output file, whose other sections stay; - for none")
     return p.parse_args()
@@ -153,8 +152,7 @@ def measure(workload, running, clients, options, progress, table):
                 cell = table[workload.name, c, system.name]
                 if fits(workload, system) and cell.error is None:
                     progress.show(f"{workload.name}, {c} clients, round {round_number + 1}: {system.name}")
-                    with locked_pages.if_asked(options, system.directory):
-                        measure_once(workload, system, c, options, cell)
+                    measure_once(workload, system, c, options, cell)
                 progress.done += 1
     for system in running:
         if hasattr(workload, "finish") and fits(workload, system) and all(table[workload.name, c, system.name].error is None for c in clients):

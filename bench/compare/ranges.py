@@ -8,7 +8,6 @@ import argparse
 import contextlib
 import statistics
 
-import locked_pages
 import systems
 from workloads import Tpcc, call
 
@@ -21,10 +20,9 @@ LAYOUTS: dict[str, list[str]] = {
 
 def run(system: systems.Quorate, args: argparse.Namespace, seconds: int) -> tuple[float, float, float]:
     """Transactions a second, server CPU in µs for each, and the share of commits that were not staged."""
-    with locked_pages.if_asked(args, system.directory):
-        before = system.counters()
-        report = Tpcc(args.warehouses).report(system, seconds, "--no-wait", "--home-urls", "--terminals", args.clients)
-        spent = system.counters() - before
+    before = system.counters()
+    report = Tpcc(args.warehouses).report(system, seconds, "--no-wait", "--home-urls", "--terminals", args.clients)
+    spent = system.counters() - before
     return report["tx_per_s"], spent["cpu_micros"] / report["transactions"], systems.share_on_one_node(spent)
 
 
@@ -55,7 +53,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=4)
     parser.add_argument("--warmup", type=int, default=60, help="seconds in which leases find their places")
     parser.add_argument("--rounds", type=int, default=5)
-    locked_pages.add_option(parser)
+    systems.add_lock_pages_option(parser)
     args = parser.parse_args()
     print("| system | layout | tx/s | ratio | server CPU µs/tx | commits on one node |\n" + "|---" * 6 + "|")
     for name in args.systems.split(","):

@@ -5,6 +5,7 @@ Durability is equal everywhere: every commit waits for fdatasync (PostgreSQL's f
 their defaults), and replicated ones for a second machine's disk as well.
 """
 
+import argparse
 import collections
 import contextlib
 import glob
@@ -21,6 +22,20 @@ import urllib.request
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.path.abspath(os.environ.get("QUORATE_BUILD_DIR") or os.path.join(TOP, "build"))
 CGROUP = None  # path of the cgroup that servers and clients share, set by enter_cgroup()
+LOCKED = None  # the SIZE of --lock-pages
+
+
+class LockPages(argparse.Action):
+    """Some kernels evict page cache that is seldom used, even while memory is free. Each server has a setting against that."""
+
+    def __call__(self, parser: argparse.ArgumentParser, namespace: argparse.Namespace, size: object, flag: str | None = None) -> None:
+        global LOCKED
+        LOCKED = size
+
+
+def add_lock_pages_option(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--lock-pages", action=LockPages, nargs="?", const="4GB", metavar="SIZE",
+                        help="start Quorate's nodes with this flag, and give PostgreSQL shared buffers of this size (4GB if left out)")
 
 
 def free_port():
@@ -224,7 +239,7 @@ class Postgres(System):
     def settings(self, port):
         given = {
             "port": port, "unix_socket_directories": self.directory, "listen_addresses": "127.0.0.1",
-            "max_connections": 300, "shared_buffers": "1GB", "max_wal_size": "4GB", "wal_level": "replica",
+            "max_connections": 300, "shared_buffers": LOCKED or "1GB", "max_wal_size": "4GB", "wal_level": "replica",
             "max_wal_senders": 10, "hot_standby": "on", "default_transaction_isolation": self.level,
         }
         return [x for k, v in given.items() for x in ("-c", f"{k}={v}")]
@@ -281,6 +296,7 @@ class Quorate(System):
             how = ["--single"] if self.nodes == 1 else ["--join", rpc[0]]
             command = [self.binary, "start", "--data", os.path.join(self.directory, f"node{i}"),
                        "--sql", f"127.0.0.1:{self.ports[i]}", "--rpc", rpc[i], "--http", self.http[i]] + how
+            command += ["--lock-pages", LOCKED] if LOCKED else []
             self.launch(command, f"node{i}.log")
         if self.nodes > 1:
             self.initialize(rpc[0])

@@ -13,7 +13,6 @@ import sys
 from typing import Iterator
 
 import compare
-import locked_pages
 import systems
 from workloads import Sysbench, Tpcc, is_named
 
@@ -93,7 +92,7 @@ def main() -> int:
     for flag, default in {"warmup": 60, "seconds": 90, "rounds": 1, "rows": 100_000, "warehouses": 2,
                           "large-rows": 4_000_000, "large-warehouses": 20}.items():
         parser.add_argument(f"--{flag}", type=int, default=default, help="default: %(default)s")
-    locked_pages.add_option(parser)
+    systems.add_lock_pages_option(parser)
     args = parser.parse_args()
     print(compare.systems_note(systems.enter_cgroup()))
     lines: list[str] = []

@@ -9,7 +9,6 @@ import argparse
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import locked_pages
 import systems
 from workloads import Tpcc
 
@@ -20,13 +19,12 @@ def passes(name: str, warehouses: int, args: argparse.Namespace) -> bool:
     tpcc = Tpcc(warehouses, procedures=args.procedures)
     with systems.running(name) as system, ThreadPoolExecutor(1) as pool:
         tpcc.prepare(system, args)
-        with locked_pages.if_asked(args, system.directory):
-            run = pool.submit(tpcc.report, system, args.seconds, "--home-urls", f"--connections={args.connections}",
-                              warmup=args.warmup)
-            time.sleep(args.warmup)
-            before = system.cpu()
-            report = run.result()
-            cores = (system.cpu() - before) / args.seconds
+        run = pool.submit(tpcc.report, system, args.seconds, "--home-urls", f"--connections={args.connections}",
+                          warmup=args.warmup)
+        time.sleep(args.warmup)
+        before = system.cpu()
+        report = run.result()
+        cores = (system.cpu() - before) / args.seconds
         tpcc.finish(system)
     errors = sum(report["errors"].values())
     passed = report["efficiency"] >= EFFICIENCY_LEAST and report["in_time"] and errors == 0
@@ -44,7 +42,7 @@ def main() -> None:
     parser.add_argument("--procedures", action="store_true", help="run PL/pgSQL procedures")
     parser.add_argument("--warmup", type=int, default=60)
     parser.add_argument("--seconds", type=int, default=300)
-    locked_pages.add_option(parser)
+    systems.add_lock_pages_option(parser)
     args = parser.parse_args()
     print("| system | warehouses | tpmC | efficiency | new-order p90, ms | errors | server cores in use | "
           "warehouses for a busy core |\n" + "|---" * 8 + "|")

@@ -41,43 +41,18 @@ with systems.running("q1") as system:
 PYTHON
 if [ "$(ulimit -l)" = unlimited ] || [ "$(ulimit -l)" -ge 8192 ]; then
   python3 -B - <<'PYTHON'
-import pathlib, re, sys, tempfile, threading, time
+import argparse, pathlib, re, sys
 sys.path.insert(0, "bench/compare")
-import locked_pages
+import systems
 
-def locked_kb():
-    return int(re.search(r"VmLck:\s+(\d+)", pathlib.Path("/proc/self/status").read_text())[1])
-
-with tempfile.TemporaryDirectory() as directory:
-    store = pathlib.Path(directory, "node0/store/lmdb/data.mdb")
-    store.parent.mkdir(parents=True)
-    store.write_bytes(bytes(5 << 20))
-    with locked_pages.locked(directory):
-        assert locked_kb() == 4096, "--lock-pages locks the store"
-        with store.open("ab") as file:
-            file.write(bytes(4 << 20))
-        for _ in range(600):
-            if locked_kb() == 8192:
-                break
-            time.sleep(0.1)
-        assert locked_kb() == 8192, "and what it grows by"
-    assert locked_kb() == 0, "until the run ends"
-
-    refused = threading.Event()
-    def refuse(*_):
-        refused.set()
-        raise OSError("over the limit")
-
-    try:
-        with locked_pages.locked(directory):
-            locked_pages.lock = refuse
-            with store.open("ab") as file:
-                file.write(bytes(4 << 20))
-            assert refused.wait(60)
-    except OSError as error:
-        assert str(error) == "over the limit"
-    else:
-        sys.exit("a run passed though its new pages were not locked")
+parser = argparse.ArgumentParser()
+systems.add_lock_pages_option(parser)
+parser.parse_args(["--lock-pages", "8MB"])
+with systems.running("q1") as system:
+    status = pathlib.Path(f"/proc/{system.pids()[0]}/status").read_text()
+    assert re.search(r"VmLck:\s+(\d+)", status)[1] == "8192", "the node locks its store"
+with systems.running("pg") as system:
+    assert system.sql("SHOW shared_buffers") == "8MB", "PostgreSQL gets as much memory"
 PYTHON
 else
   skip_part "--lock-pages needs ulimit -l 8192"
