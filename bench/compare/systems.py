@@ -35,7 +35,7 @@ class LockPages(argparse.Action):
 
 def add_lock_pages_option(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--lock-pages", action=LockPages, nargs="?", const="4GB", metavar="SIZE",
-                        help="start Quorate's nodes with this flag, and give PostgreSQL shared buffers of this size (4GB if left out)")
+                        help="start Quorate's nodes with this flag, and give PostgreSQL shared buffers of this size. SIZE defaults to 4GB")
 
 
 def free_port():
