@@ -75,6 +75,24 @@ bool has_constraint_or_its_trigger(const TableDescriptor& t, const std::string& 
          });
 }
 
+// Whether `owner` has the named index or foreign key as a partition's copy of one that the statement
+// has dropped. The statement reaches the partitions last, and has altered `t` beyond the catalog.
+template <class Part>
+bool is_copy_of_dropped(const CatalogData& data, const TableDescriptor& t,
+                        const TableDescriptor* owner, std::vector<Part> TableDescriptor::* parts,
+                        const std::string& name) {
+  if (owner == nullptr) return false;
+  auto part = std::ranges::find(owner->*parts, name, &Part::name);
+  if (part == (owner->*parts).end()) return false;
+  while (part != (owner->*parts).end()) {
+    if (part->parent == 0) return false;
+    owner = owner->partition_of == t.oid ? &t : data.table(owner->partition_of).get();
+    if (owner == nullptr) return false;
+    part = std::ranges::find(owner->*parts, part->parent, &Part::oid);
+  }
+  return true;
+}
+
 // The catalog does not show yet what the statement has done to `t`. A constraint that it has dropped
 // is about to leave the tables below `t` too.
 bool constraint_name_taken(const CatalogData& data, const TableDescriptor& t,
@@ -83,7 +101,11 @@ bool constraint_name_taken(const CatalogData& data, const TableDescriptor& t,
   std::vector<Oid> owners = data.constraint_owners(t.schema, name);
   if (std::ranges::count(owners, t.oid) > 0)
     std::erase_if(owners, [&](Oid owner) { return descends_from(data, owner, t.oid); });
-  return !owners.empty();
+  return !std::ranges::all_of(owners, [&](Oid oid) {
+    const TablePtr owner = data.table(oid);
+    return is_copy_of_dropped(data, t, owner.get(), &TableDescriptor::indexes, name) ||
+           is_copy_of_dropped(data, t, owner.get(), &TableDescriptor::foreign_keys, name);
+  });
 }
 
 }  // namespace
@@ -110,7 +132,9 @@ bool index_name_taken(const CatalogData& data, const TableDescriptor& t, const s
   if (std::ranges::count(t.indexes, name, &IndexDescriptor::name) > 0) return true;
   size_t position = 0;
   const TablePtr owner = data.table_of_index(t.schema, name, &position);
-  return data.relation_exists(t.schema, name) && (!owner || owner->oid != t.oid);
+  if (!owner) return data.relation_exists(t.schema, name);
+  return owner->oid != t.oid &&
+         !is_copy_of_dropped(data, t, owner.get(), &TableDescriptor::indexes, name);
 }
 
 bool constraint_exists(const TableDescriptor& table, std::string_view name) {

@@ -326,6 +326,21 @@ void add_key_neighbours(const CatalogData& data, const TablePtr& t, std::vector<
       tables->push_back(oid);
 }
 
+// A new index of `t` may have taken the name of one that a partition is about to lose. The catalog
+// needs distinct names at every step, so the partition's index gets another name until then.
+Status free_index_names(CatalogWriter& w, const TableDescriptor& t) {
+  for (const IndexDescriptor& index : t.indexes) {
+    size_t position = 0;
+    const TablePtr owner = w.data().table_of_index(t.schema, index.name, &position);
+    if (!owner || owner->oid == t.oid) continue;
+    TableDescriptor renamed = *owner;
+    renamed.indexes[position].name =
+        choose_relation_name(w.data(), t.schema, index.name, "", "dropped");
+    RETURN_IF_ERROR(w.put(std::move(renamed)));
+  }
+  return {};
+}
+
 }  // namespace
 
 std::shared_ptr<BackfillJob> reading_job(CatalogWriter& w, DdlContext& c, const TablePtr& table) {
@@ -339,7 +354,10 @@ std::shared_ptr<BackfillJob> reading_job(CatalogWriter& w, DdlContext& c, const 
 Status alter_member(CatalogWriter& w, DdlContext& c, Oid table,
                     const std::vector<AlterAction>& actions, const TableEdit& edit, Change* all) {
   ASSIGN_OR_RETURN(Change change, alter_table(w, c, w.data().table(table), actions, edit));
-  for (TableDescriptor& t : change.tables) RETURN_IF_ERROR(w.put(std::move(t)));
+  for (TableDescriptor& t : change.tables) {
+    RETURN_IF_ERROR(free_index_names(w, t));
+    RETURN_IF_ERROR(w.put(std::move(t)));
+  }
   all->jobs.insert(all->jobs.end(), change.jobs.begin(), change.jobs.end());
   all->garbage.insert(all->garbage.end(), change.garbage.begin(), change.garbage.end());
   return {};
