@@ -217,8 +217,9 @@ def query():
 def insert_sets() -> str:
     """Set-returning functions in one row of VALUES run side by side."""
     def numbers() -> str:
+        # PostgreSQL would not call a function that is added to a constant NULL (docs/sql/differences.md).
         return pick([f"generate_series({constant()}, 9)", f"unnest(ARRAY[{constant()}, 1, {constant()}])", constant(),
-                     f"generate_series(1, generate_series(0, 3)) + {constant()}", "DEFAULT",
+                     f"generate_series(1, generate_series(0, 3)) + (SELECT {constant()}::int)", "DEFAULT",
                      f"generate_series(0, (SELECT max(b) FROM {pick(SMALL)}))"])
     words = pick(["regexp_split_to_table('a b é', ' ')", "'x'", "unnest('{1,NULL}'::text[])", "generate_series(1, 2)"])
     return (f"WITH w AS (INSERT INTO made VALUES ({numbers()}, {numbers()}, {words}) RETURNING *) "

@@ -11,7 +11,9 @@ answers() { # port
   python3 random_queries.py "$seed" "$count" |
     psql -XAat -v ON_ERROR_STOP=1 -h 127.0.0.1 -p "$1" -U postgres -d postgres 2>&1
 }
-expected=$(source "$fixture/postgres.bash" && answers "$pg_port") || { status=$?; tail -3 <<<"$expected"; exit $status; }
+# PostgreSQL 15 can prune a default partition that has matching rows, if a join gives the key and the query also tests it for NULL.
+expected=$(source "$fixture/postgres.bash" && PGOPTIONS='-c enable_partition_pruning=off' answers "$pg_port") ||
+  { status=$?; tail -3 <<<"$expected"; exit $status; }
 NODES=1 source "$fixture/cluster.bash"
 cluster_start
 if ! diff -U1 -F 'SELECT' <(echo "$expected") <(answers "$(sql_port 1)") >"$cluster_dir/diff"; then
