@@ -28,6 +28,7 @@ LEFT_OUT = re.compile("|".join([
     r'"make_interval".*[0-9]{9}',  # PostgreSQL wraps around
     r'"(subpath|subarray|index|cube_coord_llur)".*[0-9]{9}|~> .*[0-9]{9}',  # likewise
     r"^(?=.*cube).*NaN",  # see docs/sql/differences.md
+    r'''"cube_enlarge".*Infinity'::"float8"''',  # likewise: an infinite radius gives NaN
     r"^(?=.*ltree).*[^ -~]",  # letters depend on the locale
     r"""levenshtein.*'(-[0-9]|[0-9]{5})""",  # likewise, or a cost is negative
     r'"int[24]_sum".*[0-9]{19}',  # likewise
