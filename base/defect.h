@@ -22,7 +22,7 @@ namespace quorate {
 
 class Defect : public std::exception {
  public:
-  // `place` is a source location such as "sql/exec/op_sort.cc:42", and `text` says what went wrong
+  // `place` is a source location such as "sql/exec/operators/op_sort.cc:42", and `text` says what went wrong
   // there. Captures the caller's stack trace.
   Defect(std::string place, std::string text);
 
@@ -51,7 +51,7 @@ class Refusal : public std::exception {
 // Ends the process at once, as a failed check in the lower layers does.
 [[noreturn]] void end_process(std::string_view text);
 
-// Formats a path from __FILE__ and a line as "sql/exec/op_sort.cc:42".
+// Formats a path from __FILE__ and a line as "sql/exec/operators/op_sort.cc:42".
 std::string place_of(const char* file, int line);
 // Whether a failed check in this source file ends only the statement.
 bool is_statement_room(const char* file);

@@ -22,7 +22,7 @@ static std::string thrown(const std::string& path) {
 }
 
 TEST(DefectDeathTest, is_thrown_in_the_rooms_of_statements_alone) {
-  EXPECT_EQ(thrown("sql/exec/op_sort.cc"), "sql/exec/op_sort.cc:7: check failed: a == b: so many");
+  EXPECT_EQ(thrown("sql/exec/operators/op_sort.cc"), "sql/exec/operators/op_sort.cc:7: check failed: a == b: so many");
   EXPECT_EQ(thrown("pgwire/codec.cc"), "pgwire/codec.cc:7: check failed: a == b: so many");
   EXPECT_EQ(thrown("backup/probe.cc"), "backup/probe.cc:7: check failed: a == b: so many");
   for (const char* path :

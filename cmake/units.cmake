@@ -5,7 +5,9 @@ set(QUORATE_COLD bench server check sim.* node.* range/allocator range/cluster r
                  sql/schema sql/system sql/verify objects.* backup backup/restore .*/testing)
 list(JOIN QUORATE_COLD "|" QUORATE_COLD)
 # Folders that read the same headers as their parent, and are part of its unit.
-set(QUORATE_WITH_PARENT "(check|server|pgwire|values/extensions|sql/(analyze|schema|services|system))/.*|node/(consensus|page)|replication/send")
+set(QUORATE_WITH_PARENT "(check|server|pgwire|values/extensions|sql/(analyze|exec|schema|services|system))/.*"
+                        "node/(consensus|page)" "replication/send")
+list(JOIN QUORATE_WITH_PARENT "|" QUORATE_WITH_PARENT)
 # Without optimization, most of a unit's time goes to templates that other units instantiate too. So the quick
 # build joins more folders. Each pattern makes one unit, named for the first folder that it lists.
 set(QUORATE_QUICK_UNITS "raft/(core|driver)" "range/(serve|concurrency|eval|placement)" "range/(store|.*)|range"

@@ -13,7 +13,7 @@ namespace quorate::range {
 
 Timestamp base_of(const Evaluation& e, const std::optional<storage::Version>& version) {
   if (!version) return Timestamp();
-  // A read of the past writes nothing, and may ask when a row was deleted (sql/exec/moved_rows.h).
+  // A read of the past writes nothing, and may ask when a row was deleted (sql/exec/write/moved_rows.h).
   const bool in_past = e.read_ts < e.txn.began;
   return version->deleted && version->ts <= e.txn.began && !in_past ? Timestamp() : version->ts;
 }

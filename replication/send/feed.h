@@ -8,7 +8,7 @@
 
 #include "replication/send/window.h"
 #include "sql/context/context.h"
-#include "sql/exec/kept_rows.h"
+#include "sql/exec/spill/kept_rows.h"
 
 namespace quorate::replication {
 

@@ -17,7 +17,7 @@
 
 #include "replication/send/history.h"
 #include "replication/send/read_tables.h"
-#include "sql/exec/row_sorter.h"
+#include "sql/exec/spill/row_sorter.h"
 
 namespace quorate::replication {
 

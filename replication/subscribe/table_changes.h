@@ -9,7 +9,7 @@
 
 #include "replication/subscribe/context.h"
 #include "replication/subscribe/target.h"
-#include "sql/exec/row_writer.h"
+#include "sql/exec/write/row_writer.h"
 #include "sql/plan/nodes/write.h"
 
 namespace quorate::replication {

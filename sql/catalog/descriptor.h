@@ -112,7 +112,7 @@ struct IndexDescriptor {
   std::vector<ColumnId> included;  // INCLUDE
   std::string predicate_sql;       // only rows that satisfy it have an entry; empty: all rows
   bool nulls_not_distinct = false;
-  // A deferrable key may hold duplicates for a while, so its index is not `unique`, and is a secondary one even for a PRIMARY KEY (sql/exec/deferrable_keys.h). Since format 5.
+  // A deferrable key may hold duplicates for a while, so its index is not `unique`, and is a secondary one even for a PRIMARY KEY (sql/exec/write/deferrable_keys.h). Since format 5.
   Deferrable deferrable = Deferrable::kNo;
   IndexHints hints;
   // Of a partition: the index that this is attached to. The index of a partitioned table is

@@ -17,7 +17,7 @@ std::string_view interleave_name(const TableDescriptor& table);  // empty: none
 uint32_t interleave_group(const TableDescriptor& table);
 Status check_interleave(const TableDescriptor& table);
 
-// Ids that no index has. Only tombstones lie under them (sql/exec/moved_rows.h).
+// Ids that no index has. Only tombstones lie under them (sql/exec/write/moved_rows.h).
 inline constexpr IndexId kNewKeyMarkers{0}, kOtherPartitionMarkers{0xffff};
 // The key of an index entry, with another index id.
 Bytes in_other_index(BytesView key, IndexId index);

@@ -12,7 +12,7 @@
 #include "sql/commands/handlers.h"
 #include "sql/context/partition_locks.h"
 #include "sql/exec/row_group.h"
-#include "sql/exec/row_writer.h"
+#include "sql/exec/write/row_writer.h"
 #include "sql/plan/nodes/write.h"
 #include "values/types/binary_io.h"
 #include "values/types/text_io.h"

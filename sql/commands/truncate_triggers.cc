@@ -4,7 +4,7 @@
 
 #include "sql/catalog/temporary_schema.h"
 #include "sql/commands/schema_change.h"
-#include "sql/exec/triggers.h"
+#include "sql/exec/write/triggers.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"

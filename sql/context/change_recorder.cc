@@ -11,7 +11,7 @@
 #include "sql/catalog/xmin.h"
 #include "sql/context/context.h"
 #include "sql/context/used_publications.h"
-#include "sql/exec/kept_rows.h"
+#include "sql/exec/spill/kept_rows.h"
 
 namespace quorate::sql {
 

@@ -13,7 +13,7 @@
 #include <memory>
 #include <span>
 
-#include "sql/exec/change_sink.h"
+#include "sql/exec/write/change_sink.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {

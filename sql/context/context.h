@@ -23,7 +23,7 @@
 #include "sql/context/table_locks.h"
 #include "sql/context/tracer.h"
 #include "sql/context/transaction_block.h"
-#include "sql/exec/change_sink.h"
+#include "sql/exec/write/change_sink.h"
 #include "sql/routine/runner.h"
 #include "sql/schema/schema_change.h"
 #include "sql/system/catalog_reader.h"

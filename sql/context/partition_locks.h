@@ -8,8 +8,8 @@
 #pragma once
 
 #include "runtime/task.h"
-#include "sql/exec/deferred_checks.h"
 #include "sql/exec/execution.h"
+#include "sql/exec/write/deferred_checks.h"
 #include "sql/plan/cached_statement.h"
 
 namespace quorate::sql {

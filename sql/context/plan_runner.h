@@ -5,7 +5,7 @@
 #include "sql/context/guess_pace.h"
 #include "sql/context/result_sink.h"
 #include "sql/context/state.h"
-#include "sql/exec/temporary_rows.h"
+#include "sql/exec/spill/temporary_rows.h"
 
 namespace quorate::sql {
 

@@ -5,7 +5,7 @@
 
 #include "sql/context/result_sink.h"
 #include "sql/context/state.h"
-#include "sql/exec/kept_rows.h"
+#include "sql/exec/spill/kept_rows.h"
 
 namespace quorate::sql {
 

@@ -22,7 +22,7 @@
 #include "sql/context/participant.h"
 #include "sql/context/unseen_changes.h"
 #include "sql/context/vacated_keys.h"
-#include "sql/exec/deferred_checks.h"
+#include "sql/exec/write/deferred_checks.h"
 #include "sql/monitor/wait_event.h"
 #include "sql/plan/cached_statement.h"
 #include "sql/settings/settings.h"

@@ -2,7 +2,7 @@
 //
 // Rows come in batches; a portal with a row limit simply stops asking. Everything the execution
 // reads and writes goes through one transaction; it holds no lock on anything else. Sorts, hash
-// tables and kept rows are counted (sql/exec/memory_budget.h); what outgrows its share goes to
+// tables and kept rows are counted (sql/exec/spill/memory_budget.h); what outgrows its share goes to
 // temporary files.
 //
 // At READ COMMITTED an execution starts over by itself, at a new snapshot and with the locks that it
@@ -15,7 +15,7 @@
 #include <memory>
 
 #include "runtime/cancel.h"
-#include "sql/exec/memory_budget.h"
+#include "sql/exec/spill/memory_budget.h"
 #include "sql/plan/plan.h"
 #include "txn/transaction.h"
 
@@ -97,8 +97,8 @@ class RowBatch {
   std::vector<std::shared_ptr<const void>> pins_;
 };
 
-class ChangeSink;       // sql/exec/change_sink.h
-class DeferredChecks;   // sql/exec/deferred_checks.h
+class ChangeSink;       // sql/exec/write/change_sink.h
+class DeferredChecks;   // sql/exec/write/deferred_checks.h
 class Foresight;        // sql/exec/look_ahead.h
 class LookAhead;        // sql/exec/look_ahead.h
 class PartitionTree;    // sql/plan/partition_tree.h
@@ -106,9 +106,9 @@ class Routines;         // sql/exec/routines.h
 class SessionUsage;     // sql/statistics/usage.h
 class SnapshotCatalog;  // sql/catalog/snapshot_catalog.h
 class StraightRun;      // sql/exec/straight_run.h
-class TemporaryFiles;   // sql/exec/temporary_rows.h
+class TemporaryFiles;   // sql/exec/spill/temporary_rows.h
 struct TemporaryUse;
-struct WithState;  // sql/exec/with_state.h
+struct WithState;  // sql/exec/operators/with_state.h
 
 // Counted by EXPLAIN ANALYZE, one a plan node.
 struct NodeCounters {

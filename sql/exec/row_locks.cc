@@ -2,7 +2,7 @@
 
 #include "base/mark.h"
 #include "sql/catalog/attachment.h"
-#include "sql/exec/operator.h"
+#include "sql/exec/operators/operator.h"
 
 namespace quorate::sql {
 

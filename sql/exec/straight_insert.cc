@@ -1,9 +1,9 @@
 // INSERT on the straight path: one read locks the unique keys of all rows, then one for each foreign
 // key finds the parents. Those of these reads that need other nodes share a round trip.
-#include "sql/exec/foreign_keys.h"
-#include "sql/exec/row_image.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/straight_run.h"
+#include "sql/exec/write/foreign_keys.h"
+#include "sql/exec/write/row_image.h"
 
 namespace quorate::sql {
 

@@ -4,8 +4,8 @@
 #include "runtime/fault_points.h"
 #include "sql/exec/count_usage.h"
 #include "sql/exec/routines.h"
-#include "sql/exec/row_image.h"
 #include "sql/exec/row_locks.h"
+#include "sql/exec/write/row_image.h"
 #include "sql/plan/nodes/compute.h"
 
 namespace quorate::sql {

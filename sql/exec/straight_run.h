@@ -9,7 +9,7 @@
 // and report the error.
 #pragma once
 
-#include "sql/exec/operator.h"
+#include "sql/exec/operators/operator.h"
 #include "sql/plan/straight_plan.h"
 
 namespace quorate::sql {

@@ -8,7 +8,7 @@
 
 #include <absl/container/flat_hash_set.h>
 
-#include "sql/exec/operator.h"
+#include "sql/exec/operators/operator.h"
 
 namespace quorate::sql {
 

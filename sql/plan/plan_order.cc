@@ -1,7 +1,7 @@
 // Which order a query asks of its leading table, so that it can stop at its LIMIT.
 //
 // That is all of ORDER BY or, under a LIMIT, its first items: the rows that tie in these are then
-// sorted, or grouped, run by run (sql/exec/sorted_runs.h).
+// sorted, or grouped, run by run (sql/exec/operators/sorted_runs.h).
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/collation.h"
 #include "sql/catalog/gin.h"

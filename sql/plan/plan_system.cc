@@ -1,5 +1,5 @@
 // Scans of system tables. Tools read the catalogs with correlated sub-queries and count on
-// PostgreSQL's indexes there; a scan with keys stands in for these (sql/exec/op_system.cc).
+// PostgreSQL's indexes there; a scan with keys stands in for these (sql/exec/operators/op_system.cc).
 #include "sql/plan/planner_impl.h"
 #include "values/functions/library/special_calls.h"
 

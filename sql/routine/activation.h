@@ -1,7 +1,7 @@
 // One call of a routine: its variables, and how its SQL statements are planned and run.
 #pragma once
 
-#include "sql/exec/kept_rows.h"
+#include "sql/exec/spill/kept_rows.h"
 #include "sql/routine/row_variables.h"
 #include "sql/routine/runner.h"
 

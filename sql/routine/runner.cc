@@ -4,7 +4,7 @@
 #include "base/work_meter.h"
 #include "sql/catalog/collation.h"
 #include "sql/exec/look_ahead.h"
-#include "sql/exec/operator.h"
+#include "sql/exec/operators/operator.h"
 #include "sql/routine/extension_calls.h"
 #include "sql/routine/interpreter.h"
 #include "sql/routine/vector_trigger.h"

@@ -2,8 +2,8 @@
 
 #include "base/defect.h"
 #include "sql/catalog/index_keys.h"
-#include "sql/exec/deferrable_keys.h"
-#include "sql/exec/exclusion.h"
+#include "sql/exec/write/deferrable_keys.h"
+#include "sql/exec/write/exclusion.h"
 #include "sql/schema/index_entries.h"
 #include "sql/schema/reference_proof.h"
 

@@ -1,7 +1,7 @@
 #include "sql/schema/reference_proof.h"
 
 #include "sql/catalog/privileges.h"
-#include "sql/exec/foreign_keys.h"
+#include "sql/exec/write/foreign_keys.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {

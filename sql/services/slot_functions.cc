@@ -1,7 +1,7 @@
 // Functions on replication slots and LSNs. No rollback undoes what they do.
 #include "runtime/fiber.h"
 #include "sql/context/feeds.h"
-#include "sql/exec/kept_rows.h"
+#include "sql/exec/spill/kept_rows.h"
 #include "sql/services/functions.h"
 #include "values/functions/row_list.h"
 #include "values/types/array.h"

@@ -6,8 +6,8 @@
 #include "sql/commands/dispatch.h"
 #include "sql/commands/handlers.h"
 #include "sql/context/partition_locks.h"
-#include "sql/exec/kept_rows.h"
 #include "sql/exec/row_group.h"
+#include "sql/exec/spill/kept_rows.h"
 #include "sql/services/verify_tables.h"
 
 namespace quorate::sql {

@@ -1,8 +1,8 @@
 #include "sql/verify/index_check.h"
 
 #include "runtime/fiber.h"
-#include "sql/exec/deferrable_keys.h"
-#include "sql/exec/exclusion.h"
+#include "sql/exec/write/deferrable_keys.h"
+#include "sql/exec/write/exclusion.h"
 
 namespace quorate::sql::verify {
 

@@ -5,7 +5,7 @@
 #include <deque>
 
 #include "sql/catalog/stored_table.h"
-#include "sql/exec/row_sorter.h"
+#include "sql/exec/spill/row_sorter.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/verify/verify.h"
 

@@ -421,7 +421,7 @@ const Planted kPlanted[] = {
     {"txn/a.cc", "#include \"storage/engine.h\"\n", "may not include"},
     {"sql/exec/a.cc", "#include \"range/serve/leaseholder.h\"\n", "may not include"},
     {"sql/exec/a.cc", "#include \"range/api.h\"\n#include \"sql/plan/physical.h\"\n", ""},
-    {"sql/plan/a.cc", "#include \"sql/exec/operator.h\"\n", "may not include"},
+    {"sql/plan/a.cc", "#include \"sql/exec/operators/operator.h\"\n", "may not include"},
     {"sql/plan/a.h", "#include \"sql/eval/expr_eval.h\"\n", ""},
     {"sql/eval/expr_eval.cc", "#include \"sql/plan/physical.h\"\n", "may not include"},
     {"raft/core/a_test.cc", "#include \"raft/testing/cluster.h\"\n", ""},

@@ -32,7 +32,7 @@ class RowGenerator {
   virtual ~RowGenerator() = default;
   // Fills `row` (one Datum a column) and gives true, or false at the end.
   virtual Result<bool> next(std::vector<Datum>* row) = 0;
-  // The memory that it keeps between rows, besides the call's arguments (sql/exec/set_rows.h).
+  // The memory that it keeps between rows, besides the call's arguments (sql/exec/operators/set_rows.h).
   virtual size_t kept_bytes() const { return 0; }
   // Whether next() waits for the cluster or a disk. Such code must not fail halfway for lack of
   // memory, so it bounds its memory itself.

@@ -1,0 +1,618 @@
+#include "sql/catalog/xmin.h"
+#include "sql/exec/look_ahead.h"
+#include "sql/exec/operators/with_state.h"
+#include "sql/exec/row_group.h"
+#include "sql/exec/row_locks.h"
+#include "sql/exec/spill/kept_rows.h"
+#include "sql/exec/write/moved_rows.h"
+#include "sql/exec/write/row_writer.h"
+#include "sql/plan/nodes/write.h"
+
+namespace quorate::sql {
+namespace {
+
+// The part that INSERT, UPDATE and DELETE share: all the work is done at the first call of next();
+// rows of RETURNING are handed out afterwards.
+class WriteOperator : public OperatorOf<WriteNode> {
+ public:
+  WriteOperator(const WriteNode& node, ExecContext& context, const Frame* outer)
+      : OperatorOf(node, context, outer),
+        input_(make_operator(*node.children[0], context, outer)),
+        writer_(*node.write, context),
+        returned_(context, node.width) {}
+
+  runtime::Task<Status> open() override { return input_->open(); }
+
+  runtime::Task<Status> next(RowBatch* out) override {
+    out->reset(node_.width);
+    if (!done_) {
+      if (one_of_several()) writer_.share_triggers(&context_.with->triggers);
+      CO_RETURN_IF_ERROR(writer_.begin());
+      for (RowBatch batch;;) {
+        CO_RETURN_IF_ERROR(context_.cancel.status());
+        CO_RETURN_IF_ERROR(co_await input_->next(&batch));
+        if (std::exchange(at_cursor_, false)) CO_RETURN_IF_ERROR(co_await check_cursor(batch));
+        if (batch.rows() == 0) break;
+        // A sub-query may have started this part in the middle of another one's batch.
+        RowWriter* const interrupted =
+            one_of_several() ? context_.with->give_keys_to(&writer_) : nullptr;
+        CO_RETURN_IF_ERROR(co_await write(batch));
+        for (const std::vector<Datum>& row : to_return_) {
+          std::vector<Datum> values(node_.returning_exprs.size());
+          const Frame f = frame(row);
+          for (size_t i = 0; i < values.size(); ++i)
+            CO_RETURN_IF_ERROR(co_await evaluate(node_.returning_exprs[i], f, &values[i]));
+          returned_.add(values);
+          if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
+        }
+        to_return_.clear();
+        if (one_of_several()) context_.with->give_keys_to(interrupted);
+        CO_RETURN_IF_ERROR(co_await writer_.relieve());
+        if (may_stream()) context_.txn->stream_writes(node_.write->table->storage);
+        if (tired(kWriteCost * batch.rows())) CO_RETURN_IF_ERROR(co_await breathe());
+      }
+      if (one_of_several()) {
+        context_.with->unfinished.push_back(&writer_);
+      } else {
+        CO_RETURN_IF_ERROR(co_await writer_.finish());
+      }
+      done_ = true;
+    }
+    if (position_ == returned_.rows()) co_return Status();
+    CO_RETURN_IF_ERROR(co_await returned_.read(position_, out));
+    position_ += out->rows();
+    co_return Status();
+  }
+
+ protected:
+  static constexpr size_t kWriteCost = 8;  // in rows read
+  virtual runtime::Task<Status> write(RowBatch& batch) = 0;
+  bool one_of_several() const { return context_.with != nullptr && context_.with->writing; }
+
+  // RETURNING sees the table's row, then the row that led to it. Relieve returned_ after each row.
+  Status give_back(std::span<const Datum> table_row, std::span<const Datum> input_row,
+                   const NewRow* written = nullptr) {
+    if (writer_.skipped()) return Status();
+    if (node_.counted) ++context_.rows_written;
+    RETURN_IF_ERROR(check_views(table_row));
+    if (!node_.returning) return Status();
+    const size_t columns = node_.write->table->columns.size() + (node_.write->partitions ? 1 : 0);
+    std::vector<Datum> row;
+    row.reserve(columns + input_row.size());
+    row.assign(table_row.begin(), table_row.begin() + static_cast<std::ptrdiff_t>(columns));
+    row.insert(row.end(), input_row.begin(), input_row.end());
+    if (node_.returns_xmin) row.push_back(Datum::of_int(xmin_of(written->entries[0].value)));
+    if (std::ranges::any_of(node_.returning_exprs, &CompiledExpr::may_wait)) {
+      for (Datum& value : row) value = value.own();
+      to_return_.push_back(std::move(row));
+      return Status();
+    }
+    Frame f = frame(row);
+    std::vector<Datum> values(node_.returning_exprs.size());
+    for (size_t i = 0; i < values.size(); ++i) {
+      if (!node_.returning_exprs[i].eval(f, &values[i])) return f.error;
+    }
+    returned_.add(values);
+    return Status();
+  }
+
+  // The sub-queries of the policies that a new row must pass.
+  runtime::Task<Status> rehearse_policies(RehearsedRow* row, std::span<const Datum> values,
+                                          PolicyRow which) const {
+    row->move_to(values);
+    for (const PolicyStep& step : node_.write->policies)
+      if (step.row == which) row->compute(step.condition);
+    return row->outcome();
+  }
+
+  OperatorPtr input_;
+  RowWriter writer_;
+  KeptRows returned_;
+
+ private:
+  bool may_stream() const {
+    const bool loads =
+        node_.kind == NodeKind::kInsert && node_.as<InsertNode>().conflict == nullptr;
+    return !loads && writer_.may_load() && !context_.calls_routines && !writer_.has_exclusions() &&
+           !node_.write->partitions;
+  }
+
+  runtime::Task<Status> check_cursor(const RowBatch& found) {
+    const auto& change = node_.as<ChangeNode>();
+    std::optional<Timestamp> version;
+    if (found.rows() > 0)
+      version = Timestamp(static_cast<uint64_t>(found.row(0)[change.version_slot].as_int()));
+    return check_cursor_row(&context_, &change.cursor, version);
+  }
+
+  // Check options concern the row that was written, so unique keys and ON CONFLICT come first.
+  Status check_views(std::span<const Datum> row) {
+    for (const CheckStep& check : node_.write->checks) {
+      if (!check.of_view) continue;
+      Frame f = frame(row);
+      Datum holds;
+      if (!check.condition.eval(f, &holds)) return f.error;
+      if (holds.is_null() || !holds.as_bool()) return writer_.view_violation(check.name, row);
+    }
+    return Status();
+  }
+
+  std::vector<std::vector<Datum>> to_return_;  // of this batch, where RETURNING may have to wait
+  uint64_t position_ = 0;
+  // The statement writes the row of a cursor, which has not been checked yet.
+  bool at_cursor_ = ChangeNode::includes(node_.kind) && !node_.as<ChangeNode>().cursor.keys.empty();
+  bool done_ = false;
+};
+
+// Gives the operator of one kind of write its own kind of node.
+template <class NodeType>
+class WriteOf : public WriteOperator {
+ public:
+  using Node = NodeType;
+  WriteOf(const Node& node, ExecContext& context, const Frame* outer)
+      : WriteOperator(node, context, outer), node_(node) {}
+
+ protected:
+  const Node& node_;
+};
+
+class Insert : public WriteOf<InsertNode> {
+ public:
+  using WriteOf::WriteOf;
+
+ private:
+  runtime::Task<Status> write(RowBatch& batch) override {
+    const bool singly = writer_.row_by_row() || needs_single_rows(node_.column_defaults) ||
+                        (context_.calls_routines && node_.conflict != nullptr);
+    return singly ? write_singly(batch) : write_together(batch);
+  }
+
+  runtime::Task<Status> write_singly(RowBatch& batch) {
+    RowBatch one;
+    for (size_t r = 0; r < batch.rows(); ++r) {
+      one.reset(batch.width());
+      std::ranges::copy(batch.row(r), one.add().begin());
+      CO_RETURN_IF_ERROR(co_await write_together(one));
+    }
+    co_return Status();
+  }
+
+  runtime::Task<Status> write_together(RowBatch& batch) {
+    std::vector<NewRow> rows(batch.rows());
+    Status refused;  // of a later row: the errors of those before it come first
+    std::optional<RowGroup> group(std::in_place, context_.row_group, batch.rows());
+    size_t r = 0;
+    Foresight later_rows(context_, [this, &batch](ExecContext* rehearsal, size_t row) {
+      return rehearse_insert(rehearsal, batch.row(row));
+    });
+    const Foresight::Scope foreseen = later_rows.along(&r, batch.rows());
+    for (; r < batch.rows(); ++r) {
+      rows[r].values.resize(node_.write->codec->row_width());
+      for (size_t c = 0; c < node_.insert_slots.size(); ++c) {
+        if (node_.insert_slots[c]) {
+          rows[r].values[c] = batch.row(r)[*node_.insert_slots[c]];
+        } else if (!context_.drawn_defaults.empty() && node_.column_defaults[c].may_wait()) {
+          rows[r].values[c] = std::move(context_.drawn_defaults.back());
+          context_.drawn_defaults.pop_back();
+        } else if (node_.column_defaults[c].valid()) {
+          CO_RETURN_IF_ERROR(
+              co_await evaluate(node_.column_defaults[c], frame({}), &rows[r].values[c]));
+        }
+      }
+      if (node_.write->table->view) {
+        CO_RETURN_IF_ERROR(writer_.write_view({}, rows[r].values));
+        CO_RETURN_IF_ERROR(give_back(rows[r].values, inserted_));
+        if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
+      } else {
+        refused = writer_.prepare(&rows[r]);
+        const bool of_row = refused.code() == StatusCode::kInvalidArgument ||
+                            refused.sqlstate() == sqlstate::kInsufficientPrivilege;
+        if (r > 0 && of_row && !context_.calls_routines) {
+          rows.resize(r);
+          break;
+        }
+        CO_RETURN_IF_ERROR(refused);
+        if (node_.conflict != nullptr && !writer_.skipped())
+          CO_RETURN_IF_ERROR(node_.conflict->refusal);
+      }
+    }
+    group.reset();
+    if (writer_.skipped() || node_.write->table->view) co_return Status();
+    // A statement that has written so many rows is a load.
+    if (written_ > kLoadAfterRows && node_.conflict == nullptr && writer_.may_load()) {
+      for (NewRow& row : rows) {
+        CO_RETURN_IF_ERROR(writer_.load(row));
+        if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
+        CO_RETURN_IF_ERROR(give_back(row.values, inserted_, &row));
+        if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
+      }
+      co_return refused;
+    }
+    written_ += rows.size();
+    if (node_.conflict != nullptr) count_arbiters(rows);
+    if (node_.conflict != nullptr && node_.conflict->do_nothing)
+      CO_RETURN_IF_ERROR(co_await writer_.skip_taken(&rows, node_.conflict->arbiters));
+    const bool updates = node_.conflict != nullptr && !node_.conflict->do_nothing;
+    const txn::LockMode existing = updates ? node_.conflict->lock : txn::LockMode::kNone;
+    CO_RETURN_IF_ERROR(co_await writer_.probe(&rows, existing));
+    for (NewRow& row : rows) {
+      if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
+      if (node_.conflict != nullptr) {
+        if (tired(kConflictCost)) CO_RETURN_IF_ERROR(co_await breathe());
+        CO_ASSIGN_OR_RETURN(bool handled, co_await settle_conflict(row));
+        if (handled) continue;
+        if (context_.calls_routines) writer_.first_touch(row.values);
+      }
+      CO_RETURN_IF_ERROR(writer_.insert(row));
+      CO_RETURN_IF_ERROR(give_back(row.values, inserted_, &row));
+      if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
+    }
+    co_return refused;
+  }
+
+  runtime::Task<Status> rehearse_insert(ExecContext* rehearsal,
+                                        std::span<const Datum> input) const {
+    RehearsedRow row(rehearsal, frame({}));
+    std::vector<Datum> values(node_.write->codec->row_width());
+    for (size_t c = 0; c < node_.insert_slots.size(); ++c) {
+      if (node_.insert_slots[c])
+        values[c] = input[*node_.insert_slots[c]];
+      else if (node_.column_defaults[c].valid() && !node_.column_defaults[c].may_wait())
+        values[c] = row.value_of(node_.column_defaults[c]);
+    }
+    return rehearse_policies(&row, values, PolicyRow::kInserted);
+  }
+
+  // RETURNING's xmax.
+  const Datum inserted_[1] = {Datum::of_int(0)}, updated_[1] = {Datum::of_int(1)};
+  static constexpr size_t kLoadAfterRows = 4096;
+  static constexpr size_t kConflictCost = 4 * kWriteCost;  // the other row is read by itself
+  size_t written_ = 0;                                     // one by one
+
+  std::vector<uint32_t> all_columns_;
+
+  // How often the row that has a key may be gone by the time it is locked.
+  static constexpr int kProbesMax = 100;
+
+  static Status affected_twice() {
+    return invalid_argument("ON CONFLICT DO UPDATE command cannot affect row a second time",
+                            sqlstate::kCardinalityViolation)
+        .with_hint(
+            "Ensure that no rows proposed for insertion within the same command have duplicate "
+            "constrained values.");
+  }
+
+  bool is_arbiter(const IndexEntry& e) const {
+    return writer_.is_arbiter(e, node_.conflict->arbiters);
+  }
+
+  void count_arbiters(const std::vector<NewRow>& rows) const {
+    for (const NewRow& row : rows)
+      for (const IndexEntry& e : row.entries)
+        if (e.probed && is_arbiter(e)) writer_.count_arbiter(e, 1, 0);
+  }
+
+  // The key that is taken and that ON CONFLICT is about, or null.
+  const IndexEntry* taken_arbiter(NewRow& row) const {
+    const IndexEntry* hit = nullptr;
+    for (IndexEntry& e : row.entries) {
+      // Rows before this one in the statement count too.
+      if (e.probed && writer_.written_here(e.key)) e.present = true;
+      if (e.present && is_arbiter(e)) hit = &e;
+    }
+    return hit;
+  }
+
+  // As in PostgreSQL, REPEATABLE READ does not skip a row for one that it can't see.
+  bool is_above_snapshot(const IndexEntry& taken) const {
+    return context_.txn->isolation() == txn::Isolation::kRepeatableRead &&
+           taken.base > context_.txn->read_timestamp();
+  }
+
+  // True when the row met another one and ON CONFLICT has dealt with it.
+  runtime::Task<Result<bool>> settle_conflict(NewRow& row) {
+    const InsertNode::Conflict& on = *node_.conflict;
+    if (on.do_nothing && writer_.has_exclusions() && taken_arbiter(row) == nullptr) {
+      CO_ASSIGN_OR_RETURN(const bool excluded, co_await writer_.is_excluded(&row, on.arbiters));
+      if (excluded) co_return true;
+    }
+    bool waited = on.do_nothing;  // for the writers of the rows that have its keys
+    range::RowSet existing;
+    for (int n = 0; n < kProbesMax; ++n) {
+      const IndexEntry* hit = taken_arbiter(row);
+      if (hit == nullptr) {
+        if (!row.conflict()) co_return false;
+        if (std::exchange(waited, true)) co_return writer_.duplicate_error(row, *row.conflict());
+        CO_RETURN_IF_ERROR(co_await writer_.probe_row(&row));
+        continue;
+      }
+      if (n == 0) writer_.count_arbiter(*hit, 0, 1);
+      if (on.do_nothing && is_above_snapshot(*hit)) break;
+      if (on.do_nothing) co_return true;
+      if (writer_.written_here(hit->key)) co_return affected_twice();
+      // A routine may have written the row since.
+      if (!hit->locked_row.empty() && !context_.calls_routines) {
+        const bool planted =
+            context_.client != nullptr && context_.client->planted.has<"upsert_of_proposed_row">();
+        const BytesView value = planted ? hit->value : hit->locked_row;
+        co_return co_await update_existing(row, hit->key, value, hit->base);
+      }
+      // A secondary key counts only if it is found while its row is locked.
+      if (existing.size() > 0 && existing.present(0) && existing.key(0) == hit->owner)
+        co_return co_await update_existing(row, existing.key(0), existing.value(0), existing.ts(0));
+      Bytes primary = hit->index == 0 ? hit->key : hit->owner;
+      CO_ASSIGN_OR_RETURN(existing, co_await lock_existing(std::move(primary)));
+      if (existing.present(0) && hit->index == 0)
+        co_return co_await update_existing(row, existing.key(0), existing.value(0), existing.ts(0));
+      CO_RETURN_IF_ERROR(co_await writer_.probe_row(&row, on.lock));
+    }
+    co_return aborted("could not serialize access due to concurrent update");
+  }
+
+  runtime::Task<Result<range::RowSet>> lock_existing(Bytes key) {
+    txn::ReadOptions options;
+    options.lock = node_.conflict->lock;
+    const NewestRows newest(context_.calls_routines ? context_.txn : nullptr);
+    std::vector<Bytes> keys(1, std::move(key));
+    co_return co_await get_or_wait(&context_, std::move(keys), options);
+  }
+
+  runtime::Task<Result<bool>> update_existing(NewRow& row, BytesView key, BytesView value,
+                                              Timestamp version) {
+    const InsertNode::Conflict& on = *node_.conflict;
+    const RowCodec& codec = *node_.write->codec;
+    while (all_columns_.size() < codec.row_width()) all_columns_.push_back(all_columns_.size());
+    std::vector<Datum> old(codec.row_width());
+    CO_RETURN_IF_ERROR(codec.decode_primary(key, value, all_columns_, old));
+    CO_RETURN_IF_ERROR(writer_.check_policies(PolicyRow::kConflicting, old));
+    const size_t columns = node_.write->table->columns.size();
+    std::vector<Datum> both;
+    both.reserve(2 * columns + 1);
+    both.assign(old.begin(), old.begin() + static_cast<std::ptrdiff_t>(columns));
+    both.insert(both.end(), row.values.begin(),
+                row.values.begin() + static_cast<std::ptrdiff_t>(columns));
+    both.push_back(Datum::of_int(xmin_of(value)));
+    Frame f = frame(both);
+    if (on.where.valid()) {
+      Datum holds;
+      CO_RETURN_IF_ERROR(co_await evaluate(on.where, f, &holds));
+      if (holds.is_null() || !holds.as_bool()) co_return true;
+    }
+    if (!writer_.first_touch(old)) co_return affected_twice();
+    NewRow updated;
+    updated.may_move = false;
+    updated.values.reserve(old.size());
+    for (const Datum& d : old) updated.values.push_back(d.own());
+    for (const auto& [column, e] : on.assignments) {
+      CO_RETURN_IF_ERROR(co_await evaluate(e, f, &updated.values[column]));
+    }
+    CO_RETURN_IF_ERROR(co_await writer_.update(old, version, &updated));
+    CO_RETURN_IF_ERROR(give_back(updated.values, updated_, &updated));
+    if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
+    co_return true;
+  }
+};
+
+// Whether a plan gives each row of its table once: no join repeats them.
+bool gives_rows_once(const PlanNode& node) {
+  switch (node.kind) {
+    case NodeKind::kPointGet:
+    case NodeKind::kTableScan:
+    case NodeKind::kAppend:
+      return true;
+    case NodeKind::kFilter:
+    case NodeKind::kLockRows:
+      return gives_rows_once(*node.children[0]);
+    default:
+      return false;
+  }
+}
+
+class Update : public WriteOf<UpdateNode> {
+ public:
+  using WriteOf::WriteOf;
+
+ private:
+  runtime::Task<Status> write(RowBatch& batch) override {
+    std::vector<Datum> old(node_.target_slots.size());
+    RowGroup group(context_.row_group, context_.calls_routines ? 1 : batch.rows());
+    size_t r = 0;
+    Foresight later_rows(context_, [this, &batch](ExecContext* rehearsal, size_t row) {
+      return rehearse_update(rehearsal, batch.row(row));
+    });
+    const Foresight::Scope foreseen = later_rows.along(&r, batch.rows());
+    for (bool has_locked = one_of_several(); r < batch.rows(); ++r) {
+      if (!has_locked && r + 1 < batch.rows() && context_.txn->stats().remote_requests > 0) {
+        has_locked = true;
+        CO_RETURN_IF_ERROR(co_await lock_ahead(&batch, r));
+      }
+      std::span<const Datum> row = batch.row(r);
+      for (size_t i = 0; i < old.size(); ++i) old[i] = row[node_.target_slots[i]];
+      // Joined with several rows: the first one counts.
+      if (!once_ && !touches_late_ && !writer_.first_touch(old)) continue;
+      const Timestamp version(static_cast<uint64_t>(row[node_.version_slot].as_int()));
+      NewRow updated;
+      updated.values = old;
+      for (const auto& [column, e] : node_.assignments) {
+        Frame f = frame(row);
+        if (e.eval(f, &updated.values[column])) continue;
+        if (f.error.code() != StatusCode::kUnavailable) co_return f.error;
+        CO_RETURN_IF_ERROR(co_await evaluate(e, f, &updated.values[column]));
+      }
+      if (touches_late_ && !writer_.first_touch(old)) continue;
+      CO_RETURN_IF_ERROR(co_await writer_.update(old, version, &updated));
+      if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
+      CO_RETURN_IF_ERROR(give_back(updated.values, row, &updated));
+      if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
+    }
+    writer_.forget_foreseen();
+    co_return Status();
+  }
+
+  // Takes the locks that the rows from `first` on will need, up to the first one that will fail.
+  runtime::Task<Status> lock_ahead(const RowBatch* batch, size_t first) {
+    const auto is_repeatable = [](const auto& assignment) {
+      return !assignment.second.may_wait() && !assignment.second.has_subquery();
+    };
+    std::vector<uint32_t> assigned;
+    for (const auto& assignment : node_.assignments) assigned.push_back(assignment.first);
+    if (!writer_.may_lock_ahead(assigned) || !std::ranges::all_of(node_.assignments, is_repeatable))
+      co_return Status();
+    for (size_t r = first; r < batch->rows() && foresee(batch->row(r));) ++r;
+    co_return co_await writer_.lock_foreseen();
+  }
+
+  bool foresee(std::span<const Datum> input) {
+    std::vector<Datum> old;
+    for (const uint32_t slot : node_.target_slots) old.push_back(input[slot]);
+    std::vector<Datum> updated = old;
+    for (const auto& [column, e] : node_.assignments)
+      if (!e.eval(frame(input), &updated[column])) return false;
+    return writer_.foresee_update(old, std::move(updated)).ok();
+  }
+
+  runtime::Task<Status> rehearse_update(ExecContext* rehearsal,
+                                        std::span<const Datum> input) const {
+    RehearsedRow row(rehearsal, frame(input));
+    std::vector<Datum> updated;
+    for (const uint32_t slot : node_.target_slots) updated.push_back(input[slot]);
+    for (const auto& [column, e] : node_.assignments) updated[column] = row.value_of(e);
+    return rehearse_policies(&row, updated, PolicyRow::kUpdated);
+  }
+
+  const bool once_ = !one_of_several() && gives_rows_once(*node_.children[0]);
+  // A sub-query in SET may start a WITH query that writes the same row. That one comes first.
+  const bool touches_late_ =
+      one_of_several() &&
+      std::ranges::any_of(node_.assignments, [](const auto& a) { return a.second.has_subquery(); });
+};
+
+class Delete : public WriteOf<DeleteNode> {
+ public:
+  using WriteOf::WriteOf;
+
+ private:
+  runtime::Task<Status> write(RowBatch& batch) override {
+    std::vector<Datum> old(node_.target_slots.size());
+    for (size_t r = 0; r < batch.rows(); ++r) {
+      std::span<const Datum> row = batch.row(r);
+      for (size_t i = 0; i < old.size(); ++i) old[i] = row[node_.target_slots[i]];
+      if (!once_ && !writer_.first_touch(old)) continue;
+      const Timestamp version(static_cast<uint64_t>(row[node_.version_slot].as_int()));
+      CO_RETURN_IF_ERROR(co_await writer_.remove(old, version));
+      if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
+      CO_RETURN_IF_ERROR(give_back(old, row));
+      if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
+    }
+    co_return Status();
+  }
+
+  const bool once_ = !one_of_several() && gives_rows_once(*node_.children[0]);
+};
+
+// UPDATE and DELETE of a view that has INSTEAD OF triggers.
+class ViewWrite : public WriteOf<ChangeNode> {
+ public:
+  using WriteOf::WriteOf;
+
+ private:
+  runtime::Task<Status> write(RowBatch& batch) override {
+    const bool update = node_.kind == NodeKind::kUpdate;
+    for (size_t r = 0; r < batch.rows(); ++r) {
+      const Frame f = frame(batch.row(r));
+      std::vector<Datum> old, row;
+      for (uint32_t slot : node_.target_slots) old.push_back(f.row[slot]);
+      if (update) row = old;
+      if (update)
+        for (const auto& [column, e] : node_.as<UpdateNode>().assignments)
+          CO_RETURN_IF_ERROR(co_await evaluate(e, f, &row[column]));
+      CO_RETURN_IF_ERROR(writer_.write_view(old, row));
+      CO_RETURN_IF_ERROR(give_back(update ? row : old, f.row));
+      if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
+    }
+    co_return Status();
+  }
+};
+
+class Merge : public WriteOf<MergeNode> {
+ public:
+  using WriteOf::WriteOf;
+
+ private:
+  runtime::Task<Status> write(RowBatch& batch) override {
+    for (size_t r = 0; r < batch.rows(); ++r) {
+      const std::span<const Datum> row = batch.row(r);
+      const Frame f = frame(row);
+      for (const MergeNode::Step& step : node_.merge_steps) {
+        if (step.matched == row[node_.version_slot].is_null()) continue;
+        Datum holds = Datum::of_bool(true);
+        if (step.condition.valid())
+          CO_RETURN_IF_ERROR(co_await evaluate(step.condition, f, &holds));
+        if (holds.is_null() || !holds.as_bool()) continue;
+        if (step.command) CO_RETURN_IF_ERROR(co_await act(&step, row));
+        if (step.command && writer_.skipped()) --context_.rows_written;
+        if (context_.calls_routines) CO_RETURN_IF_ERROR(co_await insert_gathered());
+        break;
+      }
+    }
+    co_return co_await insert_gathered();
+  }
+
+  runtime::Task<Status> act(const MergeNode::Step* step, std::span<const Datum> row) {
+    std::vector<Datum> old(node_.write->codec->row_width());
+    if (step->matched) {
+      CO_RETURN_IF_ERROR(co_await insert_gathered());
+      for (size_t i = 0; i < node_.target_slots.size(); ++i) old[i] = row[node_.target_slots[i]];
+      const bool deletes = step->command == Command::kDelete;
+      CO_RETURN_IF_ERROR(writer_.check_policies(
+          deletes ? PolicyRow::kMergeDeletes : PolicyRow::kMergeUpdates, old));
+      if (!writer_.first_touch(old))
+        co_return invalid_argument("MERGE command cannot affect row a second time",
+                                   sqlstate::kCardinalityViolation)
+            .with_hint("Ensure that not more than one source row matches any one target row.");
+    }
+    NewRow made;
+    made.values = old;
+    const Frame f = frame(row);
+    for (const auto& [column, e] : step->assignments)
+      CO_RETURN_IF_ERROR(co_await evaluate(e, f, &made.values[column]));
+    ++context_.rows_written;
+    if (!step->matched) {
+      CO_RETURN_IF_ERROR(writer_.prepare(&made));
+      if (!writer_.skipped()) gathered_.push_back(std::move(made));
+      co_return Status();
+    }
+    const Timestamp version(static_cast<uint64_t>(row[node_.version_slot].as_int()));
+    if (step->command == Command::kDelete) co_return co_await writer_.remove(old, version);
+    co_return co_await writer_.update(old, version, &made);
+  }
+
+  // Consecutive new rows are probed together.
+  runtime::Task<Status> insert_gathered() {
+    CO_RETURN_IF_ERROR(co_await writer_.probe(&gathered_));
+    for (const NewRow& row : gathered_) CO_RETURN_IF_ERROR(writer_.insert(row));
+    gathered_.clear();
+    co_return Status();
+  }
+
+  std::vector<NewRow> gathered_;
+};
+
+}  // namespace
+
+OperatorPtr make_write(const PlanNode& node, ExecContext& context, const Frame* outer) {
+  if (written_by(node)->table->view && node.kind != NodeKind::kInsert)
+    return make_as<ViewWrite>(node, context, outer);
+  switch (node.kind) {
+    case NodeKind::kInsert:
+      return make_as<Insert>(node, context, outer);
+    case NodeKind::kMerge:
+      return make_as<Merge>(node, context, outer);
+    case NodeKind::kUpdate:
+      return make_as<Update>(node, context, outer);
+    default:
+      return make_as<Delete>(node, context, outer);
+  }
+}
+
+}  // namespace quorate::sql
