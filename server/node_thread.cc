@@ -4,8 +4,8 @@
 #include "runtime/real/tls_client.h"
 #include "server/process_metrics.h"
 #include "storage/damage.h"
-#include "storage/lmdb_env.h"
-#include "storage/lmdb_usage.h"
+#include "storage/lmdb/lmdb_env.h"
+#include "storage/lmdb/lmdb_usage.h"
 #include "values/search/fingerprints.h"
 
 namespace quorate::server {

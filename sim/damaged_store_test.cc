@@ -15,7 +15,7 @@ using runtime::SimCrash;
 
 class DamagedStoreTest : public ClusterFixture {
  protected:
-  // As storage/lmdb_guard does it.
+  // As storage/lmdb/lmdb_guard does it.
   void damage(size_t i) {
     cluster->kill(i, SimCrash::kProcess);
     const std::string file =

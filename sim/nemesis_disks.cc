@@ -199,7 +199,7 @@ void Nemesis::fail_checkpoints(size_t i, runtime::Instant until) {
   later(std::chrono::milliseconds(20), [=, this] { fail_checkpoints(i, until); });
 }
 
-// A page of the checkpoint can't be read: the process has ended with a word (storage/lmdb_guard.h),
+// A page of the checkpoint can't be read: the process has ended with a word (storage/lmdb/lmdb_guard.h),
 // and the node that starts is another one.
 void Nemesis::damage_store() {
   const size_t i = victim();

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "range/cluster/store_history.h"
-#include "storage/row_block.h"
+#include "storage/lmdb/row_block.h"
 
 namespace quorate::sim {
 

@@ -4,8 +4,8 @@
 
 #include "base/archive.h"
 #include "base/mark.h"
-#include "storage/change_buffer.h"
 #include "storage/engine_format.h"
+#include "storage/lmdb/change_buffer.h"
 
 namespace quorate::storage {
 namespace {

@@ -12,10 +12,10 @@
 #pragma once
 
 #include "base/planted.h"
-#include "storage/checkpoint_store.h"
-#include "storage/durable_log.h"
 #include "storage/gc_thresholds.h"
-#include "storage/memtable.h"
+#include "storage/lmdb/checkpoint_store.h"
+#include "storage/log/durable_log.h"
+#include "storage/memtable/memtable.h"
 #include "storage/span_statistics.h"
 
 namespace quorate::storage {

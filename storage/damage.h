@@ -1,6 +1,6 @@
 // A store that can't be used any more as a whole: a page of its checkpoint can't be read, and what
 // was promised with it is unknown. That is written into a file beside it, by whoever finds it
-// (storage/lmdb_guard.h); the node's next start reads the file, takes a new place in its cluster
+// (storage/lmdb/lmdb_guard.h); the node's next start reads the file, takes a new place in its cluster
 // and removes the store.
 #pragma once
 

@@ -25,8 +25,8 @@
 #include "runtime/cancel.h"
 #include "runtime/env.h"
 #include "runtime/task.h"
-#include "storage/checkpoint_store.h"
-#include "storage/log_store.h"
+#include "storage/lmdb/checkpoint_store.h"
+#include "storage/log/log_store.h"
 #include "storage/write_batch.h"
 
 namespace quorate::runtime {
@@ -142,7 +142,7 @@ struct EngineOptions {
   uint32_t session_reactors = 0;  // that may call view_now() and span_stats() under the store lock
   // Whether release 0.2 is shut out of the store for good. It can't read the times of buckets.
   std::function<bool()> may_store_times = [] { return false; };
-  // The same of release 0.3, which can't read blocks of rows (storage/row_block.h).
+  // The same of release 0.3, which can't read blocks of rows (storage/lmdb/row_block.h).
   std::function<bool()> may_store_blocks = [] { return false; };
   // Of the calling thread, so far.
   uint64_t (*major_faults)() = [] { return uint64_t{0}; };

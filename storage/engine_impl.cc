@@ -11,7 +11,7 @@
 #include "runtime/store_lock.h"
 #include "storage/engine_format.h"
 #include "storage/format_file.h"
-#include "storage/key_chain.h"
+#include "storage/lmdb/key_chain.h"
 #include "storage/run_body.h"
 
 namespace quorate::storage {

@@ -8,7 +8,7 @@
 #include "storage/dead_spans.h"
 #include "storage/engine.h"
 #include "storage/engine_format.h"
-#include "storage/memtable.h"
+#include "storage/memtable/memtable.h"
 
 namespace quorate::storage {
 

@@ -12,7 +12,7 @@
 
 #include "base/span.h"
 #include "base/timestamp.h"
-#include "storage/checkpoint_store.h"
+#include "storage/lmdb/checkpoint_store.h"
 
 namespace quorate::storage {
 

@@ -16,7 +16,7 @@
 #include "runtime/real/real_env.h"
 #include "runtime/sync.h"
 #include "storage/engine.h"
-#include "storage/lmdb_env.h"
+#include "storage/lmdb/lmdb_env.h"
 
 namespace quorate {
 namespace {

@@ -27,7 +27,7 @@
 #include "runtime/env.h"
 #include "runtime/hlc.h"
 #include "runtime/task.h"
-#include "storage/log_store.h"
+#include "storage/log/log_store.h"
 
 namespace quorate::raft {
 

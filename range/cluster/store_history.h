@@ -28,7 +28,7 @@
 #include "raft/driver/raft_frame.h"
 #include "runtime/env.h"
 #include "runtime/task.h"
-#include "storage/log_store.h"
+#include "storage/log/log_store.h"
 
 namespace quorate::range {
 

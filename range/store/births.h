@@ -7,7 +7,7 @@
 
 #include "raft/core/types.h"
 #include "range/descriptor.h"
-#include "storage/log_store.h"
+#include "storage/log/log_store.h"
 
 namespace quorate::range {
 

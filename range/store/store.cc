@@ -14,7 +14,7 @@
 #include "range/wire/messages.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/shield.h"
-#include "storage/row_block.h"
+#include "storage/lmdb/row_block.h"
 
 namespace quorate::range {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "base/mark.h"
 #include "runtime/random.h"
-#include "storage/lmdb_env.h"
+#include "storage/lmdb/lmdb_env.h"
 
 namespace quorate::storage {
 

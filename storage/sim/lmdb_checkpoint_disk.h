@@ -12,7 +12,7 @@
 
 #include "base/planted.h"
 #include "runtime/env.h"
-#include "storage/checkpoint_store.h"
+#include "storage/lmdb/checkpoint_store.h"
 
 namespace quorate::storage {
 

@@ -15,7 +15,7 @@
 
 #include "runtime/env.h"
 #include "runtime/random.h"
-#include "storage/checkpoint_store.h"
+#include "storage/lmdb/checkpoint_store.h"
 
 namespace quorate::storage {
 

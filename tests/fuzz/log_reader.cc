@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 
 #include "runtime/sim/sim_env.h"
-#include "storage/durable_log.h"
-#include "storage/log_format.h"
+#include "storage/log/durable_log.h"
+#include "storage/log/log_format.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/input_reader.h"
 

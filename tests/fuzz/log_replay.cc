@@ -2,7 +2,7 @@
 // leap, indexes that go back, groups that come and go, what an earlier life left, batches one over
 // the other. What could go wrong: recovery crashes or runs for ever instead of telling corruption.
 #include "runtime/sim/sim_env.h"
-#include "storage/log_recovery.h"
+#include "storage/log/log_recovery.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/input_reader.h"
 

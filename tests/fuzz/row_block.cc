@@ -1,6 +1,6 @@
 // Any bytes are read as a block of rows. What could go wrong: a damaged block leads a read outside
 // its bytes or overruns a key's buffer, or its rows do not come back from a block that is made of them.
-#include "storage/row_block.h"
+#include "storage/lmdb/row_block.h"
 
 #include <deque>
 

@@ -118,12 +118,12 @@ const std::vector<Foreign>& foreign() {
   static const std::vector<Foreign> table = {
       {"boost/", std::regex("runtime/real/.*|(node|objects)/http\\.cc|bench/floor/.*"),
        "sockets and timers come from runtime"},
-      {"lmdb.h", std::regex("storage/lmdb_[a-z_]*\\.cc"),
+      {"lmdb.h", std::regex("storage/lmdb/lmdb_[a-z_]*\\.cc"),
        "LMDB stands behind the checkpoint store"},
       {"pg_query", std::regex("sql/(parse|analyze)/.*\\.cc"),
        "135,000 lines that no header may drag along"},
       {"openssl/",
-       std::regex("runtime/real/.*|(objects|values|pgwire|server)/.*\\.cc|storage/key_chain\\.cc|"
+       std::regex("runtime/real/.*|(objects|values|pgwire|server)/.*\\.cc|storage/lmdb/key_chain\\.cc|"
                   "backup/format/crypto\\.cc"),
        "TLS is runtime's, digests are values' and long keys', passwords are pgwire's"},
       {"google/protobuf/", std::regex("server/inspect\\.cc|tests/.*"),
@@ -194,7 +194,7 @@ const Strings& banned_names() {
 const Strings kAboveSeam = {"objects/", "storage/", "raft/",   "range/", "txn/",
                             "values/",  "sql/",     "pgwire/", "node/",  "replication/"};
 // LMDB opens its own file: its wrapper makes the directory and may ask the file system.
-const std::regex kSeamExempt("storage/(sim/)?lmdb_[a-z_]*\\.(cc|h)");
+const std::regex kSeamExempt("storage/(sim|lmdb)/lmdb_[a-z_]*\\.(cc|h)");
 
 bool is_test(const std::string& path) {
   return path.ends_with("_test.cc") || path.find("/testing/") != std::string::npos ||
@@ -415,9 +415,9 @@ TEST_P(LayeringRules, finds_a_planted_violation_and_nothing_else) {
 const Planted kPlanted[] = {
     {"base/a.h", "#include \"storage/engine.h\"\n", "base/ may not include storage/engine.h"},
     {"storage/a.cc", "#include \"raft/core/raft.h\"\n", "may not include"},
-    {"raft/core/a.cc", "#include \"storage/log_store.h\"\n", "may not include"},
+    {"raft/core/a.cc", "#include \"storage/log/log_store.h\"\n", "may not include"},
     {"raft/core/a.cc", "#include \"base/ids.h\"\n", ""},
-    {"raft/driver/a.cc", "#include \"raft/core/raft.h\"\n#include \"storage/log_store.h\"\n", ""},
+    {"raft/driver/a.cc", "#include \"raft/core/raft.h\"\n#include \"storage/log/log_store.h\"\n", ""},
     {"txn/a.cc", "#include \"storage/engine.h\"\n", "may not include"},
     {"sql/exec/a.cc", "#include \"range/serve/leaseholder.h\"\n", "may not include"},
     {"sql/exec/a.cc", "#include \"range/api.h\"\n#include \"sql/plan/physical.h\"\n", ""},
@@ -451,8 +451,8 @@ const Planted kPlanted[] = {
     {"storage/a.cc", "#include \"a.h\"\n", ""},
     {"range/a.cc", "#include <boost/asio.hpp>\n", "has no place here"},
     {"storage/engine.cc", "#include <lmdb.h>\n", "has no place here"},
-    {"storage/lmdb_env.cc", "#include <lmdb.h>\n", ""},
-    {"storage/lmdb_env.h", "#include <lmdb.h>\n", "has no place here"},
+    {"storage/lmdb/lmdb_env.cc", "#include <lmdb.h>\n", ""},
+    {"storage/lmdb/lmdb_env.h", "#include <lmdb.h>\n", "has no place here"},
     {"sql/parse/a.h", "#include <pg_query.h>\n", "has no place here"},
     {"sql/parse/a.cc", "#include <pg_query.h>\n", ""},
     {"sql/exec/a.cc", "#include <openssl/sha.h>\n", "has no place here"},
@@ -479,8 +479,8 @@ const Planted kPlanted[] = {
 INSTANTIATE_TEST_SUITE_P(Planted, LayeringRules, ::testing::ValuesIn(kPlanted));
 
 TEST(Layering, a_second_file_that_includes_lmdb_is_found) {
-  const Tree tree = {{"storage/lmdb_a.cc", "#include <lmdb.h>\n"},
-                     {"storage/lmdb_b.cc", "#include <lmdb.h>\n"}};
+  const Tree tree = {{"storage/lmdb/lmdb_a.cc", "#include <lmdb.h>\n"},
+                     {"storage/lmdb/lmdb_b.cc", "#include <lmdb.h>\n"}};
   EXPECT_NE(joined(Checker(tree).run()).find("a second file"), std::string::npos);
 }
 

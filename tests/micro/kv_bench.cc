@@ -10,7 +10,7 @@
 #include "node/kv_node.h"
 #include "range/keys.h"
 #include "runtime/real/real_env.h"
-#include "storage/lmdb_env.h"
+#include "storage/lmdb/lmdb_env.h"
 
 namespace quorate {
 namespace {

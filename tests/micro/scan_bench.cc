@@ -7,7 +7,7 @@
 #include "range/eval/program_runner.h"
 #include "runtime/real/real_env.h"
 #include "runtime/sync.h"
-#include "storage/lmdb_env.h"
+#include "storage/lmdb/lmdb_env.h"
 
 namespace quorate::range {
 namespace {
