@@ -4,7 +4,7 @@
 #include "base/archive.h"
 #include "range/route/receipts.h"
 #include "runtime/until_cancelled.h"
-#include "txn/protection.h"
+#include "txn/history/protection.h"
 
 namespace quorate::backup {
 

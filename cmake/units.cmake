@@ -6,7 +6,7 @@ set(QUORATE_COLD bench server check sim.* node.* range/allocator range/cluster r
 list(JOIN QUORATE_COLD "|" QUORATE_COLD)
 # Folders that read the same headers as their parent, and are part of its unit.
 set(QUORATE_WITH_PARENT "(check|server|pgwire|values/extensions|sql/(analyze|exec|schema|services|system))/.*"
-                        "node/(consensus|page)" "replication/send" "storage/(log|memtable|lmdb)")
+                        "node/(consensus|page)" "replication/send" "storage/(log|memtable|lmdb)" "txn/(read|commit|bulk|history)")
 list(JOIN QUORATE_WITH_PARENT "|" QUORATE_WITH_PARENT)
 # Without optimization, most of a unit's time goes to templates that other units instantiate too. So the quick
 # build joins more folders. Each pattern makes one unit, named for the first folder that it lists.

@@ -30,7 +30,7 @@
 #include "runtime/env.h"
 #include "runtime/hlc.h"
 #include "runtime/rpc.h"
-#include "txn/gc_limit.h"
+#include "txn/history/gc_limit.h"
 #include "txn/node_client.h"
 
 namespace quorate::range {

@@ -22,8 +22,8 @@ enum class FaultPoint : uint8_t {
   kRefuseProposal,  // range/store/replica: too much waits already
   kLateApplied,     // range/store/replica: who proposed hears of it late
   kCutSnapshot,     // range/store: the stream of a snapshot breaks off
-  kRefuseRefresh,   // txn/refresher: what was read counts as changed
-  kLoseResolution,  // txn/resolve_queue: the answer to a batch is lost
+  kRefuseRefresh,   // txn/read/refresher: what was read counts as changed
+  kLoseResolution,  // txn/commit/resolve_queue: the answer to a batch is lost
   kManyEnds,        // txn/transaction: an end is not left to the background
   kForgetPlan,      // sql/context: a plan is not in the cache
   kLateSnapshot,    // range/store: a snapshot waits long for another checkpoint's end

@@ -1,5 +1,5 @@
 // The change reader without faults: its order, its messages, its bounds and its errors.
-#include "txn/change_reader.h"
+#include "txn/history/change_reader.h"
 
 #include <gtest/gtest.h>
 

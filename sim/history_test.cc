@@ -1,4 +1,4 @@
-// A long history and protected timestamps in whole clusters (txn/gc_limit.h).
+// A long history and protected timestamps in whole clusters (txn/history/gc_limit.h).
 #include <gtest/gtest.h>
 
 #include "range/keys.h"

@@ -1,7 +1,7 @@
 #include "txn/held_locks.h"
 
 #include "base/mark.h"
-#include "txn/read_kinds.h"
+#include "txn/read/read_kinds.h"
 
 namespace quorate::txn {
 namespace {

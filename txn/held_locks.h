@@ -8,8 +8,8 @@
 #include <map>
 
 #include "range/held_modes.h"
-#include "txn/commit_work.h"
-#include "txn/snapshot.h"
+#include "txn/commit/commit_work.h"
+#include "txn/read/snapshot.h"
 
 namespace quorate::txn {
 

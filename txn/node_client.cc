@@ -3,7 +3,7 @@
 #include "base/mark.h"
 #include "runtime/shield.h"
 #include "runtime/until_cancelled.h"
-#include "txn/interleaved_reads.h"
+#include "txn/read/interleaved_reads.h"
 #include "txn/transaction_impl.h"
 
 namespace quorate::txn {

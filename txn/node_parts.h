@@ -8,9 +8,9 @@
 #include "base/planted.h"
 #include "base/version.h"
 #include "txn/admission.h"
-#include "txn/attached_rows.h"
+#include "txn/commit/resolve_queue.h"
 #include "txn/range_sender.h"
-#include "txn/resolve_queue.h"
+#include "txn/read/attached_rows.h"
 
 namespace quorate::txn {
 

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include "txn/read_set.h"
+#include "txn/read/read_set.h"
 
 namespace quorate::txn {
 

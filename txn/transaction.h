@@ -22,8 +22,8 @@
 #include "runtime/cancel.h"
 #include "runtime/env.h"
 #include "runtime/task.h"
-#include "txn/commit_work.h"
-#include "txn/history_settings.h"
+#include "txn/commit/commit_work.h"
+#include "txn/history/history_settings.h"
 
 namespace quorate::txn {
 
@@ -200,7 +200,7 @@ class Transaction {
   // The same in place, of at most limits::kScanYieldRows rows. `rest` may be options.span.
   virtual bool try_scan(const ScanOptions&, KeySpan*, range::RowSet*) { return false; }
 
-  // --- reading ahead (txn/read_ahead.h) ---
+  // --- reading ahead (txn/read/read_ahead.h) ---
   // Sends all postponed reads in one round trip, and keeps about `bytes_max` of answers. A read that
   // is then repeated need not wait. If it has got no answer, it asks for itself and tells any error.
   virtual runtime::Task<Status> fetch_postponed(size_t /*bytes_max*/) { co_return Status(); }
@@ -280,7 +280,7 @@ class Transaction {
   virtual void fix_read_timestamp() {}
   // Between two statements of a read of the past: a later `as_of`.
   virtual void move_as_of(Timestamp) {}
-  // Before the first read of one that may go on to any table (txn/observe_clocks.h). The read
+  // Before the first read of one that may go on to any table (txn/read/observe_clocks.h). The read
   // timestamp may move. Does nothing after a read.
   virtual runtime::Task<Status> observe_all_nodes() { co_return Status(); }
   // Moves the read timestamp above the clocks of all nodes, so that no later read has to move it.

@@ -3,9 +3,9 @@
 #include "base/mark.h"
 #include "range/interleaving.h"
 #include "runtime/fault_points.h"
-#include "txn/bulk_committer.h"
-#include "txn/committer.h"
-#include "txn/interleaved_reads.h"
+#include "txn/bulk/bulk_committer.h"
+#include "txn/commit/committer.h"
+#include "txn/read/interleaved_reads.h"
 #include "txn/retry.h"
 
 namespace quorate::txn {

@@ -18,9 +18,9 @@
 // A committer or bulk_committer lives for one COMMIT. The ender runs behind the answer.
 #pragma once
 
-#include "txn/ender.h"
-#include "txn/row_getter.h"
-#include "txn/span_scanner.h"
+#include "txn/commit/ender.h"
+#include "txn/read/row_getter.h"
+#include "txn/read/span_scanner.h"
 
 namespace quorate::txn {
 

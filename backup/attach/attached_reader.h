@@ -5,7 +5,7 @@
 #pragma once
 
 #include "backup/context.h"
-#include "txn/attached_rows.h"
+#include "txn/read/attached_rows.h"
 
 namespace quorate::backup {
 

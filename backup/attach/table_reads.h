@@ -3,7 +3,7 @@
 
 #include "backup/attach/attached_table.h"
 #include "backup/format/cached_image.h"
-#include "txn/attached_rows.h"
+#include "txn/read/attached_rows.h"
 
 namespace quorate::backup {
 

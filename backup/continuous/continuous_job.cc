@@ -4,8 +4,8 @@
 #include "backup/continuous/merger.h"
 #include "backup/continuous/window.h"
 #include "backup/dropped_tables.h"
-#include "txn/change_reader.h"
-#include "txn/protection.h"
+#include "txn/history/change_reader.h"
+#include "txn/history/protection.h"
 
 namespace quorate::backup {
 namespace {

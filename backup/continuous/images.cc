@@ -2,7 +2,7 @@
 
 #include "backup/image_writer.h"
 #include "backup/next_image.h"
-#include "txn/protection.h"
+#include "txn/history/protection.h"
 
 namespace quorate::backup {
 

@@ -5,7 +5,7 @@
 #include "backup/saved_keys.h"
 #include "backup/sequences_ahead.h"
 #include "base/archive.h"
-#include "txn/change_reader.h"
+#include "txn/history/change_reader.h"
 
 namespace quorate::backup {
 namespace {

@@ -6,7 +6,7 @@
 #include "base/memory_claim.h"
 #include "range/change_record_key.h"
 #include "runtime/until_cancelled.h"
-#include "txn/change_reader.h"
+#include "txn/history/change_reader.h"
 
 namespace quorate::backup {
 namespace {

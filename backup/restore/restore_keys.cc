@@ -3,7 +3,7 @@
 #include "base/ordered_encoding.h"
 #include "range/interleaving.h"
 #include "sql/catalog/index_keys.h"
-#include "txn/attached_rows.h"
+#include "txn/read/attached_rows.h"
 
 namespace quorate::backup {
 

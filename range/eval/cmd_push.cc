@@ -16,7 +16,7 @@ namespace {
 // its transactions that has none was given up; recovering another would be safe and merely
 // wasteful.
 constexpr int64_t kAbandonedAfterMicros = 1'000'000;
-// Between two of them (txn/heartbeat.cc), with what they may be late.
+// Between two of them (txn/commit/heartbeat.cc), with what they may be late.
 constexpr int64_t kHeartbeatMicros = 500'000;
 // One with runs may live long; its coordinator tells every second that it does.
 constexpr int64_t kSilentAfterMicros = 5'000'000;

@@ -1,4 +1,4 @@
-// Answers a change read (txn/change_reader.h) for all ranges that this store leads, in one message.
+// Answers a change read (txn/history/change_reader.h) for all ranges that this store leads, in one message.
 //
 // Each range serves an ordinary ChangesRequest. One that fails is left out, so the answer promises
 // nothing about the keys between its pages.

@@ -69,7 +69,7 @@ class Upkeep {
   Reporter& reporter() { return reporter_; }
   Orders& orders() { return orders_; }
   Merger& merger() { return merger_; }
-  // No version above it is collected (txn/gc_limit.h). Set before start().
+  // No version above it is collected (txn/history/gc_limit.h). Set before start().
   std::function<runtime::Task<Timestamp>()> gc_limit;
 
  private:

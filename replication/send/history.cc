@@ -3,7 +3,7 @@
 #include "range/large_gets.h"
 #include "replication/send/positions.h"
 #include "sql/catalog/catalog_store.h"
-#include "txn/change_reader.h"
+#include "txn/history/change_reader.h"
 
 namespace quorate::replication {
 

@@ -5,7 +5,7 @@
 #include "replication/lsn.h"
 #include "runtime/until_cancelled.h"
 #include "sql/catalog/catalog_store.h"
-#include "txn/change_reader.h"
+#include "txn/history/change_reader.h"
 
 namespace quorate::replication {
 

@@ -12,7 +12,7 @@
 #include "sql/catalog/role.h"
 #include "sql/jobs/job_table.h"
 #include "sql/jobs/periodic.h"
-#include "txn/protection.h"
+#include "txn/history/protection.h"
 
 namespace quorate::replication {
 

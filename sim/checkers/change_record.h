@@ -1,4 +1,4 @@
-// What clients have written, and what change reads have returned (txn/change_reader.h).
+// What clients have written, and what change reads have returned (txn/history/change_reader.h).
 //
 // Each transaction inserts a receipt. Its timestamp tells in the end whether and when the transaction
 // committed, also where its client never heard. So the record owes nothing to the change read.

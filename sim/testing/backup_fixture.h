@@ -12,7 +12,7 @@
 #include "range/route/receipts.h"
 #include "sim/sql_node.h"
 #include "sim/testing/cluster_fixture.h"
-#include "txn/protection.h"
+#include "txn/history/protection.h"
 
 namespace quorate::sim {
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "txn/change_reader.h"
+#include "txn/history/change_reader.h"
 
 namespace quorate::sim {
 

@@ -1,6 +1,6 @@
 #include "sim/workloads/protected_bank.h"
 
-#include "txn/protection.h"
+#include "txn/history/protection.h"
 
 namespace quorate::sim {
 

@@ -1,4 +1,4 @@
-// `bank` beside a protected timestamp that comes and goes (txn/protection.h). Sessions try to protect
+// `bank` beside a protected timestamp that comes and goes (txn/history/protection.h). Sessions try to protect
 // times up to some seconds back. While a protection stands, no read at its time is too old, and all
 // such reads give the same balances.
 #pragma once

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "sql/catalog/catalog.h"
-#include "txn/attached_rows.h"
+#include "txn/read/attached_rows.h"
 
 namespace quorate::sql {
 

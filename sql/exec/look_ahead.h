@@ -4,7 +4,7 @@
 // node, the statement looks ahead: each operator that is running rehearses the work that it will do
 // next, such as the inner side of a join for its later rows. A rehearsal runs copies of the operators
 // up to their first read that would wait, and postpones that read. All postponed reads then travel
-// with the one that has to wait (txn/read_ahead.h).
+// with the one that has to wait (txn/read/read_ahead.h).
 //
 //   real execution   row 1: index ── wait ──► rows ── wait ──► done   row 2: done   row 3: done
 //   rehearsals       row 2: index ────┤       rows ────┤

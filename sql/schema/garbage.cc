@@ -4,7 +4,7 @@
 #include "range/keys.h"
 #include "runtime/sync.h"
 #include "sql/catalog/storage_use.h"
-#include "txn/interleaved_reads.h"
+#include "txn/read/interleaved_reads.h"
 
 namespace quorate::sql {
 

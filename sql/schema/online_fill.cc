@@ -9,8 +9,8 @@
 #include "sql/catalog/stored_table.h"
 #include "sql/exec/small_batches.h"
 #include "sql/schema/index_entries.h"
+#include "txn/bulk/row_pile.h"
 #include "txn/retry.h"
-#include "txn/row_pile.h"
 
 namespace quorate::sql {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "sql/settings/settings.h"
-#include "txn/history_settings.h"
+#include "txn/history/history_settings.h"
 
 namespace quorate::sql {
 
