@@ -6,12 +6,13 @@ set(QUORATE_COLD bench server check sim.* node.* range/allocator range/cluster r
 list(JOIN QUORATE_COLD "|" QUORATE_COLD)
 # Folders that read the same headers as their parent, and are part of its unit.
 set(QUORATE_WITH_PARENT "(check|server|pgwire|values/extensions|sql/(analyze|exec|schema|services|system))/.*"
-                        "node/(consensus|page)" "replication/send" "storage/(log|memtable|lmdb)" "txn/(read|commit|bulk|history)")
+                        "node/(consensus|page)" "replication/send" "storage/(log|memtable|lmdb)" "txn/(read|commit|bulk|history)"
+                        "values/types/.*" "values/functions/(arrays|bytes|numbers|system|text|time)")
 list(JOIN QUORATE_WITH_PARENT "|" QUORATE_WITH_PARENT)
 # Without optimization, most of a unit's time goes to templates that other units instantiate too. So the quick
 # build joins more folders. Each pattern makes one unit, named for the first folder that it lists.
 set(QUORATE_QUICK_UNITS "raft/(core|driver)" "range/(serve|concurrency|eval|placement)" "range/(store|.*)|range"
-                        "values/(types|search|types/.*)" "values/(functions|.*)"
+                        "values/(types|search)" "values/(functions|.*)"
                         "sql/(analyze|parse|plan|eval)" "sql/(catalog|catalog/locks|schema|jobs|statistics|verify)"
                         "sql/(exec|routine|context|session|settings)" "sql/(commands|.*)"
                         "backup/(format|.*)|backup" "replication/(decode|.*)|replication" "sim/(workloads|.*)|sim")

@@ -6,7 +6,7 @@
 #include "range/wire/rpc_methods.h"
 #include "runtime/contain.h"
 #include "sql/statistics/store.h"
-#include "values/types/date_time.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::node {
 

@@ -2,7 +2,7 @@
 
 #include "base/memory.h"
 #include "pgwire/codec.h"
-#include "values/types/client_encoding.h"
+#include "values/types/text/client_encoding.h"
 
 namespace quorate::pgwire {
 namespace {

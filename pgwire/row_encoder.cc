@@ -5,7 +5,7 @@
 #include "base/work_meter.h"
 #include "pgwire/codec.h"
 #include "values/types/binary_io.h"
-#include "values/types/client_encoding.h"
+#include "values/types/text/client_encoding.h"
 #include "values/types/text_io.h"
 
 namespace quorate::pgwire {

@@ -19,7 +19,7 @@ namespace quorate::range {
 
 inline constexpr Feature kScanExpressions{Version::kFourthRelease, "an expression in a scan"};
 
-// How stored bytes are read: see values/types/value_encoding.h and values/types/numeric.h.
+// How stored bytes are read: see values/types/value_encoding.h and values/types/numbers/numeric.h.
 // kFloat, which only an expression may name, is a number that can be compared and nothing else.
 enum class ValueForm : uint8_t { kBytes, kInteger, kDecimal, kFloat };
 

@@ -3,7 +3,7 @@
 #include "server/auth_files.h"
 #include "sql/catalog/object.h"
 #include "sql/context/past.h"
-#include "values/types/date_time.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::server {
 namespace {

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "sql/system/catalog_view.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::backup {
 namespace {

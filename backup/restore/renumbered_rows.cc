@@ -9,7 +9,7 @@
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/text_search.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/key_encoding.h"
 
 namespace quorate::backup {

@@ -8,7 +8,7 @@
 #include "base/ordered_encoding.h"
 #include "sql/catalog/missing_value.h"
 #include "sql/catalog/next_oid.h"
-#include "values/types/date_time.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::backup {
 

@@ -8,7 +8,7 @@
 #include "sql/catalog/locks/modes.h"
 #include "sql/monitor/wait_event.h"
 #include "sql/system/key_text.h"
-#include "values/types/date_time.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::node {
 namespace {

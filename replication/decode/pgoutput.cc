@@ -12,7 +12,7 @@
 #include "sql/catalog/types.h"
 #include "sql/settings/settings.h"
 #include "values/types/binary_io.h"
-#include "values/types/client_encoding.h"
+#include "values/types/text/client_encoding.h"
 #include "values/types/text_io.h"
 
 namespace quorate::replication {

@@ -1,6 +1,6 @@
 // A line of text for each change of any table.
 #include "replication/decode/plugin.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/text_io.h"
 
 namespace quorate::replication {

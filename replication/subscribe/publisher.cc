@@ -4,7 +4,7 @@
 #include <set>
 
 #include "pgwire/client/connection_string.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::replication {
 

@@ -6,7 +6,7 @@
 #include "sql/catalog/subscription.h"
 #include "sql/context/partition_locks.h"
 #include "sql/plan/nodes/write.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::replication {
 

@@ -4,7 +4,7 @@
 #include "replication/subscribe/errors.h"
 #include "runtime/contain.h"
 #include "sql/jobs/last_recovery.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::replication {
 

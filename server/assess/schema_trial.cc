@@ -7,7 +7,7 @@
 #include <cstring>
 
 #include "sql/parse/tokens.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::server {
 namespace {

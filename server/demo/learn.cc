@@ -9,7 +9,7 @@
 #include "runtime/real/signals.h"
 #include "server/demo/control_socket.h"
 #include "server/demo/lessons.h"
-#include "values/types/json.h"
+#include "values/types/json/json.h"
 
 namespace quorate::server {
 namespace {

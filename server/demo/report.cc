@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "values/types/json.h"
+#include "values/types/json/json.h"
 
 namespace quorate::server {
 namespace {

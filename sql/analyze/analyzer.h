@@ -359,7 +359,7 @@ class Analyzer {
                                                  std::vector<ExprPtr>* args);
   // Null unless it is a plain call with named arguments that fit the built-in function.
   Result<ExprPtr> named_builtin_call(const PgQuery__FuncCall& f, const std::string& name);
-  // Whether the database is in SQL_ASCII (values/functions/raw_text.h).
+  // Whether the database is in SQL_ASCII (values/functions/text/raw_text.h).
   bool has_raw_text() const;
   RegistryLookup registry(std::string schema, int32_t location) const;
   // The key of value[key], where the value has an extension's type.

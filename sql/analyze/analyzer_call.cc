@@ -6,8 +6,8 @@ extern "C" {
 #include "base/stack.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/catalog/released_builtins.h"
-#include "values/functions/library/special_calls.h"
-#include "values/functions/raw_text.h"
+#include "values/functions/special_calls.h"
+#include "values/functions/text/raw_text.h"
 
 namespace quorate::sql {
 namespace {

@@ -8,7 +8,7 @@ extern "C" {
 #include "sql/catalog/extension.h"
 #include "sql/catalog/relation_path.h"
 #include "sql/catalog/temporary_schema.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 namespace {

@@ -8,7 +8,7 @@ extern "C" {
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/group_keys.h"
 #include "sql/catalog/inheritance.h"
-#include "values/functions/library/special_calls.h"
+#include "values/functions/special_calls.h"
 
 namespace quorate::sql {
 namespace {

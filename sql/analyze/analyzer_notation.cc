@@ -9,7 +9,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/registry_lookup.h"
-#include "values/functions/library/special_calls.h"
+#include "values/functions/special_calls.h"
 
 namespace quorate::sql {
 namespace {

@@ -5,7 +5,7 @@ extern "C" {
 
 #include "fmt/format.h"
 #include "sql/analyze/analyzer.h"
-#include "values/functions/library/special_calls.h"
+#include "values/functions/special_calls.h"
 
 namespace quorate::sql {
 

@@ -10,7 +10,7 @@ extern "C" {
 #include "sql/analyze/query_walk.h"
 #include "sql/catalog/row_codec.h"
 #include "values/functions/extension.h"
-#include "values/types/extended/type_ops.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 namespace {

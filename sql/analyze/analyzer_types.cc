@@ -12,8 +12,8 @@ extern "C" {
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/released_builtins.h"
 #include "sql/catalog/text_search.h"
-#include "values/functions/raw_text.h"
-#include "values/types/extended/ranges.h"
+#include "values/functions/text/raw_text.h"
+#include "values/types/ranges/ranges.h"
 #include "values/types/search/ts_vector.h"
 #include "values/types/text_io.h"
 

@@ -4,8 +4,8 @@
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/analyze/routines.h"
-#include "values/functions/library/special_calls.h"
-#include "values/functions/quote.h"
+#include "values/functions/special_calls.h"
+#include "values/functions/text/quote.h"
 #include "values/types/text_io.h"
 
 extern "C" {

@@ -7,7 +7,7 @@
 #include "base/stack.h"
 #include "sql/analyze/routines.h"
 #include "values/functions/extension.h"
-#include "values/functions/library/special_calls.h"
+#include "values/functions/special_calls.h"
 #include "values/search/fingerprints.h"
 #include "values/search/functions.h"
 

@@ -2,7 +2,7 @@
 // columns; two columns that differ leave it open, which is an error where a collation is needed.
 //
 // A row has no collation in SQL, but each of its fields does. Here an expression that gives rows
-// has the collation of a row (values/types/collation.h), which passes from a value to whatever
+// has the collation of a row (values/types/text/collation.h), which passes from a value to whatever
 // holds or compares it, and never meets those of text.
 #pragma once
 

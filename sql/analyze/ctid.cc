@@ -5,8 +5,8 @@
 #include "sql/analyze/ctid_ranges.h"
 #include "sql/catalog/stored_values.h"
 #include "values/types/array.h"
-#include "values/types/extended/tid.h"
 #include "values/types/key_encoding.h"
+#include "values/types/system/tid.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {

@@ -1,4 +1,4 @@
-// ctid is computed from a row's key (values/types/extended/tid.h). Comparisons with it become
+// ctid is computed from a row's key (values/types/system/tid.h). Comparisons with it become
 // comparisons of keys, which an index can serve.
 #pragma once
 

@@ -7,7 +7,7 @@
 #include "fmt/format.h"
 #include "sql/analyze/ctid.h"
 #include "values/types/array.h"
-#include "values/types/extended/tid.h"
+#include "values/types/system/tid.h"
 #include "values/types/text_io.h"
 #include "values/types/user_type.h"
 

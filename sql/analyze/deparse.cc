@@ -8,8 +8,8 @@
 #include "sql/analyze/routines.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/stored_names.h"
-#include "values/functions/library/special_calls.h"
-#include "values/functions/quote.h"
+#include "values/functions/special_calls.h"
+#include "values/functions/text/quote.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {

@@ -19,8 +19,8 @@ extern "C" {
 #include "sql/catalog/name_list.h"
 #include "sql/catalog/privileges.h"
 #include "sql/parse/command_tag.h"
-#include "values/functions/quote.h"
-#include "values/types/interval.h"
+#include "values/functions/text/quote.h"
+#include "values/types/time/interval.h"
 
 namespace quorate::sql {
 namespace {

@@ -13,7 +13,7 @@
 #include "sql/catalog/locks/modes.h"
 #include "sql/parse/own_statements.h"
 #include "sql/parse/parse.h"
-#include "values/types/text_encoding.h"
+#include "values/types/text/text_encoding.h"
 
 namespace quorate::sql {
 

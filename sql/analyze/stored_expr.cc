@@ -4,8 +4,8 @@
 
 #include "base/stack.h"
 #include "sql/analyze/function_body.h"
-#include "values/functions/quote.h"
-#include "values/types/collation.h"
+#include "values/functions/text/quote.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

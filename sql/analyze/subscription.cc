@@ -10,8 +10,8 @@ extern "C" {
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/options.h"
 #include "sql/catalog/slot_name.h"
-#include "values/types/extended/type_ops.h"
 #include "values/types/text_io.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 namespace {

@@ -7,10 +7,10 @@
 #include "sql/catalog/routine.h"
 #include "sql/catalog/types.h"
 #include "values/extensions/citext/citext.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/search/definition.h"
 #include "values/search/fingerprints.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

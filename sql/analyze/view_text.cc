@@ -13,7 +13,7 @@ extern "C" {
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/parse/spans.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 namespace {

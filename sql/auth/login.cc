@@ -5,8 +5,8 @@
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/role.h"
-#include "values/types/date_time.h"
-#include "values/types/date_time_fields.h"
+#include "values/types/time/date_time.h"
+#include "values/types/time/date_time_fields.h"
 
 namespace quorate::sql {
 namespace {

@@ -8,7 +8,7 @@
 #include "base/stack.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/types.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/extension_type.h"
 
 namespace quorate::sql {

@@ -3,13 +3,13 @@
 // A descriptor refers to a collation by its stored name. That is the name of a built-in collation,
 // or "pg_collation_" and the OID for any other, so a rename changes no descriptor. Stored
 // expressions use the same names after COLLATE. Expressions and plans have ids instead
-// (values/types/collation.h).
+// (values/types/text/collation.h).
 #pragma once
 
 #include <map>
 
 #include "sql/catalog/catalog.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 

@@ -17,7 +17,7 @@
 #include "sql/catalog/object.h"
 #include "sql/catalog/storage_hints.h"
 #include "sql/catalog/trigger.h"
-#include "values/types/text_order.h"
+#include "values/types/text/text_order.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {
@@ -624,7 +624,7 @@ struct DatabaseDescriptor {
   std::optional<bool> template_flag;  // none: by its name
   // LC_CTYPE is C: in the default collation only ASCII letters have a case or a class.
   bool ascii_letters = false;
-  bool sql_ascii = false;  // its encoding is SQL_ASCII (values/types/client_encoding.h)
+  bool sql_ascii = false;  // its encoding is SQL_ASCII (values/types/text/client_encoding.h)
   DatabaseLocale locale;
   const char* encoding() const { return sql_ascii ? "SQL_ASCII" : "UTF8"; }
   bool needs_newest_format() const { return ascii_letters || locale != DatabaseLocale(); }

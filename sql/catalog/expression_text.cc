@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 namespace {

@@ -3,7 +3,7 @@
 #include "fmt/format.h"
 #include "sql/catalog/types.h"
 #include "values/functions/index/index_class.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 namespace {

@@ -8,8 +8,8 @@
 #include "sql/catalog/stored_names.h"
 #include "values/functions/extension.h"
 #include "values/types/btree_classes.h"
-#include "values/types/extended/type_ops.h"
 #include "values/types/key_encoding.h"
+#include "values/types/type_ops.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {

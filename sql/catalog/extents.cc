@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "values/types/extended/inet.h"
-#include "values/types/extended/ranges.h"
-#include "values/types/extended/shapes.h"
+#include "values/types/geometry/shapes.h"
 #include "values/types/key_encoding.h"
-#include "values/types/numeric.h"
+#include "values/types/network/inet.h"
+#include "values/types/numbers/numeric.h"
+#include "values/types/ranges/ranges.h"
 
 namespace quorate::sql {
 namespace {

@@ -20,10 +20,10 @@
 #include "sql/catalog/text_search.h"
 #include "sql/catalog/types.h"
 #include "sql/testing/stored_rows.h"
-#include "values/types/extended/ranges.h"
-#include "values/types/extended/snapshots.h"
-#include "values/types/extended/type_ops.h"
+#include "values/types/ranges/ranges.h"
+#include "values/types/system/snapshots.h"
 #include "values/types/text_io.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 namespace golden {

@@ -7,7 +7,7 @@
 #include "range/keys.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/key_limit.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

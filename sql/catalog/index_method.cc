@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "sql/catalog/extension.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

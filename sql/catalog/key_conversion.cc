@@ -4,9 +4,9 @@
 
 #include "values/types/cast.h"
 #include "values/types/compare.h"
-#include "values/types/date_time.h"
-#include "values/types/extended/type_ops.h"
-#include "values/types/time_zone.h"
+#include "values/types/time/date_time.h"
+#include "values/types/time/time_zone.h"
+#include "values/types/type_ops.h"
 #include "values/types/user_type.h"
 
 namespace quorate::sql {

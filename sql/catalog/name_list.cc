@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "values/functions/quote.h"
-#include "values/types/date_time_fields.h"
+#include "values/functions/text/quote.h"
 #include "values/types/scalar_io.h"
+#include "values/types/time/date_time_fields.h"
 
 namespace quorate::sql {
 namespace {

@@ -5,8 +5,8 @@
 #include "sql/catalog/expression_text.h"
 #include "sql/catalog/inheritance.h"
 #include "sql/catalog/stored_names.h"
-#include "values/types/collation.h"
 #include "values/types/key_encoding.h"
+#include "values/types/text/collation.h"
 #include "values/types/text_io.h"
 #include "values/types/value_encoding.h"
 

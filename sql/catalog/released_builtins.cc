@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "sql/catalog/object.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

@@ -6,8 +6,8 @@
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
 #include "values/functions/extension.h"
-#include "values/functions/quote.h"
 #include "values/functions/registry.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 

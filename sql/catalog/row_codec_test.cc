@@ -6,7 +6,7 @@
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/xmin.h"
-#include "values/types/extended/tid.h"
+#include "values/types/system/tid.h"
 
 namespace quorate::sql {
 namespace {

@@ -3,7 +3,7 @@
 #include "sql/catalog/dependency_graph.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/types.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/user_oid.h"
 
 namespace quorate::sql {

@@ -8,7 +8,7 @@
 #include "sql/catalog/collation.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/types.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/array.h"
 #include "values/types/text_io.h"
 #include "values/types/value_encoding.h"

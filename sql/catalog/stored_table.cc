@@ -9,10 +9,10 @@
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/stored_values.h"
-#include "values/functions/quote.h"
-#include "values/types/extended/tid.h"
+#include "values/functions/text/quote.h"
 #include "values/types/key_encoding.h"
 #include "values/types/scalar_io.h"
+#include "values/types/system/tid.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {

@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "values/types/array.h"
-#include "values/types/date_time.h"
-#include "values/types/extended/ranges.h"
 #include "values/types/extension_type.h"
-#include "values/types/json.h"
-#include "values/types/numeric.h"
+#include "values/types/json/json.h"
+#include "values/types/numbers/numeric.h"
+#include "values/types/ranges/ranges.h"
 #include "values/types/search/ts_vector.h"
 #include "values/types/text_io.h"
+#include "values/types/time/date_time.h"
 #include "values/types/user_type.h"
 #include "values/types/value_encoding.h"
 

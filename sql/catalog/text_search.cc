@@ -2,7 +2,7 @@
 
 #include "fmt/format.h"
 #include "sql/catalog/extension.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 namespace {

@@ -7,7 +7,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/text_search.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/ancestor_row.h"
 #include "values/types/scalar_io.h"
 

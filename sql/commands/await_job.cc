@@ -2,7 +2,7 @@
 
 #include "sql/jobs/job_control.h"
 #include "sql/jobs/job_table.h"
-#include "values/types/interval.h"
+#include "values/types/time/interval.h"
 
 namespace quorate::sql::commands {
 

@@ -6,8 +6,8 @@
 #include "sql/context/backups.h"
 #include "sql/context/past.h"
 #include "values/functions/registry.h"
-#include "values/types/date_time.h"
-#include "values/types/interval.h"
+#include "values/types/time/date_time.h"
+#include "values/types/time/interval.h"
 
 namespace quorate::sql::commands {
 

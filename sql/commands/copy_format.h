@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/status.h"
 #include "sql/analyze/statement.h"
-#include "values/types/client_encoding.h"
+#include "values/types/text/client_encoding.h"
 
 namespace quorate::sql {
 

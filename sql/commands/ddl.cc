@@ -11,7 +11,7 @@
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
 #include "sql/system/placement_check.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql::commands {
 

@@ -6,7 +6,7 @@
 #include "sql/commands/schema_change.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/names.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql::commands {
 

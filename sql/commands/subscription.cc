@@ -15,9 +15,9 @@
 #include "sql/jobs/job_table.h"
 #include "sql/jobs/subscription_state.h"
 #include "sql/system/replication_slots.h"
-#include "values/functions/quote.h"
-#include "values/types/extended/type_ops.h"
+#include "values/functions/text/quote.h"
 #include "values/types/text_io.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql::commands {
 

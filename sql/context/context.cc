@@ -9,7 +9,7 @@
 #include "sql/exec/row_group.h"
 #include "sql/parse/logged_statement.h"
 #include "sql/system/text_search.h"
-#include "values/types/date_time.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::sql {
 

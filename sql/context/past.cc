@@ -8,9 +8,9 @@
 #include "sql/context/context.h"
 #include "sql/context/staleness.h"
 #include "sql/settings/cluster_settings.h"
-#include "values/types/date_time.h"
-#include "values/types/interval.h"
 #include "values/types/text_io.h"
+#include "values/types/time/date_time.h"
+#include "values/types/time/interval.h"
 
 namespace quorate::sql {
 

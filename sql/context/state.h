@@ -27,7 +27,7 @@
 #include "sql/plan/cached_statement.h"
 #include "sql/settings/settings.h"
 #include "sql/system/session_lists.h"
-#include "values/types/extended/tid.h"
+#include "values/types/system/tid.h"
 
 namespace quorate::sql {
 

@@ -9,12 +9,12 @@
 #include "sql/eval/expr_node.h"
 #include "sql/eval/stable_parts.h"
 #include "values/functions/large_call.h"
-#include "values/functions/verify_function.h"
+#include "values/functions/system/verify_function.h"
 #include "values/types/array.h"
-#include "values/types/collation.h"
 #include "values/types/compare.h"
-#include "values/types/extended/shapes.h"
+#include "values/types/geometry/shapes.h"
 #include "values/types/record.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "sql/eval/expr_eval.h"
-#include "values/types/collation.h"
 #include "values/types/compare.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 

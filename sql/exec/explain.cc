@@ -13,8 +13,8 @@
 #include "sql/plan/nodes/sort.h"
 #include "sql/plan/nodes/with.h"
 #include "sql/plan/nodes/write.h"
-#include "values/functions/quote.h"
-#include "values/types/json.h"
+#include "values/functions/text/quote.h"
+#include "values/types/json/json.h"
 
 namespace quorate::sql {
 namespace {

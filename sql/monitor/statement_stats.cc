@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "sql/parse/statement_shape.h"
-#include "values/types/date_time.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::sql {
 

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "sql/monitor/story.h"
-#include "values/types/json.h"
+#include "values/types/json/json.h"
 
 namespace quorate::sql {
 namespace {

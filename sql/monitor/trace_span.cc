@@ -5,7 +5,7 @@
 #include "base/log_format.h"
 #include "sql/parse/statement_shape.h"
 #include "sql/system/activity.h"
-#include "values/types/date_time.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::sql {
 namespace {

@@ -7,7 +7,7 @@
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/row_codec.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 

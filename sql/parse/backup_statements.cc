@@ -6,7 +6,7 @@ extern "C" {
 
 #include <set>
 
-#include "values/types/date_time_fields.h"
+#include "values/types/time/date_time_fields.h"
 
 namespace quorate::sql {
 namespace {

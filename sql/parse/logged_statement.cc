@@ -2,7 +2,7 @@
 
 #include "sql/parse/passphrase.h"
 #include "sql/parse/shape_scanner.h"
-#include "values/types/date_time_fields.h"
+#include "values/types/time/date_time_fields.h"
 
 namespace quorate::sql {
 namespace {

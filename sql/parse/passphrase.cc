@@ -4,7 +4,7 @@
 
 #include "sql/parse/parse.h"
 #include "sql/parse/shape_scanner.h"
-#include "values/types/date_time_fields.h"
+#include "values/types/time/date_time_fields.h"
 
 namespace quorate::sql {
 namespace {

@@ -13,8 +13,8 @@
 #include "sql/plan/implied_predicates.h"
 #include "sql/plan/rules/simplify.h"
 #include "values/types/array.h"
-#include "values/types/collation.h"
-#include "values/types/extended/type_ops.h"
+#include "values/types/text/collation.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 namespace {

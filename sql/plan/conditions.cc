@@ -3,7 +3,7 @@
 #include "base/stack.h"
 #include "sql/catalog/routine.h"
 #include "sql/plan/access_path.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 #include "values/types/user_oid.h"
 
 namespace quorate::sql {

@@ -1,8 +1,8 @@
 #include "sql/plan/implied_predicates.h"
 
 #include "sql/plan/conditions.h"
-#include "values/types/collation.h"
 #include "values/types/compare.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

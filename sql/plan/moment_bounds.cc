@@ -1,6 +1,6 @@
 #include "sql/plan/moment_bounds.h"
 
-#include "values/types/moment_order.h"
+#include "values/types/time/moment_order.h"
 
 namespace quorate::sql {
 namespace {

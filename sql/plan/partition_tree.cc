@@ -11,8 +11,8 @@
 #include "sql/catalog/routine.h"
 #include "sql/plan/table_expressions.h"
 #include "values/functions/partition_hash.h"
-#include "values/types/collation.h"
 #include "values/types/key_encoding.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

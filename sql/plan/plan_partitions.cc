@@ -8,8 +8,8 @@
 #include "sql/plan/implied_keys.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/planner_impl.h"
-#include "values/types/collation.h"
 #include "values/types/key_encoding.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

@@ -1,7 +1,7 @@
 // Scans of system tables. Tools read the catalogs with correlated sub-queries and count on
 // PostgreSQL's indexes there; a scan with keys stands in for these (sql/exec/operators/op_system.cc).
 #include "sql/plan/planner_impl.h"
-#include "values/functions/library/special_calls.h"
+#include "values/functions/special_calls.h"
 
 namespace quorate::sql {
 namespace {

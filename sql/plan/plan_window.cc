@@ -3,7 +3,7 @@
 
 #include "sql/plan/cost.h"
 #include "sql/plan/planner_impl.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

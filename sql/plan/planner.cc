@@ -13,8 +13,8 @@
 #include "sql/plan/rewrite.h"
 #include "sql/plan/row_goals.h"
 #include "sql/plan/straight_plan.h"
-#include "values/functions/quote.h"
-#include "values/types/collation.h"
+#include "values/functions/text/quote.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

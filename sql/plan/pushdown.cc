@@ -2,7 +2,7 @@
 
 #include "base/mark.h"
 #include "sql/plan/partition_tree.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

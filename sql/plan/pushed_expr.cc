@@ -2,8 +2,8 @@
 
 #include "sql/catalog/catalog_store.h"
 #include "sql/plan/access_path.h"
-#include "values/types/collation.h"
-#include "values/types/interval.h"
+#include "values/types/text/collation.h"
+#include "values/types/time/interval.h"
 #include "values/types/user_oid.h"
 
 namespace quorate::sql {

@@ -1,7 +1,7 @@
 // PL/pgSQL's queries, EXECUTE, cursors and COMMIT.
 #include "base/work_meter.h"
 #include "sql/routine/interpreter.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql::routine {

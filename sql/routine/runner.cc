@@ -8,9 +8,9 @@
 #include "sql/routine/extension_calls.h"
 #include "sql/routine/interpreter.h"
 #include "sql/routine/vector_trigger.h"
-#include "values/functions/verify_function.h"
+#include "values/functions/system/verify_function.h"
 #include "values/types/array.h"
-#include "values/types/extended/ranges.h"
+#include "values/types/ranges/ranges.h"
 #include "values/types/record.h"
 #include "values/types/text_io.h"
 

@@ -6,9 +6,9 @@
 #include "sql/schema/changes.h"
 #include "sql/schema/collations.h"
 #include "values/types/cast.h"
-#include "values/types/date_time.h"
-#include "values/types/extended/type_ops.h"
-#include "values/types/time_zone.h"
+#include "values/types/time/date_time.h"
+#include "values/types/time/time_zone.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 namespace {

@@ -13,7 +13,7 @@
 #include "sql/schema/names.h"
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/temporary.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 namespace {

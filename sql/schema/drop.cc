@@ -10,7 +10,7 @@
 #include "sql/schema/temporary.h"
 #include "sql/schema/text_rules.h"
 #include "sql/schema/types.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 namespace {

@@ -2,7 +2,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/types.h"
-#include "values/types/extended/ranges.h"
+#include "values/types/ranges/ranges.h"
 #include "values/types/scalar_io.h"
 
 namespace quorate::sql {

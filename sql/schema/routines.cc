@@ -13,7 +13,7 @@
 #include "sql/schema/dependencies.h"
 #include "sql/schema/names.h"
 #include "sql/schema/partition/partition.h"
-#include "values/types/extended/snapshots.h"
+#include "values/types/system/snapshots.h"
 
 namespace quorate::sql {
 namespace {

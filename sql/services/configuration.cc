@@ -3,10 +3,10 @@
 #include "sql/services/functions.h"
 #include "sql/services/other_sessions.h"
 #include "sql/settings/cluster_settings.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/array.h"
-#include "values/types/date_time.h"
-#include "values/types/date_time_fields.h"
+#include "values/types/time/date_time.h"
+#include "values/types/time/date_time_fields.h"
 
 namespace quorate::sql {
 

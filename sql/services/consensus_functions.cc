@@ -9,9 +9,9 @@
 #include "sql/services/functions.h"
 #include "values/functions/row_list.h"
 #include "values/types/array.h"
-#include "values/types/date_time.h"
 #include "values/types/record.h"
 #include "values/types/text_io.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::sql {
 namespace {

@@ -4,7 +4,7 @@
 #include "runtime/sync.h"
 #include "sql/services/functions.h"
 #include "sql/system/demo_control.h"
-#include "values/types/interval.h"
+#include "values/types/time/interval.h"
 
 namespace quorate::sql {
 

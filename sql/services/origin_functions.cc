@@ -11,7 +11,7 @@
 #include "sql/services/functions.h"
 #include "sql/system/replication_origins.h"
 #include "values/functions/row_list.h"
-#include "values/types/extended/type_ops.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 

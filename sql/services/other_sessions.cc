@@ -8,7 +8,7 @@
 #include "sql/system/rows.h"
 #include "sql/system/wait_graph.h"
 #include "values/types/array.h"
-#include "values/types/date_time.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::sql {
 

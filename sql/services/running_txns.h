@@ -9,7 +9,7 @@
 
 #include "base/feature.h"
 #include "sql/services/txn_status.h"
-#include "values/types/extended/snapshots.h"
+#include "values/types/system/snapshots.h"
 
 namespace quorate::sql {
 

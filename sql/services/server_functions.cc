@@ -5,9 +5,9 @@
 #include "runtime/sync.h"
 #include "sql/services/functions.h"
 #include "values/functions/row_list.h"
-#include "values/types/extended/type_ops.h"
-#include "values/types/interval.h"
 #include "values/types/text_io.h"
+#include "values/types/time/interval.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 

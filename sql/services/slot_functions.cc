@@ -5,7 +5,7 @@
 #include "sql/services/functions.h"
 #include "values/functions/row_list.h"
 #include "values/types/array.h"
-#include "values/types/extended/type_ops.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 

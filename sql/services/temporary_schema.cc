@@ -4,7 +4,7 @@
 #include "sql/catalog/temporary_schema.h"
 #include "sql/context/context.h"
 #include "sql/schema/temporary.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 

@@ -3,7 +3,7 @@
 #include "sql/services/functions.h"
 #include "sql/services/other_sessions.h"
 #include "sql/system/usage_tables.h"
-#include "values/types/date_time.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::sql {
 

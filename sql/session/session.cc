@@ -10,9 +10,9 @@
 #include "sql/parse/length.h"
 #include "sql/parse/passphrase.h"
 #include "sql/session/session_running.h"
-#include "values/types/date_time.h"
 #include "values/types/scalar_io.h"
 #include "values/types/text_io.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::sql {
 

@@ -9,11 +9,11 @@
 
 #include "sql/plan/rules.h"
 #include "sql/settings/settings.h"
-#include "values/functions/quote.h"
-#include "values/types/interval.h"
+#include "values/functions/text/quote.h"
 #include "values/types/scalar_io.h"
-#include "values/types/text_encoding.h"
-#include "values/types/zone_text.h"
+#include "values/types/text/text_encoding.h"
+#include "values/types/time/interval.h"
+#include "values/types/time/zone_text.h"
 
 namespace quorate::sql {
 namespace {

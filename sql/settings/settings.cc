@@ -7,8 +7,8 @@
 #include <charconv>
 
 #include "sql/settings/cluster_settings.h"
-#include "values/types/client_encoding.h"
-#include "values/types/date_time_fields.h"
+#include "values/types/text/client_encoding.h"
+#include "values/types/time/date_time_fields.h"
 
 namespace quorate::sql {
 namespace {

@@ -19,7 +19,7 @@
 #include "sql/catalog/name_list.h"
 #include "sql/monitor/trace_span.h"
 #include "values/types/io_context.h"
-#include "values/types/time_zone.h"
+#include "values/types/time/time_zone.h"
 
 namespace quorate::sql {
 

@@ -10,8 +10,8 @@
 #include "sql/system/cluster_tables.h"
 #include "sql/system/key_text.h"
 #include "sql/system/session_lists.h"
-#include "values/types/interval.h"
 #include "values/types/text_io.h"
+#include "values/types/time/interval.h"
 
 namespace quorate::sql::system {
 namespace {

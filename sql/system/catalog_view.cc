@@ -10,7 +10,7 @@
 #include "sql/system/extensions.h"
 #include "sql/system/hints.h"
 #include "sql/system/rows.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/btree_classes.h"
 
 namespace quorate::sql::system {

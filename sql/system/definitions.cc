@@ -5,7 +5,7 @@
 #include "sql/catalog/stored_names.h"
 #include "sql/system/catalog_reader.h"
 #include "sql/system/rows.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql::system {
 namespace {

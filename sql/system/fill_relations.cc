@@ -17,8 +17,8 @@
 #include "sql/system/rows.h"
 #include "sql/system/session_lists.h"
 #include "sql/system/views.h"
-#include "values/functions/quote.h"
-#include "values/types/text_encoding.h"
+#include "values/functions/text/quote.h"
+#include "values/types/text/text_encoding.h"
 
 namespace quorate::sql::system {
 namespace {

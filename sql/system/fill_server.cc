@@ -4,10 +4,10 @@
 #include "sql/system/extensions.h"
 #include "sql/system/rows.h"
 #include "sql/system/session_lists.h"
-#include "values/types/date_time_fields.h"
-#include "values/types/interval.h"
-#include "values/types/zone_abbreviations.h"
-#include "values/types/zone_text.h"
+#include "values/types/time/date_time_fields.h"
+#include "values/types/time/interval.h"
+#include "values/types/time/zone_abbreviations.h"
+#include "values/types/time/zone_text.h"
 
 namespace quorate::sql::system {
 namespace {

@@ -13,7 +13,7 @@
 #include "sql/system/user_types.h"
 #include "values/functions/registry.h"
 #include "values/types/btree_classes.h"
-#include "values/types/extended/ranges.h"
+#include "values/types/ranges/ranges.h"
 
 namespace quorate::sql::system {
 namespace {

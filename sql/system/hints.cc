@@ -3,7 +3,7 @@
 #include "sql/analyze/ddl/parameters.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/system/rows.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql::system {
 

@@ -3,7 +3,7 @@
 #include "sql/catalog/index_method.h"
 #include "sql/system/catalog_functions.h"
 #include "values/types/btree_classes.h"
-#include "values/types/letters.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql::system {
 namespace {

@@ -3,8 +3,8 @@
 #include "sql/system/access/access.h"
 #include "sql/system/cluster_tables.h"
 #include "sql/system/session_lists.h"
-#include "values/types/date_time.h"
-#include "values/types/interval.h"
+#include "values/types/time/date_time.h"
+#include "values/types/time/interval.h"
 
 namespace quorate::sql::system {
 namespace {

@@ -9,7 +9,7 @@
 #include "sql/system/rows.h"
 #include "sql/system/system_tables.h"
 #include "sql/system/text_search.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 namespace system {

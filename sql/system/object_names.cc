@@ -10,7 +10,7 @@
 #include "sql/system/routines.h"
 #include "sql/system/text_search.h"
 #include "sql/system/views.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql::system {
 namespace {

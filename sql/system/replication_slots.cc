@@ -5,10 +5,10 @@
 #include "sql/system/access/access.h"
 #include "sql/system/rows.h"
 #include "sql/system/session_lists.h"
-#include "values/types/date_time.h"
-#include "values/types/extended/type_ops.h"
-#include "values/types/interval.h"
 #include "values/types/text_io.h"
+#include "values/types/time/date_time.h"
+#include "values/types/time/interval.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 

@@ -9,7 +9,7 @@
 #include "sql/system/io_functions.h"
 #include "sql/system/names.h"
 #include "sql/system/routines.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql::system {
 namespace {

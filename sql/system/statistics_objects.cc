@@ -3,7 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "sql/catalog/expression_text.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql::system {
 namespace {

@@ -5,7 +5,7 @@
 #include "sql/catalog/expression_text.h"
 #include "sql/system/catalog_view.h"
 #include "sql/testing/client_session.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 namespace {

@@ -1,7 +1,7 @@
 #include "sql/system/text_search.h"
 
 #include "sql/catalog/extension.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql::system {
 namespace {

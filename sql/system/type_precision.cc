@@ -1,8 +1,8 @@
 #include "sql/system/type_precision.h"
 
 #include "sql/system/catalog_functions.h"
-#include "values/types/date_time_fields.h"
 #include "values/types/record.h"
+#include "values/types/time/date_time_fields.h"
 
 namespace quorate::sql::system {
 

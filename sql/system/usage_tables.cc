@@ -1,8 +1,8 @@
 #include "sql/system/usage_tables.h"
 
 #include "sql/system/catalog_reader.h"
-#include "values/types/date_time.h"
 #include "values/types/text_io.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::sql::system {
 

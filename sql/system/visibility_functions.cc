@@ -7,7 +7,7 @@
 #include "sql/system/catalog_functions.h"
 #include "sql/system/extensions.h"
 #include "sql/system/names.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/btree_classes.h"
 
 namespace quorate::sql::system {

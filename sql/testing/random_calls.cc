@@ -3,7 +3,7 @@
 #include <map>
 #include <vector>
 
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 namespace {

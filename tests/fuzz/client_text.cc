@@ -1,7 +1,7 @@
 // A byte each for the encoding and for where a piece ends, then a client's bytes. What could go wrong:
 // text that is no UTF-8, or that depends on where the pieces end.
 #include "tests/fuzz/fuzz_target.h"
-#include "values/types/client_encoding.h"
+#include "values/types/text/client_encoding.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {

@@ -3,8 +3,8 @@
 #include <bit>
 
 #include "values/types/array.h"
-#include "values/types/date_time.h"
 #include "values/types/text_io.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::fuzz {
 

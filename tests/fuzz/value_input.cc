@@ -10,10 +10,10 @@
 #include "values/extensions/ltree/path.h"
 #include "values/types/binary_io.h"
 #include "values/types/compare.h"
-#include "values/types/extended/ranges.h"
-#include "values/types/extended/snapshots.h"
-#include "values/types/extended/tid.h"
 #include "values/types/key_encoding.h"
+#include "values/types/ranges/ranges.h"
+#include "values/types/system/snapshots.h"
+#include "values/types/system/tid.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {

@@ -1,7 +1,7 @@
 #include "values/extensions/boolean_query.h"
 
 #include "base/work_meter.h"
-#include "values/types/extended/type_ops.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/work_meter.h"
-#include "values/functions/extended/calls.h"
+#include "values/functions/type_calls.h"
 #include "values/types/binary_io.h"
 #include "values/types/compare.h"
 #include "values/types/text_io.h"

@@ -4,16 +4,16 @@
 
 #include "base/work_meter.h"
 #include "values/functions/aggregate_ops.h"
-#include "values/functions/extended/aggregates.h"
+#include "values/functions/aggregate_states.h"
 #include "values/functions/families.h"
-#include "values/functions/json_build.h"
-#include "values/functions/library/aggregate_states.h"
+#include "values/functions/json/json_build.h"
 #include "values/functions/ordered_set.h"
+#include "values/functions/type_aggregates.h"
 #include "values/types/array.h"
 #include "values/types/compare.h"
-#include "values/types/interval.h"
-#include "values/types/json.h"
-#include "values/types/numeric.h"
+#include "values/types/json/json.h"
+#include "values/types/numbers/numeric.h"
+#include "values/types/time/interval.h"
 
 namespace quorate::sql {
 namespace {

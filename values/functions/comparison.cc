@@ -4,10 +4,10 @@
 #include "values/functions/families.h"
 #include "values/types/array.h"
 #include "values/types/compare.h"
-#include "values/types/date_time.h"
-#include "values/types/moment_order.h"
-#include "values/types/numeric.h"
+#include "values/types/numbers/numeric.h"
 #include "values/types/record.h"
+#include "values/types/time/date_time.h"
+#include "values/types/time/moment_order.h"
 
 namespace quorate::sql {
 namespace {

@@ -15,9 +15,9 @@
 
 #include "base/testing/source_path.h"
 #include "values/functions/registry.h"
-#include "values/types/date_time.h"
 #include "values/types/text_io.h"
-#include "values/types/time_zone.h"
+#include "values/types/time/date_time.h"
+#include "values/types/time/time_zone.h"
 
 namespace quorate::sql {
 namespace {

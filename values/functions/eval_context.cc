@@ -1,7 +1,7 @@
 #include "values/functions/eval_context.h"
 
-#include "values/functions/regex_cache.h"
-#include "values/types/collation.h"
+#include "values/functions/regex/regex_cache.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 

@@ -4,7 +4,7 @@
 
 #include "base/work_meter.h"
 #include "values/functions/extension.h"
-#include "values/types/time_zone.h"
+#include "values/types/time/time_zone.h"
 
 namespace quorate::sql {
 namespace {

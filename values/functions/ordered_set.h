@@ -9,7 +9,7 @@
 #include "values/functions/eval_context.h"
 #include "values/types/array.h"
 #include "values/types/compare.h"
-#include "values/types/interval.h"
+#include "values/types/time/interval.h"
 
 namespace quorate::sql {
 

@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "absl/container/flat_hash_map.h"
-#include "values/functions/date_fields.h"
-#include "values/functions/extended/families.h"
 #include "values/functions/extension.h"
 #include "values/functions/families.h"
 #include "values/functions/registry_index.h"
-#include "values/functions/verify_function.h"
-#include "values/types/extended/type_ops.h"
+#include "values/functions/system/verify_function.h"
+#include "values/functions/time/date_fields.h"
+#include "values/functions/type_families.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 

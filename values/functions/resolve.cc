@@ -3,10 +3,10 @@
 #include <optional>
 
 #include "fmt/format.h"
-#include "values/functions/library/special_calls.h"
 #include "values/functions/registry.h"
-#include "values/types/extended/ranges.h"
+#include "values/functions/special_calls.h"
 #include "values/types/extension_type.h"
+#include "values/types/ranges/ranges.h"
 
 namespace quorate::sql {
 namespace {

@@ -2,9 +2,9 @@
 #include "values/functions/families.h"
 #include "values/functions/row_list.h"
 #include "values/types/array.h"
-#include "values/types/date_time.h"
-#include "values/types/interval.h"
-#include "values/types/numeric.h"
+#include "values/types/numbers/numeric.h"
+#include "values/types/time/date_time.h"
+#include "values/types/time/interval.h"
 
 namespace quorate::sql {
 namespace {

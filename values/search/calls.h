@@ -2,9 +2,9 @@
 #pragma once
 
 #include "base/work_meter.h"
-#include "values/functions/extended/calls.h"
 #include "values/functions/families.h"
 #include "values/functions/row_list.h"
+#include "values/functions/type_calls.h"
 #include "values/search/functions.h"
 #include "values/types/array.h"
 #include "values/types/search/ts_query.h"

@@ -8,8 +8,8 @@
 #include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/extensions/unaccent/rules.h"
-#include "values/types/letters.h"
 #include "values/types/scan.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql::search {
 namespace {

@@ -1,6 +1,6 @@
 // Functions that read a text with a parser, a dictionary or a configuration.
 #include "fmt/format.h"
-#include "values/functions/regex_cache.h"
+#include "values/functions/regex/regex_cache.h"
 #include "values/search/calls.h"
 #include "values/search/headline.h"
 #include "values/search/json_document.h"

@@ -9,8 +9,8 @@
 #include <algorithm>
 
 #include "base/memory.h"
-#include "values/types/letters.h"
 #include "values/types/search/ts_vector.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql {
 namespace {

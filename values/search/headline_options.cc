@@ -1,7 +1,7 @@
 #include "fmt/format.h"
 #include "values/search/headline.h"
-#include "values/types/letters.h"
 #include "values/types/search/syntax.h"
+#include "values/types/text/letters.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql::search {

@@ -3,9 +3,9 @@
 #include <set>
 
 #include "base/work_meter.h"
-#include "values/types/json.h"
-#include "values/types/letters.h"
+#include "values/types/json/json.h"
 #include "values/types/scan.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql::search {
 namespace {

@@ -7,8 +7,8 @@
 #include "base/stack.h"
 #include "base/work_meter.h"
 #include "fmt/format.h"
-#include "values/types/letters.h"
 #include "values/types/scan.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql::search {
 namespace {

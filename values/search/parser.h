@@ -6,7 +6,7 @@
 #include <span>
 #include <string_view>
 
-#include "values/types/letters.h"
+#include "values/types/text/letters.h"
 #include "values/types/type.h"
 
 namespace quorate::sql::search {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <bit>
 
-#include "values/types/date_time_fields.h"
+#include "values/types/time/date_time_fields.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {

@@ -5,10 +5,10 @@
 #include "fmt/format.h"
 #include "values/types/binary_io.h"
 #include "values/types/compare.h"
-#include "values/types/extended/type_ops.h"
 #include "values/types/hash.h"
 #include "values/types/scan.h"
 #include "values/types/text_io.h"
+#include "values/types/type_ops.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {

@@ -1,7 +1,7 @@
 #include "values/types/btree_classes.h"
 
-#include "values/types/extended/type_ops.h"
 #include "values/types/extension_type.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 namespace {

@@ -4,15 +4,15 @@
 
 #include "base/defect.h"
 #include "values/types/array.h"
-#include "values/types/collation.h"
-#include "values/types/extended/type_ops.h"
 #include "values/types/extension_type.h"
 #include "values/types/hash.h"
-#include "values/types/interval.h"
-#include "values/types/json.h"
-#include "values/types/json_path.h"
-#include "values/types/numeric.h"
+#include "values/types/json/json.h"
+#include "values/types/json/json_path.h"
+#include "values/types/numbers/numeric.h"
 #include "values/types/record.h"
+#include "values/types/text/collation.h"
+#include "values/types/time/interval.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "values/types/btree_classes.h"
 #include "values/types/cast.h"
-#include "values/types/extended/type_ops.h"
-#include "values/types/letters.h"
+#include "values/types/text/letters.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 

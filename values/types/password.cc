@@ -7,7 +7,7 @@
 #include <charconv>
 
 #include "base/check.h"
-#include "values/types/sasl_prep.h"
+#include "values/types/text/sasl_prep.h"
 
 namespace quorate::sql::scram {
 namespace {

@@ -4,10 +4,10 @@
 #include "base/memory.h"
 #include "base/work_meter.h"
 #include "values/types/binary_io.h"
-#include "values/types/collation.h"
 #include "values/types/compare.h"
 #include "values/types/hash.h"
 #include "values/types/scan.h"
+#include "values/types/text/collation.h"
 #include "values/types/text_io.h"
 #include "values/types/value_encoding.h"
 

@@ -7,8 +7,8 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/work_meter.h"
 #include "fmt/format.h"
-#include "values/types/extended/type_ops.h"
 #include "values/types/scalar_io.h"
+#include "values/types/type_ops.h"
 #include "values/types/user_type.h"
 
 namespace quorate::sql {

@@ -8,7 +8,7 @@
 //
 // Bit a is set for the array type. A domain's storage is the built-in type below it, or anyenum,
 // record or anyarray for a user-defined one. Of an extension's type it is the low 13 bits.
-// The 7 bits tell a range's subtype (extended/ranges.cc). A domain over it has 11100 for 11101.
+// The 7 bits tell a range's subtype (ranges/ranges.cc). A domain over it has 11100 for 11101.
 #pragma once
 
 #include "values/types/io_context.h"

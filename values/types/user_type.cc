@@ -6,7 +6,7 @@
 #include "base/defect.h"
 #include "base/stack.h"
 #include "fmt/format.h"
-#include "values/types/extended/ranges.h"
+#include "values/types/ranges/ranges.h"
 #include "values/types/record.h"
 
 namespace quorate::sql {

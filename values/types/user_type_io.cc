@@ -6,9 +6,9 @@
 #include "fmt/format.h"
 #include "values/types/array.h"
 #include "values/types/binary_io.h"
-#include "values/types/client_encoding.h"
 #include "values/types/record.h"
 #include "values/types/scan.h"
+#include "values/types/text/client_encoding.h"
 #include "values/types/text_io.h"
 #include "values/types/user_type.h"
 

@@ -9,7 +9,7 @@ extern "C" {
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/parse/spans.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 namespace {

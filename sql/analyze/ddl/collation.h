@@ -2,7 +2,7 @@
 #pragma once
 
 #include "sql/analyze/ddl.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 

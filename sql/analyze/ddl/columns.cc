@@ -5,7 +5,7 @@ extern "C" {
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/normal/normal_form.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 namespace {

@@ -6,7 +6,7 @@ extern "C" {
 #include "sql/analyze/ddl/coming_relations.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/ddl/inherits.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 

@@ -9,7 +9,7 @@ extern "C" {
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/options.h"
 #include "sql/catalog/role.h"
-#include "values/types/text_encoding.h"
+#include "values/types/text/text_encoding.h"
 
 namespace quorate::sql {
 

@@ -10,10 +10,10 @@ extern "C" {
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/partition.h"
 #include "values/functions/partition_hash.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/btree_classes.h"
-#include "values/types/collation.h"
 #include "values/types/key_encoding.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

@@ -7,7 +7,7 @@ extern "C" {
 #include "sql/analyze/function_body.h"
 #include "sql/analyze/normal/normal_form.h"
 #include "sql/analyze/stored_expr.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 

@@ -5,7 +5,7 @@ extern "C" {
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/parse/tokens.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 namespace {

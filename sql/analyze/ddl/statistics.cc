@@ -8,7 +8,7 @@ extern "C" {
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/stored_names.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/key_encoding.h"
 
 namespace quorate::sql {

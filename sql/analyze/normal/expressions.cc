@@ -5,7 +5,7 @@ extern "C" {
 
 #include "base/stack.h"
 #include "sql/analyze/normal/printer.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql::normal {
 namespace {

@@ -6,7 +6,7 @@ extern "C" {
 
 #include "sql/catalog/extension.h"
 #include "sql/catalog/stored_names.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql::normal {

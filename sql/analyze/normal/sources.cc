@@ -4,7 +4,7 @@
 
 #include "base/stack.h"
 #include "base/work_meter.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql::normal {
 namespace {

@@ -4,7 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/normal/printer.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql::normal {
 namespace {

@@ -5,8 +5,8 @@ extern "C" {
 
 #include "sql/analyze/routine/routine_analyzer.h"
 #include "values/types/btree_classes.h"
-#include "values/types/collation.h"
-#include "values/types/extended/ranges.h"
+#include "values/types/ranges/ranges.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

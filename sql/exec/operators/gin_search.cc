@@ -7,7 +7,7 @@
 #include "sql/exec/look_ahead.h"
 #include "sql/exec/operators/operator.h"
 #include "values/types/array.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

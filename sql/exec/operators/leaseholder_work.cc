@@ -3,7 +3,7 @@
 #include "base/mark.h"
 #include "sql/exec/operators/program_builder.h"
 #include "sql/exec/row_locks.h"
-#include "values/types/numeric.h"
+#include "values/types/numbers/numeric.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {

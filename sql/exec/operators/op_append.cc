@@ -9,7 +9,7 @@
 #include "sql/plan/nodes/compute.h"
 #include "sql/plan/nodes/scan.h"
 #include "sql/plan/partition_tree.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

@@ -6,8 +6,8 @@
 #include "sql/plan/nodes/scan.h"
 #include "txn/trace.h"
 #include "values/functions/large_call.h"
-#include "values/types/collation.h"
 #include "values/types/key_encoding.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 

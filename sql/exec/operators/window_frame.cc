@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
-#include "values/types/interval.h"
-#include "values/types/numeric.h"
+#include "values/types/numbers/numeric.h"
+#include "values/types/time/interval.h"
 
 namespace quorate::sql {
 namespace {

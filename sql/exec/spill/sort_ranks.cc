@@ -26,7 +26,7 @@ uint64_t float_rank(double v) {
   return (bits & kRankSign) != 0 ? ~bits : bits | kRankSign;
 }
 
-// Of the stored form (values/types/numeric.h). Different numbers of up to 15 digits have different
+// Of the stored form (values/types/numbers/numeric.h). Different numbers of up to 15 digits have different
 // nearest doubles, and the quotient of two exact doubles is the nearest one.
 std::optional<uint64_t> numeric_rank(BytesView stored) {
   constexpr uint64_t kCoefficientEnd = 1'000'000'000'000'000;

@@ -4,7 +4,7 @@
 #include "sql/analyze/depth.h"
 #include "sql/analyze/function_body.h"
 #include "sql/plan/rules/rewrites.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

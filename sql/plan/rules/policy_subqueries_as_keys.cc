@@ -8,7 +8,7 @@
 #include "sql/plan/cost.h"
 #include "sql/plan/rules/rewrites.h"
 #include "sql/plan/trial_plan.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

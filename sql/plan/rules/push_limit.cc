@@ -8,7 +8,7 @@
 #include "sql/plan/conditions.h"
 #include "sql/plan/rewrite.h"
 #include "sql/plan/rules/rewrites.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

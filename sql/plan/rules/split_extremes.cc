@@ -6,7 +6,7 @@
 #include "sql/catalog/gin.h"
 #include "sql/plan/access_path.h"
 #include "sql/plan/rules/rewrites.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace {

@@ -7,7 +7,7 @@
 // The same goes for an EXISTS that did not become a semi join. All groups are computed, so nothing
 // in the sub-query may be able to fail.
 #include "sql/plan/rules/rewrites.h"
-#include "values/functions/library/special_calls.h"
+#include "values/functions/special_calls.h"
 
 namespace quorate::sql {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "values/types/date_time.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::sql::advisory {
 namespace {

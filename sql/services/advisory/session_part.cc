@@ -4,7 +4,7 @@
 
 #include "runtime/sync.h"
 #include "sql/services/functions.h"
-#include "values/types/date_time.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::sql::advisory {
 

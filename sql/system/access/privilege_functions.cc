@@ -4,10 +4,10 @@
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_functions.h"
-#include "values/functions/quote.h"
-#include "values/types/date_time_fields.h"
+#include "values/functions/text/quote.h"
 #include "values/types/scalar_io.h"
 #include "values/types/text_io.h"
+#include "values/types/time/date_time_fields.h"
 #include "values/types/user_oid.h"
 
 namespace quorate::sql::system {

@@ -2,8 +2,8 @@
 #include "values/extensions/available.h"
 #include "values/functions/index/terms.h"
 #include "values/types/compare.h"
-#include "values/types/extended/type_ops.h"
-#include "values/types/interval.h"
+#include "values/types/time/interval.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 namespace btree_gist {

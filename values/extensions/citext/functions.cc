@@ -3,10 +3,10 @@
 #include "values/extensions/citext/citext.h"
 #include "values/extensions/type_functions.h"
 #include "values/functions/aggregate_ops.h"
-#include "values/functions/extended/aggregates.h"
 #include "values/functions/index/terms.h"
+#include "values/functions/type_aggregates.h"
 #include "values/types/array.h"
-#include "values/types/collation.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 namespace citext {

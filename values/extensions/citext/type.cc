@@ -1,9 +1,9 @@
 #include "base/work_meter.h"
 #include "values/extensions/citext/citext.h"
 #include "values/types/binary_io.h"
-#include "values/types/collation.h"
 #include "values/types/hash.h"
-#include "values/types/letters.h"
+#include "values/types/text/collation.h"
+#include "values/types/text/letters.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql::citext {

@@ -8,7 +8,7 @@
 
 #include <absl/container/inlined_vector.h>
 
-#include "values/types/extended/type_ops.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql::cube {
 

@@ -8,7 +8,7 @@
 #include "values/extensions/available.h"
 #include "values/extensions/cube/box.h"
 #include "values/extensions/type_functions.h"
-#include "values/types/extended/shapes.h"
+#include "values/types/geometry/shapes.h"
 
 namespace quorate::sql {
 namespace earthdistance {

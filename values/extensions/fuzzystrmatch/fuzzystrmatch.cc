@@ -3,9 +3,9 @@
 #include "fmt/format.h"
 #include "values/extensions/available.h"
 #include "values/extensions/fuzzystrmatch/sounds.h"
-#include "values/functions/extended/calls.h"
-#include "values/types/letters.h"
+#include "values/functions/type_calls.h"
 #include "values/types/scalar_io.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql {
 namespace fuzzystrmatch {

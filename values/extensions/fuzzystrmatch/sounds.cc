@@ -1,8 +1,8 @@
 #include "values/extensions/fuzzystrmatch/sounds.h"
 
 #include "base/work_meter.h"
-#include "values/types/letters.h"
 #include "values/types/scan.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql::fuzzystrmatch {
 namespace {

@@ -3,7 +3,7 @@
 #include "fmt/format.h"
 #include "values/extensions/hstore/pairs.h"
 #include "values/types/array.h"
-#include "values/types/json.h"
+#include "values/types/json/json.h"
 #include "values/types/record.h"
 #include "values/types/text_io.h"
 

@@ -4,8 +4,8 @@
 #include "fmt/format.h"
 #include "values/extensions/hstore/pairs.h"
 #include "values/types/binary_io.h"
-#include "values/types/letters.h"
 #include "values/types/scan.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql::hstore {
 namespace {

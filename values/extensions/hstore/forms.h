@@ -1,7 +1,7 @@
 // The text and binary forms of an hstore.
 #pragma once
 
-#include "values/types/extended/type_ops.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql::hstore {
 

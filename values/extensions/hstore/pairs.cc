@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/work_meter.h"
-#include "values/types/extended/type_ops.h"
 #include "values/types/text_io.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql::hstore {
 namespace {

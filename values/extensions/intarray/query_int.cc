@@ -2,8 +2,8 @@
 
 #include "values/extensions/boolean_query.h"
 #include "values/types/array.h"
-#include "values/types/extended/type_ops.h"
 #include "values/types/scan.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql::intarray {
 namespace {

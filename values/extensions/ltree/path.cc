@@ -2,9 +2,9 @@
 
 #include "base/work_meter.h"
 #include "fmt/format.h"
-#include "values/types/letters.h"
 #include "values/types/scalar_io.h"
 #include "values/types/scan.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql::ltree {
 

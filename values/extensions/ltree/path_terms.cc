@@ -2,8 +2,8 @@
 
 #include "values/extensions/ltree/queries.h"
 #include "values/types/array.h"
-#include "values/types/extended/type_ops.h"
-#include "values/types/letters.h"
+#include "values/types/text/letters.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql::ltree {
 namespace {

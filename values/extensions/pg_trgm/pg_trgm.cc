@@ -6,7 +6,7 @@
 #include "values/extensions/pg_trgm/trigram_terms.h"
 #include "values/extensions/pg_trgm/trigrams.h"
 #include "values/types/array.h"
-#include "values/types/letters.h"
+#include "values/types/text/letters.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {

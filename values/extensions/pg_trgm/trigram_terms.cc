@@ -4,8 +4,8 @@
 
 #include "base/work_meter.h"
 #include "values/extensions/pg_trgm/trigrams.h"
-#include "values/functions/regex_syntax.h"
-#include "values/types/collation.h"
+#include "values/functions/regex/regex_syntax.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql::pg_trgm {
 namespace {

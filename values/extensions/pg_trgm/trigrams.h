@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "values/functions/eval_context.h"
-#include "values/types/letters.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql::pg_trgm {
 

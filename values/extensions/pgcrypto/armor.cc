@@ -2,8 +2,8 @@
 
 #include "base/work_meter.h"
 #include "fmt/format.h"
-#include "values/functions/digest.h"
-#include "values/types/extended/type_ops.h"
+#include "values/functions/bytes/digest.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql::pgcrypto {
 namespace {

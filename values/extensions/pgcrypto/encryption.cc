@@ -3,7 +3,7 @@
 #include "fmt/format.h"
 #include "values/extensions/pgcrypto/armor.h"
 #include "values/extensions/pgcrypto/pgp_message.h"
-#include "values/functions/library/crypto.h"
+#include "values/functions/bytes/crypto.h"
 #include "values/functions/row_list.h"
 #include "values/types/array.h"
 

@@ -4,8 +4,8 @@
 #include "base/work_meter.h"
 #include "values/extensions/available.h"
 #include "values/extensions/pgcrypto/encryption.h"
-#include "values/functions/library/crypto.h"
-#include "values/functions/raw_text.h"
+#include "values/functions/bytes/crypto.h"
+#include "values/functions/text/raw_text.h"
 #include "values/types/scan.h"
 #include "values/types/text_io.h"
 

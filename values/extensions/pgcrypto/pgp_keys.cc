@@ -6,7 +6,7 @@
 #include <bit>
 
 #include "base/work_meter.h"
-#include "values/types/letters.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql::pgcrypto {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "base/memory.h"
 #include "base/work_meter.h"
-#include "values/types/letters.h"
 #include "values/types/scan.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql::pgcrypto {
 namespace {

@@ -4,7 +4,7 @@
 #include <openssl/evp.h>
 
 #include "base/work_meter.h"
-#include "values/functions/library/crypto.h"
+#include "values/functions/bytes/crypto.h"
 
 namespace quorate::sql::pgcrypto {
 namespace {

@@ -4,7 +4,7 @@
 #include <functional>
 
 #include "values/extensions/pgcrypto/cipher.h"
-#include "values/types/extended/type_ops.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql::pgcrypto {
 

@@ -2,7 +2,7 @@
 #include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/extensions/tablefunc/tables.h"
-#include "values/functions/quote.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql::tablefunc {
 namespace {

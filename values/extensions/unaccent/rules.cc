@@ -2,7 +2,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "base/work_meter.h"
-#include "values/types/letters.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql::unaccent {
 namespace {

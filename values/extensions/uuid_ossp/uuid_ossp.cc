@@ -1,7 +1,7 @@
 // uuid-ossp: UUIDs of versions 1, 3, 4 and 5.
 #include "fmt/format.h"
 #include "values/extensions/available.h"
-#include "values/functions/library/crypto.h"
+#include "values/functions/bytes/crypto.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "values/types/date_time.h"
-#include "values/types/time_zone.h"
+#include "values/types/time/date_time.h"
+#include "values/types/time/time_zone.h"
 
 namespace quorate::sql {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "values/types/numeric.h"
+#include "values/types/numbers/numeric.h"
 
 namespace quorate::sql {
 

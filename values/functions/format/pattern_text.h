@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <string_view>
 
-#include "values/types/letters.h"
 #include "values/types/scan.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql {
 

@@ -1,7 +1,7 @@
 // The built-in operator classes. Names and numbers are facts of PostgreSQL 15's pg_opclass.
 #include "values/functions/index/index_class.h"
 #include "values/functions/index/terms.h"
-#include "values/types/extended/type_ops.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 namespace {

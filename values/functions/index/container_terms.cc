@@ -5,7 +5,7 @@
 //   jsonb_ops        the same, or a key of the outermost object: "a"
 #include "values/functions/index/terms.h"
 #include "values/types/array.h"
-#include "values/types/json.h"
+#include "values/types/json/json.h"
 #include "values/types/key_encoding.h"
 
 namespace quorate::sql {

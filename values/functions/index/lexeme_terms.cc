@@ -4,8 +4,8 @@
 //              the lexemes with a prefix are a range of terms
 //   tsquery    hashed: each lexeme, or the empty text if there is none
 #include "values/functions/index/terms.h"
-#include "values/types/letters.h"
 #include "values/types/search/ts_query.h"
+#include "values/types/text/letters.h"
 
 namespace quorate::sql {
 namespace {

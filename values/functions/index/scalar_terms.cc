@@ -4,8 +4,8 @@
 //   kOrderedTerms   ordered: the first bits of the key encoding, or an integer's rank. Types held
 //                   in bytes have the hashed term too, since many values begin alike
 #include "values/functions/index/terms.h"
-#include "values/types/extended/type_ops.h"
 #include "values/types/key_encoding.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 namespace {

@@ -2,11 +2,11 @@
 
 #include "fmt/format.h"
 #include "values/functions/format/date_pattern.h"
-#include "values/functions/json_build.h"
+#include "values/functions/json/json_build.h"
 #include "values/types/cast.h"
 #include "values/types/compare.h"
-#include "values/types/date_time.h"
-#include "values/types/json.h"
+#include "values/types/json/json.h"
+#include "values/types/time/date_time.h"
 
 namespace quorate::sql {
 namespace {

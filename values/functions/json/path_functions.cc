@@ -8,12 +8,12 @@
 #include "fmt/format.h"
 #include "values/functions/families.h"
 #include "values/functions/json/path_datetime.h"
-#include "values/functions/regex.h"
-#include "values/functions/regex_cache.h"
+#include "values/functions/regex/regex.h"
+#include "values/functions/regex/regex_cache.h"
 #include "values/functions/row_list.h"
-#include "values/types/json.h"
-#include "values/types/json_path.h"
-#include "values/types/numeric.h"
+#include "values/types/json/json.h"
+#include "values/types/json/json_path.h"
+#include "values/types/numbers/numeric.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {

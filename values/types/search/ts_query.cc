@@ -4,10 +4,10 @@
 
 #include "base/work_meter.h"
 #include "fmt/format.h"
-#include "values/types/client_encoding.h"
 #include "values/types/hash.h"
 #include "values/types/legacy_crc.h"
 #include "values/types/search/syntax.h"
+#include "values/types/text/client_encoding.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {

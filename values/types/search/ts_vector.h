@@ -10,7 +10,7 @@
 #include <map>
 #include <vector>
 
-#include "values/types/extended/type_ops.h"
+#include "values/types/type_ops.h"
 
 namespace quorate::sql {
 

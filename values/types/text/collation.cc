@@ -1,0 +1,219 @@
+// What a collation does with text. collation_table.cc makes and finds collations.
+#include "values/types/text/collation.h"
+
+#include <fmt/format.h>
+#include <unicode/locid.h>
+#include <unicode/ucol.h>
+#include <unicode/uloc.h>
+#include <unicode/unistr.h>
+
+#include <algorithm>
+
+#include "base/defect.h"
+#include "base/memory.h"
+#include "base/work_meter.h"
+
+namespace quorate::sql {
+namespace {
+
+// ICU can't pause.
+constexpr size_t kCollatedInPlaceMax = 256 * 1024;
+constexpr size_t kLocaleBytesMax = ULOC_FULLNAME_CAPACITY - 1;
+
+Result<UCollator*> open_collator(const std::string& locale) {
+  UErrorCode error = U_ILLEGAL_ARGUMENT_ERROR;
+  UCollator* c = nullptr;
+  if (locale.size() <= kLocaleBytesMax) {
+    error = U_ZERO_ERROR;
+    c = ucol_open(locale.c_str(), &error);
+  }
+  if (error == U_MEMORY_ALLOCATION_ERROR) return out_of_memory();
+  if (U_SUCCESS(error)) return c;
+  return invalid_argument(
+      fmt::format("could not open collator for locale \"{}\": {}", locale, u_errorName(error)),
+      sqlstate::kInvalidParameterValue);
+}
+
+UCollationResult collate(const void* collator, BytesView a, BytesView b) {
+  UErrorCode error = U_ZERO_ERROR;
+  const UCollationResult r = ucol_strcollUTF8(static_cast<const UCollator*>(collator), a.data(),
+                                              static_cast<int32_t>(a.size()), b.data(),
+                                              static_cast<int32_t>(b.size()), &error);
+  if (error == U_MEMORY_ALLOCATION_ERROR) throw OutOfMemory(out_of_memory());
+  return r;
+}
+
+icu::UnicodeString in_utf16(std::string_view s) {
+  return icu::UnicodeString::fromUTF8(icu::StringPiece(s.data(), static_cast<int32_t>(s.size())));
+}
+
+// ICU's key ends with its only zero byte.
+void append_icu_key(const void* collator, BytesView text, Bytes& out) {
+  const icu::UnicodeString wide = in_utf16(text);
+  if (wide.isBogus()) throw OutOfMemory(out_of_memory());
+  const size_t start = out.size();
+  for (size_t room = 2 * text.size() + 16;;) {
+    out.resize(start + room);
+    const auto size = static_cast<size_t>(
+        ucol_getSortKey(static_cast<const UCollator*>(collator), wide.getBuffer(), wide.length(),
+                        reinterpret_cast<uint8_t*>(out.data() + start),
+                        static_cast<int32_t>(std::min<size_t>(room, INT32_MAX))));
+    if (size == 0) throw OutOfMemory(out_of_memory());
+    if (size <= room) return out.resize(start + size);
+    room = size;
+  }
+}
+
+template <class Change>
+std::string change_case(std::string_view s, Change change) {
+  icu::UnicodeString text = in_utf16(s);
+  change(text);
+  if (text.isBogus()) throw OutOfMemory(out_of_memory());
+  std::string out;
+  text.toUTF8String(out);
+  if (out.empty() && !s.empty()) throw OutOfMemory(out_of_memory());  // ICU tells nothing
+  return out;
+}
+
+bool sorts_by_bytes(std::string_view libc_locale) {
+  return is_c_locale(libc_locale) || libc_locale.starts_with("C.");
+}
+
+// "de_DE" of "de_DE.UTF-8" and of "de_DE@euro".
+std::string language_and_country(std::string_view libc_locale) {
+  return std::string(libc_locale.substr(0, libc_locale.find_first_of(".@")));
+}
+
+bool is_known_libc_locale(const std::string& locale) {
+  if (sorts_by_bytes(locale)) return true;
+  const std::string name = language_and_country(locale);
+  const std::string language = name.substr(0, name.find('_'));
+  const auto listed = [](const char* const* list, std::string_view code) {
+    while (*list != nullptr && *list != code) ++list;
+    return *list != nullptr;
+  };
+  return listed(uloc_getISOLanguages(), language) &&
+         (name == language || listed(uloc_getISOCountries(), name.substr(language.size() + 1)));
+}
+
+}  // namespace
+
+bool is_c_locale(std::string_view locale) { return locale == "C" || locale == "POSIX"; }
+
+TextOrder CollationRules::order() const {
+  if (provider == CollationProvider::kIcu) return {locale.empty() ? "und" : locale, deterministic};
+  if (provider == CollationProvider::kDefault || sorts_by_bytes(locale)) return {};
+  // Like glibc, this looks at blanks, punctuation and symbols only where all else is equal.
+  return {language_and_country(locale) + "@colAlternate=shifted;kv=symbol"};
+}
+
+std::string CollationRules::version() const {
+  const std::string icu_locale = order().icu_locale;
+  if (icu_locale.empty()) return {};
+  const Result<UCollator*> opened = open_collator(icu_locale);
+  if (!opened.ok()) return {};
+  UVersionInfo version;
+  ucol_getVersion(*opened, version);
+  ucol_close(*opened);
+  char text[U_MAX_VERSION_STRING_LENGTH];
+  u_versionToString(version, text);
+  return text;
+}
+
+Status CollationRules::check() const {
+  if (provider == CollationProvider::kLibc) {
+    for (const std::string& name : {locale, ctype})
+      if (!is_known_libc_locale(name))
+        return invalid_argument(
+                   fmt::format("could not create locale \"{}\": No such file or directory", name),
+                   sqlstate::kInvalidParameterValue)
+            .with_detail(fmt::format("There is no locale data for the locale name \"{}\".", name));
+  }
+  if (order().icu_locale.empty()) return {};
+  ASSIGN_OR_RETURN(UCollator* const opened, open_collator(order().icu_locale));
+  ucol_close(opened);
+  return {};
+}
+
+Collation::~Collation() {
+  if (void* c = collator_.load(); c != nullptr) ucol_close(static_cast<UCollator*>(c));
+}
+
+const void* Collation::collator() const {
+  void* collator = order_->collator_.load(std::memory_order_acquire);
+  if (collator != nullptr) return collator;
+  // Another version of ICU may refuse a locale that was checked when it was defined.
+  const Result<UCollator*> made = open_collator(text_order_.icu_locale);
+  if (!made.ok()) throw Refusal(made.status());
+  // Whoever was faster has made the same.
+  if (order_->collator_.compare_exchange_strong(collator, *made)) return *made;
+  ucol_close(*made);
+  return collator;
+}
+
+int Collation::compare(BytesView a, BytesView b) const {
+  if (!by_bytes() && a != b) {
+    const void* icu = collator();
+    count_work(kItemWork * (a.size() + b.size()));
+    const UCollationResult r =
+        a.size() + b.size() <= kCollatedInPlaceMax
+            ? collate(icu, a, b)
+            : apart([icu, x = copy_counted(a), y = copy_counted(b)] { return collate(icu, x, y); });
+    if (r != UCOL_EQUAL) return r == UCOL_LESS ? -1 : 1;
+    if (!text_order_.deterministic) return 0;
+  }
+  const int c = a.compare(b);
+  return c < 0 ? -1 : c > 0;
+}
+
+void Collation::append_sort_key(BytesView text, Bytes& out) const {
+  if (!by_bytes()) {
+    const void* icu = collator();
+    count_work(kItemWork * text.size());
+    if (text.size() <= kCollatedInPlaceMax) {
+      append_icu_key(icu, text, out);
+    } else {
+      append_counted(apart([icu, copy = copy_counted(text)] {
+                       Bytes key;
+                       append_icu_key(icu, copy, key);
+                       return key;
+                     }),
+                     &out);
+    }
+  }
+  if (text_order_.deterministic) append_counted(text, &out);
+}
+
+std::optional<BytesView> Collation::text_of_sort_key(BytesView key) const {
+  if (by_bytes()) return key;
+  const size_t end = key.find('\0');
+  if (!text_order_.deterministic || end == BytesView::npos) return std::nullopt;
+  return key.substr(end + 1);
+}
+
+const Collation* Collation::field(size_t position) const {
+  return fields_.empty() ? this : position < fields_.size() ? fields_[position] : nullptr;
+}
+
+Alphabet Collation::alphabet() const {
+  if (provider() == CollationProvider::kIcu) return Alphabet::kIcu;
+  if (provider() == CollationProvider::kDefault) return folding_of(order_);
+  return is_c_locale(rules_.ctype) ? Alphabet::kAscii : Alphabet::kUnicode;
+}
+
+// ICU maps text as a whole: 'ß' becomes 'SS', and Turkish has an i of its own.
+std::string Collation::lower(std::string_view s) const {
+  if (alphabet() != Alphabet::kIcu) return lower_text(s, alphabet());
+  return change_case(s, [&](icu::UnicodeString& t) { t.toLower(icu::Locale(locale().c_str())); });
+}
+std::string Collation::upper(std::string_view s) const {
+  if (alphabet() != Alphabet::kIcu) return upper_text(s, alphabet());
+  return change_case(s, [&](icu::UnicodeString& t) { t.toUpper(icu::Locale(locale().c_str())); });
+}
+std::string Collation::capitalized(std::string_view s) const {
+  if (alphabet() != Alphabet::kIcu) return capitalized_text(s, alphabet());
+  return change_case(
+      s, [&](icu::UnicodeString& t) { t.toTitle(nullptr, icu::Locale(locale().c_str())); });
+}
+
+}  // namespace quorate::sql
