@@ -1,6 +1,5 @@
 #include "backup/dropped_tables.h"
 
-#include "base/feature.h"
 #include "range/keys.h"
 #include "range/upkeep/directory.h"
 #include "runtime/until_cancelled.h"
@@ -9,9 +8,6 @@
 namespace quorate::backup {
 namespace {
 
-// An earlier release would take the next image as if its base had these rows.
-constexpr Feature kDroppedTablesLeftOut{Version::kFourthRelease,
-                                        "a backup without a dropped table"};
 // A gap costs an image, so a restart of the table's nodes is waited for.
 constexpr runtime::Duration kLostRangeSilence = std::chrono::seconds(30);
 
@@ -24,8 +20,6 @@ bool has_lost_its_quorum(const range::Cluster& cluster, const range::RangeDescri
 
 runtime::Task<Result<std::vector<range::RangeDescriptor>>> ranges_without_quorum(
     const Context* context, runtime::CancelToken cancel) {
-  if (!context->client.active(kDroppedTablesLeftOut))
-    co_return std::vector<range::RangeDescriptor>();
   auto reading = runtime::until_cancelled(*context->env.executor,
                                           range::read_directory(&context->router.system()), cancel);
   CO_ASSIGN_OR_RETURN(std::vector<range::RangeDescriptor> ranges, co_await reading);
@@ -57,7 +51,7 @@ runtime::Task<Result<std::vector<KeySpan>>> spans_left_out(const Context* contex
                                                            Timestamp base,
                                                            runtime::CancelToken cancel) {
   std::map<TableId, KeySpan> spans;
-  if (base && context->client.active(kDroppedTablesLeftOut)) {
+  if (base) {
     // What is collected after `from` is still read.
     std::optional<Timestamp> as_of;
     if (from < context->client.now()) as_of = from;

@@ -1,7 +1,7 @@
 // Something new on disk or between nodes, which waits for a cluster version
 // (docs/dev/versions.md#rules-for-a-change). It is declared beside its code, and every check names it:
 //
-//   inline constexpr Feature kColumnGroups{Version::kFourthRelease, "a column group"};
+//   inline constexpr Feature kColumnGroups{Version::kFifthRelease, "a column group"};
 //
 //   if (!client.active(kColumnGroups)) return kColumnGroups.refusal();
 //

@@ -13,15 +13,16 @@ enum class Version : uint32_t {
   kNone = 0,
   kFirstRelease = 2,   // the stored data of release 0.1
   kThirdRelease = 4,   // release 0.3
-  kFourthRelease = 5,  // release 0.4, which is still being written
+  kFourthRelease = 5,  // release 0.4
+  kFifthRelease = 6,   // release 0.5, which is still being written
 };
 
 // This binary serves a cluster whose version is in this range. It migrates an older one to
 // kOldestVersion first (node/kv_node_migration.cc).
-inline constexpr Version kOldestVersion = Version::kThirdRelease;
-inline constexpr Version kNewestVersion = Version::kFourthRelease;
+inline constexpr Version kOldestVersion = Version::kFourthRelease;
+inline constexpr Version kNewestVersion = Version::kFifthRelease;
 // The release that brings a running cluster to kOldestVersion, for advice in errors.
-inline constexpr const char* kOldestRelease = "0.3";
+inline constexpr const char* kOldestRelease = "0.4";
 
 constexpr uint32_t version_number(Version version) { return static_cast<uint32_t>(version); }
 

@@ -27,7 +27,6 @@ class PeerProbes {
   void start_round() {
     const range::Cluster& cluster = node_.cluster();
     std::erase_if(peers_, [&](const auto& peer) { return cluster.displaced(peer.first); });
-    if (!cluster.version().gate().active(kPeerProbes)) return;
     std::vector<NodeId> others;
     for (const auto& [id, info] : cluster.nodes())
       if (id != node_.id() && !cluster.displaced(id)) others.push_back(id);

@@ -5,12 +5,9 @@
 // question. Only metrics depend on the answers.
 #pragma once
 
-#include "base/feature.h"
 #include "node/kv_node.h"
 
 namespace quorate::node {
-
-inline constexpr Feature kPeerProbes{Version::kFourthRelease, "probing other nodes"};
 
 // Asks and answers until it is destroyed. The node has started.
 runtime::Task<void> probe_peers(KvNode* node);

@@ -238,8 +238,7 @@ struct GetRequest {
   }
   template <class A>
   void serialize(A& a) {
-    a(keys, columns, lock, wait, scope, free_slots, follows,
-      proto::since(kScanExpressions, program));
+    a(keys, columns, lock, wait, scope, free_slots, follows, program);
   }
 };
 struct GetResponse {
@@ -252,7 +251,7 @@ struct GetResponse {
   std::optional<ScanSummary> summary = {};  // of the request's program
   template <class A>
   void serialize(A& a) {
-    a(rows, floor, proposed, proto::since(kScanExpressions, summary));
+    a(rows, floor, proposed, summary);
   }
 };
 
@@ -272,7 +271,7 @@ struct ScanRequest {
   template <class A>
   void serialize(A& a) {
     a(span, reverse, rows_max, bytes_max, columns, lock, wait, keys_only, program, with_deleted,
-      proto::since(kScanExpressions, wants_cuts), proto::since(kScanExpressions, is_piece));
+      wants_cuts, is_piece);
   }
 };
 inline constexpr size_t kScanCutsMax = 64;
@@ -284,7 +283,7 @@ struct ScanResponse {
   std::vector<Bytes> cuts = {};
   template <class A>
   void serialize(A& a) {
-    a(rows, resume, summary, proto::since(kScanExpressions, cuts));
+    a(rows, resume, summary, cuts);
   }
 };
 
@@ -767,8 +766,6 @@ enum class ReadFrom : uint8_t {
 // The bytes of rows and partial aggregates in the answer to a get or a scan.
 size_t answer_bytes(const Response& response);
 
-inline constexpr Feature kBatchBudget{Version::kFourthRelease, "a budget of bytes for a batch"};
-
 struct BatchRequest {
   RangeId range;
   uint64_t generation = 0;  // of the descriptor the caller believes in
@@ -786,7 +783,7 @@ struct BatchRequest {
   template <class A>
   void serialize(A& a) {
     a(range, generation, now, txn, lock_timeout_ms, patience_ms, gateway, requests, trace,
-      proto::since(kBatchBudget, bytes_max));
+      bytes_max);
   }
 };
 

@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "base/feature.h"
 
 namespace quorate::range {
 
@@ -13,6 +12,5 @@ inline uint64_t guess_of(BytesView value) { return (value.size() + 1) << 32 | cr
 
 // The guess that a key has no row. No value has it. It comes with a base of zero.
 inline constexpr uint64_t kGuessOfFreeKey = 1;
-inline constexpr Feature kGuessedFreeKeys{Version::kFourthRelease, "inserts from a guess"};
 
 }  // namespace quorate::range

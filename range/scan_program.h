@@ -12,12 +12,9 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/feature.h"
 #include "base/proto.h"
 
 namespace quorate::range {
-
-inline constexpr Feature kScanExpressions{Version::kFourthRelease, "an expression in a scan"};
 
 // How stored bytes are read: see values/types/value_encoding.h and values/types/numbers/numeric.h.
 // kFloat, which only an expression may name, is a number that can be compared and nothing else.
@@ -87,7 +84,7 @@ struct ColumnTest {
   friend bool operator==(const ColumnTest&, const ColumnTest&) = default;
   template <class A>
   void serialize(A& a) {
-    a(slot, form, accepts, values, proto::since(kScanExpressions, condition));
+    a(slot, form, accepts, values, condition);
   }
 };
 
@@ -100,7 +97,7 @@ struct PartialAggregate {
   ScanExpression argument = {};  // if not empty, in place of the slot
   template <class A>
   void serialize(A& a) {
-    a(function, slot, form, proto::since(kScanExpressions, argument));
+    a(function, slot, form, argument);
   }
 };
 
@@ -141,9 +138,7 @@ struct ScanProgram {
   }
   template <class A>
   void serialize(A& a) {
-    a(tests, group_slots, aggregates, proto::since(kScanExpressions, group_keys),
-      proto::since(kScanExpressions, first_rows), proto::since(kScanExpressions, unused_slots),
-      proto::since(kScanExpressions, unused_keys));
+    a(tests, group_slots, aggregates, group_keys, first_rows, unused_slots, unused_keys);
   }
 };
 
@@ -155,7 +150,7 @@ struct PartialValue {
   Bytes bytes = {};
   template <class A>
   void serialize(A& a) {
-    a(count, coefficient, scale, proto::since(kScanExpressions, bytes));
+    a(count, coefficient, scale, bytes);
   }
 };
 
@@ -177,7 +172,7 @@ struct ScanSummary {
   uint64_t rows() const { return removed + aggregated + outranked; }
   template <class A>
   void serialize(A& a) {
-    a(removed, aggregated, groups, proto::since(kScanExpressions, outranked));
+    a(removed, aggregated, groups, outranked);
   }
 };
 

@@ -379,8 +379,8 @@ void add_upgrade_flags(CLI::App* start, StartFlags& flags) {
       ->capture_default_str();
   start
       ->add_option("--newest", flags.newest,
-                   "the newest cluster version that this node accepts; 4 keeps the way back to "
-                   "release 0.3 open, and lower numbers count as 4")
+                   "the newest cluster version that this node accepts; 5 keeps the way back to "
+                   "release 0.4 open, and lower numbers count as 5")
       ->capture_default_str()
       ->check(CLI::Range(2u, version_number(kNewestVersion)));
 }

@@ -7,7 +7,7 @@ namespace quorate::server {
 
 int run_command_line(int argc, char** argv);
 
-inline constexpr const char* kVersion = "0.4.0-dev";
+inline constexpr const char* kVersion = "0.5.0-dev";
 inline constexpr const char* kDefaultSqlAddress = "127.0.0.1:26257";
 inline constexpr const char* kDefaultRpcAddress = "127.0.0.1:26357";
 

@@ -240,37 +240,5 @@ TEST_F(OldCopyTest, a_refused_copy_can_be_the_last_survivor) {
   expect_rows("old");
 }
 
-TEST_F(OldCopyTest, a_copy_from_before_the_upgrade_is_refused) {
-  SimCluster::Options options;
-  options.binary = kPreviousBinary;
-  form_with_rows(std::move(options));
-  for (size_t host = 0; host < 3; ++host) {
-    cluster->binary(host) = {};
-    restart(host);
-  }
-  const storage::LogStore& log = cluster->node(kC)->store().engine().log();
-  EXPECT_EQ(log.local("timelines") + log.local("seen"), "") << "stored before its version";
-  const SimCluster::Copy copy = cluster->copy(kC);
-  ASSERT_TRUE(cluster->run(kA, cluster->node(kA)->cluster_version().finalize()).ok());
-  pass(2'000);
-  put_back(kC, copy);
-  EXPECT_TRUE(is_refused_at_start(kC));
-}
-
-TEST_F(OldCopyTest, the_previous_version_refuses_a_copy_from_two_starts_ago) {
-  SimCluster::Options options;
-  options.binary = kPreviousBinary;
-  form_with_rows(std::move(options));
-  const SimCluster::Copy copy = stop_and_copy(kC);
-  restart(kC);
-  restart(kC);
-  write("new");
-  put_back(kC, copy);
-  cluster->start(kC);
-  EXPECT_TRUE(is_refused_soon(kC));
-  rebuild(kC);
-  expect_rows("new");
-}
-
 }  // namespace
 }  // namespace quorate::sim

@@ -177,8 +177,6 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
     o.next_binary = Upgrader::next_binary(copy.fork("release"));
     n.finalize_after = ms(random.below(10'000));
   }
-  // Peers that know a store's history refuse it before Raft has to cope with its lost tail.
-  if (options.often == "rot-tail" && o.make_node == nullptr) o.binary = kPreviousBinary;
   // A commit that its node has given up on can only land if the schema lease outlasts that wait.
   if (options.often == "delay-commit" && o.make_node != nullptr) {
     o.make_node = adjusted_sql_nodes([](node::NodeOptions& node) {
@@ -186,9 +184,6 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
       node.catalog.grace = {};
     });
   }
-  // Without change records, a stream sends net changes.
-  if (options.workload.name == "sql-feed" && copy.fork("release").chance(0.3))
-    o.binary = kPreviousBinary;
   Random snapshots = copy.fork("snapshots");
   // Mostly none, or hardly a snapshot would be sent.
   n.engine.log_held_bytes = snapshots.chance(0.3) ? n.engine.log_retained_bytes * 2 : 0;

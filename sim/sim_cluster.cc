@@ -5,7 +5,6 @@
 #include <map>
 
 #include "range/cluster/store_history.h"
-#include "storage/lmdb/row_block.h"
 
 namespace quorate::sim {
 
@@ -93,10 +92,8 @@ void SimCluster::start(size_t i) {
   if (!options_.localities.empty())
     options.upkeep.placement.locality = options_.localities[i % options_.localities.size()];
   for (const auto& other : slots_) options.join.push_back(address_of(other->host));
-  options.open_checkpoint = [disk = slot.checkpoint, lmdb = slot.lmdb, newest = options.newest,
+  options.open_checkpoint = [disk = slot.checkpoint, lmdb = slot.lmdb,
                              planted = options.planted](runtime::Env& env) {
-    CHECK_MSG(newest >= storage::kRowBlocks || !disk->may_have_blocks,
-              "a release without blocks opens a store that has some (safety: version-gate)");
     return lmdb == nullptr ? open_map(&env, disk)
                            : storage::LmdbCheckpointDisk::open(&env, lmdb, planted);
   };

@@ -16,8 +16,8 @@
 #include <span>
 #include <vector>
 
+#include "base/feature.h"
 #include "base/planted.h"
-#include "base/version.h"
 #include "range/api.h"
 #include "runtime/cancel.h"
 #include "runtime/env.h"

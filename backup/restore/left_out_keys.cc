@@ -20,7 +20,7 @@ std::string name_after_restore(const sql::CatalogData& saved, const RestorePlan&
 
 }  // namespace
 
-void report_left_out_keys(const sql::CatalogData& saved, const RestorePlan& plan, bool may_add,
+void report_left_out_keys(const sql::CatalogData& saved, const RestorePlan& plan,
                           sql::BackupOutcome* outcome) {
   size_t count = 0;
   for (const sql::TablePtr& table : saved.tables(plan.selection.source)) {
@@ -42,7 +42,7 @@ void report_left_out_keys(const sql::CatalogData& saved, const RestorePlan& plan
         left.statement +=
             fmt::format("; COMMENT ON CONSTRAINT {} ON {} IS {}", sql::quoted_identifier(key.name),
                         name_after_restore(saved, plan, *table), sql::quoted_literal(key.comment));
-      if (may_add && restored && plan.selection.schema_names.empty()) {
+      if (restored && plan.selection.schema_names.empty()) {
         outcome->format = 2;
         outcome->keys.push_back(std::move(left));
       } else {

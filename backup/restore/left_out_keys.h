@@ -6,10 +6,10 @@
 
 namespace quorate::backup {
 
-// Adds each such key to `outcome`. With `may_add`, the session is asked to add those of tables that
+// Adds each such key to `outcome`. The session is asked to add those of tables that
 // return to their own schema. A copy in another schema, and a table that nobody has named, get only
 // a notice, because the key would restrict what applications can do to live tables.
-void report_left_out_keys(const sql::CatalogData& saved, const RestorePlan& plan, bool may_add,
+void report_left_out_keys(const sql::CatalogData& saved, const RestorePlan& plan,
                           sql::BackupOutcome* outcome);
 
 }  // namespace quorate::backup

@@ -6,7 +6,6 @@
 #include "backup/restore/renumbered_descriptors.h"
 #include "backup/restore/restore_copy.h"
 #include "backup/saved_keys.h"
-#include "base/feature.h"
 #include "range/route/receipts.h"
 #include "sql/catalog/storage_use.h"
 #include "sql/catalog/temporary_schema.h"
@@ -19,8 +18,6 @@ using runtime::Task;
 
 namespace {
 
-constexpr Feature kRestoreKeepsItsSchemas{Version::kFourthRelease,
-                                          "a restore that follows renamed schemas"};
 // The name of the piece that commits with the catalog. It holds the job's result, and sorts behind
 // those of the copy. Frozen: on disk.
 constexpr std::string_view kPublishedPiece = "published";
@@ -51,7 +48,7 @@ struct NewRestore {
     CO_RETURN_IF_ERROR(co_await check_other_restores(txn));
     CO_RETURN_IF_ERROR(co_await context.catalog.catch_up(cancel));
     CO_ASSIGN_OR_RETURN(out->plan, co_await plan_partial_restore(&context, txn, &saved, &request));
-    if (context.client.active(kRestoreKeepsItsSchemas)) out->format = 2;
+    out->format = 2;
     out->storage.first = out->plan->first_storage;
     out->storage.groups =
         RestoredKeys(out->plan->tables(saved.data), TableId(out->storage.first)).groups();
@@ -170,9 +167,7 @@ class RestoreRun {
     for (const ObjectRef& layer : source_->image.layers) outcome.bytes += layer.totals.stored_bytes;
     for (const Log& log : source_->image.logs) outcome.bytes += log.root.totals.stored_bytes;
     CO_ASSIGN_OR_RETURN(outcome.notices, co_await publish_catalog(txn));
-    if (plan())
-      report_left_out_keys(saved_.data, *plan(), context_.client.active(sql::kRestoredForeignKeys),
-                           &outcome);
+    if (plan()) report_left_out_keys(saved_.data, *plan(), &outcome);
     result_ = encode(outcome);
     sql::JobPiece piece{Bytes(kPublishedPiece), result_};
     co_return co_await sql::put_job_piece(txn, run_.claim, std::move(piece));

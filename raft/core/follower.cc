@@ -107,7 +107,7 @@ void Raft::on_heartbeat(const Message& m) {
   commit_to(proven_commit(log_, m));
   heal_if_proved();
   // An idle range sends no append that would show the difference.
-  if (log_.committed() < m.commit && !config_.planted.has<"insist_on_match">()) tell_damage(m.from);
+  if (log_.committed() < m.commit) tell_damage(m.from);
   Message answer = answer_to(m, MessageType::kHeartbeatResp);
   answer.index = m.index;
   answer.epoch = epoch_bound_to(m.from);

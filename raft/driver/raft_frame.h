@@ -1,13 +1,10 @@
 // What MultiRaft sends: the messages of all groups that two stores share, gathered in one step.
 #pragma once
 
-#include "base/feature.h"
 #include "base/proto.h"
 #include "raft/core/types.h"
 
 namespace quorate::raft {
-
-inline constexpr Feature kStoreHistories{Version::kFourthRelease, "the detection of old copies"};
 
 // A point in the history of a store's log (range/cluster/store_history.h).
 struct LogPosition {
@@ -40,7 +37,7 @@ struct RaftFrame {
   HistoryStamp history;
   template <class A>
   void serialize(A& a) {
-    a(from, to, messages, proto::since(kStoreHistories, history));
+    a(from, to, messages, history);
   }
 };
 

@@ -42,8 +42,7 @@ TEST(NodeFormats, liveness) {
                                               "0900000000000000"
                                               "00"));
   runtime::Hlc clock(*w.env->env().clock, 250'000);
-  const VersionGate gate;
-  StoreHistory history(w.env->env(), w.log(), gate);
+  StoreHistory history(w.env->env(), w.log());
   Liveness liveness(w.env->env(), w.log(), history, clock, {.store = StoreId(1)},
                     [](StoreId, Bytes) {});
   liveness.on_change = [](StoreId) {};
@@ -68,8 +67,7 @@ TEST(NodeFormats, clock_bound_and_the_mark_of_an_old_copy) {
   ASSERT_TRUE(w.open().ok());
   runtime::Hlc clock(*w.env->env().clock, 250'000);
   const auto start = [&]() -> Status {
-    const VersionGate gate;
-    StoreHistory history(w.env->env(), w.log(), gate);
+    StoreHistory history(w.env->env(), w.log());
     RETURN_IF_ERROR(w.env->run(history.start(false)));
     Liveness liveness(w.env->env(), w.log(), history, clock, {.store = StoreId(1)},
                       [](StoreId, Bytes) {});
@@ -91,9 +89,7 @@ TEST(NodeFormats, timelines_and_what_was_seen_of_peers) {
   ASSERT_TRUE(w.open().ok());
   w.log().put_local("timelines", bytes_of_hex("010700"));  // timeline 7, from batch 0 on
   w.log().put_local("seen", bytes_of_hex("01020905"));     // store 2 on timeline 9, at batch 5
-  VersionGate gate;
-  gate.raise(raft::kStoreHistories);
-  StoreHistory history(w.env->env(), w.log(), gate);
+  StoreHistory history(w.env->env(), w.log());
   ASSERT_TRUE(w.env->run(history.start(false)).ok());
   EXPECT_TRUE(to_hex(w.log().local("timelines")).starts_with("020700"));
   EXPECT_EQ(history.stamp(StoreId(2)).seen, (raft::LogPosition{9, 5}));

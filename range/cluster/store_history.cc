@@ -39,9 +39,8 @@ raft::LogPosition position_for_peer(const std::map<StoreId, raft::LogPosition>& 
 
 bool is_old_copy(const Status& status) { return status.message().starts_with(kOldCopyMessage); }
 
-StoreHistory::StoreHistory(runtime::Env& env, storage::LogStore& log, const VersionGate& gate,
-                           PlantedBugs planted)
-    : env_(env), log_(log), gate_(gate), planted_(planted), scope_(*env.executor) {}
+StoreHistory::StoreHistory(runtime::Env& env, storage::LogStore& log, PlantedBugs planted)
+    : env_(env), log_(log), planted_(planted), scope_(*env.executor) {}
 
 runtime::Task<Status> StoreHistory::start(bool for_recovery) {
   awaits_recovery_ = for_recovery;
@@ -58,14 +57,9 @@ runtime::Task<Status> StoreHistory::start(bool for_recovery) {
   if (const Bytes kept = log_.local(kSeenKey); !kept.empty() && !planted_.has<"seen_forgotten">())
     CO_RETURN_IF_ERROR(decode(kept, seen_));
   durably_seen_ = staged_seen_ = seen_;
-  if (timelines_.empty() && !gate_.may_be_active(raft::kStoreHistories)) co_return Status();
-  co_return co_await begin_timeline();
-}
 
-runtime::Task<Status> StoreHistory::begin_timeline() {
   Timeline next{0, log_.batches().recovered + 1};
   while (next.id == 0) env_.entropy(reinterpret_cast<char*>(&next.id), sizeof next.id);
-  has_begun_ = true;
   if (timelines_.size() >= kTimelinesMax) timelines_.erase(timelines_.begin());
   timelines_.push_back(next);
   log_.put_local(kTimelinesKey, encode(timelines_));
@@ -84,7 +78,6 @@ bool StoreHistory::contains(const raft::LogPosition& position) const {
 }
 
 raft::HistoryStamp StoreHistory::stamp(StoreId to) const {
-  if (!gate_.active(raft::kStoreHistories)) return {};
   raft::HistoryStamp out{{}, position_for_peer(seen_, to), position_for_peer(confirmed_, to)};
   if (timeline_ != 0) out.own = {timeline_, log_.batches().durable};
   return out;
@@ -116,16 +109,13 @@ bool StoreHistory::admit(StoreId from, const raft::HistoryStamp& stamp) {
 }
 
 void StoreHistory::save_seen() {
-  const bool begins = !has_begun_ && gate_.may_be_active(raft::kStoreHistories);
-  if (begins || seen_ != staged_seen_) scope_.spawn_now(write_seen());
+  if (seen_ != staged_seen_) scope_.spawn_now(write_seen());
 }
 
-// The cluster version may have come since start(), so the first timeline may begin here.
 runtime::Task<void> StoreHistory::write_seen() {
   Positions staged = staged_seen_ = seen_;
   log_.put_local(kSeenKey, encode(staged));
-  runtime::Task<Status> write = has_begun_ ? log_.sync() : begin_timeline();
-  const Status synced = co_await write;
+  const Status synced = co_await log_.sync();
   if (synced.ok()) durably_seen_ = std::move(staged);
 }
 

@@ -42,14 +42,13 @@ class StoreHistory {
   // A position from before the oldest timeline that is kept counts as part of the history.
   static constexpr size_t kTimelinesMax = 1'000;
 
-  StoreHistory(runtime::Env& env, storage::LogStore& log, const VersionGate& gate,
-               PlantedBugs planted = {});
+  StoreHistory(runtime::Env& env, storage::LogStore& log, PlantedBugs planted = {});
 
   // Once, right after the log was opened. Fails if the store is known to be an old copy. With
   // `for_recovery` it forgets that, and what it has seen of its peers.
   runtime::Task<Status> start(bool for_recovery);
 
-  // For a frame to this peer. Empty until the cluster version allows it.
+  // For a frame to this peer.
   raft::HistoryStamp stamp(StoreId to) const;
   // Whether a frame with this stamp may be read.
   bool admit(StoreId from, const raft::HistoryStamp& stamp);
@@ -83,17 +82,14 @@ class StoreHistory {
   using Positions = std::map<StoreId, raft::LogPosition>;
 
   bool contains(const raft::LogPosition& position) const;
-  runtime::Task<Status> begin_timeline();
   runtime::Task<void> write_seen();
   runtime::Task<void> record_old_copy();
 
   runtime::Env& env_;
   storage::LogStore& log_;
-  const VersionGate& gate_;
   const PlantedBugs planted_;
   std::vector<Timeline> timelines_;  // oldest first
-  bool has_begun_ = false;           // the last of them is this process's
-  uint64_t timeline_ = 0;            // its id, once that is durable
+  uint64_t timeline_ = 0;            // the id of this process's, once that is durable
   Positions seen_, staged_seen_, durably_seen_;
   Positions confirmed_;  // of this store's earlier timelines, as each peer last named one
   Status standing_;

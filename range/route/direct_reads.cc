@@ -69,8 +69,7 @@ RemoteBatches::Target DirectReads::look_up(NodeId node) {
   Cluster& cluster = router_.store().cluster();
   const NodeInfo* info = cluster.find(node);
   if (info == nullptr || node == cluster.self() || info->address.empty() ||
-      cluster.displaced(node) || !cluster.alive(node) || !cluster.reachable(node) ||
-      !cluster.version().gate().active(kDirectReads))
+      cluster.displaced(node) || !cluster.alive(node) || !cluster.reachable(node))
     return {};
   return {node, env_.network->peer(info->address), info->incarnation};
 }

@@ -8,15 +8,11 @@
 
 #include <map>
 
-#include "base/feature.h"
 #include "range/route/range_router.h"
 #include "range/route/remote_batches.h"
 #include "runtime/inbox.h"
 
 namespace quorate::range {
-
-inline constexpr Feature kDirectReads{Version::kFourthRelease,
-                                      "a connection between session threads"};
 
 class DirectReads {
  public:

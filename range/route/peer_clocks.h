@@ -2,14 +2,11 @@
 // node finds uncertain (safety: observed).
 #pragma once
 
-#include "base/feature.h"
 #include "range/cluster/cluster.h"
 #include "range/route/router.h"
 #include "runtime/rpc.h"
 
 namespace quorate::range {
-
-inline constexpr Feature kPeerClocks{Version::kFourthRelease, "reading the clocks of all nodes"};
 
 // The handler of Method::kHybridClock. The request names the node that is meant, since another one
 // may have taken its address.

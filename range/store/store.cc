@@ -141,14 +141,13 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
   storage::EngineOptions engine_options = options_.engine;
   engine_options.log_holds_all = cluster_.is_witness();
   if (cluster_.is_witness()) engine_options.large_memtable_bytes = 0;
-  // Checkpoints are written during a migration too, and the earlier release may come back then.
+  // Checkpoints are written during a migration too, and the earlier release may come back then
+  // (safety: version-gate).
   engine_options.may_store_times = [this] {
     return cluster_.version().gate().may_be_active(Version::kThirdRelease);
   };
-  // safety: version-gate
   engine_options.may_store_blocks = [this] {
-    return cluster_.version().gate().active(storage::kRowBlocks) ||
-           options_.planted.has<"blocks_before_version">();
+    return cluster_.version().gate().active(Version::kFourthRelease);
   };
   CO_ASSIGN_OR_RETURN(engine_,
                       co_await storage::Engine::open(env_, engine_options, std::move(checkpoint)));

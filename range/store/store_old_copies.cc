@@ -38,8 +38,7 @@ bool votes_beside_others(const Replica& replica, StoreId self) {
 runtime::Task<Status> Store::open_history() {
   const Result<Bytes> signal = co_await env_.disk->read_file(StoreHistory::kRecoverFile);
   if (signal.status().code() != StatusCode::kNotFound) CO_RETURN_IF_ERROR(signal.status());
-  history_ = std::make_unique<StoreHistory>(env_, engine_->log(), cluster_.version().gate(),
-                                            options_.planted);
+  history_ = std::make_unique<StoreHistory>(env_, engine_->log(), options_.planted);
   history_->on_unconfirmed = [this](StoreId peer) {
     send_to_store(peer, runtime::Channel::kRaft, history_frame(*history_, options_.id, peer));
   };
@@ -55,8 +54,7 @@ runtime::Task<Status> Store::start_liveness_and_ask_peers() {
   std::vector<runtime::Task<Status>> steps;
   steps.push_back(liveness_->start());
   for (const Identity::Home& peer : cluster_.identity().homes) {
-    if (cluster_.version().gate().active(raft::kStoreHistories) && !cluster_.displaced(peer.node))
-      steps.push_back(compare_histories(peer));
+    if (!cluster_.displaced(peer.node)) steps.push_back(compare_histories(peer));
   }
   const std::vector<Status> outcomes = co_await runtime::when_all(*env_.executor, std::move(steps));
   if (history_->standing().ok()) co_return outcomes.front();

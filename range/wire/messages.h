@@ -18,7 +18,7 @@ struct SupportFrame {
   raft::HistoryStamp history;
   template <class A>
   void serialize(A& a) {
-    a(kind, from, to, epoch, until, clock, proto::since(raft::kStoreHistories, history));
+    a(kind, from, to, epoch, until, clock, history);
   }
 };
 

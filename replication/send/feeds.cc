@@ -56,8 +56,6 @@ Status check_slot_snapshot(const SessionContext& session, Command::Snapshot snap
 // so they must be in the snapshot of a new slot (safety: slot-after-writers).
 Task<Status> wait_for_published_writers(SessionContext* session) {
   const txn::Client& client = session->node.client;
-  if (client.gate != nullptr && !client.gate->may_be_active(sql::kChangeRecords))
-    co_return Status();
   if (client.planted.has<"slot_beside_writers">()) co_return Status();
   CO_RETURN_IF_ERROR(co_await session->node.catalog.catch_up(session->cancel));
   const sql::CatalogPtr catalog = session->node.catalog.last_known();
@@ -282,7 +280,7 @@ class ReactorFeeds final : public sql::Feeds {
   }
 
   Position present_or(SessionContext* session, Lsn lsn) const {
-    const Timestamp wanted = slot_position_at(session->node.client, lsn);
+    const Timestamp wanted(lsn);
     if (end_lsn(wanted) < session->node.client.now().packed) co_return wanted;
     Position reaching = store_.call(session->cancel, reach_present, store_.router);
     CO_ASSIGN_OR_RETURN(const Timestamp present, co_await reaching);

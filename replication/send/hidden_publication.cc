@@ -46,7 +46,6 @@ HiddenPublicationSteps hidden_publication_steps(const sql::CatalogData& catalog,
 
 Task<Status> renew_hidden_publication(sql::CatalogManager* catalog, sql::Oid database,
                                       runtime::CancelToken cancel) {
-  if (!catalog->client().active(sql::kChangeRecords)) co_return Status();
   sql::DdlContext context;
   context.manager = catalog;
   context.cancel = cancel;
@@ -61,8 +60,7 @@ Task<Status> renew_hidden_publication(sql::CatalogManager* catalog, sql::Oid dat
 
 Task<Status> settle_hidden_publications(sql::CatalogManager* catalog, std::set<sql::Oid> databases,
                                         Timestamp seen) {
-  if (!catalog->client().active(sql::kChangeRecords) || catalog->newest() == nullptr)
-    co_return Status();
+  if (catalog->newest() == nullptr) co_return Status();
   const HiddenPublicationSteps due = hidden_publication_steps(*catalog->newest(), databases, seen);
   if (due.databases.empty() && due.unneeded.empty()) co_return Status();
   sql::DdlContext context;

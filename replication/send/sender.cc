@@ -128,14 +128,12 @@ class Sender final : private Feed::Consumer {
 
   // A client can't confirm what it was not sent (safety: slot-position).
   void confirm(Lsn lsn) {
-    const Timestamp confirmed = slot_position_at(session_.node.client, lsn);
-    hold_->lock()->slot.position.forward(std::min(confirmed, feed_.position()));
+    hold_->lock()->slot.position.forward(std::min(Timestamp(lsn), feed_.position()));
   }
 
   // Between windows. A client that has confirmed all its messages needs nothing up to here, whether or
   // not it confirms keepalives (safety: slot-position).
   void note_quiet_time() {
-    if (!session_.node.client.active(sql::kChangeRecords)) return;
     const auto held = hold_->lock();
     if (std::max(held->slot.position, held->slot.quiet_until).packed >= last_sent_ ||
         session_.node.client.planted.has<"quiet_before_confirmed">())
@@ -243,7 +241,7 @@ class Sender final : private Feed::Consumer {
 Task<Status> stream_slot(sql::SessionContext* session, const StoreSide* store, SlotHold hold,
                          const Command* command) {
   Slot from = hold->lock()->slot;
-  from.position.forward(slot_position_at(session->node.client, command->start));
+  from.position.forward(Timestamp(command->start));
   Sender sender(*session, *store, hold, std::move(from));
   const absl::Cleanup hide = [&hold] { hold->lock()->holder.stream.reset(); };
   co_return co_await sender.run(command->options);

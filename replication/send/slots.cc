@@ -68,10 +68,6 @@ Status check_not_lost(const Slot& slot) {
       .with_hint("Drop the slot, create it again, and copy the tables anew.");
 }
 
-Timestamp slot_position_at(const txn::Client& client, uint64_t lsn) {
-  return client.active(sql::kChangeRecords) ? Timestamp(lsn) : streamed_after(lsn);
-}
-
 Slots::Slots(range::RangeRouter& router, txn::Client& client, sql::CatalogManager& catalog)
     : router_(router),
       client_(client),

@@ -30,9 +30,6 @@ using SlotHold = std::shared_ptr<Guarded<HeldSlot>>;
 // 55000 if the slot is lost.
 Status check_not_lost(const Slot& slot);
 
-// The position of a slot whose client has confirmed `lsn`. Release 0.3 needs the end of a microsecond.
-Timestamp slot_position_at(const txn::Client& client, uint64_t lsn);
-
 class Slots {
  public:
   using Token = runtime::CancelToken;

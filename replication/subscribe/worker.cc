@@ -16,7 +16,7 @@ constexpr uint64_t kLooksPerProgress = 5;
 // If an earlier release has stored none, the names that the tables have now must do.
 Task<Status> SubscriptionWorker::read_names(const sql::SubscriptionRows* rows) {
   CO_ASSIGN_OR_RETURN(names_, co_await rows->names());
-  if (!names_.tables.empty() || !client_.active(sql::kSubscribedNames)) co_return Status();
+  if (!names_.tables.empty()) co_return Status();
   const sql::CatalogPtr catalog = context_.services.catalog.last_known();
   for (const auto& entry : tables_) names_.add(*catalog, entry.first);
   co_return rows->put(names_);

@@ -53,7 +53,6 @@ std::string SignalWatch::look() {
     // Slow syncs hold up the node's own timers.
     if (cluster_.machine(host).disk().faults().slow_sync_chance > 0) continue;
     look_at_quorums(host);
-    if (!cluster_.node(host)->cluster().version().gate().active(node::kPeerProbes)) continue;
     look_at_links(host);
     look_at_clock(host);
   }

@@ -3,7 +3,6 @@
 // (safety: slot-position, one-consumer, changes-described).
 //
 // Its tables are the cluster's at its position. A slot's snapshot has no commit that began after it.
-// Some runs have the cluster version of release 0.3, at which writes have no record.
 #pragma once
 
 #include "check/sql_workload.h"

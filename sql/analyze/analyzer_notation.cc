@@ -45,7 +45,6 @@ Result<ExprPtr> Analyzer::call_as_field(const PgQuery__FuncCall& f, std::vector<
       return unsupported(name + "(row) in a view, a policy or an SQL function body", f.location)
           .with_hint("Write (row)." + name + " to select the field.");
   }
-  RETURN_IF_ERROR(allow_recent("the notation f(x) for a field", f.location));
   return field(std::move(args->front()), name);
 }
 
@@ -72,7 +71,6 @@ Result<ExprPtr> Analyzer::call_as_cast(const PgQuery__FuncCall& f, std::vector<E
       find_cast(base_type(source), base_type(*type), CastContext::kExplicit);
   if (!path || path->cast.method == 'f' || (is_row_type(source) && path->cast.method == 'i'))
     return ExprPtr();
-  RETURN_IF_ERROR(allow_recent("the notation f(x) for a cast to this type", f.location));
   return explicit_cast(std::move(args->front()), Type{*type}, f.location);
 }
 

@@ -23,7 +23,6 @@ Result<ExprPtr> Analyzer::jsonb_subscript(const Node* step, int32_t location) {
 
 Result<ExprPtr> Analyzer::xml_expr(const PgQuery__XmlExpr& x) {
   if (x.op != PG_QUERY__XML_EXPR_OP__IS_XMLPARSE) return unsupported("XML");
-  RETURN_IF_ERROR(allow_recent("XMLPARSE", x.location));
   ASSIGN_OR_RETURN(ExprPtr given, expr(x.args[0]));
   // Every type has this cast.
   ASSIGN_OR_RETURN(ExprPtr text,

@@ -10,7 +10,6 @@ extern "C" {
 #include "sql/analyze/collations.h"
 #include "sql/analyze/depth.h"
 #include "sql/catalog/catalog_store.h"
-#include "sql/catalog/released_builtins.h"
 #include "sql/catalog/text_search.h"
 #include "values/functions/text/raw_text.h"
 #include "values/types/ranges/ranges.h"
@@ -91,7 +90,6 @@ Result<Type> Analyzer::type_name(const PgQuery__TypeName& t) {
                                          ? information_type(name)
                                          : std::nullopt;
   if (domain) {
-    RETURN_IF_ERROR(allow_recent("the type " + full, t.location));
     info = find_type(domain->oid);
   }
   if (info == nullptr || (t.n_names == 1 && hides_builtin_type(t))) {
@@ -389,7 +387,6 @@ Result<Oid> Analyzer::collation_named(std::span<const std::string> parts, int32_
   }
   if (collations().of_oid(found) == 0)
     return no_such_collation(fmt::format("{}", fmt::join(parts, ".")));
-  if (is_recent_collation(found)) RETURN_IF_ERROR(allow_recent("the collation " + name, location));
   if (found >= kFirstUserOid && new_view_ != nullptr && location >= 0) {
     new_view_->constants[location] = {oid::kName,
                                       fmt::format("{}{}", kStoredCollationPrefix, found)};

@@ -135,8 +135,6 @@ struct CreateIndex {
     std::string expression_sql;  // empty: `name` is a column's
     Parameters class_options = {};
     std::string excluded_by = {}, collation = {};
-    // Of (expression COLLATE name): all of it. Without kIndexCollations it is stored as the key.
-    std::string collated_sql = {};
   };
   std::vector<Column> columns;
   std::vector<std::string> included;

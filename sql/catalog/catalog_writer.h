@@ -12,6 +12,7 @@
 
 #include <set>
 
+#include "base/feature.h"
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/footprint.h"
 #include "sql/catalog/storage_use.h"

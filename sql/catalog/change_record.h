@@ -11,14 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "base/feature.h"
 #include "base/ids.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {
-
-inline constexpr Feature kChangeRecords{Version::kFourthRelease,
-                                        "a logical message or a replication origin"};
 
 // The lock by which a change of publications waits for commits that are under way (safety:
 // published-as-changed). It is the OID of pg_publication.

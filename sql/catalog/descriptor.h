@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "base/archive.h"
-#include "base/feature.h"
 #include "base/ids.h"
 #include "base/timestamp.h"
 #include "sql/catalog/object.h"
@@ -75,15 +74,6 @@ struct IndexColumn {
     a(column, descending, nulls_first);
   }
 };
-
-inline constexpr Feature kIndexCollations{Version::kFourthRelease, "COLLATE in an index"};
-inline constexpr Feature kIndexStatistics{Version::kFourthRelease,
-                                          "a statistics target of an index"};
-inline constexpr Feature kOwnCollations{Version::kFourthRelease, "this use of a collation"};
-inline constexpr Feature kSqlAsciiDatabases{Version::kFourthRelease, "a database in SQL_ASCII"};
-inline constexpr Feature kDatabaseCtype{Version::kFourthRelease, "LC_CTYPE 'C'"};
-inline constexpr Feature kTextRules{
-    Version::kFourthRelease, "an index that depends on another version of libstemmer or ICU"};
 
 // What keys were computed with from text (sql/analyze/text_rules.h). The default stands for all that
 // earlier releases built.
@@ -295,8 +285,6 @@ struct Truncations {
   }
 };
 
-inline constexpr Feature kInheritance{Version::kFourthRelease, "table inheritance"};
-
 enum class PartitionStrategy : char {
   kRange = 'r',
   kList = 'l',
@@ -345,11 +333,6 @@ struct PartitionBound {
     a(is_default, lower, upper, values, modulus, remainder);
   }
 };
-
-inline constexpr Feature kConcurrentDetach{Version::kFourthRelease, "a pending detach"};
-
-inline constexpr Feature kKeysWithoutRewrite{Version::kFourthRelease,
-                                             "changing a primary key without a rewrite"};
 
 // A primary key that was dropped while the rows stayed under it. The key of each such row has become
 // its hidden row id (docs/decisions/0096-primary-keys-without-a-rewrite.md).

@@ -2,13 +2,10 @@
 // extension's schema, and what uses one depends on the extension.
 #pragma once
 
-#include "base/feature.h"
 #include "sql/catalog/catalog.h"
 #include "values/functions/extension.h"
 
 namespace quorate::sql {
-
-inline constexpr Feature kRecentExtensions{Version::kFourthRelease, "this extension"};
 
 struct ExtensionDescriptor : ObjectOf<ExtensionDescriptor, ObjectKind::kExtension> {
   std::string description(const std::string&) const override { return "extension " + name; }

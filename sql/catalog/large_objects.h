@@ -12,8 +12,6 @@
 
 namespace quorate::sql {
 
-inline constexpr Feature kLargeObjects{Version::kFourthRelease, "a large object"};
-
 inline constexpr std::string_view kLargeObjectSchema = "pg_large_objects";
 // The name by which the catalog finds that schema. No identifier contains a zero byte.
 inline constexpr std::string_view kLargeObjectSchemaKey{"\0", 1};

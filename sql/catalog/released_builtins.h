@@ -1,4 +1,4 @@
-// The built-in functions and collations of release 0.3. A node of that release cannot use a table or a
+// The built-in functions of release 0.4. A node of that release cannot use a table or a
 // view whose definition names another one, so such definitions wait (docs/dev/versions.md).
 #pragma once
 
@@ -7,13 +7,11 @@
 
 namespace quorate::sql {
 
-// Also for other names and notations that release 0.3 does not know.
-inline constexpr Feature kRecentBuiltins{Version::kFourthRelease, "this definition"};
+// Also for other names and notations that release 0.4 does not know.
+inline constexpr Feature kRecentBuiltins{Version::kFifthRelease, "this definition"};
 
 // Of a function or an aggregate. False for 0 and for a user's routine.
 bool is_recent_function(Oid function);
-// Of a built-in collation. Release 0.3 has none for a language of libc.
-bool is_recent_collation(Oid collation);
 
 Status recent_builtin_refusal(std::string_view what);
 

@@ -22,7 +22,6 @@ enum class RoutineKind : char {
 };
 // A function in C is another name for an extension's function. Its body is a LibrarySymbol.
 enum class Language : char { kSql = 's', kPlpgsql = 'p', kInternal = 'i', kC = 'c' };
-inline constexpr Feature kLibraryFunctions{Version::kFourthRelease, "LANGUAGE c"};
 enum class ParameterMode : char {
   kIn = 'i',
   kOut = 'o',

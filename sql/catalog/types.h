@@ -63,8 +63,6 @@ std::string effective_default(const CatalogSnapshot& catalog, const ColumnDescri
 constexpr bool is_system_row_type(Oid type) {
   return is_user_type(type) && defining_object(type) < kFirstUserOid;
 }
-inline constexpr Feature kSystemRowTypes{Version::kFourthRelease,
-                                         "the row type of a system relation"};
 
 class CatalogTypes : public TypeCatalog {
  public:

@@ -135,8 +135,6 @@ Task<Status> SubscriptionCommand::describe() {
   after_.disable_on_error = order_.disable_on_error.value_or(after_.disable_on_error);
   after_.skips_replicated = order_.skips_replicated.value_or(after_.skips_replicated);
   after_.format = after_.skips_replicated ? 2 : 1;
-  if (after_.skips_replicated && !session_.node.client.active(kChangeRecords))
-    co_return kChangeRecords.refusal();
   if (order_.synchronous_commit) {
     const std::vector<std::string> value(1, *order_.synchronous_commit);
     CO_RETURN_IF_ERROR(session_.settings.check("synchronous_commit", value));
@@ -183,7 +181,7 @@ Task<Status> SubscriptionCommand::store_tables(const SubscriptionRows* rows) {
     const SubscribedTable added{.table = table, .needs_copy = order_.copy_data};
     if (!stored.contains(table)) CO_RETURN_IF_ERROR(rows->put(added));
   }
-  co_return session_.node.client.active(kSubscribedNames) ? rows->put(names_) : Status();
+  co_return rows->put(names_);
 }
 
 // Whoever names the slot accepts that changes are missing, also those that a recovery has lost.

@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "base/feature.h"
 #include "base/status.h"
 #include "base/timestamp.h"
 #include "runtime/cancel.h"
@@ -89,8 +88,6 @@ struct ListedBackup {
   uint64_t rows = 0, bytes = 0;
   bool encrypted = false;
 };
-
-inline constexpr Feature kRestoredForeignKeys{Version::kFourthRelease, "restoring a foreign key"};
 
 // A foreign key between a restored table and one that is not restored.
 struct LeftOutKey {

@@ -174,7 +174,6 @@ bool key_identifies_row(const TableWrite& write) {
 // that such a transaction needs no participant.
 struct RecordNotes {
   TxnId of;
-  bool could_record = false;  // by the cluster version, when the notes began
   // Tables that it has written while they were not published, with the catalog version that said so last.
   absl::flat_hash_map<Oid, uint64_t> unpublished;
   uint64_t number = 0;  // its pg_current_xact_id(); 0: it has not asked
@@ -187,7 +186,6 @@ struct RecordNotes {
     const TxnId id = txn != nullptr ? txn->id() : TxnId();
     if (id == of) return *this;
     of = id;
-    could_record = session.node.client.active(kChangeRecords);
     unpublished.clear();
     number = 0;
     return *this;
@@ -262,7 +260,7 @@ class ChangeRecorder final : public Participant {
   bool records(const TableDescriptor& table, uint64_t own_truncations) {
     const auto known = tables_.find(table.oid);
     if (known != tables_.end()) return known->second.is_recorded;
-    if (notes_.current(s_).could_record && notes_.unpublished.contains(table.oid)) {
+    if (notes_.current(s_).unpublished.contains(table.oid)) {
       MARK("sql: a table is published after a transaction has written it");
       if (!s_.node.client.planted.has<"earlier_writes_published">()) late_.insert(table.oid);
       return tables_[table.oid].is_recorded = true;
@@ -271,9 +269,7 @@ class ChangeRecorder final : public Participant {
     const bool is_untouched =
         !s_.usage.has_written(table.oid) &&
         (old == nullptr || old->truncations.count + own_truncations == table.truncations.count);
-    return tables_[table.oid].is_recorded = is_untouched &&
-                                            !notes_.unpublished.contains(table.oid) &&
-                                            s_.node.client.active(kChangeRecords);
+    return tables_[table.oid].is_recorded = is_untouched;
   }
 
   Recording recording(const TableWrite& write) {
@@ -557,7 +553,6 @@ void record_transaction_number(SessionContext& session, uint64_t number) {
 
 Task<Result<uint64_t>> record_message(SessionContext* session, bool transactional, Bytes prefix,
                                       Bytes content) {
-  if (!session->node.client.active(kChangeRecords)) co_return kChangeRecords.refusal();
   const RecordEntry message{.kind = EntryKind::kMessage, .key = prefix, .value = content};
   TransactionState& t = session->transaction;
   if (!transactional) {

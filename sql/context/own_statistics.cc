@@ -161,8 +161,7 @@ Task<void> analyze_after_index(SessionContext* session, TablePtr table) {
   catalog.reset();  // a schema change would wait for it
   bool fits = counted > kRowsBeforeLoadMax && !has_outgrown(counted, stored);
   for (const SampledExpression& e : options.expressions)
-    fits = fits && (std::ranges::count(known->expressions, e.sql, &ExpressionStatistics::sql) > 0 ||
-                    !node.client.active(kExtendedStatistics));
+    fits = fits && std::ranges::count(known->expressions, e.sql, &ExpressionStatistics::sql) > 0;
   if (fits) co_return;
   const Result<StatisticsPtr> made = co_await sample_table(&node.client, table, options);
   if (!made.ok() || (*made)->rows < OwnStatistics::kLoadedRowsMin) co_return;

@@ -2,7 +2,7 @@
 //
 //   1  subscription          its SubscriptionState
 //   2  subscription, table   a SubscribedTable
-//   3  subscription          its SubscribedNames, since kSubscribedNames
+//   3  subscription          its SubscribedNames, since cluster version 5
 //
 // No backup holds them. So a restored subscription has the default state: disabled, without a slot.
 // Whoever writes any of these rows rewrites the first, as read under its lock. That makes them safe
@@ -11,7 +11,6 @@
 
 #include <map>
 
-#include "base/feature.h"
 #include "sql/catalog/catalog.h"
 #include "txn/transaction.h"
 
@@ -54,9 +53,6 @@ struct SubscribedTable {
   Timestamp version;
 };
 using SubscribedTables = std::map<Oid, SubscribedTable>;
-
-inline constexpr Feature kSubscribedNames{Version::kFourthRelease,
-                                          "the names of subscribed tables"};
 
 // The publisher names a table in each change. These are the names under which the tables were
 // subscribed, so that the worker notices when another table has taken one (safety: bound-by-oid).

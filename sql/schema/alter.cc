@@ -407,7 +407,6 @@ class Alteration {
     index->primary = true;
     index->nulls_not_distinct = false;
     for (const std::string& column : key.columns) RETURN_IF_ERROR(run(SetNotNull{column, true}));
-    if (!w_.active(kKeysWithoutRewrite)) rewrite();
     return {};
   }
 
@@ -597,7 +596,7 @@ class Alteration {
       return {};
     }
     store_under_row_id(&t_);
-    if (!w_.active(kKeysWithoutRewrite) || t_.partition_key) rewrite();
+    if (t_.partition_key) rewrite();
     return {};
   }
 

@@ -3,7 +3,6 @@
 #include "fmt/format.h"
 #include "sql/analyze/ddl/collation.h"
 #include "sql/catalog/collation.h"
-#include "sql/catalog/released_builtins.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
@@ -94,7 +93,6 @@ class CollationChanger {
   }
 
   Status create() {
-    if (!w_.active(kOwnCollations)) return kOwnCollations.refusal();
     CollationDescriptor d;
     d.name = s_.names[0].name;
     d.rules = s_.rules;
@@ -169,10 +167,8 @@ Status change_collation(CatalogWriter& w, DdlContext& c, const CollationStatemen
 }
 
 Status check_collation_usable(CatalogWriter& w, const std::string& stored_name) {
-  if (const Oid own = stored_collation(stored_name); own != 0)
-    return w.data().object(own) != nullptr ? Status() : changed_since_analysis();
-  const bool is_new = is_recent_collation(collation_oid(stored_name));
-  return is_new && !w.active(kOwnCollations) ? kOwnCollations.refusal() : Status();
+  const Oid own = stored_collation(stored_name);
+  return own == 0 || w.data().object(own) != nullptr ? Status() : changed_since_analysis();
 }
 
 }  // namespace quorate::sql

@@ -152,8 +152,6 @@ Status check_foreign_key_types(const TableDescriptor& child, const ForeignKeyDes
 
 Status add_column(CatalogWriter& w, TableDescriptor* t, const ColumnDefinition& d) {
   RETURN_IF_ERROR(check_member_type(w.data(), row_type_of(t->oid), d.type.oid));
-  if (t->composite && !d.collation.empty() && !w.active(kOwnCollations))
-    return kOwnCollations.refusal();
   RETURN_IF_ERROR(check_collation_usable(w, d.collation));
   if (t->columns.size() >= kColumnsMax)
     return ddl_error(sqlstate::kTooManyColumns,
@@ -257,12 +255,7 @@ Status add_plain_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, cons
     key.class_options = column.class_options;
     key.excluded_by = column.excluded_by;
     RETURN_IF_ERROR(check_collation_usable(w, column.collation));
-    if (w.active(kIndexCollations))
-      key.collation = column.collation;
-    else if (!column.collated_sql.empty())
-      key.expression_sql = column.collated_sql;
-    else if (order_of_collation(collation_oid(column.collation)) != nullptr)
-      return kIndexCollations.refusal();
+    key.collation = column.collation;
     add_distinct_name(column.name, &names);
     if (key.expression_sql.empty()) {
       ASSIGN_OR_RETURN(key.column, id_of(column.name));
@@ -301,7 +294,7 @@ Status add_check(CatalogWriter& w, TableDescriptor* t, const CheckDefinition& ch
   d.expression_sql = check.expression_sql;
   d.validated = !check.not_valid;
   d.local = check.local;
-  d.no_inherit = check.no_inherit && w.active(kInheritance);
+  d.no_inherit = check.no_inherit;
   if (check.name.empty()) {
     d.name = choose_constraint_name(*t, w.data(), check.columns.size() == 1 ? check.columns[0] : "",
                                     "check");
@@ -511,9 +504,6 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
   for (const TablePtr& parent : s.parents) RETURN_IF_ERROR(link_to_parent(w, parent->oid, &t));
   c.notices.insert(c.notices.end(), s.notices.begin(), s.notices.end());
   t.partition_key = s.partition_key;
-  for (size_t i = 0; t.partition_key && i < t.partition_key->columns.size(); ++i)
-    if (!t.partition_key->columns[i].order.is_bytewise() && !w.active(kOwnCollations))
-      return kOwnCollations.refusal();
   RETURN_IF_ERROR(settle_partitioned(w.data(), &t));
   RETURN_IF_ERROR(record_text_rules(w, &t));
   return w.put(std::move(t));

@@ -42,13 +42,9 @@ Result<const DatabaseDescriptor*> template_named(const CatalogData& data, const 
 }
 
 // Every locale other than C has the letters of Unicode.
-Status choose_ctype(const CreateDatabase& s, const DdlContext& c, NewDatabase* made) {
+Status choose_ctype(const CreateDatabase& s, NewDatabase* made) {
   bool& ascii_letters = made->descriptor.ascii_letters;
   if (s.ctype.empty() || is_c_locale(s.ctype) == ascii_letters) return {};
-  if (!c.manager->client().active(kDatabaseCtype)) {
-    made->warnings.push_back("LC_CTYPE 'C' has no effect until the upgrade is finalized");
-    return {};
-  }
   if (made->source != 0)
     return invalid_argument("new LC_CTYPE (" + s.ctype +
                             ") is incompatible with the LC_CTYPE of the template database (" +
@@ -80,20 +76,18 @@ Status apply_locale_options(const CreateDatabase& s, DatabaseDescriptor* d) {
   return {};
 }
 
-Status choose_order(const CreateDatabase& s, const DdlContext& c, NewDatabase* made) {
+Status choose_order(const CreateDatabase& s, NewDatabase* made) {
   DatabaseDescriptor& d = made->descriptor;
   const DatabaseDescriptor source = d;
   RETURN_IF_ERROR(apply_locale_options(s, &d));
   const bool icu = !d.locale.icu_locale.empty();
-  if (const bool active = c.manager->client().active(kOwnCollations);
-      !d.locale.collate.empty() || icu) {
-    if (icu && !active) return kOwnCollations.refusal();
+  if (!d.locale.collate.empty() || icu) {
     // Earlier releases accepted any locale, and dumps name those of other systems.
     const std::string name = d.locale.collate;
-    if (!icu && (!active || !CollationRules{CollationProvider::kLibc, name, "C"}.check().ok())) {
+    if (!icu && !CollationRules{CollationProvider::kLibc, name, "C"}.check().ok()) {
       made->warnings.push_back(fmt::format(
           R"(database "{}" sorts and compares text by its bytes, since the locale "{}" {})", s.name,
-          name, active ? "is not known" : "has no effect until the upgrade is finalized"));
+          name, "is not known"));
       d.locale = {};
     }
   }
@@ -113,8 +107,8 @@ Status choose_order(const CreateDatabase& s, const DdlContext& c, NewDatabase* m
 }
 
 // In SQL_ASCII only the letters of ASCII have a case, whatever the locale.
-Status choose_encoding(const CreateDatabase& s, const DdlContext& c,
-                       const DatabaseDescriptor* source, NewDatabase* made) {
+Status choose_encoding(const CreateDatabase& s, const DatabaseDescriptor* source,
+                       NewDatabase* made) {
   DatabaseDescriptor& d = made->descriptor;
   const bool inherited = source != nullptr && source->sql_ascii;
   d.sql_ascii = s.sql_ascii.value_or(inherited);
@@ -124,9 +118,8 @@ Status choose_encoding(const CreateDatabase& s, const DdlContext& c,
                             source->encoding() + ")")
         .with_hint(
             "Use the same encoding as in the template database, or use template0 as template.");
-  if (!d.sql_ascii) return {};
-  d.ascii_letters = true;
-  return c.manager->client().active(kSqlAsciiDatabases) ? Status() : kSqlAsciiDatabases.refusal();
+  if (d.sql_ascii) d.ascii_letters = true;
+  return {};
 }
 
 }  // namespace
@@ -148,9 +141,9 @@ Result<NewDatabase> describe_database(const CatalogData& data, const DdlContext&
   if (source != nullptr && !is_as_created(data, source->oid)) out.source = source->oid;
   if (source != nullptr) d.ascii_letters = source->ascii_letters;
   if (source != nullptr) d.locale = source->locale;
-  RETURN_IF_ERROR(choose_ctype(s, c, &out));
-  RETURN_IF_ERROR(choose_order(s, c, &out));
-  RETURN_IF_ERROR(choose_encoding(s, c, source, &out));
+  RETURN_IF_ERROR(choose_ctype(s, &out));
+  RETURN_IF_ERROR(choose_order(s, &out));
+  RETURN_IF_ERROR(choose_encoding(s, source, &out));
   return out;
 }
 

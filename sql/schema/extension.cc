@@ -92,7 +92,6 @@ Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& 
     return invalid_argument(
         fmt::format(R"(extension "{}" has no installation script nor update path for version "{}")",
                     name, s.version));
-  if (info->is_recent() && !w.active(kRecentExtensions)) return kRecentExtensions.refusal();
   ExtensionDescriptor d;
   if (!info->required.empty()) {
     ASSIGN_OR_RETURN(d.depends_on.emplace_back(), required_extension(w, c, s, info->required));

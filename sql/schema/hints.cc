@@ -79,7 +79,7 @@ std::vector<std::string> column_names_of(const TableDescriptor& t, const IndexDe
   return out;
 }
 
-Status set_index_statistics(CatalogWriter& w, DdlContext& c, const SetHint& s, TableDescriptor* t) {
+Status set_index_statistics(DdlContext& c, const SetHint& s, TableDescriptor* t) {
   const auto index = std::ranges::find(t->indexes, s.part, &IndexDescriptor::name);
   if (index == t->indexes.end()) return changed_since_analysis();
   ASSIGN_OR_RETURN(const int32_t target, statistics_target(c, s.value));
@@ -104,7 +104,6 @@ Status set_index_statistics(CatalogWriter& w, DdlContext& c, const SetHint& s, T
   const auto number = static_cast<uint32_t>(at + 1);
   index->hints.statistics.erase(number);
   if (target == -1) return {};
-  if (!w.active(kIndexStatistics)) return kIndexStatistics.refusal();
   index->hints.statistics.emplace(number, target);
   return {};
 }
@@ -170,7 +169,7 @@ Status set_hint(CatalogWriter& w, DdlContext& c, const SetHint& s, TableDescript
     case Kind::kStorage:
       return set_column_hint(c, s, t);
     case Kind::kIndexStatistics:
-      return set_index_statistics(w, c, s, t);
+      return set_index_statistics(c, s, t);
     case Kind::kIndexParameters:
     case Kind::kClustered:
     case Kind::kReplicaIdentity:

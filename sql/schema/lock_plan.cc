@@ -3,7 +3,6 @@
 #include "sql/analyze/routine/statement.h"
 #include "sql/catalog/change_record.h"
 #include "sql/catalog/partition.h"
-#include "sql/catalog/sequence_feature.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/key_partners.h"
@@ -92,8 +91,7 @@ LockPlan::LockPlan(CatalogWriter& w, const DdlContext& c, const Ddl& ddl) : w_(w
 
 void LockPlan::add(Oid table, TableMode mode) {
   const TablePtr t = w_.published().table(table);
-  const SequencePtr sequence =
-      c_.manager->client().active(kOrderedSequences) ? w_.published().sequence(table) : nullptr;
+  const SequencePtr sequence = w_.published().sequence(table);
   if (t == nullptr && sequence == nullptr) return;
   const SchemaDescriptor* schema = w_.published().schema(t ? t->schema : sequence->schema);
   if (schema->name != own_temporary_schema(c_.search_path)) tables_.push_back({table, mode});
@@ -106,7 +104,7 @@ void LockPlan::add_tree(const TablePtr& table, TableMode mode) {
 void LockPlan::add_partition_command(const TablePtr& parent, const PartitionCommand& command) {
   if (parent == nullptr) return;
   const bool attaches = command.kind == PartitionCommand::Kind::kAttach;
-  const bool in_steps = detaches_in_steps(c_, command);
+  const bool in_steps = detaches_in_steps(command);
   add(parent->oid,
       attaches || in_steps ? TableMode::kShareUpdateExclusive : TableMode::kAccessExclusive);
   const bool only_marks = in_steps && command.kind != PartitionCommand::Kind::kFinalize;

@@ -90,19 +90,12 @@ void bind_own_calls(RoutineDescriptor* r) {
 Status apply_routine_change(CatalogWriter& w, DdlContext& c, const CreateRoutine& s) {
   const CatalogData& data = w.data();
   RoutineDescriptor r = s.routine;
-  if (r.language == Language::kC) {
-    if (!rights_in(data, c).superuser()) return denied("permission denied for language c");
-    if (!w.active(kLibraryFunctions)) return kLibraryFunctions.refusal();
-  }
-  if ((is_system_row_type(r.result) || is_system_row_type(r.aggregate.state_type) ||
-       std::ranges::any_of(r.parameters, is_system_row_type, &RoutineParameter::type)) &&
-      !w.active(kSystemRowTypes))
-    return kSystemRowTypes.refusal();
+  if (r.language == Language::kC && !rights_in(data, c).superuser())
+    return denied("permission denied for language c");
   for (const Oid f : {r.aggregate.transition, r.aggregate.final_function, r.aggregate.combine})
     if (is_recent_function(f) && !w.active(kRecentBuiltins))
       return recent_builtin_refusal("a function of this aggregate");
   if (r.is_cast() && (is_domain(r.parameters[0].type) || is_domain(r.result))) {
-    if (!w.active(kRecentBuiltins)) return recent_builtin_refusal("casts for domains");
     c.notices.push_back(
         invalid_argument(fmt::format("cast will be ignored because the {} data type is a domain",
                                      is_domain(r.parameters[0].type) ? "source" : "target"),

@@ -38,8 +38,7 @@ Status store_under_primary_key(CatalogWriter& w, TableDescriptor* table) {
   if (!is_stored_apart_from_key(*table)) return {};
   const auto key = std::ranges::find(table->indexes, true, &IndexDescriptor::primary);
   // The rows cannot follow it into another tablespace.
-  if (key->tablespace != 0 && key->tablespace != table->tablespace && w.active(kKeysWithoutRewrite))
-    return {};
+  if (key->tablespace != 0 && key->tablespace != table->tablespace) return {};
   const IndexId from = std::exchange(key->id, table->indexes[0].id), to = key->id;
   table->indexes[0] = std::move(*key);
   table->indexes.erase(key);

@@ -11,11 +11,6 @@
 namespace quorate::sql {
 namespace {
 
-Status as_refusal_of_version(Status check) {
-  if (check.sqlstate() != sqlstate::kObjectNotInPrerequisiteState) return check;
-  return kTextRules.refusal();
-}
-
 Result<const Collation*> order_of_key(CatalogWriter& w, const TableDescriptor& table,
                                       const Collations& collations, const IndexColumn& key) {
   Oid id = collations.of_name(key.collation);
@@ -61,7 +56,6 @@ Result<TextOrder> key_order(CatalogWriter& w, const TableDescriptor& table,
 }
 
 Status record_key_orders(CatalogWriter& w, const TableDescriptor& table, IndexDescriptor* index) {
-  if (!w.active(kOwnCollations)) return {};
   for (IndexColumn& key : index->columns) {
     ASSIGN_OR_RETURN(key.order, key_order(w, table, *index, key));
   }
@@ -80,23 +74,17 @@ Status record_text_rules(CatalogWriter& w, const TableDescriptor& table, IndexDe
   if (const TablePtr stored = w.data().table(table.oid);
       stored && stored->storage == table.storage && has_other_text_rules(w.data(), *stored))
     RETURN_IF_ERROR(check_index_rules(w.snapshot(), stored, 0));
-  const TextRules now = current_text_rules(w.data(), table);
-  index->built_with = w.active(kTextRules) ? now : TextRules();
-  if (index->built_with == now) return {};
-  const auto shape = std::make_shared<TableDescriptor>(table);
-  shape->indexes.push_back(*index);
-  return as_refusal_of_version(check_index_rules(w.snapshot(), shape, shape->indexes.size() - 1));
+  index->built_with = current_text_rules(w.data(), table);
+  return {};
 }
 
 Status record_text_rules(CatalogWriter& w, TableDescriptor* table) {
   const TextRules now = current_text_rules(w.data(), *table);
   for (IndexDescriptor& index : table->indexes) {
     RETURN_IF_ERROR(record_key_orders(w, *table, &index));
-    index.built_with = w.active(kTextRules) ? now : TextRules();
+    index.built_with = now;
   }
-  if (!has_other_text_rules(w.data(), *table)) return {};
-  return as_refusal_of_version(
-      check_table_rules(w.snapshot(), std::make_shared<const TableDescriptor>(*table)));
+  return {};
 }
 
 runtime::Task<Status> warn_of_changed_text_rules(CatalogManager* manager) {

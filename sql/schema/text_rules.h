@@ -6,8 +6,7 @@
 
 namespace quorate::sql {
 
-// For an index of `table` that is new. Until kTextRules is active nothing can be recorded, so this
-// fails with 0A000 if the index depends on a library that differs from the reference.
+// For an index of `table` that is new.
 Status record_text_rules(CatalogWriter& w, const TableDescriptor& table, IndexDescriptor* index);
 // The same for all indexes and columns of a table that gets new storage.
 Status record_text_rules(CatalogWriter& w, TableDescriptor* table);

@@ -105,7 +105,6 @@ Status define_domain(CatalogWriter& w, const CreateType& s, TypeDescriptor* t) {
   t->default_sql = s.default_sql.empty() && below ? below->default_sql : s.default_sql;
   t->not_null = s.not_null;
   if (!s.collation.empty()) {
-    if (!w.active(kOwnCollations)) return kOwnCollations.refusal();
     RETURN_IF_ERROR(check_collation_usable(w, s.collation));
     t->format = 3;
     t->domain_collation = s.collation;

@@ -35,7 +35,6 @@ Datum progress_or_null(const OriginProgress& progress) {
 
 // From here on the transaction reads origins itself, so that it sees what it has written.
 Result<OriginRows> origins_to_change(SessionContext& session) {
-  if (!session.node.client.active(kChangeRecords)) return kChangeRecords.refusal();
   if (session.transaction.is_read_only())
     return failed_precondition("cannot change replication origins in a read-only transaction",
                                sqlstate::kReadOnlySqlTransaction);

@@ -7,13 +7,10 @@
 // that timestamp which can still commit above it (safety: listed-before-numbered).
 #pragma once
 
-#include "base/feature.h"
 #include "sql/services/txn_status.h"
 #include "values/types/system/snapshots.h"
 
 namespace quorate::sql {
-
-inline constexpr Feature kListedTransactions{Version::kFourthRelease, "pg_current_snapshot()"};
 
 struct RunningEntry {
   Bytes key;

@@ -2,7 +2,6 @@
 
 #include "base/mark.h"
 #include "runtime/sync.h"
-#include "sql/catalog/sequence_feature.h"
 #include "sql/services/ordered_sequences.h"
 
 namespace quorate::sql {
@@ -31,10 +30,6 @@ SequenceCache::SequenceCache(txn::Client& client, NodeId node, SequenceCache* fi
       ordered_(first != nullptr ? first->ordered_
                                 : std::make_shared<OrderedSequences>(client, node)) {}
 
-bool SequenceCache::is_ordered(const SequenceDescriptor& sequence) const {
-  return sequence.cache == 1 && client_.active(kOrderedSequences);
-}
-
 std::optional<int64_t> SequenceCache::next(const SequenceDescriptor& sequence,
                                            uint64_t catalog_version) {
   const runtime::Instant now = client_.env().executor->now();
@@ -59,12 +54,6 @@ Task<Result<std::optional<int64_t>>> SequenceCache::confirm(SequencePtr sequence
   const auto blocks = blocks_->lock();
   Block& b = blocks->of[sequence->oid];
   if (b.number == number && b.epoch != row.holders.epoch) b.left = b.length = 0;
-  // Another node has taken later values: ours would go backwards. A CACHE asks for just that.
-  if (b.number == number && b.left > 0 && sequence->cache == 1 &&
-      b.next + __int128{b.left - 1} * b.increment != row.state.last_value) {
-    MARK("sql: a block of a sequence is overtaken");
-    b.length -= std::exchange(b.left, 0);
-  }
   if (b.number != number || !b.usable(*sequence)) co_return std::optional<int64_t>();
   b.confirmed = std::max(b.confirmed, began);
   b.catalog_version = std::max(b.catalog_version, catalog_version);
@@ -189,25 +178,11 @@ Task<Status> SequenceCache::set(SequencePtr sequence, int64_t value, bool is_cal
 Task<Status> SequenceCache::give_back(SequencePtr sequence, runtime::CancelToken cancel) {
   if (is_ordered(*sequence))
     co_return co_await ordered_->release(*client_.env().executor, sequence->oid, cancel);
-  Block b;
-  {
-    const auto blocks = blocks_->lock();
-    Block& held = blocks->of[sequence->oid];
-    b = held;
-    held.left = held.length = 0;
-  }
   // As in PostgreSQL, what CACHE has reserved is lost.
-  if (b.left == 0 || sequence->cache > 1) co_return Status();
-  auto txn = begin_sequence_txn(client_, cancel);
-  CO_ASSIGN_OR_RETURN(SequenceRow row, co_await read_sequence_row(txn.get(), sequence->oid,
-                                                                  txn::LockMode::kExclusive));
-  const int64_t last = b.next - b.increment;
-  if (row.holders.epoch == b.epoch &&
-      last + __int128{b.left} * b.increment == row.state.last_value) {
-    row.state.last_value = last;
-    CO_RETURN_IF_ERROR(write_sequence_state(txn.get(), sequence->oid, row));
-  }
-  co_return co_await client_.commit_until_cancelled(std::move(txn), cancel);
+  const auto blocks = blocks_->lock();
+  Block& held = blocks->of[sequence->oid];
+  held.left = held.length = 0;
+  co_return Status();
 }
 
 Task<Result<SequenceState>> SequenceCache::state(SequencePtr sequence,
@@ -227,17 +202,6 @@ Task<Result<SequenceState>> SequenceCache::state(SequencePtr sequence,
         const std::optional<int64_t> last,
         co_await ordered_->last_value(*client_.env().executor, sequence->oid, row.version, cancel));
     row.state.last_value = last.value_or(row.state.last_value);
-    co_return row.state;
-  }
-  // Where this node has the newest block, it knows how much of it is unused.
-  const auto blocks = blocks_->lock();
-  if (auto it = blocks->of.find(sequence->oid); it != blocks->of.end() && sequence->cache == 1) {
-    const Block& b = it->second;
-    const __int128 last = __int128{b.next} - sequence->increment;
-    if (b.left > 0 && b.epoch == row.holders.epoch && row.state.is_called &&
-        last >= sequence->min && last <= sequence->max &&
-        last + __int128{b.left} * sequence->increment == row.state.last_value)
-      row.state.last_value = static_cast<int64_t>(last);
   }
   co_return row.state;
 }

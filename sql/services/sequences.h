@@ -1,10 +1,8 @@
 // A node's access to sequences. Those with CACHE 1 draw their values through OrderedSequences. For
-// the others, and for all before kOrderedSequences is active, each node takes blocks of its own from
-// the sequence's row (sql/services/sequence_row.h).
+// the others each node takes blocks of its own from the sequence's row (sql/services/sequence_row.h).
 //
 // Such a block has the sequence's CACHE values, or up to kBlockMax if the node uses them quickly. A
-// node that stops leaves a gap. With CACHE 1, so does a node that finds, every kBlockTrust, that
-// another node has taken a later block.
+// node that stops leaves a gap.
 //
 // setval() and RESTART begin a new epoch (SequenceHolders). A node reads the epoch again before it
 // uses a block that it last confirmed kBlockTrust ago, or under an older catalog. So setval() waits
@@ -31,7 +29,7 @@ class SequenceCache {
   SequenceCache(const SequenceCache&) = delete;
 
   // Whether the sequence draws from ordered(). If not, it draws with next() and take().
-  bool is_ordered(const SequenceDescriptor& sequence) const;
+  static bool is_ordered(const SequenceDescriptor& sequence) { return sequence.cache == 1; }
   OrderedSequences& ordered() { return *ordered_; }
 
   // The next reserved value; nullopt: call take().
@@ -46,8 +44,7 @@ class SequenceCache {
   // If it was set or restarted after `as_of`, as it was then: it must not be behind that time's rows.
   runtime::Task<Result<SequenceState>> state(SequencePtr sequence, std::optional<Timestamp> as_of,
                                              runtime::CancelToken cancel);
-  // Drops this node's block, or the newest block of an ordered sequence. That leaves no gap if it
-  // was the last one taken.
+  // Drops this node's block, or the newest block of an ordered sequence. The latter leaves no gap.
   runtime::Task<Status> give_back(SequencePtr sequence, runtime::CancelToken cancel);
 
  private:
@@ -72,7 +69,7 @@ class SequenceCache {
     uint64_t forgotten = 0;  // how often blocks were
     uint64_t taken = 0;
   };
-  // The next value of the present block, if its epoch still holds and it is the latest.
+  // The next value of the present block, if its epoch still holds.
   runtime::Task<Result<std::optional<int64_t>>> confirm(SequencePtr sequence,
                                                         uint64_t catalog_version,
                                                         runtime::CancelToken cancel);

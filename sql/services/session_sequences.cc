@@ -157,13 +157,13 @@ Task<Result<SequencePtr>> SessionSequences::lock(SequencePtr s) {
 
 Result<std::optional<int64_t>> SessionSequences::try_take(const SequencePtr& seen) {
   GroupValues* const group =
-      node_.is_ordered(*seen) ? GroupValues::of(s_, node_.ordered()) : nullptr;
+      SequenceCache::is_ordered(*seen) ? GroupValues::of(s_, node_.ordered()) : nullptr;
   if (const std::optional<int64_t> kept = group != nullptr ? group->pop(seen->oid) : std::nullopt)
     return kept;
   const std::optional<int64_t> none;
   if (!s_.tables.try_lock_sequence(lock_of(seen->oid))) return none;
   ASSIGN_OR_RETURN(const SequencePtr s, newest_definition(seen));
-  if (!node_.is_ordered(*s)) return node_.next(*s, s_.node.catalog.newest()->version());
+  if (!SequenceCache::is_ordered(*s)) return node_.next(*s, s_.node.catalog.newest()->version());
   const int64_t count = group != nullptr ? group->wanted(s->oid) : 1;
   const auto drawn = node_.ordered().try_draw(s_.node.client, *s, count);
   if (!drawn) return none;
@@ -193,9 +193,10 @@ Result<int64_t> SessionSequences::next_value(Oid oid) {
 Task<Result<Datum>> SessionSequences::take(SequencePtr seen) {
   CO_ASSIGN_OR_RETURN(const SequencePtr s, co_await lock(seen));
   int64_t value = 0;
-  if (node_.is_ordered(*s)) {
+  if (SequenceCache::is_ordered(*s)) {
     OrderedSequences& ordered = node_.ordered();
-    GroupValues* const group = node_.is_ordered(*seen) ? GroupValues::of(s_, ordered) : nullptr;
+    GroupValues* const group =
+        SequenceCache::is_ordered(*seen) ? GroupValues::of(s_, ordered) : nullptr;
     const int64_t count = group != nullptr ? group->wanted(s->oid) : 1;
     CO_ASSIGN_OR_RETURN(const OrderedSequences::Drawn drawn,
                         co_await ordered.draw(*s_.node.client.env().executor, s, count, s_.cancel));

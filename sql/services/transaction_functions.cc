@@ -36,7 +36,7 @@ class TransactionNumber final : public Participant {
       locker = proxy_.get();
     }
     uint64_t xid = 0;
-    if (!t_.txn->read_only() && must_be_listed()) {
+    if (!t_.txn->read_only() && !client->planted.has<"number_not_listed">()) {
       CO_ASSIGN_OR_RETURN(entry_,
                           co_await list_as_running(client, locker, s_.state.about.pid, s_.cancel));
       xid = entry_->xid;
@@ -52,8 +52,6 @@ class TransactionNumber final : public Participant {
   Task<Status> prepare(Timestamp*) override {
     const std::optional<uint64_t> own = xid();
     if (!own || proxy_ != nullptr) co_return Status();
-    if (!entry_ && must_be_listed())
-      co_return aborted("the transaction took its ID before the cluster version changed");
     if (entry_) CO_RETURN_IF_ERROR(unlist_at_commit(t_.txn.get(), *entry_));
     co_return record_commit(t_.txn.get(), *own);
   }
@@ -73,12 +71,6 @@ class TransactionNumber final : public Participant {
   }
 
  private:
-  bool must_be_listed() const {
-    const txn::Client& client = s_.node.client;
-    if (client.planted.has<"number_not_listed">()) return false;
-    return client.gate == nullptr || client.gate->may_be_active(kListedTransactions);
-  }
-
   SessionContext& s_;
   const TransactionState& t_;
   TxnId owner_;
@@ -197,7 +189,6 @@ Result<Datum> xact_status(SessionServices& services, Args args) {
 
 Result<Datum> current_snapshot(SessionServices& services, Args) {
   SessionContext& session = services.session;
-  if (!session.node.client.active(kListedTransactions)) return kListedTransactions.refusal();
   if (session.transaction.txn == nullptr) return outside_of_transaction();
   auto& snapshots = session.transaction.participants.join<TakenSnapshots>(session);
   if (const std::optional<Datum> known = snapshots.current()) return *known;

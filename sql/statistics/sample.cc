@@ -73,7 +73,7 @@ Task<Result<StatisticsPtr>> summarize_sample(txn::Client* client, RowSample* sam
                                              Timestamp taken, SampleOptions options) {
   runtime::Executor* executor = client->env().executor;
   auto out = std::make_shared<TableStatistics>();
-  if (client->active(kExtendedStatistics)) out->format = 2;
+  out->format = 2;
   out->storage = sample->table().storage;
   out->automatic = options.automatic;
   out->taken = taken;

@@ -60,8 +60,6 @@ struct GroupStatistics {
   }
 };
 
-inline constexpr Feature kExtendedStatistics{Version::kFourthRelease, "extended statistics"};
-
 struct TableStatistics {
   uint8_t format = 1;
   TableId storage;  // so TRUNCATE and rewrites leave a table without statistics

@@ -10,12 +10,9 @@
 
 #include <cstring>
 
-#include "base/feature.h"
 #include "storage/lmdb/checkpoint_store.h"
 
 namespace quorate::storage {
-
-inline constexpr Feature kRowBlocks{quorate::Version::kFourthRelease, "a block of rows"};
 
 // A view of a stored block. The rows' own checksums cover their whole keys and values.
 class RowBlock {

@@ -128,9 +128,7 @@ class MapReader : public CheckpointReader {
 
 class MapWriter : public CheckpointWriter {
  public:
-  MapWriter(MapCheckpointDisk& disk, Map& over)
-      : disk_(disk), base_(disk.synced->rows), over_(over) {}
-  void allow_blocks() override { disk_.may_have_blocks = true; }
+  MapWriter(MapCheckpointDisk& disk, Map& over) : base_(disk.synced->rows), over_(over) {}
   Status put(BytesView key, BytesView value) override {
     CHECK(!key.empty() && key.size() <= 511);
     over_[Bytes(key)] = std::make_shared<const Bytes>(value);
@@ -160,7 +158,6 @@ class MapWriter : public CheckpointWriter {
   }
 
  private:
-  MapCheckpointDisk& disk_;
   const Map& base_;
   Map& over_;
 };
@@ -221,7 +218,6 @@ MapCheckpointDisk& MapCheckpointDisk::operator=(const MapCheckpointDisk& other) 
   synced->bytes = other.synced->bytes;
   writing = other.writing;
   capacity = other.capacity;
-  may_have_blocks = other.may_have_blocks;
   fail_next_write = other.fail_next_write;
   writes = other.writes;
   return *this;

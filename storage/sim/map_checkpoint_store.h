@@ -45,7 +45,6 @@ struct MapCheckpointDisk {
   uint64_t capacity = kUsualCapacity;  // tests make it small
   Status fail_next_write;              // e.g. a full disk; nothing of that write happens
   uint64_t writes = 0;
-  bool may_have_blocks = false;  // some write has called allow_blocks()
 
   // A bit of some row's value turns over; false where there is no row of `keyspaces`.
   bool flip_random_bit(runtime::Random& random, BytesView keyspaces);

@@ -39,8 +39,6 @@ bool GuessedRow::try_guess(std::span<const Bytes> keys, const ReadOptions& optio
 
 // A tombstone from before the transaction counts as no version (safety: base-stays).
 bool GuessedRow::guess_free(std::span<const Bytes> keys, range::RowSet* out) {
-  const VersionGate* gate = channel_.node().options.gate;
-  if (gate != nullptr && !gate->active(range::kGuessedFreeKeys)) return false;
   for (const Bytes& key : keys) {
     if (!channel_.node().sender.guess_row(key, out) || out->present(0) ||
         out->ts(0) > channel_.header.began)

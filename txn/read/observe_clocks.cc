@@ -42,11 +42,6 @@ runtime::Task<void> observe_clocks(TxnChannel* channel, KeySpan span) {
 
 runtime::Task<void> observe_all_clocks(TxnChannel* channel) {
   RangeSender& sender = channel->node().sender;
-  const VersionGate* gate = channel->node().options.gate;
-  if (gate == nullptr || !gate->active(range::kPeerClocks)) {
-    KeySpan tables{Bytes(1, range::keys::kTablePrefix), Bytes()};
-    co_return co_await observe_clocks(channel, std::move(tables));
-  }
   const Timestamp now = sender.clock().peek();
   if (now >= channel->header.uncertainty) co_return;
   MARK("txn: a snapshot asks for the clocks of all nodes");

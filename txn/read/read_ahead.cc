@@ -80,10 +80,8 @@ void ReadAhead::keep(Bytes key, range::Response response) {
 bool ReadAhead::postpone(const ReadOptions& options, RangeId range, uint64_t generation,
                          range::Request* request) {
   const bool rehearses = options.postpone == Postpone::kRehearsal;
-  const VersionGate* gate = channel_.node().options.gate;
   const bool locks = options.lock != LockMode::kNone;
-  if ((locks && (rehearses || !is_locking_get(*request))) || given_up_ || bulk_.has_runs() ||
-      (gate != nullptr && !gate->active(range::kBatchBudget)))
+  if ((locks && (rehearses || !is_locking_get(*request))) || given_up_ || bulk_.has_runs())
     return rehearses;
   if (!is_remote(range)) return false;
   Bytes key = encoding_of(request);

@@ -104,8 +104,6 @@ KeySpan Snapshot::all_tables() { return {Bytes(1, range::keys::kTablePrefix), By
 
 bool Snapshot::needs_all_clocks() {
   if (!state_.options.interactive || is_suspended() || !may_observe()) return false;
-  const VersionGate* gate = channel_.node().options.gate;
-  if (gate == nullptr || !gate->active(range::kPeerClocks)) return false;
   observed_ = !channel_.node().sender.has_peers();
   return !observed_;
 }

@@ -107,11 +107,8 @@ ScanRequest SpanScanner::request_for(const ScanOptions& options, KeySpan here) c
       (!txn_.buffer.overlaps(request.span) ||
        txn_.channel.node().options.bugs.has<"program_past_own_writes">()))
     request.program = *options.program;
-  if (const VersionGate* gate = txn_.channel.node().options.gate;
-      gate == nullptr || gate->active(range::kScanExpressions)) {
-    request.wants_cuts = options.cuts != nullptr;
-    request.is_piece = options.is_piece;
-  }
+  request.wants_cuts = options.cuts != nullptr;
+  request.is_piece = options.is_piece;
   return request;
 }
 

@@ -61,8 +61,8 @@ struct ExtensionInfo {
   bool always_installed() const { return first_oid == 0; }
   // Release 0.2 has it.
   bool released() const { return first_oid < 14000; }
-  // Release 0.3 lacks it.
-  bool is_recent() const { return first_oid >= 15000; }
+  // Its functions call count_work() as they go.
+  bool counts_its_work() const { return first_oid >= 15000; }
 };
 
 // Ordered by name. values/extensions/available.cc has the list.

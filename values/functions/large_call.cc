@@ -26,7 +26,8 @@ constexpr std::string_view kNeedSettingsOnly[] = {
 bool is_worth_a_thread(const FunctionInfo& f) {
   if (f.name == "substring" && f.args[1] == oid::kText) return true;  // by a pattern
   // These count as they go, and some could keep a thread for hours after a cancel.
-  if (const ExtensionInfo* e = extension_of(f.oid); e != nullptr && e->is_recent()) return false;
+  if (const ExtensionInfo* e = extension_of(f.oid); e != nullptr && e->counts_its_work())
+    return false;
   if (f.volatility == Volatility::kImmutable)
     return std::ranges::count(kCalledInPlace, f.name) == 0;
   return std::ranges::count(kNeedSettingsOnly, f.name) > 0;

@@ -139,11 +139,6 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s, Table
       if (c.name == "?column?") c.name = "expr";
       // (a COLLATE "C") means a COLLATE "C".
       if (written->node_case == PG_QUERY__NODE__NODE_COLLATE_CLAUSE) {
-        if (c.collation.empty() || order_of_collation(collation_oid(c.collation)) == nullptr) {
-          ASSIGN_OR_RETURN(const std::string whole, storable(*key, table));
-          c.collated_sql =
-              normal::text_to_store(written, a_.context(), normal::key_of(*table), whole);
-        }
         if (c.collation.empty()) c.collation = stored_collation_name(key->collate);
         while (written->node_case == PG_QUERY__NODE__NODE_COLLATE_CLAUSE)
           written = written->collate_clause->arg;

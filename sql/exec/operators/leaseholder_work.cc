@@ -47,8 +47,7 @@ Result<Datum> partial_result(const Pushdown::Aggregate& aggregate, const range::
 void omit_unused_columns(const ScanNode& node, const ExecContext& context,
                          range::ScanProgram* program) {
   constexpr uint32_t kLastBit = 63;
-  if (context.client == nullptr || !context.client->active(range::kScanExpressions) ||
-      node.with_version || node.table->partition_key ||
+  if (context.client == nullptr || node.with_version || node.table->partition_key ||
       std::ranges::count(node.columns, xmin_position(*node.table)) > 0)
     return;
   const std::span<const uint32_t> stored = node.codec->stored_positions();
@@ -114,8 +113,7 @@ void LeaseholderWork::prepare_short(const Read& read, const Frame& frame,
   if (!is_allowed(*options) || node_.pushdown->tests.empty() || opens_ > kOpensWithTests ||
       context_.txn->isolation() != range::Isolation::kSerializable)
     return;
-  ProgramBuilder builder(*node_.codec, read.index, frame,
-                         context_.client->active(range::kScanExpressions));
+  ProgramBuilder builder(*node_.codec, read.index, frame);
   const bool is_whole = add_tests(builder);
   if (!tests_.empty() && may_narrow_conflicts(node_, is_whole)) options->tests = &tests_;
 }
@@ -125,8 +123,7 @@ void LeaseholderWork::prepare(const Read& read, const Frame& frame, txn::ReadOpt
   options->summary = nullptr;
   options->tests = nullptr;
   if (!is_allowed(*options)) return;
-  const bool has_expressions = context_.client->active(range::kScanExpressions);
-  ProgramBuilder builder(*node_.codec, read.index, frame, has_expressions);
+  ProgramBuilder builder(*node_.codec, read.index, frame);
   read_ = read;
   program_ = range::ScanProgram();
   summary_ = range::ScanSummary();
@@ -145,7 +142,7 @@ void LeaseholderWork::prepare(const Read& read, const Frame& frame, txn::ReadOpt
   if (!tests_.empty() && may_narrow_conflicts(node_, is_whole)) options->tests = &tests_;
   const bool has_work = !program_.tests.empty() || program_.aggregates_rows() ||
                         program_.first_rows || program_.unused_slots != 0 || program_.unused_keys;
-  if (!has_work || (read.keys > 0 && !has_expressions)) return;
+  if (!has_work) return;
   options->program = &program_;
   options->summary = &summary_;
 }

@@ -205,16 +205,6 @@ TEST_F(LeaseholderWorkTest, programs_do_not_change_a_result) {
   compare_random_queries(number_from("QUORATE_QUERIES", 300));
 }
 
-TEST_F(LeaseholderWorkTest, nor_do_those_for_the_last_release) {
-  VersionGate gate;
-  gate.raise(kOldestVersion);
-  node_.client.gate = &gate;
-  EXPECT_EQ(handled("SELECT count(*), max(a) FROM t WHERE small IS NULL"), 320);
-  EXPECT_EQ(handled("SELECT count(*) FROM t WHERE small < id OR small IS NULL"), 0);
-  compare_random_queries(50);
-  node_.client.gate = nullptr;
-}
-
 TEST_F(LeaseholderWorkTest, a_group_has_the_type_of_its_cast) {
   const std::string sql = "SELECT a::numeric, k::numeric, count(*) FROM t GROUP BY 1, 2";
   EXPECT_EQ(handled(sql), 320);

@@ -65,6 +65,11 @@ ValueForm form_of_group(const ScanExpression& value, Oid type) {
   return type_info(stored_as(type)).rep == Rep::kInt ? ValueForm::kInteger : ValueForm::kBytes;
 }
 
+ColumnTest as_test(ScanExpression condition) {
+  if (std::optional<ColumnTest> test = as_column_test(condition.steps)) return std::move(*test);
+  return ColumnTest{.condition = std::move(condition)};
+}
+
 }  // namespace
 
 bool ProgramBuilder::add_column(uint32_t position, ValueForm form, ScanExpression* out) const {
@@ -112,15 +117,10 @@ std::optional<ScanExpression> ProgramBuilder::complete(const PushedExpr& pushed)
   return out;
 }
 
-std::optional<ColumnTest> ProgramBuilder::as_test(ScanExpression condition) const {
-  if (std::optional<ColumnTest> test = as_column_test(condition.steps)) return test;
-  if (!has_expressions_) return std::nullopt;
-  return ColumnTest{.condition = std::move(condition)};
-}
-
 std::optional<ColumnTest> ProgramBuilder::test(const PushedExpr& condition) {
   std::optional<ScanExpression> completed = complete(condition);
-  return completed ? as_test(std::move(*completed)) : std::nullopt;
+  if (!completed) return std::nullopt;
+  return as_test(std::move(*completed));
 }
 
 bool ProgramBuilder::add_aggregation(const Pushdown& pushed, range::ScanProgram* program) {
@@ -134,7 +134,7 @@ bool ProgramBuilder::add_aggregation(const Pushdown& pushed, range::ScanProgram*
     const ValueForm form = form_of_group(*value, group.type);
     if (keys.empty() && is_single_slot(*value) && form == ValueForm::kBytes)
       slots.push_back(static_cast<uint32_t>(value->steps[0].number));
-    else if (has_expressions_ && form != ValueForm::kFloat)
+    else if (form != ValueForm::kFloat)
       keys.push_back({std::move(*value), form});
     else
       return false;
@@ -153,8 +153,6 @@ bool ProgramBuilder::add_aggregation(const Pushdown& pushed, range::ScanProgram*
       out.slot = static_cast<uint32_t>(argument->steps[0].number);
     else
       out.argument = std::move(*argument);
-    if (!has_expressions_ && (!out.argument.empty() || (!counts && out.form == ValueForm::kBytes)))
-      return false;
   }
   program->group_slots = std::move(slots);
   program->group_keys = std::move(keys);
@@ -176,7 +174,7 @@ bool ProgramBuilder::add_sorted_column(uint32_t position, const SortKey& key,
 std::optional<range::FirstRowsOnly> ProgramBuilder::first_rows(uint32_t position,
                                                                const SortKey& key, uint64_t count) {
   range::FirstRowsOnly out{count, {}, key.descending, key.nulls_first};
-  if (!has_expressions_ || !add_sorted_column(position, key, &out.key)) return std::nullopt;
+  if (!add_sorted_column(position, key, &out.key)) return std::nullopt;
   return out;
 }
 

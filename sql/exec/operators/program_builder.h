@@ -12,9 +12,8 @@ class ProgramBuilder {
   // Bound the size of a request, and the leaseholder's work for a row.
   static constexpr size_t kStepsMax = 256, kValueBytesMax = 1024;
 
-  // Without `has_expressions` it builds only what release 0.3 can run.
-  ProgramBuilder(const RowCodec& codec, size_t index, const Frame& frame, bool has_expressions)
-      : codec_(codec), index_(index), frame_(frame), has_expressions_(has_expressions) {}
+  ProgramBuilder(const RowCodec& codec, size_t index, const Frame& frame)
+      : codec_(codec), index_(index), frame_(frame) {}
 
   // These give nothing, or false, where a column is not in the entry, a constant is too large or fails,
   // or the steps are too many. SQL then does that work.
@@ -32,12 +31,10 @@ class ProgramBuilder {
   bool add_step(const PushedStep& pushed, range::ScanExpression* out) const;
   bool add_column(uint32_t position, range::ValueForm form, range::ScanExpression* out) const;
   bool add_sorted_column(uint32_t position, const SortKey& key, range::ScanExpression* out) const;
-  std::optional<range::ColumnTest> as_test(range::ScanExpression condition) const;
 
   const RowCodec& codec_;
   const size_t index_;
   const Frame& frame_;
-  const bool has_expressions_;
   size_t steps_ = 0;
 };
 

@@ -98,7 +98,6 @@ Status check_child_column(const TableDescriptor& child, const ColumnDescriptor& 
 }
 
 Status link_to_parent(CatalogWriter& w, Oid oid, TableDescriptor* child) {
-  if (!w.active(kInheritance)) return kInheritance.refusal();
   if (w.data().table(oid) == nullptr) return changed_since_analysis();
   TableDescriptor parent = *w.data().table(oid);
   if (parent.schema != child->schema) {

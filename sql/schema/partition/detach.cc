@@ -116,7 +116,7 @@ Status detach_partition(CatalogWriter& w, DdlContext& c, const TablePtr& parent,
   RETURN_IF_ERROR(check_detachable(w.data(), *parent, *t, kind));
   if (kind == DetachKind::kFinalize) RETURN_IF_ERROR(keep_bounds_as_check(w, t));
   const CatalogPtr before = w.snapshot();
-  const bool marks = kind == DetachKind::kDetachConcurrently && w.active(kConcurrentDetach);
+  const bool marks = kind == DetachKind::kDetachConcurrently;
   RETURN_IF_ERROR(marks ? mark_as_detaching(w, *parent, t->oid)
                         : unlink_partition(w, *parent, *w.data().table(t->oid)));
   // Since the mark, no foreign key has found a row of the partition.
@@ -125,10 +125,8 @@ Status detach_partition(CatalogWriter& w, DdlContext& c, const TablePtr& parent,
   return {};
 }
 
-bool detaches_in_steps(const DdlContext& c, const PartitionCommand& command) {
-  return command.kind == DetachKind::kFinalize ||
-         (command.kind == DetachKind::kDetachConcurrently &&
-          c.manager->client().active(kConcurrentDetach));
+bool detaches_in_steps(const PartitionCommand& command) {
+  return command.kind == DetachKind::kFinalize || command.kind == DetachKind::kDetachConcurrently;
 }
 
 std::optional<Ddl> finalizing_step(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {

@@ -41,7 +41,7 @@ Status attach_or_detach(CatalogWriter& w, DdlContext& c, const AlterTable& s, Ch
 Status detach_partition(CatalogWriter& w, DdlContext& c, const TablePtr& parent, const TablePtr& t,
                         PartitionCommand::Kind kind, Change* all);
 // Whether the command is one of those two transactions.
-bool detaches_in_steps(const DdlContext& c, const PartitionCommand& command);
+bool detaches_in_steps(const PartitionCommand& command);
 // After the statement has committed: the second transaction, if it was the first.
 std::optional<Ddl> finalizing_step(const CatalogData& data, const DdlContext& c, const Ddl& ddl);
 // The wait before DETACH FINALIZE. It returns at once for other statements.

@@ -60,7 +60,6 @@ Status Access::lock_tables(TableMode mode) {
 }
 
 Status Access::create_tables() {
-  if (!s_.node.client.active(kLargeObjects)) return kLargeObjects.refusal();
   DdlContext context;
   context.manager = &s_.node.catalog;
   context.database = s_.state.database;
