@@ -2,6 +2,7 @@
 
 #include "sql/catalog/next_oid.h"
 #include "sql/catalog/publication.h"
+#include "sql/catalog/removed_password.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/storage_use.h"
 #include "sql/catalog/tablespace.h"
@@ -165,7 +166,7 @@ Status RestoreTarget::settle_password(const ImageCatalog& saved,
   const sql::RolePtr present = sql::find_role(present_, sql::kPostgresRole);
   sql::RoleDescriptor role = *sql::find_role(saved.data, sql::kPostgresRole);
   if (role.verifier == present->verifier) return {};
-  if (!role.verifier.empty()) {
+  if (sql::is_password(role.verifier)) {
     notices->push_back("role \"" + role.name + "\" has the password from the backup now");
     return {};
   }

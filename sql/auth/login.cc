@@ -4,6 +4,7 @@
 #include "sql/auth/login_secret.h"
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/removed_password.h"
 #include "sql/catalog/role.h"
 #include "values/types/time/date_time.h"
 #include "values/types/time/date_time_fields.h"
@@ -34,6 +35,7 @@ Applicant look_up(const CatalogSnapshot& catalog, const AuthConfig& config, cons
   if (!out.role) return out;
   for (Oid role : roles_of(catalog, 0, out.role->oid, false))
     out.client.roles.push_back(role_name(catalog, role));
+  if (out.role->verifier == kRemovedPassword) return out;
   const bool first = out.role->oid == kPostgresRole && out.role->verifier.empty();
   if (auto own = scram::Verifier::parse(first ? config.first_verifier : out.role->verifier)) {
     out.verifier = std::move(*own);

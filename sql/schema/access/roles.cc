@@ -1,6 +1,7 @@
 // Roles, their members, and the settings stored for roles and databases.
 #include <algorithm>
 
+#include "sql/catalog/removed_password.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/tablespaces.h"
 #include "values/types/password.h"
@@ -189,6 +190,7 @@ Status run(CatalogWriter& w, DdlContext& c, const DefineRole& s) {
   if (s.valid_until) r.valid_until = s.valid_until;
   if (s.password) {
     ASSIGN_OR_RETURN(r.verifier, verifier_of(c, *s.password));
+    if (r.oid == kPostgresRole && r.verifier.empty()) r.verifier = kRemovedPassword;
   }
   RETURN_IF_ERROR(w.put(r));
   RETURN_IF_ERROR(run(w, c, GrantRoles{true, false, s.in_roles, {r.oid}, c.role}));

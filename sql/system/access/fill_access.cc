@@ -2,6 +2,7 @@
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/language.h"
 #include "sql/catalog/name_list.h"
+#include "sql/catalog/removed_password.h"
 #include "sql/catalog/subscription.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/system/access/access.h"
@@ -31,12 +32,15 @@ Datum config(const RoleDescriptor& r) {
   return r.settings.contains(0) ? config(r.settings.at(0)) : null();
 }
 
+Datum shown_verifier(const RoleDescriptor& r) {
+  return is_password(r.verifier) ? text(r.verifier) : null();
+}
+
 void fill_authid(const Source& s, Rows* out) {
   for (const RolePtr& r : all_roles(s.catalog))
     out->add({num(r->oid), text(r->name), flag(r->superuser), flag(r->inherit),
               flag(r->create_role), flag(r->create_database), flag(r->login), flag(r->replication),
-              flag(r->bypass_rls), num(r->connection_limit), unless_empty(r->verifier),
-              valid_until(*r)});
+              flag(r->bypass_rls), num(r->connection_limit), shown_verifier(*r), valid_until(*r)});
 }
 
 void fill_roles(const Source& s, Rows* out) {
@@ -53,8 +57,7 @@ void fill_users(const Source& s, Rows* out) {
     if (r->login)
       out->add({text(r->name), num(r->oid), flag(r->create_database), flag(r->superuser),
                 flag(r->replication), flag(r->bypass_rls),
-                kShadow ? unless_empty(r->verifier) : text("********"), valid_until(*r),
-                config(*r)});
+                kShadow ? shown_verifier(*r) : text("********"), valid_until(*r), config(*r)});
 }
 
 void fill_groups(const Source& s, Rows* out) {
