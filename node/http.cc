@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/metrics.h"
+#include "runtime/start_tls.h"
 
 namespace quorate::node {
 namespace {
@@ -81,8 +82,19 @@ runtime::Task<Result<HttpRequest>> read_request(runtime::Executor* executor,
   http::request_parser<http::string_body> parser;
   parser.header_limit(kRequestBytesMax);
   parser.body_limit(kRequestBytesMax);
+  HttpRequest request;
   Bytes input;
-  for (size_t used = 0; !parser.is_done(); input.erase(0, used)) {
+  CO_RETURN_IF_ERROR(co_await stream->read(input, kRequestBytesMax, deadline.token()));
+  if (input.starts_with(runtime::kTlsHandshakeByte)) {
+    auto* tls = dynamic_cast<runtime::StartsTls*>(stream);
+    if (tls == nullptr) co_return invalid_argument("bad request");
+    auto handshake =
+        tls->start_tls(runtime::TlsService::kHttp, std::exchange(input, {}), deadline.token());
+    const Result<runtime::TlsClient> secured = co_await handshake;
+    if (!secured.ok()) co_return secured.status();
+    request.encrypted = true;
+  }
+  for (size_t used = input.size(); !parser.is_done(); input.erase(0, used)) {
     if (used == 0 || input.empty())
       CO_RETURN_IF_ERROR(co_await stream->read(input, kRequestBytesMax, deadline.token()));
     boost::system::error_code error;
@@ -91,7 +103,12 @@ runtime::Task<Result<HttpRequest>> read_request(runtime::Executor* executor,
       co_return invalid_argument("bad request");
   }
   auto& parsed = parser.get();
-  HttpRequest request;
+  request.client = stream->peer_address();
+  // Browsers speak HTTP/1.1. nginx adds no header by default, but forwards with HTTP/1.0.
+  request.proxied = parsed.version() < 11;
+  for (const char* name : {"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host",
+                           "X-Forwarded-Proto", "X-Real-IP"})
+    request.proxied |= parsed.count(name) > 0;
   request.method = std::string(parsed.method_string());
   request.path = std::string(parsed.target().substr(0, parsed.target().find('?')));
   request.host = std::string(parsed[http::field::host]);

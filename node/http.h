@@ -1,5 +1,6 @@
 // HTTP/1.1:  GET /health (200 when clients are served, else 503 and why not),  GET /live (always
-// 200),  GET /metrics (Prometheus text), and the live page.
+// 200),  GET /metrics (Prometheus text), and the live page. A node with certificates also speaks
+// HTTPS, on the same port.
 //
 // Requests are parsed by Boost.Beast. A header or body above
 // 16 KiB is refused, and a client has ten seconds to send and ten to receive. When too many are
@@ -19,6 +20,9 @@ namespace quorate::node {
 
 struct HttpRequest {
   std::string method, path, host, origin, authorization, body;
+  std::string client;  // HOST:PORT of the connection's other end
+  bool encrypted = false;
+  bool proxied = false;  // it shows signs of having come through a proxy
 };
 
 struct HttpResponse {

@@ -27,6 +27,7 @@
 #include "pgwire/sampler.h"
 #include "pgwire/seating.h"
 #include "runtime/env.h"
+#include "runtime/start_tls.h"
 #include "runtime/sync.h"
 #include "sql/session/session.h"
 #include "sql/session/slices.h"
@@ -90,6 +91,7 @@ class Connection final : private sql::ResultSink {
   // --- start-up (connection_startup.cc) ---
   runtime::Task<bool> start_up();
   runtime::Task<Result<Frame>> startup_frame();
+  runtime::Task<bool> start_tls(runtime::TlsService service);
   runtime::Task<bool> open_session(StartupPacket packet);
   Status startup_options(const StartupPacket& packet, sql::SessionOptions* out,
                          std::vector<std::string_view>* unknown);

@@ -4,7 +4,6 @@
 #include "base/limits.h"
 #include "base/mark.h"
 #include "pgwire/connection.h"
-#include "runtime/start_tls.h"
 
 namespace quorate::pgwire {
 namespace {
@@ -59,6 +58,25 @@ Task<Result<Frame>> Connection::startup_frame() {
   }
 }
 
+// All input that is still pending belongs to the handshake. False: the connection must end.
+Task<bool> Connection::start_tls(runtime::TlsService service) {
+  Result<runtime::TlsClient> client = failed_precondition("this node has no --certs");
+  if (auto* tls = dynamic_cast<runtime::StartsTls*>(stream_.get())) {
+    Bytes received(pending());
+    in_at_ += received.size();
+    auto handshake = tls->start_tls(service, std::move(received), leave_.token());
+    client = co_await handshake;
+  }
+  if (!client.ok()) {
+    env_.log.info("could not accept SSL connection from {}: {}", stream_->peer_address(),
+                  client.status().message());
+    co_return false;
+  }
+  channel_ = {true, std::move(client->binding), std::move(client->name),
+              std::move(client->details)};
+  co_return true;
+}
+
 // True when a session is open and has told that it is ready.
 Task<bool> Connection::start_up() {
   runtime::TimerId timer = env_.executor->schedule_after(options_.startup_limit, [this] {
@@ -67,8 +85,14 @@ Task<bool> Connection::start_up() {
                          "timed out waiting for the startup packet"));
   });
   bool opened = false;
-  for (;;) {
+  for (bool first = true;; first = false) {
     Result<Frame> frame = co_await startup_frame();
+    // libpq's sslnegotiation=direct. No packet is so long that it could begin with this byte.
+    if (first && pending().starts_with(runtime::kTlsHandshakeByte)) {
+      const bool secured = co_await start_tls(runtime::TlsService::kDirectSql);
+      if (!secured) break;
+      continue;
+    }
     if (!frame.ok()) {
       if (frame.status().sqlstate() != sqlstate::kConnectionFailure) fatal(frame.status());
       break;
@@ -96,20 +120,14 @@ Task<bool> Connection::start_up() {
         fatal(violation("received an encryption request on an encrypted connection"));
         break;
       }
-      auto* tls = dynamic_cast<runtime::StartsTls*>(stream_.get());
-      const bool accepts = tls != nullptr && packet->kind == StartupPacket::Kind::kSsl;
+      const bool accepts = dynamic_cast<runtime::StartsTls*>(stream_.get()) != nullptr &&
+                           packet->kind == StartupPacket::Kind::kSsl;
       out_.push_back(accepts ? 'S' : 'N');
       Status s = co_await write_out();
       if (!s.ok()) break;
       if (!accepts) continue;
-      Result<runtime::TlsClient> client = co_await tls->start_tls(leave_.token());
-      if (!client.ok()) {
-        env_.log.info("could not accept SSL connection from {}: {}", stream_->peer_address(),
-                      client.status().message());
-        break;
-      }
-      channel_ = {true, std::move(client->binding), std::move(client->name),
-                  std::move(client->details)};
+      const bool secured = co_await start_tls(runtime::TlsService::kSql);
+      if (!secured) break;
       continue;
     }
     in_at_ += frame->bytes;

@@ -16,11 +16,22 @@ struct TlsClient {
   TlsDetails details;
 };
 
+// The first byte of a TLS handshake. Neither HTTP nor PostgreSQL's protocol begins with it.
+inline constexpr char kTlsHandshakeByte = 0x16;
+
+// What a client is going to speak inside TLS. Only SQL clients are asked for a certificate.
+enum class TlsService : uint8_t {
+  kSql,        // after an SSLRequest
+  kDirectSql,  // without one, which is allowed only with the ALPN protocol "postgresql"
+  kHttp
+};
+
 class StartsTls {
  public:
   // The server's side of the handshake. Once, while no read or write runs. A failure closes the
-  // stream.
-  virtual Task<Result<TlsClient>> start_tls(CancelToken token) = 0;
+  // stream. `received` is what the caller has already read of the handshake.
+  virtual Task<Result<TlsClient>> start_tls(TlsService service, Bytes received,
+                                            CancelToken token) = 0;
 
  protected:
   ~StartsTls() = default;

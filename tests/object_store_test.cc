@@ -45,7 +45,7 @@ struct CannedServer {
       runtime::Stream* stream = streams.emplace_back(std::move(*accepted)).get();
       if (tls) {
         auto* encrypted = dynamic_cast<runtime::StartsTls*>(stream);
-        const auto started = co_await encrypted->start_tls(never);
+        const auto started = co_await encrypted->start_tls(runtime::TlsService::kHttp, {}, never);
         if (!started.ok()) continue;
       }
       heard.clear();

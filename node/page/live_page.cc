@@ -32,6 +32,21 @@ HttpResponse page_response() {
   return out;
 }
 
+// Whether the request has crossed a network in the clear. A loopback name in Host is the near end of
+// a tunnel, and what lies in front of a proxy is the proxy's concern.
+bool came_in_the_clear(const HttpRequest& request) {
+  return !request.encrypted && !request.proxied && !is_loopback(request.host) &&
+         !is_loopback(request.client);
+}
+
+HttpResponse refer_to_https(const HttpRequest& request) {
+  if (request.path != "/" || request.host.empty())
+    return HttpResponse(403, "this node serves the live page only over HTTPS\n");
+  HttpResponse out(307, "");
+  out.headers["Location"] = "https://" + request.host + "/";
+  return out;
+}
+
 // Lets the page of another node read it.
 HttpResponse shared_with(const std::string& origin, HttpResponse response) {
   if (origin.empty()) return response;
@@ -87,10 +102,11 @@ bool LivePage::needs_token() const {
 }
 
 runtime::Task<bool> LivePage::is_own_origin(const HttpRequest* request) {
-  constexpr std::string_view kScheme = "http://", kLocalhost = "localhost";
+  constexpr std::string_view kLocalhost = "localhost";
+  const std::string_view scheme = request->encrypted ? "https://" : "http://";
   if (request->origin.empty()) co_return true;
-  if (!request->origin.starts_with(kScheme)) co_return false;
-  const std::string named = request->origin.substr(kScheme.size());
+  if (!request->origin.starts_with(scheme)) co_return false;
+  const std::string named = request->origin.substr(scheme.size());
   if (named == request->host) co_return true;
   const std::string numeric =
       host_of(named) == kLocalhost ? "127.0.0.1" + named.substr(kLocalhost.size()) : named;
@@ -107,6 +123,7 @@ runtime::Task<bool> LivePage::is_own_origin(const HttpRequest* request) {
 }
 
 runtime::Task<HttpResponse> LivePage::answer(HttpRequest request) {
+  if (options_.auth.has_tls && came_in_the_clear(request)) co_return refer_to_https(request);
   if (request.path == "/" && request.method == "GET") co_return page_response();
   if (!request.path.starts_with("/api/"))
     co_return HttpResponse(404, "try /, /health or /metrics\n");
@@ -115,7 +132,7 @@ runtime::Task<HttpResponse> LivePage::answer(HttpRequest request) {
   // A browser never adds the token by itself, so with it any host and origin will do.
   if (token_.empty() || !sql::scram::same(request.authorization, "Bearer " + token_)) {
     // Any other name could be a web site's own, pointed at this machine (DNS rebinding).
-    if (needs_token() || !is_loopback(request.host))
+    if (needs_token() || request.proxied || !is_loopback(request.host))
       co_return HttpResponse(401, "the token in the node's file page-token is required\n");
     const bool own = co_await is_own_origin(&request);
     if (!own) co_return HttpResponse(403, "requests from other web sites are refused\n");

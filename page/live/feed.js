@@ -20,12 +20,14 @@ async function post(route, path, body, patienceMs = POLL_PATIENCE_MS) {
 }
 
 const isLoopback = (address) => /^(localhost|127\.[\d.]+|\[::1\])(:\d+)?$/.test(address);
+const numeric = (address) => address?.replace(/^localhost:/, "127.0.0.1:").toLowerCase();
+// A browser that came through a tunnel or a proxy must not send tokens around it, so it asks only the node at the other end.
+// A tunnel's near end may look like that node's loopback address, so a page on loopback stays on loopback.
+const mayAskDirectly = (node) => Boolean(node.http) && numeric(location.host) === numeric(home.http) && isLoopback(node.http) === isLoopback(location.host);
 function routeTo(node) {
   if (node.id === home.id) return home;
   if (!routes.has(node.id)) routes.set(node.id, {});
-  // Another machine's loopback address means nothing here.
-  const usable = node.http && location.protocol === "http:" && (!isLoopback(node.http) || isLoopback(location.host));
-  return Object.assign(routes.get(node.id), { url: usable ? "http://" + node.http : null });
+  return Object.assign(routes.get(node.id), { url: mayAskDirectly(node) ? `${location.protocol}//${node.http}` : null });
 }
 // A node that the browser reaches, if possible not `avoided`.
 function anyRoute(avoided) {
@@ -73,7 +75,7 @@ async function pollDemo() {
 async function connect() {
   try {
     const feed = JSON.parse(await post(home, "feed", ""));
-    Object.assign(home, { id: feed.node, cluster: feed.cluster, demo: feed.demo });
+    Object.assign(home, { id: feed.node, cluster: feed.cluster, demo: feed.demo, http: feed.nodes.find((n) => n.id === feed.node)?.http });
     homeProblem = null;
     feed.nodes.forEach(meetNode);
     if (feed.demo) await pollDemo();

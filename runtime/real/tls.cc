@@ -7,6 +7,7 @@
 #include <boost/asio/ssl/context.hpp>
 #include <boost/asio/ssl/error.hpp>
 #include <cerrno>
+#include <fstream>
 #include <mutex>
 #include <system_error>
 
@@ -58,16 +59,23 @@ std::optional<std::string> common_name(X509* certificate) {
   return name;
 }
 
-bool is_node(X509* certificate) {
+// Empty for a node certificate.
+std::string why_no_node(X509* certificate) {
+  const std::optional<std::string> name = common_name(certificate);
+  if (name != kNodeCommonName) {
+    return std::string("its common name must be \"") + kNodeCommonName + "\"" +
+           (name ? ", not \"" + *name + "\"" : "");
+  }
   constexpr uint32_t kBoth = XKU_SSL_SERVER | XKU_SSL_CLIENT;
-  return (X509_get_extension_flags(certificate) & EXFLAG_XKUSAGE) != 0 &&
-         (X509_get_extended_key_usage(certificate) & kBoth) == kBoth &&
-         common_name(certificate) == kNodeCommonName;
+  if ((X509_get_extension_flags(certificate) & EXFLAG_XKUSAGE) == 0 ||
+      (X509_get_extended_key_usage(certificate) & kBoth) != kBoth)
+    return "its extended key usage must have both serverAuth and clientAuth";
+  return "";
 }
 
 int verify_node(int verified, X509_STORE_CTX* chain) {
   if (verified != 1) return 0;
-  if (is_node(X509_STORE_CTX_get0_cert(chain))) return 1;
+  if (why_no_node(X509_STORE_CTX_get0_cert(chain)).empty()) return 1;
   X509_STORE_CTX_set_error(chain, X509_V_ERR_INVALID_PURPOSE);
   return 0;
 }
@@ -98,11 +106,55 @@ Status check_file(const std::string& path, bool secret) {
   return {};
 }
 
+enum class PemKind : uint8_t { kCertificate, kKey };
+
+// OpenSSL's own words do not tell the usual reasons.
+Status unloadable(const std::string& path, PemKind kind, const ErrorCode& error) {
+  constexpr size_t kExaminedBytes = 64 << 10;
+  ERR_clear_error();
+  std::string text(kExaminedBytes, '\0');
+  std::ifstream in(path, std::ios::binary);
+  if (!in.is_open()) return bad_file(path, std::generic_category().message(errno));
+  text.resize(static_cast<size_t>(in.read(text.data(), kExaminedBytes).gcount()));
+  const auto has = [&text](std::string_view part) { return text.find(part) != text.npos; };
+  const bool is_key = kind == PemKind::kKey;
+  if (is_key && (has("BEGIN ENCRYPTED PRIVATE KEY") || has("Proc-Type: 4,ENCRYPTED")))
+    return bad_file(path, "the key has a passphrase; remove it with `openssl pkey`");
+  if (has(is_key ? "PRIVATE KEY-----" : "CERTIFICATE-----")) return bad_file(path, error.message());
+  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff"))
+    return bad_file(path, "the file is in UTF-16; save it as ASCII");
+  // DER begins with the tag of a sequence.
+  if (text.starts_with('\x30')) {
+    return bad_file(path, std::string("the file is in DER, not PEM; convert it with `openssl ") +
+                              (is_key ? "pkey" : "x509") + " -inform DER`");
+  }
+  return bad_file(
+      path, is_key ? "the file has no private key in PEM" : "the file has no certificate in PEM");
+}
+
+// ALPN. As in PostgreSQL, a SQL client that offers only other protocols is refused.
+int select_protocol(SSL* ssl, const unsigned char** chosen, unsigned char* chosen_size,
+                    const unsigned char* offered, unsigned size, void*) {
+  const TlsRole role = *static_cast<const TlsRole*>(SSL_get_app_data(ssl));
+  if (role == TlsRole::kAcceptNode) return SSL_TLSEXT_ERR_NOACK;
+  const std::string_view own = role == TlsRole::kAcceptHttp ? "http/1.1" : "postgresql";
+  // OpenSSL has checked that this is a list of names, each behind its length.
+  for (unsigned at = 0; at < size; at += 1u + offered[at]) {
+    if (std::string_view(reinterpret_cast<const char*>(offered) + at + 1, offered[at]) != own)
+      continue;
+    *chosen = offered + at + 1;
+    *chosen_size = offered[at];
+    return SSL_TLSEXT_ERR_OK;
+  }
+  return SSL_TLSEXT_ERR_ALERT_FATAL;
+}
+
 // Whether other nodes will accept this one.
 Status check_own_certificate(SSL_CTX* context, const std::string& path) {
   if (SSL_CTX_check_private_key(context) != 1) return bad_file(path, "does not match node.key");
   X509* certificate = SSL_CTX_get0_certificate(context);
-  if (!is_node(certificate)) return bad_file(path, "not a node certificate");
+  if (const std::string why = why_no_node(certificate); !why.empty())
+    return bad_file(path, "not a node certificate: " + why);
   STACK_OF(X509)* intermediates = nullptr;
   SSL_CTX_get0_chain_certs(context, &intermediates);
   const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> chain(X509_STORE_CTX_new(),
@@ -129,13 +181,14 @@ Result<std::shared_ptr<net::ssl::context>> load_context(const std::string& direc
   SSL_CTX_set_session_cache_mode(native, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(native, 0);
   SSL_CTX_set_default_passwd_cb(native, [](char*, int, int, void*) { return -1; });  // no prompt
+  SSL_CTX_set_alpn_select_cb(native, select_protocol, nullptr);
   ErrorCode error;
   context->load_verify_file(ca, error);
-  if (error) return bad_file(ca, error.message());
+  if (error) return unloadable(ca, PemKind::kCertificate, error);
   context->use_certificate_chain_file(own, error);
-  if (error) return bad_file(own, error.message());
+  if (error) return unloadable(own, PemKind::kCertificate, error);
   context->use_private_key_file(key, net::ssl::context::pem, error);
-  if (error) return bad_file(key, error.message());
+  if (error) return unloadable(key, PemKind::kKey, error);
   RETURN_IF_ERROR(check_own_certificate(native, own));
   return context;
 }
@@ -184,15 +237,18 @@ struct MemoryLayer {
 class MemorySession final : public TlsSession {
  public:
   MemorySession(std::shared_ptr<net::ssl::context> context, TlsRole role)
-      : context_(std::move(context)), ssl_(SSL_new(context_->native_handle()), SSL_free) {
+      : context_(std::move(context)),
+        role_(role),
+        ssl_(SSL_new(context_->native_handle()), SSL_free) {
     SSL* ssl = ssl_.get();
     CHECK(ssl != nullptr);
     layer_.attach(ssl);
     SSL_set_read_ahead(ssl, 1);  // a record's header and body in one call
     (role == TlsRole::kDialNode ? SSL_set_connect_state : SSL_set_accept_state)(ssl);
-    if (role == TlsRole::kAcceptClient)
+    SSL_set_app_data(ssl, &role_);
+    if (role == TlsRole::kAcceptSql || role == TlsRole::kAcceptDirectSql)
       SSL_set_verify(ssl, SSL_VERIFY_PEER, nullptr);
-    else
+    else if (role != TlsRole::kAcceptHttp)
       SSL_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, verify_node);
   }
 
@@ -213,7 +269,11 @@ class MemorySession final : public TlsSession {
     SSL* ssl = ssl_.get();
     layer_.in = received;
     layer_.starved = false;
-    if (!established_) established_ = SSL_do_handshake(ssl) == 1;
+    if (!established_ && SSL_do_handshake(ssl) == 1) {
+      if (role_ == TlsRole::kAcceptDirectSql && !has_protocol())
+        return failure("a direct connection needs the ALPN protocol \"postgresql\"");
+      established_ = true;
+    }
     bool ok = established_;
     char record[kRecordBytes];
     while (ok && (!layer_.in.empty() || SSL_has_pending(ssl) == 1)) {
@@ -252,6 +312,13 @@ class MemorySession final : public TlsSession {
   }
 
  private:
+  bool has_protocol() const {
+    const unsigned char* name = nullptr;
+    unsigned size = 0;
+    SSL_get0_alpn_selected(ssl_.get(), &name, &size);
+    return size > 0;
+  }
+
   const char* reason() const {
     const auto verdict = SSL_get_verify_result(ssl_.get());
     if (verdict != X509_V_OK) return X509_verify_cert_error_string(verdict);
@@ -266,6 +333,7 @@ class MemorySession final : public TlsSession {
   }
 
   const std::shared_ptr<net::ssl::context> context_;
+  TlsRole role_;  // select_protocol() has a pointer to it
   MemoryLayer layer_{&output};
   const std::unique_ptr<SSL, void (*)(SSL*)> ssl_;
   bool established_ = false, failed_ = false;
@@ -338,16 +406,19 @@ Result<ClientSessions> client_sessions(const TlsSettings& settings) {
     RETURN_IF_ERROR(tls_internal::check_file(ca_file, false));
     context->load_verify_file(ca_file, error);
   }
-  if (error)
-    return tls_internal::bad_file(ca_file.empty() ? "system CAs" : ca_file, error.message());
+  using tls_internal::PemKind;
+  if (error && ca_file.empty()) return tls_internal::bad_file("system CAs", error.message());
+  if (error) return tls_internal::unloadable(ca_file, PemKind::kCertificate, error);
   if (!settings.certificate_file.empty()) {
     RETURN_IF_ERROR(tls_internal::check_file(settings.certificate_file, false));
     RETURN_IF_ERROR(tls_internal::check_file(settings.key_file, true));
     // OpenSSL would ask at the terminal for the passphrase of a key.
     context->set_password_callback([](size_t, auto) { return std::string(); });
     context->use_certificate_chain_file(settings.certificate_file, error);
-    if (!error) context->use_private_key_file(settings.key_file, ssl::context::pem, error);
-    if (error) return tls_internal::bad_file(settings.certificate_file, error.message());
+    if (error)
+      return tls_internal::unloadable(settings.certificate_file, PemKind::kCertificate, error);
+    context->use_private_key_file(settings.key_file, ssl::context::pem, error);
+    if (error) return tls_internal::unloadable(settings.key_file, PemKind::kKey, error);
   }
   return ClientSessions(
       [context, check](const std::string& host) -> Result<std::unique_ptr<TlsSession>> {

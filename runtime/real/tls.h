@@ -28,7 +28,8 @@ class TlsSession {
   Bytes output;  // for the peer; any call may append to it, and the caller empties it
 };
 
-enum class TlsRole : uint8_t { kAcceptClient, kAcceptNode, kDialNode };
+// The first three are those of TlsService.
+enum class TlsRole : uint8_t { kAcceptSql, kAcceptDirectSql, kAcceptHttp, kAcceptNode, kDialNode };
 
 // ca.crt, node.crt and node.key of a directory. For any thread.
 class Certificates {

@@ -3,11 +3,18 @@
 namespace quorate::runtime {
 namespace {
 constexpr size_t kTlsChunkBytes = 64 * 1024;
-}
 
-Task<Result<TlsClient>> TlsStream::start_tls(CancelToken token) {
+TlsRole role_for(TlsService service) {
+  if (service == TlsService::kHttp) return TlsRole::kAcceptHttp;
+  return service == TlsService::kSql ? TlsRole::kAcceptSql : TlsRole::kAcceptDirectSql;
+}
+}  // namespace
+
+Task<Result<TlsClient>> TlsStream::start_tls(TlsService service, Bytes received,
+                                             CancelToken token) {
   CHECK(tls_ == nullptr);
-  tls_ = certificates_.session(TlsRole::kAcceptClient);
+  tls_ = certificates_.session(role_for(service));
+  received_ = std::move(received);
   Status s = co_await handshake(token);
   if (s.ok()) co_return tls_->client();
   close();
@@ -17,9 +24,10 @@ Task<Result<TlsClient>> TlsStream::start_tls(CancelToken token) {
 Task<Status> TlsStream::handshake(CancelToken token) {
   while (!tls_->established()) {
     CO_RETURN_IF_ERROR(token.status());
-    received_.clear();
-    CO_RETURN_IF_ERROR(co_await TcpStream::read(received_, kTlsChunkBytes, token));
+    if (received_.empty())
+      CO_RETURN_IF_ERROR(co_await TcpStream::read(received_, kTlsChunkBytes, token));
     ended_ = tls_->decrypt(received_, plain_);
+    received_.clear();
     if (!ended_.ok() && !tls_->established()) co_return ended_;
     CO_RETURN_IF_ERROR(co_await write_tls(BytesView(), token));
   }

@@ -12,7 +12,7 @@ class TlsStream final : public TcpStream, public StartsTls {
             Certificates& certificates)
       : TcpStream(reactor, counters, std::move(accepted.fd), std::move(accepted.peer_address)),
         certificates_(certificates) {}
-  Task<Result<TlsClient>> start_tls(CancelToken token) override;
+  Task<Result<TlsClient>> start_tls(TlsService service, Bytes received, CancelToken token) override;
   Task<Status> read(Bytes& into, size_t limit, CancelToken token) override;
   Task<Status> write(BytesView bytes, CancelToken token) override;
   void close() override;

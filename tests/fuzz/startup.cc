@@ -29,9 +29,16 @@ class ScriptedClient final : public runtime::Stream, public runtime::StartsTls {
   void close() override { closed_ = true; }
   std::string peer_address() const override { return "client:1"; }
 
-  Task<Result<runtime::TlsClient>> start_tls(CancelToken) override {
-    // So far only requests for encryption have come: eight bytes each, answered with one.
-    CHECK(!encrypted_ && answers_.ends_with('S') && sent_ == 8 * answers_.size());
+  Task<Result<runtime::TlsClient>> start_tls(runtime::TlsService service, Bytes received,
+                                             CancelToken) override {
+    CHECK(!encrypted_);
+    if (service == runtime::TlsService::kDirectSql) {
+      // All that has come belongs to the handshake.
+      CHECK(answers_.empty() && sent_ == received.size());
+    } else {
+      // So far only requests for encryption have come: eight bytes each, answered with one.
+      CHECK(received.empty() && answers_.ends_with('S') && sent_ == 8 * answers_.size());
+    }
     closed_ = (flags_ & kHandshakeFails) != 0;
     if (closed_) co_return unavailable("handshake failed");
     encrypted_ = true;

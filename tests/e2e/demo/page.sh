@@ -22,6 +22,8 @@ answers 405 /api/feed
 answers 400 /api/feed -d "$(printf %20000s)"
 for origin in http://site.example null http://127.0.0.1:1 http://localhost; do answers 403 /api/feed -d '' -H "Origin: $origin"; done
 answers 401 /api/feed -d '' -H 'Host: 127.0.0.1.example' -H 'Origin: http://127.0.0.1.example'
+answers 401 /api/feed -d '' -H 'X-Forwarded-For: 192.0.2.1'
+answers 401 /api/feed -d '' --http1.0
 for path in demo sql; do shows 'only `quorate demo`' curl -s "$url/api/$path" -d state; done
 
 # Of more ranges than fit in a feed, a busy one is listed.

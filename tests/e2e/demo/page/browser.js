@@ -3,6 +3,7 @@
 const assert = require("node:assert/strict");
 const { spawn } = require("node:child_process");
 const fs = require("node:fs");
+const net = require("node:net");
 const { chromium } = require("playwright-core");
 const { largeCluster } = require("./large_cluster.js");
 
@@ -174,6 +175,25 @@ async function savedFile() {
   assert.equal(await page.locator("img, [data-command]:visible").count(), 0);
 }
 
+// Through a tunnel the page sees all nodes, and sends nothing around it.
+async function tunnel() {
+  const url = new URL(demoUrl), target = url.port, hosts = new Set();
+  const server = net.createServer((near) => {
+    const far = net.connect(target, "127.0.0.1");
+    for (const [from, to] of [[near, far], [far, near]]) from.on("error", () => to.destroy()).pipe(to);
+  });
+  await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve).unref());
+  url.port = server.address().port;
+  const note = (request) => hosts.add(new URL(request.url()).host);
+  await page.goto("about:blank");
+  page.on("request", note);
+  await page.goto(url.href);
+  await holds("answering().length >= 3");
+  await page.waitForTimeout(2000);
+  page.off("request", note);
+  assert.deepEqual([...hosts].filter(Boolean), [url.host]);
+}
+
 async function login() {
   await page.goto(lockedUrl + "#at=1700000000000000&range=3");
   await page.fill("#token", "wrong");
@@ -206,7 +226,7 @@ async function main() {
     page.setDefaultTimeout(45000 * (process.env.QUORATE_SLOWER || 1));
     page.on("pageerror", (e) => errors.push(e.stack));
     page.on("console", (m) => /Content Security Policy/.test(m.text()) && errors.push(m.text()));
-    for (const part of [tour, jobs, panels, lessons, timeline, controls, savedFile, login, manyRanges, simulatedRun]) {
+    for (const part of [tour, jobs, panels, lessons, timeline, controls, savedFile, tunnel, login, manyRanges, simulatedRun]) {
       await part();
       assert.deepEqual(errors, []);
       console.log(`${part.name}: ok after ${process.uptime().toFixed(0)} s`);
