@@ -47,6 +47,7 @@ KvNode::KvNode(runtime::Env& env, KvNodeOptions options)
   version_.on_refused = [this](Status why) {
     if (!departing_) report_failure(std::move(why));
   };
+  version_.member_at = [this](const std::string& address) { return member_at(address); };
   rpc_.handle(range::Method::kLockWaits, [this](runtime::PeerId, Bytes) { return on_locks(); });
   rpc_.handle(range::Method::kOpenTransactions,
               [this](runtime::PeerId, Bytes request) { return on_open(request); });
@@ -161,6 +162,7 @@ Task<Result<range::Membership::Joined>> KvNode::begin_anew(range::Identity old, 
 
 Task<Status> KvNode::start(runtime::CancelToken token) {
   CO_ASSIGN_OR_RETURN(std::optional<range::Identity> known, co_await membership_.load());
+  if (known) CO_RETURN_IF_ERROR(co_await check_unclaimed());
   if (known) CO_RETURN_IF_ERROR(co_await version_.load(known->cluster, known->node));
   const std::string& listen = options_.listen.empty() ? options_.address : options_.listen;
   CO_RETURN_IF_ERROR(env_.network->listen(listen, options_.address));
@@ -232,9 +234,8 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   cluster_version_ =
       std::make_unique<range::ClusterVersion>(*store_, system(), options_.finalize_after);
   membership_.serve(*cluster_, *cluster_version_);
-  if (!options_.join.empty() && place.nodes.empty() && !place.first)
-    scope_.spawn(confirm_cluster());
-  co_return Status();
+  if (!place.nodes.empty()) co_return Status();  // it has just been let in
+  co_return co_await confirm_cluster(place.first, std::move(token));
 }
 
 // If all nodes have restarted on new addresses, only the names of --join still lead to them.
@@ -282,11 +283,6 @@ void KvNode::start_work() {
   range::recovery::serve_steps(*store_, skip_oids);
   scope_.spawn(detect_deadlocks());
   scope_.spawn(sweep_locks());
-}
-
-Task<void> KvNode::confirm_cluster() {
-  Status same = co_await membership_.confirm(options_.join, options_.address);
-  if (same.code() == StatusCode::kFailedPrecondition) report_failure(same);
 }
 
 // While the clock is out nobody gives leases here.

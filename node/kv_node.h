@@ -47,6 +47,8 @@ struct KvNodeOptions {
   bool single = false;            // makes a cluster of its own without being told
   bool bootstrap = false;         // the nodes of `join` make a cluster if none of them has one
   bool witness = false;           // for the life of its data directory
+  // Before a new cluster of `single` serves, another one has this long to claim the address.
+  runtime::Duration claim_wait{0};
   // The simulator changes these to play the binary of another release.
   Version oldest = kOldestVersion, newest = kNewestVersion;
   runtime::Duration finalize_after = std::chrono::hours(24);
@@ -150,7 +152,14 @@ class KvNode {
                                                  runtime::CancelToken token);
   runtime::Task<Status> migrate(runtime::CancelToken token);
 
-  runtime::Task<void> confirm_cluster();
+  // kv_node_strangers.cc
+  bool is_alone() const;
+  NodeId member_at(const std::string& address) const;
+  runtime::Task<Status> check_unclaimed();
+  runtime::Task<Status> confirm_cluster(bool founded, runtime::CancelToken token);
+  runtime::Task<void> keep_confirming();
+  runtime::Task<void> yield_to_claim();
+
   void leave_leases(bool leave);
   runtime::Task<void> hand_over_leases();
   runtime::Task<void> shed_leases();

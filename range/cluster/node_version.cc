@@ -1,11 +1,14 @@
 #include "range/cluster/node_version.h"
 
+#include "base/feature.h"
 #include "base/mark.h"
 #include "range/cluster/gossip_codec.h"
 #include "storage/format_file.h"
 
 namespace quorate::range {
 namespace {
+
+constexpr Feature kAddressClaims{Version::kFifthRelease, "a claim to a member's address"};
 
 Status removed_error(NodeId node) {
   return failed_precondition(fmt::format("node {} was removed from the cluster", node.value))
@@ -27,7 +30,11 @@ Status check_binary(std::string_view release, const Versions& binary, Version ve
 }  // namespace
 
 NodeVersion::NodeVersion(runtime::Env& env, runtime::Rpc& rpc, Options options)
-    : env_(env), rpc_(rpc), options_(std::move(options)), writing_(*env.executor, 1) {
+    : env_(env),
+      rpc_(rpc),
+      options_(std::move(options)),
+      writing_(*env.executor, 1),
+      claimed_(*env.executor) {
   rpc_.newest = options_.newest;
   changed();
   env_.network->greeter = this;
@@ -218,6 +225,8 @@ bool NodeVersion::welcome(runtime::PeerId from, BytesView greeting) {
   refusal.set_message(verdict.message());
   *refusal.mutable_sender() = own_greeting();
   if (removed(NodeId(theirs.node()))) refusal.set_removed(theirs.node());
+  if (strangers_.contains(from) && member_at && gate_.active(kAddressClaims))
+    refusal.set_claimed(member_at(env_.network->address(from)).value);
   env_.network->send(from, runtime::Channel::kRefusal, refusal.SerializeAsString());
   return false;
 }
@@ -229,6 +238,10 @@ void NodeVersion::on_refusal(runtime::PeerId from, BytesView frame) {
   env_.log.warning("refused by {}: {}", env_.network->address(from), refusal.message());
   if (refusal.sender().cluster() != cluster_) {
     strangers_[from] = refusal.sender().cluster();
+    if (refusal.claimed() != 0) {
+      claim_ = {env_.network->address(from), NodeId(refusal.claimed())};
+      claimed_.set();
+    }
     return;
   }
   // Before it was lost, it may have removed the survivor (safety: recover-fenced).
@@ -237,6 +250,12 @@ void NodeVersion::on_refusal(runtime::PeerId from, BytesView frame) {
   known.set_active(refusal.sender().versions().active());
   if (refusal.removed() != 0) known.add_removed(refusal.removed());
   learn(known);
+}
+
+runtime::Task<Result<NodeVersion::Claim>> NodeVersion::claim() {
+  const Status waited = co_await claimed_.wait();
+  if (!waited.ok()) co_return waited;
+  co_return claim_;
 }
 
 std::string NodeVersion::other_cluster(runtime::PeerId peer) const {

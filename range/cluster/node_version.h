@@ -82,6 +82,16 @@ class NodeVersion final : public runtime::Greeter {
   // May be called again.
   std::function<void(Status)> on_refused;
 
+  // The node of this cluster that belongs at an address; zero: none. May be empty.
+  std::function<NodeId(const std::string& address)> member_at;
+  // Another cluster has one of its nodes at this node's address.
+  struct Claim {
+    std::string by;  // the address of the node that says so
+    NodeId member;
+  };
+  // Waits for the first one.
+  runtime::Task<Result<Claim>> claim();
+
   std::shared_ptr<const Bytes> greeting() const override { return greeting_; }
   bool welcome(runtime::PeerId from, BytesView greeting) override;
 
@@ -108,6 +118,8 @@ class NodeVersion final : public runtime::Greeter {
   runtime::Semaphore writing_;
   std::shared_ptr<const Bytes> greeting_;
   std::map<runtime::PeerId, std::string> strangers_;
+  Claim claim_;
+  runtime::Event claimed_;
 };
 
 }  // namespace quorate::range

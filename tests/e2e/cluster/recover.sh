@@ -46,8 +46,8 @@ mv "$cluster_dir"/{n3,n3.lost}
 node_flags=$secure node_start 3
 sleep 1
 "$quorate" init --force --rpc "127.0.0.1:$(rpc_port 3)" >/dev/null || fail "a second cluster"
-wait_sql 3
-for _ in $(seq "$(within 50)"); do grep -q 'belongs to another cluster' "$cluster_dir/n1.log" || sleep 0.1; done
+for _ in $(seq "$(within 100)"); do grep -q 'belongs to node . of another cluster' "$cluster_dir/n3.log" || sleep 0.1; done
+grep -q 'belongs to node . of another cluster' "$cluster_dir/n3.log" || fail "the other cluster does not give way"
 grep -q 'belongs to another cluster' "$cluster_dir/n1.log" || fail "the other cluster is not refused"
 node_kill 3
 recover 0 'node 1 .*UTC +\(catalog\), accounts.*all rows are lost +scratch.*Nothing was changed' --lost 2,3

@@ -41,6 +41,28 @@ for delay in 0 0.01 0.02 0.03 0.05 0.1 0.2 0.4; do
   [ $code = 0 ] || [ $code = 143 ] || fail "SIGTERM after $delay s of a start: exit code $code"
 done
 cluster_verify_last 1
+# A single node that has been given a peer comes back with an empty directory, and later with --join on what it made.
+stops_with() {  # N TEXT
+  for i in $(seq "$(within 200)"); do kill -0 "${node_pid[$1]}" 2>/dev/null && sleep 0.1; done
+  kill -0 "${node_pid[$1]}" 2>/dev/null && fail "node $1 serves a second cluster"
+  [[ $(tail -2 "$cluster_dir/n$1.log") == *$2* ]] || fail "node $1 does not say \"$2\""
+}
+node_start 5
+wait_sql 5
+nodes=2 node_join=127.0.0.1:$(rpc_port 5) node_start 6
+wait_sql 6
+node_kill 5
+rm -r "$cluster_dir/n5"
+for _ in first again; do
+  node_start 5
+  stops_with 5 "belongs to node 1 of another cluster"
+done
+rm "$cluster_dir/n5/claimed"
+: >"$cluster_dir/n5.log"
+nodes=2 node_join=127.0.0.1:$(rpc_port 6) node_start 5
+stops_with 5 "another cluster"
+grep -q "serves clients" "$cluster_dir/n5.log" && fail "the data of another cluster was served"
+node_kill 6
 if [ "$(ulimit -l)" = unlimited ] || [ "$(ulimit -l)" -ge 4096 ]; then
   node_kill 1
   node_flags="--lock-pages 4MB" node_start 1
