@@ -89,10 +89,16 @@ Node::Node(runtime::Env& env, NodeOptions options)
     : env_(env), options_(std::move(options)), kv_(env, kv_options()), scope_(*env.executor) {
   kv_.clients = [this] { return listener_ == nullptr ? 0 : listener_->connections(); };
   kv_.on_emptied = [this] { scope_.spawn(leave_when_emptied()); };
-  if (restoring_) kv_.membership().may_join = std::bind_front(ask_restore_target, &kv_);
+  kv_.membership().may_join = std::bind_front(&Node::may_join, this);
   kv_.rpc().handle(range::Method::kRestoreTarget,
                    [this](runtime::PeerId, Bytes) { return on_restore_target(); });
   serve_operators();
+}
+
+runtime::Task<Status> Node::may_join(runtime::PeerId member) {
+  const Status admitted = co_await access_.check_against(member);
+  if (!admitted.ok() || !restoring_) co_return admitted;
+  co_return co_await ask_restore_target(&kv_, member);
 }
 
 void Node::serve_operators() {
@@ -182,6 +188,7 @@ Status Node::listen_for_clients() {
 }
 
 runtime::Task<Status> Node::start(runtime::CancelToken token) {
+  CO_RETURN_IF_ERROR(co_await access_.check_directory());
   if (!options_.http_listen.empty()) {
     http_ = std::make_unique<HttpServer>(env_, [this] { return readiness(); });
     http_->notices = [this] {
@@ -206,6 +213,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   catalog_ = std::make_unique<sql::CatalogManager>(kv_.txn(), kv_.id(), catalog);
   recovery_ = std::make_unique<RecoveryCommand>(kv_, *catalog_);
   CO_RETURN_IF_ERROR(co_await catalog_->start(token, kv_.cluster().nodes().size() == 1));
+  CO_RETURN_IF_ERROR(co_await access_.check_membership());
   if (catalog.notices) serve_catalog_notices(&kv_, catalog_.get());
   start_admin();
   // Temporary files end where the store would begin to spare its disk.
@@ -215,6 +223,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   services_ = std::make_unique<sql::NodeServices>(kv_.txn(), *catalog_, space);
   serve_sequences(&kv_, &services_->sequences.ordered().server());
   services_->auth = options_.auth;
+  access_.start(&scope_, *catalog_, *services_->defaults);
   if (options_.kv.witness) options_.jobs.takes_over = false;
   jobs_ = std::make_unique<sql::JobRunner>(*catalog_, options_.jobs);
   backups_ = std::make_unique<backup::Service>(backup_context(), *jobs_);
@@ -225,8 +234,8 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   slots_ = std::make_unique<replication::Slots>(kv_.router(), kv_.txn(), *catalog_);
   activity_ = std::make_unique<ActivityService>(kv_, *services_);
   server_ = std::make_unique<SqlInterface>(
-      kv_, SqlInterface::Parts{*view_, *activity_, *slots_, *jobs_, *backups_, *subscriber_,
-                               options_.demo, options_.write_span});
+      kv_, SqlInterface::Parts{*view_, *activity_, access_, *slots_, *jobs_, *backups_,
+                               *subscriber_, options_.demo, options_.write_span});
   services_->server = server_.get();
   CO_RETURN_IF_ERROR(listen_for_clients());
   serving_ = true;

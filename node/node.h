@@ -11,6 +11,7 @@
 #include <string>
 
 #include "backup/service.h"
+#include "node/access_service.h"
 #include "node/activity_service.h"
 #include "node/admin.h"
 #include "node/cancel_forwarder.h"
@@ -51,6 +52,8 @@ struct NodeOptions {
   objects::Stores* stores = nullptr;            // for backups; outlives the node
   std::optional<sql::RestoreRequest> restore_from;  // backup/restore/restore_at_start.h
   sql::AuthConfig auth;
+  // Whether a verifier is of the same password as auth.first_verifier. Empty if that is.
+  std::function<bool(const std::string&)> is_first_password;
   sql::SettingValues settings;       // defaults of sessions, below those of ALTER SYSTEM
   runtime::Cores* cores = nullptr;   // null: one reactor
   sql::DemoControl* demo = nullptr;  // null outside `quorate demo`
@@ -85,6 +88,7 @@ class Node {
  private:
   KvNodeOptions kv_options();
   backup::Context backup_context();
+  runtime::Task<Status> may_join(runtime::PeerId member);
   void start_admin();
   Status listen_for_clients();
   void serve_operators();
@@ -102,6 +106,7 @@ class Node {
   MessageTap tap_{env_};
   CatalogPolicies policies_;
   KvNode kv_;
+  AccessService access_{kv_, options_};
   LivePage page_{kv_, tap_, options_};
   std::unique_ptr<sql::CatalogManager> catalog_;
   std::unique_ptr<ClusterView> view_;

@@ -1,5 +1,6 @@
 #include "node/sql_interface.h"
 
+#include "node/access_service.h"
 #include "node/activity_service.h"
 #include "node/consensus/consensus_view.h"
 
@@ -7,6 +8,7 @@ namespace quorate::node {
 
 SqlInterface::SqlInterface(KvNode& node, Parts parts)
     : parts_(std::move(parts)),
+      executor_(*node.env().executor),
       consensus_(make_consensus_view(node, parts_.activity)),
       store_side_{&node.env(), &node.router(), &parts_.slots, node.identity().cluster,
                   node.env().executor},
@@ -16,6 +18,7 @@ SqlInterface::SqlInterface(KvNode& node, Parts parts)
 SqlInterface::SqlInterface(const SqlInterface& first, runtime::Executor& executor,
                            runtime::Inbox& store, runtime::StoreLock& lock)
     : parts_(first.parts_),
+      executor_(executor),
       consensus_(make_consensus_port(executor, *first.consensus_, store)),
       store_side_(first.store_side_.from(executor, store)),
       port_(executor, parts_.view, &store),
@@ -40,6 +43,10 @@ runtime::Task<Status> SqlInterface::split_at(std::vector<Bytes> keys, runtime::C
 runtime::Task<Status> SqlInterface::unsplit(std::vector<Bytes> keys, KeySpan all,
                                             runtime::CancelToken token) {
   return port_.call(std::move(token), &ClusterView::unsplit, std::move(keys), std::move(all));
+}
+
+runtime::Task<Status> SqlInterface::reload_access(runtime::CancelToken token) {
+  return parts_.access.reload_everywhere(executor_, std::move(token));
 }
 
 void SqlInterface::stop_session(int32_t pid, bool terminates) {

@@ -13,6 +13,7 @@
 
 namespace quorate::node {
 
+class AccessService;
 class ActivityService;
 
 class SqlInterface final : public sql::NodeInterface {
@@ -21,6 +22,7 @@ class SqlInterface final : public sql::NodeInterface {
   struct Parts {
     ClusterView& view;
     ActivityService& activity;
+    AccessService& access;
     replication::Slots& slots;
     sql::JobRunner& jobs;
     sql::Backups& backups;
@@ -65,12 +67,14 @@ class SqlInterface final : public sql::NodeInterface {
   runtime::Task<Status> unsplit(std::vector<Bytes> keys, KeySpan all,
                                 runtime::CancelToken token) override;
 
+  runtime::Task<Status> reload_access(runtime::CancelToken token) override;
   void stop_session(int32_t pid, bool terminates) override;
   bool writes_spans() const override { return parts_.write_span != nullptr; }
   void write_span(std::string json) override { parts_.write_span(std::move(json)); }
 
  private:
   const Parts parts_;
+  runtime::Executor& executor_;
   const std::unique_ptr<sql::ConsensusInfo> consensus_;
   const replication::StoreSide store_side_;
   const std::unique_ptr<sql::Feeds> feeds_ = replication::make_feeds(store_side_);

@@ -5,6 +5,7 @@
 #include <fstream>
 #include <mutex>
 
+#include "node/node.h"
 #include "runtime/real/tls.h"
 
 namespace quorate::server {
@@ -51,7 +52,15 @@ Result<std::string> read_auth_file(const std::string& path) {
   if (!in.eof() || in.bad())
     return invalid_argument(path + (in ? ": larger than 1 MiB" : ": could not be read"),
                             sqlstate::kConfigFileError);
-  return text.substr(0, static_cast<size_t>(in.gcount()));
+  text.resize(static_cast<size_t>(in.gcount()));
+  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff") ||
+      text.find('\0') != std::string::npos) {
+    return invalid_argument(path + ": the file is in UTF-16 or has a zero byte; save it as UTF-8",
+                            sqlstate::kConfigFileError);
+  }
+  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+  if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
+  return text;
 }
 
 Result<std::string> read_first_line(const std::string& path) {
@@ -59,15 +68,16 @@ Result<std::string> read_first_line(const std::string& path) {
   return text.substr(0, text.find_first_of("\r\n"));
 }
 
-Result<sql::AuthConfig> load_auth_files(const std::string& hba, const std::string& password_file) {
-  sql::AuthConfig out;
-  if (hba.empty()) return out;
+Status load_auth_files(const std::string& hba, const std::string& password_file,
+                       node::NodeOptions* node) {
+  if (hba.empty()) return {};
+  sql::AuthConfig& out = node->auth;
   const auto file = std::make_shared<HbaFile>(hba);
   RETURN_IF_ERROR(file->load());
   out.rules = [file] { return file->rules(); };
   out.reload = [file] { return file->load(); };
   out.secret = secret_bytes(sql::scram::kKeyBytes);
-  if (password_file.empty()) return out;
+  if (password_file.empty()) return {};
   ASSIGN_OR_RETURN(const std::string line, read_first_line(password_file));
   if (line.empty() || line.size() > sql::scram::kPasswordBytesMax)
     return invalid_argument(password_file +
@@ -76,7 +86,11 @@ Result<sql::AuthConfig> load_auth_files(const std::string& hba, const std::strin
       sql::scram::Verifier::parse(line)
           ? line
           : sql::scram::Verifier::of(line, secret_bytes(sql::scram::kSaltBytes)).text();
-  return out;
+  node->is_first_password = [line](const std::string& verifier) {
+    const auto parsed = sql::scram::Verifier::parse(verifier);
+    return verifier == line || (parsed && parsed->matches(line));
+  };
+  return {};
 }
 
 Status load_certificates(const std::string& directory, runtime::RealEnvOptions& env,

@@ -44,6 +44,9 @@ int fail(const Status& status) {
 
 using node::is_loopback;
 
+// A node tries to reach a lost peer at least every one and a half seconds.
+constexpr runtime::Duration kClaimWait = std::chrono::seconds(3);
+
 std::string check_address(const std::string& address) {
   const size_t colon = address.rfind(':');
   if (colon == std::string::npos || colon == 0)
@@ -154,13 +157,21 @@ bool check_start_flags(const StartFlags& flags, const StartMessages& messages) {
         flag, listens);
     return false;
   }
+  if (!flags.hba.empty() && flags.certs.empty() && !flags.insecure) {
+    fmt::print(stderr,
+               "quorate: --hba needs --certs, because without them anyone can read all data "
+               "through the RPC port.\n"
+               "hint: make them with `quorate cert`, or add --insecure if everyone who can reach "
+               "that port may do everything.\n");
+    return false;
+  }
   if (flags.witness && flags.single) {
     fmt::print(stderr, "quorate: --single excludes --witness\n");
     return false;
   }
   if (flags.audit && parse_level(flags.log_level) > LogLevel::kInfo) {
-    messages.tell(LogLevel::kWarning, "quorate: warning: ",
-                  "--audit records only refused logins unless --log-level is info or debug");
+    fmt::print(stderr, "quorate: --audit needs --log-level info or debug\n");
+    return false;
   }
   if (flags.newest < version_number(kOldestVersion)) {
     messages.tell(
@@ -229,6 +240,8 @@ int start(const StartFlags& flags, const CLI::App* command) {
   kv.join = flags.join;
   kv.on_identity = [&node_id](NodeId id) { node_id = id.value; };
   kv.single = flags.single;
+  // No other machine can have had a member at a loopback address, so a local trial starts at once.
+  if (!is_loopback(kv.address)) kv.claim_wait = kClaimWait;
   kv.bootstrap = flags.bootstrap;
   kv.upkeep.placement.merge_after = std::chrono::seconds(flags.merge_after);
   kv.upkeep.replace_after = std::chrono::seconds(flags.replace_after);
@@ -243,9 +256,9 @@ int start(const StartFlags& flags, const CLI::App* command) {
   options.node.drain_wait = std::chrono::seconds(flags.drain_wait);
   options.node.keep_quorum = true;
   options.drain = std::chrono::seconds(flags.drain_limit);
-  const Result<sql::AuthConfig> auth = load_auth_files(flags.hba, flags.password_file);
-  if (!auth.ok()) return messages.failure(auth.status());
-  options.node.auth = *auth;
+  if (Status s = load_auth_files(flags.hba, flags.password_file, &options.node); !s.ok())
+    return messages.failure(s);
+  const std::function<Status()> reload_rules = options.node.auth.reload;
   options.node.auth.audit = flags.audit;
   if (Status s = load_certificates(flags.certs, options.env, &options.node.auth); !s.ok())
     return messages.failure(s);
@@ -260,12 +273,12 @@ int start(const StartFlags& flags, const CLI::App* command) {
     if (!spans.ok()) return messages.failure(spans.status());
     options.node.write_span = *spans;
   }
-  const auto reload = [&auth, &options, &messages] {
+  const auto reload = [&reload_rules, &options, &messages] {
     const auto tell = [&messages](const std::string& flag, const Status& loaded) {
       messages.tell(loaded.ok() ? LogLevel::kInfo : LogLevel::kWarning, "quorate: ",
                     flag + (loaded.ok() ? " reloaded" : " not reloaded: " + loaded.message()));
     };
-    if (auth->reload) tell("--hba", auth->reload());
+    if (reload_rules) tell("--hba", reload_rules());
     if (options.env.certificates) tell("--certs", options.env.certificates->reload());
     if (!options.node.auth.reload)
       messages.tell(LogLevel::kInfo, "quorate: ", "nothing to reload without --hba or --certs");
@@ -618,14 +631,15 @@ int run_command_line(int argc, char** argv) {
           ->check(CLI::ExistingFile);
   start_command
       ->add_option("--password-file", flags.password_file,
-                   "file with the password of postgres, used until ALTER ROLE sets one")
+                   "file with the password of postgres, used until ALTER ROLE sets or removes it")
       ->needs(hba);
   add_restore_flags(start_command, flags.restore);
   add_default_isolation(*start_command, flags.settings);
   start_command->add_flag("--audit", flags.audit,
                           "log logins, DDL, changes of roles and operators' commands");
-  start_command->add_flag("--insecure", flags.insecure,
-                          "allow addresses other than loopback without --hba and --certs");
+  start_command->add_flag(
+      "--insecure", flags.insecure,
+      "allow --hba without --certs, and addresses other than loopback without both");
   start_command
       ->add_option("--merge-after", flags.merge_after,
                    "seconds for which two small ranges must be quiet before they merge")

@@ -12,6 +12,7 @@
 #include "backup/probe.h"
 #include "base/testing/source_path.h"
 #include "node/admin.h"
+#include "node/admission.h"
 #include "node/cancel_request.h"
 #include "node/catalog_notice.h"
 #include "node/index_size.h"
@@ -76,6 +77,7 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"Activity", through<sql::Activity>},
     {"ActivityRequest", through<sql::ActivityRequest>},
     {"SessionSignal", through<sql::SessionSignal>},
+    {"Admission", through<node::Admission>},
     {"CancelRequest", through<node::CancelRequest>},
     {"CatalogNotice", through<node::CatalogNotice>},
     {"ClaimsQuestion", through<node::ClaimsQuestion>},
@@ -354,7 +356,9 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kUndrain = 94",
                         "kRestoreTarget = 95",
                         "kPeerProbe = 96",
-                        "kDebugFile = 97"};
+                        "kDebugFile = 97",
+                        "kAdmission = 118",
+                        "kReloadAccess = 119"};
   const std::string header = read_file(kTop / "range/wire/rpc_methods.h");
   const std::string code = std::regex_replace(header, std::regex("//.*"), "");
   EXPECT_EQ(all_of(code, R"((\bk[A-Z][^,}]*))"), frozen);

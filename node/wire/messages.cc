@@ -2,6 +2,7 @@
 // not instantiate those of range/ again.
 #include "base/proto_codec.h"
 #include "node/admin.h"
+#include "node/admission.h"
 #include "node/cancel_request.h"
 #include "node/catalog_notice.h"
 #include "node/index_size.h"
@@ -16,6 +17,7 @@ QUORATE_MESSAGE(sql::ActivityRequest);
 QUORATE_MESSAGE(sql::SessionSignal);
 QUORATE_MESSAGE(node::AdminRequest);
 QUORATE_MESSAGE(node::AdminReply);
+QUORATE_MESSAGE(node::Admission);
 QUORATE_MESSAGE(node::CancelRequest);
 QUORATE_MESSAGE(node::CatalogNotice);
 QUORATE_MESSAGE(node::ClaimsQuestion);

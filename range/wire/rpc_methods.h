@@ -56,6 +56,8 @@ struct Method {
     kRestoreTarget = 95,    // whether a node with --restore-from may join this cluster
     kPeerProbe = 96,        // tests a link, and reads the wall clock at its other end
     kDebugFile = 97,        // a node's log, metrics or flags, for `quorate debug zip`
+    kAdmission = 118,       // how a node admits clients
+    kReloadAccess = 119,    // a node reads its rules and certificates again
   };
 };
 

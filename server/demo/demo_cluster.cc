@@ -232,7 +232,7 @@ Status DemoCluster::start(DemoNode& node, const std::string& restore_from) {
   std::error_code ignored;  // a backup will report it
   fs::create_directories(options.storage.directory, ignored);
   if (flags_.secure) {
-    ASSIGN_OR_RETURN(options.node.auth, load_auth_files(certs() + "/hba.conf", ""));
+    RETURN_IF_ERROR(load_auth_files(certs() + "/hba.conf", "", &options.node));
     RETURN_IF_ERROR(load_certificates(certs(), options.env, &options.node.auth));
   }
   if (!restore_from.empty()) {

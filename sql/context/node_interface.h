@@ -68,6 +68,8 @@ class NodeInterface {
   }
 
   // --- sessions ---
+  // Has every node read its rules and certificates again. An error names one that has not.
+  virtual runtime::Task<Status> reload_access(runtime::CancelToken) { co_return Status(); }
   // Cancels or terminates one that is on another reactor of this node, soon.
   virtual void stop_session(int32_t /*pid*/, bool /*terminates*/) {}
   virtual bool writes_spans() const { return false; }

@@ -56,12 +56,15 @@ SettingRow describe_setting(const SessionContext& session, const SettingInfo& in
 
 Task<Result<Datum>> reload_everywhere(SessionServices* services) {
   const NodeServices& node = services->node;
-  if (node.auth.reload) CO_RETURN_IF_ERROR(node.auth.reload());
   const int64_t now = services->clock_micros();
   const ServerDefaults::Change change = [now](SystemSettings* row) {
     row->reloaded_at = std::max(now, row->reloaded_at + 1);
   };
-  CO_RETURN_IF_ERROR(co_await change_system_settings(services, &change));
+  const Status stored = co_await change_system_settings(services, &change);
+  // Also without a quorum, which new certificates may bring back.
+  if (node.auth.reload)
+    CO_RETURN_IF_ERROR(co_await node.server->reload_access(services->session.cancel));
+  CO_RETURN_IF_ERROR(stored);
   co_return Datum::of_bool(true);
 }
 

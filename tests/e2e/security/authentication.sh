@@ -9,7 +9,7 @@ trap 'pg_remove; cluster_remove' EXIT
 export PGPASSWORD=first-secret
 echo "$PGPASSWORD" >"$cluster_dir/password"
 echo "host all all all scram-sha-256" >"$cluster_dir/hba"
-node_flags="--hba $cluster_dir/hba --password-file $cluster_dir/password --audit"
+node_flags="--hba $cluster_dir/hba --password-file $cluster_dir/password --audit --insecure"
 cluster_start
 /usr/bin/python3 authentication.py "$(sql_port 1)" "$cluster_dir" "${node_pid[1]}" "$pg_port" "$PG_DATA" || fail "authentication.py"
 echo "authentication: passed"

@@ -4,7 +4,7 @@
 set -u
 source "$(dirname "$0")/../fixture/cluster.bash"
 printf 'host all postgres all trust\nhost all all all scram-sha-256\n' >"$cluster_dir/hba"
-node_flags="--hba $cluster_dir/hba"
+node_flags="--hba $cluster_dir/hba --insecure"
 source ../schema/damaged/addresses.bash
 tar -xJf "$root/tests/stored/unfinished/0.2.tar.xz" -C "$cluster_dir" || fail "unpack the directories"
 for n in 1 2 3; do node_start $n; done

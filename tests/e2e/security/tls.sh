@@ -1,8 +1,9 @@
 #!/bin/bash
-# `quorate cert`, three nodes with --certs, psql over TLS, the refusals, reloading, the secure demo.
+# `quorate cert`, three nodes with --certs, psql over TLS, the refusals, reloading, joining, the secure demo.
 set -u
 source "$(dirname "$0")/../fixture/cluster.bash"
 needs openssl
+needs curl
 d=$cluster_dir
 ok() { local out; out=$("$@" 2>&1) || fail "$*: $out"; }
 refused() {  # TEXT COMMAND...
@@ -37,8 +38,9 @@ for name in node client.ann; do
 done
 
 export PGPASSWORD=secret PGSSLMODE=verify-full PGSSLROOTCERT=$d/ca/ca.crt
-echo "$PGPASSWORD" >"$d/password"
-printf 'hostssl all ann all cert\nhostssl all all all scram-sha-256\n' >"$d/hba"
+# As an editor on Windows saves them.
+printf '\xef\xbb\xbf%s\r\n' "$PGPASSWORD" >"$d/password"
+printf '\xef\xbb\xbfhostssl all ann all cert\r\nhostssl all all all scram-sha-256\r\n' >"$d/hba"
 start=("$quorate" start --data "$d/x" --single)
 inside=(--sql "127.0.0.1:$(sql_port 4)" --rpc "127.0.0.1:$(rpc_port 4)")
 refused --insecure "${start[@]}" --sql "0.0.0.0:$(sql_port 4)" "${inside[@]:2}" --hba "$d/hba"
@@ -46,6 +48,23 @@ refused --insecure "${start[@]}" "${inside[@]:0:2}" --rpc "0.0.0.0:$(rpc_port 4)
 refused "has expired" "${start[@]}" "${inside[@]}" --certs "$d/expired"
 chmod 644 "$d/expired/node.key"
 refused "world access" "${start[@]}" "${inside[@]}" --certs "$d/expired"
+refused "--hba needs --certs" "${start[@]}" "${inside[@]}" --hba "$d/hba"
+refused "--audit needs --log-level" "${start[@]}" "${inside[@]}" --audit --log-level warning
+printf '\xff\xfep\0w\0\r\0\n\0' >"$d/wide"
+refused "wide: the file is in UTF-16" "${start[@]}" "${inside[@]}" --certs "$d/certs" --hba "$d/hba" --password-file "$d/wide"
+refused "wide: the file is in UTF-16" "${start[@]}" "${inside[@]}" --certs "$d/certs" --hba "$d/wide"
+refused_with() {  # TEXT COMMAND...: the command spoils a copy of the certificates
+  rm -rf "$d/spoilt" && cp -rp "$d/certs" "$d/spoilt"
+  (cd "$d/spoilt" && "${@:2}") || fail "${*:2}"
+  refused "$1" "${start[@]}" "${inside[@]}" --certs "$d/spoilt"
+}
+as_node() { cp "$d/ca/client.$1.crt" node.crt && cp "$d/ca/client.$1.key" node.key; }
+refused_with "node.key: the key has a passphrase" openssl pkey -in "$d/certs/node.key" -aes256 -passout pass:word -out node.key
+refused_with "node.key: the file is in DER" openssl pkey -in "$d/certs/node.key" -outform DER -out node.key
+refused_with "node.crt: the file is in DER" openssl x509 -in "$d/certs/node.crt" -outform DER -out node.crt
+refused_with "ca.crt: the file is in UTF-16" cp "$d/wide" ca.crt
+refused_with 'common name must be "quorate-node", not "ann"' as_node ann
+refused_with "must have both serverAuth and clientAuth" as_node quorate-node
 
 node_flags="--hba $d/hba --password-file $d/password --cores 2 --spread shuffle"
 QUORATE_CERTS=$d/certs cluster_start
@@ -94,9 +113,11 @@ d, sql, rpc = sys.argv[1:]
 REQUEST = struct.pack("!II", 8, 80877103)
 def connect(port):
     return socket.create_connection(("127.0.0.1", port), 30)
-def secure(s, name=None):
+def secure(s, name=None, protocols=()):
     context = ssl.create_default_context(cafile=f"{d}/ca/ca.crt")
     context.verify_flags |= ssl.VERIFY_X509_STRICT
+    if protocols:
+        context.set_alpn_protocols(protocols)
     if name:
         context.load_cert_chain(f"{d}/{name}.crt", f"{d}/{name}.key")
     return context.wrap_socket(s, server_hostname="127.0.0.1")
@@ -118,8 +139,49 @@ assert s.recv(1) == b"S"
 s = secure(s)
 s.sendall(REQUEST)
 assert b"08P01" in s.recv(999)
+
+# sslnegotiation=direct
+def answer_to_login(protocols):
+    try:
+        s = secure(connect(sql), protocols=protocols)
+        s.sendall(struct.pack("!II", 23, 3 << 16) + b"user\0postgres\0\0")
+        return s.selected_alpn_protocol() == "postgresql" and s.recv(999)
+    except (ssl.SSLError, ConnectionError):
+        return False
+assert b"SCRAM-SHA-256-PLUS" in answer_to_login(["h2", "postgresql"])
+assert not answer_to_login(["http/1.1"]) and not answer_to_login([])
 assert silent.recv(1) == b""
 EOF
+logged n1 "SSL connection.*needs the ALPN protocol"
+
+# A node never admits clients more easily than its cluster.
+fourth=("$quorate" start --data "$d/n4" "${inside[@]}" --certs "$d/certs" --join "$(join_list)")
+refused "the cluster runs with --hba" "${fourth[@]}"
+echo 'hostssl all all all trust' >"$d/lenient"
+refused "the rules of --hba differ" "${fourth[@]}" --hba "$d/lenient"
+echo other >"$d/other-password"
+refused "a password that the cluster does not accept" "${fourth[@]}" --hba "$d/hba" --password-file "$d/other-password"
+node_kill 3
+third=("$quorate" start --data "$d/n3" --sql "127.0.0.1:$(sql_port 3)" --rpc "127.0.0.1:$(rpc_port 3)" --certs "$d/certs" --join "$(join_list)")
+refused "the data directory has run with --hba" "${third[@]}"
+rm "$d/n3/needs-hba"
+refused "the cluster runs with --hba" "${third[@]}"
+
+# pg_reload_conf() reaches every node, and names one that it has not reached.
+refused "has not reloaded its rules" "${client[@]}" -c "SELECT pg_reload_conf()"
+http=127.0.0.1:$(sql_port 9)
+QUORATE_CERTS=$d/certs QUORATE_HTTP=$http node_start 3
+wait_sql 3
+ok sql 1 "CREATE ROLE leaver LOGIN PASSWORD 'secret'"
+sed -i '1a hostssl all leaver all reject' "$d/hba"
+expect "$(sql 1 "SELECT pg_reload_conf()")" t "a reload"
+for n in 1 2 3; do refused "rejects connection" psql -X -h 127.0.0.1 -p "$(sql_port $n)" -U leaver postgres -c 'SELECT 1'; done
+
+# The HTTP port speaks TLS too.
+https=(curl -fsS --noproxy '*' --cacert "$d/ca/ca.crt")
+ok "${https[@]}" "http://$http/live"
+ok "${https[@]}" "https://$http/api/feed" -d '' -H "Authorization: Bearer $(<"$d/n3/page-token")"
+refused 401 "${https[@]}" "https://$http/api/feed" -d ''
 
 # One session lives through a bad reload and a good one. Only the new certificate names localhost.
 coproc session { "${client[@]}" -f - 2>&1; }
@@ -144,6 +206,12 @@ node_kill 2
 QUORATE_CERTS=$d/certs node_start 2
 ok "$quorate" node wait --rpc "127.0.0.1:$(rpc_port 2)" --certs "$d/certs"
 ok "$quorate" node drain "${rpc[@]}" --certs "$d/certs"
+
+# The password of the file does not return when a later one is removed.
+expect "$("${client[@]}" -c "ALTER ROLE ann SUPERUSER" -c "ALTER ROLE postgres PASSWORD NULL" \
+  -c "SELECT rolpassword IS NULL FROM pg_authid WHERE rolname = 'postgres'")" $'postgres\nt' "a removed password"
+refused "password authentication failed" "${client[@]}"
+ok "${client[@]}" "$(ann ca/client.ann)" -c "ALTER ROLE postgres PASSWORD '$PGPASSWORD'"
 
 "$quorate" demo --secure --no-psql --port "$(sql_port 5)" --data "$d/demo" >"$d/demo.log" 2>&1 &
 node_pid[5]=$!
