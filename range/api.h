@@ -38,6 +38,7 @@
 #include "base/status.h"
 #include "base/timestamp.h"
 #include "range/descriptor.h"
+#include "range/former_lease.h"
 #include "range/scan_program.h"
 #include "range/trace_event.h"
 
@@ -779,11 +780,13 @@ struct BatchRequest {
   ReadFrom read_from = ReadFrom::kLeaseholder;  // not on the wire
   // Of plain reads; 0: none. Once the responses have so many bytes, the remaining requests get none.
   uint32_t bytes_max = 0;
+  // Of plain reads, after a BatchResponse::lease_moved: all that the transaction has observed.
+  std::vector<ObservedClock> clocks;
   bool is_spent(size_t bytes) const { return bytes_max != 0 && bytes >= bytes_max; }
   template <class A>
   void serialize(A& a) {
     a(range, generation, now, txn, lock_timeout_ms, patience_ms, gateway, requests, trace,
-      bytes_max);
+      bytes_max, proto::since(kLeaseHistory, clocks));
   }
 };
 
@@ -807,13 +810,16 @@ struct BatchResponse {
                                     // read: the lock is kept.
   uint32_t proposals = 0;           // for EXPLAIN ANALYZE
   std::vector<TraceEvent> trace;
+  // With kNeedTimestamp: BatchRequest::clocks may show that no row is uncertain after all.
+  bool lease_moved = false;
   // Not on the wire. The router sent a copy before and got no answer. That copy may have been
   // served, or may still be.
   bool resent = false;
   bool by_follower = false;  // not on the wire either: `store` does not hold the lease
   template <class A>
   void serialize(A& a) {
-    a(outcome, now, store, error, leaseholder, need, descriptors, responses, proposals, trace);
+    a(outcome, now, store, error, leaseholder, need, descriptors, responses, proposals, trace,
+      proto::since(kLeaseHistory, lease_moved));
   }
 };
 

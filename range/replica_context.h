@@ -75,6 +75,7 @@ class ReplicaContext {
   // Is the coordinator's node alive with that epoch? (safety: orphan-locks)
   virtual bool coordinator_alive(NodeId node, uint64_t incarnation) const = 0;
   virtual const RangeLimits& limits() const = 0;
+  virtual bool is_active(Version) const { return true; }
   // 53200 if one of the range's nodes could not apply so large a write (range/store/write_room.h).
   virtual Status check_write_room(size_t /*bytes*/) const { return Status(); }
 };

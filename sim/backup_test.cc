@@ -14,9 +14,11 @@ class BackupJob : public BackupFixture {
     run("SELECT setval('late_id_seq', 7000)");
     const size_t rows = tables().size();
     const auto writer = connect(kStays);
-    EXPECT_EQ(ask(*writer, "BEGIN; SELECT count(*) FROM late"), "0");
     const std::string job = run(kSlowly);
-    pass(1);
+    // The image's time is 500 ms ahead. The block spans it, and is too short to commit at the present.
+    world->run_for(std::chrono::milliseconds(300));
+    EXPECT_EQ(ask(*writer, "BEGIN; SELECT count(*) FROM late"), "0");
+    world->run_for(std::chrono::milliseconds(350));
     EXPECT_EQ(ask(*writer, "INSERT INTO late DEFAULT VALUES; COMMIT"), "");
     run(afterwards);
     EXPECT_EQ(end_of(job), "succeeded");

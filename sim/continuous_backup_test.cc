@@ -50,7 +50,7 @@ class ContinuousBackup : public BackupFixture {
     const auto writer = connect(kStays);
     EXPECT_EQ(ask(*writer, "BEGIN; SELECT count(*) FROM late"), "0");
     const Timestamp moment = now();
-    pass(1);
+    world->run_for(std::chrono::milliseconds(200));  // a longer block would commit at the present
     EXPECT_EQ(ask(*writer, "INSERT INTO late VALUES (DEFAULT), (DEFAULT); COMMIT"), "");
     run(afterwards);
     pass(3);

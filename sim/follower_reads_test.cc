@@ -59,10 +59,10 @@ class FollowerReadsTest : public ClusterFixture {
     return RangeId(std::stoull(ask(kWriter, "SELECT quorate.range_of('t', 3)")));
   }
   // A transaction that commits only if it is not pushed.
-  std::string commit_after_changed_read(int seconds) {
+  std::string commit_after_changed_read(runtime::Duration pause) {
     run(kWriter, "BEGIN; SELECT v FROM t WHERE id = 1");
     run(kOther, "UPDATE t SET v = v + 1 WHERE id = 1");
-    pass(seconds);
+    world->run_for(pause);
     return ask(kWriter, "UPDATE t SET v = v + 1 WHERE id = 3; COMMIT");
   }
   int torn_reads_beside_slow_commits();
@@ -106,7 +106,7 @@ TEST_F(FollowerReadsTest, reads_of_the_past_close_nothing_but_use_what_is_closed
        {"ANALYZE t", "CREATE INDEX ON t (v)", "SELECT quorate.verify()", "DROP INDEX t_v_idx"})
     run(kReader, internal);
   EXPECT_FALSE(follows());
-  EXPECT_EQ(commit_after_changed_read(5), "");
+  EXPECT_EQ(commit_after_changed_read(std::chrono::milliseconds(400)), "");
   follow("5s");
   run(kReader, "RESET quorate.max_staleness");
   EXPECT_TRUE(is_local(past));
@@ -122,13 +122,13 @@ TEST_F(FollowerReadsTest, closing_spares_short_transactions_writes_nothing_and_e
   pass(10);
   EXPECT_TRUE(is_local(kSum));
   EXPECT_EQ(replica->applied(), idle);
-  EXPECT_EQ(commit_after_changed_read(1), "");
-  EXPECT_EQ(commit_after_changed_read(3), "ERROR 40001");
+  EXPECT_EQ(commit_after_changed_read(std::chrono::milliseconds(400)), "");
+  EXPECT_EQ(commit_after_changed_read(std::chrono::seconds(3)), "ERROR 40001");
   pass(60);
   EXPECT_FALSE(follows());
 }
 
-// They commit just above the closed time, and their intents lie there for some round trips.
+// Their intents stay for some round trips, while the closed time goes on.
 int FollowerReadsTest::torn_reads_beside_slow_commits() {
   int torn = 0;
   run(kWriter, fmt::format("SELECT quorate.transfer_lease({}, {})", last_range().value,

@@ -167,7 +167,8 @@ void TransactionImpl::move_as_of(Timestamp to) {
 
 Task<Status> TransactionImpl::observe_all_nodes() {
   CO_RETURN_IF_ERROR(state_.usable(false));
-  if (!snapshot_.may_observe()) co_return Status();
+  if (!snapshot_.may_observe() || snapshot_.has_observed() || !channel_.node().sender.has_peers())
+    co_return Status();
   co_return co_await snapshot_.observe(Snapshot::all_tables());
 }
 
@@ -384,6 +385,22 @@ Task<void> TransactionImpl::unlock_since(uint64_t mark) {
   co_await wait_at_most(kSavepointUnlockTimeout, std::move(unlocking));
 }
 
+// A read of the past must not show a commit that was asked for later (decision 113).
+CommitDate TransactionImpl::commit_date() const {
+  NodeParts& node = channel_.node();
+  const PlantedBugs& bugs = node.options.bugs;
+  if (bugs.has<"commit_backdated">() || bugs.has<"commit_below_catalog">())
+    return CommitDate::kEarliest;
+  const runtime::Hlc& clock = node.sender.clock();
+  const bool is_recent =
+      clock.peek() < channel_.header.read_ts.add_micros(clock.max_offset_micros());
+  // A single statement has taken its snapshot after its client asked for the commit.
+  if (!snapshot_.results_seen())
+    return is_recent ? CommitDate::kEarliest : CommitDate::kPresentIfUnchanged;
+  // Each read would have to hold until now, and this is within the precision of clocks.
+  return is_recent && state_.is_serializable() ? CommitDate::kEarliest : CommitDate::kPresent;
+}
+
 CommitWork TransactionImpl::commit_work() {
   CommitWork work;
   work.writes = buffer_.take_writes();
@@ -395,6 +412,7 @@ CommitWork TransactionImpl::commit_work() {
   });
   locks_.add_to(&work);
   guess_.add_to(&work);
+  work.date = commit_date();
   work.deadline = deadline_;
   work.deadline.after.forward(tracker_.checked_at());
   return work;

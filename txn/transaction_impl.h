@@ -114,6 +114,7 @@ class TransactionImpl : public Transaction {
   Status may_write(BytesView key);
   Status load_row(storage::RunRow row);
 
+  CommitDate commit_date() const;
   CommitWork commit_work();  // once for an attempt
   runtime::Task<bool> commits_as_runs();
   runtime::Task<Status> commit_bulk();

@@ -48,7 +48,7 @@ void TxnChannel::note_obstacle(RangeId range, const BatchResponse& response) {
 }
 
 bool TxnChannel::has_observed(StoreId store) const {
-  return std::ranges::any_of(observed_, [store](const auto& seen) { return seen.first == store; });
+  return std::ranges::any_of(observed_, [store](const auto& seen) { return seen.store == store; });
 }
 
 Timestamp TxnChannel::latest_observed() const {
@@ -58,7 +58,7 @@ Timestamp TxnChannel::latest_observed() const {
 }
 
 void TxnChannel::note_store(RangeId range, StoreId store, Timestamp now) {
-  if (!has_observed(store)) observed_.emplace_back(store, now);
+  if (!has_observed(store)) observed_.push_back({store, now});
   for (auto& [r, served_by] : served_by_) {
     if (r == range) {
       served_by = store;
@@ -100,7 +100,10 @@ Task<BatchResponse> TxnChannel::send(RangeId range, uint64_t generation,
   batch.patience_ms = patience_ms + lock_timeout_ms;  // so that the timeout is what ends a wait
   batch.requests = std::move(requests);
   batch.read_from = read_from;
-  const bool unbounded = !batch.txn.observed && is_plain_read(batch.requests.front());
+  const bool is_plain = is_plain_read(batch.requests.front());
+  const bool unbounded = is_plain && !batch.txn.observed;
+  const bool lacks_clocks = is_plain && !sends_clocks_;
+  if (is_plain && sends_clocks_) batch.clocks = observed_;
   const auto traced = trace ? trace->sends(batch) : nullptr;
   ++stats.requests;
   node_.counters.requests.add();
@@ -115,6 +118,11 @@ Task<BatchResponse> TxnChannel::send(RangeId range, uint64_t generation,
       MARK("txn: an uncertain row is newer than its store's observed clock");
       response.need = header.read_ts;
     }
+  }
+  if (lacks_clocks && response.lease_moved) {
+    MARK("txn: a read is repeated with all clocks since its lease has moved");
+    sends_clocks_ = true;
+    response.need = header.read_ts;
   }
   co_return response;
 }
@@ -132,7 +140,7 @@ Task<void> TxnChannel::observe_peers(runtime::Duration patience) {
   const range::Router::ClockReadings readings = co_await reading;
   for (const auto& [store, now] : readings) {
     if (node_.sender.clock().update(now).ok() && !has_observed(store))
-      observed_.emplace_back(store, now);
+      observed_.push_back({store, now});
   }
   observe_own_clock();
   if (trace && !readings.empty()) trace->read_clocks(asked, readings.size());
@@ -140,17 +148,18 @@ Task<void> TxnChannel::observe_peers(runtime::Duration patience) {
 
 void TxnChannel::observe_own_clock() {
   const StoreId own(node_.sender.node().value);
-  if (!has_observed(own)) observed_.emplace_back(own, node_.sender.clock().peek());
+  if (!has_observed(own)) observed_.push_back({own, node_.sender.clock().peek()});
 }
 
 void TxnChannel::observe_own_clock_at_read() {
   CHECK(observed_.empty());
-  observed_.emplace_back(StoreId(node_.sender.node().value), header.read_ts);
+  observed_.push_back({StoreId(node_.sender.node().value), header.read_ts});
 }
 
-// A refresh of no reads waits for nothing, and every release answers it.
-Task<Status> TxnChannel::observe_clock(Target target, uint64_t patience_ms) {
+// The refresh proves nothing, but a range that no longer has all of the span refuses it.
+Task<Status> TxnChannel::observe_clock(Target target, KeySpan span, uint64_t patience_ms) {
   range::RefreshRequest nothing;
+  nothing.reads.push_back({std::move(span), header.read_ts});
   nothing.to = header.read_ts;
   BatchRequest batch;
   batch.range = target.id;
@@ -164,6 +173,8 @@ Task<Status> TxnChannel::observe_clock(Target target, uint64_t patience_ms) {
   const BatchResponse response = co_await node_.sender.send(std::move(batch), token);
   if (response.outcome == range::Outcome::kOk) note(target.id, response);
   if (traced && trace) trace->answered(*traced, response);
+  if (response.outcome == range::Outcome::kRangeMismatch)
+    co_return unavailable("the range has changed");
   co_return response.error;
 }
 

@@ -52,13 +52,14 @@ class TxnChannel {
   void observe_own_clock();
   // The same where the read timestamp has just been taken from it.
   void observe_own_clock_at_read();
-  runtime::Task<Status> observe_clock(Target target, uint64_t patience_ms);
+  // Fails also if the range does not have all of `span`.
+  runtime::Task<Status> observe_clock(Target target, KeySpan span, uint64_t patience_ms);
   // Observes all nodes that answer within `patience`.
   runtime::Task<void> observe_peers(runtime::Duration patience);
   Timestamp latest_observed() const;
   // A new real-time bound begins (a statement of READ COMMITTED): clocks seen before mean nothing.
   void forget_observed() { observed_.clear(); }
-  using Observed = std::vector<std::pair<StoreId, Timestamp>>;
+  using Observed = std::vector<range::ObservedClock>;
   // For a statement that is suspended and resumed, or run again.
   Observed exchange_observed(Observed other) { return std::exchange(observed_, std::move(other)); }
   NodeParts& node() const { return node_; }
@@ -75,7 +76,8 @@ class TxnChannel {
   // lease has moved since, the new leaseholder sees that the clock is from before its lease and
   // does not use it (safety: observed). Few, so they are searched one by one.
   std::vector<std::pair<RangeId, StoreId>> served_by_;
-  std::vector<std::pair<StoreId, Timestamp>> observed_;
+  Observed observed_;
+  bool sends_clocks_ = false;  // a range has told that its lease has moved
 };
 
 }  // namespace quorate::txn

@@ -18,6 +18,7 @@
 #include "range/serve/intent_resolver.h"
 #include "range/serve/key_sample.h"
 #include "range/serve/lease.h"
+#include "range/serve/lease_history.h"
 #include "range/tracing/batch_trace.h"
 #include "range/wire/messages.h"
 #include "runtime/store_lock.h"
@@ -73,7 +74,9 @@ class LeaseholderImpl final : public Leaseholder {
  public:
   LeaseholderImpl(ReplicaContext& context, ConflictResolver& resolver, Timestamp low_water,
                   PlantedBugs planted)
-      : lease_(context, low_water, planted), resolver_(resolver) {
+      : lease_(context, low_water, planted),
+        resolver_(resolver),
+        history_(context.store(), low_water, planted) {
     if (lease_.planted.has<"forget_reads">()) lease_.state.reads = TimestampCache(Timestamp());
     count_intents();
   }
@@ -157,6 +160,7 @@ class LeaseholderImpl final : public Leaseholder {
 
   Lease lease_;
   ConflictResolver& resolver_;
+  LeaseHistory history_;
   CommitParts parts_{lease_, resolver_};
   std::shared_ptr<KeySample> sample_;
   RangeLoad load_;  // under the range's lock
@@ -221,6 +225,10 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
     MARK("range: a batch needs a later timestamp");
     batch.out.outcome = Outcome::kNeedTimestamp;
     batch.out.need = batch.eval.need;
+    // No store's clock was earlier than this when the transaction began.
+    batch.out.lease_moved = history_.has_moved_after(runtime::earlier_by(
+        batch.request.txn.uncertainty,
+        std::chrono::microseconds(2 * lease_.context.clock().max_offset_micros())));
     batch.out.responses.clear();
   }
   if (batch.out.outcome != Outcome::kOk) batch.out.responses.clear();
@@ -252,6 +260,10 @@ bool LeaseholderImpl::arrive(ServedBatch& batch) {
     return false;
   }
   set_uncertainty(e, batch.claim.view);
+  if (!request.clocks.empty()) {
+    const Timestamp bound = history_.bound(lease_.context.descriptor().span, request.clocks);
+    e.uncertainty = std::clamp(bound, e.read_ts, e.uncertainty);
+  }
   return true;
 }
 
@@ -741,6 +753,7 @@ std::unique_ptr<Leaseholder> LeaseholderImpl::split_off(ReplicaContext& right, B
   child->lease_.state.listed_above = lease_.state.listed_above;
   child->lease_.state.intents_uncertain |= lease_.state.intents_uncertain;
   child->runs_uncertain_ |= runs_uncertain_;
+  child->history_ = history_.part(right.descriptor().span);
   lease_.state.runs.cut(at);
   lease_.state.locks.split_off(at, child->lease_.state.locks);
   if (!lease_.state.intents_uncertain) {
@@ -771,6 +784,8 @@ Bytes LeaseholderImpl::export_locks() {
   const size_t left_out = std::erase_if(
       blob.locks, [&](const LockTable::Exported& lock) { return ending.contains(lock.txn.id); });
   MARK_IF(left_out > 0, "range: a lease is handed over while a lock's holder commits");
+  if (lease_.context.is_active(kLeaseHistory))
+    blob.moves = history_.hand_over(lease_.context.descriptor().span, blob.clock);
   return proto::encode(blob);
 }
 
@@ -782,6 +797,7 @@ Status LeaseholderImpl::import_locks(BytesView bytes) {
   if (!lease_.planted.has<"forget_reads">()) lease_.state.reads.raise_low_water(blob.clock);
   MARK_IF(!blob.locks.empty(), "range: locks come with a lease");
   lease_.state.locks.import_held(blob.locks);
+  history_.take_over(std::move(blob.moves), lease_.context.clock().now());
   return Status();
 }
 

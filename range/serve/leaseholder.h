@@ -97,8 +97,8 @@ class Leaseholder {
   // timestamp cache.
   virtual std::unique_ptr<Leaseholder> split_off(ReplicaContext& right, Bytes at) = 0;
 
-  // A planned hand-over's blob for the next leaseholder: unreplicated locks and the clock (safety:
-  // hand-over).
+  // A planned hand-over's blob for the next leaseholder: unreplicated locks, the clock (safety:
+  // hand-over) and the lease's history.
   virtual Bytes export_locks() = 0;
   virtual Status import_locks(BytesView blob) = 0;
 

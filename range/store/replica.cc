@@ -20,6 +20,7 @@ namespace {
 constexpr auto kProposalPatience = std::chrono::seconds(5);
 constexpr auto kProposalLook = std::chrono::milliseconds(250);
 constexpr auto kTransferPatience = std::chrono::seconds(3);
+constexpr auto kChangePatience = std::chrono::seconds(1);  // of a transfer, before it begins
 
 // The command in an entry, with `operations` viewed in place and not copied.
 struct CommandView {
@@ -84,6 +85,9 @@ bool Replica::coordinator_alive(NodeId node, uint64_t incarnation) const {
 }
 WrittenKeys& Replica::written_keys() { return store_.written_keys(); }
 const RangeLimits& Replica::limits() const { return store_.options().limits; }
+bool Replica::is_active(Version version) const {
+  return store_.cluster().version().gate().active(version);
+}
 Status Replica::check_write_room(size_t bytes) const {
   return WriteRoom::check(store_.cluster(), descriptor_, bytes);
 }
@@ -185,6 +189,12 @@ LeaseView Replica::look_at_lease(Timestamp ts) const {
 bool Replica::changing() const {
   if (store_.options().planted.has<"changes_at_once">()) return false;
   return change_term_ == group_->core().term() && change_index_ > applied();
+}
+
+bool Replica::is_changing_lease() const {
+  if (leaseholder_ == nullptr) return awaits_first_lease();
+  const Replica* const left = merges_.frozen ? store_.find(merges_.frozen->left) : nullptr;
+  return changing() || (left != nullptr && left->leaseholder_ != nullptr && left->changing());
 }
 
 Status Replica::refuse_change() const {
@@ -452,6 +462,8 @@ void Replica::record_event(std::string_view kind, Term term, std::string detail)
 
 void Replica::on_soft_state(const raft::SoftState& state) {
   if (state.role != raft::Role::kLeader || state.term != lease_term_) drop_lease();
+  // Another replica may serve before this one leads again (safety: observed).
+  if (state.role != raft::Role::kLeader) handed_over_locks_.clear();
   if (state.role == raft::Role::kPreCandidate)
     record_event("pre_vote", state.term, "has no leader and asks who would vote");
   if (state.role == raft::Role::kCandidate)
@@ -581,6 +593,11 @@ void Replica::on_handed_over(const raft::HandOver& hand_over) {
 }
 
 runtime::Task<Status> Replica::transfer_lease(NodeId to) {
+  const runtime::Instant changed_by = env().executor->now() + kChangePatience;
+  while (group_ != nullptr && is_changing_lease() && env().executor->now() < changed_by) {
+    MARK("range: a lease transfer waits for a split or a merge");
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env().executor, std::chrono::milliseconds(2)));
+  }
   const ReplicaDescriptor* target = nullptr;
   for (const auto& r : descriptor_.replicas) {
     if (r.node == to && !r.is_learner()) target = &r;

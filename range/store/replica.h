@@ -80,6 +80,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   storage::Space space() const override;
   bool coordinator_alive(NodeId node, uint64_t incarnation) const override;
   const RangeLimits& limits() const override;
+  bool is_active(Version version) const override;
   Status check_write_room(size_t bytes) const override;
   Timestamp gc_threshold() const override { return gc_.threshold; }
   Timestamp record_mark() const override { return gc_.record_mark; }
@@ -110,6 +111,8 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   // Whether an entry that changes span or members was proposed in this term and is not applied yet.
   // Each of them holds the whole descriptor, so a second one would undo the first: one at a time.
   bool changing() const;
+  // Whether a split or a merge is about to give this lease's locks and history to another range.
+  bool is_changing_lease() const;
   Status refuse_change() const;
   void note_change(const raft::Proposed& proposed);
   runtime::Task<Status> propose_whole(Command command);

@@ -32,13 +32,16 @@ runtime::Task<Status> Replica::admin_merge(MergeRequest request) {
 }
 
 void Replica::apply_merge(const MergeTrigger& step) {
+  const bool serves = leaseholder_ != nullptr && !handing_over_;
+  // While the descriptor still has the span that this lease was for.
+  const Bytes of_left = serves && step.absorbed ? leaseholder_->export_locks() : Bytes();
   descriptor_ = step.descriptor;
   merges_ = step.state;
   group_->tell_commit();  // the next step waits for all stores
   if (!step.absorbed) return;
   load_records();
   Leaseholder* const right = store_.local_leaseholder(step.absorbed->id);
-  if (leaseholder_ != nullptr && !handing_over_) {
+  if (serves) {
     record_event("merge", lease_term_, "absorbed range " + step.absorbed->id.to_string());
     // It begins anew, as after a hand-over. This store has applied the freeze, so its clock has
     // passed all that the right range served (safety: merge-frozen).
@@ -49,9 +52,8 @@ void Replica::apply_merge(const MergeTrigger& step) {
     // Since both leases are here, all writes have gone by this store's clock (safety: observed).
     lease_start_.forward(right != nullptr ? store_.find(step.absorbed->id)->lease_start_
                                           : low_water);
-    for (Leaseholder* from : {left.get(), right}) {
-      if (from != nullptr && !forgets) (void)leaseholder_->import_locks(from->export_locks());
-    }
+    if (!forgets) (void)leaseholder_->import_locks(of_left);
+    if (!forgets && right != nullptr) (void)leaseholder_->import_locks(right->export_locks());
     left->close(node());
     store_.lease_dropped(left);
   }

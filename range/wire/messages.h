@@ -26,9 +26,10 @@ struct SupportFrame {
 struct HandOver {
   Timestamp clock;
   std::vector<LockTable::Exported> locks;
+  std::vector<FormerLease> moves;  // the last one is this hand-over
   template <class A>
   void serialize(A& a) {
-    a(clock, locks);
+    a(clock, locks, proto::since(kLeaseHistory, moves));
   }
 };
 

@@ -79,8 +79,15 @@ Task<Status> Changes::write(KvNode* node, Random* random, uint64_t number) {
   co_await think(node->env(), random);
   if (random->chance(0.03)) co_return aborted("given up");
   Commit& sent = record_.commits[number] = std::move(commit);
+  txn->note_results_seen();
+  const Timestamp asked = node->clock().peek();
   const Status done = co_await txn->commit();
   if (done.ok()) sent.acknowledged = txn->commit_timestamp();
+  if (done.ok() && real_time() &&
+      txn->commit_timestamp().add_micros(node->clock().max_offset_micros()) < asked) {
+    violated(fmt::format("commit {} was asked for at {}, but the history has it from {} on", number,
+                         asked.to_string(), txn->commit_timestamp().to_string()));
+  }
   sent.failed = !done.ok() && done.code() != StatusCode::kAmbiguous;
   co_return done;
 }

@@ -11,6 +11,29 @@ namespace {
 uint64_t value_of(const range::RowSet& rows) {
   return rows.present(0) ? std::strtoull(Bytes(rows.value(0)).c_str(), nullptr, 10) : ~uint64_t{0};
 }
+
+// A row changes just after it was read. Then its lease goes round, and it is read again.
+runtime::Task<Status> read_beside_moves(node::KvNode* node, Bytes key) {
+  const std::vector<Bytes> keys{key};
+  const txn::ReadOptions plain;
+  const std::unique_ptr<txn::Transaction> reader = node->txn().begin({});
+  reader->begin_statement();
+  CO_ASSIGN_OR_RETURN(const range::RowSet before, co_await read_rows(reader.get(), keys, plain));
+  const std::unique_ptr<txn::Transaction> writer = node->txn().begin({});
+  writer->begin_statement();
+  CO_RETURN_IF_ERROR(
+      writer->put(key, std::to_string(value_of(before) + 1), range::kAllColumns, before.ts(0)));
+  CO_RETURN_IF_ERROR(co_await writer->commit());
+  for (uint32_t to = 1; to <= 3; ++to) {
+    range::BatchRequest move;
+    move.requests.emplace_back(range::TransferLeaseRequest{NodeId(to)});
+    (void)co_await node->system().send(key, std::move(move));
+  }
+  reader->begin_statement();
+  CO_ASSIGN_OR_RETURN(const range::RowSet after, co_await read_rows(reader.get(), keys, plain));
+  if (value_of(after) != value_of(before)) co_return internal_error("its snapshot has changed");
+  co_return Status();
+}
 }  // namespace
 
 using node::KvNode;
@@ -165,7 +188,13 @@ Task<Result<std::string>> Register::check(KvNode* node) {
         check::judge_register(ops, std::strtoull(row->second.c_str(), nullptr, 10), real_time());
     if (!wrong.empty()) co_return fmt::format("register {}: {}", key, wrong);
   }
-  co_return std::string();
+  // Several times, since this seed's slow disks and links may cause a failover even now.
+  Status read;
+  for (int tries = 0; tries < 4; ++tries) {
+    read = co_await read_beside_moves(node, sim_row(kTable, 0));
+    if (read.ok()) co_return std::string();
+  }
+  co_return "a reader fails when leases move in the healed cluster: " + read.to_string();
 }
 
 }  // namespace quorate::sim

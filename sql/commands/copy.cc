@@ -396,6 +396,8 @@ Task<Status> RowSender::read(const PlanRef* plan, Execution* execution) {
   const size_t width = columns.size();
   const ClientEncoding* const encoder = encoding_of_data(options_, session_.eval.io);
   CopyWriter writer(options_, width);
+  // Once rows have left, an uncertain row on a node that is met late would fail the statement.
+  CO_RETURN_IF_ERROR(co_await session_.transaction.txn->observe_all_nodes());
   sink_->copy_out_begin(binary, width);
   Bytes row, value, encoded;
   const auto send = [&]() -> Status {

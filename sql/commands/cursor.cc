@@ -140,6 +140,8 @@ Task<Status> declare(CommandContext call, const DeclareStatement* s) {
   if (!session.portals.open.empty())
     CO_RETURN_IF_ERROR(co_await session.portals.settle_portals((*made)->plan.get()));
   session.block.begin_statement();
+  // A FETCH can't start over, so it must meet no uncertain row.
+  CO_RETURN_IF_ERROR(co_await session.transaction.txn->observe_all_nodes());
   auto portal = std::make_unique<Portal>();
   portal->name = s->name;
   portal->statement = *made;

@@ -19,6 +19,13 @@ struct CommitDeadline {
   Timestamp now() const { return renewed ? std::min(fixed, load_shared(*renewed)) : fixed; }
 };
 
+// Which timestamp a commit takes (safety: commit-date).
+enum class CommitDate : uint8_t {
+  kEarliest,  // that conflicts with nothing
+  kPresent,
+  kPresentIfUnchanged,  // or else the earliest
+};
+
 struct CommitWork {
   std::vector<range::RowWrite> writes;    // by key, at least one
   std::vector<Bytes> locked_reads;        // sorted, none of them written
@@ -26,6 +33,7 @@ struct CommitWork {
   std::vector<range::ReadSpan> reads;     // sorted; must hold at the commit timestamp
   Timestamp floor;  // of what was locked: a commit in several ranges is tried above it
   CommitDeadline deadline;
+  CommitDate date = CommitDate::kEarliest;
   bool releases_early = false;  // see range::CommitRequest
 
   void add_locked_read(size_t i, range::CommitRows* to) const {

@@ -71,6 +71,13 @@ Task<Status> Committer::run() {
   Status s = channel_.token.status();
   if (!s.ok()) co_return s;
   channel_.header.anchor = anchor_;
+  const Timestamp now = node.sender.clock().now();
+  if (work_.date == CommitDate::kPresent) target_.forward(now);
+  if (work_.date == CommitDate::kPresentIfUnchanged && now < work_.deadline.now()) {
+    const Status unchanged = co_await prove(std::max(target_, now));
+    MARK_IF(!unchanged.ok(), "txn: a long statement commits at its snapshot");
+    if (unchanged.ok()) target_.forward(now);
+  }
   attempt_ = first_attempt_ = node.sender.clock().now();
   int raises = 0;
   for (int n = 0; n < kRegroupsMax + kRaisesMax; ++n) {

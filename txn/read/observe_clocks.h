@@ -9,8 +9,9 @@
 
 namespace quorate::txn {
 
-// Asks the leaseholders of `span`, unless it ends within its first range. Waits no longer than the
-// uncertainty lasts. A node that does not answer stays unobserved, which is no error.
+// Asks the leaseholders of `span`, unless it ends within its first range. Asks all nodes if the ranges
+// are many, or are not as this node knew them. Waits no longer than the uncertainty lasts. A node
+// that does not answer stays unobserved, which is no error.
 runtime::Task<void> observe_clocks(TxnChannel* channel, KeySpan span);
 // The same for all nodes, whatever ranges they lead.
 runtime::Task<void> observe_all_clocks(TxnChannel* channel);

@@ -50,11 +50,13 @@ class Snapshot {
     return reads_.empty() && channel_.header.read_ts < channel_.header.uncertainty;
   }
   // Whether all nodes must be observed before this read. A REPEATABLE READ block may never write,
-  // and then it must not fail for an uncertain row.
+  // a READ ONLY one will not, and then they must not fail for an uncertain row.
   bool awaits_all_clocks(const ReadOptions& options) {
-    return state_.options.isolation == Isolation::kRepeatableRead && !observed_ &&
-           options.lock == LockMode::kNone && needs_all_clocks();
+    const bool is_report =
+        state_.is_serializable() ? state_.options.read_only : !state_.is_read_committed();
+    return is_report && !observed_ && options.lock == LockMode::kNone && needs_all_clocks();
   }
+  bool has_observed() const { return observed_; }
   runtime::Task<Status> observe(KeySpan span);
   // The keys whose leaseholders should be observed before this scan, if any. `first`: the range
   // of its first key, where known.

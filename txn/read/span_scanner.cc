@@ -130,8 +130,12 @@ Task<Result<RowSet>> SpanScanner::scan_range(ScanOptions options, KeySpan* rest)
     BatchResponse response =
         co_await txn_.ahead.send(options, target->id, target->generation, std::move(request));
     if (response.outcome != Outcome::kOk || at != txn_.read_ts()) {
+      const bool was_split = response.outcome == Outcome::kRangeMismatch;
       Status s = co_await txn_.pacer.prepare_resend(std::move(response), n);
       if (!s.ok()) co_return s;
+      // The span may have seemed to lie in one range.
+      if (was_split && txn_.snapshot.span_to_observe(options, nullptr))
+        CO_RETURN_IF_ERROR(co_await txn_.snapshot.observe(options.span));
       continue;
     }
     auto& got = std::get<ScanResponse>(response.responses[0]);
