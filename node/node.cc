@@ -231,7 +231,8 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
       replication::SubscriberContext{env_, *services_, options_.subscriber}, *jobs_);
   attached_ = std::make_unique<backup::AttachedReader>(backups_->context());
   kv_.txn().set_attached_rows(attached_.get());
-  slots_ = std::make_unique<replication::Slots>(kv_.router(), kv_.txn(), *catalog_);
+  slots_ =
+      std::make_unique<replication::Slots>(kv_.router(), kv_.txn(), *catalog_, services_->defaults);
   activity_ = std::make_unique<ActivityService>(kv_, *services_);
   server_ = std::make_unique<SqlInterface>(
       kv_, SqlInterface::Parts{*view_, *activity_, access_, *slots_, *jobs_, *backups_,

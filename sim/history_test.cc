@@ -179,6 +179,18 @@ TEST_F(LongHistoryTest, a_protection_keeps_a_dropped_table_until_max_protection)
   EXPECT_TRUE(clear().ok());
 }
 
+TEST_F(LongHistoryTest, the_protection_of_a_slot_outlasts_max_protection) {
+  form_filled(1);
+  set(&txn::HistorySettings::max_protection, 30);
+  ASSERT_TRUE(protect("replication slot s", then).ok());
+  ASSERT_TRUE(protect("job 1", client().now()).ok());
+  change_rows();
+  world->run_for(seconds(60));
+  EXPECT_FALSE(stands("job 1"));
+  EXPECT_TRUE(stands("replication slot s"));
+  EXPECT_EQ(old_rows(), "10");
+}
+
 TEST_F(LongHistoryTest, lack_of_space_ends_the_oldest_protection_that_costs_any) {
   form_filled(3);
   set(&txn::HistorySettings::history, 60);

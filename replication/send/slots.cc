@@ -8,10 +8,13 @@
 #include "replication/send/hidden_publication.h"
 #include "replication/send/positions.h"
 #include "runtime/contain.h"
+#include "runtime/hlc.h"
 #include "sql/catalog/change_record.h"
 #include "sql/catalog/role.h"
 #include "sql/jobs/job_table.h"
 #include "sql/jobs/periodic.h"
+#include "sql/settings/cluster_settings.h"
+#include "sql/settings/server_defaults.h"
 #include "txn/history/protection.h"
 
 namespace quorate::replication {
@@ -31,7 +34,7 @@ constexpr int kSlotCreationsMax = 3;
 KeySpan all_slots() { return KeySpan::prefix(range::keys::system_key("slot/")); }
 // No row's key may begin another's.
 Bytes slot_key(const std::string& name) { return all_slots().start + name + '\0'; }
-std::string protection_of(const Slot& slot) { return "replication slot " + slot.name; }
+std::string protection_of(const Slot& slot) { return std::string(txn::kSlotProtectionPrefix) + slot.name; }
 
 Status put_slot(txn::Transaction* txn, const Slot& slot) {
   return txn->put(slot_key(slot.name), encode(slot), range::kAllColumns, std::nullopt);
@@ -68,11 +71,14 @@ Status check_not_lost(const Slot& slot) {
       .with_hint("Drop the slot, create it again, and copy the tables anew.");
 }
 
-Slots::Slots(range::RangeRouter& router, txn::Client& client, sql::CatalogManager& catalog)
+Slots::Slots(range::RangeRouter& router, txn::Client& client, sql::CatalogManager& catalog,
+             std::shared_ptr<const sql::ServerDefaults> settings)
     : router_(router),
       client_(client),
       catalog_(catalog),
+      settings_(std::move(settings)),
       env_(client.env()),
+      log_bytes_(env_.metrics->counter("quorate_log_bytes_total", "Bytes written to the log")),
       count_(env_.metrics->counter("quorate_replication_slots", "The cluster's replication slots")),
       lost_(env_.metrics->counter("quorate_replication_slots_lost",
                                   "Replication slots that can no longer be read")),
@@ -118,7 +124,7 @@ Task<Result<std::vector<Slot>>> Slots::read(txn::Transaction* txn, KeySpan span,
       slot.lost = kLostByRecovery;
     else if (!slot.quiet_until)
       slot.lost =
-          "it fell behind by quorate.max_protection, or while the cluster was short of space";
+          "it exceeded max_slot_wal_keep_size, or the cluster was short of space";
   }
   co_return std::move(slots);
 }
@@ -143,6 +149,7 @@ Status Slots::put_held(txn::Transaction* txn, const SlotHold& hold, Slot* row) {
 // `body` leaves in `row` what it has written. Only after the commit may the holder rely on that.
 Task<Status> Slots::commit(SlotHold hold, Slot* row, const Body* body, Token token) {
   CO_RETURN_IF_ERROR(co_await sql::in_transaction(&client_, body, token));
+  log_growth_.sample(client_.now(), log_bytes_.value());
   const auto held = hold->lock();
   row->position.forward(held->slot.position);
   row->quiet_until.forward(held->slot.quiet_until);
@@ -283,11 +290,19 @@ std::vector<HeldSlot> Slots::held() const {
   return out;
 }
 
+// Giving up a slot that is within the history would free nothing.
+bool Slots::keeps_too_much(const Slot& slot, Timestamp now) const {
+  const std::optional<uint64_t> most = sql::slot_keep_bytes(settings_->known().row.values);
+  return most && slot.quiet_until < runtime::earlier_by(now, client_.least_history) &&
+         log_growth_.bytes_since(slot.quiet_until) > *most;
+}
+
 Task<Status> Slots::tidy(std::set<sql::Oid>* decoded_whole, txn::Transaction* txn) {
   const KeySpan all = all_slots();
   const Token never;
   CO_ASSIGN_OR_RETURN(const std::vector<Slot> slots, co_await read(txn, all, never));
   const Timestamp now = txn->read_timestamp();
+  log_growth_.sample(client_.now(), log_bytes_.value());
   Timestamp oldest = now;
   uint64_t count = 0, lost = 0;
   for (const Slot& slot : slots) {
@@ -296,23 +311,27 @@ Task<Status> Slots::tidy(std::set<sql::Oid>* decoded_whole, txn::Transaction* tx
       continue;
     }
     ++count;
-    if (slot.lost.empty()) {
+    if (slot.lost.empty() && !keeps_too_much(slot, now)) {
       if (needs_hidden_publication(slot.plugin)) decoded_whole->insert(slot.database);
       oldest = std::min(oldest, std::max(slot.position, slot.quiet_until));
       continue;
     }
     ++lost;
+    if (slot.lost.empty())
+      env_.log.warning("giving up replication slot {}: it exceeds max_slot_wal_keep_size", slot.name);
     const std::string protection = protection_of(slot);
     CO_ASSIGN_OR_RETURN(const bool stands, co_await txn::protection_stands(txn, protection));
     if (stands) CO_RETURN_IF_ERROR(co_await txn::release_protection(txn, protection));
   }
+  log_growth_.forget_before(oldest);
   count_.set(count);
   lost_.set(lost);
   lag_.set((now.micros() - oldest.micros()) / 1'000'000);
   co_return Status();
 }
 
-// Removes void slots and the protections of lost ones, sets the metrics, and looks after hidden publications.
+// Removes void slots, and the protections of those that are lost or keep too much. Sets the metrics, and
+// looks after hidden publications.
 Task<Status> Slots::sweep() {
   const Timestamp began = client_.now();
   std::set<sql::Oid> decoded_whole;

@@ -11,8 +11,13 @@
 
 #include "base/shared.h"
 #include "range/route/range_router.h"
+#include "replication/send/log_growth.h"
 #include "sql/catalog/catalog_manager.h"
 #include "sql/system/replication_slots.h"
+
+namespace quorate::sql {
+class ServerDefaults;
+}
 
 namespace quorate::replication {
 
@@ -35,7 +40,8 @@ class Slots {
   using Token = runtime::CancelToken;
   static constexpr size_t kSlotsMax = 64;
 
-  Slots(range::RangeRouter& router, txn::Client& client, sql::CatalogManager& catalog);
+  Slots(range::RangeRouter& router, txn::Client& client, sql::CatalogManager& catalog,
+        std::shared_ptr<const sql::ServerDefaults> settings);
   Slots(const Slots&) = delete;
 
   // Takes all of `slot` but position and mark. Its position is closed (safety: slot-position).
@@ -64,6 +70,8 @@ class Slots {
   runtime::Task<Status> update(SlotHold hold, Then then, Slot* row, Token token,
                                txn::Transaction* txn);
   runtime::Task<void> keep(SlotHold hold);
+  // Whether the slot is further behind than max_slot_wal_keep_size allows.
+  bool keeps_too_much(const Slot& slot, Timestamp now) const;
   // Adds the databases that need a hidden publication.
   runtime::Task<Status> tidy(std::set<sql::Oid>* decoded_whole, txn::Transaction* txn);
   runtime::Task<Status> sweep();
@@ -71,9 +79,11 @@ class Slots {
   range::RangeRouter& router_;
   txn::Client& client_;
   sql::CatalogManager& catalog_;
+  const std::shared_ptr<const sql::ServerDefaults> settings_;
   runtime::Env& env_;
   std::map<uint64_t, SlotHold::weak_type> holds_;  // by token
-  Counter &count_, &lost_, &lag_;
+  LogGrowth log_growth_;
+  Counter &log_bytes_, &count_, &lost_, &lag_;
   runtime::TaskScope scope_;
 };
 

@@ -11,7 +11,7 @@ namespace {
 
 // Hints and the sizes of PostgreSQL's own machinery have none.
 bool has_effect(const SettingInfo& info) {
-  return info.context == SettingContext::kUser &&
+  return follows_alter_system(info) &&
          (!info.description.empty() || info.in_plans || info.only != nullptr ||
           info.name.find('.') != std::string_view::npos);
 }

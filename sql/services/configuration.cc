@@ -176,7 +176,7 @@ std::vector<SystemSettingRow> list_system_settings(const SessionContext& session
   const ServerDefaults::Known known = session.node.defaults->known();
   for (const auto& [name, value] : known.row.values) {
     const SettingInfo* info = find_setting(name);
-    out.push_back({name, value, info == nullptr || info->context == SettingContext::kUser});
+    out.push_back({name, value, info == nullptr || follows_alter_system(*info)});
   }
   return out;
 }

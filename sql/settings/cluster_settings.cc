@@ -26,6 +26,16 @@ Result<uint32_t> parse_cluster_setting(std::string_view name, std::span<const st
   return static_cast<uint32_t>(std::stoul(seconds));
 }
 
+std::optional<uint64_t> slot_keep_bytes(const SettingValues& system) {
+  const auto stored = system.find("max_slot_wal_keep_size");
+  if (stored == system.end()) return std::nullopt;
+  SettingInfo info = cluster_setting_info(stored->first);
+  info.bare = true;
+  const Result<std::string> megabytes = canonical_setting(info, {&stored->second, 1});
+  if (!megabytes.ok() || megabytes->starts_with('-')) return std::nullopt;
+  return uint64_t{std::stoul(*megabytes)} << 20;
+}
+
 Result<Settings::Shown> show_setting(const Settings& settings, const txn::Client& client,
                                      std::string_view name) {
   ASSIGN_OR_RETURN(Settings::Shown shown, settings.show(name));

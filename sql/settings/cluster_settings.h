@@ -14,6 +14,13 @@ inline bool outlasts_reset_all(std::string_view name) {
   return name.starts_with("transaction_") || name == "role" || name == "session_authorization" ||
          name == "seed";
 }
+// Whether a value of ALTER SYSTEM is applied. Those that only size PostgreSQL's own machinery are not.
+inline bool follows_alter_system(const SettingInfo& info) {
+  return info.context == SettingContext::kUser ||
+         (info.context == SettingContext::kSighup && !info.description.empty());
+}
+// What max_slot_wal_keep_size allows, by the values of ALTER SYSTEM. None: there is no limit.
+std::optional<uint64_t> slot_keep_bytes(const SettingValues& system);
 // The seconds that `values` mean for such a setting. 22023.
 Result<uint32_t> parse_cluster_setting(std::string_view name, std::span<const std::string> values);
 // Settings::show(), with the cluster's settings as the node last read them.

@@ -135,6 +135,10 @@ constexpr SettingInfo kSettings[] = {
     integer("max_parallel_workers", "8", 0, 1024),
     integer("max_parallel_workers_per_gather", "2", 0, 1024),
     fixed(integer("max_prepared_transactions", "0", 0, 262143), kPostmaster),
+    fixed(integer("max_slot_wal_keep_size", "-1", -1, kIntMax, SettingUnit::kMegabytes,
+                  "How much log a node may write beyond a replication slot before the slot is "
+                  "lost; -1 means no limit."),
+          kSighup),
     integer("max_stack_depth", "2MB", 100, kIntMax, kKb),
     fixed(integer("max_worker_processes", "8", 0, 262143), kPostmaster),
     choice("password_encryption", "scram-sha-256", "md5 scram-sha-256",

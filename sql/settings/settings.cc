@@ -253,9 +253,11 @@ void Settings::set_server_defaults(const SettingValues& flags, const SettingValu
   }
   for (const auto& [name, value] : flags)
     if (const auto at = place(name)) wanted[*at] = {value, SettingSource::kFlag};
-  for (const auto& [name, value] : system)
-    if (const auto at = place(name); at && check_changeable(*at).ok())
+  for (const auto& [name, value] : system) {
+    const std::optional<size_t> at = place(name);
+    if (at && (check_changeable(*at).ok() || follows_alter_system(*info_of(*at))))
       wanted[*at] = {value, SettingSource::kSystem};
+  }
   for (const auto& [at, given] : wanted) {
     Value& v = values_[at];
     if (v.source > SettingSource::kSystem) continue;

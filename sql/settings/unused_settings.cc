@@ -121,7 +121,6 @@ constexpr SettingInfo kUnusedSettings[] = {
     fixed(integer("max_pred_locks_per_relation", "-2", -2147483648, kIntMax), kSighup),
     fixed(integer("max_pred_locks_per_transaction", "64", 10, kIntMax), kPostmaster),
     fixed(integer("max_replication_slots", "64", 0, 262143), kPostmaster),
-    fixed(integer("max_slot_wal_keep_size", "-1", -1, kIntMax, SettingUnit::kMegabytes), kSighup),
     fixed(integer("max_standby_archive_delay", "30s", -1, kIntMax, kMs), kSighup),
     fixed(integer("max_standby_streaming_delay", "30s", -1, kIntMax, kMs), kSighup),
     fixed(integer("max_sync_workers_per_subscription", "2", 0, 262143), kSighup),

@@ -1,5 +1,7 @@
 #include "txn/history/gc_limit.h"
 
+#include <algorithm>
+
 #include "base/mark.h"
 #include "runtime/hlc.h"
 
@@ -11,6 +13,8 @@ namespace {
 
 constexpr int kReadingsAPeriodMax = 10;
 constexpr runtime::Duration kReadingPatience = std::chrono::seconds(1);
+
+bool has_age_limit(const Protection& p) { return !p.id.starts_with(kSlotProtectionPrefix); }
 
 }  // namespace
 
@@ -79,13 +83,14 @@ Task<Status> GcLimit::read() {
   const std::chrono::seconds longest(settings.max_protection != 0
                                          ? settings.max_protection
                                          : HistorySettings::kDefaultMaxProtection);
-  std::string_view reason;
-  if (oldest < runtime::earlier_by(now, longest))
-    reason = "it is older than quorate.max_protection";
-  else if (oldest < kept && is_short_of_space_())
+  auto ended = std::ranges::find_if(all, has_age_limit);
+  std::string_view reason = "it is older than quorate.max_protection";
+  if (ended == all.end() || ended->at >= runtime::earlier_by(now, longest)) {
+    if (oldest >= kept || !is_short_of_space_()) co_return Status();
+    ended = all.begin();
     reason = "the cluster is short of space";
-  if (reason.empty()) co_return Status();
-  Task<Status> ending = end(txn.get(), all.front().id, reason);
+  }
+  Task<Status> ending = end(txn.get(), ended->id, reason);
   co_return co_await ending;
 }
 

@@ -4,7 +4,7 @@
 // least of R minus the history and all protections. No later protection lies below it, so a reading
 // stays safe however old it gets. Nothing is written, except to end a protection:
 //
-//   - one that is older than max_protection;
+//   - one that is older than max_protection, unless it is a replication slot's;
 //   - while a range of this node refuses writes for lack of space, the oldest that keeps more than the
 //     history does. One full store among three ends none, since its ranges go on without it.
 //

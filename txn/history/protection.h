@@ -1,7 +1,7 @@
 // Protected timestamps. While one stands, no range of the cluster collects a version that a read at
 // or above it sees (safety: gc-limit). Each is a system row, written in its owner's transaction.
 //
-// The cluster ends a protection after quorate.max_protection, and when space is short
+// The cluster ends a protection when space is short, and that of a job after quorate.max_protection
 // (txn/history/gc_limit.h). A read that collection has overtaken fails with kAborted; it never has a gap.
 // `txn` is serializable and has begun a statement.
 #pragma once
@@ -11,6 +11,9 @@
 #include "txn/transaction.h"
 
 namespace quorate::txn {
+
+// How the id of a replication slot's protection begins. Such a one has no age limit. Frozen: on disk.
+inline constexpr std::string_view kSlotProtectionPrefix = "replication slot ";
 
 // `id` is unique in the cluster and appears in logs, such as "job 17". One of that id is replaced.
 // `at` is the present or a little ahead of it: this sets the transaction's deadline, and a commit

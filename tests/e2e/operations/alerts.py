@@ -148,8 +148,8 @@ def faults_of_slots() -> None:
     sql("SELECT pg_drop_replication_slot('unread')")
     with raises("SlotLost", "SlotBehind"):
         sql("SELECT pg_create_logical_replication_slot('unread', 'pgoutput')")
-        sql("ALTER SYSTEM SET quorate.max_protection = '30s'")
-    sql("ALTER SYSTEM RESET quorate.max_protection")
+        sql("ALTER SYSTEM SET max_slot_wal_keep_size = 0")
+    sql("ALTER SYSTEM RESET max_slot_wal_keep_size")
     sql("SELECT pg_drop_replication_slot('unread')")
 
 

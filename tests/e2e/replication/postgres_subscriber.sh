@@ -1,6 +1,6 @@
 #!/bin/bash
 # PostgreSQL subscribes under pgbench, and the node that feeds it is killed. Then a slot without a client
-# keeps its history, until it is given up.
+# keeps its history, until it exceeds max_slot_wal_keep_size.
 set -u
 source "$(dirname "$0")/../fixture/cluster.bash"
 pg_settings="-c wal_retrieve_retry_interval=500ms" source "$fixture/postgres.bash"
@@ -26,6 +26,8 @@ for step in "SELECT pg_create_logical_replication_slot('idle', 'test_decoding')"
   out=$(quiet "$step") || fail "$step: $out"
 done
 idle_since=$SECONDS
+works "ALTER SYSTEM SET quorate.max_protection = '30s'"
+works "ALTER SYSTEM SET max_slot_wal_keep_size = '1GB'"
 
 while [ ! -e "$cluster_dir/enough" ]; do "${bench[@]}" -c 2 -R 50 -T 2 --max-tries 0; done &>/dev/null &
 node_pid[load]=$!
@@ -47,9 +49,10 @@ out=$(pg "DROP SUBSCRIPTION s") || fail "$out"
 
 while [ $((SECONDS - idle_since)) -lt 60 ]; do sleep 1; done
 peek="SELECT count(*) FROM pg_logical_slot_peek_changes('idle', NULL, NULL) WHERE data LIKE 'table%'"
-expect "$(quiet "$peek")" 2 "changes beyond quorate.history"
-works "ALTER SYSTEM SET quorate.max_protection = '30s'"
+expect "$(quiet "$peek")" 2 "changes beyond quorate.history and quorate.max_protection"
+works "ALTER SYSTEM SET max_slot_wal_keep_size = '1MB'"
+expect_soon 3 "SHOW max_slot_wal_keep_size" 1MB
 expect_soon 3 "SELECT slot_name, wal_status FROM pg_replication_slots" "idle|lost"
-[[ $(quiet "$peek") == *invalidated*max_protection* ]] || fail "a lost slot: $(quiet "$peek")"
+[[ $(quiet "$peek") == *invalidated*max_slot_wal_keep_size* ]] || fail "a lost slot: $(quiet "$peek")"
 works "SELECT pg_drop_replication_slot('idle')"
 echo "postgres_subscriber: passed"
