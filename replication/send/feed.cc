@@ -1,5 +1,7 @@
 #include "replication/send/feed.h"
 
+#include <algorithm>
+
 #include "base/ordered_encoding.h"
 #include "replication/send/positions.h"
 #include "sql/catalog/xmin.h"
@@ -45,6 +47,24 @@ Feed::Feed(sql::SessionContext& session, const History& history, Slot slot, Cons
 Task<Status> Feed::open(PluginOptions options) {
   const Timestamp after = streamed_after(position().packed);
   CO_ASSIGN_OR_RETURN(catalog_, co_await history_.catalog(catalog_, after));
+  CO_ASSIGN_OR_RETURN(std::unique_ptr<Decoder> decoder, make_decoder(options));
+  const auto names =
+      std::ranges::find(options, "publication_names", &PluginOptions::value_type::first);
+  if (names != options.end()) {
+    const std::string before = slot_.publications.at(position());
+    const std::string wanted = names->second.value_or("");
+    slot_.publications = {Timestamp(end_lsn(position())), before.empty() ? wanted : before, wanted};
+    if (slot_.publications.at(position()) != wanted) {
+      next_decoder_ = std::move(decoder);
+      names->second = before;
+      CO_ASSIGN_OR_RETURN(decoder, make_decoder(options));
+    }
+  }
+  use_decoder(std::move(decoder));
+  co_return Status();
+}
+
+Result<std::unique_ptr<Decoder>> Feed::make_decoder(PluginOptions options) {
   Decoder::Setup setup;
   setup.plugin = slot_.plugin;
   setup.options = std::move(options);
@@ -55,14 +75,20 @@ Task<Status> Feed::open(PluginOptions options) {
   setup.present = [this] { return session_.node.catalog.last_known(); };
   setup.io = session_.eval.io;
   setup.search_path = session_.search_path();
-  CO_ASSIGN_OR_RETURN(decoder_, Decoder::create(std::move(setup), this));
+  return Decoder::create(std::move(setup), this);
+}
+
+void Feed::use_decoder(std::unique_ptr<Decoder> decoder) {
+  decoder_ = std::move(decoder);
+  decoder_->change_catalog(catalog_);
   tables_ = ReadTables(slot_.database, decoder_->tables(*catalog_));
-  co_return Status();
 }
 
 // A backlog is one window if the disk has room to sort it, since each window searches the tables anew.
-Task<Status> Feed::advance(Timestamp to) {
-  while (position() < to && !consumer_.has_enough()) {
+Task<Status> Feed::advance(Timestamp end) {
+  while (position() < end && !consumer_.has_enough()) {
+    if (next_decoder_ && position() >= publications().since) use_decoder(std::move(next_decoder_));
+    const Timestamp to = next_decoder_ ? std::min(end, publications().since) : end;
     const Timestamp after = streamed_after(position().packed);
     const uint64_t micros = std::min(window_micros_, to.micros() - after.micros());
     ChangeWindow window(history_, exec_, share_, after,

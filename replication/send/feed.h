@@ -32,14 +32,18 @@ class Feed final : private Decoder::Output {
   Feed(sql::SessionContext& session, const History& history, Slot slot, Consumer& consumer,
        runtime::CancelToken cancel);
 
+  // If the position lies within a microsecond, the rest of that is read with the publications by
+  // which the consumer got there (safety: same-numbers).
   runtime::Task<Status> open(PluginOptions options);
+  // After open(). The slot must have them before any position of this feed is relied on.
+  const sql::SlotPublications& publications() const { return slot_.publications; }
   bool is_binary() const { return decoder_->is_binary(); }
   // For a consumer that may want only the beginning of a long backlog.
   void begin_with_short_windows() { window_micros_ = 1'000'000; }
 
   // Until that position, or until the consumer has enough. Only the last call may end within a
   // microsecond.
-  runtime::Task<Status> advance(Timestamp to);
+  runtime::Task<Status> advance(Timestamp end);
   // The consumer has been given all transactions whose commit LSN is below it (safety: slot-position).
   Timestamp position() const { return slot_.position; }
 
@@ -58,6 +62,8 @@ class Feed final : private Decoder::Output {
   void message(const Decoder::Message& message) override;
   void postpone(BytesView key, BytesView value) override;
 
+  Result<std::unique_ptr<Decoder>> make_decoder(PluginOptions options);
+  void use_decoder(std::unique_ptr<Decoder> decoder);
   runtime::Task<Status> decode(ChangeWindow* window, Timestamp to);
   void announce(const Entry& entry);
   bool begins_transaction(const Entry& entry) const;
@@ -79,6 +85,7 @@ class Feed final : private Decoder::Output {
   CatalogVersion catalog_;
   ReadTables tables_;  // of that version
   std::unique_ptr<Decoder> decoder_;
+  std::unique_ptr<Decoder> next_decoder_;  // takes over at `publications().since`
 
   Microsecond microsecond_;
   std::optional<TransactionLsns> open_;  // the transaction that is being decoded

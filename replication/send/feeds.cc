@@ -225,8 +225,7 @@ class ReactorFeeds final : public sql::Feeds {
   Task<Status> read_slot(SessionContext* session, sql::SlotReading reading,
                          sql::KeptRows* rows) override {
     CO_ASSIGN_OR_RETURN(const SlotHold hold, co_await acquire_to_read(session, reading.slot));
-    const Slot slot = hold->lock()->slot;
-    const Result<Timestamp> reached = co_await read_rows(session, slot, &reading, rows);
+    const Result<Timestamp> reached = co_await read_rows(session, hold, &reading, rows);
     if (reached.ok() && reading.consumes) {
       ++session->statement.irreversible_calls;
       hold->lock()->slot.position.forward(*reached);
@@ -287,8 +286,9 @@ class ReactorFeeds final : public sql::Feeds {
     co_return std::min(present, wanted);
   }
 
-  Position read_rows(SessionContext* session, Slot slot, const sql::SlotReading* reading,
+  Position read_rows(SessionContext* session, SlotHold hold, const sql::SlotReading* reading,
                      sql::KeptRows* rows) const {
+    const Slot slot = hold->lock()->slot;
     const History history(store_, session->node.client, kSlotFunctionPatience, session->cancel);
     ChangeRows consumer(*rows, reading->rows_max);
     Feed feed(*session, history, slot, consumer, session->cancel);
@@ -304,6 +304,7 @@ class ReactorFeeds final : public sql::Feeds {
     if (reading->rows_max != UINT64_MAX) feed.begin_with_short_windows();
     CO_ASSIGN_OR_RETURN(const Timestamp upto, co_await present_or(session, reading->upto_lsn));
     CO_RETURN_IF_ERROR(co_await feed.advance(upto));
+    if (reading->consumes) hold->lock()->publications = feed.publications();
     co_return feed.position();
   }
 

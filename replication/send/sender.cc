@@ -61,6 +61,7 @@ class Sender final : private Feed::Consumer {
     CO_RETURN_IF_ERROR(co_await feed_.open(std::move(options)));
     // Other sessions must know the role of this stream before its client can act on it.
     hold_->lock()->holder.stream = shown_;
+    hold_->lock()->publications = feed_.publications();
     auto saving = store_.call(token_, &Slots::save, store_.slots, hold_, Slots::Then::kKeep);
     CO_RETURN_IF_ERROR(co_await saving);
     CO_RETURN_IF_ERROR(co_await client_.copy_both_begin());

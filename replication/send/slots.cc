@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/archive.h"
+#include "base/feature.h"
 #include "range/keys.h"
 #include "replication/lsn.h"
 #include "replication/send/hidden_publication.h"
@@ -30,11 +31,14 @@ constexpr runtime::Duration kSlotSaveInterval = std::chrono::seconds(1);
 constexpr runtime::Duration kSlotPoll = std::chrono::milliseconds(100);
 constexpr runtime::Duration kSlotSweepInterval = std::chrono::seconds(10);
 constexpr int kSlotCreationsMax = 3;
+constexpr Feature kSlotPublications{Version::kFifthRelease, "a slot's list of publications"};
 
 KeySpan all_slots() { return KeySpan::prefix(range::keys::system_key("slot/")); }
 // No row's key may begin another's.
 Bytes slot_key(const std::string& name) { return all_slots().start + name + '\0'; }
-std::string protection_of(const Slot& slot) { return std::string(txn::kSlotProtectionPrefix) + slot.name; }
+std::string protection_of(const Slot& slot) {
+  return std::string(txn::kSlotProtectionPrefix) + slot.name;
+}
 
 Status put_slot(txn::Transaction* txn, const Slot& slot) {
   return txn->put(slot_key(slot.name), encode(slot), range::kAllColumns, std::nullopt);
@@ -123,8 +127,7 @@ Task<Result<std::vector<Slot>>> Slots::read(txn::Transaction* txn, KeySpan span,
     if (slot.recovered != recovered)
       slot.lost = kLostByRecovery;
     else if (!slot.quiet_until)
-      slot.lost =
-          "it exceeded max_slot_wal_keep_size, or the cluster was short of space";
+      slot.lost = "it exceeded max_slot_wal_keep_size, or the cluster was short of space";
   }
   co_return std::move(slots);
 }
@@ -235,6 +238,10 @@ Task<Status> Slots::update(SlotHold hold, Then then, Slot* row, Token token,
   }
   row->holder.reset();
   if (then == Then::kRemove) co_return co_await remove_slot(txn, row);
+  if (held.publications && client_.active(kSlotPublications)) {
+    row->format = 2;
+    row->publications = *held.publications;
+  }
   const Timestamp needed =
       std::max(streamed_after(held.slot.position.packed), held.slot.quiet_until);
   if (row->lost.empty()) row->position.forward(held.slot.position);
@@ -318,7 +325,8 @@ Task<Status> Slots::tidy(std::set<sql::Oid>* decoded_whole, txn::Transaction* tx
     }
     ++lost;
     if (slot.lost.empty())
-      env_.log.warning("giving up replication slot {}: it exceeds max_slot_wal_keep_size", slot.name);
+      env_.log.warning("giving up replication slot {}: it exceeds max_slot_wal_keep_size",
+                       slot.name);
     const std::string protection = protection_of(slot);
     CO_ASSIGN_OR_RETURN(const bool stands, co_await txn::protection_stands(txn, protection));
     if (stands) CO_RETURN_IF_ERROR(co_await txn::release_protection(txn, protection));

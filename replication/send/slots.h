@@ -23,12 +23,14 @@ namespace quorate::replication {
 
 using Slot = sql::ReplicationSlot;
 
-// A slot in use. Its session writes `position`, `quiet_until` and `stream`, which are saved within a second.
+// A slot in use. Its session writes `position`, `quiet_until`, `stream` and `publications`,
+// which are saved within a second.
 // When the session drops its pointer, the slot is released; a temporary one is removed.
 struct HeldSlot {
   Slot slot;
   sql::SlotHolder holder;
-  Status ended;  // it is not held any more, and why
+  std::optional<sql::SlotPublications> publications;  // none: those of `slot` stay
+  Status ended;                                       // it is not held any more, and why
 };
 using SlotHold = std::shared_ptr<Guarded<HeldSlot>>;
 

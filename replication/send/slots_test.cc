@@ -11,13 +11,20 @@ namespace {
 TEST(Slots, the_row_is_frozen) {
   const sql::SlotStream stream{1, "u", "a", "h", 2, 3, 4, true, 5, 6, 7, 8};
   const sql::SlotHolder holder{NodeId(9), 10, 11, Timestamp(12), stream};
-  const Slot slot{1, "s", "p", 13, 14, true, Timestamp(15), Timestamp(16), holder, "not stored"};
-  std::string hex;
-  for (const char byte : encode(slot)) hex += fmt::format("{:02x}", static_cast<uint8_t>(byte));
-  EXPECT_EQ(hex,
+  Slot slot{1, "s", "p", 13, 14, true, Timestamp(15), Timestamp(16), holder, "not stored"};
+  const auto hex = [&slot] {
+    std::string out;
+    for (const char byte : encode(slot)) out += fmt::format("{:02x}", static_cast<uint8_t>(byte));
+    return out;
+  };
+  const std::string first = hex();
+  EXPECT_EQ(first,
             "01017301700d0e010f000000000000001000000000000000"
             "01090a160c00000000000000"
             "01010175016101680406080105060708");
+  slot.format = 2;
+  slot.publications = {Timestamp(17), "a", "b"};
+  EXPECT_EQ(hex(), "02" + first.substr(2) + "110000000000000001610162");
 }
 
 TEST(Slots, a_transaction_is_sent_again_until_its_end_is_confirmed) {

@@ -38,6 +38,18 @@ struct SlotHolder {
   }
 };
 
+// The option publication_names of a slot's consumer, on which the LSNs within a microsecond depend
+// (docs/decisions/0122-a-slot-remembers-its-publications.md). An empty list is an unknown one.
+struct SlotPublications {
+  Timestamp since;  // the end of a microsecond
+  std::string before, after;
+  const std::string& at(Timestamp position) const { return position < since ? before : after; }
+  template <class A>
+  void serialize(A& a) {
+    a(since, before, after);
+  }
+};
+
 struct ReplicationSlot {
   uint8_t format = 1;
   std::string name, plugin;
@@ -51,9 +63,11 @@ struct ReplicationSlot {
   // There is nothing to send between `position` and this. It is stored as the time of the slot's
   // protection.
   Timestamp quiet_until;
+  SlotPublications publications;  // since format 2
   template <class A>
   void serialize(A& a) {
     a(format, name, plugin, database, catalog_version, temporary, position, recovered, holder);
+    if (format >= 2) a(publications);
   }
 };
 

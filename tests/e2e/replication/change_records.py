@@ -117,6 +117,34 @@ def one_microsecond() -> None:
     drop_slot("tied")
 
 
+def other_publications() -> None:
+    """A consumer stops between the commits of one microsecond, and comes back with other publications."""
+    publish("kept", plugin="pgoutput")
+    run("CREATE TABLE added (id int PRIMARY KEY); CREATE PUBLICATION added FOR TABLE added")
+
+    def inserted(publications: str, most: str = "NULL") -> list[int]:
+        rows = run(f"SELECT substr(data, 14, 1) FROM pg_logical_slot_get_binary_changes('kept', NULL, {most}, "
+                   f"'proto_version', '1', 'publication_names', '{publications}') WHERE get_byte(data, 0) = ascii('I')")
+        return [int(bytes.fromhex(row[0][2:])) for row in rows]
+
+    def commit_together(*inserts: str) -> None:
+        writers = [Session(PORT) for _ in inserts]
+        for insert, writer in zip(inserts, writers):
+            run(f"BEGIN; INSERT INTO {insert}", writer)
+        expect(inserted("kept"), [])
+        for writer in writers:
+            run("COMMIT", writer)
+
+    commit_together("kept VALUES (1)", "kept VALUES (2)", "added VALUES (3)")
+    first = inserted("kept", most="1")
+    run("INSERT INTO added VALUES (4)")
+    expect((len(first), sorted(first + inserted("kept,added"))), (1, [1, 2, 4]))
+    commit_together("kept VALUES (5)", "added VALUES (6)", "added VALUES (7)")
+    first = inserted("kept,added", most="1")
+    expect((len(first), sorted(first + inserted("kept"))), (1, [5, 6, 7]))
+    drop_slot("kept")
+
+
 def late_publication() -> None:
     """A statement that outlasts ALTER PUBLICATION sends the rows that it writes afterwards."""
     run("CREATE TABLE late (id int PRIMARY KEY); CREATE PUBLICATION late; SELECT pg_advisory_lock(1)")
