@@ -34,12 +34,24 @@ Status convert_from_client(const sql::ClientEncoding* encoding,
   });
 }
 
-void convert_for_client(const sql::ClientEncoding* encoding, size_t start, size_t skipped,
-                        Bytes& out) {
+void convert_for_client(const sql::ClientEncoding* encoding, size_t start, Bytes& out) {
   if (encoding == nullptr) return;
-  (void)encoding->encode_tail(start + kTypeAndLengthBytes + skipped, out,
+  (void)encoding->encode_tail(start + kTypeAndLengthBytes, out,
                               sql::Unmapped::kBecomesQuestionMark);
   end_message(out, start + 1);
+}
+
+Status put_client_notification(const sql::ClientEncoding* encoding, int32_t pid,
+                               std::string_view channel, std::string_view payload, Bytes& out) {
+  if (encoding == nullptr) {
+    put_notification(out, pid, channel, payload);
+    return {};
+  }
+  Bytes client_channel, client_payload;
+  RETURN_IF_ERROR(encoding->encode(channel, client_channel));
+  RETURN_IF_ERROR(encoding->encode(payload, client_payload));
+  put_notification(out, pid, client_channel, client_payload);
+  return {};
 }
 
 void put_client_error(const sql::ClientEncoding* encoding, std::string_view severity,
@@ -54,7 +66,7 @@ void put_client_error(const sql::ClientEncoding* encoding, std::string_view seve
     out.resize(start);
     return put_error(out, 'E', severity, converted);
   }
-  convert_for_client(encoding, start, 0, out);
+  convert_for_client(encoding, start, out);
 }
 
 }  // namespace quorate::pgwire

@@ -14,10 +14,13 @@ namespace quorate::pgwire {
 Status convert_from_client(const sql::ClientEncoding* encoding,
                            std::initializer_list<std::string_view*> texts, Bytes* buffer);
 
-// Converts the last message of `out`, which begins at `start`. Its body is all strings, but for the
-// first `skipped` bytes. A character that the client lacks becomes a question mark.
-void convert_for_client(const sql::ClientEncoding* encoding, size_t start, size_t skipped,
-                        Bytes& out);
+// Converts the last message of `out`, which begins at `start`. Its body is all strings. A character
+// that the client lacks becomes a question mark.
+void convert_for_client(const sql::ClientEncoding* encoding, size_t start, Bytes& out);
+
+// Appends a NotificationResponse, or gives 22P05 if the client lacks one of its characters.
+Status put_client_notification(const sql::ClientEncoding* encoding, int32_t pid,
+                               std::string_view channel, std::string_view payload, Bytes& out);
 
 // Appends an ErrorResponse. As in PostgreSQL, 22P05 replaces an error that cannot be converted, unless
 // that tells of the fate of the transaction or the session.

@@ -293,9 +293,13 @@ bool Connection::put_notifications() {
   while (out_.size() - before < kOutBytesMax) {
     const sql::notify::NotificationPtr n = session_->next_notification();
     if (n == nullptr) break;
-    const size_t start = out_.size();
-    put_notification(out_, n->pid, n->channel, n->payload);
-    convert_for_client(encoding(), start, sizeof(int32_t), out_);
+    if (Status put = put_client_notification(encoding(), n->pid, n->channel, n->payload, out_);
+        !put.ok()) {
+      // No statement could fail in its place, and the client must learn that it has missed one.
+      ending_ = true;
+      shutdown_ = std::move(put);
+      break;
+    }
   }
   return out_.size() > before;
 }
@@ -308,6 +312,7 @@ Task<Status> Connection::fill_listening(CancelToken token) {
     if (put_notifications()) {
       CO_RETURN_IF_ERROR(co_await write_out());
     } else {
+      CO_RETURN_IF_ERROR(shutdown_);
       CO_RETURN_IF_ERROR(co_await ahead_done_.wait(token));
     }
   }
@@ -643,7 +648,7 @@ void Connection::notice(std::string_view severity, const Status& notice) {
   if (notices_to_ != mark()) notices_from_ = mark();
   const size_t start = out_.size();
   put_error(out_, 'N', severity, notice);
-  convert_for_client(encoding(), start, 0, out_);
+  convert_for_client(encoding(), start, out_);
   notices_to_ = mark();
   schedule_notices();
 }
@@ -651,7 +656,7 @@ void Connection::notice(std::string_view severity, const Status& notice) {
 void Connection::parameter_status(std::string_view name, std::string_view value) {
   const size_t start = out_.size();
   put_parameter_status(out_, name, value);
-  convert_for_client(encoding(), start, 0, out_);
+  convert_for_client(encoding(), start, out_);
 }
 
 bool Connection::should_flush() const { return out_.size() >= kOutBytesMax; }

@@ -33,6 +33,8 @@ out=$(PGCLIENTENCODING=LATIN1 run "$ours" -c "SELECT pg_logical_slot_peek_binary
 [[ $out == "ERROR:  22P05"* ]] || fail "a character that the client lacks: $out"
 out=$(PGCLIENTENCODING=LATIN1 run "$ours" -c 'LISTEN U&"k\00e4"' -c "SELECT pg_notify(U&'k\00e4', chr(246))" | iconv -f LATIN1 -t UTF-8)
 [[ $out == *'"kä" with payload "ö"'* ]] || fail "a notification: $out"
+out=$(PGCLIENTENCODING=LATIN1 run "$ours" -c "LISTEN k" -c "SELECT pg_notify('k', chr(8364))" -c "SELECT 1")
+[[ $out == *"FATAL:  22P05"* && $out != *payload* ]] || fail "a notification that the client cannot read: $out"
 
 export PGCLIENTENCODING=SQL_ASCII
 for port in "$ours" "$pg_port"; do
