@@ -2,6 +2,7 @@
 
 #include "backup/attach/saved_attachments.h"
 #include "backup/restore/partial_restore.h"
+#include "backup/restore/renumbered_rows.h"
 #include "backup/restore/restore.h"
 #include "backup/restore/restore_copy.h"
 #include "backup/sequences_ahead.h"
@@ -80,6 +81,18 @@ class DatabaseCopy {
     for (const sql::TablePtr& table : saved_.data.tables(request_.source))
       leave_out_unfinished(*table, &saved_);
     leave_out_attachments(&saved_.data, &saved_.oids);
+    return check_constraints_are_copied();
+  }
+
+  // Without such an index the copy would accept rows that the template refuses.
+  Status check_constraints_are_copied() const {
+    for (const sql::TablePtr& table : saved_.data.tables(request_.source))
+      for (const sql::IndexDescriptor& index : table->indexes)
+        if ((index.declared_unique() || index.excludes()) &&
+            needs_new_build(saved_.data, *table, index))
+          return unimplemented("copying a template with a constraint that depends on OIDs")
+              .with_detail("Index \"" + index.name + "\" would have to be built again.")
+              .with_hint("Copy the database with pg_dump.");
     return {};
   }
 

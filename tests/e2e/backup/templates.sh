@@ -15,6 +15,10 @@ run original -f ../clients/dump.sql -f renumbered.sql >/dev/null || fail "the te
 run postgres -c "CREATE DATABASE copy TEMPLATE original" || fail "the copy"
 diff -u <(dump original) <(dump -p "$(sql_port 2)" copy) || fail "the dumps differ"
 
+run original -c "CREATE TABLE labelled (r regclass); CREATE UNIQUE INDEX ON labelled ((r::oid::bigint + 1))"
+out=$(run postgres -v VERBOSITY=sqlstate -c "CREATE DATABASE weaker TEMPLATE original" 2>&1)
+expect "$out" "ERROR:  0A000" "a copy that would lack a unique index"
+
 run postgres -c "CREATE DATABASE busy"
 run busy -c "CREATE TABLE early (n int); INSERT INTO early VALUES (0)" \
   -c "CREATE TABLE wide AS SELECT i, repeat('x', 4000) FROM generate_series(1, 5000) i" \
