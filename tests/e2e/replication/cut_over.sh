@@ -11,7 +11,8 @@ follow() {
   out=$(timeout "$(within 120)" bash -e -o pipefail -c "$(commands "$1")" 2>&1) || fail "$1: $out"
 }
 shop() { out=$(psql -XqAt "$1/shop" -c "$2" 2>&1) || fail "$2: $out"; }
-sell() { shop "$1" "INSERT INTO sale (item) VALUES (1); UPDATE item SET sold = sold + 1"; }
+sell() { shop "$1" "INSERT INTO sale (item) VALUES (1); UPDATE item SET sold = sold + 1;
+  INSERT INTO \"Recent receipts\" VALUES (lo_from_bytea(0, 'paid'))"; }
 compare() {
   follow "5. Compare"
   [[ $(head -2 <<<"$out" | uniq | wc -l) = 1 && $out = *"(0 rows)"* ]] || fail "$1: $out"
@@ -20,7 +21,8 @@ compare() {
 there "CREATE ROLE clerk"
 there "CREATE DATABASE shop OWNER clerk"
 shop "$OLD" "CREATE TABLE item (id int PRIMARY KEY, sold int); INSERT INTO item VALUES (1, 0);
-  CREATE TABLE sale (id serial PRIMARY KEY, item int REFERENCES item, at timestamptz DEFAULT now())"
+  CREATE TABLE sale (id serial PRIMARY KEY, item int REFERENCES item, at timestamptz DEFAULT now());
+  CREATE UNLOGGED TABLE \"Recent receipts\" (body oid)"
 while [ ! -e "$cluster_dir/stop" ]; do sell "$OLD"; sleep 0.05; done &
 node_pid[application]=$!
 follow "Subscribe"
