@@ -117,12 +117,12 @@ void add_match(RoutineMatch m, std::vector<RoutineMatch>* list) {
     *same = std::move(m);
 }
 
-// A body that was stored without its names bound meant the built-in one.
+// A body that was stored without its names bound meant the built-in one, except in text search, which
+// release 0.2 lacked.
 bool hides_builtins(const AnalyzeContext& context, const RoutineDescriptor& r, bool unbound_body) {
-  if (search::has_signature(r.name, r.input_types())) return true;  // not built into release 0.2
+  if (unbound_body) return search::has_signature(r.name, r.input_types());
   const SchemaDescriptor* s = context.catalog->schema(r.parent);
-  return s != nullptr && !unbound_body &&
-         std::ranges::count(before_pg_catalog(context.search_path), s->name) > 0;
+  return s != nullptr && std::ranges::count(before_pg_catalog(context.search_path), s->name) > 0;
 }
 
 void add_builtin_matches(const std::string& name, std::span<const Oid> given, bool variadic_call,

@@ -1,6 +1,7 @@
 #include "sql/catalog/extension_members.h"
 
 #include "fmt/format.h"
+#include "sql/catalog/routine.h"
 #include "sql/catalog/types.h"
 #include "values/functions/index/index_class.h"
 #include "values/functions/text/quote.h"
@@ -80,6 +81,25 @@ ExtensionMember find_member(Oid member, const ExtensionPath& reader) {
   for (ExtensionMember& m : members_of(*extension, reader))
     if (m.oid == member) return std::move(m);
   return {};
+}
+
+bool has_member_like(const CatalogSnapshot& catalog, Oid schema, const RoutineDescriptor& r) {
+  if (r.is_class() || r.is_cast()) return false;
+  const auto is_here = [&](Oid member) {
+    return !catalog.objects(ObjectKind::kExtension, schema, extension_of(member)->name).empty();
+  };
+  const Visibility all = Visibility::of_all_extensions();
+  const std::vector<Oid> types = r.input_types();
+  if (r.is_operator())
+    return std::ranges::any_of(operators_named(r.name, all), [&](const OperatorInfo* o) {
+      return o->left == (types.size() > 1 ? types[0] : 0) && o->right == types.back() &&
+             is_here(o->oid);
+    });
+  const auto is_alike = [&](const auto* f) {
+    return std::ranges::equal(f->args, types) && is_here(f->oid);
+  };
+  return std::ranges::any_of(functions_named(r.name, all), is_alike) ||
+         std::ranges::any_of(aggregates_named(r.name, all), is_alike);
 }
 
 Status required_by_extension(Oid member, const ExtensionPath& reader) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "sql/catalog/extension_members.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
 #include "values/functions/extension.h"
@@ -64,13 +65,19 @@ RoutinePtr find_user_cast(const CatalogSnapshot& catalog, Oid source, Oid target
 std::vector<RoutinePtr> RoutinePath::find(std::string_view schema, std::string_view name,
                                           bool operators) const {
   std::vector<RoutinePtr> out;
+  std::vector<Oid> earlier;  // schemas, whose extensions' members hide what comes later
+  const auto is_hidden = [&](const RoutineDescriptor& r) {
+    return std::ranges::any_of(earlier, [&](Oid s) { return has_member_like(catalog, s, r); });
+  };
   const auto add = [&](std::string_view in) {
     const SchemaDescriptor* s = catalog.schema(database, in);
     if (s == nullptr) return;
     for (const ObjectPtr& o : catalog.objects(ObjectKind::kRoutine, s->oid, name))
       if (RoutinePtr r = object_as<RoutineDescriptor>(o);
-          !r->is_class() && r->is_operator() == operators && std::ranges::count(out, r) == 0)
+          !r->is_class() && r->is_operator() == operators && std::ranges::count(out, r) == 0 &&
+          !is_hidden(*r))
         out.push_back(std::move(r));
+    earlier.push_back(s->oid);
   };
   if (!schema.empty()) add(schema);
   for (const std::string& s : schemas)

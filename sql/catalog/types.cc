@@ -145,9 +145,6 @@ std::shared_ptr<const search::Definition> CatalogTypes::search_definition(Oid ob
 }
 
 Oid CatalogTypes::find_before_builtin(std::string_view name) const {
-  // Release 0.2 left these names to its users.
-  if (const TypeInfo* builtin = find_type_by_name(name); builtin && is_search_type(builtin->oid))
-    return find("", name);
   const std::vector<std::string> schemas = path();
   for (const std::string& s : before_pg_catalog(schemas))
     if (const Oid type = s.empty() ? 0 : find(s, name)) return type;

@@ -4,6 +4,7 @@
 
 #include "sql/analyze/routine/statement.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/extension_members.h"
 #include "sql/catalog/released_builtins.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
@@ -111,7 +112,11 @@ Status apply_routine_change(CatalogWriter& w, DdlContext& c, const CreateRoutine
     if (!has_object(data, used)) return changed_since_analysis();
   if (!has_bound_columns(data, r)) return changed_since_analysis();
   const RoutinePtr old = same_signature(data, r);
-  if (old == nullptr) {
+  // A routine beside an extension's member is called in its place, so it counts as replacing that.
+  const bool is_member = old == nullptr && has_member_like(data, r.parent, r);
+  if (is_member && s.replace && !rights_in(data, c).superuser())
+    return denied("must be owner of function " + r.name);
+  if (old == nullptr && (!is_member || s.replace)) {
     ASSIGN_OR_RETURN(r.oid, w.allocate_oid());
     bind_own_calls(&r);
     return w.put(r);
@@ -144,7 +149,8 @@ Status apply_routine_change(CatalogWriter& w, DdlContext&, const AlterRoutine& s
   if (now == nullptr || (schema == nullptr && !r.is_cast()) ||
       now->encoded() != s.before->encoded())
     return changed_since_analysis();
-  if (const RoutinePtr other = same_signature(w.data(), r); other != nullptr && other->oid != r.oid)
+  if (const RoutinePtr other = same_signature(w.data(), r);
+      other != nullptr ? other->oid != r.oid : has_member_like(w.data(), r.parent, r))
     return ddl_error(sqlstate::kDuplicateFunction,
                      fmt::format("function {}({}) already exists in schema \"{}\"", r.name,
                                  type_list(r.input_types(), ", "), schema->name));

@@ -10,8 +10,9 @@ node_flags="--backup-dir $cluster_dir/backups"
 cluster_start
 works "CREATE TABLE page (id int PRIMARY KEY, body text); INSERT INTO page VALUES (1, 'cafés')"
 own="SET search_path = own;"
-works "CREATE SCHEMA own; $own CREATE DOMAIN tsvector AS text; CREATE FUNCTION to_tsvector(text) RETURNS tsvector RETURN upper(\$1)"
-expect "$(sql 1 "$own SELECT to_tsvector('b a')::tsvector" | tail -1)" "B A" "names that release 0.2 left free"
+works "CREATE SCHEMA own; $own CREATE DOMAIN tsvector AS text; CREATE FUNCTION to_tsvector(text) RETURNS own.tsvector RETURN upper(\$1)"
+expect "$(sql 1 "$own SELECT own.to_tsvector('b a')::tsvector" | tail -1)" "'A' 'B'" "a built-in type comes first"
+expect "$(sql 1 "$own SELECT to_tsvector('cats')" | tail -1)" "'cat':1" "a built-in function comes first"
 
 works "CREATE EXTENSION unaccent; CREATE TEXT SEARCH DICTIONARY stems (TEMPLATE = snowball, Language = english);
   CREATE TEXT SEARCH CONFIGURATION mine (COPY = simple)"
