@@ -17,10 +17,28 @@ Datum yes_no(bool v) { return text(v ? "YES" : "NO"); }
 struct Names {
   CatalogView view;
   Datum database;
+  Rights rights;
   explicit Names(const Source& s)
-      : view(s.catalog, s.database, s.path(), s.eval), database(text(s.database_name())) {}
+      : view(s.catalog, s.database, s.path(), s.eval),
+        database(text(s.database_name())),
+        rights(rights_of(s.eval)) {}
   Datum schema(Oid oid) const { return text(view.schema_name(oid)); }
+  bool owns(const Ownership& o) const { return rights.acts_as(o.owner); }
 };
+
+// Privileges that concern only the whole table, such as DELETE, do not list a column.
+bool is_column_listed(const Source& s, const TableDescriptor& t, ColumnId column) {
+  const Rights rights = rights_of(s.eval);
+  return rights.acts_as(t.ownership.owner) || (rights.held(t, column) & privilege::kOfColumn) != 0;
+}
+
+// A table's constraints are not listed for a role that may only read it.
+bool is_listed_beyond_select(const Source& s, const TableDescriptor& t) {
+  const Rights rights = rights_of(s.eval);
+  constexpr uint32_t kWanted = privilege::kOfTable & ~privilege::kSelect;
+  return rights.acts_as(t.ownership.owner) || rights.require(s.catalog, t.oid, kWanted).ok() ||
+         (rights.held_on_any_column(t) & kWanted) != 0;
+}
 
 void fill_catalog_name(const Source& s, Rows* out) { out->add({text(s.database_name())}); }
 void fill_schemata(const Source& s, Rows* out) {
@@ -263,7 +281,7 @@ void fill_columns(const Source& s, Rows* out) {
     if (r.table) {
       const std::vector<bool> writable = writable_columns(s, r);
       for (const ColumnDescriptor& c : r.table->columns)
-        if (!c.dropped && is_listed(s, r.oid, c.id))
+        if (!c.dropped && is_column_listed(s, *r.table, c.id))
           add_column(names,
                      {&r, c.name, c.type, c.id, c.not_null, c.default_sql, c.identity,
                       s.catalog.sequence(c.owned_sequence), c.collation, c.generated_sql},
@@ -297,6 +315,7 @@ void fill_table_constraints(const Source& s, Rows* out) {
                 yes_no(deferrable == Deferrable::kInitiallyDeferred), yes_no(true),
                 type == "UNIQUE" ? yes_no(nulls_distinct) : null()});
     };
+    if (names.view.is_other_temporary(t->schema) || !is_listed_beyond_select(s, *t)) continue;
     for (const CheckDescriptor& c : t->checks) add(c.name, "CHECK", false);
     for (const IndexDescriptor& i : t->indexes)
       if (i.constraint && i.oid != 0 && !i.excludes())
@@ -319,9 +338,11 @@ void fill_check_constraints(const Source& s, Rows* out) {
   };
   for (const TypePtr& t : enums_and_domains(s.catalog, s.database))
     for (const CheckDescriptor& c : t->checks)
-      out->add({names.database, names.schema(t->parent), text(c.name),
-                text(clause(*domain_row(t->base), c))});
+      if (names.owns(t->ownership))
+        out->add({names.database, names.schema(t->parent), text(c.name),
+                  text(clause(*domain_row(t->base), c))});
   for (const TablePtr& t : s.catalog.tables(s.database)) {
+    if (!names.owns(t->ownership)) continue;
     for (const CheckDescriptor& c : t->checks)
       out->add({names.database, names.schema(t->schema), text(c.name), text(clause(*t, c))});
     for (const ColumnDescriptor& c : t->columns)
@@ -350,7 +371,9 @@ int64_t place_of(const IndexDescriptor& index, ColumnId column) {
 void fill_key_column_usage(const Source& s, Rows* out) {
   const Names names(s);
   for (const TablePtr& t : s.catalog.tables(s.database)) {
+    if (names.view.is_other_temporary(t->schema)) continue;
     const auto add = [&](std::string_view name, ColumnId id, size_t position, Datum unique) {
+      if (!is_column_listed(s, *t, id)) return;
       const ColumnDescriptor* c = t->column(id);
       out->add({names.database, names.schema(t->schema), text(name), names.database,
                 names.schema(t->schema), text(t->name), c != nullptr ? text(c->name) : null(),
@@ -389,6 +412,7 @@ void fill_referential_constraints(const Source& s, Rows* out) {
   const Names names(s);
   for (const TablePtr& t : s.catalog.tables(s.database))
     for (const ForeignKeyDescriptor& k : t->foreign_keys) {
+      if (!is_listed_beyond_select(s, *t)) break;
       TablePtr target = s.catalog.table(k.referenced_table);
       const IndexDescriptor* index = referenced_index(k, target);
       const bool constraint = index != nullptr && index->constraint;
@@ -417,13 +441,18 @@ void each_usage(const Source& s, const Usage& use) {
 
 void fill_constraint_column_usage(const Source& s, Rows* out) {
   const Names names(s);
-  each_usage(s, [&](const TableDescriptor& table, ColumnId id, const TableDescriptor& owner,
-                    std::string_view constraint) {
+  const auto add = [&](const TableDescriptor& table, ColumnId id, const TableDescriptor& owner,
+                       std::string_view constraint) {
+    if (!names.owns(table.ownership)) return;
     const ColumnDescriptor* c = table.column(id);
     out->add({names.database, names.schema(table.schema), text(table.name),
               c != nullptr ? text(c->name) : null(), names.database, names.schema(owner.schema),
               text(constraint)});
-  });
+  };
+  each_usage(s, add);
+  for (const TablePtr& t : s.catalog.tables(s.database))
+    for (const CheckDescriptor& check : t->checks)
+      for (const ColumnId id : check_columns(*t, check.expression_sql)) add(*t, id, *t, check.name);
 }
 
 void fill_constraint_table_usage(const Source& s, Rows* out) {
@@ -431,7 +460,7 @@ void fill_constraint_table_usage(const Source& s, Rows* out) {
   std::set<std::pair<Oid, std::string>> done;
   each_usage(s, [&](const TableDescriptor& table, ColumnId, const TableDescriptor& owner,
                     std::string_view constraint) {
-    if (!done.emplace(owner.oid, constraint).second) return;
+    if (!names.owns(table.ownership) || !done.emplace(owner.oid, constraint).second) return;
     out->add({names.database, names.schema(table.schema), text(table.name), names.database,
               names.schema(owner.schema), text(constraint)});
   });
@@ -459,7 +488,8 @@ void fill_views(const Source& s, Rows* out) {
                       return t.timing == TriggerTiming::kInstead && t.fires_on(event);
                     }));
     };
-    out->add({names.database, names.schema(r.schema), text(r.name), view_definition(names.view, r),
+    out->add({names.database, names.schema(r.schema), text(r.name),
+              names.owns(ownership_of(r)) ? view_definition(names.view, r) : null(),
               text(check_option_name(r)), writable, writable, instead_of(TriggerEvent::kUpdate),
               instead_of(TriggerEvent::kDelete), instead_of(TriggerEvent::kInsert)});
   }
