@@ -67,7 +67,14 @@ Result<ExprPtr> Analyzer::column_or_variable(const PgQuery__ColumnRef& ref) {
   Result<ExprPtr> column = column_or_call(ref);
   if (!column.ok() && column.status().sqlstate() != sqlstate::kAmbiguousColumn &&
       (found || !own.ok())) {
-    if (new_body_ != nullptr) new_body_->parameters.insert(ref.location);
+    if (new_body_ == nullptr) return own;
+    new_body_->parameters.insert(ref.location);
+    // The body depends on the field of `parameter.field`, as it does on that of `(parameter).field`.
+    const std::vector<std::string> row(name.begin(), name.end() - 1);
+    if (found && !row.empty() && variables()->fields(row)) {
+      ASSIGN_OR_RETURN(ExprPtr whole, variable(row, ref.location));
+      RETURN_IF_ERROR(field(std::move(whole), name.back()).status());
+    }
     return own;
   }
   if (!column.ok() || !found || variables()->conflict == Variables::Conflict::kColumn)

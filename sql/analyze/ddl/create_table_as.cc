@@ -43,6 +43,12 @@ Status add_query_columns(Analyzer& a, const Node* n, const PgQuery__IntoClause& 
     const size_t at = out.table.columns.size();
     c.name = at < into.n_col_names ? string_of(into.col_names[at]) : t.name;
     c.type = t.expr->type.oid == oid::kUnknown ? Type{oid::kText, -1} : t.expr->type;
+    if (t.expr->collation == kConflictingCollation && is_collatable(c.type.oid))
+      return a
+          .fail(sqlstate::kIndeterminateCollation, "no collation was derived for column \"" +
+                                                       c.name + "\" with collatable type " +
+                                                       format_type(c.type.oid))
+          .with_hint("Use the COLLATE clause to set the collation explicitly.");
     c.collation = a.collations().stored_for(t.expr->collation, c.type.oid);
     if (type_info(c.type.oid).is_pseudo() || c.type.oid == oid::kRecordArray)
       return a.fail(sqlstate::kInvalidTableDefinition,

@@ -46,6 +46,11 @@ Status add_view_columns(const PgQuery__ViewStmt& s, const Query& q, const Collat
     const size_t at = out->columns.size();
     c.name = at < s.n_aliases ? string_of(s.aliases[at]) : t.name;
     c.type = t.expr->type;
+    if (t.expr->collation == kConflictingCollation && is_collatable(c.type.oid))
+      return invalid_argument(
+                 "could not determine which collation to use for view column \"" + c.name + "\"",
+                 sqlstate::kIndeterminateCollation)
+          .with_hint("Use the COLLATE clause to set the collation explicitly.");
     c.collation = collations.stored_for(t.expr->collation, c.type.oid);
     if (type_info(c.type.oid).is_pseudo() || c.type.oid == oid::kRecordArray)
       return invalid_argument(

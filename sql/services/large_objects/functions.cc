@@ -174,8 +174,8 @@ class LargeObjectCall {
     MARK_IF(then.stamp == d.stamp, "sql: a large object is read as it was when it was opened");
     if (then.exists && then.stamp == d.stamp) return then;
     // What was opened was this transaction's own change, which no other snapshot has.
-    past_store_.reset();
-    return now;
+    return unimplemented("reading a large object as it was between two changes of one transaction")
+        .with_hint("Open it again, or open it for writing to see all changes.");
   }
 
   Result<Datum> read(Store& store, const Header& object, int64_t offset, int64_t wanted) {

@@ -148,3 +148,11 @@ SELECT w, upper(w), COLLATION FOR (w) FROM word ORDER BY w;
 \c postgres
 DROP DATABASE swedish;
 DROP DATABASE copied;
+-- A new column gets no collation that its query leaves open.
+\set VERBOSITY sqlstate
+CREATE TABLE two_orders (a text COLLATE "C", b text COLLATE "POSIX");
+CREATE TABLE no_order AS SELECT a || b AS both FROM two_orders;
+CREATE MATERIALIZED VIEW no_order AS SELECT a || b AS both FROM two_orders;
+CREATE VIEW no_order AS SELECT a || b AS both FROM two_orders;
+CREATE TABLE one_order AS SELECT (a || b) COLLATE "C" AS both, length(a || b) FROM two_orders;
+DROP TABLE two_orders, one_order;
