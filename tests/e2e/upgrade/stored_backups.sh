@@ -29,16 +29,24 @@ for moments in "$root"/tests/stored/backup-*.txt; do
   rm -r "$cluster_dir/n1" "$cluster_dir/backups"
 done
 
-# Release 0.3 also left a backup of the data that stored_data.sh looks at.
-release=$root/tests/stored/231e283
-mkdir "$cluster_dir/backups"
-tar -xJf "$release/store.tar.xz" -C "$cluster_dir/backups" backup || fail "unpack the backup of $release"
-node_flags="--backup-dir $cluster_dir/backups --restore-from file://backup"
-cluster_start
-counts="SELECT count(*), sum(hashtext(c::text)) FROM counts c"
-run postgres -c "CHECK BACKUP 'file://backup'" -c "ATTACH BACKUP 'file://backup' AS old" >/dev/null
-expect "$(run postgres -c "SET search_path = old" -c "$counts")" "$(run postgres -c "$counts")" "the attached backup of $release"
-run postgres -c "DETACH BACKUP old" -c "ALTER SYSTEM SET statement_timeout = '5min'" # a backup does not hold these values
-(cd "$release" && psql -Xq -h 127.0.0.1 -p "$(sql_port 1)" -U postgres -d postgres -f look.sql 2>&1) |
-  diff "$release/expected.txt" - || fail "the restored backup of $release answers otherwise"
+# stored_release COMMIT TABLE [SQL]: from 0.3 on, a release also left a backup of the data that stored_data.sh looks at.
+# SQL creates again what no backup holds.
+stored_release() {
+  local release=$root/tests/stored/$1 rows="SELECT count(*), sum(hashtext(t::text)) FROM $2 t"
+  rm -rf "$cluster_dir/n1" "$cluster_dir/backups"
+  mkdir "$cluster_dir/backups"
+  tar -xJf "$release/store.tar.xz" -C "$cluster_dir/backups" backup || fail "unpack the backup of $release"
+  node_flags="--backup-dir $cluster_dir/backups --restore-from file://backup"
+  cluster_start
+  run postgres -c "CHECK BACKUP 'file://backup'" -c "ATTACH BACKUP 'file://backup' AS old" >/dev/null
+  expect "$(run postgres -c "SET search_path = old" -c "$rows")" "$(run postgres -c "$rows")" "the attached backup of $release"
+  run postgres -c "DETACH BACKUP old" -c "ALTER SYSTEM SET statement_timeout = '5min'" # a backup does not hold these values
+  [ -z "${3:-}" ] || run postgres -c "$3" >/dev/null
+  (cd "$release" && psql -Xq -h 127.0.0.1 -p "$(sql_port 1)" -U postgres -d postgres -f look.sql 2>&1) |
+    diff "$release/expected.txt" - || fail "the restored backup of $release answers otherwise"
+}
+stored_release 231e283 counts
+cluster_verify_last
+node_kill 1
+stored_release 52d2e9e small_rows "SELECT pg_create_logical_replication_slot('kept', 'pgoutput')"
 echo "stored backups: $n moments passed"
