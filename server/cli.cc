@@ -5,7 +5,6 @@
 
 #include <CLI/CLI.hpp>
 #include <cmath>
-#include <filesystem>
 #include <iostream>
 
 #include "base/large_values.h"
@@ -180,17 +179,10 @@ bool check_start_flags(const StartFlags& flags, const StartMessages& messages) {
                     flags.newest, version_number(kOldestVersion)));
   }
   if (!flags.advertise.empty() || !is_wildcard(flags.rpc)) return true;
-  const std::string problem =
-      fmt::format("--rpc {} is no address that other machines can connect to", flags.rpc);
-  // Release 0.2 started this way, and its nodes must come back after an upgrade.
-  std::error_code ignored;
-  if (std::filesystem::exists(std::filesystem::path(flags.data) / range::Cluster::kIdentityFile,
-                              ignored)) {
-    messages.tell(LogLevel::kWarning, "quorate: warning: ", problem + "; add --advertise HOST");
-    return true;
-  }
-  fmt::print(stderr, "quorate: {}.\nhint: add --advertise with this machine's name or address.\n",
-             problem);
+  fmt::print(stderr,
+             "quorate: --rpc {} is no address that other machines can connect to.\n"
+             "hint: add --advertise with this machine's name or address.\n",
+             flags.rpc);
   return false;
 }
 

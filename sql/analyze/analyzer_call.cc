@@ -384,8 +384,9 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
             "No function matches the given name and argument types. You might need to add explicit "
             "type casts.");
   }
-  // Beside age(xid) this is ambiguous, but release 0.2 took it.
-  if (name == "age" && args.size() == 1 && args[0]->type.oid == oid::kUnknown) {
+  // Beside age(xid) this is ambiguous, but releases up to 0.4 stored definitions with it.
+  if (name == "age" && args.size() == 1 && args[0]->type.oid == oid::kUnknown &&
+      (stored_ || bound_names() != nullptr || unbound_body_ != nullptr)) {
     ASSIGN_OR_RETURN(args[0], coerce_argument(std::move(args[0]), Type{oid::kTimestamptz, -1}));
   }
   return call(name, std::move(args), f.location, f.func_variadic != 0, schema);

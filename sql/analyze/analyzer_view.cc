@@ -13,6 +13,7 @@ extern "C" {
 #include "sql/analyze/large_object_catalogs.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/released_values.h"
 #include "sql/catalog/stored_names.h"
 #include "values/functions/text/quote.h"
 #include "values/types/text_io.h"
@@ -198,7 +199,10 @@ Result<Datum> Analyzer::read_literal(Type type, const std::string& text, int32_t
       return user ? read_stored_constant(type.oid, bound->second.text)
                   : input_text(type, bound->second.text, io());
   }
-  ASSIGN_OR_RETURN(Datum value, input_text(type, text, io()));
+  const bool is_stored = stored_ || bound_names() != nullptr || unbound_body_ != nullptr;
+  ASSIGN_OR_RETURN(Datum value, is_stored
+                                    ? input_text(type, respelled_literal(type.oid, text), io())
+                                    : input_text(type, text, io()));
   // A role stays a name, since nothing can depend on one.
   if (new_view_ == nullptr || location < 0 || !depends_on_session(type.oid) ||
       type.oid == oid::kRegrole)

@@ -1,6 +1,7 @@
 #include "sql/analyze/registry_lookup.h"
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/routines.h"
 #include "sql/catalog/extension.h"
 
 namespace quorate::sql {
@@ -25,8 +26,11 @@ bool RegistryLookup::reaches(Oid member) const {
     return found != bound->constants.end() && found->second.type == kExtensionCall;
   }
   if (context.catalog == nullptr) return false;
-  // Programs of release 0.2 may say public.f() wherever the extension is.
-  if (extension.released() && schema == stored_schema(extension))
+  // A body that was stored unbound says public.f() wherever the extension is now.
+  const Variables* variables = context.variables;
+  const bool is_unbound_body =
+      variables != nullptr && variables->standard_body != nullptr && variables->new_body == nullptr;
+  if (is_unbound_body && extension.released() && schema == stored_schema(extension))
     return member_schema(*context.catalog, context.database, member) != 0;
   return ExtensionPath{*context.catalog, context.database, context.search_path}.finds(schema,
                                                                                       member);

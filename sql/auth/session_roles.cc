@@ -1,7 +1,6 @@
 #include "sql/auth/session_roles.h"
 
 #include <fmt/format.h>
-#include <strings.h>
 
 #include "base/archive.h"
 #include "sql/catalog/role.h"
@@ -60,11 +59,8 @@ Rights SessionRoles::rights() const {
   return Rights(*catalog_.present(), catalog_.database_oid(), current());
 }
 
-// Release 0.2 took pg_default in any case.
 static Status check_default_tablespace(const CatalogSnapshot& catalog, const std::string& name) {
-  if (name.empty() || strcasecmp(name.c_str(), "pg_default") == 0 ||
-      tablespace_named(catalog, name).ok())
-    return {};
+  if (name.empty() || tablespace_named(catalog, name).ok()) return {};
   return invalid_argument(
              fmt::format("invalid value for parameter \"default_tablespace\": \"{}\"", name))
       .with_detail(fmt::format("Tablespace \"{}\" does not exist.", name));

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "sql/catalog/released_values.h"
 #include "values/functions/text/quote.h"
 #include "values/types/scalar_io.h"
 #include "values/types/time/date_time_fields.h"
@@ -67,7 +68,7 @@ std::optional<std::vector<std::string>> split_identifiers(std::string_view list)
 std::string stored_setting_text(const std::string& setting, const std::string& value) {
   auto names = is_name_list_setting(setting) ? split_identifiers(value) : std::nullopt;
   if (!names || (!names->empty() && names == split_name_list(value, false)))
-    return setting + "=" + value;
+    return setting + "=" + respelled_setting(setting, value);
   if (names->empty()) names->emplace_back();
   std::ranges::transform(*names, names->begin(), quoted_identifier);
   return fmt::format("{}={}", setting, fmt::join(*names, ", "));

@@ -17,7 +17,7 @@ uint32_t xmin_of(BytesView value);
 uint32_t xmin_of(TxnId writer);
 
 // How a change stream learns of a row version. A row of a published table has this byte behind its
-// xmin, from cluster version 5 on. Frozen: on disk.
+// xmin. Frozen: on disk.
 enum class RowNote : char {
   kNone = 0,          // not stored. The stream sends its net change
   kRecorded = 'r',    // it is in its transaction's change record

@@ -2,7 +2,7 @@
 //
 //   1  subscription          its SubscriptionState
 //   2  subscription, table   a SubscribedTable
-//   3  subscription          its SubscribedNames, since cluster version 5
+//   3  subscription          its SubscribedNames
 //
 // No backup holds them. So a restored subscription has the default state: disabled, without a slot.
 // Whoever writes any of these rows rewrites the first, as read under its lock. That makes them safe

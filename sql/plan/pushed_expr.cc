@@ -211,7 +211,7 @@ bool ExprPusher::add_truth_test(const Expr& e, bool wanted) {
 bool ExprPusher::add_comparison(const Expr& e) {
   constexpr uint32_t kAnyOrder = ColumnTest::kLess | ColumnTest::kEqual | ColumnTest::kGreater;
   const bool has_array = e.kind == ExprKind::kAnyOf || e.kind == ExprKind::kAllOf;
-  // Older releases know only tests that have the column on the left.
+  // Only a comparison with the column on the left can become a plain ColumnTest.
   const size_t first = e.kind == ExprKind::kCall && is_same_for_all_rows(*e.args[0]) ? 1 : 0;
   ScanStep step{.kind = ScanStepKind::kCompare, .number = accepted_orders(e.op->comparison)};
   if (first == 1) step.number = mirrored_orders(static_cast<uint32_t>(step.number));

@@ -22,8 +22,6 @@ Result<Oid> extension_home(const CatalogData& data, DdlContext& c, const ChangeE
     if (is_user_type(type_in_schema(data, schema->oid, t.info.name)))
       return ddl_error(sqlstate::kDuplicateObject,
                        fmt::format("type \"{}\" already exists", t.info.name));
-  // Release 0.2 let a user's function stand beside those of its extensions.
-  if (info.released()) return schema->oid;
   for (const FunctionInfo& f : info.functions)
     for (const RoutinePtr& r :
          RoutinePath{data, c.database, c.search_path}.find(schema->name, f.name))

@@ -97,7 +97,7 @@ Task<Status> wait_for_writers(DdlContext* c, Oid table) {
 // The table of an index that DROP INDEX CONCURRENTLY can retire in steps, or null.
 TablePtr table_of_retiring_index(const CatalogData& data, const DdlContext& c, const DropObjects& s,
                                  size_t* position) {
-  if (!s.concurrently || s.kind != DropKind::kIndex || s.names.size() != 1) return nullptr;
+  if (!s.concurrently) return nullptr;
   TablePtr table = lookup_index(data, c, s.names[0], position);
   if (table == nullptr || is_temporary_schema(data, table->schema)) return nullptr;
   // An unfinished index may have a build that would make it public again.

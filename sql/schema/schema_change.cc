@@ -107,6 +107,8 @@ Result<Change> begin_by_kind(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
 std::string name_if_refused_in_block(const Ddl& ddl) {
   if (const auto* s = std::get_if<CreateIndex>(&ddl); s != nullptr && s->concurrently)
     return "CREATE INDEX CONCURRENTLY";
+  if (const auto* s = std::get_if<DropObjects>(&ddl); s != nullptr && s->concurrently)
+    return "DROP INDEX CONCURRENTLY";
   if (std::holds_alternative<CreateDatabase>(ddl)) return "CREATE DATABASE";
   if (std::holds_alternative<DropDatabase>(ddl)) return "DROP DATABASE";
   if (const auto* s = std::get_if<ChangeTablespace>(&ddl)) {

@@ -7,13 +7,13 @@
 #include <cmath>
 #include <cstdlib>
 
+#include "sql/catalog/released_values.h"
 #include "sql/plan/rules.h"
 #include "sql/settings/settings.h"
 #include "values/functions/text/quote.h"
 #include "values/types/scalar_io.h"
 #include "values/types/text/text_encoding.h"
 #include "values/types/time/interval.h"
-#include "values/types/time/zone_text.h"
 
 namespace quorate::sql {
 namespace {
@@ -153,7 +153,8 @@ Result<std::string> read_choice(const SettingInfo& info, std::string_view given)
   const bool is_level = info.choices.starts_with("debug5");
   std::string v = lower(given);
   // These spellings are accepted, but are not listed among the choices.
-  if (const std::optional<bool> b = read_bool(v)) v = *b ? "on" : "off";
+  if (v == "true" || v == "yes" || v == "1") v = "on";
+  if (v == "false" || v == "no" || v == "0") v = "off";
   if (v == "on" && info.name == "wal_compression") v = "pglz";
   if (v == "debug" && is_level) v = "debug2";
   if (v == "info" && is_level) return v;
@@ -272,12 +273,8 @@ Result<std::string> read_time_zone(const SettingInfo& info, std::string_view giv
     return zone->name();
   }
   zone = find_time_zone(given);
-  if (zone != nullptr) return zone->name();
-  // PostgreSQL takes no abbreviation here. This database did from the start: "MSK" is its offset.
-  const std::optional<ZoneText> abbreviation = ZoneText::find_abbreviation(given);
-  if (!abbreviation) return invalid_value(info, given);
-  return abbreviation->fixed() ? fixed_time_zone(*abbreviation->fixed())->name()
-                               : abbreviation->zone()->name();
+  if (zone == nullptr) return invalid_value(info, given);
+  return zone->name();
 }
 
 Result<std::string> read_relation_kinds(const SettingInfo& info, const std::string& given) {
@@ -382,12 +379,18 @@ bool is_done_here(const SettingInfo& info, std::string_view canonical) {
 
 Result<std::string> canonical_setting(const SettingInfo& info, std::span<const std::string> values,
                                       const SettingReading& reading) {
+  std::string respelled;
+  if (reading.input == SettingInput::kCatalog && values.size() == 1) {
+    respelled = respelled_setting(info.name, values[0]);
+    values = {&respelled, 1};
+  }
   if (info.kind == SettingKind::kString) return read_string(info, values, reading);
   if (values.size() != 1)
     return invalid_argument("SET " + std::string(info.name) + " takes only one argument");
   switch (info.kind) {
     case SettingKind::kBool: {
-      std::optional<bool> b = read_bool(trim(values[0]));
+      const bool is_stored = reading.input == SettingInput::kCatalog;
+      const std::optional<bool> b = read_bool(is_stored ? trim(values[0]) : values[0]);
       if (!b)
         return invalid_argument("parameter \"" + std::string(info.name) +
                                 "\" requires a Boolean value");

@@ -183,8 +183,10 @@ Result<Settings::Shown> Settings::check(std::string_view name, std::span<const s
   if (!at) return cannot_be_placed(name);
   RETURN_IF_ERROR(check_changeable(*at, input));
   const SettingInfo* info = info_of(*at);
+  if (info == nullptr && values.size() > 1)
+    return invalid_argument(fmt::format("SET {} takes only one argument", name));
   if (info == nullptr || values.empty())
-    return Shown{name_of(*at), fmt::format("{}", fmt::join(values, ", "))};
+    return Shown{name_of(*at), values.empty() ? std::string() : values[0]};
   const SettingReading reading{values_[*at].current, values_[*at].initial, input};
   ASSIGN_OR_RETURN(std::string v, canonical_setting(*info, values, reading));
   if (!is_done_here(*info, v)) return unimplemented(std::string(info->name) + " = " + v);

@@ -20,6 +20,20 @@ TEST(StoredSettings, keep_the_meaning_that_they_had) {
   EXPECT_EQ(settings.typed().search_path, (std::vector<std::string>{"acme", "b"}));
 }
 
+TEST(StoredSettings, are_read_and_shown_although_a_statement_may_no_longer_give_them) {
+  Settings settings;
+  const auto check = [&](const std::string& name, const std::string& old, const std::string& now) {
+    EXPECT_EQ(stored_setting_text(name, old), name + "=" + now);
+    const Result<Settings::Shown> read = settings.check(name, {&old, 1}, SettingInput::kCatalog);
+    ASSERT_TRUE(read.ok()) << name;
+    EXPECT_EQ(read->value, settings.check(name, {&now, 1})->value);
+  };
+  check("synchronous_commit", "F", "false");
+  check("constraint_exclusion", "of", "off");
+  check("default_tablespace", "PG_Default", "pg_default");
+  check("TimeZone", "JST", "<+09>-09");
+}
+
 TEST(StoredSettings, are_respelled_only_where_the_catalog_would_misread_them) {
   Settings settings;
   const auto to_store = [&](std::string_view name, const std::string& value) {

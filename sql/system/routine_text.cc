@@ -4,6 +4,7 @@
 #include "sql/analyze/normal/normal_form.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/name_list.h"
+#include "sql/catalog/released_values.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/definitions.h"
 #include "sql/system/io_functions.h"
@@ -106,7 +107,8 @@ Result<Datum> routine_definition(const CatalogView& view, const RoutineDescripto
   if (r.rows != "1000") out += " ROWS " + r.rows;
   if (out.back() != '\n') out += '\n';
   for (const auto& [name, value] : r.settings)
-    out += fmt::format(" SET {} TO {}\n", quoted_identifier(name), setting_text(name, value));
+    out += fmt::format(" SET {} TO {}\n", quoted_identifier(name),
+                       setting_text(name, respelled_setting(name, value)));
   return text(out + body_text(view, r) + "\n");
 }
 

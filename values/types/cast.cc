@@ -542,7 +542,7 @@ std::optional<CastPath> find_cast(Oid source, Oid target, CastContext context) {
     return CastPath{CastInfo{0, source, target, 0, element->cast.context, 'f', array_to_array}};
   }
   if (to->is_pseudo() && target != oid::kUnknown && target != oid::kCstring) return std::nullopt;
-  // In release 0.2 ctid was a text, so it still serves as one.
+  // Stored definitions rely on this cast, since ctid was a text in release 0.2.
   if (source == oid::kTid && (target == oid::kText || target == oid::kVarchar))
     return CastPath{CastInfo{0, source, target, 0, CastContext::kImplicit, 'i', through_text}};
   if (is_string(target) && context >= CastContext::kAssignment) {

@@ -121,14 +121,7 @@ Result<AlterTable> DdlAnalyzer::alter_table(const PgQuery__AlterTableStmt& s) {
                    "\"" + table->name + "\" is not a materialized view");
   std::vector<const PgQuery__AlterTableCmd*> commands;
   for (size_t i = 0; i < s.n_cmds; ++i) commands.push_back(s.cmds[i]->alter_table_cmd);
-  std::ranges::stable_sort(commands, {}, [&table](const PgQuery__AlterTableCmd* command) {
-    // PostgreSQL refuses to drop the default of a column that the statement adds. Release 0.2 did it.
-    const AlterPass pass = pass_of(command);
-    const bool of_new_column = command->subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint &&
-                               !command->missing_ok &&
-                               table->column(std::string_view(text_of(command->name))) == nullptr;
-    return pass == AlterPass::kDrop && of_new_column ? AlterPass::kColumn : pass;
-  });
+  std::ranges::stable_sort(commands, {}, pass_of);
   out.cascade = std::ranges::all_of(commands, [](const PgQuery__AlterTableCmd* command) {
     return command->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
   });

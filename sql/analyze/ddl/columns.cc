@@ -181,7 +181,7 @@ Status DdlAnalyzer::constraint(const PgQuery__Constraint& c, const std::string& 
       k.columns = strings(c.keys, c.n_keys);
       if (k.columns.empty() && !column.empty()) k.columns.push_back(column);
       k.using_index = text_of(c.indexname);
-      k.tablespace = lenient_tablespace(a_.context(), text_of(c.indexspace));
+      k.tablespace = text_of(c.indexspace);
       k.included = strings(c.including, c.n_including);
       k.nulls_not_distinct = c.nulls_not_distinct != 0;
       k.position = position(c.location);

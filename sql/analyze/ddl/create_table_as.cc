@@ -76,7 +76,7 @@ Result<CreateTableAsStatement> analyze_create_table_as(const ParsedStatement& pa
   ASSIGN_OR_RETURN(
       out.table.hints.parameters,
       read_parameters(std::span(into.options, into.n_options), ParametersOf::kNewTable));
-  out.table.tablespace = lenient_tablespace(a.context(), text_of(into.table_space_name));
+  out.table.tablespace = text_of(into.table_space_name);
   out.parsed = parsed;
   out.with_data = into.skip_data == 0;
   out.table.name = {name.catalogname, name.schemaname, name.relname,

@@ -59,9 +59,6 @@ Status check_option_fits(const Query& q, const ViewDefinition& view);
 // --- tablespace.cc ---
 // None for other statements.
 Result<std::optional<Ddl>> analyze_tablespace_ddl(const Node& n, const AnalyzeContext& context);
-// For the clauses in which release 0.2 took any name. While the cluster has no tablespace, that only
-// gives a warning.
-std::string lenient_tablespace(AnalyzeContext& context, std::string name);
 
 class DdlAnalyzer {
  public:

@@ -34,6 +34,12 @@ Result<DropObjects> DdlAnalyzer::drop(const PgQuery__DropStmt& s) {
   out.if_exists = s.missing_ok != 0;
   out.cascade = s.behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
   out.concurrently = s.concurrent != 0;
+  if (out.concurrently && s.n_objects > 1)
+    return a_.fail(sqlstate::kFeatureNotSupported,
+                   "DROP INDEX CONCURRENTLY does not support dropping multiple objects");
+  if (out.concurrently && out.cascade)
+    return a_.fail(sqlstate::kFeatureNotSupported,
+                   "DROP INDEX CONCURRENTLY does not support CASCADE");
   for (size_t i = 0; i < s.n_objects; ++i) {
     const Node& n = *s.objects[i];
     if (n.node_case == PG_QUERY__NODE__NODE_LIST)

@@ -5,7 +5,6 @@ extern "C" {
 
 #include "sql/analyze/access/access_analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
-#include "sql/catalog/tablespace.h"
 
 namespace quorate::sql {
 namespace {
@@ -54,13 +53,6 @@ Result<std::optional<Ddl>> analyze_tablespace_ddl(const Node& n, const AnalyzeCo
     return std::optional<Ddl>();
   }
   return std::optional<Ddl>(std::move(out));
-}
-
-std::string lenient_tablespace(AnalyzeContext& context, std::string name) {
-  if (name.empty() || name == "pg_default" || has_stored_tablespace(*context.catalog)) return name;
-  context.notices.push_back(failed_precondition(
-      "ignoring tablespace \"" + name + "\", since none has been created", sqlstate::kWarning));
-  return {};
 }
 
 }  // namespace quorate::sql

@@ -38,7 +38,7 @@ place=$(at "$ours" "SELECT ctid FROM t5 WHERE n = 8")
 for condition in "= '$place'::varchar" "= ANY (ARRAY['$place'])" "IN (SELECT '$place'::text)" "|| 'x' LIKE '${place}x' AND length(ctid) > 0"; do
   gives "$ours" "SELECT n FROM t5 WHERE ctid $condition" 8
 done
-gives "$ours" "SELECT n FROM t5 WHERE ctid > '' AND n = 8" 8
+gives "$ours" "SELECT n FROM t5 WHERE ctid > '(0,0)' AND n = 8" 8
 for batch in "= ANY (ARRAY(SELECT ctid FROM jobs LIMIT 2))" "IN (SELECT ctid FROM jobs LIMIT 2)"; do
   [[ $(at "$ours" "CREATE TEMP TABLE jobs (id int PRIMARY KEY); EXPLAIN DELETE FROM jobs WHERE ctid $batch") = *"Index Cond"* ]] ||
     fail "ctid $batch reads the table"

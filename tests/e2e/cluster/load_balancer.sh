@@ -27,7 +27,7 @@ for wildcard in 0.0.0.0 '[::]' 0; do
 done
 says "cannot connect to" --data "$cluster_dir/new" --advertise localhost:0
 says "ca.crt" --data "$cluster_dir/new" --rpc "0.0.0.0:$(rpc_port 3)" --advertise localhost
-says "warning: --rpc 0.0.0.0:$(rpc_port 3) is no address" --data "$cluster_dir/n1" --rpc "0.0.0.0:$(rpc_port 3)"
+says "hint: add --advertise" --data "$cluster_dir/n1" --rpc "0.0.0.0:$(rpc_port 3)"
 
 "$quorate" demo --nodes 1 --no-psql --port "$(sql_port 5)" --data "$cluster_dir/demo" >"$cluster_dir/demo.log" 2>&1 &
 node_pid[5]=$!

@@ -484,8 +484,7 @@ class History:
         elif kind == 2:
             yield f"CREATE INDEX CONCURRENTLY ON {table.name} ({column.name}, id)"
         else:
-            # In a block Quorate runs a plain DROP INDEX, which PostgreSQL refuses (docs/sql/differences.md).
-            verb = "REINDEX" if self.reference.in_block() else self.pick(["DROP", "REINDEX"])
+            verb = self.pick(["DROP", "REINDEX"])
             yield f"{verb} INDEX CONCURRENTLY {self.pick(table.indexes).name}"
 
     # Inheritance
@@ -622,8 +621,6 @@ class History:
     def wrapped(self, statement: str) -> str:
         """Migrations also come inside routines and as several statements in one message."""
         if not statement.startswith(("ALTER TABLE", "CREATE", "TRUNCATE", "DROP")) or self.chance(0.92):
-            return statement
-        if statement.startswith("DROP INDEX CONCURRENTLY"):
             return statement
         return self.pick([f"DO $$BEGIN {statement}; END$$", f"SELECT 1; {statement}", f"{statement}; SELECT 1",
                           f"DO $$BEGIN {statement}; RAISE 'undo'; EXCEPTION WHEN raise_exception THEN NULL; END$$"])

@@ -84,15 +84,13 @@ def identifier(text: str) -> str:
     return '"' + text.replace('"', '""') + '"'
 
 
-def is_tolerated(setting: str, value: str, refusal: Error) -> bool:
-    """Whether PostgreSQL refuses something here that Quorate has accepted since an earlier release."""
+def is_tolerated(setting: str, refusal: Error) -> bool:
+    """Whether PostgreSQL refuses something here that Quorate accepts (docs/sql/differences.md)."""
     if refusal.state == "42501":
         return any(part in refusal.message for part in ('"app.tenant"', '"plpgsql.', " to examine "))
     if refusal.state == "25001":
         return setting == "transaction_deferrable"
-    is_short_boolean = value.lower() in ("t", "f", "y", "n", "of", "tru", " on")
-    return refusal.state == "22023" and (is_short_boolean or '"lc_' in refusal.message or
-                                         refusal.message == "SET app.tenant takes only one argument")
+    return refusal.state == "22023" and '"lc_' in refusal.message
 
 
 def candidates(s: Setting) -> list[str]:
@@ -132,7 +130,7 @@ def describe(theirs: Session, ours: Session, differences: list[str]) -> dict[str
         if OF_THE_SYSTEM.match(row[0]):
             continue
         if row[0] == "plpgsql.variable_conflict":
-            row[2] = "user"  # It was so in earlier releases.
+            row[2] = "user"  # Quorate has no GRANT SET with which others could get the right.
         if row != our_rows.get(row[0]):
             differences.append(f"pg_settings: PostgreSQL {row}, Quorate {our_rows.get(row[0])}")
         settings[row[0]] = Setting(*row)
@@ -153,7 +151,7 @@ def try_values(theirs: Session, ours: Session, s: Setting, differences: list[str
                 s.values.pop()
             elif isinstance(got, list):
                 s.valid.append(value)
-        elif not (isinstance(expected, Error) and isinstance(got, list) and is_tolerated(s.name, value, expected)):
+        elif not (isinstance(expected, Error) and isinstance(got, list) and is_tolerated(s.name, expected)):
             differences.append(f"{text}: PostgreSQL {expected}, Quorate {got}")
 
 
@@ -284,7 +282,7 @@ class History:
             if isinstance(got, Error) and re.search("must be owner|read-only tr|only one argument", expected.message):
                 return got
             removes_stored = re.match(r"(ALTER|CREATE) [^$]*( RESET | TO DEFAULT)", what)
-            if is_tolerated("", "", expected) or removes_stored and expected.state in ("42501", "55P02"):
+            if is_tolerated("", expected) or removes_stored and expected.state in ("42501", "55P02"):
                 raise EndOfHistory
         raise Difference(f"{what}\n  PostgreSQL: {expected}\n  Quorate:    {got}")
 

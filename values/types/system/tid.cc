@@ -48,8 +48,7 @@ Datum lengthen_tid(BytesView plain, const IoContext& io) {
 }
 
 Result<Datum> tid_input(Type type, std::string_view text, const IoContext& io) {
-  // In release 0.2 ctid was a text, and programs that page by it start with an empty one.
-  TextReader in{text.empty() ? "(0,0)" : text};
+  TextReader in{text};
   uint64_t block = 0, offset = 0;
   const bool opened = in.take_token('('), negative = in.take_token('-');
   if (!opened || !in.take_number(10, &block) || block > (negative ? 1u << 31 : UINT32_MAX) ||

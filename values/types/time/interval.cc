@@ -111,10 +111,6 @@ struct Sum {
       case TimeUnit::kMonth:
         ok = add_months(whole, fraction);
         break;
-      case TimeUnit::
-          kQuarter:  // PostgreSQL has no such interval; it was taken here from the start.
-        ok = fits_int32(whole) && add_months(whole * 3, 0) && add_years(0, fraction / 4, 1);
-        break;
       case TimeUnit::kYear:
         ok = add_years(whole, fraction, 1);
         break;
