@@ -69,7 +69,7 @@ TEST_F(ClusterTest, system_rows_and_births_keep_their_names) {
   EXPECT_EQ(to_hex(stored("next_range")), "65");
   EXPECT_FALSE(node->store().engine().log().local("birth/3").empty());
   ASSERT_TRUE(cluster->run(0, node->cluster_version().remove(NodeId(9))).ok());
-  EXPECT_EQ(to_hex(stored("version")), "080510051809");
+  EXPECT_EQ(to_hex(stored("version")), "080610061809");
 }
 
 // The caller was the background task of another range's lease, which ended. The write's latches

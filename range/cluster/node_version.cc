@@ -188,7 +188,8 @@ void NodeVersion::notice_earlier_release(runtime::PeerId from, const pb::Greetin
   const uint32_t oldest = version_number(options_.oldest);
   const std::string in_steps =
       binary.newest < options_.oldest
-          ? fmt::format("upgrade node by node to release {} first, finalize there", kOldestRelease)
+          ? fmt::format("upgrade node by node through each release up to {}, finalize with each",
+                        kOldestRelease)
           : "start the earlier release here again, finalize with it";
   earlier_release_ =
       failed_precondition(

@@ -1,6 +1,5 @@
 #!/bin/bash
 # A PostgreSQL that subscribes has our rows after random transactions, and has met no conflict.
-# Odd seeds run at cluster version 4, where only net changes are known.
 #
 #   random_published.sh [SEED [ROUNDS]]
 set -u
@@ -8,7 +7,6 @@ source "$(dirname "$0")/../fixture/script.bash"
 pg_settings="-c fsync=off -c wal_retrieve_retry_interval=100ms" source "$fixture/postgres.bash"
 NODES=1 source "$fixture/cluster.bash"
 trap 'pg_remove; cluster_remove' EXIT
-[ $((${1:-1} % 2)) = 0 ] || node_flags="--newest 4"
 cluster_start
 ours() { psql -X -qAt -h 127.0.0.1 -p "$(sql_port 1)" -U postgres -v ON_ERROR_STOP=1 "$@"; }
 theirs() { psql -X -qAt "$PG_URL" -v ON_ERROR_STOP=1 "$@"; }

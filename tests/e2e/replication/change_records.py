@@ -62,24 +62,6 @@ def drop_slot(name: str) -> None:
     run(f"SELECT pg_drop_replication_slot('{name}')")
 
 
-def before_upgrade() -> None:
-    publish("old")
-    run("INSERT INTO old VALUES (2, 'b'); INSERT INTO old VALUES (1, 'a'); UPDATE old SET v = 'c' WHERE id = 2")
-    expect([lsn % 4096 for lsn, _ in lines("old", how="peek")], [1, 1, 2, 4095])
-    expect(db("SELECT pg_logical_emit_message(true, 'p', 'x')"), "0A000")
-    expect(db("SELECT pg_replication_origin_create('early')"), "0A000")
-
-
-def after_upgrade() -> None:
-    run("INSERT INTO old VALUES (4, 'b'); INSERT INTO old VALUES (3, 'a'); DELETE FROM old WHERE id = 4")
-    expect([lsn % 4096 for lsn, _ in lines("old", how="peek")][:4], [1, 1, 2, 4095])
-    expect(texts("old").replace("[integer]", "").replace("[text]", ""),
-           "BEGIN|INSERT: id:1 v:'a'|INSERT: id:2 v:'c'|COMMIT|"
-           "message: transactional: 0 prefix: upgraded, sz: 0 content:|"
-           "BEGIN|INSERT: id:4 v:'b'|INSERT: id:3 v:'a'|DELETE: id:4|COMMIT")
-    drop_slot("old")
-
-
 def large_transaction() -> None:
     """Its record goes to a temporary file, is cut within a block, and commits as sorted runs."""
     publish("large")

@@ -3,7 +3,7 @@
 # Three nodes that release 0.2 left (tests/stored/cluster-0.2) migrate to this build: under kill -9, on hold, and with a
 # node that is lost. Beside a running node of 0.2 this build refuses to start. With the real binary, that release is the
 # running node, and it must serve again after the refusal and after the hold.
-# The migration ends at cluster version 4. The cluster then goes on to version 5, unless --newest holds it back.
+# The migration ends at cluster version 5. The cluster then goes on to version 6, unless --newest holds it back.
 # ROUNDS=N repeats the part with kill -9, and SEED=N repeats its choices.
 set -u
 old=${1:+$(realpath "$1")}
@@ -40,7 +40,7 @@ is_refused() {
   expect $? 1 "exit code of node $1"
   says "$(log_of "$1")" "runs release 0.2"
   says "$(log_of "$1")" "stop all nodes"
-  says "$(log_of "$1")" "node by node to release 0.3"
+  says "$(log_of "$1")" "through each release up to 0.4"
 }
 old_release_serves() {
   local n
@@ -52,9 +52,9 @@ has_migrated() {
   local n
   for n; do wait_sql "$n"; done
   expect "$(insist "$1" "TABLE total")" "300|45150" "the rows"
-  # A key of this length and a change of the schema need version 4.
+  # A key of this length and a change of the schema were impossible at version 3.
   expect "$(insist "$2" "ALTER TABLE account ADD note text; INSERT INTO account VALUES (0, repeat('o', 2000), 0)")" "" "new writes"
-  expect_soon "$1" "SELECT DISTINCT active_version FROM quorate.versions" 4
+  expect_soon "$1" "SELECT DISTINCT active_version FROM quorate.versions" 5
   cluster_verify "$1"
 }
 
@@ -95,7 +95,7 @@ if [ -n "$old" ]; then
 fi
 start 1 2 3
 soon_says "on hold" sql 2 "SELECT 1"
-soon_says "cluster version 4" admin 2 cluster version --finalize
+soon_says "cluster version 5" admin 2 cluster version --finalize
 has_migrated 1 2 3
 
 echo "with a node that is lost"
@@ -115,7 +115,7 @@ reached() {
   case $1 in
     opened) grep -qs "migrating from cluster version" "$cluster_dir"/n?.log ;;
     promised) ! cat "$cluster_dir"/n?/version | cmp -s - "$cluster_dir/versions" ;;
-    active) grep -qs "cluster version 4 is active" "$cluster_dir"/n?.log ;;
+    active) grep -qs "cluster version 5 is active" "$cluster_dir"/n?.log ;;
   esac
 }
 for round in $(seq "${ROUNDS:-1}"); do
@@ -138,18 +138,17 @@ done
 
 echo "--newest"
 restart() { kill -TERM "${node_pid[1]}"; wait "${node_pid[1]}"; node_flags=$1 node_start 1; }
-restart "--newest 3"
+restart "--newest 4"
 wait_sql 1
-says "$(log_of 1)" "--newest 3 is older than this release serves: cluster version 4 is used"
-expect_soon 2 "SELECT min(newest_version) FROM quorate.versions" 4
-soon_says "knows cluster versions only up to 4" admin 2 cluster version --finalize
-soon_says "needs cluster version 5" sql 2 "CREATE EXTENSION ltree"
+says "$(log_of 1)" "--newest 4 is older than this release serves: cluster version 5 is used"
+expect_soon 2 "SELECT min(newest_version) FROM quorate.versions" 5
+soon_says "knows cluster versions only up to 5" admin 2 cluster version --finalize
 restart ""
 wait_sql 1
-expect_soon 2 "SELECT min(newest_version) FROM quorate.versions" 5
-soon_says "cluster version 5"$'\n' admin 2 cluster version --finalize
-expect "$(insist 1 "TABLE total")" "301|45150" "the rows at version 5"
-restart "--newest 4"
+expect_soon 2 "SELECT min(newest_version) FROM quorate.versions" 6
+soon_says "cluster version 6"$'\n' admin 2 cluster version --finalize
+expect "$(insist 1 "TABLE total")" "301|45150" "the rows at version 6"
+restart "--newest 5"
 soon_says "start it without --newest" log_of 1
 expect "$("$quorate" --version)" "$("$quorate" version)" "--version"
 echo "migration: passed"

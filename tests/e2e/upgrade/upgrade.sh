@@ -9,7 +9,7 @@ set -u
 rounds=${1:-1} old=${2:+$(realpath "$2")}
 source "$(dirname "$0")/../fixture/cluster.bash"
 needs_python psycopg2
-previous=4 # the cluster version of the previous release
+previous=5 # the cluster version of the previous release
 mkdir "$cluster_dir/backups"
 node_flags="--backup-dir $cluster_dir/backups"
 old_flags=$node_flags
@@ -77,7 +77,7 @@ use_objects() {
 back_up() {
   local out
   out=$(sql 1 "BACKUP INTO 'file://$1'") || fail "a backup: $out"
-  expect "$(od -An -tu1 -j5 -N1 "$cluster_dir/backups/$1"/*/key | xargs)" $previous "the version of the key of $1"
+  expect "$(od -An -tu1 -j5 -N1 "$cluster_dir/backups/$1"/*/key | xargs)" 4 "the version of the key of $1, whose format has not changed"
   expect "$(od -An -tu1 -j5 -N1 "$cluster_dir/backups/$1"/*/manifest/* | xargs)" "$2" "the version of the manifest of $1"
 }
 restore_backup() {
@@ -139,7 +139,7 @@ for round in $(seq "$rounds"); do
   expect "$(insist 3 "INSERT INTO t$round (a) VALUES ('old'); SELECT count(*) FROM t$round")" 2 "after going back"
 done
 roll new
-# Each node has a block of its own when the version changes. No id may come twice, and later ones are in order.
+# No id may come twice when the version changes, and later ones are in order.
 sql 1 "CREATE TABLE drawn (id serial PRIMARY KEY, turn int)" || fail "a table of ids"
 for n in 1 2 3; do sql $n "INSERT INTO drawn (turn) SELECT 0 FROM generate_series(1, 300)" || fail "ids before finalizing"; done
 says "$(admin 3 cluster version --finalize)" "cluster version $to"
