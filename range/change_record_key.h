@@ -1,4 +1,4 @@
-// The keys of change records, from cluster version 5 on. Frozen: on disk.
+// The keys of change records. Frozen: on disk.
 //
 //   home  ff fe  7f  database  node  time  transaction  piece
 //

@@ -315,6 +315,45 @@ TEST_F(AllocatorTest, a_hot_range_splits_at_rows_and_not_at_the_bounds_of_scans)
   }
 }
 
+// Release 0.3 made such boundaries. This one is pinned, and its ranges are busy and too large for an
+// ordinary merge.
+TEST_F(AllocatorTest, an_upgrade_removes_a_boundary_between_a_row_and_its_history) {
+  SimCluster::Options options{.nodes = 5};
+  options.binary = kPreviousBinary;
+  options.node.upkeep.split_bytes = 400'000;
+  options.node.upkeep.placement.request_cost = std::chrono::microseconds(500);
+  form_split(std::move(options), 9);
+  ASSERT_TRUE(write_rows(0, 100, 130, Bytes(10'000, 'x')).ok());
+  const Bytes inside = key_successor(row(115));
+  size_t host = 0;
+  range::Replica* parent = leader(RangeId(509), &host);
+  ASSERT_NE(parent, nullptr);
+  ASSERT_TRUE(cluster->run(host, parent->admin_split({inside, RangeId(600)})).ok());
+  const auto has_boundary = [this](const Bytes& key) {
+    for (size_t i = 0; i < cluster->size(); ++i)
+      for (const auto& [range, replica] : cluster->node(i)->store().replicas())
+        if (replica->descriptor().span.start == key) return true;
+    return false;
+  };
+  settle();
+  EXPECT_TRUE(has_boundary(inside)) << "the previous release cannot read the report";
+
+  for (size_t i = 0; i < cluster->size(); ++i) {
+    cluster->kill(i, runtime::SimCrash::kProcess);
+    cluster->binary(i) = {};
+    cluster->start(i);
+  }
+  ASSERT_EQ(cluster->wait_healthy(seconds(60)), "");
+  ASSERT_TRUE(cluster->run(0, cluster->node(0)->cluster_version().finalize()).ok());
+  cluster->spawn(0, read_without_pause(cluster->node(0), 115));
+  EXPECT_TRUE(world->run_until([&] { return !has_boundary(inside); }, seconds(60)));
+  settle();
+  EXPECT_TRUE(has_boundary(row(9))) << "other pins stay";
+  expect_rows(1);
+  EXPECT_EQ(*read_rows(2, 100, 130), Rows(30, Bytes(10'000, 'x')));
+  EXPECT_EQ(judge_agreement(*cluster), "");
+}
+
 TEST_F(AllocatorTest, a_hot_row_causes_no_split_and_is_named) {
   SimCluster::Options options;
   options.node.upkeep.placement.request_cost = std::chrono::milliseconds(2);

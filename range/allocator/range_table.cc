@@ -102,6 +102,7 @@ RangeId RangeTable::may_absorb(const Entry& left, Instant now) const {
   const KeySpan& span = left.report.span;
   const auto next = span.end.empty() ? starts_.end() : starts_.find(span.end);
   if (next == starts_.end() || now < left.apart_until) return RangeId();
+  if (left.report.ends_inside_row) return next->second;
   const Entry& right = ranges_.at(next->second);
   const Instant quiet_since = std::max(left.quiet_since, right.quiet_since);
   if (right.report.pinned || quiet_since > now) return RangeId();
@@ -253,6 +254,7 @@ void RangeTable::fill(placement::ClusterState& state, Instant now) {
     range.leaseholder = entry.leaseholder;
     range.changing = !report.outgoing.empty() || report.merging || now < entry.waits_until;
     range.may_absorb = may_absorb(entry, now);
+    range.must_absorb = report.ends_inside_row;
     range.held = now < entry.held_until;
     range.bytes = report.bytes;
     range.may_split = entry.lease_load.has_settled() && now >= entry.whole_until;

@@ -122,7 +122,9 @@ void merge_neighbors(Layout& layout, bool leases_only) {
         if (!bring_together(layout, pair, leases_only)) continue;
       } else if (merges[left.lease]++ < kMergesMax) {
         layout.order(Order::Kind::kMerge, {.range = &left},
-                     fmt::format("it and r{} are small and quiet", right.state->id.value));
+                     fmt::format("it and r{} {}", right.state->id.value,
+                                 left.state->must_absorb ? "divide a row from its history"
+                                                         : "are small and quiet"));
       }
     }
     paired.insert({&left, &right});

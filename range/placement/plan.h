@@ -94,10 +94,11 @@ struct RangeState {
   bool may_split = false;  // for load: that is known, and no split was refused lately
   uint64_t bytes = 0;
   RangeId may_absorb;  // its right neighbor, if both are small and quiet, and no pin parts them
-  bool small = false;  // its snapshot
-  Load replica_load;   // of each voter
-  Load lease_load;     // of the leaseholder, on top of that
-  NodeId gateway;      // the node that sent the most requests in the last seconds
+  bool must_absorb = false;  // that neighbor in any case, since their boundary lies inside a row
+  bool small = false;        // its snapshot
+  Load replica_load;         // of each voter
+  Load lease_load;           // of the leaseholder, on top of that
+  NodeId gateway;            // the node that sent the most requests in the last seconds
   double gateway_share = 0;
   Bytes client_border;  // a key inside it between the clients of two nodes; empty: none
   Bytes index_border;   // where an index begins in it, if it is busy with parts of two

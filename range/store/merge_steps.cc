@@ -59,7 +59,15 @@ Result<std::optional<MergeState>> stored_merge_state(storage::ReadView& view, Ra
   return std::optional<MergeState>(std::move(state));
 }
 
-Status check_pair(const Replica* left, const Replica* right) {
+bool ends_inside_row(storage::Engine& engine, const KeySpan& span) {
+  if (span.start < keys::tables_span().start || !span.end.ends_with('\0')) return false;
+  const auto view = engine.view();
+  KeySpan last_row{span.end.substr(0, span.end.size() - 1), span.end};
+  return view->rows({.span = std::move(last_row), .ts = Timestamp::max(), .with_deleted = true})
+      ->valid();
+}
+
+Status check_pair(Replica* left, const Replica* right) {
   if (left == nullptr || right == nullptr || left->leaseholder() == nullptr ||
       right->leaseholder() == nullptr)
     return unavailable("the two ranges have different leaseholders");
@@ -69,7 +77,8 @@ Status check_pair(const Replica* left, const Replica* right) {
   // A thaw needs both.
   if (span.start < keys::tables_span().start)
     return failed_precondition("the directory and the system range do not merge");
-  if (right->merge_state().pinned) return failed_precondition("the border is pinned");
+  if (right->merge_state().pinned && !ends_inside_row(left->engine(), span))
+    return failed_precondition("the border is pinned");
   if (left->merge_state().merging() || right->merge_state().absorbing)
     return unavailable("another merge is under way");
   if (!lies_beside(*left, *right) || !lies_beside(*right, *left))
@@ -87,8 +96,7 @@ Command state_command(const Replica& replica, MergeState state) {
   return command_of_step(std::move(step));
 }
 
-Result<Command> freeze_command(const Replica* left, const Replica& right,
-                               uint64_t left_generation) {
+Result<Command> freeze_command(Replica* left, const Replica& right, uint64_t left_generation) {
   RETURN_IF_ERROR(check_pair(left, &right));
   if (left->descriptor().generation != left_generation || right.merge_state().frozen)
     return unavailable("the ranges have changed");

@@ -11,7 +11,7 @@ runtime::Task<Status> Replica::change_merge_state(MergeState state) {
 
 runtime::Task<Status> Replica::admin_merge(MergeRequest request) {
   if (request.latches_range()) {
-    const Replica* other = store_.find(request.other);
+    Replica* other = store_.find(request.other);
     Result<Command> command = request.step == MergeStep::kFreeze
                                   ? freeze_command(other, *this, request.generation)
                                   : absorb_command(*this, other, request.generation);

@@ -54,7 +54,7 @@ Merger::Merger(Store& store, SystemKv& system, const PlacementOptions& placement
 }
 
 runtime::Task<Status> Merger::merge(RangeId left_id, bool prepared) {
-  const Replica* left = store_.find(left_id);
+  Replica* left = store_.find(left_id);
   const Replica* right =
       left == nullptr ? nullptr : store_.find_by_key(left->descriptor().span.end);
   if (right == nullptr) co_return unavailable("this node does not have both ranges");
@@ -92,7 +92,8 @@ Status Merger::check_ready(const Replica& left, const Replica& right) const {
   const PolicyMapPtr policies = placement_.policies();
   if (policies == nullptr || !policies->border_in(both).empty())
     return unavailable("the two ranges may be in different tablespaces");
-  if (store_.engine().span_stats(both).bytes >= bytes_max_)
+  if (store_.engine().span_stats(both).bytes >= bytes_max_ &&
+      !ends_inside_row(store_.engine(), left.descriptor().span))
     return failed_precondition("the two ranges are too large");
   for (const ReplicaDescriptor& r : left.descriptor().replicas) {
     if (!cluster.alive(r.node) || !cluster.reachable(r.node))

@@ -26,7 +26,7 @@ struct FreezeQuery;
 class Merger {
  public:
   // Registers its handler with the store's Rpc. Two ranges merge only if their combined size is
-  // below `bytes_max`.
+  // below `bytes_max`, or if their boundary lies inside a row.
   Merger(Store& store, SystemKv& system, const PlacementOptions& placement, uint64_t bytes_max);
 
   // Fails with kDeadlineExceeded if the right range was frozen but a store did not confirm in time.

@@ -4,6 +4,7 @@
 
 #include "base/mark.h"
 #include "range/allocator/calls.h"
+#include "range/store/merge_steps.h"
 #include "range/wire/rpc_methods.h"
 
 namespace quorate::range {
@@ -75,6 +76,9 @@ void Reporter::note(const Replica& leader, const RequestRates& rates, uint64_t b
   report.pinned = leader.merge_state().pinned;
   report.merging = leader.merge_state().merging();
   report.loading = leader.leaseholder()->run_bytes() > 0;
+  if (std::exchange(led.examined, leader.applied()) != leader.applied())
+    led.ends_inside_row = ends_inside_row(store_.engine(), descriptor.span);
+  report.ends_inside_row = led.ends_inside_row && cluster_.version().gate().active(kBoundaryRepair);
   report.requests = rounded(rates.total());
   report.work = report.requests + rounded(rates.yields.value());
   report.entries = rounded(rates.entries.value());

@@ -36,6 +36,8 @@ class Reporter {
     // How far the range's learner has caught up, and when that last changed.
     std::tuple<ReplicaId, LogIndex, uint64_t> progress;
     runtime::Instant progressed;
+    bool ends_inside_row = false;  // as of the entry `examined`
+    LogIndex examined;
   };
   ReplicaReport report_of(const Replica& leader, const ReplicaDescriptor& replica, Led& led);
   runtime::Task<void> loop();

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/feature.h"
 #include "base/proto.h"
 #include "base/span.h"
 #include "range/placement/plan.h"
@@ -23,6 +24,9 @@ struct ReplicaReport {
   }
 };
 
+inline constexpr Feature kBoundaryRepair{Version::kFifthRelease,
+                                         "the repair of a boundary inside a row"};
+
 struct RangeReport {
   RangeId range;
   KeySpan span;
@@ -37,11 +41,12 @@ struct RangeReport {
   uint64_t gateway_requests = 0;
   bool pinned = false, merging = false;  // as in MergeState
   bool loading = false;                  // it has runs, which `bytes` does not count
+  bool ends_inside_row = false;          // see range/store/merge_steps.h
   friend bool operator==(const RangeReport&, const RangeReport&) = default;
   template <class A>
   void serialize(A& a) {
     a(range, span, term, generation, replicas, outgoing, bytes, requests, work, entries, gateway,
-      gateway_requests, pinned, merging, loading);
+      gateway_requests, pinned, merging, loading, proto::since(kBoundaryRepair, ends_inside_row));
   }
 };
 
