@@ -6,3 +6,4 @@ install(DIRECTORY ${CMAKE_BINARY_DIR}/share/ DESTINATION share)
 install(FILES packaging/grafana-dashboard.json packaging/prometheus-alerts.yml packaging/haproxy.cfg
               packaging/container/compose.yaml packaging/container/kubernetes.yaml DESTINATION share/quorate)
 install(DIRECTORY docs/ DESTINATION share/doc/quorate)
+install(FILES CHANGELOG.md DESTINATION share/doc/quorate)

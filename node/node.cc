@@ -53,7 +53,7 @@ runtime::Task<Result<Bytes>> audited(runtime::Task<Result<Bytes>> command, Audit
   co_return std::move(answer);
 }
 
-// A node that is down, or of an earlier release, has no objection.
+// A node that is down has no objection.
 runtime::Task<Status> ask_restore_target(KvNode* node, runtime::PeerId member) {
   const runtime::Instant deadline = node->env().executor->now() + kRestoreTargetTimeout;
   const Result<Bytes> answer =

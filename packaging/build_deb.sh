@@ -25,7 +25,7 @@ find lib usr -type f -exec md5sum {} + | sort -k2 >DEBIAN/md5sums
 cd "$work"
 touch debian/control # dpkg-shlibdeps wants one
 libraries=$(dpkg-shlibdeps --warnings=0 -O "$root/usr/bin/quorate")
-version=$("$root/usr/bin/quorate" version | tr - '~') # for dpkg, 0.4.0~dev comes before 0.4.0
+version=$("$root/usr/bin/quorate" version | tr - '~') # for dpkg, 0.5.0~dev comes before 0.5.0
 cat >"$root/DEBIAN/control" <<CONTROL
 Package: quorate
 Version: ${version#quorate }

@@ -24,7 +24,7 @@ constexpr const char* kRooms[] = {
     "node", "check",   "server",  "sim",  "bench", "tests", "objects", "backup", "replication"};
 
 std::vector<fs::path> pages() {
-  std::vector<fs::path> out = {kTop / "README.md", kTop / "CONTRIBUTING.md"};
+  std::vector<fs::path> out = {kTop / "README.md", kTop / "CONTRIBUTING.md", kTop / "CHANGELOG.md"};
   for (const auto& entry : fs::recursive_directory_iterator(kTop / "docs"))
     if (entry.path().extension() == ".md") out.push_back(entry.path());
   for (const char* room : kRooms)
