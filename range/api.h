@@ -23,6 +23,7 @@
 // Between nodes these structs travel as the messages of range/api.proto; local calls pass them.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <span>
@@ -32,6 +33,7 @@
 
 #include "base/archive.h"
 #include "base/bytes.h"
+#include "base/feature.h"
 #include "base/ids.h"
 #include "base/proto.h"
 #include "base/span.h"
@@ -79,8 +81,8 @@ inline std::string_view lock_mode_name(LockMode mode) {
 enum class WaitPolicy : uint8_t {
   kBlock = 0,
   kNoWait = 1,
-  // Of a locking read: rows that others hold are passed over. Of a plain one: it looks for rows
-  // that are locked so afterwards; what they were before that is nothing to prove.
+  // Of a locking read: rows that others hold are passed over. Of a plain one: see
+  // txn::ReadOptions::look.
   kSkipLocked = 2,
   kPass = 3,  // waits until the lock could be had, and does not take it
   // Of a get. Waits once for the holders in its way, then reads as under the lock,
@@ -114,6 +116,9 @@ struct OwnRuns {
   }
 };
 
+inline constexpr Feature kLockProofs{Version::kFifthRelease, "a proof of row locks"};
+inline constexpr Feature kArrivalProofs{Version::kFifthRelease, "a proof for SKIP LOCKED"};
+
 // Who asks, and as of when.
 struct TxnHeader {
   TxnId id;
@@ -130,10 +135,14 @@ struct TxnHeader {
   uint64_t coordinator_incarnation = 0;  // locks of an earlier one are dropped (orphan-locks)
   Isolation isolation = Isolation::kSerializable;
   OwnRuns own;
+  // Rises from statement to statement where read_ts does not, so that a lock that was lost and
+  // taken again is told from one that has held (safety: promised-locks).
+  Timestamp lock_floor = {};
+  Timestamp lock_time() const { return std::max(read_ts, lock_floor); }
   template <class A>
   void serialize(A& a) {
     a(id, anchor, read_ts, uncertainty, observed, began, coordinator, coordinator_incarnation,
-      isolation, own);
+      isolation, own, proto::since(kLockProofs, lock_floor));
   }
 };
 
@@ -302,22 +311,34 @@ struct ReadSpan {
   // what stood there at `from`, so any change counts.
   bool mixed = false;
   std::vector<ColumnTest> tests = {};  // the reader has ignored rows that fail one of these
+  // The reader relies on none of the rows that it found, so they may go or begin to fail a test
+  // (safety: skip-locked).
+  bool only_arrivals = false;
   template <class A>
   void serialize(A& a) {
-    a(span, from, columns, stored, mixed, tests);
+    a(span, from, columns, stored, mixed, tests, proto::since(kArrivalProofs, only_arrivals));
+  }
+};
+struct HeldLock {
+  Bytes key;
+  Timestamp locked_at;  // as RowWrite::locked_at
+  template <class A>
+  void serialize(A& a) {
+    a(key, locked_at);
   }
 };
 struct RefreshRequest {
   std::vector<ReadSpan> reads;
   Timestamp to;
+  std::vector<HeldLock> locks = {};  // that must have been held without a gap
   template <class A>
   void serialize(A& a) {
-    a(reads, to);
+    a(reads, to, proto::since(kLockProofs, locks));
   }
 };
 struct RefreshResponse {
   bool unchanged = false;
-  Bytes conflict;  // a key that changed
+  Bytes conflict;  // a key that changed, or whose lock was lost
   template <class A>
   void serialize(A& a) {
     a(unchanged, conflict);
@@ -378,8 +399,8 @@ struct RowWrite {
   // The version this write was made from (zero: none existed). The newest version must still be it.
   // nullopt: a blind write, which only bulk loads into rows that nobody can see make.
   std::optional<Timestamp> base;
-  // At READ COMMITTED, if a later snapshot may have relied on the row's lock: the read timestamp at
-  // which it was taken. It must have been held since (safety: locks-save-work).
+  // If the client or a later snapshot may have relied on the row's lock: the TxnHeader::lock_time()
+  // at which it was taken. It must have been held since (safety: locks-save-work, promised-locks).
   Timestamp locked_at;
   // Not zero: the row was read from a follower or from a proposal. This write waits for no lock. The
   // version `base` must have a value with this guess_of() (safety: guess-verified).
@@ -399,15 +420,6 @@ enum class TxnStatus : uint8_t {
 };
 
 // --- bulk writes ---
-
-struct HeldLock {
-  Bytes key;
-  Timestamp locked_at;  // as RowWrite::locked_at
-  template <class A>
-  void serialize(A& a) {
-    a(key, locked_at);
-  }
-};
 
 // Rows of a transaction that is too large for intents, in their final form (storage/run_body.h):
 // kept by the range, seen by nobody else, and locked against everyone else, until the transaction
@@ -478,7 +490,7 @@ enum class CommitKind : uint8_t {
 struct CommitRows {
   std::vector<RowWrite> writes;
   std::vector<ReadSpan> refresh;  // reads that must hold up to the commit timestamp
-  // Below SERIALIZABLE: keys locked and not written; see safety: locks-save-work.
+  // Keys that are locked and not written, as far as txn/held_locks.h knows them.
   std::vector<Bytes> locked_reads;
   // For each of them, or empty: as RowWrite::locked_at, packed.
   std::vector<uint64_t> reads_locked_at;

@@ -9,12 +9,23 @@ namespace {
 // A range compares each lock of an extent with all of its group. Further ones only wait.
 constexpr size_t kExtentLocksMax = 1024;
 
+// See records_at_serializable().
+constexpr size_t kEveryPromisedRowMax = 1024;
+
 // Every lock and intent holds a copy of the anchor.
 bool is_long_anchor(BytesView key) { return key.size() > limits::kShortKeyBytesMax + 1; }
 
 size_t locked_row_bytes(BytesView key) { return key.size() + 64; }
 
 }  // namespace
+
+void HeldLocks::begin_statement() {
+  if (!last_promise_) return;
+  const auto& node = channel_.node().options;
+  if ((node.gate == nullptr || node.gate->active(range::kLockProofs)) &&
+      !node.bugs.has<"lock_taken_again">())
+    channel_.header.lock_floor = last_promise_.next();
+}
 
 void HeldLocks::note_sent(RangeId range, const KeySpan& range_span, BytesView first_key,
                           LockMode lock) {
@@ -36,13 +47,20 @@ void HeldLocks::log(const KeySpan& span) {
 
 Status HeldLocks::note_locked(const range::RowSet& rows, size_t row, const ReadOptions& options,
                               bool has_runs) {
-  if (state_.is_serializable() || !is_locked(options, rows, row)) return Status();
+  if (state_.is_serializable() && !options.promised && rows_.empty()) return Status();
+  if (!is_locked(options, rows, row)) return Status();
   // A large load may refer to any number of its own rows. The commit proves the check itself.
   if (options.check && options.lock == LockMode::kKeyShared && has_runs) return Status();
   const BytesView key = rows.key(row);
   const auto at = rows_.lower_bound(key);
-  if (at != rows_.end() && at->first == key)
+  const bool promised = options.promised && rows.present(row);
+  if (promised) last_promise_.forward(channel_.header.lock_time());
+  if (at != rows_.end() && at->first == key) {
+    at->second.promised |= promised;
     return note_locked_again(at, rows.ts(row), rows.present(row), options.lock);
+  }
+  if (state_.is_serializable() && !(promised && records_at_serializable(rows, row)))
+    return Status();
   const Bytes& anchor = channel_.header.anchor;
   const size_t anchors = is_long_anchor(anchor) ? rows_.size() * anchor.size() / 8 : 0;
   if (bytes_ + anchors + locked_row_bytes(key) > limits::kTxnLockedBytesMax)
@@ -53,8 +71,17 @@ Status HeldLocks::note_locked(const range::RowSet& rows, size_t row, const ReadO
                          {options.lock, buffer_.statement()},
                          buffer_.sequence(),
                          rows.present(row),
-                         channel_.header.read_ts});
+                         channel_.header.read_ts,
+                         channel_.header.lock_time(),
+                         promised});
   return Status();
+}
+
+// A range loses all its locks at once. So of very many rows, the first and the last that it has locked
+// for one request stand for those in between.
+bool HeldLocks::records_at_serializable(const range::RowSet& rows, size_t row) const {
+  return rows_.size() < kEveryPromisedRowMax || row == 0 || row + 1 == rows.size() ||
+         !rows.present(row - 1) || !rows.present(row + 1);
 }
 
 Status HeldLocks::note_locked_again(Rows::iterator at, Timestamp version, bool present,
@@ -71,7 +98,8 @@ Status HeldLocks::note_locked_again(Rows::iterator at, Timestamp version, bool p
   if (locked.version == version || (!locked.present && version == Timestamp())) return Status();
   if (channel_.node().options.bugs.has<"write_past_lost_lock">()) {
     locked.version = version;
-    locked.read_ts = channel_.header.read_ts;  // or the commit would notice the gap
+    locked.read_ts = channel_.header.read_ts;
+    locked.since = channel_.header.lock_time();  // or the commit would notice the gap
     return Status();
   }
   MARK("txn: a lock was lost and its row has changed");
@@ -93,7 +121,7 @@ bool HeldLocks::holds_exclusive(BytesView key) const {
 // What a later snapshot has read may rest on the lock, as a sum of a locked parent's children does.
 Timestamp HeldLocks::relied_on_since(const Row& row) const {
   const bool relied_on = state_.is_read_committed() && row.read_ts < snapshot_.latest();
-  return relied_on ? row.read_ts : Timestamp();
+  return relied_on || row.promised ? row.since : Timestamp();
 }
 
 void HeldLocks::add_to(CommitWork* work) const {
@@ -114,6 +142,13 @@ void HeldLocks::add_to(CommitWork* work) const {
   if (std::ranges::all_of(work->reads_locked_at, std::logical_not<>()))
     work->reads_locked_at.clear();
   work->floor = floor_;
+}
+
+std::vector<range::HeldLock> HeldLocks::promised() const {
+  std::vector<range::HeldLock> out;
+  for (const auto& [key, locked] : rows_)
+    if (locked.promised) out.push_back({key, locked.since});
+  return out;
 }
 
 std::optional<HeldLocks::Handed> HeldLocks::hand_to_run(BytesView key) {
@@ -161,7 +196,7 @@ void HeldLocks::clear() {
   rows_.clear();
   bytes_ = extent_locks_ = 0;
   lost_ = false;
-  floor_ = Timestamp();
+  floor_ = last_promise_ = Timestamp();
 }
 
 }  // namespace quorate::txn

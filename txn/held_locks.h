@@ -2,7 +2,8 @@
 //
 // The locks themselves are in the leaseholders' memory, and may be lost with a lease. This class
 // knows the ranges in which they must be released. Below SERIALIZABLE it also knows each locked row,
-// so that the commit can verify that its lock has held (safety: locks-save-work).
+// so that the commit can verify that its lock has held (safety: locks-save-work). At SERIALIZABLE it
+// knows only those that the client has asked for (safety: promised-locks).
 #pragma once
 
 #include <map>
@@ -21,6 +22,7 @@ class HeldLocks {
   HeldLocks(const HeldLocks&) = delete;
 
   // --- taking ---
+  void begin_statement();  // see range::TxnHeader::lock_floor
   // Before a locking read is sent: it may take its locks and its answer be lost.
   void note_sent(RangeId range, const KeySpan& range_span, BytesView first_key, LockMode lock);
   // Likewise, so that a rollback to a savepoint can release them.
@@ -42,6 +44,8 @@ class HeldLocks {
   // --- handing over ---
   // Adds what the commit must verify. `work` has its writes already.
   void add_to(CommitWork* work) const;
+  // What the commit must verify if nothing is written, by key.
+  std::vector<range::HeldLock> promised() const;
   // What a sorted run must verify of a row, whose lock it is from now on. Nothing: it was not locked,
   // or only FOR KEY SHARE.
   struct Handed {
@@ -69,10 +73,13 @@ class HeldLocks {
     uint64_t sequence;  // of the write buffer then
     bool present;       // false: `version` is that of a tombstone, or zero
     Timestamp read_ts;  // when it was first locked
+    Timestamp since;    // the header's lock_time() then
+    bool promised;
     LockMode mode() const { return modes.strongest(); }
   };
   using Rows = std::map<Bytes, Row, std::less<>>;
 
+  bool records_at_serializable(const range::RowSet& rows, size_t row) const;
   Status note_locked_again(Rows::iterator at, Timestamp version, bool present, LockMode mode);
   Timestamp relied_on_since(const Row& row) const;  // see range::RowWrite::locked_at
   Rows::iterator erase(Rows::iterator at);
@@ -88,6 +95,7 @@ class HeldLocks {
   size_t bytes_ = 0;         // of rows_
   size_t extent_locks_ = 0;  // that were asked for
   Timestamp floor_;
+  Timestamp last_promise_;  // the header's lock_time() then
   bool lost_ = false;
 };
 

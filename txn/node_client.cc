@@ -38,9 +38,8 @@ runtime::Task<Status> NodeClient::commit_until_cancelled(std::unique_ptr<Transac
 Timestamp NodeClient::oldest_read() const {
   Timestamp oldest;
   for (const auto& [id, header] : parts_.open) {
-    Timestamp read = header->read_ts;
-    // The commit proves the checks of its earlier statements, from their timestamps on.
-    if (header->isolation == Isolation::kReadCommitted) read = std::min(read, header->began);
+    // The commit proves the checks and looks of earlier statements, from their timestamps on.
+    const Timestamp read = std::min(header->read_ts, header->began);
     if (!oldest || read < oldest) oldest = read;
   }
   return oldest;

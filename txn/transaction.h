@@ -33,6 +33,8 @@ using range::LockMode;
 using range::LockScope;
 using range::WaitPolicy;
 
+class Look;         // txn/read/look.h
+struct LookedRows;  // txn/read/look.h
 class Trace;
 
 // What last stood in the way of a statement or commit, for the detail of its error.
@@ -87,6 +89,9 @@ struct ReadOptions {
   // isolation level (safety: locks-save-work). Of a peek: the rows that it finds count as read, as far
   // as the level cares; without it nothing does (safety: taken-key).
   bool check = false;
+  // The client has asked for the lock, and may guard anything by it. The commit fails if it was lost,
+  // even if nothing is written (safety: promised-locks).
+  bool promised = false;
   // A locking get asks one range after another, not all at once: more round trips, but clients that
   // all lock in key order can't deadlock.
   bool in_order = false;
@@ -107,6 +112,8 @@ struct ReadOptions {
   range::ScanSummary* summary = nullptr;
   // The caller ignores rows that fail one of these, so they may come, change and go.
   const std::vector<range::ColumnTest>* tests = nullptr;
+  // Of a plain read with kSkipLocked: where it is remembered. Null: nothing rests on it.
+  LookedRows* look = nullptr;
 };
 
 // A key at which the rest of a scan can be divided, so that its pieces are read at the same time.
@@ -199,6 +206,11 @@ class Transaction {
   virtual runtime::Task<Result<range::RowSet>> scan(ScanOptions options, KeySpan* rest) = 0;
   // The same in place, of at most limits::kScanYieldRows rows. `rest` may be options.span.
   virtual bool try_scan(const ScanOptions&, KeySpan*, range::RowSet*) { return false; }
+
+  // For the reads by which a SKIP LOCKED query finds the rows to lock. Null: they need no proof.
+  virtual std::shared_ptr<Look> begin_look() { return nullptr; }
+  // Proves them up to the read timestamp now, while a failed statement can still be run again.
+  virtual runtime::Task<Status> confirm_look(std::shared_ptr<Look>) { co_return Status(); }
 
   // --- reading ahead (txn/read/read_ahead.h) ---
   // Sends all postponed reads in one round trip, and keeps about `bytes_max` of answers. A read that

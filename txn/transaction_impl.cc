@@ -5,6 +5,7 @@
 #include "runtime/fault_points.h"
 #include "txn/bulk/bulk_committer.h"
 #include "txn/commit/committer.h"
+#include "txn/commit/lock_proof.h"
 #include "txn/read/interleaved_reads.h"
 #include "txn/retry.h"
 
@@ -123,6 +124,8 @@ void TransactionImpl::open_statement() {
   channel_.forget_obstacle();
   channel_.header.own.upto = buffer_.begin_statement();
   bulk_.end_load();
+  locks_.begin_statement();
+  if (!snapshot_.is_suspended()) tracker_.adopt_looks();
   // The statements of a routine may use what was fetched for the statement that calls it.
   if (snapshot_.is_suspended())
     ahead_.forget_locked();
@@ -317,6 +320,18 @@ bool TransactionImpl::try_scan(const ScanOptions& options, KeySpan* rest, range:
   return !is_attached_key(options.span.start) && scanner_.try_scan(options, rest, out);
 }
 
+Task<Status> TransactionImpl::confirm_look(std::shared_ptr<Look> look) {
+  if (!tracker_.has_older_look()) co_return Status();
+  const Timestamp to = channel_.header.read_ts;
+  ReadSet looked(limits::kTxnReadSpansMax, limits::kTxnReadBytesMax);
+  look->add_to(&looked);
+  std::vector<range::ReadSpan> reads = looked.reads();
+  Status s = co_await snapshot_.prove(std::move(reads), to);
+  if (!s.ok()) co_return state_.fail(std::move(s));
+  look->advance(to);
+  co_return Status();
+}
+
 Status TransactionImpl::may_write(BytesView key) {
   return is_attached_key(key) ? attached_is_read_only() : state_.usable(true);
 }
@@ -459,6 +474,11 @@ Task<Status> TransactionImpl::commit() {
   CommitWork work = commit_work();
   if (!guess_.is_verified_by(work)) co_return state_.fail(aborted("no write verifies the guess"));
   if (work.writes.empty()) {
+    if (locks_.any() || tracker_.has_older_look()) {
+      commit_tried_ = true;
+      Status verified = co_await verify_without_writes(std::move(work));
+      if (!verified.ok()) co_return state_.fail_commit(std::move(verified));
+    }
     commit_ts_ = std::max(channel_.header.read_ts, deadline_.after.next());
     co_await rollback();  // lets locks go; there is nothing else
     co_return Status();
@@ -490,6 +510,20 @@ Task<Status> TransactionImpl::commit() {
   (void)node.sender.clock().update(commit_ts_);
   co_await rollback();
   co_return Status();
+}
+
+// Such a transaction takes effect at its read timestamp, up to which all reads but its looks hold.
+Task<Status> TransactionImpl::verify_without_writes(CommitWork work) {
+  if (tracker_.has_older_look()) {
+    if (!state_.is_serializable()) work.reads = tracker_.reads().reads();
+    CO_RETURN_IF_ERROR(co_await snapshot_.prove(std::move(work.reads), channel_.header.read_ts));
+  }
+  const auto& node = channel_.node().options;
+  if ((node.gate != nullptr && !node.gate->active(range::kLockProofs)) ||
+      node.bugs.has<"unwritten_locks_trusted">())
+    co_return Status();
+  std::vector<range::HeldLock> promised = locks_.promised();
+  co_return co_await prove_locks(&channel_, std::move(promised));
 }
 
 // An ordinary commit is evaluated in one step of the store, so one of many rows goes as runs. Those
@@ -538,7 +572,9 @@ Task<Status> TransactionImpl::commit_bulk() {
 }
 
 bool TransactionImpl::try_commit() {
-  if (!state_.is(Phase::kOpen) || has_writes() || has_locks() || has_guessed()) return false;
+  if (!state_.is(Phase::kOpen) || has_writes() || has_locks() || has_guessed() ||
+      tracker_.has_older_look())
+    return false;
   commit_ts_ = channel_.header.read_ts;
   state_.enter(Phase::kEnded);
   channel_.node().open.erase(channel_.header.id);

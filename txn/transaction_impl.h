@@ -52,6 +52,8 @@ class TransactionImpl : public Transaction {
                range::RowSet* out) override;
   runtime::Task<Result<range::RowSet>> scan(ScanOptions options, KeySpan* rest) override;
   bool try_scan(const ScanOptions& options, KeySpan* rest, range::RowSet* out) override;
+  std::shared_ptr<Look> begin_look() override { return tracker_.begin_look(); }
+  runtime::Task<Status> confirm_look(std::shared_ptr<Look> look) override;
   runtime::Task<Status> fetch_postponed(size_t bytes_max) override {
     return ahead_.fetch(bytes_max);
   }
@@ -116,6 +118,7 @@ class TransactionImpl : public Transaction {
 
   CommitDate commit_date() const;
   CommitWork commit_work();  // once for an attempt
+  runtime::Task<Status> verify_without_writes(CommitWork work);
   runtime::Task<bool> commits_as_runs();
   runtime::Task<Status> commit_bulk();
   // What is to be released and resolved. The transaction holds no lock afterwards.

@@ -96,7 +96,8 @@ std::string SqlAppend::tell(const Op& op, uint32_t number) {
       break;
   }
   const bool lock = op.lock && op.kind == Op::Kind::kReadAndAppend;
-  return fmt::format("SELECT k, v FROM lists WHERE k = {}{}", op.first, lock ? " FOR UPDATE" : "");
+  const char* const clause = number % 4 == 3 ? " FOR UPDATE NOWAIT" : " FOR UPDATE";
+  return fmt::format("SELECT k, v FROM lists WHERE k = {}{}", op.first, lock ? clause : "");
 }
 
 class SqlAppend::ListScript : public SqlWorkload::Script {

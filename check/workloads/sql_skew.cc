@@ -91,9 +91,9 @@ class SqlSkew::Sign : public SqlWorkload::Script {
         if (by_index_)
           return fmt::format("SELECT id FROM doctors WHERE {} AND {}{}",
                              workload_.indexed("on_call", 1), workload_.indexed("ward", ward_),
-                             lock_ ? " FOR UPDATE" : "");
+                             lock_clause("UPDATE"));
         return fmt::format("SELECT id, on_call FROM doctors WHERE ward = {}{}", ward_,
-                           lock_ ? " FOR SHARE" : "");
+                           lock_clause("SHARE"));
       case 1:
         return fmt::format(
             "UPDATE doctors SET on_call = {}, version = version + 1 WHERE ward = {} AND id = {}",
@@ -104,6 +104,11 @@ class SqlSkew::Sign : public SqlWorkload::Script {
   }
 
  private:
+  // A doctor who is skipped stands in for nobody.
+  std::string lock_clause(std::string_view mode) const {
+    constexpr std::string_view kWaits[] = {"", " SKIP LOCKED", " NOWAIT"};
+    return lock_ ? fmt::format(" FOR {}{}", mode, kWaits[(ward_ + doctor_) % 3]) : "";
+  }
   bool others_on_call(const SqlAnswer& answer) const {
     return std::any_of(answer.rows.begin(), answer.rows.end(), [&](const auto& row) {
       return sql_int(row.at(0)) != static_cast<int64_t>(doctor_) &&
@@ -125,8 +130,9 @@ class SqlSkew::Book : public SqlWorkload::Script {
   std::string next(const SqlAnswer& answer) override {
     switch (at_++) {
       case 0:
-        return fmt::format("SELECT n FROM bookings WHERE {} AND first < {} AND last > {}",
-                           workload_.indexed("room", room_), last_, first_);
+        return fmt::format("SELECT n FROM bookings WHERE {} AND first < {} AND last > {}{}",
+                           workload_.indexed("room", room_), last_, first_,
+                           number_ % 4 == 3 ? " FOR UPDATE NOWAIT" : "");
       case 1:
         books = answer.rows.empty();
         if (books)

@@ -14,6 +14,7 @@
 #include "check/workloads/sql_counter.h"
 #include "check/workloads/sql_extensions.h"
 #include "check/workloads/sql_guard.h"
+#include "check/workloads/sql_holders.h"
 #include "check/workloads/sql_keys.h"
 #include "check/workloads/sql_locks.h"
 #include "check/workloads/sql_migrate.h"
@@ -34,6 +35,7 @@
 #include "check/workloads/sql_tenants.h"
 #include "check/workloads/sql_ternary.h"
 #include "check/workloads/sql_tpcc.h"
+#include "check/workloads/sql_workers.h"
 #include "check/workloads/sql_xmin.h"
 
 namespace quorate::check {
@@ -100,6 +102,8 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-sequence", make_workload<SqlSequence>},
       {"sql-outbox", make_workload<SqlOutbox>},
       {"sql-recipes", make_workload<SqlRecipes>},
+      {"sql-workers", make_workload<SqlWorkers>},
+      {"sql-holders", make_workload<SqlHolders>},
   };
   return kKinds;
 }

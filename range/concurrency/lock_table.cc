@@ -150,8 +150,10 @@ void LockTable::hold(Lock& lock, const TxnHeader& txn, LockMode mode, bool stage
     own->modes.add(mode, txn.own.upto);
     // A request from before the staging may name another anchor, or none (safety: true-anchor).
     const Timestamp since = std::min(own->txn.read_ts, txn.read_ts);
+    const Timestamp floor = std::min(own->txn.lock_floor, txn.lock_floor);
     if (staged || !own->staged) own->txn = txn;
     own->txn.read_ts = since;
+    own->txn.lock_floor = floor;
     own->staged |= staged;
     return;
   }
@@ -204,10 +206,10 @@ bool LockTable::holds(BytesView key, const TxnId& txn, LockMode mode) const {
   return own != nullptr && own->mode() >= mode;
 }
 
-bool LockTable::holds_since(BytesView key, const TxnId& txn, Timestamp read_ts) const {
+bool LockTable::holds_since(BytesView key, const TxnId& txn, Timestamp lock_time) const {
   const Lock* lock = find(key);
   const Holder* own = lock == nullptr ? nullptr : lock->find(txn);
-  return own != nullptr && own->txn.read_ts <= read_ts;
+  return own != nullptr && own->txn.lock_time() <= lock_time;
 }
 
 bool LockTable::blocked(BytesView key, const TxnId& txn, LockMode mode) const {
@@ -602,23 +604,35 @@ std::vector<LockUse> LockTable::uses(const LockQuery& query) const {
   return out;
 }
 
-std::vector<LockTable::Exported> LockTable::export_held() const {
+template <class Visit>
+bool LockTable::each_exported(Visit visit) const {
   // They travel in one frame. The others are lost, as all are in a failover.
   constexpr size_t kBytesMax = limits::kFrameBytesMax / 2, kBytesBesideKeys = 100;
-  std::vector<Exported> out;
   size_t bytes = 0;
   const auto add = [&](BytesView key, LockMode mode, const TxnHeader& txn) {
     bytes += key.size() + txn.anchor.size() + kBytesBesideKeys;
-    if (bytes <= kBytesMax) out.push_back({Bytes(key), mode, txn});
+    if (bytes <= kBytesMax) visit(key, mode, txn);
     return bytes <= kBytesMax;
   };
   for (const auto& [key, lock] : locks_)
     for (const Holder& h : lock.holders)
-      if (!h.staged && !add(key, h.mode(), h.txn)) return out;
+      if (!h.staged && !add(key, h.mode(), h.txn)) return false;
   for (const auto& [last, block] : packed_.blocks())
     for (size_t i = 0; i < block.size(); ++i)
-      if (!add(block.key(i), block.mode, block.txn)) return out;
+      if (!add(block.key(i), block.mode, block.txn)) return false;
+  return true;
+}
+
+std::vector<LockTable::Exported> LockTable::export_held() const {
+  std::vector<Exported> out;
+  each_exported([&out](BytesView key, LockMode mode, const TxnHeader& txn) {
+    out.push_back({Bytes(key), mode, txn});
+  });
   return out;
+}
+
+bool LockTable::exports_all() const {
+  return each_exported([](BytesView, LockMode, const TxnHeader&) {});
 }
 
 void LockTable::import_held(const std::vector<Exported>& locks) {

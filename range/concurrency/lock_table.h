@@ -64,8 +64,8 @@ class LockTable {
   bool holds(BytesView key, const TxnId& txn, LockMode mode) const;
   // All of these ascending keys, or none: false where any lock lies between the first and the last.
   bool try_lock_packed(std::span<const Bytes> keys, const TxnHeader& txn, LockMode mode);
-  // It holds it, and has without a gap since it read at that time.
-  bool holds_since(BytesView key, const TxnId& txn, Timestamp read_ts) const;
+  // It holds it, and has without a gap since that TxnHeader::lock_time().
+  bool holds_since(BytesView key, const TxnId& txn, Timestamp lock_time) const;
   // Somebody else's lock is in the way, and nothing is taken where not.
   bool blocked(BytesView key, const TxnId& txn, LockMode mode) const;
   // Another holder of the key: one that conflicts with `mode`, if any does. Null: there is none.
@@ -138,6 +138,7 @@ class LockTable {
     }
   };
   std::vector<Exported> export_held() const;
+  bool exports_all() const;  // false: they are too many for one frame
   void import_held(const std::vector<Exported>& locks);
   // "k: T1 x; waits T2 x" a line; for tests.
   std::string to_string() const;
@@ -145,7 +146,7 @@ class LockTable {
 
  private:
   struct Holder {
-    TxnHeader txn;  // with the read timestamp of its first request
+    TxnHeader txn;  // with the lock_time() of its first request
     HeldModes modes;
     bool staged = false;
     LockMode mode() const { return modes.strongest(); }
@@ -165,6 +166,9 @@ class LockTable {
     bool pass_queue(LockMode mode);
   };
 
+  // Calls `visit(key, mode, txn)` for the locks that a hand-over carries. False: some are left out.
+  template <class Visit>
+  bool each_exported(Visit visit) const;
   void unpack(BytesView key);
   void unpack(const PackedLocks::Block& block);
   // These three unpack the key's block.

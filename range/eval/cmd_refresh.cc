@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/mark.h"
 #include "range/check_rule.h"
+#include "range/eval/commit_checks.h"
 #include "range/eval/program_runner.h"
 #include "range/eval/runs.h"
 #include "range/row_view.h"
@@ -63,6 +64,7 @@ Result<bool> unchanged(Evaluation& e, const ReadSpan& read, Timestamp to, BytesV
   const auto [was, is] = are_relevant(read, key, before, after);
   MARK_IF(!was && !is && !read.tests.empty(), "range: a changed row fails a reader's filter");
   if (!is && !read.tests.empty() && e.planted.has<"filter_forgets_old_row">()) return true;
+  if (!is && read.only_arrivals) return true;
   if (!was || !is) return was == is;
   return same_columns(before->value, after->value, used_columns(read.columns), read.stored);
 }
@@ -75,8 +77,9 @@ Verdict walk_commits(Evaluation& e, const ReadSpan& read, Timestamp to, Progress
   const Bytes* last = nullptr;  // a hot row comes again and again
   auto counts = [&](const Bytes& key) {
     if (last != nullptr && *last == key) return false;
-    if (read.tests.empty() ? ++compared > e.context.limits().refresh_compares
-                           : ++progress.rows > kTestedComparesMax) {
+    const bool expects_changes = !read.tests.empty() || read.only_arrivals;
+    if (expects_changes ? ++progress.rows > kTestedComparesMax
+                        : ++compared > e.context.limits().refresh_compares) {
       MARK("range: too many rows to compare");
       return true;
     }
@@ -127,6 +130,33 @@ Verdict walk_versions(Evaluation& e, Rereads reads, Timestamp from, Timestamp to
   return Verdict::kDone;
 }
 
+// Workers on one queue would otherwise wait for each other's commits, perhaps in a cycle.
+bool ignores_intent(Rereads reads, BytesView key, const Intent& intent) {
+  const std::optional<storage::Version> after =
+      storage::Version{intent.ts, intent.deleted, intent.value};
+  return !reads.empty() && std::ranges::all_of(reads, [&](const ReadSpan& read) {
+    return read.only_arrivals && !are_relevant(read, key, std::nullopt, after).second;
+  });
+}
+
+// `reads`: those of the span that are to be proved, if it is for a proof.
+Verdict meet_intents(Evaluation& e, const KeySpan& span, Timestamp to, Rereads reads) {
+  if (const RunRecord* run = staged_run(e, span, to)) return block_on_run(e, run->first, *run);
+  if (!e.look_for_intents() || e.planted.has<"refresh_past_intents">()) return Verdict::kDone;
+  auto it = e.view->plains(storage::Keyspace::kIntent, span);
+  for (; it->valid(); it->next()) {
+    auto intent = parse_intent(it->value());
+    if (!intent.ok()) return e.fail(intent.status());
+    if (intent->txn != e.txn.id && !intent->lock_only && intent->ts <= to &&
+        !ignores_intent(reads, it->key(), *intent)) {
+      MARK("range: a proof waits for an intent");
+      return e.block_on_intent(it->key(), *intent);
+    }
+  }
+  if (!it->status().ok()) return e.fail(it->status());
+  return Verdict::kDone;
+}
+
 Verdict prove_span(Evaluation& e, Rereads reads, Timestamp to, Progress& progress, size_t& rows,
                    std::optional<Bytes>* conflict) {
   const ReadSpan& read = *std::ranges::min_element(reads, {}, &ReadSpan::from);
@@ -138,7 +168,7 @@ Verdict prove_span(Evaluation& e, Rereads reads, Timestamp to, Progress& progres
     *conflict = read.span.start;
     return Verdict::kDone;
   }
-  if (Verdict v = wait_for_intents(e, read.span, to); v != Verdict::kDone) return v;
+  if (Verdict v = meet_intents(e, read.span, to, reads); v != Verdict::kDone) return v;
   if (runtime::fires(e.context.env().faults, runtime::FaultPoint::kForgetCommits))
     e.state.recent.forget_below(to);
   if (e.state.recent.covers(read.from)) {
@@ -158,19 +188,7 @@ Verdict prove_span(Evaluation& e, Rereads reads, Timestamp to, Progress& progres
 }  // namespace
 
 Verdict wait_for_intents(Evaluation& e, const KeySpan& span, Timestamp to) {
-  if (const RunRecord* run = staged_run(e, span, to)) return block_on_run(e, run->first, *run);
-  if (!e.look_for_intents() || e.planted.has<"refresh_past_intents">()) return Verdict::kDone;
-  auto it = e.view->plains(storage::Keyspace::kIntent, span);
-  for (; it->valid(); it->next()) {
-    auto intent = parse_intent(it->value());
-    if (!intent.ok()) return e.fail(intent.status());
-    if (intent->txn != e.txn.id && !intent->lock_only && intent->ts <= to) {
-      MARK("range: a proof waits for an intent");
-      return e.block_on_intent(it->key(), *intent);
-    }
-  }
-  if (!it->status().ok()) return e.fail(it->status());
-  return Verdict::kDone;
+  return meet_intents(e, span, to, {});
 }
 
 Verdict prove_unchanged(Evaluation& e, const std::vector<ReadSpan>& reads, Timestamp to,
@@ -190,6 +208,8 @@ Verdict eval_refresh(Evaluation& e, const RefreshRequest& request, RefreshRespon
   std::optional<Bytes> conflict;
   Verdict v = prove_unchanged(e, request.reads, request.to, progress, &conflict);
   if (v != Verdict::kDone) return v;
+  for (const HeldLock& lock : request.locks)
+    if (!conflict && lock_has_gap(e, lock.key, lock.locked_at)) conflict = lock.key;
   out.unchanged = !conflict.has_value();
   if (conflict) e.conflict = out.conflict = std::move(*conflict);
   return Verdict::kDone;

@@ -161,7 +161,10 @@ struct LiesIn {
   bool operator()(const CloseRequest& r) const { return span.overlaps(r.span); }
   bool operator()(const ChangesRequest& r) const { return span.contains(r.span.start); }
   bool operator()(const KeepPendingRequest&) const { return span.contains(txn.anchor); }
-  bool operator()(const RefreshRequest& r) const { return reads(r.reads); }
+  bool operator()(const RefreshRequest& r) const {
+    return reads(r.reads) &&
+           std::ranges::all_of(r.locks, [&](const HeldLock& l) { return span.contains(l.key); });
+  }
   bool rows(const CommitRows& r) const {
     return std::all_of(r.writes.begin(), r.writes.end(),
                        [&](const RowWrite& w) { return span.contains(w.key); }) &&

@@ -103,6 +103,7 @@ class LeaseholderImpl final : public Leaseholder {
   std::unique_ptr<Leaseholder> split_off(ReplicaContext& right, Bytes at) override;
   Bytes export_locks() override;
   Status import_locks(BytesView blob) override;
+  bool can_export_locks() const override { return lease_.state.locks.exports_all(); }
   std::vector<LockInfo> locks() const override { return lease_.state.locks.list(); }
   std::vector<LockInfo> contended_locks() const override { return lease_.state.locks.list(true); }
   bool has_lock_waiters() const override { return lease_.state.locks.has_waiters(); }

@@ -102,6 +102,7 @@ class Leaseholder {
   virtual Bytes export_locks() = 0;
   virtual Status import_locks(BytesView blob) = 0;
 
+  virtual bool can_export_locks() const = 0;  // false: a hand-over would lose some
   virtual std::vector<LockInfo> locks() const = 0;
   virtual std::vector<LockInfo> contended_locks() const = 0;  // those that somebody waits for
   virtual bool has_lock_waiters() const = 0;

@@ -83,6 +83,8 @@ Status check_pair(Replica* left, const Replica* right) {
     return unavailable("another merge is under way");
   if (!lies_beside(*left, *right) || !lies_beside(*right, *left))
     return unavailable("the two ranges have different replicas");
+  if (!left->leaseholder()->can_export_locks() || !right->leaseholder()->can_export_locks())
+    return unavailable("too many rows are locked");
   return Status();
 }
 

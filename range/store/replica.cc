@@ -613,6 +613,10 @@ runtime::Task<Status> Replica::transfer_lease(NodeId to) {
   }
   if (target->replica == id_) co_return Status();
   if (group_ == nullptr) co_return unavailable("not the leaseholder");
+  if (leaseholder_ != nullptr && !leaseholder_->can_export_locks()) {
+    co_return unavailable("range " + range().to_string() +
+                          ": lease transfer refused: too many rows are locked");
+  }
   raft::Refusal refusal = group_->transfer_leader(target->replica);
   if (refusal != raft::Refusal::kNone) {
     co_return unavailable("range " + range().to_string() +

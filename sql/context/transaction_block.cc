@@ -244,6 +244,14 @@ static Status seal_catalog(const SessionContext& session) {
   return writer.seal();
 }
 
+// Fails if others have ended the lease under which the transaction holds its tables (safety: lease-fence).
+static Task<Status> renew_table_locks(SessionContext* session) {
+  const Result<CatalogPtr> renewed = co_await session->node.catalog.acquire(session->cancel);
+  if (!renewed.ok()) co_return renewed.status();
+  if (session->transaction.locks.are_lost()) co_return locks::locks_lost();
+  co_return Status();
+}
+
 // Writes the schema changes, and gives the times between which the commit must lie.
 Task<Status> TransactionBlock::seal(txn::CommitDeadline* deadline) {
   if (t_.unseen.has_parents()) {
@@ -258,11 +266,8 @@ Task<Status> TransactionBlock::seal(txn::CommitDeadline* deadline) {
     CO_RETURN_IF_ERROR(seal_catalog(s_));
   }
   if (t_.txn->has_writes() || t_.txn->has_locks()) {
-    if (!s_.tables.check_lease(s_.node.client.now()).ok()) {
-      const Result<CatalogPtr> renewed = co_await s_.node.catalog.acquire(s_.cancel);
-      if (!renewed.ok()) co_return renewed.status();
-      if (t_.locks.are_lost()) co_return locks::locks_lost();
-    }
+    if (!s_.tables.check_lease(s_.node.client.now()).ok())
+      CO_RETURN_IF_ERROR(co_await renew_table_locks(&s_));
     const LeaseTermPtr& term = s_.tables.term();
     if (!s_.node.client.planted.has<"lease_outlived">()) deadline->renewed = {term, &term->expiry};
   }
@@ -277,6 +282,10 @@ Task<Status> TransactionBlock::seal(txn::CommitDeadline* deadline) {
 Task<Status> TransactionBlock::commit_txn() {
   if (!t_.participants.empty() && t_.participants.need_txn())
     CO_RETURN_IF_ERROR(co_await need_txn());
+  // The client may have guarded anything by LOCK TABLE, even if it wrote nothing.
+  if (t_.locked_by_name && !s_.tables.check_lease(s_.node.client.now()).ok() &&
+      !s_.node.client.planted.has<"named_table_lock_trusted">())
+    CO_RETURN_IF_ERROR(co_await renew_table_locks(&s_));
   if (t_.txn == nullptr) co_return Status();
   if (s_.is_traced()) s_.tracer.attach_trace();
   if (!s_.portals.open.empty()) CO_RETURN_IF_ERROR(co_await s_.portals.hold_cursors());
@@ -341,7 +350,7 @@ Task<void> TransactionBlock::rollback_all() {
 bool TransactionBlock::commit_in_place() {
   if (t_.block != Block::kExplicit || t_.writer != nullptr || t_.locks.has_claims()) return false;
   if (!t_.participants.empty() && t_.participants.have_work()) return false;
-  if (t_.unseen.has_parents()) return false;
+  if (t_.unseen.has_parents() || t_.locked_by_name) return false;
   return t_.txn == nullptr || t_.txn->try_commit();
 }
 

@@ -104,6 +104,7 @@ class LookAhead;        // sql/exec/look_ahead.h
 class PartitionTree;    // sql/plan/partition_tree.h
 class Routines;         // sql/exec/routines.h
 class SessionUsage;     // sql/statistics/usage.h
+class SkipLockedReads;  // sql/exec/operators/skip_locked_reads.h
 class SnapshotCatalog;  // sql/catalog/snapshot_catalog.h
 class StraightRun;      // sql/exec/straight_run.h
 class TemporaryFiles;   // sql/exec/spill/temporary_rows.h
@@ -201,6 +202,7 @@ struct ExecContext {
   // Asks the next call of Execution::next() for Transaction::end_uncertainty(), if that gives rows.
   bool ends_uncertainty = false;
   ScanLocks* scan_locks = nullptr;
+  SkipLockedReads* skip_locked = nullptr;  // of the innermost kLockRows whose input is running
   // Set if the statement holds only its plan's named tables, and the partitions that its scans have
   // at their start. It must be called before a row goes to a leaf or looks for its parent there.
   std::function<Status(const PartitionTree&, uint32_t leaf)> lock_partition;

@@ -209,6 +209,7 @@ bool StraightRun::ask_for_rows() {
   }
   sort_keys();
   options_ = row_lock_options(*context_, lookup.lock, lookup.wait);
+  options_.promised = lookup.lock != range::LockMode::kNone && !lookup.with_version;
   options_.follows = context_->follows && key_count_ == 1;
   options_.columns = lookup.used;
   options_.stored = lookup.codec->stored_columns();

@@ -275,6 +275,7 @@ Result<bool> QueryPlanner::lookup_join(Planned* left, uint32_t relation, JoinKin
     node->used |= columns_behind(*r.table, c);
   }
   if (node->used == 0) node->used = range::kAllColumns;
+  mark_skip_locked(relation, node.get());
   const std::vector<const Expr*> above =
       kind == JoinKind::kInner ? std::exchange(rest, {}) : std::vector<const Expr*>();
   for (const Expr* e : rest) {

@@ -10,6 +10,7 @@
 #include "sql/analyze/text_rules.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/planner_impl.h"
+#include "values/types/text/collation.h"
 
 namespace quorate::sql {
 
@@ -48,6 +49,10 @@ std::vector<uint32_t> slots_used(const Expr& e, const Layout& row) {
   });
   return slots;
 }
+
+bool skips_locked_rows(const RowLock& lock) { return lock.wait == range::WaitPolicy::kSkipLocked; }
+
+bool is_own_column(const Expr& e) { return e.kind == ExprKind::kColumn && e.levels_up == 0; }
 
 // The columns alone, but for those of some relations (sorted).
 Layout columns_without(const Layout& layout, const std::vector<uint32_t>& relations) {
@@ -134,11 +139,39 @@ bool lock_in_lookups(PlanNode* node, range::LockMode mode, range::WaitPolicy wai
   return true;
 }
 
-bool QueryPlanner::skips_locked(uint32_t relation) const {
-  return std::ranges::any_of(query_.locks, [relation](const RowLock& lock) {
-    return lock.wait == range::WaitPolicy::kSkipLocked &&
-           std::ranges::count(lock.relations, relation) > 0;
-  });
+void QueryPlanner::mark_skip_locked(uint32_t relation, ScanNode* scan) const {
+  const auto skips = [relation](const RowLock& lock) {
+    return skips_locked_rows(lock) && std::ranges::count(lock.relations, relation) > 0;
+  };
+  if (std::ranges::none_of(query_.locks, skips)) return;
+  scan->wait = range::WaitPolicy::kSkipLocked;
+  // A conflict would tell where a hidden row sorts.
+  if (query_.relations[relation].policy != nullptr) return;
+  for (const SortItem& item : query_.order_by) {
+    const Expr& key = *query_.targets[item.target].expr;
+    if (!is_own_column(key) || key.relation != relation) break;
+    const auto at = std::ranges::find(scan->columns, key.index);
+    if (at == scan->columns.end()) break;
+    scan->order_columns.push_back(static_cast<uint32_t>(at - scan->columns.begin()));
+  }
+}
+
+RowChoice QueryPlanner::row_choice(const Planned& input) const {
+  RowChoice choice;
+  choice.is_whole_order = true;
+  choice.takes_any = query_.order_by.empty() && query_.limit != nullptr;
+  choice.joins = query_.relations.size() > 1;
+  for (const SortItem& item : query_.order_by) {
+    const Expr& key = *query_.targets[item.target].expr;
+    for (const uint32_t slot : slots_used(key, input.layout)) choice.order_slots.push_back(slot);
+    const std::optional<uint32_t> slot =
+        is_own_column(key) ? input.layout.column(key.relation, key.index) : std::nullopt;
+    choice.is_whole_order &= slot.has_value();
+    if (choice.is_whole_order)
+      choice.order.push_back({*slot, input.node->types[*slot], item.descending, item.nulls_first,
+                              order_of_collation(key.collation)});
+  }
+  return choice;
 }
 
 // FOR UPDATE and its like: rows are read again under their lock, above everything that chooses
@@ -300,7 +333,10 @@ Result<Recheck> QueryPlanner::plan_recheck(const ConditionPart& part, const Layo
 }
 
 Status QueryPlanner::add_lock_rows(const std::vector<RowLock>& locks, Planned* p) {
+  std::optional<RowChoice> choice;
+  if (std::ranges::any_of(locks, skips_locked_rows)) choice = row_choice(*p);
   auto& node = put_above<LockRowsNode>(&p->node);
+  node.choice = std::move(choice);
   node.locks_in_order = !query_.order_by.empty();
   std::vector<uint32_t> locked;
   for (const RowLock& lock : locks) {
@@ -309,6 +345,7 @@ Status QueryPlanner::add_lock_rows(const std::vector<RowLock>& locks, Planned* p
       ASSIGN_OR_RETURN(LockTarget target, lock_target(relation, p->layout));
       target.mode = lock.mode;
       target.wait = lock.wait;
+      target.promised = query_.command == Command::kSelect;
       target.free_slots = free_slots(target);
       node.locks.push_back(std::move(target));
       locked = merged(std::move(locked), {relation});

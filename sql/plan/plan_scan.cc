@@ -279,7 +279,7 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
   node.label = r.alias;
   node.columns = found.used;
   node.covered = path.covered;
-  if (skips_locked(relation)) node.wait = range::WaitPolicy::kSkipLocked;
+  mark_skip_locked(relation, &node);
   RETURN_IF_ERROR(add_keys(path, enabled("key_suffix"), scope(nullptr, outer_), &node));
   std::vector<const Expr*> keyed, rest = conjuncts;
   for (const ColumnCondition* c : path.conditions()) {

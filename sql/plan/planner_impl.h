@@ -305,8 +305,9 @@ class QueryPlanner {
   // plan_lock.cc
   struct ConditionPart;
   Status lock_rows(Planned* p);
-  // Whether the relation's scans only find what SKIP LOCKED is then to lock.
-  bool skips_locked(uint32_t relation) const;
+  // Marks the scan if it only finds what SKIP LOCKED is then to lock. It has its columns already.
+  void mark_skip_locked(uint32_t relation, ScanNode* scan) const;
+  RowChoice row_choice(const Planned& input) const;
   Status add_lock_rows(const std::vector<RowLock>& locks, Planned* p);
   Result<LockTarget> lock_target(uint32_t relation, const Layout& layout);
   void split_joins(const FromNode& node, const FromNode* nullable,

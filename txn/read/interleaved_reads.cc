@@ -40,6 +40,7 @@ Task<Result<Bytes>> probe(Transaction* txn, KeySpan span, const ScanOptions* lik
   options.check = like->check;
   options.postpone = like->postpone;
   if (like->wait == WaitPolicy::kSkipLocked) options.wait = like->wait;
+  options.look = like->look;
   options.rows_max = 1;
   options.keys_only = true;
   // A column that few tables have: updates of the row that is found are no conflict.

@@ -24,7 +24,7 @@ inline bool is_rehearsed(const ReadOptions& options) {
   return options.postpone == Postpone::kRehearsal;
 }
 
-// What a SKIP LOCKED query looks at before it locks: only what it then locks is relied on.
+// See ReadOptions::look.
 inline bool only_looks(const ReadOptions& options) {
   return options.lock == LockMode::kNone && options.wait == WaitPolicy::kSkipLocked;
 }

@@ -22,7 +22,8 @@ size_t cost(const ReadSpan& r) {
 }
 
 bool read_alike(const ReadSpan& a, const ReadSpan& b) {
-  return a.columns == b.columns && a.from == b.from && a.stored == b.stored && a.tests == b.tests;
+  return a.columns == b.columns && a.from == b.from && a.stored == b.stored && a.tests == b.tests &&
+         a.only_arrivals == b.only_arrivals;
 }
 
 bool end_less(const KeySpan& a, const KeySpan& b) {
@@ -45,6 +46,7 @@ void absorb(ReadSpan& a, const ReadSpan& b) {
   a.columns |= b.columns;
   if (a.tests != b.tests) a.tests.clear();
   if (a.stored != b.stored) a.stored = 0;
+  a.only_arrivals = a.only_arrivals && b.only_arrivals;
   a.mixed = a.mixed || b.mixed || a.from != b.from;
   a.from = std::min(a.from, b.from);
 }

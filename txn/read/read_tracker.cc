@@ -16,9 +16,14 @@ bool is_peeked(const ReadOptions& options, const RowSet& rows, size_t row) {
          (options.scope == LockScope::kAbsent && rows.present(row));
 }
 
-// Of a plain get, when the set would soon join its points. Unlike that, this keeps the reader's tests.
+range::ReadSpan read_of(KeySpan span, const ReadOptions& options, Timestamp at) {
+  range::ReadSpan read{std::move(span), at, options.columns, options.stored};
+  if (options.tests != nullptr) read.tests = *options.tests;
+  return read;
+}
+
+// Of a plain get. Unlike the set's own joining of points, this keeps the reader's tests.
 bool note_hull(const RowSet& rows, const ReadOptions& options, Timestamp at, ReadSet* reads) {
-  if (reads->size() + rows.size() <= limits::kTxnReadSpansMax / 2) return false;
   BytesView first = rows.key(0), last = first;
   for (size_t i = 1; i < rows.size(); ++i) {
     if (rows.key(i) > last)
@@ -27,9 +32,7 @@ bool note_hull(const RowSet& rows, const ReadOptions& options, Timestamp at, Rea
       first = std::min(first, rows.key(i));
   }
   if (RunWriter::index_of(first) != RunWriter::index_of(last)) return false;
-  range::ReadSpan hull{{Bytes(first), key_successor(last)}, at, options.columns, options.stored};
-  if (options.tests != nullptr) hull.tests = *options.tests;
-  reads->add(std::move(hull));
+  reads->add(read_of({Bytes(first), key_successor(last)}, options, at));
   return true;
 }
 
@@ -48,7 +51,8 @@ ReadTracker::ReadTracker(const TxnState& state, const TxnChannel& channel,
       channel_(channel),
       buffer_(buffer),
       reads_(limits::kTxnReadSpansMax, limits::kTxnReadBytesMax),
-      checks_(limits::kTxnReadSpansMax, limits::kTxnReadBytesMax) {}
+      checks_(limits::kTxnReadSpansMax, limits::kTxnReadBytesMax),
+      looked_(limits::kTxnReadSpansMax, limits::kTxnReadBytesMax) {}
 
 bool ReadTracker::remembers() const {
   if (state_.options.as_of) return false;
@@ -62,7 +66,7 @@ bool ReadTracker::is_unnoted(const ReadOptions& options) const {
   if (options.postpone == Postpone::kIfRemote &&
       channel_.node().options.bugs.has<"fetched_unnoted">())
     return true;
-  return only_looks(options) || is_rehearsed(options);
+  return (only_looks(options) && options.look == nullptr) || is_rehearsed(options);
 }
 
 // Below SERIALIZABLE, the reads that check a constraint are still refreshed at commit.
@@ -75,6 +79,8 @@ void ReadTracker::note_point(const RowSet& rows, size_t row, const ReadOptions& 
                              Timestamp at) {
   if (is_unnoted(options) || options.scope == LockScope::kExtent) return;
   const BytesView key = rows.key(row);
+  if (only_looks(options))
+    return options.look->reads.add(read_of(KeySpan::point(key), options, at));
   if (is_peeked(options, rows, row)) {
     if (options.check && rows.present(row) && !state_.is_read_committed())
       reads_.add_point(key, options.columns, options.stored, at);
@@ -95,12 +101,14 @@ void ReadTracker::note_point(const RowSet& rows, size_t row, const ReadOptions& 
 // So many reads would be joined with their neighbours anyway (read_set.h), at a higher price.
 bool ReadTracker::note_as_span(const RowSet& rows, const ReadOptions& options, Timestamp at) {
   constexpr size_t kRowsLeast = 64;
-  if (rows.size() < kRowsLeast || options.wait == WaitPolicy::kSkipLocked ||
-      refreshes_check(options) || !remembers())
+  if (rows.size() < kRowsLeast || is_unnoted(options) || refreshes_check(options) || !remembers())
     return false;
-  if (options.lock == LockMode::kNone)
-    return !is_unnoted(options) && note_hull(rows, options, at, &reads_);
-  if (!locks_rows(options)) return false;
+  if (only_looks(options)) return note_hull(rows, options, at, &options.look->reads);
+  if (options.lock == LockMode::kNone) {
+    return reads_.size() + rows.size() > limits::kTxnReadSpansMax / 2 &&
+           note_hull(rows, options, at, &reads_);
+  }
+  if (!locks_rows(options) || options.wait == WaitPolicy::kSkipLocked) return false;
   const BytesView first = rows.key(0), last = rows.key(rows.size() - 1);
   // Other tables lie between partitions.
   if (RunWriter::index_of(first) != RunWriter::index_of(last)) return false;
@@ -113,8 +121,8 @@ bool ReadTracker::note_as_span(const RowSet& rows, const ReadOptions& options, T
 
 void ReadTracker::note_span(KeySpan span, const ScanOptions& options, Timestamp at) {
   if (is_unnoted(options)) return;
-  range::ReadSpan read{std::move(span), at, options.columns, options.stored};
-  if (options.tests != nullptr) read.tests = *options.tests;
+  range::ReadSpan read = read_of(std::move(span), options, at);
+  if (only_looks(options)) return options.look->reads.add(std::move(read));
   if (refreshes_check(options)) note_check(read);
   if (remembers()) reads_.add(std::move(read));
 }
@@ -124,6 +132,30 @@ void ReadTracker::note_check(range::ReadSpan read) {
     savepoint_log_.add_check(buffer_.sequence(), std::move(read));
   else
     checks_.add(std::move(read));
+}
+
+std::shared_ptr<Look> ReadTracker::begin_look() {
+  if (state_.is_read_committed() || state_.options.as_of) return nullptr;
+  collect_closed_looks();
+  if (!first_look_) first_look_ = channel_.header.read_ts;
+  const VersionGate* gate = channel_.node().options.gate;
+  auto look = std::make_shared<Look>(gate == nullptr || gate->active(range::kArrivalProofs));
+  if (!channel_.node().options.bugs.has<"look_forgotten">()) looks_.push_back(look);
+  return look;
+}
+
+void ReadTracker::collect_closed_looks() {
+  std::erase_if(looks_, [this](const std::shared_ptr<Look>& look) {
+    if (look->is_closed()) look->add_to(&looked_);
+    return look->is_closed();
+  });
+}
+
+void ReadTracker::adopt_looks() {
+  if (!first_look_) return;
+  collect_closed_looks();
+  for (range::ReadSpan& read : looked_.reads()) reads_.add(std::move(read));
+  looked_.clear();
 }
 
 void ReadTracker::keep_reads_as_checks() {
@@ -140,10 +172,15 @@ void ReadTracker::clear() {
   reads_.clear();
   checks_.clear();
   batched_reads_ = 0;
+  looks_.clear();
+  looked_.clear();
+  first_look_ = Timestamp();
 }
 
 void ReadTracker::prepare_commit() {
   savepoint_log_.flush();
+  for (const std::shared_ptr<Look>& look : looks_) look->close();
+  adopt_looks();
   if (checked_at_ && state_.is_serializable())
     for (range::ReadSpan& read : checks_.reads()) reads_.add(std::move(read));
 }

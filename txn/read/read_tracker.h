@@ -4,6 +4,7 @@
 // SERIALIZABLE only its checks, the reads of constraints, must hold at commit.
 #pragma once
 
+#include "txn/read/look.h"
 #include "txn/read/read_set.h"
 #include "txn/savepoint_log.h"
 #include "txn/txn_channel.h"
@@ -23,6 +24,12 @@ class ReadTracker {
   // Notes all of `rows` as one span, if the transaction locks very many. False: it has noted nothing.
   bool note_as_span(const range::RowSet& rows, const ReadOptions& options, Timestamp at);
 
+  std::shared_ptr<Look> begin_look();  // see Transaction
+  // Between statements: closed looks become reads like any other.
+  void adopt_looks();
+  // Whether the read timestamp has moved since a look, which may not have been proved up to it.
+  bool has_older_look() const { return first_look_ && first_look_ < channel_.header.read_ts; }
+
   // See Transaction::keep_reads_as_checks().
   void keep_reads_as_checks();
   Timestamp checked_at() const { return checked_at_; }  // the last snapshot of which it did so
@@ -40,6 +47,7 @@ class ReadTracker {
   bool is_unnoted(const ReadOptions& options) const;
   bool refreshes_check(const ReadOptions& options) const;
   void note_check(range::ReadSpan read);
+  void collect_closed_looks();
 
   const TxnState& state_;
   const TxnChannel& channel_;
@@ -48,6 +56,9 @@ class ReadTracker {
   SavepointLog savepoint_log_{checks_};
   size_t batched_reads_ = 0;  // see note_as_span()
   Timestamp checked_at_;
+  std::vector<std::shared_ptr<Look>> looks_;
+  ReadSet looked_;  // of closed looks
+  Timestamp first_look_;
 };
 
 // Whether a rollback to a savepoint can undo a lock or check of the key.

@@ -55,10 +55,10 @@ bool locks_in_order(const ReadOptions& options) {
   return options.in_order && options.lock != LockMode::kNone && options.wait == WaitPolicy::kBlock;
 }
 
-// What is passed over was not read.
+// What is passed over was not read. A key that never had a row looks the same.
 bool passed_over(const ReadOptions& options, const RowSet& rows, size_t row) {
   return options.lock != LockMode::kNone && options.wait == WaitPolicy::kSkipLocked &&
-         !rows.present(row);
+         !rows.present(row) && !rows.ts(row);
 }
 
 // Of all rows of one get. A RowSet has offsets of 32 bits.
@@ -122,7 +122,10 @@ bool RowGetter::get_kept(std::span<const Bytes> keys, const ReadOptions& options
   };
   if (std::ranges::any_of(keys, must_ask)) return false;
   MARK("txn: a locked row is read again without its range");
-  for (size_t i = 0; i < keys.size(); ++i) txn_.tracker.note_point(*out, i, options, at);
+  for (size_t i = 0; i < keys.size(); ++i) {
+    txn_.tracker.note_point(*out, i, options, at);
+    if (options.promised && !note_locked(*out, i, options).ok()) return false;
+  }
   return true;
 }
 

@@ -18,7 +18,8 @@ ExtentSearch::ExtentSearch(const TableDescriptor& table, ExtentIndex layout,
 }
 
 Result<std::unique_ptr<ExtentSearch>> ExtentSearch::open(const TableScanNode& node,
-                                                         const Frame& frame) {
+                                                         const Frame& frame,
+                                                         txn::LookedRows* look) {
   const IndexDescriptor& index = node.table->indexes[node.range.index];
   ExtentIndex layout(*node.table, index);
   std::vector<ExtentProbe> probes(1, ExtentProbe(index.columns.size()));
@@ -33,6 +34,7 @@ Result<std::unique_ptr<ExtentSearch>> ExtentSearch::open(const TableScanNode& no
   }
   auto out = std::make_unique<ExtentSearch>(*node.table, std::move(layout), std::move(probes));
   out->scan_.wait = node.wait;
+  out->scan_.look = look;
   return Result<std::unique_ptr<ExtentSearch>>(std::move(out));
 }
 

@@ -14,7 +14,8 @@ class ExtentSearch {
  public:
   ExtentSearch(const TableDescriptor& table, ExtentIndex layout, std::vector<ExtentProbe> probes);
   // For the conditions of a table scan.
-  static Result<std::unique_ptr<ExtentSearch>> open(const TableScanNode& node, const Frame& frame);
+  static Result<std::unique_ptr<ExtentSearch>> open(const TableScanNode& node, const Frame& frame,
+                                                    txn::LookedRows* look);
 
   bool done() const { return windows_.empty() && probes_.empty(); }
   // The next primary keys, perhaps none.

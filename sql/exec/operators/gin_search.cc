@@ -6,6 +6,7 @@
 #include "sql/catalog/index_keys.h"
 #include "sql/exec/look_ahead.h"
 #include "sql/exec/operators/operator.h"
+#include "sql/exec/operators/skip_locked_reads.h"
 #include "values/types/array.h"
 #include "values/types/text/collation.h"
 
@@ -138,6 +139,7 @@ txn::ScanOptions GinSearch::next_scan(const Part& list) const {
   scan.span = list.rest;
   scan.reverse = node_.reverse;
   scan.wait = node_.wait;
+  scan.look = SkipLockedReads::look_of(context_, node_, node_.range.index);
   scan.rows_max = kListReadSteps;
   if (list.is_range) return scan;
   const Bytes from = list.prefix + position_;

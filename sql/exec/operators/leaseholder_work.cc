@@ -137,7 +137,9 @@ void LeaseholderWork::prepare(const Read& read, const Frame& frame, txn::ReadOpt
   if (read.index == 0) omit_unused_columns(node_, context_, &program_);
   program_.unused_keys &= read.keys == 0;
   // A large fetch is remembered as one span, of which these tell the rows that the index has found.
-  for (size_t i = 0; read.keys >= kSpanKeysLeast && i < node_.pushdown->key_tests.size(); ++i)
+  // A look needs them too: other workers take the rows that it has found.
+  const bool tests_keys = read.keys >= (options->look != nullptr ? 1 : kSpanKeysLeast);
+  for (size_t i = 0; tests_keys && i < node_.pushdown->key_tests.size(); ++i)
     if (auto test = builder.test(node_.pushdown->key_tests[i])) tests_.push_back(std::move(*test));
   if (!tests_.empty() && may_narrow_conflicts(node_, is_whole)) options->tests = &tests_;
   const bool has_work = !program_.tests.empty() || program_.aggregates_rows() ||

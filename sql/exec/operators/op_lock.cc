@@ -1,4 +1,5 @@
 #include "base/mark.h"
+#include "sql/exec/operators/skip_locked_reads.h"
 #include "sql/exec/routines.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/spill/kept_rows.h"
@@ -40,7 +41,13 @@ class LockRows : public OperatorOf<LockRowsNode> {
       if (node_.rows_hint.eval(f, &hint) && !hint.is_null() && hint.as_int() > 0)
         at_a_time_ = static_cast<uint64_t>(hint.as_int());
     }
-    return input_->open();
+    if (node_.choice && !skipping_) {
+      if (auto look = context_.txn->begin_look()) skipping_.emplace(*node_.choice, std::move(look));
+    }
+    if (!skipping_) return input_->open();
+    skipping_->note_open();
+    skipping_->go_on();
+    return looking(nullptr);
   }
 
   void want(uint64_t rows) override { wanted_ = rows; }
@@ -49,7 +56,7 @@ class LockRows : public OperatorOf<LockRowsNode> {
     if (ahead_) co_return Status();
     ahead_.emplace(context_, node_.children[0]->width);
     for (RowBatch batch; !at_end_;) {
-      CO_RETURN_IF_ERROR(co_await input_->next(&batch));
+      CO_RETURN_IF_ERROR(co_await read_input(&batch));
       at_end_ = batch.rows() == 0;
       for (size_t r = 0; r < batch.rows(); ++r) {
         ahead_->add(batch.row(r));
@@ -62,10 +69,11 @@ class LockRows : public OperatorOf<LockRowsNode> {
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
+    if (skipping_) skipping_->go_on();
     while (out->rows() == 0) {
       if (row_ >= batch_.rows()) {
         if (!std::exchange(has_read_, true) && !ahead_) announce_locks();
-        runtime::Task<Status> reading = ahead_ ? next_from_ahead() : input_->next(&batch_);
+        runtime::Task<Status> reading = ahead_ ? next_from_ahead() : read_input(&batch_);
         CO_RETURN_IF_ERROR(co_await reading);
         row_ = 0;
         at_end_ = batch_.rows() == 0;
@@ -77,6 +85,7 @@ class LockRows : public OperatorOf<LockRowsNode> {
           std::min<uint64_t>(batch_.rows(), row_ + std::min<uint64_t>(wanted, batch_.rows())));
       std::vector<bool> keep(batch_.rows(), true);
       changed_.clear();
+      if (skipping_) keep_sort_values(batch_.row(end - 1));
       for (const auto& target : node_.locks) CO_RETURN_IF_ERROR(co_await lock(target, end, &keep));
       if (starts_over_) {
         // A write first locks its other rows, so that they stay for the next attempt.
@@ -102,10 +111,44 @@ class LockRows : public OperatorOf<LockRowsNode> {
       }
     }
     if (starts_over_) co_return run_statement_again(context_);
+    if (!skipping_) co_return Status();
+    if (out->rows() == 0) {
+      runtime::Task<Status> confirming = context_.txn->confirm_look(skipping_->look());
+      co_return co_await confirming;
+    }
+    skipping_->stop_at(last_tried_, frame({}));
     co_return Status();
   }
 
  private:
+  runtime::Task<Status> read_input(RowBatch* batch) {
+    return skipping_ ? looking(batch) : input_->next(batch);
+  }
+
+  // Reads the input into `batch`. Without one it opens the input.
+  runtime::Task<Status> looking(RowBatch* batch) {
+    const SkipLockedReads::Scope scope(&context_, &*skipping_);
+    runtime::Task<Status> step = batch == nullptr ? input_->open() : input_->next(batch);
+    co_return co_await step;
+  }
+
+  void keep_sort_values(std::span<const Datum> row) {
+    last_tried_.resize(row.size());
+    for (const SortKey& key : node_.choice->order) last_tried_[key.slot] = row[key.slot].own();
+  }
+
+  // The lock's own read stands for a row that it has found changed, unless that could now have other
+  // partners in a join, or another place in the order. It is not returned from its old place: the
+  // look finds it at the new one, or fails (safety: skip-locked).
+  bool settle_look(BytesView key, bool is_locked, size_t place) {
+    const auto changed = changed_.find(place);
+    const bool has_changed = is_locked && changed != changed_.end();
+    const auto differs = [&](uint32_t slot) { return changed->second.contains(slot); };
+    if (has_changed && std::ranges::any_of(node_.choice->order_slots, differs)) return false;
+    if (!is_locked || (has_changed && !node_.choice->joins)) skipping_->look()->pass_over(key);
+    return true;
+  }
+
   // To a scan directly below, of which no row is filtered out.
   void announce_locks() {
     if (node_.locks.size() != 1 || node_.locks[0].wait != range::WaitPolicy::kBlock) return;
@@ -141,6 +184,7 @@ class LockRows : public OperatorOf<LockRowsNode> {
     txn::ReadOptions options =
         row_lock_options(context_, target.mode, target.wait, target.free_slots);
     options.in_order = node_.locks_in_order;
+    options.promised = target.promised;
     const NewestRows newest(ahead_ ? context_.txn : nullptr);
     auto rows = std::make_shared<range::RowSet>();
     auto locked = co_await get_or_wait(&context_, std::move(keys), options);
@@ -157,6 +201,8 @@ class LockRows : public OperatorOf<LockRowsNode> {
         CO_RETURN_IF_ERROR(
             target.codec->decode_primary(from.key(at), from.value(at), target.columns, scratch));
       (*keep)[places[i]] = from.present(at) && take_locked(target, scratch, from.ts(at), places[i]);
+      if (skipping_ && !settle_look(from.key(at), from.present(at), places[i]))
+        (*keep)[places[i]] = false;
     }
     co_return Status();
   }
@@ -275,6 +321,8 @@ class LockRows : public OperatorOf<LockRowsNode> {
   Timestamp read_ahead_at_;
   MovedRows moved_{context_, snapshot_};
   bool starts_over_ = false;
+  std::optional<SkipLockedReads> skipping_;  // above READ COMMITTED
+  std::vector<Datum> last_tried_;            // the sort keys of that row of the input
 };
 
 }  // namespace

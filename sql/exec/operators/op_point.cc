@@ -3,6 +3,7 @@
 #include "sql/exec/look_ahead.h"
 #include "sql/exec/operators/leaseholder_work.h"
 #include "sql/exec/operators/operator.h"
+#include "sql/exec/operators/skip_locked_reads.h"
 #include "sql/exec/row_locks.h"
 #include "sql/plan/nodes/join.h"
 #include "values/types/array.h"
@@ -30,6 +31,27 @@ runtime::Task<Status> read_rows(ExecContext* context, const ScanNode* rows_of,
   co_return Status();
 }
 
+// A get with SKIP LOCKED does not tell a row that it has skipped from a key without a row. Only the
+// second counts as read (safety: skip-locked).
+runtime::Task<Status> look_at_missed_keys(ExecContext* context, const range::RowSet* found,
+                                          txn::ReadOptions like) {
+  std::vector<Bytes> keys;
+  for (size_t i = 0; i < found->size(); ++i)
+    if (!found->present(i) && !found->ts(i)) keys.emplace_back(found->key(i));
+  const std::shared_ptr<txn::Look> look = keys.empty() ? nullptr : context->txn->begin_look();
+  if (look == nullptr) co_return Status();
+  txn::ReadOptions options;
+  options.columns = like.columns;
+  options.stored = like.stored;
+  options.wait = like.wait;
+  options.look = look->add_index();
+  const Result<range::RowSet> rows = co_await get_or_wait(context, std::move(keys), options);
+  for (size_t i = 0; rows.ok() && i < rows->size(); ++i)
+    if (rows->present(i)) look->pass_over(rows->key(i));
+  look->close();
+  co_return rows.status();
+}
+
 // Rows by whole keys of a unique index, many at a time: one request a range for the index, one for
 // the rows.
 runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const ScanNode& node,
@@ -45,6 +67,8 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const ScanNode&
   const bool locks = options.lock != range::LockMode::kNone;
   count_scanned(context, keys.size());
   if (primary && !locks) options.lock = scan_lock_mode(context, node);
+  options.promised = locks && !node.with_version;
+  options.look = SkipLockedReads::look_of(context, node, node.range.index);
   options.columns = node.used;
   options.postpone = postpone_in(context);
   options.stored = primary ? node.codec->stored_columns() : 0;
@@ -54,6 +78,8 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const ScanNode&
     Status read = co_await read_rows(&context, rows_of, std::move(keys), options, found.get());
     if (!read.ok()) co_return locks ? row_lock_error(read, *node.table, node.with_version) : read;
   }
+  if (locks && node.wait == range::WaitPolicy::kSkipLocked)
+    CO_RETURN_IF_ERROR(co_await look_at_missed_keys(&context, found.get(), options));
   count_lookups(context, *node.table, node.range.index, *found);
   if (primary) co_return found;
   std::vector<Bytes> row_keys;
@@ -73,6 +99,7 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const ScanNode&
   }
   options.stored = node.codec->stored_columns();
   options.lock = scan_lock_mode(context, node);
+  options.look = SkipLockedReads::look_of(context, node, 0);
   range::RowSet fetched;
   if (!txn->try_get(row_keys, options, &fetched)) {
     Status read = co_await read_rows(&context, &node, std::move(row_keys), options, &fetched);

@@ -12,6 +12,7 @@
 #include "sql/exec/operators/leaseholder_work.h"
 #include "sql/exec/operators/operator.h"
 #include "sql/exec/operators/scan_pieces.h"
+#include "sql/exec/operators/skip_locked_reads.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/small_batches.h"
 #include "sql/plan/nodes/scan.h"
@@ -47,6 +48,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     scan_.reverse = node_.reverse;
     scan_.columns = node_.used;
     scan_.wait = node_.wait;
+    scan_.look = SkipLockedReads::look_of(context_, node_, index_);
     scan_.postpone = postpone_in(context_);
     scan_.stored = index_ == 0 ? node_.codec->stored_columns() : 0;
     goal_left_ = goal_rows(f);
@@ -165,7 +167,8 @@ class TableScan : public OperatorOf<TableScanNode> {
   Status open_search(const Frame& f) {
     if (has_extents(node_.table->indexes[index_])) {
       if (context_.rehearsal_of != nullptr) return not_rehearsed();
-      ASSIGN_OR_RETURN(extents_, ExtentSearch::open(node_, f));
+      txn::LookedRows* const look = SkipLockedReads::look_of(context_, node_, index_);
+      ASSIGN_OR_RETURN(extents_, ExtentSearch::open(node_, f, look));
       done_ = extents_->done();
       return Status();
     }
@@ -309,6 +312,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     get.columns = node_.used;
     get.stored = node_.codec->stored_columns();
     get.wait = node_.wait;
+    get.look = SkipLockedReads::look_of(context_, node_, 0);
     get.postpone = postpone_in(context_);
     get.lock = scan_lock_mode(context_, node_);
     return get;
@@ -318,7 +322,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     chunk_ = keys.empty() ? nullptr : std::make_shared<range::RowSet>();
     if (keys.empty()) co_return Status();
     txn::ReadOptions get = fetch_options();
-    if (keys.size() < kProgramKeysLeast && !is_small_)
+    if (keys.size() < kProgramKeysLeast && !is_small_ && get.look == nullptr)
       work_.prepare_short({.keys = keys.size()}, frame({}), &get);
     else
       work_.prepare({.keys = keys.size()}, frame({}), &get);

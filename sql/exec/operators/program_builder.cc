@@ -201,4 +201,57 @@ std::optional<ColumnTest> ProgramBuilder::test_up_to(uint32_t position, const So
   return out;
 }
 
+// before(1) OR (equal(1) AND (before(2) OR (equal(2) AND ...)))
+std::optional<ColumnTest> ProgramBuilder::test_before(std::span<const uint32_t> positions,
+                                                      std::span<const SortKey> keys,
+                                                      bool is_whole_order,
+                                                      std::span<const Datum> row) {
+  constexpr size_t kKeysMax = 4;
+  ScanExpression out;
+  std::vector<ScanStep>& steps = out.steps;
+  size_t used = 0, last_equal = 0;
+  for (; used < std::min({positions.size(), keys.size(), kKeysMax}); ++used) {
+    const SortKey& key = keys[used];
+    const Datum& value = row[key.slot];
+    ScanExpression column, constant;
+    if (!add_sorted_column(positions[used], key, &column) ||
+        !add_program_constant(key.type.oid, value, column.steps.size() > 1, &constant))
+      break;
+    const auto add_is_null = [&] {
+      steps.insert(steps.end(), column.steps.begin(), column.steps.end());
+      steps.push_back({ScanStepKind::kIsNull});
+    };
+    const auto add_compare = [&](uint32_t accepts) {
+      steps.insert(steps.end(), column.steps.begin(), column.steps.end());
+      steps.push_back(constant.steps[0]);
+      steps.push_back({.kind = ScanStepKind::kCompare, .arity = 2, .number = accepts});
+    };
+    if (value.is_null() && !key.nulls_first) {
+      add_is_null();
+      steps.push_back({ScanStepKind::kNot});
+    } else {
+      add_compare(key.descending ? ColumnTest::kGreater : ColumnTest::kLess);
+    }
+    if (!value.is_null() && key.nulls_first) {
+      add_is_null();
+      steps.push_back({ScanStepKind::kOr});
+    }
+    last_equal = steps.size();
+    if (value.is_null())
+      add_is_null();
+    else
+      add_compare(ColumnTest::kEqual);
+  }
+  if (used == 0) return std::nullopt;
+  if (is_whole_order && used == keys.size())
+    steps.resize(last_equal);
+  else
+    steps.push_back({ScanStepKind::kOr});
+  for (size_t i = 1; i < used; ++i) {
+    steps.push_back({ScanStepKind::kAnd});
+    steps.push_back({ScanStepKind::kOr});
+  }
+  return ColumnTest{.condition = std::move(out)};
+}
+
 }  // namespace quorate::sql

@@ -25,6 +25,11 @@ class ProgramBuilder {
   // Fails for the rows that come after `last`.
   std::optional<range::ColumnTest> test_up_to(uint32_t position, const SortKey& key,
                                               const Datum& last);
+  // Fails for the rows that do not come before `row`. `positions` are the columns of the first `keys`.
+  // Rows that tie on those pass, unless they decide the whole order.
+  std::optional<range::ColumnTest> test_before(std::span<const uint32_t> positions,
+                                               std::span<const SortKey> keys, bool is_whole_order,
+                                               std::span<const Datum> row);
 
  private:
   std::optional<range::ScanExpression> complete(const PushedExpr& pushed);

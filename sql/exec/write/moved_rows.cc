@@ -163,7 +163,8 @@ runtime::Task<Result<std::optional<range::RowSet>>> MovedRows::follow(const Lock
   std::optional<range::RowSet> row;
   if (++followed_ > kFollowedRowsMax) co_return std::move(row);
   const Bytes origin = key;
-  const txn::ReadOptions options = row_lock_options(context_, target->mode, target->wait);
+  txn::ReadOptions options = row_lock_options(context_, target->mode, target->wait);
+  options.promised = target->promised;
   RowLink last{snapshot_.next(), {}, {}};
   for (size_t links = 0;; ++links) {
     version.forward(last.committed);

@@ -30,8 +30,18 @@ struct LockTarget {
   std::vector<uint32_t> columns;
   range::LockMode mode = range::LockMode::kExclusive;
   range::WaitPolicy wait = range::WaitPolicy::kBlock;
+  bool promised = false;            // see txn::ReadOptions
   bool may_move = false;            // a row may meet the condition under another key too
   range::ColumnSet free_slots = 0;  // see range::GetRequest
+};
+
+// How a SKIP LOCKED query chooses among its rows (sql/exec/operators/skip_locked_reads.h).
+struct RowChoice {
+  std::vector<SortKey> order;         // the keys of ORDER BY, up to the first that is no column
+  bool is_whole_order = false;        // there are no further keys
+  std::vector<uint32_t> order_slots;  // all that ORDER BY uses
+  bool takes_any = false;             // it has a LIMIT and no ORDER BY
+  bool joins = false;
 };
 
 // Locks the rows of its input, reads them again, and tests those that have changed.
@@ -43,6 +53,7 @@ struct LockRowsNode : NodeOf<NodeKind::kLockRows> {
   CompiledExpr rows_hint;         // how many rows will be asked for, where a LIMIT tells
   bool with_version = false;      // the version of the locked row goes into `version_slot`
   uint32_t version_slot = 0;
+  std::optional<RowChoice> choice;  // if a table is locked with SKIP LOCKED
 };
 
 }  // namespace quorate::sql

@@ -66,7 +66,9 @@ struct ScanNode : PlanNode {
   range::LockMode lock = range::LockMode::kNone;
   range::WaitPolicy wait = range::WaitPolicy::kBlock;
   range::ColumnSet free_slots = 0;  // see range::GetRequest
-  bool with_version = false;        // a further slot holds the row's version
+  // Under SKIP LOCKED: the first keys of RowChoice::order, as far as they are among `columns`.
+  std::vector<uint32_t> order_columns;  // indexes into `columns`
+  bool with_version = false;            // a further slot holds the row's version
 };
 
 // Reads a range of an index, or all of it.

@@ -37,9 +37,7 @@ Task<Result<bool>> SessionLocks::lock(Request request, bool for_transaction, int
       co_await await_releases(options.cancel);
       co_return granted;
     }
-    ticket->on_lost = [this] {
-      if (!std::exchange(lost_, true) && on_lost) on_lost();
-    };
+    ticket->on_lost = [this] { lose(); };
   }
   Held& held = held_.at(request);
   if (!for_transaction)
@@ -104,7 +102,17 @@ std::shared_ptr<const Timestamp> SessionLocks::fence() const {
   return {lease, &lease->expiry};
 }
 
+bool SessionLocks::has_expired() const {
+  return !held_.empty() && node_.client().now() >= *fence();
+}
+
+void SessionLocks::lose() {
+  if (!std::exchange(lost_, true) && on_lost) on_lost();
+}
+
+// The fence alone does not stop a commit that writes nothing.
 Status SessionLocks::begin_commit() {
+  if (has_expired()) lose();
   if (lost_) return locks_lost();
   committing_ = !held_.empty();
   return Status();

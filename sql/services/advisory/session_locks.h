@@ -38,6 +38,8 @@ class SessionLocks {
   // The session's commits must stay below this time, which grows. Null: it holds no lock.
   std::shared_ptr<const Timestamp> fence() const;
   bool is_lost() const { return lost_; }
+  // The fence has passed, although the node may not have noticed yet, as after a pause.
+  bool has_expired() const;
   // Around each commit. While one may yet take effect, no lock is released below the fence.
   Status begin_commit();
   void end_commit(const Status& outcome);
@@ -48,6 +50,7 @@ class SessionLocks {
     uint64_t by_session = 0;  // times
     bool by_transaction = false;
   };
+  void lose();
   void release_unused(std::span<const Request> requests);
 
   NodeLocks& node_;

@@ -23,7 +23,9 @@ class HeldLocks final : public Participant {
   static constexpr Turn kTurn = Turn::kAdvisoryLocks;
   HeldLocks(SessionContext& session, SessionLocks& locks) : s_(session), locks_(locks) {}
 
-  bool has_work() const override { return locks_.mark() > 0 || locks_.is_releasing(); }
+  bool has_work() const override {
+    return locks_.mark() > 0 || locks_.is_releasing() || locks_.has_expired();
+  }
   uint64_t mark() const override { return locks_.mark(); }
   Task<void> rollback_to(uint64_t mark) override {
     locks_.unlock_since(mark);

@@ -26,7 +26,7 @@ expect "$(sql 2 "INSERT INTO wide VALUES (200, 2, repeat('x', 1000000)), (201, 2
 
 expect "$(PGAPPNAME=$(printf 'a%.0s' $(seq 100)) sql 1 "SELECT max(length(application_name)) FROM pg_stat_activity")" 63 "a long application name"
 
-# Each lock travels with its key and the key of its transaction's first one.
+# Each lock travels with its key and the key of its transaction's first one. These are too many, so the lease stays.
 insist 1 "CREATE TABLE many (k text PRIMARY KEY)" >/dev/null
 for from in $(seq 1 10000 80000); do
   insist 1 "INSERT INTO many SELECT rpad(g::text, 440, 'k') FROM generate_series($from, $from + 9999) g ON CONFLICT DO NOTHING" >/dev/null
@@ -37,10 +37,11 @@ BEGIN;
 SELECT count(*) FROM (SELECT FROM many FOR UPDATE) m;
 $(move 1)
 $(move 2)
-ROLLBACK;
+COMMIT;
+SELECT 'committed' WHERE :'LAST_ERROR_SQLSTATE' = '00000';
 SQL
-)" 80000 "locked rows"
-for node in 1 2 3; do expect "$(insist "$node" "SELECT count(*) FROM many")" 80000 "node $node after the lease moved"; done
+)" $'80000\ncommitted' "locked rows"
+for node in 1 2 3; do expect "$(insist "$node" "SELECT count(*) FROM many")" 80000 "node $node after the lease was asked to move"; done
 
 for again in 1 2; do expect "$(sql 1 "ALTER TABLE many SPLIT AT VALUES ('5$(printf 'k%.0s' $(seq 469))')")" "" "split $again at the longest key"; done
 expect "$(insist 2 "SELECT count(*) FROM many")" 80000 "rows after the split"
