@@ -16,6 +16,13 @@ const Expr& below_casts(const Expr& e) {
   return e.kind == ExprKind::kCast ? below_casts(*e.args[0]) : e;
 }
 
+// A name is compared with other strings as a text, which has the same bytes.
+const Expr& below_name_cast(const Expr& e) {
+  const bool is_such =
+      e.kind == ExprKind::kCast && e.type.oid == oid::kText && e.args[0]->type.oid == oid::kName;
+  return is_such ? *e.args[0] : e;
+}
+
 }  // namespace
 
 Planned QueryPlanner::plan_system_scan(uint32_t relation) {
@@ -80,13 +87,13 @@ Result<bool> QueryPlanner::add_system_key_list(const Expr& e, const Layout& layo
   if (e.kind != ExprKind::kOr || !filter->keys.empty()) return false;
   const auto fits = [this](const Expr* test, const Expr* first) {
     if (!is_equality(*test)) return false;
-    const Expr &column = *test->args[0], &value = *test->args[1];
+    const Expr &column = below_name_cast(*test->args[0]), &value = *test->args[1];
     const ExprKind kind = below_casts(value).kind;
     const Oid type = system_key_type(column.type.oid);
     return column.kind == ExprKind::kColumn && column.levels_up == 0 &&
            column.relation < query_.relations.size() &&
            query_.relations[column.relation].kind == Relation::Kind::kSystemTable &&
-           same_expr(column, *first->args[0]) && type != 0 &&
+           same_expr(*test->args[0], *first->args[0]) && type != 0 &&
            type == system_key_type(value.type.oid) &&
            (kind == ExprKind::kConst || kind == ExprKind::kParam);
   };

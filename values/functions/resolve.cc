@@ -478,6 +478,11 @@ Result<ResolvedOperator> resolve_operator(std::string_view name, Oid left, Oid r
     chosen = {*c};
   } else {
     chosen = applicable(list, given);
+    // PostgreSQL would prefer its comparison of a text with a name, for which that of two texts
+    // stands here. That of two names would cut the other string short.
+    if (std::ranges::count(assumed, oid::kName) == 1)
+      std::erase_if(
+          chosen, [](const Candidate& c) { return std::ranges::count(c.params, oid::kName) == 2; });
     choose(&chosen, given);
   }
   if (chosen.empty()) return no_operator(name, left, right);
