@@ -124,6 +124,21 @@ TEST_F(RecoveryTest, gives_up_a_range_whose_replicas_are_damaged_on_live_nodes) 
   expect_repaired("first", "new");
 }
 
+// After its restart, the survivor hears of neither node at that address.
+TEST_F(RecoveryTest, does_not_wait_for_a_node_that_was_replaced_at_its_address) {
+  form_with_rows({});
+  cluster->wipe(2);
+  cluster->start(2);
+  world->run_for(seconds(10));
+  ASSERT_EQ(cluster->wait_healthy(seconds(60)), "");
+  lose({0, 2});
+  cluster->kill(1, runtime::SimCrash::kProcess);
+  cluster->start(1);
+  ASSERT_TRUE(world->run_until([&] { return cluster->node(1) != nullptr; }, seconds(60)));
+  ASSERT_EQ(recover(), "");
+  expect_repaired("first", "first");
+}
+
 TEST_F(RecoveryTest, a_replica_from_before_a_split_gives_the_half_that_nobody_else_has) {
   for (const RangeId gone : {kLeft, kRight}) {
     form_with_rows({.nodes = 5});

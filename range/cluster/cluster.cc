@@ -25,6 +25,18 @@ NodeId sender_of(const pb::Gossip& gossip, std::string_view address) {
   return sender;
 }
 
+// Homes are kept in the order in which they were learned.
+std::set<NodeId> replaced_at_home(const std::vector<Identity::Home>& homes) {
+  std::set<NodeId> replaced;
+  std::map<std::string_view, NodeId> highest_later;
+  for (auto home = homes.rbegin(); home != homes.rend(); ++home) {
+    NodeId& later = highest_later[home->address];
+    if (home->node < later) replaced.insert(home->node);
+    later = std::max(later, home->node);
+  }
+  return replaced;
+}
+
 }  // namespace
 
 Cluster::Cluster(runtime::Env& env, runtime::Hlc& clock, NodeVersion& version, Identity identity,
@@ -38,6 +50,9 @@ Cluster::Cluster(runtime::Env& env, runtime::Hlc& clock, NodeVersion& version, I
       planted_(planted),
       scope_(*env.executor) {
   nodes_[self_.id] = self_;
+  // The node that took an address may be lost by now, and then no gossip tells of either.
+  displaced_ = replaced_at_home(identity_.homes);
+  displaced_.erase(self_.id);
   env_.network->receive(runtime::Channel::kGossip,
                         [this](runtime::PeerId from, BytesView frame) { on_gossip(from, frame); });
 }
@@ -292,7 +307,13 @@ bool Cluster::remember_homes() {
     auto home = std::find_if(homes.begin(), homes.end(),
                              [id = id](const Identity::Home& h) { return h.node == id; });
     if (home != homes.end() && home->address == node.address) continue;
-    if (home != homes.end()) homes.erase(home);
+    if (home != homes.end()) {
+      // Those whose place it took move with it, so that they stay displaced after a restart.
+      for (auto earlier = homes.begin(); earlier != home; ++earlier)
+        if (earlier->address == home->address && earlier->node < id)
+          earlier->address = node.address;
+      homes.erase(home);
+    }
     homes.push_back({id, node.address});
     news = true;
   }
