@@ -1,6 +1,7 @@
 // DROP, TRUNCATE, RENAME.
 #include "sql/analyze/analyze.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/database.h"
 #include "sql/schema/dependencies.h"
@@ -277,7 +278,11 @@ Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
     const TablePtr found = lookup_table(w.data(), c, s.name);
     if (!found) return no_relation(&c, s.name, s.if_exists);
     ASSIGN_OR_RETURN(const std::vector<TablePtr> tables, tables_to_rename_in(w.data(), s, found));
-    for (const TablePtr& t : tables) RETURN_IF_ERROR(rename_part(w, c, s, t));
+    const Rights rights = rights_in(w.data(), c);
+    for (const TablePtr& t : tables) {
+      RETURN_IF_ERROR(rights.require_owner(w.data(), t->oid));
+      RETURN_IF_ERROR(rename_part(w, c, s, t));
+    }
     return {};
   }
   if (s.kind == Kind::kSchema) {

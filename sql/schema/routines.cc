@@ -259,6 +259,9 @@ Status authorize_routine_change(const CatalogData& data, const DdlContext& c,
   }
   if (const auto* s = std::get_if<CreateTrigger>(&statement.body)) {
     RETURN_IF_ERROR(rights.require(data, s->table->oid, privilege::kTrigger));
+    if (s->trigger.for_each_row)  // each partition gets a copy
+      for (const TablePtr& t : with_partitions(data, data.table(s->table->oid)))
+        RETURN_IF_ERROR(rights.require(data, t->oid, privilege::kTrigger));
     return rights.require(data, s->trigger.function, privilege::kExecute);
   }
   if (const auto* s = std::get_if<AlterTrigger>(&statement.body)) {

@@ -4,6 +4,7 @@
 // changed in its parents, however the statement has caused that.
 #include <fmt/format.h>
 
+#include "sql/schema/access/access.h"
 #include "sql/schema/inheritance/inheritance.h"
 #include "sql/schema/partition/partition.h"
 
@@ -52,10 +53,12 @@ class Descent {
 
   Status run(Change* all) {
     RETURN_IF_ERROR(alter_top(all));
+    const Rights rights = rights_in(w_.data(), c_);
     for (const TablePtr& member : std::span(members_).subspan(1)) {
       ASSIGN_OR_RETURN(const std::vector<AlterAction> actions, actions_for(*member));
       const TableEdit follow = [this](TableDescriptor* t) { return follow_parents(t); };
       if (actions.empty() && !parents_have_changed(*member)) continue;
+      if (!s_.only) RETURN_IF_ERROR(rights.require_owner(w_.data(), member->oid));
       RETURN_IF_ERROR(alter_member(w_, c_, member->oid, actions, follow, all));
     }
     // DROP COLUMN ... CASCADE may have taken a generated column along.
@@ -173,14 +176,8 @@ class Descent {
 
   // Many statements, such as those on triggers and keys, need not touch or lock the descendants.
   bool parents_have_changed(const TableDescriptor& t) const {
-    const auto outline = [](const TableDescriptor& parent) {
-      Bytes out = encode(parent.checks);
-      for (const ColumnDescriptor& c : parent.columns)
-        out += c.dropped ? 'd' : c.not_null ? 'n' : '-';
-      return out;
-    };
     return std::ranges::any_of(altered_parents(t), [&](const auto& parent) {
-      return outline(*parent.first) != outline(*parent.second);
+      return inherited_outline(*parent.first) != inherited_outline(*parent.second);
     });
   }
 
@@ -302,6 +299,14 @@ class Descent {
 };
 
 }  // namespace
+
+Bytes inherited_outline(const TableDescriptor& parent) {
+  std::vector<CheckDescriptor> checks = parent.checks;
+  std::erase_if(checks, [](const CheckDescriptor& check) { return check.no_inherit; });
+  Bytes out = encode(checks);
+  for (const ColumnDescriptor& c : parent.columns) out += c.dropped ? 'd' : c.not_null ? 'n' : '-';
+  return out;
+}
 
 Status alter_hierarchy(CatalogWriter& w, DdlContext& c, const AlterTable& s, Change* all) {
   return Descent(w, c, s).run(all);

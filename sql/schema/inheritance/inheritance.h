@@ -28,5 +28,7 @@ Status alter_hierarchy(CatalogWriter& w, DdlContext& c, const AlterTable& s, Cha
 // The tables in which RENAME changes a column or a check that `table` has.
 Result<std::vector<TablePtr>> heirs_to_rename_in(const CatalogData& data, const Rename& s,
                                                  const TablePtr& table);
+// Changes whenever the columns, checks or NOT NULL that children and partitions take over change.
+Bytes inherited_outline(const TableDescriptor& parent);
 
 }  // namespace quorate::sql

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "sql/catalog/types.h"
+#include "sql/schema/access/access.h"
 #include "sql/schema/inheritance/inheritance.h"
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/temporary.h"
@@ -273,10 +274,12 @@ Status alter_tree(CatalogWriter& w, DdlContext& c, const AlterTable& s, const Cr
         t->foreign_keys_disabled = parent->foreign_keys_disabled;
       return inherit_parts(w, s.only ? parent.get() : old.get(), t);
     };
-    RETURN_IF_ERROR(alter_member(
-        w, c, member->oid,
-        actions_for_partition(w.data(), s, *old, *parent, *w.data().table(member->oid)), inherit,
-        all));
+    const std::vector<AlterAction> actions =
+        actions_for_partition(w.data(), s, *old, *parent, *w.data().table(member->oid));
+    // As in PostgreSQL, a new index or foreign key needs only the owner of the named table.
+    if (!actions.empty() || (!s.only && inherited_outline(*old) != inherited_outline(*parent)))
+      RETURN_IF_ERROR(rights_in(w.data(), c).require_owner(w.data(), member->oid));
+    RETURN_IF_ERROR(alter_member(w, c, member->oid, actions, inherit, all));
   }
   // The named table has said so already.
   c.notices.erase(

@@ -153,3 +153,32 @@ DECLARE line text; BEGIN
   END LOOP; END $$;
 SELECT tables_read('tenant = 2');
 SELECT tables_read($$ day < '2021-01-01' $$);
+
+-- A change that passes on to a child or partition needs that table's owner.
+CREATE ROLE owner_of_parents;
+GRANT CREATE ON SCHEMA public TO owner_of_parents;
+CREATE TABLE elder (i int CONSTRAINT positive CHECK (i > 0));
+CREATE TABLE younger (s text) INHERITS (elder);
+CREATE TABLE entire (i int, v text) PARTITION BY LIST (i);
+CREATE TABLE slice PARTITION OF entire FOR VALUES IN (1);
+ALTER TABLE elder OWNER TO owner_of_parents;
+ALTER TABLE entire OWNER TO owner_of_parents;
+SET ROLE owner_of_parents;
+ALTER TABLE elder ADD s text;
+ALTER TABLE elder RENAME i TO j;
+ALTER TABLE elder RENAME CONSTRAINT positive TO above;
+ALTER TABLE elder DROP CONSTRAINT positive;
+ALTER TABLE elder ALTER i SET DEFAULT 1;
+ALTER TABLE entire ALTER v TYPE int USING 0;
+ALTER TABLE entire ADD CHECK (v > '');
+ALTER TABLE entire DROP v;
+ALTER TABLE entire RENAME v TO w;
+CREATE TRIGGER quiet BEFORE UPDATE ON entire FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
+ALTER TABLE elder ADD CHECK (i < 9) NO INHERIT;
+ALTER TABLE ONLY elder ALTER i SET DEFAULT 1;
+ALTER TABLE entire ENABLE ROW LEVEL SECURITY;
+CREATE INDEX ON entire (v);
+RESET ROLE;
+DROP TABLE younger, elder, entire;
+DROP OWNED BY owner_of_parents;
+DROP ROLE owner_of_parents;
