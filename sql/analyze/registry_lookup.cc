@@ -51,7 +51,9 @@ Visibility RegistryLookup::visible(std::string_view name) const {
 Status RegistryLookup::use(Oid member, std::string_view name) const {
   const ExtensionInfo* extension = extension_of(member);
   if (extension == nullptr || stored || bound != nullptr) return {};
-  RETURN_IF_ERROR(require_schema_usage(context, schema));
+  if (!schema.empty() && context.catalog != nullptr)
+    RETURN_IF_ERROR(require_privilege(
+        context, member_schema(*context.catalog, context.database, member), privilege::kUsage));
   if (recorded == nullptr) return {};
   ViewConstant constant{kExtensionCall, std::to_string(member)};
   if (extension->released())

@@ -4,6 +4,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/types.h"
+#include "sql/schema/access/access.h"
 #include "sql/schema/names.h"
 
 namespace quorate::sql {
@@ -53,6 +54,25 @@ Status alter_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& s
   return w.put(d);
 }
 
+// Whoever may use the schema may call the members, whatever the default privileges say. So those
+// may keep functions from PUBLIC only where the schema does the same (docs/decisions/0121).
+Status check_default_privileges(const CatalogData& data, const DdlContext& c,
+                                const ExtensionInfo& info, Oid schema) {
+  const Rights everyone(data, c.database, 0);
+  // In PostgreSQL the first superuser creates the members for a role that is none.
+  const Oid creator = rights_in(data, c).superuser() ? c.role : kPostgresRole;
+  const std::optional<Acl> acl = new_ownership(data, schema, AclKind::kRoutine, creator).acl;
+  if (info.functions.empty() || !acl || (everyone.held(*acl) & privilege::kExecute) != 0 ||
+      !everyone.require(data, schema, privilege::kUsage).ok())
+    return {};
+  return unimplemented(fmt::format("revoking the members of extension \"{}\" from PUBLIC by "
+                                   "default privileges",
+                                   info.name))
+      .with_hint(
+          "Create the extension in a schema of its own, and grant USAGE on that schema only to the "
+          "roles that need it.");
+}
+
 Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& s);
 
 // With CASCADE, it is installed in the same schema if it is missing.
@@ -95,6 +115,7 @@ Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& 
     ASSIGN_OR_RETURN(d.depends_on.emplace_back(), required_extension(w, c, s, info->required));
   }
   ASSIGN_OR_RETURN(d.parent, extension_home(w.data(), c, s, *info));
+  RETURN_IF_ERROR(check_default_privileges(w.data(), c, *info, d.parent));
   d.name = name;
   d.ownership.owner = c.role;
   d.comment = info->comment;

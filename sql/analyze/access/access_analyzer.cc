@@ -470,7 +470,28 @@ class AccessAnalyzer {
       else if (out->grant && out->option)
         return bad_grant("grant options can only be granted to roles");
     }
-    return privileges(s, *what, out);
+    RETURN_IF_ERROR(privileges(s, *what, out));
+    if (s.targtype == PG_QUERY__GRANT_TARGET_TYPE__ACL_TARGET_ALL_IN_SCHEMA && !out->grant)
+      for (const Node* n : Nodes(s.objects, s.n_objects))
+        RETURN_IF_ERROR(check_spares_extensions(*what, string_of(n), *out));
+    return {};
+  }
+
+  // PUBLIC can't lose the use of an extension's members (docs/decisions/0121).
+  Status check_spares_extensions(const Grantable& what, const std::string& name,
+                                 const GrantPrivileges& revoke) {
+    if (revoke.option || what.type == PG_QUERY__OBJECT_TYPE__OBJECT_PROCEDURE ||
+        (revoke.privileges & (privilege::kExecute | privilege::kSelect)) == 0 ||
+        std::ranges::count(revoke.grantees, Oid{0}) == 0)
+      return {};
+    ASSIGN_OR_RETURN(const Oid in, schema(name));
+    const std::string_view extension = extension_with_members(context_, in, what.kind);
+    if (extension.empty()) return {};
+    return unimplemented(
+               fmt::format("revoking the members of extension \"{}\" from PUBLIC", extension))
+        .with_hint(
+            "Move the extension to a schema of its own with ALTER EXTENSION ... SET SCHEMA, and "
+            "grant USAGE on that schema only to the roles that need it.");
   }
 
   Status default_privileges(const PgQuery__AlterDefaultPrivilegesStmt& s) {

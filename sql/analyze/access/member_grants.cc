@@ -68,6 +68,17 @@ std::optional<GrantedMember> granted_member(Analyzer& a, AclKind kind, const Nod
   return std::nullopt;
 }
 
+std::string_view extension_with_members(const AnalyzeContext& context, Oid schema, AclKind kind) {
+  for (const ExtensionInfo& e : available_extensions()) {
+    const ObjectPtr installed = installed_extension(*context.catalog, context.database, e.name);
+    if (!installed || installed->parent != schema) continue;
+    if (kind == AclKind::kRoutine ? !e.functions.empty()
+                                  : kind == AclKind::kTable && e.name == kStatementViews)
+      return e.name;
+  }
+  return {};
+}
+
 bool everyone_has_it(const AnalyzeContext& context, const PgQuery__GrantStmt& s,
                      const Node& object) {
   if (!s.is_grant || s.grant_option || s.n_privileges != 1 || context.system_tables == nullptr ||
