@@ -56,12 +56,14 @@ runtime::Task<Result<Bytes>> debug_file(node::KvNode* node, std::string flags, c
 
 }  // namespace
 
-// Errors put values in quotes, or behind "=(" if they are a key's. A statement follows "; in: ".
+// Errors put values in quotes, or behind "=(" if they are a key's. A statement follows "; in: ". A
+// stored key follows " key ", or has an escaped byte before its values. The message of a job's error
+// can be any text, so the whole of it is logged in quotes.
 std::string without_user_data(std::string_view line) {
   if (line.starts_with("audit: ")) return {};
   if (line.starts_with("session ") && !line.starts_with("session reactors")) return {};
-  const size_t cut =
-      std::min({line.find("; in: "), line.find("=("), line.find("Failing row"), line.find('\n')});
+  const size_t cut = std::min({line.find("; in: "), line.find("=("), line.find("Failing row"),
+                               line.find(" key "), line.find_first_of("\n\\")});
   std::string out(line.substr(0, cut));
   if (const size_t first = out.find('"'); first != out.npos) {
     // The closing quote may have been cut off.

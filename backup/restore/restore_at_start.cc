@@ -83,8 +83,9 @@ class FirstRestore {
       if (job->record.state == sql::JobState::kSucceeded) co_return report(job->record);
       if (job->record.has_ended()) co_return job->record.error;
       const Status& setback = job->progress.setback;
-      context_.env.log.info("restore: {:.0f} % done{}", 100 * job->fraction().value_or(0),
-                            setback.ok() ? "" : "; trying again: " + setback.message());
+      context_.env.log.info(
+          "restore: {:.0f} % done{}", 100 * job->fraction().value_or(0),
+          setback.ok() ? "" : fmt::format("; trying again: {:?}", setback.message()));
     }
   }
 

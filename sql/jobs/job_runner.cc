@@ -156,7 +156,8 @@ class StoredJobs final : public JobKind {
       CO_RETURN_IF_ERROR(co_await change(driven, &give_up));
       driven->setbacks = {};
       if (reason.code() != StatusCode::kCancelled) failures_.add();
-      env_.log.warning("undoing job {} ({}): {}", job->id, job_command(driven->last.record.type),
+      env_.log.warning("undoing job {} ({}): SQLSTATE {}: {:?}", job->id,
+                       job_command(driven->last.record.type), reason.sqlstate().view(),
                        reason.message());
     }
     const CancelToken never;
@@ -184,7 +185,8 @@ class StoredJobs final : public JobKind {
     const Status noted = co_await change(driven, &note);
     if (!noted.ok()) co_return failure;
     driven->setbacks.add(driven->last.progress, env_.executor->now());
-    env_.log.info("job {} is held up: {}", driven->last.record.id, failure.message());
+    env_.log.info("job {} is held up: SQLSTATE {}: {:?}", driven->last.record.id,
+                  failure.sqlstate().view(), failure.message());
     co_return Status();
   }
 

@@ -116,8 +116,8 @@ class IndexBuildJobs final : public JobKind {
     CO_ASSIGN_OR_RETURN(const IndexBuild build, as_build(*job));
     if (const CatalogPtr catalog = manager->last_known();
         const auto* index = build.unfinished_in(*catalog))
-      manager->client().env().log.warning("dropping unfinished index {}: {}", index->name,
-                                          reason.message());
+      manager->client().env().log.warning("dropping unfinished index {}: SQLSTATE {}: {:?}",
+                                          index->name, reason.sqlstate().view(), reason.message());
     DdlContext context;
     context.manager = manager;
     co_return co_await undo_index(&context, &build);
