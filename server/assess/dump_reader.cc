@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "server/assess/report_text.h"
 #include "server/client/connection.h"
 
 namespace quorate::server {
@@ -42,6 +43,15 @@ std::string connected_database(std::string_view line) {
     if (o->val != nullptr && std::string_view(o->keyword) == "dbname") return o->val;
   }
   return name;
+}
+
+// psql's commands that neither run nor change a statement. `\d` stands for all that describe objects.
+bool is_harmless_command(std::string_view command) {
+  constexpr std::string_view kHarmless[] = {"restrict", "unrestrict", "set",   "unset", "encoding",
+                                            "echo",     "qecho",      "warn",  "pset",  "timing",
+                                            "x",        "t",          "a",     "o",     "if",
+                                            "elif",     "else",       "endif", "cd",    "copy"};
+  return command.starts_with('d') || std::ranges::count(kHarmless, command) > 0;
 }
 
 bool rows_follow(const DumpStatement& s) {
@@ -135,11 +145,15 @@ Status DumpReader::read(const std::function<Status(const DumpStatement&)>& on_st
     if (!splitter.quoted() && line_.starts_with("-- PostgreSQL database dump"))
       unfinished = !line_.ends_with("complete");
     if (!splitter.quoted() && line_.starts_with('\\')) {
-      const std::string command = line_.substr(1, line_.find(' ') - 1);
-      if (command == "c" || command == "connect")
-        RETURN_IF_ERROR(on_connect(connected_database(line_)));
-      if (command == "i" || command == "ir" || command.starts_with("include"))
-        return unimplemented(fmt::format("line {}: \\{}", number_, command));
+      const std::string command = line_.substr(1, line_.find_first_of(" \t") - 1);
+      const bool connects = command == "c" || command == "connect";
+      // SQL may follow two backslashes or a carriage return.
+      const bool hides_sql = line_.find('\r') != std::string::npos ||
+                             (!connects && line_.find(" \\\\") != std::string::npos);
+      if (hides_sql || (!connects && !is_harmless_command(command)))
+        return unimplemented(fmt::format("line {}: {}\\{}", number_,
+                                         hides_sql ? "more text after " : "", printable(command)));
+      if (connects) RETURN_IF_ERROR(on_connect(connected_database(line_)));
       continue;
     }
     // Nobody has the lines of a program's output.

@@ -38,6 +38,7 @@ const Remedy kRemedies[] = {
     {{"text search"}, "Use a configuration of pg_ts_config."},
     {{"operator class", "operator family", "access method", "CREATE INDEX"},
      "Use a B-tree or GIN index with a built-in class, or leave the index out."},
+    {{"\"lc_"}, "Use C or en_US, and format money, numbers and dates in the application."},
     {{"configuration parameter"}, "Leave the setting out."},
     {{"syntax error"}, "Write it in the SQL of PostgreSQL 15."},
     {{"does not exist"}, "If a refused extension brings it, replace it by a built-in one."},

@@ -6,6 +6,9 @@
 #include <cctype>
 #include <cstring>
 
+#include "server/assess/report_text.h"
+#include "sql/catalog/name_list.h"
+#include "sql/parse/parse.h"
 #include "sql/parse/tokens.h"
 #include "values/functions/text/quote.h"
 
@@ -18,19 +21,51 @@ bool is_among(std::string_view word, std::initializer_list<std::string_view> wor
   return std::ranges::find(words, word) != words.end();
 }
 
-// Rows, large objects, blocks and the source's logins are no part of the schema.
+// Rows, large objects, blocks and the source's logins are no part of the schema. Whatever else a
+// statement begins with, it is tried.
 bool belongs_to_schema(const DumpStatement& s) {
-  if (s.words.size() < 2) return !s.words.empty() && s.words[0] == "do";
-  if (s.text.substr(0, s.text.find_first_of("('$")).find(" LARGE OBJECT ") != std::string::npos)
+  if (s.words.empty()) return false;
+  const std::string& verb = s.words[0];
+  if (is_among(verb, {"insert",     "update",  "delete",    "merge",    "copy",     "truncate",
+                      "with",       "values",  "table",     "call",     "explain",  "show",
+                      "refresh",    "analyze", "analyse",   "vacuum",   "reindex",  "cluster",
+                      "checkpoint", "lock",    "listen",    "unlisten", "notify",   "discard",
+                      "begin",      "start",   "commit",    "end",      "rollback", "abort",
+                      "savepoint",  "release", "declare",   "fetch",    "move",     "close",
+                      "prepare",    "execute", "deallocate"}))
     return false;
-  if (s.words[0] == "select")
+  if (verb == "select")
     return s.text.find("set_config(") != std::string::npos ||
            ::strcasestr(s.text.c_str(), "into") != nullptr;
-  if (s.words[0] == "set") return !s.words[1].ends_with("_timeout");
-  if (is_among(s.words[1], {"role", "user", "group", "system"}))
+  if (s.words.size() < 2) return true;
+  if (is_among(verb, {"alter", "comment", "grant", "revoke", "security"}) &&
+      s.text.substr(0, s.text.find_first_of("('$\"")).find(" LARGE OBJECT ") != std::string::npos)
+    return false;
+  if (verb == "set") return !s.words[1].ends_with("_timeout");
+  if (is_among(verb, {"create", "alter", "drop"}) &&
+      is_among(s.words[1], {"role", "user", "group", "system"}))
     return s.words.size() > 2 && s.words[2] == "mapping";
-  return is_among(s.words[0], {"create", "alter", "drop", "grant", "revoke", "comment", "security",
-                               "import", "do", "reset"});
+  return true;
+}
+
+// A statement that is not run must still be read: after a missing semicolon it holds the next one.
+Status check_syntax(const std::string& text) {
+  const Status error = sql::parse(text).status();
+  return error.sqlstate() == sqlstate::kSyntaxError ? error : Status();
+}
+
+// One entry of the report. Its text may come from the source.
+void print_entry(std::string_view verdict, std::string_view object, std::string_view what) {
+  fmt::print("{:<9}{}\n         {}\n", verdict, printable(object), printable(what));
+}
+
+// The value as SET takes it.
+std::string setting_in_sql(const std::string& name, const std::string& value) {
+  const auto names = sql::is_name_list_setting(name) ? sql::split_identifiers(value) : std::nullopt;
+  if (!names || names->empty()) return printable_sql(value, '\'');
+  std::string out;
+  for (const std::string& one : *names) out += (out.empty() ? "" : ", ") + printable_sql(one, '\'');
+  return out;
 }
 
 // The words that name the object. It ends before a string, which may be a password.
@@ -111,16 +146,28 @@ PqResult SchemaTrial::ask(const std::string& sql) {
 }
 
 Status SchemaTrial::connect(const std::string& database) {
-  const char* keys[] = {
-      "host",    "hostaddr",        "port", "user", "dbname", "sslmode", "gssencmode",
-      "options", "client_encoding", nullptr};
-  const char* values[] = {
-      "127.0.0.1",      "127.0.0.1",
-      port_.c_str(),    "postgres",
-      database.c_str(), "disable",
-      "disable",        "-c statement_timeout=60s -c default_transaction_read_only=off",
-      "UTF8",           nullptr};
-  connection_.reset(PQconnectdbParams(keys, values, 0));
+  const std::pair<const char*, std::string> parameters[] = {
+      {"host", "127.0.0.1"},
+      {"hostaddr", "127.0.0.1"},
+      {"port", port_},
+      {"user", "postgres"},
+      {"dbname", database},
+      {"sslmode", "verify-ca"},
+      {"sslrootcert", certificates_ + "/ca.crt"},
+      {"sslcrl", certificates_ + "/none"},  // not the user's own list
+      {"sslcert", certificates_ + "/client.postgres.crt"},
+      {"sslkey", certificates_ + "/client.postgres.key"},
+      {"gssencmode", "disable"},
+      {"options", "-c statement_timeout=60s -c default_transaction_read_only=off"},
+      {"client_encoding", "UTF8"}};
+  std::vector<const char*> keys, values;
+  for (const auto& [key, value] : parameters) {
+    keys.push_back(key);
+    values.push_back(value.c_str());
+  }
+  keys.push_back(nullptr);
+  values.push_back(nullptr);
+  connection_.reset(PQconnectdbParams(keys.data(), values.data(), 0));
   if (PQstatus(connection_.get()) != CONNECTION_OK)
     return unavailable(PQerrorMessage(connection_.get()));
   PQsetNoticeProcessor(connection_.get(), [](void*, const char*) {}, nullptr);
@@ -148,16 +195,20 @@ Status SchemaTrial::try_statement(const std::string& sql) {
 }
 
 Status SchemaTrial::run(const DumpStatement& s) {
-  if (!belongs_to_schema(s)) return {};
+  const std::string title = title_of(s.text);
+  const std::string object = s.line == 0 ? title : fmt::format("{} (line {})", title, s.line);
+  if (!belongs_to_schema(s)) {
+    if (const Status error = check_syntax(s.text); !error.ok()) report(object, error, "");
+    return {};
+  }
   const bool creates = s.words[0] == "create";
   definitions_ += creates || s.words[0] == "do";
   const Status error = try_statement(s.text);
-  const std::string title = title_of(s.text);
-  if (creates && s.words[1] == "database" && names_a_language(s.text))
+  if (creates && s.words.size() > 1 && s.words[1] == "database" && names_a_language(s.text))
     report(kOrderOfText, {title});
   if (error.ok()) return {};
   if (PQstatus(connection_.get()) != CONNECTION_OK)
-    return aborted(fmt::format("the session ended at {}: {}", title, error.message()));
+    return aborted(printable(fmt::format("the session ended at {}: {}", title, error.message())));
   // A dump made with --clean drops what is not here, and one with --create may name `postgres`.
   const bool drops = s.words[0] == "drop" || title.find(" DROP ") != std::string::npos;
   if (drops && !missing_name(error.message()).empty()) return {};
@@ -165,7 +216,6 @@ Status SchemaTrial::run(const DumpStatement& s) {
       (drops || error.message().ends_with("already exists")))
     return {};
 
-  const std::string object = s.line == 0 ? title : fmt::format("{} (line {})", title, s.line);
   const bool adds = creates || title.find(" ADD ") != std::string::npos;
   std::vector<std::string> names;
   for (const sql::ScannedToken& token : sql::scan_tokens(title))
@@ -178,7 +228,8 @@ Status SchemaTrial::run(const DumpStatement& s) {
     report(object, error, s.text);
   } else if (adds) {
     ++blocked_;
-    fmt::print("blocked  {}\n         {}\n\n", object, error.message());
+    print_entry("blocked", object, error.message());
+    fmt::print("\n");
   }
   if (creates) missing_.insert(names.begin(), names.end());
   return {};
@@ -186,8 +237,8 @@ Status SchemaTrial::run(const DumpStatement& s) {
 
 void SchemaTrial::report(const std::string& object, const Status& error, std::string_view sql) {
   ++refused_;
-  fmt::print("refused  {}\n         {}\n         remedy: {}\n\n", object, error.message(),
-             remedy_for(error, sql));
+  print_entry("refused", object, error.message());
+  fmt::print("         remedy: {}\n\n", printable(remedy_for(error, sql)));
 }
 
 // PL/pgSQL resolves a call when it runs, so each name before a parenthesis is tried by itself.
@@ -236,9 +287,48 @@ Status SchemaTrial::list_differences() {
 }
 
 void SchemaTrial::report(const Difference& difference, const std::vector<std::string>& objects) {
-  for (const std::string& object : objects) fmt::print("differs  {}\n", object);
+  for (const std::string& object : objects) fmt::print("differs  {}\n", printable(object));
   fmt::print("         {}\n         remedy: {}\n\n", difference.what, difference.remedy);
   different_ += objects.size();
+}
+
+// Only the statements that keep the settings begin a line with ALTER DATABASE, so a script can run them.
+Status SchemaTrial::keep_settings(const std::optional<std::vector<ServerSetting>>& settings) {
+  if (!settings) {
+    print_entry("unknown", "the server's time zone, date order and other settings",
+                "No dump has them. Assess the server's URL for the statements that keep them.");
+    fmt::print("\n");
+    return {};
+  }
+  RETURN_IF_ERROR(connect(last_database_));
+  std::string statements;
+  for (const auto& [name, value] : *settings) {
+    if (!value) {
+      print_entry("unknown", "the server's setting " + name,
+                  "The role or the connection sets it too. Assess as another role or a superuser.");
+      fmt::print("\n");
+      continue;
+    }
+    const auto shown = [&, show = "SHOW " + name] {
+      const PqResult row = ask(show);
+      return std::string(PQntuples(row.get()) == 1 ? PQgetvalue(row.get(), 0, 0) : "");
+    };
+    const std::string assignment = fmt::format("SET {} = {}", name, setting_in_sql(name, *value));
+    // The trial's own limit is not Quorate's default.
+    const std::string before = name == "statement_timeout" ? "0" : shown();
+    const Status error = status_of(ask(assignment));
+    const bool differs = shown() != before;
+    ask("RESET " + name);
+    if (!error.ok())
+      report(fmt::format("the server's setting {} = {}", name, *value), error, "");
+    else if (differs)
+      statements +=
+          fmt::format("ALTER DATABASE {} {};\n", printable_sql(last_database_, '"'), assignment);
+  }
+  if (!statements.empty())
+    fmt::print("No dump has these settings of the server. Run this after the restore:\n{}\n",
+               statements);
+  return {};
 }
 
 // A query is only prepared, so it needs no values. A command that sets or defines something runs in
@@ -248,6 +338,7 @@ Status SchemaTrial::try_query(const DumpStatement& query) {
   if (is_among(verb, {"select", "insert", "update", "delete", "merge", "with", "values", "table",
                       "call"}))
     return status_of({PQprepare(connection_.get(), "", query.text.c_str(), 0, nullptr), PQclear});
+  RETURN_IF_ERROR(check_syntax(query.text));
   const std::vector<sql::ScannedToken> tokens = sql::scan_tokens(query.text);
   if (verb == "do") {
     const auto is_body = [&](const sql::ScannedToken& t) {
@@ -283,7 +374,7 @@ Status SchemaTrial::check_queries(std::span<const DumpStatement> queries) {
     std::string title = excerpt_of(query.text);
     if (query.line != 0) title += fmt::format(" (line {})", query.line);
     if (PQstatus(connection_.get()) != CONNECTION_OK)
-      return aborted(fmt::format("the session ended at {}: {}", title, error.message()));
+      return aborted(printable(fmt::format("the session ended at {}: {}", title, error.message())));
     if (error.sqlstate() == sqlstate::kFeatureNotSupported) {
       ++refused;
       report(title, error, query.text);
@@ -292,21 +383,23 @@ Status SchemaTrial::check_queries(std::span<const DumpStatement> queries) {
     // Any other error may be the query's own, or come from a parameter whose type is not known here.
     const bool needs_refused = missing_.contains(missing_name(error.message()));
     ++(needs_refused ? blocked : unclear);
-    fmt::print("{}  {}\n         {}\n\n", needs_refused ? "blocked" : "unclear", title,
-               error.message());
+    print_entry(needs_refused ? "blocked" : "unclear", title, error.message());
+    fmt::print("\n");
   }
   fmt::print("{} queries: {} refused, {} blocked, {} unclear\n", queries.size(), refused, blocked,
              unclear);
   return {};
 }
 
-Result<size_t> SchemaTrial::finish(std::span<const DumpStatement> queries) {
+Result<size_t> SchemaTrial::finish(const std::optional<std::vector<ServerSetting>>& settings,
+                                   std::span<const DumpStatement> queries) {
   if (definitions_ == 0) return invalid_argument("found no CREATE statement");
   for (const std::string& database : databases_) {
     RETURN_IF_ERROR(connect(database));
     RETURN_IF_ERROR(check_routines());
     RETURN_IF_ERROR(list_differences());
   }
+  RETURN_IF_ERROR(keep_settings(settings));
   fmt::print("{} definitions: {} refused, {} blocked by those, {} different\n", definitions_,
              refused_, blocked_, different_);
   if (!queries.empty()) {

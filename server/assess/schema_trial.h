@@ -6,21 +6,24 @@
 
 #include "server/assess/dump_reader.h"
 #include "server/assess/findings.h"
+#include "server/assess/server_settings.h"
 #include "server/client/connection.h"
 
 namespace quorate::server {
 
 class SchemaTrial {
  public:
-  explicit SchemaTrial(const std::string& address)
-      : port_(address.substr(address.rfind(':') + 1)) {}
+  // `certificates` is a directory with the node's CA and a client certificate for `postgres`.
+  SchemaTrial(const std::string& address, std::string certificates)
+      : port_(address.substr(address.rfind(':') + 1)), certificates_(std::move(certificates)) {}
 
   // These fail only if the trial can't go on.
   Status use_database(const std::string& name);
   Status run(const DumpStatement& statement);
-  // Also tries the application's statements, in the database that was used last. Returns the number
-  // of refusals.
-  Result<size_t> finish(std::span<const DumpStatement> queries);
+  // Also tries the server's settings, unless the source was a dump, and the application's statements,
+  // in the database that was used last. Returns the number of refusals.
+  Result<size_t> finish(const std::optional<std::vector<ServerSetting>>& settings,
+                        std::span<const DumpStatement> queries);
 
  private:
   Status connect(const std::string& database);
@@ -32,10 +35,11 @@ class SchemaTrial {
   Status check_routines();
   Status refused_call(std::string_view body);
   Status list_differences();
+  Status keep_settings(const std::optional<std::vector<ServerSetting>>& settings);
   Status try_query(const DumpStatement& query);
   Status check_queries(std::span<const DumpStatement> queries);
 
-  const std::string port_;
+  const std::string port_, certificates_;
   PqConnection connection_{nullptr, PQfinish};
   std::set<std::string> databases_;
   std::string last_database_;

@@ -40,7 +40,7 @@ size_t ScriptSplitter::skip_blank(std::string_view text) {
     return 2;
   }
   if (comments_ > 0 || std::isspace(static_cast<unsigned char>(text[0]))) return 1;
-  return text.starts_with("--") ? text.size() : 0;
+  return text.starts_with("--") ? std::min(text.find('\r'), text.size()) : 0;
 }
 
 size_t ScriptSplitter::step_in_quote(std::string_view text) {

@@ -21,7 +21,8 @@ pg_dump -C --clean --inserts -Z 1 -f zipped "$url"
 pg_dumpall -d "$url" -f all
 for source in "$url" plain custom directory tar zipped windows all -; do
   assess 3 "$source" <plain
-  sed 's/ (line [0-9]*)$//' report | diff "$expected" - || fail "$source"
+  [ "$source" = "$url" ] || grep -q "^unknown  the server's time zone" report || fail "$source: no word on settings"
+  sed -E 's/ \(line [0-9]*\)$//; /^(unknown|No dump)/,/^$/d' report | diff "$expected" - || fail "$source"
 done
 
 says 0 - "1 definitions: 0 refused" <<<"BEGIN; CREATE TABLE t (a int)"
@@ -29,6 +30,17 @@ says 0 - "0 refused" <<<"SELECT 1 AS a INTO t; CREATE INDEX ON t (a);"
 says 0 - "0 refused" <<<"CREATE EXTENSION ltree; CREATE TABLE t (p ltree); CREATE INDEX ON t USING gist (p);"
 says 0 - "ICU stands in for this locale" <<<"CREATE DATABASE d LOCALE = 'de_DE.UTF-8';"
 says 3 - "(line 2)" <<<$'CREATE TABLE t (a int);\nCREATE TABLE u (a int,);'
+says 0 - "0 refused" <<<"DO 'BEGIN ASSERT ARRAY(SELECT auth_method FROM pg_hba_file_rules) = ''{cert}''; END'"
+# What cannot be read is never passed over.
+table='CREATE TABLE t (a int);' rule='CREATE RULE r AS ON DELETE TO t DO INSTEAD NOTHING;'
+for before in $'\xef\xbb\xbf' $'\xc2\xa0' $'-- a comment\r' $'COMMIT\n' $'INSERT INTO t VALUES (1)\n' $'GO\n'; do
+  says 3 - "refused  " <<<"$table"$'\n'"$before$rule"
+done
+says 3 - "1 refused" <<<"$table 'text';"
+for line in "\\set a 1 \\\\ $rule" '\gexec'; do says 1 - "line 2" <<<"$table"$'\n'"$line"; done
+says 3 - 'differs  table public."a\001B[2J\000Ab"' <<<$'CREATE UNLOGGED TABLE "a\e[2J\nb" (); CREATE RULE "\e" AS x;'
+says 3 - 'public."é\202E\009B"' <<<$'CREATE UNLOGGED TABLE "é\xe2\x80\xae\xc2\x9b" (); CREATE RULE "\e" AS x;'
+if grep -q $'\e' report; then fail "a control character is printed"; fi
 cat >refused <<'SQL'
 CREATE EXTENSION postgis; CREATE EXTENSION vector; CREATE TYPE shell;
 CREATE FUNCTION f(int) RETURNS int LANGUAGE c AS 'library', 'f';
@@ -55,6 +67,18 @@ psql -Xq -v ON_ERROR_STOP=1 "$PG_URL" -o /dev/null -c 'CREATE EXTENSION pg_stat_
   fail "pg_stat_statements"
 queries=$PG_URL says 3 "$PG_URL" "the system column cmax"
 queries=$url says 1 plain "pg_stat_statements is not installed"
+
+# The server's settings, also where the client or the role hides them, unless the database has its own.
+psql -Xq -v ON_ERROR_STOP=1 "$PG_URL" -o /dev/null -c "ALTER SYSTEM SET timezone = 'Europe/Berlin'" -c "ALTER SYSTEM SET datestyle = dmy" \
+  -c "ALTER SYSTEM SET search_path = 'My app', public" -c "ALTER SYSTEM SET bytea_output = escape" -c "ALTER ROLE postgres SET datestyle = ymd" \
+  -c "ALTER DATABASE postgres SET bytea_output = hex" -c "SELECT pg_reload_conf(), pg_sleep(0.2)" || fail "settings"
+PGTZ=Asia/Tokyo assess 0 "$PG_URL"
+diff - <(grep '^ALTER DATABASE' report) <<'SQL' || fail "the server's settings"
+ALTER DATABASE "postgres" SET DateStyle = 'dmy';
+ALTER DATABASE "postgres" SET search_path = 'My app', 'public';
+ALTER DATABASE "postgres" SET TimeZone = 'Europe/Berlin';
+SQL
+
 head -n 30 plain >short
 head -c 600 zipped >short.gz
 iconv -t UTF-16 plain >wide
@@ -63,4 +87,5 @@ says 1 short.gz "unexpected end of file"
 says 1 wide "not SQL in UTF-8"
 says 1 /dev/null "found no CREATE"
 says 1 missing "could not open"
-says 1 "${PG_URL}x" "pg_dump failed"
+says 1 "${PG_URL}x" "does not exist"
+PGOPTIONS="-c role=pg_monitor" says 1 "$PG_URL" "pg_dump failed"

@@ -4,7 +4,7 @@ set -u -o pipefail
 NODES=1 source "$(dirname "$0")/../fixture/cluster.bash"
 source "$fixture/publisher.bash"
 cluster_start
-export OLD=${PG_URL%/*} NEW=postgresql://postgres@127.0.0.1:$(sql_port 1)
+export PATH=$build_dir:$PATH OLD=${PG_URL%/*} NEW=postgresql://postgres@127.0.0.1:$(sql_port 1)
 commands() { sed -n "/^#* $1/,/^#/p" "$root/docs/migrate.md" | sed -n '/^```sh/,/^```$/{/^```/!p}'; }
 follow() {
   [ -n "$(commands "$1")" ] || fail "no commands under \"$1\""
@@ -23,6 +23,8 @@ there "CREATE DATABASE shop OWNER clerk"
 shop "$OLD" "CREATE TABLE item (id int PRIMARY KEY, sold int); INSERT INTO item VALUES (1, 0);
   CREATE TABLE sale (id serial PRIMARY KEY, item int REFERENCES item, at timestamptz DEFAULT now());
   CREATE UNLOGGED TABLE \"Recent receipts\" (body oid)"
+there "ALTER SYSTEM SET timezone = 'Europe/Berlin'"
+there "SELECT pg_reload_conf()"
 while [ ! -e "$cluster_dir/stop" ]; do sell "$OLD"; sleep 0.05; done &
 node_pid[application]=$!
 follow "Subscribe"
@@ -31,6 +33,7 @@ touch "$cluster_dir/stop"
 wait "${node_pid[application]}" || fail "the application"
 follow "Cut over"
 compare "after the cut-over"
+expect "$(env -u PGTZ psql -XAt "$NEW/shop" -c 'SHOW timezone')" Europe/Berlin "the server's time zone"
 for _ in 1 2 3; do sell "$NEW"; done
 follow "Go back"
 compare "after going back"
