@@ -162,6 +162,26 @@ Task<Result<Datum>> await_end(SessionServices* services, int32_t pid, int64_t mi
   co_return Datum::of_bool(true);
 }
 
+// Gives whether the session of another node has ended in time.
+Task<Result<Datum>> await_remote_end(SessionServices* services, int32_t pid, int64_t millis) {
+  constexpr auto kPause = std::chrono::milliseconds(20);
+  runtime::Executor& executor = *services->node.client.env().executor;
+  const runtime::Instant began = executor.now();
+  const ActivityRequest request{.sessions = true};
+  for (;;) {
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor, kPause, services->session.cancel));
+    const runtime::Instant asked = executor.now();
+    const Activity found = co_await services->node.server->activity()->gather(
+        executor, request, services->session.cancel);
+    CO_RETURN_IF_ERROR(services->session.cancel.status());
+    // After a second, gather() leaves out the sessions of a node that has not answered.
+    const bool ended = executor.now() - asked < std::chrono::seconds(1) &&
+                       std::ranges::count(found.sessions, pid, &SessionRow::pid) == 0;
+    if (ended || (executor.now() - began) / std::chrono::milliseconds(1) >= millis)
+      co_return Datum::of_bool(ended);
+  }
+}
+
 // A session on another reactor hears of its end later. The caller waits for that, so that a client
 // which goes on to use the terminated connection finds it broken, as in PostgreSQL.
 template <bool kTerminates>
@@ -173,7 +193,12 @@ Result<Datum> stop_backend(SessionServices& services, Args args) {
   const AwaitedKey key{"pg_terminate_backend", static_cast<uint64_t>(pid)};
   if (!kTerminates || !services.session.statement.awaited.is_recorded(key)) {
     const std::optional<SessionDirectory::Entry> listed = services.node.directory.find(pid);
-    if (!listed) return stop_remote_backend(services, pid, kTerminates);
+    if (!listed) {
+      ASSIGN_OR_RETURN(const Datum sent, stop_remote_backend(services, pid, kTerminates));
+      if (!sent.as_bool() || timeout == 0) return sent;
+      return services.session.await(
+          key, await_remote_end(&services, static_cast<int32_t>(pid), timeout));
+    }
     RETURN_IF_ERROR(may_signal(services.session, listed->role, kTerminates));
     const bool waits =
         kTerminates && (timeout > 0 || session_on_this_reactor(services, listed->pid) == nullptr);

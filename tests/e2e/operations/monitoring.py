@@ -126,6 +126,12 @@ def signals():
     becomes(lambda: b(f"SELECT count(DISTINCT pid) {sleeping}"), [["3"]])
     same(b(f"SELECT bool_and(pg_terminate_backend(pid)) {sleeping}"), [["t"]])
     becomes(lambda: b("SELECT count(*) FROM pg_stat_activity"), [["3"]])
+    # With a timeout, the session has ended when the call returns, on whichever node it was.
+    for port in PORTS:
+        victim = Session(port)
+        pid = victim("SELECT pg_backend_pid()")[0][0]
+        same(b(f"SELECT pg_terminate_backend({pid}, 60000)"), [["t"]])
+        same(b(f"SELECT count(*) FROM pg_stat_activity WHERE pid = {pid}"), [["0"]])
 
 
 def traces():
