@@ -162,6 +162,10 @@ Result<Datum> range_of_texts(SessionServices& services, Args args) {
     return invalid_argument("quorate.range_of() needs a table that stores rows",
                             sqlstate::kWrongObjectType);
   RETURN_IF_ERROR(session.require(relation, privilege::kSelect));
+  // A search would find the key at which a range begins, which may be that of a hidden row.
+  if (session.rights().is_under_policies(*session.present(), table))
+    return denied("quorate.range_of() is not allowed under the row-level security of table " +
+                  table->name);
   ASSIGN_OR_RETURN(Bytes key, primary_key_from(table, args.subspan(1), session.eval.io));
   return session.await({"range_of"}, find_range(&session, std::move(key)));
 }

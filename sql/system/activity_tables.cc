@@ -175,7 +175,8 @@ void add_contention(const ActivityView& v, const Activity& past, Rows* out) {
     if (then != known->second.begin()) --then;
     return {num(then->second->pid), v.query(then->second->key.role, then->second->query)};
   };
-  const KeyText names(*v.context.catalog, v.context.database, v.rights);
+  const CatalogPtr catalog = catalog_of_rights(v.context);
+  const KeyText names(*catalog, v.context.database, v.rights);
   const bool sees_keys = v.rights.acts_as(kReadAllStatsRole);
   for (const RowLockRow& l : v.activity.waits) {
     const auto waiter = side(l.txn, l), holder = side(l.blocker, l);

@@ -10,7 +10,8 @@ namespace {
 runtime::Task<Status> fill_ranges(SystemTableContext context, Rows* out) {
   auto ranges = co_await context.cluster->ranges(context.cancel);
   if (!ranges.ok()) co_return ranges.status();
-  const KeyText names(*context.catalog, context.database, rights_of(context.eval));
+  const CatalogPtr catalog = catalog_of_rights(context);
+  const KeyText names(*catalog, context.database, rights_of(context.eval));
   for (const RangeRow& r : *ranges)
     out->add({num(static_cast<int64_t>(r.id)), text_or_null(names.tables_in(r.span)),
               text(names.key(r.span.start)), text(names.key(r.span.end)),
@@ -70,7 +71,8 @@ runtime::Task<Status> fill_versions(SystemTableContext context, Rows* out) {
 runtime::Task<Status> fill_locks(SystemTableContext context, Rows* out) {
   auto locks = co_await context.cluster->locks(context.cancel);
   if (!locks.ok()) co_return locks.status();
-  const KeyText names(*context.catalog, context.database, rights_of(context.eval));
+  const CatalogPtr catalog = catalog_of_rights(context);
+  const KeyText names(*catalog, context.database, rights_of(context.eval));
   for (const LockRow& l : *locks)
     out->add({num(static_cast<int64_t>(l.range_id)), text_or_null(names.table_of(l.key)),
               text(names.key(l.key)), text(l.transaction), text(l.mode), flag(l.granted),

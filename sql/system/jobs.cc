@@ -65,7 +65,8 @@ Datum recovery_point_age(const StoredJob& job, int64_t now) {
   return Interval{.micros = std::max<int64_t>(age, 0) / 1000 * 1000}.to_datum();
 }
 
-void add_stored_job(const StoredJob& job, JobRequest request, int64_t now, Rows* out) {
+void add_stored_job(const StoredJob& job, JobRequest request, int64_t now, const Rights& reader,
+                    Rows* out) {
   const JobRecord& r = job.record;
   const JobProgress& p = job.progress;
   const std::optional<double> fraction = job.fraction();
@@ -74,6 +75,8 @@ void add_stored_job(const StoredJob& job, JobRequest request, int64_t now, Rows*
   std::string message = error.message();
   if (!error.fields().detail.empty()) message += "\n" + error.fields().detail;
   if (!r.error.ok() && !p.setback.ok()) message += "\nUndoing it: " + p.setback.message();
+  // A message may quote a row, which is not for those who only monitor the job.
+  if (!reader.acts_as(r.role)) message = fmt::format("SQLSTATE {}", error.sqlstate().view());
   out->add({num(static_cast<int64_t>(r.id)), text(job_command(r.type)), null(), null(), null(),
             r.has_ended() || p.phase.empty() ? null() : text(p.phase),
             r.node ? num(static_cast<int64_t>(r.node.value)) : null(),
@@ -94,7 +97,7 @@ runtime::Task<Status> fill_jobs(SystemTableContext context, Rows* out) {
     if (!job.record.has_ended()) {
       CO_ASSIGN_OR_RETURN(request, co_await context.session->job_request(job.record.id));
     }
-    add_stored_job(job, request, context.eval->statement_micros, out);
+    add_stored_job(job, request, context.eval->statement_micros, rights_of(context.eval), out);
   }
   CO_ASSIGN_OR_RETURN(const auto builds, co_await shown_builds(&context));
   for (const ShownBuild& s : builds) {

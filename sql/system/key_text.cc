@@ -45,6 +45,14 @@ bool may_hold(const KeySpan& span, const TableDescriptor& table) {
   });
 }
 
+// One answer for all indexes, because their entries also hold the primary key.
+bool may_read_keys(const CatalogSnapshot& catalog, const Rights& reader, const TablePtr& table) {
+  for (const IndexDescriptor& index : table->indexes)
+    for (const IndexColumn& c : index.columns)
+      if (!reader.reads_all_of(*table, c.column)) return false;
+  return !reader.is_under_policies(catalog, table);
+}
+
 }  // namespace
 
 KeyText::KeyText(const CatalogSnapshot& catalog, Oid database, const Rights& reader)
@@ -57,8 +65,10 @@ KeyText::KeyText(const CatalogSnapshot& catalog, Oid database, const Rights& rea
       const SchemaDescriptor* schema = catalog.schema(table->schema);
       if (schema != nullptr && (d->oid != database || schema->name != "public"))
         name += schema->name + ".";
-      tables_[table->storage] = {name + table->name, table,
-                                 reader.is_under_policies(catalog, table)};
+      // The reader's rights are those that it has in its own database.
+      const bool shown =
+          reader.superuser() || (d->oid == database && may_read_keys(catalog, reader, table));
+      tables_[table->storage] = {name + table->name, table, !shown};
     }
   }
 }

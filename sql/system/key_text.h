@@ -13,7 +13,7 @@ namespace quorate::sql::system {
 class KeyText {
  public:
   // Names are those of `catalog`, which must outlive it; tables of other databases than `database`
-  // are qualified with theirs. Values are left out where policies hide rows from `reader`.
+  // are qualified with theirs. Values are left out unless `reader` may select them in all rows.
   KeyText(const CatalogSnapshot& catalog, Oid database, const Rights& reader = {});
 
   // Table, index, and as many column values as the key holds whole; what has no name or can't be

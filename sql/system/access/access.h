@@ -25,6 +25,8 @@ Ownership ownership_of(const CatalogSnapshot& catalog, Oid object);
 Ownership ownership_of(const Relation& r);
 Ownership type_ownership(const CatalogSnapshot& catalog, Oid type);
 Rights rights_of(const EvalContext* eval);
+// The catalog that those rights apply to: today's, also if the statement reads the past.
+CatalogPtr catalog_of_rights(const SystemTableContext& context);
 // Whether information_schema lists the object: the role owns it or has a privilege on it.
 bool is_listed(const Source& s, Oid object, ColumnId column = 0);
 

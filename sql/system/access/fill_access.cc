@@ -367,6 +367,12 @@ Rights rights_of(const EvalContext* eval) {
   return eval != nullptr ? current_rights(eval->io) : Rights();
 }
 
+CatalogPtr catalog_of_rights(const SystemTableContext& context) {
+  if (context.eval == nullptr) return context.catalog;
+  const Result<CatalogReader> reader = CatalogSession::reader_of(*context.eval);
+  return reader.ok() && reader->facts().present ? reader->facts().present : context.catalog;
+}
+
 bool is_listed(const Source& s, Oid object, ColumnId column) {
   const Rights rights = rights_of(s.eval);
   if (rights.superuser() || rights.require_owner(s.catalog, object).ok() ||

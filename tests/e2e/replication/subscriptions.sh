@@ -75,6 +75,9 @@ there "INSERT INTO part VALUES (1); INSERT INTO item (code) VALUES (1); UPDATE p
 expect_soon 1 "SELECT string_agg(what, ' ' ORDER BY what) FROM seen" "bDELETE1 bINSERT0 bUPDATE1"
 there "ALTER TABLE item ADD more date; UPDATE item SET more = '2024-02-29'"
 job_says running 'missing replicated column: "more"'
+"$quorate" debug zip "$cluster_dir/report.zip" --sql "127.0.0.1:$(sql_port 1)" >/dev/null || fail "debug zip"
+grep -aq 'is held up: SQLSTATE' "$cluster_dir/report.zip" && ! grep -aq 'missing replicated' "$cluster_dir/report.zip" ||
+  fail "the archive has the message of a job's error"
 here "ALTER TABLE item ADD more date"
 both "CREATE TABLE late (id int PRIMARY KEY)"
 there "CREATE PUBLICATION q FOR TABLE late; INSERT INTO late VALUES (0)"
@@ -88,6 +91,7 @@ here "ALTER SUBSCRIPTION s DISABLE; ALTER SUBSCRIPTION s SET (binary); INSERT IN
 for id in 1 2 3 4 5 6; do there "INSERT INTO late VALUES ($id), (-$id)"; done
 here "ALTER SUBSCRIPTION s ENABLE"
 job_says paused "inserted row (id)=(3) of public.late"
+expect "$(sql 1 "CREATE ROLE exporter IN ROLE pg_monitor; SET ROLE exporter; $(job error)")" "SQLSTATE 23505" "a monitor reads no row"
 expect "$(sql 1 "SELECT min(id) FROM late")" -2
 here "ALTER SUBSCRIPTION s SKIP (lsn = '$(sql 1 "$(job "substring(error FROM 'finished at (.*)\.')")")')"
 job_says paused "row (id)=(5)"

@@ -100,6 +100,18 @@ def keys_stay_hidden() -> None:
     assert b"secret".hex() in str(ok(admin, "TABLE quorate.ranges"))
     assert b"secret".hex() not in str(ok(ann, "TABLE quorate.ranges"))
     ok(admin, "DROP TABLE word")
+    assert ann("SELECT quorate.range_of('doc', 1)") == "42501"
+    # Without policies, a key needs SELECT, and that today.
+    ok(admin, "CREATE TABLE token (t text PRIMARY KEY); INSERT INTO token VALUES ('s3cret')")
+    ok(admin, "ALTER TABLE token SPLIT AT VALUES ('s3cret')")
+    for change, shown in [("GRANT SELECT (t) ON token TO ann", True), ("REVOKE ALL ON token FROM ann", False)]:
+        before = ok(admin, "SELECT clock_timestamp()")[0][0]
+        ok(admin, change)
+        ok(admin, "BEGIN; SELECT FROM token FOR UPDATE")
+        for view in ("ranges", "locks", f"locks AS OF SYSTEM TIME '{before}'"):
+            assert ("s3cret" in str(ok(ann, f"SELECT * FROM quorate.{view}"))) == shown, (change, view)
+        ok(admin, "ROLLBACK")
+    ok(admin, "DROP TABLE token")
 
 
 def key_actions_show_no_hidden_row() -> None:
@@ -144,6 +156,22 @@ def the_past() -> None:
     ok(ann, "RESET quorate.max_staleness")
 
 
+def extensions() -> None:
+    close = "REVOKE ALL ON ALL {} IN SCHEMA public FROM {}"
+    ok(admin, "CREATE EXTENSION pgcrypto; CREATE EXTENSION pg_stat_statements")
+    for kind in ("FUNCTIONS", "ROUTINES", "TABLES"):
+        assert admin(close.format(kind, "PUBLIC")) == "0A000", kind
+    ok(admin, f"BEGIN; {close.format('FUNCTIONS', 'ann')}; {close.format('PROCEDURES', 'PUBLIC')}; ROLLBACK")
+    ok(admin, "CREATE SCHEMA closed; ALTER EXTENSION pgcrypto SET SCHEMA closed; DROP EXTENSION pg_stat_statements")
+    ok(admin, f"BEGIN; {close.format('FUNCTIONS', 'PUBLIC')}; ROLLBACK")
+    for schema in ("closed", "public"):
+        assert ann(f"SELECT {schema}.gen_salt('bf')") in ("42501", "42883"), schema
+    ok(admin, "ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC")
+    assert admin("CREATE EXTENSION hstore") == "0A000"
+    ok(admin, "CREATE EXTENSION hstore SCHEMA closed")
+    ok(admin, "ALTER DEFAULT PRIVILEGES GRANT EXECUTE ON FUNCTIONS TO PUBLIC; DROP SCHEMA closed CASCADE")
+
+
 def backups() -> None:
     policy("tenant = my_tenant()")
     ok(admin, "ATTACH BACKUP 'file://open' AS old")
@@ -180,5 +208,5 @@ gives(COUNT, 3000)
 ok(admin, f"ALTER TABLE doc ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON doc TO ann USING ({OWN})")
 gives(COUNT, 30)
 for case in (plans, counts_tell_nothing, changed_rows, conflicts_tell_nothing, keys_stay_hidden,
-             key_actions_show_no_hidden_row, the_past, backups):
+             key_actions_show_no_hidden_row, the_past, extensions, backups):
     case()
