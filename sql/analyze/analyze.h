@@ -31,6 +31,7 @@ struct AnalyzeContext {
   Oid role = kPostgresRole, session_role = kPostgresRole;
   CatalogPtr present;          // whose privileges count if `catalog` is of the past; else null
   Oid reader = kPostgresRole;  // of the past: the role outside all SECURITY DEFINER routines
+  bool chosen_past = false;    // the client has named the time, so the rights of then count too
   bool row_security = true;    // false: it is an error if policies apply
   // The table that CREATE TABLE AS fills: the search path does not find it. If it is a materialized view, it can be written, and reading it runs its query.
   Oid new_table = 0;

@@ -23,6 +23,7 @@ struct TransactionModes {
   std::optional<bool> read_only, deferrable;
   std::optional<Timestamp> as_of;  // reads what was there then; never in a statement's tree
   bool stale = false;              // quorate.max_staleness has chosen `as_of`
+  bool as_of_named = false;        // the client has, by AS OF SYSTEM TIME or a snapshot's name
   bool level_named = false;        // by BEGIN or SET TRANSACTION
 };
 

@@ -17,15 +17,17 @@ class CallRights {
 
   // 42501 unless the role has EXECUTE now; role 0 is the current one. In a transaction that reads the
   // past, only its owner may call a routine that has been changed or dropped since.
-  // `r` is from `catalog`.
-  Status check(const CatalogPtr& catalog, bool in_past, const RoutineDescriptor& r, Oid role);
+  // `r` is from `catalog`. `chosen_past` is as in AnalyzeContext.
+  Status check(const CatalogPtr& catalog, bool in_past, bool chosen_past,
+               const RoutineDescriptor& r, Oid role);
 
  private:
   const RoleCatalog& source_;
   const SessionRoles& roles_;
   // Weak, so that an idle session keeps no old version in memory.
   std::weak_ptr<const CatalogSnapshot> catalog_, present_;
-  std::set<std::tuple<Oid, Oid, Oid>> allowed_;  // routine, role, outer role
+  // The routine, the role, the current and the outer role, and `chosen_past`.
+  std::set<std::tuple<Oid, Oid, Oid, Oid, bool>> allowed_;
 };
 
 }  // namespace quorate::sql

@@ -109,6 +109,7 @@ Status set_as_of(SessionContext& session, const ParsedStatement& parsed, MomentP
   if (moment >= session.node.client.now()) return bad_moment("the timestamp is in the future");
   withdraw_stale(session);
   session.transaction.modes.as_of = moment;
+  session.transaction.modes.as_of_named = true;
   session.transaction.modes.read_only = true;
   session.versions.drop_catalog();
   return Status();
@@ -132,6 +133,7 @@ Status import_snapshot(SessionContext& session, const std::string& identifier) {
   if (!moment || identifier != fmt::format("{:016X}", moment.packed) || moment >= latest)
     return invalid_argument("invalid snapshot identifier: \"" + identifier + "\"");
   session.transaction.modes.as_of = moment;
+  session.transaction.modes.as_of_named = true;
   session.transaction.modes.read_only = true;
   session.versions.drop_catalog();
   return Status();

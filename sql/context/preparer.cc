@@ -65,14 +65,18 @@ const std::string& Preparer::cache_prefix() {
   const uint64_t statistics = s_.transaction.analyzed.empty()
                                   ? s_.node.table_statistics->generation()
                                   : s_.transaction.analyzed.back()->taken.packed;
-  if (prefix_.empty() || prefix_version_ != version || prefix_role_ != s_.roles.current() ||
-      prefix_statistics_ != statistics || prefix_fingerprint_ != settings) {
+  if (prefix_.empty() || s_.transaction.in_past || prefix_version_ != version ||
+      prefix_role_ != s_.roles.current() || prefix_statistics_ != statistics ||
+      prefix_fingerprint_ != settings) {
     prefix_statistics_ = statistics;
     prefix_role_ = s_.roles.current();
     prefix_version_ = version;
     prefix_fingerprint_ = settings;
     std::string who = settings;
     if (!s_.node.client.planted.has<"plans_of_any_role">()) who += std::to_string(prefix_role_);
+    if (s_.transaction.in_past)
+      who += fmt::format(" {} {} {}", s_.roles.outer(), s_.roles.session(),
+                         s_.transaction.modes.as_of_named);
     who.push_back('\0');
     who += std::to_string(s_.state.database);
     who += s_.state.temporary_schema;
@@ -104,6 +108,7 @@ AnalyzeContext Preparer::analyze_context() {
   c.session_role = s_.roles.session();
   if (s_.transaction.in_past) c.present = s_.present();
   c.reader = s_.roles.outer();
+  c.chosen_past = s_.transaction.in_past && s_.transaction.modes.as_of_named;
   c.row_security = s_.settings.find("row_security") != "off";
   c.io = &s_.eval.io;
   c.may_store_recent_builtins = s_.node.client.active(kRecentBuiltins);

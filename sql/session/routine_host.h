@@ -31,7 +31,8 @@ class RoutineHost final : public routine::Host {
   void end_key_action(Oid before) override { s_.roles.end_key_action(before); }
   Status restricted(Oid owner, const std::function<Status()>& work) override;
   Status may_call(const RoutineDescriptor& r, Oid role) override {
-    return call_rights_.check(s_.transaction.visible, s_.transaction.in_past, r, role);
+    const TransactionState& t = s_.transaction;
+    return call_rights_.check(t.visible, t.in_past, t.in_past && t.modes.as_of_named, r, role);
   }
   Status subtransaction(const std::function<Status()>& work) override;
   bool may_end_transaction() const override { return s_.statement.top_level_call; }

@@ -14,14 +14,24 @@ bool is_same_view(const TableDescriptor& then, const TablePtr& now) {
          now->view->security_barrier == then.view->security_barrier;
 }
 
-// Whose rights count for what a view reads. A view of the past lends its present owner's, and only
-// if it is still the same.
+Oid role_lent_by(const TablePtr& view, const AnalyzeContext& context) {
+  return view && !view->view->security_invoker ? view->ownership.owner : context.role;
+}
+
+Status lacked_then(Status refusal) {
+  if (refusal.ok()) return refusal;
+  return std::move(refusal).with_detail(
+      "The privilege was not held at the time that the transaction reads.");
+}
+
+// Whose rights count today for what a view reads. A view of the past lends its present owner's,
+// and only if it is still the same.
 Oid role_behind(TablePtr view, const AnalyzeContext& context) {
   if (view && context.present) {
     TablePtr now = context.present->table(view->oid);
     view = is_same_view(*view, now) ? std::move(now) : nullptr;
   }
-  return view && !view->view->security_invoker ? view->ownership.owner : context.role;
+  return role_lent_by(view, context);
 }
 
 constexpr Oid kNextval = 1574;
@@ -94,35 +104,78 @@ Status AccessList::check_past(const Use& use, const AnalyzeContext& context) {
   return moved ? rights.require(present, now->schema, privilege::kUsage) : Status();
 }
 
+Status AccessList::check_held(const Use& use, const AnalyzeContext& context,
+                              const CatalogSnapshot& catalog, Oid role) {
+  const Rights rights(catalog, context.database, role);
+  if (rights.superuser()) return {};
+  const TablePtr table = use.table ? catalog.table(use.table->oid) : nullptr;
+  if (use.table && !table && context.present && rights.acts_as(use.table->ownership.owner))
+    return {};
+  if (use.table && !table) return denied("permission denied for table " + use.table->name);
+  const Securable object = table ? *find_securable(catalog, table->oid)
+                                 : system_securable(use.system->schema(), use.system->name());
+  if (!table && use.system->oid() == kSubscriptionClass &&
+      use.needs.contains(kSubscriptionConnectionColumn))
+    return denied("permission denied for table pg_subscription");
+  const uint32_t held = rights.held(object);
+  for (const auto& [column, needed] : use.needs) {
+    uint32_t missing = needed & ~held;
+    if (missing != 0 && table)
+      missing &= ~(column == 0 ? rights.held_on_any_column(*table) : rights.held(*table, column));
+    if (missing != 0) return denied_for(object);
+  }
+  return {};
+}
+
+// A value may have been erased before the role got its privilege.
+Status AccessList::check_held_then(const Use& use, const AnalyzeContext& context, Oid role) {
+  return lacked_then(check_held(use, context, *context.catalog, role));
+}
+
+// A view or a SECURITY DEFINER routine that reads several relations may consult one for the right to
+// see another. In the past that would bring back a withdrawn right, so the reader needs its own.
+Status AccessList::check_lent_in_past(const Use& use, const AnalyzeContext& context) const {
+  const Rights reader(*context.present, context.database, context.reader);
+  if (reader.acts_as(role_behind(use.view, context))) return {};
+  const auto is_named = [](const Use& u) { return !u.view && !u.needs.empty(); };
+  if (use.view ? routines_of_closed(*context.catalog, *use.view->view).has_value()
+               : std::ranges::count_if(entries_, is_named) == 1)
+    return {};
+  const Rights then(*context.catalog, context.database, context.reader);
+  const bool filtered = use.table && (then.is_under_policies(*use.table) ||
+                                      reader.is_under_policies(*present_table(context, use.table)));
+  if (!filtered && check_held(use, context, *context.present, context.reader).ok() &&
+      check_held_then(use, context, context.reader).ok())
+    return {};
+  return denied(use.view ? "permission denied for view " + use.view->name
+                         : "permission denied for a SECURITY DEFINER function")
+      .with_detail(
+          "It reads several relations, or calls a function that may read one. In the past, only "
+          "a role that may read all their rows itself can use it.");
+}
+
 Status AccessList::check(const AnalyzeContext& context) const {
   for (const Use& use : entries_) {
     if (use.needs.empty()) continue;
-    const CatalogSnapshot& catalog = present_catalog(context);
     if (context.present && use.table) RETURN_IF_ERROR(check_past(use, context));
-    const Rights rights(catalog, context.database, role_behind(use.view, context));
-    if (rights.superuser()) continue;
-    const TablePtr table = use.table ? catalog.table(use.table->oid) : nullptr;
-    if (use.table && !table && context.present) continue;  // its owner reads it
-    if (use.table && !table) return denied("permission denied for table " + use.table->name);
-    const Securable object = table ? *find_securable(catalog, table->oid)
-                                   : system_securable(use.system->schema(), use.system->name());
-    if (!table && use.system->oid() == kSubscriptionClass &&
-        use.needs.contains(kSubscriptionConnectionColumn))
-      return denied("permission denied for table pg_subscription");
-    const uint32_t held = rights.held(object);
-    for (const auto& [column, needed] : use.needs) {
-      uint32_t missing = needed & ~held;
-      if (missing != 0 && table)
-        missing &= ~(column == 0 ? rights.held_on_any_column(*table) : rights.held(*table, column));
-      if (missing != 0) return denied_for(object);
-    }
+    const CatalogSnapshot& present = present_catalog(context);
+    // check_past() has left a dropped relation to its owner.
+    if (!context.present || !use.table || present.table(use.table->oid))
+      RETURN_IF_ERROR(check_held(use, context, present, role_behind(use.view, context)));
+    if (!context.chosen_past) continue;
+    RETURN_IF_ERROR(check_role_in_past(*context.catalog, present, context.database,
+                                       context.session_role, context.reader));
+    if (needs_past_rights(context))
+      RETURN_IF_ERROR(check_held_then(use, context, role_lent_by(use.view, context)));
+    RETURN_IF_ERROR(check_lent_in_past(use, context));
   }
   return {};
 }
 
 bool AccessList::has_row_security(const AnalyzeContext& context) const {
   return std::ranges::any_of(entries_, [&](const Use& use) {
-    return use.table && present_table(context, use.table)->row_security.enabled;
+    return use.table && (use.table->row_security.enabled ||
+                         present_table(context, use.table)->row_security.enabled);
   });
 }
 
@@ -132,8 +185,9 @@ AccessList::Entry AccessList::table_below(Entry entry) const {
   return entry;
 }
 
-Oid AccessList::role_of(Entry entry, const AnalyzeContext& context) const {
-  return role_behind(entries_[entry - 1].view, context);
+Oid AccessList::role_of(Entry entry, const AnalyzeContext& context, bool in_past) const {
+  const TablePtr& view = entries_[entry - 1].view;
+  return in_past ? role_lent_by(view, context) : role_behind(view, context);
 }
 
 bool AccessList::needs(Entry entry, uint32_t privilege) const {
@@ -148,6 +202,38 @@ void AccessList::adopt_policy(Entry first, Entry table) {
     if (use.view == policy) use.view = entries_[table - 1].view;
 }
 
+bool needs_past_rights(const AnalyzeContext& context) {
+  return context.chosen_past &&
+         !Rights(*context.present, context.database, context.role).superuser();
+}
+
+Status check_role_in_past(const CatalogSnapshot& past, const CatalogSnapshot& present, Oid database,
+                          Oid session, Oid outer) {
+  const auto is_superuser = [&](Oid role) { return Rights(present, database, role).superuser(); };
+  if (is_superuser(outer)) return {};
+  // A role that did not exist had not even the privileges of PUBLIC.
+  if (find_role(past, outer) &&
+      (session == outer || is_superuser(session) || is_role_member(past, database, session, outer)))
+    return {};
+  return lacked_then(denied("permission denied to use role \"" + role_name(present, outer) + "\""));
+}
+
+std::optional<std::vector<RoutinePtr>> routines_of_closed(const CatalogSnapshot& catalog,
+                                                          const ViewDefinition& condition) {
+  if (condition.sources.size() > 1) return std::nullopt;
+  std::vector<RoutinePtr> out;
+  for (size_t i = 0; i <= out.size(); ++i) {
+    const ViewDefinition& names = i == 0 ? condition : out[i - 1]->bound->names;
+    for (const auto& [object, column] : names.dependencies) {
+      const RoutinePtr r = find_routine(catalog, object);
+      if (!r || std::ranges::count(out, r) > 0) continue;
+      if (!r->bound || !r->bound->names.sources.empty()) return std::nullopt;
+      out.push_back(r);
+    }
+  }
+  return out;
+}
+
 TablePtr present_table(const AnalyzeContext& context, const TablePtr& table) {
   const TablePtr now = context.present ? context.present->table(table->oid) : nullptr;
   return now ? now : table;
@@ -155,8 +241,11 @@ TablePtr present_table(const AnalyzeContext& context, const TablePtr& table) {
 
 Status require_privilege(const AnalyzeContext& context, Oid object, uint32_t privileges) {
   if (context.role == kPostgresRole) return {};
-  const CatalogSnapshot& catalog = present_catalog(context);
-  return Rights(catalog, context.database, context.role).require(catalog, object, privileges);
+  const auto require_in = [&](const CatalogSnapshot& catalog) {
+    return Rights(catalog, context.database, context.role).require(catalog, object, privileges);
+  };
+  RETURN_IF_ERROR(require_in(present_catalog(context)));
+  return needs_past_rights(context) ? lacked_then(require_in(*context.catalog)) : Status();
 }
 
 Status require_schema_usage(const AnalyzeContext& context, std::string_view schema) {

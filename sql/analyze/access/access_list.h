@@ -4,6 +4,7 @@
 #pragma once
 
 #include "sql/analyze/analyze.h"
+#include "sql/catalog/routine.h"
 #include "values/types/acl_item.h"
 
 namespace quorate::sql {
@@ -28,8 +29,8 @@ class AccessList {
   bool has_row_security(const AnalyzeContext& context) const;
   // Of a view that is written to: the entry of the table below it.
   Entry table_below(Entry entry) const;
-  // Whose rights count.
-  Oid role_of(Entry entry, const AnalyzeContext& context) const;
+  // Whose rights count today, or counted at the time that is read.
+  Oid role_of(Entry entry, const AnalyzeContext& context, bool in_past) const;
   bool needs(Entry entry, uint32_t privilege) const;
   // A policy of `table` was analyzed as a view, from entry `first` on. It reads its own row
   // without privileges, and other tables with the rights that count for `table`.
@@ -43,7 +44,11 @@ class AccessList {
     std::map<ColumnId, uint32_t> needs;
     std::vector<ColumnId> base_columns;  // of a view
   };
+  static Status check_held(const Use& use, const AnalyzeContext& context,
+                           const CatalogSnapshot& catalog, Oid role);
   static Status check_past(const Use& use, const AnalyzeContext& context);
+  static Status check_held_then(const Use& use, const AnalyzeContext& context, Oid role);
+  Status check_lent_in_past(const Use& use, const AnalyzeContext& context) const;
 
   std::vector<Use> entries_;
 };
@@ -52,6 +57,14 @@ class AccessList {
 inline const CatalogSnapshot& present_catalog(const AnalyzeContext& context) {
   return context.present ? *context.present : *context.catalog;
 }
+// Whether those of the time that is read must allow the statement too (docs/decisions/0120).
+bool needs_past_rights(const AnalyzeContext& context);
+// 42501 unless `outer` existed at the time of `past`, and the session's role could SET ROLE to it.
+Status check_role_in_past(const CatalogSnapshot& past, const CatalogSnapshot& present, Oid database,
+                          Oid session, Oid outer);
+// The routines that a view or a policy calls, at any depth. None if it may read more than one relation.
+std::optional<std::vector<RoutinePtr>> routines_of_closed(const CatalogSnapshot& catalog,
+                                                          const ViewDefinition& condition);
 // The table itself if it was dropped since.
 TablePtr present_table(const AnalyzeContext& context, const TablePtr& table);
 

@@ -26,23 +26,6 @@ void add_inner_queries(Query& q, std::vector<Query*>* out) {
   });
 }
 
-// The routines that a condition calls, at any depth. None if it may read more than its own row.
-std::optional<std::vector<RoutinePtr>> routines_of_closed(const CatalogSnapshot& catalog,
-                                                          const ViewDefinition& condition) {
-  if (condition.sources.size() > 1) return std::nullopt;
-  std::vector<RoutinePtr> out;
-  for (size_t i = 0; i <= out.size(); ++i) {
-    const ViewDefinition& names = i == 0 ? condition : out[i - 1]->bound->names;
-    for (const auto& [object, column] : names.dependencies) {
-      const RoutinePtr r = find_routine(catalog, object);
-      if (!r || std::ranges::count(out, r) > 0) continue;
-      if (!r->bound || !r->bound->names.sources.empty()) return std::nullopt;
-      out.push_back(r);
-    }
-  }
-  return out;
-}
-
 // Whether today's condition finds all that it names in the past, as it is today.
 bool means_same_in_past(const AnalyzeContext& context, const ViewDefinition& condition,
                         const std::vector<RoutinePtr>& routines) {
@@ -80,8 +63,10 @@ class TablePolicies {
         const Relation& r = q->relations[at];
         // The other relation of an INSERT is `excluded`.
         if (!r.table || (q->command == Command::kInsert && at != q->target)) continue;
+        const bool then = needs_past_rights(a.context()) && r.table->row_security.enabled;
         if (present_table(a.context(), r.table)->row_security.enabled)
-          RETURN_IF_ERROR(TablePolicies(a, *q, at, outer).apply());
+          RETURN_IF_ERROR(TablePolicies(a, *q, at, outer, false).apply());
+        if (then) RETURN_IF_ERROR(TablePolicies(a, *q, at, outer, true).apply());
       }
     }
     return {};
@@ -90,8 +75,8 @@ class TablePolicies {
  private:
   using Demands = std::vector<PolicyDemand>;
 
-  TablePolicies(Analyzer& a, Query& q, uint32_t at, const TablePolicies* outer)
-      : a_(a), query_(q), at_(at), outer_(outer) {}
+  TablePolicies(Analyzer& a, Query& q, uint32_t at, const TablePolicies* outer, bool of_past)
+      : a_(a), query_(q), at_(at), outer_(outer), of_past_(of_past) {}
 
   Status apply() {
     if (!rights_.is_under_policies(*table_)) return {};
@@ -177,11 +162,11 @@ class TablePolicies {
   Status filter(Demands list) {
     if (list.empty()) return {};
     std::ranges::stable_partition(list, [](const PolicyDemand& d) { return !d.name.empty(); });
-    ExprPtr all = make_expr(ExprKind::kAnd, oid::kBool);
+    ExprPtr& all = query_.relations[at_].policy;
+    if (!all || !of_past_) all = make_expr(ExprKind::kAnd, oid::kBool);
     for (const PolicyDemand& d : list) {
       ASSIGN_OR_RETURN(all->args.emplace_back(), bind(d));
     }
-    query_.relations[at_].policy = std::move(all);
     return {};
   }
 
@@ -204,7 +189,7 @@ class TablePolicies {
   }
 
   Result<ExprPtr> bind(const ViewDefinition& condition) {
-    RETURN_IF_ERROR(check_time(condition));
+    if (!of_past_) RETURN_IF_ERROR(check_time(condition));
     auto as_view = std::make_shared<TableDescriptor>();
     as_view->view = condition;
     const AccessList::Entry first = a_.access.last() + 1;
@@ -246,12 +231,14 @@ class TablePolicies {
   Query& query_;
   const uint32_t at_;
   const TablePolicies* const outer_;
-  const TablePtr table_ = present_table(context_, query_.relations[at_].table);
+  const bool of_past_;  // the policies and roles of the time that is read, not today's
+  const TablePtr table_ =
+      of_past_ ? query_.relations[at_].table : present_table(context_, query_.relations[at_].table);
   // They differ in a write to a view.
   const AccessList::Entry named_ = query_.relations[at_].access;
   const AccessList::Entry entry_ = a_.access.table_below(named_);
-  const Rights rights_{present_catalog(context_), context_.database,
-                       a_.access.role_of(entry_, context_)};
+  const Rights rights_{of_past_ ? *context_.catalog : present_catalog(context_), context_.database,
+                       a_.access.role_of(entry_, context_, of_past_)};
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "sql/services/large_objects/access.h"
 
+#include "sql/analyze/access/access_list.h"
 #include "sql/catalog/privileges.h"
 #include "sql/exec/routines.h"
 #include "sql/schema/large_objects.h"
@@ -149,7 +150,35 @@ bool Access::checks_privileges() const { return s_.settings.find("lo_compat_priv
 
 Status Access::require(const Header& object, uint32_t privilege) const {
   const Securable securable = securable_of(object);
-  if ((s_.rights().held(securable) & privilege) != 0 || !checks_privileges()) return {};
+  const Rights rights = s_.rights();
+  if (rights.superuser() || !checks_privileges()) return {};
+  if ((rights.held(securable) & privilege) == 0) return denied_for(securable);
+  return s_.transaction.in_past ? require_in_past(object, privilege) : Status();
+}
+
+// As for a table, the privilege is needed both then and now, and what is gone is left to its owner.
+Status Access::require_in_past(const Header& then, uint32_t privilege) const {
+  const CatalogSnapshot& past = *s_.transaction.catalog;
+  const CatalogPtr present = s_.present();
+  const Oid database = s_.state.database;
+  const Securable securable = securable_of(then);
+  if (s_.transaction.modes.as_of_named) {
+    RETURN_IF_ERROR(
+        check_role_in_past(past, *present, database, s_.roles.session(), s_.roles.outer()));
+    if ((Rights(past, database, s_.roles.current()).held(securable) & privilege) == 0)
+      return denied_for(securable);
+  }
+  Header now;
+  if (const LargeObjectTables tables = large_object_tables(*present, database)) {
+    const std::unique_ptr<txn::Transaction> reader = s_.node.client.begin({.read_only = true});
+    reader->set_cancel(s_.cancel);
+    reader->begin_statement();
+    ASSIGN_OR_RETURN(now, Store(reader.get(), tables, present).find(then.oid));
+  }
+  const Rights rights = s_.rights();
+  if (now.exists ? (rights.held(securable_of(now)) & privilege) != 0
+                 : rights.acts_as(then.ownership.owner))
+    return {};
   return denied_for(securable);
 }
 

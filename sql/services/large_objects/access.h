@@ -39,6 +39,7 @@ class Access {
   Result<Header> lock_row(Oid oid);
   Result<Header> lock_free_row();
   bool checks_privileges() const;
+  Status require_in_past(const Header& then, uint32_t privilege) const;
 
   SessionServices& services_;
   SessionContext& s_;

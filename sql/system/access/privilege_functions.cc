@@ -167,12 +167,29 @@ Result<Datum> has_privilege_on(const CatalogReader& r, AclKind kind, Args a) {
   return flag(holds(rights, *object, asked));
 }
 
-template <AclKind kKind>
-Result<Datum> has_privilege(const CatalogReader& r, Args a) {
-  return has_privilege_on(r, kKind, a);
+// A view or a policy may guard its rows by the answer, or by its negation. So in the past neither
+// answer is safe for a right that was granted since.
+template <class Question>
+Result<Datum> unless_granted_since(const CatalogReader& r, const Question& ask) {
+  ASSIGN_OR_RETURN(const Datum now, ask(r));
+  const CatalogPtr& present = r.facts().present;
+  if (!present || now.is_null() || !now.as_bool() ||
+      Rights(*present, r.view().database(), r.facts().role).superuser())
+    return now;
+  const CatalogReader past(CatalogPtr(CatalogPtr(), &r.view().catalog()), r.view().database(),
+                           r.view().path(), {.role = r.facts().role});
+  const Result<Datum> then = ask(past);
+  if (then.ok() && !then->is_null() && then->as_bool()) return now;
+  return denied("the privilege was not held at the time that the transaction reads");
 }
 
-Result<Datum> has_column_privilege(const CatalogReader& r, Args a) {
+template <AclKind kKind>
+Result<Datum> has_privilege(const CatalogReader& r, Args a) {
+  return unless_granted_since(
+      r, [&](const CatalogReader& at) { return has_privilege_on(at, kKind, a); });
+}
+
+Result<Datum> has_privilege_on_column(const CatalogReader& r, Args a) {
   ASSIGN_OR_RETURN(const Rights rights, subject(r, a, 3));
   ASSIGN_OR_RETURN(const auto object, object_argument(r, AclKind::kTable, a[a.size() - 3]));
   ASSIGN_OR_RETURN(const Asked asked, asked_for(a.back().as_bytes(), privilege::kOfColumn));
@@ -201,7 +218,12 @@ Result<Datum> has_column_privilege(const CatalogReader& r, Args a) {
                    sqlstate::kUndefinedColumn);
 }
 
-Result<Datum> has_role(const CatalogReader& r, Args a) {
+Result<Datum> has_column_privilege(const CatalogReader& r, Args a) {
+  return unless_granted_since(
+      r, [&](const CatalogReader& at) { return has_privilege_on_column(at, a); });
+}
+
+Result<Datum> has_privilege_on_role(const CatalogReader& r, Args a) {
   const CatalogSnapshot& catalog = rights_catalog(r);
   ASSIGN_OR_RETURN(const Rights rights, subject(r, a, 2));
   ASSIGN_OR_RETURN(const Oid role, role_argument(r, a[a.size() - 2]));
@@ -210,6 +232,11 @@ Result<Datum> has_role(const CatalogReader& r, Args a) {
               ((asked.privileges & kMember) &&
                is_role_member(catalog, r.view().database(), rights.role(), role)) ||
               ((asked.privileges & privilege::kUsage) && rights.acts_as(role)));
+}
+
+Result<Datum> has_role(const CatalogReader& r, Args a) {
+  return unless_granted_since(
+      r, [&](const CatalogReader& at) { return has_privilege_on_role(at, a); });
 }
 
 Result<Datum> acl_default(const CatalogReader& r, Args a) {

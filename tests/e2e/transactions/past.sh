@@ -90,4 +90,45 @@ expect "$(psql -XqAt -v VERBOSITY=sqlstate -h 127.0.0.1 -p "$(sql_port 1)" -U po
 snapshot=$(sql 1 "BEGIN READ ONLY; SELECT pg_export_snapshot(); COMMIT")
 sql 1 "CREATE OR REPLACE VIEW kept AS SELECT id FROM pay WHERE false" || fail "narrow"
 refused 42501 "BEGIN; SET TRANSACTION SNAPSHOT '$snapshot'; SET LOCAL ROLE clerk; TABLE kept"
+
+# Nor more than it had then. Each of these secrets was erased or withdrawn before the role could read it.
+sql 1 "CREATE ROLE team; CREATE ROLE hr; CREATE TABLE secret AS SELECT 1 AS id, 'x' AS word;
+  $(for t in granted by_column of_team handed purged guarded papers; do echo "CREATE TABLE $t AS TABLE secret;"; done)
+  CREATE TABLE allowed AS SELECT 'clerk'::name AS who; CREATE SCHEMA opened CREATE TABLE inside (id int);
+  CREATE FUNCTION is_allowed() RETURNS bool SECURITY DEFINER RETURN EXISTS (TABLE allowed);
+  CREATE VIEW by_subquery AS SELECT * FROM papers WHERE current_user IN (TABLE allowed);
+  CREATE VIEW by_join AS SELECT word FROM papers JOIN allowed ON who = current_user; CREATE VIEW over_join AS TABLE by_join;
+  CREATE VIEW by_call AS SELECT * FROM papers WHERE is_allowed();
+  CREATE VIEW by_role AS SELECT * FROM papers WHERE pg_has_role('hr', 'MEMBER');
+  CREATE VIEW by_own_rows AS SELECT * FROM papers WHERE EXISTS (SELECT FROM papers WHERE id = 1);
+  CREATE VIEW own_join AS SELECT count(*) FROM guarded, allowed;
+  CREATE FUNCTION by_query() RETURNS text LANGUAGE sql SECURITY DEFINER AS 'SELECT word FROM papers, allowed';
+  CREATE FUNCTION by_helper() RETURNS text LANGUAGE sql SECURITY DEFINER AS 'SELECT word FROM papers WHERE is_allowed()';
+  CREATE FUNCTION by_steps() RETURNS text LANGUAGE plpgsql SECURITY DEFINER AS
+    'BEGIN PERFORM FROM allowed; RETURN (SELECT word FROM papers WHERE found); END';
+  CREATE FUNCTION opened() RETURNS text LANGUAGE sql SECURITY DEFINER AS 'SELECT word FROM secret';
+  REVOKE ALL ON FUNCTION opened FROM PUBLIC; ALTER TABLE purged ENABLE ROW LEVEL SECURITY;
+  GRANT SELECT ON by_subquery, by_join, over_join, by_call, by_role, by_own_rows, own_join, purged, guarded, allowed, opened.inside TO clerk;
+  GRANT SELECT (id) ON by_column TO clerk; GRANT SELECT ON of_team TO team; GRANT SELECT ON guarded TO PUBLIC;
+  SELECT lo_from_bytea(n, 'x') FROM generate_series(1, 5) n; GRANT SELECT ON LARGE OBJECT 1, 2, 3 TO clerk;
+  ALTER LARGE OBJECT 5 OWNER TO clerk" >/dev/null || fail "secrets"
+moment=$(sql 1 "SELECT clock_timestamp()")
+sleep 0.2
+sql 1 "GRANT SELECT ON granted, by_column TO clerk; GRANT team, hr TO clerk; ALTER TABLE handed OWNER TO clerk;
+  DELETE FROM purged; ALTER TABLE purged DISABLE ROW LEVEL SECURITY; DELETE FROM allowed;
+  GRANT USAGE ON SCHEMA opened TO clerk; GRANT ALL ON FUNCTION opened TO clerk; REVOKE ALL ON LARGE OBJECT 2 FROM clerk;
+  SELECT lo_unlink(3); GRANT SELECT ON LARGE OBJECT 4 TO clerk; ALTER LARGE OBJECT 5 OWNER TO other" >/dev/null || fail "grants"
+as_clerk="BEGIN AS OF SYSTEM TIME '$moment'; SET LOCAL SESSION AUTHORIZATION clerk"
+for relation in granted by_column of_team handed opened.inside by_subquery by_join over_join by_call by_role by_own_rows; do
+  refused 42501 "$as_clerk; TABLE $relation"
+done
+for call in {by_query,by_helper,by_steps,opened}"()" "lo_get("{2,3,4,5}")" "lo_open(2, 262144)"; do
+  refused 42501 "$as_clerk; SELECT $call"
+done
+refused 42501 "BEGIN AS OF SYSTEM TIME '$moment'; SET LOCAL ROLE team; TABLE of_team; ${as_clerk#*;}; SET LOCAL ROLE team; TABLE of_team"
+sql 1 "CREATE ROLE newcomer" || fail "a new role"
+refused 42501 "BEGIN AS OF SYSTEM TIME '$moment'; SET LOCAL ROLE newcomer; TABLE guarded"
+expect "$(sql 1 "$as_clerk; SELECT count(*) FROM purged; SELECT id FROM by_column; TABLE own_join; SELECT length(lo_get(1))" | xargs)" \
+  "0 1 1 1" "what it could read then"
+expect "$(sql 1 "BEGIN AS OF SYSTEM TIME '$moment'; SELECT word, length(lo_get(3)) FROM purged")" "x|1" "a superuser, whatever was granted"
 echo "past: passed"
