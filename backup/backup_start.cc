@@ -1,11 +1,13 @@
 // The statement's part of a backup: all that can be refused at once, or needs the passphrase.
 #include "backup/backup_job.h"
+#include "backup/mounted.h"
 #include "backup/next_image.h"
 #include "backup/own_folder.h"
 #include "backup/probe.h"
 #include "base/archive.h"
 #include "range/route/receipts.h"
 #include "runtime/until_cancelled.h"
+#include "sql/settings/server_defaults.h"
 #include "txn/history/protection.h"
 
 namespace quorate::backup {
@@ -66,10 +68,14 @@ class BackupStart {
     auto reading = runtime::until_cancelled(
         *context_.env.executor, range::last_recovery(&context_.router.system()), cancel_);
     CO_ASSIGN_OR_RETURN(plan_.recovered, co_await reading);
-    CO_RETURN_IF_ERROR(co_await check_shared(&context_, &store_, cancel_));
     CO_ASSIGN_OR_RETURN(const bool kept, co_await keep_folder());
+    CO_RETURN_IF_ERROR(co_await check_shared(&context_, &store_, cancel_));
     auto choosing = kept ? choose_kind() : make_folder();
     CO_RETURN_IF_ERROR(co_await choosing);
+    const sql::TransactionBody copy = [this](txn::Transaction* txn) {
+      return sql::copy_system_settings(txn, &context_.client);
+    };
+    CO_RETURN_IF_ERROR(co_await sql::in_transaction(&context_.client, &copy, cancel_));
     CO_RETURN_IF_ERROR(cancel_.status());
     const sql::TransactionBody write = [this](txn::Transaction* txn) { return write_rows(txn); };
     const runtime::CancelToken never;
@@ -102,22 +108,28 @@ class BackupStart {
     }
   }
 
+  // False: a new one is to be started.
   runtime::Task<Result<bool>> keep_folder() {
-    if (found_.key.name.empty()) co_return false;
-    const Folder locked = context_.folder(store_, found_.key);
-    const Status ours = co_await confirm_folder(locked, &found_, cancel_);
-    if (is_lost_folder(ours)) {
-      warn("starting a new folder", ours);
+    if (found_.key.name.empty()) {
+      if (!request_.new_folder)
+        CO_RETURN_IF_ERROR(co_await check_directory_mounted(&context_, plan_.url, cancel_));
       co_return false;
     }
-    CO_RETURN_IF_ERROR(ours);
+    const Folder locked = context_.folder(store_, found_.key);
+    const Status ours = co_await confirm_folder(locked, &found_, cancel_);
+    const bool missing = ours.code() == StatusCode::kCorruption;
+    if (missing && !request_.new_folder) co_return folder_is_missing(found_);
+    const bool lost = missing || ours.code() == StatusCode::kAlreadyExists;
+    if (!lost) CO_RETURN_IF_ERROR(ours);
     Result<FolderKey> key =
         co_await unlock_folder_key(context_.env, found_.key.path, found_.key.object, passphrase_);
-    // Until the first backup has succeeded, the passphrase may change.
-    if (!key.ok() && found_.number == 0) co_return false;
-    if (!key.ok())
+    // A passphrase may be chosen until the first backup has succeeded, or when the folder is gone.
+    const bool may_change = found_.number == 0 || (missing && passphrase_.has_value());
+    if (!key.ok() && !may_change)
       co_return Status(key.status())
           .with_hint("All backups into one URL have the same passphrase, or none.");
+    if (lost) warn("starting a new folder", ours);
+    if (lost || !key.ok()) co_return false;
     plan_.key = std::move(*key);
     co_return true;
   }

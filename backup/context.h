@@ -26,6 +26,8 @@ struct Context {
   Options options;
   // Makes a range begin at the key. It may merge again.
   std::function<runtime::Task<Status>(Bytes)> split;
+  // Runs a statement in a database as the superuser, in a session of its own.
+  std::function<runtime::Task<Status>(sql::Oid, std::string, runtime::CancelToken)> run_sql;
 
   Result<std::unique_ptr<objects::Store>> open(std::string_view url) const {
     if (stores == nullptr) return failed_precondition("this node has no object storage");

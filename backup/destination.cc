@@ -4,6 +4,7 @@
 #include "range/keys.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/reserved_tables.h"
+#include "sql/jobs/job_table.h"
 
 namespace quorate::backup {
 namespace {
@@ -15,6 +16,11 @@ runtime::Task<Result<T>> read_backup_row(txn::Transaction* txn, Bytes key, T val
                       co_await sql::catalog_store::get_row(txn, key, txn::LockMode::kNone));
   if (row.present(0)) CO_RETURN_IF_ERROR(decode(row.value(0), value));
   co_return std::move(value);
+}
+
+runtime::Task<Status> read_destination_into(Destination* out, txn::Transaction* txn) {
+  CO_ASSIGN_OR_RETURN(*out, co_await read_destination(txn, out->url));
+  co_return Status();
 }
 
 runtime::Task<Status> raise_stored_time(txn::Transaction* txn, Bytes key, Timestamp to) {
@@ -59,6 +65,15 @@ Bytes wanted_moment_key() {
 
 runtime::Task<Result<Destination>> read_destination(txn::Transaction* txn, std::string url) {
   return read_backup_row(txn, destination_key(url), Destination{.url = url});
+}
+
+runtime::Task<Result<Destination>> find_destination(txn::Client* client, std::string url,
+                                                    runtime::CancelToken cancel) {
+  Destination found;
+  found.url = std::move(url);
+  const sql::TransactionBody body = std::bind_front(read_destination_into, &found);
+  CO_RETURN_IF_ERROR(co_await sql::in_transaction(client, &body, cancel));
+  co_return std::move(found);
 }
 
 runtime::Task<Result<std::vector<Destination>>> read_destinations(txn::Transaction* txn) {

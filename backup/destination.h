@@ -70,6 +70,9 @@ Bytes wanted_moment_key();
 
 // Without a row, it has only the URL.
 runtime::Task<Result<Destination>> read_destination(txn::Transaction* txn, std::string url);
+// The same in a transaction of its own.
+runtime::Task<Result<Destination>> find_destination(txn::Client* client, std::string url,
+                                                    runtime::CancelToken cancel);
 runtime::Task<Result<std::vector<Destination>>> read_destinations(txn::Transaction* txn);
 Status put_destination(txn::Transaction* txn, const Destination& destination);
 

@@ -5,6 +5,7 @@
 #include "backup/format/names.h"
 #include "backup/format/object_cursor.h"
 #include "backup/format/retention.h"
+#include "backup/mounted.h"
 
 namespace quorate::backup {
 namespace {
@@ -47,6 +48,16 @@ runtime::Task<Status> confirm_folder(Folder folder, const Destination* destinati
     if (stored != destination->manifest) co_return folder_is_taken(folder, ours);
   }
   co_return newest > ours ? folder_is_taken(folder, newest) : Status();
+}
+
+Status check_is_newest(const Destination& own, const FolderKey& key, const Manifest& manifest) {
+  if (own.listed.empty() || own.listed.back().to <= newest_moment(manifest)) return {};
+  if (own.key.name != key.name)
+    return folder_is_missing(own).with_hint(fmt::format(
+        R"(Check the mount. To read an older folder, name it: "{}/{}".)", own.url, key.path));
+  return corruption(
+             fmt::format("the newest manifest is missing from \"{}/{}\"", own.url, own.key.path))
+      .with_hint("To read an earlier backup, name its time. SHOW BACKUPS IN lists the times.");
 }
 
 runtime::Task<Result<std::vector<std::string>>> take_stock(Folder folder, Layer layer,

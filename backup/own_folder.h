@@ -12,10 +12,10 @@ namespace quorate::backup {
 // kAlreadyExists: another cluster has the folder. kCorruption: its key is gone.
 runtime::Task<Status> confirm_folder(Folder folder, const Destination* destination,
                                      runtime::CancelToken cancel);
-inline bool is_lost_folder(const Status& confirmed) {
-  return confirmed.code() == StatusCode::kAlreadyExists ||
-         confirmed.code() == StatusCode::kCorruption;
-}
+
+// Fails if this cluster has written a later backup to the URL than the manifest has: XX001 if into the
+// folder of `key`, else 58P01. Read `own` before the manifest.
+Status check_is_newest(const Destination& own, const FolderKey& key, const Manifest& manifest);
 
 // The store's names for what interrupted runs have left among the layer's objects.
 // kCorruption if the layer lacks an object. Reads only lists.

@@ -4,6 +4,7 @@
 // (11 ..., range/interleaving.h). An image has each key of these spans that has a row at its time:
 //
 //   catalog_store::head_key(), next_oid_key()   the second may be absent, or behind the descriptors
+//   settings_copy_key()                         may be absent
 //   catalog_store::descriptors_span()
 //   saved_sequences()                           SequenceState only, and ahead of the image's time
 //   saved_statistics()
@@ -18,6 +19,7 @@
 #include "range/keys.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/reserved_tables.h"
+#include "sql/settings/server_defaults.h"
 
 namespace quorate::backup {
 
@@ -31,7 +33,10 @@ inline KeySpan saved_statistics() {
 inline std::vector<KeySpan> saved_catalog() {
   return {KeySpan::point(sql::catalog_store::head_key()),
           KeySpan::point(sql::catalog_store::next_oid_key()),
-          sql::catalog_store::descriptors_span(), saved_sequences(), saved_statistics()};
+          KeySpan::point(sql::settings_copy_key()),
+          sql::catalog_store::descriptors_span(),
+          saved_sequences(),
+          saved_statistics()};
 }
 // Plain tables, then interleaved ones.
 inline KeySpan saved_tables() {

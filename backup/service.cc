@@ -8,6 +8,7 @@
 #include "backup/probe.h"
 #include "backup/restore/database_copy.h"
 #include "backup/restore/restore.h"
+#include "backup/saved_rows.h"
 #include "runtime/contain.h"
 
 namespace quorate::backup {
@@ -70,6 +71,21 @@ runtime::Task<Result<sql::AttachOutcome>> Service::attach(sql::AttachRequest req
                                                           runtime::CancelToken cancel) {
   return runtime::contained(&context_.env, "ATTACH BACKUP",
                             attach_backup(&context_, std::move(request), std::move(cancel)));
+}
+
+runtime::Task<Result<sql::OpenedBackup>> Service::open(sql::BackupLocation location,
+                                                       std::optional<Timestamp> as_of,
+                                                       runtime::CancelToken cancel) {
+  return runtime::contained(
+      &context_.env, "RESTORE ROWS",
+      open_saved_rows(&context_, std::move(location), as_of, std::move(cancel)));
+}
+
+runtime::Task<Result<sql::SavedChunk>> Service::read(Bytes address, KeySpan span,
+                                                     runtime::CancelToken cancel) {
+  return runtime::contained(
+      &context_.env, "RESTORE ROWS",
+      read_saved_rows(&context_, std::move(address), std::move(span), std::move(cancel)));
 }
 
 runtime::Task<Result<std::vector<std::string>>> Service::copy_database(

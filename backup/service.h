@@ -25,6 +25,11 @@ class Service final : public sql::Backups {
                                                 runtime::CancelToken cancel) override;
   runtime::Task<Result<sql::AttachOutcome>> attach(sql::AttachRequest request,
                                                    runtime::CancelToken cancel) override;
+  runtime::Task<Result<sql::OpenedBackup>> open(sql::BackupLocation location,
+                                                std::optional<Timestamp> as_of,
+                                                runtime::CancelToken cancel) override;
+  runtime::Task<Result<sql::SavedChunk>> read(Bytes address, KeySpan span,
+                                              runtime::CancelToken cancel) override;
   runtime::Task<Result<std::vector<std::string>>> copy_database(
       sql::CopyDatabaseRequest request, runtime::CancelToken cancel) override;
   runtime::Task<Result<std::vector<sql::ListedBackup>>> list(

@@ -26,6 +26,16 @@ Task<Result<sql::AttachOutcome>> JobsPort::attach(sql::AttachRequest request, To
   return on_store(token, std::bind_front(&Backups::attach, &backups_, std::move(request)));
 }
 
+Task<Result<sql::OpenedBackup>> JobsPort::open(sql::BackupLocation location,
+                                               std::optional<Timestamp> as_of, Token token) {
+  return on_store(token, std::bind_front(&Backups::open, &backups_, std::move(location), as_of));
+}
+
+Task<Result<sql::SavedChunk>> JobsPort::read(Bytes address, KeySpan span, Token token) {
+  return on_store(token,
+                  std::bind_front(&Backups::read, &backups_, std::move(address), std::move(span)));
+}
+
 Task<Result<std::vector<std::string>>> JobsPort::copy_database(sql::CopyDatabaseRequest request,
                                                                Token token) {
   return on_store(token, std::bind_front(&Backups::copy_database, &backups_, std::move(request)));

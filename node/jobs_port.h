@@ -23,6 +23,10 @@ class JobsPort final : public sql::Backups {
   runtime::Task<Result<uint64_t>> start_restore(sql::RestoreRequest request, Token token) override;
   runtime::Task<Result<sql::AttachOutcome>> attach(sql::AttachRequest request,
                                                    Token token) override;
+  runtime::Task<Result<sql::OpenedBackup>> open(sql::BackupLocation location,
+                                                std::optional<Timestamp> as_of,
+                                                Token token) override;
+  runtime::Task<Result<sql::SavedChunk>> read(Bytes address, KeySpan span, Token token) override;
   runtime::Task<Result<std::vector<std::string>>> copy_database(sql::CopyDatabaseRequest request,
                                                                 Token token) override;
   runtime::Task<Result<std::vector<sql::ListedBackup>>> list(

@@ -6,6 +6,7 @@
 #include "node/background_work.h"
 #include "node/catalog_service.h"
 #include "node/health_report.h"
+#include "node/job_session.h"
 #include "node/operator_audit.h"
 #include "node/sequence_service.h"
 #include "range/wire/rpc_methods.h"
@@ -82,7 +83,12 @@ backup::Context Node::backup_context() {
           .stores = options_.stores,
           .ranges = [this] { return view_->ranges(); },
           .options = options_.backup,
-          .split = [this](Bytes key) { return view_->split_unpinned(std::move(key)); }};
+          .split = [this](Bytes key) { return view_->split_unpinned(std::move(key)); },
+          .run_sql =
+              [this](sql::Oid database, std::string text, runtime::CancelToken cancel) {
+                return run_job_statement(services_.get(), &listener_->cancels(), database,
+                                         std::move(text), std::move(cancel));
+              }};
 }
 
 Node::Node(runtime::Env& env, NodeOptions options)

@@ -400,7 +400,7 @@ void add_restore_flags(CLI::App* start, RestoreFlags& flags) {
           ->check(given);
   start
       ->add_option("--restore-to", flags.to,
-                   "restore the latest state at or before this time (UTC unless it names a zone)")
+                   "restore the state at exactly this time (UTC unless it names a zone)")
       ->check(given)
       ->needs(from);
   start

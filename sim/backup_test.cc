@@ -237,7 +237,8 @@ TEST_F(BackupJob, a_full_one_follows_a_lost_object_a_recovery_and_an_emptied_buc
   EXPECT_EQ(back_up(), "full");
   EXPECT_EQ(back_up(), "incremental");
   s3->objects.clear();
-  EXPECT_EQ(back_up(), "full");
+  expect_error("BACKUP INTO 's3://bucket/b'", "58P01");
+  EXPECT_EQ(back_up("WITH (new_folder)"), "full");
   EXPECT_TRUE(saved() == tables());
 }
 

@@ -192,7 +192,7 @@ TEST_F(Restore, all_nodes_of_a_larger_cluster_have_it_at_once) {
   }));
 }
 
-TEST_F(Restore, takes_the_newest_image_at_or_before_the_time) {
+TEST_F(Restore, takes_the_image_of_exactly_the_time) {
   run("CREATE TABLE t AS SELECT 1 AS n");
   const auto first = outside->run(main->query(back_up, kPatience));
   const std::string time = *first->rows[0][2];
@@ -201,6 +201,9 @@ TEST_F(Restore, takes_the_newest_image_at_or_before_the_time) {
   move_to(1);
   const std::string before = run("SELECT '" + time + "'::timestamptz - interval '1 microsecond'");
   expect_error(restore + " AS OF SYSTEM TIME '" + before + "'", "22023.*the oldest is of");
+  const std::string after = run("SELECT '" + time + "'::timestamptz + interval '1 microsecond'");
+  expect_error(restore + " AS OF SYSTEM TIME '" + after + "'", "22023.*lies in a gap");
+  expect_error(restore + " AS OF SYSTEM TIME '2099-01-01'", "22023.*reaches only to");
   EXPECT_THAT(run(restore + " AS OF SYSTEM TIME '" + time + "'"), testing::HasSubstr(time));
   EXPECT_EQ(run("TABLE t"), "1");
   expect_error(restore, "55000.*table \"postgres.public.t\"");

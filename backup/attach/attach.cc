@@ -125,7 +125,10 @@ class Attaching {
       for (size_t i = 0; i < rows.size(); ++i) {
         sql::TableStatistics statistics;
         CO_RETURN_IF_ERROR(decode(rows.value(i), statistics));
-        if (bytes > kAttachedStatisticsBytesMax) statistics.columns.clear();
+        // Sample values of an encrypted backup must not get into this cluster's backups.
+        if (bytes > kAttachedStatisticsBytesMax || !address.key.secret.empty())
+          statistics = {
+              .storage = statistics.storage, .taken = statistics.taken, .rows = statistics.rows};
         statistics_[statistics.storage] = statistics;
       }
       co_await runtime::yield(*context_.env.executor);

@@ -4,6 +4,7 @@
 #include "backup/continuous/merger.h"
 #include "backup/continuous/window.h"
 #include "backup/dropped_tables.h"
+#include "sql/settings/server_defaults.h"
 #include "txn/history/change_reader.h"
 #include "txn/history/protection.h"
 
@@ -232,6 +233,8 @@ class ContinuousRun {
     CO_RETURN_IF_ERROR(co_await job_.note_written(txn));
     if (!next_image()) CO_RETURN_IF_ERROR(co_await images_.clear_rows(txn));
     CO_RETURN_IF_ERROR(co_await move_protection(txn));
+    // The job may be older than the cluster version that keeps this copy.
+    CO_RETURN_IF_ERROR(co_await sql::copy_system_settings(txn, &context_.client));
     if (!answered_) {
       const Bytes result = encode_outcome(job_.plan, job_.manifest.layers.back());
       CO_RETURN_IF_ERROR(co_await sql::answer_job(txn, run_.claim, result));

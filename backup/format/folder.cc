@@ -94,7 +94,8 @@ Task<Result<std::optional<Manifest>>> Folder::newest_manifest(CancelToken cancel
       if (manifest.ok()) co_return std::optional<Manifest>(std::move(*manifest));
       failure = manifest.status();
       if (failure.code() != StatusCode::kCorruption || numbers.size() == 1) co_return failure;
-      co_return std::move(failure).with_hint("Move it away to read the earlier backups.");
+      co_return std::move(failure).with_hint(
+          "Move it away, and name the time of an earlier backup.");
     }
     failure = bytes.status();
     if (failure.code() != StatusCode::kCorruption) co_return failure;

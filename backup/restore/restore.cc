@@ -9,6 +9,7 @@
 #include "range/route/receipts.h"
 #include "sql/catalog/storage_use.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/jobs/job.h"
 #include "sql/schema/temporary.h"
 #include "sql/statistics/store.h"
 
@@ -116,8 +117,14 @@ class RestoreRun {
     if (result_.empty()) {
       CO_RETURN_IF_ERROR(co_await copy());
       CO_RETURN_IF_ERROR(co_await commit(&RestoreRun::publish));
+      CO_RETURN_IF_ERROR(log_notices());
     }
     CO_RETURN_IF_ERROR(co_await make_restored_known(&context_, run_.cancel));
+    if (plan() == nullptr && !saved_.settings.empty()) co_await spread_settings();
+    const Status added = co_await add_keys();
+    if (!added.ok() && (!undoes || sql::is_passing(added))) co_return added;
+    // The tables stay, but the job ends with the error that it is being undone for.
+    if (!added.ok()) result_.clear();
     co_return co_await commit(&RestoreRun::end);
   }
 
@@ -181,6 +188,35 @@ class RestoreRun {
     RestoreTarget target(context_.catalog, txn);
     CO_RETURN_IF_ERROR(co_await target.begin());
     co_return co_await target.publish(&saved_, &*keys_);
+  }
+
+  // No client may be waiting for them.
+  Status log_notices() const {
+    sql::BackupOutcome outcome;
+    RETURN_IF_ERROR(decode(result_, outcome));
+    for (const std::string& notice : outcome.notices)
+      context_.env.log.info("job {}: {}", run_.claim.id, notice);
+    return {};
+  }
+
+  // A node that this misses reads them within seconds.
+  Task<void> spread_settings() {
+    const std::string reload = "SELECT pg_reload_conf()";
+    const std::vector<const sql::DatabaseDescriptor*> databases = saved_.data.databases();
+    for (const sql::DatabaseDescriptor* database : databases) {
+      const Status told = co_await context_.run_sql(database->oid, reload, run_.cancel);
+      if (told.ok() || sql::is_passing(told)) break;
+    }
+  }
+
+  Task<Status> add_keys() {
+    if (plan() == nullptr) co_return Status();
+    sql::BackupOutcome outcome;
+    CO_RETURN_IF_ERROR(decode(result_, outcome));
+    CO_RETURN_IF_ERROR(
+        co_await add_left_out_keys(&context_, plan()->selection.target, &outcome, run_.cancel));
+    result_ = encode(outcome);
+    co_return Status();
   }
 
   Task<Status> discard(txn::Transaction* txn) {

@@ -3,7 +3,7 @@
 //   start()   checks the backup and the cluster, and reserves ids
 //   run()     copies the rows in pieces, which no descriptor names yet (restore_copy.h)
 //             then one transaction publishes the catalog (restore_target.h, partial_restore.h)
-//             the job ends when all nodes know it
+//             when all nodes know it, the job adds foreign keys to live tables (left_out_keys.h)
 //   undo()    makes garbage of what was copied, unless it is published
 #pragma once
 

@@ -4,6 +4,7 @@
 #include "backup/continuous/catch_up.h"
 #include "backup/destination.h"
 #include "backup/format/reader.h"
+#include "backup/own_folder.h"
 #include "backup/saved_keys.h"
 #include "base/ordered_encoding.h"
 #include "sql/catalog/missing_value.h"
@@ -23,7 +24,7 @@ Task<Result<Manifest>> manifest_with_image(Folder folder, runtime::CancelToken c
   co_return std::move(*manifest);
 }
 
-// Who has a continuous backup expects the very moment, so an earlier one is not taken instead.
+// Who names a time expects that very moment, so an earlier one is never taken instead.
 // `job` is this cluster's continuous backup that should reach `time`, or 0.
 Status check_restorable(const Manifest& manifest, Timestamp time, uint64_t job) {
   const auto intervals = restorable_intervals(manifest);
@@ -33,7 +34,7 @@ Status check_restorable(const Manifest& manifest, Timestamp time, uint64_t job) 
     return invalid_argument(fmt::format("there is no backup at or before {}; the oldest is of {}",
                                         wanted, image_time_text(later->from)));
   const Interval& before = later[-1];
-  if (time.micros() <= before.to.micros() || (before.from == before.to && job == 0)) return {};
+  if (time.micros() <= before.to.micros()) return {};
   const std::string end = image_time_text(before.to);
   if (later != intervals.end())
     return invalid_argument(fmt::format("{} lies in a gap of the backup, from {} to {}", wanted,
@@ -60,6 +61,7 @@ Status add_catalog_row(BytesView key, BytesView value, ImageCatalog* into) {
   BytesView rest;
   sql::Oid oid = 0;
   const bool parsed = range::keys::parse_table_key(key, table, index, rest);
+  if (key == sql::settings_copy_key()) into->settings = value;
   if (parsed && table == sql::reserved_table::kHead) return note_next_oid(key, value, into);
   if (!parsed || !take_ordered_u32(rest, oid))
     return corruption("the backup's catalog has an unknown key");
@@ -106,7 +108,10 @@ Task<Result<ImageAddress>> find_image(const Context* context, sql::BackupLocatio
   CO_ASSIGN_OR_RETURN(out.key,
                       co_await read_folder_key(context->env, *store, path, passphrase, cancel));
   const Folder folder = context->folder(*store, out.key);
+  CO_ASSIGN_OR_RETURN(const Destination own,
+                      co_await find_destination(&context->client, out.url, cancel));
   CO_ASSIGN_OR_RETURN(Manifest manifest, co_await manifest_with_image(folder, cancel));
+  if (!as_of) CO_RETURN_IF_ERROR(check_is_newest(own, out.key, manifest));
   uint64_t job = 0;
   if (as_of && as_of->micros() > newest_moment(manifest).micros()) {
     CO_ASSIGN_OR_RETURN(job, co_await let_backup_catch_up(context, out.key.name, *as_of, cancel));

@@ -21,8 +21,8 @@ struct ImageAddress {
   }
 };
 
-// At `as_of` if a continuous backup covers that, which this cluster's own is asked to do. Else the
-// newest one at or before it. 22023 if all are later, or if a continuous backup has ended before;
+// The image of exactly `as_of`, or without that the newest one. This cluster's own continuous backup is
+// asked to reach that time. 22023 with the nearest times if the backup does not have it.
 // 0A000 if it is of a cluster version that is not active here.
 runtime::Task<Result<ImageAddress>> find_image(const Context* context, sql::BackupLocation location,
                                                std::optional<Timestamp> as_of,
@@ -41,6 +41,7 @@ struct ImageCatalog {
   sql::CatalogData data;
   std::vector<sql::Oid> oids;           // of all descriptors, ascending
   std::map<sql::Oid, Bytes> sequences;  // their states
+  Bytes settings;                       // of ALTER SYSTEM. Empty: it has none
   sql::Oid next_oid = 0;
   std::multimap<sql::Oid, std::string> unfinished_indexes;  // by table: a notice for each
 

@@ -7,6 +7,7 @@
 #include "sql/catalog/storage_use.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/settings/server_defaults.h"
 
 namespace quorate::backup {
 
@@ -187,6 +188,9 @@ Task<Result<std::vector<std::string>>> RestoreTarget::publish(const ImageCatalog
     CO_RETURN_IF_ERROR(co_await txn_->relieve());
     co_await runtime::yield(*manager_.client().env().executor);
   }
+  if (!saved->settings.empty())
+    CO_RETURN_IF_ERROR(
+        co_await sql::restore_system_settings(txn_, &manager_.client(), saved->settings));
   std::vector<std::string> notices;
   CO_RETURN_IF_ERROR(settle_password(*saved, &notices));
   for (const auto& [table, notice] : saved->unfinished_indexes) notices.push_back(notice);

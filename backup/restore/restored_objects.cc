@@ -2,6 +2,7 @@
 
 #include "backup/restore/cluster_names.h"
 #include "backup/restore/counterparts.h"
+#include "backup/restore/left_out_keys.h"
 #include "backup/restore/renumbered_descriptors.h"
 #include "backup/restore/renumbered_rows.h"
 #include "backup/restore/restored_parts.h"
@@ -50,10 +51,26 @@ std::set<Oid> routines_of_keys(const std::vector<sql::TablePtr>& tables) {
     if (table->partition_key)
       for (const sql::PartitionColumn& key : table->partition_key->columns) {
         add(key.expression_sql);
-        out.insert(key.operator_class);
+        if (key.operator_class >= sql::kFirstUserOid) out.insert(key.operator_class);
       }
   }
   return out;
+}
+
+// Whether its owner's rights decide what others can read through it, or what its code can do. ANALYZE,
+// REINDEX and the actions of foreign keys run a table's functions as its owner.
+bool acts_as_its_owner(const sql::TableDescriptor& table) {
+  if (table.view) return !table.view->security_invoker;
+  const auto calls = [](const std::string& text) {
+    return !sql::stored_routine_names(text).empty();
+  };
+  const auto computes = [&](const sql::ColumnDescriptor& column) {
+    return calls(column.default_sql) || calls(column.generated_sql);
+  };
+  return table.materialized || !table.triggers.empty() ||
+         std::ranges::any_of(table.columns, computes) ||
+         std::ranges::any_of(table.checks, calls, &sql::CheckDescriptor::expression_sql) ||
+         !routines_of_keys({std::make_shared<const sql::TableDescriptor>(table)}).empty();
 }
 
 class ObjectMaker {
@@ -234,8 +251,35 @@ class ObjectMaker {
     return {};
   }
 
+  // Otherwise it would go to the superuser who restores it.
+  Status check_owner_exists(const sql::TableDescriptor& old) {
+    const sql::RolePtr owner = sql::find_role(saved_, old.ownership.owner);
+    if (owner == nullptr || owner->superuser || names_.role(owner->oid) != 0 ||
+        !acts_as_its_owner(old))
+      return {};
+    return not_found(fmt::format(R"({} "{}" cannot keep its owner "{}")", old.noun(), old.name,
+                                 owner->name))
+        .with_detail("It would act with the rights of a superuser.")
+        .with_hint("If the role was renamed, give it that name again. Otherwise create it first.");
+  }
+
+  // A table that is not just a copy in another schema must be as strict as it was.
+  Status check_constraints_stay(const sql::TableDescriptor& old) const {
+    if (!plan_.selection.schema_names.empty()) return {};
+    for (const sql::IndexDescriptor& index : old.indexes)
+      if ((index.declared_unique() || index.excludes()) && needs_new_build(saved_, old, index))
+        return unimplemented("restoring index \"" + index.name +
+                             "\" of a constraint that depends on OIDs")
+            .with_hint("Use RESTORE TABLE ... INTO SCHEMA, which leaves the index out.");
+    return check_referenced_tables(saved_, present_, plan_, old);
+  }
+
   Status add_table(const sql::TableDescriptor& old) {
-    if (!plan_.selection.bare) RETURN_IF_ERROR(check_partition_key(saved_, old));
+    if (!plan_.selection.bare) {
+      RETURN_IF_ERROR(check_partition_key(saved_, old));
+      RETURN_IF_ERROR(check_owner_exists(old));
+      RETURN_IF_ERROR(check_constraints_stay(old));
+    }
     auto& t = out_.tables.emplace_back(restored_part(saved_, plan_, old, &out_.notices));
     if (t.composite) RETURN_IF_ERROR(claim_type(t.name));
     RETURN_IF_ERROR(claim_relation(t.name));

@@ -66,6 +66,10 @@ sql::TableDescriptor restored_part(const sql::CatalogData& saved, const RestoreP
   }
   // See left_out_keys.h.
   std::erase_if(table.foreign_keys, [&](const auto& k) { return is_left_out(k.referenced_table); });
+  // The table behind FROM means nothing to what a constraint trigger enforces.
+  for (sql::TriggerDescriptor& trigger : table.triggers)
+    if (plan.selection.schema_names.empty() && is_left_out(trigger.referenced_table))
+      trigger.referenced_table = 0;
   std::erase_if(table.triggers, [&](const sql::TriggerDescriptor& trigger) {
     if (!is_left_out(trigger.referenced_table)) return false;
     if (trigger.parent == 0)

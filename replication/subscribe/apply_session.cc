@@ -4,6 +4,7 @@
 #include "runtime/sync.h"
 #include "sql/catalog/origins.h"
 #include "sql/jobs/last_recovery.h"
+#include "sql/session/discarding_sink.h"
 
 namespace quorate::replication {
 
@@ -43,29 +44,12 @@ Task<Status> become_replica(sql::SubscriptionPtr subscription, sql::SessionConte
 
 }  // namespace
 
-// Drops all results.
-class ApplySession::Sink final : public sql::ResultSink {
+// Feeds COPY FROM STDIN from the publisher.
+class ApplySession::Sink final : public sql::DiscardingSink {
  public:
   pgwire::Client* source = nullptr;
   runtime::CancelToken cancel;
 
-  void describe(const sql::ResultShape&) override {}
-  Status add_rows(const sql::ResultShape&, const sql::RowBatch&, size_t, size_t,
-                  const sql::IoContext&) override {
-    return Status();
-  }
-  void complete(std::string_view) override {}
-  void suspended() override {}
-  void empty_query() override {}
-  void notice(std::string_view, const Status&) override {}
-  void parameter_status(std::string_view, std::string_view) override {}
-  bool should_flush() const override { return false; }
-  Task<Status> flush() override { co_return Status(); }
-  uint64_t mark() const override { return 0; }
-  bool rewind(uint64_t) override { return true; }
-  void copy_out_begin(bool, size_t) override {}
-  void copy_out_data(BytesView) override {}
-  void copy_out_end() override {}
   Task<Status> copy_in_begin(bool, size_t) override {
     co_return source != nullptr ? Status() : unimplemented("COPY FROM STDIN in a subscription");
   }

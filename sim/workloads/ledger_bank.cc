@@ -239,7 +239,7 @@ std::string LedgerBank::judge_ledger(const std::set<size_t>& booked, Window take
       return fmt::format("entry {} was acknowledged {} us earlier and is missing", n,
                          taken.from - *entry.acknowledged);
   }
-  return judge_by_noted(booked, taken.moment);
+  return taken.moment == 0 ? "" : judge_by_noted(booked, taken.moment);
 }
 
 std::string LedgerBank::judge_transfers(const std::set<size_t>& booked, const SqlAnswer& accounts,

@@ -24,7 +24,7 @@ class LedgerBank : public check::SqlWorkload {
   // Microseconds of the true time, between which a state was taken.
   struct Window {
     int64_t from = 0, to = 0;
-    int64_t moment = INT64_MAX;  // the microsecond of its timestamp
+    int64_t moment = INT64_MAX;  // the microsecond of its timestamp; 0 if that is not known
   };
   int64_t true_time() { return static_cast<int64_t>(env().clock->wall_micros()); }
   runtime::Task<void> rest(uint64_t millis);

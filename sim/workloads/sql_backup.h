@@ -2,7 +2,7 @@
 //
 //   sql_backup.cc              beside the bank's clients, operators take, pause and check them
 //   sql_backup_continuous.cc   in most runs they keep a continuous one going
-//   sql_backup_copies.cc       they attach drawn moments, and restore tables and the database
+//   sql_backup_copies.cc       they attach drawn moments, and restore tables, rows and the database
 //   sql_backup_judge.cc        each promised moment is listed, all check clean, and damage is named
 //   sql_backup_restore.cc      the client of the new cluster (sim/restoration.h)
 #pragma once
@@ -49,6 +49,7 @@ class SqlBackup : public LedgerBank {
     std::string name;        // of its schema or database
     std::string make, drop;  // statements
     int64_t moment = 0;
+    std::optional<Window> replaced;  // when its rows are of, after RESTORE ROWS
     bool may_expire = false;
     bool promised = false;  // else it is there whole or not at all
   };
@@ -81,6 +82,8 @@ class SqlBackup : public LedgerBank {
 
   Copy* draw_copy(runtime::Random* random, const ShownBackups& listed, std::string_view folder);
   runtime::Task<void> copy_beside_traffic(check::SqlClient* client, runtime::Random* random);
+  // Gives the restored tables the rows of the live ones, and judges them.
+  runtime::Task<void> replace_rows(check::SqlClient* client, Copy* copy);
   void judge_failure_of(const Copy& copy, const Status& failure);
   runtime::Task<Result<std::string>> judge_copy(const Copy* copy, std::string address);
   // Attached ones are detached then.

@@ -1,4 +1,5 @@
-// Copies of the bank in the cluster that runs it: ATTACH BACKUP, RESTORE TABLE, RESTORE DATABASE.
+// Copies of the bank in the cluster that runs it: ATTACH BACKUP, RESTORE TABLE, RESTORE ROWS and
+// RESTORE DATABASE.
 #include <fmt/format.h>
 
 #include "sim/workloads/sql_backup.h"
@@ -61,9 +62,28 @@ Task<void> SqlBackup::copy_beside_traffic(SqlClient* client, Random* random) {
   const Result<std::string> wrong = co_await judge_copy(copy, text);
   judge_failure_of(*copy, wrong.status());
   if (wrong.ok() && !wrong->empty()) violated(*wrong);
+  if (copy->kind == Copy::kTables && copy->promised) co_await replace_rows(client, copy);
   if (random->chance(0.6)) co_return;
   copy->promised = false;
   (void)co_await once(client, copy->drop);
+}
+
+Task<void> SqlBackup::replace_rows(SqlClient* client, Copy* copy) {
+  const std::string text = fmt::format("RESTORE ROWS OF {0}.{1} FROM SCHEMA public", copy->name,
+                                       fmt::join(table_names(), ", " + copy->name + "."));
+  // It may fail or be cut off, and a restored cluster may have the rows from before.
+  const Window either{.from = window_of(copy->moment).from, .to = INT64_MAX, .moment = 0};
+  copy->replaced = either;
+  copy->make += "; " + text;
+  const int64_t began = true_time();
+  const Result<SqlAnswer> done = co_await once(client, text);
+  judge_failure_of(*copy, done.status());
+  if (!done.ok()) co_return;
+  Copy judged = *copy;
+  judged.replaced = Window{.from = began, .to = true_time(), .moment = 0};
+  const std::string address = client->address();
+  const Result<std::string> wrong = co_await judge_copy(&judged, address);
+  if (wrong.ok() && !wrong->empty()) violated(*wrong);
 }
 
 void SqlBackup::judge_failure_of(const Copy& copy, const Status& failure) {
@@ -92,7 +112,7 @@ Task<Result<std::string>> SqlBackup::judge_copy(const Copy* copy, std::string ad
     // judge_state() would try again, and so hide an error that passes.
     text = "SELECT max(id) FROM ledger; SELECT count(*) FROM slips";
     CO_RETURN_IF_ERROR(co_await client.query(text, std::chrono::seconds(20)));
-    const Window taken = window_of(copy->moment);
+    const Window taken = copy->replaced.value_or(window_of(copy->moment));
     const bool writable = copy->kind != Copy::kAttached;
     CO_ASSIGN_OR_RETURN(wrong, co_await judge_state(&client, taken, writable));
     if (wrong.empty() && copy->kind == Copy::kDatabase && stopped()) {

@@ -4,6 +4,7 @@
 //             index 2, no row:            its key is locked by who changes schemas
 //             index 3, key: 4 bytes       value: ChangeList; the key is its version % kChangeListsKept
 //             index 4, one row:           the next OID that no node has reserved (oid_pool.h)
+//             index 5, one row:           the values of ALTER SYSTEM (sql/settings/server_defaults.h)
 //   table 2   key: oid, 4 bytes           value: kind byte, then the encoded descriptor
 //   table 3   key: node id, 8 bytes       value: NodeLease; only earlier releases write it
 //   table 4   key: sequence's oid         value: SequenceState

@@ -2,7 +2,6 @@
 #include "sql/commands/await_job.h"
 #include "sql/commands/dispatch.h"
 #include "sql/commands/handlers.h"
-#include "sql/commands/schema_change.h"
 #include "sql/context/backups.h"
 #include "sql/context/past.h"
 #include "values/functions/registry.h"
@@ -145,6 +144,7 @@ BackupLocation backup_location(const BackupStatement& s) {
 Result<BackupRequest> backup_request(SessionContext& session, const BackupStatement& s) {
   BackupRequest request{backup_location(s), session.roles.current(), s.full};
   request.continuous = s.continuous;
+  request.new_folder = s.new_folder;
   if (s.retention) {
     ASSIGN_OR_RETURN(request.retention_micros,
                      backup_interval_micros(session, "retention", *s.retention));
@@ -200,25 +200,6 @@ Result<Task<Result<uint64_t>>> start_backup_job(SessionContext& session, const B
   return backups.start_backup(std::move(request), session.cancel);
 }
 
-// Each statement runs in a transaction of its own. The first one validates the key.
-Task<Status> add_left_out_key(CommandContext call, const LeftOutKey* key) {
-  SessionContext& session = call.session;
-  CO_ASSIGN_OR_RETURN(const std::vector<ParsedStatement> statements, parse(key->statement));
-  for (const ParsedStatement& parsed : statements) {
-    CO_RETURN_IF_ERROR(co_await session.versions.need_catalog());
-    const auto statement = std::make_shared<CachedStatement>(*call.statement);
-    statement->parsed = parsed;
-    call.statement = statement;
-    AnalyzeContext context = session.preparer.analyze_context();
-    CO_ASSIGN_OR_RETURN(Statement bound, analyze_statement(statement->parsed, context));
-    Ddl* const d = &std::get<Ddl>(bound.body);
-    DdlContext c = session.ddl_context();
-    follow_catalog(call, &c, d);
-    CO_RETURN_IF_ERROR(co_await ddl_alone(call, d, &c));
-  }
-  co_return Status();
-}
-
 }  // namespace
 
 Task<Status> run_backup_job(CommandContext call, const BackupStatement* s) {
@@ -234,12 +215,8 @@ Task<Status> run_backup_job(CommandContext call, const BackupStatement* s) {
     if (s->verb == BackupVerb::kRestore)
       (void)co_await session.node.catalog.catch_up(session.cancel);
   }
-  for (const LeftOutKey& key : outcome.keys) {
-    const Status added = co_await add_left_out_key(call, &key);
-    if (added.ok()) continue;
-    outcome.notices.push_back(fmt::format("could not add {}: {}", key.subject, added.message()));
-    outcome.notices.push_back(key.notice());
-  }
+  for (const LeftOutKey& key : outcome.keys)
+    if (!key.subject.empty()) outcome.notices.push_back(key.notice());
   CO_RETURN_IF_ERROR(tell_backup_row(call, backup_job_row(*s, id, outcome), outcome.notices));
   co_return co_await call.finish();
 }

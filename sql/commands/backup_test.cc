@@ -31,6 +31,10 @@ struct IdleBackups final : NodeInterface, Backups, JobWorker {
   Task<Result<std::vector<std::string>>> copy_database(CopyDatabaseRequest, Token) override {
     co_return unimplemented("templates");
   }
+  Task<Result<OpenedBackup>> open(BackupLocation, std::optional<Timestamp>, Token) override {
+    co_return unimplemented("rows");
+  }
+  Task<Result<SavedChunk>> read(Bytes, KeySpan, Token) override { co_return unimplemented("rows"); }
   Task<Result<uint64_t>> start_backup(BackupRequest request, Token) override {
     backup = request;
     return start();

@@ -114,6 +114,9 @@ constexpr CommandRow kCommands[] = {
     backup_command<BackupStatement::Verb::kCheck>("CHECK BACKUP"),
     backup_command<BackupStatement::Verb::kRestore>("RESTORE"),
     backup_command<BackupStatement::Verb::kAttach, attach_backup>("ATTACH BACKUP"),
+    row_with_result<BackupStatement, restore_rows, describe_restore_rows,
+                    has_verb<BackupStatement::Verb::kRestoreRows>>(
+        {.tag = "RESTORE ROWS", .writes = true, .audited = true, .evaluates = true}),
     row<SubscriptionStatement, change_subscription>({.writes = true, .audited = true}),
     row<LargeObjectStatement, change_large_objects>({.writes = true, .audited = true}),
     row<JobStatement, control_job>(

@@ -64,6 +64,11 @@ runtime::Task<Result<StatementRef>> execute_target(SessionContext* session,
                                                    const ExecuteStatement* s,
                                                    std::vector<Datum>* params, bool alone);
 
+// restore_rows.cc
+runtime::Task<Status> restore_rows(CommandContext call, const BackupStatement* s);
+runtime::Task<Result<Columns>> describe_restore_rows(SessionContext* session,
+                                                     const BackupStatement* s);
+
 // set.cc
 runtime::Task<Status> set_variable(CommandContext call, const SetStatement* s);
 

@@ -5,14 +5,16 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "base/status.h"
 #include "base/timestamp.h"
+#include "range/api.h"
 #include "runtime/cancel.h"
 #include "runtime/task.h"
-#include "sql/catalog/descriptor.h"
+#include "sql/catalog/catalog.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {
@@ -31,6 +33,7 @@ struct BackupRequest {
   // A continuous job keeps running. It calls answer_job() once its first image can be restored.
   bool continuous = false;
   int64_t period_micros = 5'000'000;  // 100 ms to an hour
+  bool new_folder = false;            // may be started if the cluster's folder is missing
 };
 
 struct CheckBackupRequest {
@@ -75,6 +78,18 @@ struct AttachOutcome {
   std::vector<std::string> notices;
 };
 
+// One moment of a backup.
+struct OpenedBackup {
+  CatalogPtr catalog;
+  Bytes address;                  // for Backups::read()
+  std::set<Oid> types_with_oids;  // of its columns: those that hold a regclass or the like
+};
+
+struct SavedChunk {
+  range::RowSet rows;
+  KeySpan rest;  // empty after the last chunk
+};
+
 struct CopyDatabaseRequest {
   Oid source = 0;
   DatabaseDescriptor database;  // the new one, without its OID
@@ -90,6 +105,7 @@ struct ListedBackup {
 };
 
 // A foreign key between a restored table and one that is not restored.
+// One without a subject is for a partition, in case that its table can't have the key.
 struct LeftOutKey {
   std::string subject;    // foreign key "a" of table "b"
   std::string statement;  // that adds it
@@ -110,7 +126,7 @@ struct BackupOutcome {
   uint64_t objects = 0;              // of CHECK BACKUP
   uint64_t bytes = 0;                // written to the destination, or read from it
   std::vector<std::string> notices;  // for the client that waits
-  std::vector<LeftOutKey> keys;      // for its session to add. With these the format is 2
+  std::vector<LeftOutKey> keys;      // that the job has yet to add. With these the format is 2
   template <class A>
   void serialize(A& a) {
     a(format, kind, as_of, rows, objects, bytes, notices);
@@ -133,6 +149,12 @@ class Backups {
   // Creates no job, but commits a transaction of its own.
   virtual runtime::Task<Result<AttachOutcome>> attach(AttachRequest request,
                                                       runtime::CancelToken cancel) = 0;
+  // These read a backup without a job. `as_of` is as in RestoreRequest.
+  virtual runtime::Task<Result<OpenedBackup>> open(BackupLocation location,
+                                                   std::optional<Timestamp> as_of,
+                                                   runtime::CancelToken cancel) = 0;
+  virtual runtime::Task<Result<SavedChunk>> read(Bytes address, KeySpan span,
+                                                 runtime::CancelToken cancel) = 0;
   // Implements CREATE DATABASE ... TEMPLATE, also in a transaction of its own. Returns warnings for
   // the client. The caller may retry after kAborted.
   virtual runtime::Task<Result<std::vector<std::string>>> copy_database(

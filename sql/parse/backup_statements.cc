@@ -17,14 +17,16 @@ constexpr size_t kRestoredTablesMax = 1000;
 // By BackupStatement::Verb.
 constexpr std::string_view kBackupForms[] = {
     "BACKUP INTO 'url' [WITH (full, continuous, period = '5s', detached, retention = '14 days', "
-    "rate = '50MB', passphrase = '...')]",
+    "rate = '50MB', new_folder, passphrase = '...')]",
     "SHOW BACKUPS [IN 'url' [WITH (passphrase = '...')]]",
     "CHECK BACKUP 'url' [WITH (detached, passphrase = '...')]",
     "RESTORE {CLUSTER | DATABASE name | TABLE name, ...} FROM 'url' [AS OF SYSTEM TIME 'time'] "
     "[INTO database | INTO SCHEMA schema] [WITH (detached, passphrase = '...')]",
     "ATTACH BACKUP 'url' [AS OF SYSTEM TIME 'time'] AS name [WITH (database = 'name', passphrase = "
     "'...')]",
-    "DETACH BACKUP [IF EXISTS] name [CASCADE | RESTRICT]"};
+    "DETACH BACKUP [IF EXISTS] name [CASCADE | RESTRICT]",
+    "RESTORE ROWS OF [ONLY] table, ... {AS OF SYSTEM TIME 'time' | FROM SCHEMA schema | FROM 'url' "
+    "[AS OF SYSTEM TIME 'time'] [WITH (database = 'name', passphrase = '...')]}"};
 
 // The grammar knows the quotes and escapes.
 Status read_backup_string(TokenReader& in, std::string_view what, std::optional<std::string>* out) {
@@ -69,9 +71,9 @@ Status read_backup_option(TokenReader& in, std::set<std::string>* seen, BackupSt
     return in.placed(parse_error("conflicting or redundant options", 0), begin, 0);
   const bool equals = in.take(PG_QUERY__TOKEN__ASCII_61);
   if (name == "passphrase") return read_backup_string(in, name, &out->passphrase);
-  if (name == "database" && out->verb == kAttach)
-    return read_backup_string(in, name, &out->database);
-  if (name == "detached" && out->verb != kShow && out->verb != kAttach)
+  const bool reads_in_place = out->verb == kAttach || out->verb == kRestoreRows;
+  if (name == "database" && reads_in_place) return read_backup_string(in, name, &out->database);
+  if (name == "detached" && out->verb != kShow && !reads_in_place)
     return read_backup_flag(in, equals, &out->detached);
   if (out->verb == kBackup) {
     if (name == "full") return read_backup_flag(in, equals, &out->full);
@@ -82,23 +84,31 @@ Status read_backup_option(TokenReader& in, std::set<std::string>* seen, BackupSt
     }
     if (name == "rate") return read_backup_string(in, name, &out->rate);
     if (name == "continuous") return read_backup_flag(in, equals, &out->continuous);
+    if (name == "new_folder") return read_backup_flag(in, equals, &out->new_folder);
     if (name == "period") return read_backup_string(in, name, &out->period);
   }
   return in.placed(parse_error("option \"" + name + "\" not recognized", 0), begin, 0);
 }
 
+Status read_restored_tables(TokenReader& in, BackupStatement* out) {
+  const bool of_rows = out->verb == BackupStatement::Verb::kRestoreRows;
+  do {
+    if (out->tables.size() == kRestoredTablesMax)
+      return invalid_argument(std::string(of_rows ? "RESTORE ROWS" : "RESTORE TABLE") +
+                                  " can name at most " + std::to_string(kRestoredTablesMax) +
+                                  " tables",
+                              sqlstate::kProgramLimitExceeded);
+    const bool only = of_rows && in.take_word("only");
+    ASSIGN_OR_RETURN(out->tables.emplace_back(), read_qualified_name(in));
+    out->tables.back().only = only;
+  } while (in.take(PG_QUERY__TOKEN__ASCII_44));
+  return Status();
+}
+
 Status read_restored_objects(TokenReader& in, BackupStatement* out) {
   if (in.take_word("cluster")) return Status();
   if (in.take_word("database")) return read_plain_name(in, &out->database.emplace());
-  if (!in.take_word("table")) return in.unexpected();
-  do {
-    if (out->tables.size() == kRestoredTablesMax)
-      return invalid_argument(
-          "RESTORE TABLE can name at most " + std::to_string(kRestoredTablesMax) + " tables",
-          sqlstate::kProgramLimitExceeded);
-    ASSIGN_OR_RETURN(out->tables.emplace_back(), read_qualified_name(in));
-  } while (in.take(PG_QUERY__TOKEN__ASCII_44));
-  return Status();
+  return in.take_word("table") ? read_restored_tables(in, out) : in.unexpected();
 }
 
 // Up to the URL.
@@ -124,7 +134,7 @@ Status read_backup_time(TokenReader& in, BackupStatement* out) {
   using enum BackupStatement::Verb;
   if (out->as_of || !TokenReader(in).take_words({"as", "of"})) return Status();
   if (!in.take_words({"as", "of", "system", "time"})) return in.unexpected();
-  if (out->verb != kRestore && out->verb != kAttach)
+  if (out->verb != kRestore && out->verb != kAttach && out->verb != kRestoreRows)
     return unimplemented("AS OF SYSTEM TIME in " + std::string(out->tag()));
   return read_backup_string(in, "a time", &out->as_of);
 }
@@ -147,14 +157,8 @@ Status read_detach_clauses(TokenReader& in, BackupStatement* out) {
   return in.at_end() ? Status() : in.unexpected();
 }
 
-Status read_backup_clauses(TokenReader& in, BackupStatement* out) {
-  if (in.take_words({"detach", "backup"})) return read_detach_clauses(in, out);
-  RETURN_IF_ERROR(read_backup_verb(in, out));
-  RETURN_IF_ERROR(read_backup_string(in, "a URL", &out->url));
-  // The time may stand on either side of the target.
-  RETURN_IF_ERROR(read_backup_time(in, out));
-  RETURN_IF_ERROR(read_backup_target(in, out));
-  RETURN_IF_ERROR(read_backup_time(in, out));
+// To the end of the statement.
+Status read_backup_options(TokenReader& in, BackupStatement* out) {
   if (in.take_word("with")) {
     if (!in.take(PG_QUERY__TOKEN__ASCII_40)) return in.unexpected();
     std::set<std::string> seen;
@@ -166,11 +170,42 @@ Status read_backup_clauses(TokenReader& in, BackupStatement* out) {
   return in.at_end() ? Status() : in.unexpected();
 }
 
+// Behind RESTORE ROWS.
+Status read_rows_clauses(TokenReader& in, BackupStatement* out) {
+  out->verb = BackupStatement::Verb::kRestoreRows;
+  if (!in.take_word("of")) return in.unexpected();
+  RETURN_IF_ERROR(read_restored_tables(in, out));
+  if (!in.take_word("from")) {
+    RETURN_IF_ERROR(read_backup_time(in, out));
+    return out->as_of && in.at_end() ? Status() : in.unexpected();
+  }
+  if (in.take_word("schema")) {
+    RETURN_IF_ERROR(read_plain_name(in, &out->name));
+    return in.at_end() ? Status() : in.unexpected();
+  }
+  RETURN_IF_ERROR(read_backup_string(in, "a URL", &out->url));
+  RETURN_IF_ERROR(read_backup_time(in, out));
+  return read_backup_options(in, out);
+}
+
+Status read_backup_clauses(TokenReader& in, BackupStatement* out) {
+  if (in.take_words({"detach", "backup"})) return read_detach_clauses(in, out);
+  if (TokenReader(in).take_words({"restore", "rows"}) && in.take_words({"restore", "rows"}))
+    return read_rows_clauses(in, out);
+  RETURN_IF_ERROR(read_backup_verb(in, out));
+  RETURN_IF_ERROR(read_backup_string(in, "a URL", &out->url));
+  // The time may stand on either side of the target.
+  RETURN_IF_ERROR(read_backup_time(in, out));
+  RETURN_IF_ERROR(read_backup_target(in, out));
+  RETURN_IF_ERROR(read_backup_time(in, out));
+  return read_backup_options(in, out);
+}
+
 }  // namespace
 
 std::string_view BackupStatement::tag() const {
-  constexpr std::string_view kTags[] = {"BACKUP",  "SHOW",          "CHECK BACKUP",
-                                        "RESTORE", "ATTACH BACKUP", "DETACH BACKUP"};
+  constexpr std::string_view kTags[] = {"BACKUP",        "SHOW",          "CHECK BACKUP", "RESTORE",
+                                        "ATTACH BACKUP", "DETACH BACKUP", "RESTORE ROWS"};
   return kTags[static_cast<size_t>(verb)];
 }
 

@@ -18,7 +18,8 @@ namespace quorate::sql {
 // [[database.]schema.]name, with case and quotes read as PostgreSQL reads them.
 struct QualifiedName {
   std::string database, schema, name;
-  size_t begin = 0;  // in the text
+  size_t begin = 0;   // in the text
+  bool only = false;  // it stands behind ONLY
 };
 
 // ALTER {TABLE | INDEX} name {{SPLIT | UNSPLIT} AT VALUES (expression, ...), ... | UNSPLIT ALL}
@@ -34,17 +35,17 @@ struct JobStatement {
   uint64_t id = 0;
 };
 
-// BACKUP, SHOW BACKUPS, CHECK BACKUP, RESTORE, ATTACH BACKUP and DETACH BACKUP. Their forms stand at
-// the top of backup_statements.cc.
+// BACKUP, SHOW BACKUPS, CHECK BACKUP, RESTORE, ATTACH BACKUP, DETACH BACKUP and RESTORE ROWS. Their
+// forms stand at the top of backup_statements.cc.
 struct BackupStatement {
-  enum class Verb : uint8_t { kBackup, kShow, kCheck, kRestore, kAttach, kDetach };
+  enum class Verb : uint8_t { kBackup, kShow, kCheck, kRestore, kAttach, kDetach, kRestoreRows };
   Verb verb = Verb::kBackup;
   std::optional<std::string> url, as_of, passphrase, retention, rate, period;
   // What is taken of the backup. RESTORE CLUSTER has neither.
   std::optional<std::string> database;
   std::vector<QualifiedName> tables;
-  std::string name;  // behind a restore's INTO, or the attachment's
-  bool full = false, detached = false, continuous = false;
+  std::string name;  // behind a restore's INTO or FROM SCHEMA, or the attachment's
+  bool full = false, detached = false, continuous = false, new_folder = false;
   bool if_exists = false, cascade = false;
 
   std::string_view tag() const;

@@ -54,7 +54,7 @@ class StatementSoFar {
   }
 
   bool is_harmless(const ShapeScanner& token, std::string_view last) {
-    if (count_ == 2) in_names_ = is_word_among(token.text, {"table", "database"});
+    if (count_ == 2) in_names_ = is_word_among(token.text, {"table", "database", "rows"});
     if (is_word_among(token.text, {"from", "with", "("})) in_names_ = false;
     if (token.kind == ShapeScanner::kString || token.kind == ShapeScanner::kNumber)
       return is_plain(token) && is_word_among(last, {"into", "in", "from", "backup", "time",
@@ -64,9 +64,9 @@ class StatementSoFar {
       return is_plain(token);
     return is_word_among(
         token.text,
-        {"(",     ")",         ",",    ".",      "into",     "in",        "cluster",    "from",
-         "as",    "system",    "time", "with",   "full",     "detached",  "continuous", "true",
-         "false", "retention", "rate", "period", "database", "passphrase"});
+        {"(",     ")",         ",",    ".",      "into",     "in",         "cluster",    "from",
+         "as",    "system",    "time", "with",   "full",     "detached",   "continuous", "true",
+         "false", "retention", "rate", "period", "database", "passphrase", "new_folder", "schema"});
   }
 
   size_t count_ = 0;

@@ -1,8 +1,10 @@
 #include "sql/settings/server_defaults.h"
 
 #include "base/archive.h"
+#include "base/feature.h"
 #include "range/keys.h"
 #include "runtime/sync.h"
+#include "sql/catalog/reserved_tables.h"
 #include "txn/retry.h"
 
 namespace quorate::sql {
@@ -10,6 +12,8 @@ namespace quorate::sql {
 using runtime::Task;
 
 namespace {
+
+constexpr Feature kSettingsCopy{Version::kFifthRelease, "a backup of ALTER SYSTEM"};
 
 Bytes settings_row_key() { return range::keys::system_key("settings"); }
 
@@ -20,9 +24,9 @@ SystemSettings decode_settings_row(BytesView bytes) {
   return row;
 }
 
-Task<Result<Bytes>> read_settings_row(txn::Transaction* txn) {
+Task<Result<Bytes>> read_settings_at(txn::Transaction* txn, Bytes key) {
   txn->begin_statement();
-  std::vector<Bytes> keys(1, settings_row_key());
+  std::vector<Bytes> keys(1, std::move(key));
   const txn::ReadOptions options;
   CO_ASSIGN_OR_RETURN(const range::RowSet found, co_await txn->get(std::move(keys), options));
   Bytes row;
@@ -30,7 +34,38 @@ Task<Result<Bytes>> read_settings_row(txn::Transaction* txn) {
   co_return row;
 }
 
+Task<Result<Bytes>> read_settings_row(txn::Transaction* txn) {
+  return read_settings_at(txn, settings_row_key());
+}
+
+Task<Status> update_settings_copy(txn::Transaction* txn, txn::Client* client,
+                                  SettingValues values) {
+  if (!client->active(kSettingsCopy)) co_return Status();
+  const Bytes key = settings_copy_key();
+  CO_ASSIGN_OR_RETURN(const Bytes before, co_await read_settings_at(txn, key));
+  if (decode_settings_row(before).values == values) co_return Status();
+  SystemSettings copy;
+  copy.values = std::move(values);
+  co_return txn->put(key, encode(copy), range::kAllColumns, std::nullopt);
+}
+
 }  // namespace
+
+Bytes settings_copy_key() { return range::keys::index_prefix(reserved_table::kHead, IndexId(5)); }
+
+Task<Status> copy_system_settings(txn::Transaction* txn, txn::Client* client) {
+  CO_ASSIGN_OR_RETURN(const Bytes stored, co_await read_settings_row(txn));
+  const SystemSettings row = decode_settings_row(stored);
+  co_return co_await update_settings_copy(txn, client, row.values);
+}
+
+Task<Status> restore_system_settings(txn::Transaction* txn, txn::Client* client, Bytes copy) {
+  CO_ASSIGN_OR_RETURN(const Bytes stored, co_await read_settings_row(txn));
+  SystemSettings row = decode_settings_row(stored);
+  row.values.merge(decode_settings_row(copy).values);
+  CO_RETURN_IF_ERROR(txn->put(settings_row_key(), encode(row), range::kAllColumns, std::nullopt));
+  co_return co_await update_settings_copy(txn, client, row.values);
+}
 
 int64_t ServerDefaults::apply_to(Settings* settings) const {
   const SystemSettings row = known().row;
@@ -76,6 +111,7 @@ Task<Status> ServerDefaults::write_once(txn::Client* client, txn::Transaction* t
                                  sqlstate::kProgramLimitExceeded);
   const Bytes after = encode(row);
   CO_RETURN_IF_ERROR(txn->put(settings_row_key(), after, range::kAllColumns, std::nullopt));
+  CO_RETURN_IF_ERROR(co_await update_settings_copy(txn, client, row.values));
   CO_RETURN_IF_ERROR(co_await txn->commit());
   learn(txn->commit_timestamp(), after);
   co_return Status();

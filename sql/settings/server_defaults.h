@@ -59,4 +59,13 @@ class ServerDefaults {
   std::atomic<int64_t> reloaded_at_{0};
 };
 
+// Backups hold no system row, so the row's values have a copy among the rows of the catalog. Each
+// write of the row keeps it up to date. Frozen: on disk and in backups, as a SystemSettings.
+Bytes settings_copy_key();
+// For values that were set before there were copies.
+runtime::Task<Status> copy_system_settings(txn::Transaction* txn, txn::Client* client);
+// Adds the values of a backup's copy to the row. Those that this cluster has set stay.
+runtime::Task<Status> restore_system_settings(txn::Transaction* txn, txn::Client* client,
+                                              Bytes copy);
+
 }  // namespace quorate::sql

@@ -69,6 +69,7 @@ FUZZ_SEEDS(own_statements) {
       "BACKUP INTO 'u' WITH (continuous, period = '1s'); BAKUP INTO 's3://b' WITH (pasphrase 'p')",
       "RESTORE DATABASE \"é\" FROM 'u' AS OF SYSTEM TIME '-1h' INTO d WITH (passphrase 'p')",
       "RESTORE TABLE a, b.c, d.e.U&\"f\" FROM 'u' INTO SCHEMA s AS OF SYSTEM TIME '-1h'",
+      "RESTORE ROWS OF ONLY a, b.c FROM 'u' AS OF SYSTEM TIME '-1h' WITH (passphrase 'p')",
       "ATTACH BACKUP 'u' AS OF SYSTEM TIME '-1h' AS old WITH (database 'd', passphrase 'p')",
       "DETACH BACKUP IF EXISTS old CASCADE; COPY (TABLE t AS OF SYSTEM TIME '-1s') TO STDOUT",
       "PAUSE JOB 1; resume job 4294967296;CANCEL JOB -1",

@@ -135,7 +135,7 @@ run original -c "COMMENT ON CONSTRAINT stock_shop_fkey ON stock IS 'it''s; ours'
 expect "$(run original -c "SELECT obj_description(oid, 'pg_constraint') FROM pg_constraint
   WHERE conrelid = 'stock'::regclass AND contype = 'f'")" "it's; ours" "the comment of a foreign key to a live table"
 [[ $(run original -c 'DROP TABLE stock' -c 'TRUNCATE shop CASCADE' -c "RESTORE TABLE stock FROM 'file://second'" 2>&1) == \
-  *'could not add foreign key "stock_shop_fkey"'*'violates'*'ALTER TABLE public.stock ADD'* ]] || fail "a key that does not hold"
+  *'foreign key "stock_shop_fkey" of table "stock" is NOT VALID: Key (shop)='* ]] || fail "a key that does not hold"
 expect "$(run original -c "$keys_of_stock")" 0 "a foreign key that does not hold"
 expect "$(run original -c 'SELECT count(*) FROM back.woven NATURAL JOIN n.woven')" 30 "rows of live types"
 [[ $(run duplicate -c 'ALTER TABLE n.plain DROP CONSTRAINT plain_key CASCADE' \
