@@ -78,8 +78,12 @@ bool is_plain_insert(const Query& q) {
 
 void apply_rules(Query& q, const PlanContext& context) {
   const bool writes = q.command == Command::kUpdate || q.command == Command::kDelete;
-  // The view of an INSTEAD OF trigger stays whole.
-  if (writes ? q.relations[q.target].subquery != nullptr : q.command != Command::kSelect) return;
+  // The source of a MERGE and the view of an INSTEAD OF trigger keep their columns and their places.
+  if (q.command == Command::kMerge || (writes && q.relations[q.target].subquery != nullptr)) {
+    if (context.rules.enabled("push_conditions")) push_conditions(q, context);
+    return;
+  }
+  if (!writes && q.command != Command::kSelect) return;
   run_rules(Rule::kAfterInnerQueries, q, context);
   drop_unused_relations(q);
 }

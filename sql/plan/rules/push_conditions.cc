@@ -10,9 +10,13 @@
 //
 // As in PostgreSQL it also passes FOR UPDATE, which then locks only the rows that satisfy it.
 //
-// Nothing passes LIMIT, OFFSET, grouping sets or volatile calls, or enters a WITH query that runs
-// once. Only silent conditions pass a security barrier (safety: row-security). A condition that can
-// fail goes only where it meets no row that it would not have met outside.
+// Nothing passes LIMIT, OFFSET or grouping sets, or enters a WITH query that runs once. Only silent
+// conditions pass a security barrier (safety: row-security). A condition that can fail goes only
+// where it meets no row that it would not have met outside.
+//
+// A query that calls a volatile function shows by its effects which rows it has computed, so there
+// the rules are PostgreSQL's: a condition moves unless it names a volatile column or meets EXCEPT.
+// It may fail, it may go to HAVING, and it may be volatile itself if it still runs once for each row.
 #include "base/stack.h"
 #include "sql/catalog/collation.h"
 #include "sql/catalog/inheritance.h"
@@ -38,16 +42,6 @@ bool is_higher_than(const Query& q, size_t levels) {
   return std::ranges::any_of(q.relations, [levels](const Relation& r) {
     return r.subquery && (levels == 0 || is_higher_than(*r.subquery, levels - 1));
   });
-}
-
-bool takes_conditions(Query& q) { return !is_higher_than(q, kPushedLevelsMax) && !has_effects(q); }
-
-// The same for conditions that refer to no outer row, with which the query still runs only once.
-bool takes_fixed_conditions(Query& q) {
-  std::vector<RowLock> locks = std::exchange(q.locks, {});
-  const bool takes = takes_conditions(q);
-  q.locks = std::move(locks);
-  return takes;
 }
 
 // Whether equal values of the type are the same in every respect, which 1.0 and 1.00 are not.
@@ -135,8 +129,36 @@ bool is_computed_from_one_row(const Expr& e) {
   return plain;
 }
 
+bool combines_rows(const Query& q) {
+  return q.has_aggregates || q.has_windows || q.distinct || !q.distinct_on.empty() ||
+         (q.set_operation != SetOperation::kNone &&
+          (q.set_operation != SetOperation::kUnion || !q.set_all));
+}
+
+// Whether a condition on that column may have a copy of its expression.
+bool can_copy(const Expr& target, const Query& inner, bool calls_volatile_function) {
+  if (count_nodes(target) > kPushedTargetNodesMax) return false;
+  if (!calls_volatile_function) return is_computed_from_one_row(target);
+  ExprPtr copy = clone(target);
+  return !has_effects(copy) && find_kind(target, ExprKind::kWindow) == nullptr &&
+         find_kind(target, ExprKind::kSetReturning) == nullptr &&
+         !(has_subquery(target) && combines_rows(inner));
+}
+
+bool has_and_as_key(const Query& q) {
+  return std::ranges::any_of(q.group_by,
+                             [](const ExprPtr& g) { return g->kind == ExprKind::kAnd; });
+}
+
+// Whether HAVING is the last step that chooses rows, and can have a condition's parts.
+bool having_comes_last(const Query& q) {
+  return q.has_aggregates && q.omitted_keys.empty() && !q.has_windows && !q.distinct &&
+         q.distinct_on.empty() && !has_and_as_key(q);
+}
+
 // The condition as one of `inner`, which is the query of `relation`; or null.
-ExprPtr moved_inside(const Expr& condition, uint32_t relation, const Query& inner) {
+ExprPtr moved_inside(const Expr& condition, uint32_t relation, const Query& inner,
+                     bool calls_volatile_function) {
   ExprPtr out = clone(condition);
   bool fits = true;
   visit_places(out, [&](ExprPtr& e, uint32_t depth) {
@@ -146,18 +168,44 @@ ExprPtr moved_inside(const Expr& condition, uint32_t relation, const Query& inne
       return false;
     }
     const Expr& target = *inner.targets[e->index].expr;
-    fits = fits && depth == 0 && is_computed_from_one_row(target) &&
-           count_nodes(target) <= kPushedTargetNodesMax;
+    fits = fits && depth == 0 && can_copy(target, inner, calls_volatile_function);
     if (fits) replace_column(e, target, 0);
     return false;
   });
   return fits ? std::move(out) : nullptr;
 }
 
+// Whether all of the query would take a volatile condition, and test it once for each of its rows.
+bool takes_volatile_condition(const Expr& condition, uint32_t relation, const Query& inner) {
+  check_stack();
+  // A barrier's OFFSET skips nothing. But some of its branches might refuse the condition.
+  const bool limited = inner.limit || (inner.offset && (!inner.barrier || inner.left));
+  if (inner.shared || inner.recursive || limited || combines_rows(inner) || inner.has_set_returning)
+    return false;
+  const ExprPtr moved = moved_inside(condition, relation, inner, true);
+  return moved && (!inner.left || (takes_volatile_condition(*moved, 0, *inner.left) &&
+                                   takes_volatile_condition(*moved, 0, *inner.right)));
+}
+
 // Whether each row that passes the last condition of WHERE leaves a trace in the result.
 bool where_decides_alone(const Query& q) {
   return (!q.from || q.from->relation) && !q.having && !q.has_set_returning &&
          (!q.where || !has_subquery(*q.where));
+}
+
+// The condition in a form that runs only for the rows that the barrier shows; or null. It is for
+// comparisons such as `id = f()`, which PostgreSQL lets pass because the call gets no column. Even
+// that call would tell by its effects that a hidden row exists.
+ExprPtr for_visible_rows(ExprPtr condition, Query& barrier, const CatalogSnapshot& catalog) {
+  if (!barrier.from || !where_decides_alone(barrier) || combines_rows(barrier)) return nullptr;
+  const uint32_t table = *barrier.from->relation;
+  if (barrier.relations[table].kind != Relation::Kind::kTable ||
+      !is_leakproof(*condition, table, catalog))
+    return nullptr;
+  if (!barrier.where) return condition;
+  if (is_volatile(barrier.where) || count_nodes(*barrier.where) > kPushedTargetNodesMax)
+    return nullptr;
+  return make_case(clone(*barrier.where), std::move(condition));
 }
 
 // The columns of other relations count as given values.
@@ -206,6 +254,7 @@ class ConditionPusher {
   // What holds on the way down to a query.
   struct Way {
     bool may_fail = false;  // the condition would meet all of that query's rows outside too
+    bool calls_volatile_function = false;  // of the query at which the way began
     bool behind_barrier = false;
   };
 
@@ -219,26 +268,43 @@ class ConditionPusher {
     if (inner.shared || inner.recursive ||
         (limited && !context_.planted.has<"condition_past_limit">()))
       return false;
-    ExprPtr moved = moved_inside(condition, relation, inner);
-    if (!moved || !passes_groupings(*moved, inner)) return false;
+    const bool as_postgres = way.calls_volatile_function;
+    if (as_postgres && inner.set_operation == SetOperation::kExcept) return false;
+    ExprPtr moved = moved_inside(condition, relation, inner, as_postgres);
+    if (!moved) return false;
+    const bool before_groups =
+        !(as_postgres && contains_aggregate(*moved)) && passes_groupings(*moved, inner);
+    if (!before_groups && !(as_postgres && having_comes_last(inner))) return false;
+    const bool is_first_barrier = !way.behind_barrier;
     way.behind_barrier |= inner.barrier && !context_.planted.has<"condition_past_policy">();
     if (inner.set_operation != SetOperation::kNone) {
       way.may_fail = way.may_fail && inner.set_operation == SetOperation::kUnion;
       const bool left = push(*moved, 0, *inner.left, way);
       return push(*moved, 0, *inner.right, way) && left;
     }
-    if (way.behind_barrier && !is_silent(*moved, *context_.catalog)) return false;
+    if (way.behind_barrier && !is_silent(*moved, *context_.catalog)) {
+      if (!as_postgres || !is_first_barrier) return false;
+      moved = for_visible_rows(std::move(moved), inner, *context_.catalog);
+      if (!moved) return false;
+    }
     // A constant of the select list is a row's value too, and that row may never come out.
     const bool is_safe = fails_for_no_row_of(condition, relation) && fails_for_no_row(*moved);
-    if (!is_safe && !(way.may_fail && where_decides_alone(inner)) &&
+    if (!as_postgres && !is_safe && !(way.may_fail && where_decides_alone(inner)) &&
         !(count_columns(condition) == count_columns(*moved) &&
           compares_indexed_expression(*moved, inner, context_.catalog)))
       return false;
+    ExprPtr& place = before_groups ? inner.where : inner.having;
     std::vector<const Expr*> present;
-    split_conjuncts(inner.where.get(), &present);
-    if (std::ranges::any_of(present, [&](const Expr* e) { return same_expr(*e, *moved); }))
+    split_conjuncts(place.get(), &present);
+    const bool is_repeatable = !is_volatile(moved);
+    if (is_repeatable &&
+        std::ranges::any_of(present, [&](const Expr* e) { return same_expr(*e, *moved); }))
       return true;
-    add_conditions(inner.where, nullptr, std::move(moved));
+    // PostgreSQL tests the cheap conditions first, which spares the calls for the other rows.
+    if (is_safe && is_repeatable && is_volatile(place))
+      add_conditions(place, std::move(moved));
+    else
+      add_conditions(place, nullptr, std::move(moved));
     if (std::ranges::count(changed_, &inner) == 0) changed_.push_back(&inner);
     return true;
   }
@@ -284,6 +350,7 @@ void push_into_relation(Query& q, uint32_t relation, bool correlated, const Plan
   Query& inner = *q.relations[relation].subquery;
   ConditionPusher pusher(context, correlated);
   std::optional<bool> is_open;
+  bool calls_volatile_function = false;
   // A condition that stays outside may be what keeps a later one from failing.
   bool all_moved = true;
   for (ExprPtr* place : filters_of(q, relation)) {
@@ -291,9 +358,16 @@ void push_into_relation(Query& q, uint32_t relation, bool correlated, const Plan
     for (ExprPtr& c : take_conjuncts(*place)) {
       const bool is_own =
           relations_of(*c) == std::vector<uint32_t>{relation} && uses_outer_rows(c) == correlated;
-      if (is_own && !is_open)
-        is_open = correlated ? takes_conditions(inner) : takes_fixed_conditions(inner);
-      if (is_own && *is_open && !has_effects(c) && pusher.push(*c, relation, inner, {all_moved}))
+      if (is_own && !is_open) {
+        // With a condition on an outer row, it would lock its rows once for each of those.
+        is_open =
+            !is_higher_than(inner, kPushedLevelsMax) && !(correlated && writes_or_locks(inner));
+        calls_volatile_function = *is_open && is_volatile(inner);
+      }
+      const bool may_move = is_own && *is_open &&
+                            (!has_effects(c) || (calls_volatile_function && q.from->relation &&
+                                                 takes_volatile_condition(*c, relation, inner)));
+      if (may_move && pusher.push(*c, relation, inner, {all_moved, calls_volatile_function}))
         continue;
       // So may a join.
       all_moved = false;
@@ -305,13 +379,12 @@ void push_into_relation(Query& q, uint32_t relation, bool correlated, const Plan
 }
 
 void move_having_to_where(Query& q, const CatalogPtr& catalog) {
-  if (!q.having || is_volatile(q)) return;
+  if (!q.having) return;
   // The parts of a key that is an AND are not known after the aggregation.
-  if (std::ranges::any_of(q.group_by, [](const ExprPtr& g) { return g->kind == ExprKind::kAnd; }))
-    return;
+  if (has_and_as_key(q)) return;
   std::vector<ExprPtr> kept;
   for (ExprPtr& c : take_conjuncts(q.having)) {
-    if (is_computed_from_one_row(*c) && passes_group_by(*c, q) &&
+    if (is_computed_from_one_row(*c) && !is_volatile(c) && passes_group_by(*c, q) &&
         (fails_for_no_row(*c) || compares_indexed_expression(*c, q, catalog)))
       add_conditions(q.where, nullptr, std::move(c));
     else
@@ -320,10 +393,51 @@ void move_having_to_where(Query& q, const CatalogPtr& catalog) {
   q.having = all_of(std::move(kept));
 }
 
+bool is_guarded_case(const Expr& e) {
+  if (e.kind != ExprKind::kCase || e.args.size() != 3 || !e.args[2]) return false;
+  const Expr& otherwise = *e.args[2];
+  return is_constant(otherwise) && (otherwise.value.is_null() || !otherwise.value.as_bool());
+}
+
+// A write through a security barrier tests its own conditions only after those of the view, in one of
+// two forms: CASE WHEN first THEN later ELSE false END, or (SELECT later WHERE first). This finds the
+// silent parts of `later`, which may be tested before all others. `depth` counts the sub-queries.
+void copy_silent_parts(const Expr& e, uint32_t depth, const CatalogSnapshot& catalog,
+                       std::vector<ExprPtr>* out) {
+  check_stack();
+  if (e.kind == ExprKind::kAnd) {
+    for (const ExprPtr& arg : e.args) copy_silent_parts(*arg, depth, catalog, out);
+  } else if (is_guarded_case(e)) {
+    copy_silent_parts(*e.args[1], depth, catalog, out);
+  } else if (e.kind == ExprKind::kScalarSubquery) {
+    const Query& q = *e.subquery;
+    if (!q.from && !q.left && !combines_rows(q))
+      copy_silent_parts(*q.targets[0].expr, depth + 1, catalog, out);
+  } else if (ExprPtr copy = clone(e);
+             !has_subquery(e) && is_silent(e, catalog) && !is_volatile(copy)) {
+    bool is_outside = true;
+    visit_expr(*copy, [&](Expr& x, uint32_t) {
+      if (x.kind != ExprKind::kColumn) return;
+      is_outside = is_outside && x.levels_up == depth;
+      x.levels_up = 0;
+    });
+    if (is_outside) out->push_back(std::move(copy));
+  }
+}
+
+void pass_barrier_of_target(Query& q, const CatalogSnapshot& catalog) {
+  if (!q.where || !(is_guarded_case(*q.where) || q.where->kind == ExprKind::kScalarSubquery))
+    return;
+  std::vector<ExprPtr> silent;
+  copy_silent_parts(*q.where, 0, catalog, &silent);
+  add_conditions(q.where, all_of(std::move(silent)));
+}
+
 }  // namespace
 
 void push_conditions(Query& q, const PlanContext& context) {
   if (!q.from) return;
+  if (q.command != Command::kSelect) pass_barrier_of_target(q, *context.catalog);
   move_having_to_where(q, context.catalog);
   for (uint32_t r = 0; r < q.relations.size(); ++r) {
     if (q.relations[r].subquery) push_into_relation(q, r, false, context);
@@ -342,7 +456,9 @@ std::unique_ptr<Query> with_conditions(const Query& inner, uint32_t relation,
                                        const std::vector<const Expr*>& conditions,
                                        const PlanContext& context) {
   std::unique_ptr<Query> out = clone_query(inner);
-  if (!takes_conditions(*out) || has_outer_aggregates(*out)) return nullptr;
+  // It would run once for each row of a join, and not once in all.
+  if (is_higher_than(*out, kPushedLevelsMax) || has_effects(*out) || has_outer_aggregates(*out))
+    return nullptr;
   ConditionPusher pusher(context, true);
   for (const Expr* e : conditions) pusher.push(*e, relation, *out, {});
   return pusher.finish() ? std::move(out) : nullptr;

@@ -245,8 +245,6 @@ bool never_fails(const Expr& e) {
   return safe;
 }
 
-namespace {
-
 bool writes_or_locks(Query& top) {
   bool found = false;
   for_each_query(top, [&](Query& q) {
@@ -254,8 +252,6 @@ bool writes_or_locks(Query& top) {
   });
   return found;
 }
-
-}  // namespace
 
 bool fails_for_no_row(const Expr& e) {
   check_stack();

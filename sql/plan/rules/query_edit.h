@@ -40,6 +40,7 @@ bool never_fails(const Expr& e);
 // The same, but a part without columns of the query itself counts as a given value: if that fails,
 // no row is to blame.
 bool fails_for_no_row(const Expr& e);
+bool writes_or_locks(Query& q);  // at any depth
 // Whether it has a volatile call, a row lock or a write at any depth, so that it matters how often
 // it runs and for which rows.
 bool has_effects(Query& q);

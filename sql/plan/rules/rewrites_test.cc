@@ -85,6 +85,7 @@ TEST_F(RuleLimits, conditions_on_whole_groups_move_inside) {
        "= 1",
        "SELECT * FROM (SELECT k FROM a UNION SELECT k FROM b) s WHERE 6 / k = 3",
        "SELECT * FROM b LEFT JOIN (SELECT DISTINCT k FROM a) s ON s.k = b.v AND s.k > 1",
+       "SELECT * FROM (SELECT DISTINCT k FROM a WHERE random() < 2) s WHERE k = 1",
        "SELECT (SELECT c FROM (SELECT k, count(*) c FROM a GROUP BY k) s WHERE s.k = b.v) FROM b"});
   expect_plan("SELECT * FROM (SELECT k FROM a UNION SELECT k FROM b) s WHERE k = 1", "b_k_idx",
               "Seq Scan");
@@ -110,7 +111,7 @@ TEST_F(RuleLimits, conditions_that_would_change_a_group_stay_outside) {
        "WHERE k = 1",
        "SELECT * FROM (SELECT * FROM a ORDER BY id LIMIT 4) s WHERE k = 1",
        "SELECT * FROM (SELECT * FROM a ORDER BY id OFFSET 4) s WHERE k = 1",
-       "SELECT * FROM (SELECT DISTINCT k FROM a WHERE random() < 2) s WHERE k = 1",
+       "SELECT * FROM (SELECT k + random() * 0 AS r FROM a) s WHERE r = 1",
        "SELECT * FROM (SELECT DISTINCT k FROM a) s WHERE k < 2 + random() * 0",
        "SELECT * FROM b LEFT JOIN (SELECT DISTINCT k FROM a) s ON s.k = b.v WHERE s.k IS NULL",
        "SELECT * FROM (SELECT DISTINCT k FROM a) s LEFT JOIN b ON s.k = b.v AND s.k > 1",
