@@ -1,6 +1,7 @@
 // What a collation does with text. collation_table.cc makes and finds collations.
 #include "values/types/text/collation.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 #include <unicode/locid.h>
 #include <unicode/ucol.h>
@@ -84,19 +85,51 @@ std::string language_and_country(std::string_view libc_locale) {
   return std::string(libc_locale.substr(0, libc_locale.find_first_of(".@")));
 }
 
-bool is_known_libc_locale(const std::string& locale) {
-  if (sorts_by_bytes(locale)) return true;
-  const std::string name = language_and_country(locale);
-  const std::string language = name.substr(0, name.find('_'));
-  const auto listed = [](const char* const* list, std::string_view code) {
-    while (*list != nullptr && *list != code) ++list;
-    return *list != nullptr;
-  };
-  return listed(uloc_getISOLanguages(), language) &&
-         (name == language || listed(uloc_getISOCountries(), name.substr(language.size() + 1)));
+bool is_listed_code(const char* const* list, std::string_view code) {
+  while (*list != nullptr && *list != code) ++list;
+  return *list != nullptr;
+}
+
+// ICU falls back on its root locale for any name, so the language is checked here.
+bool is_known_icu_locale(const std::string& locale) {
+  const icu::Locale parsed(locale.c_str());
+  const std::string_view language = parsed.getLanguage();
+  if (parsed.isBogus()) return false;
+  if (language.empty() || language == "und" || language == "root" ||
+      is_listed_code(uloc_getISOLanguages(), language))
+    return true;
+  for (int32_t i = 0; i < uloc_countAvailable(); ++i)
+    if (uloc_getAvailable(i) == language) return true;
+  return false;
+}
+
+// The character sets of the C library's locales, however they are spelled.
+bool is_known_codeset(std::string_view codeset) {
+  constexpr std::string_view kFamilies[] = {"iso8859", "euc",  "koi8",  "cp125",
+                                            "gb",      "big5", "tis620"};
+  std::string plain;
+  for (const char c : codeset)
+    if (c != '-' && c != '_') plain += absl::ascii_tolower(static_cast<unsigned char>(c));
+  return plain == "utf8" || std::ranges::any_of(kFamilies, [&](std::string_view family) {
+           return plain.starts_with(family);
+         });
 }
 
 }  // namespace
+
+bool is_known_libc_locale(std::string_view locale) {
+  // Other modifiers name a script or a dialect, which would be ignored.
+  if (locale.ends_with("@euro")) locale = locale.substr(0, locale.rfind('@'));
+  const size_t dot = locale.find('.');
+  if (locale.find('@') != std::string_view::npos ||
+      (dot != std::string_view::npos && !is_known_codeset(locale.substr(dot + 1))))
+    return false;
+  if (sorts_by_bytes(locale)) return true;
+  const std::string_view name = locale.substr(0, dot), language = name.substr(0, name.find('_'));
+  return is_listed_code(uloc_getISOLanguages(), language) &&
+         (name == language ||
+          is_listed_code(uloc_getISOCountries(), name.substr(language.size() + 1)));
+}
 
 bool is_c_locale(std::string_view locale) { return locale == "C" || locale == "POSIX"; }
 
@@ -132,7 +165,9 @@ Status CollationRules::check() const {
   if (order().icu_locale.empty()) return {};
   ASSIGN_OR_RETURN(UCollator* const opened, open_collator(order().icu_locale));
   ucol_close(opened);
-  return {};
+  if (provider != CollationProvider::kIcu || is_known_icu_locale(locale)) return {};
+  return invalid_argument(fmt::format("ICU locale \"{}\" has an unknown language", locale),
+                          sqlstate::kInvalidParameterValue);
 }
 
 Collation::~Collation() {

@@ -124,6 +124,8 @@ Oid row_collation(std::span<const Oid> fields);
 bool is_default_collation(Oid id);  // also 0
 // Whether it is C or POSIX, in which only ASCII has letters.
 bool is_c_locale(std::string_view locale);
+// Whether it is C, or names a language in the way of the C library, as "de_DE.UTF-8" does.
+bool is_known_libc_locale(std::string_view locale);
 
 inline const Collation* order_of_collation(Oid id) {
   if (id == 0 || id == kDefaultCollation || id == kCCollation) return nullptr;

@@ -90,3 +90,12 @@ SELECT indexdef FROM pg_indexes WHERE tablename = 'piece' ORDER BY 1;
 DROP DATABASE ascii;
 DROP DATABASE copied;
 DROP DATABASE letters;
+-- An unknown locale is refused.
+\set VERBOSITY sqlstate
+CREATE DATABASE bad TEMPLATE template0 LOCALE 'English_United States.1252';
+CREATE DATABASE bad TEMPLATE template0 LC_COLLATE 'C' LC_CTYPE 'nowhere';
+CREATE DATABASE bad TEMPLATE template0 LOCALE 'C.nothing';
+CREATE DATABASE bad TEMPLATE template0 LOCALE 'nowhere' LOCALE_PROVIDER icu ICU_LOCALE 'sv';
+CREATE COLLATION bad (LOCALE = 'de_DE@phonebook');
+SET lc_messages = 'nowhere';
+SET lc_time = 'en_nowhere';
