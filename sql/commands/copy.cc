@@ -69,7 +69,7 @@ Status with_line(Status s, const CopyTarget& target, const CopyReader& reader,
     const std::string_view hint =
         text && reader.line() == 1 && *column == 0 ? byte_order_hint(value) : std::string_view();
     if (!hint.empty() && s.fields().hint.empty()) s = std::move(s).with_hint(std::string(hint));
-  } else if (text && !reader.line_text().empty()) {
+  } else if (text && reader.line_text().data() != nullptr) {  // an empty line is shown too
     where += ": \"" + limited(reader.line_text()) + "\"";
   }
   if (!s.fields().where.empty() && !column) where = s.fields().where + "\n" + where;

@@ -241,7 +241,14 @@ Status CopyReader::next_line(std::vector<Field>* fields, bool* got) {
   for (;;) {
     BytesView row;
     RETURN_IF_ERROR(take_line(&row, got));
-    if (!*got) return Status();
+    if (!*got) {
+      // Data without a line has an empty header.
+      if (header_done_ || !options_.header_match || !(ended_ || finished_)) return Status();
+      header_done_ = true;
+      line_ = 1;
+      line_text_ = "";
+      return check_header({});
+    }
     if (Status utf8 = check_utf8(row); !utf8.ok()) {
       line_text_ = {};
       const std::string_view hint = line_ == 1 ? byte_order_hint(row) : std::string_view();

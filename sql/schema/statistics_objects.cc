@@ -40,7 +40,6 @@ Status create_statistics(CatalogWriter& w, DdlContext& c, const ChangeStatistics
   StatisticsHint& made = t.hints.statistics.emplace_back(s.values);
   made.name = name.name;
   ASSIGN_OR_RETURN(made.oid, w.allocate_oid());
-  notice(&c, "statistics object \"" + name.name + "\" is kept, but the planner does not use it");
   return w.put(std::move(t));
 }
 

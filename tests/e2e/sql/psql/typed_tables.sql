@@ -22,8 +22,6 @@ ALTER TABLE seals ADD age int;
 ALTER TABLE seals OF animal;
 DROP TYPE animal;
 ALTER TABLE seals NOT OF;
--- Quorate says in a notice that these are only hints.
-SET client_min_messages = warning;
 CREATE STATISTICS by_age (mcv, ndistinct) ON age, id FROM seals;
 CREATE STATISTICS by_name ON lower(name), (id + age) FROM seals;
 CREATE STATISTICS by_name ON id, name FROM otters;
