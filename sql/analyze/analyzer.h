@@ -455,6 +455,7 @@ class Analyzer {
   Result<ExprPtr> sublink(const PgQuery__SubLink& s);
   Result<ExprPtr> in_subquery(std::vector<ExprPtr> left, std::unique_ptr<Query> q, int32_t location,
                               const std::string& schema = "");
+  Result<std::unique_ptr<Query>> query_of_kind(const Node* n);
   Result<std::unique_ptr<Query>> subquery(const Node* n, bool resolve_unknowns = true);
 
   // FROM
@@ -603,6 +604,7 @@ class Analyzer {
   std::vector<bool> literals_;  // parameters that stand for literal strings
   bool overriding_user_ = false, overriding_system_ = false;  // of the INSERT being read
   size_t locking_clauses_ = 0, bound_windows_ = 0, forward_references_ = 0;
+  bool names_system_column_ = false;
   ViewDefinition* new_view_ = nullptr;  // being bound; also the names of new_body_
   // At most one of the three is set, for a statement of a body in the standard's form.
   BoundBody* new_body_ = nullptr;

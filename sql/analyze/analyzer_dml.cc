@@ -7,7 +7,6 @@ extern "C" {
 #include "sql/analyze/ctid.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/analyze/stored_expr.h"
-#include "sql/analyze/xmin_uses.h"
 #include "sql/catalog/attachment.h"
 #include "sql/catalog/inheritance.h"
 #include "sql/catalog/partition.h"
@@ -620,7 +619,6 @@ Result<std::unique_ptr<Query>> Analyzer::update(const PgQuery__UpdateStmt& s) {
   if (s.where_clause != nullptr) {
     ASSIGN_OR_RETURN(ExprPtr e, expr_in(s.where_clause, Place::kWhere));
     ASSIGN_OR_RETURN(q->where, coerce_bool(std::move(e), "WHERE"));
-    if (bound_names() == nullptr) RETURN_IF_ERROR(check_xmin_uses(*q));
   }
   RETURN_IF_ERROR(add_checks());
   RETURN_IF_ERROR(add_view_conditions());
@@ -642,7 +640,6 @@ Result<std::unique_ptr<Query>> Analyzer::remove(const PgQuery__DeleteStmt& s) {
   if (s.where_clause != nullptr) {
     ASSIGN_OR_RETURN(ExprPtr e, expr_in(s.where_clause, Place::kWhere));
     ASSIGN_OR_RETURN(q->where, coerce_bool(std::move(e), "WHERE"));
-    if (bound_names() == nullptr) RETURN_IF_ERROR(check_xmin_uses(*q));
   }
   RETURN_IF_ERROR(add_view_conditions());
   RETURN_IF_ERROR(

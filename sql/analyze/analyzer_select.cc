@@ -5,7 +5,7 @@ extern "C" {
 
 #include "base/stack.h"
 #include "sql/analyze/analyzer.h"
-#include "sql/analyze/xmin_uses.h"
+#include "sql/analyze/system_column_order.h"
 #include "sql/catalog/attachment.h"
 
 namespace quorate::sql {
@@ -76,6 +76,13 @@ range::LockMode lock_mode(PgQuery__LockClauseStrength strength) {
 }  // namespace
 
 Result<std::unique_ptr<Query>> Analyzer::query(const Node* n) {
+  ASSIGN_OR_RETURN(std::unique_ptr<Query> q, query_of_kind(n));
+  if (names_system_column_ && scope_ == nullptr && bound_names() == nullptr)
+    RETURN_IF_ERROR(check_system_column_order(*q));
+  return q;
+}
+
+Result<std::unique_ptr<Query>> Analyzer::query_of_kind(const Node* n) {
   if (statement_.is_call() && n == statement_.node()) return call_statement(n);
   if (scope_ == nullptr && variables() != nullptr && variables()->assigns_part)
     return part_assignment(*n->select_stmt);
@@ -101,9 +108,7 @@ Result<std::unique_ptr<Query>> Analyzer::select(const PgQuery__SelectStmt& s,
   if (s.into_clause != nullptr) return unsupported("SELECT INTO in a sub-query or a set operation");
   if (s.op != PG_QUERY__SET_OPERATION__SETOP_NONE) return set_operation(s);
   if (s.n_values_lists > 0) return values(s);
-  ASSIGN_OR_RETURN(auto q, plain_select(s, resolve_unknowns));
-  if (bound_names() == nullptr) RETURN_IF_ERROR(check_xmin_uses(*q));
-  return q;
+  return plain_select(s, resolve_unknowns);
 }
 
 Status Analyzer::target_list(Node* const* nodes, size_t n, std::vector<Target>* out, Place place) {

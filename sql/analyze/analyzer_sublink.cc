@@ -5,7 +5,6 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/ctid.h"
-#include "sql/analyze/ctid_ranges.h"
 #include "sql/analyze/query_walk.h"
 
 namespace quorate::sql {
@@ -174,7 +173,7 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
   if (((name == "=" && !all && !one_row) || (name == "<>" && all)) &&
       !mixes_row_types(left, columns)) {
     const bool writes = scope_->query != nullptr && scope_->query->command != Command::kSelect;
-    if (is_ctid(*left[0])) RETURN_IF_ERROR(refuse_assembled_tids(*columns[0]->expr));
+    if (is_ctid(*left[0]) && new_view_ == nullptr) q = with_known_tids(std::move(q));
     const bool by_keys = compare_keys_for_ctid(&left, q.get(), writes && !all);
     q = once();
     const auto guard = comparing_keys(&stored_, by_keys);

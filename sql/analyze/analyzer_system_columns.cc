@@ -1,5 +1,5 @@
-// System columns and TABLESAMPLE. A row has no address but its key, so all but xmin are computed
-// from that.
+// System columns and TABLESAMPLE. A row has no address but its key, so they are computed from that
+// and from xmin.
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
@@ -8,7 +8,6 @@ extern "C" {
 #include "sql/analyze/ctid.h"
 #include "sql/analyze/ctid_ranges.h"
 #include "sql/analyze/query_walk.h"
-#include "sql/catalog/row_codec.h"
 #include "values/functions/extension.h"
 #include "values/types/type_ops.h"
 
@@ -84,16 +83,15 @@ Result<ExprPtr> Analyzer::system_column(const ScopeItem& item, uint32_t levels,
     return fail(sqlstate::kInvalidObjectDefinition,
                 "partition key expressions cannot contain system column references");
   if (versions && name != "xmin") return unsupported("the system column " + name, location);
-  if (versions && (s->place == Place::kTriggerWhen || s->place == Place::kCopyWhere))
-    return unsupported("xmin in this place", location);
+  if (name != "tableoid" && (s->place == Place::kTriggerWhen || s->place == Place::kCopyWhere))
+    return unsupported(name + " in this place", location);
   for (Place stored : {Place::kCheck, Place::kDefault, Place::kGenerated, Place::kIndexExpression,
                        Place::kIndexPredicate, Place::kTransform})
     if (s->place == stored) return unsupported("a system column in a table's definition", location);
   access.need(q.relations[*item.relation].access, privilege::kSelect, kRowidColumn);
   ExprPtr e = make_const(Type{oid::kOid, -1}, Datum::of_int(table->oid));
   if (name == "xmin") {
-    e = make_expr(ExprKind::kCast, oid::kXid,
-                  make_column(*item.relation, xmin_position(*table), Type{oid::kXid, -1}));
+    e = make_xmin(*table, *item.relation);
   } else if (name == "ctid") {
     if (inserts && !table->indexes[0].primary)
       return unsupported("ctid in an INSERT into a table that is not stored by a primary key",
@@ -111,6 +109,7 @@ Result<ExprPtr> Analyzer::system_column(const ScopeItem& item, uint32_t levels,
     e = make_expr(ExprKind::kCase, oid::kOid, std::move(found), std::move(e),
                   make_const(Type{oid::kOid, -1}, Datum::null()));
   }
+  names_system_column_ = true;
   shift_levels(*e, levels);
   visit_expr(*e, [location](Expr& x, uint32_t) { x.location = location; });
   return e;
@@ -137,20 +136,16 @@ Result<ExprPtr> Analyzer::with_ctid_search(Result<ExprPtr> comparison) {
     return comparison;
   const bool filters =
       scope_ == nullptr || scope_->place == Place::kWhere || scope_->place == Place::kJoin;
-  comparison = compare_with_pages(std::move(*comparison), relations_in(scope_), filters);
-  if (!open_views_.empty() || !filters) return comparison;
+  comparison = compare_with_pages(std::move(*comparison), relations_in(scope_));
+  if (!open_views_.empty() || !filters) return search_by_ctid(std::move(*comparison), nullptr);
   // An array would be searched for each row. IN is a join.
   if (Expr& e = **comparison;
       is_ctid_in_array_of_query(e) && scope_ != nullptr && scope_->query != nullptr) {
-    RETURN_IF_ERROR(refuse_assembled_tids(*e.args[1]->subquery->targets[0].expr));
     const bool writes = scope_->query->command != Command::kSelect;
     // In a sub-query, IN might read its rows more often.
     if (writes || scope_->parent == nullptr) {
-      std::unique_ptr<Query> q = std::move(e.args[1]->subquery);
+      std::unique_ptr<Query> q = with_known_tids(std::move(e.args[1]->subquery));
       e.args.pop_back();
-      if (!q->has_aggregates && !q->distinct && q->set_operation == SetOperation::kNone &&
-          q->targets[0].expr->kind == ExprKind::kCast)
-        q->targets[0].expr = without_page_positions(*e.args[0], std::move(q->targets[0].expr));
       const auto guard = comparing_keys(&stored_, compare_keys_for_ctid(&e.args, q.get(), writes));
       return in_subquery(std::move(e.args), std::move(q), e.location);
     }

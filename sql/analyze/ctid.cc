@@ -2,7 +2,8 @@
 
 #include <algorithm>
 
-#include "sql/analyze/ctid_ranges.h"
+#include "sql/analyze/query_walk.h"
+#include "sql/catalog/row_codec.h"
 #include "sql/catalog/stored_values.h"
 #include "values/types/array.h"
 #include "values/types/key_encoding.h"
@@ -12,8 +13,24 @@
 namespace quorate::sql {
 namespace {
 
-Result<Datum> compute_ctid(EvalContext& context, std::span<const Datum> key) {
-  return tid_of_key(context.arg_types, key);
+// The arguments are the key's columns, and xmin.
+Result<Datum> compute_ctid(EvalContext& context, std::span<const Datum> args) {
+  return tid_of_row(context.arg_types, args.first(args.size() - 1),
+                    static_cast<uint32_t>(args.back().as_int()));
+}
+
+// A tid that cannot be a row's would silently match nothing. Only the boundary of a page may.
+Status check_names_row(const Datum& tid, const IoContext& io) {
+  const std::optional<TidPair> pair = pair_of_tid(tid);
+  const std::optional<uint32_t> version = version_of_tid(tid);
+  if (is_unknown_alias(tid) || (!pair && !version)) return unknown_ctid_error(tid, io);
+  if (pair && pair->may_be_row())
+    return unimplemented("a position in a page is not supported for ctid")
+        .with_hint("Use a value that was read from ctid, or the primary key.");
+  if (version == 0u)
+    return unimplemented("equality with a ctid that has no row version is not supported")
+        .with_hint("Give it as both bounds of BETWEEN.");
+  return {};
 }
 
 // Gives its argument: a tid, or an array of them.
@@ -22,7 +39,7 @@ Result<Datum> require_known_tids(EvalContext& context, std::span<const Datum> ar
                                       ? std::vector<Datum>{args[0]}
                                       : Array::open(args[0]).values;
   for (const Datum& tid : tids)
-    if (!tid.is_null() && is_unknown_alias(tid)) return unknown_ctid_error(tid, context.io);
+    if (!tid.is_null()) RETURN_IF_ERROR(check_names_row(tid, context.io));
   return args[0];
 }
 
@@ -30,8 +47,7 @@ Result<Datum> require_known_tids(EvalContext& context, std::span<const Datum> ar
 // holds no such key.
 Result<Datum> key_column_of_tid(EvalContext& context, std::span<const Datum> args) {
   if (args[0].is_null()) return Datum::null();
-  const Bytes key = key_of_tid(args[0]);
-  BytesView rest = key;
+  BytesView rest = key_of_tid(args[0]);
   Datum value;
   for (const Type type : context.arg_types.subspan(1))
     if (!decode_key(type, rest, false, false, &value).ok() || !is_value_of(type.oid, value))
@@ -76,12 +92,22 @@ bool is_plain_tid(const Expr& e) {
   return e.kind == ExprKind::kConst || e.kind == ExprKind::kParam || e.kind == ExprKind::kColumn;
 }
 
+std::span<const ExprPtr> key_of_ctid(const Expr& ctid) {
+  return std::span(ctid.args).first(ctid.args.size() - 1);
+}
+
 }  // namespace
+
+ExprPtr make_xmin(const TableDescriptor& table, uint32_t relation) {
+  return make_expr(ExprKind::kCast, oid::kXid,
+                   make_column(relation, xmin_position(table), Type{oid::kXid, -1}));
+}
 
 ExprPtr make_ctid(const TableDescriptor& table, uint32_t relation) {
   ExprPtr e = make_expr(ExprKind::kCall, oid::kTid);
   e->function = &kCtid;
   e->args = key_columns(table, relation);
+  e->args.push_back(make_xmin(table, relation));
   return e;
 }
 
@@ -94,6 +120,14 @@ Status unknown_ctid_error(const Datum& tid, const IoContext& io) {
       .with_hint("Pass back the whole of ctid::text, or use the primary key.");
 }
 
+std::unique_ptr<Query> with_known_tids(std::unique_ptr<Query> q) {
+  if (q->targets[0].expr->type.oid != oid::kTid || is_ctid(*q->targets[0].expr)) return q;
+  q = wrap_query(std::move(q));
+  ExprPtr& tid = q->targets[0].expr;
+  tid = call_on_tid(kKnownTids, oid::kTid, std::move(tid));
+  return q;
+}
+
 bool compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q, bool keeps_ctid) {
   if (left->size() != 1 || !is_ctid(*left->front()) || !is_ctid(*q->targets[0].expr) ||
       q->has_aggregates || q->distinct)
@@ -104,9 +138,10 @@ bool compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q, bool keeps_ctid
   keeps_ctid &= q->locks.empty();  // otherwise the sub-query tests the changed row
   ExprPtr ctid = clone(*left->front());
   *left = std::exchange(left->front()->args, {});
+  left->pop_back();
   if (keeps_ctid) left->push_back(std::move(ctid));
   q->targets[0].hidden = !keeps_ctid;
-  const auto added = static_cast<uint32_t>(right.args.size());
+  const auto added = static_cast<uint32_t>(key_of_ctid(right).size());
   for (uint32_t i = added; i-- > 0;)
     q->targets.insert(q->targets.begin(), Target{clone(*right.args[i]),
                                                  std::string(keeps_ctid ? kKeyForCtid : "ctid")});
@@ -124,18 +159,17 @@ Result<ExprPtr> search_by_ctid(ExprPtr comparison, const MakeEquality& equal) {
       e.kind == ExprKind::kCall && e.op->comparison == ComparisonKind::kEqual;
   if (e.kind == ExprKind::kCall && !is_ctid(*e.args[0]) && is_ctid(*e.args[1]))
     std::swap(e.args[0], e.args[1]);
-  if (!is_ctid(*e.args[0]) || is_ctid(*e.args[1])) return comparison;
-  const bool by_key = plain_equality && is_plain_tid(*e.args[1]);
+  if (!is_ctid(*e.args[0]) || is_ctid(*e.args[1]) || e.args[1]->function == &kKnownTids)
+    return comparison;
+  const bool by_key = equal && plain_equality && is_plain_tid(*e.args[1]);
   for (ExprPtr& value : std::span(e.args).subspan(1)) {
     const Oid type = value->type.oid;
-    if (e.kind != ExprKind::kCall && !e.negated && e.op->comparison == ComparisonKind::kEqual)
-      value = without_page_positions(*e.args[0], std::move(value));
     value = call_on_tid(kKnownTids, type, std::move(value));
   }
   if (!by_key) return comparison;
   ExprPtr all = make_expr(ExprKind::kAnd, oid::kBool, std::move(comparison));
   const ExprPtr part = call_on_tid(kKeyOfTid, 0, clone(*e.args[1]));
-  for (const ExprPtr& column : e.args[0]->args) {
+  for (const ExprPtr& column : key_of_ctid(*e.args[0])) {
     part->type.oid = column->type.oid;
     part->args.push_back(make_const(column->type, Datum::null()));
     ASSIGN_OR_RETURN(all->args.emplace_back(), equal(clone(*column), clone(*part)));

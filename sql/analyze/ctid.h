@@ -1,4 +1,4 @@
-// ctid is computed from a row's key (values/types/system/tid.h). Comparisons with it become
+// ctid is computed from a row's key and xmin (values/types/system/tid.h). Comparisons with it become
 // comparisons of keys, which an index can serve.
 #pragma once
 
@@ -7,10 +7,15 @@
 
 namespace quorate::sql {
 
+// Inside a cast that does nothing, because a bare column is taken for a declared one.
+ExprPtr make_xmin(const TableDescriptor& table, uint32_t relation);
 ExprPtr make_ctid(const TableDescriptor& table, uint32_t relation);
 bool is_ctid(const Expr& e);
-// 55000, for an alias that the session does not know.
+// 55000, for an alias that the session does not know, or a long tid without a version.
 Status unknown_ctid_error(const Datum& tid, const IoContext& io);
+
+// For ctid IN (SELECT tid ...): makes the sub-query fail for a tid that no row can have.
+std::unique_ptr<Query> with_known_tids(std::unique_ptr<Query> q);
 
 // For ctid IN (SELECT ctid ...); leaves others alone, and returns false. A write keeps the ctids
 // behind the keys, because they tell the planner what to do with a row that has changed.
@@ -25,8 +30,8 @@ inline constexpr std::string_view kKeyForCtid = "quorate.ctid";
   return absl::Cleanup([stored, before] { *stored = before; });
 }
 
-// Makes ctid = x, ctid IN (x, y) and ctid = ANY (x) fail with 55000 for an alias that the session
-// does not know. Adds the conditions on the key to the first. Leaves other expressions alone.
+// Makes ctid = x, ctid IN (x, y) and ctid = ANY (x) fail for a tid that no row can have. Unless
+// `equal` is empty, adds the conditions on the key to the first. Leaves other expressions alone.
 using MakeEquality = std::function<Result<ExprPtr>(ExprPtr, ExprPtr)>;
 Result<ExprPtr> search_by_ctid(ExprPtr comparison, const MakeEquality& equal);
 

@@ -13,14 +13,8 @@ namespace quorate::sql {
 using RelationOf = std::function<const Relation*(const Expr& column)>;
 
 // Rewrites ctid < x and the like, also as the operands of an AND or OR. Leaves other expressions
-// alone. With `may_query`, the result may contain a sub-query.
-ExprPtr compare_with_pages(ExprPtr e, const RelationOf& relation_of, bool may_query);
-
-// For ctid = ANY (tids): makes `tids` fail with 0A000 if it lists positions in pages instead of the
-// ctids of rows. `tids` is a tid or an array of them.
-ExprPtr without_page_positions(const Expr& ctid, ExprPtr tids);
-// For ctid IN (SELECT listed ...): 0A000 if the sub-query assembles its tids from numbers.
-Status refuse_assembled_tids(const Expr& listed);
+// alone.
+ExprPtr compare_with_pages(ExprPtr e, const RelationOf& relation_of);
 
 // For ctid::text::point, the usual way to a row's page: given ctid::text, makes the text "(0,key)".
 // Leaves other expressions alone.

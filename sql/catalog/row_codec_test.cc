@@ -102,12 +102,11 @@ TEST(RowCodec, bytes_of_xmin_and_ctid_are_frozen) {
   const auto tid = [](int64_t id) {
     const Type type{oid::kInt8, -1};
     const Datum column = Datum::of_int(id);
-    const Datum value = tid_of_key({&type, 1}, {&column, 1});
+    const Datum value = tid_of_row({&type, 1}, {&column, 1}, 0x0105);
     return to_hex(value.as_bytes());
   };
-  EXPECT_EQ(tid(0), "000000000000018000000000000000");
-  EXPECT_EQ(tid(32769), "000000010001");
-  EXPECT_EQ(tid(INT64_MAX), "40000000000101ffffffffffffffff");
+  EXPECT_EQ(tid(0), "4000000000010201800000000000000000000105");
+  EXPECT_EQ(tid(INT64_MAX), "4000000000010201ffffffffffffffff00000105");
 }
 
 TEST(RowCodec, bytes_of_gin_entries_are_frozen) {

@@ -101,7 +101,7 @@ std::string StoredTable::key_text(size_t index, BytesView key) const {
       return in_hex(key);
     if (rowid)
       return "(ctid)=(" +
-             to_text(Type{oid::kTid, -1}, tid_of_key({&type, 1}, {&v, 1}), IoContext()) + ")";
+             to_text(Type{oid::kTid, -1}, tid_of_row({&type, 1}, {&v, 1}, 0), IoContext()) + ")";
     const char* comma = names.empty() ? "" : ", ";
     names += comma + index_key_text(*table, c, true);
     values += comma + (v.is_null() ? std::string("null") : to_text(type, v, io_));

@@ -127,10 +127,15 @@ TEST_F(VerifyTest, reads_materialized_views) {
       "CREATE SCHEMA \"S\"; CREATE MATERIALIZED VIEW \"S\".m AS SELECT 7 AS a;"
       "CREATE INDEX i ON \"S\".m (a)");
   lose("\"S\".m", 1);
-  const std::string address = rows("SELECT ctid FROM \"S\".m")[0];
-  EXPECT_THAT(findings("'\"S\".m'"),
-              ElementsAre("missing index entry|\"S\".m|i|(ctid)=(" + address +
-                          ")|The entry (a)=(7) is not in the index."));
+  const std::vector<std::string> found = findings("'\"S\".m'");
+  ASSERT_THAT(found, ElementsAre(testing::MatchesRegex(
+                         R"(missing index entry\|"S"\.m\|i\|\(ctid\)=\(.*\)\|)"
+                         R"(The entry \(a\)=\(7\) is not in the index\.)")));
+  const size_t begin = found[0].find("=(") + 2;
+  const std::string address = found[0].substr(begin, found[0].find(")|") - begin);
+  EXPECT_THAT(
+      rows("SELECT a FROM \"S\".m WHERE ctid BETWEEN '" + address + "' AND '" + address + "'"),
+      ElementsAre("7"));
 }
 
 TEST_F(VerifyTest, finds_duplicates_that_no_index_knows) {

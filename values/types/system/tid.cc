@@ -3,16 +3,16 @@
 #include "fmt/format.h"
 #include "values/types/key_encoding.h"
 #include "values/types/type_ops.h"
-#include "values/types/user_type.h"
 
 namespace quorate::sql {
 namespace {
 
-constexpr size_t kPlainTidBytes = 6;
+constexpr size_t kPlainTidBytes = 6, kTidVersionBytes = 4;
+constexpr char kVersionedTid = 2;
 constexpr size_t kAliasOverhead = 112;  // bytes of a node of the map
 
-// The tids with offsets from 1 to 2^15 are counted: first those of keys, then as many aliases.
-constexpr uint64_t kOffsets = uint64_t{1} << 15, kPlainKeys = uint64_t{1} << 45;
+// The tids with offsets from 1 to 2^15 are counted: first 2^45 positions in pages, then as many aliases.
+constexpr uint64_t kOffsets = uint64_t{1} << 15, kPagePositions = uint64_t{1} << 45;
 
 Bytes nth_tid(uint64_t n) {
   return big_endian(n / kOffsets << 16 | (n % kOffsets + 1), kPlainTidBytes);
@@ -26,7 +26,7 @@ uint64_t number_of_tid(BytesView tid) {
 }
 
 Bytes long_tid_head(bool behind) {
-  return behind ? nth_tid(kPlainKeys) : Bytes(kPlainTidBytes, '\0');
+  return behind ? nth_tid(kPagePositions) : Bytes(kPlainTidBytes, '\0');
 }
 
 // A session tries this one first, so that a row's text is nearly always the same everywhere.
@@ -34,7 +34,7 @@ uint64_t usual_alias(BytesView tid) {
   uint64_t hash = 0;
   for (const char c : tid)
     hash = (hash ^ (hash >> 31) ^ static_cast<uint8_t>(c)) * 0x9e3779b97f4a7c15 + 1;
-  return kPlainKeys + (hash >> 19);
+  return kPagePositions + (hash >> 19);
 }
 
 Bytes shorten_tid(BytesView tid, const IoContext& io) {
@@ -84,37 +84,39 @@ Status tid_send(Oid, const Datum& v, const IoContext& io, Bytes& out) {
 
 const TypeOps kTidOps = {tid_input, tid_output, tid_receive, tid_send};
 
-Datum tid_of_key(std::span<const Type> types, std::span<const Datum> key) {
-  const Oid first = base_type(types[0].oid);
-  const bool integer =
-      key.size() == 1 && (first == oid::kInt2 || first == oid::kInt4 || first == oid::kInt8);
-  if (integer && static_cast<uint64_t>(key[0].as_int()) - 1 < kPlainKeys)
-    return Datum::of_bytes(nth_tid(static_cast<uint64_t>(key[0].as_int()) - 1));
-  Bytes out = long_tid_head(!integer || key[0].as_int() > 0);
+Datum tid_of_row(std::span<const Type> types, std::span<const Datum> key, uint32_t version) {
+  Bytes out = long_tid_head(true) + kVersionedTid;
   for (size_t i = 0; i < key.size(); ++i) encode_key(types[i], key[i], false, false, out);
-  return Datum::of_bytes(std::move(out));
+  return Datum::of_bytes(std::move(out) + big_endian(version, kTidVersionBytes));
 }
 
-Bytes key_of_tid(const Datum& tid) {
+std::optional<uint32_t> version_of_tid(const Datum& tid) {
   const BytesView bytes = tid.as_bytes();
-  if (bytes.size() > kPlainTidBytes) return Bytes(bytes.substr(kPlainTidBytes));
-  Bytes key;
-  if (const uint64_t n = number_of_tid(bytes); n < kPlainKeys)
-    encode_key(Type{oid::kInt8, -1}, Datum::of_int(static_cast<int64_t>(n + 1)), false, false, key);
-  return key;
+  if (bytes.size() <= kPlainTidBytes + kTidVersionBytes || bytes[kPlainTidBytes] != kVersionedTid)
+    return std::nullopt;
+  return static_cast<uint32_t>(from_big_endian(bytes.substr(bytes.size() - kTidVersionBytes)));
 }
 
-bool is_unknown_alias(const Datum& tid) { return number_of_tid(tid.as_bytes()) / kPlainKeys == 1; }
+Datum tid_with_version(const Datum& tid, uint32_t version) {
+  const BytesView bytes = tid.as_bytes();
+  return Datum::of_bytes(Bytes(bytes.substr(0, bytes.size() - kTidVersionBytes)) +
+                         big_endian(version, kTidVersionBytes));
+}
+
+BytesView key_of_tid(const Datum& tid) {
+  if (!version_of_tid(tid)) return {};
+  const BytesView rest = tid.as_bytes().substr(kPlainTidBytes + sizeof kVersionedTid);
+  return rest.substr(0, rest.size() - kTidVersionBytes);
+}
+
+bool is_unknown_alias(const Datum& tid) {
+  return number_of_tid(tid.as_bytes()) / kPagePositions == 1;
+}
 
 bool TidPair::may_be_row() const { return offset >= 1 && offset <= kOffsets; }
 
 bool TidPair::is_among_aliases() const {
-  return block >= kPlainKeys / kOffsets && block < 2 * kPlainKeys / kOffsets - 1;
-}
-
-std::optional<int64_t> TidPair::key() const {
-  if (!may_be_row() || block >= kPlainKeys / kOffsets) return std::nullopt;
-  return static_cast<int64_t>(block * kOffsets + offset);
+  return block >= kPagePositions / kOffsets && block < 2 * kPagePositions / kOffsets - 1;
 }
 
 std::optional<TidPair> pair_of_tid(const Datum& tid) {
@@ -130,7 +132,7 @@ uint64_t TidAliases::give(BytesView tid) {
   uint64_t alias = usual_alias(tid);
   auto found = known_.find(alias);
   for (; found != known_.end() && found->second.tid != tid; found = known_.find(alias))
-    alias = kPlainKeys + (alias + 1) % kPlainKeys;
+    alias = kPagePositions + (alias + 1) % kPagePositions;
   const size_t cost = kAliasOverhead + tid.size();
   if (found == known_.end()) {
     if (bytes_ >= kBytesMax) return alias;

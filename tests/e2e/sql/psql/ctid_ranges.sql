@@ -66,7 +66,7 @@ UPDATE keyless SET n = 0 WHERE n > 0 AND ctid BETWEEN at(100, 0) AND at(199, 655
 SELECT seq_tup_read + coalesce(idx_tup_fetch, 0) - :before AS rows_read FROM pg_stat_xact_user_tables WHERE relname = 'keyless';
 COMMIT;
 -- Comparisons with the ctids of rows keep their order: paging, buckets, and deleting duplicates.
-SELECT ctid AS middle FROM sparse ORDER BY ctid OFFSET 40 LIMIT 1 \gset
+SELECT ctid AS middle FROM sparse WHERE ctid > '(0,0)' ORDER BY ctid OFFSET 40 LIMIT 1 \gset
 SELECT count(*) FROM sparse WHERE ctid > '(0,0)' AND ctid <= :'middle';
 SELECT count(*) FROM sparse WHERE ctid > :'middle' AND ctid <= '(1000,0)';
 SELECT sum((SELECT count(*) FROM words WHERE ctid BETWEEN low AND high))
@@ -74,7 +74,7 @@ SELECT sum((SELECT count(*) FROM words WHERE ctid BETWEEN low AND high))
 INSERT INTO keyless VALUES (1), (1), (2);
 DELETE FROM keyless k WHERE n < 5 AND ctid > (SELECT min(ctid) FROM keyless WHERE n = k.n);
 UPDATE uuids SET n = 0 WHERE ctid >= '(0,0)' AND ctid < '(100,0)';
--- Walks that ask a ctid for its page. The keys of this table show pages from 30 on.
+-- Walks that ask a ctid for its page.
 CREATE TABLE late (id int PRIMARY KEY, n int);
 INSERT INTO late SELECT 1000000 + 100 * i, i FROM generate_series(1, 600) i;
 SELECT walk('late', 40, '(ctid::text::point)[0] = $1'), walk('late', 40, 'ctid >= at($1, 0) AND ctid < at($2, 0)');
@@ -88,10 +88,10 @@ SELECT count(*) FROM late WHERE ctid >= '(100,0)' AND ctid < '(200,0)';
 SELECT seq_tup_read + coalesce(idx_tup_fetch, 0) - :before < 20 AS reads_little FROM pg_stat_xact_user_tables WHERE relname = 'late';
 COMMIT;
 SELECT count(*) FROM small WHERE ctid >= '(0,0)';
--- Quorate refuses these. With an integer key, an offset such as 291 may also be a row's.
 SELECT count(*) FROM sparse WHERE ctid BETWEEN '(0,1)' AND '(99,291)';
 SELECT count(*) FROM sparse WHERE ctid >= '(0,1)' AND ctid < '(99,1)';
 SELECT count(*) FROM sparse WHERE ctid >= '(99,0)' AND ctid <= '(199,1000)';
+-- Quorate refuses these.
 SELECT count(*) FROM words WHERE ctid >= '(1500000000,0)';
 SELECT count(*) FROM words WHERE ctid IN ('(0,1)', '(0,2)');
 SELECT count(*) FROM words WHERE ctid = ANY (ARRAY(SELECT format('(0,%s)', i)::tid FROM generate_series(1, 5) i));

@@ -53,8 +53,28 @@ SELECT (SELECT min(ctid) FROM wide) AS w, (SELECT min(ctid) FROM pairs) AS p, (S
 DELETE FROM wide WHERE :'w' = ctid RETURNING id;
 PREPARE drop_pair (tid) AS DELETE FROM pairs WHERE ctid = $1 RETURNING *;
 EXECUTE drop_pair(:'p');
-EXECUTE drop_pair('(77,1)');
+EXECUTE drop_pair('(77,0)');
 EXECUTE drop_pair(NULL);
 SELECT body FROM notes WHERE ctid = ANY (:'n');
 CREATE TABLE marked AS SELECT max(ctid) AS place FROM notes;
 DELETE FROM notes USING marked WHERE notes.ctid = place RETURNING body;
+-- A ctid names one version of its row.
+DROP TRIGGER restock ON books;
+SELECT ctid AS stale FROM books WHERE id = 2 \gset
+UPDATE books SET stock = 20 WHERE ctid = :'stale' RETURNING ctid AS fresh \gset
+UPDATE books SET stock = 21 WHERE ctid = :'stale';
+DELETE FROM books WHERE ctid = ANY (ARRAY[:'stale']::tid[]);
+DELETE FROM books WHERE ctid IN (SELECT :'stale'::tid);
+SELECT stock, ctid = :'stale' FROM books WHERE ctid = :'fresh';
+DELETE FROM books WHERE id = 2;
+INSERT INTO books VALUES (2) RETURNING ctid AS again \gset
+SELECT count(*) FILTER (WHERE ctid = :'fresh'), count(*) FILTER (WHERE ctid = :'again') FROM books;
+SELECT ctid AS stale FROM loans \gset
+UPDATE loans SET reader = 'cy';
+UPDATE loans SET reader = 'di' WHERE ctid = :'stale';
+-- A row id and a serial key keep the order of insertion.
+CREATE TABLE visits (id serial PRIMARY KEY, guest text, age text);
+INSERT INTO visits (guest, age) VALUES ('b', 'old'), ('a', 'old'), ('a', 'new'), ('b', 'new');
+CREATE TABLE stays AS SELECT guest, age FROM visits ORDER BY id;
+DELETE FROM visits x USING visits y WHERE x.guest = y.guest AND x.ctid < y.ctid RETURNING x.age;
+DELETE FROM stays WHERE ctid NOT IN (SELECT max(ctid) FROM stays GROUP BY guest) RETURNING age;
