@@ -1,7 +1,7 @@
 // CREATE DATABASE ... TEMPLATE: a restore whose image is a snapshot of this cluster.
 //
 // One transaction writes all rows and publishes the catalog, so a failure leaves nothing. The
-// template is not locked: its sessions go on.
+// caller keeps other sessions out of the template.
 #pragma once
 
 #include "backup/context.h"

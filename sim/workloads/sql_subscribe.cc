@@ -163,9 +163,16 @@ Task<Status> SqlSubscribe::inspect(SqlClient* copy) {
 }
 
 // The other database has the same tables, so a subscription that went there would meet no error.
-Task<Status> SqlSubscribe::swap_names(SqlClient* source, SqlClient* copy) {
-  CO_RETURN_IF_ERROR(co_await make_unless_made(source, "CREATE DATABASE twin TEMPLATE subscriber"));
+// With `copy` still connected, the swap is refused, unless that session is lost meanwhile.
+Task<Status> SqlSubscribe::swap_names(SqlClient* source, SqlClient* copy, bool leaves) {
+  if (leaves) {
+    CO_RETURN_IF_ERROR(co_await ask_once(copy, "ALTER SUBSCRIPTION s DISABLE"));  // until reach()
+    copy->close();
+    CO_RETURN_IF_ERROR(
+        co_await make_unless_made(source, "CREATE DATABASE twin TEMPLATE subscriber"));
+  }
   CO_RETURN_IF_ERROR(co_await ask_once(source, kSwapDatabaseNames));
+  if (leaves) co_return Status();
   CO_ASSIGN_OR_RETURN(const std::string now, co_await oid_of_own_database(copy));
   if (now != subscriber_oid_)
     violated(fmt::format("a session has moved from database {} to {}", subscriber_oid_, now));
@@ -177,7 +184,10 @@ Task<Status> SqlSubscribe::visit(SqlClient* source, Random* random) {
   SqlClient copy(env(), there);
   CO_RETURN_IF_ERROR(co_await reach(source, &copy));
   CO_RETURN_IF_ERROR(co_await inspect(&copy));
-  if (random->chance(0.08)) co_return co_await swap_names(source, &copy);
+  if (random->chance(0.12)) {
+    const bool leaves = random->chance(0.6);
+    co_return co_await swap_names(source, &copy, leaves);
+  }
   if (!random->chance(change_chance_)) co_return Status();
   if (ready_ && random->chance(0.4)) {
     CO_ASSIGN_OR_RETURN(const bool applies, co_await applies_while_disabled(&copy));

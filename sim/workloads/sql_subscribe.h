@@ -1,6 +1,6 @@
 // One database subscribes to another while money moves between purses and a table without a key. The
 // subscription is disabled, enabled and altered meanwhile (safety: applied-once), and its database
-// swaps names with a copy of itself (safety: bound-by-oid).
+// swaps names with a copy of itself (safety: bound-by-oid, database-in-use).
 //
 // Once its tables are ready, their sum is always zero. It meets no conflict, no session changes its
 // database, and in the end both databases have the same rows.
@@ -30,7 +30,7 @@ class SqlSubscribe : public check::SqlWorkload {
   // Connects to the subscribing database, and goes on with making it.
   runtime::Task<Status> reach(check::SqlClient* source, check::SqlClient* copy);
   runtime::Task<Status> inspect(check::SqlClient* copy);
-  runtime::Task<Status> swap_names(check::SqlClient* source, check::SqlClient* copy);
+  runtime::Task<Status> swap_names(check::SqlClient* source, check::SqlClient* copy, bool leaves);
   runtime::Task<Status> visit(check::SqlClient* source, runtime::Random* random);
   runtime::Task<Status> compare(check::SqlClient* source);
 

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "base/shared.h"
+#include "sql/catalog/locks/claims.h"
 
 namespace quorate::sql {
 
@@ -33,6 +34,14 @@ class SessionDirectory {
   template <class Predicate>
   int32_t count(Predicate predicate) const {
     return static_cast<int32_t>(std::ranges::count_if(*entries_->lock(), predicate));
+  }
+  // Whether the claim is on a database in which a session other than its owner's is.
+  bool meets(const locks::Claim& claim) const {
+    return count([&claim](const Entry& session) {
+             return session.pid != claim.owner.pid &&
+                    std::ranges::binary_search(claim.tables, session.database, {},
+                                               &TableUse::table);
+           }) > 0;
   }
 
  private:

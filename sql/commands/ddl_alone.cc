@@ -3,13 +3,13 @@
 #include "range/keys.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/commands/database_use.h"
 #include "sql/commands/schema_change.h"
 #include "sql/context/backups.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/database.h"
 #include "sql/schema/partition/partition.h"
-#include "sql/services/other_sessions.h"
 
 namespace quorate::sql::commands {
 
@@ -105,27 +105,14 @@ Task<Result<bool>> copy_template(CommandContext call, const Ddl* d, DdlContext* 
   session.versions.drop_catalog();
   const CopyDatabaseRequest request{made.source, made.descriptor};
   CO_ASSIGN_OR_RETURN(const auto notices, co_await backups->copy_database(request, session.cancel));
-  for (const std::string& text : made.warnings) notice(c, text, sqlstate::kWarning);
   for (const std::string& text : notices) notice(c, text, sqlstate::kWarning);
   (void)co_await session.node.catalog.catch_up(session.cancel);  // it exists in any case
   co_return true;
 }
 
-// WITH (FORCE). The drop would end these sessions too, but only after it has waited for their locks.
-Task<Status> end_sessions_before_drop(CommandContext call, const Ddl* d, DdlContext* c) {
-  const auto& data = static_cast<const CatalogData&>(*call.session.transaction.catalog);
-  const DatabaseDescriptor* database = data.database(std::get<DropDatabase>(*d).name);
-  if (database == nullptr) co_return Status();
-  CO_RETURN_IF_ERROR(authorize_ddl(data, *c, *d));
-  CO_RETURN_IF_ERROR(check_database_droppable(data, *c, *database));
-  co_await terminate_sessions_in(&call.services, database->name);
-  co_return Status();
-}
-
 Task<Status> alone_once(CommandContext call, const Ddl* d, DdlContext* c) {
   SessionContext& session = call.session;
-  if (const auto* drop = std::get_if<DropDatabase>(d); drop != nullptr && drop->force)
-    CO_RETURN_IF_ERROR(co_await end_sessions_before_drop(call, d, c));
+  CO_RETURN_IF_ERROR(co_await vacate_database(call, d, c));
   if (std::holds_alternative<CreateDatabase>(*d)) {
     CO_ASSIGN_OR_RETURN(const bool copied, co_await copy_template(call, d, c));
     if (copied) co_return Status();

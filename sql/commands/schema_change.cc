@@ -6,6 +6,7 @@
 #include "base/work_meter.h"
 #include "sql/analyze/reached_tables.h"
 #include "sql/catalog/partition.h"
+#include "sql/commands/database_use.h"
 #include "sql/context/change_recorder.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/locked_change.h"
@@ -146,6 +147,7 @@ Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext* c) {
     CO_RETURN_IF_ERROR(check(static_cast<const CatalogData&>(*session.transaction.catalog)));
     check_each_attempt(c, check);
   }
+  CO_RETURN_IF_ERROR(co_await vacate_database(call, d, c));
   co_return co_await ddl_under_locks(&session, d, c);
 }
 

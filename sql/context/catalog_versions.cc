@@ -199,11 +199,11 @@ Status CatalogVersions::follow_database() {
     return logs_in ? no_such_database(state.about.database)
                    : end_session("the database of this session was dropped");
   if (present.oid_floor() > state.oid_floor) RETURN_IF_ERROR(note_restore(present));
+  // Only a node that was cut off for longer than its lease can still have such a session. Its client
+  // would go on writing to the retired database.
+  if (state.about.database != own->name)
+    return end_session("the database of this session was renamed");
   state.database = state.own_database = own->oid;
-  if (state.about.database != own->name) {
-    MARK("sql: a session follows the rename of its database");
-    state.about.database = own->name;
-  }
   return {};
 }
 

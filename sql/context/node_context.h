@@ -59,6 +59,8 @@ struct NodeContext {
         table_statistics(first != nullptr ? first->table_statistics
                                           : std::make_shared<StatisticsCache>()),
         defaults(first != nullptr ? first->defaults : std::make_shared<ServerDefaults>()) {
+    if (first == nullptr)
+      catalog.node_locks().meets_session = std::bind_front(&SessionDirectory::meets, directory);
     runtime::Env& env = client.env();
     runtime::TemporarySpace* disk = space.files;
     if (disk == nullptr) disk = runtime::temporary_space(env.disk);

@@ -41,6 +41,16 @@ Result<const DatabaseDescriptor*> template_named(const CatalogData& data, const 
   return source;
 }
 
+// With the provider icu, LOCALE may be one of ICU's.
+Status check_locale_names(const CreateDatabase& s) {
+  for (const std::string& name : {s.collate, s.ctype})
+    if (!name.empty() && !(s.provider == "icu" && name == s.icu_locale) &&
+        !is_known_libc_locale(name))
+      return ddl_error(sqlstate::kWrongObjectType, "invalid locale name: \"" + name + "\"")
+          .with_hint("Use a name such as \"en_US.UTF-8\", or \"C\" for the order of bytes.");
+  return {};
+}
+
 // Every locale other than C has the letters of Unicode.
 Status choose_ctype(const CreateDatabase& s, NewDatabase* made) {
   bool& ascii_letters = made->descriptor.ascii_letters;
@@ -80,17 +90,6 @@ Status choose_order(const CreateDatabase& s, NewDatabase* made) {
   DatabaseDescriptor& d = made->descriptor;
   const DatabaseDescriptor source = d;
   RETURN_IF_ERROR(apply_locale_options(s, &d));
-  const bool icu = !d.locale.icu_locale.empty();
-  if (!d.locale.collate.empty() || icu) {
-    // Earlier releases accepted any locale, and dumps name those of other systems.
-    const std::string name = d.locale.collate;
-    if (!icu && !CollationRules{CollationProvider::kLibc, name, "C"}.check().ok()) {
-      made->warnings.push_back(fmt::format(
-          R"(database "{}" sorts and compares text by its bytes, since the locale "{}" {})", s.name,
-          name, "is not known"));
-      d.locale = {};
-    }
-  }
   if (made->source == 0) {
     if (s.collation_version.empty()) d.locale.version = default_rules(d).version();
     return {};
@@ -141,6 +140,7 @@ Result<NewDatabase> describe_database(const CatalogData& data, const DdlContext&
   if (source != nullptr && !is_as_created(data, source->oid)) out.source = source->oid;
   if (source != nullptr) d.ascii_letters = source->ascii_letters;
   if (source != nullptr) d.locale = source->locale;
+  RETURN_IF_ERROR(check_locale_names(s));
   RETURN_IF_ERROR(choose_ctype(s, &out));
   RETURN_IF_ERROR(choose_order(s, &out));
   RETURN_IF_ERROR(choose_encoding(s, source, &out));
@@ -150,7 +150,6 @@ Result<NewDatabase> describe_database(const CatalogData& data, const DdlContext&
 Status create_database(CatalogWriter& w, DdlContext& c, const CreateDatabase& s) {
   ASSIGN_OR_RETURN(NewDatabase made, describe_database(w.data(), c, s));
   if (made.source != 0) return changed_since_analysis();
-  for (const std::string& text : made.warnings) notice(&c, text, sqlstate::kWarning);
   ASSIGN_OR_RETURN(made.descriptor.oid, w.allocate_oid());
   SchemaDescriptor schema;
   schema.database = made.descriptor.oid;
@@ -169,6 +168,15 @@ Status check_database_droppable(const CatalogData& data, const DdlContext& c,
   if (database.template_flag.value_or(database.oid == kTemplate1Database))
     return ddl_error(sqlstate::kWrongObjectType, "cannot drop a template database");
   return check_no_subscription_in(data, database);
+}
+
+Status check_database_renamable(const CatalogData& data, const DdlContext& c,
+                                const DatabaseDescriptor& database, const std::string& new_name) {
+  if (database.oid == c.database)
+    return ddl_error(sqlstate::kFeatureNotSupported, "current database cannot be renamed");
+  if (data.database(new_name) != nullptr || new_name == "template0")
+    return ddl_error(sqlstate::kDuplicateDatabase, "database \"" + new_name + "\" already exists");
+  return {};
 }
 
 }  // namespace quorate::sql

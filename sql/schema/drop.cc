@@ -305,11 +305,7 @@ Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
     if (d == nullptr)
       return ddl_error(sqlstate::kInvalidCatalogName,
                        "database \"" + s.name.name + "\" does not exist");
-    if (d->oid == c.database)
-      return ddl_error(sqlstate::kFeatureNotSupported, "current database cannot be renamed");
-    if (w.data().database(s.new_name) != nullptr || s.new_name == "template0")
-      return ddl_error(sqlstate::kDuplicateDatabase,
-                       "database \"" + s.new_name + "\" already exists");
+    RETURN_IF_ERROR(check_database_renamable(w.data(), c, *d, s.new_name));
     DatabaseDescriptor changed = *d;
     changed.name = s.new_name;
     return w.put(std::move(changed));

@@ -236,17 +236,27 @@ constexpr FunctionInfo kOtherSessionFunctions[] = {
 
 }  // namespace
 
-Task<void> terminate_sessions_in(SessionServices* services, std::string database) {
+Task<std::vector<SessionRow>> sessions_in(SessionServices* services, std::string database) {
   const ActivityRequest request{.sessions = true};
   const ActivityPtr found = co_await gather_activity(services, request);
-  for (const SessionRow& other : found->sessions) {
-    if (other.database != database) continue;
+  std::vector<SessionRow> out;
+  for (const SessionRow& other : found->sessions)
+    if (other.database == database && other.pid != services->backend_pid()) out.push_back(other);
+  co_return out;
+}
+
+Task<Status> terminate_sessions_in(SessionServices* services, std::string database) {
+  const std::vector<SessionRow> others = co_await sessions_in(services, database);
+  for (const SessionRow& other : others)
+    CO_RETURN_IF_ERROR(may_signal(services->session, other.role, true));
+  for (const SessionRow& other : others) {
     if (other.node_id == services->node.catalog.node().value)
       stop_local_backend(*services, other.pid, true);
     else
       services->node.server->activity()->signal(NodeId(other.node_id),
                                                 {other.pid, other.role, true});
   }
+  co_return Status();
 }
 
 std::span<const FunctionInfo> other_session_functions() { return kOtherSessionFunctions; }

@@ -13,8 +13,10 @@ runtime::Task<ActivityPtr> gather_activity(SessionServices* services, ActivityRe
 // The same as the work of a function of type void.
 runtime::Task<Result<Datum>> ask_cluster(SessionServices* services, ActivityRequest request);
 
-// Terminates the cluster's sessions in the database of this name. It checks no privileges, and does
-// not wait until they have ended.
-runtime::Task<void> terminate_sessions_in(SessionServices* services, std::string database);
+// The other sessions in the database of this name, on the nodes that answer.
+runtime::Task<std::vector<SessionRow>> sessions_in(SessionServices* services, std::string database);
+// Terminates them, and does not wait until they have ended. It terminates none and fails with 42501
+// unless pg_terminate_backend() would be allowed for each.
+runtime::Task<Status> terminate_sessions_in(SessionServices* services, std::string database);
 
 }  // namespace quorate::sql

@@ -83,6 +83,40 @@ Task<Result<std::unique_ptr<Session>>> Session::open(NodeServices* node, Session
   co_return std::unique_ptr<Session>(std::move(session));
 }
 
+static Task<Status> find_database(SessionContext* session) {
+  const bool without_lease = session->node.auth.without_lease;
+  if (without_lease) session->transaction.catalog = session->node.catalog.last_known();
+  const Status found = co_await session->versions.need_catalog();
+  if (found.sqlstate() != sqlstate::kInvalidCatalogName || without_lease) co_return found;
+  // Another node may just have created it.
+  CO_RETURN_IF_ERROR(co_await session->node.catalog.catch_up());
+  co_return co_await session->versions.need_catalog();
+}
+
+// Lists the session in its database. It first waits for a statement that drops, renames or copies
+// that database, and then looks the name up again (safety: database-in-use).
+static Task<Status> enter_database(SessionContext* session) {
+  constexpr int64_t kLoginWaitMillisMax = 60'000;
+  SessionState& state = session->state;
+  locks::TransactionLocks held(session->node.catalog.table_locks());
+  locks::WaitOptions options;
+  options.timeout_ms = kLoginWaitMillisMax;
+  options.cancel = session->cancel;
+  for (;;) {
+    CO_RETURN_IF_ERROR(co_await find_database(session));
+    const TableUses use(1, TableUse{state.own_database, TableMode::kRowExclusive});
+    if (session->node.auth.without_lease || (held.missing(use).empty() && !held.are_lost())) break;
+    state.own_database = 0;
+    session->versions.drop_catalog();
+    held.release_since(0);
+    const Status locked = co_await held.lock(use, &options);
+    if (locked.code() != StatusCode::kAborted) CO_RETURN_IF_ERROR(locked);
+  }
+  state.listing =
+      session->node.directory.add({state.about.pid, state.about.role, state.own_database});
+  co_return Status();
+}
+
 Task<Status> SessionImpl::start(SessionOptions options, Oid role) {
   SessionRow& about = s_.state.about;
   about.pid = options.backend_pid;
@@ -94,14 +128,7 @@ Task<Status> SessionImpl::start(SessionOptions options, Oid role) {
   about.tls = options.channel.details;
   about.backend_start = s_.state.state_change = s_.clock_micros();
   s_.state.replication = options.replication;
-  if (s_.node.auth.without_lease) s_.transaction.catalog = s_.node.catalog.last_known();
-  Status s = co_await s_.versions.need_catalog();
-  // Another node may just have created the database.
-  if (s.sqlstate() == sqlstate::kInvalidCatalogName && !s_.node.auth.without_lease) {
-    s = co_await s_.node.catalog.catch_up();
-    if (s.ok()) s = co_await s_.versions.need_catalog();
-  }
-  s_.state.listing = s_.node.directory.add({options.backend_pid, role, s_.state.own_database});
+  Status s = co_await enter_database(&s_);
   // A node that has just started must not serve by other defaults than the cluster's.
   if (s.ok() && !s_.node.defaults->known().at &&
       (!s_.node.auth.without_lease || s_.node.catalog.snapshot() != nullptr))
@@ -311,7 +338,7 @@ void SessionImpl::end_if_database_dropped() {
 
 // Its role and database may have been renamed or dropped since the session's last statement.
 void SessionImpl::describe_names(SessionRow* row) const {
-  if (s_.state.own_database == 0) return;
+  if (s_.state.own_database == 0) return row->database.clear();
   const CatalogData& catalog = *s_.node.catalog.newest();
   const DatabaseDescriptor* database = s_.versions.own_database_in(catalog);
   row->database = database != nullptr ? database->name : "";

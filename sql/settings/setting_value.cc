@@ -12,6 +12,7 @@
 #include "sql/settings/settings.h"
 #include "values/functions/text/quote.h"
 #include "values/types/scalar_io.h"
+#include "values/types/text/collation.h"
 #include "values/types/text/text_encoding.h"
 #include "values/types/time/interval.h"
 
@@ -321,6 +322,9 @@ Result<std::string> read_string(const SettingInfo& info, std::span<const std::st
   if (info.name == "application_name") return read_application_name(given);
   if (info.name == "client_encoding") return read_encoding(info, given);
   if (info.name == "TimeZone") return read_time_zone(info, given);
+  if (info.name.starts_with("lc_") && reading.input != SettingInput::kCatalog && !given.empty() &&
+      !is_known_libc_locale(given))
+    return invalid_value(info, given);
   if (info.name == "quorate.traceparent" && !given.empty() && !TraceParent::parse(given))
     return std::move(invalid_value(info, given))
         .with_detail(

@@ -46,7 +46,11 @@ Task<Result<Answer>> NodeLocks::answer(uint64_t sequence) {
   blocked.push_back(catalog_.table_locks().blocked_claims());
   for (const Claim& claim : claims->list) {
     const auto blocks = [&](const auto& list) { return std::ranges::count(list, claim.number); };
-    if (std::ranges::none_of(blocked, blocks)) out.cleared.push_back(claim.number);
+    // A login holds a weak lock until its session is listed, so the sessions come last (safety:
+    // database-in-use).
+    const bool in_use = meets_session && meets_session(claim) &&
+                        !catalog_.client().planted.has<"database_by_name">();
+    if (!in_use && std::ranges::none_of(blocked, blocks)) out.cleared.push_back(claim.number);
   }
   if (stale && claims->sequence < sequence) out.cleared.push_back(sequence);
   out.at = catalog_.client().now();

@@ -26,6 +26,8 @@ class NodeLocks {
   std::function<runtime::Task<Result<Answer>>(NodeId, uint64_t sequence)> send;
   // ReactorLocks::blocked_claims() of each session reactor. Empty: there is none.
   std::function<runtime::Task<std::vector<std::vector<uint64_t>>>()> ask_reactors;
+  // Whether the claim is on a database in which a session of this node is. May be empty.
+  std::function<bool(const Claim&)> meets_session;
 
   LockLease& lease() { return lease_; }
   // Once the node has its first lease.

@@ -27,7 +27,7 @@ check_tables() {
   names=$(run postgres -c "SELECT string_agg(format('postgres.%s.%I', relnamespace::regnamespace, relname), ', ')
                            FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'p', 'v', 'm') AND relpersistence <> 't'")
   [ -n "$names" ] || return 0
-  run template1 -c 'CREATE DATABASE picked'
+  run template1 -c 'CREATE DATABASE picked TEMPLATE template0' # the script may be connected to template1
   # An index of owners_code.sql reaches this function only through a quoted body, so the restore is refused.
   run picked -c "RESTORE TABLE $names FROM 'file://b'" 2>&1 >/dev/null | sed '/function "attempt" is called by name/,+2d'
   dump picked | diff "$1" - | grep '^>' | cut -c3- | grep -vxFf "$1"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# CREATE DATABASE ... TEMPLATE copies every kind of object, takes one snapshot beside writers, and leaves nothing
+# CREATE DATABASE ... TEMPLATE copies every kind of object, refuses a template that is in use, and leaves nothing
 # if its node dies.
 set -u -o pipefail
 source "$(dirname "$0")/../fixture/cluster.bash"
@@ -27,9 +27,12 @@ yes "UPDATE early SET n = n + 1 \\; INSERT INTO late DEFAULT VALUES;" |
   psql -Xq -p "$(sql_port 2)" busy &>/dev/null &
 writer=$!
 whole="INSERT INTO late DEFAULT VALUES; SELECT (SELECT count(*) FROM late) - n, (SELECT count(*) FROM wide) FROM early"
-run postgres -c "CREATE DATABASE beside TEMPLATE busy"
+expect_soon 1 "SELECT count(*) FROM pg_stat_activity WHERE datname = 'busy'" 1
+[[ $(run postgres -c "SET lock_timeout = '1s'" -c "CREATE DATABASE beside TEMPLATE busy" 2>&1) = *"is being accessed"* ]] ||
+  fail "a copy beside a writer"
 kill $writer
-expect "$(run beside -p "$(sql_port 3)" -c "$whole")" "1|5000" "a copy beside a writer"
+run postgres -c "CREATE DATABASE beside TEMPLATE busy"
+expect "$(run beside -p "$(sql_port 3)" -c "$whole")" "1|5000" "a copy after a writer"
 
 sql 3 "CREATE DATABASE cut TEMPLATE busy" >/dev/null &
 sleep 0.15

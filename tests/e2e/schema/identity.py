@@ -1,8 +1,10 @@
-"""What could go wrong: whatever knows a database or a role by name goes on, without an error, in the
-next one that gets the name. The names change through another node than the session's."""
+"""What could go wrong: a database is dropped or renamed under its sessions, or whatever knows a database or a
+role by name goes on, without an error, in the next one that gets the name. The names change through another node
+than the session's."""
 
 import os
 import sys
+import threading
 import time
 
 from sessions import Error, Session
@@ -59,45 +61,72 @@ def create_shop(name):
     return session
 
 
-def sessions_stay_in_their_database():
+def expect_in_use(text, session=admin):
+    """The lock timeout shortens the wait of five seconds."""
+    works(session, "SET lock_timeout = 300")
+    for _ in range(PATIENCE):  # a slow node may not have answered by then
+        result = session(text, PATIENCE)
+        if not isinstance(result, Error) or result.state != "55P03":
+            break
+    assert isinstance(result, Error) and result.state == "55006", f"{text}: {result}"
+    works(session, "RESET lock_timeout")
+
+
+def a_database_in_use_stays():
     one, two = create_shop("one"), create_shop("two")
-    works(admin, "CREATE USER clerk", "CREATE DATABASE small CONNECTION LIMIT 1")
-    block, idle, silent = (Session(SECOND, database="one") for _ in range(3))
-    silent_pid = pid_of(silent)
-    works(idle, "PREPARE p AS SELECT made_as, current_database() FROM label", "EXECUTE p",
-          "CREATE TEMP TABLE mine AS SELECT 7", "LISTEN news", "SELECT pg_advisory_lock(1)")
-    works(block, "BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO t VALUES (1)")
+    works(admin, "CREATE USER clerk CREATEDB", "ALTER DATABASE one OWNER TO clerk")
+    idle = Session(SECOND, database="one")
     before = works(admin, "SELECT clock_timestamp()")[0][0]
-    swap("DATABASE", "one", "two")
+    one.close()
+    two.close()
+    for text in ("DROP DATABASE one", "ALTER DATABASE one RENAME TO three", "CREATE DATABASE three TEMPLATE one",
+                 "ALTER DATABASE two RENAME TO three; ALTER DATABASE one RENAME TO two"):
+        expect_in_use(text)
+    expect(admin, "ALTER DATABASE one RENAME TO two", "42P04")
+    expect(Session(THIRD, user="clerk"), "DROP DATABASE one WITH (FORCE)", "42501")
+    works(idle, "CREATE DATABASE three TEMPLATE one", "DROP DATABASE three")
 
-    works(block, "INSERT INTO t VALUES (2)", "COMMIT")
-    expect(one, "TABLE t ORDER BY n", "1 2")
-    expect(two, "TABLE t", "")
-    expect(idle, "EXECUTE p", "one|two")
-    idle.send_extended("SELECT made_as, current_database() FROM two.public.label")
-    assert idle.result(PATIENCE) == [["one", "two"]]
-    expect(idle, "TABLE one.public.label", "0A000")
-    expect(idle, "TABLE mine", "7")
-    expect(idle, f"SELECT made_as FROM label AS OF SYSTEM TIME '{before}'", "one")
-    expect(two, "SELECT pg_try_advisory_lock(1)", "t")
-    expect(one, "SELECT pg_try_advisory_lock(1)", "f")
-    works(two, "NOTIFY news, 'of the other'")
-    works(one, "NOTIFY news, 'of its own'")
-    assert idle.notification(PATIENCE) == "of its own"
-    expect(admin, "SELECT a.datname, d.datname FROM pg_stat_activity a JOIN pg_database d ON d.oid = datid "
-                  f"WHERE pid = {silent_pid}", "two|two")
-    expect(admin, "SELECT numbackends FROM pg_stat_database WHERE datname = 'two'", "4")
-    works(silent, "VACUUM")
+    # The statement waits for a session that leaves, and a login waits for the statement.
+    threading.Timer(0.3, idle.close).start()
+    works(admin, "BEGIN; ALTER DATABASE one RENAME TO swapping; ALTER DATABASE two RENAME TO one;"
+                 "ALTER DATABASE swapping RENAME TO two")
+    commit = threading.Timer(0.3, works, (admin, "COMMIT"))
+    commit.start()
+    late = Session(THIRD, database="one")
+    commit.join()
+    expect(late, "TABLE label", "two")
+    expect(late, f"SELECT made_as FROM label AS OF SYSTEM TIME '{before}'", "two")
+    late.close()
 
-    only = Session(SECOND, user="clerk", database="small")
-    works(admin, "ALTER DATABASE small RENAME TO tiny")
+
+def no_login_slips_past_a_rename():
+    """Clients that connect for a moment must find the name that they asked for, for as long as they stay."""
+    wrong, done = [], threading.Event()
+
+    def visit(port):
+        while not done.is_set():
+            session = Session(port, database="one")
+            seen = [session("SELECT current_database()", PATIENCE) for _ in range(3)]
+            wrong.extend(answer for answer in seen if answer != [["one"]])
+            session.close()
+
+    def guarded(port):
+        try:
+            visit(port)
+        except RuntimeError as failure:
+            wrong.append(failure)
+
+    visitors = [threading.Thread(target=guarded, args=(port,)) for port in (FIRST, SECOND, THIRD)]
+    for visitor in visitors:
+        visitor.start()
     try:
-        Session(SECOND, user="clerk", database="tiny")
-        raise AssertionError("a rename has lifted the connection limit")
-    except RuntimeError as refusal:
-        assert "too many connections" in str(refusal), refusal
-    for session in (one, two, block, idle, silent, only):
-        session.close()
+        for _ in range(6):
+            swap("DATABASE", "one", "two")
+    finally:
+        done.set()
+    for visitor in visitors:
+        visitor.join()
+    assert not wrong, wrong
 
 
 def sessions_end_with_their_database():
@@ -106,7 +135,7 @@ def sessions_end_with_their_database():
     listener_pid = pid_of(listener)
     works(listener, "LISTEN news")
     before = works(admin, "SELECT clock_timestamp()")[0][0]
-    works(admin, "DROP DATABASE gone", "CREATE DATABASE gone")
+    works(admin, "DROP DATABASE gone WITH (FORCE)", "CREATE DATABASE gone")
     expect_ended(eager)
     expect_soon(admin, f"SELECT count(*) FROM pg_stat_activity WHERE pid = {listener_pid}", "0")
     expect_ended(listener)
@@ -165,7 +194,16 @@ def replication_stays_in_its_databases():
     works(source, "INSERT INTO t VALUES (2)")
     expect_soon(copy, "SELECT count(*) FROM t", "2")
     expect_soon(admin, "SELECT state FROM pg_stat_replication", "streaming")
+    copy.close()
+    other.close()
+    expect_in_use("ALTER DATABASE copy RENAME TO swapping")
+    expect(admin, "DROP DATABASE source WITH (FORCE)", "55006")
+    copy = Session(FIRST, database="copy")
+    works(copy, "ALTER SUBSCRIPTION s DISABLE")
+    copy.close()
     swap("DATABASE", "copy", "other")
+    copy, other = Session(FIRST, database="other"), Session(FIRST, database="copy")
+    works(copy, "ALTER SUBSCRIPTION s ENABLE")
     works(source, "INSERT INTO t VALUES (3)")
     expect_soon(copy, "SELECT count(*) FROM t", "3")
     works(copy, "ALTER SUBSCRIPTION s DISABLE", "ALTER SUBSCRIPTION s ENABLE")
@@ -186,14 +224,14 @@ def replication_stays_in_its_databases():
     expect_soon(copy, "SELECT count(*) FROM t", "7")
     expect_soon(admin, "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'", "1")
 
+    works(copy, "ALTER SUBSCRIPTION s DISABLE")
+    source.close()
+    other.close()
     swap("DATABASE", "source", "copy")
-    works(other, "INSERT INTO t VALUES (-1)")
-    works(source, "INSERT INTO t VALUES (8)")
-    expect_soon(copy, "SELECT sum(n) FROM t", "36")
     expect(admin, "SELECT database FROM pg_replication_slots WHERE slot_name = 's'", "copy")
 
 
-for test in (sessions_stay_in_their_database, sessions_end_with_their_database, sessions_keep_their_role,
-             replication_stays_in_its_databases):
+for test in (a_database_in_use_stays, no_login_slips_past_a_rename, sessions_end_with_their_database,
+             sessions_keep_their_role, replication_stays_in_its_databases):
     print("---", test.__name__, flush=True)
     test()
