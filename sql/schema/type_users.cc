@@ -1,4 +1,7 @@
 // The columns and types that hold values of a type.
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+
 #include "fmt/format.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/analyze/stored_expr.h"
@@ -6,6 +9,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/catalog/selected_fields.h"
 #include "sql/schema/types.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::sql {
 namespace {
@@ -75,13 +79,43 @@ Status type_is_stored(const std::string& name, const StoredColumn& column) {
       fmt::format("cannot alter type \"{}\" because column \"{}\" uses it", name, column.name()));
 }
 
+bool returns_any_of(const RoutineDescriptor& routine, const NestedTypes& types) {
+  return types.contains(routine.result) ||
+         std::ranges::any_of(routine.parameters, [&](const RoutineParameter& p) {
+           return p.is_output() && types.contains(p.type);
+         });
+}
+
+// Whether the text gets a value that holds one of the types from a column, a call or a cast.
+bool takes_any_of(const CatalogData& data, const ViewDefinition& names, const NestedTypes& types) {
+  const auto gives = [&](const std::pair<Oid, ColumnId>& used) {
+    if (const RoutinePtr routine = find_routine(data, used.first))
+      return returns_any_of(*routine, types);
+    const TablePtr table = data.table(used.first);
+    const ColumnDescriptor* const column = table ? table->column(used.second) : nullptr;
+    return column != nullptr && types.contains(column->type.oid);
+  };
+  return std::ranges::any_of(names.dependencies, gives) ||
+         std::ranges::any_of(names.constants,
+                             [&](const auto& c) { return types.contains(c.second.type); });
+}
+
 // Whether a stored text may select the field by its name.
 bool field_is_named(const CatalogData& data, const TableDescriptor& row,
                     const ColumnDescriptor& field) {
-  const auto selects = [&](const ViewDefinition& names) {
-    return std::ranges::binary_search(names.dependencies, std::pair(row.oid, field.id)) &&
-           std::ranges::none_of(names.sources,
-                                [&](const auto& s) { return s.second.oid == row.oid; });
+  const NestedTypes around(data, row_type_of(row.oid), NestedTypes::kAround);
+  // A text follows the columns of a table that it reads, but no field of a row that is a value.
+  const auto selects = [&](const ViewDefinition& names,
+                           const RoutineDescriptor* routine = nullptr) {
+    if (!std::ranges::binary_search(names.dependencies, std::pair(row.oid, field.id))) return false;
+    const auto is_row = [&](const auto& source) { return source.second.oid == row.oid; };
+    const auto brings_row = [&](const RoutineParameter& p) {
+      return p.is_input() && around.contains(p.type);
+    };
+    return std::ranges::none_of(names.sources, is_row) || takes_any_of(data, names, around) ||
+           (routine != nullptr && std::ranges::any_of(routine->parameters, brings_row)) ||
+           absl::StrContains(absl::AsciiStrToLower(routine != nullptr ? routine->body : names.sql),
+                             absl::AsciiStrToLower(")." + quoted_identifier(field.name)));
   };
   // A text reaches the field through the type, those around it, and objects that use any of them.
   std::vector<Oid> reached{row.oid};
@@ -91,7 +125,8 @@ bool field_is_named(const CatalogData& data, const TableDescriptor& row,
       const TablePtr t = data.table(oid);
       const ObjectPtr object = data.object(oid);
       if (t && t->query() && selects(*t->query())) return true;
-      if (const RoutinePtr r = find_routine(data, oid); r && r->bound && selects(r->bound->names))
+      if (const RoutinePtr r = find_routine(data, oid);
+          r && r->bound && selects(r->bound->names, r.get()))
         return true;
       for (size_t n = 0; t && n < t->row_security.policies.size(); ++n)
         for (const ViewDefinition* names : t->row_security.policies[n].conditions())
