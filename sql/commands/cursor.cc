@@ -98,6 +98,14 @@ Task<Status> fetch_from(CommandContext call, Portal* p, const FetchStatement* s)
   co_return Status();
 }
 
+// A routine cannot close the cursor whose fetch has called it. During a fetch a cursor counts as
+// failed, but one that has really failed has no execution.
+Status check_not_fetching(const SessionContext& session, const Portal& p) {
+  if (!session.in_routine() || !p.is_cursor || !p.failed || p.execution == nullptr) return Status();
+  return failed_precondition("cannot drop active portal \"" + p.name + "\"",
+                             sqlstate::kInvalidCursorState);
+}
+
 }  // namespace
 
 Task<Status> declare(CommandContext call, const DeclareStatement* s) {
@@ -189,7 +197,10 @@ Task<Status> fetch(CommandContext call, const FetchStatement* s) {
   // Until it has gone well: what a fetch leaves in the middle nobody can go on with.
   p->failed = true;
   Status done = co_await fetch_from(call, p, s);
-  if (!done.ok()) co_return done;
+  if (!done.ok()) {
+    p->execution.reset();
+    co_return done;
+  }
   p->failed = false;
   const std::string tag = (s->move ? "MOVE " : "FETCH ") + std::to_string(p->given);
   co_return co_await call.finish(tag);
@@ -207,12 +218,15 @@ Task<Status> close_cursor(CommandContext call, const CloseStatement* s) {
   SessionContext& session = call.session;
   if (s->name.empty()) {
     for (auto it = session.portals.open.begin(); it != session.portals.open.end();)
-      it = it->second->is_cursor ? session.portals.open.erase(it) : std::next(it);
+      it = it->second->is_cursor && check_not_fetching(session, *it->second).ok()
+               ? session.portals.open.erase(it)
+               : std::next(it);
     co_return co_await call.finish();
   }
   auto found = session.portals.open.find(s->name);
   if (found == session.portals.open.end() || (session.in_routine() && !found->second->is_cursor))
     co_return no_cursor(s->name);
+  CO_RETURN_IF_ERROR(check_not_fetching(session, *found->second));
   if (found->second->from_earlier_transaction) ++session.statement.irreversible_calls;
   session.portals.open.erase(found);
   co_return co_await call.finish();

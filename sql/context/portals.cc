@@ -2,9 +2,12 @@
 
 #include <fmt/format.h>
 
+#include "sql/analyze/query_walk.h"
+#include "sql/analyze/routines.h"
 #include "sql/catalog/inheritance.h"
 #include "sql/context/context.h"
 #include "sql/context/partition_locks.h"
+#include "sql/exec/late_calls.h"
 #include "sql/plan/nodes/lock.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/rules/inline_functions.h"
@@ -40,6 +43,30 @@ bool locks_table(const PlanNode& root, Oid table) {
   return locking != nullptr && std::ranges::any_of(locking->locks, [table](const LockTarget& t) {
            return t.table->oid == table;
          });
+}
+
+// Whether `plan`, which is the statement's, can leave its volatile calls to the fetches.
+Result<bool> calls_as_fetched(SessionContext& session, const CachedStatement& statement,
+                              const Plan& plan) {
+  if (!has_late_calls(plan)) return false;
+  AnalyzeContext context = session.preparer.analyze_context();
+  context.params = statement.params;
+  ASSIGN_OR_RETURN(const std::unique_ptr<Query> q, analyze(statement.parsed, context));
+  bool calls_stable_routine = false;
+  visit_query(*q, [&](Expr& e, uint32_t) {
+    calls_stable_routine |= called_routine(e) != 0 && e.function->volatility == Volatility::kStable;
+  });
+  return !calls_stable_routine;
+}
+
+// A fetch that calls routines is a statement that may write.
+Task<Status> begin_late_calls(SessionContext* session, const Plan* plan) {
+  if (session->in_routine()) co_return Status();
+  CO_RETURN_IF_ERROR(co_await session->versions.need_catalog());
+  CO_RETURN_IF_ERROR(co_await session->block.need_txn());
+  CO_RETURN_IF_ERROR(co_await session->portals.settle_portals(plan));
+  session->block.begin_statement();
+  co_return Status();
 }
 
 }  // namespace
@@ -102,7 +129,11 @@ Task<Status> Portals::run_some(Portal* portal, uint64_t rows_max, ResultSink* si
       portal->made_at_mark = present_mark(*s_.transaction.txn);
     CO_ASSIGN_OR_RETURN(portal->execution,
                         s_.runner.start(statement.plan, &portal->exec, portal->params));
-    if (locks_as_fetched(*statement.plan, true)) {
+    CO_ASSIGN_OR_RETURN(const bool late, calls_as_fetched(s_, statement, *statement.plan));
+    if (late) {
+      CO_RETURN_IF_ERROR(co_await portal->execution->read_ahead());
+      portal->kept = true;
+    } else if (locks_as_fetched(*statement.plan, true)) {
       // The first rows belong to the statement, which can still start over for them.
       CO_RETURN_IF_ERROR(co_await next_batch(portal, rows_max == 0 ? UINT64_MAX : rows_max));
     } else if (!statement.plan->read_only || statement.plan->calls_routines) {
@@ -113,6 +144,8 @@ Task<Status> Portals::run_some(Portal* portal, uint64_t rows_max, ResultSink* si
       CO_RETURN_IF_ERROR(s_.versions.check_locks(*statement.plan));
     }
     s_.block.end_statement();
+  } else if (has_late_calls(*statement.plan)) {
+    CO_RETURN_IF_ERROR(co_await begin_late_calls(&s_, statement.plan.get()));
   }
   portal->exec.cancel = s_.cancel;
   s_.transaction.txn->set_cancel(s_.cancel);
@@ -140,7 +173,7 @@ Task<Status> Portals::next_batch(Portal* portal, uint64_t wanted) {
   CO_RETURN_IF_ERROR(co_await portal->execution->next(&portal->batch));
   portal->done = portal->batch.rows() == 0;
   const Plan& plan = *portal->statement->plan;
-  co_return plan.read_only || portal->kept ? Status() : s_.versions.check_locks(plan);
+  co_return portal->kept && !has_late_calls(plan) ? Status() : s_.versions.check_locks(plan);
 }
 
 // Gives up to `rows_max` rows (0: all) of a started portal.
@@ -212,7 +245,8 @@ Task<Status> Portals::settle_portals(const Plan* next) {
 bool Portals::hold_locked_rows() const {
   return std::ranges::any_of(open, [](const auto& entry) {
     const Portal& p = *entry.second;
-    if (p.execution == nullptr || !(p.is_cursor || (p.kept && !p.done && !p.failed))) return false;
+    if (p.execution == nullptr || !(p.is_cursor ? !p.kept : p.kept && !p.done && !p.failed))
+      return false;
     return !p.statement->plan->read_only || p.statement->plan->calls_routines;
   });
 }
@@ -260,6 +294,13 @@ Task<Status> Portals::start_cursor(Portal* portal) {
   s_.block.end_statement();
   // Routines may write at any time, which a cursor must not see.
   if (!s_.in_routine() && !portal->statement->plan->calls_routines) co_return Status();
+  if (!s_.in_routine() && !portal->hold) {
+    CO_ASSIGN_OR_RETURN(portal->kept, calls_as_fetched(s_, *portal->statement, *portal->keyed));
+  }
+  if (portal->kept) {
+    CO_RETURN_IF_ERROR(co_await portal->execution->read_ahead());
+    co_return s_.versions.check_locks(*portal->keyed);
+  }
   CO_RETURN_IF_ERROR(co_await cursor_fill(portal, INT64_MAX));
   portal->execution.reset();
   co_return Status();
@@ -267,6 +308,7 @@ Task<Status> Portals::start_cursor(Portal* portal) {
 
 // Reads until `until` rows have been fetched in all, or to the end.
 Task<Status> Portals::cursor_fill(Portal* portal, int64_t until) {
+  if (portal->kept) CO_RETURN_IF_ERROR(co_await begin_late_calls(&s_, portal->keyed.get()));
   while (!portal->all_fetched && static_cast<int64_t>(portal->rows->rows()) < until) {
     if (portal->execution == nullptr) {
       portal->all_fetched = true;

@@ -92,17 +92,24 @@ class ExecutionImpl : public Execution {
   }
 
   runtime::Task<Status> read_ahead() override {
-    start_.reset();  // it would undo the statement that comes next
     CO_RETURN_IF_ERROR(held_error_);
+    Status s;
     try {
       const Interruptible scope;
-      Status s;
-      if (!std::exchange(open_, true)) s = co_await root_->open();
-      if (s.ok()) s = co_await root_->read_ahead();
-      co_return subqueries_ != nullptr ? subqueries_->judge(std::move(s)) : s;
+      // Only a plan with late calls reads ahead within its own statement, and may start over.
+      start_.reset();
+      do {
+        if (plan_->calls_routines) note_start();
+        s = Status();
+        if (!std::exchange(open_, true)) s = co_await root_->open();
+        if (s.ok()) s = co_await root_->read_ahead();
+        if (subqueries_ != nullptr) s = subqueries_->judge(std::move(s));
+      } while (!s.ok() && start_over(s));
     } catch (const Refusal& refusal) {
-      co_return refusal.status();
+      s = refusal.status();
     }
+    start_.reset();  // it would undo the statement that comes next
+    co_return s;
   }
 
   bool finished() const override { return finished_; }
@@ -232,9 +239,13 @@ class FiberExecution final : public ExecutionImpl {
     if (nests) active_.emplace(*plan, context);
   }
   runtime::Task<Status> next(RowBatch* out) override { return on_fiber(step(out)); }
-  runtime::Task<Status> read_ahead() override { return on_fiber(ExecutionImpl::read_ahead()); }
+  runtime::Task<Status> read_ahead() override { return on_fiber(step_ahead()); }
 
  private:
+  runtime::Task<Status> step_ahead() {
+    const RunningExecution running(nesting_ != nullptr ? nesting_->routines : nullptr, nesting_);
+    co_return co_await ExecutionImpl::read_ahead();
+  }
   runtime::Task<Status> step(RowBatch* out) {
     const RunningExecution running(nesting_ != nullptr ? nesting_->routines : nullptr, nesting_);
     const Status done = co_await ExecutionImpl::next(out);

@@ -1,6 +1,7 @@
 #include <absl/container/flat_hash_set.h>
 
 #include "base/memory.h"
+#include "sql/exec/late_calls.h"
 #include "sql/exec/look_ahead.h"
 #include "sql/exec/operators/operator.h"
 #include "sql/exec/operators/set_rows.h"
@@ -59,6 +60,9 @@ class Filter : public OperatorOf<FilterNode> {
   void want(uint64_t rows) override {
     rows_max_ = rows_to_compute(node_.exprs, rows);
     input_->want(rows);
+  }
+  runtime::Task<Status> read_ahead() override {
+    return read_up_to_late_calls(node_.children[0].get(), &input_, &context_, UINT64_MAX);
   }
 
   runtime::Task<Status> next(RowBatch* out) override {
@@ -199,11 +203,15 @@ class Project : public OperatorOf<ProjectNode> {
     return input_->open();
   }
   void want(uint64_t rows) override {
+    wanted_ = rows;
     rows_max_ = rows_to_compute(node_.exprs, rows);
     input_->want(rows);
   }
   void skip(uint64_t rows) override { input_->skip(rows); }
-  runtime::Task<Status> read_ahead() override { return input_->read_ahead(); }
+  runtime::Task<Status> read_ahead() override {
+    if (!context_.calls_routines) return input_->read_ahead();
+    return read_up_to_late_calls(node_.children[0].get(), &input_, &context_, wanted_);
+  }
   void skip_beyond(const SortKey& key, const Datum& last) override {
     if (const auto below = key_of_input(node_, key)) input_->skip_beyond(*below, last);
   }
@@ -266,7 +274,7 @@ class Project : public OperatorOf<ProjectNode> {
   HeldError held_;
   std::shared_ptr<RowBatch> rest_;  // whose rows from next_ on did not fit into the last output
   size_t next_ = 0;
-  uint64_t rows_max_ = UINT64_MAX;
+  uint64_t wanted_ = UINT64_MAX, rows_max_ = UINT64_MAX;
   const RowBatch* input_rows_ = nullptr;  // while they are computed
   Foresight later_rows_{context_, [this](ExecContext* rehearsal, size_t r) {
                           RehearsedRow row(rehearsal, frame(input_rows_->row(r)));
@@ -411,6 +419,12 @@ class Limit : public OperatorOf<LimitNode> {
     co_return Status();
   }
   void want(uint64_t rows) override { wanted_ = rows; }
+  runtime::Task<Status> read_ahead() override {
+    if (left_ == 0) co_return Status();
+    const uint64_t rows = std::min(left_, wanted_);
+    co_return co_await read_up_to_late_calls(node_.children[0].get(), &input_, &context_,
+                                             rows + std::min(skip_, UINT64_MAX - rows));
+  }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
