@@ -40,6 +40,11 @@ class MergeTest : public ClusterFixture {
   void run_until(const std::function<bool()>& done) {
     ASSERT_TRUE(world->run_until(done, seconds(30)));
   }
+  void move_lease(RangeId range, size_t from, size_t to) {
+    const NodeId node = cluster->node(to)->id();
+    ASSERT_TRUE(cluster->run(from, store(from).find(range)->transfer_lease(node)).ok());
+    run_until([&] { return store(to).local_leaseholder(range) != nullptr; });
+  }
   size_t ranges() {
     std::set<RangeId> all;
     for (size_t i = 0; i < cluster->size(); ++i)
@@ -108,29 +113,40 @@ TEST_F(MergeTest, merges_and_splits_make_no_later_write_uncertain_for_a_reader) 
 
 TEST_F(MergeTest, a_reader_outlasts_moves_of_the_lease_around_a_merge_and_a_split) {
   form_pair();
-  const auto move = [this](RangeId range, size_t from, size_t to) {
-    const NodeId node = cluster->node(to)->id();
-    ASSERT_TRUE(cluster->run(from, store(from).find(range)->transfer_lease(node)).ok());
-    run_until([&] { return store(to).local_leaseholder(range) != nullptr; });
-  };
   const auto reader = cluster->node(1)->txn().begin({});
   reader->begin_statement();
   const std::vector<Bytes> first{row(5)}, keys{row(15), row(5)};
   ASSERT_TRUE(cluster->run(1, reader->get(first, {})).ok());
   ASSERT_TRUE(write_rows(0, 5, 16, "second").ok());
   for (const RangeId range : {kLeft, kRight}) {
-    move(range, 0, 2);
-    move(range, 2, 0);
+    move_lease(range, 0, 2);
+    move_lease(range, 2, 0);
   }
   ASSERT_TRUE(merge().ok());
   split(12, RangeId(512));
-  move(RangeId(512), 0, 1);
+  move_lease(RangeId(512), 0, 1);
   for (const Bytes& key : keys) {
     reader->begin_statement();
     const auto rows = cluster->run(1, reader->get({key}, {}));
     ASSERT_TRUE(rows.ok()) << rows.status().to_string();
     EXPECT_EQ(rows->value(0), "first");
   }
+}
+
+TEST_F(MergeTest, a_reader_outlasts_a_merge_with_a_range_whose_node_it_has_not_met) {
+  form_pair();
+  move_lease(kRight, 0, 2);
+  const auto reader = cluster->node(1)->txn().begin({});
+  reader->begin_statement();
+  const std::vector<Bytes> keys{row(5)};
+  ASSERT_TRUE(cluster->run(1, reader->get(keys, {})).ok());
+  ASSERT_TRUE(write_rows(0, 5, 6, "second").ok());
+  move_lease(kRight, 2, 0);
+  ASSERT_TRUE(merge().ok());
+  reader->begin_statement();
+  const auto rows = cluster->run(1, reader->get(keys, {}));
+  ASSERT_TRUE(rows.ok()) << rows.status().to_string();
+  EXPECT_EQ(rows->value(0), "first");
 }
 
 TEST_F(MergeTest, a_store_that_does_not_confirm_thaws_the_range) {

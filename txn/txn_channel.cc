@@ -156,11 +156,11 @@ void TxnChannel::observe_own_clock_at_read() {
   observed_.push_back({StoreId(node_.sender.node().value), header.read_ts});
 }
 
-// The refresh proves nothing, but a range that no longer has all of the span refuses it.
+// A refresh up to time zero proves nothing and pushes no writer, but a range that no longer has all
+// of the span refuses it.
 Task<Status> TxnChannel::observe_clock(Target target, KeySpan span, uint64_t patience_ms) {
   range::RefreshRequest nothing;
-  nothing.reads.push_back({std::move(span), header.read_ts});
-  nothing.to = header.read_ts;
+  nothing.reads.push_back({std::move(span), Timestamp()});
   BatchRequest batch;
   batch.range = target.id;
   batch.generation = target.generation;

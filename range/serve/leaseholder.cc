@@ -66,6 +66,20 @@ bool latches_all_records(const Request& request) {
          std::holds_alternative<GcRequest>(request) || (merge != nullptr && merge->latches_range());
 }
 
+// After a merge, the keys of one half may have a tighter bound than the whole range.
+Timestamp bound_of_reads(const LeaseHistory& history, const BatchRequest& batch,
+                         const KeySpan& range) {
+  Timestamp bound;
+  for (const Request& request : batch.requests) {
+    KeySpan span = range;
+    if (const auto* scan = std::get_if<ScanRequest>(&request)) span = scan->span;
+    if (const auto* get = std::get_if<GetRequest>(&request); get != nullptr && !get->keys.empty())
+      span = {std::ranges::min(get->keys), key_successor(std::ranges::max(get->keys))};
+    bound.forward(history.bound(span, batch.clocks));
+  }
+  return bound;
+}
+
 bool reads_changes(const BatchRequest& batch) {
   return batch.requests.size() == 1 && std::holds_alternative<ChangesRequest>(batch.requests[0]);
 }
@@ -262,7 +276,7 @@ bool LeaseholderImpl::arrive(ServedBatch& batch) {
   }
   set_uncertainty(e, batch.claim.view);
   if (!request.clocks.empty()) {
-    const Timestamp bound = history_.bound(lease_.context.descriptor().span, request.clocks);
+    const Timestamp bound = bound_of_reads(history_, request, lease_.context.descriptor().span);
     e.uncertainty = std::clamp(bound, e.read_ts, e.uncertainty);
   }
   return true;
