@@ -2,6 +2,7 @@
 // predicts them, and as a client without EXPLAIN waits for them.
 #include <gmock/gmock.h>
 
+#include <deque>
 #include <set>
 
 #include "check/sql_client.h"
@@ -303,9 +304,44 @@ TEST_F(RoundTrips, only_order_by_locks_one_range_after_another) {
   const std::string query = "SELECT v FROM t WHERE id IN (1, 2, 3)";
   run(query);  // fills the router's cache
   const std::string explain = "EXPLAIN (ANALYZE, CONSENSUS) " + query;
-  EXPECT_EQ(number_after(run(explain + " FOR UPDATE"), "Round Trips: "), 1);
-  // One to find the rows, and one for each lock.
-  EXPECT_EQ(number_after(run(explain + " ORDER BY id FOR UPDATE"), "Round Trips: "), 4);
+  // One for all locks, and one in which the commit verifies that they have held.
+  EXPECT_EQ(number_after(run(explain + " FOR UPDATE"), "Round Trips: "), 2);
+  // One to find the rows, one for each lock, and one to verify them all.
+  EXPECT_EQ(number_after(run(explain + " ORDER BY id FOR UPDATE"), "Round Trips: "), 5);
+}
+
+runtime::Task<void> run_and_count(check::SqlClient* client, std::string sql, size_t* answered) {
+  const auto answer = co_await client->query(sql, std::chrono::seconds(30));
+  EXPECT_TRUE(answer.ok()) << answer.status().to_string();
+  ++*answered;
+}
+
+TEST_F(RoundTrips, the_workers_of_a_queue_commit_side_by_side) {
+  constexpr size_t kWorkers = 8;
+  std::deque<check::SqlClient> workers;
+  const std::string address = cluster->host(0) + ":" + std::string(kSqlPort);
+  for (size_t i = 0; i < kWorkers; ++i) {
+    check::SqlClient& worker = workers.emplace_back(cluster->node(0)->env());
+    ASSERT_TRUE(cluster->run(0, worker.connect(address, kPatience)).ok());
+  }
+  run("CREATE TABLE job (id int PRIMARY KEY, place int, done bool)");
+  run("CREATE INDEX ON job (place) WHERE NOT done");
+  run("INSERT INTO job SELECT i, -i, false FROM generate_series(1, 500) i");
+  run("ANALYZE job");
+  run("SELECT quorate.transfer_lease(range_id, 1) FROM quorate.ranges");
+  for (const char* order : {"id", "id DESC", "place", "place DESC"}) {
+    const std::string take = std::string("BEGIN; UPDATE job SET done = true WHERE id = ") +
+                             "(SELECT id FROM job WHERE NOT done ORDER BY " + order +
+                             " LIMIT 1 FOR UPDATE SKIP LOCKED)";
+    for (check::SqlClient& worker : workers)
+      ASSERT_TRUE(cluster->run(0, worker.query(take, kPatience)).ok());
+    size_t committed = 0;
+    for (check::SqlClient& worker : workers)
+      cluster->spawn(0, run_and_count(&worker, "COMMIT", &committed));
+    world->run_for(std::chrono::milliseconds(5 * kNearMs / 2));
+    EXPECT_EQ(committed, kWorkers) << order;
+    world->run_for(std::chrono::seconds(1));
+  }
 }
 
 runtime::Task<void> read_row_2(runtime::Env* env, std::string address, const bool* stop,

@@ -128,6 +128,21 @@ TEST_F(RowLocks, skip_locked_conflicts_with_a_row_that_it_would_have_taken) {
   }
 }
 
+TEST_F(RowLocks, skip_locked_conflicts_with_a_row_that_moves_before_its_last) {
+  for (const std::string_view layout : kLayouts) {
+    make_tasks(layout);
+    // The second worker reads task 30 ahead.
+    const std::string take =
+        "BEGIN; SELECT id FROM task WHERE batch = 1 AND ready ORDER BY place, id LIMIT 1 "
+        "FOR UPDATE SKIP LOCKED";
+    EXPECT_EQ(ask(kC, take), "10");
+    EXPECT_EQ(ask(kA, take), "20");
+    run(kB, "BEGIN; SELECT closed FROM batch; UPDATE task SET place = 5 WHERE id = 30; COMMIT");
+    EXPECT_EQ(ask(kA, "UPDATE batch SET closed = true; COMMIT"), "40001") << layout;
+    run(kC, "ROLLBACK");
+  }
+}
+
 TEST_F(RowLocks, workers_on_one_queue_do_not_conflict) {
   for (const std::string_view layout : kLayouts) {
     for (const std::string_view order : {"ORDER BY place, id", "ORDER BY place + 0", ""}) {
@@ -178,6 +193,12 @@ TEST_F(RowLocks, a_holder_commits_after_its_range_has_moved_but_not_after_a_fail
         endings.push_back(fmt::format(fmt::runtime(then), id) + "; COMMIT");
       }
     }
+  }
+  for (const char* mode : {"SHARE", "NO KEY UPDATE", "UPDATE"}) {
+    locks.push_back(fmt::format(
+        "BEGIN; UPDATE gate SET uses = 1 WHERE id = {0}; SELECT FROM gate WHERE id = {0} FOR {1}",
+        locks.size() + 1, mode));
+    endings.emplace_back("COMMIT");
   }
   std::vector<size_t> holders;
   for (const std::string& lock : locks) run(holders.emplace_back(add_session()), lock);

@@ -118,6 +118,11 @@ bool HeldLocks::holds_exclusive(BytesView key) const {
   return at != rows_.end() && at->second.mode() == LockMode::kExclusive;
 }
 
+bool HeldLocks::has_promised(BytesView key) const {
+  const auto at = rows_.find(key);
+  return at != rows_.end() && at->second.promised;
+}
+
 // What a later snapshot has read may rest on the lock, as a sum of a locked parent's children does.
 Timestamp HeldLocks::relied_on_since(const Row& row) const {
   const bool relied_on = state_.is_read_committed() && row.read_ts < snapshot_.latest();

@@ -39,6 +39,7 @@ class HeldLocks {
 
   bool any() const { return !ranges_.empty(); }
   bool holds_exclusive(BytesView key) const;
+  bool has_promised(BytesView key) const;
   bool one_was_lost() const { return lost_; }  // running the statement again would not mend that
 
   // --- handing over ---

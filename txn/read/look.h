@@ -20,6 +20,15 @@ namespace quorate::txn {
 struct LookedRows {
   ReadSet reads{limits::kTxnReadSpansMax, limits::kTxnReadBytesMax};
   std::optional<range::ColumnTest> wanted;  // fails for the rows that the query has not come to
+  // The same by key, which spares other writers a wait for this transaction's proof. `key` is the last
+  // that the query has come to in a scan of this index.
+  void stop_at(BytesView key, bool reverse);
+  void leave_out(BytesView key);
+  // All of it counts again.
+  void go_on();
+
+  KeySpan reached = KeySpan::all();  // of stored keys
+  std::set<Bytes> left_out;          // likewise
 };
 
 class Look {
@@ -40,8 +49,6 @@ class Look {
   void advance(Timestamp to);
 
  private:
-  void add_with_gaps(range::ReadSpan read, ReadSet* out) const;
-
   const bool proves_arrivals_;
   std::deque<LookedRows> indexes_;
   std::set<Bytes> passed_over_;  // stored keys

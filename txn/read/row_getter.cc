@@ -91,8 +91,11 @@ bool RowGetter::own_row(BytesView key, RowSet& out) const {
   return true;
 }
 
-// Only an update takes less than the strongest lock.
+// Only an update takes less than the strongest lock. Nor is its lock promised to the client.
 bool RowGetter::needs_stronger_lock(BytesView key, const ReadOptions& options) const {
+  if (options.promised && txn_.buffer.only_updated(key, txn_.buffer.statement()) &&
+      !txn_.locks.has_promised(key))
+    return true;
   if (options.lock != LockMode::kExclusive || !takes_lock(options) ||
       options.scope == LockScope::kAbsent)
     return false;

@@ -42,7 +42,7 @@ class LockRows : public OperatorOf<LockRowsNode> {
         at_a_time_ = static_cast<uint64_t>(hint.as_int());
     }
     if (node_.choice && !skipping_) {
-      if (auto look = context_.txn->begin_look()) skipping_.emplace(*node_.choice, std::move(look));
+      if (auto look = context_.txn->begin_look()) skipping_.emplace(node_, std::move(look));
     }
     if (!skipping_) return input_->open();
     skipping_->note_open();
@@ -116,7 +116,7 @@ class LockRows : public OperatorOf<LockRowsNode> {
       runtime::Task<Status> confirming = context_.txn->confirm_look(skipping_->look());
       co_return co_await confirming;
     }
-    skipping_->stop_at(last_tried_, frame({}));
+    skipping_->stop_at(last_tried_, last_key_, frame({}));
     co_return Status();
   }
 
@@ -145,7 +145,7 @@ class LockRows : public OperatorOf<LockRowsNode> {
     const bool has_changed = is_locked && changed != changed_.end();
     const auto differs = [&](uint32_t slot) { return changed->second.contains(slot); };
     if (has_changed && std::ranges::any_of(node_.choice->order_slots, differs)) return false;
-    if (!is_locked || (has_changed && !node_.choice->joins)) skipping_->look()->pass_over(key);
+    if (!is_locked || (has_changed && !node_.choice->joins)) skipping_->pass_over(key);
     return true;
   }
 
@@ -181,6 +181,7 @@ class LockRows : public OperatorOf<LockRowsNode> {
       places.push_back(r);
     }
     if (keys.empty()) co_return Status();
+    if (skipping_) last_key_ = keys.back();
     txn::ReadOptions options =
         row_lock_options(context_, target.mode, target.wait, target.free_slots);
     options.in_order = node_.locks_in_order;
@@ -323,6 +324,7 @@ class LockRows : public OperatorOf<LockRowsNode> {
   bool starts_over_ = false;
   std::optional<SkipLockedReads> skipping_;  // above READ COMMITTED
   std::vector<Datum> last_tried_;            // the sort keys of that row of the input
+  Bytes last_key_;                           // its primary key
 };
 
 }  // namespace

@@ -207,6 +207,8 @@ class TableScan : public OperatorOf<TableScanNode> {
     }
     scan_.will_lock = range::LockMode::kNone;
     count_scanned(context_, index_chunk_->size());
+    if (scan_.look != nullptr)
+      CO_RETURN_IF_ERROR(SkipLockedReads::note_entries(context_, node_, index_, *index_chunk_));
     span_ended_ = scan_.span.empty() && !later_.empty();
     if (scan_.span.empty())
       next_span();

@@ -4,6 +4,24 @@
 
 namespace quorate::sql {
 
+namespace {
+
+constexpr size_t kLookedEntriesMax = 1024;
+
+// Under a LIMIT a scan does not read in pieces, so it keeps the order of its index.
+const TableScanNode* ordered_scan_below(const LockRowsNode& lock) {
+  const PlanNode* node = lock.children[0].get();
+  while (node->kind == NodeKind::kFilter || node->kind == NodeKind::kProject)
+    node = node->children[0].get();
+  const auto* scan = node->get_if<TableScanNode>();
+  return scan != nullptr && scan->goal.limit.valid() ? scan : nullptr;
+}
+
+}  // namespace
+
+SkipLockedReads::SkipLockedReads(const LockRowsNode& node, std::shared_ptr<txn::Look> look)
+    : choice_(*node.choice), look_(std::move(look)), ordered_scan_(ordered_scan_below(node)) {}
+
 txn::LookedRows* SkipLockedReads::look_of(const ExecContext& context, const ScanNode& node,
                                           size_t index) {
   SkipLockedReads* const reads = context.skip_locked;
@@ -15,12 +33,37 @@ txn::LookedRows* SkipLockedReads::look_of(const ExecContext& context, const Scan
   return rows;
 }
 
-void SkipLockedReads::go_on() {
-  look_->set_satisfied(false);
-  for (const auto& [scanned, rows] : indexes_) rows->wanted.reset();
+Status SkipLockedReads::note_entries(const ExecContext& context, const TableScanNode& node,
+                                     size_t index, const range::RowSet& entries) {
+  SkipLockedReads* const reads = context.skip_locked;
+  if (reads == nullptr || &node != reads->ordered_scan_ || context.rehearsal_of != nullptr)
+    return Status();
+  reads->scanned_index_ = index;
+  if (reads->entries_.size() >= kLookedEntriesMax) reads->entries_.clear();
+  for (size_t i = 0; i < entries.size(); ++i) {
+    Bytes key(entries.key(i));
+    if (index != 0)
+      RETURN_IF_ERROR(node.codec->primary_key_of(index, entries.key(i), entries.value(i), &key));
+    // A row that has moved is found again after a lock has advanced the snapshot.
+    reads->entries_.insert_or_assign(std::move(key), Bytes(entries.key(i)));
+  }
+  return Status();
 }
 
-void SkipLockedReads::stop_at(std::span<const Datum> row, const Frame& frame) {
+void SkipLockedReads::pass_over(BytesView key) {
+  look_->pass_over(key);
+  const auto entry = entries_.find(key);
+  // The key of a unique entry may pass to another row.
+  if (entry != entries_.end() && !ordered_scan_->table->indexes[scanned_index_].unique)
+    look_->pass_over(entry->second);
+}
+
+void SkipLockedReads::go_on() {
+  look_->set_satisfied(false);
+  for (const auto& [scanned, rows] : indexes_) rows->go_on();
+}
+
+void SkipLockedReads::stop_at(std::span<const Datum> row, BytesView key, const Frame& frame) {
   if (opens_ > 1) return;
   look_->set_satisfied(choice_.takes_any);
   for (const auto& [scanned, rows] : indexes_) {
@@ -31,6 +74,19 @@ void SkipLockedReads::stop_at(std::span<const Datum> row, const Frame& frame) {
     ProgramBuilder builder(*node->codec, index, frame);
     rows->wanted = builder.test_before(positions, choice_.order, choice_.is_whole_order, row);
   }
+  leave_out_entries_behind(key);
+}
+
+// A row that moves forward from there arrives as a new entry in what remains.
+void SkipLockedReads::leave_out_entries_behind(BytesView key) {
+  const auto last = entries_.find(key);
+  if (last == entries_.end()) return;
+  const bool reverse = ordered_scan_->reverse;
+  indexes_.at({ordered_scan_, scanned_index_})->stop_at(last->second, reverse);
+  const auto fetched = indexes_.find({ordered_scan_, 0});
+  if (scanned_index_ == 0 || fetched == indexes_.end()) return;
+  for (const auto& [row, entry] : entries_)
+    if (reverse ? entry < last->second : entry > last->second) fetched->second->leave_out(row);
 }
 
 }  // namespace quorate::sql
