@@ -45,11 +45,13 @@ SqlHolders::Tenure SqlHolders::draw_lock(Random& random) const {
                                 kModes[out.strength], kWaits[random.below(std::size(kWaits))]);
     return out;
   }
-  const bool shared = random.chance(0.3);
+  const bool shared = random.chance(0.6);
   out.strength = shared ? kSharedStrength : kFullStrength;
+  // The fault pause-past-lease looks for a node that holds a weak lock.
+  const std::string_view weaker = random.chance(0.8) ? "ROW SHARE" : "SHARE";
   out.statement =
       kind_ == Kind::kTable
-          ? fmt::format("LOCK TABLE gates IN {} MODE", shared ? "SHARE" : "EXCLUSIVE")
+          ? fmt::format("LOCK TABLE gates IN {} MODE", shared ? weaker : "EXCLUSIVE")
           : fmt::format("SELECT pg_advisory_xact_lock{}({})", shared ? "_shared" : "", out.gate);
   return out;
 }
@@ -80,8 +82,9 @@ class SqlHolders::Hold : public SqlWorkload::Script {
 Task<void> SqlHolders::step(SqlClient* client, Random* random) {
   Tenure lock = draw_lock(*random);
   std::vector<std::string> work;
+  const uint64_t longest_ms = kind_ == Kind::kTable ? 1'500 : 400;
   if (random->chance(0.5))
-    work.push_back(fmt::format("SELECT pg_sleep({} / 1000.0)", random->below(400)));
+    work.push_back(fmt::format("SELECT pg_sleep({} / 1000.0)", random->below(longest_ms)));
   if (random->chance(0.3)) work.push_back(lock.statement);
   const uint64_t ending = random->below(4);
   if (ending == 0) work.push_back(fmt::format("INSERT INTO passages VALUES ({})", ++moments_));
