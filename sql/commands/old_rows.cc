@@ -5,6 +5,7 @@
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/types.h"
 #include "sql/context/past.h"
+#include "values/types/compare.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql::commands {
@@ -190,7 +191,12 @@ Result<Datum> OldRows::convert(const OldColumn& column, const Datum& old) const 
   }
   if (column.transfer == OldColumn::Transfer::kCopy) {
     if (!needs_length_coercion(column.old_type, column.type)) return old;
-    return length_coercion(io, column.type, false, old);
+    ASSIGN_OR_RETURN(Datum fitted, length_coercion(io, column.type, false, old));
+    if (equal(column.type.oid, old, fitted)) return fitted;
+    return invalid_argument(
+               "column \"" + column.name + "\" can no longer hold an old value without rounding it",
+               sqlstate::kDatatypeMismatch)
+        .with_hint("Give the column its old precision again.");
   }
   Bytes text;
   if (column.transfer == OldColumn::Transfer::kByLiveText) {

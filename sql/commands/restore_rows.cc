@@ -66,6 +66,23 @@ Status check_children_restored(const OldRows& source, const RestoredTable& paren
   return {};
 }
 
+// A table that was attached since had rows of its own, which are not among those of its parent.
+Status check_nothing_attached(const CatalogSnapshot& catalog, const OldRows& source,
+                              const RestoredTable& parent) {
+  std::set<Oid> sources;
+  for (const TablePtr& table : with_partitions(*source.catalog(), parent.old))
+    sources.insert(table->oid);
+  for (const TablePtr& partition : with_partitions(catalog, parent.live)) {
+    const Result<TablePtr> old = source.table_for(*partition);
+    if (!old.ok() || sources.contains((*old)->oid)) continue;
+    return not_found(fmt::format(R"(table "{}" was not a partition of "{}" at that time)",
+                                 partition->name, parent.live->name),
+                     sqlstate::kUndefinedTable)
+        .with_hint("Detach it first, or its rows would be deleted.");
+  }
+  return {};
+}
+
 // Each child by inheritance is a table of its own, but a partition is part of its parent.
 Result<std::vector<RestoredTable>> tables_to_restore(const AnalyzeContext& context,
                                                      const BackupStatement& s,
@@ -93,6 +110,7 @@ Result<std::vector<RestoredTable>> tables_to_restore(const AnalyzeContext& conte
       return invalid_argument("two tables would get the rows of \"" + old->name + "\"",
                               sqlstate::kDuplicateTable);
     out.push_back({table, std::move(old)});
+    RETURN_IF_ERROR(check_nothing_attached(*context.catalog, source, out.back()));
   }
   for (const RestoredTable& table : out)
     if (with_children.contains(table.live->oid))

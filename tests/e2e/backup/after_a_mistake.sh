@@ -80,6 +80,16 @@ refused "RESTORE ROWS OF seen $past" "is not a table"
 refused "BEGIN; DROP TABLE dog; RESTORE ROWS OF animal $past" 'no longer has its child table "dog"'
 refused "BEGIN READ ONLY; RESTORE ROWS OF dog $past" "read-only"
 
+works "CREATE TABLE prices (id int PRIMARY KEY, n numeric(6, 3)) PARTITION BY RANGE (id);
+  CREATE TABLE first_prices PARTITION OF prices FOR VALUES FROM (0) TO (10); INSERT INTO prices VALUES (1, 1.23);
+  CREATE TABLE next_prices (LIKE prices); INSERT INTO next_prices VALUES (25, 1)"
+note_time
+refused "BEGIN; ALTER TABLE prices ATTACH PARTITION next_prices DEFAULT; RESTORE ROWS OF prices $past" "was not a partition"
+works "ALTER TABLE prices ALTER n TYPE numeric(6, 1)"
+refused "RESTORE ROWS OF prices $past" "without rounding"
+works "ALTER TABLE prices ALTER n TYPE numeric(6, 2)"
+gives "RESTORE ROWS OF prices $past; SELECT n FROM prices" "0|1|0 1.23"
+
 # --- more rows than memory holds, hidden by a policy, with a change stream ---
 works "CREATE TABLE large (id int PRIMARY KEY, v text); INSERT INTO large SELECT g, md5(g::text) FROM generate_series(1, 9000) g;
   ALTER TABLE large OWNER TO clerk, ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY"
