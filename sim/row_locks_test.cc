@@ -200,6 +200,13 @@ TEST_F(RowLocks, a_holder_commits_after_its_range_has_moved_but_not_after_a_fail
         locks.size() + 1, mode));
     endings.emplace_back("COMMIT");
   }
+  for (const char* level : {"READ COMMITTED", "SERIALIZABLE"}) {
+    locks.push_back(
+        fmt::format("BEGIN ISOLATION LEVEL {}; INSERT INTO gate VALUES ({}) "
+                    "ON CONFLICT (id) DO UPDATE SET uses = 1 WHERE false",
+                    level, locks.size() + 1));
+    endings.emplace_back("COMMIT");
+  }
   std::vector<size_t> holders;
   for (const std::string& lock : locks) run(holders.emplace_back(add_session()), lock);
   lead_gates_on(0);

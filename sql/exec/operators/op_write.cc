@@ -234,6 +234,7 @@ class Insert : public WriteOf<InsertNode> {
       CO_RETURN_IF_ERROR(co_await writer_.skip_taken(&rows, node_.conflict->arbiters));
     const bool updates = node_.conflict != nullptr && !node_.conflict->do_nothing;
     const txn::LockMode existing = updates ? node_.conflict->lock : txn::LockMode::kNone;
+    if (updates && node_.conflict->where.valid()) writer_.promise_existing_locks();
     CO_RETURN_IF_ERROR(co_await writer_.probe(&rows, existing));
     for (NewRow& row : rows) {
       if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
@@ -352,6 +353,7 @@ class Insert : public WriteOf<InsertNode> {
   runtime::Task<Result<range::RowSet>> lock_existing(Bytes key) {
     txn::ReadOptions options;
     options.lock = node_.conflict->lock;
+    options.promised = node_.conflict->where.valid();
     const NewestRows newest(context_.calls_routines ? context_.txn : nullptr);
     std::vector<Bytes> keys(1, std::move(key));
     co_return co_await get_or_wait(&context_, std::move(keys), options);

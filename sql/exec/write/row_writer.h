@@ -79,6 +79,8 @@ class RowWriter {
   runtime::Task<Status> probe(std::vector<NewRow>* rows,
                               txn::LockMode existing = txn::LockMode::kNone);
   runtime::Task<Status> probe_row(NewRow* row, txn::LockMode existing = txn::LockMode::kNone);
+  // Such rows may stay unwritten, so the commit must verify their locks (safety: promised-locks).
+  void promise_existing_locks() { promises_existing_ = true; }
   // ON CONFLICT DO NOTHING, before probe(): removes the rows whose key in one of these indexes (none:
   // in any) is taken. Waits for the writers of those keys' rows, and locks nothing (taken_keys.cc).
   runtime::Task<Status> skip_taken(std::vector<NewRow>* rows, std::span<const uint32_t> arbiters);
@@ -294,6 +296,7 @@ class RowWriter {
   const std::unique_ptr<ExclusionChecks> exclusions_ = ExclusionChecks::of(write_, context_);
   bool any_exclusions_ = false;  // among the statement's writers
   bool has_loaded_ = false;
+  bool promises_existing_ = false;
   std::vector<PendingParent> parents_;
   CheckedRows own_checked_rows_;
   CheckedRows* checked_rows_ = &own_checked_rows_;

@@ -96,6 +96,7 @@ runtime::Task<Status> RowWriter::probe(std::vector<NewRow>* rows, txn::LockMode 
   if (updates && !secondary) {
     options.lock = existing;  // the key's lock is the row's, so one wait is enough
     options.check = true;
+    options.promised = promises_existing_;
   } else {
     options = free_key_options(*write_.codec);
     if (updates) options.free_slots = 0;
