@@ -208,9 +208,9 @@ Task<Result<CatalogPtr>> CatalogManager::acquire(runtime::CancelToken token) {
       MARK("sql: no lease on the catalog can be had");
       // A client would take the unknown outcome of the lease's commit for that of its own.
       const bool explains = !failure_.ok() && failure_.code() != StatusCode::kAmbiguous;
-      co_return unavailable("the catalog is not available: " +
-                            (explains ? failure_.message()
-                                      : "could not acquire a schema lease, which needs a quorum"));
+      co_return unavailable(
+          "the catalog is not available: " +
+          (explains ? failure_.message() : "no quorum of its range has confirmed a schema lease"));
     }
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor_, options_.poll, token));
   }
