@@ -22,12 +22,13 @@ static std::string thrown(const std::string& path) {
 }
 
 TEST(DefectDeathTest, is_thrown_in_the_rooms_of_statements_alone) {
-  EXPECT_EQ(thrown("sql/exec/operators/op_sort.cc"), "sql/exec/operators/op_sort.cc:7: check failed: a == b: so many");
+  EXPECT_EQ(thrown("sql/exec/operators/op_sort.cc"),
+            "sql/exec/operators/op_sort.cc:7: check failed: a == b: so many");
   EXPECT_EQ(thrown("pgwire/codec.cc"), "pgwire/codec.cc:7: check failed: a == b: so many");
   EXPECT_EQ(thrown("backup/probe.cc"), "backup/probe.cc:7: check failed: a == b: so many");
   for (const char* path :
-       {"storage/sql/x.cc", "txn/commit/committer.cc", "raft/core/raft.cc", "range/store/replica.cc",
-        "runtime/task.cc", "node/node.cc", "sim/sql/x.cc"})
+       {"storage/sql/x.cc", "txn/commit/committer.cc", "raft/core/raft.cc",
+        "range/store/replica.cc", "runtime/task.cc", "node/node.cc", "sim/sql/x.cc"})
     EXPECT_DEATH(thrown(path), std::string(path) + ":7: check failed: a == b: so many");
 }
 

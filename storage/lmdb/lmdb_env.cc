@@ -448,7 +448,7 @@ Status LmdbEnv::error(int rc, std::string_view what) const {
   }
   Status status = lmdb_error(rc, what);
   if (rc == MDB_MAP_FULL) {
-    (void)std::move(status).with_hint(
+    return std::move(status).with_hint(
         fmt::format("The store can grow to {} GiB. This limit is derived from the device at "
                     "startup; an address space limit (ulimit -v) lowers it.",
                     map_bytes_ >> 30));
