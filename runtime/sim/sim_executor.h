@@ -38,6 +38,7 @@ class SimExecutor : public Executor {
   bool paused() const { return paused_; }
   // The thread is busy until then with something that is no step: a sync in place.
   void hold_until(Instant when);
+  Instant busy_until() const { return busy_until_; }
   void die();
   bool dead() const { return dead_; }
   uint64_t steps() const { return steps_; }

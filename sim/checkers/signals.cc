@@ -105,8 +105,8 @@ void SignalWatch::look_at_pause(size_t host) {
     pause = {pause.incarnation};
     ++shown_[kPause.fault];
   } else if (!paused) {
-    // A slow sync may hold up the timer that notices the pause.
-    if (cluster_.machine(host).disk().faults().slow_sync_chance == 0) expect(kPause, host);
+    // A slow sync holds up the timer that notices the pause, even after the disk has recovered.
+    if (cluster_.env(host).executor().busy_until() - now < 50ms) expect(kPause, host);
   } else if (!std::exchange(pause.lasts, true)) {
     pause.began = now;
     pause.count = count;
