@@ -200,7 +200,9 @@ void Raft::leader_lost() {
 void Raft::tick_follower() {
   ++election_elapsed_;
   const LeaderBinding& binding = hard_.binding;
-  if (bound() && leader_ == binding.leader && binding.term == hard_.term && !damaged_) {
+  // A leader that was removed may have been deleted before it could release anybody.
+  if (bound() && leader_ == binding.leader && binding.term == hard_.term && !damaged_ &&
+      conf_.votes(leader_)) {
     election_elapsed_ = 0;  // its store lives, and it would have released us
     return;
   }

@@ -79,7 +79,8 @@ bool Raft::can_quiesce() const {
   if (has_ready() || !held_.empty() || !unreleased_.empty() || damaged_) return false;
   if (log_.applied() != log_.last_index() || log_.stable_index() != log_.last_index()) return false;
   if (!leads()) {
-    return bound() && leader_ == hard_.binding.leader && hard_.binding.term == hard_.term;
+    return bound() && leader_ == hard_.binding.leader && hard_.binding.term == hard_.term &&
+           conf_.votes(leader_);
   }
   if (transferee_ || !reads_.empty() || support_until() <= now_) return false;
   if (conf_.joint() && conf_.auto_leave) return false;

@@ -1,5 +1,5 @@
 // Raft messages for ranges of which nothing is here: a leader learns that it must send a snapshot,
-// a candidate finds a voter.
+// a candidate finds a voter, and the followers of a deleted leader are released.
 #include "base/mark.h"
 #include "range/store/store_internal.h"
 #include "range/wire/messages.h"
@@ -12,16 +12,34 @@ constexpr size_t kStraysMax = 1000;
 constexpr auto kStrayAskPatience = std::chrono::seconds(2);
 constexpr size_t kBecomingMax = 16;
 
+raft::Message stray_answer(const raft::Message& message, raft::MessageType type) {
+  raft::Message answer;
+  answer.type = type;
+  answer.range = message.range;
+  answer.from = message.to;
+  answer.to = message.from;
+  answer.term = message.term;
+  return answer;
+}
+
 }  // namespace
 
 void Store::on_stray(StoreId from, raft::Message message) {
+  const bool is_deleted = engine_->log().tombstone(message.range) > message.to;
+  // The asker's store goes on supporting this one, so nothing else would free it (safety: release).
+  if (is_deleted && message.type == raft::MessageType::kSupportQuery) {
+    MARK("range: a store releases the follower of a deleted replica");
+    raft::Message release = stray_answer(message, raft::MessageType::kRelease);
+    release.log_term = message.log_term;
+    return raft_->send_stray(from, std::move(release));
+  }
   const bool append = message.type == raft::MessageType::kAppend;
   const bool asks = message.type == raft::MessageType::kPreVote;
   if (!append && !asks && message.type != raft::MessageType::kHeartbeat) return;
   // Its connection may be older than its removal (safety: recover-fenced).
   if (cluster_.version().removed(NodeId(from.value))) return;
   if (unborn_.contains(message.range) || clearing_.contains(message.range)) return;
-  if (engine_->log().tombstone(message.range) > message.to) return;
+  if (is_deleted) return;
   const ReplicaId known = engine_->log().replica(message.range);
   if (known && known < message.to) {
     MARK("range: a later replica of a range is spoken to");
@@ -43,13 +61,9 @@ void Store::on_stray(StoreId from, raft::Message message) {
   }
   // Nothing of this range is here: the leader learns that it must send a snapshot.
   MARK("range: a leader learns that nothing is here");
-  raft::Message answer;
   // A heartbeat is answered so that the leader probes again; it confirms nothing.
-  answer.type = append ? raft::MessageType::kAppendResp : raft::MessageType::kHeartbeatResp;
-  answer.range = message.range;
-  answer.from = message.to;
-  answer.to = message.from;
-  answer.term = message.term;
+  raft::Message answer = stray_answer(
+      message, append ? raft::MessageType::kAppendResp : raft::MessageType::kHeartbeatResp);
   if (append) answer.index = message.index;
   answer.reject = append;
   raft_->send_stray(from, std::move(answer));
