@@ -94,7 +94,7 @@ class HealthReport {
 
   void update_self() {
     connections_.set(node_.clients ? node_.clients() : 0);
-    draining_.set(node_.cluster().mutable_self().draining);
+    draining_.set(!node_.cluster().mutable_self().takes_leases());
     damaged_.set(node_.store().damaged_replicas().size() + node_.store().kept_damaged().size());
     cluster_version_.set(version_number(node_.cluster().version().gate().version()));
   }
@@ -163,9 +163,9 @@ class HealthReport {
                                    "leaseholder of range 1 adds those that have no live replica");
   Counter& damaged_ = gauge("quorate_replicas_damaged",
                             "Replicas on this node that are damaged and wait to be replaced");
-  Counter& draining_ = gauge(
-      "quorate_draining",
-      "1 if this node takes no leases because it was drained, is stopping, or has a wrong clock");
+  Counter& draining_ = gauge("quorate_draining",
+                             "1 if this node takes no leases because it was drained, is stopping, "
+                             "stalls or has a wrong clock");
   Counter& uptime_ = gauge("quorate_uptime_seconds", "Time since this node opened its store");
   Counter& paused_ =
       gauge("quorate_pause_milliseconds_total",

@@ -7,6 +7,7 @@
 #include "base/mark.h"
 #include "base/proto.h"
 #include "node/catalog_recovery.h"
+#include "node/stall_watch.h"
 #include "range/cluster/store_history.h"
 #include "range/concurrency/deadlock.h"
 #include "range/recovery/steps.h"
@@ -71,6 +72,7 @@ KvNode::~KvNode() {
   pusher_.reset();
   router_.reset();
   clock_watch_.others = nullptr;
+  links_.reset();
   cluster_.reset();
 }
 
@@ -187,6 +189,8 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   }
   cluster_ = std::make_unique<range::Cluster>(env_, clock_, version_, identity_, self_info(),
                                               options_.planted);
+  links_ = std::make_unique<range::LinkWatch>(env_, *cluster_, relay_, options_.relays,
+                                              options_.planted);
   rpc_.on_loss = [this](runtime::PeerId peer, bool refused) { cluster_->lost(peer, refused); };
   for (const range::NodeInfo& node : place.nodes) cluster_->add(node);
   if (place.root) cluster_->learn_root(*place.root);
@@ -221,7 +225,9 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   // The store's epoch is durable and greater in each life.
   cluster_->mutable_self().incarnation = store_->liveness().epoch().value;
   cluster_->mutable_self().started = clock_.now();
+  cluster_->mutable_self().catching_up = true;
   cluster_->start();
+  links_->start();
   // The identity is saved before the first ranges: a crash in between leaves a first node without
   // any. One that lost all its replicas to others while it was away has had them.
   const storage::LogStore& log = store_->engine().log();
@@ -283,6 +289,8 @@ void KvNode::start_work() {
   range::recovery::serve_steps(*store_, skip_oids);
   scope_.spawn(detect_deadlocks());
   scope_.spawn(sweep_locks());
+  if (!options_.planted.has<"stalling_keeps_leases">())
+    scope_.spawn(watch_stalls(this, [this] { begin_shedding(); }));
 }
 
 // While the clock is out nobody gives leases here.
@@ -303,12 +311,16 @@ Task<void> KvNode::hand_over_leases() {
   if (!moved.ok()) env_.log.info("could not transfer leases after clock skew: {}", moved.message());
 }
 
-// A drained node still wins elections, and some leases have no taker until another node is back.
+void KvNode::begin_shedding() {
+  if (!std::exchange(sheds_leases_, true)) scope_.spawn(shed_leases());
+}
+
+// The node still wins elections, and some leases have no taker until another node is back.
 Task<void> KvNode::shed_leases() {
-  for (;;) {
-    const Status slept = co_await runtime::sleep_for(*env_.executor, kHandOverTime);
-    if (!slept.ok() || !cluster_->mutable_self().draining) break;
+  const range::NodeInfo& self = cluster_->mutable_self();
+  while (!self.takes_leases()) {
     (void)co_await store_->drain(env_.executor->now() + kHandOverTime);
+    (void)co_await runtime::sleep_for(*env_.executor, kHandOverTime);
   }
   sheds_leases_ = false;
 }
@@ -321,24 +333,17 @@ void KvNode::report_failure(Status failure) {
 Task<Status> KvNode::drain(runtime::Instant deadline) {
   leaves_leases_ = false;
   cluster_->mutable_self().draining = true;
-  if (!std::exchange(sheds_leases_, true)) scope_.spawn(shed_leases());
   store_->history().save_seen();  // the process may end before the next renewal of liveness
   while (txn_->background() > 0 && env_.executor->now() < deadline) {
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, std::chrono::milliseconds(20)));
   }
-  co_return co_await store_->drain(deadline);
+  const Status drained = co_await store_->drain(deadline);
+  begin_shedding();
+  co_return drained;
 }
 
 void KvNode::end_drain() {
   leaves_leases_ = cluster_->mutable_self().draining = !clock_.standing().ok();
-}
-
-RangeId KvNode::needed_for_quorum() {
-  for (const auto& [range, replica] : store_->replicas()) {
-    const range::RangeDescriptor& d = replica->descriptor();
-    if (d.voters() >= 3 && cluster_->has_quorum(d) && !cluster_->has_quorum(d, id())) return range;
-  }
-  return {};
 }
 
 size_t KvNode::voters_needed(const range::RangeDescriptor& d) const {

@@ -21,6 +21,7 @@
 #include "base/planted.h"
 #include "range/cluster/clock_watch.h"
 #include "range/cluster/cluster.h"
+#include "range/cluster/link_watch.h"
 #include "range/cluster/membership.h"
 #include "range/route/pusher.h"
 #include "range/route/range_router.h"
@@ -49,6 +50,7 @@ struct KvNodeOptions {
   bool witness = false;           // for the life of its data directory
   // Before a new cluster of `single` serves, another one has this long to claim the address.
   runtime::Duration claim_wait{0};
+  bool relays = true;  // without, the simulator sees what lasting partial partitions do to safety
   // The simulator changes these to play the binary of another release.
   Version oldest = kOldestVersion, newest = kNewestVersion;
   runtime::Duration finalize_after = std::chrono::hours(24);
@@ -97,8 +99,8 @@ class KvNode {
   runtime::Task<Status> drain(runtime::Instant deadline);
   // Takes leases again, as soon as the clock allows that.
   void end_drain();
-  // A range of three or more replicas that has a quorum only with this node; zero: none.
-  RangeId needed_for_quorum();
+  // From its start until node/rolling_restart.h says otherwise.
+  bool is_catching_up() const { return cluster_->newest(id())->catching_up; }
   // With fewer, the range is in need of repair.
   size_t voters_needed(const range::RangeDescriptor& d) const;
   // Removes this node from the cluster. Then on_failure is called with kCancelled.
@@ -162,6 +164,7 @@ class KvNode {
 
   void leave_leases(bool leave);
   runtime::Task<void> hand_over_leases();
+  void begin_shedding();
   runtime::Task<void> shed_leases();
   void report_failure(Status failure);
   std::vector<range::LockInfo> local_locks();
@@ -179,6 +182,7 @@ class KvNode {
   runtime::Env& env_;
   const KvNodeOptions options_;
   runtime::Hlc clock_;
+  range::Relay relay_{env_};
   runtime::Rpc rpc_;
   range::NodeVersion version_;
   range::ClockWatch clock_watch_;
@@ -192,6 +196,7 @@ class KvNode {
   bool leaves_leases_ = false;  // told as draining, since its clock is out
   // In the order in which each needs the ones before; the destructor says how they go.
   std::unique_ptr<range::Cluster> cluster_;
+  std::unique_ptr<range::LinkWatch> links_;
   std::unique_ptr<range::Store> store_;
   std::unique_ptr<range::RangeRouter> router_;
   std::unique_ptr<range::Pusher> pusher_;

@@ -8,6 +8,7 @@
 #include "node/health_report.h"
 #include "node/job_session.h"
 #include "node/operator_audit.h"
+#include "node/rolling_restart.h"
 #include "node/sequence_service.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/contain.h"
@@ -18,7 +19,6 @@
 namespace quorate::node {
 
 namespace {
-constexpr runtime::Duration kDrainPoll = std::chrono::milliseconds(100);
 constexpr runtime::Duration kLeaseDrainLimit = std::chrono::seconds(4);
 constexpr runtime::Duration kGiveBackLimit = std::chrono::milliseconds(300);
 constexpr runtime::Duration kLeaveLimit = std::chrono::seconds(30);
@@ -169,8 +169,10 @@ Status Node::health() const {
 Status Node::readiness() const {
   if (stopping_) return unavailable("draining");
   RETURN_IF_ERROR(health());
-  if (catalog_->snapshot() != nullptr) return Status();
-  return unavailable("no quorum: this node cannot renew its schema lease");
+  if (catalog_->snapshot() == nullptr)
+    return unavailable("no quorum: this node cannot renew its schema lease");
+  if (kv_.is_catching_up()) return unavailable("catching up: this node's replicas are behind");
+  return Status();
 }
 
 void Node::start_admin() {
@@ -222,6 +224,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   CO_RETURN_IF_ERROR(co_await access_.check_membership());
   if (catalog.notices) serve_catalog_notices(&kv_, catalog_.get());
   start_admin();
+  scope_.spawn(catch_up(&kv_, view_.get()));
   // Temporary files end where the store would begin to spare its disk.
   sql::StatementSpace space = options_.space;
   const storage::EngineOptions& engine = options_.kv.engine;
@@ -264,19 +267,6 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   co_return Status();
 }
 
-runtime::Task<void> Node::wait_until_dispensable(runtime::Instant deadline) {
-  for (RangeId told; env_.executor->now() < deadline;) {
-    const RangeId range = kv_.needed_for_quorum();
-    if (!range) co_return;
-    if (std::exchange(told, range) != range)
-      env_.log.warning(
-          "drain: range {} would lose its quorum; waiting for another node (signal again to stop "
-          "now)",
-          range.value);
-    (void)co_await runtime::sleep_for(*env_.executor, kDrainPoll);
-  }
-}
-
 // So that schema changes need not wait until this node's lease expires. Without a quorum they do.
 runtime::Task<void> Node::give_back_catalog() {
   const auto done = std::make_shared<runtime::Event>(*env_.executor);
@@ -291,7 +281,8 @@ runtime::Task<Status> Node::drain(runtime::Duration limit) {
   env_.log.info("drain: moving leases away and ending sessions");
   stopping_ = kv_.cluster().mutable_self().draining = true;
   CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor, options_.drain_wait));
-  if (options_.keep_quorum) co_await wait_until_dispensable(deadline);
+  bool with_all = false;
+  if (options_.keep_quorum) with_all = co_await wait_until_dispensable(&kv_, deadline);
   // Leases first, while clients are still served: they follow to the other nodes without an outage.
   Status drained = co_await kv_.drain(executor.now() + for_leases);
   // A session would wait for its job until the deadline. While restoring there is none.
@@ -301,6 +292,8 @@ runtime::Task<Status> Node::drain(runtime::Duration limit) {
   else if (listener_ != nullptr)
     co_await listener_->drain(std::max(runtime::Duration(0), deadline - executor.now()));
   if (catalog_ != nullptr && executor.now() < deadline) co_await give_back_catalog();
+  // Another node may have failed while the sessions ended.
+  if (options_.keep_quorum && !with_all) co_await wait_until_dispensable(&kv_, deadline);
   // Again, for what their last commits left to do.
   if (drained.ok()) drained = co_await kv_.drain(executor.now() + for_leases);
   if (!drained.ok()) env_.log.info("drain: {}", drained.message());

@@ -72,8 +72,8 @@ class Node {
   bool serving() const { return serving_; }
   // Ok once the node takes clients; else why it refuses them.
   Status health() const;
-  // The same for /health, which also fails while the node stops, or lacks the quorum that any
-  // statement needs.
+  // The same for /health, which also fails while the node stops, lacks the quorum that any statement
+  // needs, or has not caught up since its start.
   Status readiness() const;
   // Lets clients finish, hands over the leases, writes a checkpoint. Bounded by `limit`; what is
   // not done by then is done by recovery.
@@ -96,7 +96,6 @@ class Node {
   runtime::Task<Result<Bytes>> on_undrain(Bytes request);
   runtime::Task<Result<Bytes>> on_admin(Bytes request);
   runtime::Task<Result<Bytes>> on_restore_target();
-  runtime::Task<void> wait_until_dispensable(runtime::Instant deadline);
   runtime::Task<void> give_back_catalog();
   runtime::Task<Status> leave();
   runtime::Task<void> leave_when_emptied();

@@ -76,7 +76,8 @@ class PeerProbes {
     int64_t longest = 0;
     std::vector<int64_t> clocks{0};
     for (const auto& [id, peer] : peers_) {
-      silent += peer.misses >= kMissesOfASilentPeer && is_up(id);
+      const bool is_relayed = node_.cluster().way(id) == range::Way::kRelayed;
+      silent += (peer.misses >= kMissesOfASilentPeer || is_relayed) && is_up(id);
       longest = std::max(longest, peer.round_trip_micros);
       if (peer.ahead_micros) clocks.push_back(*peer.ahead_micros);
     }
@@ -95,8 +96,8 @@ class PeerProbes {
   Counter& probes_ = gauge("quorate_peer_probes_total", "Probes sent to live nodes");
   Counter& lost_ =
       gauge("quorate_peer_probes_lost_total", "Probes that got no answer within a second");
-  Counter& silent_ = gauge("quorate_peers_silent",
-                           "Live nodes that have not answered this node's last two probes");
+  Counter& silent_ =
+      gauge("quorate_peers_silent", "Live nodes to which this node's direct link does not work");
   Counter& round_trip_ = gauge("quorate_peer_round_trip_microseconds",
                                "The longest of the last round trips to each live node");
   Counter& offset_ = gauge("quorate_clock_offset_microseconds",

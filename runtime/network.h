@@ -31,9 +31,10 @@ enum class Channel : uint8_t {
   kLiveness = 4,
   kGossip = 5,
   kRefusal = 6,
-  kPiece = 7  // of a large message; the network's own
+  kPiece = 7,  // of a large message; the network's own
+  kRelay = 8   // a frame on its way around a broken link; since cluster version 6
 };
-inline constexpr size_t kChannels = 8;
+inline constexpr size_t kChannels = 9;
 
 using MessageHandler = std::function<void(PeerId from, BytesView payload)>;
 // A peer's connection has broken, or could not be made (`refused`): what was sent to it and is not

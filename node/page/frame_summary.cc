@@ -198,6 +198,8 @@ FrameSummary FrameReader::read(Channel channel, BytesView payload) {
       return {FrameKind::kGossip, {}, "gossip: node addresses"};
     case Channel::kRefusal:
       return {FrameKind::kGossip, {}, "refusal of a greeting"};
+    case Channel::kRelay:
+      return {FrameKind::kOther, {}, "relayed around a broken link"};
     case Channel::kPiece:
       break;  // the network joins them
   }

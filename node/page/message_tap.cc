@@ -14,15 +14,7 @@ constexpr size_t kDecodedBytesMax = 32 << 10;
 
 }  // namespace
 
-MessageTap::MessageTap(runtime::Env& env)
-    : env_(env), network_(*env.network), samples_(kFramesKept) {
-  env_.network = this;
-}
-
-MessageTap::~MessageTap() {
-  network_.greeter = nullptr;
-  env_.network = &network_;
-}
+MessageTap::MessageTap(runtime::Env& env) : ForwardingNetwork(env), samples_(kFramesKept) {}
 
 void MessageTap::refill(int more, int most) {
   if (!std::exchange(on_, true)) on_since_ = env_.executor->now();
@@ -41,24 +33,19 @@ runtime::Duration MessageTap::silence(runtime::PeerId peer) const {
   return env_.executor->now() - (heard == heard_.end() ? on_since_ : heard->second);
 }
 
-Status MessageTap::listen(const std::string& address, const std::string& advertised) {
-  network_.greeter = greeter;
-  return network_.listen(address, advertised);
-}
-
 void MessageTap::send(runtime::PeerId to, runtime::Channel channel, Bytes payload) {
   if (tickets_ > 0) sample(to, channel, payload, true);
-  network_.send(to, channel, std::move(payload));
+  below_.send(to, channel, std::move(payload));
 }
 
 void MessageTap::send_large(runtime::PeerId to, runtime::Channel channel, Bytes payload) {
   if (tickets_ > 0) sample(to, channel, payload, true);
-  network_.send_large(to, channel, std::move(payload));
+  below_.send_large(to, channel, std::move(payload));
 }
 
 void MessageTap::receive(runtime::Channel channel, runtime::MessageHandler handler) {
-  if (!handler) return network_.receive(channel, nullptr);
-  network_.receive(channel, [this, channel, handler](runtime::PeerId from, BytesView payload) {
+  if (!handler) return below_.receive(channel, nullptr);
+  below_.receive(channel, [this, channel, handler](runtime::PeerId from, BytesView payload) {
     if (on_ && channel == runtime::Channel::kGossip) heard_[from] = env_.executor->now();
     if (tickets_ > 0) sample(from, channel, payload, false);
     handler(from, payload);

@@ -54,8 +54,6 @@ spec:
   replicas: 3
   # The first pod cannot become ready alone.
   podManagementPolicy: Parallel
-  # In a rolling update, a restarted node gets this long to catch up before the next one stops.
-  minReadySeconds: 30
   selector:
     matchLabels: {app.kubernetes.io/name: quorate}
   template:
@@ -64,7 +62,7 @@ spec:
     spec:
       serviceAccountName: quorate
       enableServiceLinks: false
-      # Longer than QUORATE_DRAIN_WAIT plus the 30 seconds of --drain-limit.
+      # QUORATE_DRAIN_WAIT and QUORATE_DRAIN_LIMIT, and 15 seconds to move leases and write a checkpoint.
       terminationGracePeriodSeconds: 120
       securityContext:
         runAsNonRoot: true
@@ -115,6 +113,8 @@ spec:
             - {name: QUORATE_HBA, value: /etc/quorate/hba.conf}
             - {name: QUORATE_PASSWORD_FILE, value: /etc/quorate/secrets/password}
             - {name: QUORATE_DRAIN_WAIT, value: "5"}
+            # A pod waits this long while stopping it would take a quorum away.
+            - {name: QUORATE_DRAIN_LIMIT, value: "100"}
             - {name: QUORATE_LOG_FORMAT, value: json}
           ports:
             - {name: sql, containerPort: 26257}

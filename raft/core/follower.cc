@@ -180,8 +180,8 @@ bool Raft::promise_to_leader_ended() const {
          binding.term == hard_.term && binding.epoch && !bound();
 }
 
-// The leader's store is silent, or has restarted. The followers take their turns at once, in an
-// order that spreads ranges over stores.
+// The leader's store is silent or has restarted, or the leader has given up. The followers take
+// their turns at once, in an order that spreads ranges over stores.
 void Raft::leader_lost() {
   MARK("raft: a promise to the leader ends");
   const ReplicaId lost = std::exchange(leader_, ReplicaId());

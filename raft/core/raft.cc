@@ -144,12 +144,14 @@ void Raft::reset(Term term) {
   reset_progress();
 }
 
-void Raft::become_follower(Term term, ReplicaId leader) {
+void Raft::become_follower(Term term, ReplicaId leader, Successor successor) {
   const Term led = leads() ? hard_.term : Term();
   reset(term);
   role_ = Role::kFollower;
   leader_ = leader;
-  if (led) start_release(led);
+  if (!led) return;
+  successor_ = successor;
+  start_release(led);
 }
 
 SoftState Raft::soft_state() const { return {role_, leader_, hard_.term, damaged_.has_value()}; }

@@ -214,7 +214,9 @@ class Raft {
 
   // raft.cc: terms, roles, dispatch, outputs
   void reset(Term term);
-  void become_follower(Term term, ReplicaId leader);
+  // For a leader that stops: whether its followers should wait for another, or campaign at once.
+  enum class Successor : uint8_t { kExpected, kNone };
+  void become_follower(Term term, ReplicaId leader, Successor successor = Successor::kExpected);
   bool kept_by_leader(const Message& m);
   bool step_higher_term(const Message& m);
   void step_lower_term(const Message& m);
@@ -343,6 +345,7 @@ class Raft {
   // release
   Term released_term_;  // led until then; zero: nobody to release
   std::set<ReplicaId> unreleased_;
+  Successor successor_ = Successor::kExpected;
   uint32_t release_elapsed_ = 0;
 
   // outputs

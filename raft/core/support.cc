@@ -71,7 +71,7 @@ void Raft::check_support() {
     unsupported_ticks_ = 0;
   } else if (++unsupported_ticks_ >= config_.election_ticks) {
     MARK("raft: a leader without support stops");
-    become_follower(hard_.term, ReplicaId());
+    become_follower(hard_.term, ReplicaId(), Successor::kNone);
   }
 }
 
@@ -112,6 +112,7 @@ void Raft::send_releases() {
     m.type = MessageType::kRelease;
     m.to = id;
     m.log_term = released_term_;
+    m.reject = successor_ == Successor::kNone;
     send(std::move(m));
   }
 }
@@ -126,6 +127,7 @@ void Raft::on_release(const Message& m) {
     binding = LeaderBinding{m.from, StoreId(), led, StoreEpoch()};
   }
   if (leader_ == m.from && hard_.term <= led) {
+    if (m.reject && !damaged_) leader_lost();
     leader_ = ReplicaId();
     election_elapsed_ = 0;
   }

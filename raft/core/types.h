@@ -158,7 +158,7 @@ enum class MessageType : uint8_t {
   kTimeoutNow,  // hand-over: the receiver campaigns at once; context: clock and locks of the sender
   kReadIndex,   // a follower asks for a read index
   kReadIndexResp,
-  kRelease,  // the sender leads `log_term` and earlier terms no more
+  kRelease,  // the sender leads `log_term` and earlier terms no more; reject: it has no successor
   kReleaseResp,
   kSupportQuery,  // the sender is bound to the receiver in `log_term`: does it still lead?
 };

@@ -22,7 +22,7 @@ NodeStatus NodeTable::status(NodeId id) const {
 // One without a capacity has not told its locality yet.
 bool NodeTable::is_open(NodeId id) const {
   const NodeInfo* node = cluster_.newest(id);
-  return status(id) <= NodeStatus::kReturned && node->capacity > 0 && !node->draining &&
+  return status(id) <= NodeStatus::kReturned && node->capacity > 0 && node->takes_leases() &&
          static_cast<storage::Space>(node->space) == storage::Space::kPlenty;
 }
 

@@ -12,8 +12,6 @@ namespace {
 // With more peers than this, only a few of them get all records in one round.
 constexpr size_t kFewPeers = 7;
 constexpr size_t kWholeGossips = 2;
-// Asking and answering take a round each, and must end within Cluster::kSilence.
-constexpr auto kMissedAfter = std::chrono::milliseconds(1200);
 
 // The latest node that has spoken from this address.
 NodeId sender_of(const pb::Gossip& gossip, std::string_view address) {
@@ -101,7 +99,28 @@ void Cluster::add(const NodeInfo& node) { merge(node); }
 bool Cluster::alive(NodeId id) const {
   if (id == self_.id) return true;
   auto it = heard_.find(id);
-  return it != heard_.end() && !displaced(id) && env_.executor->now() - it->second < kSilence;
+  return it != heard_.end() && !displaced(id) && env_.executor->now() - it->second < kSilence &&
+         way(id) != Way::kNone;
+}
+
+bool Cluster::misses_a_peer() const {
+  return std::ranges::any_of(self_.missed, [this](NodeId id) { return alive(id); });
+}
+
+Way Cluster::way(NodeId id) const {
+  const auto found = ways_.find(id);
+  return found == ways_.end() ? Way::kDirect : found->second;
+}
+
+void Cluster::set_way(NodeId id, Way to) {
+  const Way from = way(id);
+  if (from == to) return;
+  if (to == Way::kDirect)
+    ways_.erase(id);
+  else
+    ways_[id] = to;
+  if (to == Way::kNone)
+    env_.log.warning("n{} is running, but no link carries messages both ways", id.value);
 }
 
 bool Cluster::has_quorum(const RangeDescriptor& range, NodeId without) const {
@@ -149,7 +168,7 @@ void Cluster::merge(const NodeInfo& node) {
       return;
     it->second = node;
   }
-  if (node.incarnation != 0) heard_[node.id] = env_.executor->now();
+  if (node.incarnation != 0 && way(node.id) != Way::kNone) heard_[node.id] = env_.executor->now();
   settle_address(node);
 }
 
@@ -191,20 +210,25 @@ void Cluster::on_gossip(runtime::PeerId from, BytesView frame) {
   for (const uint64_t id : g.displaced()) {
     if (!nodes_.contains(NodeId(id))) displaced_.insert(NodeId(id));
   }
-  heard_directly_[from] = env_.executor->now();
   if (g.wants_all()) wanting_all_.insert(from);
   version_.learn(g.version());
   std::erase_if(unreachable_, [&](NodeId id) { return peer(id) == from; });
   if (const auto root = root_of(g)) learn_root(*root);
 }
 
-void Cluster::look_for_missed_peers() {
-  const runtime::Instant now = env_.executor->now();
-  misses_a_peer_ = false;
-  for (const auto& [id, node] : nodes_) {
-    if (id == self_.id || !alive(id)) continue;
-    misses_a_peer_ |= now - heard_directly_.try_emplace(peer(id), now).first->second > kMissedAfter;
-  }
+void Cluster::renew_own_record() {
+  ++self_.beat;
+  self_.versions = version_.versions();
+  NodeInfo& told = nodes_[self_.id] = self_;
+  if (version_.gate().active(kNodeConditions)) return;
+  told.missed.clear();
+  told.stalling = told.catching_up = false;
+  told.shutdown = Shutdown::kNone;
+}
+
+void Cluster::gossip_now() {
+  renew_own_record();
+  gossip();
 }
 
 void Cluster::gossip() {
@@ -219,7 +243,7 @@ void Cluster::gossip() {
   }
   pb::Gossip message = gossip_of(*this);
   message.set_clock(clock_.now().packed);
-  if (misses_a_peer_) message.set_wants_all(true);
+  if (misses_a_peer()) message.set_wants_all(true);
   for (const NodeId id : displaced_) {
     if (!nodes_.contains(id)) message.add_displaced(id.value);
   }
@@ -231,7 +255,7 @@ void Cluster::gossip() {
   }
   message.clear_nodes();
   message.clear_displaced();
-  *message.add_nodes() = to_message(self_);
+  *message.add_nodes() = to_message(nodes_.at(self_.id));
   if (root_ && root_->find(StoreId(self_.id.value)) == nullptr) message.clear_root();
   const Bytes own = message.SerializeAsString();
   chosen.merge(draw_live_peers(kWholeGossips));
@@ -254,12 +278,8 @@ std::set<runtime::PeerId> Cluster::draw_live_peers(size_t count) const {
 
 runtime::Task<void> Cluster::loop() {
   for (;;) {
-    ++self_.beat;
-    self_.versions = version_.versions();
-    nodes_[self_.id] = self_;
+    gossip_now();
     record_changes();
-    look_for_missed_peers();
-    gossip();
     co_await keep_identity();
     Status saved = co_await version_.save();
     if (!saved.ok()) env_.log.info("could not save the cluster version: {}", saved.message());

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "base/feature.h"
 #include "base/planted.h"
 #include "range/cluster/events.h"
 #include "range/cluster/node_version.h"
@@ -23,6 +24,18 @@
 #include "runtime/task.h"
 
 namespace quorate::range {
+
+inline constexpr Feature kNodeConditions{Version::kFifthRelease,
+                                         "gossip about links, stalls and shutdowns"};
+
+enum class Shutdown : uint32_t {
+  kNone = 0,
+  kWaiting = 1,  // it was told to stop, and waits until every quorum can spare it
+  kGoing = 2,
+};
+
+// How this node reaches another (link_watch.h).
+enum class Way : uint8_t { kDirect, kRelayed, kNone };
 
 struct NodeInfo {
   NodeId id;
@@ -49,7 +62,14 @@ struct NodeInfo {
   bool restarted = false;  // within the last minute
   Term allocator;          // the term in which it runs the allocator; zero: it does not
   bool witness = false;    // it keeps no rows
-  Bytes unknown;           // fields of a later release, passed on as they came
+  // These four are gossiped once kNodeConditions is active.
+  std::vector<NodeId> missed;  // nothing has come from these on the direct link lately; sorted
+  bool stalling = false;       // node/stall_watch.h
+  bool catching_up = false;    // its replicas still lack what was committed before its start
+  Shutdown shutdown = Shutdown::kNone;
+  Bytes unknown;  // fields of a later release, passed on as they came
+
+  bool takes_leases() const { return !draining && !stalling; }
 };
 
 // What is kept beside the store. Cluster and node never change once given.
@@ -89,7 +109,8 @@ class Cluster {
           NodeInfo self, PlantedBugs planted = {});
   ~Cluster();
 
-  void start();  // begins to gossip
+  void start();       // begins to gossip
+  void gossip_now();  // a round out of turn, for urgent news
   const Identity& identity() const { return identity_; }
   NodeVersion& version() const { return version_; }
   Events& events() { return events_; }
@@ -112,14 +133,18 @@ class Cluster {
   // The same, with these addresses in place of those at which the nodes were before this one's start.
   std::vector<runtime::PeerId> others(const std::map<NodeId, std::string>& moved) const;
   void add(const NodeInfo& node);
-  // Has started, and was heard of (through anyone) within `kSilence`.
+  // Has started, was heard of (through anyone) within `kSilence`, and is not cut off from this node.
   bool alive(NodeId id) const;
   // False while its address takes no connections: its process is not there, or a wire is cut. Who
   // can choose asks another.
   bool reachable(NodeId id) const { return !unreachable_.contains(id); }
   // Some live node has sent nothing here lately: it has just failed, or the link from it is cut.
-  bool misses_a_peer() const { return misses_a_peer_; }
-  // How long nobody has heard of it; zero for this node itself.
+  bool misses_a_peer() const;
+  Way way(NodeId id) const;
+  void set_way(NodeId id, Way way);
+  // It is reachable, whatever its address does.
+  void found(NodeId id) { unreachable_.erase(id); }
+  // How long nobody has heard of it, or it has been cut off; zero for this node itself.
   runtime::Duration silence(NodeId id) const;
   // Another node listens at its address now: it never comes back under this id, unless elsewhere.
   // So is an id that was given to a node which took another, and one that was removed.
@@ -139,7 +164,7 @@ class Cluster {
 
  private:
   runtime::Task<void> loop();
-  void look_for_missed_peers();
+  void renew_own_record();
   void gossip();
   std::set<runtime::PeerId> draw_live_peers(size_t count) const;
   void on_gossip(runtime::PeerId from, BytesView frame);
@@ -157,9 +182,8 @@ class Cluster {
   NodeInfo self_;
   std::map<NodeId, NodeInfo> nodes_;
   std::map<NodeId, runtime::Instant> heard_;
-  std::map<runtime::PeerId, runtime::Instant> heard_directly_;
+  std::map<NodeId, Way> ways_;             // other than direct ones
   std::set<runtime::PeerId> wanting_all_;  // until the next round
-  bool misses_a_peer_ = false;
   std::set<NodeId> unreachable_, displaced_;
   std::optional<RangeDescriptor> root_;
   const runtime::Instant made_;

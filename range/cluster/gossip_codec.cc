@@ -48,6 +48,10 @@ pb::NodeInfo to_message(const NodeInfo& node) {
   if (node.restarted) out.set_restarted(true);
   if (node.witness) out.set_witness(true);
   if (node.allocator) out.set_allocator(node.allocator.value);
+  for (const NodeId id : node.missed) out.add_missed(id.value);
+  if (node.stalling) out.set_stalling(true);
+  if (node.catching_up) out.set_catching_up(true);
+  if (node.shutdown != Shutdown::kNone) out.set_shutdown(static_cast<uint32_t>(node.shutdown));
   *out.mutable_versions() = to_message(node.versions);
   if (!node.unknown.empty()) *out.mutable_unknown_fields() = node.unknown;
   return out;
@@ -78,6 +82,10 @@ NodeInfo from_message(const pb::NodeInfo& message) {
   out.restarted = message.restarted();
   out.witness = message.witness();
   out.allocator = Term(message.allocator());
+  for (const uint64_t id : message.missed()) out.missed.emplace_back(id);
+  out.stalling = message.stalling();
+  out.catching_up = message.catching_up();
+  out.shutdown = static_cast<Shutdown>(message.shutdown());
   out.versions = from_message(message.versions());
   out.unknown = message.unknown_fields();
   return out;

@@ -11,9 +11,7 @@ namespace {
 
 // How long a reactor relies on what the store has told it about a node.
 constexpr runtime::Duration kNodeKnownFor = std::chrono::milliseconds(50);
-// After a failure, reads for that node go through the router for so long. By then the network has
-// ended its longest pause between two dials, which a direct read would have to wait out.
-constexpr runtime::Duration kPauseAfterFailure = std::chrono::seconds(1);
+constexpr runtime::Duration kDirectProbeTimeout = std::chrono::seconds(1);
 
 uint64_t at_least_one_ms(runtime::Duration d) {
   return static_cast<uint64_t>(std::max<int64_t>(1, d / std::chrono::milliseconds(1)));
@@ -44,7 +42,8 @@ DirectReads::DirectReads(runtime::Env& env, RangeRouter& router, runtime::Inbox&
       lock_(lock),
       rpc_(env),
       remote_(rpc_),
-      watcher_(*env.executor) {
+      watcher_(*env.executor),
+      probes_(*env.executor) {
   rpc_.handle(Method::kBatch, [this](runtime::PeerId, Bytes r) { return serve(std::move(r)); });
 }
 
@@ -60,16 +59,19 @@ bool DirectReads::reaches(NodeId node) {
   if (env_.executor->now() >= known.until) {
     const runtime::StoreLock::Hold hold = lock_.try_hold();
     if (!hold) return false;
-    known = {look_up(node), env_.executor->now() + kNodeKnownFor};
+    known.target = look_up(node);
+    known.until = env_.executor->now() + kNodeKnownFor;
+    if (known.has_failed) begin_probe(known);
   }
-  return known.target.peer != 0;
+  return known.target.peer != 0 && !known.has_failed;
 }
 
 RemoteBatches::Target DirectReads::look_up(NodeId node) {
   Cluster& cluster = router_.store().cluster();
   const NodeInfo* info = cluster.find(node);
   if (info == nullptr || node == cluster.self() || info->address.empty() ||
-      cluster.displaced(node) || !cluster.alive(node) || !cluster.reachable(node))
+      cluster.displaced(node) || !cluster.alive(node) || !cluster.reachable(node) ||
+      cluster.way(node) != Way::kDirect)
     return {};
   return {node, env_.network->peer(info->address), info->incarnation};
 }
@@ -89,7 +91,7 @@ runtime::Task<BatchResponse> DirectReads::send(NodeId node, BatchRequest batch,
 
   MARK("range: the router takes a direct read over");
   const runtime::Instant now = env_.executor->now();
-  if (!response.now) nodes_[node] = {{}, now + kPauseAfterFailure};
+  if (!response.now) nodes_[node].has_failed = true;
   runtime::Duration left = sent + patience - now;
   // As in the router, a long wait for a lock outlasts the failover that has ended it.
   if (left > runtime::Duration(0) && now - sent >= RemoteBatches::kFailoverTime &&
@@ -107,9 +109,30 @@ runtime::Task<void> DirectReads::watch_calls() {
     auto asking = store_.ask(*env_.executor, [store = &router_.store()] {
       return RemoteBatches::live_nodes(store->cluster());
     });
-    const RemoteBatches::Incarnations live = co_await asking;
+    RemoteBatches::Incarnations live = co_await asking;
+    for (auto& [node, known] : nodes_) {
+      if (known.has_failed) live.erase(node);
+      if (remote_.awaits(node)) begin_probe(known);
+    }
     remote_.give_up_except(live);
   }
+}
+
+void DirectReads::begin_probe(Known& known) {
+  if (known.target.peer == 0 || router_.store().options().planted.has<"direct_link_trusted">())
+    return;
+  if (!std::exchange(known.is_probed, true)) probes_.spawn(probe(&known));
+}
+
+// An empty batch names no range, so it is refused at once.
+runtime::Task<void> DirectReads::probe(Known* known) {
+  const runtime::Instant deadline = env_.executor->now() + kDirectProbeTimeout;
+  auto calling =
+      rpc_.call(known->target.peer, Method::kBatch, proto::encode(BatchRequest()), deadline);
+  const Result<Bytes> answer = co_await calling;
+  MARK_IF(!answer.ok(), "range: a connection for direct reads does not answer");
+  known->has_failed = !answer.ok();
+  known->is_probed = false;
 }
 
 // --- serving ---

@@ -4,6 +4,9 @@
 //
 // Only a read's first attempt goes this way. Unless the leaseholder answers it, the node's router
 // takes over (safety: direct-once).
+//
+// Such a connection can stall while the nodes' own one works, as when a firewall lets only one of
+// them dial. So it is probed while a read waits, and after a failure until it answers again.
 #pragma once
 
 #include <map>
@@ -32,10 +35,13 @@ class DirectReads {
   struct Known {
     RemoteBatches::Target target;  // without a peer if the node takes no direct reads
     runtime::Instant until;
+    bool has_failed = false, is_probed = false;
   };
 
   RemoteBatches::Target look_up(NodeId node);
   runtime::Task<void> watch_calls();
+  void begin_probe(Known& known);
+  runtime::Task<void> probe(Known* known);
   runtime::Task<Result<Bytes>> serve(Bytes encoded);
   bool serve_in_place(const BatchRequest& request, BatchResponse* response);
 
@@ -46,7 +52,7 @@ class DirectReads {
   runtime::Rpc rpc_;
   RemoteBatches remote_;
   std::map<NodeId, Known> nodes_;
-  runtime::TaskScope watcher_;
+  runtime::TaskScope watcher_, probes_;
 };
 
 }  // namespace quorate::range

@@ -238,7 +238,9 @@ runtime::Task<BatchResponse> RangeRouter::send_to_leaseholder(BatchRequest batch
   runtime::Instant looked_up = env_.executor->now();
   std::string last_reason;
   DeliveryTrace trace(*request, *env_.executor);
-  NodeId hint = with_cache_faults(range, likely_leaseholder(range));
+  NodeId hint = likely_leaseholder(range);
+  if (const Replica* own = hint ? nullptr : store_.find(range)) hint = own->leader_node();
+  hint = with_cache_faults(range, hint);
   for (size_t attempt = 0;; ++attempt) {
     BatchResponse response;
     response.resent = sent_away;

@@ -42,6 +42,7 @@ class RemoteBatches {
   runtime::Task<BatchResponse> send(Target to, Bytes encoded_request, runtime::Instant deadline,
                                     runtime::CancelToken token);
   bool is_idle() const { return calls_.empty(); }
+  bool awaits(NodeId node) const { return calls_.contains(node); }
   // Ends the calls to nodes that have gone silent or were restarted, so that they can be made
   // elsewhere.
   void give_up_except(const Incarnations& live);

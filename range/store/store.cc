@@ -34,7 +34,7 @@ NodeId lease_taker(const Cluster& cluster, const Replica& replica) {
     const NodeInfo* node = cluster.find(r.node);
     const bool usable = r.node != replica.node() && r.role == ReplicaRole::kVoter &&
                         cluster.alive(r.node) && cluster.reachable(r.node);
-    if (usable && node != nullptr && !node->draining) takers.push_back(r.node);
+    if (usable && node != nullptr && node->takes_leases()) takers.push_back(r.node);
   }
   const auto full = [&](NodeId n) { return space_at(cluster, n) != storage::Space::kPlenty; };
   if (!std::all_of(takers.begin(), takers.end(), full)) std::erase_if(takers, full);

@@ -31,6 +31,7 @@ void Store::on_stray(StoreId from, raft::Message message) {
     MARK("range: a store releases the follower of a deleted replica");
     raft::Message release = stray_answer(message, raft::MessageType::kRelease);
     release.log_term = message.log_term;
+    release.reject = true;
     return raft_->send_stray(from, std::move(release));
   }
   const bool append = message.type == raft::MessageType::kAppend;

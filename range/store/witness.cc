@@ -19,7 +19,9 @@ ReplicaId successor_of(const Replica& witness, const Cluster& cluster) {
     if (!core.conf().votes(id) || progress.match != core.log().last_index() ||
         !cluster.alive(node) || cluster.is_witness(node))
       continue;
-    const int rank = !core.conf().voters.contains(id) ? 1 : cluster.newest(node)->draining ? 2 : 3;
+    const int rank = !core.conf().voters.contains(id)       ? 1
+                     : cluster.newest(node)->takes_leases() ? 3
+                                                            : 2;
     if (rank < best) continue;
     found = id;
     best = rank;

@@ -67,7 +67,7 @@ Status Orders::check(const Order& order) {
   const auto votes = [](const ReplicaDescriptor* r) { return r != nullptr && r->votes(); };
   const NodeInfo* target = store_.cluster().newest(order.to);
   const bool target_takes =
-      target != nullptr && store_.cluster().alive(order.to) && !target->draining;
+      target != nullptr && store_.cluster().alive(order.to) && target->takes_leases();
   bool fits = false;
   switch (order.kind) {
     case Order::Kind::kAddLearner:

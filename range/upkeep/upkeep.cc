@@ -423,7 +423,8 @@ void Upkeep::follow_traffic(const Replica& replica, RangeState& state, const Ran
       !cluster_.alive(favourite)) {
     return;
   }
-  if (const NodeInfo* node = cluster_.find(favourite); node != nullptr && node->draining) return;
+  if (const NodeInfo* node = cluster_.find(favourite); node != nullptr && !node->takes_leases())
+    return;
   if (space_at(cluster_, favourite) != storage::Space::kPlenty) return;
   for (const auto& r : replica.descriptor().replicas) {
     if (r.node != favourite || !r.may_hold_lease()) continue;
@@ -448,7 +449,7 @@ void Upkeep::measure(const Replica& replica, RangeState& state, const RangeLoad&
 
 bool Upkeep::takes_leases(NodeId node) const {
   const NodeInfo* info = cluster_.find(node);
-  return node != cluster_.self() && info != nullptr && info->load && !info->draining &&
+  return node != cluster_.self() && info != nullptr && info->load && info->takes_leases() &&
          !info->leaving && cluster_.alive(node) && cluster_.reachable(node) &&
          space_at(cluster_, node) == storage::Space::kPlenty;
 }

@@ -1,0 +1,130 @@
+#include "range/cluster/link_watch.h"
+
+#include "base/mark.h"
+#include "runtime/sync.h"
+
+namespace quorate::range {
+namespace {
+
+constexpr runtime::Duration kLinkStep = std::chrono::milliseconds(100);
+// More than two rounds of gossip.
+constexpr uint64_t kStepsToMiss = 12;
+constexpr uint64_t kStepsToForget = Cluster::kSilence / kLinkStep;
+// With a round of gossip, this is still too short to miss a peer.
+constexpr int64_t kStepsOfAPauseMax = 5;
+// News passes one node in each step.
+constexpr uint64_t kStepsToSettle = 4;
+
+}  // namespace
+
+LinkWatch::LinkWatch(runtime::Env& env, Cluster& cluster, Relay& relay, bool relays,
+                     PlantedBugs planted)
+    : env_(env),
+      cluster_(cluster),
+      relay_(relay),
+      relays_(relays),
+      planted_(planted),
+      scope_(*env.executor) {
+  relay_.serve(cluster_.self(), [&cluster](NodeId id) { return cluster.peer(id); });
+}
+
+LinkWatch::~LinkWatch() { relay_.serve({}, nullptr); }
+
+void LinkWatch::start() { scope_.spawn(loop()); }
+
+runtime::Task<void> LinkWatch::loop() {
+  for (;;) {
+    const runtime::Instant before = env_.executor->now();
+    const Status slept = co_await runtime::sleep_for(*env_.executor, kLinkStep);
+    if (!slept.ok()) co_return;
+    step_ += std::clamp<int64_t>((env_.executor->now() - before) / kLinkStep, 1, kStepsOfAPauseMax);
+    listen();
+    if (!relays_ || !cluster_.version().gate().active(kNodeConditions)) continue;
+    std::map<NodeId, LinkReport> reports = collect_reports();
+    const bool is_news = std::ranges::any_of(reports, [this](const auto& entry) {
+      const auto known = reports_.find(entry.first);
+      return entry.second != (known == reports_.end() ? LinkReport() : known->second);
+    });
+    reports_ = std::move(reports);
+    if (is_news) cluster_.gossip_now();
+    choose_ways();
+  }
+}
+
+void LinkWatch::listen() {
+  std::vector<NodeId>& missed = cluster_.mutable_self().missed;
+  missed.clear();
+  for (const auto& [id, node] : cluster_.nodes()) {
+    if (id == cluster_.self() || node.incarnation == 0) continue;
+    const runtime::PeerId address = cluster_.peer(id);
+    if (address == 0) {
+      peers_.erase(id);
+      continue;
+    }
+    Peer& peer = peers_.try_emplace(id, Peer{.heard = step_}).first->second;
+    const std::pair record(node.incarnation, node.beat);
+    if (std::exchange(peer.record, record) != record) peer.renewed = step_;
+    if (const Relay::Sign sign = relay_.take_sign(address); sign != Relay::Sign::kNothing) {
+      peer.refuses = sign == Relay::Sign::kRefusal;
+      if (!peer.refuses) peer.heard = step_;
+    }
+    if (peer.refuses || step_ - peer.heard >= kStepsToMiss) missed.push_back(id);
+  }
+}
+
+// A node whose record is old has stopped. What starts at its address is reached directly.
+std::map<NodeId, LinkReport> LinkWatch::collect_reports() const {
+  std::map<NodeId, LinkReport> reports;
+  const auto add = [&](NodeId id) {
+    const NodeInfo& node = *cluster_.newest(id);
+    reports[id] = {node.missed, !node.stalling};
+  };
+  add(cluster_.self());
+  for (const auto& [id, peer] : peers_) {
+    if (step_ - peer.renewed < kStepsToForget) add(id);
+  }
+  return reports;
+}
+
+// A node that has stopped has no way either. But it sends nothing, so that its calls get the time
+// that a pause may take.
+Way LinkWatch::way_to(Peer& peer, size_t nodes_on_path) const {
+  if (nodes_on_path > 0) {
+    peer.lost = 0;
+    return nodes_on_path == 2 ? Way::kDirect : Way::kRelayed;
+  }
+  if (peer.lost == 0) peer.lost = step_;
+  const bool still_sends = peer.renewed > peer.lost && step_ - peer.renewed < kStepsToForget;
+  return still_sends && !planted_.has<"deaf_node_counts">() ? Way::kNone : Way::kDirect;
+}
+
+void LinkWatch::choose_ways() {
+  auto paths = shortest_paths(reports_, cluster_.self());
+  std::map<runtime::PeerId, Relay::Path> detours;
+  for (auto& [id, peer] : peers_) {
+    Relay::Path& path = paths[id];
+    if (path.size() > 3 && planted_.has<"one_relay_at_most">()) path.clear();
+    const Way way = way_to(peer, path.size());
+    MARK_IF(way == Way::kRelayed, "range: a node is reached through another");
+    MARK_IF(way == Way::kNone, "range: a node is heard but cannot be reached");
+    cluster_.set_way(id, way);
+    // Its address may refuse this node's connections.
+    if (way == Way::kRelayed && peer.renewed == step_) cluster_.found(id);
+    if (way == Way::kRelayed && !planted_.has<"cut_link_used">())
+      detours[cluster_.peer(id)] = std::move(path);
+  }
+  const std::set<runtime::PeerId> changed = relay_.set_detours(detours);
+  for (auto& [id, peer] : peers_) {
+    const runtime::PeerId address = cluster_.peer(id);
+    if (changed.contains(address)) peer.settles = step_ + kStepsToSettle;
+    // A request or its answer may have been lost on the former way.
+    const bool has_settled =
+        peer.settles != 0 && peer.settles <= step_ && !planted_.has<"lost_calls_awaited">();
+    if (has_settled) peer.settles = 0;
+    if (has_settled && cluster_.way(id) == Way::kRelayed)
+      env_.log.warning("the link to n{} is broken; other nodes relay its messages", id.value);
+    if (has_settled || cluster_.way(id) == Way::kNone) relay_.report_loss(address);
+  }
+}
+
+}  // namespace quorate::range
