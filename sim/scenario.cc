@@ -11,6 +11,7 @@
 #include "sim/checkers/signals.h"
 #include "sim/checkers/watch.h"
 #include "sim/disaster.h"
+#include "sim/liveness_check.h"
 #include "sim/nemesis.h"
 #include "sim/restoration.h"
 #include "sim/sim_cluster.h"
@@ -201,6 +202,8 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
     // So that a replica falls behind the witness's log.
     if (witnesses.chance(0.3)) n.engine.log_retained_bytes = 2 * n.engine.segment_bytes;
   }
+  n.relays = Random(random).fork("relays").chance(0.7);
+  if (workload.name() == SqlLiveness::kName) LivenessCheck::use_defaults(o);
   return o;
 }
 
@@ -279,6 +282,7 @@ class Scenario {
   std::string judge();
   std::string break_and_heal();
   std::string final_check();
+  std::string judge_liveness();
   std::string judge_silence();
   std::string judge_online_builds();
   std::string lose_and_restore();
@@ -314,6 +318,7 @@ class Scenario {
   KvWorkload* const kv_ = dynamic_cast<KvWorkload*>(workload_.get());
   check::SqlWorkload* const sql_ = dynamic_cast<check::SqlWorkload*>(workload_.get());
   SqlBackup* const backups_ = dynamic_cast<SqlBackup*>(sql_);
+  SqlLiveness* const liveness_ = dynamic_cast<SqlLiveness*>(sql_);
   std::optional<Bucket> bucket_;  // with backups
   SimCluster cluster_;
   std::unique_ptr<runtime::SimNodeEnv> outside_;  // of clients that are no part of a node
@@ -420,7 +425,9 @@ std::string Scenario::break_and_heal() {
   nemesis_.start();
   if (bucket_) bucket_->start();
   if (upgrader_) upgrader_->start();
-  const runtime::Duration faults = ms(8'000 + random_.below(22'000));
+  // The frozen faults come afterwards, and only need a cluster that has some history.
+  const runtime::Duration faults =
+      liveness_ != nullptr ? ms(random_.below(6'000)) : ms(8'000 + random_.below(22'000));
   run_until([] { return false; }, std::min(faults, options_.until));
   if (nemesis_.in_sequence() && faults < options_.until) {
     run_until([&] { return !nemesis_.in_sequence(); },
@@ -477,6 +484,7 @@ std::string Scenario::break_and_heal() {
   }
   if (!run_until([&] { return workload_->counts().committed > before; }, kHealLimit))
     return "the healed cluster commits nothing";
+  if (std::string stuck = judge_liveness(); !stuck.empty()) return stuck;
   phase("the healed cluster serves again; clients stop");
   workload_->stop();
   serving_ = false;
@@ -519,6 +527,14 @@ std::string Scenario::final_check() {
   if (!run_until([&] { return cluster_.unhealthy().empty(); }, kHealLimit))
     return "the idle cluster stays unhealthy: " + cluster_.unhealthy();
   return judge_agreement(cluster_);
+}
+
+std::string Scenario::judge_liveness() {
+  if (liveness_ == nullptr) return {};
+  phase("sets of faults are frozen");
+  LivenessCheck check(cluster_, *liveness_, random_.fork("frozen faults"),
+                      [this](runtime::Duration d) { return !run_until([] { return false; }, d); });
+  return check.run(*clients_);
 }
 
 std::string Scenario::judge_silence() {

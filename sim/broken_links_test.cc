@@ -1,0 +1,139 @@
+// Nodes go on serving during faults that leave a majority: cut links, a deaf node, a node that
+// stalls. The workload sql-liveness draws such faults at random.
+#include <gtest/gtest.h>
+
+#include "base/limits.h"
+#include "range/cluster/gossip_codec.h"
+#include "sim/frozen_faults.h"
+#include "sim/testing/cluster_fixture.h"
+
+namespace quorate::sim {
+namespace {
+
+class BrokenLinksTest : public ClusterFixture {
+ protected:
+  void begin(size_t nodes = 3) {
+    SimCluster::Options options;
+    options.nodes = nodes;
+    form(1, std::move(options));
+    ASSERT_NE(leader(RangeId(3), &holder), nullptr);
+    for (size_t i = 0; i < nodes; ++i) ASSERT_TRUE(write_rows(i, 0, 1, "before").ok());
+    faults.fates.assign(nodes, FaultSet::Fate::kRuns);
+  }
+  void freeze() { frozen.emplace(*cluster).freeze(faults); }
+  // Counted from the leaseholder.
+  size_t host(size_t n) const { return (holder + n) % cluster->size(); }
+  NodeId id(size_t n) { return cluster->node(host(n))->id(); }
+  range::Cluster& view_of(size_t n) { return cluster->node(host(n))->cluster(); }
+  void cut(size_t from, size_t to) { faults.cuts.emplace(host(from), host(to)); }
+  void expect_write(size_t n, std::chrono::seconds within, Bytes value = "during") {
+    const runtime::Instant began = world->now();
+    const Status written = write_rows(host(n), 0, 1, std::move(value));
+    EXPECT_TRUE(written.ok()) << written.to_string();
+    EXPECT_LT(world->now() - began, within);
+  }
+  size_t present_holder() {
+    size_t now = cluster->size();
+    leader(RangeId(3), &now);
+    return now;
+  }
+
+  size_t holder = 0;
+  FaultSet faults;
+  std::optional<FrozenFaults> frozen;
+};
+
+TEST_F(BrokenLinksTest, a_third_node_relays_while_a_link_is_cut) {
+  for (const int directions : {1, 2, 3}) {
+    begin();
+    faults.cuts.clear();
+    if ((directions & 1) != 0) cut(0, 1);
+    if ((directions & 2) != 0) cut(1, 0);
+    freeze();
+    expect_write(1, std::chrono::seconds(3));
+    EXPECT_EQ(present_holder(), holder);
+    EXPECT_EQ(view_of(1).way(id(0)), range::Way::kRelayed);
+    frozen->thaw();
+    world->run_for(std::chrono::seconds(2));
+    EXPECT_EQ(view_of(1).way(id(0)), range::Way::kDirect);
+  }
+}
+
+TEST_F(BrokenLinksTest, a_message_in_pieces_is_relayed) {
+  begin();
+  cut(0, 1);
+  freeze();
+  const Bytes large(limits::kLargeMessageBytes + 1, 'x');
+  expect_write(1, std::chrono::seconds(5), large);
+  EXPECT_TRUE(read_rows(host(1), 0, 1)->at(0) == large);
+}
+
+TEST_F(BrokenLinksTest, messages_follow_a_chain_of_nodes) {
+  begin(5);
+  for (size_t a = 0; a < 5; ++a) {
+    for (size_t b = a + 2; b < 5; ++b) cut(a, b), cut(b, a);
+  }
+  freeze();
+  world->run_for(std::chrono::seconds(3));
+  expect_write(4, std::chrono::seconds(3));
+}
+
+TEST_F(BrokenLinksTest, a_deaf_leaseholder_counts_as_down) {
+  for (const size_t client : {1, 2}) {
+    begin();
+    faults.cuts.clear();
+    cut(1, 0);
+    cut(2, 0);
+    freeze();
+    expect_write(client, std::chrono::seconds(4));
+    EXPECT_FALSE(view_of(client).alive(id(0)));
+    frozen->thaw();
+    world->run_for(std::chrono::seconds(2));
+    EXPECT_TRUE(view_of(client).alive(id(0)));
+  }
+}
+
+TEST_F(BrokenLinksTest, a_stalling_node_gives_its_leases_away_until_it_runs_again) {
+  begin();
+  faults.fates[holder] = FaultSet::Fate::kStalls;
+  freeze();
+  world->run_for(std::chrono::seconds(4));
+  EXPECT_TRUE(present_holder() == host(1) || present_holder() == host(2));
+  EXPECT_FALSE(view_of(1).find(id(0))->takes_leases());
+  frozen->thaw();
+  world->run_for(std::chrono::seconds(7));
+  EXPECT_TRUE(view_of(1).find(id(0))->takes_leases());
+}
+
+TEST_F(BrokenLinksTest, one_pause_moves_no_lease) {
+  begin();
+  cluster->env(holder).executor().pause_for(std::chrono::milliseconds(1'400));
+  world->run_for(std::chrono::seconds(3));
+  EXPECT_EQ(present_holder(), holder);
+}
+
+// The relay has not heard of the removal yet (safety: recover-fenced).
+TEST_F(BrokenLinksTest, the_frames_of_a_removed_node_are_dropped_after_a_relay) {
+  begin();
+  size_t received = 0;
+  cluster->node(host(2))->env().network->receive(
+      runtime::Channel::kLiveness,
+      [&received](runtime::PeerId, BytesView frame) { received += frame == "relayed"; });
+  pb::Relayed envelope;
+  for (const size_t n : {0, 1, 2}) envelope.add_path(id(n).value);
+  envelope.set_channel(static_cast<uint32_t>(runtime::Channel::kLiveness));
+  envelope.set_payload("relayed");
+  const auto send = [&] {
+    cluster->node(host(1))->env().network->send(view_of(1).peer(id(2)), runtime::Channel::kRelay,
+                                                envelope.SerializeAsString());
+    world->run_for(std::chrono::milliseconds(10));
+  };
+  send();
+  EXPECT_EQ(received, 1);
+  view_of(2).version().learn_removed(id(0));
+  send();
+  EXPECT_EQ(received, 1);
+}
+
+}  // namespace
+}  // namespace quorate::sim
