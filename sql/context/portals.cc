@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "sql/analyze/query_walk.h"
-#include "sql/analyze/routines.h"
 #include "sql/catalog/inheritance.h"
 #include "sql/context/context.h"
 #include "sql/context/partition_locks.h"
@@ -45,23 +43,9 @@ bool locks_table(const PlanNode& root, Oid table) {
          });
 }
 
-// Whether `plan`, which is the statement's, can leave its volatile calls to the fetches.
-Result<bool> calls_as_fetched(SessionContext& session, const CachedStatement& statement,
-                              const Plan& plan) {
-  if (!has_late_calls(plan)) return false;
-  AnalyzeContext context = session.preparer.analyze_context();
-  context.params = statement.params;
-  ASSIGN_OR_RETURN(const std::unique_ptr<Query> q, analyze(statement.parsed, context));
-  bool calls_stable_routine = false;
-  visit_query(*q, [&](Expr& e, uint32_t) {
-    calls_stable_routine |= called_routine(e) != 0 && e.function->volatility == Volatility::kStable;
-  });
-  return !calls_stable_routine;
-}
-
 // A fetch that calls routines is a statement that may write.
 Task<Status> begin_late_calls(SessionContext* session, const Plan* plan) {
-  if (session->in_routine()) co_return Status();
+  if (session->in_routine() || !plan->calls_routines) co_return Status();
   CO_RETURN_IF_ERROR(co_await session->versions.need_catalog());
   CO_RETURN_IF_ERROR(co_await session->block.need_txn());
   CO_RETURN_IF_ERROR(co_await session->portals.settle_portals(plan));
@@ -129,8 +113,7 @@ Task<Status> Portals::run_some(Portal* portal, uint64_t rows_max, ResultSink* si
       portal->made_at_mark = present_mark(*s_.transaction.txn);
     CO_ASSIGN_OR_RETURN(portal->execution,
                         s_.runner.start(statement.plan, &portal->exec, portal->params));
-    CO_ASSIGN_OR_RETURN(const bool late, calls_as_fetched(s_, statement, *statement.plan));
-    if (late) {
+    if (statement.plan->calls_routines && has_late_calls(*statement.plan)) {
       CO_RETURN_IF_ERROR(co_await portal->execution->read_ahead());
       portal->kept = true;
     } else if (locks_as_fetched(*statement.plan, true)) {
@@ -228,6 +211,12 @@ Task<Status> Portals::settle_portals(const Plan* next) {
       p->exec.cancel = s_.cancel;
       s_.transaction.txn->set_cancel(s_.cancel);
       CO_RETURN_IF_ERROR(co_await p->execution->read_ahead());
+    } else if (has_late_calls(p->is_cursor ? *p->keyed : *p->statement->plan)) {
+      p->exec.cancel = s_.cancel;
+      s_.transaction.txn->set_cancel(s_.cancel);
+      p->execution->want(UINT64_MAX);
+      CO_RETURN_IF_ERROR(co_await p->execution->read_ahead());
+      p->kept = true;
     } else if (p->is_cursor) {
       CO_RETURN_IF_ERROR(co_await cursor_fill(p, INT64_MAX));
     } else {
@@ -294,9 +283,7 @@ Task<Status> Portals::start_cursor(Portal* portal) {
   s_.block.end_statement();
   // Routines may write at any time, which a cursor must not see.
   if (!s_.in_routine() && !portal->statement->plan->calls_routines) co_return Status();
-  if (!s_.in_routine() && !portal->hold) {
-    CO_ASSIGN_OR_RETURN(portal->kept, calls_as_fetched(s_, *portal->statement, *portal->keyed));
-  }
+  portal->kept = has_late_calls(*portal->keyed);
   if (portal->kept) {
     CO_RETURN_IF_ERROR(co_await portal->execution->read_ahead());
     co_return s_.versions.check_locks(*portal->keyed);
@@ -308,7 +295,8 @@ Task<Status> Portals::start_cursor(Portal* portal) {
 
 // Reads until `until` rows have been fetched in all, or to the end.
 Task<Status> Portals::cursor_fill(Portal* portal, int64_t until) {
-  if (portal->kept) CO_RETURN_IF_ERROR(co_await begin_late_calls(&s_, portal->keyed.get()));
+  if (portal->kept && !portal->all_fetched)
+    CO_RETURN_IF_ERROR(co_await begin_late_calls(&s_, portal->keyed.get()));
   while (!portal->all_fetched && static_cast<int64_t>(portal->rows->rows()) < until) {
     if (portal->execution == nullptr) {
       portal->all_fetched = true;
@@ -393,12 +381,24 @@ std::vector<CursorRow> Portals::list_cursors() const {
 
 // --- the end ---
 
+Task<Status> Portals::finish_cursor(Portal* portal) {
+  if (portal->failed) co_return Status();
+  // As during a fetch, so that its routines cannot close it.
+  portal->failed = true;
+  CO_RETURN_IF_ERROR(co_await cursor_fill(portal, INT64_MAX));
+  portal->failed = false;
+  portal->execution.reset();
+  co_return Status();
+}
+
+// The routines of one cursor may declare another.
 Task<Status> Portals::hold_cursors() {
-  for (auto& [name, portal] : open) {
-    Portal* p = portal.get();
-    if (p->is_cursor && p->hold && !p->from_earlier_transaction && !p->failed)
-      CO_RETURN_IF_ERROR(co_await cursor_fill(p, INT64_MAX));
-  }
+  const auto is_unfinished = [](const Map::value_type& entry) {
+    const Portal& p = *entry.second;
+    return p.is_cursor && p.hold && !p.failed && p.execution != nullptr;
+  };
+  for (auto at = open.begin(); (at = std::ranges::find_if(open, is_unfinished)) != open.end();)
+    CO_RETURN_IF_ERROR(co_await finish_cursor(at->second.get()));
   co_return Status();
 }
 

@@ -84,6 +84,8 @@ class Portals {
 
   // --- for the transaction block ---
   runtime::Task<Status> hold_cursors();
+  // Computes the rows that are left, so that the cursor can outlive its transaction.
+  runtime::Task<Status> finish_cursor(Portal* portal);
   void drop_portals(bool committed);
   void drop_newer_than(uint64_t savepoint);
   // Stops the portals that are newer than `last`, the block's newest savepoint, or all if that is

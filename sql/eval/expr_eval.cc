@@ -4,6 +4,7 @@
 
 #include "base/memory.h"
 #include "base/work_meter.h"
+#include "sql/analyze/query_walk.h"
 #include "sql/catalog/routine.h"
 #include "sql/eval/array_access.h"
 #include "sql/eval/expr_node.h"
@@ -519,6 +520,7 @@ struct Compiler {
   bool effects = false;
   uint64_t slots_read = 0;
   bool volatile_routine = false, has_subquery = false;
+  bool volatile_call = false, stable_routine = false, keeps_its_turn = false;
   uint32_t seldom_waiting_calls = 0;
   size_t depth = 0;
 
@@ -581,8 +583,11 @@ bool Compiler::choose_call(const Expr& e, Node& n) {
   if (has_effect(*e.function)) {
     n.run = eval_call<call_once>;
     n.shared = e.index;
-    volatile_routine |=
-        e.function->name == kStoredRoutinePrefix && e.function->volatility == Volatility::kVolatile;
+    const bool is_routine = e.function->name == kStoredRoutinePrefix;
+    volatile_call |= e.function->volatility == Volatility::kVolatile;
+    volatile_routine |= is_routine && e.function->volatility == Volatility::kVolatile;
+    stable_routine |= is_routine && e.function->volatility == Volatility::kStable;
+    keeps_its_turn |= e.function->name == "set_config";
     effects = true;
   }
   const bool comparison = e.op != nullptr && e.op->comparison >= ComparisonKind::kEqual &&
@@ -606,6 +611,10 @@ bool Compiler::choose_subquery(const Expr& e, Node& n) {
   n.slot.index = *number;
   n.run = eval_subquery;
   has_subquery = true;
+  visit_query(*e.subquery, [this](Expr& inner, uint32_t) {
+    keeps_its_turn |=
+        inner.function != nullptr && inner.function->volatility == Volatility::kVolatile;
+  });
   slots_read = ~uint64_t{0};
   return true;
 }
@@ -775,6 +784,9 @@ Result<CompiledExpr> CompiledExpr::compile(const Expr& e, const SlotFinder& find
   CompiledExpr out;
   out.slots_read_ = compiler.slots_read;
   out.has_subquery_ = compiler.has_subquery;
+  out.calls_volatile_ = compiler.volatile_call;
+  out.calls_stable_routine_ = compiler.stable_routine;
+  out.keeps_its_turn_ = compiler.keeps_its_turn;
   if (compiler.effects) {
     auto resumable = std::make_unique<Node>();
     resumable->run = eval_resumable;

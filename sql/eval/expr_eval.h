@@ -47,6 +47,12 @@ class CompiledExpr {
   // Whether it calls a volatile routine, which must see what the statement did for earlier rows.
   bool needs_single_rows() const { return needs_single_rows_; }
   bool has_subquery() const { return has_subquery_; }
+  bool calls_volatile() const { return calls_volatile_; }  // outside its subqueries
+  // Through a subquery or a stable routine.
+  bool reads_snapshot() const { return has_subquery_ || calls_stable_routine_; }
+  // Whether it has an effect on the expressions beside it, or shows theirs: it calls set_config(), or a
+  // volatile function in a subquery.
+  bool keeps_its_turn() const { return keeps_its_turn_; }
   // The slot where the expression is nothing but a column of the frame's own row.
   std::optional<uint32_t> plain_slot() const;
   // Whether it may use that slot of the frame's own row.
@@ -65,6 +71,7 @@ class CompiledExpr {
   bool may_wait_ = false;
   bool needs_single_rows_ = false;
   bool has_subquery_ = false;
+  bool calls_volatile_ = false, calls_stable_routine_ = false, keeps_its_turn_ = false;
 };
 
 // What this thread has compiled. Expressions come into a plan on many ways: the planner compares

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "sql/exec/spill/kept_rows.h"
 #include "sql/plan/nodes/compute.h"
 #include "sql/plan/nodes/sort.h"
 
@@ -17,35 +16,29 @@ bool calls_late(const PlanNode& node, bool limited) {
   if (const auto* project = node.get_if<ProjectNode>()) exprs = &project->exprs;
   if (const auto* filter = node.get_if<FilterNode>(); filter && !filter->once && !limited)
     exprs = &filter->exprs;
-  if (exprs == nullptr || std::ranges::any_of(*exprs, &CompiledExpr::has_subquery)) return false;
-  return std::ranges::any_of(*exprs, &CompiledExpr::needs_single_rows) ||
-         calls_late(*node.children[0], limited);
+  if (exprs == nullptr) return false;
+  const bool calls = std::ranges::any_of(*exprs, &CompiledExpr::calls_volatile);
+  if (std::ranges::none_of(*exprs, &CompiledExpr::reads_snapshot))
+    return calls || calls_late(*node.children[0], limited);
+  const auto is_tied = [](const CompiledExpr& e) {
+    return e.keeps_its_turn() || (e.calls_volatile() && e.reads_snapshot());
+  };
+  return calls && node.kind == NodeKind::kProject && std::ranges::none_of(*exprs, is_tied);
 }
-
-class KeptInput final : public Operator {
- public:
-  KeptInput(ExecContext& context, uint32_t width)
-      : Operator(context, nullptr), rows(context, width), width_(width) {}
-  runtime::Task<Status> open() override { UNREACHABLE("kept rows are opened again"); }
-  runtime::Task<Status> next(RowBatch* out) override {
-    out->reset(width_);
-    CO_RETURN_IF_ERROR(co_await rows.read(given_, out));
-    given_ += out->rows();
-    co_return Status();
-  }
-
-  KeptRows rows;
-
- private:
-  const uint32_t width_;
-  uint64_t given_ = 0;
-};
 
 }  // namespace
 
+// Without routines, a query that locks rows is left to locks_as_fetched().
 bool has_late_calls(const Plan& plan) {
-  return plan.calls_routines && plan.command == Command::kSelect && !plan.writes_in_with &&
-         calls_late(*plan.root, false);
+  return (plan.calls_routines || plan.read_only) && plan.command == Command::kSelect &&
+         !plan.writes_in_with && calls_late(*plan.root, false);
+}
+
+runtime::Task<Status> KeptInput::next(RowBatch* out) {
+  out->reset(width_);
+  CO_RETURN_IF_ERROR(co_await rows.read(given_, out));
+  given_ += out->rows();
+  co_return Status();
 }
 
 runtime::Task<Status> read_up_to_late_calls(const PlanNode* child, OperatorPtr* input,

@@ -223,6 +223,11 @@ Status RoutineHost::subtransaction(const std::function<Status()>& work) {
 Status RoutineHost::end_transaction(bool commit, bool chain) {
   const TransactionModes modes = s_.transaction.modes;
   const Block block = s_.transaction.block;
+  for (const std::string& name : std::vector(runner.loop_cursors)) {
+    const auto cursor = s_.portals.open.find(name);
+    if (cursor != s_.portals.open.end())
+      RETURN_IF_ERROR(Fiber::wait(s_.portals.finish_cursor(cursor->second.get())));
+  }
   Portals::Map kept;
   for (const std::string& name : runner.loop_cursors) kept.insert(s_.portals.open.extract(name));
   Status done;

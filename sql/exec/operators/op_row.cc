@@ -15,9 +15,10 @@ namespace quorate::sql {
 namespace {
 
 // How many rows an operator with these expressions computes at a time, if `wanted` are asked for.
-// A sub-query must not run for a row beyond a LIMIT.
+// No sub-query or volatile function must run for a row beyond a LIMIT or a cursor's fetch.
 uint64_t rows_to_compute(const std::vector<CompiledExpr>& exprs, uint64_t wanted) {
-  return std::ranges::any_of(exprs, &CompiledExpr::has_subquery) ? wanted : UINT64_MAX;
+  const auto shows = [](const CompiledExpr& e) { return e.has_subquery() || e.calls_volatile(); };
+  return std::ranges::any_of(exprs, shows) ? wanted : UINT64_MAX;
 }
 
 // An error in one row's data comes after the earlier rows of its batch, as it would if rows were
@@ -190,6 +191,12 @@ std::optional<SortKey> key_of_input(const ProjectNode& node, const SortKey& key)
   return below;
 }
 
+bool is_above_locks(const PlanNode& node) {
+  const PlanNode* below = &node;
+  while (below->kind == NodeKind::kProject) below = below->children[0].get();
+  return below->kind == NodeKind::kLockRows;
+}
+
 // Values of a batch's short strings stand in the input batch, which is replaced only with the
 // output. After an error in a row's data, the output has the rows before that one.
 class Project : public OperatorOf<ProjectNode> {
@@ -209,7 +216,8 @@ class Project : public OperatorOf<ProjectNode> {
   }
   void skip(uint64_t rows) override { input_->skip(rows); }
   runtime::Task<Status> read_ahead() override {
-    if (!context_.calls_routines) return input_->read_ahead();
+    if (!context_.calls_routines && is_above_locks(node_)) return input_->read_ahead();
+    if (std::ranges::any_of(node_.exprs, &CompiledExpr::reads_snapshot)) return compute_reads();
     return read_up_to_late_calls(node_.children[0].get(), &input_, &context_, wanted_);
   }
   void skip_beyond(const SortKey& key, const Datum& last) override {
@@ -249,7 +257,9 @@ class Project : public OperatorOf<ProjectNode> {
       std::span<Datum> row = out->add();
       Frame f = frame(batch->row(next_));
       for (size_t i = 0; i < node_.exprs.size(); ++i) {
-        if (!node_.exprs[i].eval(f, &row[i])) {
+        if (has_read_ && node_.exprs[i].reads_snapshot()) {
+          row[i] = f.row[node_.children[0]->width + i];
+        } else if (!node_.exprs[i].eval(f, &row[i])) {
           if (f.error.code() != StatusCode::kUnavailable) {
             out->drop_last();
             co_return held_.hold(f.error, node_.exprs[i], *out);
@@ -270,7 +280,37 @@ class Project : public OperatorOf<ProjectNode> {
   }
 
  private:
+  // Keeps the rest of the input, and behind each row its columns that read the snapshot.
+  runtime::Task<Status> compute_reads() {
+    const size_t width = node_.children[0]->width;
+    std::vector<Datum> row(width + node_.exprs.size());
+    auto kept = std::make_unique<KeptInput>(context_, static_cast<uint32_t>(row.size()));
+    std::shared_ptr<RowBatch> batch = std::move(rest_);
+    if (batch == nullptr) batch = std::make_shared<RowBatch>();
+    for (; kept->rows.rows() < wanted_; ++next_) {
+      if (next_ >= batch->rows()) {
+        next_ = 0;
+        CO_RETURN_IF_ERROR(co_await breathe());
+        CO_RETURN_IF_ERROR(co_await input_->next(batch.get()));
+        if (batch->rows() == 0) break;
+      }
+      const std::span<const Datum> from = batch->row(next_);
+      std::ranges::copy(from, row.begin());
+      const Frame f = frame(from);
+      for (size_t i = 0; i < node_.exprs.size(); ++i) {
+        if (node_.exprs[i].reads_snapshot())
+          CO_RETURN_IF_ERROR(co_await evaluate(node_.exprs[i], f, &row[width + i]));
+      }
+      kept->rows.add(row);
+      if (kept->rows.full()) CO_RETURN_IF_ERROR(co_await kept->rows.relieve());
+    }
+    input_ = std::move(kept);
+    has_read_ = true;
+    co_return Status();
+  }
+
   OperatorPtr input_;
+  bool has_read_ = false;  // by compute_reads()
   HeldError held_;
   std::shared_ptr<RowBatch> rest_;  // whose rows from next_ on did not fit into the last output
   size_t next_ = 0;
@@ -278,7 +318,8 @@ class Project : public OperatorOf<ProjectNode> {
   const RowBatch* input_rows_ = nullptr;  // while they are computed
   Foresight later_rows_{context_, [this](ExecContext* rehearsal, size_t r) {
                           RehearsedRow row(rehearsal, frame(input_rows_->row(r)));
-                          for (const CompiledExpr& e : node_.exprs) row.compute(e);
+                          for (const CompiledExpr& e : node_.exprs)
+                            if (!has_read_ || !e.reads_snapshot()) row.compute(e);
                           return row.outcome();
                         }};
 };

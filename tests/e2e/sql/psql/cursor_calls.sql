@@ -107,3 +107,100 @@ COMMIT;
 FETCH c;
 TABLE counted;
 CLOSE c;
+TRUNCATE calls;
+BEGIN;
+DECLARE c CURSOR WITH HOLD FOR SELECT noted(id) FROM job ORDER BY id;
+DECLARE held NO SCROLL CURSOR WITH HOLD FOR SELECT noted(-id) FROM job WHERE id < 5 ORDER BY id;
+FETCH 2 FROM c;
+FETCH held;
+TABLE counted;
+CLOSE c;
+COMMIT;
+FETCH 2 FROM held;
+CLOSE held;
+DELETE FROM calls RETURNING id;
+BEGIN;
+DECLARE c CURSOR WITH HOLD FOR SELECT picky(id) FROM job ORDER BY id;
+FETCH c;
+COMMIT;
+DECLARE c CURSOR WITH HOLD FOR SELECT closing('c') FROM job;
+SELECT count(*) FROM pg_cursors;
+TABLE counted;
+-- Beside stable functions and subqueries, which keep the cursor's snapshot
+BEGIN;
+DECLARE beside CURSOR FOR SELECT noted(id), jobs_then(), (SELECT name FROM job n WHERE n.id = job.id + 1) FROM job ORDER BY id;
+DECLARE above CURSOR FOR SELECT noted(id) FROM job WHERE id > jobs_then() - 400 ORDER BY id LIMIT 50;
+DECLARE setting CURSOR FOR
+  SELECT noted(id), set_config('my.id', id::text, true), (SELECT current_setting('my.id') || '/' || id) FROM job WHERE id < 2;
+FETCH beside;
+FETCH setting;
+DELETE FROM job;
+FETCH 2 FROM beside;
+FETCH 2 FROM above;
+TABLE counted;
+ROLLBACK;
+-- A function opens the cursor.
+CREATE FUNCTION opened(least_id int) RETURNS refcursor LANGUAGE plpgsql AS $$
+DECLARE c refcursor := 'given';
+BEGIN
+  OPEN c FOR SELECT noted(id) FROM job WHERE id >= least_id ORDER BY id;
+  least_id := 0;
+  RETURN c;
+END $$;
+CREATE FUNCTION first_two() RETURNS int LANGUAGE plpgsql AS $$
+DECLARE
+  c CURSOR FOR SELECT noted(id) AS id FROM job ORDER BY job.id;
+  total int := 0;
+BEGIN
+  FOR r IN c LOOP
+    DELETE FROM job WHERE id = 2;
+    total := total + r.id + 100 * (SELECT count(*) FROM calls);
+    EXIT WHEN r.id >= 2;
+  END LOOP;
+  RETURN total;
+END $$;
+BEGIN;
+SELECT first_two();
+SELECT opened(7);
+FETCH 2 FROM given;
+TABLE counted;
+ROLLBACK;
+DO $$
+DECLARE c NO SCROLL CURSOR FOR SELECT noted(id) AS id FROM job WHERE id < 5 ORDER BY job.id;
+BEGIN
+  FOR r IN c LOOP
+    INSERT INTO calls VALUES (-r.id);
+    IF r.id = 2 THEN ROLLBACK; ELSE COMMIT; END IF;
+  END LOOP;
+END $$;
+SELECT array_agg(id ORDER BY id) FROM calls;
+-- nextval(), also while the transaction writes
+CREATE SEQUENCE numbers;
+BEGIN;
+DECLARE c CURSOR FOR SELECT id, nextval('numbers') FROM job ORDER BY id;
+DECLARE filtered CURSOR FOR SELECT g FROM generate_series(1, 500) g WHERE nextval('numbers') % 2 = 0;
+DECLARE limited CURSOR FOR SELECT nextval('numbers') FROM job ORDER BY name LIMIT 4;
+DECLARE beside CURSOR FOR SELECT nextval('numbers'), (SELECT name FROM job n WHERE n.id = job.id + 1) FROM job ORDER BY id;
+FETCH 2 FROM c;
+FETCH filtered;
+FETCH limited;
+FETCH beside;
+SELECT nextval('numbers');
+DELETE FROM job;
+SELECT nextval('numbers');
+FETCH 2 FROM c;
+FETCH filtered;
+FETCH ALL FROM limited;
+FETCH 2 FROM beside;
+MOVE ALL IN beside;
+MOVE ALL IN c;
+SELECT nextval('numbers');
+ROLLBACK;
+BEGIN;
+DECLARE locking CURSOR FOR SELECT nextval('numbers') FROM job ORDER BY id FOR UPDATE;
+FETCH locking;
+INSERT INTO calls VALUES (nextval('numbers'));
+FETCH locking;
+ROLLBACK;
+SELECT g FROM generate_series(1, 500) g WHERE nextval('numbers') > 0 LIMIT 2;
+SELECT nextval('numbers');
