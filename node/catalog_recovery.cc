@@ -6,10 +6,10 @@
 namespace quorate::node {
 namespace {
 
-// Of the catalog's versions, its claims and its OIDs.
+// Of the catalog's versions, its claims, its OIDs, and the values of each sequence.
 constexpr uint32_t kCatalogSkip = 100'000;
-
-}  // namespace
+// A short sequence skips at most this part of the values that it has left.
+constexpr int kSkippedShare = 100;
 
 Status skip_oids(range::Store& store, const KeySpan& span, storage::WriteBatch& writes) {
   const Bytes key = sql::catalog_store::next_oid_key();
@@ -30,6 +30,54 @@ Status skip_oids(range::Store& store, const KeySpan& span, storage::WriteBatch& 
   next.oid += kCatalogSkip;
   writes.remove(storage::Keyspace::kIntent, key);
   writes.put_version(key, store.clock().now(), encode(next));
+  return Status();
+}
+
+Status skip_sequence(range::Store& store, const sql::SequenceDescriptor& s, const Bytes& key,
+                     storage::WriteBatch& writes) {
+  storage::ReadView& view = store.engine().view_now();
+  ASSIGN_OR_RETURN(const auto row, view.newest(key));
+  // An intent belongs to a schema change, which gives the sequence its state.
+  const auto intent = view.plains(storage::Keyspace::kIntent, KeySpan::point(key));
+  RETURN_IF_ERROR(intent->status());
+  if (!row || row->deleted || intent->valid()) return Status();
+  sql::SequenceState state;
+  RETURN_IF_ERROR(decode(row->value, state));
+  const __int128 left =
+      (__int128{s.increment > 0 ? s.max : s.min} - state.last_value) / s.increment;
+  const __int128 steps = std::min<__int128>(left / kSkippedShare, kCatalogSkip);
+  if (steps <= 0) return Status();
+  state.last_value = static_cast<int64_t>(state.last_value + steps * s.increment);
+  state.is_called = true;
+  store.clock().forward(row->ts);
+  writes.put_version(key, store.clock().now(), encode(state));
+  return Status();
+}
+
+}  // namespace
+
+sql::CatalogPtr catalog_in_store(range::Store& store) {
+  const auto data = std::make_shared<sql::CatalogData>();
+  const auto view = store.engine().view();
+  const KeySpan span = sql::catalog_store::descriptors_span();
+  for (auto it = view->rows({.span = span, .ts = Timestamp::max()}); it->valid(); it->next())
+    (void)sql::catalog_store::decode_descriptor(it->value(), data.get());
+  return data;
+}
+
+Status skip_counters(range::Store& store, const KeySpan& span, storage::WriteBatch& writes) {
+  RETURN_IF_ERROR(skip_oids(store, span, writes));
+  const KeySpan sequences{sql::catalog_store::sequence_key(0),
+                          sql::catalog_store::sequence_key(UINT32_MAX)};
+  if (!span.overlaps(sequences)) return Status();
+  const sql::CatalogPtr catalog = catalog_in_store(store);
+  for (const sql::DatabaseDescriptor* database : catalog->databases()) {
+    for (const sql::SequencePtr& sequence : catalog->sequences(database->oid)) {
+      const Bytes key = sql::catalog_store::sequence_key(sequence->oid);
+      if (span.contains(key) && !sequence->cycle)
+        RETURN_IF_ERROR(skip_sequence(store, *sequence, key, writes));
+    }
+  }
   return Status();
 }
 

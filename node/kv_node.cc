@@ -286,7 +286,7 @@ void KvNode::start_work() {
     else
       scope_.spawn(leave_when_emptied());
   };
-  range::recovery::serve_steps(*store_, skip_oids);
+  range::recovery::serve_steps(*store_, skip_counters);
   scope_.spawn(detect_deadlocks());
   scope_.spawn(sweep_locks());
   if (!options_.planted.has<"stalling_keeps_leases">())

@@ -9,10 +9,13 @@
 #include "range/recovery/coordinator.h"
 #include "runtime/contain.h"
 #include "sql/catalog/catalog_manager.h"
+#include "sql/catalog/column_sequences.h"
 #include "sql/catalog/role.h"
+#include "sql/catalog/temporary_schema.h"
 #include "sql/session/session.h"
 #include "sql/session/slices.h"
 #include "sql/system/key_text.h"
+#include "values/functions/text/quote.h"
 
 namespace quorate::node {
 namespace {
@@ -27,35 +30,11 @@ constexpr char kWhatMayBeMissing[] =
     "A transaction that wrote several ranges may be left half done. One that failed may appear.\n"
     "A recovery invalidates replication slots, pauses subscriptions, and ends index builds.";
 constexpr char kWhatCatalogMayMiss[] =
-    "\nThe catalog is among them: the last schema changes may be undone, and sequences may repeat "
-    "values.";
-
-// Gives a query for each rising sequence that an integer column owns.
-constexpr char kSequenceChecks[] = R"sql(
-SELECT format('SELECT %L || max(%I) FROM %s HAVING max(%2$I) > '
-              '(SELECT last_value - (NOT is_called)::int FROM %4$s)',
-              concat_ws(' | ', 'sequence is behind', attrelid::regclass, seqrelid::regclass,
-                        'the column has '),
-              attname, attrelid::regclass, seqrelid::regclass)
-FROM pg_sequence JOIN pg_depend ON objid = seqrelid
-JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid
-JOIN pg_class c ON c.oid = attrelid
-WHERE seqincrement > 0 AND NOT seqcycle AND relkind IN ('r', 'p') AND relpersistence <> 't'
-  AND atttypid IN ('int2'::regtype, 'int4'::regtype, 'int8'::regtype))sql";
+    "\nThe catalog is among them: the last schema changes may be undone, and sequences skip ahead.";
 
 KeySpan catalog_keys() {
   return {range::keys::tables_span().start,
           range::keys::table_prefix(range::keys::kFirstUserTable)};
-}
-
-// For a node that has started without a quorum. It is only good for names.
-sql::CatalogPtr catalog_in_store(range::Store& store) {
-  const auto data = std::make_shared<sql::CatalogData>();
-  const auto view = store.engine().view();
-  const KeySpan span = sql::catalog_store::descriptors_span();
-  for (auto it = view->rows({.span = span, .ts = Timestamp::max()}); it->valid(); it->next())
-    (void)sql::catalog_store::decode_descriptor(it->value(), data.get());
-  return data;
 }
 
 std::string contents_of(const KeySpan& span, const sql::system::KeyText& names) {
@@ -122,8 +101,38 @@ class LineSink final : public sql::ResultSink {
   void copy_in_end() override {}
 };
 
+// A survivor that was far behind has skipped too few values. Each query moves a sequence past those
+// in one column, and tells if it had to.
+std::vector<std::string> sequence_repairs(const sql::CatalogSnapshot& catalog, sql::Oid database) {
+  const auto name_of = [&](const auto& relation) {
+    return sql::quoted_identifier(catalog.schema(relation.schema)->name) + "." +
+           sql::quoted_identifier(relation.name);
+  };
+  std::vector<std::string> out;
+  for (const sql::TablePtr& table : catalog.tables(database)) {
+    if (table->query() || table->composite || sql::is_temporary_schema(catalog, table->schema))
+      continue;
+    for (const sql::ColumnDescriptor& column : table->columns) {
+      if (column.dropped) continue;
+      for (const auto& [sequence, is_plain] : sql::sequences_of_column(catalog, column)) {
+        const bool rises = sequence->increment > 0;
+        if (!is_plain) continue;
+        out.push_back(fmt::format(
+            "SELECT concat('sequence was behind | ', '{0}'::regclass, ' | it is now at ', "
+            "setval('{0}'::regclass, furthest)) FROM {1}, (SELECT {2}({3}::int8) FROM {4} "
+            "WHERE {3} BETWEEN '{5}'::int8 AND '{6}'::int8) AS t (furthest) "
+            "WHERE furthest {7} last_value OR (furthest = last_value AND NOT is_called)",
+            sequence->oid, name_of(*sequence), rises ? "max" : "min",
+            sql::quoted_identifier(column.name), name_of(*table), sequence->min + !rises,
+            sequence->max - rises, rises ? ">" : "<"));
+      }
+    }
+  }
+  return out;
+}
+
 Task<Status> verify_database(sql::NodeServices* services, sql::SessionOptions login,
-                             LineSink* out) {
+                             std::vector<std::string> repairs, LineSink* out) {
   const std::string text = fmt::format(
       "SELECT concat_ws(' | ', problem, table_name, object_name, key, detail) "
       "FROM quorate.verify() LIMIT {}",
@@ -135,12 +144,8 @@ Task<Status> verify_database(sql::NodeServices* services, sql::SessionOptions lo
   const auto run = [&](const std::string& query, LineSink* sink) {
     return runtime::contained(&env, "verifying", slices.run(session->run_query(query, sink)));
   };
-  CO_RETURN_IF_ERROR(co_await run(text, out));
-  LineSink checks;
-  const std::string listing = kSequenceChecks;
-  CO_RETURN_IF_ERROR(co_await run(listing, &checks));
-  for (const std::string& check : checks.lines) CO_RETURN_IF_ERROR(co_await run(check, out));
-  co_return Status();
+  for (const std::string& repair : repairs) CO_RETURN_IF_ERROR(co_await run(repair, out));
+  co_return co_await run(text, out);
 }
 
 std::string verdict_of(const Status& outcome, const std::vector<std::string>& findings) {
@@ -189,7 +194,8 @@ Task<Result<std::string>> RecoveryCommand::apply(AdminRequest request) {
   const auto is_recovered_catalog = [](const range::RangeDescriptor& d) {
     return d.span.overlaps(catalog_keys()) && d.generation >= range::recovery::kGenerationSkip;
   };
-  if (std::ranges::any_of(ranges, is_recovered_catalog)) {
+  catalog_recovered_ = std::ranges::any_of(ranges, is_recovered_catalog);
+  if (catalog_recovered_) {
     const Status skipped = co_await skip_catalog_ahead(&node_.txn());
     if (!skipped.ok()) co_return unavailable("the catalog: " + skipped.message());
   }
@@ -214,7 +220,9 @@ Task<Result<std::string>> RecoveryCommand::verify(sql::NodeServices* services) {
     if (catalog->tables(database->oid).empty()) continue;
     login.database = database->name;
     LineSink findings;
-    const Status outcome = co_await verify_database(trusting_.get(), login, &findings);
+    std::vector<std::string> repairs;
+    if (catalog_recovered_) repairs = sequence_repairs(*catalog, database->oid);
+    const Status outcome = co_await verify_database(trusting_.get(), login, repairs, &findings);
     if (outcome.code() == StatusCode::kUnavailable) co_return outcome;
     text += fmt::format("database {}: the check {}\n", database->name,
                         verdict_of(outcome, findings.lines));

@@ -29,6 +29,7 @@ class RecoveryCommand {
 
   KvNode& node_;
   sql::CatalogManager& catalog_;
+  bool catalog_recovered_ = false;  // as the last apply() has found it
   std::unique_ptr<range::recovery::Coordinator> coordinator_;
   // Without rules for logins: who may send this command may read every range anyway.
   std::unique_ptr<sql::NodeServices> trusting_;

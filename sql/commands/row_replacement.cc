@@ -1,9 +1,12 @@
 #include "sql/commands/row_replacement.h"
 
+#include "base/archive.h"
 #include "base/ordered_encoding.h"
 #include "base/work_meter.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/analyze/text_rules.h"
+#include "sql/catalog/catalog_store.h"
+#include "sql/catalog/column_sequences.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/publication.h"
@@ -91,8 +94,8 @@ Status plan_replaced_leaf(const CatalogPtr& catalog, const TableDescriptor& top,
     if (column.dropped || !column.generated_sql.empty()) continue;
     if (is_restored(at)) {
       for (const TablePtr& owner : with_ancestors(*catalog, table))
-        if (SequencePtr sequence = catalog->sequence(owner->column(column.name)->owned_sequence))
-          leaf->numbered.emplace_back(at, std::move(sequence));
+        for (ColumnSequence& s : sequences_of_column(*catalog, *owner->column(column.name)))
+          if (s.is_plain) leaf->numbered.emplace_back(at, std::move(s.sequence));
     } else if (const std::string sql = effective_default(*catalog, *top.column(column.name));
                !sql.empty()) {
       ASSIGN_OR_RETURN(CompiledExpr value, compile_for_leaf(sql, table, catalog, column.type));
@@ -156,6 +159,8 @@ class RowReplacement {
     // Only now are all keys free that the old rows need.
     session_.block.begin_statement();
     CO_RETURN_IF_ERROR(co_await insert(&additions));
+    if (replaced_.inserted + replaced_.updated > 0)
+      CO_RETURN_IF_ERROR(co_await note_old_sequence_states());
     co_return std::move(replaced_);
   }
 
@@ -398,20 +403,47 @@ class RowReplacement {
     co_return co_await write_to(nullptr);
   }
 
-  // A value at the very end of a sequence is a marker, which must not exhaust it.
   void note_sequence_values(const ReplacedLeaf& leaf, std::span<const Datum> values) {
-    for (const auto& [at, sequence] : leaf.numbered) {
-      const Oid type = leaf.write.table->columns[at].type.oid;
-      const bool is_integer = type == oid::kInt2 || type == oid::kInt4 || type == oid::kInt8;
-      if (!is_integer || values[at].is_null() || sequence->cycle) continue;
-      const int64_t value = values[at].as_int();
-      const bool rises = sequence->increment > 0;
-      if (value < sequence->min || value > sequence->max ||
-          value == (rises ? sequence->max : sequence->min))
-        continue;
-      int64_t& furthest = replaced_.sequence_values.emplace(sequence->oid, value).first->second;
-      furthest = rises ? std::max(furthest, value) : std::min(furthest, value);
+    for (const auto& [at, sequence] : leaf.numbered)
+      if (!values[at].is_null()) note_sequence_value(*sequence, values[at].as_int());
+  }
+
+  void note_sequence_value(const SequenceDescriptor& sequence, int64_t value) {
+    if (!is_within_sequence(sequence, value)) return;
+    int64_t& furthest = replaced_.sequence_values.emplace(sequence.oid, value).first->second;
+    furthest = sequence.increment > 0 ? std::max(furthest, value) : std::min(furthest, value);
+  }
+
+  // Where a default computes with a sequence's values, the rows do not tell how far it had come. But
+  // the source has the state of the sequence that the old column used.
+  Task<Status> note_old_sequence_states() {
+    const CatalogPtr catalog = session_.transaction.catalog, old_catalog = source_.catalog();
+    for (const OldColumn& column : columns_) {
+      const std::vector<ColumnSequence> live =
+          sequences_of_column(*catalog, *live_->column(column.name));
+      const std::vector<ColumnSequence> old =
+          sequences_of_column(*old_catalog, *old_->column(column.old_name));
+      for (const ColumnSequence& now : live) {
+        for (const ColumnSequence& then : old) {
+          if (now.is_plain || (old.size() > 1 && then.sequence->name != now.sequence->name))
+            continue;
+          CO_RETURN_IF_ERROR(co_await note_old_state(then.sequence->oid, now.sequence));
+        }
+      }
     }
+    co_return Status();
+  }
+
+  Task<Status> note_old_state(Oid old, SequencePtr live) {
+    // Other sessions write the row of a live sequence all the time, and it has passed its own state.
+    if (source_.is_live() && old == live->oid) co_return Status();
+    for (KeySpan rest = KeySpan::point(catalog_store::sequence_key(old)); !rest.empty();) {
+      CO_ASSIGN_OR_RETURN(const range::RowSet found, co_await source_.scan(&rest));
+      SequenceState state;
+      if (found.size() > 0) CO_RETURN_IF_ERROR(decode(found.value(0), state));
+      if (state.is_called) note_sequence_value(*live, state.last_value);
+    }
+    co_return Status();
   }
 
   SessionContext& session_;

@@ -14,7 +14,7 @@ namespace quorate::sql::commands {
 struct ReplacedRows {
   uint64_t inserted = 0, updated = 0, deleted = 0;
   std::set<std::string> columns;  // in which updated rows differ
-  // By sequence: the furthest of its values among those that were written to its column.
+  // By sequence: the furthest of its values that the written rows may hold.
   std::map<Oid, int64_t> sequence_values;
 };
 

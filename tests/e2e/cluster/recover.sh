@@ -23,6 +23,8 @@ wait_replicated
 sql 1 "CREATE TABLESPACE third LOCATION '' WITH (replicas = 1, nodes = 'host=h3')" >/dev/null || fail tablespace
 sql 1 "CREATE TABLE accounts (id serial PRIMARY KEY, balance int NOT NULL);
   CREATE TABLE scratch (id int PRIMARY KEY) TABLESPACE third; CREATE TABLE notes (id int PRIMARY KEY REFERENCES scratch);
+  CREATE SEQUENCE tickets; CREATE SEQUENCE falling INCREMENT -1; CREATE TABLE small (id smallserial);
+  CREATE TABLE far (id int DEFAULT nextval('falling')); INSERT INTO far VALUES (-500000);
   INSERT INTO accounts SELECT g, 100 FROM generate_series(1, 100) g; INSERT INTO scratch VALUES (7); INSERT INTO notes VALUES (7)" || fail create
 "$quorate" node wait --balanced "${rpc[@]}" >/dev/null 2>&1 || fail "the table does not move"
 recover 1 'node 2 is live' --lost 2 --apply
@@ -38,6 +40,7 @@ for _ in $(seq "$(within 100)"); do
   [ "$(sql 1 'SELECT min(balance) < 98 FROM accounts')" = t ] && break
   sleep 0.1
 done
+ticket=$(sql 2 "SELECT nextval('tickets')")
 node_kill 2
 node_kill 3
 recover 1 'node 3 does not answer' --lost 2 --apply --timeout "$(within 4)"
@@ -52,10 +55,11 @@ grep -q 'belongs to another cluster' "$cluster_dir/n1.log" || fail "the other cl
 node_kill 3
 recover 0 'node 1 .*UTC +\(catalog\), accounts.*all rows are lost +scratch.*Nothing was changed' --lost 2,3
 recover 1 'quorate: some keys have no surviving replica' --lost 2,3 --apply
-recover 0 'recovered: .*foreign key violation \| notes.*sequence is behind \| public.accounts .* has 100' --lost 2,3 --apply --accept-empty
+recover 0 'recovered: .*sequence was behind \| public.falling \| it is now at -500000.*foreign key violation \| notes' --lost 2,3 --apply --accept-empty
 expect "$(sql 1 'SELECT count(*), sum(balance), min(balance) < 100 FROM accounts')" "100|10000|t" accounts
 expect "$(sql 1 'INSERT INTO scratch VALUES (7) RETURNING id')" 7 "the empty table"
-expect "$(sql 1 "SELECT setval('accounts_id_seq', 100)")" 100 setval
+# The lost nodes may have handed out values that no row holds.
+expect "$(sql 1 "SELECT nextval('tickets') > $ticket + 90000, nextval('falling'), nextval('small_id_seq') < 1000")" "t|-500001|t" sequences
 recover 0 'without a quorum: 0 of.*finds nothing' --lost 2,3 --apply
 
 node_flags=$secure
