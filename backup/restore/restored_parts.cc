@@ -51,6 +51,23 @@ void make_independent(sql::TableDescriptor* partition) {
   for (sql::TriggerDescriptor& trigger : partition->triggers) trigger.parent = 0;
 }
 
+// A trigger's function finds tables by their names, which beside a copy are those of live tables. A
+// view cannot keep a trigger disabled. Gives the notices.
+std::vector<std::string> stop_triggers(sql::TableDescriptor* copy) {
+  std::vector<std::string> notices;
+  for (sql::TriggerDescriptor& trigger : copy->triggers) {
+    if (!sql::builtin_trigger_name(trigger.function).empty() ||
+        std::exchange(trigger.mode, sql::TriggerMode::kDisabled) == sql::TriggerMode::kDisabled ||
+        trigger.parent != 0)
+      continue;
+    notices.push_back(
+        fmt::format(R"(trigger "{}" of {} "{}" is {}, because it may write to live tables)",
+                    trigger.name, copy->noun(), copy->name, copy->view ? "left out" : "disabled"));
+  }
+  if (copy->view) copy->triggers.clear();
+  return notices;
+}
+
 }  // namespace
 
 sql::TableDescriptor restored_part(const sql::CatalogData& saved, const RestorePlan& plan,
@@ -78,6 +95,8 @@ sql::TableDescriptor restored_part(const sql::CatalogData& saved, const RestoreP
                        heading_of(saved, trigger.referenced_table).text()));
     return true;
   });
+  if (!plan.selection.schema_names.empty())
+    for (std::string& notice : stop_triggers(&table)) tell(std::move(notice));
   std::erase_if(table.publications, [&](const auto& e) { return is_left_out(e.publication); });
   std::erase_if(table.referenced_by, is_left_out);
   std::erase_if(table.partitions, is_left_out);

@@ -124,6 +124,7 @@ run original -c 'CREATE OR REPLACE FUNCTION n.step(int) RETURNS int IMMUTABLE RE
 expect "$(run original -c "RESTORE TABLE n.woven, stock, n.parted_high FROM 'file://second' INTO SCHEMA back" 2>&1 >/dev/null)" \
   'NOTICE:  trigger "tied" of table "woven" is left out, because table "keyed" is not restored
 NOTICE:  partition "parted_high" is restored as a table of its own
+NOTICE:  trigger "pass" of table "parted_high" is disabled, because it may write to live tables
 NOTICE:  foreign key "stock_shop_fkey" of table "stock" is left out. To add it, run: ALTER TABLE back.stock ADD CONSTRAINT stock_shop_fkey FOREIGN KEY (shop) REFERENCES public.shop(name)
 NOTICE:  foreign key "woven_p_fkey" of table "woven" is left out. To add it, run: ALTER TABLE back.woven ADD CONSTRAINT woven_p_fkey FOREIGN KEY (p) REFERENCES n.keyed(p)' \
   "the notices of RESTORE TABLE"
