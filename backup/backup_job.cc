@@ -1,11 +1,15 @@
 #include "backup/backup_job.h"
 
+#include "backup/finished_mark.h"
 #include "backup/image_writer.h"
 #include "backup/job_folder.h"
 #include "base/archive.h"
+#include "base/feature.h"
 
 namespace quorate::backup {
 namespace {
+
+constexpr Feature kFinishedMarks{Version::kFifthRelease, "the mark of a finished backup"};
 
 // One call of run() or undo().
 class BackupRun {
@@ -67,9 +71,15 @@ class BackupRun {
   }
 
   runtime::Task<Status> succeed() {
+    // The backup is whole without its mark, also where the store has no room for that.
+    if (context_.client.active(kFinishedMarks)) {
+      const Status marked =
+          co_await mark_finished(job_.folder(), job_.destination.number, run_.cancel);
+      job_.log_if_left(marked);
+    }
     CO_RETURN_IF_ERROR(co_await job_.commit(&BackupRun::end_with_outcome, this));
     metrics_.backups.add();
-    metrics_.note_recovery_point(job_.plan.url, job_.plan.layer.as_of);
+    metrics_.note_recovery_point(job_.destination, job_.plan.layer.as_of);
     co_return Status();
   }
 

@@ -1,5 +1,6 @@
 #include "backup/check_job.h"
 
+#include "backup/finished_mark.h"
 #include "backup/own_folder.h"
 #include "backup/restore/restore_source.h"
 #include "base/archive.h"
@@ -105,6 +106,7 @@ runtime::Task<Status> run_check(const Context* context, BackupMetrics*, const sq
                       co_await find_destination(&context->client, plan.url, run->cancel));
   CO_ASSIGN_OR_RETURN(const auto manifest, co_await folder.newest_manifest(run->cancel));
   CO_RETURN_IF_ERROR(check_is_newest(own, plan.key, manifest.value_or(Manifest())));
+  CO_RETURN_IF_ERROR(co_await check_finished_mark(folder, run->cancel));
   const sql::BackupOutcome outcome{.objects = findings.objects, .bytes = findings.bytes};
   const sql::TransactionBody body = [run, &outcome](txn::Transaction* txn) {
     return sql::end_job(txn, run->claim, encode(outcome));

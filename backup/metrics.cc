@@ -30,10 +30,15 @@ BackupMetrics::BackupMetrics(const Context& context)
   scope_.spawn(follow_recovery_points());
 }
 
-void BackupMetrics::note_recovery_point(const std::string& url, Timestamp time) {
-  recovery_points_[url].forward(time);
+void BackupMetrics::note_recovery_point(const Destination& destination, Timestamp time) {
+  keep_recovery_point(destination, time);
   newest_.forward(time);
   publish();
+}
+
+void BackupMetrics::keep_recovery_point(const Destination& destination, Timestamp time) {
+  RecoveryPoint& known = recovery_points_[destination.url];
+  if (time > known.time) known = {destination.key.name, time};
 }
 
 void BackupMetrics::publish() {
@@ -43,17 +48,18 @@ void BackupMetrics::publish() {
   };
   uint64_t age = newest_ ? age_of(newest_) : 0;
   std::map<std::string, uint64_t> ages;
-  for (const auto& [url, time] : recovery_points_) {
+  for (const auto& [url, point] : recovery_points_) {
     const bool continuous = continuous_.contains(url);
-    if (continuous) age = std::max(age, age_of(time));
-    ages[Metrics::label("url", url) + "," +
-         Metrics::label("continuous", continuous ? "true" : "false")] = age_of(time);
+    if (continuous) age = std::max(age, age_of(point.time));
+    ages[Metrics::label("folder", point.folder) + "," +
+         Metrics::label("continuous", continuous ? "true" : "false")] = age_of(point.time);
   }
   age_.set(age);
-  context_.env.metrics->set_series("quorate_backup_destination_age_seconds",
-                                   "Age of the newest backup at each URL, with the labels url and "
-                                   "continuous",
-                                   ages);
+  context_.env.metrics->set_series(
+      "quorate_backup_destination_age_seconds",
+      "Age of the newest backup at each URL, with the labels folder and "
+      "continuous",
+      ages);
 }
 
 runtime::Task<Status> BackupMetrics::read_recovery_points() {
@@ -65,8 +71,7 @@ runtime::Task<Status> BackupMetrics::read_recovery_points() {
   CO_ASSIGN_OR_RETURN(const auto jobs, co_await sql::unfinished_jobs(txn.get()));
   newest_.forward(newest);
   for (const Destination& destination : destinations) {
-    if (!destination.listed.empty())
-      recovery_points_[destination.url].forward(destination.listed.back().to);
+    if (!destination.listed.empty()) keep_recovery_point(destination, destination.listed.back().to);
   }
   continuous_.clear();
   for (const sql::JobRecord& job : jobs) {

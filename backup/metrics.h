@@ -5,6 +5,7 @@
 #include <set>
 
 #include "backup/context.h"
+#include "backup/destination.h"
 
 namespace quorate::backup {
 
@@ -13,7 +14,7 @@ class BackupMetrics {
   explicit BackupMetrics(const Context& context);
 
   // Of a backup that this node has finished. It reads those of the others in the background.
-  void note_recovery_point(const std::string& url, Timestamp time);
+  void note_recovery_point(const Destination& destination, Timestamp time);
 
   // Of jobs that ended on this node.
   Counter& backups;
@@ -21,15 +22,20 @@ class BackupMetrics {
   Counter& check_failures;
 
  private:
+  struct RecoveryPoint {
+    std::string folder;  // its random name: /metrics needs no token, so it must not show the URL
+    Timestamp time;
+  };
   runtime::Task<void> follow_recovery_points();
   runtime::Task<Status> read_recovery_points();
+  void keep_recovery_point(const Destination& destination, Timestamp time);
   void publish();
 
   const Context& context_;
   Counter& age_;
-  Timestamp newest_;                                  // of any URL
-  std::map<std::string, Timestamp> recovery_points_;  // by URL
-  std::set<std::string> continuous_;                  // the URLs of unfinished continuous backups
+  Timestamp newest_;                                      // of any URL
+  std::map<std::string, RecoveryPoint> recovery_points_;  // by URL
+  std::set<std::string> continuous_;  // the URLs of unfinished continuous backups
   runtime::TaskScope scope_;
 };
 

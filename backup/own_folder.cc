@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "backup/finished_mark.h"
 #include "backup/format/names.h"
 #include "backup/format/object_cursor.h"
 #include "backup/format/retention.h"
@@ -55,9 +56,7 @@ Status check_is_newest(const Destination& own, const FolderKey& key, const Manif
   if (own.key.name != key.name)
     return folder_is_missing(own).with_hint(fmt::format(
         R"(Check the mount. To read an older folder, name it: "{}/{}".)", own.url, key.path));
-  return corruption(
-             fmt::format("the newest manifest is missing from \"{}/{}\"", own.url, own.key.path))
-      .with_hint("To read an earlier backup, name its time. SHOW BACKUPS IN lists the times.");
+  return newest_manifest_is_missing(format::join_path(own.url, own.key.path));
 }
 
 runtime::Task<Result<std::vector<std::string>>> take_stock(Folder folder, Layer layer,

@@ -127,15 +127,15 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.job }} has no backup"}
       - alert: QuorateBackupLate
-        expr: min by (job, url) (quorate_backup_destination_age_seconds{continuous="false"}) > 26 * 3600
+        expr: min by (job, folder) (quorate_backup_destination_age_seconds{continuous="false"}) > 26 * 3600
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "The newest backup at {{ $labels.url }} is over a day old"}
+        annotations: {summary: "The newest backup in folder {{ $labels.folder }} is over a day old"}
       - alert: QuorateContinuousBackupBehind
-        expr: min by (job, url) (quorate_backup_destination_age_seconds{continuous="true"}) > 120
+        expr: min by (job, folder) (quorate_backup_destination_age_seconds{continuous="true"}) > 120
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "The continuous backup to {{ $labels.url }} is behind"}
+        annotations: {summary: "The continuous backup into folder {{ $labels.folder }} is behind"}
       - alert: QuorateBackupFailed
         expr: sum by (job) (increase(quorate_backup_failures_total[1h]) + increase(quorate_backup_check_failures_total[1h])) > 0
         labels: {severity: critical}

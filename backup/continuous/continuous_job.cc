@@ -225,7 +225,7 @@ class ContinuousRun {
     progress_.recovery_point = newest.to;
     CO_RETURN_IF_ERROR(co_await job_.commit(&ContinuousRun::write_recovery_point, this));
     answered_ = true;
-    metrics_.note_recovery_point(job_.plan.url, newest.to);
+    metrics_.note_recovery_point(job_.destination, newest.to);
     co_return Status();
   }
 

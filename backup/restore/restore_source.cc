@@ -3,6 +3,7 @@
 #include "backup/attach/saved_attachments.h"
 #include "backup/continuous/catch_up.h"
 #include "backup/destination.h"
+#include "backup/finished_mark.h"
 #include "backup/format/reader.h"
 #include "backup/own_folder.h"
 #include "backup/saved_keys.h"
@@ -111,7 +112,10 @@ Task<Result<ImageAddress>> find_image(const Context* context, sql::BackupLocatio
   CO_ASSIGN_OR_RETURN(const Destination own,
                       co_await find_destination(&context->client, out.url, cancel));
   CO_ASSIGN_OR_RETURN(Manifest manifest, co_await manifest_with_image(folder, cancel));
-  if (!as_of) CO_RETURN_IF_ERROR(check_is_newest(own, out.key, manifest));
+  if (!as_of) {
+    CO_RETURN_IF_ERROR(check_is_newest(own, out.key, manifest));
+    CO_RETURN_IF_ERROR(co_await check_finished_mark(folder, cancel));
+  }
   uint64_t job = 0;
   if (as_of && as_of->micros() > newest_moment(manifest).micros()) {
     CO_ASSIGN_OR_RETURN(job, co_await let_backup_catch_up(context, out.key.name, *as_of, cancel));

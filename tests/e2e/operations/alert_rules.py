@@ -17,7 +17,7 @@ SOUND = {"up": "1", "healthy": "1", "nodes": "3", "nodes_live": "3", 'build_info
          "peer_probes_total": "0+120", "log_syncs_total": "0+600", "disk_size_bytes": "100", "disk_free_bytes": "50",
          "memory_bytes": "50", "memory_limit_bytes": "100", "backup_recovery_point_age_seconds": "5",
          'certificate_expiry_timestamp_seconds{certificate="node"}': "9000000",
-         'backup_destination_age_seconds{url="a",continuous="true"}': "5", "backup_failures_total": "0",
+         'backup_destination_age_seconds{folder="a",continuous="true"}': "5", "backup_failures_total": "0",
          "backup_check_failures_total": "0"}
 # What differs on the first node, and on the others.
 FAULTS: dict[str, tuple[dict[str, str], dict[str, str]]] = {
@@ -45,8 +45,8 @@ FAULTS: dict[str, tuple[dict[str, str], dict[str, str]]] = {
     "MemoryHigh": ({"memory_bytes": "95"}, {}),
     "CertificateExpiring": ({'certificate_expiry_timestamp_seconds{certificate="ca"}': "1000000"}, {}),
     "BackupMissing": ({"backup_recovery_point_age_seconds": "0"}, {"backup_recovery_point_age_seconds": "0"}),
-    "BackupLate": ({'backup_destination_age_seconds{url="b",continuous="false"}': "100000"}, {}),
-    "ContinuousBackupBehind": ({'backup_destination_age_seconds{url="b",continuous="true"}': "200"}, {}),
+    "BackupLate": ({'backup_destination_age_seconds{folder="b",continuous="false"}': "100000"}, {}),
+    "ContinuousBackupBehind": ({'backup_destination_age_seconds{folder="b",continuous="true"}': "200"}, {}),
     "BackupFailed": ({"backup_check_failures_total": "0+1"}, {}),
     "JobRetrying": ({'jobs{state="retrying"}': "1"}, {}),
     "JobPaused": ({'jobs{state="paused"}': "1"}, {}),

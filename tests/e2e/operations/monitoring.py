@@ -222,7 +222,7 @@ def dashboard():
         # All but strings, selectors, windows and functions.
         names = set(re.findall(r"\b[a-z_]\w*", re.sub(r'\{.*?\}|".*?"|\[.*?\]|\w+\(', " ", query)))
         assert names & served, query
-        same(names - served - {"or", "bool", "sum", "min", "max", "le", "job", "instance", "url", "state"}, set())
+        same(names - served - {"or", "bool", "sum", "min", "max", "le", "job", "instance", "folder", "state"}, set())
 
 
 def documented_queries():
