@@ -189,6 +189,15 @@ class Engine {
   // The same, at twice the size: what others have proposed must wait too, in the log. What was
   // under way when writes were stalled, and collecting garbage, fits in between.
   virtual bool apply_stalled() const = 0;
+  // Whether a write of this size (write_size()) need not wait although writes are slowed or
+  // stalled: much larger ones have filled the memtable. It takes room between the two bounds above.
+  virtual bool lets_pass(size_t /*bytes*/) const { return false; }
+  bool must_wait_for_room(BytesView operations) const {
+    return write_stalled() && !lets_pass(write_size(operations));
+  }
+  // Whether a committed write of this size must stay in the log to leave that room to small ones.
+  // Implies write_stalled(). `awaited`: this store leads its range, so others may queue behind it.
+  virtual bool must_give_way(size_t /*bytes*/, bool /*awaited*/) const { return false; }
   // What both memtables hold, and the most that the two bounds above allow where entries of at most
   // `memtable_bytes` are applied together, given what the largest entry so far took.
   struct MemtableUse {

@@ -81,6 +81,7 @@ runtime::Task<Status> EngineImpl::wait_for_log(std::shared_ptr<const Memtable> m
 void EngineImpl::freeze() {
   frozen_ = std::exchange(active_, std::make_shared<Memtable>());
   large_growth_ = 0;
+  write_sizes_ = {};
   late_.frozen_at = env_.executor->now();
   late_.frozen_from = std::exchange(late_.active_from, log_->position());
   for (ViewOfCore& now : now_) now.view.reset();

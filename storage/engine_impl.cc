@@ -156,7 +156,8 @@ void EngineImpl::apply(RangeId range, LogIndex index, std::shared_ptr<const Byte
   if (!operations.empty()) active_->retain(std::move(payload));
   // Views see the entry only when all of it is there (safety: beside-readers).
   dead_.begin_writes();
-  const Status done = apply_operations(operations);
+  bool is_bulk = false;
+  const Status done = apply_operations(operations, &is_bulk);
   dead_.advance(++sequence_);
   active_->drop_outgrown();
   if (!done.ok()) {
@@ -166,12 +167,13 @@ void EngineImpl::apply(RangeId range, LogIndex index, std::shared_ptr<const Byte
   applied_[range] = index;
   active_->applied[range] = index;
   const size_t growth = active_->bytes() - before;
+  write_sizes_.add(is_bulk ? kBulkWriteBytes : operations.size(), growth);
   largest_growth_ = std::max(largest_growth_, growth);
   if (growth > limits::kLargeValueBytes) large_growth_ = std::max(large_growth_, growth);
   if (memtable_full()) start_checkpoint();
 }
 
-Status EngineImpl::apply_operations(BytesView operations) {
+Status EngineImpl::apply_operations(BytesView operations, bool* is_bulk) {
   WriteBatchReader reader(operations);
   // Readers pass over deleted intents by the memtable's list of present ones, which shows no earlier
   // state. So they stay out once an intent changes.
@@ -186,6 +188,7 @@ Status EngineImpl::apply_operations(BytesView operations) {
       beside_readers.emplace();
     for (; ahead < kRowsAhead && later.next(); ++ahead)
       active_->expect_row(later.key, later.keyspace);
+    if (reader.is_bulk() && is_bulk != nullptr) *is_bulk = true;
     if (reader.op == WriteBatch::Op::kPublishRun) {
       RETURN_IF_ERROR(publish_run(reader.key, reader.ts));
     } else if (reader.op == WriteBatch::Op::kJoin) {

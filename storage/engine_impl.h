@@ -18,6 +18,7 @@
 #include "storage/prefetcher.h"
 #include "storage/read_view.h"
 #include "storage/write_pace.h"
+#include "storage/write_sizes.h"
 
 namespace quorate::storage {
 
@@ -33,7 +34,9 @@ class EngineImpl : public Engine {
   LogIndex applied_index(RangeId range) const override;
   LogIndex checkpointed_index(RangeId range) const override;
   bool write_stalled() const override;
-  bool apply_stalled() const override;
+  bool apply_stalled() const override { return is_overfull(1); }
+  bool lets_pass(size_t bytes) const override;
+  bool must_give_way(size_t bytes, bool awaited) const override;
   MemtableUse memtable_use() const override;
   bool has_large_memtables() const override;
   runtime::Task<Status> wait_for_room(runtime::CancelToken token,
@@ -83,7 +86,7 @@ class EngineImpl : public Engine {
 
   void renew_readers();  // after a write to the checkpoint
   void forget_dead_spans();
-  Status apply_operations(BytesView operations);
+  Status apply_operations(BytesView operations, bool* is_bulk = nullptr);
   Status join_pieces(BytesView last);
   size_t stalling_bytes() const { return active_->bytes() - large_growth_; }
   Status publish_run(BytesView key, Timestamp ts);
@@ -107,6 +110,7 @@ class EngineImpl : public Engine {
   LogOptions::Extra extra_log() const;
   double memtable_fill() const;  // of the active one; 1 is full
   bool memtable_full() const;
+  bool is_overfull(double share) const;
   bool is_ahead_of_pace() const;
   runtime::Task<void> release_slowed();
 
@@ -155,6 +159,7 @@ class EngineImpl : public Engine {
   size_t largest_growth_ = 0;    // of the memtable, by one entry
   // What the largest row of the active memtable took, if it is large. It stalls nobody.
   size_t large_growth_ = 0;
+  WriteSizes write_sizes_;  // of the active memtable
   uint64_t sequence_ = 0;
   DeadSpans dead_{options_.dead_span_rows};
   std::map<RangeId, LogIndex> applied_, checkpointed_;

@@ -17,6 +17,11 @@ constexpr runtime::Duration kPaceTick = std::chrono::milliseconds(2);
 // One large write can use up the share of seconds. Small ones must not wait for so long.
 constexpr runtime::Duration kSlowedMost = std::chrono::milliseconds(250);
 
+// Up to which share of the room beyond a full memtable large entries of other leaders are applied,
+// then this store's own, and then small writes are admitted. The rest is for what is under way.
+constexpr double kBacklogShare = 0.25, kAwaitedShare = 0.5, kPassingShare = 0.75;
+constexpr double kPassingSharePerByte = 16;  // in relation to that room
+
 constexpr runtime::Duration kRestTick = std::chrono::milliseconds(50);
 constexpr uint64_t kFreePerMemtableByte = 16;  // on the disk
 
@@ -157,15 +162,33 @@ bool EngineImpl::write_stalled() const {
          (large_growth_ == 0 || memtable_fill() >= 1);
 }
 
-// Large memtables have their whole size here even if the disk has filled since, so that a restart
-// can apply what they held.
-bool EngineImpl::apply_stalled() const {
-  if ((frozen_ == nullptr && !checkpointing_) || stalling_bytes() < 2 * options_.memtable_bytes ||
-      options_.planted.has<"apply_without_limit">())
+// Whether that share of the room beyond a full memtable is taken. Large memtables have their whole
+// size here even if the disk has filled since, so that a restart can apply what they held.
+bool EngineImpl::is_overfull(double share) const {
+  if (frozen_ == nullptr && !checkpointing_) return false;
+  const auto part = [share](size_t bytes) {
+    return static_cast<size_t>(share * static_cast<double>(bytes));
+  };
+  const size_t small = options_.memtable_bytes, plain = plain_limit(options_);
+  if (stalling_bytes() < small + part(small) || options_.planted.has<"apply_without_limit">())
     return false;
-  return !may_be_late() || active_->plain_bytes() >= 2 * plain_limit(options_) + large_growth_ ||
-         stalling_bytes() + frozen_bytes() >=
-             2 * options_.large_memtable_bytes + options_.memtable_bytes;
+  return !may_be_late() || active_->plain_bytes() >= plain + part(plain) + large_growth_ ||
+         stalling_bytes() + frozen_bytes() >= 2 * options_.large_memtable_bytes + part(small);
+}
+
+// The larger a write is, the sooner it stops. On a full disk the room is for collecting garbage.
+bool EngineImpl::lets_pass(size_t bytes) const {
+  const double share = kPassingShare - kPassingSharePerByte * static_cast<double>(bytes) /
+                                           static_cast<double>(options_.memtable_bytes);
+  const bool passes = share > 0 && write_sizes_.mostly_larger_than(bytes) &&
+                      space() == Space::kPlenty && !is_overfull(share);
+  MARK_IF(passes, "storage: a small write passes large ones");
+  return passes;
+}
+
+bool EngineImpl::must_give_way(size_t bytes, bool awaited) const {
+  return bytes >= WriteSizes::kSmallBytes && is_overfull(awaited ? kAwaitedShare : kBacklogShare) &&
+         !write_sizes_.mostly_larger_than(bytes) && space() == Space::kPlenty;
 }
 
 Engine::MemtableUse EngineImpl::memtable_use() const {

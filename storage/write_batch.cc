@@ -134,4 +134,10 @@ bool WriteBatchReader::next() {
   return true;
 }
 
+size_t write_size(BytesView operations) {
+  for (WriteBatchReader reader(operations); reader.next();)
+    if (reader.is_bulk()) return kBulkWriteBytes;
+  return operations.size();
+}
+
 }  // namespace quorate::storage

@@ -80,6 +80,12 @@ class WriteBatch {
   size_t count_ = 0;
 };
 
+// What stands for the size of each step of a bulk write. Publishing a run takes few bytes, and
+// brings many rows into the memtable.
+inline constexpr size_t kBulkWriteBytes = SIZE_MAX;
+// The size of encoded operations, or kBulkWriteBytes.
+size_t write_size(BytesView operations);
+
 // Walks encoded operations. The views live as long as the bytes.
 class WriteBatchReader {
  public:
@@ -87,6 +93,11 @@ class WriteBatchReader {
   // False at the end or at malformed input; status() tells which.
   bool next();
   const Status& status() const { return status_; }
+  // Whether the operation lays or publishes a run, or joins pieces.
+  bool is_bulk() const {
+    return op == WriteBatch::Op::kPublishRun || op == WriteBatch::Op::kJoin ||
+           (op == WriteBatch::Op::kPut && keyspace == Keyspace::kRunBody);
+  }
   WriteBatch::Op op = WriteBatch::Op::kPut;
   Keyspace keyspace = Keyspace::kRow;
   BytesView key, value;

@@ -273,7 +273,7 @@ void MultiRaft::drive_group(Group& group, std::vector<Write>& writes) {
       mark(group);
       break;
     }
-    const bool stalled = apply_stalled && apply_stalled();
+    const bool stalled = group.gives_way_ || (apply_stalled && apply_stalled());
     group.core_->hold_apply(stalled);
     if (stalled) apply_later(range);
     if (!group.core_->has_ready()) break;
@@ -291,7 +291,10 @@ void MultiRaft::drive_group(Group& group, std::vector<Write>& writes) {
       stage(group, ready);
       writes.push_back({range, incarnation, ready.write});
     }
-    if (ready.soft_state) group.client_.on_soft_state(*ready.soft_state);
+    if (ready.soft_state) {
+      group.gives_way_ = false;
+      group.client_.on_soft_state(*ready.soft_state);
+    }
     if (ready.handed_over) group.client_.on_handed_over(*ready.handed_over);
     if (ready.hand_over_to) group.core_->hand_over(group.client_.on_hand_over(*ready.hand_over_to));
     for (const Entry& entry : ready.committed) applied += entry.payload ? entry.payload->size() : 0;
@@ -344,14 +347,16 @@ void MultiRaft::post_messages(Group& group, std::vector<Message>& messages) {
 void MultiRaft::apply_committed(Group& group, Ready& ready) {
   const RangeId range = group.core().config().range;
   for (size_t i = 0; i < ready.committed.size(); ++i) {
+    const Entry& entry = ready.committed[i];
+    group.gives_way_ = group.client_.must_give_way(entry);
     // A small entry may take much room: one that publishes sorted runs.
-    if (i > 0 && apply_stalled && apply_stalled()) {
+    if (group.gives_way_ || (i > 0 && apply_stalled && apply_stalled())) {
       MARK("raft: applying stops between two entries");
+      apply_later(range);
       group.core_->take_back(std::span(ready.committed).subspan(i));
       ready.committed.resize(i);
       break;
     }
-    const Entry& entry = ready.committed[i];
     group.client_.apply(entry);
     if (find(range) != &group) return;
     group.core_->on_applied(entry.index);
@@ -374,8 +379,12 @@ runtime::Task<void> MultiRaft::apply_with_room() {
   const Status room = co_await wait_for_room();
   waiting_for_room_ = false;
   if (!room.ok()) co_return;
-  for (RangeId range : std::exchange(stalled_, {}))
-    if (Group* group = find(range)) mark(*group);
+  for (RangeId range : std::exchange(stalled_, {})) {
+    Group* group = find(range);
+    if (group == nullptr) continue;
+    group->gives_way_ = false;
+    mark(*group);
+  }
 }
 
 bool MultiRaft::flush_outbox() {

@@ -39,6 +39,9 @@ class GroupClient {
   // Applies one committed entry, in order, exactly once. For conf changes it may call
   // Group::apply_conf_change, or refuse the entry (the same way on every replica).
   virtual void apply(const Entry& entry) = 0;
+  // Whether the entry must stay in the log until MultiRaft::wait_for_room returns, or the replica's
+  // role changes.
+  virtual bool must_give_way(const Entry&) { return false; }
   // The core knows of what apply() was given in this round: it may serve now.
   virtual void on_applied() = 0;
   virtual void on_soft_state(const SoftState& state) = 0;
@@ -101,6 +104,7 @@ class Group {
   bool dirty_ = false;
   bool quiet_ = true;        // not ticked
   bool installing_ = false;  // a snapshot is being installed: no round until then
+  bool gives_way_ = false;   // see GroupClient::must_give_way
   bool fetching_ = false;
   bool hurried_ = false;
   bool tells_commit_ = false;

@@ -7,6 +7,47 @@
 #include "range/serve/cold_rows.h"
 
 namespace quorate::range {
+namespace {
+
+// About what storage::write_size() will say of a request's writes.
+struct ExpectedSize {
+  static constexpr size_t kPerKeyBytes = 16;
+
+  static size_t of_keys(const std::vector<Bytes>& keys) {
+    size_t bytes = 0;
+    for (const Bytes& key : keys) bytes += kPerKeyBytes + key.size();
+    return bytes;
+  }
+  static size_t of_rows(const CommitRows& rows) {
+    size_t bytes = 0;
+    for (const RowWrite& w : rows.writes) bytes += kPerKeyBytes + w.key.size() + w.value.size();
+    return bytes;
+  }
+
+  size_t operator()(const CommitRequest& r) const {
+    size_t bytes = of_rows(r) + of_keys(r.all_keys);
+    for (const CommitPart& part : r.others) bytes += of_rows(part);
+    return bytes;
+  }
+  size_t operator()(const EndTxnRequest& r) const { return of_keys(r.keys) + of_keys(r.resolve); }
+  size_t operator()(const ResolveRequest& r) const { return of_keys(r.keys); }
+  size_t operator()(const LayRunRequest&) const { return storage::kBulkWriteBytes; }
+  size_t operator()(const ResolveRunsRequest&) const { return storage::kBulkWriteBytes; }
+  size_t operator()(const ClearRequest&) const { return storage::kBulkWriteBytes; }
+  size_t operator()(const auto&) const { return 0; }  // at most a record
+};
+
+size_t expected_write_size(const BatchRequest& batch) {
+  size_t sum = 0;
+  for (const Request& request : batch.requests) {
+    const size_t bytes = std::visit(ExpectedSize(), request);
+    if (bytes == storage::kBulkWriteBytes) return bytes;
+    sum += bytes;
+  }
+  return sum;
+}
+
+}  // namespace
 
 Admission::Admission(const BatchRequest& batch, Claim& first)
     : batch_(batch),
@@ -61,10 +102,11 @@ bool Admission::inside(const Claim& claim) const {
 // it to their replica.
 bool Admission::needs_room() const {
   const Request& request = batch_.requests[0];
+  const storage::Engine& engine = first_.lease.context.engine();
   return writes_ && !std::holds_alternative<GcRequest>(request) &&
          !std::holds_alternative<SplitRequest>(request) &&
-         !std::holds_alternative<MergeRequest>(request) &&
-         first_.lease.context.engine().write_slowed();
+         !std::holds_alternative<MergeRequest>(request) && engine.write_slowed() &&
+         !engine.lets_pass(expected_write_size(batch_));
 }
 
 bool Admission::needs_prefetch() {

@@ -550,9 +550,9 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
                                 : may_share_proposal(batch.request) ? Proposer::Entry::kShared
                                                                     : Proposer::Entry::kOwn;
   // A commit that does not get into the log goes to the next leaseholder, and needs its locks there.
-  const bool ends_locks =
-      entry != Proposer::Entry::kOwn ||
-      (!lease_.context.engine().write_stalled() && lease_.proposer.accepts(command));
+  const bool ends_locks = entry != Proposer::Entry::kOwn ||
+                          (!lease_.context.engine().must_wait_for_room(command.operations) &&
+                           lease_.proposer.accepts(command));
   const std::span<const TxnId> ending(batch.eval.effects.unlocked.data(),
                                       ends_locks ? batch.eval.effects.unlocked.size() : 0);
   Task<Status> proposing =

@@ -212,7 +212,8 @@ runtime::Task<Status> Replica::propose_whole(Command command) {
   // The lease may be lost and won again during the wait: the command was evaluated in this one.
   const Term evaluated_in = lease_term_;
   // A thaw must not wait for the very checkpoint that was too slow for the merge.
-  if (engine().write_stalled() && !std::holds_alternative<GcTrigger>(command.trigger) &&
+  if (engine().must_wait_for_room(command.operations) &&
+      !std::holds_alternative<GcTrigger>(command.trigger) &&
       !std::holds_alternative<MergeTrigger>(command.trigger)) {
     const Status room =
         co_await engine().wait_for_room({}, env().executor->now() + kProposalPatience);
@@ -360,6 +361,19 @@ void Replica::settle(LogIndex index, Term term, Status outcome) {
       p.done.set(ambiguous("write was superseded by a snapshot"));
     }
   }
+}
+
+bool Replica::must_give_way(const raft::Entry& entry) {
+  const bool awaited = group_->core().leads();
+  // Most of the time even the largest need not, and no entry is read twice.
+  if (!engine().must_give_way(storage::kBulkWriteBytes, awaited) ||
+      entry.type != raft::EntryType::kNormal || !entry.payload)
+    return false;
+  const auto viewed = view_command(*entry.payload);
+  const bool gives_way =
+      viewed.ok() && engine().must_give_way(storage::write_size(viewed->operations), awaited);
+  MARK_IF(gives_way, "range: a large entry leaves the memtable's last room to small ones");
+  return gives_way;
 }
 
 void Replica::apply(const raft::Entry& entry) {

@@ -92,6 +92,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
 
   // raft::GroupClient
   void apply(const raft::Entry& entry) override;
+  bool must_give_way(const raft::Entry& entry) override;
   void on_applied() override { take_lease_if_due(); }
   void on_soft_state(const raft::SoftState& state) override;
   Bytes on_hand_over(ReplicaId to) override;
