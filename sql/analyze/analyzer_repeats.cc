@@ -50,7 +50,7 @@ void Analyzer::replace_repeats(const std::vector<ExprPtr>& all_keys) {
       return false;
     const auto key = std::ranges::find_if(keys, [&](const Expr* k) {
       // A COLLATE clause may follow the repetition.
-      const Oid collate = std::exchange(e->collate, e->collate != 0 ? k->collate : 0);
+      const Oid collate = std::exchange(e->collate, e->collate != 0 ? k->collate.id() : 0);
       const bool alike = repeats(*k, *e);
       e->collate = collate;
       return alike;

@@ -89,18 +89,16 @@ Result<Type> Analyzer::type_name(const PgQuery__TypeName& t) {
   const std::optional<Type> domain = written_schema(t.names, t.n_names) == "information_schema"
                                          ? information_type(name)
                                          : std::nullopt;
-  if (domain) {
-    info = find_type(domain->oid);
+  Oid found = domain ? domain->oid : info != nullptr ? info->oid : 0;
+  if (found == 0 || (t.n_names == 1 && hides_builtin_type(t))) {
+    ASSIGN_OR_RETURN(found, user_type(t));
   }
-  if (info == nullptr || (t.n_names == 1 && hides_builtin_type(t))) {
-    ASSIGN_OR_RETURN(const Oid user, user_type(t));
-    info = find_type(user);
-  }
+  info = find_type(found);
   for (const char* lacking : {"regcollation", "event_trigger"})
     if (info == nullptr && name == lacking) return unsupported("type " + name, t.location);
   if (info == nullptr)
     return fail(sqlstate::kUndefinedObject, "type \"" + full + "\" does not exist", t.location);
-  Type out = domain.value_or(Type{info->oid, -1});
+  Type out = domain.value_or(Type{found, -1});
   if (t.n_typmods > 0) {
     std::vector<int32_t> args;
     for (size_t i = 0; i < t.n_typmods; ++i) {
@@ -111,7 +109,7 @@ Result<Type> Analyzer::type_name(const PgQuery__TypeName& t) {
                     "type modifiers must be simple constants or identifiers", t.location);
       args.push_back(n->a_const->ival->ival);
     }
-    auto typmod = make_typmod(info->oid, args);
+    auto typmod = make_typmod(found, args);
     if (!typmod.ok()) return at(typmod.status(), t.location);
     out.typmod = *typmod;
   }

@@ -130,7 +130,7 @@ Oid Assigner::column(const Expr& e) const {
     return e.index < r.table->columns.size()
                ? collations_.of_name(r.table->columns[e.index].collation)
                : 0;
-  return e.index < r.columns.size() ? r.columns[e.index].collation : 0;
+  return e.index < r.columns.size() ? r.columns[e.index].collation.id() : 0;
 }
 
 // What an expression has whatever its arguments have; 0: nothing.
@@ -174,9 +174,9 @@ Oid Assigner::of_outputs(const Expr& call) const {
     if (routine->parameters[i].is_output())
       polymorphic.push_back(is_polymorphic(routine->parameters[i].type));
   polymorphic.resize(call.fields->size());
-  std::vector<Oid> fields;
+  std::vector<CollationId> fields;
   for (const RowField& f : *call.fields) {
-    Oid own = f.collation == kDefaultCollation ? default_ : f.collation;
+    Oid own = f.collation == kDefaultCollation ? default_ : f.collation.id();
     if (polymorphic[fields.size()] && is_collatable(f.type.oid)) own = call.input_collation;
     fields.push_back(
         collations_.for_type(own != 0 ? own : collations_.of_type(f.type.oid), f.type.oid));
@@ -188,7 +188,7 @@ Oid Assigner::of_outputs(const Expr& call) const {
 Oid Assigner::of_rows(const Expr& e) const {
   if (is_user_type(e.type.oid)) return collations_.of_type(e.type.oid);
   if (e.kind == ExprKind::kRow) {
-    std::vector<Oid> fields;
+    std::vector<CollationId> fields;
     for (const ExprPtr& a : e.args) fields.push_back(a->collation);
     return row_collation(fields);
   }
@@ -250,8 +250,9 @@ bool Assigner::in_subquery(Expr& e) {
   }
   std::vector<Oid> columns;
   if (!compared_pairs(e, left, right, of_right, &columns)) return false;
-  for (Oid& c : columns) c = equality_of_collation(c) != nullptr ? c : 0;
-  e.input_collation = row_collation(columns);
+  std::vector<CollationId> fields;
+  for (const Oid c : columns) fields.emplace_back(equality_of_collation(c) != nullptr ? c : 0);
+  e.input_collation = row_collation(fields);
   return true;
 }
 
@@ -333,7 +334,7 @@ bool Assigner::expr(Expr& e, Found* around) {
   }
   Found result;
   if (e.collate != 0) {
-    result = {Strength::kExplicit, e.collate == kDefaultCollation ? default_ : e.collate,
+    result = {Strength::kExplicit, e.collate == kDefaultCollation ? default_ : e.collate.id(),
               e.collate_location};
   } else if (is_collatable(e.type.oid)) {
     const Oid own = own_collation(e);
@@ -359,7 +360,7 @@ bool Assigner::values(Relation& r) {
   for (size_t i = 0; i < columns.size(); ++i) {
     const ExprPtr& first = r.values[0][i];
     r.columns[i].collation =
-        first && holds_rows(first->type.oid) ? first->collation : columns[i].settled();
+        first && holds_rows(first->type.oid) ? first->collation.id() : columns[i].settled();
   }
   return true;
 }
@@ -419,7 +420,7 @@ bool Assigner::set_operation(Query& q) {
       return fail("implicit", f.collation, f.other, f.other_location);
     const Expr& first = *q.left->targets[i].expr;
     q.relations[0].columns[i].collation =
-        holds_rows(first.type.oid) ? first.collation : f.settled();
+        holds_rows(first.type.oid) ? first.collation.id() : f.settled();
   }
   return true;
 }

@@ -81,12 +81,13 @@ struct Expr {
   Type type;
   int32_t location = -1;  // byte offset in the statement's text, for errors; -1: none
 
-  Oid collate = 0;  // a COLLATE clause behind it; 0: none
+  CollationId collate;  // a COLLATE clause behind it; 0: none
   int32_t collate_location = -1;
   // What follows from such clauses and from columns (analyze/collations.cc): the value's collation,
   // and the one that functions and operators are to go by. 0: the default one.
-  Oid collation = 0, input_collation = 0;
-  Oid declared_collation = 0;  // of the variable that a kParam or kConst stands for; 0: its type's
+  CollationId collation, input_collation;
+  // Of the variable that a kParam or kConst stands for; 0: its type's.
+  CollationId declared_collation;
 
   Datum value;             // kConst; owned
   uint32_t index = 0;      // kParam, kColumn, kField; kCall: if not 0, equal ones share a result

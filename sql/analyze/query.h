@@ -18,7 +18,7 @@ class SystemTable;  // sql/catalog/system_table.h: a table whose rows are comput
 struct RelationColumn {
   std::string name;
   Type type;
-  Oid collation = 0;  // as Expr::collation
+  CollationId collation = {};  // as Expr::collation
 };
 
 // One entry of FROM (or the target of INSERT/UPDATE/DELETE).

@@ -115,7 +115,9 @@ Oid Collations::of_name(std::string_view stored_name) const {
 Oid Collations::of_type(Oid type) const {
   if (!is_user_type(type) || catalog_ == nullptr) {
     const TypeInfo* info = find_type(type);
-    return info == nullptr ? 0 : info->collation == kDefaultCollation ? default_ : info->collation;
+    return info == nullptr                        ? 0
+           : info->collation == kDefaultCollation ? default_.id()
+                                                  : info->collation;
   }
   check_stack();
   if (is_user_array(type)) return of_type(element_type(type));
@@ -128,7 +130,7 @@ Oid Collations::of_type(Oid type) const {
   if (row == nullptr) return 0;
   if (const auto known = of_composites_.find(type); known != of_composites_.end())
     return known->second;
-  std::vector<Oid> fields;
+  std::vector<CollationId> fields;
   for (const ColumnDescriptor& c : row->columns)
     if (!c.dropped) fields.push_back(for_type(of_column(c), c.type.oid));
   return of_composites_[type] = row_collation(fields);
@@ -148,7 +150,7 @@ Oid Collations::for_type(Oid id, Oid type) const {
 }
 
 std::string Collations::stored_for(Oid id, Oid type) const {
-  id = id == kDefaultCollation ? default_ : without_ascii_letters(id);
+  id = id == kDefaultCollation ? default_.id() : without_ascii_letters(id);
   if (!is_collatable(type) || find_collation(id) == nullptr || id == of_type(type)) return {};
   return stored_collation_name(id);
 }

@@ -67,9 +67,9 @@ class Collations {
 
  private:
   const CatalogSnapshot* catalog_;
-  Oid default_ = kDefaultCollation;
+  CollationId default_ = kDefaultCollation;
   bool ascii_letters_ = false;
-  mutable std::map<Oid, Oid> of_composites_;
+  mutable std::map<Oid, CollationId> of_composites_;
 };
 
 // Whether it is a row type, or an array of one.

@@ -133,7 +133,7 @@ bool is_valid(Oid type, const Datum& value, int depth) {
   if (const size_t width = fixed_value_width(type)) return bytes.size() == width;
   if (is_enum(type)) return is_label(type, bytes);
   if (is_row_type(type)) return is_record(bytes, depth);
-  if (info->category == 'A') return is_array_of(info->element, bytes, depth);
+  if (info->category == 'A') return is_array_of(element_type(type), bytes, depth);
   if (info->category == 'S') return check_utf8(bytes).ok();
   if (const ExtensionType* own = find_extension_type(type)) return own->is_valid(bytes);
   if (const Oid subtype = range_subtype(type)) return is_range_of(subtype, bytes, depth);

@@ -4,7 +4,7 @@
 
 namespace quorate::sql {
 namespace {
-constexpr size_t kInternedMax = 1024;
+constexpr size_t kInternedMax = 1024, kInternedBytesMax = 1u << 20;
 
 size_t partitions_in(const StatementRef& s) { return s && s->plan ? s->plan->partitions : 0; }
 }  // namespace
@@ -37,12 +37,16 @@ void PlanCache::put(std::string_view key, StatementRef statement) {
 
 uint32_t PlanCache::intern(const std::string& settings) {
   auto [it, added] = interned_.try_emplace(settings, next_interned_);
-  if (added) ++next_interned_;
+  if (added) {
+    ++next_interned_;
+    interned_bytes_ += settings.size();
+  }
   uint32_t number = it->second;
   // Forgotten texts get new numbers, so an old entry is never found under another's settings.
-  if (interned_.size() > kInternedMax) {
+  if (interned_.size() > kInternedMax || interned_bytes_ > kInternedBytesMax) {
     MARK("sql: texts of settings are forgotten");
     interned_.clear();
+    interned_bytes_ = 0;
   }
   return number;
 }

@@ -45,6 +45,7 @@ class PlanCache {
   };
   std::list<Entry> entries_;  // the most recently used first
   absl::flat_hash_map<std::string_view, std::list<Entry>::iterator> index_;
+  size_t interned_bytes_ = 0;
   std::map<std::string, uint32_t> interned_;
   uint32_t next_interned_ = 1;
   size_t partitions_ = 0;

@@ -541,7 +541,7 @@ std::unique_ptr<Node> Compiler::compile(const Expr& e) {
   auto n = std::make_unique<Node>();
   n->type = e.type;
   n->kind = e.kind;
-  n->collation = e.input_collation == kDefaultCollation ? 0 : e.input_collation;
+  n->collation = e.input_collation == kDefaultCollation ? 0 : e.input_collation.id();
   if (auto slot = find(e)) {
     n->slot = *slot;
     slots_read |= uint64_t{1} << (slot->index % 64);

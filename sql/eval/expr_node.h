@@ -17,7 +17,7 @@ struct CompiledExpr::Node {
   Slot slot;
   Datum value;
   const FunctionInfo* function = nullptr;
-  Oid collation = 0;                 // Expr::input_collation where it isn't the default one
+  CollationId collation;             // Expr::input_collation where it isn't the default one
   const Collation* order = nullptr;  // kGreatest, kLeast
   ComparisonKind comparison = ComparisonKind::kNone;
   uint32_t shared = 0;  // Expr::index of a volatile call

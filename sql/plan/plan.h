@@ -241,7 +241,7 @@ struct PlanColumn {
   Type type;
   Oid table_oid = 0;
   int16_t column_number = 0;
-  Oid collation = 0;  // as Expr::collation
+  CollationId collation = {};  // as Expr::collation
 };
 
 // Plans that a session can run without operators where nothing has to be waited for.
@@ -262,7 +262,8 @@ struct Plan {
   range::LockMode lock = range::LockMode::kNone;  // of a FOR UPDATE clause or its like
   bool avoids_waits = false;                      // one has NOWAIT or SKIP LOCKED
   uint32_t shared_ctes = 0;
-  size_t partitions = 0;  // of the tables that it uses: its size grows with them
+  size_t partitions = 0;                // of the tables that it uses: its size grows with them
+  std::vector<CollationId> collations;  // keeps those that its nodes name or point to
   bool writes_in_with = false;
   bool calls_routines = false;  // which may write, even if it is read_only
   bool waits = false;           // a function may do so, and needs a fiber for it

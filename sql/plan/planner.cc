@@ -638,6 +638,15 @@ static uint64_t repeatable_calls(const PlanNode& node) {
   return calls;
 }
 
+static std::vector<CollationId> made_collations_in(const Query& query) {
+  std::set<CollationId> found;
+  visit_query(const_cast<Query&>(query), [&found](const Expr& e, uint32_t) {
+    if (e.collation.is_made()) found.insert(e.collation);
+    if (e.input_collation.is_made()) found.insert(e.input_collation);
+  });
+  return {found.begin(), found.end()};
+}
+
 static Result<PlanRef> make_plan(const Query& written, const PlanContext& context) {
   const std::unique_ptr<Query> rewritten = rewrite(written, context);
   const Query& query = rewritten ? *rewritten : written;
@@ -660,6 +669,7 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
   out->appends = std::move(state.appends);
   if (out->partitions > 0 || out->named_tables != nullptr)
     out->partitions_as_of = context.catalog->published_at();
+  out->collations = made_collations_in(query);
   out->writes_in_with = state.writes_in_with;
   out->at_most_one_row = at_most_one_row(*out->root);
   out->command = query.command;

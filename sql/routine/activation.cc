@@ -207,7 +207,7 @@ Result<Oid> Activation::collation_of(const Reference& r) const {
   const Value& v = values_[r.variable];
   if (v.shape == nullptr) {
     const Oid declared = program_->variables[r.variable].collation;
-    return !is_collatable(v.type.oid) ? 0 : declared != 0 ? declared : program_->collation;
+    return !is_collatable(v.type.oid) ? 0 : declared != 0 ? declared : program_->collation.id();
   }
   const Oid of_row =
       v.type.oid == oid::kRecord

@@ -305,7 +305,9 @@ void Parser::declaration(Step* block) {
     cursor_declaration(&d);
   } else {
     d.constant = accept("constant");
-    d.type = data_type(&d.collation);
+    Oid copied = 0;
+    d.type = data_type(&copied);
+    d.collation = copied;
     if (type_info(d.type.oid).is_pseudo() && d.type.oid != oid::kRecord)
       fail(
           invalid_argument("variable \"" + d.name + "\" has pseudo-type " + format_type(d.type.oid),

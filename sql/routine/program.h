@@ -36,7 +36,7 @@ struct Declaration {
   Type type;
   int line = 0;
   bool constant = false, not_null = false;
-  Oid collation = 0;  // by COLLATE or %TYPE; 0: that of the call, or else of its type
+  CollationId collation = {};  // by COLLATE or %TYPE; 0: that of the call, or else of its type
   Sql* initial = nullptr;
   Sql* cursor = nullptr;  // the query of a bound cursor
   bool scroll = true;
@@ -108,7 +108,8 @@ struct Program {
   RoutinePtr routine;
   std::string signature;
   Oid result = 0;
-  Oid collation = 0;  // of the inputs of the calls that it was compiled for; 0: they have none
+  // Of the inputs of the calls that it was compiled for; 0: they have none.
+  CollationId collation = {};
   // The parameters, FOUND, a trigger's variables, then what the body declares.
   std::vector<Declaration> variables;
   std::vector<int> outputs;

@@ -10,8 +10,8 @@ struct RowShape {
   std::vector<std::string> names;
   std::vector<Type> types;
   // As Expr::collation, where they are not the usual default. A composite type tells its own.
-  std::vector<Oid> collations = {};
-  Oid collation(size_t at) const { return at < collations.size() ? collations[at] : 0; }
+  std::vector<CollationId> collations = {};
+  Oid collation(size_t at) const { return at < collations.size() ? collations[at].id() : 0; }
   friend bool operator==(const RowShape&, const RowShape&) = default;
 };
 using ShapePtr = std::shared_ptr<const RowShape>;

@@ -47,7 +47,7 @@ Result<TextOrder> key_order(CatalogWriter& w, const TableDescriptor& table,
   }
   if (!is_btree(index)) return TextOrder();
   const BtreeClass* named = find_btree_class(key.operator_class);
-  if (named == nullptr || !named->name.ends_with("pattern_ops")) return own;
+  if (named == nullptr || !named->name.ends_with("pattern_ops")) return order->key_order();
   if (own.deterministic) return TextOrder{.ascii_letters = own.ascii_letters};
   return ddl_error(sqlstate::kFeatureNotSupported,
                    fmt::format("nondeterministic collations are not supported for operator class "

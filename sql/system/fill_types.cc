@@ -101,16 +101,25 @@ void add_type(const Source& s, const TypeInfo& t, Rows* out) {
   add_type(s, t, name_of_type(s.catalog, s.database, t.oid), out);
 }
 
+// Of a user type, which shares its TypeInfo with others.
+TypeInfo own_row(Oid type) {
+  TypeInfo row = type_info(type);
+  row.oid = type;
+  row.array = array_type(type);
+  row.element = element_type(type);
+  return row;
+}
+
 void fill_type(const Source& s, Rows* out) {
   for (const TypeInfo& t : all_types()) add_type(s, t, out);
   for (const ExtensionType& t : with_members(s, &ExtensionInfo::types)) {
     add_type(s, t.info, out);
     add_type(s, t.array, out);
   }
-  for (Oid type : user_types(s)) add_type(s, type_info(type), out);
+  for (Oid type : user_types(s)) add_type(s, own_row(type), out);
   // No value has these, but tools follow each pg_class.reltype.
   for (const ShapedTable* table : shaped_tables()) {
-    TypeInfo row = type_info(row_type_of(table->oid()));
+    TypeInfo row = own_row(row_type_of(table->oid()));
     row.array = 0;
     add_type(s, row, {system_schema_oid(table->schema()), std::string(table->name())}, out);
   }

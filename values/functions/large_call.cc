@@ -71,7 +71,7 @@ Result<Datum> large_call(const FunctionInfo& function, const std::vector<Type>& 
   if (!own.complete) return function.fn(context, args);
   std::vector<Datum> copies;
   for (const Datum& arg : args) copies.push_back(arg.detach());
-  return apart([fn = function.fn, types, result, own, collation = context.collation,
+  return apart([fn = function.fn, types, result, own, collation = CollationId(context.collation),
                 copies = std::move(copies)] {
     EvalContext alone;
     alone.io = own.io;

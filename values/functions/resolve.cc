@@ -26,7 +26,7 @@ Oid element_of_array(Oid type) {
   const TypeInfo* t = find_type(type);
   const bool array =
       t != nullptr && (t->is_array() || type == oid::kInt2Vector || type == oid::kOidVector);
-  return array ? t->element : 0;
+  return array ? element_type(type) : 0;
 }
 
 bool accepts(Oid param, Oid given) {

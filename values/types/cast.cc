@@ -537,7 +537,8 @@ std::optional<CastPath> find_cast(Oid source, Oid target, CastContext context) {
       context == CastContext::kExplicit)
     return CastPath{CastInfo{0, source, target, 0, CastContext::kExplicit, 'f', array_to_vector}};
   if (from->category == 'A' && to->is_array()) {
-    std::optional<CastPath> element = find_cast(from->element, to->element, context);
+    std::optional<CastPath> element =
+        find_cast(element_type(source), element_type(target), context);
     if (!element) return std::nullopt;
     return CastPath{CastInfo{0, source, target, 0, element->cast.context, 'f', array_to_array}};
   }
@@ -557,7 +558,7 @@ std::optional<CastPath> find_cast(Oid source, Oid target, CastContext context) {
 bool needs_length_coercion(Type source, Type target) {
   if (target.typmod < 0 || source == target) return false;
   const TypeInfo& t = type_info(target.oid);
-  Oid base = t.is_array() ? t.element : t.oid;
+  Oid base = t.is_array() ? element_type(target.oid) : target.oid;
   switch (base) {
     case oid::kVarchar:
     case oid::kBpchar:
@@ -610,8 +611,8 @@ Result<Datum> length_coercion(const IoContext& io, Type target, bool is_explicit
   Array a = Array::open(v);
   for (Datum& e : a.values) {
     if (e.is_null()) continue;
-    ASSIGN_OR_RETURN(
-        e, length_coercion(io, Type{t.element, target.typmod}, is_explicit, std::move(e)));
+    ASSIGN_OR_RETURN(e, length_coercion(io, Type{element_type(target.oid), target.typmod},
+                                        is_explicit, std::move(e)));
   }
   return a.to_datum();
 }

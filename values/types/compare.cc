@@ -130,7 +130,8 @@ Order order_of(Oid type) {
   const TypeInfo* t = find_type(type);
   if (t == nullptr) return {};
   if (t->category == 'A') {
-    return order_of(t->element).compare == nullptr ? Order{} : Order{array_compare, array_hash};
+    return order_of(element_type(type)).compare == nullptr ? Order{}
+                                                           : Order{array_compare, array_hash};
   }
   if (t->is_pseudo() && type != oid::kUnknown && type != oid::kCstring) return {};
   switch (t->rep) {

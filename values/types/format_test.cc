@@ -170,5 +170,16 @@ TEST(ValueFormats, user_types) {
                    "01010000001780000000000000070201000000196162000103");
 }
 
+// A process meets ever new ones, as of temporary tables.
+TEST(UserTypes, share_their_rows_and_know_their_own_arrays) {
+  for (const auto type_of : {row_type_of, enum_type_of}) {
+    const Oid a = type_of(20'000), b = type_of(20'001);
+    EXPECT_EQ(find_type(a), find_type(b));
+    EXPECT_EQ(find_type(array_type(a)), find_type(array_type(b)));
+    EXPECT_NE(array_type(a), array_type(b));
+    EXPECT_EQ(element_type(array_type(b)), b);
+  }
+}
+
 }  // namespace
 }  // namespace quorate::sql

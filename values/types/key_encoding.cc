@@ -274,7 +274,7 @@ bool can_be_key(Oid type) {
   }
   const TypeInfo* t = find_type(type);
   if (t == nullptr || t->is_pseudo() || type == oid::kAclItem) return false;
-  if (t->category == 'A') return can_be_key(t->element);
+  if (t->category == 'A') return can_be_key(element_type(type));
   return compare_fn(type) != nullptr;
 }
 
@@ -282,7 +282,7 @@ bool key_is_exact(Oid type) {
   type = stored_as(type);
   if (is_row_type(type)) return false;
   const TypeInfo& t = type_info(type);
-  if (t.category == 'A') return key_is_exact(t.element);
+  if (t.category == 'A') return key_is_exact(element_type(type));
   if (const Oid subtype = range_subtype(type)) return key_is_exact(subtype);
   if (const ExtensionType* own = find_extension_type(type)) return own->ops.to_key == nullptr;
   return type != oid::kNumeric && type != oid::kBpchar && type != oid::kInterval &&

@@ -137,6 +137,7 @@ Result<Datum> oid_input(Oid type, std::string_view text) {
 }
 
 Result<Datum> float_input(Oid type, std::string_view text) {
+  count_work(kCallWork + text.size());
   std::string_view s = trim_blanks(text);
   std::string_view body = s;
   bool negative = !body.empty() && body[0] == '-';
@@ -163,6 +164,7 @@ Result<Datum> float_input(Oid type, std::string_view text) {
 }
 
 void float_output(Oid type, double v, int extra_float_digits, Bytes& out) {
+  count_work(kCallWork);
   if (std::isnan(v)) {
     out += "NaN";
     return;

@@ -218,12 +218,14 @@ const TypeInfo* find_type_by_name(std::string_view name) {
 
 Oid element_type(Oid array) {
   const TypeInfo* t = find_type(array);
-  return t != nullptr && t->category == 'A' ? t->element : 0;
+  if (t == nullptr || t->category != 'A') return 0;
+  return is_user_array(array) ? array - 1 : t->element;
 }
 
 Oid array_type(Oid element) {
   const TypeInfo* t = find_type(element);
-  return t == nullptr ? 0 : t->array;
+  if (t == nullptr || t->array == 0) return 0;
+  return is_user_type(element) ? element + 1 : t->array;
 }
 
 bool is_polymorphic(Oid oid) {
@@ -258,7 +260,7 @@ std::string format_type(Type type) {
 
 Result<int32_t> make_typmod(Oid oid, std::span<const int32_t> args) {
   const TypeInfo& t = type_info(oid);
-  if (t.is_array()) return make_typmod(t.element, args);
+  if (t.is_array()) return make_typmod(element_type(oid), args);
   if (args.empty()) return -1;
   switch (oid) {
     case oid::kVarchar:
@@ -328,15 +330,16 @@ Result<Type> parse_type_name(std::string_view text) {
   // Unquoted CHAR is SQL's character; the internal one-byte type must be quoted.
   const TypeInfo* t = !quoted && name == "char" ? find_type(oid::kBpchar) : find_type_by_name(name);
   if (!schema.empty() && schema != "pg_catalog") t = nullptr;
+  Oid type = t != nullptr ? t->oid : 0;
   if (const TypeCatalog* user = TypeScope::current(); user != nullptr && t == nullptr) {
-    t = find_type(user->find(schema, name));
+    type = user->find(schema, name);
   } else if (user != nullptr && schema.empty() && (quoted || !is_type_keyword(*t, name))) {
-    if (const Oid hiding = user->find_before_builtin(name)) t = find_type(hiding);
+    if (const Oid hiding = user->find_before_builtin(name)) type = hiding;
   }
-  if (t == nullptr) {
+  if (find_type(type) == nullptr) {
     return not_found(fmt::format("type \"{}\" does not exist", shown), sqlstate::kUndefinedObject);
   }
-  if (!quoted && t->oid == oid::kBpchar && args.empty() && name != "bpchar") args.push_back(1);
+  if (!quoted && type == oid::kBpchar && args.empty() && name != "bpchar") args.push_back(1);
   bool array = false;
   while (p.take('[')) {
     int32_t ignored = 0;
@@ -347,9 +350,9 @@ Result<Type> parse_type_name(std::string_view text) {
   p.skip_blanks();
   if (p.at != text.size()) return bad_type_name(text);
   // In a type's name the one argument of interval is its precision.
-  if (t->oid == oid::kInterval && args.size() == 1) args.insert(args.begin(), kIntervalFullRange);
-  ASSIGN_OR_RETURN(int32_t typmod, make_typmod(t->oid, args));
-  return Type{array && t->array != 0 ? t->array : t->oid, typmod};
+  if (type == oid::kInterval && args.size() == 1) args.insert(args.begin(), kIntervalFullRange);
+  ASSIGN_OR_RETURN(int32_t typmod, make_typmod(type, args));
+  return Type{array && array_type(type) != 0 ? array_type(type) : type, typmod};
 }
 
 }  // namespace quorate::sql

@@ -18,7 +18,8 @@
 //   void                           null
 //
 // The table is immutable and shared by all threads; pointers to its rows live for ever.
-// For a user type find_type() gives what its OID tells, without a name; see user_type.h.
+// User types that are stored alike share a row (user_type.h). It has no name, and its `oid`, `array`
+// and `element` are those of a model: ask element_type() and array_type() instead.
 #pragma once
 
 #include <cstdint>

@@ -85,6 +85,8 @@ Oid domain_type_of(Oid number, Oid base) {
 }
 
 const TypeInfo* user_type_info(Oid type) {
+  // Without the number that tells types apart, a client cannot name more than some thousands.
+  type = type >= kDomainBits ? with_type_number(type, 0) : kUserTypeBits | (type & 3);
   // A function of the OID alone, so it holds for every cluster and catalog version.
   thread_local absl::node_hash_map<Oid, TypeInfo> known;
   if (const auto it = known.find(type); it != known.end()) return &it->second;

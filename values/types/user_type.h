@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "values/types/cast.h"
+#include "values/types/text/collation_id.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {
@@ -29,7 +30,7 @@ using EnumLabels = std::shared_ptr<const std::vector<EnumLabel>>;  // in order
 struct RowField {
   std::string name;
   Type type;
-  Oid collation = 0;  // 0: that of its type
+  CollationId collation = {};  // 0: that of its type
 };
 using RowFields = std::vector<RowField>;
 
@@ -87,7 +88,7 @@ Result<EnumLabels> enum_labels(Oid type);
 Result<RowFields> composite_fields(Oid type);
 
 Oid domain_type_of(Oid number, Oid base);
-const TypeInfo* user_type_info(Oid type);
+const TypeInfo* user_type_info(Oid type);  // see find_type()
 std::string user_type_name(Oid type);
 
 // Passes where the type is no domain. `v` may be null.

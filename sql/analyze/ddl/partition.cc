@@ -149,7 +149,7 @@ Status DdlAnalyzer::partition_by(const PgQuery__PartitionSpec& spec, const Table
     const Collations collations = a_.collations();
     // A plain column was bound without the session, so it lacks the database's default.
     const Oid own =
-        elem.expr == nullptr ? collations.of_column(shape->columns[e->index]) : e->collation;
+        elem.expr == nullptr ? collations.of_column(shape->columns[e->index]) : e->collation.id();
     const Oid collation = collations.for_type(
         written != 0 ? collations.of_oid(column.collation) : own, column.type.oid);
     if (const Collation* order = key.strategy == PartitionStrategy::kRange
@@ -159,7 +159,7 @@ Status DdlAnalyzer::partition_by(const PgQuery__PartitionSpec& spec, const Table
           key.strategy == PartitionStrategy::kHash && element_type(stored_as(column.type.oid)) != 0;
       if (holds_rows(column.type.oid) || hashed_array)
         return a_.unsupported("partitioning by rows or arrays with this collation");
-      column.order = order->text_order();
+      column.order = order->key_order();
     }
     RETURN_IF_ERROR(check_partition_type(a_.context(), elem, key.strategy, &column));
     if (const BtreeClass* c = find_btree_class(column.operator_class);

@@ -106,7 +106,8 @@ Term subscripted(Printer& p, const Term& whole, NodeSpan steps) {
     text += index(step.uidx) + "]";
   }
   if (keyed && type.oid != oid::kJsonb) type = Type{oid::kText};
-  if (!keyed && !slice) type.oid = type_info(type.oid).element;
+  if (!keyed && !slice)
+    type.oid = is_user_array(type.oid) ? element_type(type.oid) : type_info(type.oid).element;
   return {Shape::kSubscript, type, std::move(text)};
 }
 

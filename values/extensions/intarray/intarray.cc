@@ -20,6 +20,7 @@ Result<Numbers> numbers_of(const Datum& value) {
   Numbers out;
   out.reserve(array.values.size());
   for (const Datum& element : array.values) {
+    count_work(kByteWork);
     if (element.is_null())
       return invalid_argument("array must not contain nulls", sqlstate::kNullValueNotAllowed);
     out.push_back(static_cast<int32_t>(element.as_int()));
@@ -41,7 +42,10 @@ void drop_repetitions(Numbers* numbers) {
 Datum array_of(std::span<const int32_t> numbers, const Datum* original = nullptr) {
   std::vector<Datum> values;
   values.reserve(numbers.size());
-  for (const int32_t n : numbers) values.push_back(Datum::of_int(n));
+  for (const int32_t n : numbers) {
+    count_work(kByteWork);
+    values.push_back(Datum::of_int(n));
+  }
   Array out = Array::of(kInt4, std::move(values));
   if (original == nullptr || numbers.empty()) return out.to_datum();
   out.dimensions = EncodedArray::open(*original).dimensions;

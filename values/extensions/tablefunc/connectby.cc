@@ -3,6 +3,7 @@
 #include "fmt/format.h"
 #include "values/extensions/tablefunc/tables.h"
 #include "values/functions/text/quote.h"
+#include "values/types/text/find_bytes.h"
 
 namespace quorate::sql::tablefunc {
 namespace {
@@ -67,7 +68,8 @@ Rows walk_tree(EvalContext& ctx, std::span<const Datum> args, bool ordered) {
     waiting.pop_back();
     branch.resize(node.branch_size);
     count_work(kCallWork + branch.size());
-    if (node.key && node.level > 0 && branch.find(separator + *node.key + separator) != branch.npos)
+    if (node.key && node.level > 0 &&
+        find_bytes(branch, separator + *node.key + separator) != BytesView::npos)
       return invalid_argument("infinite recursion detected", sqlstate::kInvalidRecursion);
     if (node.key) branch += *node.key + separator;
     TextRow row = {node.key, node.parent, std::to_string(node.level)};

@@ -39,8 +39,10 @@ Result<Datum> name_byte(EvalContext&, std::span<const Datum> a) {
 Result<std::unique_ptr<RowGenerator>> numbered_elements(EvalContext&, std::span<const Datum> a) {
   const Array array = Array::open(a[0]);
   std::vector<Datum> values;
+  values.reserve(2 * array.values.size());
   int64_t position = 0;
   for (const Datum& element : array.values) {
+    count_work(kItemWork);
     values.push_back(element.own());
     values.push_back(Datum::of_int(++position));
   }

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <numbers>
 
+#include "base/work_meter.h"
 #include "values/types/scalar_io.h"
 #include "values/types/type_casts.h"
 
@@ -140,6 +141,7 @@ Shape read_shape(Oid type, WireReader& in) {
   const size_t count = points_of_type(type) != 0 ? points_of_type(type) : in.number(4);
   if (count <= Shape::kPointsMax) s.points.resize(count);
   for (Point& p : s.points) {
+    count_work(kItemWork);
     p.x = std::bit_cast<double>(in.number(8));
     p.y = std::bit_cast<double>(in.number(8));
   }
@@ -211,6 +213,7 @@ Datum Shape::to_datum() const {
       std::swap(ordered[0].*axis, ordered[1].*axis);
   }
   for (Point p : ordered) {
+    count_work(kItemWork);
     number(p.x);
     number(p.y);
   }

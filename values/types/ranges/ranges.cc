@@ -116,6 +116,7 @@ Datum RangeSet::to_datum() const {
   Bytes out, value;
   put_varint(subtype, out);
   for (const Span& s : spans) {
+    count_work(kItemWork);
     for (const Cut* cut : {&s.lower, &s.upper}) {
       out.push_back(static_cast<char>(cut->place));
       if (!cut->finite()) continue;

@@ -123,6 +123,7 @@ bool query_from_key(Oid, BytesView key, Datum* out) {
   std::vector<QueryNode> nodes;
   std::vector<std::pair<size_t, int>> open;  // operators, and how many operands each still lacks
   while (!in.rest.empty() && !in.overrun) {
+    count_work(kItemWork);
     const auto kind = static_cast<NodeKind>(in.number(1) ^ 0xff);
     nodes.push_back({kind});
     if (kind != NodeKind::kLexeme) {

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <unicode/locid.h>
 #include <unicode/ucol.h>
+#include <unicode/uiter.h>
 #include <unicode/uloc.h>
 #include <unicode/unistr.h>
 
@@ -13,12 +14,15 @@
 #include "base/defect.h"
 #include "base/memory.h"
 #include "base/work_meter.h"
+#include "values/types/text/combining_marks.h"
 
 namespace quorate::sql {
 namespace {
 
-// ICU can't pause.
-constexpr size_t kCollatedInPlaceMax = 256 * 1024;
+// ICU can't pause, but it can read text through an iterator that does. That is slower, and is for
+// text above the first size. Above the second, what ICU does after reading takes too long as well.
+constexpr size_t kCollatedAtOnceMax = 8 * 1024, kCollatedInPlaceMax = 256 * 1024;
+constexpr size_t kCaseChangedInPlaceMax = 16 * 1024;  // capitals need a dictionary in some scripts
 constexpr size_t kLocaleBytesMax = ULOC_FULLNAME_CAPACITY - 1;
 
 Result<UCollator*> open_collator(const std::string& locale) {
@@ -35,13 +39,79 @@ Result<UCollator*> open_collator(const std::string& locale) {
       sqlstate::kInvalidParameterValue);
 }
 
-UCollationResult collate(const void* collator, BytesView a, BytesView b) {
+// ICU's time grows with the square of a run of combining marks. It sorts them by insertion, and it
+// looks through all that follow a mark that may begin a contraction, such as Tibetan U+0F71.
+bool is_collated_at_once(BytesView text) {
+  return text.size() <= kCollatedAtOnceMax && !has_long_run_of_marks(text);
+}
+
+// Text for ICU that counts each character that is read. A Refusal unwinds ICU's frames, which own
+// their memory and hold no lock.
+class CountedText {
+ public:
+  CountedText(const UCollator* collator, BytesView text) {
+    if (normalizes(collator, text) && has_long_run_of_marks(text))
+      text = ordered_ = decomposed(text, false);
+    uiter_setUTF8(&reader_.iterator, text.data(), static_cast<int32_t>(text.size()));
+    reader_.next = std::exchange(reader_.iterator.next, [](UCharIterator* iterator) {
+      count_work(kItemWork);
+      return reinterpret_cast<Reader*>(iterator)->next(iterator);
+    });
+  }
+  CountedText(const CountedText&) = delete;
+
+  UCharIterator* iterator() { return &reader_.iterator; }
+
+ private:
+  struct Reader {
+    UCharIterator iterator;  // first, so that a pointer to it is one to the reader
+    UCharIteratorNext* next;
+  };
+
+  // What ICU has normalized it reads from a buffer of its own. The identical level normalizes only
+  // its own copy, so there the order of marks is changed only in text that is too long for a key.
+  static bool normalizes(const UCollator* collator, BytesView text) {
+    UErrorCode error = U_ZERO_ERROR;
+    return ucol_getAttribute(collator, UCOL_NORMALIZATION_MODE, &error) == UCOL_ON ||
+           (ucol_getStrength(collator) == UCOL_IDENTICAL && text.size() > kCollatedAtOnceMax);
+  }
+
+  Reader reader_{};
+  std::string ordered_;
+};
+
+UCollationResult collate(const void* icu, BytesView a, BytesView b) {
+  const auto* collator = static_cast<const UCollator*>(icu);
   UErrorCode error = U_ZERO_ERROR;
-  const UCollationResult r = ucol_strcollUTF8(static_cast<const UCollator*>(collator), a.data(),
-                                              static_cast<int32_t>(a.size()), b.data(),
-                                              static_cast<int32_t>(b.size()), &error);
+  UCollationResult r = UCOL_EQUAL;
+  if (is_collated_at_once(a) && is_collated_at_once(b)) {
+    r = ucol_strcollUTF8(collator, a.data(), static_cast<int32_t>(a.size()), b.data(),
+                         static_cast<int32_t>(b.size()), &error);
+  } else {
+    CountedText x(collator, a), y(collator, b);
+    r = ucol_strcollIter(collator, x.iterator(), y.iterator(), &error);
+  }
   if (error == U_MEMORY_ALLOCATION_ERROR) throw OutOfMemory(out_of_memory());
   return r;
+}
+
+// The bytes of ucol_getSortKey(), in one part: ICU would begin again for each further one.
+void append_counted_key(const UCollator* collator, BytesView text, Bytes& out) {
+  CountedText counted(collator, text);
+  const size_t start = out.size();
+  for (size_t room = 4 * text.size() + 16;; room *= 4) {
+    room = std::min<size_t>(room, INT32_MAX);
+    out.resize(start + room);
+    uint32_t state[2] = {0, 0};
+    UErrorCode error = U_ZERO_ERROR;
+    const auto size = static_cast<size_t>(ucol_nextSortKeyPart(
+        collator, counted.iterator(), state, reinterpret_cast<uint8_t*>(out.data() + start),
+        static_cast<int32_t>(room), &error));
+    if (U_FAILURE(error) || size == INT32_MAX) throw OutOfMemory(out_of_memory());
+    if (size == room) continue;
+    out.resize(start + size);
+    return out.push_back('\0');
+  }
 }
 
 icu::UnicodeString in_utf16(std::string_view s) {
@@ -50,6 +120,8 @@ icu::UnicodeString in_utf16(std::string_view s) {
 
 // ICU's key ends with its only zero byte.
 void append_icu_key(const void* collator, BytesView text, Bytes& out) {
+  if (!is_collated_at_once(text))
+    return append_counted_key(static_cast<const UCollator*>(collator), text, out);
   const icu::UnicodeString wide = in_utf16(text);
   if (wide.isBogus()) throw OutOfMemory(out_of_memory());
   const size_t start = out.size();
@@ -65,15 +137,23 @@ void append_icu_key(const void* collator, BytesView text, Bytes& out) {
   }
 }
 
-template <class Change>
-std::string change_case(std::string_view s, Change change) {
+using CaseChange = void (*)(icu::UnicodeString&, const icu::Locale&);
+
+std::string change_case_here(std::string_view s, const std::string& locale, CaseChange change) {
   icu::UnicodeString text = in_utf16(s);
-  change(text);
+  change(text, icu::Locale(locale.c_str()));
   if (text.isBogus()) throw OutOfMemory(out_of_memory());
   std::string out;
   text.toUTF8String(out);
   if (out.empty() && !s.empty()) throw OutOfMemory(out_of_memory());  // ICU tells nothing
   return out;
+}
+
+std::string change_case(std::string_view s, const std::string& locale, CaseChange change) {
+  count_work(kItemWork * s.size());
+  if (s.size() <= kCaseChangedInPlaceMax) return change_case_here(s, locale, change);
+  return apart(
+      [copy = copy_counted(s), locale, change] { return change_case_here(copy, locale, change); });
 }
 
 bool sorts_by_bytes(std::string_view libc_locale) {
@@ -190,10 +270,10 @@ int Collation::compare(BytesView a, BytesView b) const {
   if (!by_bytes() && a != b) {
     const void* icu = collator();
     count_work(kItemWork * (a.size() + b.size()));
-    const UCollationResult r =
-        a.size() + b.size() <= kCollatedInPlaceMax
-            ? collate(icu, a, b)
-            : apart([icu, x = copy_counted(a), y = copy_counted(b)] { return collate(icu, x, y); });
+    const UCollationResult r = a.size() + b.size() <= kCollatedInPlaceMax
+                                   ? collate(icu, a, b)
+                                   : apart([icu, kept = CollationId(id_), x = copy_counted(a),
+                                            y = copy_counted(b)] { return collate(icu, x, y); });
     if (r != UCOL_EQUAL) return r == UCOL_LESS ? -1 : 1;
     if (!text_order_.deterministic) return 0;
   }
@@ -208,7 +288,7 @@ void Collation::append_sort_key(BytesView text, Bytes& out) const {
     if (text.size() <= kCollatedInPlaceMax) {
       append_icu_key(icu, text, out);
     } else {
-      append_counted(apart([icu, copy = copy_counted(text)] {
+      append_counted(apart([icu, kept = CollationId(id_), copy = copy_counted(text)] {
                        Bytes key;
                        append_icu_key(icu, copy, key);
                        return key;
@@ -239,16 +319,18 @@ Alphabet Collation::alphabet() const {
 // ICU maps text as a whole: 'ß' becomes 'SS', and Turkish has an i of its own.
 std::string Collation::lower(std::string_view s) const {
   if (alphabet() != Alphabet::kIcu) return lower_text(s, alphabet());
-  return change_case(s, [&](icu::UnicodeString& t) { t.toLower(icu::Locale(locale().c_str())); });
+  return change_case(s, locale(),
+                     [](icu::UnicodeString& t, const icu::Locale& l) { t.toLower(l); });
 }
 std::string Collation::upper(std::string_view s) const {
   if (alphabet() != Alphabet::kIcu) return upper_text(s, alphabet());
-  return change_case(s, [&](icu::UnicodeString& t) { t.toUpper(icu::Locale(locale().c_str())); });
+  return change_case(s, locale(),
+                     [](icu::UnicodeString& t, const icu::Locale& l) { t.toUpper(l); });
 }
 std::string Collation::capitalized(std::string_view s) const {
   if (alphabet() != Alphabet::kIcu) return capitalized_text(s, alphabet());
-  return change_case(
-      s, [&](icu::UnicodeString& t) { t.toTitle(nullptr, icu::Locale(locale().c_str())); });
+  return change_case(s, locale(),
+                     [](icu::UnicodeString& t, const icu::Locale& l) { t.toTitle(nullptr, l); });
 }
 
 }  // namespace quorate::sql

@@ -2,8 +2,9 @@
 // The names are PostgreSQL's; ICU's rules come with the linked library.
 //
 // Expressions and plans name a collation by its id. That of a built-in collation is its OID. All
-// others get a number when this process first meets them, so an id is never stored or sent.
-// Collations are immutable, are shared by all threads, and live as long as the process.
+// others get a number when this process meets them, so an id is never stored or sent. Collations
+// are immutable and are shared by all threads. One that is not built in goes some time after its
+// last CollationId (collation_id.h), and a pointer to it is good for as long as that.
 //
 // Code that compares text asks two questions:
 //
@@ -30,8 +31,6 @@ namespace quorate::sql {
 
 // In a database with a linguistic locale the default collation has another id.
 inline constexpr Oid kDefaultCollation = 100, kCCollation = 950, kPosixCollation = 951;
-// Of an expression whose parts have different collations: no function that needs one can use it.
-inline constexpr Oid kConflictingCollation = ~Oid{0};
 
 enum class CollationProvider : char { kDefault = 'd', kLibc = 'c', kIcu = 'i' };
 
@@ -72,6 +71,7 @@ class Collation {
   const Collation* order() const { return order_; }
   const Collation* equality() const { return equality_; }
   const TextOrder& text_order() const { return text_order_; }
+  TextOrder key_order() const;  // the same, for a descriptor
 
   // Whether the order of plain text is that of the bytes.
   bool by_bytes() const { return text_order_.icu_locale.empty(); }
@@ -99,6 +99,7 @@ class Collation {
   CollationRules rules_;
   TextOrder text_order_;
   std::vector<const Collation*> fields_;
+  std::vector<CollationId> parts_;  // keeps the fields and the order
   const Collation* order_ = nullptr;
   const Collation* equality_ = nullptr;
   mutable std::atomic<void*> collator_{nullptr};  // ICU's, made at the first use
@@ -118,8 +119,10 @@ const Collation* collation_of_order(const TextOrder& order);
 Oid with_ascii_letters(Oid id);
 Oid without_ascii_letters(Oid id);
 // For a row whose fields have these collations, where 0 is that of the field's type. It is 0 if all
-// are. Throws a Refusal (54000) if the process has met too many combinations.
-Oid row_collation(std::span<const Oid> fields);
+// are.
+Oid row_collation(std::span<const CollationId> fields);
+// How many collations the process holds that are not built in.
+size_t made_collations();
 
 bool is_default_collation(Oid id);  // also 0
 // Whether it is C or POSIX, in which only ASCII has letters.

@@ -2,6 +2,7 @@
 
 #include <unicode/normalizer2.h>
 #include <unicode/uchar.h>
+#include <unicode/utf8.h>
 
 #include <algorithm>
 #include <vector>
@@ -13,6 +14,8 @@ namespace quorate::sql {
 namespace {
 
 constexpr size_t kFewMarksMax = 1024;
+// A mark takes at least two bytes, so a long run has more bytes than lie between two samples.
+constexpr int32_t kLongRunMarks = 32, kSampleBytes = 2 * kLongRunMarks;
 
 const icu::Normalizer2& decomposer(bool compatibility) {
   UErrorCode error = U_ZERO_ERROR;
@@ -39,6 +42,29 @@ bool has_many_marks(BytesView text) {
   each_code_point(icu::UnicodeString::fromUTF8(text),
                   [&](UChar32 c) { marks += form.hasBoundaryBefore(c) != 0 ? 0 : 1; });
   return marks > kFewMarksMax;
+}
+
+bool has_long_run_of_marks(BytesView text) {
+  const auto* const bytes = reinterpret_cast<const uint8_t*>(text.data());
+  const auto size = static_cast<int32_t>(text.size());
+  for (int32_t sample = kSampleBytes - 1; sample < size; sample += kSampleBytes) {
+    if (bytes[sample] < 0x80) continue;
+    count_work(kItemWork);
+    const icu::Normalizer2& form = decomposer(false);
+    int32_t before = sample, marks = 0;
+    U8_SET_CP_START(bytes, 0, before);
+    UChar32 c = 0;
+    for (int32_t after = before; after < size && marks < kLongRunMarks; ++marks) {
+      U8_NEXT_OR_FFFD(bytes, after, size, c);
+      if (form.hasBoundaryBefore(c) != 0) break;
+    }
+    for (; marks > 0 && before > 0 && marks < kLongRunMarks; ++marks) {
+      U8_PREV_OR_FFFD(bytes, 0, before, c);
+      if (form.hasBoundaryBefore(c) != 0) break;
+    }
+    if (marks == kLongRunMarks) return true;
+  }
+  return false;
 }
 
 std::string decomposed(BytesView text, bool compatibility) {

@@ -122,7 +122,8 @@ std::shared_ptr<const TimeZone> find_time_zone(std::string_view name) {
   if (auto it = known.find(name); it != known.end()) return it->second;
   std::shared_ptr<const TimeZone> zone = load_time_zone(name);
   if (zone == nullptr) return nullptr;
-  if (known.size() < kZonesMax) known.emplace(name, zone);
+  if (known.size() >= kZonesMax) known.clear();
+  known.emplace(name, zone);
   return zone;
 }
 
