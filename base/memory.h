@@ -1,5 +1,6 @@
-// Decides what happens when an allocation fails. Operator new, coroutine frames and SQL values all
-// allocate through this file.
+// Operator new, coroutine frames and SQL values all allocate through this file. It charges
+// allocations to the current session (base/memory_account.h), and decides what happens when one
+// fails or is refused:
 //
 //   inside an AllocationLimit   The code only computes for a statement. OutOfMemory is thrown,
 //                               and the statement fails with 53200.
@@ -34,22 +35,43 @@ Status value_too_large();
 
 // Allocations below this size are not checked against an AllocationLimit.
 inline constexpr size_t kLargeBlockBytes = 64u << 10;
+// Of the blocks that carry a charge (base/charged_blocks.h).
+inline constexpr size_t kChargedAlignment = 4096;
 
 namespace memory_internal {
+// The bytes until this thread charges a block again. It is never above kLargeBlockBytes.
+inline thread_local constinit size_t until_sample = 0;
+void* allocate_sample(size_t bytes);
+void forget_block(const void* block);
 void* allocate_slowly(size_t bytes);
 void recover();
 inline constinit std::atomic<bool> disturbed{false};
 }  // namespace memory_internal
 
 // Like malloc, but throws instead of returning null. Release the block with free.
-inline void* allocate_memory(size_t bytes) {
+inline void* allocate_uncharged(size_t bytes) {
   void* const block = bytes < kLargeBlockBytes ? std::malloc(bytes) : nullptr;
   return block != nullptr ? block : memory_internal::allocate_slowly(bytes);
 }
 
-// Limits allocations in a scope. No single block may exceed `bytes`, minus the size of the large
-// values that were created in the scope and still exist. The code that opens the scope must catch
-// the Refusal. The scope must not span a co_await.
+// The same, but charged to the current session. Release the block with free_memory().
+inline void* allocate_memory(size_t bytes) {
+  if (bytes >= memory_internal::until_sample) [[unlikely]]
+    return memory_internal::allocate_sample(bytes);
+  memory_internal::until_sample -= bytes;
+  void* const block = std::malloc(bytes);
+  return block != nullptr ? block : memory_internal::allocate_slowly(bytes);
+}
+
+inline void free_memory(void* block) {
+  if (reinterpret_cast<uintptr_t>(block) % kChargedAlignment == 0) [[unlikely]]
+    memory_internal::forget_block(block);
+  std::free(block);
+}
+
+// Lets allocations fail in a scope: those above `bytes`, and those that the session's account
+// refuses. One of a megabyte or more may also pause the statement, as count_work() does. The code
+// that opens the scope must catch the Refusal. The scope must not span a co_await.
 class AllocationLimit {
  public:
   // Sets no size limit, but still makes a failed allocation throw OutOfMemory.
@@ -60,10 +82,6 @@ class AllocationLimit {
         outer_(std::exchange(room_, std::min(room_, bytes))) {}
   ~AllocationLimit() { room_ = outer_; }
   AllocationLimit(const AllocationLimit&) = delete;
-
-  // Report that a large value was created (take) or destroyed (give_back).
-  static void take(size_t bytes);
-  static void give_back(size_t bytes);
 
   // Suspends the limit, for code that is called inside one but must not be aborted halfway.
   class Lifted {

@@ -4,11 +4,22 @@
 #include <exception>
 
 namespace quorate {
+namespace {
+
+// A stack can't be set aside, nor another exception thrown, while one is being handled.
+bool meter_may_act() {
+  return work_internal::meter != nullptr && std::uncaught_exceptions() == 0 &&
+         std::current_exception() == nullptr;
+}
+
+}  // namespace
 
 void work_internal::look() {
-  // A stack can't be set aside, nor another exception thrown, while one is being handled.
-  const bool handling = std::uncaught_exceptions() > 0 || std::current_exception() != nullptr;
-  left = meter == nullptr || handling ? static_cast<int64_t>(kWorkPerLook) : meter->look();
+  left = meter_may_act() ? meter->look() : static_cast<int64_t>(kWorkPerLook);
+}
+
+void work_internal::await_memory(size_t bytes) {
+  if (meter_may_act()) meter->await_memory(bytes);
 }
 
 void work_internal::append_in_steps(BytesView bytes, Bytes* out) {

@@ -6,7 +6,8 @@
 //
 //   - Pause the statement. Other sessions of the thread then run, so the caller must not hold a
 //     pointer into state that sessions share.
-//   - Throw a Refusal, if the statement was cancelled and is inside an Interruptible scope.
+//   - Throw a Refusal, if the statement was cancelled or is refused memory, and is inside an
+//     Interruptible scope.
 //
 // Code that cannot count its work, such as a library call, runs on another thread through apart().
 // If the thread has no meter, everything runs directly and without pauses.
@@ -36,6 +37,8 @@ class WorkMeter {
   virtual int64_t look() = 0;
   virtual void run_apart(absl::AnyInvocable<void()> work) = 0;
   virtual void discard(absl::AnyInvocable<void()> owner) = 0;
+  // Pauses the statement until it may allocate `bytes` more, if it can pause and has to.
+  virtual void await_memory(size_t /*bytes*/) {}
 
   int64_t left = kWorkPerLook;  // saved here while another meter is installed
   bool interruptible = false;
@@ -48,6 +51,7 @@ namespace work_internal {
 inline thread_local constinit WorkMeter* meter = nullptr;
 inline thread_local constinit int64_t left = 0;
 void look();
+void await_memory(size_t bytes);
 void append_in_steps(BytesView bytes, Bytes* out);
 }  // namespace work_internal
 

@@ -272,6 +272,7 @@ Task<Status> SqlWorkload::attempt(SqlClient* client, Random* random, Script* scr
   Result<SqlAnswer> answer = co_await client->query(std::move(begin), kQueryPatience);
   trail.done([&] { return tell(answer); });
   if (!answer.ok()) co_return answer.status();
+  bool saw_error = false;
   for (;;) {
     std::string text = script->next(*answer);
     if (script->give_up) co_return invalid_argument("rolled back by the client");
@@ -283,6 +284,7 @@ Task<Status> SqlWorkload::attempt(SqlClient* client, Random* random, Script* scr
     trail.done([&] { return tell(answer); });
     if (!answer.ok()) {
       if (!client->connected() || !script->expects(answer.status())) co_return answer.status();
+      saw_error = true;
       answer = SqlAnswer();
     }
     co_await think(env(), random);
@@ -293,6 +295,8 @@ Task<Status> SqlWorkload::attempt(SqlClient* client, Random* random, Script* scr
   const auto patience = script->leaves ? kLeavesAfter : draw_patience();
   answer = co_await client->query(std::move(commit), patience);
   trail.done([&] { return tell(answer); });
+  if (answer.ok() && answer->tag != "COMMIT" && !saw_error)
+    find("a block was rolled back, and its client saw no error", trail);
   if (answer.ok() && answer->tag != "COMMIT") co_return invalid_argument(answer->tag);
   if (answer.status().code() == StatusCode::kUnavailable)
     co_return ambiguous(answer.status().message());

@@ -82,7 +82,7 @@ bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates)
 // Made, used and destroyed on its reactor. Every member of NodeServices is set below or named here,
 // which tests/house/session_move_test.cc checks:
 //
-//   the node's, by its constructor: memory own_memory directory sequences system_tables
+//   the node's, by its constructor: directory sequences system_tables
 //     table_statistics defaults
 //   the reactor's own: core files sessions plans codecs advisory_locks notifications statements
 //     no_server past_catalogs usage

@@ -2,7 +2,6 @@
 
 #include "base/limits.h"
 #include "base/mark.h"
-#include "base/memory.h"
 #include "pgwire/client_text.h"
 #include "pgwire/row_encoder.h"
 #include "runtime/contain.h"
@@ -19,8 +18,9 @@ constexpr size_t kReadBytes = 64 * 1024;
 constexpr size_t kPipelineBytes = 4096;
 // Output beyond this leaves before the statement ends.
 constexpr size_t kOutBytesMax = 256 * 1024;
-// Buffers that grew larger than this for one message are given back.
-constexpr size_t kKeptBytesMax = 1024 * 1024;
+// Buffers that grew larger than this for one message are given back, and smaller ones when memory
+// is tight.
+constexpr size_t kKeptBytesMax = 1024 * 1024, kKeptBytesLeast = 16 * 1024;
 // What is read while a statement runs; the rest waits in the socket.
 constexpr size_t kAheadBytesMax = 1024 * 1024;
 // How long a notice waits for the end of its statement.
@@ -44,11 +44,9 @@ Status outcome_of_read(Status s, const CancelToken& token) {
   return s.ok() || token.cancelled() ? std::move(s) : client_gone();
 }
 
-Status reserve_bytes(size_t size, Bytes* buffer) {
-  return within_limits(AllocationLimit::kAnySize, [&] {
-    buffer->reserve(size);
-    return Status();
-  });
+bool is_worth_keeping(const Bytes& buffer, const MemoryAccount* memory) {
+  return buffer.capacity() <= kKeptBytesLeast ||
+         (buffer.capacity() <= kKeptBytesMax && !memory_is_tight(memory));
 }
 
 // The size of the message that `begun` is the start of, if its session can go on without it. Else 0.
@@ -82,6 +80,7 @@ Connection::Connection(runtime::Env& env, std::unique_ptr<runtime::Stream> strea
 Connection::~Connection() {
   if (notice_timer_ != 0) env_.executor->cancel_timer(notice_timer_);
   if (key_.pid != 0) cancels_->release(key_);
+  if (memory_ != nullptr) memory_->listen(nullptr);
 }
 
 Task<void> Connection::run() {
@@ -104,6 +103,7 @@ Task<void> Connection::run() {
 void Connection::end_session() {
   if (key_.pid != 0) cancels_->attach(key_, nullptr);
   session_.reset();
+  leave_account();
 }
 
 // In a catch clause: what runs has met a defect of the program (base/defect.h). The session's state
@@ -176,14 +176,14 @@ Task<void> Connection::serve() {
       if (!go_on) break;
     }
     in_at_ += frame_bytes_;
-    if (!held_.empty()) held_.clear();
+    if (!held_.empty()) Bytes().swap(held_);
   }
 }
 
 void Connection::tick() {
   if (session_ != nullptr && !ending_) session_->end_if_database_dropped();
-  const bool same_message =
-      session_ != nullptr && session_->is_running() && messages_ == messages_at_tick_ && !copying_;
+  const bool same_message = session_ != nullptr && session_->is_running() &&
+                            messages_ == messages_at_tick_ && !copying_ && !giving_up_;
   messages_at_tick_ = messages_;
   ticks_in_message_ = same_message ? ticks_in_message_ + 1 : 0;
   const bool checks = watch_.check > runtime::Duration::zero() && ticks_in_message_ > 0 &&
@@ -237,10 +237,11 @@ Task<void> Connection::read_ahead() {
 
 Task<Status> Connection::fill(CancelToken token) {
   while (reading_ahead_) CO_RETURN_IF_ERROR(co_await ahead_done_.wait(token));
-  // A long message grows here, where that may fail.
-  const size_t needed = in_.size() + std::max(ahead_.size(), kReadBytes);
-  if (in_.size() >= kReadBytes && needed > in_.capacity()) {
-    CO_RETURN_IF_ERROR(reserve_bytes(needed, &in_));
+  // A long message gets its room here, where that may wait or fail.
+  const size_t step = std::max(ahead_.size(), kReadBytes);
+  if (in_.size() >= kReadBytes && in_.size() + step > in_.capacity()) {
+    const size_t whole = session_ != nullptr ? in_at_ + refusable_bytes(pending()) : 0;
+    CO_RETURN_IF_ERROR(co_await reserve_input(std::max(whole, in_.size()) + step, token));
   }
   if (!ahead_.empty()) {
     in_.append(ahead_);
@@ -263,7 +264,8 @@ Task<Result<bool>> Connection::more_input() {
   if (ending_) co_return false;
   in_.erase(0, in_at_);
   in_at_ = 0;
-  if (in_.empty() && in_.capacity() > kKeptBytesMax) in_.shrink_to_fit();
+  if (in_.empty() && !is_worth_keeping(in_, memory_.get())) in_.shrink_to_fit();
+  if (env_.faults != nullptr && messages_ == messages_at_ready_) simulate_pressure();
 
   runtime::TimerId timer = 0;
   if (runtime::Duration limit = session_->idle_limit(); limit.count() > 0) {
@@ -280,8 +282,10 @@ Task<Result<bool>> Connection::more_input() {
   Status s = co_await input;
   if (direct) s = outcome_of_read(std::move(s), token);
   waiting_ = false;
-  if (in_.size() < kPipelineBytes) slices_.rested();
   if (timer != 0) env_.executor->cancel_timer(timer);
+  if (giving_up_ && !s.ok()) session_->cancel(s);
+  while (giving_up_) (void)co_await gave_up_.wait();
+  if (in_.size() < kPipelineBytes) slices_.rested();
   if (!s.ok() && is_gone(s)) co_return false;
   if (!s.ok()) co_return s;
   co_return true;
@@ -370,7 +374,9 @@ Status Connection::end_write(const Status& outcome) {
   writes_since_.reset();
   left_bytes_ += out_.size();
   out_.clear();
-  if (out_.capacity() > kKeptBytesMax) out_.shrink_to_fit();
+  // A statement that is still sending rows would only grow it again.
+  const bool is_needed = out_.capacity() <= kKeptBytesMax && messages_ != messages_at_ready_;
+  if (!is_needed && !is_worth_keeping(out_, memory_.get())) out_.shrink_to_fit();
   if (outcome.ok()) return Status();
   ending_ = true;
   return client_gone();
@@ -592,6 +598,7 @@ Task<void> Connection::sync() {
 
 void Connection::ready() {
   put_notifications();
+  memory_->end_statement(session_->transaction_status() == 'I');
   put_ready_for_query(out_, session_->transaction_status());
   move_due_ = options_.seating != nullptr && options_.seating->is_due(&ticket_);
   flush_wanted_ = true;
@@ -613,7 +620,7 @@ bool Connection::tell_error(const Status& error) {
     shutdown_ = error;  // run() sends it as FATAL
     return false;
   }
-  put_client_error(encoding(), "ERROR", error, out_);
+  put_client_error(encoding(), "ERROR", session_->first_cause(error), out_);
   if (lost_sync_) {
     fatal(violation("terminating connection because protocol synchronization was lost"));
     ending_ = true;

@@ -55,6 +55,7 @@ struct MovedConnection {
   std::shared_ptr<sql::MovedSession> session;
   Bytes in, out;
   sql::ClientWatch watch;
+  std::shared_ptr<MemoryAccount> memory;
 };
 using Departure = std::unique_ptr<MovedConnection>;  // null: the connection has ended
 
@@ -103,6 +104,16 @@ class Connection final : private sql::ResultSink {
   // --- connection_call.cc ---
   // Ends the implicit transaction, and sends the result unless it fails.
   runtime::Task<Status> call_function(BytesView body);
+
+  // --- connection_memory.cc ---
+  void use_account(std::shared_ptr<MemoryAccount> account);
+  std::shared_ptr<MemoryAccount> leave_account();
+  // Waits for room, and makes in_ so large. 53200 if the session may not have that much.
+  runtime::Task<Status> reserve_input(size_t bytes, runtime::CancelToken token);
+  void follow(MemoryNotice notice);
+  void end_for_memory(const Status& refusal);
+  runtime::Task<void> give_up_memory(Status refusal);
+  void simulate_pressure();
 
   // --- messages (connection.cc) ---
   runtime::Task<Result<bool>> more_input();
@@ -179,6 +190,10 @@ class Connection final : private sql::ResultSink {
   const ConnectionOptions options_;
   CancelKey key_;
   sql::ChannelSecurity channel_;
+  std::shared_ptr<MemoryAccount> memory_;  // while there is a session
+  std::shared_ptr<Connection*> notified_;  // notices that are on their way watch it
+  bool giving_up_ = false;                 // give_up_memory() runs
+  runtime::WaitList gave_up_{*env_.executor};
   std::unique_ptr<sql::Session> session_;
   sql::Slices slices_;
 

@@ -20,6 +20,7 @@ bool Connection::depart() {
   moved->to = *to;
   moved->ticket = ticket_;
   moved->session = session_->depart();
+  moved->memory = memory_;
   end_session();
   moved->in = Bytes(pending()) + ahead_;
   Bytes().swap(in_);
@@ -38,6 +39,7 @@ void Connection::arrive(sql::NodeServices* node, MovedConnection& moved) {
   out_ = std::move(moved.out);
   flush_wanted_ = true;
   watch_ = moved.watch;
+  use_account(std::move(moved.memory));
   sql::SessionOptions options;
   set_callbacks(options);
   session_ = sql::Session::arrive(node, std::move(options), *moved.session);

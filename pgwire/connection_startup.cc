@@ -3,6 +3,7 @@
 
 #include "base/limits.h"
 #include "base/mark.h"
+#include "base/memory_budget.h"
 #include "pgwire/connection.h"
 
 namespace quorate::pgwire {
@@ -158,6 +159,7 @@ Task<bool> Connection::open_session(StartupPacket packet) {
   options.ask_password = [this](const sql::scram::Verifier* verifier, bool cleartext) {
     return ask_password(verifier, cleartext);
   };
+  use_account(MemoryAccount::open(memory_budget()));
   set_callbacks(options);
   Result<std::unique_ptr<sql::Session>> session = co_await (*factory_)(std::move(options));
   if (!session.ok()) {
@@ -180,6 +182,7 @@ Task<bool> Connection::open_session(StartupPacket packet) {
 }
 
 void Connection::set_callbacks(sql::SessionOptions& options) {
+  options.memory = memory_.get();
   options.terminate = [this] { terminate(); };
   options.notified = [this] { ahead_done_.wake_all(); };
   options.watch_client = [this](const sql::ClientWatch& watch) {

@@ -10,11 +10,11 @@ namespace quorate::runtime {
 AlignedBuffer::AlignedBuffer(size_t capacity)
     : capacity_((capacity + kAlignment - 1) / kAlignment * kAlignment) {
   if (capacity_ == 0) return;
-  // allocate_memory() makes room from the reserve, or throws.
+  // allocate_uncharged() makes room from the reserve, or throws.
   for (size_t room = capacity_ + kAlignment;; room += capacity_) {
     data_ = static_cast<char*>(std::aligned_alloc(kAlignment, capacity_));
     if (data_ != nullptr) return;
-    void* const volatile block = allocate_memory(room);
+    void* const volatile block = allocate_uncharged(room);
     std::free(block);
   }
 }

@@ -40,6 +40,7 @@ enum class FaultPoint : uint8_t {
   kSmallBatches,    // sql: scans, top-N and index builds treat a few rows as many
   kGeneralCommit,   // range/store/commit_queue: a commit that need not wait takes the general path
   kLateQueue,       // range/store/commit_queue: evaluated commits wait long for their proposal
+  kMemoryPressure,  // pgwire/connection_memory: the node is short of memory
   kCount,
 };
 

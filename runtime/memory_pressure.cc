@@ -11,6 +11,7 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/memory_budget.h"
 
 namespace quorate::runtime {
 namespace {
@@ -72,7 +73,7 @@ bool memory_is_short() {
 
 void make_room(size_t bytes) {
   try {
-    void* const volatile block = allocate_memory(bytes);
+    void* const volatile block = allocate_uncharged(bytes);
     std::free(block);
   } catch (const std::bad_alloc&) {
     note_memory_shortage();
@@ -87,6 +88,7 @@ Status claim_room_for_writes(MemoryClaim& claim, size_t held, size_t more) {
 }
 
 bool has_room_for_message(size_t bytes) {
+  if (!memory_budget().has_room(kCopiesOfHeld * bytes)) return false;
   MemoryClaim claim;
   return claim_room_for_writes(claim, 0, bytes).ok();
 }

@@ -1,6 +1,6 @@
 // For what holds much memory without a statement's AllocationLimit (base/memory.h): caches, spare
 // stacks, and writes on their way to the store. Until the system refuses memory, as under
-// `ulimit -v`, nothing here changes a result. For any thread.
+// `ulimit -v`, or the machine's memory is nearly used up, nothing here changes a result. For any thread.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@ bool address_space_is_limited();
 // What is left of it now.
 size_t free_address_space();
 
-// The system has refused memory.
+// The system has refused memory, or has little left.
 void note_memory_shortage();
 // Whether it has in the last few seconds, or the reserve can't be refilled. Caches shrink meanwhile.
 bool memory_is_short();

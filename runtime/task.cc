@@ -93,7 +93,7 @@ void* allocate_frame(size_t bytes) {
     --pool.kept[size_class];
     return frame;
   }
-  return allocate_memory(size_class * kClassBytes);
+  return allocate_uncharged(size_class * kClassBytes);
 }
 
 void free_frame(void* frame, size_t bytes) {

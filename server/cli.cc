@@ -7,13 +7,13 @@
 #include <cmath>
 #include <iostream>
 
-#include "base/large_values.h"
 #include "base/log_format.h"
 #include "range/locality.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/memory_pressure.h"
 #include "runtime/real/machine_cores.h"
 #include "runtime/real/machine_memory.h"
+#include "runtime/real/memory_watch.h"
 #include "runtime/real/signals.h"
 #include "runtime/real/tls.h"
 #include "server/admin_client.h"
@@ -217,7 +217,6 @@ int start(const StartFlags& flags, const CLI::App* command) {
   options.node.settings = flags.settings;
   options.node.insecure = flags.insecure;
   options.node.space.memory = flags.sql_memory;
-  large_values::set_limit(flags.sql_memory + runtime::machine_memory() / 4);
   options.locked_store_bytes = flags.lock_pages;
   node::KvNodeOptions& kv = options.node.kv;
   kv.engine.large_memtable_bytes = flags.store_memory / 2;
@@ -287,6 +286,7 @@ int start(const StartFlags& flags, const CLI::App* command) {
         node.request_stop(true);
       },
       reload);
+  const runtime::MemoryWatch memory_watch(flags.sql_memory);
   if (Status opened = node.open(); !opened.ok())
     return opened.code() == StatusCode::kCancelled ? 0 : messages.failure(opened);
   auto started = node.started();
@@ -645,8 +645,8 @@ int run_command_line(int argc, char** argv) {
   start_command
       ->add_option(
           "--sql-memory", flags.sql_memory,
-          "memory shared by all statements for sorts, hash tables and results; the excess spills "
-          "to temporary files. Default: a quarter of the machine's memory, cgroup limit or ulimit")
+          "memory for all sessions. Above it they spill and then wait, and at twice as much the "
+          "largest fails. Default: a quarter of the machine's memory, cgroup limit or ulimit")
       ->transform(CLI::AsSizeValue(false))
       ->check(CLI::Range(uint64_t{1} << 20, uint64_t{1} << 50))
       ->type_name("SIZE (512MB)");

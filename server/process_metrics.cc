@@ -5,6 +5,7 @@
 
 #include <fstream>
 
+#include "base/memory_budget.h"
 #include "runtime/real/machine_memory.h"
 #include "runtime/real/tls.h"
 #include "runtime/sync.h"
@@ -30,6 +31,23 @@ void report_memory(Metrics& metrics) {
   std::ifstream("/proc/self/statm") >> size >> resident >> of_files;
   metrics.counter("quorate_memory_bytes", "Resident memory of the process, without mapped files")
       .set((resident - of_files) * ::sysconf(_SC_PAGESIZE));
+}
+
+void report_budget(Metrics& metrics) {
+  const MemoryBudget& budget = memory_budget();
+  const MemoryBudget::Counts counts = budget.counts();
+  metrics.counter("quorate_sql_memory_bytes", "Memory that is charged to sessions")
+      .set(budget.used());
+  metrics
+      .counter("quorate_sql_memory_limit_bytes",
+               "Memory of all sessions above which the largest user gets 53200")
+      .set(budget.limit());
+  metrics.counter("quorate_sql_memory_waits_total", "Times that a statement waited for memory")
+      .set(counts.waits);
+  metrics
+      .counter("quorate_sql_memory_refusals_total",
+               "Times that a session was refused memory because the node was short of it")
+      .set(counts.refusals);
 }
 
 void report_certificates(Metrics& metrics, runtime::Certificates* certificates) {
@@ -58,6 +76,7 @@ runtime::Task<void> report_process(runtime::Env* env, const runtime::RealEnvOpti
   for (;;) {
     report_disk(metrics, options->data_directory);
     report_memory(metrics);
+    report_budget(metrics);
     report_certificates(metrics, options->certificates.get());
     const Status slept = co_await runtime::sleep_for(*env->executor, kProcessReportInterval);
     if (!slept.ok()) co_return;

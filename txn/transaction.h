@@ -258,6 +258,8 @@ class Transaction {
   // to its ranges.
   virtual runtime::Task<Status> relieve() = 0;
   virtual bool needs_relief() const { return false; }  // false: relieve() would do nothing
+  // Between two statements, when memory is tight: sends the buffered writes to their ranges.
+  virtual runtime::Task<Status> spill_idle() { co_return Status(); }
   // After relieve(): the statement reads none of its writes to this table, and nothing runs inside
   // it, until settle(). If it has outgrown the buffer, they may then go straight into runs.
   virtual void stream_writes(TableId) {}

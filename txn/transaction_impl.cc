@@ -471,6 +471,11 @@ Task<Status> TransactionImpl::commit() {
   if (!bulk && buffer_.rows() > node.options.commit_rows_max) bulk = co_await commits_as_runs();
   if (bulk && has_guessed()) co_return state_.fail(aborted("the guessed row is too large"));
   if (bulk) co_return co_await commit_bulk();
+  Result<MemoryHold> copies = MemoryHold();
+  if (const size_t bytes = kCopiesOfWrite * buffer_.bytes(); channel_.must_hold_memory(bytes)) {
+    copies = co_await channel_.hold_memory(bytes);
+    if (!copies.ok()) co_return state_.fail_commit(copies.status());
+  }
   CommitWork work = commit_work();
   if (!guess_.is_verified_by(work)) co_return state_.fail(aborted("no write verifies the guess"));
   if (work.writes.empty()) {

@@ -72,6 +72,7 @@ class TransactionImpl : public Transaction {
   Status load(BytesView key, BytesView value, bool must_be_absent) override;
   Status load_from(BytesView key, BytesView value, Timestamp base) override;
   runtime::Task<Status> relieve() override { return bulk_.relieve(); }
+  runtime::Task<Status> spill_idle() override { return bulk_.spill_idle(); }
   bool needs_relief() const override { return bulk_.needs_relief(); }
   void stream_writes(TableId table) override { bulk_.stream_writes(table); }
   runtime::Task<Status> settle() override { return bulk_.settle(); }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mark.h"
+#include "runtime/memory_wait.h"
 
 namespace quorate::txn {
 
@@ -176,6 +177,13 @@ Task<Status> TxnChannel::observe_clock(Target target, KeySpan span, uint64_t pat
   if (response.outcome == range::Outcome::kRangeMismatch)
     co_return unavailable("the range has changed");
   co_return response.error;
+}
+
+runtime::Task<Result<MemoryHold>> TxnChannel::hold_memory(size_t bytes) {
+  if (!must_hold_memory(bytes)) co_return MemoryHold();
+  runtime::Task<Result<MemoryHold>> holding =
+      runtime::wait_and_hold(node_.sender.executor(), memory(), bytes, token);
+  co_return co_await holding;
 }
 
 }  // namespace quorate::txn

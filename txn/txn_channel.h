@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "base/memory_account.h"
 #include "range/serve/leaseholder.h"
 #include "txn/node_parts.h"
 #include "txn/retry.h"
@@ -12,9 +13,15 @@
 
 namespace quorate::txn {
 
+// The request, the command, the log entry and the memtable's row exist at the same time.
+inline constexpr size_t kCopiesOfWrite = 4;
+
 class TxnChannel {
  public:
-  explicit TxnChannel(NodeParts& node) : node_(node) {}
+  explicit TxnChannel(NodeParts& node) : node_(node) {
+    if (MemoryAccount* const account = MemoryAccount::current())
+      memory_ = account->shared_from_this();
+  }
   TxnChannel(const TxnChannel&) = delete;
 
   range::TxnHeader header;
@@ -62,6 +69,14 @@ class TxnChannel {
   using Observed = std::vector<range::ObservedClock>;
   // For a statement that is suspended and resumed, or run again.
   Observed exchange_observed(Observed other) { return std::exchange(observed_, std::move(other)); }
+  // Of the session that has begun the transaction. Null for the node's own transactions.
+  MemoryAccount* memory() const { return memory_.get(); }
+  // Raft and the store make copies of a write, and can neither wait for memory nor fail. So the
+  // session waits for `bytes` before it sends the write, and holds them until it has the answer.
+  bool must_hold_memory(size_t bytes) const {
+    return memory_ != nullptr && bytes > kSmallWorkBytes;
+  }
+  runtime::Task<Result<MemoryHold>> hold_memory(size_t bytes);
   NodeParts& node() const { return node_; }
 
  private:
@@ -72,6 +87,7 @@ class TxnChannel {
   void note_store(RangeId range, StoreId store, Timestamp now);
 
   NodeParts& node_;
+  std::shared_ptr<MemoryAccount> memory_;
   // Which store served a range last, and its clock when the transaction first met it. Where the
   // lease has moved since, the new leaseholder sees that the clock is from before its lease and
   // does not use it (safety: observed). Few, so they are searched one by one.

@@ -64,6 +64,23 @@ std::unique_ptr<Workload> make_prepared(runtime::Random random) {
   return make(random);
 }
 
+// The same workloads under a name for which the simulator brings memory pressure about.
+template <class Calm>
+class ShortOfMemory : public Calm {
+ public:
+  using Calm::Calm;
+  std::string_view name() const override { return "sql-memory"; }
+};
+
+std::unique_ptr<Workload> make_short_of_memory(runtime::Random random) {
+  static constexpr std::array kMakers{
+      &make_workload<ShortOfMemory<SqlAppend>>, &make_workload<ShortOfMemory<SqlBank>>,
+      &make_workload<ShortOfMemory<SqlCounter>>, &make_workload<ShortOfMemory<SqlBulk>>,
+      &make_workload<ShortOfMemory<Prepared<SqlCounter>>>};
+  const auto make = kMakers[random.below(kMakers.size())];
+  return make(random);
+}
+
 }  // namespace
 
 std::span<const WorkloadKind> sql_workload_kinds() {
@@ -104,6 +121,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-recipes", make_workload<SqlRecipes>},
       {"sql-workers", make_workload<SqlWorkers>},
       {"sql-holders", make_workload<SqlHolders>},
+      {"sql-memory", make_short_of_memory},
   };
   return kKinds;
 }

@@ -1,6 +1,5 @@
 #include "runtime/real/allocations.h"
 
-#include <cstdlib>
 #include <new>
 
 #include "base/memory.h"
@@ -19,8 +18,8 @@ void* operator new(size_t bytes) {
   return quorate::allocate_memory(bytes == 0 ? 1 : bytes);
 }
 void* operator new[](size_t bytes) { return operator new(bytes); }
-void operator delete[](void* memory) noexcept { std::free(memory); }
-void operator delete[](void* memory, size_t) noexcept { std::free(memory); }
-void operator delete(void* memory) noexcept { std::free(memory); }
-void operator delete(void* memory, size_t) noexcept { std::free(memory); }
+void operator delete[](void* memory) noexcept { quorate::free_memory(memory); }
+void operator delete[](void* memory, size_t) noexcept { quorate::free_memory(memory); }
+void operator delete(void* memory) noexcept { quorate::free_memory(memory); }
+void operator delete(void* memory, size_t) noexcept { quorate::free_memory(memory); }
 #endif

@@ -35,10 +35,6 @@ void configure_allocator(int, char**, char**) {
                                                                      char**) = configure_allocator;
 #endif
 
-void purge_allocator() {
-  if (mallctl != nullptr) mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);  // all arenas
-}
-
 class MappedReserve final : public MemoryReserve {
  public:
   void purge() override {
@@ -84,6 +80,10 @@ class MappedReserve final : public MemoryReserve {
 };
 
 }  // namespace
+
+void purge_allocator() {
+  if (mallctl != nullptr) mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);  // all arenas
+}
 
 void keep_memory_reserve() {
   static MappedReserve reserve;

@@ -55,6 +55,8 @@ constexpr FaultPointInfo kInfos[] = {
     {FaultPoint::kGeneralCommit, "point-general-commit",
      "a commit that need not wait takes the general path", 1.0},
     {FaultPoint::kLateQueue, "point-late-queue", "evaluated commits are proposed late", 0.05},
+    {FaultPoint::kMemoryPressure, "point-memory-pressure",
+     "sessions spill, wait or are refused as if memory were short (only in sql-memory)", 0},
 };
 static_assert(std::size(kInfos) == kFaultPoints);
 

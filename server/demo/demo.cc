@@ -6,6 +6,8 @@
 
 #include <cerrno>
 
+#include "runtime/real/machine_memory.h"
+#include "runtime/real/memory_watch.h"
 #include "runtime/real/signals.h"
 #include "server/demo/control_socket.h"
 
@@ -57,6 +59,7 @@ int run_demo(const DemoFlags& flags) {
         stops.notify_all();
       },
       [] {});  // at SIGHUP there is nothing to reload
+  const runtime::MemoryWatch memory_watch(runtime::machine_memory() / 4);
   DemoCluster cluster(flags);
   DemoDispatcher dispatcher(cluster);
   if (Status started = cluster.start_all(&dispatcher); !started.ok()) {

@@ -39,8 +39,7 @@ Task<Status> prepare(CommandContext call, const PrepareStatement* s) {
     co_return Status(StatusCode::kAlreadyExists, sqlstate::kDuplicatePreparedStatement,
                      "prepared statement \"" + s->name + "\" already exists");
   }
-  CO_RETURN_IF_ERROR(
-      session.preparer.check_room_for_statement(call.statement->parsed.source().size()));
+  CO_RETURN_IF_ERROR(session.preparer.check_room_for_statement());
   auto prepared = std::make_shared<PreparedStatement>();
   prepared->parsed = s->body;
   prepared->declared = s->params;

@@ -44,7 +44,10 @@ Task<Status> commit_block(CommandContext call, bool chain) {
   std::string_view tag = "COMMIT";
   if (session.transaction.block == Block::kFailed) {
     if (!session.node.client.planted.has<"failed_block_commits">()) tag = "ROLLBACK";
+    // A client that has seen no error would take any tag for success (safety: untold-failure).
+    Status untold = session.transaction.untold_failure;
     co_await session.block.rollback_all();
+    if (!untold.ok() && !session.node.client.planted.has<"idle_failure_untold">()) co_return untold;
   } else {
     if (session.transaction.block != Block::kExplicit)
       call.warn(sqlstate::kNoActiveSqlTransaction, "there is no transaction in progress");
@@ -86,8 +89,10 @@ Task<Status> savepoint_statement(CommandContext call, const TransactionStatement
     while (at > 0 && transaction.savepoints[at - 1].name != t->savepoint) --at;
     if (at == 0) co_return no_savepoint(t->savepoint);
     if (t->kind == Kind::kRelease) block.release_savepoint(at - 1);
-    if (t->kind == Kind::kRollbackTo)
+    if (t->kind == Kind::kRollbackTo) {
+      call.session.transaction.untold_failure = Status();
       CO_RETURN_IF_ERROR(co_await block.rollback_to_savepoint(at - 1));
+    }
   }
   call.sink->complete(call.statement->tag);
   co_return Status();

@@ -32,7 +32,7 @@ SessionContext::SessionContext(NodeContext& node, SessionState state)
 void SessionContext::close() {
   // Executions look at the transaction, which rolls back by itself.
   portals.open.clear();
-  renew(transaction, &node.memory, &node.catalog.table_locks());
+  renew(transaction, &node.catalog.table_locks());
   renew(statement);
 }
 
@@ -48,7 +48,7 @@ Result<Datum> SessionContext::await(AwaitedCalls::Key key, AwaitedCalls::Work wo
 void SessionContext::follow_settings() {
   const int64_t transaction_micros = eval.io.transaction_micros;
   eval.io = settings.typed().io;
-  eval.io.memory_limit = node.memory.value_limit(settings.typed().statement_memory);
+  eval.io.memory_limit = value_limit(node.space.memory, settings.typed().statement_memory);
   eval.io.catalog = this;
   eval.io.tid_aliases = &this->state.tid_aliases;
   eval.io.types = &types;

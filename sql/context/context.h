@@ -39,7 +39,7 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
 
   NodeContext& node;
   SessionState state;
-  TransactionState transaction{&node.memory, &node.catalog.table_locks()};
+  TransactionState transaction{&node.catalog.table_locks()};
   StatementState statement;
 
   Settings& settings = state.settings;

@@ -16,7 +16,7 @@
 #include "sql/context/node_interface.h"
 #include "sql/context/past_catalogs.h"
 #include "sql/context/plan_cache.h"
-#include "sql/exec/spill/memory_budget.h"
+#include "sql/exec/spill/statement_memory.h"
 #include "sql/exec/spill/temporary_rows.h"
 #include "sql/monitor/statement_stats.h"
 #include "sql/settings/server_defaults.h"
@@ -40,7 +40,7 @@ class SessionHandle {
 
 // What a node's statements have for sorting, hashing and keeping rows.
 struct StatementSpace {
-  uint64_t memory = 1u << 30;                // all together
+  uint64_t memory = 1u << 30;                // --sql-memory, which no statement may exceed
   size_t share_max = SIZE_MAX;               // of one sort or hash table, whatever work_mem says
   uint64_t disk_kept_free = 0;               // what temporary files leave on the disk
   runtime::TemporarySpace* files = nullptr;  // where these are; null: on the node's disk, if it can
@@ -53,8 +53,6 @@ struct NodeContext {
       : client(client),
         catalog(catalog),
         space(space),
-        memory(first != nullptr ? first->memory
-                                : own_memory.emplace(space.memory, client.env().metrics)),
         directory(first != nullptr ? first->directory : SessionDirectory()),
         table_statistics(first != nullptr ? first->table_statistics
                                           : std::make_shared<StatisticsCache>()),
@@ -73,8 +71,6 @@ struct NodeContext {
   CatalogManager& catalog;
   const StatementSpace space;
   const runtime::CoreId core = runtime::this_core();
-  std::optional<MemoryBudget> own_memory;
-  MemoryBudget& memory;
   std::unique_ptr<TemporaryFiles> files;
   const SystemTables* system_tables = &sql::system_tables();
   NodeInterface no_server;

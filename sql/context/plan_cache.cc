@@ -1,12 +1,24 @@
 #include "sql/context/plan_cache.h"
 
 #include "base/mark.h"
+#include "base/memory_budget.h"
 
 namespace quorate::sql {
 namespace {
 constexpr size_t kInternedMax = 1024, kInternedBytesMax = 1u << 20;
 
 size_t partitions_in(const StatementRef& s) { return s && s->plan ? s->plan->partitions : 0; }
+
+size_t bytes_in(const StatementRef& s) {
+  constexpr size_t kTreeBytesPerByte = 32;
+  return s ? s->plan_bytes + kTreeBytesPerByte * s->parsed.source().size() : 0;
+}
+
+size_t cached_bytes_max() {
+  const MemoryBudget& budget = memory_budget();
+  if (!budget.is_on()) return SIZE_MAX;
+  return budget.limit() / (budget.is_tight() ? 64 : 8);
+}
 }  // namespace
 
 StatementRef PlanCache::find(std::string_view key) {
@@ -18,17 +30,26 @@ StatementRef PlanCache::find(std::string_view key) {
 }
 
 void PlanCache::put(std::string_view key, StatementRef statement) {
-  if (key.size() > kKeyBytesMax) return;
+  if (key.size() > kKeyBytesMax || bytes_in(statement) > cached_bytes_max() / 2) return;
   partitions_ += partitions_in(statement);
+  bytes_ += bytes_in(statement);
   if (auto it = index_.find(key); it != index_.end()) {
     partitions_ -= partitions_in(it->second->statement);
+    bytes_ -= bytes_in(it->second->statement);
     it->second->statement = std::move(statement);
     return;
   }
   entries_.push_front({std::string(key), std::move(statement)});
   index_.emplace(entries_.front().key, entries_.begin());
-  while (entries_.size() > kEntriesMax || (partitions_ > kPartitionsMax && entries_.size() > 1)) {
+  trim();
+}
+
+void PlanCache::trim() {
+  const size_t bytes_max = cached_bytes_max();
+  while (entries_.size() > kEntriesMax || bytes_ > bytes_max ||
+         (partitions_ > kPartitionsMax && entries_.size() > 1)) {
     partitions_ -= partitions_in(entries_.back().statement);
+    bytes_ -= bytes_in(entries_.back().statement);
     MARK("sql: a plan leaves the cache");
     index_.erase(entries_.back().key);
     entries_.pop_back();
@@ -54,7 +75,7 @@ uint32_t PlanCache::intern(const std::string& settings) {
 void PlanCache::clear() {
   index_.clear();
   entries_.clear();
-  partitions_ = 0;
+  partitions_ = bytes_ = 0;
 }
 
 std::shared_ptr<const RowCodec> CodecCache::codec(const TablePtr& table) {

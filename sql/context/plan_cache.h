@@ -34,6 +34,8 @@ class PlanCache {
   uint32_t intern(const std::string& settings);
   // A number that no other call returns, for keys.
   uint64_t next_number() { return ++numbers_; }
+  // Drops the least recently used plans until the rest fit into their share of the memory budget.
+  void trim();
   void clear();
   size_t size() const { return entries_.size(); }
   uint64_t hits() const { return hits_; }
@@ -48,7 +50,7 @@ class PlanCache {
   size_t interned_bytes_ = 0;
   std::map<std::string, uint32_t> interned_;
   uint32_t next_interned_ = 1;
-  size_t partitions_ = 0;
+  size_t partitions_ = 0, bytes_ = 0;
   uint64_t hits_ = 0, numbers_ = 0;
 };
 

@@ -2,6 +2,7 @@
 
 #include "base/mark.h"
 #include "base/memory.h"
+#include "base/memory_account.h"
 #include "base/work_meter.h"
 #include "sql/context/context.h"
 #include "sql/exec/explain.h"
@@ -51,6 +52,7 @@ PlanRef custom_plan(SessionContext& session, const Plan& generic, std::span<cons
   }
   if (const StatementRef known = session.node.plans.find(key)) return known->plan;
 
+  const MemoryMeasure planned;
   const TypeScope types(session.eval.io);
   PlanContext context = session.preparer.plan_context();
   context.tables = generic.tables;
@@ -64,6 +66,7 @@ PlanRef custom_plan(SessionContext& session, const Plan& generic, std::span<cons
   session.node.statements.count_planned();
   auto entry = std::make_shared<CachedStatement>();
   entry->plan = *made;
+  entry->plan_bytes = planned.bytes();
   session.node.plans.put(key, std::move(entry));
   return *made;
 }

@@ -71,7 +71,7 @@ void PlanRunner::fill_exec(ExecContext* exec, std::span<const Datum> params) {
       s_.transaction.shows_snapshot_catalog() ? &s_.transaction.snapshot_catalog : nullptr;
   exec->client = &s_.node.client;
   const Settings::Typed& settings = s_.settings.typed();
-  exec->memory.use(&s_.node.memory);
+  exec->memory.restrict_to(s_.node.space.memory);
   exec->memory.restrict_to(settings.statement_memory);
   exec->sort_share = std::min(settings.work_mem, s_.node.space.share_max);
   exec->hash_share = std::min(settings.hash_mem(), s_.node.space.share_max);
@@ -340,15 +340,9 @@ bool PlanRunner::may_end_uncertainty(const Invocation& r) const {
 // its rows has left.
 bool PlanRunner::holds_output(const ResultSink& sink) {
   if (!scans_.writes || !scans_.output_from || s_.in_routine()) return false;
-  if (scans_.output == nullptr) {
-    scans_.output = std::make_unique<StatementMemory>();
-    scans_.output->use(&s_.node.memory);
-  }
   const uint64_t bytes = sink.mark() - *scans_.output_from;
-  if (bytes > scans_.output->used()) scans_.output->add(bytes - scans_.output->used());
-  if (bytes <= kHeldOutputMax && !scans_.output->is_short()) return true;
+  if (bytes <= kHeldOutputMax && !should_shed(bytes, limits::kShareLeast)) return true;
   scans_.output_from.reset();
-  scans_.output.reset();
   return false;
 }
 

@@ -105,7 +105,6 @@ class PlanRunner final : public SessionEffects {
     ScanLocks locks;
     bool counted = false, writes = false;
     std::optional<uint64_t> output_from;  // the sink's mark, while none of the output has left
-    std::unique_ptr<StatementMemory> output;
   } scans_;
   GuessPace guess_pace_;
   TemporaryUse temporary_use_;  // by all statements and portals

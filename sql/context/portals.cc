@@ -17,14 +17,6 @@ using runtime::Task;
 namespace {
 
 constexpr size_t kPortalsMax = 10'000;
-constexpr size_t kPortalBytesMax = 64u << 20;  // of their texts and parameters
-
-size_t portal_bytes(const Portal& portal) {
-  size_t bytes = portal.name.size() + portal.text.size();
-  if (portal.prepared != nullptr) bytes += portal.prepared->text.size();
-  for (const Datum& value : portal.params) bytes += sizeof value + value.heap_bytes();
-  return bytes;
-}
 
 uint64_t present_mark(txn::Transaction& txn) {
   const uint64_t mark = txn.savepoint();
@@ -67,18 +59,11 @@ Status Portal::check_runnable() const {
 }
 
 // The unnamed portal always has room: a client needs it to close the others.
-Status Portals::check_room_for_portal(const Portal& added) const {
-  if (portal_bytes(added) <= kAlwaysFitsBytes && open.size() < kPortalsMax) return Status();
-  size_t count = 0, bytes = 0;
-  for (const auto& [name, portal] : open) {
-    if (name.empty()) continue;
-    ++count;
-    bytes += portal_bytes(*portal);
-  }
-  if (count < kPortalsMax && bytes < kPortalBytesMax) return Status();
+Status Portals::check_room_for_portal() const {
+  const size_t count = open.size() - open.count(std::string_view());
+  if (count < kPortalsMax) return Status();
   return resource_exhausted("too many portals in one session")
-      .with_detail(
-          fmt::format("The session has {}, with {} bytes of text and parameters.", count, bytes));
+      .with_detail(fmt::format("The session has {}.", count));
 }
 
 // A portal with a row limit: it stays where it stopped, and its transaction with it.
@@ -269,7 +254,7 @@ Result<PlanRef> Portals::plan_with_keys(const CachedStatement& statement) {
 }
 
 Task<Status> Portals::start_cursor(Portal* portal) {
-  CO_RETURN_IF_ERROR(check_room_for_portal(*portal));
+  CO_RETURN_IF_ERROR(check_room_for_portal());
   portal->is_cursor = true;
   portal->vacated_mark = s_.transaction.vacated_keys.mark();
   portal->snapshot = s_.transaction.txn->read_timestamp();
@@ -377,6 +362,16 @@ std::vector<CursorRow> Portals::list_cursors() const {
                    .created = p->made});
   }
   return out;
+}
+
+Task<Status> Portals::spill_cursors() {
+  for (auto& [name, portal] : open) {
+    Portal* p = portal.get();
+    if (p->rows == nullptr || p->failed || !p->rows->full()) continue;
+    p->exec.cancel = s_.cancel;
+    CO_RETURN_IF_ERROR(co_await p->rows->relieve());
+  }
+  co_return Status();
 }
 
 // --- the end ---

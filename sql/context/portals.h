@@ -11,10 +11,6 @@ namespace quorate::sql {
 
 class SessionContext;
 
-// Of a prepared statement or a portal. Up to this size only their number is limited, which saves
-// adding up the others.
-inline constexpr size_t kAlwaysFitsBytes = 2048;
-
 // 34000.
 Status no_cursor(const std::string& name);
 
@@ -65,7 +61,7 @@ class Portals {
   using Map = std::map<std::string, std::unique_ptr<Portal>, std::less<>>;
   Map open;
 
-  Status check_room_for_portal(const Portal& added) const;
+  Status check_room_for_portal() const;
   runtime::Task<Status> execute_some(Portal* portal, uint64_t rows_max, ResultSink* sink);
   // `next`: the plan that is about to run. Null: a statement without one, which may write.
   runtime::Task<Status> settle_portals(const Plan* next);
@@ -83,6 +79,8 @@ class Portals {
   std::vector<CursorRow> list_cursors() const;
 
   // --- for the transaction block ---
+  // Moves the rows that cursors keep to temporary files, if memory is tight.
+  runtime::Task<Status> spill_cursors();
   runtime::Task<Status> hold_cursors();
   // Computes the rows that are left, so that the cursor can outlive its transaction.
   runtime::Task<Status> finish_cursor(Portal* portal);

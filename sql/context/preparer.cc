@@ -1,6 +1,7 @@
 #include "sql/context/preparer.h"
 
 #include "base/memory.h"
+#include "base/memory_account.h"
 #include "base/work_meter.h"
 #include "runtime/fault_points.h"
 #include "sql/analyze/reached_tables.h"
@@ -25,7 +26,6 @@ namespace {
 // More literals than that are data (a bulk INSERT), which comes only once.
 constexpr size_t kLiteralsMax = 100;
 constexpr size_t kPreparedMax = 10'000;
-constexpr size_t kPreparedBytesMax = 32u << 20;  // of their texts
 
 // The client has been told what a prepared statement gives.
 Status check_same_result(const CachedStatement* before, const CachedStatement& now) {
@@ -212,6 +212,7 @@ Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vect
     return StatementRef(out);
   }
   s_.perhaps_fail_check();
+  const MemoryMeasure planned;
   AnalyzeContext context = analyze_context();
   context.params = std::move(params);
   context.infer_params = infer;
@@ -243,6 +244,7 @@ Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vect
   out->params = std::move(context.params);
   allow_custom_plans(s_, *out->plan, std::move(query), out->params.size());
   s_.node.statements.count_planned();
+  out->plan_bytes = planned.bytes();
   out->reusable = !context.uncacheable;
   out->cacheable = !context.uncacheable && s_.transaction.writer == nullptr &&
                    s_.statement.hidden_indexes_of.empty();
@@ -473,17 +475,11 @@ const CachedStatement* Preparer::current_now(const PreparedStatement& prepared) 
 }
 
 // The unnamed statement always has room: a client needs them to close the others.
-Status Preparer::check_room_for_statement(size_t size) const {
-  if (size <= kAlwaysFitsBytes && s_.state.prepared.size() < kPreparedMax) return Status();
-  size_t count = 0, bytes = 0;
-  for (const auto& [name, prepared] : s_.state.prepared) {
-    if (name.empty()) continue;
-    ++count;
-    bytes += name.size() + prepared->text.size() + prepared->statement.size();
-  }
-  if (count < kPreparedMax && bytes < kPreparedBytesMax) return Status();
+Status Preparer::check_room_for_statement() const {
+  const size_t count = s_.state.prepared.size() - s_.state.prepared.count(std::string_view());
+  if (count < kPreparedMax) return Status();
   return resource_exhausted("too many prepared statements in one session")
-      .with_detail(fmt::format("The session has {}, with {} bytes of text.", count, bytes));
+      .with_detail(fmt::format("The session has {}.", count));
 }
 
 std::vector<PreparedRow> Preparer::list_prepared() const {

@@ -52,7 +52,7 @@ class Preparer {
   bool find_prepared(PreparedStatement* prepared);
   runtime::Task<Result<StatementRef>> current(PreparedStatement* prepared);
   const CachedStatement* current_now(const PreparedStatement& prepared);
-  Status check_room_for_statement(size_t size) const;
+  Status check_room_for_statement() const;
   std::vector<PreparedRow> list_prepared() const;
 
   // Of the last analysis, which may have been a Describe's. Told when its statement runs.

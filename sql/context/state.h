@@ -109,8 +109,7 @@ struct Savepoint {
 // Lives until the client's transaction commits or rolls back. `txn` may be replaced during that
 // time, when the first statement is retried.
 struct TransactionState {
-  TransactionState(MemoryBudget* memory, locks::ReactorLocks* reactor)
-      : deferred(memory), locks(*reactor) {}
+  explicit TransactionState(locks::ReactorLocks* reactor) : locks(*reactor) {}
 
   bool in_block() const { return block == Block::kExplicit || block == Block::kFailed; }
   bool has_modes() const { return modes.isolation || modes.read_only || modes.deferrable; }
@@ -128,6 +127,8 @@ struct TransactionState {
   bool holds_rows() const { return txn->has_writes() || txn->has_locks(); }
 
   Block block = Block::kNone;
+  // Why the block failed while its client was idle, until the client has been told.
+  Status untold_failure;
   TransactionModes modes;
   uint64_t statements = 0;  // that have succeeded
   uint64_t begun = 0;       // statements, those inside routines included

@@ -401,7 +401,7 @@ TransactionBlock::Ended TransactionBlock::forget_transaction(bool committed) {
   s_.usage.end(committed, ended.how.undone);
   if (t_.locks.has_claims()) ended.claims_gone = t_.locks.release_since(0);
   const bool modes_were_shown = t_.block != Block::kNone || t_.has_modes();
-  renew(t_, &s_.node.memory, &s_.node.catalog.table_locks());
+  renew(t_, &s_.node.catalog.table_locks());
   s_.state.tid_aliases.end_transaction();
   if (modes_were_shown) show_modes();
   return ended;

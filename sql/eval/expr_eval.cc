@@ -768,8 +768,6 @@ void Compiler::fold(Node& n, const Expr& e) {
   Datum v;
   if (!run_root(n, frame, &v)) return;
   n.value = std::move(v).own();
-  // The plan keeps it, so it counts against the limit of the planner.
-  if (n.value.heap_bytes() >= kLargeBlockBytes) AllocationLimit::take(n.value.heap_bytes());
   n.args.clear();
   n.run = eval_const;
 }

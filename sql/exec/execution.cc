@@ -294,7 +294,10 @@ bool may_meet_nodes_late(const Plan& plan) {
     if (node->children.size() != 1 || node->kind == NodeKind::kLookupJoin) break;
   }
   const auto* scan = node->get_if<TableScanNode>();
-  return scan != nullptr ? !scan->covered : node->kind != NodeKind::kPointGet;
+  if (scan != nullptr) return !scan->covered;
+  // Wide rows of several keys are read in parts.
+  const auto* points = node->get_if<PointGetNode>();
+  return points == nullptr || points->keys.size() > 1 || points->key_array.valid();
 }
 
 Status run_statement_again(ExecContext& context) {

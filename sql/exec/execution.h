@@ -2,7 +2,7 @@
 //
 // Rows come in batches; a portal with a row limit simply stops asking. Everything the execution
 // reads and writes goes through one transaction; it holds no lock on anything else. Sorts, hash
-// tables and kept rows are counted (sql/exec/spill/memory_budget.h); what outgrows its share goes to
+// tables and kept rows are counted (sql/exec/spill/statement_memory.h); what outgrows its share goes to
 // temporary files.
 //
 // At READ COMMITTED an execution starts over by itself, at a new snapshot and with the locks that it
@@ -15,7 +15,7 @@
 #include <memory>
 
 #include "runtime/cancel.h"
-#include "sql/exec/spill/memory_budget.h"
+#include "sql/exec/spill/statement_memory.h"
 #include "sql/plan/plan.h"
 #include "txn/transaction.h"
 

@@ -130,15 +130,9 @@ size_t count_tokens(std::string_view sql) {
   return count;
 }
 
-Status check_length(std::string_view sql, uint64_t sql_memory) {
-  constexpr uint64_t kBytesPerToken = 400, kTokensAlwaysAllowed = 100'000;
-  const uint64_t limit = std::max(sql_memory / kBytesPerToken * 2, kTokensAlwaysAllowed);
-  RETURN_IF_ERROR(check_length(sql));
-  if (!has_more_tokens(sql, limit)) return {};
-  return Status(StatusCode::kResourceExhausted, sqlstate::kOutOfMemory, "out of memory")
-      .with_detail("This node has memory for a query string of " + std::to_string(limit) +
-                   " tokens.")
-      .with_hint("Send several statements, use COPY, or raise --sql-memory.");
+size_t library_bytes(std::string_view sql) {
+  constexpr size_t kBytesPerToken = 400, kCopiesOfText = 5;
+  return count_tokens(sql) * kBytesPerToken + sql.size() * kCopiesOfText;
 }
 
 Status check_length(std::string_view sql) {

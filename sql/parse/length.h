@@ -16,7 +16,7 @@ size_t count_tokens(std::string_view sql);
 // 54000 beyond kTokensMax. 54001 for thousands of operators or comments with nothing between them,
 // which take the scanner time in the square of their number.
 Status check_length(std::string_view sql);
-// Also 53200, if its trees would take more than twice the node's SQL memory.
-Status check_length(std::string_view sql, uint64_t sql_memory);
+// About what libpg_query allocates for the text. It calls malloc, so no session is charged for that.
+size_t library_bytes(std::string_view sql);
 
 }  // namespace quorate::sql

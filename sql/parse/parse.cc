@@ -10,6 +10,7 @@ extern "C" {
 #include <span>
 
 #include "base/memory.h"
+#include "base/memory_account.h"
 #include "base/work_meter.h"
 #include "sql/parse/as_of.h"
 #include "sql/parse/command_tag.h"
@@ -100,7 +101,7 @@ std::string whole_characters(std::string_view message) {
 // The library's default takes the aligned operator new, which knows nothing of base/memory.h.
 class TreeBlocks final : public std::pmr::memory_resource {
   void* do_allocate(size_t bytes, size_t) override { return allocate_memory(bytes); }
-  void do_deallocate(void* block, size_t, size_t) override { std::free(block); }
+  void do_deallocate(void* block, size_t, size_t) override { free_memory(block); }
   bool do_is_equal(const memory_resource& other) const noexcept override { return this == &other; }
 };
 
@@ -185,7 +186,9 @@ Result<std::vector<ParsedStatement>> parse_here(std::string_view sql) {
 Result<std::vector<ParsedStatement>> parse(std::string_view sql) {
   count_work(kItemWork * sql.size());
   if (sql.size() <= kParsedInPlaceMax) return parse_here(sql);
-  return apart([text = copy_counted(sql)] { return parse_here(text); });
+  RETURN_IF_ERROR(check_length(sql));
+  ASSIGN_OR_RETURN(MemoryHold hold, hold_memory(library_bytes(sql)));
+  return apart([text = copy_counted(sql), hold = std::move(hold)] { return parse_here(text); });
 }
 
 Result<ParsedStatement> parse_one(std::string_view sql, const TreeChange& change) {

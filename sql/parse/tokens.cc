@@ -4,6 +4,7 @@
 #include <pg_query.h>
 
 #include "base/memory.h"
+#include "base/memory_account.h"
 #include "base/work_meter.h"
 #include "sql/parse/grammar.h"
 #include "sql/parse/length.h"
@@ -84,7 +85,9 @@ std::vector<ScannedToken> scan_here(std::string_view sql, Status* error) {
 
 std::vector<ScannedToken> scan_tokens(std::string_view sql, Status* error) {
   if (sql.size() <= kScannedInPlaceMax) return scan_here(sql, error);
-  auto scanned = apart([text = copy_counted(sql)] {
+  Result<MemoryHold> hold = hold_memory(check_length(sql).ok() ? library_bytes(sql) : 0);
+  if (!hold.ok()) throw OutOfMemory(hold.status());
+  auto scanned = apart([text = copy_counted(sql), hold = std::move(*hold)] {
     std::pair<std::vector<ScannedToken>, Status> out;
     out.first = scan_here(text, &out.second);
     return out;

@@ -24,6 +24,7 @@ struct CachedStatement {
   // It reads tables, none of them temporary, and locks and changes nothing.
   bool only_reads_tables = false;
   uint64_t catalog_version = 0;
+  size_t plan_bytes = 0;  // as the session's account has measured them
   // Literals (positions in NormalizedText::literals) that are lifted, one a parameter; and those
   // that belong to the key. Where `plan` and `parsed` are empty this is a signpost.
   std::vector<uint32_t> lifted, baked;

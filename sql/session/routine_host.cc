@@ -20,7 +20,7 @@ using runtime::Fiber;
 // Keeps what a statement inside a routine gives. Only notices reach the client.
 class RoutineSink final : public ResultSink {
  public:
-  RoutineSink(ResultSink* client, MemoryBudget* budget) : client_(client) { memory_.use(budget); }
+  explicit RoutineSink(ResultSink* client) : client_(client) {}
 
   void describe(const ResultShape& shape) override {
     result.columns.assign(shape.columns.begin(), shape.columns.end());
@@ -320,7 +320,7 @@ Result<UtilityResult> RoutineHost::collect(
     const ParsedStatement& parsed,
     const std::function<runtime::Task<Status>(CommandContext)>& run) {
   RETURN_IF_ERROR(runner.check_may_wait());
-  RoutineSink sink(s_.client, &s_.node.memory);
+  RoutineSink sink(s_.client);
   auto statement = std::make_shared<CachedStatement>();
   statement->parsed = parsed;
   statement->tag = parsed ? parsed.tag() : "";

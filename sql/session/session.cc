@@ -2,6 +2,7 @@
 
 #include "base/memory.h"
 #include "base/work_meter.h"
+#include "runtime/memory_wait.h"
 #include "sql/commands/dispatch.h"
 #include "sql/context/error_details.h"
 #include "sql/context/feeds.h"
@@ -34,6 +35,8 @@ void SessionImpl::Running::begin_statement() {
   renew(s.statement);
   if (!s.transaction.time_fixed) s.eval.io.transaction_micros = s.eval.statement_micros;
   s.follow_settings();
+  if (session_.memory_ != nullptr)
+    session_.memory_->begin_statement(s.settings.typed().statement_memory);
   stop_timer();
   const int64_t timeout_ms = s.settings.typed().statement_timeout_ms;
   if (timeout_ms <= 0) return;
@@ -59,6 +62,7 @@ SessionImpl::Running::~Running() {
 SessionImpl::SessionImpl(NodeServices* node, SessionOptions options, MovedSession moved)
     : s_(*node, std::move(moved.state)),
       services_(*node, s_, this, std::move(moved.services)),
+      memory_(options.memory),
       watch_client_(std::move(options.watch_client)),
       client_watch_(moved.client_watch) {
   s_.cancel = cancel_.token();
@@ -195,6 +199,10 @@ Task<Status> SessionImpl::run_work(const Work* work, ResultSink* sink) {
   co_return s;
 }
 
+Task<Status> SessionImpl::wait_for_memory() {
+  return runtime::wait_to_begin(*s_.node.client.env().executor, memory_, s_.cancel);
+}
+
 // --- simple queries ---
 
 static Task<Status> take_catalog(SessionContext* session, std::string_view text) {
@@ -219,6 +227,7 @@ Task<Status> SessionImpl::run_query(std::string_view text, ResultSink* sink) {
 
 Task<Status> SessionImpl::run_query_inner(std::string_view text, ResultSink* sink,
                                           Running& running) {
+  if (must_wait_for_memory()) CO_RETURN_IF_ERROR(co_await wait_for_memory());
   CO_RETURN_IF_ERROR(check_utf8(text));
   if (Feeds* feeds = s_.state.replication ? s_.node.server->feeds() : nullptr;
       feeds != nullptr && feeds->is_command(text)) {
@@ -248,7 +257,7 @@ Task<Status> SessionImpl::run_query_inner(std::string_view text, ResultSink* sin
     }
   }
   s_.perhaps_fail_check();
-  CO_RETURN_IF_ERROR(check_length(text, s_.node.memory.bytes()));
+  CO_RETURN_IF_ERROR(check_length(text));
   Result<std::vector<ParsedStatement>> list = interruptibly([text] { return sql::parse(text); });
   if (!list.ok()) co_return list.status();
   if (list->empty()) {
@@ -371,7 +380,9 @@ SessionRow SessionImpl::activity() const {
 void SessionImpl::describe_work(SessionRow* row) const {
   row->node_id = s_.node.catalog.node().value;
   if (running_) row->query_id = s_.meter.key().query_id;
-  if (const WaitEvent* event = running_ ? s_.statement.waiting : &wait_event::kClientRead) {
+  const WaitEvent* event = running_ ? s_.statement.waiting : &wait_event::kClientRead;
+  if (memory_ != nullptr && memory_->is_waiting()) event = &wait_event::kMemory;
+  if (event != nullptr) {
     row->wait_event_type = event->type;
     row->wait_event = event->name;
   }

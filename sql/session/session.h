@@ -22,6 +22,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/memory_account.h"
 #include "base/status.h"
 #include "runtime/cancel.h"
 #include "runtime/keep_alive.h"
@@ -52,6 +53,7 @@ struct SessionOptions : ClientLogin {
   std::function<void(const ClientWatch&)> watch_client;
   // Called when next_notification() may have something new.
   std::function<void()> notified;
+  MemoryAccount* memory = nullptr;  // outlives the session; null: it has none
 };
 
 // One value to be bound: null, or bytes in the format given.
@@ -120,6 +122,13 @@ class Session : public SessionHandle {
   // that its database is gone.
   virtual void end_if_database_dropped() = 0;
 
+  // --- when the node is short of memory (session_memory.cc) ---
+  // Between two messages. With an ok `refusal`, the session spills and frees what it can. Otherwise
+  // its transaction block fails. The client learns of a failure from its next statement.
+  virtual runtime::Task<void> give_up_memory(Status refusal) = 0;
+  // The error to send for `error`: such a failure, if `error` only says that the block has failed.
+  virtual Status first_cause(Status error) = 0;
+
   // --- LISTEN ---
   virtual bool is_listening() const = 0;
   // Null: none has arrived, or a transaction is open.
@@ -130,7 +139,7 @@ class Session : public SessionHandle {
   virtual bool can_move() const = 0;
   // Afterwards it can only be destroyed.
   virtual std::shared_ptr<MovedSession> depart() = 0;
-  // Of `options` only the callbacks count.
+  // Of `options` only the callbacks and the account count.
   static std::unique_ptr<Session> arrive(NodeServices* node, SessionOptions options,
                                          MovedSession& moved);
 

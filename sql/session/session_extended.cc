@@ -54,8 +54,7 @@ Task<Status> SessionImpl::parse(std::string_view name, std::string_view text,
     co_return Status(StatusCode::kAlreadyExists, sqlstate::kDuplicatePreparedStatement,
                      "prepared statement \"" + std::string(name) + "\" already exists");
   }
-  if (!name.empty())
-    CO_RETURN_IF_ERROR(s_.preparer.check_room_for_statement(name.size() + text.size()));
+  if (!name.empty()) CO_RETURN_IF_ERROR(s_.preparer.check_room_for_statement());
   if (name.empty()) s_.state.prepared.erase(std::string());
   auto prepared = std::make_shared<PreparedStatement>();
   CO_RETURN_IF_ERROR(within_limits(AllocationLimit::kAnySize, [&] {
@@ -74,7 +73,7 @@ Task<Status> SessionImpl::parse(std::string_view name, std::string_view text,
       co_return Status();
     }
   }
-  CO_RETURN_IF_ERROR(check_length(text, s_.node.memory.bytes()));
+  CO_RETURN_IF_ERROR(check_length(text));
   Result<std::vector<ParsedStatement>> list = interruptibly([text] { return sql::parse(text); });
   if (!list.ok()) co_return list.status();
   if (list->size() > 1) {
@@ -159,7 +158,7 @@ Status SessionImpl::bind_now(std::string_view portal_name, std::string_view stat
         check_result_formats(result_formats.size(), prepared.current->plan->columns.size()));
   for (int16_t f : result_formats)
     if (f != 0 && f != 1) return invalid_argument("unsupported format code: " + std::to_string(f));
-  if (!portal_name.empty()) RETURN_IF_ERROR(s_.portals.check_room_for_portal(*portal));
+  if (!portal_name.empty()) RETURN_IF_ERROR(s_.portals.check_room_for_portal());
   portal->formats.assign(result_formats.begin(), result_formats.end());
   if (existing != s_.portals.open.end()) {
     existing->second = std::move(portal);
@@ -253,6 +252,7 @@ Task<Status> SessionImpl::execute(std::string_view name, uint64_t rows_max, bool
 Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bool commits,
                                          ResultSink* sink) {
   if (!failed_now_.ok()) co_return std::exchange(failed_now_, Status());
+  if (must_wait_for_memory()) CO_RETURN_IF_ERROR(co_await wait_for_memory());
   auto found = s_.portals.open.find(name);
   if (found == s_.portals.open.end()) co_return no_portal(name);
   Portal* portal = found->second.get();

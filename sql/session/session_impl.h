@@ -5,6 +5,7 @@
 //   session_extended.cc  the extended protocol's messages
 //   session_now.cc       those of them that need not wait
 //   session_move.cc      changing reactors
+//   session_memory.cc    giving up memory
 //   routine_host.cc      statements inside routines
 #pragma once
 
@@ -60,6 +61,8 @@ class SessionImpl final : public Session {
   bool commit_untold() const override { return s_.statement.commit_untold; }
   bool is_listening() const override { return !services_.channels.channels().empty(); }
   notify::NotificationPtr next_notification() override;
+  runtime::Task<void> give_up_memory(Status refusal) override;
+  Status first_cause(Status error) override;
   bool can_move() const override;
   std::shared_ptr<MovedSession> depart() override;
   void cancel(Status reason) override;
@@ -84,6 +87,12 @@ class SessionImpl final : public Session {
   runtime::Task<Status> run_query_inner(std::string_view text, ResultSink* sink, Running& running);
   runtime::Task<Status> run_many(std::vector<ParsedStatement> list, ResultSink* sink,
                                  Running& running);
+  // A session whose last transaction was large begins its next one only when it is its turn.
+  bool must_wait_for_memory() const {
+    return memory_ != nullptr && s_.transaction.block == Block::kNone &&
+           memory_->must_wait_to_begin();
+  }
+  runtime::Task<Status> wait_for_memory();
   void tell_settings(ResultSink* sink);
   void watch_client();
   void describe_names(SessionRow* row) const;
@@ -112,6 +121,7 @@ class SessionImpl final : public Session {
   SessionServices services_;
   RoutineHost routines_{s_, services_};
 
+  MemoryAccount* const memory_;
   bool running_ = false;
   runtime::CancelSource cancel_;
   std::function<void(const ClientWatch&)> watch_client_;

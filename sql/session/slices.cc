@@ -7,6 +7,7 @@
 #include "base/mark.h"
 #include "base/memory.h"
 #include "runtime/fault_points.h"
+#include "runtime/memory_wait.h"
 #include "runtime/sync.h"
 #include "sql/eval/expr_eval.h"
 #include "values/types/user_type.h"
@@ -29,15 +30,23 @@ void interrupt_if_cancelled(const runtime::CancelToken& token) {
   throw Refusal(Status(StatusCode::kCancelled, reason.sqlstate(), reason.message()));
 }
 
+void interrupt_if_refused(const MemoryAccount* account) {
+  if (account == nullptr) return;
+  if (Status room = account->check(0); !room.ok()) throw OutOfMemory(std::move(room));
+}
+
 // Work on another thread, and its meter there.
 class Computation final : private WorkMeter {
  public:
-  explicit Computation(absl::AnyInvocable<void()> work) : work_(std::move(work)) {}
+  Computation(absl::AnyInvocable<void()> work, MemoryAccount* account)
+      : account_(account != nullptr ? account->shared_from_this() : nullptr),
+        work_(std::move(work)) {}
 
   void run() {
     if (taken_.exchange(true)) return;
     try {
       const Metered metered(this);
+      const Charging charging(account_.get());
       const Interruptible scope;
       const AllocationLimit limit(room_);
       std::exchange(work_, nullptr)();
@@ -58,11 +67,13 @@ class Computation final : private WorkMeter {
  private:
   int64_t look() override {
     if (abandoned_ && interruptible) throw Refusal(cancelled("nobody waits for the result"));
+    if (interruptible) interrupt_if_refused(account_.get());
     return kWorkPerLook;
   }
   void run_apart(absl::AnyInvocable<void()> work) override { work(); }
   void discard(absl::AnyInvocable<void()>) override {}
 
+  const std::shared_ptr<MemoryAccount> account_;
   absl::AnyInvocable<void()> work_;
   const size_t room_ = running_stack().allocation_room;  // of the statement
   std::atomic<bool> taken_{false}, abandoned_{false};
@@ -82,6 +93,7 @@ Slices::Slices(runtime::Env& env, std::function<runtime::CancelToken()> cancel)
 bool Slices::step() {
   if (std::exchange(waits_, false) && timed_) since_ = env_.executor->now();
   const Metered metered(this);
+  const Charging charging(account_);
   steps_ = true;
   waits_ = !pausable_.step();
   steps_ = false;
@@ -143,7 +155,17 @@ int64_t Slices::look() {
     }
   }
   interrupt_if_cancelled(token());
+  await_memory(0);
+  if (interruptible) interrupt_if_refused(account_);
   return work_per_look_;
+}
+
+// Commits and rollbacks do not wait here, because they end by freeing memory.
+void Slices::await_memory(size_t bytes) {
+  if (account_ == nullptr || !interruptible || !account_->must_wait(bytes)) return;
+  if (!steps_) refuse_to_pause();
+  if (pausable_.can_pause())
+    pause(runtime::wait_for_memory(*env_.executor, account_, bytes, token()));
 }
 
 void Slices::run_apart(absl::AnyInvocable<void()> work) {
@@ -153,7 +175,7 @@ void Slices::run_apart(absl::AnyInvocable<void()> work) {
     if (interruptible) refuse_to_pause();
     return work();
   }
-  const auto job = std::make_shared<Computation>(std::move(work));
+  const auto job = std::make_shared<Computation>(std::move(work), account_);
   const AllocationLimit::Lifted lifted;
   runtime::Event done(*env_.executor);
   job->done = &done;

@@ -1,9 +1,11 @@
 // Runs the work of one connection or background job in time slices of about a millisecond, so that
 // it cannot monopolize its thread. It is the meter that count_work() checks (base/work_meter.h).
+// What the work allocates is charged to its account, which those checks consult too.
 #pragma once
 
 #include <functional>
 
+#include "base/memory_account.h"
 #include "base/work_meter.h"
 #include "runtime/cancel.h"
 #include "runtime/env.h"
@@ -16,6 +18,9 @@ class Slices final : private WorkMeter {
  public:
   // `cancel` returns the cancellation token of the statement that is currently running.
   explicit Slices(runtime::Env& env, std::function<runtime::CancelToken()> cancel = nullptr);
+
+  // Null, as at first, charges no session. The account must outlive its use here.
+  void charge_to(MemoryAccount* account) { account_ = account; }
 
   // Runs one task at a time. This object must outlive the task.
   template <class T>
@@ -30,6 +35,7 @@ class Slices final : private WorkMeter {
   template <class Work>
   auto in_place(Work work) {
     const Metered metered(this);
+    const Charging charging(account_);
     return work();
   }
 
@@ -49,6 +55,7 @@ class Slices final : private WorkMeter {
   int64_t look() override;
   void run_apart(absl::AnyInvocable<void()> work) override;
   void discard(absl::AnyInvocable<void()> owner) override;
+  void await_memory(size_t bytes) override;
   [[noreturn]] void refuse_to_pause() const;
   bool step();
   bool is_used_up();
@@ -59,6 +66,7 @@ class Slices final : private WorkMeter {
   runtime::LongWork* const long_work_;
   const std::function<runtime::CancelToken()> cancel_;
   const int64_t work_per_look_;
+  MemoryAccount* account_ = nullptr;
   runtime::Pausable pausable_;
   bool steps_ = false;  // false inside in_place()
   // Timing starts at the first look(), so short statements never read the clock. Time spent waiting

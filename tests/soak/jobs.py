@@ -64,7 +64,7 @@ TSAN_SCRIPTS = (
 )
 TSAN_PROGRAMS = ("runtime_test", "node_thread_test", "parallel_commits_test", "parallel_reads_test")
 # These limit or count what the server's own allocator does, which a sanitizer replaces.
-NOT_SANITIZED = ("statement_cost_test", "out_of_memory", "many_large_rows", "small_followers")
+NOT_SANITIZED = ("statement_cost_test", "out_of_memory", "memory_budget", "many_large_rows", "small_followers")
 # The longest test programs are split, so that each part ends within the limit of a job.
 SHARDS = {"sim_test": 4, "sql_test": 2, "range_test": 2}
 
@@ -148,6 +148,13 @@ def real_faults() -> Iterator[Job]:
     yield Job("all_features", "tests/long/all_features.sh --seed {seed} --minutes 5",
               ("tests/long/all_features", FIXTURE, *STORE, *SERVER, "sql/", "backup/", "objects/", "replication/"),
               (RELEASE,))
+
+
+def memory_loads() -> Iterator[Job]:
+    for limit in (512, 1024):
+        yield Job(f"memory/{limit}", f"tests/long/memory_load.sh --limit {limit} --seconds 600 --seed {{seed}}",
+                  ("tests/long/memory_load", FIXTURE, "base/", "runtime/", "txn/", "sql/", "pgwire/"), (RELEASE,),
+                  alone=True)
 
 
 def simulations() -> Iterator[Job]:
@@ -287,7 +294,7 @@ def search() -> Iterator[Job]:
 
 
 FAMILIES: dict[int | None, tuple[Callable[[], Iterator[Job]], ...]] = {
-    1: (comparisons, real_faults, slow_scripts, simulations, applications, suites, planted_bugs, upgrades),
+    1: (comparisons, real_faults, memory_loads, slow_scripts, simulations, applications, suites, planted_bugs, upgrades),
     2: (lint, asan_simulation, asan_programs, asan_scripts, fuzzers, tsan_tests),
     None: (search,),
 }

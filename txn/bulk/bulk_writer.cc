@@ -34,21 +34,41 @@ Status BulkWriter::pile(const RunRow& row) {
   return Status();
 }
 
-bool BulkWriter::needs_relief() const {
-  return runs_.full() || buffer_.bytes() > channel_.node().options.spill_bytes;
+bool BulkWriter::is_buffer_full() const {
+  return buffer_.bytes() > channel_.node().options.spill_bytes ||
+         should_shed(buffer_.bytes(), limits::kRunBytes, channel_.memory());
+}
+
+bool BulkWriter::needs_relief() const { return runs_.full() || is_buffer_full(); }
+
+// Piles are cut into runs, of which only a few are on their way at a time.
+Task<Status> BulkWriter::send_piles(bool all, uint64_t fixed) {
+  if (!all && !runs_.full()) co_return Status();
+  const Result<MemoryHold> copies = co_await channel_.hold_memory(2 * runs_.bytes());
+  if (!copies.ok()) co_return copies.status();
+  co_return co_await runs_.send(all, &buffer_, fixed);
+}
+
+Task<Status> BulkWriter::spill_idle() {
+  constexpr size_t kIdleBytesLeast = 64u << 10;
+  if (!should_shed(buffer_.bytes(), kIdleBytesLeast, channel_.memory()) ||
+      !state_.usable(true).ok())
+    co_return Status();
+  MARK("txn: an idle transaction spills its writes");
+  Status spilled = co_await spill();
+  co_return state_.fail(std::move(spilled));
 }
 
 Task<Status> BulkWriter::relieve() {
   if (!needs_relief()) co_return Status();
-  const size_t spill_bytes = channel_.node().options.spill_bytes;
   Status ready = state_.usable(true);
   if (!ready.ok()) co_return ready;
   // Rows of earlier statements come before those that are loaded.
-  if (buffer_.bytes() > spill_bytes || (loading_ && !buffer_.empty())) {
+  if (is_buffer_full() || (loading_ && !buffer_.empty())) {
     Status spilled = co_await spill();
     if (!spilled.ok()) co_return state_.fail(std::move(spilled));
   }
-  Status sent = co_await runs_.send(false, &buffer_);
+  Status sent = co_await send_piles(false);
   co_return state_.fail(std::move(sent));
 }
 
@@ -64,12 +84,14 @@ Task<Status> BulkWriter::settle() {
     Status spilled = co_await spill();
     if (!spilled.ok()) co_return state_.fail(std::move(spilled));
   }
-  Status sent = co_await runs_.send(true, &buffer_, fixed);
+  Status sent = co_await send_piles(true, fixed);
   co_return state_.fail(std::move(sent));
 }
 
 // What waits in the piles of a load has not been numbered yet, so that it counts as later.
 Task<Status> BulkWriter::spill() {
+  const Result<MemoryHold> copies = co_await channel_.hold_memory(kCopiesOfWrite * buffer_.bytes());
+  if (!copies.ok()) co_return copies.status();
   RunWriter::Piles loaded = runs_.take_piles();
   runtime::Executor& executor = channel_.node().sender.executor();
   const size_t step = channel_.node().options.commit_rows_max;

@@ -27,6 +27,7 @@ class BulkWriter {
   Status pile(const storage::RunRow& row);
   bool needs_relief() const;
   runtime::Task<Status> relieve();
+  runtime::Task<Status> spill_idle();
   runtime::Task<Status> settle();
   // Everything that is buffered becomes runs.
   runtime::Task<Status> spill();
@@ -38,6 +39,9 @@ class BulkWriter {
   runtime::Task<Status> confirm_runs();
 
  private:
+  bool is_buffer_full() const;
+  runtime::Task<Status> send_piles(bool all, uint64_t fixed = 0);
+
   TxnState& state_;
   TxnChannel& channel_;
   WriteBuffer& buffer_;

@@ -154,7 +154,7 @@ Task<Status> RunWriter::send(bool all, WriteBuffer* numbers, uint64_t fixed) {
   runtime::Executor& executor = channel_.node().sender.executor();
   while (!empty() && (all || full())) {
     std::vector<Cut> cuts;
-    const bool everything = all || piled_ >= bytes_max();
+    const bool everything = all || has_too_much();
     sorted_full_ = false;
     for (auto& entry : piles_) {
       RowPile& pile = entry.second;

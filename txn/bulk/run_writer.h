@@ -36,7 +36,7 @@ class RunWriter {
   bool empty() const { return piled_ == 0; }
   size_t bytes() const { return piled_; }
   // Whether it is time for send_full().
-  bool full() const { return sorted_full_ || piled_ >= bytes_max(); }
+  bool full() const { return sorted_full_ || has_too_much(); }
 
   // Later rows of a key replace earlier ones, but where one must be absent.
   void add(const storage::RunRow& row);
@@ -73,6 +73,9 @@ class RunWriter {
     size_t rows = 0;
   };
   size_t bytes_max() const { return channel_.node().options.load_bytes_max; }
+  bool has_too_much() const {
+    return piled_ >= bytes_max() || should_shed(piled_, limits::kRunBytes, channel_.memory());
+  }
   size_t run_bytes() const { return channel_.node().options.run_bytes; }
   runtime::Task<Status> begin(Bytes first_key);
   runtime::Task<Status> cut_pile(RowPile* pile, std::vector<Cut>* out, WriteBuffer* numbers,

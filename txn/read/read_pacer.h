@@ -2,6 +2,8 @@
 // have read much without waiting.
 #pragma once
 
+#include "base/charged_blocks.h"
+#include "base/memory.h"
 #include "txn/read/snapshot.h"
 
 namespace quorate::txn {
@@ -14,8 +16,14 @@ class ReadPacer {
   // For an answer that can't be used as it is, after `n` earlier ones. Ok: send the request again.
   runtime::Task<Status> prepare_resend(range::BatchResponse response, int n);
 
+  // Call it for each answer. Another thread or task may have allocated the rows, so this charges
+  // them to the session.
+  void count(const range::RowSet& rows) {
+    bytes_since_yield_ += rows.bytes();
+    if (rows.bytes() >= kLargeBlockBytes / 2)
+      ChargedBlocks::adopt(rows.key(0).data(), channel_.memory());
+  }
   // Reads of local ranges never wait, so after some megabytes the next one lets others run first.
-  void count(size_t bytes) { bytes_since_yield_ += bytes; }
   bool must_yield() const { return bytes_since_yield_ >= kYieldBytes; }
   runtime::Task<Status> let_others_run();
 

@@ -231,7 +231,7 @@ bool RowGetter::try_get_in_range(std::span<const Bytes> keys, const ReadOptions&
        guess_.asks_to_follow(options), options.program},
       &got_);
   std::swap(got_.rows, *out);
-  txn_.pacer.count(out->bytes());
+  txn_.pacer.count(*out);
   if (!answered) return false;
   add_summary(got_, options);
   if (got_.proposed) guess_.note_proposed(*out);
@@ -289,7 +289,7 @@ Task<Result<RowSet>> RowGetter::get_one(Bytes key, ReadOptions options) {
       continue;
     }
     auto& got = std::get<GetResponse>(response.responses[0]);
-    txn_.pacer.count(got.rows.bytes());
+    txn_.pacer.count(got.rows);
     add_summary(got, options);
     if (got.proposed) guess_.note_proposed(got.rows);
     if (passed_over(options, got.rows, 0)) co_return std::move(got.rows);
@@ -419,7 +419,7 @@ Task<Status> RowGetter::get_round(std::vector<Slot>* slots, const std::vector<By
     if (answers[i].outcome != Outcome::kOk || at != txn_.read_ts()) continue;
     auto& got = std::get<GetResponse>(answers[i].responses[0]);
     if (is_exclusive(options.lock)) txn_.locks.note_floor(got.floor);
-    txn_.pacer.count(got.rows.bytes());
+    txn_.pacer.count(got.rows);
     if (keeps_rows(options)) txn_.locked_rows.add(got.rows, at, options.lock);
     add_summary(got, options);
     const bool noted =

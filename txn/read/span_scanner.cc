@@ -22,6 +22,13 @@ void shorten_bounds(KeySpan* span) {
     if (is_too_long(*bound)) bound->resize(limits::kKeyBytesMax + 1);
 }
 
+// ScanRequest::bytes_max. A cursor or a slow client keeps its last chunk for long.
+uint64_t chunk_bytes_max(const MemoryAccount* memory) {
+  constexpr uint64_t kTightBytes = 64u << 10, kSimulatedBytes = 200;
+  if (memory == nullptr || !memory->is_tight()) return 0;
+  return memory->simulates_pressure() ? kSimulatedBytes : kTightBytes;
+}
+
 // The cuts that the range which ends at `border` has told, and then the borders of ranges.
 Task<void> find_cuts(const ReadParts* txn, KeySpan rest, std::vector<Bytes> told, Bytes border,
                      std::vector<ScanCut>* out) {
@@ -98,6 +105,7 @@ ScanRequest SpanScanner::request_for(const ScanOptions& options, KeySpan here) c
   request.span = std::move(here);
   request.reverse = options.reverse;
   request.rows_max = options.rows_max;
+  request.bytes_max = chunk_bytes_max(txn_.channel.memory());
   request.columns = options.columns;
   request.lock = options.lock;
   request.wait = options.wait;
@@ -156,7 +164,7 @@ Status SpanScanner::take(const ScanOptions& options, KeySpan covered, Timestamp 
   if (got->resume && options.reverse) covered.start = std::move(got->resume->end);
   if (got->resume && !options.reverse) covered.end = std::move(got->resume->start);
   RowSet& rows = got->rows;
-  txn_.pacer.count(rows.bytes());
+  txn_.pacer.count(rows);
   const bool skips = options.wait == WaitPolicy::kSkipLocked && options.lock != LockMode::kNone;
   for (size_t i = 0; i < rows.size(); ++i) {
     // What was passed over under SKIP LOCKED was not read.
@@ -207,6 +215,7 @@ bool SpanScanner::try_scan(const ScanOptions& options, KeySpan* rest, RowSet* ou
   }
   scan_.reverse = options.reverse;
   scan_.rows_max = options.rows_max;
+  scan_.bytes_max = chunk_bytes_max(txn_.channel.memory());
   scan_.columns = options.columns;
   scan_.lock = options.lock;
   scan_.wait = options.wait;

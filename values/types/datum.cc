@@ -1,9 +1,7 @@
 #include "values/types/datum.h"
 
 #include <algorithm>
-#include <cstdlib>
 
-#include "base/large_values.h"
 #include "base/memory.h"
 #include "base/work_meter.h"
 
@@ -11,18 +9,7 @@ namespace quorate::sql {
 
 Datum Datum::share(BytesView v) {
   CHECK(v.size() < UINT32_MAX);
-  const bool large = v.size() >= kLargeBlockBytes;
-  // Only code inside an AllocationLimit expects a refusal.
-  const size_t room = running_stack().allocation_room;
-  if (v.size() > room) throw OutOfMemory(value_too_large());
-  if (large && room != SIZE_MAX) {
-    if (Status on_node = large_values::check_room(v.size()); !on_node.ok())
-      throw OutOfMemory(std::move(on_node));
-  }
   auto* block = static_cast<Shared*>(allocate_memory(sizeof(Shared) + v.size()));
-  // Small values count too, because one call can make any number of them.
-  AllocationLimit::take(v.size());
-  if (large) large_values::add(v.size());
   block->references = 1;
   Datum d(Kind::kShared);
   d.word_.body.size = static_cast<uint32_t>(v.size());
@@ -36,10 +23,7 @@ Datum Datum::share(BytesView v) {
 }
 
 void Datum::release_shared() {
-  if (--word_.body.shared->references != 0) return;
-  AllocationLimit::give_back(word_.body.size);
-  if (word_.body.size >= kLargeBlockBytes) large_values::remove(word_.body.size);
-  std::free(word_.body.shared);
+  if (--word_.body.shared->references == 0) free_memory(word_.body.shared);
 }
 
 }  // namespace quorate::sql

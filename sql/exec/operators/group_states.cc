@@ -1,7 +1,5 @@
 #include "sql/exec/operators/group_states.h"
 
-#include <cstdlib>
-
 #include "base/memory.h"
 
 namespace quorate::sql {
@@ -48,7 +46,7 @@ size_t GroupStates::drop(size_t group) {
 
 void GroupStates::clear() {
   for (size_t group = 0; group < size(); ++group) drop(group);
-  for (void* block : blocks_) std::free(block);
+  for (void* block : blocks_) free_memory(block);
   groups_.clear();
   blocks_.clear();
   unused_ = {};

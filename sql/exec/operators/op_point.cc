@@ -1,4 +1,6 @@
+#include "base/mark.h"
 #include "base/work_meter.h"
+#include "range/large_gets.h"
 #include "sql/exec/count_usage.h"
 #include "sql/exec/look_ahead.h"
 #include "sql/exec/operators/leaseholder_work.h"
@@ -52,8 +54,26 @@ runtime::Task<Status> look_at_missed_keys(ExecContext* context, const range::Row
   co_return rows.status();
 }
 
+// How many lookups are made at a time. A range refuses a get whose answer grows too large, so wide
+// rows are read a few at a time.
+class LookupPace {
+ public:
+  size_t next(size_t left) const { return std::min(most_, left); }
+  // After `count` lookups. False: they are to be made again, in smaller parts.
+  bool accepts(const Result<std::shared_ptr<range::RowSet>>& rows, size_t count) {
+    if (rows.ok() && count == most_ && (*rows)->bytes() < limits::kScanBytesMax) most_ *= 2;
+    if (rows.ok() || count == 1 || !range::is_get_too_large(rows.status())) return true;
+    MARK("sql: wide rows are looked up in parts");
+    most_ = count / 2;
+    return false;
+  }
+
+ private:
+  size_t most_ = SIZE_MAX;
+};
+
 // Rows by whole keys of a unique index, many at a time: one request a range for the index, one for
-// the rows.
+// the rows. The caller must follow a LookupPace.
 runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const ScanNode& node,
                                                                  ExecContext& context,
                                                                  std::vector<Bytes> keys) {
@@ -65,7 +85,7 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const ScanNode&
       row_lock_options(context, primary ? node.lock : range::LockMode::kNone, node.wait,
                        txn->isolation() == txn::Isolation::kReadCommitted ? 0 : node.free_slots);
   const bool locks = options.lock != range::LockMode::kNone;
-  count_scanned(context, keys.size());
+  options.caller_splits = true;
   if (primary && !locks) options.lock = scan_lock_mode(context, node);
   options.promised = locks && !node.with_version;
   options.look = SkipLockedReads::look_of(context, node, node.range.index);
@@ -80,6 +100,7 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const ScanNode&
   }
   if (locks && node.wait == range::WaitPolicy::kSkipLocked)
     CO_RETURN_IF_ERROR(co_await look_at_missed_keys(&context, found.get(), options));
+  count_scanned(context, found->size());
   count_lookups(context, *node.table, node.range.index, *found);
   if (primary) co_return found;
   std::vector<Bytes> row_keys;
@@ -124,35 +145,49 @@ class PointGet : public OperatorOf<PointGetNode> {
   using OperatorOf::OperatorOf;
 
   runtime::Task<Status> open() override {
-    done_ = false;
+    has_keys_ = false;
+    keys_.clear();
+    next_ = 0;
     co_return Status();
   }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
-    if (done_) co_return Status();
-    done_ = true;
-    std::vector<Bytes> keys;
-    CO_RETURN_IF_ERROR(make_keys(&keys));
-    if (keys.empty()) co_return Status();
-    auto rows = co_await fetch_rows(node_, context_, std::move(keys));
-    if (!rows.ok()) co_return rows.status();
-    out->pin(*rows, (*rows)->bytes());
-    std::vector<Datum> scratch(node_.codec->read_width());
-    for (size_t i = 0; i < (*rows)->size(); ++i) {
-      if (!(*rows)->present(i)) continue;
-      CO_RETURN_IF_ERROR(
-          node_.codec->decode_primary((*rows)->key(i), (*rows)->value(i), node_.columns, scratch));
-      std::span<Datum> row = out->add();
-      for (size_t c = 0; c < node_.columns.size(); ++c)
-        row[c] = std::move(scratch[node_.columns[c]]);
-      if (node_.with_version)
-        row[node_.columns.size()] = Datum::of_int(static_cast<int64_t>((*rows)->ts(i).packed));
+    if (!std::exchange(has_keys_, true)) CO_RETURN_IF_ERROR(make_keys(&keys_));
+    while (out->rows() == 0 && next_ < keys_.size()) {
+      const size_t count = pace_.next(keys_.size() - next_);
+      const auto first = keys_.begin() + static_cast<ptrdiff_t>(next_);
+      // One key is never asked for again.
+      std::vector<Bytes> keys =
+          keys_.size() == 1 ? std::exchange(keys_, {})
+                            : std::vector<Bytes>(first, first + static_cast<ptrdiff_t>(count));
+      auto rows = co_await fetch_rows(node_, context_, std::move(keys));
+      if (!pace_.accepts(rows, count)) continue;
+      if (!rows.ok()) co_return rows.status();
+      next_ += count;
+      out->reset(node_.width);
+      out->pin(*rows, (*rows)->bytes());
+      CO_RETURN_IF_ERROR(emit(**rows, out));
     }
     co_return Status();
   }
 
  private:
+  Status emit(const range::RowSet& rows, RowBatch* out) {
+    std::vector<Datum> scratch(node_.codec->read_width());
+    for (size_t i = 0; i < rows.size(); ++i) {
+      if (!rows.present(i)) continue;
+      RETURN_IF_ERROR(
+          node_.codec->decode_primary(rows.key(i), rows.value(i), node_.columns, scratch));
+      std::span<Datum> row = out->add();
+      for (size_t c = 0; c < node_.columns.size(); ++c)
+        row[c] = std::move(scratch[node_.columns[c]]);
+      if (node_.with_version)
+        row[node_.columns.size()] = Datum::of_int(static_cast<int64_t>(rows.ts(i).packed));
+    }
+    return Status();
+  }
+
   Status make_keys(std::vector<Bytes>* keys) {
     Frame f = frame({});
     std::vector<Datum> values;
@@ -194,7 +229,10 @@ class PointGet : public OperatorOf<PointGetNode> {
     }
     return Status();
   }
-  bool done_ = false;
+  bool has_keys_ = false;
+  std::vector<Bytes> keys_;
+  size_t next_ = 0;  // in keys_
+  LookupPace pace_;
 };
 
 // For a batch of left rows: their keys, each once; the rows behind these; then the pairs, in the
@@ -206,30 +244,38 @@ class LookupJoin : public OperatorOf<LookupJoinNode> {
 
   runtime::Task<Status> open() override {
     has_read_ = false;
+    batch_ = {};
+    next_ = 0;
     return left_->open();
   }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     while (out->rows() == 0) {
-      RowBatch left;
-      {
+      if (next_ == batch_.rows()) {
         const bool foresees = !std::exchange(has_read_, true) && has_fixed_key();
         if (foresees) fixed_lookup_.renew();
         const Foresight::Scope foreseen = fixed_lookup_.after(0, foresees ? 2 : 1);
-        CO_RETURN_IF_ERROR(co_await left_->next(&left));
+        batch_ = {};
+        next_ = 0;
+        CO_RETURN_IF_ERROR(co_await left_->next(&batch_));
       }
-      if (left.rows() == 0) co_return Status();
+      if (batch_.rows() == 0) co_return Status();
+      const size_t count = pace_.next(batch_.rows() - next_);
+      const RowBatch part = count < batch_.rows() ? part_of_batch(count) : RowBatch();
+      const RowBatch& left = count < batch_.rows() ? part : batch_;
       std::vector<Bytes> keys;
       std::vector<int64_t> place(left.rows(), -1);
       CO_RETURN_IF_ERROR(make_keys(left, &keys, &place));
       auto rows = std::make_shared<range::RowSet>();
       if (!keys.empty()) {
         auto fetched = co_await fetch_rows(node_, context_, std::move(keys));
+        if (!pace_.accepts(fetched, count)) continue;
         if (!fetched.ok()) co_return fetched.status();
         rows = *fetched;
       }
-      out->pin_input(left);
+      next_ += count;
+      out->pin_input(batch_);
       out->pin(rows, rows->bytes());
       CO_RETURN_IF_ERROR(emit(left, *rows, place, out));
     }
@@ -237,6 +283,14 @@ class LookupJoin : public OperatorOf<LookupJoinNode> {
   }
 
  private:
+  RowBatch part_of_batch(size_t count) const {
+    RowBatch part;
+    part.reset(batch_.width());
+    for (size_t r = next_; r < next_ + count; ++r)
+      std::ranges::copy(batch_.row(r), part.add().begin());
+    return part;
+  }
+
   Status make_keys(const RowBatch& left, std::vector<Bytes>* keys, std::vector<int64_t>* place) {
     std::map<Bytes, int64_t> known;
     std::vector<Datum> values(node_.key.size());
@@ -332,6 +386,9 @@ class LookupJoin : public OperatorOf<LookupJoinNode> {
 
   OperatorPtr left_;
   bool has_read_ = false;
+  RowBatch batch_;   // the last of left_
+  size_t next_ = 0;  // its first row that has not been looked up
+  LookupPace pace_;
   Foresight fixed_lookup_{context_, [this](ExecContext* rehearsal, size_t) {
                             return rehearse_fixed_lookup(rehearsal);
                           }};

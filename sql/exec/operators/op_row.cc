@@ -271,9 +271,6 @@ class Project : public OperatorOf<ProjectNode> {
           }
         }
         bytes += row[i].heap_bytes();
-        if (bytes > limits::kBatchBytesMax &&
-            bytes - limits::kBatchBytesMax > context_.eval->io.memory_limit)
-          co_return value_too_large();
       }
     }
     co_return Status();

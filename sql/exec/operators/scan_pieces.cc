@@ -48,7 +48,7 @@ void ScanPieces::cut(Place piece, std::vector<txn::ScanCut> cuts) {
 
 bool ScanPieces::has_room() const {
   const size_t budget = std::min(kAheadBytesMax, context_.sort_share);
-  return held_.bytes() + in_flight_ * last_chunk_bytes_ < budget && !held_.exceeds(budget);
+  return held_.bytes() + in_flight_ * last_chunk_bytes_ < budget && !context_.memory.is_short();
 }
 
 // The first piece is always read, so that a statement that is short of memory goes on one by one.

@@ -18,8 +18,6 @@ Result<std::unique_ptr<SetRows>> SetRows::start(const FunctionInfo& function,
   const size_t kept = rows->kept_bytes();
   auto out = std::make_unique<SetRows>(std::move(rows), limit, memory);
   out->held_.add(kept);
-  // Sorts may fill the limit before they spill, so sets have the same room again.
-  if (kept >= kLargeBlockBytes && memory.used() > 2 * limit) return value_too_large();
   return out;
 }
 

@@ -5,7 +5,7 @@
 // - What the call keeps between its rows counts toward the statement's memory.
 #pragma once
 
-#include "sql/exec/spill/memory_budget.h"
+#include "sql/exec/spill/statement_memory.h"
 #include "values/functions/registry.h"
 
 namespace quorate::sql {

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "base/large_values.h"
+#include "base/charged_blocks.h"
 #include "base/work_meter.h"
-#include "sql/exec/spill/memory_budget.h"
+#include "sql/exec/spill/statement_memory.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {
@@ -47,18 +47,6 @@ bool take(BytesView& in, Datum* out) {
   in.remove_prefix(size);
   return true;
 }
-
-// A block that was read. `large` of its bytes count as large values.
-struct HeldBlock {
-  HeldBlock(Bytes read, size_t large_bytes) : bytes(std::move(read)), large(large_bytes) {
-    large_values::add(large);
-  }
-  ~HeldBlock() { large_values::remove(large); }
-  HeldBlock(const HeldBlock&) = delete;
-
-  const Bytes bytes;
-  const size_t large;
-};
 
 }  // namespace
 
@@ -189,14 +177,11 @@ Task<Status> TemporaryReader::load() {
   // After a failure, seek() must not take the old block for this one.
   block_.reset();
   rest_ = {};
-  // Only a large row makes a block so large.
-  const size_t large = block.bytes > 2 * limits::kTemporaryBlockBytes ? block.bytes : 0;
-  if (large > 0) CO_RETURN_IF_ERROR(large_values::check_room(large));
   Result<Bytes> read = co_await rows_->file_->read(block.offset, block.bytes);
   if (!read.ok()) co_return read.status();
   if (read->size() != block.bytes) co_return corruption("a temporary file is damaged");
-  const auto held = std::make_shared<const HeldBlock>(std::move(*read), large);
-  block_ = std::shared_ptr<const Bytes>(held, &held->bytes);
+  block_ = std::make_shared<const Bytes>(std::move(*read));
+  ChargedBlocks::adopt(block_->data(), MemoryAccount::current());
   rest_ = *block_;
   ++next_;
   co_return Status();

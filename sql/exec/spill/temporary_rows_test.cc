@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/memory_budget.h"
 #include "sql/testing/client_session.h"
 
 namespace quorate::sql {
@@ -139,37 +140,26 @@ TEST(TemporaryRows, a_full_disk_is_told_and_left_as_it_was) {
   EXPECT_EQ(rows_that_fit(session), rows);
 }
 
-TEST(MemoryBudget, is_shared_and_given_back) {
-  Metrics metrics;
-  MemoryBudget node(1 << 20, &metrics);
-  StatementMemory first;
-  first.use(&node);
-  HeldMemory sort(first);
-  EXPECT_TRUE(sort.need(900 << 10).ok());
-  EXPECT_GE(node.used(), 900u << 10);
-  {
-    StatementMemory second;
-    second.use(&node);
-    HeldMemory list(second), little(second);
-    const Status refused = list.need(300 << 10);
-    EXPECT_EQ(refused.sqlstate(), sqlstate::kOutOfMemory);
-    EXPECT_EQ(refused.message(), "out of memory");
-    // Who can go to disk does so, but for what is not worth it.
-    EXPECT_TRUE(list.exceeds(SIZE_MAX));
-    little.add(1000);
-    EXPECT_FALSE(little.exceeds(SIZE_MAX));
-    EXPECT_TRUE(little.exceeds(999));
-    list.clear();
-    EXPECT_TRUE(second.check().ok());
-  }
-  sort.remove(800 << 10);
-  EXPECT_LT(node.used(), 400u << 10);
-  sort.clear();
-  first.use(nullptr);
-  EXPECT_EQ(node.used(), 0u);
+TEST(StatementMemory, spills_what_is_worth_it_when_the_node_is_short) {
+  MemoryBudget node;
+  node.configure(1 << 20, size_t{1} << 40);
+  const std::shared_ptr<MemoryAccount> other = MemoryAccount::open(node),
+                                       own = MemoryAccount::open(node);
+  const Charging charging(own.get());
+  StatementMemory memory;
+  HeldMemory list(memory), little(memory);
+  list.add(300 << 10);
+  little.add(1000);
+  EXPECT_FALSE(list.exceeds(SIZE_MAX));
+  const MemoryHold sort(other.get(), 2 << 20);
+  EXPECT_TRUE(list.exceeds(SIZE_MAX));
+  EXPECT_FALSE(little.exceeds(SIZE_MAX));
+  EXPECT_TRUE(little.exceeds(999));
+  // What cannot spill does not fail for another session's sake.
+  EXPECT_TRUE(memory.check().ok());
 }
 
-TEST(MemoryBudget, a_statement_has_a_bound_of_its_own) {
+TEST(StatementMemory, has_a_bound_of_its_own) {
   StatementMemory alone;
   HeldMemory held(alone);
   EXPECT_TRUE(held.need(limits::kStatementBytesMax).ok());

@@ -313,7 +313,6 @@ void DeferredChecks::forget_checks() {
   checks_ = std::vector<Check>();
   recent_.clear();
   memory_.remove(memory_.used());
-  memory_.use(budget_);  // an idle session holds nothing of the node's memory
 }
 
 }  // namespace quorate::sql

@@ -29,8 +29,6 @@ class DeferredChecks {
     Modes modes;
   };
 
-  explicit DeferredChecks(MemoryBudget* budget) : budget_(budget) { memory_.use(budget); }
-
   // `constraints` empty: all.
   void set_mode(const std::vector<Oid>& constraints, bool deferred);
   // Of a deferrable constraint.
@@ -92,7 +90,6 @@ class DeferredChecks {
   std::vector<Check> checks_;
   absl::flat_hash_set<std::tuple<Oid, Side, Bytes>> recent_;  // pending checks, to skip repeats
   uint64_t round_ = 0;                                        // calls of run()
-  MemoryBudget* budget_;
   StatementMemory memory_;
 };
 

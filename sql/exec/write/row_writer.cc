@@ -110,14 +110,7 @@ Status RowWriter::make_primary(std::span<const Datum> row, bool for_removal, Ind
   if (!for_removal) {
     RETURN_IF_ERROR(write_.codec->encode_primary(row, &e->key, &e->value));
     sign_row(context_, write_, &e->value);
-    // Raft and the store copy a row several times, and can't fail for lack of memory.
-    constexpr size_t kMemoryPerRowByte = 12;
-    const size_t size = e->value.size();
-    if (size <= kAlwaysFittingRowBytes || size > limits::kValueBytesMax ||
-        size * kMemoryPerRowByte <= context_.memory.node_bytes())
-      return Status();
-    return value_too_large().with_detail(
-        "A row above 16 MiB needs 12 times its size in --sql-memory.");
+    return Status();
   }
   absl::InlinedVector<Datum, 4> values;
   for (const IndexColumn& c : write_.table->indexes[0].columns)

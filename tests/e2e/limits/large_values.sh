@@ -55,7 +55,7 @@ expect "$(insist 2 "SELECT body FROM big WHERE k = repeat('k', 8000)")" short "t
 
 # A node with little memory refuses such a row rather than end in the middle of storing it.
 node_kill 3
-node_flags="--sql-memory 200MB" node_start 3
+node_flags="--sql-memory 20MB" node_start 3
 wait_sql 3
-[[ "$(insist 3 "INSERT INTO big VALUES ('x', repeat('x', 20000000))")" == *"12 times its size"* ]] || fail "a large row with little memory"
+[[ "$(insist 3 "INSERT INTO big VALUES ('x', repeat('x', 30000000))")" == *"all sessions on this node may use"* ]] || fail "a large row with little memory"
 echo "large_values: passed"

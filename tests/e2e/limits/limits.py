@@ -3,7 +3,6 @@ import socket
 import struct
 import sys
 
-MIB = 1 << 20
 connection = socket.create_connection(("127.0.0.1", int(sys.argv[1])))
 answers = connection.makefile("rb")
 
@@ -46,30 +45,17 @@ def run(text, *values):
     return sync(parse("", text), bind("", *values), message(b"E", bytes(5)))
 
 
-def accepted(make):
-    """How many of make(0), make(1), ... pass before 54000."""
-    for n in range(2000):
-        if state := sync(make(n)):
-            assert state == "54000", state
-            return n
-
-
 assert ask(message(b"", b"\0\3\0\0user\0postgres\0\0")) is None
 
 # Prepared statements.
 assert sync(*(parse(n, "SELECT 1") for n in range(10_000))) is None
 assert sync(parse("more", "SELECT 1")) == query("PREPARE more AS SELECT 1") == "54000"
 assert run("DEALLOCATE ALL") is None
-assert accepted(lambda n: parse(n, f"SELECT '{'x' * MIB}'")) == 32
-assert run("DEALLOCATE ALL") is None
 
 # Portals and cursors.
 assert query("BEGIN") is None
 assert sync(parse("", "SELECT 1"), *(bind(n) for n in range(10_000))) is None
 assert query("DECLARE more CURSOR FOR SELECT 1") == "54000"
-assert query("ROLLBACK; BEGIN") is None
-assert sync(parse("", "SELECT $1::text")) is None
-assert accepted(lambda n: bind(n, b"x" * MIB)) == 64
 assert query("ROLLBACK") is None
 
 # Parameters and columns.

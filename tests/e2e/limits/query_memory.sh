@@ -61,7 +61,7 @@ expect "$(sql 1 "SELECT count(*), count(a), count(*) FILTER (WHERE ltrim(a, 'x')
   FROM ROWS FROM (unnest(ARRAY(SELECT repeat('x', 10000) || g FROM generate_series(1, 300) g)), generate_series(1, 700))
   WITH ORDINALITY r (a, b, n)")" "700|300|300" "ROWS FROM"
 
-# Values that no operator stores have a limit for the whole node: here 8 MB and a quarter of 4 GiB.
+# Values that no operator stores have a limit for the whole node: here 8 MB and 128 MB.
 if [ "$slower" -le 1 ]; then
   node_kill 1
   ulimit -Sv $((4 << 20))
@@ -74,7 +74,7 @@ if [ "$slower" -le 1 ]; then
     sql 1 "SELECT num_nulls(s) FROM (SELECT $columns generate_series(1, 1) FROM few WHERE id = -1 OFFSET 0) s"
   }
   for try in 1 2; do
-    [[ "$(row 100)" == *"out of memory"*"Large values on this node"* ]] || fail "a wide row, try $try"
+    [[ "$(row 100)" == *"out of memory"*"all sessions on this node may use 136 MB"* ]] || fail "a wide row, try $try"
   done
   expect "$(sql 1 "$(bytes "SELECT $large AS b FROM $series")")" $all "large values afterwards"
 fi

@@ -25,7 +25,7 @@ for i in $(seq 6); do
   expect "$(cat "$cluster_dir/group$i")" "150000|150000" "groups $i"
 done
 case "$(sql 1 "SELECT length(array_agg(b || b || b)::text) FROM $rows")" in
-  *"out of memory"*"Statements on this node have used all 8 MB"*) ;; *) fail "a list larger than the node's memory" ;;
+  *"out of memory"*"The statement needs more than 8 MB"*) ;; *) fail "a list larger than the node's memory" ;;
 esac
 # Rows that are kept: what a cursor has given, and what RETURNING gives.
 out=$(sql 1 "SET work_mem = '64kB'; BEGIN; DECLARE c SCROLL CURSOR FOR SELECT g, repeat('y', 50) || g FROM generate_series(1, 20000) g;
@@ -50,6 +50,7 @@ for i in $(seq 40); do
 done
 expect "$(sql 1 "$stacked")" $((5000 << 40)) "stacked sub-queries"
 for e in "$between" "$cases"; do expect "$(sql 1 "SELECT $e" | head -1)" "ERROR:  statement too complex" "nested operands"; done
-expect "$(sql 1 "SELECT 1 IN ($(printf '1,%.0s' $(seq 51000))1)" | head -1)" "ERROR:  out of memory" "a long statement"
+long=$(echo "SELECT 1 IN ($(printf '1,%.0s' $(seq 200000))1)" | psql -Xq -h 127.0.0.1 -p "$(sql_port 1)" -U postgres 2>&1 | head -1)
+expect "$long" "ERROR:  out of memory" "a long statement"
 expect "$(sql 1 'SELECT 1')" 1 "it lives"
 echo "sql memory: passed"

@@ -21,7 +21,7 @@ namespace {
 // node's reserve has room for them.
 void* gmp_allocate(size_t bytes) noexcept {
   const AllocationLimit::Lifted lifted;
-  return allocate_memory(bytes);
+  return allocate_uncharged(bytes);
 }
 void* gmp_reallocate(void* old, size_t old_bytes, size_t bytes) noexcept {
   if (void* block = std::realloc(old, bytes)) return block;
