@@ -5,6 +5,7 @@
 #include "base/memory.h"
 #include "base/memory_budget.h"
 #include "base/shared.h"
+#include "base/work_meter.h"
 
 namespace quorate {
 namespace {
@@ -83,6 +84,7 @@ void ChargedBlocks::adopt(const void* block, MemoryAccount* account) {
     if (record->account != nullptr) record->account->credit(record->weight);
     record->account = account;
     account->charge(record->weight);
+    work_internal::left = -1;  // the next count_work() checks the account
   }
   insert_record(record);
 }

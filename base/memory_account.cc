@@ -8,7 +8,7 @@ namespace quorate {
 namespace {
 
 // What a statement may use beyond twice its own limit: batches, read-ahead and plans.
-constexpr size_t kStatementSlackBytes = 16u << 20;
+constexpr size_t kStatementSlackBytes = 6u << 20;
 
 }  // namespace
 

@@ -100,7 +100,7 @@ TEST_F(MemoryBudgetTest, a_statement_is_held_to_its_own_limit) {
       return Status();
     });
   };
-  EXPECT_TRUE(allocate(10 * kMiB).ok());
+  EXPECT_TRUE(allocate(5 * kMiB).ok());
   EXPECT_EQ(allocate(20 * kMiB).sqlstate(), sqlstate::kOutOfMemory);
   // Where no exception is expected, the allocation is made.
   free_memory(allocate_for(session, 20 * kMiB));

@@ -11,14 +11,34 @@ namespace quorate::pgwire {
 
 using runtime::Task;
 
+namespace {
+
+// Notices may have queued up behind a busy reactor. So a session is ended only if it has really had
+// time to follow a refusal.
+class RefusalClock {
+ public:
+  MemoryNotice soften(MemoryNotice notice, runtime::Instant now) {
+    constexpr std::chrono::seconds kGrace(1), kForgotten(5);
+    if (notice == MemoryNotice::kShed) return notice;
+    if (!first_ || now - *first_ > kForgotten) first_ = now;
+    return now - *first_ < kGrace ? MemoryNotice::kRefuse : notice;
+  }
+
+ private:
+  std::optional<runtime::Instant> first_;
+};
+
+}  // namespace
+
 void Connection::use_account(std::shared_ptr<MemoryAccount> account) {
   memory_ = std::move(account);
   slices_.charge_to(memory_.get());
   notified_ = std::make_shared<Connection*>(this);
-  memory_->listen([executor = env_.executor,
-                   notified = std::weak_ptr<Connection*>(notified_)](MemoryNotice notice) {
-    executor->post([notified, notice] {
-      if (const auto self = notified.lock()) (*self)->follow(notice);
+  memory_->listen([executor = env_.executor, notified = std::weak_ptr<Connection*>(notified_),
+                   clock = std::make_shared<RefusalClock>()](MemoryNotice notice) {
+    executor->post([executor, notified, clock, notice] {
+      if (const auto self = notified.lock())
+        (*self)->follow(clock->soften(notice, executor->now()));
     });
   });
 }

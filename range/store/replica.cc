@@ -2,6 +2,7 @@
 
 #include "base/feature.h"
 #include "base/mark.h"
+#include "base/memory_account.h"
 #include "range/check_rule.h"
 #include "range/interleaving.h"
 #include "range/store/full_stores.h"
@@ -255,6 +256,7 @@ runtime::Task<Status> Replica::propose_whole(Command command) {
 }
 
 std::shared_ptr<const Bytes> Replica::payload_of(Command& command) {
+  const Charging no_session(nullptr);  // the log's cache keeps it, and no session could free it
   command.lease_term = group_->core().term();
   command.clock = clock().now();
   name_proposal(command);

@@ -65,6 +65,7 @@ class ExecutionImpl : public Execution {
         if (s.ok()) s = context_.cancel.status();
         if (s.ok()) {
           s = co_await root_->next(out);
+          count_work(0);  // the account is checked if reading the rows has made it grow
           if (comes_after_rows(s, *out)) held_error_ = std::exchange(s, Status());
         }
         if (subqueries_ != nullptr && held_error_.ok()) s = subqueries_->judge(std::move(s));

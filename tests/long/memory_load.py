@@ -1,6 +1,7 @@
 """The clients of memory_load.sh. Large work may wait or fail with 53200; nothing else may go wrong."""
 import argparse
 import collections
+import contextlib
 import multiprocessing
 import random
 import re
@@ -13,8 +14,9 @@ from typing import Any, Callable, Iterator
 import psycopg2
 
 ROWS = 100_000
-# Conflicts, and the timeout with which the run ends.
-TOLERATED = {"53200", "40001", "57014"}
+# Also conflicts, the keys of an import that could not be deleted, and the cancellation with which the run ends.
+# The nodes' logs must account for each closed connection.
+TOLERATED = {"53200", "40001", "23505", "57014", "closed"}
 Work = Callable[[random.Random, int], Iterator[str]]
 
 
@@ -114,7 +116,15 @@ class Load:
         self.end = 0.0
         self.outcomes: collections.Counter[tuple[str, str]] = collections.Counter()
         self.unexpected: collections.Counter[str] = collections.Counter()
+        self.busy: dict[int, Any] = {}  # the connections that wait for an answer, by client
         self.lock = threading.Lock()
+
+    def execute(self, number: int, db: Any, text: str) -> None:
+        self.busy[number] = db.connection
+        try:
+            db.execute(text)
+        finally:
+            del self.busy[number]
 
     def client(self, number: int, port: int, db: Any) -> None:
         chance = random.Random(self.seed * 10_000 + number)
@@ -124,13 +134,13 @@ class Load:
                 if db.connection.closed:
                     db = connect(port)
                 for text in KINDS[kind](chance, number):
-                    db.execute(text)
-                    if db.description:
-                        db.fetchall()
+                    if time.monotonic() >= self.end:
+                        db.connection.close()
+                        return
+                    self.execute(number, db, text)
             except psycopg2.Error as error:
-                outcome = error.pgcode or ("closed" if "out of memory" in str(error) else "lost")
-                # An earlier import of this client has committed, and could not be deleted.
-                if outcome not in TOLERATED | {"closed", "23505"}:
+                outcome = error.pgcode or "closed"
+                if outcome not in TOLERATED:
                     with self.lock:
                         self.unexpected[f"{kind}: {outcome}: {str(error)[:200]}"] += 1
             with self.lock:
@@ -141,6 +151,7 @@ class Load:
             except psycopg2.Error:
                 db.connection.close()
             time.sleep(chance.uniform(0, 2))
+        db.connection.close()
 
 
 def resident_mb(pid: int) -> int | None:
@@ -165,12 +176,13 @@ def watch(pids: list[int], end: float) -> tuple[int, bool]:
     return peak, True
 
 
-def stop(clients: list[threading.Thread], ports: list[int]) -> bool:
+def stop(clients: list[threading.Thread], load: Load) -> bool:
     """Cancels the large statements. False if some client does not end."""
-    db, deadline = connect(ports[0]), time.monotonic() + 120
+    deadline = time.monotonic() + 60
     while any(client.is_alive() for client in clients) and time.monotonic() < deadline:
-        db.execute("SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity"
-                   " WHERE state = 'active' AND pid <> pg_backend_pid()")
+        for connection in list(load.busy.values()):
+            with contextlib.suppress(psycopg2.Error):
+                connection.cancel()
         time.sleep(1)
     return not any(client.is_alive() for client in clients)
 
@@ -178,6 +190,7 @@ def stop(clients: list[threading.Thread], ports: list[int]) -> bool:
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser()
     parser.add_argument("--servers", nargs="+", required=True, metavar="PORT:PID")
+    parser.add_argument("--logs", nargs="+", required=True, type=Path)
     parser.add_argument("--limit", type=int, default=512)
     parser.add_argument("--nodes", type=int, default=1)
     parser.add_argument("--seconds", type=float, default=600)
@@ -196,9 +209,8 @@ def main() -> int:
     multiprocessing.Process(target=small_client, args=(ports[0], started, over, results), daemon=True).start()
     load = Load(options.only, options.seed)
     threading.stack_size(512 << 10)
-    # Of the connections, one is the small client's and one cancels the others at the end.
     clients = [threading.Thread(target=load.client, args=(n, port, connect(port)), daemon=True)
-               for n in range(options.connections - 2) for port in [ports[n % len(ports)]]]
+               for n in range(options.connections - 1) for port in [ports[n % len(ports)]]]
     load.end = time.monotonic() + options.seconds
     started.set()
     for client in clients:
@@ -210,15 +222,20 @@ def main() -> int:
         return 1
     seconds, failure = results.get(timeout=120)
     seconds.sort()
-    ended = stop(clients, ports)
+    with load.lock:
+        outcomes = sorted(load.outcomes.items())
     for kind in options.only:
-        print(f"{kind}:", {outcome: count for (of, outcome), count in sorted(load.outcomes.items()) if of == kind})
+        print(f"{kind}:", {outcome: count for (of, outcome), count in outcomes if of == kind})
     p99 = seconds[len(seconds) * 99 // 100] if seconds else float("inf")
     print(f"peak {peak} of {options.limit} MB; {len(seconds)} small transactions, p99 {p99:.3f} s,"
           f" longest {max(seconds, default=0):.3f} s")
+    ended = stop(clients, load)
     wrong = [f"{count} times {what}" for what, count in load.unexpected.most_common(10)]
     wrong += [f"the small client got {failure}"] * (failure is not None)
     wrong += ["the small client's p99 is above a second"] * (p99 >= 1)
+    closed = sum(count for (_, outcome), count in outcomes if outcome == "closed")
+    explained = sum(log.read_text().count(" is closed: ") for log in options.logs)
+    wrong += [f"{closed} connections were lost, and {explained} closed for memory"] * (closed > explained)
     wrong += ["some clients do not end"] * (not ended)
     wrong += ["a node has died"] * any(resident_mb(pid) is None for pid in pids)
     wrong += [f"no work of the kind {kind} has succeeded" for kind in options.only if not load.outcomes[kind, "ok"]]

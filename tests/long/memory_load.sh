@@ -35,6 +35,6 @@ wait_replicated
 
 servers=()
 for n in $(seq "$nodes"); do servers+=("$(sql_port "$n"):${node_pid[$n]}"); done
-/usr/bin/python3 -B memory_load.py --servers "${servers[@]}" "${arguments[@]}" || fail "memory_load.py"
+/usr/bin/python3 -Bu memory_load.py --servers "${servers[@]}" --logs "$cluster_dir"/n*.log "${arguments[@]}" || fail "memory_load.py"
 ! grep defect "$cluster_dir"/n*.log || fail "a lack of memory counts as a defect"
 echo "memory load: passed"

@@ -41,7 +41,9 @@ Task<Status> ReadPacer::prepare_resend(BatchResponse response, int n) {
 Task<Status> ReadPacer::let_others_run() {
   bytes_since_yield_ = 0;
   co_await runtime::yield(channel_.node().sender.executor());
-  co_return channel_.token.status();
+  CO_RETURN_IF_ERROR(channel_.token.status());
+  // A get of many wide rows gathers them without counting its work.
+  co_return channel_.memory() != nullptr ? channel_.memory()->check(0) : Status();
 }
 
 }  // namespace quorate::txn

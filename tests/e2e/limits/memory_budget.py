@@ -60,7 +60,7 @@ def wide_lookups():
     expect(db, "CREATE TABLE document (id int PRIMARY KEY, code int UNIQUE, body text)")
     expect(db, f"INSERT INTO document SELECT g, -g, {LARGE.format(500)} FROM generate_series(1, 80) g")
     # All rows together would be refused.
-    expect(db, "SET quorate.max_statement_memory = '4MB'")
+    expect(db, "SET quorate.max_statement_memory = '8MB'")
     keys = "ARRAY(SELECT {}g FROM generate_series(1, 90) g)"
     for rows in ["generate_series(1, 90) g JOIN document ON id = g", "generate_series(1, 90) g JOIN document ON code = -g",
                  f"document WHERE id = ANY ({keys.format('')})", f"document WHERE code = ANY ({keys.format('-')})"]:
