@@ -85,7 +85,7 @@ class BackupRun {
 
   runtime::Task<Status> end_with_outcome(txn::Transaction* txn) {
     CO_RETURN_IF_ERROR(co_await job_.note_written(txn));
-    const Bytes result = encode_outcome(job_.plan, job_.manifest.layers.back());
+    const Bytes result = encode_outcome(job_.plan, job_.manifest);
     co_return co_await job_.end(result, txn);
   }
 
@@ -105,12 +105,14 @@ class BackupRun {
 
 }  // namespace
 
-Bytes encode_outcome(const BackupPlan& plan, const Layer& made) {
-  return encode(sql::BackupOutcome{.kind = kind_name(made.kind, plan.period_micros != 0),
-                                   .as_of = made.as_of,
-                                   .rows = made.root.totals.rows,
-                                   .bytes = made.stored_bytes(),
-                                   .notices = plan.notices});
+Bytes encode_outcome(const BackupPlan& plan, const Manifest& manifest) {
+  const Layer& made = manifest.layers.back();
+  return encode(
+      sql::BackupOutcome{.kind = kind_name(made.kind, plan.period_micros != 0),
+                         .as_of = ClockOffsets(manifest.clock_offsets).to_wall(made.as_of),
+                         .rows = made.root.totals.rows,
+                         .bytes = made.stored_bytes(),
+                         .notices = plan.notices});
 }
 
 runtime::Task<Status> run_backup(const Context* context, BackupMetrics* metrics,

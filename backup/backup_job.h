@@ -39,6 +39,6 @@ runtime::Task<Result<uint64_t>> create_backup_job(const Context* context,
 JobCall run_backup, undo_backup;
 
 // The sql::BackupOutcome for the statement.
-Bytes encode_outcome(const BackupPlan& plan, const Layer& made);
+Bytes encode_outcome(const BackupPlan& plan, const Manifest& manifest);
 
 }  // namespace quorate::backup

@@ -33,6 +33,7 @@ runtime::Task<Status> check_objects(const Context* context, const sql::JobRun* r
   if (!manifest)
     co_return corruption("backup folder \"" + folder.key().name + "\" has no manifest");
   const uint64_t total = stored_bytes(*manifest);
+  const ClockOffsets offsets = context->clock_offsets(*manifest);
   Checker checker(folder, std::move(*manifest), findings->position);
   runtime::Executor& executor = *context->env.executor;
   for (runtime::Instant report = executor.now();;) {
@@ -43,7 +44,7 @@ runtime::Task<Status> check_objects(const Context* context, const sql::JobRun* r
       const std::string problem =
           fmt::format("{} ({} {})", object->problem.message(),
                       findings->position.in_logs ? "changes after" : "backup of",
-                      image_time_text(findings->position.layer));
+                      image_time_text(offsets.to_wall(findings->position.layer)));
       context->env.log.error("job {}: {}", run->claim.id, problem);
       if (++findings->bad_objects <= CheckFindings::kProblemsMax)
         findings->problems.push_back(problem);

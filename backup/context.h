@@ -44,6 +44,11 @@ struct Context {
     co_return co_await found.check_key(never);
   }
   uint32_t cluster_version() const { return version_number(cluster.version().gate().version()); }
+  // For the wall times of a backup. This cluster may have learned more since it wrote its own.
+  ClockOffsets clock_offsets(const Manifest& manifest) const {
+    if (manifest.cluster != cluster.identity().cluster) return ClockOffsets(manifest.clock_offsets);
+    return client.clock_offsets()->with(manifest.clock_offsets);
+  }
   // Read-only, with a statement begun.
   std::unique_ptr<txn::Transaction> begin_reading(runtime::CancelToken cancel,
                                                   std::optional<Timestamp> as_of = {}) const {

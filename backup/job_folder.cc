@@ -85,6 +85,7 @@ void JobFolder::add_image(Layer layer, Timestamp recovered) {
 void JobFolder::advance_manifest() {
   manifest.cluster = context.cluster.identity().cluster;
   manifest.cluster_version = context.cluster_version();
+  manifest.clock_offsets = context.client.clock_offsets()->changes();
   ++manifest.number;
   forget_dropped();
   if (plan.retention_micros != 0)

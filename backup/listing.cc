@@ -5,10 +5,11 @@
 namespace quorate::backup {
 namespace {
 
-void add_listed(const Destination& place, ListedBackups* out) {
+void add_listed(const Destination& place, const ClockOffsets& offsets, ListedBackups* out) {
   for (const LayerSummary& layer : place.listed) {
     out->push_back({place.url, place.key.name, kind_name(layer.kind, layer.from < layer.to),
-                    layer.from, layer.to, layer.rows, layer.bytes, place.encrypted});
+                    offsets.to_wall(layer.from), offsets.to_wall(layer.to), layer.rows, layer.bytes,
+                    place.encrypted});
   }
 }
 
@@ -22,8 +23,9 @@ runtime::Task<Status> list_one_folder(const Context* context, objects::Store* st
   place.encrypted = !place.key.secret.empty();
   const Folder folder = context->folder(*store, place.key);
   CO_ASSIGN_OR_RETURN(const auto manifest, co_await folder.newest_manifest(cancel));
-  if (manifest) place.listed = summarize(*manifest);
-  add_listed(place, out);
+  if (!manifest) co_return Status();
+  place.listed = summarize(*manifest);
+  add_listed(place, context->clock_offsets(*manifest), out);
   co_return Status();
 }
 
@@ -34,7 +36,8 @@ runtime::Task<Result<ListedBackups>> list_own_backups(const Context* context,
   const auto txn = context->begin_reading(cancel);
   CO_ASSIGN_OR_RETURN(const auto destinations, co_await read_destinations(txn.get()));
   ListedBackups out;
-  for (const Destination& destination : destinations) add_listed(destination, &out);
+  for (const Destination& destination : destinations)
+    add_listed(destination, *context->client.clock_offsets(), &out);
   co_return std::move(out);
 }
 

@@ -126,7 +126,7 @@ Task<sql::Activity> ActivityService::of_this_node(sql::ActivityRequest request) 
 void ActivityService::add_locks(const sql::ActivityRequest& request, sql::Activity* out) {
   if (row_salt_ == 0) node_.env().entropy(reinterpret_cast<char*>(&row_salt_), sizeof row_salt_);
   const runtime::Instant now = executor_.now();
-  const int64_t wall = static_cast<int64_t>(node_.env().clock->wall_micros()) - sql::kEpochMicros;
+  const int64_t wall = node_.clock().adopted_wall_micros() - sql::kEpochMicros;
   std::vector<sql::RowLockRow> past;
   for (const auto& [id, replica] : node_.store().replicas()) {
     const auto leaseholder = replica->leaseholder();

@@ -17,7 +17,9 @@ constexpr auto kChecksumPatience = std::chrono::seconds(60);
 constexpr auto kGapPatience = std::chrono::milliseconds(200);
 constexpr auto kGapPause = std::chrono::milliseconds(20);
 
-int64_t to_postgres(Timestamp t) { return to_postgres_time(t.micros()); }
+int64_t to_postgres(KvNode& node, Timestamp t) {
+  return to_postgres_time(node.clock().offsets()->to_wall(t).micros());
+}
 
 std::vector<sql::EventRow> own_events(KvNode& node) {
   const range::Events& ring = node.cluster().events();
@@ -141,7 +143,7 @@ runtime::Task<Result<std::vector<sql::NodeRow>>> ClusterView::nodes() {
     row.version = info.version;
     row.alive = node_.cluster().alive(id);
     row.draining = info.draining;
-    row.started_at = to_postgres(info.started);
+    row.started_at = to_postgres(node_, info.started);
     row.ranges = info.ranges;
     row.leases = info.leases;
     row.disk_space = range::space_name(range::space_at(node_.cluster(), id));
@@ -199,12 +201,12 @@ std::vector<sql::LockRow> ClusterView::own_locks() {
       row.key = lock.key;
       row.transaction = lock.holder.id.to_string();
       row.mode = range::lock_mode_name(lock.mode);
-      row.since = to_postgres(lock.holder.began);
+      row.since = to_postgres(node_, lock.holder.began);
       rows.push_back(row);
       for (const range::TxnHeader& waiter : lock.waiters) {
         row.transaction = waiter.id.to_string();
         row.granted = false;
-        row.since = to_postgres(waiter.began);
+        row.since = to_postgres(node_, waiter.began);
         rows.push_back(row);
       }
     }

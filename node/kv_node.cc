@@ -38,13 +38,11 @@ KvNode::KvNode(runtime::Env& env, KvNodeOptions options)
       rpc_(env),
       version_(env, rpc_,
                {options_.version, options_.oldest, options_.newest, options_.engine.directory}),
-      clock_watch_(env, clock_, rpc_, options_.clock_patience, options_.planted),
+      clock_watch_(env, clock_, rpc_, version_.gate(), options_.liveness.clock_horizon,
+                   options_.planted),
       membership_(env, rpc_, options_.witness),
       scope_(*env.executor) {
-  if (options_.planted.has<"trust_wall_clock">())
-    clock_.on_doubt = [this](auto) { clock_.trust(); };
   clock_watch_.on_out = [this](bool out) { leave_leases(out); };
-  clock_watch_.on_failure = [this](Status why) { report_failure(std::move(why)); };
   version_.on_refused = [this](Status why) {
     if (!departing_) report_failure(std::move(why));
   };
@@ -194,8 +192,6 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   rpc_.on_loss = [this](runtime::PeerId peer, bool refused) { cluster_->lost(peer, refused); };
   for (const range::NodeInfo& node : place.nodes) cluster_->add(node);
   if (place.root) cluster_->learn_root(*place.root);
-  // A time that never was must not come into the store's durable bound.
-  CO_RETURN_IF_ERROR(co_await settle_clock(token));
 
   range::Store::Options store_options;
   store_options.id = StoreId(identity_.node.value);
@@ -210,6 +206,7 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   store_options.planted = options_.planted;
   store_ = std::make_unique<range::Store>(env_, clock_, rpc_, *cluster_, store_options);
   store_->crowded = [this] { return rpc_.serving() + (clients ? clients() : 0) > 1; };
+  store_->settle_clock = [this, token](Timestamp stored) { return settle_clock(stored, token); };
   store_->on_failure = [this](Status failure) { report_failure(std::move(failure)); };
   router_ = std::make_unique<range::RangeRouter>(env_, clock_, rpc_, *cluster_, *store_);
   pusher_ = std::make_unique<range::Pusher>(*router_, env_, clock_, identity_.node);
@@ -245,7 +242,7 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
 }
 
 // If all nodes have restarted on new addresses, only the names of --join still lead to them.
-Task<Status> KvNode::settle_clock(runtime::CancelToken token) {
+Task<Status> KvNode::settle_clock(Timestamp stored, runtime::CancelToken token) {
   const auto moved = std::make_shared<std::map<NodeId, std::string>>();
   clock_watch_.others = [this, moved] { return cluster_->others(*moved); };
   runtime::TaskScope searches(*env_.executor);
@@ -255,7 +252,7 @@ Task<Status> KvNode::settle_clock(runtime::CancelToken token) {
     if (!identity_.homes.empty() && !is_known && address != options_.address)
       searches.spawn(membership_.find_member(address, identity_.cluster, moved.get()));
   }
-  const Status settled = co_await clock_watch_.settle(token);
+  const Status settled = co_await clock_watch_.settle(stored, token);
   moved->clear();
   co_return settled;
 }

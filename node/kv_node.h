@@ -55,7 +55,6 @@ struct KvNodeOptions {
   Version oldest = kOldestVersion, newest = kNewestVersion;
   runtime::Duration finalize_after = std::chrono::hours(24);
   int64_t max_clock_offset_micros = 500'000;
-  runtime::Duration clock_patience = std::chrono::seconds(60);  // with one that is beyond that
   storage::EngineOptions engine;
   runtime::Duration raft_tick = std::chrono::milliseconds(100);
   runtime::Duration raft_pace = std::chrono::milliseconds(10);  // raft/core/pacer.h
@@ -146,7 +145,7 @@ class KvNode {
                                                               std::string damage,
                                                               runtime::CancelToken token);
   runtime::Task<Status> open(range::Membership::Joined place, runtime::CancelToken token);
-  runtime::Task<Status> settle_clock(runtime::CancelToken token);
+  runtime::Task<Status> settle_clock(Timestamp stored, runtime::CancelToken token);
   void start_work();
 
   // kv_node_migration.cc

@@ -168,6 +168,7 @@ Status Node::health() const {
 // The schema lease is renewed by a commit, so it proves a quorum, and no statement runs without it.
 Status Node::readiness() const {
   if (stopping_) return unavailable("draining");
+  RETURN_IF_ERROR(kv_.clock().trouble());
   RETURN_IF_ERROR(health());
   if (catalog_->snapshot() == nullptr)
     return unavailable("no quorum: this node cannot renew its schema lease");

@@ -51,13 +51,14 @@ std::string entry_time(Timestamp at) {
                      at.micros() / 1'000 % 1'000);
 }
 
-std::string losses_table(const std::vector<Loss>& losses, const sql::CatalogSnapshot& catalog) {
+std::string losses_table(const std::vector<Loss>& losses, const sql::CatalogSnapshot& catalog,
+                         const ClockOffsets& offsets) {
   const sql::system::KeyText names(catalog, sql::kPostgresDatabase);
   TextTable rows = {{"range", "survivor", "last entry", "tables", "from key"}};
   for (const Loss& loss : losses) {
     if (loss.survivor) {
-      rows.push_back(
-          {loss.range.to_string(), "node " + loss.survivor.to_string(), entry_time(loss.written)});
+      rows.push_back({loss.range.to_string(), "node " + loss.survivor.to_string(),
+                      entry_time(offsets.to_wall(loss.written))});
     } else {
       rows.push_back({"-", "none", "all rows are lost"});
     }
@@ -180,7 +181,8 @@ Task<Result<std::string>> RecoveryCommand::show_plan(std::vector<NodeId> lost) {
   if (plan.losses.empty()) co_return text;
   sql::CatalogPtr catalog = catalog_.last_known();
   if (catalog == nullptr) catalog = catalog_in_store(node_.store());
-  text += "\n" + losses_table(plan.losses, *catalog) + "\n" + kWhatMayBeMissing;
+  text += "\n" + losses_table(plan.losses, *catalog, *node_.clock().offsets()) + "\n" +
+          kWhatMayBeMissing;
   const auto has_catalog = [](const Loss& loss) { return loss.span.overlaps(catalog_keys()); };
   if (std::ranges::any_of(plan.losses, has_catalog)) text += kWhatCatalogMayMiss;
   if (const Status s = range::recovery::check_losses(plan.losses, false); !s.ok())

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 
 #include "base/mark.h"
 #include "runtime/store_lock.h"
@@ -18,7 +19,8 @@ constexpr int64_t kReadMicros = 100;
 
 Hlc::Hlc(const Clock& clock, int64_t max_offset_micros, Executor* steady)
     : clock_(clock), max_offset_micros_(max_offset_micros), steady_(steady) {
-  if (steady_ != nullptr) ahead_ = wall_ahead_ = wall_ahead_micros();
+  if (steady_ != nullptr) ahead_ = adopted_ahead_ = wall_ahead_ = read_wall_ahead();
+  set_offsets(ClockOffsets());
 }
 
 Timestamp Hlc::peek() const {
@@ -58,7 +60,14 @@ Status Hlc::update(Timestamp t) {
   return Status();
 }
 
-int64_t Hlc::wall_ahead_micros() const {
+int64_t Hlc::adopted_wall_micros() const {
+  const auto wall = static_cast<int64_t>(clock_.wall_micros());
+  if (steady_ == nullptr) return wall;
+  const int64_t adopted = steady_micros() + adopted_ahead_;
+  return std::abs(wall - adopted) <= max_offset_micros_ / kJumpPart ? wall : adopted;
+}
+
+int64_t Hlc::read_wall_ahead() const {
   int64_t ahead = 0;
   for (int n = 0; n < kReadsMax; ++n) {
     const int64_t before = steady_micros();
@@ -70,41 +79,65 @@ int64_t Hlc::wall_ahead_micros() const {
 
 void Hlc::look() {
   if (steady_ == nullptr) return;
-  const int64_t ahead = wall_ahead_micros();
-  const int64_t moved = ahead - wall_ahead_;
-  wall_ahead_ = ahead;
-  if (std::abs(moved) <= max_offset_micros_ / kJumpPart) {
-    if (follows_) ahead_ = ahead;
+  const int64_t ahead = read_wall_ahead();
+  const int64_t moved = ahead - std::exchange(wall_ahead_, ahead);
+  if (std::abs(moved) > max_offset_micros_ / kJumpPart) {
+    MARK("runtime: the wall clock jumps");
+    follows_ = false;
+    if (on_doubt) on_doubt(Doubt::kJumped);
     return;
   }
-  MARK("runtime: the wall clock jumps");
-  follows_ = false;
-  if (on_doubt) on_doubt(Doubt::kJumped);
+  if (follows_) {
+    ahead_ += moved;
+    adopted_ahead_ = ahead;
+  }
+  // A node alone gets no message that would show this.
+  const bool is_behind_its_log = last().micros() > physical_micros() + 2 * max_offset_micros_;
+  if (is_behind_its_log && on_doubt) on_doubt(Doubt::kFar);
 }
 
-void Hlc::distrust(Status why) {
+Status Hlc::standing() const {
+  const auto verdict = verdict_.lock();
+  return verdict->clients == Clients::kAreRefused ? verdict->why : Status();
+}
+
+void Hlc::distrust(Status why, Clients clients) {
   trusted_ = false;
-  *standing_.lock() = std::move(why);
+  on_hold_ = false;
+  *verdict_.lock() = {std::move(why), clients};
 }
 
-void Hlc::trust() {
-  wall_ahead_ = wall_ahead_micros();
-  set_ahead(wall_ahead_);
-  follows_ = true;
+void Hlc::hold(Status why) {
+  *verdict_.lock() = {std::move(why), Clients::kWait};
+  on_hold_ = true;
   trusted_ = true;
-  *standing_.lock() = Status();
+}
+
+void Hlc::trust(int64_t offset_micros) {
+  set_ahead(wall_ahead_ + offset_micros);
+  adopted_ahead_ = wall_ahead_;
+  follows_ = true;
+  *verdict_.lock() = Verdict();
+  trusted_ = true;
+  on_hold_ = false;
 }
 
 void Hlc::go_by(int64_t ahead_micros) {
   follows_ = false;
-  if (std::abs(ahead_micros - ahead_) > max_offset_micros_) set_ahead(ahead_micros);
+  set_ahead(ahead_micros);
+}
+
+void Hlc::set_offsets(ClockOffsets offsets) {
+  auto shared = std::make_shared<const ClockOffsets>(std::move(offsets));
+  offsets_.lock()->swap(shared);
 }
 
 void Hlc::set_ahead(int64_t micros) {
-  if (std::abs(micros - ahead_.exchange(micros)) > max_offset_micros_) {
-    MARK("runtime: a clock was wrong");
-    ++era_;
-  }
+  const int64_t step = micros - ahead_.exchange(micros);
+  if (std::abs(step) <= max_offset_micros_) return;
+  MARK("runtime: a clock was wrong");
+  ++era_;
+  if (step > 0) leapt_at = steady_micros();
 }
 
 }  // namespace quorate::runtime

@@ -181,19 +181,22 @@ TEST(Hlc, goes_on_evenly_while_the_wall_clock_jumps) {
   EXPECT_EQ(doubts, std::vector{Hlc::Doubt::kJumped});
   world.run_for(std::chrono::seconds(2));
   EXPECT_EQ(hlc.physical_micros(), start + 2'001'000);
-  // Others have another time: it is taken only where this one is too far from it.
-  const int64_t in_use = hlc.wall_ahead_micros() + 3'600'000'000;
-  hlc.go_by(in_use + 200'000);
-  EXPECT_EQ(hlc.physical_micros(), start + 2'001'000);
+  EXPECT_EQ(hlc.adopted_wall_micros(), static_cast<int64_t>(start) + 2'001'000);
+  // Others have another time. Only a step beyond the bound ends the era.
+  hlc.go_by(hlc.ahead_micros() + 200'000);
   EXPECT_EQ(hlc.era(), era);
-  hlc.go_by(in_use + 500'000);
+  EXPECT_FALSE(hlc.has_leapt_within(std::chrono::seconds(1)));
+  hlc.go_by(hlc.ahead_micros() + 300'000);
   EXPECT_EQ(hlc.physical_micros(), start + 2'501'000);
   EXPECT_GT(hlc.era(), era);
-  hlc.distrust(unavailable("wrong"));
+  EXPECT_TRUE(hlc.has_leapt_within(std::chrono::seconds(1)));
+  hlc.distrust(unavailable("wrong"), Hlc::Clients::kAreRefused);
   EXPECT_FALSE(hlc.trusted());
-  hlc.trust();
+  // The jump is adopted as an offset, and the timestamps go on.
+  hlc.trust(hlc.ahead_micros() - hlc.wall_ahead_micros());
   EXPECT_TRUE(hlc.trusted());
-  EXPECT_EQ(hlc.physical_micros(), clock.wall_micros());
+  EXPECT_EQ(hlc.physical_micros(), start + 2'501'000);
+  EXPECT_EQ(hlc.adopted_wall_micros(), static_cast<int64_t>(clock.wall_micros()));
   EXPECT_FALSE(hlc.update(Timestamp::from_micros(hlc.physical_micros() + 1'000'000'000)).ok());
   EXPECT_EQ(doubts.back(), Hlc::Doubt::kFar);
 }

@@ -55,6 +55,7 @@ constexpr FaultKind kKinds[] = {
     {"spread", "splits and lease transfers before anything breaks", true},
     {"lossy", "messages are dropped, duplicated and delayed throughout the run", true},
     {"skew", "clocks differ and drift from the start", true},
+    {"wrong-time", "after the healing, any clocks jump by any amount, also across restarts", true},
 };
 
 bool known(std::string_view name) {

@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "sim/timeline/timeline.h"
+#include "sim/wrong_time.h"
 
 namespace quorate::sim {
 
@@ -41,7 +42,7 @@ Result<Cut> cut_of(const Flags& flags) {
   if (!filter.ok()) return filter.status();
   const auto kinds = fault_kinds();
   if (!flags.often.empty() && std::none_of(kinds.begin(), kinds.end(), [&](const FaultKind& k) {
-        return k.name == flags.often && !k.from_start;
+        return k.name == flags.often && (!k.from_start || k.name == WrongTime::kKind);
       }))
     return invalid_argument("unknown recurring fault: " + flags.often);
   return Cut{*filter, flags.until_s, flags.sessions_max};

@@ -19,6 +19,7 @@
 #include "sim/timeline/replica_sampler.h"
 #include "sim/upgrader.h"
 #include "sim/workloads/kv_workload.h"
+#include "sim/wrong_time.h"
 #include "txn/retry.h"
 
 namespace quorate::sim {
@@ -281,6 +282,7 @@ class Scenario {
   void phase(std::string what);
   std::string judge();
   std::string break_and_heal();
+  std::string set_wrong_time();
   std::string final_check();
   std::string judge_liveness();
   std::string judge_silence();
@@ -487,6 +489,7 @@ std::string Scenario::break_and_heal() {
   if (!run_until([&] { return workload_->counts().committed > before; }, kHealLimit))
     return "the healed cluster commits nothing";
   if (std::string stuck = judge_liveness(); !stuck.empty()) return stuck;
+  if (std::string wrong = set_wrong_time(); !wrong.empty()) return wrong;
   phase("the healed cluster serves again; clients stop");
   workload_->stop();
   serving_ = false;
@@ -496,6 +499,15 @@ std::string Scenario::break_and_heal() {
   if (const std::string stays = await(still_leaving, kMovesLimit); !stays.empty())
     return "a decommission does not end: " + stays;
   return {};
+}
+
+std::string Scenario::set_wrong_time() {
+  Random own = Random(random_).fork(WrongTime::kKind);
+  const bool drawn = own.chance(0.2) || options_.often == WrongTime::kKind;
+  if (!drawn || !WrongTime::suits(workload_->name()) || !violation().empty()) return {};
+  if (options_.plan != nullptr && !options_.filter.allows(WrongTime::kKind)) return {};
+  phase("wall clocks are wrong for a while");
+  return WrongTime(cluster_, own).run();
 }
 
 std::string Scenario::final_check() {

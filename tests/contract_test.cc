@@ -19,6 +19,7 @@
 #include "node/page/feed_request.h"
 #include "range/recovery/messages.h"
 #include "range/trace_reports.h"
+#include "range/wire/clock_report.h"
 #include "range/wire/messages.h"
 #include "range/wire/placement_messages.h"
 #include "runtime/rpc_frames.h"
@@ -65,6 +66,7 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"ReplicationReport", through<range::ReplicationReport>},
     {"ReplicaLog", through<range::ReplicaLog>},
     {"ClockReading", through<uint64_t>},
+    {"ClockReport", through<range::ClockReport>},
     {"ClosableTime", through<uint64_t>},
     {"RangeQuery", through<RangeId>},
     {"RangeList", through<std::vector<RangeId>>},
@@ -234,7 +236,8 @@ TEST_F(Contract, fields_have_the_names_of_the_members) {
   for (const char* header :
        {"range/trace_event.h", "range/trace_reports.h", "range/wire/placement_messages.h",
         "range/placement/plan.h", "range/recovery/messages.h", "backup/format/manifest.h",
-        "backup/format/index.h", "backup/format/envelope.h"})
+        "backup/format/index.h", "backup/format/envelope.h", "base/clock_offsets.h",
+        "range/wire/clock_report.h"})
     source += read_file(kTop / header);
   const auto names_after = [&](size_t at, const std::string& start, const char* pattern) {
     at = source.find(start, at) + start.size();
@@ -357,6 +360,7 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kRestoreTarget = 95",
                         "kPeerProbe = 96",
                         "kDebugFile = 97",
+                        "kClockReport = 105",
                         "kAdmission = 118",
                         "kReloadAccess = 119"};
   const std::string header = read_file(kTop / "range/wire/rpc_methods.h");

@@ -40,6 +40,17 @@ class NodeClient : public Client {
     return parts_.sender.closed_time(oldest);
   }
   Timestamp now() override { return parts_.sender.clock().now(); }
+  int64_t wall_micros() override { return parts_.sender.clock().adopted_wall_micros(); }
+  std::shared_ptr<const ClockOffsets> clock_offsets() override {
+    return parts_.sender.clock().offsets();
+  }
+  bool is_clock_in_doubt() override {
+    const runtime::Hlc& clock = parts_.sender.clock();
+    return clock.trusted() ? clock.is_on_hold() : clock.standing().ok();
+  }
+  runtime::Task<Status> wait_for_clock(runtime::CancelToken token) override {
+    return parts_.sender.clock_settled(RangeSender::ClockUse::kWallTime, std::move(token));
+  }
   runtime::Env& env() override { return env_; }
 
   // Whether an attempt of that id, begun here, has not ended yet. A lock that a delayed request

@@ -21,7 +21,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr runtime::Duration kClockPatience = std::chrono::seconds(5);
+constexpr runtime::Duration kClockPatience = std::chrono::seconds(10);
 
 Target target_of(const RangeDescriptor& d) { return {d.id, d.generation, d.span}; }
 
@@ -110,11 +110,11 @@ Bytes just_below(const Bytes& end) {
 
 }  // namespace
 
-// An answer takes a round trip; a node that nobody answers finds out after some seconds.
-Task<Status> RangeSender::clock_settled(CancelToken token) {
+// An answer takes a round trip. It takes some seconds if nobody answers, or most clocks have jumped.
+Task<Status> RangeSender::clock_settled(ClockUse use, CancelToken token) {
   const runtime::Instant until = env_.executor->now() + kClockPatience;
   runtime::Duration pause = std::chrono::milliseconds(1);
-  while (!clock_.trusted()) {
+  while (!clock_.trusted() || (use == ClockUse::kWallTime && clock_.is_on_hold())) {
     if (!clock_.standing().ok()) co_return clock_.standing();
     if (env_.executor->now() >= until)
       co_return unavailable("could not verify this node's clock against other nodes");
@@ -126,10 +126,11 @@ Task<Status> RangeSender::clock_settled(CancelToken token) {
 
 Task<BatchResponse> RangeSender::send(BatchRequest batch, CancelToken token) {
   const bool reads = reads_rows(batch);
+  const bool reads_present = reads && batch.txn.uncertainty > batch.txn.read_ts;
+  const uint64_t era = clock_.era();
   if (reads && !clock_.trusted()) {
     MARK("txn: a read waits for the clock");
-    const uint64_t era = clock_.era();
-    Status settled = co_await clock_settled(token);
+    Status settled = co_await clock_settled(ClockUse::kTimestamps, token);
     if (settled.ok() && era != clock_.era()) settled = clock_was_wrong();
     if (!settled.ok()) {
       BatchResponse refused;
@@ -152,6 +153,11 @@ Task<BatchResponse> RangeSender::send(BatchRequest batch, CancelToken token) {
     response.error = aborted("could not serialize access: this node's clock and node " +
                              response.store.to_string() + "'s differ too much")
                          .with_hint("The transaction might succeed if retried.");
+  }
+  if (reads_present && era != clock_.era() && response.outcome != Outcome::kError) {
+    MARK("txn: the clock leaps during a read");
+    response.outcome = Outcome::kError;
+    response.error = clock_was_wrong();
   }
   if (response.outcome != Outcome::kOk) {
     if (response.outcome == Outcome::kError) CHECK(!response.error.ok());

@@ -65,6 +65,9 @@ class RangeSender {
                                                           runtime::CancelToken token) {
     return router_.read_clocks(patience, std::move(token));
   }
+  // Waits until the clock can be trusted for that. 57P03 if it is out, or stays in doubt.
+  enum class ClockUse : uint8_t { kTimestamps, kWallTime };
+  runtime::Task<Status> clock_settled(ClockUse use, runtime::CancelToken token);
   runtime::Hlc& clock() { return clock_; }
   const runtime::Hlc& clock() const { return clock_; }
   runtime::Env& env() { return env_; }
@@ -72,8 +75,6 @@ class RangeSender {
   NodeId node() const { return node_; }
 
  private:
-  runtime::Task<Status> clock_settled(runtime::CancelToken token);
-
   range::Router& router_;
   runtime::Hlc& clock_;
   runtime::Env& env_;

@@ -16,6 +16,7 @@
 #include <span>
 #include <vector>
 
+#include "base/clock_offsets.h"
 #include "base/feature.h"
 #include "base/planted.h"
 #include "range/api.h"
@@ -333,6 +334,15 @@ class Client {
   // The best `as_of` from `oldest` on for reading this node's replicas. Nothing: they serve none.
   virtual std::optional<Timestamp> closed_time(Timestamp /*oldest*/) { return std::nullopt; }
   virtual Timestamp now() = 0;  // the node's HLC
+  // The cluster's wall time, in microseconds since 1970. Timestamps may be far from it, so whatever
+  // shows one as a time, or takes a time for one, converts it by clock_offsets().
+  virtual int64_t wall_micros() { return static_cast<int64_t>(env().clock->wall_micros()); }
+  virtual std::shared_ptr<const ClockOffsets> clock_offsets() {
+    return std::make_shared<const ClockOffsets>();
+  }
+  // Whether the node is finding out what time it is. The wait ends with 57P03 if its clock is wrong.
+  virtual bool is_clock_in_doubt() { return false; }
+  virtual runtime::Task<Status> wait_for_clock(runtime::CancelToken) { co_return Status(); }
   virtual runtime::Env& env() = 0;
 };
 

@@ -106,7 +106,7 @@ class Attaching {
     (void)co_await context_.catalog.announce(version_);
     const Status known = co_await context_.catalog.wait_until_known(version_, cancel_);
     if (!known.ok()) notices_.emplace_back("some nodes may not know the attached backup yet");
-    co_return sql::AttachOutcome{moment_.as_of, selection_.relations.size(), std::move(notices_)};
+    co_return sql::AttachOutcome{wall_time_, selection_.relations.size(), std::move(notices_)};
   }
 
  private:
@@ -114,6 +114,7 @@ class Attaching {
     CO_ASSIGN_OR_RETURN(const ImageAddress address,
                         co_await find_image(&context_, request_.location, request_.as_of, cancel_));
     moment_ = {address.url, address.key, address.image.as_of};
+    wall_time_ = address.as_of;
     CO_ASSIGN_OR_RETURN(const OpenImage source, OpenImage::open(context_, address));
     CO_ASSIGN_OR_RETURN(saved_, co_await read_image_catalog(&source, cancel_));
     CO_ASSIGN_OR_RETURN(selection_, select_attached(saved_.data, request_));
@@ -147,7 +148,7 @@ class Attaching {
     for (sql::SchemaDescriptor& schema : objects.schemas) {
       schema.attachment = request_.name;
       schema.comment = fmt::format("backup of database {} as of {} in {}", request_.database,
-                                   image_time_text(moment_.as_of), moment_.url);
+                                   image_time_text(wall_time_), moment_.url);
     }
     const std::vector<sql::TablePtr> originals = plan.tables(saved_.data);
     for (size_t i = 0; i < originals.size(); ++i) {
@@ -186,6 +187,7 @@ class Attaching {
   const sql::AttachRequest request_;
   const runtime::CancelToken cancel_;
   AttachedMoment moment_;
+  Timestamp wall_time_;  // of that moment
   ImageCatalog saved_;
   Selection selection_;
   std::map<TableId, sql::TableStatistics> statistics_;  // by the backup's ids

@@ -110,10 +110,13 @@ Task<Result<std::shared_ptr<AttachedReader::OpenMoment>>> AttachedReader::open(
   const bool drifts = context_.client.planted.has<"attached_moment_drifts">();
   std::optional<Image> image;
   if (manifest) image = image_at(*manifest, drifts ? Timestamp::max() : moment->as_of);
-  if (!image || image->as_of < moment->as_of)
+  if (!image || image->as_of < moment->as_of) {
+    const ClockOffsets offsets =
+        manifest ? context_.clock_offsets(*manifest) : *context_.client.clock_offsets();
     co_return not_found(fmt::format("the attached backup of {} has expired or was removed from {}",
-                                    image_time_text(moment->as_of), moment->url),
+                                    image_time_text(offsets.to_wall(moment->as_of)), moment->url),
                         sqlstate::kUndefinedFile);
+  }
   out->cache = cache_.lock();
   if (out->cache == nullptr) cache_ = out->cache = std::make_shared<BlockCache>(fetched_);
   out->image.emplace(folder, std::move(*image), *out->cache);

@@ -236,7 +236,7 @@ class ContinuousRun {
     // The job may be older than the cluster version that keeps this copy.
     CO_RETURN_IF_ERROR(co_await sql::copy_system_settings(txn, &context_.client));
     if (!answered_) {
-      const Bytes result = encode_outcome(job_.plan, job_.manifest.layers.back());
+      const Bytes result = encode_outcome(job_.plan, job_.manifest);
       CO_RETURN_IF_ERROR(co_await sql::answer_job(txn, run_.claim, result));
     }
     co_return co_await sql::save_job_progress(txn, run_.claim, progress_);

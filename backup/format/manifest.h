@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/clock_offsets.h"
+#include "base/proto.h"
 #include "base/status.h"
 #include "base/timestamp.h"
 
@@ -100,9 +102,11 @@ struct Manifest {
   std::vector<Layer> layers;  // oldest first
   std::vector<DroppedLayer> dropped;
   std::vector<Log> logs;  // oldest first. They may have gaps, and reach over a layer's time
+  std::vector<ClockOffset> clock_offsets;  // of the cluster: the wall times of all these timestamps
   template <class Archive>
   void serialize(Archive& a) {
-    a(folder, cluster, cluster_version, number, layers, dropped, logs);
+    a(folder, cluster, cluster_version, number, layers, dropped, logs,
+      proto::since(kClockOffsets, clock_offsets));
   }
 };
 

@@ -14,7 +14,8 @@ inline constexpr uint64_t kDroppedLayerMicros = 3'600'000'000;
 inline constexpr uint64_t kMergedLogMicros = 300'000'000;
 
 // Drops all layers before the newest full one that is at least `retention_micros` older than the
-// newest restorable moment, and the logs that end by its time. `now` only dates their entries in `dropped`.
+// newest restorable moment, and the logs that end by its time. Only the time in which the cluster ran
+// counts. `now` only dates their entries in `dropped`.
 void expire_layers(Manifest& manifest, uint64_t retention_micros, Timestamp now);
 
 // Takes out of `dropped` what has been there for `grace_micros`, or a merged log for kMergedLogMicros.

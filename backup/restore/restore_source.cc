@@ -27,23 +27,29 @@ Task<Result<Manifest>> manifest_with_image(Folder folder, runtime::CancelToken c
 
 // Who names a time expects that very moment, so an earlier one is never taken instead.
 // `job` is this cluster's continuous backup that should reach `time`, or 0.
-Status check_restorable(const Manifest& manifest, Timestamp time, uint64_t job) {
+Status check_restorable(const Manifest& manifest, const ClockOffsets& offsets, Timestamp time,
+                        uint64_t job) {
+  const auto text_of = [&](Timestamp t) { return image_time_text(offsets.to_wall(t)); };
   const auto intervals = restorable_intervals(manifest);
   const auto later = std::ranges::upper_bound(intervals, time, {}, &Interval::from);
-  const std::string wanted = image_time_text(time);
+  const std::string wanted = text_of(time);
   if (later == intervals.begin())
     return invalid_argument(fmt::format("there is no backup at or before {}; the oldest is of {}",
-                                        wanted, image_time_text(later->from)));
+                                        wanted, text_of(later->from)));
   const Interval& before = later[-1];
   if (time.micros() <= before.to.micros()) return {};
-  const std::string end = image_time_text(before.to);
+  const std::string end = text_of(before.to);
   if (later != intervals.end())
     return invalid_argument(fmt::format("{} lies in a gap of the backup, from {} to {}", wanted,
-                                        end, image_time_text(later->from)))
+                                        end, text_of(later->from)))
         .with_hint("Both ends of the gap can be read.");
   return invalid_argument(fmt::format("the backup reaches only to {}, not to {}", end, wanted))
       .with_hint(job == 0 ? "Without a time, the newest moment is read."
                           : fmt::format("Job {} has not got further. See quorate.jobs.", job));
+}
+
+Timestamp timestamp_in(const Context& context, const Manifest& manifest, Timestamp wall) {
+  return context.clock_offsets(manifest).from_wall(wall, newest_moment(manifest));
 }
 
 // A reservation reads the head, so it lies before the schema change that publishes its ids.
@@ -117,20 +123,22 @@ Task<Result<ImageAddress>> find_image(const Context* context, sql::BackupLocatio
     CO_RETURN_IF_ERROR(co_await check_finished_mark(folder, cancel));
   }
   uint64_t job = 0;
-  if (as_of && as_of->micros() > newest_moment(manifest).micros()) {
-    CO_ASSIGN_OR_RETURN(job, co_await let_backup_catch_up(context, out.key.name, *as_of, cancel));
+  const Timestamp at = as_of ? timestamp_in(*context, manifest, *as_of) : Timestamp::max();
+  if (as_of && at.micros() > newest_moment(manifest).micros()) {
+    CO_ASSIGN_OR_RETURN(job, co_await let_backup_catch_up(context, out.key.name, at, cancel));
   }
   if (job != 0) {
     CO_ASSIGN_OR_RETURN(manifest, co_await manifest_with_image(folder, cancel));
   }
-  if (as_of) CO_RETURN_IF_ERROR(check_restorable(manifest, *as_of, job));
-  out.image = *image_at(manifest, as_of.value_or(Timestamp::max()));
+  const ClockOffsets offsets = context->clock_offsets(manifest);
+  if (as_of) CO_RETURN_IF_ERROR(check_restorable(manifest, offsets, at, job));
+  out.image = *image_at(manifest, at);
   if (!context->client.active(Version(out.image.cluster_version)))
     co_return failed_precondition(
         fmt::format("the backup is of cluster version {}, which is newer than this cluster's",
                     out.image.cluster_version),
         sqlstate::kFeatureNotSupported);
-  out.as_of = out.image.as_of;
+  out.as_of = offsets.to_wall(out.image.as_of);
   co_return std::move(out);
 }
 

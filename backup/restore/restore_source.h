@@ -14,14 +14,14 @@ struct ImageAddress {
   std::string url;
   FolderKey key;
   Image image;
-  Timestamp as_of;
+  Timestamp as_of;  // the wall time of `image.as_of`
   template <class A>
   void serialize(A& a) {
     a(url, key, image, as_of);
   }
 };
 
-// The image of exactly `as_of`, or without that the newest one. This cluster's own continuous backup is
+// The image of exactly the wall time `as_of`, or without that the newest one. This cluster's own continuous backup is
 // asked to reach that time. 22023 with the nearest times if the backup does not have it.
 // 0A000 if it is of a cluster version that is not active here.
 runtime::Task<Result<ImageAddress>> find_image(const Context* context, sql::BackupLocation location,
@@ -52,7 +52,7 @@ void leave_out_unfinished(sql::TableDescriptor table, ImageCatalog* into);
 runtime::Task<Result<ImageCatalog>> read_image_catalog(const OpenImage* source,
                                                        runtime::CancelToken cancel);
 
-// "2027-01-05 10:00:00.25+00"
+// Of a wall time: "2027-01-05 10:00:00.25+00"
 std::string image_time_text(Timestamp time);
 
 }  // namespace quorate::backup

@@ -67,7 +67,7 @@ Json moves_json(const std::vector<sql::MoveRow>& moves) {
   return out;
 }
 
-Json streams_json(const replication::Slots* slots) {
+Json streams_json(const replication::Slots* slots, const ClockOffsets& offsets) {
   Json out = Json::array();
   if (slots == nullptr) return out;
   for (const replication::HeldSlot& held : slots->held()) {
@@ -75,13 +75,13 @@ Json streams_json(const replication::Slots* slots) {
     if (!stream) continue;
     Json row = Json::object();
     row.set("slot", held.slot.name).set("client", stream->application);
-    row.set("sent", Timestamp(stream->sent).micros());
-    out.add(row.set("confirmed", held.slot.position.micros()));
+    row.set("sent", offsets.to_wall(Timestamp(stream->sent)).micros());
+    out.add(row.set("confirmed", offsets.to_wall(held.slot.position).micros()));
   }
   return out;
 }
 
-Json jobs_json(const sql::JobRunner* runner) {
+Json jobs_json(const sql::JobRunner* runner, const ClockOffsets& offsets) {
   Json out = Json::array();
   if (runner == nullptr) return out;
   for (const sql::StoredJob& job : runner->running()) {
@@ -91,7 +91,7 @@ Json jobs_json(const sql::JobRunner* runner) {
     row.set("state", sql::job_state_name(job.record, sql::JobRequest::kRun));
     row.set("done", job.progress.done).set("total", job.progress.total);
     row.set("left", job.micros_left().value_or(0));
-    row.set("recovery_point", job.progress.recovery_point.micros());
+    row.set("recovery_point", offsets.to_wall(job.progress.recovery_point).micros());
     out.add(row.set("error", job.progress.setback.message()));
   }
   return out;
@@ -158,15 +158,16 @@ Json Feed::read(FeedRequest request) {
     request.events = request.messages = request.transactions = 0;
   const int64_t now = micros_of(executor_.now());
   const uint64_t wall = kv_.clock().wall_micros();
+  const std::shared_ptr<const ClockOffsets> offsets = kv_.clock().offsets();
   Json out = Json::object();
   out.set("cluster", kv_.identity().cluster).set("node", self.id.value);
-  out.set("incarnation", self.incarnation).set("started", self.started.micros());
-  out.set("now", now).set("wall", wall).set("clock_error", kv_.clock().standing().message());
+  out.set("incarnation", self.incarnation).set("started", offsets->to_wall(self.started).micros());
+  out.set("now", now).set("wall", wall).set("clock_error", kv_.clock().trouble().message());
   out.set("clients", kv_.clients()).set("completed", completed_transactions(*kv_.env().metrics));
   const std::vector<sql::MoveRow> moves = latest_moves(kv_);
   refresh_facts(listed_ranges(moves));
-  out.set("store", store()).set("moves", moves_json(moves)).set("jobs", jobs_json(jobs));
-  out.set("streams", streams_json(slots));
+  out.set("store", store()).set("moves", moves_json(moves)).set("jobs", jobs_json(jobs, *offsets));
+  out.set("streams", streams_json(slots, *offsets));
   out.set("nodes", nodes()).set("ranges", ranges());
   out.set("more_ranges", kv_.store().replicas().size() > kRangesMax);
   out.set("events", events(request.events)).set("messages", messages(request.messages));

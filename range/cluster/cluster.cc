@@ -202,6 +202,10 @@ void Cluster::on_gossip(runtime::PeerId from, BytesView frame) {
   if (g.cluster() != identity_.cluster) return;  // a stray node of another cluster
   // Its connection may be older than its removal (safety: recover-fenced).
   if (version_.removed(sender_of(g, env_.network->address(from)))) return;
+  // The version decides how clocks are compared.
+  version_.learn(g.version());
+  if (g.clock_offsets() != clock_.offsets()->digest() && clock_.on_doubt)
+    clock_.on_doubt(runtime::Hlc::Doubt::kOtherOffsets);
   if (Status s = clock_.update(Timestamp(g.clock())); !s.ok()) {
     env_.log.warning("gossip refused: {}", s.message());
     return;
@@ -211,7 +215,6 @@ void Cluster::on_gossip(runtime::PeerId from, BytesView frame) {
     if (!nodes_.contains(NodeId(id))) displaced_.insert(NodeId(id));
   }
   if (g.wants_all()) wanting_all_.insert(from);
-  version_.learn(g.version());
   std::erase_if(unreachable_, [&](NodeId id) { return peer(id) == from; });
   if (const auto root = root_of(g)) learn_root(*root);
 }
@@ -243,6 +246,7 @@ void Cluster::gossip() {
   }
   pb::Gossip message = gossip_of(*this);
   message.set_clock(clock_.now().packed);
+  if (const uint64_t digest = clock_.offsets()->digest()) message.set_clock_offsets(digest);
   if (misses_a_peer()) message.set_wants_all(true);
   for (const NodeId id : displaced_) {
     if (!nodes_.contains(id)) message.add_displaced(id.value);

@@ -46,6 +46,7 @@ TEST(NodeFormats, liveness) {
   Liveness liveness(w.env->env(), w.log(), history, clock, {.store = StoreId(1)},
                     [](StoreId, Bytes) {});
   liveness.on_change = [](StoreId) {};
+  ASSERT_TRUE(liveness.load().ok());
   ASSERT_TRUE(w.env->run(liveness.start()).ok());
   EXPECT_EQ(liveness.supported_epoch(StoreId(2)), StoreEpoch(5));
   EXPECT_EQ(liveness.promised_to(StoreId(2)), Timestamp(9));

@@ -40,6 +40,29 @@ Liveness::Liveness(runtime::Env& env, storage::LogStore& log, StoreHistory& hist
 
 bool Liveness::has_restarted() const { return epoch_.value >> kIncarnationShift > 1; }
 
+runtime::Duration Liveness::longest_promise() const {
+  return options_.support + std::chrono::microseconds(clock_.max_offset_micros());
+}
+
+Result<Timestamp> Liveness::load() {
+  if (Bytes kept = log_.local(kClockKey); !kept.empty())
+    RETURN_IF_ERROR(decode(kept, clock_bound_));
+  Timestamp reached = clock_bound_;
+  std::set<StoreId> supported;
+  if (Bytes kept = log_.local(kPeersKey); !kept.empty()) RETURN_IF_ERROR(decode(kept, supported));
+  for (StoreId peer : supported) {
+    Bytes kept = log_.local(promise_key(peer));
+    if (kept.empty()) continue;
+    Promise promise;
+    RETURN_IF_ERROR(decode(kept, promise));
+    promises_[peer] = promise;
+    // The clock may have leapt since the bound was last raised.
+    reached.forward(runtime::earlier_by(promise.until, longest_promise()));
+    view_.set_supports(peer, promise.withdrawn ? std::nullopt : std::optional(promise.epoch));
+  }
+  return reached;
+}
+
 runtime::Task<Status> Liveness::start() {
   uint64_t incarnation = 0;
   if (Bytes kept = log_.local(kEpochKey); !kept.empty())
@@ -47,19 +70,6 @@ runtime::Task<Status> Liveness::start() {
   incarnation += history_.awaits_recovery() ? kIncarnationsSkipped : 1;
   epoch_ = StoreEpoch(incarnation << kIncarnationShift);
   log_.put_local(kEpochKey, encode(incarnation));
-  if (Bytes kept = log_.local(kClockKey); !kept.empty())
-    CO_RETURN_IF_ERROR(decode(kept, clock_bound_));
-  std::set<StoreId> supported;
-  if (Bytes kept = log_.local(kPeersKey); !kept.empty())
-    CO_RETURN_IF_ERROR(decode(kept, supported));
-  for (StoreId peer : supported) {
-    Bytes kept = log_.local(promise_key(peer));
-    if (kept.empty()) continue;
-    Promise promise;
-    CO_RETURN_IF_ERROR(decode(kept, promise));
-    promises_[peer] = promise;
-    view_.set_supports(peer, promise.withdrawn ? std::nullopt : std::optional(promise.epoch));
-  }
   // Start above the bound, and wait for the physical clock to be there: a logical clock that runs
   // ahead of every physical one, further with each quick restart, would break the order of real
   // time that clocks within their bound are promised (docs/dev/safety.md, "Clocks").
@@ -67,10 +77,14 @@ runtime::Task<Status> Liveness::start() {
   while (clock_bound_.micros() > clock_.physical_micros()) {
     MARK("range: a start waits for its clock");
     int64_t behind = static_cast<int64_t>(clock_bound_.micros() - clock_.physical_micros());
+    // Only without kClockOffsets.
     if (behind > 60'000'000) {
-      co_return failed_precondition(
-          "this machine's clock is " + std::to_string(behind / 1'000'000) +
-          " s behind the last timestamp this store served; correct the clock");
+      co_return failed_precondition("this machine's clock is " +
+                                    std::to_string(behind / 1'000'000) +
+                                    " s behind the last timestamp this store served")
+          .with_hint(
+              "The clock is wrong now, or was wrong then. Below cluster version 6, a node starts "
+              "only when its clock has reached that timestamp.");
     }
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, std::chrono::milliseconds(20)));
   }
@@ -265,8 +279,7 @@ runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp un
   }
   const bool new_epoch = epoch != promise.epoch || promise.withdrawn;
   // safety: grant-cap
-  const Timestamp cap =
-      clock_.now().add_micros(micros(options_.support) + clock_.max_offset_micros());
+  const Timestamp cap = clock_.now().add_micros(micros(longest_promise()));
   promise = {epoch, std::max(new_epoch ? Timestamp() : promise.until, std::min(until, cap)), false};
   stage_promise(from, promise);
   if (!new_epoch && peers_.size() > kPeersSyncedSingly) {
@@ -290,6 +303,9 @@ runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp un
 }
 
 runtime::Task<void> Liveness::withdraw_expired() {
+  // A leader that is cut off has not leapt, and still serves (safety: leap-keeps-promises).
+  if (clock_.has_leapt_within(longest_promise()) && !options_.planted.has<"leap_ends_promises">())
+    co_return;
   const Timestamp now = clock_.peek();
   std::vector<std::pair<StoreId, StoreEpoch>> expired;
   for (auto& [peer, promise] : promises_) {

@@ -44,8 +44,11 @@ class Liveness {
   Liveness(runtime::Env& env, storage::LogStore& log, StoreHistory& history, runtime::Hlc& clock,
            Options options, Send send);
 
-  // Raises the epoch, takes the durable promises back into force, and waits until the physical
-  // clock has reached the durable bound: at most the horizon. Before any group starts.
+  // Takes the durable promises back into force. Gives a time that this store's clock has reached in
+  // an earlier life, or passed by at most the horizon.
+  Result<Timestamp> load();
+  // After load(), with a clock that is trusted. Raises the epoch, and waits until the physical clock
+  // has reached the durable bound. Before any group starts.
   runtime::Task<Status> start();
   void set_peers(std::set<StoreId> peers);
   void receive(BytesView frame);
@@ -74,6 +77,7 @@ class Liveness {
       a(epoch, until, withdrawn);
     }
   };
+  runtime::Duration longest_promise() const;
   runtime::Task<void> loop();
   runtime::Task<void> renew();
   runtime::Task<void> withdraw_expired();

@@ -166,6 +166,8 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
   liveness_->on_change = [this](StoreId peer) {
     if (raft_ != nullptr) raft_->wake_groups_with(peer);
   };
+  CO_ASSIGN_OR_RETURN(const Timestamp stored_time, liveness_->load());
+  CO_RETURN_IF_ERROR(co_await settle_clock(stored_time));
   CO_RETURN_IF_ERROR(co_await start_liveness_and_ask_peers());
   raft::MultiRaft::Options raft_options{options_.id, options_.raft_tick, options_.raft_pace};
   raft_ = std::make_unique<raft::MultiRaft>(

@@ -98,6 +98,8 @@ class Store {
   // Whether several clients wait for this node's executor (raft/driver/multi_raft.h). Before
   // open().
   std::function<bool()> crowded;
+  // open() waits for it before it uses the clock, and gives it the latest time that it has stored.
+  std::function<runtime::Task<Status>(Timestamp)> settle_clock;
   // Called with a descriptor that this store's replica has just taken over as leaseholder, or
   // changed.
   std::function<void(RangeId)> on_descriptor_changed;

@@ -4,6 +4,7 @@
 #include "base/proto_codec.h"
 #include "range/store/replica_checksum.h"
 #include "range/store/store.h"
+#include "range/wire/clock_report.h"
 #include "range/wire/placement_messages.h"
 
 namespace quorate {
@@ -50,6 +51,7 @@ struct proto::Fields<range::RowSet> {
 };
 
 QUORATE_MESSAGE(range::BatchRequest);
+QUORATE_MESSAGE(range::ClockReport);
 QUORATE_MESSAGE(range::BatchResponse);
 QUORATE_MESSAGE(range::RangeDescriptor);
 QUORATE_MESSAGE(range::SupportFrame);

@@ -21,7 +21,7 @@ struct Method {
     kDrain = 11,            // `quorate node drain`: the leases move away, the node stays
     kCluster = 12,          // which cluster a node belongs to
     kVoter = 13,            // a store without the replica asks a candidate about its range
-    kClock = 14,            // a clock reading
+    kClock = 14,            // a reading of the wall clock, below cluster version 6
     kShrinks = 18,          // which ranges would shrink on a full store
     kLockRows = 20,         // row locks, for monitoring
     kChecksum = 21,         // a replica's checksum
@@ -56,6 +56,7 @@ struct Method {
     kRestoreTarget = 95,    // whether a node with --restore-from may join this cluster
     kPeerProbe = 96,        // tests a link, and reads the wall clock at its other end
     kDebugFile = 97,        // a node's log, metrics or flags, for `quorate debug zip`
+    kClockReport = 105,     // two nodes compare their clocks and exchange their offsets
     kAdmission = 118,       // how a node admits clients
     kReloadAccess = 119,    // a node reads its rules and certificates again
   };

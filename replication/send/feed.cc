@@ -175,7 +175,7 @@ Status Feed::begin_transaction(const Entry& entry) {
   TransactionFrame frame;
   open_ = frame.lsns = m.lsns.at(m.begun++);
   skips_ = open_->commit < position().packed;
-  frame.committed = protocol_time(static_cast<int64_t>(m.micros));
+  frame.committed = session_.time_of(entry.at);
   if (m.is_one) {
     frame.xid = xid_of(entry.at);
   } else if (entry.kind == Entry::Kind::kSole) {

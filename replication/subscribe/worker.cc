@@ -149,10 +149,10 @@ Task<Status> SubscriptionWorker::save_progress(txn::Transaction* txn) {
   progress.phase = copying_.empty() ? "streaming" : "copying " + copying_;
   progress.done += progress_.commits;
   progress.rows += progress_.changes;
-  if (progress_.applied_until > 0)
-    progress.recovery_point = std::min(
-        client_.now(), Timestamp::from_micros(static_cast<uint64_t>(progress_.applied_until) -
-                                              static_cast<uint64_t>(protocol_time(0))));
+  if (progress_.applied_until > 0) {
+    const int64_t wall = progress_.applied_until - protocol_time(0);
+    progress.recovery_point = std::min(client_.now(), client_.clock_offsets()->timestamp_at(wall));
+  }
   return sql::save_job_progress(txn, job_.claim, std::move(progress));
 }
 

@@ -239,7 +239,7 @@ Task<Status> show_backups(CommandContext call, const BackupStatement* s) {
   std::optional<BackupLocation> location;
   if (s->url) location = backup_location(*s);
   CO_ASSIGN_OR_RETURN(const auto listed, co_await backups->list(location, session.cancel));
-  const Timestamp now = session.node.client.now();
+  const Timestamp now = session.node.client.clock_offsets()->to_wall(session.node.client.now());
   std::vector<std::vector<Datum>> rows;
   for (const ListedBackup& backup : listed) rows.push_back(listed_backup_row(backup, now).values);
   CO_RETURN_IF_ERROR(call.tell_rows(backup_columns(*s), rows));

@@ -49,25 +49,25 @@ bool reads_alike(const CatalogSnapshot& old_catalog, Oid old, const CatalogSnaps
 
 Task<Status> OldRows::open() {
   database_ = session_.state.database;
-  std::optional<Timestamp> moment;
-  if (statement_.as_of) {
-    CO_ASSIGN_OR_RETURN(const int64_t micros, moment_of(session_, *statement_.as_of));
-    CO_ASSIGN_OR_RETURN(moment, timestamp_of_moment(micros));
-  }
   if (statement_.url) {
+    std::optional<Timestamp> moment;
+    if (statement_.as_of) {
+      CO_ASSIGN_OR_RETURN(const int64_t micros, moment_of(session_, *statement_.as_of));
+      CO_ASSIGN_OR_RETURN(moment, timestamp_of_moment(micros));
+    }
     Backups* const backups = session_.node.server->backups();
     if (backups == nullptr) co_return unimplemented("reading a backup on this server");
     const BackupLocation location{*statement_.url, statement_.passphrase.value_or("")};
     CO_ASSIGN_OR_RETURN(backup_, co_await backups->open(location, moment, session_.cancel));
     catalog_ = backup_->catalog;
-  } else if (moment) {
-    CO_RETURN_IF_ERROR(co_await open_history(*moment));
+  } else if (statement_.as_of) {
+    CO_ASSIGN_OR_RETURN(const Timestamp moment, past_timestamp(session_, *statement_.as_of));
+    CO_RETURN_IF_ERROR(co_await open_history(moment));
   }
   co_return is_live() ? Status() : choose_database();
 }
 
 Task<Status> OldRows::open_history(Timestamp moment) {
-  if (moment >= session_.node.client.now()) co_return bad_moment("the timestamp is in the future");
   history_ = session_.node.client.begin({.read_only = true, .as_of = moment});
   history_->set_cancel(session_.cancel);
   history_->begin_statement();

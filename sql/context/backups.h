@@ -48,6 +48,8 @@ struct SavedTableName {
   std::string name;
 };
 
+// The Timestamps in this file are wall times (ClockOffsets::to_wall()).
+
 struct RestoreRequest {
   enum class Scope : uint8_t { kCluster, kDatabase, kTables };
 

@@ -255,8 +255,10 @@ void SessionContext::audit(std::string_view event, std::string_view text,
                                  logged_statement(text, LoggedComments::kDropped)));
 }
 
-int64_t SessionContext::clock_micros() const {
-  return static_cast<int64_t>(node.client.env().clock->wall_micros()) - kEpochMicros;
+int64_t SessionContext::clock_micros() const { return node.client.wall_micros() - kEpochMicros; }
+
+int64_t SessionContext::time_of(Timestamp at) const {
+  return node.client.clock_offsets()->wall_micros(at) - kEpochMicros;
 }
 
 uint64_t SessionContext::random_u64() const {

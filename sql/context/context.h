@@ -112,7 +112,8 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   void warn(ResultSink* sink, SqlState code, std::string message) const;
   void audit(std::string_view event, std::string_view text, const Status& outcome) const;
 
-  int64_t clock_micros() const;  // since 2000-01-01
+  int64_t clock_micros() const;         // since 2000-01-01
+  int64_t time_of(Timestamp at) const;  // what clock_micros() was then
   uint64_t random_u64() const;
   // A statement's defect, where a fault point wants one (base/defect.h).
   void perhaps_fail_check() const;

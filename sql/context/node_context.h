@@ -75,7 +75,7 @@ struct NodeContext {
   const SystemTables* system_tables = &sql::system_tables();
   NodeInterface no_server;
   NodeInterface* server = &no_server;
-  uint64_t started_micros = client.env().clock->wall_micros();
+  uint64_t started_micros = static_cast<uint64_t>(client.wall_micros());
   SessionDirectory directory;  // of the whole node
   const std::shared_ptr<StatisticsCache> table_statistics;
   const std::shared_ptr<ServerDefaults> defaults;

@@ -50,7 +50,7 @@ bool passes_as_of_on(const ParsedStatement& parsed) {
 Result<int64_t> moment_of(const SessionContext& session, std::string_view text) {
   if (text.starts_with('-')) {
     ASSIGN_OR_RETURN(const Interval ago, parse_interval(text, -1, session.eval.io.interval_style));
-    const __int128 now = __int128{session.node.client.now().micros()} - kEpochMicros;
+    const __int128 now = session.time_of(session.node.client.now());
     const __int128 days = ago.days + __int128{kDaysOfMonth} * ago.months;
     return static_cast<int64_t>(
         std::clamp<__int128>(now + ago.micros + days * kMicrosPerDay, INT64_MIN, INT64_MAX));
@@ -65,6 +65,20 @@ Result<Timestamp> timestamp_of_moment(int64_t micros) {
   if (since_1970 >= Timestamp::max().micros())
     return bad_moment("the timestamp is too far in the future");
   return Timestamp::from_micros(since_1970);
+}
+
+Result<Timestamp> past_timestamp(const SessionContext& session, std::string_view text) {
+  ASSIGN_OR_RETURN(const int64_t named, moment_of(session, text));
+  const int64_t micros = std::clamp(named, INT64_MIN / 4, INT64_MAX / 4);
+  const std::shared_ptr<const ClockOffsets> offsets = session.node.client.clock_offsets();
+  const Timestamp now = session.node.client.now();
+  Timestamp moment = offsets->timestamp_at(micros + kEpochMicros, now);
+  // If the clocks were set back meanwhile, then that time is longer ago than the interval says.
+  if (const int64_t ago = session.time_of(now) - micros; text.starts_with('-') && ago > 0)
+    moment.forward(Timestamp::from_micros(offsets->running_for(ago, now).micros()));
+  if (!moment) return bad_moment("the timestamp is too far in the past");
+  if (moment >= now) return bad_moment("the timestamp is in the future");
+  return moment;
 }
 
 Status bad_moment(std::string message) {
@@ -101,12 +115,7 @@ Status set_as_of(SessionContext& session, const ParsedStatement& parsed, MomentP
                                sqlstate::kActiveSqlTransaction);
   }
   ASSIGN_OR_RETURN(const std::string text, moment_text(parsed.as_of(), params));
-  ASSIGN_OR_RETURN(const int64_t micros, moment_of(session, text));
-  // A Timestamp ends in 2112. Later times get the same error as any other in the future.
-  constexpr int64_t kLastMoment =
-      static_cast<int64_t>(Timestamp::max().micros()) - kEpochMicros - 1;
-  ASSIGN_OR_RETURN(const Timestamp moment, timestamp_of_moment(std::min(micros, kLastMoment)));
-  if (moment >= session.node.client.now()) return bad_moment("the timestamp is in the future");
+  ASSIGN_OR_RETURN(const Timestamp moment, past_timestamp(session, text));
   withdraw_stale(session);
   session.transaction.modes.as_of = moment;
   session.transaction.modes.as_of_named = true;

@@ -29,9 +29,11 @@ Status look_back(SessionContext& session, const ParsedStatement& parsed,
 Status past_error(const SessionContext& session, Status failure);
 // What AS OF SYSTEM TIME says, in microseconds since 2000-01-01.
 Result<int64_t> moment_of(const SessionContext& session, std::string_view text);
-// The Timestamp that such a time stands for, in the cluster and in backups alike: the first of its
-// microsecond (safety: one-moment). 22023 if there is none.
+// Such a time as a backup takes it, which converts it by its own clock offsets. It stands for the
+// first timestamp of its microsecond (safety: one-moment). 22023 if there is none.
 Result<Timestamp> timestamp_of_moment(int64_t micros);
+// The timestamp of this cluster that AS OF SYSTEM TIME names, by the same rule. 22023 unless it is past.
+Result<Timestamp> past_timestamp(const SessionContext& session, std::string_view text);
 // 22023.
 Status bad_moment(std::string message);
 

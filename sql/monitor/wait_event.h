@@ -19,6 +19,7 @@ inline constexpr WaitEvent kTableLock{"Lock", "relation"};
 inline constexpr WaitEvent kCommit{"IPC", "SyncRep"};
 inline constexpr WaitEvent kAdmission{"IPC", "Admission"};
 inline constexpr WaitEvent kMemory{"IPC", "Memory"};
+inline constexpr WaitEvent kClockCheck{"IPC", "ClockCheck"};
 inline constexpr WaitEvent kJob{"IPC", "Job"};
 inline constexpr WaitEvent kSleep{"Timeout", "PgSleep"};
 inline constexpr WaitEvent kRetry{"Timeout", "RetryBackoff"};

@@ -72,7 +72,8 @@ constexpr OutColumn kRaftLogColumns[] = {
     {"bytes", oid::kInt8}};
 
 // The values of all rows as one record.
-Datum log_record(std::vector<range::ReplicaLog>& logs, const RowNames& names) {
+Datum log_record(const SessionContext& session, std::vector<range::ReplicaLog>& logs,
+                 const RowNames& names) {
   constexpr Oid kBigintArray = 1016;
   std::vector<Oid> types;
   std::vector<Datum> values;
@@ -92,7 +93,7 @@ Datum log_record(std::vector<range::ReplicaLog>& logs, const RowNames& names) {
     add(oid::kBool, Datum::of_bool(m.committed));
     add(kBigintArray, Array::of(oid::kInt8, std::move(holders)).to_datum());
     add(oid::kText, e.txn ? Datum::of_bytes(e.txn.to_string()) : Datum::null());
-    add(oid::kInt8, e.proposed ? number(e.proposed.micros() - kEpochMicros) : Datum::null());
+    add(oid::kInt8, e.proposed ? Datum::of_int(session.time_of(e.proposed)) : Datum::null());
     add(oid::kInt8, number(e.bytes));
   }
   return make_record(types, values);
@@ -127,7 +128,8 @@ runtime::Task<Result<Datum>> read_raft_log(SessionContext* session, int64_t id) 
   CO_RETURN_IF_ERROR(session->cancel.status());
   if (logs.empty())
     co_return invalid_argument(fmt::format("range {} does not exist on any node that answers", id));
-  co_return log_record(logs, RowNames(session->present(), session->rights(), session->eval.io));
+  co_return log_record(*session, logs,
+                       RowNames(session->present(), session->rights(), session->eval.io));
 }
 
 RowsResult raft_log(SessionServices& services, Args args) {

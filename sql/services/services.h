@@ -41,6 +41,7 @@ class SessionServices final : public CatalogSession, public SessionLists {
 
   // --- CatalogSession ---
   int64_t clock_micros() override { return session.clock_micros(); }
+  int64_t time_of(Timestamp at) const override { return session.time_of(at); }
   uint64_t random_u64() override { return session.random_u64(); }
   void set_seed(double seed) override;
   double random_double() override;

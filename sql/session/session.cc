@@ -186,7 +186,31 @@ Status SessionImpl::admit() {
   return {};
 }
 
+// A client can still set its timeout, end its transaction, and look at the monitoring views.
+bool SessionImpl::needs_clock(const CachedStatement& statement) const {
+  if (!s_.node.client.is_clock_in_doubt() || s_.in_routine() || s_.transaction.catalog_unleased)
+    return false;
+  const std::string_view tag = statement.tag;
+  return tag != "SET" && tag != "RESET" && tag != "SHOW" && tag != "COMMIT" && tag != "ROLLBACK";
+}
+
+// The statement begins when the time is known, so that now() is right.
+Task<Status> SessionImpl::wait_for_clock() {
+  const WaitScope wait(s_.statement.waiting, wait_event::kClockCheck);
+  CO_RETURN_IF_ERROR(co_await s_.node.client.wait_for_clock(s_.cancel));
+  s_.eval.statement_micros = s_.clock_micros();
+  if (!s_.transaction.time_fixed) s_.eval.io.transaction_micros = s_.eval.statement_micros;
+  co_return Status();
+}
+
+Task<Status> SessionImpl::run_after_clock(Invocation r) {
+  CO_RETURN_IF_ERROR(co_await wait_for_clock());
+  Task<Status> running = commands::run_statement({std::move(r), s_, services_});
+  co_return co_await running;
+}
+
 Task<Status> SessionImpl::run(Invocation r) {
+  if (needs_clock(*r.statement)) return run_after_clock(std::move(r));
   return commands::run_statement({std::move(r), s_, services_});
 }
 

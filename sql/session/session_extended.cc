@@ -297,6 +297,7 @@ Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bo
     }
     co_return s;
   }
+  if (!portal->started && needs_clock(statement)) CO_RETURN_IF_ERROR(co_await wait_for_clock());
   if (!portal->started)
     portal->statement = statement_for_values(s_, std::move(portal->statement), portal->params);
   s_.meter.measure(portal->statement);

@@ -80,6 +80,9 @@ class SessionImpl final : public Session {
   class Running;
 
   runtime::Task<Status> run(Invocation r);
+  bool needs_clock(const CachedStatement& statement) const;
+  runtime::Task<Status> wait_for_clock();
+  runtime::Task<Status> run_after_clock(Invocation r);
 
   // --- session.cc ---
   // CONNECT and the limits on connections; then the session takes its role.

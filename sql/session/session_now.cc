@@ -39,7 +39,7 @@ bool SessionImpl::execute_now(std::string_view name, uint64_t rows_max, bool com
       s_.settings.typed().logs())
     return false;
   const CachedStatement* statement = s_.preparer.current_now(*portal.prepared);
-  if (statement == nullptr) return false;
+  if (statement == nullptr || needs_clock(*statement)) return false;
   const bool done = statement->utility != nullptr
                         ? control_now(*statement, portal.prepared->text, sink)
                         : query_now(*statement, portal, commits, sink);

@@ -46,27 +46,28 @@ runtime::Task<Result<std::vector<ShownBuild>>> shown_builds(const SystemTableCon
   co_return std::move(out);
 }
 
-Datum job_time(Timestamp time) {
-  return time ? num(static_cast<int64_t>(time.micros()) - kEpochMicros) : null();
+Datum job_time(const SessionLists& session, Timestamp time) {
+  return time ? num(session.time_of(time)) : null();
 }
 
-void add_build_job(const ShownBuild& s, JobRequest request, Rows* out) {
+void add_build_job(const SessionLists& session, const ShownBuild& s, JobRequest request,
+                   Rows* out) {
   const auto done = static_cast<double>(s.done.as_int());
   const auto total = static_cast<double>(s.total.as_int());
   out->add({num(s.build.index), s.command, s.database_name, s.table, s.index, s.phase,
             num(static_cast<int64_t>(s.build.node.value)), s.done, s.total, num(s.build.resumed),
-            job_time(s.build.started), text(job_state_name(request)), null(),
+            job_time(session, s.build.started), text(job_state_name(request)), null(),
             total > 0 ? real(done / total) : null(), null(), null(), null(), null(), null()});
 }
 
-Datum recovery_point_age(const StoredJob& job, int64_t now) {
+Datum recovery_point_age(const SessionLists& session, const StoredJob& job, int64_t now) {
   if (!job.progress.recovery_point || job.record.has_ended()) return null();
-  const int64_t age = now - job_time(job.progress.recovery_point).as_int();
+  const int64_t age = now - session.time_of(job.progress.recovery_point);
   return Interval{.micros = std::max<int64_t>(age, 0) / 1000 * 1000}.to_datum();
 }
 
-void add_stored_job(const StoredJob& job, JobRequest request, int64_t now, const Rights& reader,
-                    Rows* out) {
+void add_stored_job(const SessionLists& session, const StoredJob& job, JobRequest request,
+                    int64_t now, const Rights& reader, Rows* out) {
   const JobRecord& r = job.record;
   const JobProgress& p = job.progress;
   const std::optional<double> fraction = job.fraction();
@@ -80,12 +81,12 @@ void add_stored_job(const StoredJob& job, JobRequest request, int64_t now, const
   out->add({num(static_cast<int64_t>(r.id)), text(job_command(r.type)), null(), null(), null(),
             r.has_ended() || p.phase.empty() ? null() : text(p.phase),
             r.node ? num(static_cast<int64_t>(r.node.value)) : null(),
-            num(static_cast<int64_t>(p.rows)), null(), num(r.takeovers), job_time(r.started),
-            text(job_state_name(r, request)), text(r.description),
+            num(static_cast<int64_t>(p.rows)), null(), num(r.takeovers),
+            job_time(session, r.started), text(job_state_name(r, request)), text(r.description),
             fraction ? real(*fraction) : null(),
             left && request == JobRequest::kRun ? Interval{.micros = *left}.to_datum() : null(),
-            job_time(r.ended), error.ok() ? null() : text(message), job_time(p.recovery_point),
-            recovery_point_age(job, now)});
+            job_time(session, r.ended), error.ok() ? null() : text(message),
+            job_time(session, p.recovery_point), recovery_point_age(session, job, now)});
 }
 
 runtime::Task<Status> fill_jobs(SystemTableContext context, Rows* out) {
@@ -97,13 +98,14 @@ runtime::Task<Status> fill_jobs(SystemTableContext context, Rows* out) {
     if (!job.record.has_ended()) {
       CO_ASSIGN_OR_RETURN(request, co_await context.session->job_request(job.record.id));
     }
-    add_stored_job(job, request, context.eval->statement_micros, rights_of(context.eval), out);
+    add_stored_job(*context.session, job, request, context.eval->statement_micros,
+                   rights_of(context.eval), out);
   }
   CO_ASSIGN_OR_RETURN(const auto builds, co_await shown_builds(&context));
   for (const ShownBuild& s : builds) {
     CO_ASSIGN_OR_RETURN(const JobRequest request,
                         co_await context.session->job_request(s.build.index));
-    add_build_job(s, request, out);
+    add_build_job(*context.session, s, request, out);
   }
   co_return Status();
 }

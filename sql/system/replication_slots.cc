@@ -46,18 +46,18 @@ runtime::Task<Status> fill_replication_slots(SystemTableContext context, Rows* o
   co_return Status();
 }
 
-void add_slot_stream(const CatalogSnapshot& catalog, int32_t pid, const SlotStream& s, bool visible,
-                     Rows* out) {
+void add_slot_stream(const SystemTableContext& context, int32_t pid, const SlotStream& s,
+                     bool visible, Rows* out) {
   const auto lsn = [](uint64_t v) { return v == 0 ? null() : lsn_value(v); };
   // The age of that position when the client reported it.
-  const auto lag = [&s](uint64_t v) {
-    const int64_t age = s.replied + kEpochMicros - static_cast<int64_t>(Timestamp(v).micros());
+  const auto lag = [&](uint64_t v) {
+    const int64_t age = s.replied - context.session->time_of(Timestamp(v));
     return v == 0 ? null() : Interval{.micros = std::max<int64_t>(age, 0)}.to_datum();
   };
   std::string host = s.address;
   std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
   const Result<Datum> address = input_text(Type{oid::kInet}, host, IoContext());
-  const RolePtr role = find_role(catalog, s.role);
+  const RolePtr role = find_role(*context.catalog, s.role);
   Row row = {num(pid), num(s.role), role != nullptr ? text(role->name) : null(),
              text(s.application)};
   for (const Datum& value :
@@ -75,7 +75,7 @@ runtime::Task<Status> fill_stat_replication(SystemTableContext context, Rows* ou
   const bool visible = rights_of(context.eval).acts_as(kReadAllStatsRole);
   for (const ReplicationSlot& s : slots) {
     if (s.holder && s.holder->stream)
-      add_slot_stream(*context.catalog, s.holder->pid, *s.holder->stream, visible, out);
+      add_slot_stream(context, s.holder->pid, *s.holder->stream, visible, out);
   }
   co_return Status();
 }

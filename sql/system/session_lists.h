@@ -70,6 +70,7 @@ class SessionLists {
   virtual std::vector<SettingRow> settings() const = 0;
   virtual std::vector<SystemSettingRow> system_settings() const = 0;
   virtual const SessionUsage& own_usage() const = 0;
+  virtual int64_t time_of(Timestamp at) const = 0;  // as a timestamptz
   // Of the whole cluster.
   virtual runtime::Task<Result<std::vector<IndexBuild>>> index_builds() const = 0;
   virtual runtime::Task<Result<std::vector<StoredJob>>> stored_jobs() const = 0;

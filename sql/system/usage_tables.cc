@@ -35,7 +35,7 @@ Datum UsageOf::last_analysis(bool automatic) const {
   // Statistics outlive a restart.
   const StatisticsPtr known = table != nullptr ? session.table_statistics(*table) : nullptr;
   if (at == 0 && known != nullptr && known->automatic == automatic)
-    at = static_cast<int64_t>(known->taken.micros()) - kEpochMicros;
+    at = session.time_of(known->taken);
   return time_or_null(at);
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/mark.h"
-#include "runtime/hlc.h"
 
 namespace quorate::txn {
 
@@ -65,6 +64,10 @@ Task<void> GcLimit::loop() {
   }
 }
 
+Timestamp GcLimit::aged(runtime::Duration age, Timestamp now) const {
+  return client_.clock_offsets()->running_for(age / std::chrono::microseconds(1), now);
+}
+
 Task<Status> GcLimit::read() {
   const auto txn = client_.begin({});
   txn->begin_statement();
@@ -73,7 +76,7 @@ Task<Status> GcLimit::read() {
   CO_ASSIGN_OR_RETURN(const std::vector<Protection> all, co_await list_protections(txn.get()));
   const Timestamp now = txn->read_timestamp();
   const runtime::Duration history = std::chrono::seconds(settings.history);
-  const Timestamp kept = runtime::earlier_by(now, std::max(history, client_.least_history));
+  const Timestamp kept = aged(std::max(history, client_.least_history), now);
   const Timestamp oldest = all.empty() ? now : std::min(now, all.front().at);
   limit_ = client_.planted.has<"protection_ignored">() ? kept : std::min(kept, oldest);
   oldest_age_.set((now.micros() - oldest.micros()) / 1'000'000);
@@ -85,7 +88,7 @@ Task<Status> GcLimit::read() {
                                          : HistorySettings::kDefaultMaxProtection);
   auto ended = std::ranges::find_if(all, has_age_limit);
   std::string_view reason = "it is older than quorate.max_protection";
-  if (ended == all.end() || ended->at >= runtime::earlier_by(now, longest)) {
+  if (ended == all.end() || ended->at >= aged(longest, now)) {
     if (oldest >= kept || !is_short_of_space_()) co_return Status();
     ended = all.begin();
     reason = "the cluster is short of space";

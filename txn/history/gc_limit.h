@@ -8,7 +8,7 @@
 //   - while a range of this node refuses writes for lack of space, the oldest that keeps more than the
 //     history does. One full store among three ends none, since its ranges go on without it.
 //
-// On the store's reactor.
+// Ages count only the time in which the cluster ran (base/clock_offsets.h). On the store's reactor.
 #pragma once
 
 #include <functional>
@@ -31,6 +31,7 @@ class GcLimit {
 
  private:
   runtime::Task<void> loop();
+  Timestamp aged(runtime::Duration age, Timestamp now) const;
   runtime::Task<Status> read();
   runtime::Task<Status> end(Transaction* txn, std::string id, std::string_view reason);
 

@@ -47,7 +47,13 @@ Result<TicketPtr> NodeLocks::new_ticket(LockName name, bool shared, uint64_t ses
   }
   auto ticket = std::make_shared<Ticket>(executor_);
   ticket->name = name;
-  ticket->claim = {lease_->id, ++last_number_, session, pid, shared, false, now.micros()};
+  ticket->claim = {lease_->id,
+                   ++last_number_,
+                   session,
+                   pid,
+                   shared,
+                   false,
+                   static_cast<uint64_t>(client_.wall_micros())};
   ticket->lease = lease_;
   tickets_.emplace(ticket->claim.number, ticket);
   return ticket;
