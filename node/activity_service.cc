@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/proto.h"
+#include "node/possible_users.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/contain.h"
 #include "sql/statistics/store.h"
@@ -77,6 +78,17 @@ Task<sql::Activity> ActivityService::gather(runtime::Executor& from, sql::Activi
   return inbox_.call(from, std::move(token), [this, request](runtime::CancelToken t) {
     return of_cluster(request, std::move(t));
   });
+}
+
+Task<std::vector<NodeId>> ActivityService::possible_users(runtime::Executor& from,
+                                                          std::string database,
+                                                          std::vector<NodeId> except,
+                                                          runtime::CancelToken token) {
+  auto work = [node = &node_, database, except](runtime::CancelToken t) {
+    return find_possible_users(node, database, except, std::move(t));
+  };
+  if (&from == &executor_) return work(std::move(token));
+  return inbox_.call(from, std::move(token), std::move(work));
 }
 
 Task<sql::Activity> ActivityService::of_cluster(sql::ActivityRequest request,
@@ -186,6 +198,13 @@ Task<void> ActivityService::send_signal(NodeId id, sql::SessionSignal signal) {
 
 void ActivityService::stop_elsewhere(int32_t pid, bool terminates) {
   if (reactors_ != nullptr) reactors_->stop_soon(pid, terminates);
+}
+
+Task<void> ActivityService::terminate_all_here() {
+  const sql::ActivityRequest request{.sessions = true};
+  const sql::Activity found = co_await of_this_node(request);
+  for (const sql::SessionRow& session : found.sessions)
+    if (!stop_among(services_, session.pid, true)) stop_elsewhere(session.pid, true);
 }
 
 Task<Result<Bytes>> ActivityService::on_signal(Bytes request) {

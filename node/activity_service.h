@@ -18,10 +18,14 @@ class ActivityService final : public sql::ClusterActivity {
 
   runtime::Task<sql::Activity> gather(runtime::Executor& from, sql::ActivityRequest request,
                                       runtime::CancelToken token) override;
+  runtime::Task<std::vector<NodeId>> possible_users(runtime::Executor& from, std::string database,
+                                                    std::vector<NodeId> except,
+                                                    runtime::CancelToken token) override;
   void signal(NodeId node, sql::SessionSignal signal) override;
   // For any reactor: see SessionReactors::stop_soon().
   void stop_elsewhere(int32_t pid, bool terminates);
   runtime::Task<sql::Activity> of_this_node(sql::ActivityRequest request);
+  runtime::Task<void> terminate_all_here();
 
  private:
   runtime::Task<sql::Activity> of_cluster(sql::ActivityRequest request, runtime::CancelToken token);

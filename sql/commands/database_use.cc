@@ -8,6 +8,7 @@
 #include "sql/schema/changes.h"
 #include "sql/schema/database.h"
 #include "sql/services/other_sessions.h"
+#include "sql/system/activity.h"
 #include "sql/system/replication_slots.h"
 
 namespace quorate::sql::commands {
@@ -19,6 +20,7 @@ namespace {
 constexpr int64_t kLeavingMillis = 5000;
 // A session may have logged in just before the claim closed the database.
 constexpr runtime::Duration kForceInterval = std::chrono::milliseconds(200);
+constexpr runtime::Duration kAskAgainInterval = std::chrono::milliseconds(500);
 
 struct NeededDatabase {
   std::string name;
@@ -83,6 +85,11 @@ Task<void> keep_terminating(SessionServices* services, const NeededDatabase* dat
   }
 }
 
+int64_t leaving_millis(const SessionContext& session) {
+  const int64_t limit_ms = session.settings.typed().lock_timeout_ms;
+  return limit_ms > 0 ? std::min(limit_ms, kLeavingMillis) : kLeavingMillis;
+}
+
 // While no session is to be seen, it waits as for a table: the claim may be behind that of another
 // transaction, or wait for the lease of a silent node.
 Task<Status> lock_database(CommandContext call, const NeededDatabase* database, bool force) {
@@ -94,7 +101,7 @@ Task<Status> lock_database(CommandContext call, const NeededDatabase* database, 
   }
   const int64_t limit_ms = session.settings.typed().lock_timeout_ms;
   locks::WaitOptions options;
-  options.timeout_ms = limit_ms > 0 ? std::min(limit_ms, kLeavingMillis) : kLeavingMillis;
+  options.timeout_ms = leaving_millis(session);
   options.cancel = session.cancel;
   options.pid = session.state.about.pid;
   session.statement.table_wait_began = session.clock_micros();
@@ -106,6 +113,54 @@ Task<Status> lock_database(CommandContext call, const NeededDatabase* database, 
     MARK_IF(!others.empty(), "sql: a database is in use");
     if (!others.empty()) co_return database_in_use(*database, others.size());
     if (limit_ms > 0 && waited_ms >= limit_ms) co_return locked;
+  }
+}
+
+Task<Result<std::vector<locks::LeaseRow>>> present_leases(SessionContext* session) {
+  for (;;) {
+    auto rows = co_await locks::read_leases(&session->node.client, session->cancel);
+    if (rows.status().code() != StatusCode::kAborted) co_return std::move(rows);
+  }
+}
+
+Status may_be_in_use(const NeededDatabase& database, NodeId node) {
+  return ddl_error(sqlstate::kObjectInUse,
+                   fmt::format("database \"{}\" may be in use on node {}, which does not answer",
+                               database.name, node.value))
+      .with_hint(
+          "Try again when the node is back, has been removed, or has been silent for a minute. "
+          "DROP DATABASE ... WITH (FORCE) does not wait for that.");
+}
+
+// A node whose lease has lasted from before the claim until its grant has cleared it. Any other may
+// have sessions that could not object.
+Task<Status> lock_vacant_database(CommandContext call, const NeededDatabase* database) {
+  SessionContext& session = call.session;
+  runtime::Executor& executor = *session.node.client.env().executor;
+  const runtime::Instant end = executor.now() + std::chrono::milliseconds(leaving_millis(session));
+  CO_ASSIGN_OR_RETURN(const auto before, co_await present_leases(&session));
+  CO_RETURN_IF_ERROR(co_await lock_database(call, database, false));
+  ClusterActivity* const cluster = session.node.server->activity();
+  if (cluster == nullptr) co_return Status();
+  CO_ASSIGN_OR_RETURN(const auto after, co_await present_leases(&session));
+  std::vector<NodeId> cleared;
+  for (const locks::LeaseRow& row : after) {
+    const auto is_same = [&row](const locks::LeaseRow& old) {
+      return old.answer.lease == row.answer.lease;
+    };
+    if (std::ranges::any_of(before, is_same)) cleared.emplace_back(row.answer.lease.node);
+  }
+  for (;;) {
+    auto asking = cluster->possible_users(executor, database->name, cleared, session.cancel);
+    const std::vector<NodeId> users = co_await asking;
+    CO_RETURN_IF_ERROR(session.cancel.status());
+    if (users.empty()) co_return Status();
+    if (executor.now() >= end) {
+      const std::vector<SessionRow> others = co_await sessions_in(&call.services, database->name);
+      co_return others.empty() ? may_be_in_use(*database, users[0])
+                               : database_in_use(*database, others.size());
+    }
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor, kAskAgainInterval, session.cancel));
   }
 }
 
@@ -124,7 +179,11 @@ Task<Status> vacate_database(CommandContext call, const Ddl* d, DdlContext* c) {
     if (session.transaction.locks.missing(database.lock).empty()) break;
     if (drop != nullptr) CO_RETURN_IF_ERROR(co_await check_no_active_slot(&session, &database));
     const bool force = drop != nullptr && drop->force;
-    CO_RETURN_IF_ERROR(co_await lock_database(call, &database, force));
+    // A copy takes nothing from the sessions of a node that does not answer.
+    Task<Status> locking = force || std::holds_alternative<CreateDatabase>(*d)
+                               ? lock_database(call, &database, force)
+                               : lock_vacant_database(call, &database);
+    CO_RETURN_IF_ERROR(co_await locking);
   }
   check_each_attempt(
       c, [&locks = session.transaction.locks, d, c](const CatalogData& data) -> Status {

@@ -136,6 +136,12 @@ class ClusterActivity {
   // Of all nodes that answer within a second, or before the cancel. `from` is the caller's executor.
   virtual runtime::Task<Activity> gather(runtime::Executor& from, ActivityRequest request,
                                          runtime::CancelToken token) = 0;
+  // The other nodes, apart from `except`, that have a session in the database of this name, or that
+  // do not answer and may still run.
+  virtual runtime::Task<std::vector<NodeId>> possible_users(runtime::Executor& from,
+                                                            std::string database,
+                                                            std::vector<NodeId> except,
+                                                            runtime::CancelToken token) = 0;
   // Sends it once and does not wait.
   virtual void signal(NodeId node, SessionSignal signal) = 0;
 };
