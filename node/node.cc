@@ -23,6 +23,7 @@ constexpr runtime::Duration kLeaseDrainLimit = std::chrono::seconds(4);
 constexpr runtime::Duration kGiveBackLimit = std::chrono::milliseconds(300);
 constexpr runtime::Duration kLeaveLimit = std::chrono::seconds(30);
 constexpr runtime::Duration kRestoreTargetTimeout = std::chrono::seconds(5);
+constexpr runtime::Duration kRestorePoll = std::chrono::milliseconds(500);
 
 runtime::Task<void> stop_catalog(runtime::Env* env, sql::CatalogManager* catalog,
                                  std::shared_ptr<runtime::Event> done) {
@@ -102,9 +103,9 @@ Node::Node(runtime::Env& env, NodeOptions options)
 }
 
 runtime::Task<Status> Node::may_join(runtime::PeerId member) {
-  const Status admitted = co_await access_.check_against(member);
-  if (!admitted.ok() || !restoring_) co_return admitted;
-  co_return co_await ask_restore_target(&kv_, member);
+  // First, so that a member without the flag hears of the restore before `quorate init`.
+  if (restoring_) CO_RETURN_IF_ERROR(co_await ask_restore_target(&kv_, member));
+  co_return co_await access_.check_against(member);
 }
 
 void Node::serve_operators() {
@@ -249,6 +250,8 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
                                *subscriber_, options_.demo, options_.write_span});
   services_->server = server_.get();
   CO_RETURN_IF_ERROR(listen_for_clients());
+  restoring_ |= restore_announced_ ||
+                catalog_->newest()->oid_floor() != 0;  // until follow_restore() has looked
   serving_ = true;
   services_->defaults->flags = with_address(options_.settings, sql_address());
   cancel_forwarder_ = std::make_unique<CancelForwarder>(kv_, listener_->cancels());
@@ -260,12 +263,47 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   subscriber_->context.pids = &listener_->cancels();
   jobs_->start();
   start_background_work(&scope_, services_.get());
-  if (restoring_) {
+  if (options_.restore_from) {
     CO_RETURN_IF_ERROR(co_await backup::restore_at_start(
         &backups_->context(), jobs_.get(), &*options_.restore_from, !options_.kv.witness, token));
     restoring_ = false;
+    co_return Status();
   }
+  if (restoring_) CO_RETURN_IF_ERROR(co_await follow_restore(token));
+  scope_.spawn(watch_for_restore());
   co_return Status();
+}
+
+// For a node without `restore_from`: refuses clients for as long as the cluster waits for its restore.
+runtime::Task<Status> Node::follow_restore(runtime::CancelToken token) {
+  for (std::string told;;) {
+    restore_seen_ = catalog_->newest()->oid_floor();
+    auto looking = runtime::contained(
+        &env_, "looking for a restore",
+        backup::awaited_restore(&backups_->context(), restore_announced_, token));
+    const Result<std::string> awaited = co_await looking;
+    if (awaited.ok() && awaited->empty()) break;
+    if (awaited.ok()) {
+      if (std::exchange(told, *awaited) != *awaited)
+        env_.log.warning("clients are refused until {}", told);
+      restoring_ = true;
+      co_await activity_->terminate_all_here();
+    } else if (!sql::is_passing(awaited.status())) {
+      env_.log.warning("cannot tell whether a restore runs: {}", awaited.status().message());
+    }
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, kRestorePoll, token));
+  }
+  restoring_ = restore_announced_ = false;
+  co_return Status();
+}
+
+// A node with `restore_from` may join an empty cluster that serves already.
+runtime::Task<void> Node::watch_for_restore() {
+  const runtime::CancelToken never;
+  for (;;) {
+    co_await catalog_->wait_for_news(never);
+    if (catalog_->newest()->oid_floor() != restore_seen_) (void)co_await follow_restore(never);
+  }
 }
 
 // So that schema changes need not wait until this node's lease expires. Without a quorum they do.
@@ -359,7 +397,11 @@ runtime::Task<Result<Bytes>> Node::on_undrain(Bytes request) {
 
 // kAborted: ask again.
 runtime::Task<Result<Bytes>> Node::on_restore_target() {
-  if (restoring_) co_return Bytes();
+  if (restoring_ && options_.restore_from) co_return Bytes();
+  if (kv_.id() == NodeId()) {
+    restore_announced_ = true;
+    co_return aborted("the cluster is not initialized: run `quorate init` on one node");
+  }
   if (!serving()) co_return aborted("the node is not serving yet");
   auto checking = runtime::contained(&env_, "checking for user objects",
                                      backup::check_restore_at_start(&backups_->context()));

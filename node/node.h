@@ -66,7 +66,7 @@ class Node {
   Node(const Node&) = delete;
 
   // Returns when clients are served; that may wait for `quorate init` at another node, for a
-  // quorum, for a migration, or for `restore_from`. No part of the SQL layer exists before the
+  // quorum, for a migration, or for any node's `restore_from`. No part of the SQL layer exists before the
   // binary's oldest cluster version is active.
   runtime::Task<Status> start(runtime::CancelToken token);
   bool serving() const { return serving_; }
@@ -89,6 +89,8 @@ class Node {
   KvNodeOptions kv_options();
   backup::Context backup_context();
   runtime::Task<Status> may_join(runtime::PeerId member);
+  runtime::Task<Status> follow_restore(runtime::CancelToken token);
+  runtime::Task<void> watch_for_restore();
   void start_admin();
   Status listen_for_clients();
   void serve_operators();
@@ -112,7 +114,10 @@ class Node {
   std::unique_ptr<Admin> admin_;
   std::unique_ptr<RecoveryCommand> recovery_;
   bool serving_ = false, stopping_ = false, leaving_ = false;
-  bool restoring_ = options_.restore_from.has_value();
+  bool restoring_ = options_.restore_from.has_value();  // clients are refused
+  bool restore_announced_ =
+      false;                   // a node with `restore_from` has asked before there was a cluster
+  sql::Oid restore_seen_ = 0;  // the catalog's floor of OIDs, which each restore raises
   std::unique_ptr<replication::Slots> slots_;
   std::unique_ptr<sql::JobRunner> jobs_;
   std::unique_ptr<backup::Service> backups_;

@@ -22,7 +22,7 @@ Result<Timestamp> parse_restore_to(const std::string& text) {
 }  // namespace
 
 Result<sql::RestoreRequest> RestoreFlags::request() const {
-  sql::RestoreRequest out{.location = {.url = from}, .role = sql::kPostgresRole};
+  sql::RestoreRequest out{.location = {.url = from}};
   if (!to.empty()) {
     ASSIGN_OR_RETURN(out.as_of, parse_restore_to(to));
   }

@@ -13,6 +13,9 @@ constexpr auto kRestoreReportInterval = std::chrono::seconds(10);
 // The other nodes need this one to join, and to learn of the failure.
 constexpr auto kStayAfterFailure = std::chrono::seconds(3);
 constexpr int kRestoreStartsMax = 10;
+// The role of the flag's job. It tells that job from one of RESTORE CLUSTER, which an operator must be
+// able to resume or cancel.
+constexpr sql::Oid kStartedByNoRole = 0;
 
 class FirstRestore {
  public:
@@ -40,8 +43,10 @@ class FirstRestore {
 
   // Succeeds also if another node was faster.
   Task<Status> start(const sql::RestoreRequest* request) {
+    sql::RestoreRequest own = *request;
+    own.role = kStartedByNoRole;
     const Result<uint64_t> id =
-        co_await start_restore_job(&context_, *request, cancel_, /*only_first=*/true);
+        co_await start_restore_job(&context_, own, cancel_, /*only_first=*/true);
     jobs_.wake();
     if (id.ok())
       job_ = *id;
@@ -119,6 +124,31 @@ Task<Status> restore_at_start(const Context* context, sql::JobRunner* jobs,
   std::string message = "--restore-from: " + done.message();
   if (!done.fields().detail.empty()) message += ". " + done.fields().detail;
   co_return failed_precondition(std::move(message), done.sqlstate()).with_hint(done.fields().hint);
+}
+
+Task<Result<std::string>> awaited_restore(const Context* context, bool announced,
+                                          runtime::CancelToken cancel) {
+  // The jobs come first: a job that succeeds meanwhile has changed the head by then.
+  CO_ASSIGN_OR_RETURN(const std::vector<sql::StoredJob> jobs,
+                      co_await sql::recent_jobs(&context->client, cancel));
+  const auto txn = context->begin_reading(cancel);
+  CO_ASSIGN_OR_RETURN(const auto row,
+                      co_await sql::catalog_store::read_head(txn.get(), txn::LockMode::kNone));
+  CO_RETURN_IF_ERROR(co_await context->catalog.catch_up(cancel, txn->read_timestamp()));
+  if (row.head.restored) co_return std::string();
+  const sql::JobRecord* last = nullptr;
+  for (const sql::StoredJob& job : jobs)
+    if (job.record.type == sql::JobType::kRestore) last = &job.record;
+  if (last != nullptr && last->role != kStartedByNoRole) co_return std::string();
+  if (last != nullptr && !last->has_ended())
+    co_return fmt::format("restore job {} is done", last->id);
+  if (!check_no_user_objects(*context->catalog.newest()).ok()) co_return std::string();
+  if (last != nullptr) {
+    co_return fmt::format(
+        "a node with --restore-from repeats restore job {}, which has failed: {:?}", last->id,
+        last->error.message());
+  }
+  co_return std::string(announced ? "the nodes with --restore-from have restored the backup" : "");
 }
 
 Task<Status> check_restore_at_start(const Context* context) {

@@ -161,14 +161,17 @@ Status RestoreTarget::put_restored(Oid oid, const ImageCatalog& saved, const Res
   return put_descriptor(oid, encode_descriptor(*sequence));
 }
 
-// Without any password, nobody might get in.
+// A password that was removed stays removed. Only a backup that never had one leaves this cluster's.
 Status RestoreTarget::settle_password(const ImageCatalog& saved,
                                       std::vector<std::string>* notices) {
   const sql::RolePtr present = sql::find_role(present_, sql::kPostgresRole);
   sql::RoleDescriptor role = *sql::find_role(saved.data, sql::kPostgresRole);
   if (role.verifier == present->verifier) return {};
-  if (sql::is_password(role.verifier)) {
-    notices->push_back("role \"" + role.name + "\" has the password from the backup now");
+  if (!role.verifier.empty()) {
+    notices->push_back("role \"" + role.name + "\" has " +
+                       (sql::is_password(role.verifier)
+                            ? "the password from the backup now"
+                            : "no password now, because the backup's cluster had removed it"));
     return {};
   }
   role.verifier = present->verifier;
