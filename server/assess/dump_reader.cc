@@ -11,9 +11,11 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 
 #include "server/assess/report_text.h"
 #include "server/client/connection.h"
+#include "sql/parse/tokens.h"
 
 namespace quorate::server {
 namespace {
@@ -50,16 +52,62 @@ bool is_harmless_command(std::string_view command) {
   constexpr std::string_view kHarmless[] = {"restrict", "unrestrict", "set",   "unset", "encoding",
                                             "echo",     "qecho",      "warn",  "pset",  "timing",
                                             "x",        "t",          "a",     "o",     "if",
-                                            "elif",     "else",       "endif", "cd",    "copy"};
+                                            "elif",     "else",       "endif", "cd"};
   return command.starts_with('d') || std::ranges::count(kHarmless, command) > 0;
 }
 
-bool rows_follow(const DumpStatement& s) {
-  return !s.words.empty() && s.words[0] == "copy" &&
-         ::strcasestr(s.text.c_str(), "from stdin") != nullptr;
+bool is_keyword(std::string_view word, std::string_view keyword) {
+  return word.size() == keyword.size() &&
+         ::strncasecmp(word.data(), keyword.data(), word.size()) == 0;
+}
+
+// psql ends a command at a backslash outside quotes, or at a carriage return. SQL or another command
+// may follow.
+bool has_more_after_command(std::string_view line) {
+  char quote = 0;
+  for (size_t i = 1; i < line.size(); ++i) {
+    const char c = line[i];
+    if (c == '\r' || (c == '\\' && quote == 0)) return true;
+    if (c == '\\' && quote == '\'') {
+      ++i;
+    } else if (c == quote) {
+      quote = 0;
+    } else if (quote == 0 && (c == '\'' || c == '"' || c == '`')) {
+      quote = c;
+    }
+  }
+  return false;
+}
+
+// The token after the FROM or TO of a COPY, which names the other side. None: the text is no COPY.
+struct CopySide {
+  size_t start = 0, end = 0;
+  bool is_source = false;
+};
+std::optional<CopySide> other_side_of_copy(std::string_view text) {
+  const std::vector<sql::ScannedToken> tokens = sql::scan_tokens(text);
+  int depth = 0;
+  for (size_t i = 0; i + 1 < tokens.size(); ++i) {
+    depth += (tokens[i].kind == '(') - (tokens[i].kind == ')');
+    const std::string_view word = text.substr(tokens[i].start, tokens[i].end - tokens[i].start);
+    const bool from = is_keyword(word, "from");
+    if (depth != 0 || (!from && !is_keyword(word, "to"))) continue;
+    const sql::ScannedToken& side = tokens[i + 1];
+    const bool program = is_keyword(text.substr(side.start, side.end - side.start), "program") &&
+                         i + 2 < tokens.size();
+    return CopySide{side.start, tokens[i + 1 + program].end, from};
+  }
+  return std::nullopt;
 }
 
 }  // namespace
+
+bool rows_follow(const DumpStatement& s) {
+  if (s.words.empty() || s.words[0] != "copy") return false;
+  const std::optional<CopySide> side = other_side_of_copy(s.text);
+  return side && side->is_source &&
+         is_keyword(s.text.substr(side->start, side->end - side->start), "stdin");
+}
 
 DumpReader::~DumpReader() {
   if (file_ != nullptr) gzclose(file_);
@@ -116,6 +164,29 @@ bool DumpReader::next_line(size_t most) {
   return c >= 0 || !line_.empty();
 }
 
+Result<std::vector<DumpStatement>> DumpReader::read_command(
+    const std::function<Status(const std::string&)>& on_connect) {
+  const std::string command = line_.substr(1, line_.find_first_of(" \t\\", 1) - 1);
+  const bool connects = command == "c" || command == "connect";
+  const bool copies = is_keyword(command, "copy");
+  const bool hides_sql = has_more_after_command(line_);
+  if (hides_sql || (!connects && !copies && !is_harmless_command(command))) {
+    return unimplemented(fmt::format("line {}: {}\\{}", number_,
+                                     hides_sql ? "more text after " : "", printable(command)));
+  }
+  if (connects) RETURN_IF_ERROR(on_connect(connected_database(line_)));
+  if (!copies) return std::vector<DumpStatement>();
+  // The server gets a COPY with the client, whatever file psql uses.
+  DumpStatement copy{.text = line_.substr(1), .words = {"copy"}, .line = number_};
+  if (rows_follow(copy)) RETURN_IF_ERROR(skip_rows());
+  if (const std::optional<CopySide> side = other_side_of_copy(copy.text)) {
+    // The name of a file need not be quoted.
+    const size_t end = std::min(copy.text.find_first_of(" \t;", side->end), copy.text.size());
+    copy.text.replace(side->start, end - side->start, side->is_source ? "STDIN" : "STDOUT");
+  }
+  return std::vector{std::move(copy)};
+}
+
 Status DumpReader::skip_rows() {
   while (next_line(4)) {
     if (line_ == "\\.") return {};
@@ -145,20 +216,15 @@ Status DumpReader::read(const std::function<Status(const DumpStatement&)>& on_st
     if (!splitter.quoted() && line_.starts_with("-- PostgreSQL database dump"))
       unfinished = !line_.ends_with("complete");
     if (!splitter.quoted() && line_.starts_with('\\')) {
-      const std::string command = line_.substr(1, line_.find_first_of(" \t") - 1);
-      const bool connects = command == "c" || command == "connect";
-      // SQL may follow two backslashes or a carriage return.
-      const bool hides_sql = line_.find('\r') != std::string::npos ||
-                             (!connects && line_.find(" \\\\") != std::string::npos);
-      if (hides_sql || (!connects && !is_harmless_command(command)))
-        return unimplemented(fmt::format("line {}: {}\\{}", number_,
-                                         hides_sql ? "more text after " : "", printable(command)));
-      if (connects) RETURN_IF_ERROR(on_connect(connected_database(line_)));
+      ASSIGN_OR_RETURN(const std::vector<DumpStatement> meant, read_command(on_connect));
+      for (const DumpStatement& s : meant) RETURN_IF_ERROR(on_statement(s));
       continue;
     }
     // Nobody has the lines of a program's output.
-    for (const DumpStatement& s : splitter.read(line_, program_.empty() ? number_ : 0))
-      RETURN_IF_ERROR(rows_follow(s) ? skip_rows() : on_statement(s));
+    for (const DumpStatement& s : splitter.read(line_, program_.empty() ? number_ : 0)) {
+      RETURN_IF_ERROR(on_statement(s));
+      if (rows_follow(s)) RETURN_IF_ERROR(skip_rows());
+    }
   }
   RETURN_IF_ERROR(check_end());
   if (unfinished || splitter.quoted()) return invalid_argument("the dump is cut short");

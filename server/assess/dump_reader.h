@@ -1,5 +1,5 @@
 // The statements of a schema: from a server through pg_dump, from an archive through pg_restore, or
-// from a script, which may be gzipped. Rows of COPY are passed over, however many they are.
+// from a script, which may be gzipped. The rows of a COPY are passed over, however many they are.
 #pragma once
 
 #include <sys/types.h>
@@ -13,6 +13,9 @@
 namespace quorate::server {
 
 using DumpStatement = sql::ScriptSplitter::Statement;
+
+// Whether it is a COPY whose rows come next in the script.
+bool rows_follow(const DumpStatement& statement);
 
 // Whether it is a URL or a connection string, and not the name of a file.
 bool names_a_server(const std::string& source);
@@ -35,6 +38,9 @@ class DumpReader {
   Status spawn(std::vector<std::string> words);
   // Keeps the first `most` bytes. False at the end.
   bool next_line(size_t most);
+  // A line that begins with a backslash. Gives the statement that it stands for, if there is one.
+  Result<std::vector<DumpStatement>> read_command(
+      const std::function<Status(const std::string& database)>& on_connect);
   Status skip_rows();
   Status check_end();
 

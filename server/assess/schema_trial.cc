@@ -16,13 +16,23 @@ namespace quorate::server {
 namespace {
 
 constexpr size_t kTitleMax = 120;
+constexpr size_t kShapesMax = 10'000, kShapeBytesMax = 4096;
+
+constexpr std::string_view kOnlyPrepared =
+    "These were prepared and not run, so what their values and calls do is not known.";
+constexpr std::string_view kOnlyCalls =
+    "These were not run. Only the calls in a body between dollar signs were checked.";
+constexpr std::string_view kRowsNotRead = "The rows of these were not read.";
+constexpr std::string_view kOnRefusedObject = "These concern objects that are refused or blocked.";
+constexpr std::string_view kNotConclusive =
+    "These cannot be judged alone: they need a block, a value or an object that is not here.";
 
 bool is_among(std::string_view word, std::initializer_list<std::string_view> words) {
   return std::ranges::find(words, word) != words.end();
 }
 
-// Rows, large objects, blocks and the source's logins are no part of the schema. Whatever else a
-// statement begins with, it is tried.
+// Rows, large objects, blocks and the source's logins are no part of the schema, and leave no trace on
+// the scratch node. Whatever else a statement begins with, it is run.
 bool belongs_to_schema(const DumpStatement& s) {
   if (s.words.empty()) return false;
   const std::string& verb = s.words[0];
@@ -46,6 +56,26 @@ bool belongs_to_schema(const DumpStatement& s) {
       is_among(s.words[1], {"role", "user", "group", "system"}))
     return s.words.size() > 2 && s.words[2] == "mapping";
   return true;
+}
+
+bool is_query(const DumpStatement& s) {
+  return is_among(s.words[0], {"select", "insert", "update", "delete", "merge", "with", "values",
+                               "table", "call"});
+}
+
+bool alters_system(const DumpStatement& s) {
+  return s.words[0] == "alter" && s.words.size() > 1 && s.words[1] == "system";
+}
+
+// The statement without its strings and numbers, so that a dump's million INSERTs need one trial.
+std::string shape_of(std::string_view text) {
+  std::string shape;
+  for (const sql::ScannedToken& token : sql::scan_tokens(text)) {
+    const std::string_view word = text.substr(token.start, token.end - token.start);
+    const bool is_number = std::isdigit(static_cast<unsigned char>(word[0])) != 0;
+    shape.append(is_number ? "0" : word.ends_with('\'') ? "''" : word).append(" ");
+  }
+  return shape;
 }
 
 // A statement that is not run must still be read: after a missing semicolon it holds the next one.
@@ -179,28 +209,89 @@ Status SchemaTrial::use_database(const std::string& name) {
   if (connection_) ask("CREATE DATABASE " + sql::quoted_identifier(name));
   databases_.insert(name);
   last_database_ = name;
+  shapes_.clear();
   return connect(name);
 }
 
+bool SchemaTrial::make_missing_role(const Status& error) {
+  if (error.ok() || !error.message().starts_with("role \"") ||
+      !error.message().ends_with(" does not exist"))
+    return false;
+  const std::string role = error.message().substr(6, error.message().rfind('"') - 6);
+  return status_of(ask("CREATE ROLE " + sql::quoted_identifier(role) + " SUPERUSER")).ok();
+}
+
 Status SchemaTrial::try_statement(const std::string& sql) {
-  while (true) {
-    Status status = status_of(ask(sql));
-    if (status.ok() || !status.message().starts_with("role \"") ||
-        !status.message().ends_with(" does not exist"))
-      return status;
-    const std::string role = status.message().substr(6, status.message().rfind('"') - 6);
-    if (!status_of(ask("CREATE ROLE " + sql::quoted_identifier(role) + " SUPERUSER")).ok())
-      return status;
+  Status status = status_of(ask(sql));
+  while (make_missing_role(status)) status = status_of(ask(sql));
+  return status;
+}
+
+// The next command also ends a COPY that has begun.
+Status SchemaTrial::try_and_undo(const DumpStatement& s) {
+  // These may not run in a block, and change nothing.
+  if (is_among(s.words[0], {"vacuum", "reindex", "cluster"})) return status_of(ask(s.text));
+  if (alters_system(s)) {
+    const Status error = status_of(ask(s.text));
+    ask("ALTER SYSTEM RESET ALL");
+    return error;
   }
+  Status status;
+  do {
+    ask("BEGIN");
+    status = status_of(ask(s.text));
+    ask("ROLLBACK");
+  } while (make_missing_role(status));
+  return status;
+}
+
+void SchemaTrial::note_untried(std::string_view why, const DumpStatement& s) {
+  if (why.empty()) return;
+  std::string verb = s.words[0];
+  for (char& c : verb) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  ++untried_[why][verb];
+}
+
+void SchemaTrial::report_untried() {
+  for (const auto& [why, verbs] : std::exchange(untried_, {})) {
+    std::string counts;
+    for (const auto& [verb, count] : verbs)
+      counts += fmt::format("{}{} {}", counts.empty() ? "" : ", ", count, verb);
+    print_entry("untried", counts, why);
+    fmt::print("\n");
+  }
+}
+
+// For a statement of the source that defines nothing. All tables that a query may use are here.
+Status SchemaTrial::try_beside_schema(const DumpStatement& s, const std::string& object) {
+  if (const Status error = check_syntax(s.text); !error.ok() || s.words.empty()) {
+    if (!error.ok()) report(object, error, "");
+    return {};
+  }
+  const bool query = is_query(s);
+  const std::string shape = query ? shape_of(s.text) : "";
+  if (const auto known = shapes_.find(shape); known != shapes_.end()) {
+    note_untried(known->second, s);
+    return {};
+  }
+  const Status error = try_query(s);
+  if (PQstatus(connection_.get()) != CONNECTION_OK)
+    return aborted(printable(fmt::format("the session ended at {}: {}", object, error.message())));
+  std::string_view why = query ? kOnlyPrepared : rows_follow(s) ? kRowsNotRead : "";
+  if (!error.ok()) {
+    why = missing_.contains(missing_name(error.message())) ? kOnRefusedObject : "";
+    if (why.empty()) report(object, error, s.text);
+  }
+  note_untried(why, s);
+  if (query && shape.size() <= kShapeBytesMax && shapes_.size() < kShapesMax) shapes_[shape] = why;
+  return {};
 }
 
 Status SchemaTrial::run(const DumpStatement& s) {
   const std::string title = title_of(s.text);
   const std::string object = s.line == 0 ? title : fmt::format("{} (line {})", title, s.line);
-  if (!belongs_to_schema(s)) {
-    if (const Status error = check_syntax(s.text); !error.ok()) report(object, error, "");
-    return {};
-  }
+  if (!belongs_to_schema(s)) return try_beside_schema(s, object);
+  shapes_.clear();
   const bool creates = s.words[0] == "create";
   definitions_ += creates || s.words[0] == "do";
   const Status error = try_statement(s.text);
@@ -230,6 +321,8 @@ Status SchemaTrial::run(const DumpStatement& s) {
     ++blocked_;
     print_entry("blocked", object, error.message());
     fmt::print("\n");
+  } else {
+    note_untried(kOnRefusedObject, s);
   }
   if (creates) missing_.insert(names.begin(), names.end());
   return {};
@@ -331,16 +424,15 @@ Status SchemaTrial::keep_settings(const std::optional<std::vector<ServerSetting>
   return {};
 }
 
-// A query is only prepared, so it needs no values. A command that sets or defines something runs in
-// a transaction that is rolled back. Only a refusal counts for it, since its objects may exist already.
+// A query is only prepared, so it needs no values. Any other command runs in a transaction that is
+// rolled back. If that fails without a refusal, its objects may exist already, or only at the source.
 Status SchemaTrial::try_query(const DumpStatement& query) {
-  const std::string& verb = query.words[0];
-  if (is_among(verb, {"select", "insert", "update", "delete", "merge", "with", "values", "table",
-                      "call"}))
+  if (is_query(query))
     return status_of({PQprepare(connection_.get(), "", query.text.c_str(), 0, nullptr), PQclear});
   RETURN_IF_ERROR(check_syntax(query.text));
-  const std::vector<sql::ScannedToken> tokens = sql::scan_tokens(query.text);
-  if (verb == "do") {
+  if (query.words[0] == "do") {
+    note_untried(kOnlyCalls, query);
+    const std::vector<sql::ScannedToken> tokens = sql::scan_tokens(query.text);
     const auto is_body = [&](const sql::ScannedToken& t) {
       return query.text[t.start] == '$' && query.text[t.end - 1] == '$';
     };
@@ -349,20 +441,14 @@ Status SchemaTrial::try_query(const DumpStatement& query) {
     const size_t tag = query.text.find('$', body->start + 1) + 1 - body->start;
     return refused_call(query.text.substr(body->start + tag, body->end - body->start - 2 * tag));
   }
-  const auto is_client = [&](const sql::ScannedToken& t) {
-    return is_among(name_of_token(query.text, t), {"stdin", "stdout"});
-  };
-  const bool copies_file = verb == "copy" && std::ranges::none_of(tokens, is_client);
-  const bool two_phase = query.words.size() > 1 &&
-                         is_among(query.words[1], {"transaction", "prepared"}) &&
-                         is_among(verb, {"prepare", "commit", "rollback"});
-  if (!two_phase && !copies_file &&
-      !is_among(verb, {"set", "create", "alter", "declare", "import", "cluster", "load"}))
-    return {};
-  ask("BEGIN");
-  const Status error = status_of(ask(query.text));
-  ask("ROLLBACK");
-  return error.sqlstate() == sqlstate::kFeatureNotSupported ? error : Status();
+  const Status error = try_and_undo(query);
+  if (error.ok() || error.sqlstate() == sqlstate::kFeatureNotSupported) return error;
+  // All settings and tables are known here.
+  const bool misses_table =
+      error.message().starts_with("relation \"") && !missing_name(error.message()).empty();
+  if (alters_system(query) || misses_table) return error;
+  if (!error.message().ends_with("already exists")) note_untried(kNotConclusive, query);
+  return {};
 }
 
 Status SchemaTrial::check_queries(std::span<const DumpStatement> queries) {
@@ -386,6 +472,7 @@ Status SchemaTrial::check_queries(std::span<const DumpStatement> queries) {
     print_entry(needs_refused ? "blocked" : "unclear", title, error.message());
     fmt::print("\n");
   }
+  report_untried();
   fmt::print("{} queries: {} refused, {} blocked, {} unclear\n", queries.size(), refused, blocked,
              unclear);
   return {};
@@ -399,6 +486,7 @@ Result<size_t> SchemaTrial::finish(const std::optional<std::vector<ServerSetting
     RETURN_IF_ERROR(check_routines());
     RETURN_IF_ERROR(list_differences());
   }
+  report_untried();
   RETURN_IF_ERROR(keep_settings(settings));
   fmt::print("{} definitions: {} refused, {} blocked by those, {} different\n", definitions_,
              refused_, blocked_, different_);

@@ -28,8 +28,13 @@ class SchemaTrial {
  private:
   Status connect(const std::string& database);
   PqResult ask(const std::string& sql);
-  // Makes the roles that the statement lacks: a dump of one database has none.
+  // Makes the role that the error misses: a dump of one database has none.
+  bool make_missing_role(const Status& error);
   Status try_statement(const std::string& sql);
+  Status try_and_undo(const DumpStatement& statement);
+  Status try_beside_schema(const DumpStatement& statement, const std::string& object);
+  void note_untried(std::string_view why, const DumpStatement& statement);
+  void report_untried();
   void report(const std::string& object, const Status& error, std::string_view sql);
   void report(const Difference& difference, const std::vector<std::string>& objects);
   Status check_routines();
@@ -45,6 +50,9 @@ class SchemaTrial {
   std::string last_database_;
   std::set<std::string> missing_;        // the names in the titles of failed CREATE statements
   std::map<std::string, Status> calls_;  // by the function's name
+  // By shape, for statements that define nothing: why they count as untried, or empty.
+  std::map<std::string, std::string_view> shapes_;
+  std::map<std::string_view, std::map<std::string, size_t>> untried_;  // by reason and first word
   size_t definitions_ = 0, refused_ = 0, blocked_ = 0, different_ = 0;
 };
 

@@ -22,7 +22,7 @@ pg_dumpall -d "$url" -f all
 for source in "$url" plain custom directory tar zipped windows all -; do
   assess 3 "$source" <plain
   [ "$source" = "$url" ] || grep -q "^unknown  the server's time zone" report || fail "$source: no word on settings"
-  sed -E 's/ \(line [0-9]*\)$//; /^(unknown|No dump)/,/^$/d' report | diff "$expected" - || fail "$source"
+  sed -E 's/ \(line [0-9]*\)$//; /^(unknown|untried|No dump)/,/^$/d' report | diff "$expected" - || fail "$source"
 done
 
 says 0 - "1 definitions: 0 refused" <<<"BEGIN; CREATE TABLE t (a int)"
@@ -37,7 +37,35 @@ for before in $'\xef\xbb\xbf' $'\xc2\xa0' $'-- a comment\r' $'COMMIT\n' $'INSERT
   says 3 - "refused  " <<<"$table"$'\n'"$before$rule"
 done
 says 3 - "1 refused" <<<"$table 'text';"
-for line in "\\set a 1 \\\\ $rule" '\gexec'; do says 1 - "line 2" <<<"$table"$'\n'"$line"; done
+for line in "\\set a 1 \\\\ $rule" "\\set a 1\\\\ $rule" "\\x\\\\$rule" "\\c postgres \\\\ $rule" '\echo a \i file' '\d\i file' '\gexec'; do
+  says 1 - "line 2" <<<"$table"$'\n'"$line"
+done
+# What defines nothing is tried too, and the report tells what it has left out.
+cat >script <<'SQL'
+CREATE TABLE t (a int);
+BEGIN; PREPARE TRANSACTION 'x';
+INSERT INTO t VALUES (length(query_to_xml('a', true, true, '')::text));
+COPY t FROM PROGRAM 'true';
+ALTER SYSTEM SET array_nulls = off;
+INSERT INTO missing VALUES (1);
+TRUNCATE missing;
+\copy missing from rows.csv
+COPY (SELECT 'from stdin') TO STDOUT;
+CREATE RULE r AS ON DELETE TO t DO INSTEAD NOTHING;
+\set a 'b\\c'
+INSERT INTO t VALUES (1); INSERT INTO t VALUES (2); VACUUM t; CREATE ROLE ann; ALTER ROLE ann LOGIN;
+\copy t from stdin
+1
+\.
+COPY t FROM
+  stdin;
+2
+\.
+FETCH nothing;
+SQL
+says 3 script "2 definitions: 8 refused"
+[ "$(grep -o '(line [0-9]*)' report | tr -dc '0-9\n' | xargs)" = "2 3 4 5 6 7 8 10" ] || fail "the refused lines: $(cat report)"
+[ "$(grep '^untried' report | sort | xargs)" = "untried 1 FETCH untried 2 COPY untried 2 INSERT" ] || fail "what is untried: $(cat report)"
 says 3 - 'differs  table public."a\001B[2J\000Ab"' <<<$'CREATE UNLOGGED TABLE "a\e[2J\nb" (); CREATE RULE "\e" AS x;'
 says 3 - 'public."é\202E\009B"' <<<$'CREATE UNLOGGED TABLE "é\xe2\x80\xae\xc2\x9b" (); CREATE RULE "\e" AS x;'
 if grep -q $'\e' report; then fail "a control character is printed"; fi
