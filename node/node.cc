@@ -223,7 +223,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   catalog_ = std::make_unique<sql::CatalogManager>(kv_.txn(), kv_.id(), catalog);
   recovery_ = std::make_unique<RecoveryCommand>(kv_, *catalog_);
   CO_RETURN_IF_ERROR(co_await catalog_->start(token, kv_.cluster().nodes().size() == 1));
-  CO_RETURN_IF_ERROR(co_await access_.check_membership());
+  CO_RETURN_IF_ERROR(co_await access_.check_membership(catalog_.get()));
   if (catalog.notices) serve_catalog_notices(&kv_, catalog_.get());
   start_admin();
   scope_.spawn(catch_up(&kv_, view_.get()));
