@@ -316,31 +316,63 @@ runtime::Task<void> run_and_count(check::SqlClient* client, std::string sql, siz
   ++*answered;
 }
 
-TEST_F(RoundTrips, the_workers_of_a_queue_commit_side_by_side) {
-  constexpr size_t kWorkers = 8;
-  std::deque<check::SqlClient> workers;
-  const std::string address = cluster->host(0) + ":" + std::string(kSqlPort);
-  for (size_t i = 0; i < kWorkers; ++i) {
-    check::SqlClient& worker = workers.emplace_back(cluster->node(0)->env());
-    ASSERT_TRUE(cluster->run(0, worker.connect(address, kPatience)).ok());
+class QueueWorkers : public RoundTrips {
+ protected:
+  static constexpr size_t kWorkers = 8;
+
+  void SetUp() override {
+    RoundTrips::SetUp();
+    const std::string address = cluster->host(0) + ":" + std::string(kSqlPort);
+    for (size_t i = 0; i < kWorkers; ++i) {
+      check::SqlClient& worker = workers.emplace_back(cluster->node(0)->env());
+      ASSERT_TRUE(cluster->run(0, worker.connect(address, kPatience)).ok());
+    }
   }
-  run("CREATE TABLE job (id int PRIMARY KEY, place int, done bool)");
-  run("CREATE INDEX ON job (place) WHERE NOT done");
-  run("INSERT INTO job SELECT i, -i, false FROM generate_series(1, 500) i");
-  run("ANALYZE job");
-  run("SELECT quorate.transfer_lease(range_id, 1) FROM quorate.ranges");
-  for (const char* order : {"id", "id DESC", "place", "place DESC"}) {
-    const std::string take = std::string("BEGIN; UPDATE job SET done = true WHERE id = ") +
-                             "(SELECT id FROM job WHERE NOT done ORDER BY " + order +
-                             " LIMIT 1 FOR UPDATE SKIP LOCKED)";
+  void TearDown() override { workers.clear(); }
+
+  void make_jobs(const std::string& layout) {
+    run("DROP TABLE IF EXISTS job");
+    run("CREATE TABLE job (id int PRIMARY KEY, place int, kind int, done bool) " + layout);
+    run("INSERT INTO job SELECT i, -i, 1 + i % 3, false FROM generate_series(1, 200) i");
+    run("ANALYZE job");
+    run("SELECT quorate.transfer_lease(range_id, 1) FROM quorate.ranges");
+  }
+
+  static std::string take(const std::string& join, const std::string& order) {
+    return "UPDATE job SET done = true WHERE id = (SELECT j.id FROM job j " + join +
+           " WHERE NOT done ORDER BY " + order + " LIMIT 1 FOR UPDATE OF j SKIP LOCKED)";
+  }
+
+  // Each worker takes a job, and then all commit at once. How many have after two round trips.
+  size_t commits_side_by_side(const std::string& statement) {
     for (check::SqlClient& worker : workers)
-      ASSERT_TRUE(cluster->run(0, worker.query(take, kPatience)).ok());
-    size_t committed = 0;
+      EXPECT_TRUE(cluster->run(0, worker.query("BEGIN; " + statement, kPatience)).ok());
+    size_t answered = 0;
     for (check::SqlClient& worker : workers)
-      cluster->spawn(0, run_and_count(&worker, "COMMIT", &committed));
+      cluster->spawn(0, run_and_count(&worker, "COMMIT", &answered));
     world->run_for(std::chrono::milliseconds(5 * kNearMs / 2));
-    EXPECT_EQ(committed, kWorkers) << order;
+    const size_t committed = answered;
     world->run_for(std::chrono::seconds(1));
+    return committed;
+  }
+
+  static constexpr char kJoin[] = "JOIN t ON t.id = kind";
+  static constexpr char kPartitions[] =
+      "PARTITION BY HASH (id); "
+      "CREATE TABLE job0 PARTITION OF job FOR VALUES WITH (MODULUS 2, REMAINDER 0); "
+      "CREATE TABLE job1 PARTITION OF job FOR VALUES WITH (MODULUS 2, REMAINDER 1)";
+  std::deque<check::SqlClient> workers;
+};
+
+TEST_F(QueueWorkers, commit_side_by_side) {
+  make_jobs("; CREATE INDEX ON job (place) WHERE NOT done");
+  for (const char* order : {"j.id", "j.id DESC", "place", "place DESC"})
+    EXPECT_EQ(commits_side_by_side(take("", order)), kWorkers) << order;
+  for (const char* layout : {"", "; CREATE INDEX ON job (done, kind)", kPartitions}) {
+    make_jobs(layout);
+    for (const std::string& statement :
+         {take("", "place"), take("", "place + 0"), take(kJoin, "place")})
+      EXPECT_EQ(commits_side_by_side(statement), kWorkers) << layout << ": " << statement;
   }
 }
 

@@ -23,6 +23,7 @@ struct Latches::Group {
   runtime::WaitList wake;
   bool keep = false;
   bool listed = false;
+  bool evaluated = false;  // and its batch still exists
   bool follows = false, lets_follow = false;
   // A copy of a commit must find the record of the first one (safety: commit-once).
   bool passes(const Group& earlier) const {
@@ -36,8 +37,11 @@ struct Latches::Probe {
   bool point;
   BytesView start, end;
   Timestamp ts;
+  const ReadSpan* arrivals = nullptr;
 
-  static Probe of(const Latch& l) { return {l.space, l.mode, l.point, l.start, l.end, l.ts}; }
+  static Probe of(const Latch& l) {
+    return {l.space, l.mode, l.point, l.start, l.end, l.ts, l.arrivals};
+  }
   bool ends_above(BytesView key) const { return point ? key <= start : end.empty() || key < end; }
   bool conflicts(const Latch& other) const {
     if (space != other.space) return false;
@@ -77,6 +81,7 @@ Latches::Guard& Latches::Guard::operator=(Guard&& o) noexcept {
 Latches::Guard::~Guard() {
   if (group_ == nullptr) return;
   if (group_->keep) {
+    forget_batch();
     Latches& owner = group_->owner;
     owner.kept_.push_back(std::move(group_));
   } else {
@@ -94,17 +99,30 @@ void Latches::Guard::release_and_keep_memory() {
   group_->keep = false;
 }
 void Latches::Guard::keep_if_dropped() { group_->keep = true; }
+void Latches::Guard::forget_batch() {
+  if (group_ != nullptr) group_->evaluated = false;
+}
 
-Latches::Latches(runtime::Executor& executor) : executor_(executor) {}
+Latches::Latches(runtime::Executor& executor, Ignores ignores)
+    : executor_(executor), ignores_(std::move(ignores)) {}
 Latches::~Latches() {
   for (auto& group : kept_) remove(*group);
+}
+
+bool Latches::conflicts(const Probe& probe, const Entry& earlier) const {
+  const Latch& latch = *earlier.latch;
+  if (!probe.conflicts(latch)) return false;
+  if (!earlier.group->evaluated) return true;
+  if (latch.arrivals != nullptr) return false;
+  return probe.arrivals == nullptr || latch.write == nullptr || !ignores_ ||
+         !ignores_(*probe.arrivals, latch, earlier.group->txn);
 }
 
 template <class F>
 void Latches::for_conflicting(const Probe& probe, F f) const {
   DCHECK(runtime::may_use_range());
   const auto meet = [&](const Entry& e) {
-    if (probe.conflicts(*e.latch)) f(e);
+    if (conflicts(probe, e)) f(e);
   };
   const bool writes = probe.mode == LatchMode::kWrite;
   if (probe.point && points_ > 0) {
@@ -137,8 +155,9 @@ bool Latches::free_to_read(LatchSpace space, BytesView key, Timestamp ts) const 
   return empty() || is_free({space, LatchMode::kRead, true, key, {}, ts});
 }
 
-bool Latches::free_to_read(LatchSpace space, const KeySpan& span, Timestamp ts) const {
-  return empty() || is_free({space, LatchMode::kRead, false, span.start, span.end, ts});
+bool Latches::free_to_read(LatchSpace space, const KeySpan& span, Timestamp ts,
+                           const ReadSpan* arrivals) const {
+  return empty() || is_free({space, LatchMode::kRead, false, span.start, span.end, ts, arrivals});
 }
 
 bool Latches::free_to_follow(BytesView key) const {
@@ -237,13 +256,14 @@ void Latches::unblock(Group& waiter, Group& blocker) {
 
 void Latches::raise(Guard& guard, Timestamp ts) {
   Group& group = *guard.group_;
+  group.evaluated = true;
   for (Latch& latch : group.latches) {
     if (latch.mode == LatchMode::kWrite) latch.ts = std::max(latch.ts, ts);
   }
   auto still_blocked = [&](Group* waiter) {
     for (const Latch& a : waiter->latches) {
       for (const Latch& b : group.latches) {
-        if (Probe::of(a).conflicts(b)) return true;
+        if (conflicts(Probe::of(a), {&b, &group})) return true;
       }
     }
     return false;

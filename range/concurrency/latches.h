@@ -10,7 +10,8 @@
 // at least one writes; a read at R and a write at or above W > R do not, since the read can't see
 // the write. Whoever comes later waits for every earlier one that it conflicts with, waiting ones
 // included: first come, first served, and no deadlock, since all waiting goes backwards in time.
-// Only a batch that *follows* passes those that let it (range/serve/early_release.h).
+// Only a batch that *follows* passes those that let it (range/serve/early_release.h), and a proof of
+// arrivals passes evaluated writes that bring it none (range/eval/arrivals.h).
 //
 // For the store reactor, and for session reactors under the range's lock. Those must wake nobody, so
 // they release only latches that they have taken under the same hold. Readers that find their
@@ -19,6 +20,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -28,6 +30,9 @@
 #include "runtime/sync.h"
 
 namespace quorate::range {
+
+struct ReadSpan;
+struct RowWrite;
 
 enum class LatchMode : uint8_t { kRead = 0, kWrite = 1 };
 // Rows (with their intents) and transaction records have key spaces of their own.
@@ -40,6 +45,9 @@ struct Latch {
   Bytes start, end;
   // Reads: what is read at. Writes: nothing is written below it.
   Timestamp ts;
+  // These point into the batch, or are null.
+  const ReadSpan* arrivals = nullptr;  // of a read: the proof of arrivals that it is for
+  const RowWrite* write = nullptr;     // of a write: what it does to its key
 
   static Latch key(LatchSpace space, LatchMode mode, BytesView key, Timestamp ts) {
     return {space, mode, true, Bytes(key), {}, ts};
@@ -71,6 +79,8 @@ class Latches {
     // From now on, destroying the guard without release() leaves its latches in place until the
     // table itself goes: what was proposed may still be applied, so nobody may read around it.
     void keep_if_dropped();
+    // For a guard that is to outlive its batch: nobody looks at Latch::write any more.
+    void forget_batch();
 
    private:
     friend class Latches;
@@ -78,7 +88,10 @@ class Latches {
     std::unique_ptr<Group> group_;
   };
 
-  explicit Latches(runtime::Executor& executor);
+  // Whether a proof of arrivals has the same outcome with and without that transaction's write.
+  using Ignores = std::function<bool(const ReadSpan&, const Latch& write, const TxnId&)>;
+
+  explicit Latches(runtime::Executor& executor, Ignores ignores = {});
   ~Latches();
   Latches(const Latches&) = delete;
 
@@ -86,7 +99,8 @@ class Latches {
   bool empty() const { return empty_.load(std::memory_order_relaxed); }
   // No write latch, held or waited for, stands in the way of a read at `ts`.
   bool free_to_read(LatchSpace space, BytesView key, Timestamp ts) const;
-  bool free_to_read(LatchSpace space, const KeySpan& span, Timestamp ts) const;
+  bool free_to_read(LatchSpace space, const KeySpan& span, Timestamp ts,
+                    const ReadSpan* arrivals = nullptr) const;
   // The same for a locking read of a row that follows.
   bool free_to_follow(BytesView key) const;
 
@@ -96,7 +110,8 @@ class Latches {
   // Until they are held. On an error (the token's, kDeadlineExceeded, close()'s) the caller drops
   // the guard.
   runtime::Task<Status> wait(Guard& guard, runtime::CancelToken token, runtime::Instant deadline);
-  // The batch is evaluated: it writes at `ts` and not below. Lets earlier reads pass.
+  // The batch is evaluated: it writes at `ts` and not below. Lets earlier reads pass. Its
+  // proofs of arrivals are in the timestamp cache now, and hold up no writer any more.
   void raise(Guard& guard, Timestamp ts);
   // From now on, batches of other transactions that follow pass the guard's latches.
   void let_follow(Guard& guard);
@@ -118,6 +133,7 @@ class Latches {
   };
   // A latch whose keys are somebody else's.
   struct Probe;
+  bool conflicts(const Probe& probe, const Entry& earlier) const;
   template <class F>
   void for_conflicting(const Probe& probe, F f) const;
   bool is_free(const Probe& probe) const;
@@ -127,6 +143,7 @@ class Latches {
   static void unblock(Group& waiter, Group& blocker);
 
   runtime::Executor& executor_;
+  const Ignores ignores_;
   uint64_t next_sequence_ = 1;
   // A key finds others by its hash. A span searches each group, whose written keys are sorted.
   std::vector<Group*> groups_;  // in the order of arrival

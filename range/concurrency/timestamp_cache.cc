@@ -68,7 +68,7 @@ void TimestampCache::add(const KeySpan& span, Timestamp ts, ColumnSet columns, c
   for (auto bounds = bounds_.begin(); bounds != bounds_.end(); ++bounds) {
     if (bounds->low != head) continue;
     const size_t at = bounds->at;
-    if (Interval& i = spans_[at]; i.mark.columns == columns && i.span == span) {
+    if (Interval& i = spans_[at]; i.mark.columns == columns && i.span == span && !i.arrivals) {
       i.mark.add(ts, columns, tag_of(txn));
       bounds_.erase(bounds);
       add_bounds(at);
@@ -81,13 +81,22 @@ void TimestampCache::add(const KeySpan& span, Timestamp ts, ColumnSet columns, c
   add_interval(std::move(interval));
 }
 
+void TimestampCache::add_arrivals(const ReadSpan& proof, Timestamp ts, const TxnId& txn) {
+  DCHECK(runtime::may_use_range());
+  if (ts <= low_water_) return;
+  if (spans_.size() >= limits::kTimestampCacheSpansMax) merge_oldest_spans();
+  Interval interval{proof.span, {}, std::make_shared<const std::vector<ColumnTest>>(proof.tests)};
+  interval.mark.add(ts, used_columns(proof.columns), tag_of(txn));
+  add_interval(std::move(interval));
+}
+
 void TimestampCache::add_interval(Interval interval) {
   spans_.push_back(std::move(interval));
   add_bounds(spans_.size() - 1);
 }
 
 void TimestampCache::add_bounds(size_t at) {
-  const auto& [span, mark] = spans_[at];
+  const auto& [span, mark, arrivals] = spans_[at];
   auto place = bounds_.end();
   while (place != bounds_.begin() && std::prev(place)->newest > mark.newest) --place;
   const uint64_t high = span.end.empty() ? ~uint64_t{0} : head_of(span.end);
@@ -96,6 +105,11 @@ void TimestampCache::add_bounds(size_t at) {
 
 Timestamp TimestampCache::floor(BytesView key, ColumnSet columns, const TxnId& txn,
                                 Timestamp from) const {
+  return floor(key, columns, txn, from, [](const std::vector<ColumnTest>&) { return true; });
+}
+
+Timestamp TimestampCache::floor(BytesView key, ColumnSet columns, const TxnId& txn, Timestamp from,
+                                MayArrive may_arrive) const {
   DCHECK(runtime::may_use_range());
   const uint64_t writer = tag_of(txn);
   Timestamp floor = low_water_;
@@ -106,7 +120,9 @@ Timestamp TimestampCache::floor(BytesView key, ColumnSet columns, const TxnId& t
     if (head < b->low || head > b->high) continue;
     const Interval& i = spans_[b->at];
     if (i.mark.newest <= floor || (i.mark.columns & columns) == 0) continue;
-    if (i.mark.floor(writer) > floor && i.span.contains(key)) floor = i.mark.floor(writer);
+    if (i.mark.floor(writer) > floor && i.span.contains(key) &&
+        (!i.arrivals || may_arrive(*i.arrivals)))
+      floor = i.mark.floor(writer);
   }
   for (const Mark& m : slot.marks) {
     if ((m.columns & columns) != 0) floor.forward(m.floor(writer));
@@ -168,7 +184,7 @@ void TimestampCache::merge_oldest_spans() {
     return a.mark.newest < b.mark.newest;
   });
   const size_t half = spans_.size() / 2;
-  Interval hull = spans_[0];
+  Interval hull{spans_[0].span, spans_[0].mark};
   for (size_t i = 1; i < half; ++i) {
     const Interval& other = spans_[i];
     hull.span.start = std::min(hull.span.start, other.span.start);

@@ -8,9 +8,13 @@
 //
 // Reads know their columns, so that a write to other columns of the row is not pushed, and their
 // transaction, so that a transaction's reads do not push its own writes (its own reads need no
-// protection from it). A read without a transaction pushes everyone.
+// protection from it). A read without a transaction pushes everyone. A proof of arrivals
+// keeps its tests, and pushes only writes that may pass them (range/eval/arrivals.h).
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
+#include <memory>
 #include <vector>
 
 #include "range/api.h"
@@ -23,9 +27,14 @@ class TimestampCache {
 
   void add(BytesView key, Timestamp ts, ColumnSet columns, const TxnId& txn);
   void add(const KeySpan& span, Timestamp ts, ColumnSet columns, const TxnId& txn);
+  void add_arrivals(const ReadSpan& proof, Timestamp ts, const TxnId& txn);
   // No write of `columns` by `txn` may be at or below it. A writer that stays at or above `from`
   // anyway need not hear of earlier reads.
   Timestamp floor(BytesView key, ColumnSet columns, const TxnId& txn, Timestamp from = {}) const;
+  // The same for a writer that can tell whether its row may pass a proof's tests.
+  using MayArrive = absl::FunctionRef<bool(const std::vector<ColumnTest>&)>;
+  Timestamp floor(BytesView key, ColumnSet columns, const TxnId& txn, Timestamp from,
+                  MayArrive may_arrive) const;
 
   // The same for every key of the span: a write of all columns, anywhere in it.
   Timestamp floor(const KeySpan& span, const TxnId& txn) const;
@@ -57,6 +66,7 @@ class TimestampCache {
   struct Interval {
     KeySpan span;
     Mark mark;
+    std::shared_ptr<const std::vector<ColumnTest>> arrivals = {};  // null: all writes count
   };
   // The first 8 bytes of a span's ends, as numbers. They tell most keys of other indexes apart.
   struct Bounds {

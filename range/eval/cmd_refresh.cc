@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/mark.h"
 #include "range/check_rule.h"
+#include "range/eval/arrivals.h"
 #include "range/eval/commit_checks.h"
 #include "range/eval/program_runner.h"
 #include "range/eval/runs.h"
@@ -157,11 +158,19 @@ Verdict meet_intents(Evaluation& e, const KeySpan& span, Timestamp to, Rereads r
   return Verdict::kDone;
 }
 
+// `oldest` is the one of `reads` that has the whole span.
+void remember_proof(Evaluation& e, Rereads reads, const ReadSpan& oldest, Timestamp to) {
+  if (reads.size() > 1 || arrivals_of(oldest) == nullptr || is_point(oldest.span))
+    return e.remember_read(oldest.span, to, oldest.columns);
+  const runtime::RangeHold hold(e.reads_mutex);
+  e.state.reads.add_arrivals(oldest, to, e.txn.id);
+}
+
 Verdict prove_span(Evaluation& e, Rereads reads, Timestamp to, Progress& progress, size_t& rows,
                    std::optional<Bytes>* conflict) {
   const ReadSpan& read = *std::ranges::min_element(reads, {}, &ReadSpan::from);
   // Added first: nothing can land at or below `to` while a long walk lets others run.
-  if (!e.planted.has<"refresh_unnoted">()) e.remember_read(read.span, to, read.columns);
+  if (!e.planted.has<"refresh_unnoted">()) remember_proof(e, reads, read, to);
   if (read.from >= to || e.planted.has<"skip_refresh">()) return Verdict::kDone;
   if (e.below_gc_threshold(read.from)) {
     MARK("range: a proof of versions that are gone");

@@ -4,6 +4,7 @@
 #include "base/mark.h"
 #include "range/change_record_key.h"
 #include "range/check_rule.h"
+#include "range/eval/arrivals.h"
 #include "range/eval/runs.h"
 #include "range/guess.h"
 #include "range/keys.h"
@@ -136,7 +137,10 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, boo
   // Below it a later deletion may be gone, and this very write, committed and deleted since.
   if (!e.planted.has<"write_below_threshold">()) lowest->forward(e.context.gc_threshold().next());
   const ColumnSet changed = write.deleted ? kAllColumns : write.changed;
-  lowest->forward(e.state.reads.floor(write.key, changed, e.txn.id, *lowest).next());
+  const auto arrives = [&](const std::vector<ColumnTest>& tests) {
+    return may_arrive(tests, write) && !e.planted.has<"arrival_below_proof">();
+  };
+  lowest->forward(e.state.reads.floor(write.key, changed, e.txn.id, *lowest, arrives).next());
   return Verdict::kDone;
 }
 

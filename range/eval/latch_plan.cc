@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "range/eval/arrivals.h"
 #include "range/guess.h"
 
 namespace quorate::range {
@@ -12,6 +13,12 @@ constexpr auto kRows = LatchSpace::kRows;
 constexpr auto kRecords = LatchSpace::kRecords;
 constexpr auto kRead = LatchMode::kRead;
 constexpr auto kWrite = LatchMode::kWrite;
+
+const RowWrite kNoChange = [] {
+  RowWrite write;
+  write.changed = 0;
+  return write;
+}();
 
 // Locking reads look at the newest version, whatever its timestamp.
 Timestamp looks_at(LockMode lock, Timestamp read_ts) {
@@ -30,6 +37,13 @@ struct Plan {
     else
       out.push_back(Latch::span(kRows, kRead, span, ts));
   }
+  void prove(const ReadSpan& proved, Timestamp ts) {
+    read(proved.span, ts);
+    out.back().arrivals = arrivals_of(proved);
+  }
+  void write(BytesView key, const RowWrite& what, Timestamp ts) {
+    out.emplace_back(Latch::key(kRows, kWrite, key, ts)).write = &what;
+  }
   void record(BytesView anchor, const TxnId& id) {
     out.push_back(Latch::key(kRecords, kWrite, txn_record_key(anchor, id), Timestamp()));
   }
@@ -40,16 +54,16 @@ struct Plan {
   }
   void operator()(const ScanRequest& r) { read(r.span, looks_at(r.lock, read_ts)); }
   void operator()(const RefreshRequest& r) {
-    for (const ReadSpan& s : r.reads) read(s.span, r.to);
+    for (const ReadSpan& s : r.reads) prove(s, r.to);
   }
   void operator()(const CloseRequest& r) { read(clip(r.span, range), read_ts); }
   void operator()(const ChangesRequest& r) { read(clip(r.span, range), read_ts); }
   // For a commit at a timestamp between the two.
   void rows(const CommitRows& r, Timestamp least, Timestamp most) {
     out.reserve(out.size() + r.writes.size() + r.locked_reads.size() + r.refresh.size() + 1);
-    for (const RowWrite& w : r.writes) out.push_back(Latch::key(kRows, kWrite, w.key, least));
-    for (const Bytes& key : r.locked_reads) out.push_back(Latch::key(kRows, kWrite, key, least));
-    for (const ReadSpan& s : r.refresh) read(s.span, most);
+    for (const RowWrite& w : r.writes) write(w.key, w, least);
+    for (const Bytes& key : r.locked_reads) write(key, kNoChange, least);
+    for (const ReadSpan& s : r.refresh) prove(s, most);
   }
   void operator()(const CommitRequest& r) {
     const bool staged = r.kind != CommitKind::kOnePhase;
@@ -121,8 +135,9 @@ struct FreeToEvaluate {
   bool operator()(const CloseRequest& r) const { return free(r.span, read_ts); }
   bool operator()(const ChangesRequest& r) const { return free(r.span, read_ts); }
   bool operator()(const RefreshRequest& r) const {
-    return std::all_of(r.reads.begin(), r.reads.end(),
-                       [&](const ReadSpan& s) { return free(s.span, r.to); });
+    return std::ranges::all_of(r.reads, [&](const ReadSpan& s) {
+      return latches.free_to_read(kRows, s.span, r.to, arrivals_of(s));
+    });
   }
   bool operator()(const QueryIntentRequest& r) const {
     return latches.free_to_read(kRows, BytesView(r.key), Timestamp::max());

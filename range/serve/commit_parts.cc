@@ -116,6 +116,7 @@ Task<void> CommitParts::remove_spent_later() {
 void CommitParts::decide(PartRecord record, Latches::Guard guard) {
   CHECK_RULE("all-parts", lease_.planted, guard.valid());
   if (guard.valid()) guard.keep_if_dropped();
+  guard.forget_batch();
   if (lease_.closed) return;
   ++undecided_;
   tasks_.spawn(settle(std::move(record), std::move(guard)));

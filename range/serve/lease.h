@@ -1,6 +1,7 @@
 // What the parts of one leaseholder share. It lasts as long as the leaseholder does.
 #pragma once
 
+#include "range/eval/arrivals.h"
 #include "range/eval/evaluation.h"
 #include "range/serve/proposer.h"
 #include "range/serve/reservations.h"
@@ -13,7 +14,10 @@ struct Lease {
       : context(replica),
         executor(*replica.env().executor),
         planted(bugs),
-        latches(executor),
+        latches(executor,
+                [this](const ReadSpan& proof, const Latch& write, const TxnId& writer) {
+                  return ignores_write(state.recent, planted, proof, write, writer);
+                }),
         reservations(executor),
         state(
             executor,
