@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/proto.h"
+#include "node/live_call.h"
 #include "node/possible_users.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/contain.h"
@@ -97,8 +98,8 @@ Task<sql::Activity> ActivityService::of_cluster(sql::ActivityRequest request,
   for (const auto& [id, info] : node_.cluster().nodes()) {
     if (id == node_.id())
       asks.push_back(of_this_node(request));
-    else if (node_.cluster().alive(id))
-      asks.push_back(of_peer(id, proto::encode(request), token));
+    else if (info.incarnation != 0 && !node_.cluster().displaced(id))
+      asks.push_back(of_peer(id, proto::encode(request), request.waits_for_all, token));
   }
   std::vector<sql::Activity> answers = co_await runtime::when_all(executor_, std::move(asks));
   sql::Activity all;
@@ -106,13 +107,26 @@ Task<sql::Activity> ActivityService::of_cluster(sql::ActivityRequest request,
   co_return std::move(all);
 }
 
-Task<sql::Activity> ActivityService::of_peer(NodeId id, Bytes request, runtime::CancelToken token) {
-  auto call =
-      node_.rpc().call(node_.cluster().peer(id), range::Method::kActivity, std::move(request),
-                       executor_.now() + kActivityPatience, std::move(token));
-  const Result<Bytes> answer = co_await call;
+Task<sql::Activity> ActivityService::of_peer(NodeId id, Bytes request, bool waits,
+                                             runtime::CancelToken token) {
+  sql::Activity none;
+  none.left_out.push_back(id);
+  std::optional<Bytes> answer;
+  if (waits) {
+    auto call = call_while_live(&node_, id, range::Method::kActivity, std::move(request), token);
+    Result<std::optional<Bytes>> got = co_await call;
+    none.failure = got.status();
+    if (got.ok()) answer = std::move(*got);
+  } else if (node_.cluster().alive(id)) {
+    auto call = node_.rpc().call(node_.cluster().peer(id), range::Method::kActivity,
+                                 std::move(request), executor_.now() + kActivityPatience, token);
+    Result<Bytes> got = co_await call;
+    if (got.ok()) answer = std::move(*got);
+  }
+  if (!answer) co_return std::move(none);
   sql::Activity out;
-  if (!answer.ok() || !proto::decode(*answer, out).ok()) co_return sql::Activity();
+  none.failure = proto::decode(*answer, out);
+  if (!none.failure.ok()) co_return std::move(none);
   co_return std::move(out);
 }
 

@@ -29,7 +29,8 @@ class ActivityService final : public sql::ClusterActivity {
 
  private:
   runtime::Task<sql::Activity> of_cluster(sql::ActivityRequest request, runtime::CancelToken token);
-  runtime::Task<sql::Activity> of_peer(NodeId id, Bytes request, runtime::CancelToken token);
+  runtime::Task<sql::Activity> of_peer(NodeId id, Bytes request, bool waits,
+                                       runtime::CancelToken token);
   void add_locks(const sql::ActivityRequest& request, sql::Activity* out);
   runtime::Task<void> send_signal(NodeId id, sql::SessionSignal signal);
   runtime::Task<Result<Bytes>> on_gather(Bytes request);

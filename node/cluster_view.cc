@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/proto.h"
+#include "node/live_call.h"
 #include "node/range_statuses.h"
 #include "range/allocator/calls.h"
 #include "range/keys.h"
@@ -83,6 +84,22 @@ runtime::Task<std::vector<Bytes>> ClusterView::ask_all(runtime::RpcMethod method
   co_return all;
 }
 
+// For what only each node itself knows.
+runtime::Task<Result<std::vector<Bytes>>> ClusterView::ask_all_live(runtime::RpcMethod method) {
+  std::vector<runtime::Task<Result<std::optional<Bytes>>>> asks;
+  for (const auto& [id, info] : node_.cluster().nodes()) {
+    if (id != node_.id()) asks.push_back(call_while_live(&node_, id, method, Bytes(), {}));
+  }
+  auto answers = co_await runtime::when_all(*node_.env().executor, std::move(asks));
+  std::vector<Bytes> all(1);
+  CO_ASSIGN_OR_RETURN(all[0], co_await own(method));
+  for (auto& answer : answers) {
+    CO_RETURN_IF_ERROR(answer.status());
+    if (*answer) all.push_back(std::move(**answer));
+  }
+  co_return std::move(all);
+}
+
 runtime::Task<std::vector<range::RangeStatus>> ClusterView::statuses() {
   std::vector<range::RangeStatus> all;
   for (Bytes& answer : co_await ask_all(range::Method::kRangeStatus)) {
@@ -160,7 +177,9 @@ runtime::Task<Result<std::vector<sql::NodeRow>>> ClusterView::nodes() {
 
 runtime::Task<Result<std::vector<sql::EventRow>>> ClusterView::events() {
   std::vector<sql::EventRow> rows;
-  for (Bytes& answer : co_await ask_all(range::Method::kEvents)) {
+  CO_ASSIGN_OR_RETURN(const std::vector<Bytes> answers,
+                      co_await ask_all_live(range::Method::kEvents));
+  for (const Bytes& answer : answers) {
     std::vector<sql::EventRow> part;
     if (proto::decode(answer, part).ok()) rows.insert(rows.end(), part.begin(), part.end());
   }
@@ -216,7 +235,9 @@ std::vector<sql::LockRow> ClusterView::own_locks() {
 
 runtime::Task<Result<std::vector<sql::LockRow>>> ClusterView::locks() {
   std::vector<sql::LockRow> rows;
-  for (Bytes& answer : co_await ask_all(range::Method::kLockRows)) {
+  CO_ASSIGN_OR_RETURN(const std::vector<Bytes> answers,
+                      co_await ask_all_live(range::Method::kLockRows));
+  for (const Bytes& answer : answers) {
     std::vector<sql::LockRow> part;
     if (!proto::decode(answer, part).ok()) continue;
     for (auto& row : part) rows.push_back(std::move(row));

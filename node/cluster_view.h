@@ -61,6 +61,7 @@ class ClusterView {
 
  private:
   runtime::Task<std::vector<Bytes>> ask_all(runtime::RpcMethod method);
+  runtime::Task<Result<std::vector<Bytes>>> ask_all_live(runtime::RpcMethod method);
   runtime::Task<Result<Bytes>> ask(NodeId node, runtime::RpcMethod method);
   runtime::Task<Result<Bytes>> own(runtime::RpcMethod method);
   std::vector<sql::LockRow> own_locks();

@@ -55,7 +55,9 @@ std::vector<sql::MoveRow> ClusterView::own_moves(KvNode& node) {
 
 runtime::Task<Result<std::vector<sql::MoveRow>>> ClusterView::moves() {
   std::vector<sql::MoveRow> rows;
-  for (Bytes& answer : co_await ask_all(range::Method::kMoves)) {
+  CO_ASSIGN_OR_RETURN(const std::vector<Bytes> answers,
+                      co_await ask_all_live(range::Method::kMoves));
+  for (const Bytes& answer : answers) {
     std::vector<sql::MoveRow> part;
     if (proto::decode(answer, part).ok()) rows.insert(rows.end(), part.begin(), part.end());
   }

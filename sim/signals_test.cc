@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "base/testing/source_path.h"
+#include "node/http.h"
 #include "sim/fault_filter.h"
 #include "sim/testing/backup_fixture.h"
 
@@ -180,15 +181,65 @@ TEST_F(Signals, a_stuck_destination_shows_beside_one_that_works) {
   pass(20);
   run("CREATE TABLE t AS SELECT 1");
   pass(7);
-  const auto age = [this](const std::string& folder) {
-    return metric("backup_destination_age_seconds{url=\"s3://bucket/" + folder +
-                  "\",continuous=\"true\"}");
+  const auto age = [this](const std::string& path) {
+    const std::string folders = run("SHOW BACKUPS IN 's3://bucket/" + path + "'", 1);
+    return metric("backup_destination_age_seconds{folder=\"" +
+                  folders.substr(0, folders.find(' ')) + "\",continuous=\"true\"}");
   };
+  EXPECT_THAT(node::prometheus_text(*kv().env().metrics), testing::Not(testing::HasSubstr("s3:")));
   EXPECT_GE(age("a"), 20u);
   EXPECT_THAT(age("b"), testing::AllOf(testing::Gt(0u), testing::Le(10u)));
   EXPECT_EQ(metric("backup_recovery_point_age_seconds"), age("a"));
   EXPECT_EQ(metric("jobs{state=\"paused\"}"), 1u);
   EXPECT_EQ(metric("jobs{state=\"running\"}"), 1u);
+}
+
+// Answers of the first host take 1.5 s, which was enough for the views to leave it out.
+TEST_F(Signals, the_sessions_of_a_slow_node_are_shown_and_terminated) {
+  start();
+  run("SELECT quorate.transfer_lease(range_id, " + kv().id().to_string() + ") FROM quorate.ranges");
+  const auto victim = connect(0), stays = connect(0), asker = connect(kStays);
+  const std::string pid = ask(*victim, "SELECT pg_backend_pid()");
+  const std::string other = ask(*stays, "SELECT pg_backend_pid()");
+  const auto delay = [this](runtime::Duration time) {
+    network().set_link(cluster->host(0), cluster->host(kStays),
+                       {.delay_min = time, .delay_max = time});
+  };
+  delay(1500ms);
+  const std::string count = "SELECT count(*) FROM pg_stat_activity WHERE pid = ";
+  EXPECT_EQ(ask(*asker, count + pid), "1");
+  EXPECT_EQ(ask(*asker, "SELECT pg_terminate_backend(" + pid + ", 20000)"), "t");
+  EXPECT_EQ(ask(*asker, count + pid), "0");
+
+  // The signal is lost, and the node's silence must not pass for the end of its session.
+  world->at(world->now() + 2s, [this] {
+    network().set_filter([this](const std::string& from, const std::string& to, runtime::Channel channel, Bytes&) {
+      return from != cluster->host(kStays) || to != cluster->host(0) || channel != runtime::Channel::kRpcRequest;
+    });
+  });
+  EXPECT_EQ(ask(*asker, "SELECT pg_sleep(1), pg_terminate_backend(" + other + ", 3000)", 1), "f");
+  // Gossip still arrives, so the node stays live.
+  EXPECT_THAT(ask(*asker, count + other), testing::HasSubstr("is live, but does not answer"));
+  EXPECT_THAT(ask(*connect(kStays), "SELECT count(*) FROM quorate.locks"),
+              testing::HasSubstr("is live, but does not answer"));
+}
+
+TEST_F(Signals, a_database_stays_while_a_node_is_silent_but_not_while_one_is_dead) {
+  start();
+  run("CREATE DATABASE first");
+  run("CREATE DATABASE second");
+  for (const char* other : {"n2", "n3"}) {
+    network().cut("n1", other);
+    network().cut(other, "n1");
+  }
+  pass(8);
+  expect_error("DROP DATABASE first", "may be in use on node");
+  expect_error("ALTER DATABASE first RENAME TO third", "may be in use on node");
+  run("DROP DATABASE first WITH (FORCE)");
+  network().heal_all();
+  cluster->kill(0, SimCrash::kProcess);
+  pass(2);
+  run("DROP DATABASE second");
 }
 
 TEST_F(Signals, a_schema_change_waits_only_a_few_seconds_for_a_dead_node) {

@@ -67,10 +67,26 @@ Task<ActivityPtr> gather_activity(SessionServices* services, ActivityRequest req
   co_return found;
 }
 
+Task<Result<ActivityPtr>> gather_whole_activity(SessionServices* services,
+                                                ActivityRequest request) {
+  request.waits_for_all = true;
+  const ActivityPtr found = co_await gather_activity(services, request);
+  CO_RETURN_IF_ERROR(services->session.cancel.status());
+  CO_RETURN_IF_ERROR(found->failure);
+  std::vector<Status>& warnings = services->session.statement.warnings;
+  for (const NodeId node : found->left_out) {
+    const std::string text = fmt::format("node {} is down, and is left out", node.value);
+    if (std::ranges::count(warnings, text, &Status::message) == 0)
+      warnings.push_back(failed_precondition(text, sqlstate::kWarning));
+  }
+  co_return found;
+}
+
 // --- functions ---
 
 Task<Result<Datum>> ask_cluster(SessionServices* services, ActivityRequest request) {
-  co_await gather_activity(services, request);
+  const Result<ActivityPtr> found = co_await gather_whole_activity(services, request);
+  CO_RETURN_IF_ERROR(found.status());
   co_return void_value();
 }
 
@@ -163,19 +179,18 @@ Task<Result<Datum>> await_end(SessionServices* services, int32_t pid, int64_t mi
 }
 
 // Gives whether the session of another node has ended in time.
-Task<Result<Datum>> await_remote_end(SessionServices* services, int32_t pid, int64_t millis) {
+Task<Result<Datum>> await_remote_end(SessionServices* services, NodeId node, int32_t pid,
+                                     int64_t millis) {
   constexpr auto kPause = std::chrono::milliseconds(20);
   runtime::Executor& executor = *services->node.client.env().executor;
   const runtime::Instant began = executor.now();
-  const ActivityRequest request{.sessions = true};
+  const ActivityRequest request{.sessions = true, .waits_for_all = true};
   for (;;) {
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor, kPause, services->session.cancel));
-    const runtime::Instant asked = executor.now();
     const Activity found = co_await services->node.server->activity()->gather(
         executor, request, services->session.cancel);
     CO_RETURN_IF_ERROR(services->session.cancel.status());
-    // After a second, gather() leaves out the sessions of a node that has not answered.
-    const bool ended = executor.now() - asked < std::chrono::seconds(1) &&
+    const bool ended = std::ranges::count(found.left_out, node) == 0 &&
                        std::ranges::count(found.sessions, pid, &SessionRow::pid) == 0;
     if (ended || (executor.now() - began) / std::chrono::milliseconds(1) >= millis)
       co_return Datum::of_bool(ended);
@@ -196,8 +211,9 @@ Result<Datum> stop_backend(SessionServices& services, Args args) {
     if (!listed) {
       ASSIGN_OR_RETURN(const Datum sent, stop_remote_backend(services, pid, kTerminates));
       if (!sent.as_bool() || timeout == 0) return sent;
+      ASSIGN_OR_RETURN(const SessionRow* other, find_session(services, pid));
       return services.session.await(
-          key, await_remote_end(&services, static_cast<int32_t>(pid), timeout));
+          key, await_remote_end(&services, NodeId(other->node_id), other->pid, timeout));
     }
     RETURN_IF_ERROR(may_signal(services.session, listed->role, kTerminates));
     const bool waits =

@@ -10,6 +10,9 @@ namespace quorate::sql {
 
 // With who blocks whom, where `request` asks for the sessions.
 runtime::Task<ActivityPtr> gather_activity(SessionServices* services, ActivityRequest request);
+// The same of all live nodes, or an error. The client gets a warning for each node that is down.
+runtime::Task<Result<ActivityPtr>> gather_whole_activity(SessionServices* services,
+                                                         ActivityRequest request);
 // The same as the work of a function of type void.
 runtime::Task<Result<Datum>> ask_cluster(SessionServices* services, ActivityRequest request);
 

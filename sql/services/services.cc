@@ -177,6 +177,10 @@ Task<ActivityPtr> SessionServices::activity(ActivityRequest request) {
   return gather_activity(this, request);
 }
 
+Task<Result<ActivityPtr>> SessionServices::whole_activity(ActivityRequest request) {
+  return gather_whole_activity(this, request);
+}
+
 runtime::Task<Result<std::vector<StoredJob>>> SessionServices::stored_jobs() const {
   return recent_jobs(&node.client, session.cancel);
 }

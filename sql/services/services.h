@@ -91,6 +91,7 @@ class SessionServices final : public CatalogSession, public SessionLists {
   runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() override;
   runtime::Task<Result<Datum>> last_value(SequencePtr sequence) override;
   runtime::Task<ActivityPtr> activity(ActivityRequest request) override;
+  runtime::Task<Result<ActivityPtr>> whole_activity(ActivityRequest request) override;
   runtime::Task<Result<std::vector<std::pair<Oid, std::string>>>> large_object_comments() override;
 };
 

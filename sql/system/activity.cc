@@ -29,6 +29,8 @@ void Activity::merge(Activity other) {
   append(waits, other.waits);
   append(slow, other.slow);
   append(writers, other.writers);
+  append(left_out, other.left_out);
+  if (failure.ok()) failure = std::move(other.failure);
   merge_usage(&usage, std::move(other.usage));
   evictions += other.evictions;
   reset_at = std::max(reset_at, other.reset_at);

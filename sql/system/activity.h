@@ -93,6 +93,7 @@ struct ActivityRequest {
   // The row of ALTER SYSTEM, and its timestamp (sql/settings/server_defaults.h).
   Bytes settings = {};
   uint64_t settings_at = 0;
+  bool waits_for_all = false;  // not sent: see ClusterActivity::gather()
   template <class A>
   void serialize(A& a) {
     a(sessions, locks, past_waits, statements, slow, writers, reset, reset_key, usage_of,
@@ -109,6 +110,9 @@ struct Activity {
   uint64_t evictions = 0;
   int64_t reset_at = 0;
   std::vector<UsageRow> usage;
+  // Not sent:
+  std::vector<NodeId> left_out;  // the members that have no part in it
+  Status failure;                // with ActivityRequest::waits_for_all: one of them is live
 
   // Adds that of another reactor or node.
   void merge(Activity other);
@@ -133,7 +137,8 @@ struct SessionSignal {
 class ClusterActivity {
  public:
   virtual ~ClusterActivity() = default;
-  // Of all nodes that answer within a second, or before the cancel. `from` is the caller's executor.
+  // Of all nodes that answer within a second, or before the cancel. With `waits_for_all`, a node is
+  // waited for as long as it is live (node/live_call.h). `from` is the caller's executor.
   virtual runtime::Task<Activity> gather(runtime::Executor& from, ActivityRequest request,
                                          runtime::CancelToken token) = 0;
   // The other nodes, apart from `except`, that have a session in the database of this name, or that

@@ -243,7 +243,7 @@ runtime::Task<Status> fill_from_activity(SystemTableContext context, Rows* out) 
   if (session == nullptr) co_return Status();
   ActivityRequest request;
   request.*kPart = true;
-  const ActivityPtr activity = co_await session->activity(request);
+  CO_ASSIGN_OR_RETURN(const ActivityPtr activity, co_await session->whole_activity(request));
   kAdd(ActivityView(context, *activity), out);
   co_return Status();
 }
@@ -259,7 +259,7 @@ runtime::Task<Status> fill_pg_locks(SystemTableContext context, Rows* out) {
               text(l.session), l.pid == 0 ? null() : num(l.pid), text(l.mode), flag(l.granted),
               flag(false), time_or_null(l.granted ? 0 : l.since)});
   const ActivityRequest request{.sessions = true, .locks = true};
-  const ActivityPtr activity = co_await session->activity(request);
+  CO_ASSIGN_OR_RETURN(const ActivityPtr activity, co_await session->whole_activity(request));
   const ActivityView view(context, *activity);
   add_table_locks(view, out);
   add_row_locks(view, out);
@@ -270,7 +270,7 @@ runtime::Task<Status> fill_contention(SystemTableContext context, Rows* out) {
   SessionLists* session = context.session;
   if (session == nullptr) co_return Status();
   const ActivityRequest waits{.sessions = true, .past_waits = true};
-  const ActivityPtr now = co_await session->activity(waits);
+  CO_ASSIGN_OR_RETURN(const ActivityPtr now, co_await session->whole_activity(waits));
   if (now->waits.empty()) co_return Status();
   std::set<TxnId> txns;
   for (const RowLockRow& l : now->waits) {
@@ -279,7 +279,7 @@ runtime::Task<Status> fill_contention(SystemTableContext context, Rows* out) {
   }
   ActivityRequest who;
   who.writers.assign(txns.begin(), txns.end());
-  const ActivityPtr past = co_await session->activity(who);
+  CO_ASSIGN_OR_RETURN(const ActivityPtr past, co_await session->whole_activity(who));
   add_contention(ActivityView(context, *now), *past, out);
   co_return Status();
 }

@@ -83,7 +83,10 @@ class SessionLists {
   virtual runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() = 0;
   // Null if it is unused, or the role may not read it.
   virtual runtime::Task<Result<Datum>> last_value(SequencePtr sequence) = 0;
+  // Of the nodes that answer soon.
   virtual runtime::Task<ActivityPtr> activity(ActivityRequest request) = 0;
+  // Of all live nodes, for the client to see. It is warned of the others.
+  virtual runtime::Task<Result<ActivityPtr>> whole_activity(ActivityRequest request) = 0;
   // As the running statement sees them.
   virtual runtime::Task<Result<std::vector<std::pair<Oid, std::string>>>>
   large_object_comments() = 0;

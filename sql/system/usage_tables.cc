@@ -180,7 +180,8 @@ runtime::Task<Status> from_cluster(SystemTableContext context, Rows* out) {
   ActivityRequest request;
   request.sessions = true;
   request.usage_of = context.database;
-  const ActivityPtr activity = co_await context.session->activity(request);
+  CO_ASSIGN_OR_RETURN(const ActivityPtr activity,
+                      co_await context.session->whole_activity(request));
   co_return add_usage_rows(kAdd, context, *activity, out);
 }
 

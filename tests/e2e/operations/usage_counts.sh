@@ -24,8 +24,11 @@ table="SELECT seq_scan, seq_tup_read, idx_scan, idx_tup_fetch, n_tup_ins, n_tup_
 expect_soon 1 "SELECT xact_commit BETWEEN 120 AND 160, xact_rollback, tup_updated, stats_reset < now() FROM pg_stat_database WHERE datname = 'postgres'" "t|30|30|t"
 expect_soon 2 "$table" "30|900|90|90|0|30"
 expect_soon 3 "SELECT array_agg(idx_scan ORDER BY indexrelname) FROM pg_stat_user_indexes" "{30,60,0}"
+third=$(sql 1 "SELECT node_id FROM quorate.nodes WHERE sql_address LIKE '%:$(sql_port 3)'")
 node_kill 3
-expect_soon 1 "$table" "20|600|60|60|0|20"
+expect_soon 1 "$table" "WARNING:  node $third is down, and is left out
+20|600|60|60|0|20"
+export PGOPTIONS="-c client_min_messages=error"
 insist 1 "SELECT pg_stat_reset_single_table_counters('t'::regclass)" >/dev/null
 expect_soon 2 "$table" "0|0|60|60|0|0"
 
