@@ -1,4 +1,4 @@
-// Volatile expressions of a select list are evaluated after ORDER BY and LIMIT, as in PostgreSQL:
+// Volatile expressions of a select list are evaluated after ORDER BY, DISTINCT ON and LIMIT, as in PostgreSQL:
 //
 //   SELECT a, nextval('s') FROM t ORDER BY b LIMIT 3
 //   SELECT a, nextval('s') FROM (SELECT a, b FROM t ORDER BY b LIMIT 3)
@@ -44,6 +44,7 @@ bool has_volatile_window_key(const Query& q) {
 bool is_late_target(const Query& q, uint32_t target) {
   const Expr& e = *q.targets[target].expr;
   return calls_volatile(e) && has_late_call(q, e) &&
+         std::ranges::count(q.distinct_on, target) == 0 &&
          std::ranges::none_of(q.order_by, [=](const SortItem& s) { return s.target == target; });
 }
 
@@ -51,9 +52,11 @@ bool is_late_target(const Query& q, uint32_t target) {
 
 bool has_late_targets(const Query& q) {
   if (q.command != Command::kSelect || !q.from || (q.order_by.empty() && !q.limit) ||
-      q.set_operation != SetOperation::kNone || q.distinct || !q.distinct_on.empty() ||
+      q.set_operation != SetOperation::kNone || (q.distinct && q.distinct_on.empty()) ||
       q.has_set_returning || (q.offset && q.with_ties))
     return false;
+  // PostgreSQL postpones them only for the sake of a sort.
+  if (!q.distinct_on.empty() && q.order_by.empty()) return false;
   if (q.has_windows && has_volatile_window_key(q)) return false;
   // With OFFSET only the sort moves, since skipped rows are evaluated too.
   if (q.offset && (q.order_by.empty() || !q.locks.empty())) return false;
@@ -78,6 +81,9 @@ void postpone_late_targets(Query& q) {
   Query& inner = rows.query();
   inner.order_by.swap(q.order_by);
   for (SortItem& item : inner.order_by) item.target = q.targets[item.target].expr->index;
+  inner.distinct = std::exchange(q.distinct, false);
+  inner.distinct_on.swap(q.distinct_on);
+  for (uint32_t& key : inner.distinct_on) key = q.targets[key].expr->index;
   std::erase_if(q.targets, [](const Target& t) { return t.hidden; });
   inner.locks.swap(q.locks);
   inner.correlated_ctes.swap(q.correlated_ctes);
