@@ -2,7 +2,9 @@
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/routines.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/language.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/subscription.h"
 
@@ -32,6 +34,26 @@ Oid role_behind(TablePtr view, const AnalyzeContext& context) {
     view = is_same_view(*view, now) ? std::move(now) : nullptr;
   }
   return role_lent_by(view, context);
+}
+
+std::map<Oid, TablePtr> tables_within(const CatalogSnapshot& catalog, const TablePtr& top) {
+  std::map<Oid, TablePtr> out;
+  const bool has_partitions = top->partition_key.has_value();
+  for (TablePtr& t :
+       has_partitions ? with_partitions(catalog, top) : with_descendants(catalog, top))
+    out.emplace(t->oid, std::move(t));
+  return out;
+}
+
+// The rows of a partition or a child that has left its parent are its owner's, like a dropped table's.
+Status check_former_parts(const TablePtr& then, const AnalyzeContext& context) {
+  if (then->partitions.empty() && then->children.empty()) return {};
+  const std::map<Oid, TablePtr> now = tables_within(*context.present, present_table(context, then));
+  const Rights reader(*context.present, context.database, context.reader);
+  for (const auto& [oid, part] : tables_within(*context.catalog, then))
+    if (!now.contains(oid) && !reader.acts_as(present_table(context, part)->ownership.owner))
+      return denied_in_past(part->noun(), part->name);
+  return {};
 }
 
 constexpr Oid kNextval = 1574;
@@ -165,6 +187,8 @@ Status AccessList::check(const AnalyzeContext& context) const {
     if (!context.chosen_past) continue;
     RETURN_IF_ERROR(check_role_in_past(*context.catalog, present, context.database,
                                        context.session_role, context.reader));
+    if (use.table && present.table(use.table->oid))
+      RETURN_IF_ERROR(check_former_parts(use.table, context));
     if (needs_past_rights(context))
       RETURN_IF_ERROR(check_held_then(use, context, role_lent_by(use.view, context)));
     RETURN_IF_ERROR(check_lent_in_past(use, context));
@@ -211,6 +235,12 @@ Status check_role_in_past(const CatalogSnapshot& past, const CatalogSnapshot& pr
                           Oid session, Oid outer) {
   const auto is_superuser = [&](Oid role) { return Rights(present, database, role).superuser(); };
   if (is_superuser(outer)) return {};
+  // Policies and views compare current_user with the names in old rows, which were another role's.
+  for (const Oid role : {outer, session}) {
+    const RolePtr then = find_role(past, role);
+    if (then && !is_superuser(role) && then->name != role_name(present, role))
+      return denied_in_past("role", then->name);
+  }
   // A role that did not exist had not even the privileges of PUBLIC.
   if (find_role(past, outer) &&
       (session == outer || is_superuser(session) || is_role_member(past, database, session, outer)))

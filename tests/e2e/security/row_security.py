@@ -156,6 +156,24 @@ def the_past() -> None:
     ok(ann, "RESET quorate.max_staleness")
 
 
+def former_parts_and_names() -> None:
+    ok(admin, """CREATE TABLE parted (a int) PARTITION BY LIST (a); CREATE TABLE part PARTITION OF parted DEFAULT;
+        CREATE TABLE parent (a int); CREATE TABLE child () INHERITS (parent); CREATE VIEW parts AS TABLE parted;
+        INSERT INTO part VALUES (1); INSERT INTO child VALUES (1); GRANT SELECT ON parted, parent, parts TO ann;
+        CREATE TABLE named AS SELECT 'eve'::name AS who; GRANT SELECT ON named TO PUBLIC;
+        ALTER TABLE named ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON named USING (who = current_user)""")
+    then = f"AS OF SYSTEM TIME '{ok(admin, 'SELECT now() FROM pg_sleep(0.01)')[0][0]}'"
+    gives(f"SELECT count(*) FROM parted, parent {then}", 1)
+    ok(admin, "ALTER TABLE parted DETACH PARTITION part; DROP TABLE child")
+    for name in ("parted", "parent", "parts"):
+        gives(f"TABLE {name} {then}", "42501")
+    assert ok(admin, f"SELECT count(*) FROM parted, parent {then}") == [["1"]]
+    gives(f"SELECT count(*) FROM named {then}", 0)
+    ok(admin, "DELETE FROM named; ALTER ROLE ann RENAME TO eve")
+    gives(f"SELECT count(*) FROM named {then}", "42501")
+    ok(admin, "ALTER ROLE eve RENAME TO ann; DROP TABLE parted, part, parent, named CASCADE")
+
+
 def extensions() -> None:
     close = "REVOKE ALL ON ALL {} IN SCHEMA public FROM {}"
     ok(admin, "CREATE EXTENSION pgcrypto; CREATE EXTENSION pg_stat_statements")
@@ -208,5 +226,5 @@ gives(COUNT, 3000)
 ok(admin, f"ALTER TABLE doc ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON doc TO ann USING ({OWN})")
 gives(COUNT, 30)
 for case in (plans, counts_tell_nothing, changed_rows, conflicts_tell_nothing, keys_stay_hidden,
-             key_actions_show_no_hidden_row, the_past, extensions, backups):
+             key_actions_show_no_hidden_row, the_past, former_parts_and_names, extensions, backups):
     case()
