@@ -36,7 +36,7 @@ Oid role_behind(TablePtr view, const AnalyzeContext& context) {
   return role_lent_by(view, context);
 }
 
-std::map<Oid, TablePtr> tables_within(const CatalogSnapshot& catalog, const TablePtr& top) {
+std::map<Oid, TablePtr> parts_of_parent(const CatalogSnapshot& catalog, const TablePtr& top) {
   std::map<Oid, TablePtr> out;
   const bool has_partitions = top->partition_key.has_value();
   for (TablePtr& t :
@@ -48,9 +48,10 @@ std::map<Oid, TablePtr> tables_within(const CatalogSnapshot& catalog, const Tabl
 // The rows of a partition or a child that has left its parent are its owner's, like a dropped table's.
 Status check_former_parts(const TablePtr& then, const AnalyzeContext& context) {
   if (then->partitions.empty() && then->children.empty()) return {};
-  const std::map<Oid, TablePtr> now = tables_within(*context.present, present_table(context, then));
+  const std::map<Oid, TablePtr> now =
+      parts_of_parent(*context.present, present_table(context, then));
   const Rights reader(*context.present, context.database, context.reader);
-  for (const auto& [oid, part] : tables_within(*context.catalog, then))
+  for (const auto& [oid, part] : parts_of_parent(*context.catalog, then))
     if (!now.contains(oid) && !reader.acts_as(present_table(context, part)->ownership.owner))
       return denied_in_past(part->noun(), part->name);
   return {};
