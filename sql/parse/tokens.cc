@@ -84,6 +84,7 @@ std::vector<ScannedToken> scan_here(std::string_view sql, Status* error) {
 }  // namespace
 
 std::vector<ScannedToken> scan_tokens(std::string_view sql, Status* error) {
+  count_work(kByteWork * sql.size());  // a parse that nobody waits for ends between two scans
   if (sql.size() <= kScannedInPlaceMax) return scan_here(sql, error);
   Result<MemoryHold> hold = hold_memory(check_length(sql).ok() ? library_bytes(sql) : 0);
   if (!hold.ok()) throw OutOfMemory(hold.status());

@@ -95,8 +95,10 @@ Result<std::shared_ptr<Program>> compile(RoutinePtr routine, std::span<const Oid
     if (parameter.is_output()) p->outputs.push_back(variable);
   }
   if (!plpgsql) {
-    RETURN_IF_ERROR(
-        within_limits(AllocationLimit::kAnySize, [&] { return parse_sql_body(p.get(), scope); }));
+    RETURN_IF_ERROR(within_limits(AllocationLimit::kAnySize, [&] {
+      const Interruptible parsing;
+      return parse_sql_body(p.get(), scope);
+    }));
     return p;
   }
   p->found = p->add_variable(&scope, "found", Type{oid::kBool, -1});

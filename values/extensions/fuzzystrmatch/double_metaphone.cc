@@ -1,5 +1,7 @@
 // The rules of Double Metaphone. For each letter, the first rule that applies decides.
+#include "base/work_meter.h"
 #include "values/extensions/fuzzystrmatch/sounds.h"
+#include "values/types/text/find_bytes.h"
 
 namespace quorate::sql::fuzzystrmatch {
 namespace {
@@ -13,7 +15,9 @@ class Pronouncer {
  public:
   explicit Pronouncer(std::string_view text) : s_(text), size_(static_cast<int>(text.size())) {
     s_.text += "     ";
-    slavic_ = s_.text.find_first_of("WK") != s_.text.npos || s_.text.find("CZ") != s_.text.npos;
+    slavic_ = std::ranges::any_of(std::array{"W", "K", "CZ"}, [this](BytesView sign) {
+      return find_bytes(s_.text, sign) != BytesView::npos;
+    });
     germanic_ = begins("VAN |VON |SCH");
   }
 
@@ -21,6 +25,7 @@ class Pronouncer {
     constexpr size_t kSize = 4;
     std::array<std::string, 2> out;
     while (s_.at < size_ && (out[0].size() < kSize || out[1].size() < kSize)) {
+      count_work(kItemWork);
       const Sound next = sound();
       out[0] += next.usual;
       out[1] += next.alternative;

@@ -99,7 +99,7 @@ std::string soundex(std::string_view text) {
 
 std::string metaphone(std::string_view text, size_t size_max) {
   Spelling s(text);
-  while (s[0] != '\0' && !is_alpha(s[0])) ++s.at;
+  for (; s[0] != '\0' && !is_alpha(s[0]); ++s.at) count_work(kByteWork);
   std::string out;
   for (Phoneme p = first_phoneme(s);; p = next_phoneme(s)) {
     out += p.code;
