@@ -144,6 +144,8 @@ def comparisons() -> Iterator[Job]:
 
 def real_faults() -> Iterator[Job]:
     yield Job("check", "tests/e2e/cluster/check.sh --continuous", (*touches_script("check"), "sql/"), (RELEASE,))
+    yield Job("large_arguments", "tests/e2e/limits/large_arguments.sh --all --seed {seed}",
+              touches_script("large_arguments"), (RELEASE,))
     yield Job("lessons", "tests/e2e/demo/demo_lessons.sh {seed}", touches_script("demo_lessons"), (RELEASE,))
     yield Job("all_features", "tests/long/all_features.sh --seed {seed} --minutes 5",
               ("tests/long/all_features", FIXTURE, *STORE, *SERVER, "sql/", "backup/", "objects/", "replication/"),
