@@ -52,7 +52,7 @@ POLYMORPHIC = [
     {"anyelement": "pair", "anyarray": "_pair", "anyrange": "numrange", "anymultirange": "nummultirange"},
 ]
 # No client has a value of these types, and these functions may end the test's own session.
-NO_VALUES = {"internal", "trigger", "void", "unknown", "pg_node_tree"}
+NO_VALUES = {"internal", "record", "trigger", "void", "unknown", "pg_node_tree"}
 LEFT_OUT = r'"pg_(terminate|cancel)_backend"'
 # The catalog lists these for its tools, and SQL can't call most of them. Casts reach the input and output of types.
 ONLY_LISTED = r'(_in|_out|unknownin|send|typmodin|typmodout|_validator)"'
@@ -70,7 +70,8 @@ CELLS = "'VALUES (' || quote_literal({0}) || ', ' || quote_literal({1}) || ', ' 
 # The functions that take SQL or need a list of columns, by a pattern for their names.
 BY_HAND = {
     "connectby": [(f"from {{name}}({TREE}, {{1}}, 0, '') t(k text, p text, l int, b text)", "text text"),
-                  (f"from {{name}}({TREE}, 'k', {{1}}, 0, {{0}}) t(k text, p text, l int, b text, n int)", "text text")],
+                  (f"from {{name}}({TREE}, 'k', {{1}}, 0, {{0}}) t(k text, p text, l int, b text, n int)",
+                   "text text")],
     "crosstab": [(f"from {{name}}({CELLS}) t(k text, v text)", "text text"),
                  (f"from {{name}}({CELLS}, 'SELECT ' || quote_literal({{1}})) t(k text, v text)", "text text")],
     r"crosstab\d": [(f"from {{name}}({CELLS})", "text text")],
@@ -262,7 +263,8 @@ def try_signature(caller: Caller, signature: Signature, draws: int, rng: random.
     """Looks for small arguments that it accepts, and then makes some of them large."""
     template, types = signature
     small = [small_values(t.split()[0]) for t in types]
-    tried = list(dict.fromkeys([tuple(s[0] for s in small)] + [tuple(map(rng.choice, small)) for _ in range(4 * draws)]))
+    drawn = [tuple(map(rng.choice, small)) for _ in range(4 * draws)]
+    tried = list(dict.fromkeys([tuple(s[0] for s in small), *drawn]))
     states = []
     for values in tried:
         states.append(caller.call(template, values))

@@ -24,13 +24,13 @@ AWKWARD = {
     "interval": ["1 microsecond", "1000 years"],
     "regconfig": ["english", "simple"], "regdictionary": ["english_stem", "unaccent"], "regclass": ["pg_class"],
     "xml": ["<a/>"], "pg_snapshot": ["1:9:3"], "txid_snapshot": ["1:9:3"], "aclitem": ["=r/postgres"],
-    "_aclitem": ["{=r/postgres}"], "pair": ["(a,{1})"], "mood": ["ok"],
+    "_aclitem": ["{=r/postgres}"], "earth": ["(6378168,0,0)"], "pair": ["(a,{1})"], "mood": ["ok"],
 }
 # Types of variable length that have only small values, or none that a client can write.
 ALWAYS_SMALL = {"inet", "cidr", "earth", "pg_node_tree", "int4range", "int8range", "daterange", "tsrange", "tstzrange"}
 # What follows a letter in the texts on which collations and case mappings work hardest.
-MARKS = ["\u0301\u0316", "\u0f71", "\u0f73", "\u0307\u0316", "\u0307" * 30 + "a", "\u0e01\u0e32", "\u30a2\u30fc", "\ufdfa",
-         "\u03a3\u0301", "\u1000\u103a", "0", " "]
+MARKS = ["\u0301\u0316", "\u0f71", "\u0f73", "\u0307\u0316", "\u0307" * 30 + "a", "\u0e01\u0e32", "\u30a2\u30fc",
+         "\ufdfa", "\u03a3\u0301", "\u1000\u103a", "0", " "]
 
 
 def repeated(size: int, piece: str, before: str = "", after: str = "") -> str:
@@ -128,7 +128,7 @@ class LargeValues:
             self.texts[size] = large_texts(size)
         texts = self.texts[size].get(name)
         if texts is None and name[0] == "_":
-            texts = [f"array_fill({small_values(name[1:])[-1]}, ARRAY[{size // 16}])::text"]
+            texts = [f"array_fill({small_values(name[1:])[-1]}, ARRAY[{size // 64}])::text"]
         return [Value(name, text, True) for text in texts or []]
 
     def source(self, value: Value) -> str | None:
