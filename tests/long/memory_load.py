@@ -75,8 +75,8 @@ def descriptors(chance: random.Random, client: int) -> Iterator[str]:
     time.sleep(chance.uniform(0, 5))
 
 
-KINDS: dict[str, Work] = {work.__name__: work for work in (imports, documents, cursors, sorts, huge_statements, prepared,
-                                                           descriptors)}
+KINDS: dict[str, Work] = {work.__name__: work
+                          for work in (imports, documents, cursors, sorts, huge_statements, prepared, descriptors)}
 
 
 def connect(port: int) -> Any:
@@ -87,8 +87,10 @@ def connect(port: int) -> Any:
 
 def set_up(port: int) -> None:
     db = connect(port)
-    db.execute("CREATE TABLE source (id int PRIMARY KEY, v int, pad text); CREATE TABLE small (id int PRIMARY KEY, n int);"
-               "CREATE TABLE imported (id int, pad text, PRIMARY KEY (id)); CREATE TABLE documents (id int PRIMARY KEY, body text)")
+    db.execute("CREATE TABLE source (id int PRIMARY KEY, v int, pad text);"
+               "CREATE TABLE small (id int PRIMARY KEY, n int);"
+               "CREATE TABLE imported (id int, pad text, PRIMARY KEY (id));"
+               "CREATE TABLE documents (id int PRIMARY KEY, body text)")
     db.execute(f"INSERT INTO source SELECT g, g, repeat(md5(g::text), 6) FROM generate_series(1, {ROWS}) g")
     db.execute("INSERT INTO small SELECT g, 0 FROM generate_series(1, 100) g; SELECT lo_create(4242)")
     db.execute("ANALYZE")

@@ -296,7 +296,8 @@ def search() -> Iterator[Job]:
 
 
 FAMILIES: dict[int | None, tuple[Callable[[], Iterator[Job]], ...]] = {
-    1: (comparisons, real_faults, memory_loads, slow_scripts, simulations, applications, suites, planted_bugs, upgrades),
+    1: (comparisons, real_faults, memory_loads, slow_scripts, simulations, applications, suites, planted_bugs,
+        upgrades),
     2: (lint, asan_simulation, asan_programs, asan_scripts, fuzzers, tsan_tests),
     None: (search,),
 }

@@ -62,7 +62,8 @@ def wide_lookups():
     # All rows together would be refused.
     expect(db, "SET quorate.max_statement_memory = '8MB'")
     keys = "ARRAY(SELECT {}g FROM generate_series(1, 90) g)"
-    for rows in ["generate_series(1, 90) g JOIN document ON id = g", "generate_series(1, 90) g JOIN document ON code = -g",
+    for rows in ["generate_series(1, 90) g JOIN document ON id = g",
+                 "generate_series(1, 90) g JOIN document ON code = -g",
                  f"document WHERE id = ANY ({keys.format('')})", f"document WHERE code = ANY ({keys.format('-')})"]:
         query = f"SELECT sum(octet_length(body) + id) FROM {rows}"
         grown = growth_mb(lambda: expect(db, query, 80 * 500_000 + 80 * 81 // 2))
@@ -76,7 +77,8 @@ def open_transactions():
     expect(sessions[0], "CREATE TABLE imported (id int PRIMARY KEY, pad text)")
 
     def write(n):
-        expect(sessions[n], f"BEGIN; INSERT INTO imported SELECT {n} * 100 + g, {LARGE.format(50)} FROM generate_series(1, 80) g")
+        rows = f"SELECT {n} * 100 + g, {LARGE.format(50)} FROM generate_series(1, 80) g"
+        expect(sessions[n], f"BEGIN; INSERT INTO imported {rows}")
 
     with ThreadPoolExecutor(len(sessions)) as pool:
         list(pool.map(write, range(len(sessions))))
