@@ -18,8 +18,9 @@ constinit std::atomic<bool> reserve_is_short{false};
 const Status kNoMemory = resource_exhausted("out of memory", sqlstate::kOutOfMemory)
                              .with_detail("The node could not allocate memory.");
 
-// A statement waits for room before it allocates a block of this size.
-constexpr size_t kAwaitedBlockBytes = 1u << 20;
+// A statement waits for room before it allocates a block of this size, so that it holds little
+// while it waits.
+constexpr size_t kAwaitedBlockBytes = kSmallWorkBytes;
 // Code that does not count its work is refused small blocks after this many samples.
 constexpr uint32_t kUnseenSamplesMax = 64;
 

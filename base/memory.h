@@ -70,7 +70,7 @@ inline void free_memory(void* block) {
 }
 
 // Lets allocations fail in a scope: those above `bytes`, and those that the session's account
-// refuses. One of a megabyte or more may also pause the statement, as count_work() does. The code
+// refuses. One of 256 kB or more may also pause the statement, as count_work() does. The code
 // that opens the scope must catch the Refusal. The scope must not span a co_await.
 class AllocationLimit {
  public:
