@@ -263,7 +263,7 @@ def try_signature(caller: Caller, signature: Signature, draws: int, rng: random.
     """Looks for small arguments that it accepts, and then makes some of them large."""
     template, types = signature
     small = [small_values(t.split()[0]) for t in types]
-    drawn = [tuple(map(rng.choice, small)) for _ in range(4 * draws)]
+    drawn = [tuple(rng.choice(s) for s in small) for _ in range(4 * draws)]
     tried = list(dict.fromkeys([tuple(s[0] for s in small), *drawn]))
     states = []
     for values in tried:
