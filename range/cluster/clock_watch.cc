@@ -80,7 +80,7 @@ ClockWatch::~ClockWatch() {
 
 runtime::Task<Status> ClockWatch::settle(Timestamp stored, runtime::CancelToken token) {
   CO_RETURN_IF_ERROR(co_await file_.load());
-  stored_ = stored;
+  if (!planted_.has<"start_ignores_stored_time">()) stored_ = stored;
   settle_began_ = steady();
   doubt(runtime::Hlc::Doubt::kJumped);
   while (!has_started_) CO_RETURN_IF_ERROR(co_await settled_.wait(token));
@@ -127,7 +127,7 @@ runtime::Task<void> ClockWatch::watch() {
     ask_all();
     judge();
     const int64_t waited = steady() - fresh_from_;
-    if (!clock_.trusted() && !holds_ && !out_since_) {
+    if (!clock_.trusted() && clock_.trouble().ok()) {
       if (has_started_ && waited > kFresh)
         distrust(unavailable("this node waits for other nodes to compare clocks"), Clients::kWait);
       if (!has_started_ && waited > kSilence && !std::exchange(told, true))
@@ -349,7 +349,6 @@ void ClockWatch::adopt(int64_t wall) {
   MARK("range: a jump of the wall clocks is adopted");
   int64_t offset = clock_.ahead_micros() - wall;
   if (std::abs(offset) <= clock_.max_offset_micros() / 2) offset = 0;
-  if (planted_.has<"timestamps_follow_wall">()) return agreed(0);
   record(offset, 0);
   env_.log.warning("adopted the time of most nodes' clocks; timestamps are {} {} it", ms(offset),
                    offset < 0 ? "behind" : "ahead of");
