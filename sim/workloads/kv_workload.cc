@@ -182,7 +182,7 @@ std::span<const WorkloadKind> all_workload_kinds() {
     for (const WorkloadKind& kind : check::sql_workload_kinds()) kinds.push_back(kind);
     kinds.push_back({"sql-backup", check::make_workload<SqlBackup>});
     kinds.push_back({"sql-feed", check::make_workload<SqlFeed>});
-    kinds.push_back({SqlLiveness::kName, check::make_workload<SqlLiveness>});
+    kinds.push_back({"sql-liveness", check::make_workload<SqlLiveness>});
     kinds.push_back({"sql-publish", check::make_workload<SqlPublish>});
     kinds.push_back({"sql-settings", check::make_workload<SqlSettings>});
     kinds.push_back({"sql-subscribe", check::make_workload<SqlSubscribe>});
