@@ -50,12 +50,16 @@ bool is_collated_at_once(BytesView text) {
 class CountedText {
  public:
   CountedText(const UCollator* collator, BytesView text) {
-    if (normalizes(collator, text) && has_long_run_of_marks(text))
-      text = ordered_ = decomposed(text, false);
+    if (has_long_run_of_marks(text)) {
+      if (normalizes(collator, text)) text = ordered_ = decomposed(text, false);
+      // Between two reads, ICU may go through all the marks that it has skipped in a contraction.
+      reader_.work += text.size();
+    }
     uiter_setUTF8(&reader_.iterator, text.data(), static_cast<int32_t>(text.size()));
     reader_.next = std::exchange(reader_.iterator.next, [](UCharIterator* iterator) {
-      count_work(kItemWork);
-      return reinterpret_cast<Reader*>(iterator)->next(iterator);
+      const auto* reader = reinterpret_cast<Reader*>(iterator);
+      count_work(reader->work);
+      return reader->next(iterator);
     });
   }
   CountedText(const CountedText&) = delete;
@@ -66,6 +70,7 @@ class CountedText {
   struct Reader {
     UCharIterator iterator;  // first, so that a pointer to it is one to the reader
     UCharIteratorNext* next;
+    size_t work = kItemWork;  // of one character
   };
 
   // What ICU has normalized it reads from a buffer of its own. The identical level normalizes only
