@@ -257,12 +257,15 @@ class ReactorFeeds final : public sql::Feeds {
   Task<Result<SlotHold>> acquire_to_read(SessionContext* session, std::string name) const {
     CO_ASSIGN_OR_RETURN(const SlotHold hold, co_await acquire(session, name, kBusySlotPatience));
     const Slot slot = hold->lock()->slot;
+    Status refusal = check_not_lost(slot);
     if (slot.database != session->state.own_database) {
-      co_return failed_precondition(
+      refusal = failed_precondition(
           fmt::format("replication slot \"{}\" was not created in this database", name));
     }
-    CO_RETURN_IF_ERROR(check_not_lost(slot));
-    co_return hold;
+    if (refusal.ok()) co_return hold;
+    // The slot must be free when the client has the error.
+    (void)co_await give_back(hold);
+    co_return refusal;
   }
 
   // Also for a statement that is cancelled. A temporary slot stays with its session.
