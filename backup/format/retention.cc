@@ -16,12 +16,14 @@ void expire_layers(Manifest& manifest, uint64_t retention_micros, Timestamp now)
   std::vector<Layer>& layers = manifest.layers;
   if (layers.empty()) return;
   const Timestamp newest = restorable_intervals(manifest).back().to;
-  const auto retention = static_cast<int64_t>(retention_micros);
+  const auto retention = static_cast<int64_t>(std::min(retention_micros, newest.micros()));
   const uint64_t expired =
       ClockOffsets(manifest.clock_offsets).running_for(retention, newest).micros();
   auto kept = layers.begin();
   for (auto it = layers.begin(); it != layers.end(); ++it) {
-    if (it->kind == LayerKind::kFull && expired != 0 && it->as_of.micros() <= expired) kept = it;
+    if (it->kind == LayerKind::kFull && has_age(it->as_of, newest, retention_micros) &&
+        it->as_of.micros() <= expired)
+      kept = it;
   }
   for (auto it = layers.begin(); it != kept; ++it) manifest.dropped.push_back({it->id, now});
   layers.erase(layers.begin(), kept);
