@@ -73,6 +73,7 @@ TEST(NodeFormats, clock_bound_and_the_mark_of_an_old_copy) {
     Liveness liveness(w.env->env(), w.log(), history, clock, {.store = StoreId(1)},
                       [](StoreId, Bytes) {});
     liveness.on_change = [](StoreId) {};
+    RETURN_IF_ERROR(liveness.load().status());
     return w.env->run(liveness.start());
   };
   const Timestamp bound = clock.now().add_micros(100'000);

@@ -49,8 +49,13 @@ for i in $(seq 40); do
   stacked="SELECT a + a AS a FROM ($stacked) s" between="($between BETWEEN false AND true)" cases="CASE $cases WHEN 1 THEN 2 WHEN 2 THEN 1 END"
 done
 expect "$(sql 1 "$stacked")" $((5000 << 40)) "stacked sub-queries"
-for e in "$between" "$cases"; do expect "$(sql 1 "SELECT $e" | head -1)" "ERROR:  statement too complex" "nested operands"; done
+expect "$(sql 1 "SELECT $between" | head -1)" "ERROR:  out of memory" "nested operands in a small budget"
 long=$(echo "SELECT 1 IN ($(printf '1,%.0s' $(seq 200000))1)" | psql -Xq -h 127.0.0.1 -p "$(sql_port 1)" -U postgres 2>&1 | head -1)
 expect "$long" "ERROR:  out of memory" "a long statement"
 expect "$(sql 1 'SELECT 1')" 1 "it lives"
+# With the default budget, their number of nodes ends them first.
+node_kill 1
+node_flags= node_start 1
+wait_sql 1
+for e in "$between" "$cases"; do expect "$(sql 1 "SELECT $e" | head -1)" "ERROR:  statement too complex" "nested operands"; done
 echo "sql memory: passed"
