@@ -147,6 +147,7 @@ TEST_F(AllocatorTest, voters_spread_over_zones_and_outlive_one) {
 
 TEST_F(AllocatorTest, a_leaseholder_without_an_allocator_undoes_no_policy) {
   form_split({.nodes = 5,
+              .node = {.relays = false},
               .localities = {"zone=a", "zone=b", "zone=c", "zone=d", "zone=e"},
               .has_own_policies = true},
              0);

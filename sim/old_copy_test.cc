@@ -134,7 +134,7 @@ TEST_F(OldCopyTest, a_start_waits_for_a_slow_peer_that_knows_better) {
 }
 
 TEST_F(OldCopyTest, a_copy_that_has_written_more_than_it_lost_is_still_refused) {
-  form_with_rows();
+  form_with_rows({.node = {.relays = false}});
   leave_only_a_informed();
   link(kA, kC, false);
   const uint64_t seen =

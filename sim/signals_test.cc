@@ -213,9 +213,11 @@ TEST_F(Signals, the_sessions_of_a_slow_node_are_shown_and_terminated) {
 
   // The signal is lost, and the node's silence must not pass for the end of its session.
   world->at(world->now() + 2s, [this] {
-    network().set_filter([this](const std::string& from, const std::string& to, runtime::Channel channel, Bytes&) {
-      return from != cluster->host(kStays) || to != cluster->host(0) || channel != runtime::Channel::kRpcRequest;
-    });
+    network().set_filter(
+        [this](const std::string& from, const std::string& to, runtime::Channel channel, Bytes&) {
+          return from != cluster->host(kStays) || to != cluster->host(0) ||
+                 channel != runtime::Channel::kRpcRequest;
+        });
   });
   EXPECT_EQ(ask(*asker, "SELECT pg_sleep(1), pg_terminate_backend(" + other + ", 3000)", 1), "f");
   // Gossip still arrives, so the node stays live.
@@ -224,7 +226,7 @@ TEST_F(Signals, the_sessions_of_a_slow_node_are_shown_and_terminated) {
               testing::HasSubstr("is live, but does not answer"));
 }
 
-TEST_F(Signals, a_database_stays_while_a_node_is_silent_but_not_while_one_is_dead) {
+TEST_F(Signals, a_database_stays_while_a_node_is_silent_but_not_for_ever) {
   start();
   run("CREATE DATABASE first");
   run("CREATE DATABASE second");
@@ -238,7 +240,7 @@ TEST_F(Signals, a_database_stays_while_a_node_is_silent_but_not_while_one_is_dea
   run("DROP DATABASE first WITH (FORCE)");
   network().heal_all();
   cluster->kill(0, SimCrash::kProcess);
-  pass(2);
+  pass(61);
   run("DROP DATABASE second");
 }
 

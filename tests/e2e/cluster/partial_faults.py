@@ -124,12 +124,13 @@ def try_fault(name, is_held):
 
 
 for n in NODES:
-    threading.Thread(target=accept_all, args=(socket.create_server(("127.0.0.1", base + 50 + n)), n), daemon=True).start()
+    listener = socket.create_server(("127.0.0.1", base + 50 + n))
+    threading.Thread(target=accept_all, args=(listener, n), daemon=True).start()
 for n in NODES:
     insist(n, "SELECT 1")
 insist(1, "CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 0), (2, 0), (3, 0);"
           "CREATE TABLE log (id serial PRIMARY KEY)")
-served = [try_fault(name, is_held) for name, is_held in {**LINK_FAULTS, "node 1 stalls": None}.items()]
+served = [try_fault(name, is_held) for name, is_held in LINK_FAULTS.items()] + [try_fault("node 1 stalls", None)]
 assert insist(2, "SELECT (SELECT sum(v) FROM t) = count(*) FROM log") == [(True,)]
 assert insist(2, "SELECT * FROM quorate.verify()") == []
 sys.exit(0 if all(served) else 1)
