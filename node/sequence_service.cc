@@ -11,8 +11,10 @@ namespace {
 constexpr runtime::Duration kSequenceDrawTimeout = std::chrono::seconds(2);
 constexpr runtime::Duration kSequenceQuestionTimeout = std::chrono::seconds(1);
 
+// A node that stalls is not asked, because the asker may hold the lock of the sequence's row.
 bool may_answer(KvNode* node, NodeId id) {
-  return id && node->cluster().alive(id) && node->cluster().reachable(id);
+  const range::Cluster& cluster = node->cluster();
+  return id && cluster.alive(id) && cluster.reachable(id) && !cluster.newest(id)->stalling;
 }
 
 NodeId live_leaseholder(KvNode* node, BytesView key) {
