@@ -52,7 +52,8 @@ void Bucket::damage(const std::string& name, Damage how) {
   Bytes& bytes = object->second;
   damaged_ = name;
   sound_ = bytes;
-  const size_t at = random_.below(bytes.size());
+  // The mark of a finished backup is empty, and is only ever removed.
+  const size_t at = random_.below(std::max<size_t>(bytes.size(), 1));
   switch (how) {
     case Damage::kRemoved:
       server_.objects.erase(object);

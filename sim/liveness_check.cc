@@ -136,6 +136,8 @@ std::string LivenessCheck::run(runtime::TaskScope& clients) {
     if (std::string violation = watch(faults); !violation.empty()) return violation;
   }
   frozen.thaw();
+  // Probes between nodes that were lost to the faults are counted only when they time out.
+  run_for_(std::chrono::seconds(5));
   return {};
 }
 
