@@ -45,6 +45,13 @@ runtime::Task<void> LinkWatch::loop() {
       const auto known = reports_.find(entry.first);
       return entry.second != (known == reports_.end() ? LinkReport() : known->second);
     });
+    // Calls to a node that has begun to stall are made again, at the nodes that get its leases.
+    for (auto& [id, peer] : peers_) {
+      const auto before = reports_.find(id), now = reports.find(id);
+      if (before != reports_.end() && now != reports.end() && before->second.may_relay &&
+          !now->second.may_relay)
+        peer.settles = step_ + kStepsToSettle;
+    }
     reports_ = std::move(reports);
     if (is_news) cluster_.gossip_now();
     choose_ways();

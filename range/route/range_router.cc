@@ -168,14 +168,21 @@ NodeId RangeRouter::likely_leaseholder(RangeId range) {
   return cache_.leaseholder(range);
 }
 
-// Who to ask: the one that was named, then the replicas in turn, silent nodes last.
+// Who to ask: the one that was named, then the replicas in turn, silent nodes last. A node that
+// stalls may not answer for long, and is giving its leases away. It is asked only if another says so.
 NodeId RangeRouter::choose(const RangeDescriptor& descriptor, NodeId hint, size_t attempt) const {
-  if (hint && cluster_.reachable(hint) && (attempt == 0 || cluster_.alive(hint))) return hint;
+  const auto stalls = [this](NodeId id) {
+    const NodeInfo* node = cluster_.find(id);
+    return id != cluster_.self() && node != nullptr && node->stalling;
+  };
+  if (hint && cluster_.reachable(hint) && (attempt == 0 ? !stalls(hint) : cluster_.alive(hint)))
+    return hint;
   std::vector<NodeId> order;
   for (const auto& r : descriptor.replicas) {
     if (r.role == ReplicaRole::kVoter && cluster_.alive(r.node) && cluster_.reachable(r.node))
       order.push_back(r.node);
   }
+  if (!std::ranges::all_of(order, stalls)) std::erase_if(order, stalls);
   if (order.empty()) {
     for (const auto& r : descriptor.replicas) order.push_back(r.node);
   }
