@@ -28,8 +28,8 @@ class LinkWatch {
   void start();
 
  private:
-  // Times are counted in steps, which stand still while this node is paused. So it does not take
-  // its own pause for the silence of its peers.
+  // Times are counted in steps. A pause of this node counts as only a few of them, so the node does
+  // not take its own pause for the silence of its peers.
   using Step = uint64_t;
   struct Peer {
     Step heard = 0;    // on the direct link
