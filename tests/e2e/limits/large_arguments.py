@@ -313,6 +313,7 @@ def try_hard_calls(caller: Caller) -> None:
                               ("ks-identic", MARKS[2], 240_000)]:
         for template in SORT, "{}{collate} < {}":
             caller.call(template.replace("{collate}", f' COLLATE "{name}"'), marked_texts(marks, size))
+    caller.call("{}::numeric", (Value("text", repeated(6_000_000, "9"), True),))
     caller.call("ts_stat({})", (Value("text", repeated(ONE_IN_PLACE, "a,"), True),))
     haystack, needle = caller.large.of("text", ONE_IN_PLACE)[:2]
     caller.call(BY_HAND["connectby"][0][0].replace("{name}", "connectby"), (needle, haystack))

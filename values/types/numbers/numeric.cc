@@ -368,6 +368,10 @@ Result<Datum> numeric_input(std::string_view text, int32_t typmod) {
     d.scale = 0;
   }
   if (d.scale > kNumericScaleMax) return numeric_overflow();
+  // Converting millions of digits would take long, only to be refused.
+  const size_t zeros = std::min(d.digits.find_first_not_of('0'), d.digits.size());
+  if (d.digits.size() - zeros > static_cast<size_t>(kNumericIntegerDigitsMax + d.scale))
+    return numeric_overflow();
   if (d.digits.size() <= 18) {
     int64_t v = 0;
     for (char c : d.digits) v = v * 10 + (c - '0');
