@@ -91,10 +91,15 @@ bool MemoryBudget::refuses(size_t size, size_t more) const {
 
 Status MemoryBudget::refusal(size_t size) {
   ++refusals_;
+  std::string detail =
+      fmt::format("This session needs {} kB, and all sessions on this node may use {} MB.",
+                  size >> 10, limit() >> 20);
+  if (limit() < size_.load(std::memory_order_relaxed)) {
+    detail += fmt::format(" The store, the catalog and work for other nodes take {} MB.",
+                          minus(process_bytes(), used()) >> 20);
+  }
   return resource_exhausted("out of memory", sqlstate::kOutOfMemory)
-      .with_detail(
-          fmt::format("This session needs {} kB, and all sessions on this node may use {} MB.",
-                      size >> 10, limit() >> 20))
+      .with_detail(std::move(detail))
       .with_hint("Retry under lower load, or give the node more memory (--sql-memory).");
 }
 
