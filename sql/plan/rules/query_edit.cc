@@ -309,32 +309,11 @@ std::optional<size_t> inner_side(Expr& e) {
   return std::nullopt;
 }
 
-bool is_indexed(const Query& q, const Expr& key) {
-  if (key.kind != ExprKind::kColumn || q.relations[key.relation].kind != Relation::Kind::kTable)
-    return false;
-  const TableDescriptor& table = *q.relations[key.relation].table;
-  return std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& i) {
-    return i.state == SchemaState::kPublic && !i.partial() && is_btree(i) &&
-           key.index < table.columns.size() && i.columns[0].column == table.columns[key.index].id;
-  });
-}
+namespace {
 
-bool is_in_a_btree(const Query& q, const Expr& column) {
-  if (q.relations[column.relation].kind != Relation::Kind::kTable) return false;
-  const TableDescriptor& table = *q.relations[column.relation].table;
-  return column.index < table.columns.size() &&
-         std::ranges::any_of(
-             table.indexes,
-             [&](const IndexDescriptor& index) {
-               return is_btree(index) &&
-                      std::ranges::count(index.columns, table.columns[column.index].id,
-                                         &IndexColumn::column) > 0;
-             });
-}
-
-bool names_one_row(const Query& q, uint32_t relation, const std::vector<const Expr*>& conditions) {
-  if (q.relations[relation].kind != Relation::Kind::kTable) return false;
-  const TableDescriptor& table = *q.relations[relation].table;
+// The columns of a table that the conditions equate with values that do not depend on its row.
+std::set<ColumnId> fixed_columns(const TableDescriptor& table, uint32_t relation,
+                                 const std::vector<const Expr*>& conditions) {
   const auto is_value = [relation](const Expr& v) { return !subset({relation}, relations_of(v)); };
   std::set<ColumnId> fixed;
   for (const Expr* e : conditions) {
@@ -342,6 +321,42 @@ bool names_one_row(const Query& q, uint32_t relation, const std::vector<const Ex
     if (c && !c->is_list() && c->kind == ComparisonKind::kEqual)
       fixed.insert(table.columns[c->column].id);
   }
+  return fixed;
+}
+
+}  // namespace
+
+bool is_indexed(const Query& q, const Expr& key, const std::vector<const Expr*>& conditions) {
+  if (key.kind != ExprKind::kColumn || q.relations[key.relation].kind != Relation::Kind::kTable)
+    return false;
+  const TableDescriptor& table = *q.relations[key.relation].table;
+  if (key.index >= table.columns.size()) return false;
+  const ColumnId column = table.columns[key.index].id;
+  const std::set<ColumnId> fixed = fixed_columns(table, key.relation, conditions);
+  return std::ranges::any_of(table.indexes, [&](const IndexDescriptor& i) {
+    const auto first = std::ranges::find_if(i.columns, [&](const IndexColumn& c) {
+      return c.column == column || !fixed.contains(c.column);
+    });
+    return i.state == SchemaState::kPublic && !i.partial() && is_btree(i) &&
+           first != i.columns.end() && first->column == column;
+  });
+}
+
+bool is_in_a_btree(const Query& q, const Expr& column) {
+  if (q.relations[column.relation].kind != Relation::Kind::kTable) return false;
+  const TableDescriptor& table = *q.relations[column.relation].table;
+  return column.index < table.columns.size() &&
+         std::ranges::any_of(table.indexes, [&](const IndexDescriptor& index) {
+           return is_btree(index) &&
+                  std::ranges::count(index.columns, table.columns[column.index].id,
+                                     &IndexColumn::column) > 0;
+         });
+}
+
+bool names_one_row(const Query& q, uint32_t relation, const std::vector<const Expr*>& conditions) {
+  if (q.relations[relation].kind != Relation::Kind::kTable) return false;
+  const TableDescriptor& table = *q.relations[relation].table;
+  const std::set<ColumnId> fixed = fixed_columns(table, relation, conditions);
   return std::ranges::any_of(table.indexes, [&](const IndexDescriptor& i) {
     return i.unique && !i.partial() && i.state == SchemaState::kPublic &&
            std::ranges::all_of(i.columns,

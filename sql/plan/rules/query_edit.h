@@ -60,8 +60,9 @@ std::set<uint32_t> relations_at(Query& q, uint32_t level);
 
 // --- keys ---
 
-// Whether `key` is a column of a table, and an index finds the rows of one value of it.
-bool is_indexed(const Query& q, const Expr& key);
+// Whether `key` is a column of a table, and an index finds the rows of one value of it. The
+// conditions may fix the columns that come before it in the index.
+bool is_indexed(const Query& q, const Expr& key, const std::vector<const Expr*>& conditions = {});
 // Whether the column is a key of a B-tree at any position, so that an index might serve it.
 bool is_in_a_btree(const Query& q, const Expr& column);
 // Whether the relation is a table, and the conditions equate each column of one of its unique keys

@@ -439,6 +439,13 @@ TEST_F(RuleLimits, a_hypothetical_row_has_a_rank_among_no_rows) {
         {"SELECT id, (SELECT rank(3) WITHIN GROUP (ORDER BY k) FROM b WHERE b.v = a.v) FROM a"});
 }
 
+TEST_F(RuleLimits, a_subquery_stays_if_its_other_conditions_let_an_index_serve_it) {
+  session_.set_up("CREATE TABLE c (x int, y int, z int, PRIMARY KEY (x, y, z))");
+  applies("subqueries_as_groups", {"SELECT id, (SELECT min(z) FROM c WHERE c.y = a.v) FROM a"});
+  stays("subqueries_as_groups",
+        {"SELECT id, (SELECT min(z) FROM c WHERE c.x = 1 AND c.y = a.v) FROM a"});
+}
+
 TEST_F(RuleLimits, no_group_fails_that_no_outer_row_asks_for) {
   stays("subqueries_as_groups",
         {"SELECT id, (SELECT jsonb_object_agg(id, k) FROM b WHERE b.v = a.v) FROM a",

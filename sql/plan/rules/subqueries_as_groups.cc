@@ -67,9 +67,12 @@ ExprPtr join_groups(Query& q, Expr& e) {
       joinable &= !x.aggregate || (hypothetical_aggregate(x.aggregate->info->name) == nullptr &&
                                    !aggregate_may_fail(x));
     });
+  std::vector<const Expr*> all;
+  all.reserve(conditions.size());
+  for (const ExprPtr& c : conditions) all.push_back(c.get());
   for (ExprPtr& c : conditions) {
     const std::optional<size_t> side = inner_side(*c);
-    joinable = joinable && (side ? !is_indexed(inner, *c->args[*side])
+    joinable = joinable && (side ? !is_indexed(inner, *c->args[*side], all)
                                  : relations_at(c, 1).empty() && never_fails(*c));
   }
   joinable = joinable && relations_at(inner, 1).empty();
