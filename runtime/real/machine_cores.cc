@@ -1,8 +1,10 @@
 #include "runtime/real/machine_cores.h"
 
 #include <sched.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <fstream>
 #include <string>
 
@@ -52,6 +54,21 @@ std::vector<int> allowed_cpus() {
     if (CPU_ISSET(cpu, &set)) cpus.push_back(cpu);
   }
   return cpus;
+}
+
+double idle_seconds(const std::vector<int>& cpus) {
+  std::ifstream statistics("/proc/stat");
+  double ticks = 0;
+  for (std::string line; std::getline(statistics, line) && line.starts_with("cpu");) {
+    int cpu = 0;
+    double idle = 0, waiting_for_disk = 0;
+    if (line[3] != ' ' &&
+        std::sscanf(line.c_str(), "cpu%d %*f %*f %*f %lf %lf", &cpu, &idle, &waiting_for_disk) ==
+            3 &&
+        std::ranges::binary_search(cpus, cpu))
+      ticks += idle + waiting_for_disk;
+  }
+  return ticks / static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
 }  // namespace quorate::runtime

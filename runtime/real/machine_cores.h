@@ -10,5 +10,7 @@ namespace quorate::runtime {
 uint32_t machine_cores();
 // The processors of the calling thread's affinity mask.
 std::vector<int> allowed_cpus();
+// For how long these processors have had nothing to run, in all. Zero if the system does not tell.
+double idle_seconds(const std::vector<int>& cpus);
 
 }  // namespace quorate::runtime

@@ -9,6 +9,10 @@ namespace quorate::runtime {
 namespace {
 
 constexpr double kBusyThread = 0.6;
+// More threads are tried from the first number of free cores on. They go at once when fewer than the
+// second are free, and they spend the given share of their busy time waiting for one.
+constexpr double kFreeCoresLeast = 0.6, kFreeCoresOfFullMachine = 0.25, kWaitingShareMost = 0.35;
+constexpr double kShareOfNewWindow = 0.2;
 // More threads stay from this ratio of rates on. Work that stays on the store's thread then costs
 // wakes, so leaving that thread must gain at least the second number times the share of such work.
 constexpr double kGain = 1.03, kGainPerStoreShare = 0.4;
@@ -44,6 +48,10 @@ const char* Placement::decide(const Window& w) {
   if (reactors_ > 0 && w.store_busy + w.sessions_busy > 0)
     store_share_ = w.store_busy / (w.store_busy + w.sessions_busy);
   if (before_trial_) return judge(w);
+  const double all_busy = w.store_busy + w.sessions_busy;
+  free_cores_ += kShareOfNewWindow * (w.free_cores - free_cores_);
+  waiting_share_ +=
+      kShareOfNewWindow * ((all_busy > 0 ? w.waiting / all_busy : 0) - waiting_share_);
   const double last_rate = std::exchange(last_rate_, w.rate);
   if (!rates_within(kOtherLoad, w.rate, judged_rate_) &&
       !rates_within(kOtherLoad, last_rate, judged_rate_))
@@ -57,11 +65,18 @@ const char* Placement::decide(const Window& w) {
     steps_.erase(fewer);
     return "the load has fallen";
   }
+  if (reactors_ > 0 && free_cores_ < kFreeCoresOfFullMachine &&
+      waiting_share_ > kWaitingShareMost) {
+    reactors_ = fewer;
+    steps_[fewer].record(1 / kOtherLoad, w.end);
+    waiting_share_ = 0;
+    return "the threads wait for a processor";
+  }
   if (roomy || !rates_within(kSteady, w.rate, last_rate)) return nullptr;
   const double rate = (w.rate + last_rate) / 2;
   const double busy = reactors_ == 0 ? w.store_busy : w.sessions_busy / reactors_;
   if (reactors_ < limit_ && w.clients > std::max(reactors_, 1u) && busy >= kBusyThread &&
-      w.end >= steps_[reactors_].next_trial) {
+      free_cores_ >= kFreeCoresLeast && w.end >= steps_[reactors_].next_trial) {
     begin_trial(std::clamp(2 * reactors_, 2u, limit_), rate);
     return "trying more threads";
   }

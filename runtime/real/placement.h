@@ -1,7 +1,8 @@
 // Over how many session reactors a node spreads its sessions: 0, 2, 4, 8, ... up to a limit.
 //
-// More threads cost wakes, and can make a node slower. So each step between two numbers is measured:
-// a trial runs one window on its other side and compares the rates. Trials go up when the sessions'
+// More threads cost wakes, so they come only where a core is free, and go when they wait for a
+// processor. Even then they can make a node slower. So each step between two numbers is measured: a
+// trial runs one window on its other side and compares the rates. Trials go up when the sessions'
 // threads are busy, and down now and then, since the load changes.
 //
 // One window is noisy. So a step's gain is averaged over its trials, which follow each other quickly
@@ -23,6 +24,8 @@ class Placement {
     double rate = 0;  // transactions a second
     size_t clients = 0;
     double store_busy = 0, sessions_busy = 0;  // in threads that run or are ready to
+    double waiting = 0;                        // the part of both that is only ready
+    double free_cores = 0;                     // that the process may use, and nobody does
   };
   // A thread that is busy for less of its time has room.
   static constexpr double kRoomy = 0.4;
@@ -50,6 +53,8 @@ class Placement {
   double judged_rate_ = 0;  // before the running trial, or of the last one's winner
   double store_share_ = 0;  // of all work, when sessions were last spread
   bool was_roomy_ = false;
+  // Averages over the last windows, since one alone is noisy.
+  double free_cores_ = 0, waiting_share_ = 0;
   std::map<uint32_t, Step> steps_;  // for the present load, by their lower number
 };
 

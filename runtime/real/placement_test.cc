@@ -20,7 +20,8 @@ struct PlacedNode {
       ++spent[n];
       now = now + std::chrono::milliseconds(150);
       const double rate = rates.at(n) * std::pow(noise, 2 * random.uniform() - 1);
-      placement.decide({now, rate, clients, n == 0 ? busy : store_busy, busy * n});
+      placement.decide({now, rate, clients, n == 0 ? busy : store_busy, busy * n,
+                        waiting * busy * std::max(n, 1u), free_cores});
     }
     return spent;
   }
@@ -29,7 +30,8 @@ struct PlacedNode {
   Instant now{std::chrono::hours(1)};
   size_t clients = 32;
   double busy = 1, store_busy = 0;  // the latter while sessions are spread
-  double noise = 1;                 // a window's rate is off by up to this factor
+  double waiting = 0, free_cores = 4;
+  double noise = 1;  // a window's rate is off by up to this factor
 };
 
 const std::map<uint32_t, double> kScales = {{0, 100}, {2, 190}, {4, 350}, {6, 500}};
@@ -73,6 +75,15 @@ TEST(Placement, noise_seldom_keeps_it_on_the_wrong_side) {
     }
     EXPECT_GT(right, 8500) << with_two;
   }
+}
+
+TEST(Placement, spreads_only_where_a_core_is_free_and_folds_when_threads_wait) {
+  PlacedNode node{.waiting = 0.5, .free_cores = 0.2};
+  EXPECT_EQ(node.run(1000, kScales)[0], 1000);
+  node.free_cores = 2;
+  EXPECT_GT(node.run(1000, kScales)[6], 900);
+  node.free_cores = 0;
+  EXPECT_GT(node.run(1000, kScales)[0], 950);
 }
 
 TEST(Placement, needs_a_busy_thread_and_several_clients) {

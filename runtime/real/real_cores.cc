@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <pthread.h>
 
+#include <ctime>
 #include <future>
 #include <thread>
 
@@ -101,6 +102,8 @@ RealCores::RealCores(Env& env, Reactor& store, HelperPool& helpers, HelperPool& 
       background_(background),
       options_(std::move(options)),
       cpus_(cpus_to_bind(options_.cores)),
+      allowed_cpus_(allowed_cpus()),
+      quota_(machine_cores()),
       placement_(options_.cores) {
   CHECK(options_.cores >= 2 && options_.cores <= kCoresMax);
 }
@@ -125,13 +128,25 @@ void RealCores::stop(CoreId core, Callback last) {
 }
 
 RealCores::Reading RealCores::read(ClientLoad load) const {
-  Reading r{store_.now(), load, store_load_->seconds()};
-  for (const auto& t : threads_) r.sessions += t->load->seconds();
+  const ThreadLoad::Times store = store_load_->times();
+  Reading r{store_.now(),
+            load,
+            store.ran + store.waited,
+            0,
+            store.waited,
+            static_cast<double>(std::clock()) / CLOCKS_PER_SEC};
+  for (const auto& t : threads_) {
+    const ThreadLoad::Times times = t->load->times();
+    r.sessions += times.ran + times.waited;
+    r.waited += times.waited;
+  }
   return r;
 }
 
 Task<Placement::Window> RealCores::measure(const std::function<ClientLoad()>* load) {
   const Reading first = read((*load)());
+  // The system takes long to tell this, so a quiet node does not ask.
+  const double idle = was_busy_ ? idle_seconds(allowed_cpus_) : 0;
   for (;;) {
     (void)co_await sleep_for(store_, kWindowStep);
     const Reading now = read((*load)());
@@ -145,6 +160,12 @@ Task<Placement::Window> RealCores::measure(const std::function<ClientLoad()>* lo
     w.sessions_busy = (now.sessions - first.sessions) / seconds;
     const bool busy = w.store_busy + w.sessions_busy >= Placement::kRoomy;
     if (busy && finished < kWindowTransactions && now.at - first.at < kWindowMost) continue;
+    w.waiting = (now.waited - first.waited) / seconds;
+    w.free_cores = quota_ - (now.process - first.process) / seconds;
+    if (!std::exchange(was_busy_, busy))
+      w.free_cores = 0;
+    else if (idle > 0)
+      w.free_cores = std::min(w.free_cores, (idle_seconds(allowed_cpus_) - idle) / seconds);
     co_return w;
   }
 }

@@ -32,7 +32,8 @@ class RealCores final : public Cores {
   struct Reading {
     Instant at;
     ClientLoad load;
-    double store = 0, sessions = 0;
+    double store = 0, sessions = 0, waited = 0;
+    double process = 0;  // the processor time of all its threads
   };
   Reading read(ClientLoad load) const;
   Task<Placement::Window> measure(const std::function<ClientLoad()>* load);
@@ -42,7 +43,10 @@ class RealCores final : public Cores {
   HelperPool &helpers_, &background_;
   const RealEnvOptions options_;
   const std::vector<int> cpus_;  // see Spread
+  const std::vector<int> allowed_cpus_;
+  const uint32_t quota_;  // of cores
   Placement placement_;
+  bool was_busy_ = false;                 // in the last window
   std::optional<ThreadLoad> store_load_;  // made on the store's thread
   std::vector<std::unique_ptr<Thread>> threads_;
 };

@@ -11,10 +11,12 @@ class ThreadLoad {
  public:
   // Of the calling thread. Any thread may read it while that one lives.
   ThreadLoad();
-  // The time that it has run or been ready to. A thread that shares a processor with its clients
-  // runs for little more than half of the time, and is the bottleneck all the same. Where the kernel
-  // does not count waits: the time that it has run.
-  double seconds() const;
+  // In seconds. A thread that shares a processor with its clients runs for little more than half of
+  // the time, and is the bottleneck all the same. Where the kernel does not count waits, they are zero.
+  struct Times {
+    double ran = 0, waited = 0;
+  };
+  Times times() const;
 
  private:
   const pthread_t thread_;
