@@ -15,9 +15,6 @@ constexpr size_t kDamagedMax = 16;  // told of a checkpoint
 // After so many rows a checkpoint asks again whether a stored row lies between the next ones.
 constexpr size_t kRowsLookedAhead = 64;
 
-// What a row's entry of history counts for in a sweep, which holds the keys that it will remove.
-size_t sweep_weight(BytesView key) { return 1 + key.size() / 512; }
-
 void note_damaged(BytesView stored, CheckpointOutput& output) {
   if (output.damaged.size() < kDamagedMax) output.damaged.emplace_back(stored);
 }

@@ -35,9 +35,13 @@ struct CheckpointOutput {
   BucketChanges buckets;
   size_t rows_written = 0;
   size_t history_written = 0;  // entries
+  uint64_t major_faults = 0;
   std::vector<GcThresholds::Sweep> sweeps;
   std::vector<Bytes> damaged;  // stored rows that were; not all of very many
 };
+
+// What a row's entry of history counts for in a sweep, which holds the keys that it will remove.
+inline size_t sweep_weight(BytesView key) { return 1 + key.size() / 512; }
 
 Status write_checkpoint(const CheckpointInput& input, CheckpointWriter& writer,
                         CheckpointOutput& output);

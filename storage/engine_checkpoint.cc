@@ -128,10 +128,12 @@ runtime::Task<Result<size_t>> EngineImpl::write_frozen() {
     part->rows_until = next = memtable->row_at(rank);
     const double share = 1 - kSweepShare - (next == nullptr ? 0 : kSealShare);
     pace_.step(share * share_done(rank, memtable->versioned_rows()), env_.executor->now());
+    co_await prefetcher_.fetch_rows(part->rows_from, part->rows_until);
     if (next == nullptr || options_.planted.has<"seal_before_rows">()) {
-      part->seal = log_->changes_for_checkpoint();
       part->sweep_entries = std::min(sweep_left, part_sweep);
       sweep_left -= part->sweep_entries;
+      co_await prefetch_sweep(part->sweep_entries);
+      part->seal = log_->changes_for_checkpoint();
     }
     MARK_IF(next != nullptr, "storage: a checkpoint writes rows ahead of its seal");
     CO_ASSIGN_OR_RETURN(const size_t history, co_await write_part(std::move(part)));
@@ -147,10 +149,15 @@ runtime::Task<void> EngineImpl::sweep(size_t entries) {
     part->sweep_entries = std::min(entries - done, kSweepEntriesPerRow * options_.checkpoint_rows);
     done += part->sweep_entries;
     pace_.step(1 - kSweepShare * (1 - share_done(done, entries)), env_.executor->now());
+    co_await prefetch_sweep(part->sweep_entries);
     const Result<size_t> swept = co_await write_part(std::move(part));
     // The checkpoint stands without it.
     if (!swept.ok()) break;
   }
+}
+
+runtime::Task<void> EngineImpl::prefetch_sweep(size_t entries) {
+  return prefetcher_.fetch_swept(thresholds_.due_sweeps(entries), entries);
 }
 
 // Gives the number of history entries that it wrote.
@@ -160,9 +167,13 @@ runtime::Task<Result<size_t>> EngineImpl::write_part(std::shared_ptr<CheckpointI
   input->stores_times = options_.may_store_times();
   input->planted = options_.planted;
   auto output = std::make_shared<CheckpointOutput>();
-  auto fill = [input, output, blocks = options_.may_store_blocks()](CheckpointWriter& w) {
+  auto fill = [input, output, blocks = options_.may_store_blocks(),
+               faults = options_.major_faults](CheckpointWriter& w) {
     if (blocks) w.allow_blocks();
-    return write_checkpoint(*input, w, *output);
+    const uint64_t before = faults();
+    Status filled = write_checkpoint(*input, w, *output);
+    output->major_faults = faults() - before;
+    return filled;
   };
   raises_.emplace();
   Status written = co_await checkpoint_->write(std::move(fill));
@@ -178,6 +189,8 @@ runtime::Task<Result<size_t>> EngineImpl::write_part(std::shared_ptr<CheckpointI
   }
   renew_readers();
   apply_changes(output->buckets, buckets_);
+  prefetcher_.note_part(output->major_faults);
+  counters_.checkpoint_faults.add(output->major_faults);
   counters_.rows.add(output->rows_written);
   counters_.history.add(output->history_written);
   if (damaged_.empty()) damaged_ = std::move(output->damaged);

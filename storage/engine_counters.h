@@ -31,6 +31,9 @@ struct EngineCounters {
       all.counter("quorate_prefetches_total", "Requests whose rows a reader thread touched first");
   Counter& detached_reads =
       all.counter("quorate_detached_scans_total", "Parts of large scans that a reader thread read");
+  Counter& checkpoint_faults =
+      all.counter("quorate_checkpoint_major_faults_total",
+                  "Times that the writer of checkpoints waited for a page from the disk");
   Counter& major_faults = all.counter("quorate_store_major_faults_total",
                                       "Waits of the store's thread for a page from the disk");
 };

@@ -118,6 +118,7 @@ class EngineImpl : public Engine {
   void freeze();
   runtime::Task<Result<size_t>> write_frozen();
   runtime::Task<void> sweep(size_t entries);
+  runtime::Task<void> prefetch_sweep(size_t entries);
   runtime::Task<Status> flush();      // with the turn
   runtime::Task<Status> flush_all();  // the same, of both memtables
   runtime::Task<void> return_space();

@@ -75,6 +75,26 @@ TEST_F(EngineSchedule, a_large_memtable_rests_until_it_needs_no_history) {
   EXPECT_EQ(metric("checkpoint_history_rows_total"), 0u);
 }
 
+TEST_F(EngineSchedule, readers_go_ahead_of_a_checkpoint_only_while_it_meets_faults) {
+  // The writer and each reader look at their faults twice.
+  static uint64_t looks = 0, faults = 0, faults_between_looks = 0;
+  s.options.major_faults = [] { return ++looks, faults += faults_between_looks; };
+  ASSERT_TRUE(s.open().ok());
+  const auto readers_of_checkpoint = [this] {
+    write(0, 100);
+    looks = 0;
+    EXPECT_TRUE(s.checkpoint().ok());
+    return looks / 2 - 1;
+  };
+  EXPECT_EQ(readers_of_checkpoint(), 0u);
+  faults_between_looks = 100;
+  readers_of_checkpoint();
+  EXPECT_GE(readers_of_checkpoint(), 16u);
+  faults_between_looks = 0;
+  for (int i = 0; i < 10; ++i) readers_of_checkpoint();
+  EXPECT_EQ(readers_of_checkpoint(), 0u);
+}
+
 TEST_F(EngineSchedule, a_threshold_that_stays_gets_its_history) {
   open_large();
   overfill();

@@ -2,9 +2,12 @@
 
 #include <absl/cleanup/cleanup.h>
 
+#include <numeric>
+
 #include "base/crc32c.h"
 #include "base/limits.h"
 #include "runtime/store_lock.h"
+#include "storage/checkpoint.h"
 #include "storage/engine_format.h"
 
 namespace quorate::storage {
@@ -16,6 +19,11 @@ constexpr uint32_t kRequestsPerLook = 64, kFaultsOfColdLook = 12;
 constexpr uint64_t kColdStoreBytesLeast = 64u << 20;
 // A fetch costs two wakes. That pays while one in so many meets a fault.
 constexpr uint64_t kFetchesPerFault = 8, kFetchCreditMax = 256;
+// A reader costs two wakes, so it gets at least so many reads of a request.
+constexpr size_t kReadsAReader = 3, kReadersOfRequestMax = 8;
+// The other readers are left to clients.
+constexpr size_t kReadersOfCheckpoint = runtime::Disk::kReadersMax / 2;
+constexpr uint64_t kFaultsOfColdPart = 32;
 constexpr size_t kRecentReads = 1u << 16;
 constexpr size_t kTouchedBytesMax = 8 * limits::kScanBytesMax;  // of one span
 
@@ -51,6 +59,26 @@ void touch_rows(CheckpointReader& reader, const Prefetcher::Read& read) {
   }
 }
 
+// The rows that have history in these spans, as far as a sweep of so many entries comes.
+std::vector<Bytes> rows_with_history(CheckpointReader& reader,
+                                     const std::vector<GcThresholds::Sweep>& sweeps,
+                                     size_t entries) {
+  std::vector<Bytes> rows;
+  const std::unique_ptr<CheckpointCursor> cursor = reader.cursor();
+  for (const GcThresholds::Sweep& sweep : sweeps) {
+    BytesView row;
+    Timestamp ts;
+    for (bool more = entries > 0 && cursor->seek(StoredKey(kHistory, sweep.span.start));
+         more && entries > 0 && parse_history_key(cursor->key(), row, ts) &&
+         (sweep.span.end.empty() || row < sweep.span.end);
+         more = cursor->next()) {
+      entries -= std::min(entries, sweep_weight(row));
+      if (rows.empty() || rows.back() != row) rows.emplace_back(row);
+    }
+  }
+  return rows;
+}
+
 }  // namespace
 
 Prefetcher::Prefetcher(runtime::Env& env, const EngineOptions& options, CheckpointStore& store,
@@ -62,6 +90,7 @@ Prefetcher::Prefetcher(runtime::Env& env, const EngineOptions& options, Checkpoi
       cold_(options.always_cold),
       watches_(options.session_reactors + 1),
       credit_(kFetchCreditMax),
+      cold_parts_(options.always_cold),
       readers_(*env.executor, runtime::Disk::kReadersMax),
       scope_(*env.executor) {}
 
@@ -96,17 +125,9 @@ runtime::Task<void> Prefetcher::fetch(std::vector<Read> reads, runtime::CancelTo
 
 runtime::Task<void> Prefetcher::run(std::vector<Read> reads, std::shared_ptr<runtime::Event> done,
                                     runtime::Instant deadline) {
-  const Status admitted = co_await readers_.acquire(1, {}, deadline);
-  if (!admitted.ok()) co_return;
-  const absl::Cleanup leave = [this] { readers_.release(1); };
-  const std::unique_ptr<CheckpointReader> reader = store_.read();
-  uint64_t faults = 0;
-  runtime::Callback work = [&reads, &reader, &faults, faults_now = options_.major_faults] {
-    const uint64_t before = faults_now();
-    for (const Read& read : reads) touch_rows(*reader, read);
-    faults = faults_now() - before;
-  };
-  co_await env_.disk->run_reading(std::move(work));
+  const size_t threads = std::clamp<size_t>(reads.size() / kReadsAReader, 1, kReadersOfRequestMax);
+  Touch touch = [&reads](CheckpointReader& reader, size_t i) { touch_rows(reader, reads[i]); };
+  const uint64_t faults = co_await touch_all(reads.size(), threads, std::move(touch), deadline);
   marks_.resize(kRecentReads);
   for (const Read& read : reads) {
     const uint32_t mark = mark_of(read);
@@ -114,6 +135,68 @@ runtime::Task<void> Prefetcher::run(std::vector<Read> reads, std::shared_ptr<run
   }
   note_fetch(faults);
   done->set();
+}
+
+runtime::Task<uint64_t> Prefetcher::touch_all(size_t count, size_t threads, Touch touch,
+                                              runtime::Instant deadline) {
+  threads = std::min(threads, count);
+  std::vector<runtime::Task<uint64_t>> parts;
+  parts.reserve(threads);
+  for (size_t i = 0; i < threads; ++i)
+    parts.push_back(touch_some(count * i / threads, count * (i + 1) / threads, &touch, deadline));
+  auto touching = runtime::when_all(*env_.executor, std::move(parts));
+  const std::vector<uint64_t> faults = co_await touching;
+  co_return std::accumulate(faults.begin(), faults.end(), uint64_t{0});
+}
+
+runtime::Task<uint64_t> Prefetcher::touch_some(size_t from, size_t until, const Touch* touch,
+                                               runtime::Instant deadline) {
+  const Status admitted = co_await readers_.acquire(1, {}, deadline);
+  if (!admitted.ok()) co_return 0;
+  const absl::Cleanup leave = [this] { readers_.release(1); };
+  const std::unique_ptr<CheckpointReader> reader = store_.read();
+  uint64_t faults = 0;
+  runtime::Callback work = [&, faults_now = options_.major_faults] {
+    const uint64_t before = faults_now();
+    for (size_t i = from; i < until; ++i) (*touch)(*reader, i);
+    faults = faults_now() - before;
+  };
+  co_await env_.disk->run_reading(std::move(work));
+  co_return faults;
+}
+
+runtime::Task<void> Prefetcher::fetch_rows(const MemRow* from, const MemRow* until) {
+  if (!cold_parts_) co_return;
+  std::vector<BytesView> rows;
+  for (const MemRow* row = from; row != until; row = row->next) rows.push_back(row->key);
+  Touch touch = [&rows](CheckpointReader& reader, size_t i) {
+    if (const auto value = reader.get(StoredKey(Keyspace::kRow, rows[i]))) {
+      touch_pages(*value);
+      (void)reader.peek(StoredKey(rows[i], Timestamp::max()));  // where its history goes
+    }
+  };
+  part_faults_ += co_await touch_all(rows.size(), kReadersOfCheckpoint, std::move(touch));
+}
+
+runtime::Task<void> Prefetcher::fetch_swept(std::vector<GcThresholds::Sweep> sweeps,
+                                            size_t entries) {
+  if (!cold_parts_) co_return;
+  std::vector<Bytes> rows;
+  Touch list = [&](CheckpointReader& reader, size_t) {
+    rows = rows_with_history(reader, sweeps, entries);
+  };
+  part_faults_ += co_await touch_all(1, 1, std::move(list));
+  Touch touch = [&rows](CheckpointReader& reader, size_t i) {
+    if (const auto value = reader.get(StoredKey(Keyspace::kRow, rows[i]))) touch_pages(*value);
+  };
+  part_faults_ += co_await touch_all(rows.size(), kReadersOfCheckpoint, std::move(touch));
+}
+
+// The pages of one part, such as new rows, may all be in memory although those of the next are not.
+void Prefetcher::note_part(uint64_t faults) {
+  part_faults_ += faults;
+  cold_parts_ = options_.always_cold || part_faults_ >= kFaultsOfColdPart;
+  part_faults_ /= 2;
 }
 
 void Prefetcher::note_fetch(uint64_t faults) {

@@ -4,6 +4,9 @@
 // serves. So once reactors meet faults the store is cold: a request first has a reader thread touch
 // its rows, unless they were touched lately. When the readers meet no more faults, that ends.
 //
+// A checkpoint has one writer, which would wait for each page in turn. So while it meets faults, many
+// readers touch the pages of each part before that is written.
+//
 // Nothing that a reader finds is used, so no result depends on any of this.
 #pragma once
 
@@ -11,6 +14,8 @@
 
 #include "runtime/sync.h"
 #include "storage/engine.h"
+#include "storage/gc_thresholds.h"
+#include "storage/memtable/mem_row.h"
 
 namespace quorate::storage {
 
@@ -36,6 +41,11 @@ class Prefetcher {
   // Returns when the pages are in memory, or at the deadline, or when cancelled.
   runtime::Task<void> fetch(std::vector<Read> reads, runtime::CancelToken token,
                             runtime::Instant deadline);
+  // For a part of a checkpoint: the rows that it writes, and those whose history it sweeps.
+  runtime::Task<void> fetch_rows(const MemRow* from, const MemRow* until);
+  runtime::Task<void> fetch_swept(std::vector<GcThresholds::Sweep> sweeps, size_t entries);
+  // After each part, with the faults that its writer has met.
+  void note_part(uint64_t faults);
   // Every few seconds: the kernel may have taken back what was touched before.
   void forget();
 
@@ -47,6 +57,12 @@ class Prefetcher {
   bool has_mark(uint32_t mark) const;
   runtime::Task<void> run(std::vector<Read> reads, std::shared_ptr<runtime::Event> done,
                           runtime::Instant deadline);
+  // Calls `touch` for each number below `count`, on up to `threads` readers. Gives their faults.
+  using Touch = std::function<void(CheckpointReader&, size_t)>;
+  runtime::Task<uint64_t> touch_all(size_t count, size_t threads, Touch touch,
+                                    runtime::Instant deadline = runtime::Instant::never());
+  runtime::Task<uint64_t> touch_some(size_t from, size_t until, const Touch* touch,
+                                     runtime::Instant deadline);
   void note_fetch(uint64_t faults);
   void spend(uint64_t credit);
 
@@ -58,6 +74,8 @@ class Prefetcher {
   std::vector<Watch> watches_;   // by runtime::CoreId
   std::vector<uint32_t> marks_;  // hashes of recent reads
   uint64_t credit_ = 0;          // fetches without a fault that end the cold
+  uint64_t part_faults_ = 0;     // of the readers for the present part of a checkpoint
+  bool cold_parts_;
   runtime::Semaphore readers_;
   runtime::TaskScope scope_;
 };
