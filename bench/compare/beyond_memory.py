@@ -6,12 +6,9 @@ beside other clients that read the same rows, and beside as many that read all r
 """
 
 import argparse
-import contextlib
-import os
 import re
 import statistics
 import tempfile
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -25,28 +22,6 @@ SETUP = ["CREATE TABLE big (id int PRIMARY KEY, k int, c text)",
          "CREATE TABLE small (id int PRIMARY KEY, n int)",
          "INSERT INTO small SELECT i, 0 FROM generate_series(1, 100) i",
          "INSERT INTO big SELECT i, i, repeat(md5(i::text), 15) FROM generate_series(1, {rows}) i"]
-
-
-@contextlib.contextmanager
-def memory_cgroup(limit: int) -> Iterator[Path]:
-    own = re.search(r"^\d+:memory:/(.*)$", Path("/proc/self/cgroup").read_text(), re.MULTILINE)
-    parent = Path("/sys/fs/cgroup/memory", own[1]) if own else Path("/sys/fs/cgroup")
-    path = parent / f"quorate-bench-{os.getpid()}"
-    path.mkdir()
-    try:
-        (path / ("memory.limit_in_bytes" if own else "memory.max")).write_text(str(limit))
-        yield path
-    finally:
-        path.rmdir()
-
-
-def evict(directory: str) -> int:
-    """Takes the files out of the page cache. Gives the size of the largest one, which is LMDB's."""
-    files = [path for path in Path(directory).rglob("*") if path.is_file()]
-    for path in files:
-        with path.open("rb") as file:
-            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
-    return max(512 * path.stat().st_blocks for path in files)
 
 
 def pgbench(system: systems.System, script: str, seconds: int, *more: str) -> str:
@@ -90,8 +65,8 @@ def main() -> None:
             system.sql(sql.format(rows=args.rows))
         command, log, _ = system.launched[system.pids()[0]]
         system.stop()
-        size = evict(system.directory)
-        with memory_cgroup(size // 4) as cgroup:
+        size = systems.evict(system.directory)
+        with systems.memory_cgroup(size // 4) as cgroup:
             try:
                 system.launch(["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(cgroup / "cgroup.procs"), *command], log)
                 system.wait_for_sql()

@@ -1,4 +1,4 @@
-"""The systems under comparison: each starts from nothing in a directory, listens, and can be stopped.
+"""The systems under comparison: each starts in a directory, with the data that is there, listens, and can be stopped.
 
 Every system knows its process ids, so that what its servers spent in CPU time can be read from /proc.
 Durability is equal everywhere: every commit waits for fdatasync (PostgreSQL's fsync and full_page_writes at
@@ -9,6 +9,7 @@ import argparse
 import collections
 import contextlib
 import glob
+import json
 import os
 import pwd
 import re
@@ -18,6 +19,8 @@ import subprocess
 import tempfile
 import time
 import urllib.request
+from collections.abc import Iterator
+from pathlib import Path
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.path.abspath(os.environ.get("QUORATE_BUILD_DIR") or os.path.join(TOP, "build"))
@@ -84,6 +87,28 @@ def enter_cgroup():
     return "NO CPU CGROUP COULD BE MADE: autogrouping favours systems with many processes"
 
 
+@contextlib.contextmanager
+def memory_cgroup(limit: int, name: str = "") -> Iterator[Path]:
+    own = re.search(r"^\d+:memory:/(.*)$", Path("/proc/self/cgroup").read_text(), re.MULTILINE)
+    parent = Path("/sys/fs/cgroup/memory", own[1]) if own else Path("/sys/fs/cgroup")
+    path = parent / f"quorate-bench-{os.getpid()}{name}"
+    path.mkdir()
+    try:
+        (path / ("memory.limit_in_bytes" if own else "memory.max")).write_text(str(limit))
+        yield path
+    finally:
+        path.rmdir()
+
+
+def evict(directory: str) -> int:
+    """Takes the files out of the page cache. Gives the size of the largest one, which is LMDB's."""
+    files = [path for path in Path(directory).rglob("*") if path.is_file()]
+    for path in files:
+        with path.open("rb") as file:
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+    return max(512 * path.stat().st_blocks for path in files)
+
+
 def tree(pids):
     """The processes and all their descendants that are alive now."""
     children = {}
@@ -131,6 +156,17 @@ class System:
         self.ports = []
         self.processes = []
         self.launched = {}  # pid -> what spawn() was given
+        self.cgroups: list[Path] = []  # if there are any, each server runs in the next one
+
+    def port(self, name: str) -> int:
+        """A free one, and the same at each start in this directory."""
+        file = Path(self.directory, "ports.json")
+        ports: dict[str, int] = json.loads(file.read_text()) if file.exists() else {}
+        while name not in ports:
+            if (port := free_port()) not in ports.values():
+                ports[name] = port
+        file.write_text(json.dumps(ports))
+        return ports[name]
 
     def urls(self):
         return ",".join(f"postgresql://{self.user}@127.0.0.1:{p}/{self.database}" for p in self.ports)
@@ -151,6 +187,11 @@ class System:
 
     def launch(self, command, log, user=None):
         """Starts a server process; `kill` and `restart` know it by its place in `processes`."""
+        if self.cgroups:
+            # From its first instruction on, since a node sizes its buffers by the limit.
+            enter = f'echo $$ >"{self.cgroups[len(self.processes)]}/cgroup.procs" && exec "$@"'
+            as_user = ["setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups"] if user else []
+            command, user = ["sh", "-c", enter, "sh", *as_user, *command], None
         process = self.spawn(command, log, user)
         self.processes.append(process)
         return process
@@ -204,7 +245,7 @@ class System:
                 p.send_signal(self.stop_signal)
         for p in self.processes:
             try:
-                p.wait(20)
+                p.wait(120)
             except subprocess.TimeoutExpired:
                 p.kill()
                 p.wait()
@@ -219,6 +260,7 @@ class Postgres(System):
     user = "postgres"
     isolation = "read committed"
     stop_signal = signal.SIGINT  # a fast shutdown: clients are cut off
+    shared_buffers = "1GB"
 
     def __init__(self, directory, standbys=0, serializable=False):
         self.standbys = standbys
@@ -239,7 +281,7 @@ class Postgres(System):
     def settings(self, port):
         given = {
             "port": port, "unix_socket_directories": self.directory, "listen_addresses": "127.0.0.1",
-            "max_connections": 300, "shared_buffers": LOCKED or "1GB", "max_wal_size": "4GB", "wal_level": "replica",
+            "max_connections": 300, "shared_buffers": LOCKED or self.shared_buffers, "max_wal_size": "4GB", "wal_level": "replica",
             "max_wal_senders": 10, "hot_standby": "on", "default_transaction_isolation": self.level,
         }
         return [x for k, v in given.items() for x in ("-c", f"{k}={v}")]
@@ -250,26 +292,27 @@ class Postgres(System):
             entry = pwd.getpwnam("postgres")
             os.chown(self.directory, entry.pw_uid, entry.pw_gid)
         data = os.path.join(self.directory, "data")
-        self.run(os.path.join(self.bin, "initdb"), "-D", data, "-U", "postgres", "-A", "trust", "--no-sync")
-        self.ports = [free_port()]
+        self.ports = [self.port("primary")]
         names = [f"standby{i}" for i in range(self.standbys)]
+        if not os.path.exists(data):
+            self.create(data, names)
         more = ["-c", "synchronous_standby_names=ANY 1 (*)"] if names else []
-        # Until a standby streams, a commit waits for ever: so the base backups are taken before it is asked for.
-        first = self.postgres(data, self.ports[0], [])
-        wait_for_port(self.ports[0], process=first)
-        self.wait_for_sql()
+        wait_for_port(self.ports[0], process=self.postgres(data, self.ports[0], more))
         for n in names:
+            wait_for_port(self.port(n), process=self.postgres(os.path.join(self.directory, n), self.port(n), []))
+        self.wait_for_sql()
+
+    def create(self, data: str, standbys: list[str]) -> None:
+        self.run(os.path.join(self.bin, "initdb"), "-D", data, "-U", "postgres", "-A", "trust", "--no-sync")
+        if not standbys:
+            return
+        # Until a standby streams, a commit waits for ever: so the base backups are taken before it is asked for.
+        wait_for_port(self.ports[0], process=self.postgres(data, self.ports[0], []))
+        self.wait_for_sql()
+        for n in standbys:
             self.run(os.path.join(self.bin, "pg_basebackup"), "-D", os.path.join(self.directory, n), "-R", "-X", "stream",
-                     "-c", "fast", "-d", f"host=127.0.0.1 port={self.ports[0]} user=postgres application_name={n}")
-        if names:
-            first.send_signal(self.stop_signal)
-            first.wait()
-            self.processes.remove(first)
-            wait_for_port(self.ports[0], process=self.postgres(data, self.ports[0], more))
-            for n in names:
-                port = free_port()
-                wait_for_port(port, process=self.postgres(os.path.join(self.directory, n), port, []))
-            self.wait_for_sql()
+                     "-C", "-S", n, "-c", "fast", "-d", f"host=127.0.0.1 port={self.ports[0]} user=postgres application_name={n}")
+        self.stop()
 
     def postgres(self, data, port, more):
         command = [os.path.join(self.bin, "postgres"), "-D", data] + self.settings(port) + more
@@ -289,16 +332,17 @@ class Quorate(System):
 
     def start(self):
         os.makedirs(self.directory, exist_ok=True)
-        self.ports = [free_port() for _ in range(self.nodes)]
-        rpc = [f"127.0.0.1:{free_port()}" for _ in range(self.nodes)]
-        self.http = [f"127.0.0.1:{free_port()}" for _ in range(self.nodes)]
+        is_new = not os.path.exists(os.path.join(self.directory, "node0"))
+        self.ports = [self.port(f"sql{i}") for i in range(self.nodes)]
+        rpc = [f"127.0.0.1:{self.port(f'rpc{i}')}" for i in range(self.nodes)]
+        self.http = [f"127.0.0.1:{self.port(f'http{i}')}" for i in range(self.nodes)]
         for i in range(self.nodes):
             how = ["--single"] if self.nodes == 1 else ["--join", rpc[0]]
             command = [self.binary, "start", "--data", os.path.join(self.directory, f"node{i}"),
                        "--sql", f"127.0.0.1:{self.ports[i]}", "--rpc", rpc[i], "--http", self.http[i]] + how
             command += ["--lock-pages", LOCKED] if LOCKED else []
             self.launch(command, f"node{i}.log")
-        if self.nodes > 1:
+        if self.nodes > 1 and is_new:
             self.initialize(rpc[0])
         for port, process in zip(self.ports, self.processes):
             wait_for_port(port, process=process)
