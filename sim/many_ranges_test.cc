@@ -120,9 +120,7 @@ TEST_F(ManyRangesTest, an_idle_range_gets_one_entry_for_a_restarted_follower) {
 }
 
 TEST_F(ManyRangesTest, a_written_range_does_not_wait_for_its_turn) {
-  // A step that always follows a Raft tick would never find the only replica awake.
-  form_quick(
-      1, {.split_bytes = 20'000, .step = std::chrono::milliseconds(530), .idle_ranges_a_step = 1});
+  form_quick(1, {.split_bytes = 20'000, .idle_ranges_a_step = 1});
   ASSERT_TRUE(split(1, 200).ok());
   world->run_for(kUntilIdle);
   const size_t before = store(0).replicas().size();

@@ -170,6 +170,7 @@ Group& MultiRaft::add(Config config, const Start& start, GroupClient& client) {
 
 void MultiRaft::remove(RangeId range) {
   awake_.erase(range);
+  quieted_.erase(range);
   groups_.erase(range);
 }
 
@@ -497,21 +498,30 @@ runtime::Task<void> MultiRaft::fetch(RangeId range, uint64_t incarnation, LogInd
   group->wake();
 }
 
+// A leader makes up for a few of the ticks that this thread has missed. Otherwise one that stalls
+// and has lost its support would keep its followers bound for ten times as long. A follower does
+// not, or it would take its own pause for the silence of its leader.
 runtime::Task<void> MultiRaft::tick_loop() {
+  constexpr int64_t kTicksAtOnceMax = 4;
   while (!failed_) {
+    const runtime::Instant before = env_.executor->now();
     Status slept = co_await runtime::sleep_for(*env_.executor, options_.tick);
     if (!slept.ok()) co_return;
     const Timestamp now = clock_.peek();
+    const int64_t ticks =
+        std::min<int64_t>((env_.executor->now() - before) / options_.tick, kTicksAtOnceMax);
     for (auto& [range, awake] : awake_) {
       Group& group = *awake;
       if (group.installing_) continue;
       // Who may not serve does not campaign.
       if (!clock_.trusted() && !group.core_->leads()) continue;
       group.core_->tick(now);
+      for (int64_t i = 1; i < ticks && group.core_->leads(); ++i) group.core_->tick(now);
       if (group.core_->has_ready()) {
         mark(group);
       } else if (group.core_->can_quiesce()) {
         group.quiet_ = true;
+        quieted_.insert(range);
         group.log_->forget();
       }
     }

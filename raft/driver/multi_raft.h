@@ -151,6 +151,8 @@ class MultiRaft {
   size_t groups() const { return groups_.size(); }
   // The groups that are ticked, since they have something to do or had a moment ago.
   const std::map<RangeId, Group*>& awake() const { return awake_; }
+  // The groups that have become quiet since the last call.
+  std::set<RangeId> take_quieted() { return std::exchange(quieted_, {}); }
 
  private:
   friend class Group;
@@ -190,6 +192,7 @@ class MultiRaft {
   std::function<void(Status)> on_failure_;
   std::map<RangeId, Slot> groups_;
   std::map<RangeId, Group*> awake_;
+  std::set<RangeId> quieted_;
   uint64_t next_incarnation_ = 1;
   std::vector<RangeId> dirty_;
   std::map<StoreId, std::vector<Message>> outbox_;

@@ -62,8 +62,9 @@ struct NodeInfo {
   bool restarted = false;  // within the last minute
   Term allocator;          // the term in which it runs the allocator; zero: it does not
   bool witness = false;    // it keeps no rows
-  // These four are gossiped once kNodeConditions is active.
+  // These five are gossiped once kNodeConditions is active.
   std::vector<NodeId> missed;  // nothing has come from these on the direct link lately; sorted
+  std::vector<NodeId> slow;    // round trips on the direct link to these take too long; sorted
   bool stalling = false;       // node/stall_watch.h
   bool catching_up = false;    // its replicas still lack what was committed before its start
   Shutdown shutdown = Shutdown::kNone;
@@ -138,10 +139,18 @@ class Cluster {
   // False while its address takes no connections: its process is not there, or a wire is cut. Who
   // can choose asks another.
   bool reachable(NodeId id) const { return !unreachable_.contains(id); }
+  bool is_up(NodeId id) const { return alive(id) && reachable(id); }
+  // It is up and does not stall. Whoever can do without a node's answer waits only for such a one.
+  bool is_prompt(NodeId id) const { return is_up(id) && !newest(id)->stalling; }
   // Some live node has sent nothing here lately: it has just failed, or the link from it is cut.
   bool misses_a_peer() const;
   Way way(NodeId id) const;
   void set_way(NodeId id, Way way);
+  // The latest one on the direct link, if gossip has measured any since the previous call.
+  std::optional<runtime::Duration> take_round_trip(NodeId id);
+  // Whether the nodes that are up have a majority with fast links, and this node has none to it.
+  bool is_behind_slow_links() const { return is_behind_slow_links_; }
+  void set_behind_slow_links(bool is) { is_behind_slow_links_ = is; }
   // It is reachable, whatever its address does.
   void found(NodeId id) { unreachable_.erase(id); }
   // How long nobody has heard of it, or it has been cut off; zero for this node itself.
@@ -166,6 +175,7 @@ class Cluster {
   runtime::Task<void> loop();
   void renew_own_record();
   void gossip();
+  void send_gossip(runtime::PeerId to, const Bytes& message);
   std::set<runtime::PeerId> draw_live_peers(size_t count) const;
   void on_gossip(runtime::PeerId from, BytesView frame);
   void merge(const NodeInfo& node);
@@ -182,7 +192,14 @@ class Cluster {
   NodeInfo self_;
   std::map<NodeId, NodeInfo> nodes_;
   std::map<NodeId, runtime::Instant> heard_;
-  std::map<NodeId, Way> ways_;             // other than direct ones
+  std::map<NodeId, Way> ways_;  // other than direct ones
+  struct Echo {
+    runtime::Duration clock_lead{};  // of the peer's monotonic clock, less the delay of its gossip
+    runtime::Instant came;
+    std::optional<runtime::Duration> round_trip;
+  };
+  std::map<runtime::PeerId, Echo> echoes_;
+  bool is_behind_slow_links_ = false;
   std::set<runtime::PeerId> wanting_all_;  // until the next round
   std::set<NodeId> unreachable_, displaced_;
   std::optional<RangeDescriptor> root_;

@@ -25,11 +25,9 @@ bool is_at_rest(Store& store) {
   return store.replicas().size() >= kRestingRangesLeast && !cluster.is_witness() &&
          store.raft().awake().size() < kRestingRangesAStep / 4 &&
          store.engine().space() == storage::Space::kPlenty &&
-         std::ranges::all_of(
-             cluster.nodes(),
-             [&](const auto& node) {
-               return cluster.alive(node.first) || cluster.displaced(node.first);
-             });
+         std::ranges::all_of(cluster.nodes(), [&](const auto& node) {
+           return cluster.alive(node.first) || cluster.displaced(node.first);
+         });
 }
 
 }  // namespace
@@ -161,6 +159,7 @@ std::vector<Replica*> Upkeep::to_look_at(std::vector<RangeId> in_turn) {
   if (store_.options().planted.has<"idle_unvisited">()) ranges.clear();
   ranges.insert(ranges.end(), busy_.begin(), busy_.end());
   for (const auto& [range, group] : store_.raft().awake()) ranges.push_back(range);
+  std::ranges::copy(store_.raft().take_quieted(), std::back_inserter(ranges));
   std::ranges::sort(ranges);
   ranges.erase(std::unique(ranges.begin(), ranges.end()), ranges.end());
   std::vector<Replica*> replicas;
@@ -450,7 +449,7 @@ void Upkeep::measure(const Replica& replica, RangeState& state, const RangeLoad&
 bool Upkeep::takes_leases(NodeId node) const {
   const NodeInfo* info = cluster_.find(node);
   return node != cluster_.self() && info != nullptr && info->load && info->takes_leases() &&
-         !info->leaving && cluster_.alive(node) && cluster_.reachable(node) &&
+         !info->leaving && cluster_.is_up(node) &&
          space_at(cluster_, node) == storage::Space::kPlenty;
 }
 
