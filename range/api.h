@@ -794,6 +794,7 @@ struct BatchRequest {
   uint32_t bytes_max = 0;
   // Of plain reads, after a BatchResponse::lease_moved: all that the transaction has observed.
   std::vector<ObservedClock> clocks;
+  bool refuses_large_rows = false;  // not on the wire; see range/store/large_reads.h
   bool is_spent(size_t bytes) const { return bytes_max != 0 && bytes >= bytes_max; }
   template <class A>
   void serialize(A& a) {

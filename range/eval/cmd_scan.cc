@@ -274,6 +274,7 @@ Verdict eval_scan(Evaluation& e, const ScanRequest& request, ScanResponse& out,
     out.summary.reset();
     out.cuts.clear();
     first.emplace(request, e.context.limits(), e.is_remote(), std::move(out.rows));
+    first->refuses_large_rows = e.refuses_large_rows;
   }
   Scan s{e, request, out, progress, first ? *first : *progress.scanned, {}, {}, {}};
   const Verdict verdict = read_step(s);

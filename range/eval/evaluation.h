@@ -125,7 +125,8 @@ struct Evaluation {
   storage::ReadView* view = nullptr;
   // Where a plain read runs beside others: to be held for any use of state.reads or state.locks.
   Mutex* reads_mutex = nullptr;
-  bool may_detach = false;  // the caller follows kYield with await_next_step()
+  bool may_detach = false;          // the caller follows kYield with await_next_step()
+  bool refuses_large_rows = false;  // with 53200 (range/store/large_reads.h)
 
   storage::WriteBatch writes;
   Timestamp write_ts;  // no write of the batch lies below it; zero: it writes no version

@@ -88,7 +88,8 @@ Verdict get_batch(Evaluation& e, const GetView& request, GetResponse& out) {
     for (size_t i = 0; i < *count; ++i) {
       if (bytes > e.context.limits().get_bytes) return e.fail(get_too_large());
       bytes += page[i].key.size() + page[i].value.size() + sizeof(RowSet::Item);
-      if (!has_room_for_row(out.rows, page[i].value)) return e.fail(out_of_memory());
+      if (!has_room_for_row(out.rows, page[i].value, e.refuses_large_rows))
+        return e.fail(out_of_memory());
       if (program) continue;
       if ((present & lane_bit(i)) != 0)
         out.rows.add(page[i].key, page[i].value, page[i].ts);

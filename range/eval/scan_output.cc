@@ -55,7 +55,7 @@ ScanOutput::Stop ScanOutput::read(storage::RowIterator& rows, size_t step_rows) 
 Status ScanOutput::add_page(std::span<const storage::RowRef> page) {
   const storage::RowRef& last = page.back();
   const BytesView value = keys_only_ ? BytesView() : last.value;
-  if (!has_room_for_row(rows_, value)) return out_of_memory();
+  if (!has_room_for_row(rows_, value, refuses_large_rows)) return out_of_memory();
   if (program_)
     program_->run(page, first_lanes(page.size()), rows_);
   else

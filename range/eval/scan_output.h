@@ -27,6 +27,7 @@ class ScanOutput {
   uint64_t rows_of_piece() const;
   void finish(ScanResponse& out);
 
+  bool refuses_large_rows = false;  // as in Evaluation
   // What a step on a helper has found, until the store's thread takes it up.
   std::optional<Stop> detached_stop;
   Timestamp uncertain;

@@ -44,7 +44,8 @@ DirectReads::DirectReads(runtime::Env& env, RangeRouter& router, runtime::Inbox&
       remote_(rpc_),
       watcher_(*env.executor),
       probes_(*env.executor) {
-  rpc_.handle(Method::kBatch, [this](runtime::PeerId, Bytes r) { return serve(std::move(r)); });
+  rpc_.handle(Method::kBatch,
+              [this](runtime::PeerId from, Bytes r) { return serve(from, std::move(r)); });
 }
 
 // --- sending ---
@@ -70,8 +71,7 @@ RemoteBatches::Target DirectReads::look_up(NodeId node) {
   Cluster& cluster = router_.store().cluster();
   const NodeInfo* info = cluster.find(node);
   if (info == nullptr || node == cluster.self() || info->address.empty() ||
-      cluster.displaced(node) || !cluster.alive(node) || !cluster.reachable(node) ||
-      cluster.way(node) != Way::kDirect)
+      cluster.displaced(node) || !cluster.is_up(node) || cluster.way(node) != Way::kDirect)
     return {};
   return {node, env_.network->peer(info->address), info->incarnation};
 }
@@ -137,18 +137,21 @@ runtime::Task<void> DirectReads::probe(Known* known) {
 
 // --- serving ---
 
-runtime::Task<Result<Bytes>> DirectReads::serve(Bytes encoded) {
+runtime::Task<BatchResponse> DirectReads::serve_on_store(
+    std::shared_ptr<const BatchRequest> request) {
+  return store_.call(*env_.executor, {},
+                     [store = &router_.store(), request = std::move(request)](
+                         runtime::CancelToken t) { return store->serve(request, std::move(t)); });
+}
+
+runtime::Task<Result<Bytes>> DirectReads::serve(runtime::PeerId from, Bytes encoded) {
   auto request = std::make_shared<BatchRequest>();
   CO_RETURN_IF_ERROR(proto::decode(encoded, *request));
   if (!carries(*request)) co_return invalid_argument("only reads may be sent to a session thread");
   BatchResponse response;
   if (!serve_in_place(*request, &response)) {
     MARK("range: a direct read goes on to the store reactor");
-    auto serving =
-        store_.call(*env_.executor, {},
-                    [store = &router_.store(), request = std::move(request)](
-                        runtime::CancelToken t) { return store->serve(request, std::move(t)); });
-    response = co_await serving;
+    response = co_await large_reads_.serve(from, std::move(request));
   }
   co_return proto::encode(response);
 }

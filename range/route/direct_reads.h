@@ -42,13 +42,15 @@ class DirectReads {
   runtime::Task<void> watch_calls();
   void begin_probe(Known& known);
   runtime::Task<void> probe(Known* known);
-  runtime::Task<Result<Bytes>> serve(Bytes encoded);
+  runtime::Task<Result<Bytes>> serve(runtime::PeerId from, Bytes encoded);
+  runtime::Task<BatchResponse> serve_on_store(std::shared_ptr<const BatchRequest> request);
   bool serve_in_place(const BatchRequest& request, BatchResponse* response);
 
   runtime::Env& env_;
   RangeRouter& router_;
   runtime::Inbox& store_;
   runtime::StoreLock& lock_;
+  LargeReads large_reads_{env_, std::bind_front(&DirectReads::serve_on_store, this)};
   runtime::Rpc rpc_;
   RemoteBatches remote_;
   std::map<NodeId, Known> nodes_;

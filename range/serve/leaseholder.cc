@@ -42,6 +42,7 @@ struct ServedBatch {
              .txn = request.txn},
         claim(lease) {
     eval.may_yield = eval.may_detach = !admission.writes();
+    eval.refuses_large_rows = request.refuses_large_rows;
   }
   ServedBatch(const ServedBatch&) = delete;
 
@@ -346,6 +347,7 @@ bool LeaseholderImpl::try_get(const Reader& reader, const GetView& get, GetRespo
                .state = lease_.state,
                .planted = lease_.planted,
                .txn = reader.txn};
+  e.refuses_large_rows = e.is_remote();
   if (lease_.closed || has_cold_rows(lease_.context.engine(), get) || !open_in_place(e))
     return false;
   const KeySpan& span = lease_.context.descriptor().span;
@@ -376,6 +378,7 @@ bool LeaseholderImpl::try_scan(const Reader& reader, const ScanRequest& scan,
                .state = lease_.state,
                .planted = lease_.planted,
                .txn = reader.txn};
+  e.refuses_large_rows = e.is_remote();
   if (lease_.closed || has_cold_rows(lease_.context.engine(), scan) || !open_in_place(e) ||
       !lease_.context.descriptor().span.contains(scan.span))
     return false;
@@ -572,9 +575,7 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
     // It may still be applied: nobody reads around it under this lease.
     lease_.state.intents_uncertain = true;
     runs_uncertain_ = true;
-    {
-      Latches::Guard kept = std::move(batch.claim.guard);
-    }
+    { Latches::Guard kept = std::move(batch.claim.guard); }
     if (applied.code() != StatusCode::kAmbiguous)
       applied = ambiguous("a write may have happened: " + applied.to_string());
     answer_error(batch, std::move(applied));

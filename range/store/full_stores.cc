@@ -21,17 +21,13 @@ constexpr uint64_t kSizeNoise = 4096;
 // As a number that grows with the room, for quorums; 0 for who does not live.
 int room(Space space) { return 3 - static_cast<int>(std::min(space, Space::kOut)); }
 
-bool lives(const Cluster& cluster, NodeId node) {
-  return cluster.alive(node) && cluster.reachable(node);
-}
-
 // The value that a quorum reaches. With witnesses, no more than the best live follower with rows.
 // Else a full disk would leave one copy while all nodes are up.
 template <class Value>
 int of_quorum(const Replica& leader, const Cluster& cluster, Value value, int most) {
   std::optional<int> second_copy;
   for (const ReplicaDescriptor& r : leader.descriptor().replicas) {
-    if (r.may_hold_lease() && r.replica != leader.id() && lives(cluster, r.node))
+    if (r.may_hold_lease() && r.replica != leader.id() && cluster.is_up(r.node))
       second_copy = std::max(second_copy.value_or(0), value(r.replica));
   }
   const int of_all = raft::quorum_value(leader.conf(), value, most);
@@ -63,7 +59,7 @@ Space room_of(const Replica& replica, const Cluster& cluster, Space own) {
     // One store a node: they bear the same number.
     const NodeId node(conf.store_of(id).value);
     if (node == replica.node()) return room(own);
-    return lives(cluster, node) ? room(space_at(cluster, node)) : 0;
+    return cluster.is_up(node) ? room(space_at(cluster, node)) : 0;
   };
   const int most = of_quorum(replica, cluster, room_at, room(Space::kPlenty));
   return most == 0 ? own : static_cast<Space>(3 - most);
@@ -147,7 +143,7 @@ std::set<ReplicaId> FullStores::held_back(const Replica& replica) {
   for (const auto& [match, id] : without_room) {
     held.insert(id);
     const auto takes = [&](ReplicaId other) {
-      return !held.contains(other) && lives(cluster_, NodeId(conf.store_of(other).value)) ? 1 : 0;
+      return !held.contains(other) && cluster_.is_up(NodeId(conf.store_of(other).value)) ? 1 : 0;
     };
     if (of_quorum(replica, cluster_, takes, 1) == 1) continue;
     MARK("range: a full follower is needed");

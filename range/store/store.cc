@@ -32,8 +32,8 @@ NodeId lease_taker(const Cluster& cluster, const Replica& replica) {
   std::vector<NodeId> takers;
   for (const auto& r : replica.descriptor().replicas) {
     const NodeInfo* node = cluster.find(r.node);
-    const bool usable = r.node != replica.node() && r.role == ReplicaRole::kVoter &&
-                        cluster.alive(r.node) && cluster.reachable(r.node);
+    const bool usable =
+        r.node != replica.node() && r.role == ReplicaRole::kVoter && cluster.is_up(r.node);
     if (usable && node != nullptr && node->takes_leases()) takers.push_back(r.node);
   }
   const auto full = [&](NodeId n) { return space_at(cluster, n) != storage::Space::kPlenty; };
@@ -69,11 +69,12 @@ Store::Store(runtime::Env& env, runtime::Hlc& clock, runtime::Rpc& rpc, Cluster&
   rpc_.handle(Method::kHistory, [this](runtime::PeerId, Bytes request) {
     return on_history_query(std::move(request));
   });
-  rpc_.handle(Method::kBatch,
-              [this](runtime::PeerId, Bytes request) { return on_batch(std::move(request)); });
+  rpc_.handle(Method::kBatch, [this](runtime::PeerId from, Bytes request) {
+    return on_batch(from, std::move(request));
+  });
 }
 
-runtime::Task<Result<Bytes>> Store::on_batch(Bytes encoded) {
+runtime::Task<Result<Bytes>> Store::on_batch(runtime::PeerId from, Bytes encoded) {
   auto request = std::make_shared<BatchRequest>();
   CO_RETURN_IF_ERROR(proto::decode(encoded, *request));
   if (raft_ == nullptr) co_return unavailable("the store is not open yet");
@@ -83,7 +84,7 @@ runtime::Task<Result<Bytes>> Store::on_batch(Bytes encoded) {
     MARK("range: a copy of a refused commit comes");
     response = *refusal;
   } else if (!serve_in_place(*request, &response)) {
-    response = co_await serve(std::move(request), {});
+    response = co_await large_reads_.serve(from, std::move(request));
     if (commit) refused_.note(*commit, response);
   }
   co_return proto::encode(response);

@@ -17,6 +17,7 @@
 #include "range/store/births.h"
 #include "range/store/incoming_snapshots.h"
 #include "range/store/kept_rows.h"
+#include "range/store/large_reads.h"
 #include "range/store/peer_stores.h"
 #include "range/store/refused_commits.h"
 #include "range/store/replica.h"
@@ -175,7 +176,7 @@ class Store {
   runtime::Task<BatchResponse> serve_write(std::shared_ptr<Leaseholder> leaseholder,
                                            std::shared_ptr<const BatchRequest> request,
                                            runtime::CancelToken token);
-  runtime::Task<Result<Bytes>> on_batch(Bytes request);
+  runtime::Task<Result<Bytes>> on_batch(runtime::PeerId from, Bytes request);
   Replica& add_replica(ReplicaId id, RangeDescriptor descriptor, raft::ConfState conf);
   runtime::Task<void> reap_retired();
   void send_to_store(StoreId to, runtime::Channel channel, Bytes frame);
@@ -240,6 +241,7 @@ class Store {
   std::map<RangeId, ReplicaId> orphans_;
   SnapshotSender sender_;
   IncomingSnapshots incoming_;
+  LargeReads large_reads_{env_, [this](auto request) { return serve(std::move(request), {}); }};
   RefusedCommits refused_;
   std::unique_ptr<CommitQueue> commit_queue_;
   KeptRows kept_{*this};
