@@ -152,7 +152,7 @@ size_t Admin::staying_nodes() const {
   const range::Cluster& cluster = node_.cluster();
   size_t count = 0;
   for (const auto& [id, info] : cluster.nodes())
-    count += id != node_.id() && cluster.alive(id) && cluster.reachable(id) && !info.leaving;
+    count += id != node_.id() && cluster.is_up(id) && !info.leaving;
   return count;
 }
 
@@ -171,7 +171,7 @@ runtime::Task<Result<AdminReply>> Admin::remove(NodeId id) {
   const range::Cluster& cluster = node_.cluster();
   CO_ASSIGN_OR_RETURN(range::ClusterVersion::Report now, co_await node_.cluster_version().report());
   Statuses all = co_await view_.statuses();
-  if (cluster.alive(id) && cluster.reachable(id)) {
+  if (cluster.is_up(id)) {
     co_return failed_precondition(fmt::format("node {} is live", id.value))
         .with_hint("Use `quorate node decommission`, which moves its replicas away first.");
   }

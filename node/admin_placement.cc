@@ -90,8 +90,8 @@ runtime::Task<Result<AdminReply>> Admin::begin_decommission(std::vector<NodeId> 
   AdminReply reply{"the decommission has begun", true};
   const range::Cluster& cluster = node_.cluster();
   for (const auto& [id, info] : cluster.nodes()) {
-    const bool stays = cluster.alive(id) && cluster.reachable(id) && !info.leaving &&
-                       std::ranges::count(answer.leaving, id) == 0;
+    const bool stays =
+        cluster.is_up(id) && !info.leaving && std::ranges::count(answer.leaving, id) == 0;
     if (stays && (reply.await_at.empty() || id == node_.id())) reply.await_at = info.address;
   }
   co_return reply;

@@ -196,7 +196,7 @@ std::vector<sql::VersionRow> ClusterView::version_rows(
     const range::Versions& v = info.versions;
     rows.push_back({id.value, info.address, info.version, version_number(v.oldest),
                     version_number(v.newest), version_number(v.promised), version_number(v.active),
-                    cluster.alive(id) && cluster.reachable(id), held});
+                    cluster.is_up(id), held});
   }
   return rows;
 }

@@ -10,8 +10,6 @@ namespace {
 
 constexpr runtime::Duration kHealthInterval = std::chrono::milliseconds(500);
 constexpr size_t kRangesAnUpdate = 1000, kRangesAQuietUpdate = 100;
-// A timer that is later than this has met a pause, and not just other work.
-constexpr runtime::Duration kPauseLeast = std::chrono::milliseconds(100);
 // Between two reads of the directory: while a node is down, and otherwise.
 constexpr runtime::Duration kLostRangesInterval = std::chrono::seconds(3);
 constexpr runtime::Duration kQuietLostRangesInterval = std::chrono::minutes(1);
@@ -25,11 +23,8 @@ class HealthReport {
   runtime::Task<void> run() {
     const runtime::Instant began = executor_.now();
     for (;;) {
-      const runtime::Instant due = executor_.now() + kHealthInterval;
-      const Status slept = co_await runtime::sleep_until(executor_, due);
+      const Status slept = co_await runtime::sleep_for(executor_, kHealthInterval);
       if (!slept.ok()) co_return;
-      if (const runtime::Duration late = executor_.now() - due; late > kPauseLeast)
-        paused_.add(late / std::chrono::milliseconds(1));
       uptime_.set((executor_.now() - began) / std::chrono::seconds(1));
       update_nodes();
       update_ranges();
@@ -53,7 +48,8 @@ class HealthReport {
       if (!ranges.ok()) continue;
       next_quiet_look = executor_.now() + kQuietLostRangesInterval;
       const auto is_lost = [this](const range::RangeDescriptor& d) {
-        return std::ranges::none_of(d.replicas, [this](const auto& r) { return is_up(r.node); });
+        return std::ranges::none_of(
+            d.replicas, [this](const auto& r) { return node_.cluster().is_up(r.node); });
       };
       const auto lost = static_cast<uint64_t>(std::ranges::count_if(*ranges, is_lost));
       if (std::exchange(lost_, lost) != lost && lost > 0)
@@ -70,13 +66,12 @@ class HealthReport {
   Counter& gauge(const char* name, const char* help) {
     return node_.env().metrics->counter(name, help);
   }
-  bool is_up(NodeId id) { return node_.cluster().alive(id) && node_.cluster().reachable(id); }
 
   void update_nodes() {
     uint64_t known = 0, live = 0;
     for (const auto& [id, info] : node_.cluster().nodes()) {
       if (node_.cluster().displaced(id)) continue;
-      const bool up = is_up(id);
+      const bool up = node_.cluster().is_up(id);
       ++known;
       if (up) ++live;
       if (id == node_.id() || std::exchange(was_up_[id], up) == up) continue;
@@ -123,7 +118,7 @@ class HealthReport {
     ++counts_.leases;
     uint64_t voters = 0;
     for (const range::ReplicaDescriptor& r : replica.descriptor().replicas)
-      if (r.votes() && is_up(r.node)) ++voters;
+      if (r.votes() && node_.cluster().is_up(r.node)) ++voters;
     if (voters < (nodes_.value() >= 3 ? node_.voters_needed(replica.descriptor()) : 1))
       ++counts_.degraded;
   }
@@ -167,9 +162,6 @@ class HealthReport {
                              "1 if this node takes no leases because it was drained, is stopping, "
                              "stalls or has a wrong clock");
   Counter& uptime_ = gauge("quorate_uptime_seconds", "Time since this node opened its store");
-  Counter& paused_ =
-      gauge("quorate_pause_milliseconds_total",
-            "Time by which the storage thread was late because it was stopped, starved or blocked");
   Counter& cluster_version_ = gauge("quorate_cluster_version", "The active cluster version");
   Counter& connections_ = gauge("quorate_clients", "Open client connections");
 };

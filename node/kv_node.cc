@@ -286,8 +286,7 @@ void KvNode::start_work() {
   range::recovery::serve_steps(*store_, skip_counters);
   scope_.spawn(detect_deadlocks());
   scope_.spawn(sweep_locks());
-  if (!options_.planted.has<"stalling_keeps_leases">())
-    scope_.spawn(watch_stalls(this, [this] { begin_shedding(); }));
+  scope_.spawn(watch_stalls(this, [this] { begin_shedding(); }));
 }
 
 // While the clock is out nobody gives leases here.

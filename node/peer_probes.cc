@@ -46,7 +46,6 @@ class PeerProbes {
   };
 
   Counter& gauge(const char* name, const char* help) { return env_.metrics->counter(name, help); }
-  bool is_up(NodeId id) const { return node_.cluster().alive(id) && node_.cluster().reachable(id); }
 
   runtime::Task<void> probe(NodeId id) {
     const runtime::PeerId to = node_.cluster().peer(id);
@@ -55,7 +54,7 @@ class PeerProbes {
     const Result<Bytes> answer =
         co_await node_.rpc().call(to, range::Method::kPeerProbe, Bytes(), sent + kProbeTimeout);
     // A node that is down has a gauge of its own.
-    const bool counts = answer.ok() || is_up(id);
+    const bool counts = answer.ok() || node_.cluster().is_up(id);
     probes_.add(counts);
     Peer& peer = peers_[id];
     uint64_t theirs = 0;
@@ -77,7 +76,7 @@ class PeerProbes {
     std::vector<int64_t> clocks{0};
     for (const auto& [id, peer] : peers_) {
       const bool is_relayed = node_.cluster().way(id) == range::Way::kRelayed;
-      silent += (peer.misses >= kMissesOfASilentPeer || is_relayed) && is_up(id);
+      silent += (peer.misses >= kMissesOfASilentPeer || is_relayed) && node_.cluster().is_up(id);
       longest = std::max(longest, peer.round_trip_micros);
       if (peer.ahead_micros) clocks.push_back(*peer.ahead_micros);
     }

@@ -13,6 +13,7 @@ runtime::Task<void> catch_up(KvNode* node, ClusterView* view);
 
 // Returns when every range that has a quorum keeps it without this node, or at the deadline. Nodes
 // that are catching up or going do not count, so of two that are told to stop together, one waits.
+// Nor do nodes that do not answer now, or that reach each other only through this one.
 // True: all nodes are told to stop, so nobody waits. May be called again before the node exits.
 runtime::Task<bool> wait_until_dispensable(KvNode* node, runtime::Instant deadline);
 

@@ -12,10 +12,7 @@ constexpr runtime::Duration kSequenceDrawTimeout = std::chrono::seconds(2);
 constexpr runtime::Duration kSequenceQuestionTimeout = std::chrono::seconds(1);
 
 // A node that stalls is not asked, because the asker may hold the lock of the sequence's row.
-bool may_answer(KvNode* node, NodeId id) {
-  const range::Cluster& cluster = node->cluster();
-  return id && cluster.alive(id) && cluster.reachable(id) && !cluster.newest(id)->stalling;
-}
+bool may_answer(KvNode* node, NodeId id) { return id && node->cluster().is_prompt(id); }
 
 NodeId live_leaseholder(KvNode* node, BytesView key) {
   const range::RangeDescriptor* const range = node->router().cached(key);

@@ -23,21 +23,29 @@ constexpr runtime::Duration kStallDebtMost = std::chrono::seconds(5);
 runtime::Task<void> watch_stalls(KvNode* node, std::function<void()> on_stalling) {
   runtime::Env& env = node->env();
   bool& stalling = node->cluster().mutable_self().stalling;
+  Counter& paused = env.metrics->counter(
+      "quorate_pause_milliseconds_total",
+      "Time by which the storage thread was late because it was stopped, starved or blocked");
   runtime::Duration debt{0};
   for (;;) {
     const runtime::Instant due = env.executor->now() + kStallLook;
     const Status slept = co_await runtime::sleep_until(*env.executor, due);
     if (!slept.ok()) co_return;
     const runtime::Duration late = env.executor->now() - due;
+    if (late >= kStallLeast) paused.add(late / std::chrono::milliseconds(1));
     debt += late >= kStallLeast ? std::min(late, kStallCountedMost) : -kStallLook;
     debt = std::clamp(debt, runtime::Duration(0), kStallDebtMost);
-    if (!stalling && debt >= kStallingDebt) {
+    const bool is_remote = node->cluster().is_behind_slow_links();
+    if (!stalling && (debt >= kStallingDebt || is_remote) &&
+        !node->options().planted.has<"stalling_keeps_leases">()) {
       MARK("node: a node that stalls gives its leases away");
-      env.log.warning("this node is stopped or starved most of the time; giving its leases away");
+      env.log.warning("this node {}; giving its leases away",
+                      is_remote ? "reaches most others only over slow links"
+                                : "is stopped or starved most of the time");
       stalling = true;
       node->cluster().gossip_now();
       on_stalling();
-    } else if (stalling && debt == runtime::Duration(0)) {
+    } else if (stalling && debt == runtime::Duration(0) && !is_remote) {
       env.log.info("this node runs without stalls again, and takes leases");
       stalling = false;
     }

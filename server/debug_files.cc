@@ -21,7 +21,7 @@ std::string known_nodes(node::KvNode& node) {
   const range::Cluster& cluster = node.cluster();
   for (const auto& [id, info] : cluster.nodes()) {
     if (cluster.displaced(id)) continue;
-    const bool live = cluster.alive(id) && cluster.reachable(id);
+    const bool live = cluster.is_up(id);
     out += fmt::format("{} node {} {}\n", info.address, id.value, live ? "live" : "down");
   }
   for (const range::Identity::Home& home : cluster.identity().homes) {

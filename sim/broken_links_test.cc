@@ -25,6 +25,10 @@ class BrokenLinksTest : public ClusterFixture {
   NodeId id(size_t n) { return cluster->node(host(n))->id(); }
   range::Cluster& view_of(size_t n) { return cluster->node(host(n))->cluster(); }
   void cut(size_t from, size_t to) { faults.cuts.emplace(host(from), host(to)); }
+  void delay(size_t a, size_t b, int ms) {
+    faults.delays[{host(a), host(b)}] = std::chrono::milliseconds(ms);
+    faults.delays[{host(b), host(a)}] = std::chrono::milliseconds(ms);
+  }
   void expect_write(size_t n, std::chrono::seconds within, Bytes value = "during") {
     const runtime::Instant began = world->now();
     const Status written = write_rows(host(n), 0, 1, std::move(value));
@@ -56,6 +60,37 @@ TEST_F(BrokenLinksTest, a_third_node_relays_while_a_link_is_cut) {
     world->run_for(std::chrono::seconds(2));
     EXPECT_EQ(view_of(1).way(id(0)), range::Way::kDirect);
   }
+}
+
+TEST_F(BrokenLinksTest, a_third_node_relays_while_a_link_is_slow) {
+  for (const int delay_ms : {400, 3'000}) {
+    begin();
+    faults.delays.clear();
+    delay(0, 1, delay_ms);
+    freeze();
+    world->run_for(std::chrono::seconds(5));
+    for (int i = 0; i < 10; ++i) {
+      expect_write(1, std::chrono::seconds(1));
+      world->run_for(std::chrono::seconds(1));
+    }
+    EXPECT_EQ(present_holder(), holder);
+    frozen->thaw();
+    world->run_for(std::chrono::seconds(10));
+    EXPECT_EQ(view_of(1).way(id(0)), range::Way::kDirect);
+  }
+}
+
+TEST_F(BrokenLinksTest, a_node_behind_slow_links_gives_its_leases_away_unless_all_are) {
+  begin();
+  delay(0, 1, 400);
+  delay(0, 2, 400);
+  freeze();
+  world->run_for(std::chrono::seconds(5));
+  EXPECT_TRUE(present_holder() == host(1) || present_holder() == host(2));
+  delay(1, 2, 400);
+  freeze();
+  world->run_for(std::chrono::seconds(5));
+  for (size_t n = 0; n < 3; ++n) EXPECT_TRUE(view_of(n).mutable_self().takes_leases());
 }
 
 TEST_F(BrokenLinksTest, a_message_in_pieces_is_relayed) {
@@ -102,6 +137,24 @@ TEST_F(BrokenLinksTest, a_stalling_node_gives_its_leases_away_until_it_runs_agai
   frozen->thaw();
   world->run_for(std::chrono::seconds(7));
   EXPECT_TRUE(view_of(1).find(id(0))->takes_leases());
+}
+
+// It cannot hand its leases over, and goes on asking for support.
+TEST_F(BrokenLinksTest, a_deaf_leaseholder_that_stalls_releases_its_followers) {
+  begin();
+  faults.fates[holder] = FaultSet::Fate::kStalls;
+  cut(1, 0);
+  cut(2, 0);
+  freeze();
+  expect_write(1, std::chrono::seconds(7));
+}
+
+TEST_F(BrokenLinksTest, a_cluster_whose_nodes_all_stall_goes_on) {
+  begin();
+  faults.fates.assign(3, FaultSet::Fate::kStalls);
+  freeze();
+  world->run_for(std::chrono::seconds(10));
+  expect_write(1, std::chrono::seconds(9));
 }
 
 TEST_F(BrokenLinksTest, one_pause_moves_no_lease) {

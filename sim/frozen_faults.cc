@@ -30,12 +30,15 @@ FaultSet FaultSet::draw(size_t hosts, runtime::Random& random) {
       if ((directions & 2) != 0) out.cuts.emplace(b, a);
     }
   }
+  if (!random.chance(0.25)) return out;
+  for (const auto& link : std::exchange(out.cuts, {}))
+    out.delays[link] = std::chrono::milliseconds(random.between(600, 3'000));
   return out;
 }
 
 bool FaultSet::talk(size_t a, size_t b) const {
   return fates[a] == Fate::kRuns && fates[b] == Fate::kRuns && !cuts.contains({a, b}) &&
-         !cuts.contains({b, a});
+         !cuts.contains({b, a}) && !delays.contains({a, b}) && !delays.contains({b, a});
 }
 
 void FrozenFaults::freeze(const FaultSet& faults) {
@@ -43,6 +46,13 @@ void FrozenFaults::freeze(const FaultSet& faults) {
   frozen_ = std::make_shared<bool>(true);
   for (const auto& [from, to] : faults.cuts)
     cluster_.world().network().cut(cluster_.host(from), cluster_.host(to));
+  for (const auto& [link, delay] : faults.delays) {
+    cluster_.world().line(fmt::format("delay {} -> {} by {} ms", cluster_.host(link.first),
+                                      cluster_.host(link.second),
+                                      delay / std::chrono::milliseconds(1)));
+    cluster_.world().network().set_link(cluster_.host(link.first), cluster_.host(link.second),
+                                        {.delay_min = delay, .delay_max = delay});
+  }
   for (size_t host = 0; host < cluster_.size(); ++host) {
     switch (faults.fates[host]) {
       case FaultSet::Fate::kRuns:
@@ -74,6 +84,7 @@ void FrozenFaults::stall(size_t host) {
 void FrozenFaults::thaw() {
   frozen_.reset();
   cluster_.world().network().heal_all();
+  cluster_.world().network().reset_links();
   for (size_t host = 0; host < cluster_.size(); ++host) {
     if (cluster_.up(host) && cluster_.env(host).executor().paused())
       cluster_.env(host).executor().resume();

@@ -1,7 +1,8 @@
 // A random set of faults that stays as it is until it is thawed: hosts that are down, paused or
-// stalling, and links that are cut in one direction or in both.
+// stalling, and links that are slow, or cut in one direction or in both.
 #pragma once
 
+#include <map>
 #include <set>
 
 #include "runtime/random.h"
@@ -11,11 +12,12 @@ namespace quorate::sim {
 
 struct FaultSet {
   enum class Fate : uint8_t { kRuns, kKilled, kPoweredOff, kPaused, kStalls };
-  std::vector<Fate> fates;                   // by host
-  std::set<std::pair<size_t, size_t>> cuts;  // from, to
+  std::vector<Fate> fates;                                        // by host
+  std::set<std::pair<size_t, size_t>> cuts;                       // from, to
+  std::map<std::pair<size_t, size_t>, runtime::Duration> delays;  // likewise
 
   static FaultSet draw(size_t hosts, runtime::Random& random);
-  // Whether both hosts run, and hear each other.
+  // Whether both hosts run, and hear each other without a delay.
   bool talk(size_t a, size_t b) const;
 };
 

@@ -88,7 +88,7 @@ FaultSet LivenessCheck::draw_faults() {
   FaultSet faults;
   for (int draw = 0; draw < kFaultDrawsMax; ++draw) {
     faults = FaultSet::draw(cluster_.size(), random_);
-    bool has_fault = !faults.cuts.empty(), is_judged = false;
+    bool has_fault = !faults.cuts.empty() || !faults.delays.empty(), is_judged = false;
     for (size_t host = 0; host < cluster_.size(); ++host) {
       has_fault |= faults.fates[host] != FaultSet::Fate::kRuns;
       is_judged |= must_serve(host, faults);
@@ -96,6 +96,18 @@ FaultSet LivenessCheck::draw_faults() {
     if (has_fault && is_judged) break;
   }
   return faults;
+}
+
+// A node that only slow links reach is no more down than a slow client is. Its sessions hold their
+// locks for many round trips.
+bool LivenessCheck::may_wait_for_slow_node(SqlLiveness::Kind kind, const FaultSet& faults) const {
+  using enum SqlLiveness::Kind;
+  if (faults.delays.empty() || (kind != kSharedRows && kind != kTableLock && kind != kSchema))
+    return false;
+  for (size_t host = 0; host < cluster_.size(); ++host) {
+    if (cluster_.up(host) && !must_serve(host, faults)) return true;
+  }
+  return false;
 }
 
 std::string LivenessCheck::watch(const FaultSet& faults) {
@@ -109,7 +121,9 @@ std::string LivenessCheck::watch(const FaultSet& faults) {
       MARK_IF(now - excused[host] > kCommitBound, "sim: a node must serve under frozen faults");
       for (size_t kind = 0; kind < SqlLiveness::kKindNames.size(); ++kind) {
         const runtime::Instant last = workload_.last_commit(host, SqlLiveness::Kind(kind));
-        if (now - std::max(last, excused[host]) <= kCommitBound) continue;
+        if (now - std::max(last, excused[host]) <= kCommitBound ||
+            may_wait_for_slow_node(SqlLiveness::Kind(kind), faults))
+          continue;
         return fmt::format("{} reaches a majority of each range, but has committed no {} for {} s",
                            cluster_.host(host), SqlLiveness::kKindNames[kind],
                            kCommitBound / std::chrono::seconds(1));

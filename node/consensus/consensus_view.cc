@@ -107,9 +107,7 @@ class ConsensusView final : public sql::ConsensusInfo {
   }
 
  private:
-  bool is_up(NodeId id) const {
-    return id == node_.id() || (node_.cluster().alive(id) && node_.cluster().reachable(id));
-  }
+  bool is_up(NodeId id) const { return node_.cluster().is_up(id); }
 
   Task<Result<Bytes>> call(NodeId id, runtime::RpcMethod method, Bytes request, Duration limit,
                            CancelToken token) {

@@ -200,7 +200,7 @@ Json Feed::nodes() {
     node.set("id", id.value).set("sql", info.sql_address).set("http", page_address(info));
     node.set("version", info.version).set("draining", info.draining);
     node.set("locality", info.locality).set("leaving", info.leaving);
-    node.set("live", cluster.alive(id) && cluster.reachable(id));
+    node.set("live", cluster.is_up(id));
     node.set("heard", id == kv_.id() || tap_.silence(cluster.peer(id)) < range::Cluster::kSilence);
     node.set("disk", range::space_name(range::space_at(cluster, id)));
     out.add(node);

@@ -20,7 +20,7 @@ const NodeInfo* find_allocator(const Cluster& cluster) {
 std::vector<NodeId> nodes_in_reach(const Cluster& cluster) {
   std::vector<NodeId> out{cluster.self()};
   for (const auto& [id, node] : cluster.nodes()) {
-    if (id != cluster.self() && cluster.alive(id) && cluster.reachable(id)) out.push_back(id);
+    if (id != cluster.self() && cluster.is_up(id)) out.push_back(id);
   }
   return out;
 }

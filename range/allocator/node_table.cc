@@ -15,7 +15,7 @@ double in_cores(uint64_t micros_a_second) { return static_cast<double>(micros_a_
 
 NodeStatus NodeTable::status(NodeId id) const {
   if (cluster_.displaced(id) || cluster_.silence(id) >= replace_after_) return NodeStatus::kDead;
-  if (!cluster_.alive(id) || !cluster_.reachable(id)) return NodeStatus::kDown;
+  if (!cluster_.is_up(id)) return NodeStatus::kDown;
   return cluster_.newest(id)->restarted ? NodeStatus::kReturned : NodeStatus::kLive;
 }
 

@@ -13,6 +13,10 @@ namespace {
 constexpr size_t kFewPeers = 7;
 constexpr size_t kWholeGossips = 2;
 
+// An older stamp may be of the peer's former life, or of a link that was cut since.
+constexpr runtime::Duration kEchoLife = std::chrono::seconds(10);
+constexpr uint64_t kStampMask = ~uint64_t{0} >> 2;  // so that sums of stamps cannot overflow
+
 // The latest node that has spoken from this address.
 NodeId sender_of(const pb::Gossip& gossip, std::string_view address) {
   NodeId sender;
@@ -128,7 +132,7 @@ bool Cluster::has_quorum(const RangeDescriptor& range, NodeId without) const {
   for (const ReplicaDescriptor& r : range.replicas) {
     if (!r.votes()) continue;
     ++voters;
-    if (r.node != without && alive(r.node) && reachable(r.node)) ++living;
+    if (r.node != without && is_up(r.node)) ++living;
   }
   return living * 2 > voters;
 }
@@ -152,7 +156,7 @@ bool Cluster::coordinator_alive(NodeId id, uint64_t incarnation) const {
   if (node == nullptr) return false;
   if (id == self_.id) return incarnation == self_.incarnation;
   if (node->incarnation > incarnation) return false;
-  return alive(id) && reachable(id);
+  return is_up(id);
 }
 
 void Cluster::learn_root(const RangeDescriptor& root) {
@@ -202,6 +206,14 @@ void Cluster::on_gossip(runtime::PeerId from, BytesView frame) {
   if (g.cluster() != identity_.cluster) return;  // a stray node of another cluster
   // Its connection may be older than its removal (safety: recover-fenced).
   if (version_.removed(sender_of(g, env_.network->address(from)))) return;
+  if (g.has_sent()) {
+    const runtime::Instant now = env_.executor->now();
+    Echo& echo = echoes_[from];
+    echo.clock_lead = runtime::Duration(g.sent() & kStampMask) - now.since_start;
+    echo.came = now;
+    const runtime::Instant asked{runtime::Duration(g.echo() & kStampMask)};
+    if (g.has_echo() && asked >= made_ && asked <= now) echo.round_trip = now - asked;
+  }
   // The version decides how clocks are compared.
   version_.learn(g.version());
   if (g.clock_offsets() != clock_.offsets()->digest() && clock_.on_doubt)
@@ -225,6 +237,7 @@ void Cluster::renew_own_record() {
   NodeInfo& told = nodes_[self_.id] = self_;
   if (version_.gate().active(kNodeConditions)) return;
   told.missed.clear();
+  told.slow.clear();
   told.stalling = told.catching_up = false;
   told.shutdown = Shutdown::kNone;
 }
@@ -232,6 +245,24 @@ void Cluster::renew_own_record() {
 void Cluster::gossip_now() {
   renew_own_record();
   gossip();
+}
+
+std::optional<runtime::Duration> Cluster::take_round_trip(NodeId id) {
+  const auto echo = echoes_.find(peer(id));
+  return echo != echoes_.end() ? std::exchange(echo->second.round_trip, {}) : std::nullopt;
+}
+
+// Messages that follow each other are read as one, so only the stamps are encoded for each peer.
+void Cluster::send_gossip(runtime::PeerId to, const Bytes& message) {
+  pb::Gossip stamps;
+  if (version_.gate().active(kNodeConditions)) {
+    const runtime::Instant now = env_.executor->now();
+    stamps.set_sent(now.since_start.count());
+    const auto echo = echoes_.find(to);
+    if (echo != echoes_.end() && now - echo->second.came < kEchoLife)
+      stamps.set_echo((now.since_start + echo->second.clock_lead).count());
+  }
+  env_.network->send(to, runtime::Channel::kGossip, message + stamps.SerializeAsString());
 }
 
 void Cluster::gossip() {
@@ -254,7 +285,7 @@ void Cluster::gossip() {
   std::set<runtime::PeerId> chosen = std::exchange(wanting_all_, {});
   const Bytes whole = message.SerializeAsString();
   if (peers.size() <= kFewPeers) {
-    for (runtime::PeerId to : peers) env_.network->send(to, runtime::Channel::kGossip, whole);
+    for (runtime::PeerId to : peers) send_gossip(to, whole);
     return;
   }
   message.clear_nodes();
@@ -263,8 +294,7 @@ void Cluster::gossip() {
   if (root_ && root_->find(StoreId(self_.id.value)) == nullptr) message.clear_root();
   const Bytes own = message.SerializeAsString();
   chosen.merge(draw_live_peers(kWholeGossips));
-  for (runtime::PeerId to : peers)
-    env_.network->send(to, runtime::Channel::kGossip, chosen.contains(to) ? whole : own);
+  for (runtime::PeerId to : peers) send_gossip(to, chosen.contains(to) ? whole : own);
 }
 
 std::set<runtime::PeerId> Cluster::draw_live_peers(size_t count) const {
@@ -296,7 +326,7 @@ void Cluster::record_changes() {
   for (const auto& [id, node] : nodes_) {
     if (node.incarnation == 0) continue;
     std::string_view kind = "node_live", words = id == self_.id ? "is running" : "is reachable";
-    if (!alive(id) || !reachable(id)) {
+    if (!is_up(id)) {
       kind = "node_unreachable";
       words = "is unreachable";
     } else if (node.draining) {

@@ -177,7 +177,7 @@ runtime::Task<Status> ClusterVersion::remove(NodeId node) {
 Status ClusterVersion::check_ready(const std::map<NodeId, NodeInfo>& nodes, Version version) const {
   std::set<std::string> answering;
   for (const auto& [id, node] : nodes) {
-    if (!cluster_.alive(id) || !cluster_.reachable(id)) continue;
+    if (!cluster_.is_up(id)) continue;
     if (node.versions.newest < version) return too_old(node, cluster_.mutable_self());
     answering.insert(node.address);
   }

@@ -49,6 +49,7 @@ pb::NodeInfo to_message(const NodeInfo& node) {
   if (node.witness) out.set_witness(true);
   if (node.allocator) out.set_allocator(node.allocator.value);
   for (const NodeId id : node.missed) out.add_missed(id.value);
+  for (const NodeId id : node.slow) out.add_slow(id.value);
   if (node.stalling) out.set_stalling(true);
   if (node.catching_up) out.set_catching_up(true);
   if (node.shutdown != Shutdown::kNone) out.set_shutdown(static_cast<uint32_t>(node.shutdown));
@@ -83,6 +84,7 @@ NodeInfo from_message(const pb::NodeInfo& message) {
   out.witness = message.witness();
   out.allocator = Term(message.allocator());
   for (const uint64_t id : message.missed()) out.missed.emplace_back(id);
+  for (const uint64_t id : message.slow()) out.slow.emplace_back(id);
   out.stalling = message.stalling();
   out.catching_up = message.catching_up();
   out.shutdown = static_cast<Shutdown>(message.shutdown());

@@ -60,7 +60,9 @@ runtime::Task<void> LinkWatch::loop() {
 
 void LinkWatch::listen() {
   std::vector<NodeId>& missed = cluster_.mutable_self().missed;
+  std::vector<NodeId>& slow = cluster_.mutable_self().slow;
   missed.clear();
+  slow.clear();
   for (const auto& [id, node] : cluster_.nodes()) {
     if (id == cluster_.self() || node.incarnation == 0) continue;
     const runtime::PeerId address = cluster_.peer(id);
@@ -76,6 +78,9 @@ void LinkWatch::listen() {
       if (!peer.refuses) peer.heard = step_;
     }
     if (peer.refuses || step_ - peer.heard >= kStepsToMiss) missed.push_back(id);
+    if (const auto round_trip = cluster_.take_round_trip(id))
+      peer.speed.note(*round_trip, relay_.bytes_moved(address), env_.executor->now());
+    if (peer.speed.is_slow() && !planted_.has<"slow_link_used">()) slow.push_back(id);
   }
 }
 
@@ -84,7 +89,7 @@ std::map<NodeId, LinkReport> LinkWatch::collect_reports() const {
   std::map<NodeId, LinkReport> reports;
   const auto add = [&](NodeId id) {
     const NodeInfo& node = *cluster_.newest(id);
-    reports[id] = {node.missed, !node.stalling};
+    reports[id] = {node.missed, !node.stalling, node.slow};
   };
   add(cluster_.self());
   for (const auto& [id, peer] : peers_) {
@@ -106,7 +111,9 @@ Way LinkWatch::way_to(Peer& peer, size_t nodes_on_path) const {
 }
 
 void LinkWatch::choose_ways() {
-  auto paths = shortest_paths(reports_, cluster_.self());
+  Paths paths = shortest_paths(reports_, cluster_.self(), Links::kFast);
+  if (paths.size() < reports_.size()) paths.merge(shortest_paths(reports_, cluster_.self()));
+  cluster_.set_behind_slow_links(is_behind_slow_links(reports_, cluster_.self()));
   std::map<runtime::PeerId, Relay::Path> detours;
   for (auto& [id, peer] : peers_) {
     Relay::Path& path = paths[id];
@@ -129,7 +136,8 @@ void LinkWatch::choose_ways() {
         peer.settles != 0 && peer.settles <= step_ && !planted_.has<"lost_calls_awaited">();
     if (has_settled) peer.settles = 0;
     if (has_settled && cluster_.way(id) == Way::kRelayed)
-      env_.log.warning("the link to n{} is broken; other nodes relay its messages", id.value);
+      env_.log.warning("the link to n{} is broken or slow; other nodes relay its messages",
+                       id.value);
     if (has_settled || cluster_.way(id) == Way::kNone) relay_.report_loss(address);
   }
 }

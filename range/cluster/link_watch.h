@@ -4,8 +4,9 @@
 // Every node gossips to every other twice a second, so a link that stays silent is broken. Each
 // node publishes the peers that it misses. From these lists every node computes its own ways:
 //
-//   the link works in both directions       frames go directly
-//   other nodes connect the two             frames go through them (relay.h)
+//   the link is fast in both directions     frames go directly
+//   fast links connect the two              frames go through other nodes (relay.h)
+//   only slow links do (link_speed.h)       frames take those
 //   its gossip arrives, but no way exists   it is cut off, and counts as down
 //
 // So any set of broken links, one-way ones included, looks like a plain partition
@@ -15,6 +16,7 @@
 #include <map>
 
 #include "range/cluster/cluster.h"
+#include "range/cluster/link_speed.h"
 #include "range/cluster/paths.h"
 #include "range/cluster/relay.h"
 
@@ -37,6 +39,7 @@ class LinkWatch {
     Step lost = 0;     // the last way to it; zero while there is one
     Step settles = 0;  // the way to it has changed, and by then the peer knows that too
     bool refuses = false;
+    LinkSpeed speed;
     std::pair<uint64_t, uint64_t> record;  // incarnation and beat
   };
 

@@ -7,26 +7,29 @@
 namespace quorate::range {
 namespace {
 
-bool link_works(const std::map<NodeId, LinkReport>& reports, NodeId a, NodeId b) {
-  return !std::ranges::binary_search(reports.at(a).missed, b) &&
-         !std::ranges::binary_search(reports.at(b).missed, a);
+bool link_works(const std::map<NodeId, LinkReport>& reports, NodeId a, NodeId b, Links links) {
+  const auto objects = [&](NodeId end, NodeId other) {
+    const LinkReport& report = reports.at(end);
+    return std::ranges::binary_search(report.missed, other) ||
+           (links == Links::kFast && std::ranges::binary_search(report.slow, other));
+  };
+  return !objects(a, b) && !objects(b, a);
 }
 
 }  // namespace
 
 // A breadth-first search that tries the nodes in a ring which begins at `from`.
-std::map<NodeId, std::vector<NodeId>> shortest_paths(const std::map<NodeId, LinkReport>& reports,
-                                                     NodeId from) {
+Paths shortest_paths(const std::map<NodeId, LinkReport>& reports, NodeId from, Links links) {
   std::vector<NodeId> unreached;
   for (const auto& [id, report] : reports) {
     if (id != from) unreached.push_back(id);
   }
   std::ranges::rotate(unreached, std::ranges::upper_bound(unreached, from));
-  std::map<NodeId, std::vector<NodeId>> paths{{from, {from}}};
+  Paths paths{{from, {from}}};
   for (std::deque<NodeId> relays{from}; !relays.empty(); relays.pop_front()) {
     const NodeId relay = relays.front();
     for (const NodeId id : std::exchange(unreached, {})) {
-      if (!link_works(reports, relay, id)) {
+      if (!link_works(reports, relay, id, links)) {
         unreached.push_back(id);
         continue;
       }
@@ -35,6 +38,16 @@ std::map<NodeId, std::vector<NodeId>> shortest_paths(const std::map<NodeId, Link
     }
   }
   return paths;
+}
+
+bool is_behind_slow_links(const std::map<NodeId, LinkReport>& reports, NodeId node) {
+  const Paths fast = shortest_paths(reports, node, Links::kFast);
+  if (2 * fast.size() > reports.size() || shortest_paths(reports, node).size() == fast.size())
+    return false;
+  return std::ranges::any_of(reports, [&](const auto& other) {
+    return !fast.contains(other.first) &&
+           2 * shortest_paths(reports, other.first, Links::kFast).size() > reports.size();
+  });
 }
 
 }  // namespace quorate::range

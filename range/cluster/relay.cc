@@ -56,13 +56,24 @@ std::set<runtime::PeerId> Relay::set_detours(const std::map<runtime::PeerId, Pat
   return changed;
 }
 
-void Relay::note(runtime::PeerId peer, Sign sign) {
-  if (peer >= signs_.size()) signs_.resize(peer + 1);
-  signs_[peer] = sign;
+Relay::Link& Relay::link(runtime::PeerId peer) {
+  if (peer >= links_.size()) links_.resize(peer + 1);
+  return links_[peer];
+}
+
+void Relay::note_frame(runtime::PeerId from, BytesView frame) {
+  Link& noted = link(from);
+  noted.sign = Sign::kFrame;
+  noted.bytes += frame.size();
 }
 
 Relay::Sign Relay::take_sign(runtime::PeerId peer) {
-  return peer < signs_.size() ? std::exchange(signs_[peer], Sign::kNothing) : Sign::kNothing;
+  return std::exchange(link(peer).sign, Sign::kNothing);
+}
+
+uint64_t Relay::bytes_moved(runtime::PeerId peer) const {
+  const uint64_t all = peer < links_.size() ? links_[peer].bytes : 0;
+  return all - std::min<uint64_t>(all, below_.queued_bytes(peer) + below_.queued_large_bytes(peer));
 }
 
 // --- sending ---
@@ -79,16 +90,20 @@ runtime::PeerId Relay::first_hop(runtime::PeerId to) const {
 
 void Relay::send(runtime::PeerId to, runtime::Channel channel, Bytes payload) {
   const Detour* const detour = detour_for(to, channel);
-  if (detour == nullptr) return below_.send(to, channel, std::move(payload));
-  pass_on(detour->first_hop, envelope_of(detour->path, channel, std::move(payload)));
+  if (detour != nullptr)
+    return pass_on(detour->first_hop, envelope_of(detour->path, channel, std::move(payload)));
+  link(to).bytes += payload.size();
+  below_.send(to, channel, std::move(payload));
 }
 
 void Relay::send_large(runtime::PeerId to, runtime::Channel channel, Bytes payload) {
   if (detour_for(to, channel) != nullptr) return send(to, channel, std::move(payload));
+  link(to).bytes += payload.size();
   below_.send_large(to, channel, std::move(payload));
 }
 
 void Relay::pass_on(runtime::PeerId to, Bytes envelope) {
+  link(to).bytes += envelope.size();
   if (envelope.size() > limits::kLargeMessageBytes)
     return below_.send_large(to, runtime::Channel::kRelay, std::move(envelope));
   below_.send(to, runtime::Channel::kRelay, std::move(envelope));
@@ -106,13 +121,13 @@ void Relay::receive(runtime::Channel channel, runtime::MessageHandler handler) {
   runtime::MessageHandler& kept = handlers_[static_cast<size_t>(channel)] = std::move(handler);
   if (!kept) return below_.receive(channel, nullptr);
   below_.receive(channel, [this, &kept](runtime::PeerId from, BytesView payload) {
-    note(from, Sign::kFrame);
+    note_frame(from, payload);
     kept(from, payload);
   });
 }
 
 void Relay::on_envelope(runtime::PeerId from, BytesView frame) {
-  note(from, Sign::kFrame);
+  note_frame(from, frame);
   pb::Relayed envelope;
   if (!member_ || !parse(frame, &envelope).ok()) return;
   const auto& path = envelope.path();
@@ -141,7 +156,7 @@ void Relay::report_loss(runtime::PeerId peer) {
 }
 
 void Relay::lost(runtime::PeerId peer, bool refused) {
-  if (refused) note(peer, Sign::kRefusal);
+  if (refused) link(peer).sign = Sign::kRefusal;
   // Only gossip was on a link that has a detour.
   if (!detours_.contains(peer) && loss_handler_) loss_handler_(peer, refused);
   for (const auto& [to, detour] : detours_) {

@@ -33,6 +33,8 @@ class Relay final : public runtime::ForwardingNetwork {
   std::set<runtime::PeerId> set_detours(const std::map<runtime::PeerId, Path>& paths);
   // The latest sign since the previous call.
   Sign take_sign(runtime::PeerId peer);
+  // How much has come from the peer, or left for it, on the direct link so far.
+  uint64_t bytes_moved(runtime::PeerId peer) const;
   // Ends the calls that wait for this peer, as a broken connection would.
   void report_loss(runtime::PeerId peer);
 
@@ -51,7 +53,12 @@ class Relay final : public runtime::ForwardingNetwork {
   };
   const Detour* detour_for(runtime::PeerId to, runtime::Channel channel) const;
   runtime::PeerId first_hop(runtime::PeerId to) const;
-  void note(runtime::PeerId peer, Sign sign);
+  struct Link {
+    Sign sign = Sign::kNothing;
+    uint64_t bytes = 0;  // received, and given to the network
+  };
+  Link& link(runtime::PeerId peer);
+  void note_frame(runtime::PeerId from, BytesView frame);
   void pass_on(runtime::PeerId to, Bytes envelope);
   void on_envelope(runtime::PeerId from, BytesView frame);
   void lost(runtime::PeerId peer, bool refused);
@@ -59,7 +66,7 @@ class Relay final : public runtime::ForwardingNetwork {
   NodeId self_;
   std::function<runtime::PeerId(NodeId)> member_;
   std::map<runtime::PeerId, Detour> detours_;
-  std::vector<Sign> signs_;  // by PeerId
+  std::vector<Link> links_;  // by PeerId
   runtime::MessageHandler handlers_[runtime::kChannels];
   runtime::LossHandler loss_handler_;
   Counter& passed_on_;

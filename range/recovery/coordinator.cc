@@ -105,7 +105,7 @@ Task<Status> Coordinator::survey_all(Situation* situation) {
   const Cluster& cluster = store_.cluster();
   std::vector<Task<Result<Bytes>>> calls;
   for (const auto& [id, node] : cluster.nodes()) {
-    if (lists(situation->lost, id) || !cluster.alive(id) || !cluster.reachable(id)) continue;
+    if (lists(situation->lost, id) || !cluster.is_up(id)) continue;
     calls.push_back(send_step(&store_, {.node = id, .lost = situation->lost}));
   }
   const auto answers = co_await runtime::when_all(*store_.env().executor, std::move(calls));

@@ -70,7 +70,7 @@ void list_nodes(const Cluster& cluster, const std::vector<NodeId>& lost, NodeSur
   for (const NodeId id : known) {
     out.known.push_back(id);
     if (cluster.displaced(id)) out.gone.push_back(id);
-    if (cluster.alive(id) && cluster.reachable(id)) out.heard.push_back(id);
+    if (cluster.is_up(id)) out.heard.push_back(id);
   }
 }
 
@@ -90,9 +90,7 @@ bool is_busy(const Replica& replica) {
 runtime::Task<Result<NodeSurvey>> survey(Store* store, std::vector<NodeId> lost) {
   const Cluster& cluster = store->cluster();
   NodeSurvey out{cluster.self(), cluster.is_witness()};
-  const auto lives = [&cluster](ReplicaId, StoreId at) {
-    return cluster.alive(NodeId(at.value)) && cluster.reachable(NodeId(at.value));
-  };
+  const auto lives = [&cluster](ReplicaId, StoreId at) { return cluster.is_up(NodeId(at.value)); };
   std::vector<size_t> doubtful;
   for (const auto& [range, replica] : store->replicas()) {
     const ReplicaSurvey& added = out.replicas.emplace_back(survey_of(*store, *replica));

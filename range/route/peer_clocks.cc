@@ -22,8 +22,7 @@ runtime::Task<Router::ClockReadings> read_peer_clocks(runtime::Executor* executo
   std::vector<NodeId> asked;
   std::vector<runtime::Task<Result<Bytes>>> calls;
   for (const auto& [id, node] : cluster->nodes()) {
-    if (id == cluster->self() || node.witness || node.stalling || !cluster->alive(id) ||
-        !cluster->reachable(id) || cluster->displaced(id) || !cluster->peer(id))
+    if (id == cluster->self() || node.witness || !cluster->is_prompt(id) || !cluster->peer(id))
       continue;
     asked.push_back(id);
     calls.push_back(rpc->call(cluster->peer(id), Method::kHybridClock, proto::encode(id.value),

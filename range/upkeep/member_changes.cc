@@ -47,8 +47,7 @@ bool MemberChanges::takes_lease(const Replica& leader, const ReplicaDescriptor& 
   // However few entries it lacks: writes would wait for its snapshot.
   if (pr.state == raft::Progress::State::kSnapshot || pr.next < core.log().first_index())
     return false;
-  return voter.may_hold_lease() && voter.node != cluster_.self() && cluster_.alive(voter.node) &&
-         cluster_.reachable(voter.node) &&
+  return voter.may_hold_lease() && voter.node != cluster_.self() && cluster_.is_up(voter.node) &&
          space_at(cluster_, voter.node) == storage::Space::kPlenty &&
          pr.match.value + kCaughtUpEntries >= core.log().committed().value;
 }

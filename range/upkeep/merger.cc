@@ -96,8 +96,7 @@ Status Merger::check_ready(const Replica& left, const Replica& right) const {
       !ends_inside_row(store_.engine(), left.descriptor().span))
     return failed_precondition("the two ranges are too large");
   for (const ReplicaDescriptor& r : left.descriptor().replicas) {
-    if (!cluster.alive(r.node) || !cluster.reachable(r.node))
-      return unavailable(fmt::format("node {} is down", r.node.value));
+    if (!cluster.is_up(r.node)) return unavailable(fmt::format("node {} is down", r.node.value));
   }
   return Status();
 }

@@ -23,6 +23,13 @@ size_t counter_of(size_t owner, size_t range) {
   return range % kCounterRanges * kCountersARange + owner;
 }
 
+// Most of a run's time would go into the two kinds that are dear: each node reads the catalog anew
+// after a schema change.
+uint64_t pause_most_ms(SqlLiveness::Kind kind) {
+  if (kind == SqlLiveness::Kind::kSchema) return 12'000;
+  return kind == SqlLiveness::Kind::kLongBlock ? 8'000 : 3'000;
+}
+
 }  // namespace
 
 SqlLiveness::SqlLiveness(Random random) : SqlWorkload(random) {}
@@ -113,8 +120,10 @@ Task<void> SqlLiveness::probe(size_t host, Kind kind, uint64_t seed) {
     if (!client.connected())
       outcome = co_await client.connect(addresses()[host], std::chrono::seconds(1));
     if (outcome.ok()) outcome = co_await run(&client, &random, kind, host);
-    if (outcome.ok()) last_commits_[{host, kind}] = env().executor->now();
-    const auto pause = std::chrono::milliseconds(random.below(outcome.ok() ? 1'000 : 200));
+    const auto pause =
+        std::chrono::milliseconds(random.below(outcome.ok() ? pause_most_ms(kind) : 200));
+    // The bound is for the time that a client waits, so its own pause does not count.
+    if (outcome.ok()) last_commits_[{host, kind}] = env().executor->now() + pause;
     (void)co_await runtime::sleep_for(*env().executor, pause);
   }
 }

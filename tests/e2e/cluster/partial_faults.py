@@ -21,6 +21,7 @@ LINK_FAULTS = {
     "the link between nodes 1 and 2 is cut": lambda source, target, dialler: {source, target} == {1, 2},
     "the link from node 1 to node 2 is cut": lambda source, target, dialler: (source, target) == (1, 2),
     "the port of node 1 is blocked": lambda source, target, dialler: target == 1 and dialler != 1,
+    "the link between nodes 1 and 2 is slow": lambda source, target, dialler: {source, target} == {1, 2} and time.sleep(0.4),
 }
 held = None
 
