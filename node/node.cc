@@ -70,6 +70,9 @@ KvNodeOptions Node::kv_options() {
   // The simulator may bring its own.
   if (auto& source = kv.upkeep.placement.policy_source; !source)
     source = [this] { return policies_.now(catalog_.get()); };
+  kv.upkeep.placement.lead_of_key = [this](BytesView key) {
+    return policies_.lead_of(catalog_.get(), key);
+  };
   return kv;
 }
 

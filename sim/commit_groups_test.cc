@@ -1,4 +1,4 @@
-// What the allocator makes of sampled commits (range/allocator/commit_table.h), in whole clusters.
+// What the allocator makes of sampled commits (range/allocator/affinity.h), in whole clusters.
 #include <gtest/gtest.h>
 
 #include "base/ordered_encoding.h"
@@ -81,7 +81,7 @@ TEST_F(CommitGroupsTest, interleaved_prefixes_go_to_their_clients) {
   for (size_t i = 0; i < 3; ++i) cluster->spawn(i, write_on(cluster->node(i), {row_of_prefix(i)}));
   world->run_for(seconds(50));
   for (size_t i = 0; i < 3; ++i) EXPECT_TRUE(leads(i, row_of_prefix(i))) << i;
-  EXPECT_GE(std::ranges::count(reasons(), "its prefixes have their clients on different nodes"), 1);
+  EXPECT_GE(std::ranges::count(reasons(), "its tenants are placed separately"), 1);
 }
 
 }  // namespace

@@ -60,6 +60,8 @@ class RangeSender {
   bool guess_row(BytesView key, range::RowSet* out) { return router_.guess_row(key, out); }
   NodeId likely_leaseholder(RangeId range) { return router_.likely_leaseholder(range); }
   std::optional<Timestamp> closed_time(Timestamp oldest) { return router_.closed_time(oldest); }
+  range::CommitSampler* sampler() { return router_.sampler(); }
+  range::RowLanes* lanes() { return router_.lanes(); }
   bool has_peers() { return router_.has_peers(); }
   runtime::Task<range::Router::ClockReadings> read_clocks(runtime::Duration patience,
                                                           runtime::CancelToken token) {

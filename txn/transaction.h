@@ -247,6 +247,9 @@ class Transaction {
   virtual Status put(BytesView key, BytesView value, ColumnSet changed,
                      std::optional<Timestamp> base) = 0;
   virtual Status remove(BytesView key, std::optional<Timestamp> base) = 0;
+  // An id for a new row that the leaseholder of this transaction's other rows will hold, if the
+  // index has lanes (range/route/row_lanes.h).
+  virtual std::optional<int64_t> row_id_in_lane(TableId, IndexId) { return std::nullopt; }
 
   // Bulk loads: a row of a statement that writes many and reads none of them. It is neither locked
   // nor buffered until COMMIT, but sent to its range by relieve() and settle(), which check it

@@ -2,8 +2,10 @@
 
 #include "base/mark.h"
 #include "range/interleaving.h"
+#include "range/route/row_lanes.h"
 #include "runtime/fault_points.h"
 #include "txn/bulk/bulk_committer.h"
+#include "txn/commit/commit_sampling.h"
 #include "txn/commit/committer.h"
 #include "txn/commit/lock_proof.h"
 #include "txn/read/interleaved_reads.h"
@@ -352,6 +354,18 @@ Status TransactionImpl::remove(BytesView key, std::optional<Timestamp> base) {
   return buffer_.remove(key, base);
 }
 
+// Before its first lock, a transaction is taken to be at home on this node.
+std::optional<int64_t> TransactionImpl::row_id_in_lane(TableId table, IndexId index) {
+  RangeSender& sender = channel_.node().sender;
+  range::RowLanes* const lanes = sender.lanes();
+  if (lanes == nullptr || lanes->is_empty() || !lanes->has(range::keys::index_prefix(table, index)))
+    return std::nullopt;
+  const Bytes& anchor = channel_.header.anchor;
+  const range::RangeDescriptor* const range = anchor.empty() ? nullptr : sender.cached(anchor);
+  const NodeId holder = range != nullptr ? sender.likely_leaseholder(range->id) : NodeId();
+  return lanes->next_id(holder ? holder : sender.node(), sender.node(), sender.clock().now());
+}
+
 std::pair<Bytes, Bytes> TransactionImpl::taken() const {
   return {range::keys::index_form(bulk_.runs().taken().first), bulk_.runs().taken().second};
 }
@@ -490,6 +504,7 @@ Task<Status> TransactionImpl::commit() {
   }
   commit_tried_ = true;
   state_.enter(Phase::kCommitting);
+  sample_commit(node.sender, channel_.header.id, work);
   Committer committer(channel_, std::move(work));
   Status s = co_await committer.run();
   state_.enter(Phase::kOpen);

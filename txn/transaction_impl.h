@@ -68,6 +68,7 @@ class TransactionImpl : public Transaction {
   Status put(BytesView key, BytesView value, ColumnSet changed,
              std::optional<Timestamp> base) override;
   Status remove(BytesView key, std::optional<Timestamp> base) override;
+  std::optional<int64_t> row_id_in_lane(TableId table, IndexId index) override;
 
   Status load(BytesView key, BytesView value, bool must_be_absent) override;
   Status load_from(BytesView key, BytesView value, Timestamp base) override;

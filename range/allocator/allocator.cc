@@ -121,6 +121,7 @@ placement::ClusterState Allocator::state_of(Tenure& tenure) {
       tenure.intent.paused || std::ranges::any_of(state.nodes, [&](const placement::NodeState& n) {
         return n.status != placement::NodeStatus::kDown && !tenure.ranges.has_reported(n.id);
       });
+  tenure.ranges.fill_affinity(state);
   state.seed = store_.env().random->next();
   return state;
 }
@@ -193,7 +194,7 @@ runtime::Task<Result<Bytes>> Allocator::on_report(Bytes request) {
   // An allocator that can't plan must not keep the leaseholders from deciding.
   if (!tenure_->intent_read) co_return unavailable("the allocator is starting");
   const ReportAnswer answer{tenure_->intent.leaves(node), tenure_->emptied.contains(node),
-                            tenure_->intent.snapshot_rate};
+                            tenure_->intent.snapshot_rate, tenure_->ranges.laned_indexes()};
   co_return proto::encode(answer);
 }
 

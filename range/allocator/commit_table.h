@@ -1,29 +1,27 @@
-// What the sampled commits of the last seconds tell: which ranges commit together, and which node's
-// clients write an interleaved prefix (docs/decisions/0044).
+// Which pairs of ranges the sampled commits of the last seconds tie together (docs/decisions/0044).
 #pragma once
 
 #include <map>
 
 #include "range/allocator/options.h"
+#include "range/allocator/union_find.h"
 #include "range/wire/commit_sample.h"
 
 namespace quorate::range {
 
 class CommitTable {
  public:
-  // Of pairs, and of prefixes. At the limit, new ones are passed over until others have faded.
+  // Of pairs. At the limit, new ones are passed over until others have faded.
   static constexpr size_t kEntriesMax = 20'000;
 
   explicit CommitTable(const PlacementOptions& options);
 
-  void add(const CommitSample& sample, NodeId gateway);
+  void add(const CommitSample& sample);
   // Lets the counts fade, and forms the groups anew.
   void age(runtime::Duration elapsed);
 
   // The least range of its group; none if it is in no group.
   RangeId group_of(RangeId range) const;
-  // A key between two busy prefixes that different nodes write; empty: none.
-  Bytes client_border(const KeySpan& span) const;
 
  private:
   struct Count {
@@ -35,17 +33,13 @@ class CommitTable {
     Count count;
     bool tied = false;
   };
-  using Gateways = std::map<NodeId, Count>;
 
-  bool is_frequent(const Count& count, double leniency = 1) const;
-  NodeId home_of(const Gateways& gateways) const;
-  void join(RangeId a, RangeId b);
+  bool is_frequent(const Count& count, double leniency) const;
 
   const double commits_least_;
   std::map<RangeId, Count> ranges_;
   std::map<std::pair<RangeId, RangeId>, Pair> pairs_;
-  std::map<Bytes, Gateways> prefixes_;
-  std::map<RangeId, RangeId> parents_;  // a lesser range of its group, or itself
+  UnionFind<RangeId> groups_;
 };
 
 // If the span begins inside one index and ends inside another: where the second begins. Else empty.

@@ -14,10 +14,7 @@ class CommitTableTest : public ::testing::Test {
   void add(size_t samples, std::initializer_list<uint64_t> ranges, uint64_t weight = 100) {
     SampledCommit commit;
     for (const uint64_t range : ranges) commit.ranges.emplace_back(range);
-    table.add({std::vector(samples, commit), weight}, NodeId(1));
-  }
-  void add_prefix(size_t samples, const Bytes& prefix, uint64_t gateway) {
-    table.add({std::vector(samples, SampledCommit{{}, prefix}), 100}, NodeId(gateway));
+    table.add({std::vector(samples, commit), weight});
   }
   // Of ranges 1 to 6, a digit each.
   std::string groups() {
@@ -53,32 +50,14 @@ TEST_F(CommitTableTest, a_tie_outlasts_a_dip_but_fades) {
   EXPECT_EQ(groups(), "000000");
 }
 
-TEST_F(CommitTableTest, a_border_lies_between_prefixes_of_different_nodes) {
-  for (const char* prefix : {"a", "b", "d"}) add_prefix(20, prefix, 1);
-  add_prefix(2, "c", 2);
-  add_prefix(40, "d", 2);
-  add_prefix(20, "e", 2);
-  EXPECT_EQ(table.client_border({"a", "z"}), "e");
-  EXPECT_EQ(table.client_border({"a", "e"}), "");
-  EXPECT_EQ(table.client_border({"e", "z"}), "");
-  EXPECT_EQ(table.client_border({"", "e"}), "a");
-}
-
 TEST_F(CommitTableTest, a_bounded_sample_stands_for_all_commits_and_omits_what_they_read) {
-  CommitRequest commit;
-  for (const uint64_t range : {1, 3}) commit.others.emplace_back().range = RangeId(range);
-  commit.others.front().writes.emplace_back();
-  BatchRequest batch;
-  batch.range = RangeId(2);
-  batch.requests.emplace_back(std::move(commit));
   CommitSampler sampler;
-  RangeCache cache;
-  for (batch.txn.id.low = 1; batch.txn.id.low <= 10'000; ++batch.txn.id.low)
-    sampler.note(batch, cache);
-  const CommitSample sample = sampler.take();
+  for (TxnId txn{0, 1}; txn.low <= 10'000; ++txn.low)
+    sampler.note(txn, {{"b", RangeId(2)}, {"a", RangeId(1)}, {"c", RangeId()}});
+  const CommitSample sample = sampler.take({});
   EXPECT_LE(sample.commits.size(), CommitSampler::kCommitsMax);
   EXPECT_NEAR(static_cast<double>(sample.commits.size() * sample.weight), 10'000, 2'000);
-  table.add(sample, NodeId(1));
+  table.add(sample);
   EXPECT_EQ(groups(), "110000");
 }
 

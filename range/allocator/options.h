@@ -4,6 +4,7 @@
 #include <functional>
 #include <string>
 
+#include "range/key_lead.h"
 #include "range/placement/plan.h"
 #include "runtime/executor.h"
 
@@ -17,6 +18,7 @@ struct PlacementOptions {
   // As this node knows them now. The same pointer while nothing has changed. Empty: there are none.
   std::function<PolicyMapPtr()> policy_source;
   PolicyMapPtr policies() const { return policy_source ? policy_source() : plain_policies(); }
+  LeadOfKey lead_of_key;  // empty: only interleaved tables have tenants
   // Too high on purpose: loads are scaled down to the measured time (docs/decisions/0038).
   runtime::Duration request_cost = std::chrono::microseconds(50);
 

@@ -17,7 +17,7 @@ constexpr double kEntryCost = 0.6;
 // Of a node's capacity. A range that takes less is quiet.
 constexpr double kQuietShare = 0.01;
 constexpr int kEmptySooner = 20;
-// A range that gets this share of its requests from one node gains nothing by a split for clients.
+// A range that gets this share of its requests from one node gains nothing by a split.
 constexpr double kSoleGatewayShare = 0.9;
 // In rounds.
 constexpr int kPassedOverFor = 5, kResultAwaitedFor = 5, kLeftWholeFor = 30;
@@ -66,7 +66,7 @@ bool RangeTable::take(NodeReport report, Instant now) {
   }
   sender.incarnation = report.incarnation;
   sender.sequence = report.sequence;
-  commits_.add(report.commits, report.node);
+  affinity_.add(std::move(report.commits), report.node);
   if (report.complete) changed = !std::exchange(sender.complete_at, now);
   for (RangeId range : report.released) {
     const auto found = ranges_.find(range);
@@ -134,7 +134,7 @@ bool RangeTable::take(RangeReport report, NodeId from, Instant now) {
   entry.quiet_since = quiet ? std::min(entry.quiet_since, now) : Instant::never();
   // A new leaseholder has counted nothing yet. Without its clients, the range would follow its
   // group back at once.
-  if (report.requests == 0 && commits_.group_of(report.range)) {
+  if (report.requests == 0 && affinity_.is_tied(report.range)) {
     report.requests = known.requests;
     report.gateway = known.gateway;
     report.gateway_requests = known.gateway_requests;
@@ -170,7 +170,7 @@ std::map<NodeId, double> RangeTable::counted_loads() const {
 }
 
 void RangeTable::average_loads(double scale, runtime::Duration elapsed) {
-  commits_.age(elapsed);
+  affinity_.age(elapsed);
   for (auto& [range, entry] : ranges_) {
     if (!entry.leaseholder) continue;
     entry.lease_load.add(scale * lease_cost(entry.report), elapsed);
@@ -260,21 +260,26 @@ void RangeTable::fill(placement::ClusterState& state, Instant now) {
     range.may_split = entry.lease_load.has_settled() && now >= entry.whole_until;
     range.lease_load = entry.lease_load.load();
     range.replica_load = entry.replica_load.load();
-    range.group = commits_.group_of(id);
     if (report.requests > 0) {
       range.gateway = report.gateway;
       range.gateway_share =
           static_cast<double>(report.gateway_requests) / static_cast<double>(report.requests);
-      if (range.gateway_share < kSoleGatewayShare) {
-        range.client_border = commits_.client_border(report.span);
-        // Two quiet halves would merge again.
-        if (!report.loading && lease_cost(report) >= 2 * kQuietShare * options_.cores)
-          range.index_border = index_border(report.span);
-      }
+      // Two quiet halves would merge again.
+      if (range.gateway_share < kSoleGatewayShare && !report.loading &&
+          lease_cost(report) >= 2 * kQuietShare * options_.cores)
+        range.index_border = index_border(report.span);
     }
     if (now < entry.rests_until || !entry.lease_load.has_settled()) range.since_move = {};
     for (const auto& [node, until] : entry.failed_targets) range.failed_targets.push_back(node);
   }
+}
+
+void RangeTable::fill_affinity(placement::ClusterState& state) {
+  std::vector<Affinity::RangeFacts> facts;
+  facts.reserve(ranges_.size());
+  for (const auto& [id, entry] : ranges_)
+    facts.push_back({&entry.report.span, lease_cost(entry.report)});
+  affinity_.fill(state, facts);
 }
 
 size_t RangeTable::ranges_on(NodeId node) const {

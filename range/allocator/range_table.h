@@ -8,7 +8,7 @@
 #include <optional>
 #include <set>
 
-#include "range/allocator/commit_table.h"
+#include "range/allocator/affinity.h"
 #include "range/allocator/options.h"
 #include "range/wire/placement_messages.h"
 
@@ -54,6 +54,9 @@ class RangeTable {
 
   // Adds the ranges and the running orders.
   void fill(placement::ClusterState& state, Instant now);
+  // Call it last, when the state has its nodes.
+  void fill_affinity(placement::ClusterState& state);
+  std::vector<Bytes> laned_indexes() const { return affinity_.laned_indexes(); }
   // That have a replica on the node, or one coming or going.
   size_t ranges_on(NodeId node) const;
   // The leaseholders, if every key has one.
@@ -93,7 +96,7 @@ class RangeTable {
   std::map<NodeId, Sender> senders_;
   std::map<RangeId, Entry> ranges_;
   std::map<Bytes, RangeId> starts_;
-  CommitTable commits_{options_};
+  Affinity affinity_{options_};
 };
 
 }  // namespace quorate::range

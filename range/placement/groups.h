@@ -2,7 +2,7 @@
 //
 // One range of a group is its head, and the others' leases follow the head's. Balance moves only that
 // lease, and weighs the moves of the whole group for it. So nothing is stored of a group's move, and
-// the cost still falls with each.
+// the cost still falls with each. A range with a home has no head, and balance leaves its lease alone.
 #pragma once
 
 #include "range/placement/layout.h"
@@ -27,11 +27,12 @@ class Groups {
 
  private:
   void form(std::span<Range* const> ranges, double cores);
-  bool follow(Range& range, const Range& head);
+  bool follow(Range& range, Node& node, const Range* head);
 
   Layout& layout_;
   const bool leases_only_;
   std::deque<Group> groups_;
+  const Group at_home_;
   absl::flat_hash_map<const Range*, const Group*> by_range_;
 };
 

@@ -239,6 +239,7 @@ void Layout::add_range(const RangeState& state, const Order* running) {
   range.changing = state.changing;
   range.weight = std::max(static_cast<double>(state.bytes), kWeightMin);
   range.gateway = node(state.gateway);
+  range.home = node(state.home);
   const ReplicaState* learner = nullptr;
   for (const ReplicaState& replica : state.replicas) {
     if (replica.is_learner()) {

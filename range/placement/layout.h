@@ -93,6 +93,7 @@ struct Range {
   std::vector<NonVoter> non_voters;  // the newest last
   Node* lease = nullptr;
   Node* gateway = nullptr;
+  Node* home = nullptr;
   double weight = 0;         // its bytes, but at least 16 MiB: an empty replica costs something too
   bool changing = false;     // it has an order or a learner
   bool knows_policy = true;  // false also while it has several

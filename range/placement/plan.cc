@@ -18,7 +18,7 @@ std::vector<Order> plan(const ClusterState& state) {
   place_read_replicas(layout, cost, repair_waits);
   if (!state.balance_paused && state.policies != nullptr) {
     merge_neighbors(layout, repair_waits);
-    split_between_clients(layout);
+    split_between_slices(layout);
     split_between_indexes(layout);
     balance(layout, cost, repair_waits, state.seed);
     split_hot_ranges(layout);

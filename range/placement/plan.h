@@ -5,7 +5,7 @@
 //   3. policy            borders, voters and their localities, leases         (repair.cc, fit.h)
 //                        read replicas                                        (read_replicas.cc)
 //   4. merges            of small and quiet neighbors                         (merges.cc)
-//   5. clients           splits between them; leases that commit together     (splits.cc, groups.h)
+//   5. locality          splits between tenants; leases that commit together  (splits.cc, groups.h)
 //   6. balance           processor, disk and gateways, by one cost            (balance.cc, cost.h)
 //   7. splits            of ranges that are too hot to move whole             (splits.cc)
 //
@@ -100,9 +100,11 @@ struct RangeState {
   Load lease_load;           // of the leaseholder, on top of that
   NodeId gateway;            // the node that sent the most requests in the last seconds
   double gateway_share = 0;
-  Bytes client_border;  // a key inside it between the clients of two nodes; empty: none
-  Bytes index_border;   // where an index begins in it, if it is busy with parts of two
-  RangeId group;        // the same for ranges that commit together; none for the others
+  Bytes slice_border;        // a key inside it at which a slice or lane begins or ends; empty: none
+  Bytes index_border;        // where an index begins in it, if it is busy with parts of two
+  RangeId group;             // the same for ranges that commit together; none for the others
+  bool indivisible = false;  // its group would make every node busier if it were spread
+  NodeId home;               // where its lease belongs, whatever the load; none: anywhere
   std::chrono::seconds since_move = kRangeRest;
   // Nodes that failed to take a replica or the lease in the last minute. They are passed over.
   std::vector<NodeId> failed_targets;

@@ -5,8 +5,8 @@
 //   n1 [zone=a ...] [returned|down|dead] [leaving] [closed] [busy:RECENT[/STEADY]] [used:PERCENT]
 //      [unmeasured] [witness]
 //   r1 1 2! 3+ 4++ [want:N] [system] [mib:N] [load:RECENT[/STEADY]] [gateway:NODE/PERCENT] [rests]
-//      [failed:NODE] [held] [changing] [small] [may_split] [absorbs:RANGE] [group:N] [client_border]
-//      [index_border]
+//      [failed:NODE] [held] [changing] [small] [may_split] [absorbs:RANGE] [group:N] [indivisible]
+//      [home:NODE] [slice_border] [index_border]
 //   tablespace [replicas:N] [nodes:LIST] [survive:KIND] [leases:LIST] [read_replicas:LIST] | unknown
 //   running r1 add|promote|remove|lease [from:NODE] [to:NODE] [reported]
 //
@@ -94,8 +94,12 @@ void read_word(const Word& w, RangeState& range) {
     range.may_absorb = RangeId(w.number());
   } else if (w.name == "group") {
     range.group = RangeId(w.number());
-  } else if (w.name == "client_border") {
-    range.client_border = "k";
+  } else if (w.name == "indivisible") {
+    range.indivisible = true;
+  } else if (w.name == "home") {
+    range.home = NodeId(w.number());
+  } else if (w.name == "slice_border") {
+    range.slice_border = "k";
   } else if (w.name == "index_border") {
     range.index_border = "k";
   } else if (w.name == "mib") {

@@ -1,5 +1,5 @@
-// A split makes some commits slower. So a range splits for load only where its node is busy, and either its
-// halves can go to their clients, or it is too large a piece to even out the nodes.
+// A split makes some commits slower. So a range splits only between slices of tenants, which seldom
+// commit together, between indexes, or where it is too large a piece to even out busy nodes.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,8 +10,9 @@ namespace quorate::range::placement {
 namespace {
 
 constexpr double kSplitBusyLeast = 0.6;
-// Of the node's capacity. Half of the second is enough for a lease to follow its clients.
-constexpr double kSplitLoadLeast = 0.1, kClientSplitLoadLeast = 0.03;
+constexpr double kSplitLoadLeast = 0.1;  // of the node's capacity
+// At a time. Each takes a number from one counter, and changes the directory.
+constexpr size_t kSliceSplitsMax = 8;
 
 double lasting(Load load) { return std::min(load.recent, load.steady); }
 double lasting_busy(const Node& node) { return lasting(node.load) / node.cores; }
@@ -23,20 +24,25 @@ bool is_free_to_split(const Range& range) {
   return range.state->may_split && !range.state->held && range.can_change();
 }
 
-bool is_hot(const Range& range, double least) {
+bool is_hot(const Range& range) {
   const RangeState& state = *range.state;
   return is_free_to_split(range) && lasting_busy(*range.lease) >= kSplitBusyLeast &&
-         lasting(state.lease_load) >= least * range.lease->cores;
+         lasting(state.lease_load) >= kSplitLoadLeast * range.lease->cores;
 }
 
 }  // namespace
 
-// Also where all nodes are as busy, since it saves work.
-void split_between_clients(Layout& layout) {
+void split_between_slices(Layout& layout) {
+  const auto is_due = [](const Range& range) {
+    return !range.state->slice_border.empty() && !range.state->held && range.is_led();
+  };
+  size_t splits = std::ranges::count_if(
+      layout.ranges(), [&](const Range& range) { return is_due(range) && range.changing; });
   for (Range& range : layout.ranges()) {
-    if (!range.state->client_border.empty() && is_hot(range, kClientSplitLoadLeast))
-      layout.split_at(range, range.state->client_border,
-                      "its prefixes have their clients on different nodes");
+    if (!is_due(range) || range.changing) continue;
+    if (splits++ < kSliceSplitsMax)
+      layout.split_at(range, range.state->slice_border, "its tenants are placed separately");
+    range.changing = true;
   }
 }
 
@@ -59,7 +65,7 @@ void split_hot_ranges(Layout& layout) {
   const double low = highest_busy(*idlest);
   for (Range& range : layout.ranges()) {
     const RangeState& state = *range.state;
-    if (!is_hot(range, kSplitLoadLeast)) continue;
+    if (!is_hot(range)) continue;
     // Both halves would stay with their clients.
     if (state.gateway_share > kGatewayMajority) continue;
     const double high = lasting_busy(*range.lease);

@@ -2,9 +2,8 @@
 
 #include <algorithm>
 #include <bit>
+#include <map>
 #include <utility>
-
-#include "range/interleaving.h"
 
 namespace quorate::range {
 namespace {
@@ -14,46 +13,73 @@ int halvings_outlasted(TxnId id) {
   return std::min(31, std::countl_zero((id.high + id.low) * 0x9e3779b97f4a7c15));
 }
 
-// Empty if one is not known, or if there are too many.
-std::vector<RangeId> ranges_of_commit(RangeId anchor, const CommitRequest& commit,
-                                      const RangeCache& cache) {
-  std::vector<RangeId> ranges{anchor};
-  for (const CommitPart& part : commit.others)
-    if (!part.writes.empty() || !part.locked_reads.empty()) ranges.push_back(part.range);
-  const RangeDescriptor* range = nullptr;
-  for (const Bytes& key : commit.all_keys) {
-    if (range != nullptr && range->span.contains(key)) continue;
-    range = cache.by_key(key);
-    if (range == nullptr) return {};
-    if (range->id != anchor) ranges.push_back(range->id);
+// For each leading value, the indexes in which it leads a key, and whether that key is written.
+using IndexesByValue = std::map<BytesView, std::map<BytesView, bool>>;
+
+// A write counts twice. So the tenant of a transfer is the one whose rows it changes most.
+const IndexesByValue::value_type& commonest_value(const IndexesByValue& values) {
+  return *std::ranges::max_element(values, {}, [](const auto& entry) {
+    size_t score = 0;
+    for (const auto& [index, written] : entry.second) score += written ? 2 : 1;
+    return score;
+  });
+}
+
+SampledCommit describe_commit(const std::vector<TouchedKey>& keys, const LeadOfKey& plain) {
+  SampledCommit commit;
+  std::map<BytesView, SampledIndex> indexes;
+  IndexesByValue values;
+  for (const auto& [key, range] : keys) {
+    const bool written = static_cast<bool>(range);
+    if (written) commit.ranges.push_back(range);
+    const BytesView index = index_part(key);
+    if (index.empty()) continue;
+    const KeyLead lead = lead_of(key, plain);
+    indexes[index].written |= written;
+    indexes[index].keyless = lead.is_row_id;
+    if (lead.bytes > 0 && !lead.is_row_id)
+      values[BytesView(key).substr(index.size(), lead.bytes - index.size())][index] |= written;
   }
-  if (ranges.size() > CommitSampler::kRangesMax) return {};
-  std::ranges::sort(ranges);
-  return ranges;
+  std::ranges::sort(commit.ranges);
+  commit.ranges.erase(std::unique(commit.ranges.begin(), commit.ranges.end()), commit.ranges.end());
+  if (values.empty()) return commit;
+  const auto& [tenant, led] = commonest_value(values);
+  const BytesView first = led.begin()->first;
+  commit.prefix = Bytes(first).append(tenant);
+  for (auto& [prefix, index] : indexes) {
+    if (prefix == first || !plain) continue;
+    index.prefix = prefix;
+    index.has_tenant = led.contains(prefix);
+    commit.others.push_back(std::move(index));
+  }
+  return commit;
 }
 
 }  // namespace
 
-void CommitSampler::note(const BatchRequest& batch, const RangeCache& ranges) {
-  const auto* commit = std::get_if<CommitRequest>(&batch.requests.front());
-  if (commit == nullptr || commit->kind == CommitKind::kStage) return;
-  const int outlasts = halvings_outlasted(batch.txn.id);
-  if (outlasts < halvings_) return;
-  SampledCommit sampled{ranges_of_commit(batch.range, *commit, ranges)};
-  if (sampled.ranges.empty()) return;
-  const BytesView prefix = keys::through_prefix(batch.txn.anchor);
-  if (prefix.size() <= kPrefixBytesMax) sampled.prefix = prefix;
-  commits_.emplace_back(outlasts, std::move(sampled));
+bool CommitSampler::wants(TxnId txn) const {
+  return halvings_outlasted(txn) >= halvings_.load(std::memory_order_relaxed);
+}
+
+void CommitSampler::note(TxnId txn, std::vector<TouchedKey> keys) {
+  const std::lock_guard lock(mutex_);
+  if (!wants(txn)) return;
+  commits_.emplace_back(halvings_outlasted(txn), std::move(keys));
   while (commits_.size() > kCommitsMax) {
     ++halvings_;
     std::erase_if(commits_, [this](const auto& c) { return c.first < halvings_; });
   }
 }
 
-CommitSample CommitSampler::take() {
-  CommitSample sample{.weight = uint64_t{1} << std::exchange(halvings_, 0)};
-  for (auto& [outlasts, commit] : commits_) sample.commits.push_back(std::move(commit));
-  commits_.clear();
+CommitSample CommitSampler::take(const LeadOfKey& plain) {
+  std::unique_lock lock(mutex_);
+  CommitSample sample{.weight = uint64_t{1} << halvings_.exchange(0)};
+  const auto commits = std::exchange(commits_, {});
+  lock.unlock();
+  for (const auto& [outlasts, keys] : commits) {
+    SampledCommit commit = describe_commit(keys, plain);
+    if (commit.ranges.size() <= kRangesMax) sample.commits.push_back(std::move(commit));
+  }
   return sample;
 }
 

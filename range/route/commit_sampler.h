@@ -1,29 +1,39 @@
 // A sample of the commits that this node coordinates, for the allocator.
 //
 // It takes every commit until it is full, then every second, every fourth, and so on. The
-// transaction's id decides, so no rhythm of the clients can bias it.
+// transaction's id decides, so no rhythm of the clients can bias it. Thread-safe.
 #pragma once
 
-#include "range/api.h"
-#include "range/route/range_cache.h"
+#include <atomic>
+#include <mutex>
+
+#include "range/key_lead.h"
 #include "range/wire/commit_sample.h"
 
 namespace quorate::range {
 
+// What a commit writes or locks, or else has read.
+struct TouchedKey {
+  Bytes key;
+  RangeId written_range;  // none for a read
+};
+
 class CommitSampler {
  public:
-  static constexpr size_t kCommitsMax = 64;
-  // A commit that writes more ranges is passed over, and so is a longer prefix.
-  static constexpr size_t kRangesMax = 16, kPrefixBytesMax = 128;
+  static constexpr size_t kCommitsMax = 128;
+  // A commit that writes more ranges is passed over. Longer tenants are not told apart.
+  static constexpr size_t kRangesMax = 32, kKeysMax = 96, kKeyBytesMax = 128;
 
-  // For each batch that has succeeded. Of a commit's batches, that of its anchor counts.
-  void note(const BatchRequest& batch, const RangeCache& ranges);
-  // Those since the last call.
-  CommitSample take();
+  bool wants(TxnId txn) const;
+  void note(TxnId txn, std::vector<TouchedKey> keys);
+  // Those since the last call. Without `plain`, only interleaved keys have a tenant.
+  CommitSample take(const LeadOfKey& plain);
 
  private:
-  int halvings_ = 0;
-  std::vector<std::pair<int, SampledCommit>> commits_;  // with the halvings that each outlasts
+  std::mutex mutex_;
+  std::atomic<int> halvings_{0};
+  // With the halvings that each outlasts.
+  std::vector<std::pair<int, std::vector<TouchedKey>>> commits_;
 };
 
 }  // namespace quorate::range

@@ -79,9 +79,6 @@ void RangeRouter::start() {
   rpc_.handle(Method::kHybridClock, [this](runtime::PeerId, Bytes request) {
     return tell_hybrid_clock(&clock_, cluster_.self(), std::move(request));
   });
-  store_.commit_queue().on_session_commit = [this](const BatchRequest& batch) {
-    commits_.note(batch, cache_);
-  };
   scope_.spawn(watch_loop());
 }
 
@@ -179,8 +176,7 @@ NodeId RangeRouter::choose(const RangeDescriptor& descriptor, NodeId hint, size_
     return hint;
   std::vector<NodeId> order;
   for (const auto& r : descriptor.replicas) {
-    if (r.role == ReplicaRole::kVoter && cluster_.alive(r.node) && cluster_.reachable(r.node))
-      order.push_back(r.node);
+    if (r.role == ReplicaRole::kVoter && cluster_.is_up(r.node)) order.push_back(r.node);
   }
   if (!std::ranges::all_of(order, stalls)) std::erase_if(order, stalls);
   if (order.empty()) {
@@ -295,8 +291,6 @@ runtime::Task<BatchResponse> RangeRouter::send_to_leaseholder(BatchRequest batch
     if (is_lease_moving(response)) response.outcome = Outcome::kNotLeaseholder;
     switch (response.outcome) {
       case Outcome::kOk:
-        commits_.note(*request, cache_);
-        [[fallthrough]];
       case Outcome::kNeedTimestamp:
         cache_.set_leaseholder(range, to);
         co_return response;

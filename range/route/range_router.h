@@ -10,6 +10,7 @@
 #include "range/route/range_cache.h"
 #include "range/route/remote_batches.h"
 #include "range/route/router.h"
+#include "range/route/row_lanes.h"
 #include "range/route/system_kv.h"
 #include "range/store/store.h"
 #include "runtime/inbox.h"
@@ -36,6 +37,8 @@ class RangeRouter : public Router {
   NodeId likely_leaseholder(RangeId range) override;
   bool guess_row(BytesView key, RowSet* out) override;
   std::optional<Timestamp> closed_time(Timestamp oldest) override;
+  CommitSampler* sampler() override { return &sampler_; }
+  RowLanes* lanes() override { return &lanes_; }
   bool has_peers() override { return cluster_.nodes().size() > 1; }
   runtime::Task<ClockReadings> read_clocks(runtime::Duration patience,
                                            runtime::CancelToken token) override;
@@ -46,7 +49,6 @@ class RangeRouter : public Router {
 
   Store& store() { return store_; }
   SystemKv& system() { return system_; }
-  CommitSampler& commits() { return commits_; }
   FollowerReads& follower_reads() { return *follower_reads_; }
   // As those of RangeCache.
   void learn(const RangeDescriptor& descriptor);
@@ -88,7 +90,8 @@ class RangeRouter : public Router {
   Store& store_;
   SystemKv system_;
   RangeCache cache_;
-  CommitSampler commits_;
+  CommitSampler sampler_;
+  RowLanes lanes_;
   const std::unique_ptr<FollowerReads> follower_reads_;
   RemoteBatches remote_;
   runtime::TaskScope scope_;

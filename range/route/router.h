@@ -17,7 +17,9 @@
 
 namespace quorate::range {
 
+class CommitSampler;
 class Leaseholder;
+class RowLanes;
 
 class Router {
  public:
@@ -42,6 +44,9 @@ class Router {
   virtual bool guess_row(BytesView /*key*/, RowSet* /*out*/) { return false; }
   // As FollowerReads::closed_time().
   virtual std::optional<Timestamp> closed_time(Timestamp /*oldest*/) { return std::nullopt; }
+  // The node's own, which any thread may use; null: it has none.
+  virtual CommitSampler* sampler() { return nullptr; }
+  virtual RowLanes* lanes() { return nullptr; }
   // Whether the cluster has other nodes, as far as is known.
   virtual bool has_peers() { return false; }
   // The present clock readings of the other live nodes that answer within `patience`.

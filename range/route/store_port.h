@@ -25,6 +25,8 @@ class StorePort final : public Router {
   std::optional<Timestamp> closed_time(Timestamp oldest) override {
     return router_.closed_time(oldest);
   }
+  CommitSampler* sampler() override { return router_.sampler(); }
+  RowLanes* lanes() override { return router_.lanes(); }
   bool has_peers() override;
   runtime::Task<ClockReadings> read_clocks(runtime::Duration patience,
                                            runtime::CancelToken token) override;

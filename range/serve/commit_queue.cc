@@ -208,8 +208,6 @@ void CommitQueue::answer(Commits ended) {
       waiting->deliver();
       continue;
     }
-    if (waiting->happened && commit.response().outcome == Outcome::kOk && on_session_commit)
-      on_session_commit(commit.batch());
     auto message = std::ranges::find(messages, waiting->caller, [](auto& m) { return m.first; });
     if (message == messages.end()) message = messages.insert(message, {waiting->caller, {}});
     message->second.push_back(std::move(waiting));

@@ -45,9 +45,6 @@ class CommitQueue {
     response.now = clock_.peek();
   }
 
-  // Called on the store reactor for each commit of a session reactor that has succeeded.
-  std::function<void(const BatchRequest&)> on_session_commit;
-
  private:
   using Part = OnePhaseCommit::Part;
   struct Waiting;

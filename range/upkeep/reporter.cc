@@ -4,6 +4,7 @@
 
 #include "base/mark.h"
 #include "range/allocator/calls.h"
+#include "range/route/row_lanes.h"
 #include "range/store/merge_steps.h"
 #include "range/wire/rpc_methods.h"
 
@@ -19,14 +20,15 @@ uint64_t rounded(double rate) { return static_cast<uint64_t>(std::llround(rate))
 
 }  // namespace
 
-Reporter::Reporter(Store& store, Retirement& retirement, MemberChanges& changes,
-                   CommitSampler& commits, const PlacementOptions& options)
+Reporter::Reporter(Store& store, Retirement& retirement, MemberChanges& changes, Router& router,
+                   const PlacementOptions& options)
     : executor_(*store.env().executor),
       store_(store),
       cluster_(store.cluster()),
       retirement_(retirement),
       changes_(changes),
-      commits_(commits),
+      commits_(*router.sampler()),
+      lanes_(*router.lanes()),
       options_(options),
       started_(executor_.now()),
       answered_(started_),
@@ -139,7 +141,7 @@ runtime::Task<void> Reporter::loop() {
 NodeReport Reporter::next_report(Term allocator) {
   if (std::exchange(allocator_, allocator) != allocator) {
     unsent_.clear();
-    (void)commits_.take();  // they may be of any age
+    (void)commits_.take({});  // they may be of any age
     for (const auto& [range, led] : led_) unsent_.insert(range);
   }
   NodeReport report{allocator, cluster_.self(), cluster_.mutable_self().incarnation, ++sequence_};
@@ -150,7 +152,8 @@ NodeReport Reporter::next_report(Term allocator) {
     else
       report.released.push_back(range);
   }
-  report.commits = commits_.take();
+  const bool has_tenants = cluster_.version().gate().active(kTenantPlacement);
+  report.commits = commits_.take(has_tenants ? options_.lead_of_key : LeadOfKey());
   report.complete = unsent_.empty();
   if (!report.complete) wake_.set();
   return report;
@@ -174,6 +177,7 @@ runtime::Task<Status> Reporter::send(NodeId to, Term allocator) {
 
 void Reporter::follow(const ReportAnswer& answer) {
   answered_ = executor_.now();
+  lanes_.set_indexes(answer.laned);
   if (answer.snapshot_rate != 0) store_.set_snapshot_rate(answer.snapshot_rate);
   // A decommission that was begun at this node itself is not the allocator's to cancel.
   NodeInfo& self = cluster_.mutable_self();

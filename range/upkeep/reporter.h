@@ -7,6 +7,7 @@
 
 #include "range/allocator/options.h"
 #include "range/route/commit_sampler.h"
+#include "range/route/router.h"
 #include "range/upkeep/lease_balance.h"
 #include "range/upkeep/member_changes.h"
 #include "range/wire/placement_messages.h"
@@ -15,7 +16,7 @@ namespace quorate::range {
 
 class Reporter {
  public:
-  Reporter(Store& store, Retirement& retirement, MemberChanges& changes, CommitSampler& commits,
+  Reporter(Store& store, Retirement& retirement, MemberChanges& changes, Router& router,
            const PlacementOptions& options);
   void start();
 
@@ -51,6 +52,7 @@ class Reporter {
   Retirement& retirement_;
   MemberChanges& changes_;
   CommitSampler& commits_;
+  RowLanes& lanes_;
   const PlacementOptions& options_;
   std::map<RangeId, Led> led_;
   std::set<RangeId> unsent_;  // changed or released

@@ -14,8 +14,8 @@
 // The rules here for replicas, traffic and load hold where none answers.
 //
 // A step never waits. It finds what only time brings, measures load and truncates the logs. It looks
-// at the ranges that are awake in Raft or had something to do at the last step, and at a piece of the
-// others, in turn (docs/decisions/0036).
+// at the ranges that have been awake in Raft since the last step or had something to do then, and at
+// a piece of the others, in turn (docs/decisions/0036).
 #pragma once
 
 #include "range/allocator/allocator.h"
@@ -150,7 +150,7 @@ class Upkeep {
   Merger merger_{store_, router_.system(), options_.placement, options_.merge_bytes()};
   Orders orders_{store_, router_.system(), changes_, merger_, options_.placement};
   Allocator allocator_;
-  Reporter reporter_{store_, retirement_, changes_, router_.commits(), options_.placement};
+  Reporter reporter_{store_, retirement_, changes_, router_, options_.placement};
   RangeQueue directory_ = queue_for(&Upkeep::update_directory);
   RangeQueue replicas_ = queue_for(&Upkeep::replicate);
   RangeQueue splits_ = queue_for(&Upkeep::split_if_large);

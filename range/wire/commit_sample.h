@@ -3,17 +3,35 @@
 
 #include <vector>
 
+#include "base/feature.h"
 #include "base/ids.h"
+#include "base/proto.h"
 #include "base/span.h"
 
 namespace quorate::range {
 
-struct SampledCommit {
-  std::vector<RangeId> ranges;  // that it writes, ascending
-  Bytes prefix;                 // of its anchor, if that is interleaved
+inline constexpr Feature kTenantPlacement{Version::kFifthRelease, "placement by tenant"};
+
+struct SampledIndex {
+  Bytes prefix;             // range/key_lead.h: index_part()
+  bool has_tenant = false;  // some of the commit's keys in it begin with the commit's tenant
+  bool written = false;     // or locked
+  bool keyless = false;     // its keys are row ids
   template <class A>
   void serialize(A& a) {
-    a(ranges, prefix);
+    a(prefix, has_tenant, written, keyless);
+  }
+};
+
+// The tenant of a commit is the value that its keys begin with in the most indexes.
+struct SampledCommit {
+  std::vector<RangeId> ranges;  // that it writes, ascending
+  // One of those keys, through that value. Before kTenantPlacement, only an interleaved one.
+  Bytes prefix;
+  std::vector<SampledIndex> others;  // the other indexes that it reads or writes
+  template <class A>
+  void serialize(A& a) {
+    a(ranges, prefix, proto::since(kTenantPlacement, others));
   }
 };
 

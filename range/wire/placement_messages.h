@@ -69,9 +69,10 @@ struct ReportAnswer {
   bool leaving = false;
   bool emptied = false;        // no range needs the leaving node any more
   uint64_t snapshot_rate = 0;  // as in PlacementIntent
+  std::vector<Bytes> laned;    // the indexes of range/route/row_lanes.h, sorted
   template <class A>
   void serialize(A& a) {
-    a(leaving, emptied, snapshot_rate);
+    a(leaving, emptied, snapshot_rate, proto::since(kTenantPlacement, laned));
   }
 };
 

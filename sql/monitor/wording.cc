@@ -25,35 +25,8 @@ std::string key_literal(const std::string& text) {
 
 }  // namespace
 
-// A table's keys have its OID until it is truncated or rewritten.
-TablePtr RowNames::table_stored_as(TableId id) const {
-  TablePtr table = catalog_->table(static_cast<Oid>(id.value));
-  if (table != nullptr && table->storage == id) return table;
-  if (all_tables_.empty()) {
-    for (const DatabaseDescriptor* database : catalog_->databases())
-      for (const TablePtr& t : catalog_->tables(database->oid)) all_tables_[t->storage] = t;
-  }
-  return all_tables_[id];
-}
-
-RowNames::Place RowNames::place(BytesView key) const {
-  Place out;
-  TableId table;
-  IndexId index;
-  const Bytes seen = range::keys::index_form(key);
-  BytesView values;
-  if (range::keys::is_vital(key) || !range::keys::parse_table_key(seen, table, index, values))
-    return out;
-  out.values = values;
-  out.table = table_stored_as(table);
-  if (out.table == nullptr) return out;
-  for (const IndexDescriptor& i : out.table->indexes)
-    if (i.id == index) out.index = &i;
-  return out;
-}
-
 std::string RowNames::table(BytesView key) const {
-  const Place p = place(key);
+  const KeyOwners::Owner p = owners_.owner(key);
   return p.table != nullptr ? p.table->name : "";
 }
 
@@ -61,10 +34,10 @@ std::string RowNames::relation(BytesView key) const {
   if (key.empty() || key[0] == range::keys::kDirectoryPrefix) return "the range directory";
   if (key[0] == range::keys::kSystemPrefix) return "the system's data";
   if (range::keys::is_vital(key)) return "the catalog";
-  const Place p = place(key);
+  const KeyOwners::Owner p = owners_.owner(key);
   if (p.table == nullptr && range::keys::through_prefix(key) == key) return "interleaved tables";
   if (p.index == nullptr) return "a dropped or uncommitted relation";
-  const SchemaDescriptor* schema = catalog_->schema(p.table->schema);
+  const SchemaDescriptor* schema = owners_.catalog().schema(p.table->schema);
   const std::string prefix =
       schema == nullptr || schema->name == "public" ? "" : quoted_identifier(schema->name) + ".";
   if (p.index == &p.table->indexes[0]) return prefix + quoted_identifier(p.table->name);
@@ -72,7 +45,7 @@ std::string RowNames::relation(BytesView key) const {
 }
 
 std::string RowNames::row(BytesView key) const {
-  const Place p = place(key);
+  const KeyOwners::Owner p = owners_.owner(key);
   BytesView rest = p.values;
   const std::string name = relation(key);
   if (p.index == nullptr || is_hidden(key)) return "a row of " + name;
@@ -106,7 +79,7 @@ std::string RowNames::row(BytesView key) const {
 }
 
 std::string RowNames::columns(BytesView key, const std::vector<uint64_t>& slots) const {
-  const Place p = place(key);
+  const KeyOwners::Owner p = owners_.owner(key);
   std::string out;
   if (slots.empty() || p.index == nullptr || p.index != &p.table->indexes[0]) return out;
   const auto codec = RowCodec::create(p.table);

@@ -1,7 +1,7 @@
 // Keys and nodes in the words of traces, logs and errors.
 #pragma once
 
-#include "sql/catalog/catalog.h"
+#include "sql/catalog/key_owners.h"
 #include "sql/catalog/privileges.h"
 
 namespace quorate::sql {
@@ -10,7 +10,7 @@ namespace quorate::sql {
 class RowNames {
  public:
   RowNames(CatalogPtr catalog, Rights rights, const IoContext& io)
-      : catalog_(std::move(catalog)), rights_(std::move(rights)), io_(io) {}
+      : owners_(std::move(catalog)), rights_(std::move(rights)), io_(io) {}
 
   // The bare name of the key's table, or empty.
   std::string table(BytesView key) const;
@@ -20,24 +20,15 @@ class RowNames {
   std::string row(BytesView key) const;
   // Whether row-level security may hide the row.
   bool is_hidden(BytesView key) const {
-    return rights_.is_under_policies(*catalog_, place(key).table);
+    return rights_.is_under_policies(owners_.catalog(), owners_.owner(key).table);
   }
   // "balance, owner", for slots of a row's value. Empty for an entry of a secondary index.
   std::string columns(BytesView key, const std::vector<uint64_t>& slots) const;
 
  private:
-  struct Place {
-    TablePtr table;
-    const IndexDescriptor* index = nullptr;  // null: the key is of no known index
-    Bytes values;
-  };
-  Place place(BytesView key) const;
-  TablePtr table_stored_as(TableId id) const;
-
-  CatalogPtr catalog_;
+  KeyOwners owners_;
   Rights rights_;
   const IoContext& io_;
-  mutable std::map<TableId, TablePtr> all_tables_;  // filled at the first need
 };
 
 // "node 1", "nodes 1, 2 and 3".

@@ -72,7 +72,7 @@ const std::vector<Room>& rooms() {
     stack({"base/", "runtime/", "values/", "txn/", "range/api", "range/keys", "range/interleaving",
            "range/descriptor", "range/large_gets", "range/locality", "range/policy",
            "range/change_record_key", "range/extent_lock", "range/recovery_mark", "range/row_view",
-           "range/trace_"},
+           "range/trace_", "range/key_lead"},
           {"sql/catalog/", "sql/jobs/",     "sql/statistics/", "sql/parse/",    "sql/analyze/",
            "sql/eval/",    "sql/plan/",     "sql/exec/",       "sql/schema/",   "sql/system/",
            "sql/routine/", "sql/verify/",   "sql/monitor/",    "sql/settings/", "sql/auth/",
@@ -123,8 +123,9 @@ const std::vector<Foreign>& foreign() {
       {"pg_query", std::regex("sql/(parse|analyze)/.*\\.cc"),
        "135,000 lines that no header may drag along"},
       {"openssl/",
-       std::regex("runtime/real/.*|(objects|values|pgwire|server)/.*\\.cc|storage/lmdb/key_chain\\.cc|"
-                  "backup/format/crypto\\.cc"),
+       std::regex(
+           "runtime/real/.*|(objects|values|pgwire|server)/.*\\.cc|storage/lmdb/key_chain\\.cc|"
+           "backup/format/crypto\\.cc"),
        "TLS is runtime's, digests are values' and long keys', passwords are pgwire's"},
       {"google/protobuf/", std::regex("server/inspect\\.cc|tests/.*"),
        "messages are plain structs"},
@@ -417,7 +418,8 @@ const Planted kPlanted[] = {
     {"storage/a.cc", "#include \"raft/core/raft.h\"\n", "may not include"},
     {"raft/core/a.cc", "#include \"storage/log/log_store.h\"\n", "may not include"},
     {"raft/core/a.cc", "#include \"base/ids.h\"\n", ""},
-    {"raft/driver/a.cc", "#include \"raft/core/raft.h\"\n#include \"storage/log/log_store.h\"\n", ""},
+    {"raft/driver/a.cc", "#include \"raft/core/raft.h\"\n#include \"storage/log/log_store.h\"\n",
+     ""},
     {"txn/a.cc", "#include \"storage/engine.h\"\n", "may not include"},
     {"sql/exec/a.cc", "#include \"range/serve/leaseholder.h\"\n", "may not include"},
     {"sql/exec/a.cc", "#include \"range/api.h\"\n#include \"sql/plan/physical.h\"\n", ""},

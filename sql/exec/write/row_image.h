@@ -19,10 +19,12 @@ inline bool stored_alike(Type type, const Datum& a, const Datum& b) {
   return x == y;
 }
 
-// Ordered by time and never twice on this node: a transaction can't meet its own rows. Should two
-// nodes draw the same, the commit of one is refused and tried again.
+// Never twice on this node: a transaction can't meet its own rows. Should two nodes draw the same,
+// the commit of one is refused and tried again. They are ordered by time, except between lanes.
 inline Datum new_row_id(const ExecContext& context, const TableDescriptor& table) {
   CHECK(context.client != nullptr);
+  if (const auto id = context.txn->row_id_in_lane(table.storage, table.indexes[0].id))
+    return make_row_id(table, *id);
   return make_row_id(table, static_cast<int64_t>(context.client->now().packed & INT64_MAX));
 }
 
