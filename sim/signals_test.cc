@@ -20,9 +20,10 @@ using runtime::SimCrash;
 
 class Signals : public BackupFixture {
  protected:
-  void start(size_t nodes = 3, PlantedBugs planted = {}) {
+  void start(size_t nodes = 3, PlantedBugs planted = {}, bool relays = true) {
     SimCluster::Options options;
     options.nodes = nodes;
+    options.node.relays = relays;
     options.node.planted = planted;
     options.make_node = adjusted_sql_nodes([](node::NodeOptions& o) { o.catalog = {}; });
     form(1, options);
@@ -196,7 +197,7 @@ TEST_F(Signals, a_stuck_destination_shows_beside_one_that_works) {
 
 // Answers of the first host take 1.5 s, which was enough for the views to leave it out.
 TEST_F(Signals, the_sessions_of_a_slow_node_are_shown_and_terminated) {
-  start();
+  start(3, {}, false);  // or the slow link would not be used
   run("SELECT quorate.transfer_lease(range_id, " + kv().id().to_string() + ") FROM quorate.ranges");
   const auto victim = connect(0), stays = connect(0), asker = connect(kStays);
   const std::string pid = ask(*victim, "SELECT pg_backend_pid()");
