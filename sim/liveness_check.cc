@@ -98,18 +98,6 @@ FaultSet LivenessCheck::draw_faults() {
   return faults;
 }
 
-// A node that only slow links reach is no more down than a slow client is. Its sessions hold their
-// locks for many round trips.
-bool LivenessCheck::may_wait_for_slow_node(SqlLiveness::Kind kind, const FaultSet& faults) const {
-  using enum SqlLiveness::Kind;
-  if (faults.delays.empty() || (kind != kSharedRows && kind != kTableLock && kind != kSchema))
-    return false;
-  for (size_t host = 0; host < cluster_.size(); ++host) {
-    if (cluster_.up(host) && !must_serve(host, faults)) return true;
-  }
-  return false;
-}
-
 std::string LivenessCheck::watch(const FaultSet& faults) {
   const runtime::Instant began = cluster_.world().now();
   std::vector<runtime::Instant> excused(cluster_.size(), began);
@@ -121,9 +109,7 @@ std::string LivenessCheck::watch(const FaultSet& faults) {
       MARK_IF(now - excused[host] > kCommitBound, "sim: a node must serve under frozen faults");
       for (size_t kind = 0; kind < SqlLiveness::kKindNames.size(); ++kind) {
         const runtime::Instant last = workload_.last_commit(host, SqlLiveness::Kind(kind));
-        if (now - std::max(last, excused[host]) <= kCommitBound ||
-            may_wait_for_slow_node(SqlLiveness::Kind(kind), faults))
-          continue;
+        if (now - std::max(last, excused[host]) <= kCommitBound) continue;
         return fmt::format("{} reaches a majority of each range, but has committed no {} for {} s",
                            cluster_.host(host), SqlLiveness::kKindNames[kind],
                            kCommitBound / std::chrono::seconds(1));

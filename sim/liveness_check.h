@@ -29,7 +29,6 @@ class LivenessCheck {
   bool must_serve(size_t host, const FaultSet& faults) const;
   bool reaches_majority(size_t host, const Voters& voters, const FaultSet& faults) const;
   FaultSet draw_faults();
-  bool may_wait_for_slow_node(SqlLiveness::Kind kind, const FaultSet& faults) const;
   std::string watch(const FaultSet& faults);
 
   SimCluster& cluster_;

@@ -111,14 +111,18 @@ Way LinkWatch::way_to(Peer& peer, size_t nodes_on_path) const {
 }
 
 void LinkWatch::choose_ways() {
-  Paths paths = shortest_paths(reports_, cluster_.self(), Links::kFast);
+  const Paths fast = shortest_paths(reports_, cluster_.self(), Links::kFast);
+  Paths paths = fast;
   if (paths.size() < reports_.size()) paths.merge(shortest_paths(reports_, cluster_.self()));
   cluster_.set_behind_slow_links(is_behind_slow_links(reports_, cluster_.self()));
   std::map<runtime::PeerId, Relay::Path> detours;
   for (auto& [id, peer] : peers_) {
     Relay::Path& path = paths[id];
     if (path.size() > 3 && planted_.has<"one_relay_at_most">()) path.clear();
-    const Way way = way_to(peer, path.size());
+    // Behind slow links, its sessions would hold their locks for many round trips. It still votes.
+    const bool lags = !fast.contains(id) && path.size() > 1 && 2 * fast.size() > reports_.size();
+    MARK_IF(lags, "range: a node behind slow links counts as down");
+    const Way way = lags ? Way::kNone : way_to(peer, path.size());
     MARK_IF(way == Way::kRelayed, "range: a node is reached through another");
     MARK_IF(way == Way::kNone, "range: a node is heard but cannot be reached");
     cluster_.set_way(id, way);
@@ -138,7 +142,10 @@ void LinkWatch::choose_ways() {
     if (has_settled && cluster_.way(id) == Way::kRelayed)
       env_.log.warning("the link to n{} is broken or slow; other nodes relay its messages",
                        id.value);
-    if (has_settled || cluster_.way(id) == Way::kNone) relay_.report_loss(address);
+    // A node behind slow links must not renew its lease on the catalog, since each table lock would
+    // wait for its answers. It goes on counting the others as live, to give them its leases.
+    if (has_settled || cluster_.way(id) == Way::kNone || cluster_.is_behind_slow_links())
+      relay_.report_loss(address);
   }
 }
 
