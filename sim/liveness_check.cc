@@ -76,6 +76,12 @@ bool LivenessCheck::reaches_majority(size_t host, const Voters& voters,
 
 bool LivenessCheck::must_serve(size_t host, const FaultSet& faults) const {
   if (cluster_.is_witness(host) || !cluster_.up(host)) return false;
+  // An empty machine in place of a decommissioned node is none until it has joined.
+  for (size_t other = 0; cluster_.node(host) == nullptr && other < cluster_.size(); ++other) {
+    node::KvNode* const member = cluster_.node(other);
+    if (member != nullptr && member->cluster().version().removed(NodeId(stores_[host].value)))
+      return false;
+  }
   std::set<Voters> all;
   for (const std::set<Voters>& known : voters_) all.insert(known.begin(), known.end());
   return std::ranges::all_of(all,

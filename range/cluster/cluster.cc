@@ -15,6 +15,7 @@ constexpr size_t kWholeGossips = 2;
 
 // An older stamp may be of the peer's former life, or of a link that was cut since.
 constexpr runtime::Duration kEchoLife = std::chrono::seconds(10);
+constexpr runtime::Duration kQuickestEchoLife = std::chrono::milliseconds(1'200);
 constexpr uint64_t kStampMask = ~uint64_t{0} >> 2;  // so that sums of stamps cannot overflow
 
 // The latest node that has spoken from this address.
@@ -208,11 +209,20 @@ void Cluster::on_gossip(runtime::PeerId from, BytesView frame) {
   if (version_.removed(sender_of(g, env_.network->address(from)))) return;
   if (g.has_sent()) {
     const runtime::Instant now = env_.executor->now();
+    const bool is_first = !echoes_.contains(from);
     Echo& echo = echoes_[from];
-    echo.clock_lead = runtime::Duration(g.sent() & kStampMask) - now.since_start;
-    echo.came = now;
+    // A message may have waited for this node to run, so the quickest of the last ones counts.
+    const runtime::Duration lead = runtime::Duration(g.sent() & kStampMask) - now.since_start;
+    if (lead > echo.clock_lead || now - echo.came > kQuickestEchoLife || is_first) {
+      echo.clock_lead = lead;
+      echo.came = now;
+    }
     const runtime::Instant asked{runtime::Duration(g.echo() & kStampMask)};
-    if (g.has_echo() && asked >= made_ && asked <= now) echo.round_trip = now - asked;
+    // One that lists the nodes without this one echoes another that was at this address.
+    const bool knows_us =
+        g.nodes_size() == 1 || std::ranges::count(g.nodes(), self_.id.value, &pb::NodeInfo::id) > 0;
+    if (g.has_echo() && knows_us && asked >= made_ && asked <= now)
+      echo.round_trip = std::min(now - asked, echo.round_trip.value_or(now - asked));
   }
   // The version decides how clocks are compared.
   version_.learn(g.version());

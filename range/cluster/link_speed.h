@@ -13,10 +13,14 @@ namespace quorate::range {
 
 class LinkSpeed {
  public:
-  // Longer than any round trip on earth.
-  static constexpr runtime::Duration kSlowRoundTrip = std::chrono::milliseconds(500);
+  // Longer than any round trip on earth, and than a round of gossip: the newest message that a
+  // stalling node reads has waited for up to that long.
+  static constexpr runtime::Duration kSlowRoundTrip = std::chrono::milliseconds(550);
 
   bool is_slow() const { return is_slow_; }
+
+  // For a link that a node cannot do without.
+  void shorten_probation() { probation_ = std::min(probation_, kProbationLeast); }
 
   // `bytes_moved` only grows. A link that carries much is only busy, and another would be no better.
   void note(runtime::Duration round_trip, uint64_t bytes_moved, runtime::Instant now) {

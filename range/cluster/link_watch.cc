@@ -70,16 +70,19 @@ void LinkWatch::listen() {
       peers_.erase(id);
       continue;
     }
-    Peer& peer = peers_.try_emplace(id, Peer{.heard = step_}).first->second;
+    Peer& peer = peers_.try_emplace(id, Peer{.heard = step_, .echoed = step_}).first->second;
     const std::pair record(node.incarnation, node.beat);
     if (std::exchange(peer.record, record) != record) peer.renewed = step_;
     if (const Relay::Sign sign = relay_.take_sign(address); sign != Relay::Sign::kNothing) {
       peer.refuses = sign == Relay::Sign::kRefusal;
       if (!peer.refuses) peer.heard = step_;
     }
-    if (peer.refuses || step_ - peer.heard >= kStepsToMiss) missed.push_back(id);
-    if (const auto round_trip = cluster_.take_round_trip(id))
-      peer.speed.note(*round_trip, relay_.bytes_moved(address), env_.executor->now());
+    const auto round_trip = cluster_.take_round_trip(id);
+    if (round_trip) peer.speed.note(*round_trip, relay_.bytes_moved(address), env_.executor->now());
+    if (round_trip || !cluster_.version().gate().active(kNodeConditions)) peer.echoed = step_;
+    // A deaf node does not learn of a new one, and so cannot tell that it misses it.
+    if (peer.refuses || step_ - peer.heard >= kStepsToMiss || step_ - peer.echoed >= kStepsToForget)
+      missed.push_back(id);
     if (peer.speed.is_slow() && !planted_.has<"slow_link_used">()) slow.push_back(id);
   }
 }
@@ -114,8 +117,10 @@ void LinkWatch::choose_ways() {
   const Paths fast = shortest_paths(reports_, cluster_.self(), Links::kFast);
   Paths paths = fast;
   if (paths.size() < reports_.size()) paths.merge(shortest_paths(reports_, cluster_.self()));
+  const bool was_behind = cluster_.is_behind_slow_links();
   cluster_.set_behind_slow_links(is_behind_slow_links(reports_, cluster_.self()));
   std::map<runtime::PeerId, Relay::Path> detours;
+  std::set<NodeId> cut_off;
   for (auto& [id, peer] : peers_) {
     Relay::Path& path = paths[id];
     if (path.size() > 3 && planted_.has<"one_relay_at_most">()) path.clear();
@@ -126,15 +131,19 @@ void LinkWatch::choose_ways() {
     MARK_IF(way == Way::kRelayed, "range: a node is reached through another");
     MARK_IF(way == Way::kNone, "range: a node is heard but cannot be reached");
     cluster_.set_way(id, way);
+    if (way == Way::kNone && !lags) cut_off.insert(id);
     // Its address may refuse this node's connections.
     if (way == Way::kRelayed && peer.renewed == step_) cluster_.found(id);
-    if (way == Way::kRelayed && !planted_.has<"cut_link_used">())
+    if (lags || cluster_.is_behind_slow_links()) peer.speed.shorten_probation();
+    if (path.size() > 2 && !planted_.has<"cut_link_used">())
       detours[cluster_.peer(id)] = std::move(path);
   }
   const std::set<runtime::PeerId> changed = relay_.set_detours(detours);
   for (auto& [id, peer] : peers_) {
     const runtime::PeerId address = cluster_.peer(id);
-    if (changed.contains(address)) peer.settles = step_ + kStepsToSettle;
+    // The peer may still count this node as down for a moment after its links have become fast.
+    if (changed.contains(address) || was_behind != cluster_.is_behind_slow_links())
+      peer.settles = step_ + kStepsToSettle;
     // A request or its answer may have been lost on the former way.
     const bool has_settled =
         peer.settles != 0 && peer.settles <= step_ && !planted_.has<"lost_calls_awaited">();
@@ -144,7 +153,7 @@ void LinkWatch::choose_ways() {
                        id.value);
     // A node behind slow links must not renew its lease on the catalog, since each table lock would
     // wait for its answers. It goes on counting the others as live, to give them its leases.
-    if (has_settled || cluster_.way(id) == Way::kNone || cluster_.is_behind_slow_links())
+    if (has_settled || cut_off.contains(id) || cluster_.is_behind_slow_links())
       relay_.report_loss(address);
   }
 }

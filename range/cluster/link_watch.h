@@ -6,7 +6,7 @@
 //
 //   the link is fast in both directions     frames go directly
 //   fast links connect the two              frames go through other nodes (relay.h)
-//   only slow links do (link_speed.h)       frames take those
+//   only slow links do (link_speed.h)       frames take those; outside a fast majority it is down
 //   its gossip arrives, but no way exists   it is cut off, and counts as down
 //
 // So any set of broken links, one-way ones included, looks like a plain partition
@@ -35,6 +35,7 @@ class LinkWatch {
   using Step = uint64_t;
   struct Peer {
     Step heard = 0;    // on the direct link
+    Step echoed = 0;   // it has shown that it hears this node
     Step renewed = 0;  // its record, through anyone
     Step lost = 0;     // the last way to it; zero while there is one
     Step settles = 0;  // the way to it has changed, and by then the peer knows that too

@@ -162,6 +162,11 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
   liveness_options.planted = options_.planted;
   liveness_ = std::make_unique<Liveness>(
       env_, engine_->log(), *history_, clock_, liveness_options, [this](StoreId to, Bytes frame) {
+        // Behind slow links, a transfer of a lease may time out again and again. So its leases lapse.
+        SupportFrame read;
+        if (cluster_.is_behind_slow_links() && proto::decode(frame, read).ok() &&
+            read.kind == SupportKind::kAsk)
+          return;
         send_to_store(to, runtime::Channel::kLiveness, std::move(frame));
       });
   liveness_->on_change = [this](StoreId peer) {
