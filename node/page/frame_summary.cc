@@ -7,6 +7,7 @@
 #include "base/proto.h"
 #include "raft/driver/raft_frame.h"
 #include "range/api.h"
+#include "range/cluster/relayed_frame.h"
 #include "range/keys.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/rpc_frames.h"
@@ -199,7 +200,12 @@ FrameSummary FrameReader::read(Channel channel, BytesView payload) {
     case Channel::kRefusal:
       return {FrameKind::kGossip, {}, "refusal of a greeting"};
     case Channel::kRelay:
-      return {FrameKind::kOther, {}, "relayed around a broken link"};
+      if (const auto relayed = range::relayed_frame_in(payload)) {
+        FrameSummary summary = read(relayed->channel, relayed->payload);
+        summary.text += " (relayed)";
+        return summary;
+      }
+      break;
     case Channel::kPiece:
       break;  // the network joins them
   }

@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "base/mark.h"
 #include "range/cluster/gossip_codec.h"
+#include "range/cluster/relayed_frame.h"
 
 namespace quorate::range {
 namespace {
@@ -22,7 +23,18 @@ Bytes envelope_of(const Relay::Path& path, runtime::Channel channel, Bytes paylo
   return envelope.SerializeAsString();
 }
 
+bool has_relayed_channel(const pb::Relayed& envelope) {
+  return envelope.channel() < runtime::kChannels &&
+         may_be_relayed(static_cast<runtime::Channel>(envelope.channel()));
+}
+
 }  // namespace
+
+std::optional<RelayedFrame> relayed_frame_in(BytesView envelope) {
+  pb::Relayed read;
+  if (!parse(envelope, &read).ok() || !has_relayed_channel(read)) return std::nullopt;
+  return RelayedFrame{static_cast<runtime::Channel>(read.channel()), read.payload()};
+}
 
 Relay::Relay(runtime::Env& env)
     : ForwardingNetwork(env),
@@ -143,9 +155,7 @@ void Relay::on_envelope(runtime::PeerId from, BytesView frame) {
     passed_on_.add();
     return pass_on(next, Bytes(frame));
   }
-  if (envelope.channel() >= runtime::kChannels ||
-      !may_be_relayed(static_cast<runtime::Channel>(envelope.channel())))
-    return;
+  if (!has_relayed_channel(envelope)) return;
   if (const auto& handler = handlers_[envelope.channel()]) handler(sender, envelope.payload());
 }
 
