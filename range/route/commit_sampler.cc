@@ -62,7 +62,7 @@ bool CommitSampler::wants(TxnId txn) const {
 }
 
 void CommitSampler::note(TxnId txn, std::vector<TouchedKey> keys) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(&mutex_);
   if (!wants(txn)) return;
   commits_.emplace_back(halvings_outlasted(txn), std::move(keys));
   while (commits_.size() > kCommitsMax) {
@@ -72,10 +72,13 @@ void CommitSampler::note(TxnId txn, std::vector<TouchedKey> keys) {
 }
 
 CommitSample CommitSampler::take(const LeadOfKey& plain) {
-  std::unique_lock lock(mutex_);
-  CommitSample sample{.weight = uint64_t{1} << halvings_.exchange(0)};
-  const auto commits = std::exchange(commits_, {});
-  lock.unlock();
+  CommitSample sample;
+  decltype(commits_) commits;
+  {
+    const MutexLock lock(&mutex_);
+    sample.weight = uint64_t{1} << halvings_.exchange(0);
+    commits.swap(commits_);
+  }
   for (const auto& [outlasts, keys] : commits) {
     SampledCommit commit = describe_commit(keys, plain);
     if (commit.ranges.size() <= kRangesMax) sample.commits.push_back(std::move(commit));

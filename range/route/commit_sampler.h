@@ -5,8 +5,8 @@
 #pragma once
 
 #include <atomic>
-#include <mutex>
 
+#include "base/shared.h"
 #include "range/key_lead.h"
 #include "range/wire/commit_sample.h"
 
@@ -30,7 +30,7 @@ class CommitSampler {
   CommitSample take(const LeadOfKey& plain);
 
  private:
-  std::mutex mutex_;
+  Mutex mutex_;
   std::atomic<int> halvings_{0};
   // With the halvings that each outlasts.
   std::vector<std::pair<int, std::vector<TouchedKey>>> commits_;

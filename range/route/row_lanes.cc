@@ -32,18 +32,18 @@ Bytes RowLanes::start_of_lane(BytesView index, NodeId leaseholder) {
 Bytes RowLanes::end_of_lanes(BytesView index) { return key_of_row_id(index, 0); }
 
 void RowLanes::set_indexes(std::vector<Bytes> indexes) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(&mutex_);
   indexes_ = std::move(indexes);
   has_indexes_ = !indexes_.empty();
 }
 
 bool RowLanes::has(BytesView index) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(&mutex_);
   return std::binary_search(indexes_.begin(), indexes_.end(), index);
 }
 
 int64_t RowLanes::next_id(NodeId leaseholder, NodeId self, Timestamp now) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(&mutex_);
   last_micros_ = std::max(last_micros_ + 1, now.micros());
   return static_cast<int64_t>(first_id_of_lane(leaseholder) | last_micros_ << kDrawerBits |
                               self.value % (1 << kDrawerBits));

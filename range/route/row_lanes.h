@@ -10,11 +10,11 @@
 #pragma once
 
 #include <atomic>
-#include <mutex>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "base/shared.h"
 #include "base/timestamp.h"
 
 namespace quorate::range {
@@ -33,7 +33,7 @@ class RowLanes {
   int64_t next_id(NodeId leaseholder, NodeId self, Timestamp now);
 
  private:
-  mutable std::mutex mutex_;
+  mutable Mutex mutex_;
   std::atomic<bool> has_indexes_{false};
   std::vector<Bytes> indexes_;
   uint64_t last_micros_ = 0;
