@@ -59,7 +59,7 @@ set(alone activity locks membership)
 set(slow alerts haproxy image manifests
          cut_over round_trip subscription_gaps subscription_recovery subscriptions subscriptions_18
          check full_history lost_disks many_large_rows partial_faults postgres_subscriber restore_scripts tpcc_check
-         tpcc_split wrong_clocks)
+         tenants tpcc_split wrong_clocks)
 file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/e2e/*/*.sh)
 foreach(f ${scripts})
   get_filename_component(name ${f} NAME_WE)

@@ -141,6 +141,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=120, help="of a round, which should hold a checkpoint")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--check", action="store_true", help="end each setting with TPC-C's consistency checks")
+    systems.add_lock_pages_option(parser)
     args = parser.parse_args()
     args.data = (args.data or Path(systems.BUILD, f"tpcc-{args.warehouses}")).resolve()
     print(systems.enter_cgroup())
