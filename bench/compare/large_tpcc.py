@@ -23,8 +23,8 @@ from workloads import Tpcc, call
 POSTGRES_VERSION = "18"
 WAREHOUSE_BYTES = 100 << 20
 # Of Quorate's metrics, summed over the nodes.
-COUNTS = {"frames": "network_frames_sent", "proposals": "raft_proposals", "syncs": "log_syncs", "log bytes": "log_bytes",
-          "wakes": "reactor_wakes", "checkpoint faults": "checkpoint_major_faults"}
+COUNTS = {"frames": "network_frames_sent", "proposals": "raft_proposals", "syncs": "log_syncs",
+          "log bytes": "log_bytes", "wakes": "reactor_wakes", "checkpoint faults": "checkpoint_major_faults"}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -45,8 +45,8 @@ def newer_postgres() -> str | None:
     """The folder of its programs, from conda-forge if micromamba is installed."""
     prefix = Path(systems.BUILD, f"postgresql-{POSTGRES_VERSION}")
     if not prefix.exists() and shutil.which("micromamba"):
-        subprocess.run(["micromamba", "create", "-qy", "-p", str(prefix), "-c", "conda-forge", f"postgresql={POSTGRES_VERSION}"],
-                       check=False)
+        subprocess.run(["micromamba", "create", "-qy", "-p", str(prefix), "-c", "conda-forge",
+                        f"postgresql={POSTGRES_VERSION}"], check=False)
     return str(prefix / "bin") if (prefix / "bin").exists() else None
 
 
@@ -90,7 +90,8 @@ def read_into_memory(system: systems.System) -> None:
 def run_round(system: systems.System, setting: Setting, seconds: int, args: argparse.Namespace) -> dict[str, float]:
     terminals = [f"--terminals={args.clients}"]
     if setting.at_home:
-        terminals = ["--home-urls", f"--terminals={max(args.clients, args.warehouses)}", f"--connections={args.clients}"]
+        terminals = ["--home-urls", f"--terminals={max(args.clients, args.warehouses)}",
+                     f"--connections={args.clients}"]
     if not setting.data_in_memories:
         read_into_memory(system)
     cpu_before = [systems.cpu_seconds([pid]) for pid in system.pids()]
@@ -123,7 +124,8 @@ def compare(setting: Setting, names: list[str], args: argparse.Namespace) -> Non
     print(f"\n**{args.warehouses} warehouses, {setting.title}**\n\n| system | {' | '.join(columns)} |")
     print("|---" * (1 + len(columns)) + "|")
     for i, name in enumerate(names):
-        cells = [f"{statistics.median(r[i][column] for r in rounds):,.2f}" if column in rounds[0][i] else "" for column in columns]
+        cells = [f"{statistics.median(r[i][column] for r in rounds):,.2f}" if column in rounds[0][i] else ""
+                 for column in columns]
         print(f"| {name} | {' | '.join(cells)} |")
         if i > 0:
             ratios = [f"{statistics.median(r[i][column] / r[0][column] for r in rounds):.2f}" for column in columns[:3]]

@@ -156,9 +156,8 @@ TEST_F(AffinityTest, a_table_without_a_key_has_a_lane_on_each_node_while_it_is_u
 
 TEST_F(AffinityTest, nothing_is_cut_without_tenants_or_where_their_numbers_only_rise) {
   const auto whole = starts;
-  run(120, [this] {
-    return Commit{{row(kOrders, random.below(50)), row(kLines, random.below(50))}};
-  });
+  run(120,
+      [this] { return Commit{{row(kOrders, random.below(50)), row(kLines, random.below(50))}}; });
   uint64_t number = 0;
   run(120, [&] { return order_of(++number); });
   nodes = 1;

@@ -575,7 +575,9 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
     // It may still be applied: nobody reads around it under this lease.
     lease_.state.intents_uncertain = true;
     runs_uncertain_ = true;
-    { Latches::Guard kept = std::move(batch.claim.guard); }
+    {
+      Latches::Guard kept = std::move(batch.claim.guard);
+    }
     if (applied.code() != StatusCode::kAmbiguous)
       applied = ambiguous("a write may have happened: " + applied.to_string());
     answer_error(batch, std::move(applied));

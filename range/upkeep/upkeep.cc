@@ -25,9 +25,11 @@ bool is_at_rest(Store& store) {
   return store.replicas().size() >= kRestingRangesLeast && !cluster.is_witness() &&
          store.raft().awake().size() < kRestingRangesAStep / 4 &&
          store.engine().space() == storage::Space::kPlenty &&
-         std::ranges::all_of(cluster.nodes(), [&](const auto& node) {
-           return cluster.alive(node.first) || cluster.displaced(node.first);
-         });
+         std::ranges::all_of(
+             cluster.nodes(),
+             [&](const auto& node) {
+               return cluster.alive(node.first) || cluster.displaced(node.first);
+             });
 }
 
 }  // namespace

@@ -346,11 +346,13 @@ bool is_in_a_btree(const Query& q, const Expr& column) {
   if (q.relations[column.relation].kind != Relation::Kind::kTable) return false;
   const TableDescriptor& table = *q.relations[column.relation].table;
   return column.index < table.columns.size() &&
-         std::ranges::any_of(table.indexes, [&](const IndexDescriptor& index) {
-           return is_btree(index) &&
-                  std::ranges::count(index.columns, table.columns[column.index].id,
-                                     &IndexColumn::column) > 0;
-         });
+         std::ranges::any_of(
+             table.indexes,
+             [&](const IndexDescriptor& index) {
+               return is_btree(index) &&
+                      std::ranges::count(index.columns, table.columns[column.index].id,
+                                         &IndexColumn::column) > 0;
+             });
 }
 
 bool names_one_row(const Query& q, uint32_t relation, const std::vector<const Expr*>& conditions) {

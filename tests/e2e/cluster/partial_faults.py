@@ -14,6 +14,13 @@ program, base, first_pid, longest_wait = sys.argv[1], *map(int, sys.argv[2:])
 NODES = (1, 2, 3)
 FAULT_SECONDS = longest_wait + 4
 
+
+def delay_between_1_and_2(source, target, dialler):
+    if {source, target} == {1, 2}:
+        time.sleep(0.4)
+    return False
+
+
 # Whether bytes are held back, given their sender, their receiver and the node that has dialled their connection.
 LINK_FAULTS = {
     "node 1 receives nothing": lambda source, target, dialler: target == 1,
@@ -21,7 +28,7 @@ LINK_FAULTS = {
     "the link between nodes 1 and 2 is cut": lambda source, target, dialler: {source, target} == {1, 2},
     "the link from node 1 to node 2 is cut": lambda source, target, dialler: (source, target) == (1, 2),
     "the port of node 1 is blocked": lambda source, target, dialler: target == 1 and dialler != 1,
-    "the link between nodes 1 and 2 is slow": lambda source, target, dialler: {source, target} == {1, 2} and time.sleep(0.4),
+    "the link between nodes 1 and 2 is slow": delay_between_1_and_2,
 }
 held = None
 
