@@ -5,10 +5,8 @@
 namespace quorate::range {
 
 const RangeDescriptor* RangeCache::by_id(RangeId range) const {
-  auto start = starts_.find(range);
-  if (start == starts_.end()) return nullptr;
-  auto it = by_start_.find(start->second);
-  return it == by_start_.end() || it->second.id != range ? nullptr : &it->second;
+  const auto found = by_id_.find(range);
+  return found == by_id_.end() ? nullptr : &found->second->second;
 }
 
 void RangeCache::learn(const RangeDescriptor& descriptor) {
@@ -29,20 +27,20 @@ void RangeCache::learn(const RangeDescriptor& descriptor) {
     if (it->second.id != descriptor.id || it->second.generation != descriptor.generation)
       ++version_;
     if (descriptor.outdates(it->second)) leaseholders_.erase(it->second.id);
-    starts_.erase(it->second.id);
+    by_id_.erase(it->second.id);
     it = by_start_.erase(it);
   }
-  if (starts_.size() >= ranges_max_) evict_one();
-  starts_[descriptor.id] = descriptor.span.start;
-  by_start_[descriptor.span.start] = descriptor;
+  forget(descriptor.id);  // a recovery can give a range another span
+  if (by_id_.size() >= ranges_max_) evict_one();
+  by_id_[descriptor.id] = by_start_.emplace(descriptor.span.start, descriptor).first;
 }
 
 void RangeCache::forget(RangeId range) {
-  auto start = starts_.find(range);
-  if (start == starts_.end()) return;
+  const auto found = by_id_.find(range);
+  if (found == by_id_.end()) return;
   ++version_;
-  by_start_.erase(start->second);
-  starts_.erase(start);
+  by_start_.erase(found->second);
+  by_id_.erase(found);
 }
 
 const RangeDescriptor* RangeCache::by_key(BytesView key) const {
@@ -59,8 +57,8 @@ NodeId RangeCache::leaseholder(RangeId range) const {
 
 // In turn by id, so that a lookup writes nothing: several reactors look up at once.
 void RangeCache::evict_one() {
-  const auto next = starts_.upper_bound(evicted_);
-  evicted_ = (next == starts_.end() ? starts_.begin() : next)->first;
+  const auto next = by_id_.ordered().upper_bound(evicted_);
+  evicted_ = (next == by_id_.ordered().end() ? by_id_.ordered().begin() : next)->first;
   forget(evicted_);
   forget_leaseholder(evicted_);
 }

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <map>
 
+#include "base/indexed_map.h"
 #include "range/descriptor.h"
 
 namespace quorate::range {
@@ -29,9 +30,10 @@ class RangeCache {
   void evict_one();
 
   const size_t ranges_max_;
-  std::map<Bytes, RangeDescriptor, std::less<>> by_start_;
-  std::map<RangeId, Bytes> starts_;
-  std::map<RangeId, NodeId> leaseholders_;
+  using ByStart = std::map<Bytes, RangeDescriptor, std::less<>>;
+  ByStart by_start_;
+  IndexedMap<RangeId, ByStart::iterator> by_id_;
+  absl::flat_hash_map<RangeId, NodeId> leaseholders_;
   std::atomic<uint64_t> version_{0};
   RangeId evicted_;  // the last one
 };

@@ -72,7 +72,7 @@ runtime::Task<Status> DurableLog::recover(LogCheckpoint checkpoint) {
                                            options_.planted, options_.replay_bytes));
   segments_.adopt(segments, recovered.life_max);
   position_ = segments_.live_bytes();
-  groups_ = std::move(recovered.groups);
+  groups_.assign(std::move(recovered.groups));
   locals_ = std::move(recovered.locals);
   for (const DamagedReplica& d : recovered.damaged) {
     damaged_.emplace(d.range, d);

@@ -19,6 +19,7 @@
 
 #include <set>
 
+#include "base/indexed_map.h"
 #include "base/planted.h"
 #include "runtime/sync.h"
 #include "storage/log/log_segments.h"
@@ -161,7 +162,7 @@ class DurableLog : public LogStore {
   runtime::Instant slow_until_;
   Status failed_;
 
-  std::map<RangeId, LogGroup> groups_;
+  IndexedMap<RangeId, LogGroup> groups_;
   std::map<Bytes, Bytes> locals_;
   std::map<RangeId, DamagedReplica> damaged_;
   std::set<RangeId> dirty_groups_;  // since the last changes_for_checkpoint()
