@@ -500,7 +500,7 @@ struct CommitRows {
   }
 };
 
-// Of a colocated commit (range/serve/colocated_commit.h), in a range other than the anchor's.
+// Of a colocated commit (range/serve/one_phase_commit.h), in a range other than the anchor's.
 struct CommitPart : CommitRows {
   RangeId range;
   template <class A>

@@ -17,6 +17,8 @@
 
 namespace quorate::range {
 
+class CommitQueue;
+class Leaseholder;
 class WrittenKeys;
 
 // Valid for as long as this replica leads in `term` and the clock is below `until`.
@@ -34,7 +36,10 @@ class ReplicaContext {
   virtual runtime::Env& env() = 0;
   virtual runtime::Hlc& clock() = 0;
   virtual storage::Engine& engine() = 0;
-  virtual WrittenKeys& written_keys() = 0;  // of the whole store
+  // These three are of the whole store.
+  virtual WrittenKeys& written_keys() = 0;
+  virtual CommitQueue& commit_queue() = 0;
+  virtual std::shared_ptr<Leaseholder> leaseholder_of(RangeId range) = 0;  // null: not led here
   virtual NodeId node() const = 0;
   virtual StoreId store() const = 0;
   virtual const RangeDescriptor& descriptor() const = 0;
@@ -51,7 +56,7 @@ class ReplicaContext {
   // Like propose(), but the entry is in the leader's log when the call returns. The task is to be
   // started in the same step.
   virtual runtime::Task<Status> propose_now(Command command) = 0;
-  // The command with this `id_low` is traced (range/tracing/proposal_watch.h).
+  // The next command with this `id_low` is traced (range/tracing/proposal_watch.h).
   virtual void watch_proposal(uint64_t) {}
   // A request begins to wait for a lock: the search for deadlocks has to look here.
   virtual void note_lock_wait() {}

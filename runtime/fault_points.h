@@ -38,7 +38,7 @@ enum class FaultPoint : uint8_t {
   kStaleOrder,      // range/upkeep/orders: a former allocator cancels a move, late
   kGeneralPath,     // sql/exec: operators run a statement that has a straight path
   kSmallBatches,    // sql: scans, top-N and index builds treat a few rows as many
-  kGeneralCommit,   // range/store/commit_queue: a commit that need not wait takes the general path
+  kGeneralCommit,   // range/store/commit_queue: a session reactor leaves its commit to the store
   kLateQueue,       // range/store/commit_queue: evaluated commits wait long for their proposal
   kMemoryPressure,  // pgwire/connection_memory: the node is short of memory
   kCount,

@@ -23,7 +23,7 @@ TEST_F(UpkeepTest, a_slow_range_holds_up_no_other) {
   form_one_node({.step = std::chrono::milliseconds(100), .collect_every = std::chrono::seconds(1)});
   range::Replica &slow = replica(2), &other = replica(3);
   // Garbage collection waits for every latch on a transaction record.
-  range::Latches& latches = slow.leaseholder()->open_parts()->lease().latches;
+  range::Latches& latches = slow.leaseholder()->parts().lease().latches;
   range::Latches::Guard guard = latches.enqueue(
       {range::Latch::key(range::LatchSpace::kRecords, range::LatchMode::kWrite, "k", Timestamp())});
   const Timestamp stuck = slow.gc_threshold();

@@ -24,6 +24,7 @@ void describe_request(const range::Request& request, TraceStep& step) {
     step.kind = commit->kind == range::CommitKind::kOnePhase ? Kind::kCommit : Kind::kStage;
     step.has_record = commit->kind == range::CommitKind::kStageAnchor;
     step.count = commit->writes.size();
+    for (const range::CommitPart& part : commit->others) step.count += part.writes.size();
     if (step.count > 0) step.key = commit->writes[0].key;
   } else if (const auto* run = std::get_if<range::LayRunRequest>(&request)) {
     step.kind = Kind::kBulk;
@@ -120,7 +121,8 @@ void Trace::answered(Request& request, const range::BatchResponse& response) {
 
   if (step.leaseholder && step.leaseholder != node) ++step.round_trips.to_leaseholders;
   for (const range::TraceEvent& e : step.events) {
-    if (e.kind == range::TraceKind::kProposal && e.count > 1) ++step.round_trips.to_quorums;
+    // The proposals of one request run side by side.
+    if (e.kind == range::TraceKind::kProposal && e.count > 1) step.round_trips.to_quorums = 1;
     if (e.kind == range::TraceKind::kRedirected && e.node != node)
       step.round_trips.to_leaseholders += e.count;
   }

@@ -195,10 +195,12 @@ class ConsensusView final : public sql::ConsensusInfo {
 
   std::vector<range::ProposalReport> watched(const ReplicationReport& asked) {
     std::vector<range::ProposalReport> out;
-    for (const range::ProposalReport& p : asked.proposals) {
-      const range::Replica* replica = node_.store().find(p.range);
-      if (replica == nullptr || replica->watch() == nullptr) continue;
-      if (const range::ProposalReport* found = replica->watch()->find(p.id)) out.push_back(*found);
+    // A commit proposes in other ranges than the one that it was sent to.
+    for (const auto& [range, replica] : node_.store().replicas()) {
+      if (replica->watch() == nullptr) continue;
+      for (const range::ProposalReport& p : asked.proposals)
+        if (const range::ProposalReport* found = replica->watch()->find(p.id))
+          out.push_back(*found);
     }
     return out;
   }

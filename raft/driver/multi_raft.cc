@@ -510,11 +510,12 @@ runtime::Task<void> MultiRaft::tick_loop() {
     const Timestamp now = clock_.peek();
     const int64_t ticks =
         std::min<int64_t>((env_.executor->now() - before) / options_.tick, kTicksAtOnceMax);
+    const bool may_serve = clock_.trusted() && !(shuns_leases && shuns_leases());
     for (auto& [range, awake] : awake_) {
       Group& group = *awake;
       if (group.installing_) continue;
       // Who may not serve does not campaign.
-      if (!clock_.trusted() && !group.core_->leads()) continue;
+      if (!may_serve && !group.core_->leads()) continue;
       group.core_->tick(now);
       for (int64_t i = 1; i < ticks && group.core_->leads(); ++i) group.core_->tick(now);
       if (group.core_->has_ready()) {

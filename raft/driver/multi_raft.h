@@ -22,6 +22,7 @@
 #include <set>
 #include <vector>
 
+#include "base/indexed_map.h"
 #include "raft/core/raft.h"
 #include "raft/driver/raft_frame.h"
 #include "runtime/env.h"
@@ -138,6 +139,8 @@ class MultiRaft {
   // Whether several clients wait for this executor: then log syncs go to a helper thread. Where few
   // do, as on a follower, a sync in place spares two wakes (docs/decisions/0001). Null: always.
   std::function<bool()> crowded;
+  // While this is true, no group campaigns. Null: never.
+  std::function<bool()> shuns_leases;
   // Whether what is committed must stay in the log, since the store's memory is full, and the wait
   // until that is over: a follower can't refuse what its leader proposes. Null: never.
   std::function<bool()> apply_stalled;
@@ -190,7 +193,7 @@ class MultiRaft {
   const Options options_;
   Send send_;
   std::function<void(Status)> on_failure_;
-  std::map<RangeId, Slot> groups_;
+  IndexedMap<RangeId, Slot> groups_;
   std::map<RangeId, Group*> awake_;
   std::set<RangeId> quieted_;
   uint64_t next_incarnation_ = 1;

@@ -193,6 +193,7 @@ runtime::Task<void> Liveness::renew() {
 }
 
 void Liveness::ask(StoreId peer) {
+  if (!wants_support()) return;
   StoreEpoch& epoch = asked_with_[peer];
   if (epoch < epoch_) epoch = epoch_;
   send(SupportKind::kAsk, peer, epoch, clock_.now().add_micros(micros(options_.support)));

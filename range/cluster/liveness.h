@@ -54,6 +54,8 @@ class Liveness {
   void receive(BytesView frame);
   // Called when an epoch began or ended, or support for us lapsed: quiet groups must look again.
   std::function<void(StoreId peer)> on_change;
+  // While this gives false, the store asks for no support, and so its leases lapse.
+  std::function<bool()> wants_support = [] { return true; };
 
   const raft::SupportView& view() const { return view_; }
   StoreEpoch epoch() const { return epoch_; }  // of this life of the store

@@ -1,4 +1,4 @@
-// Commit of a transaction whose writes all lie in this range: one batch, one proposal.
+// The steps of a one-phase commit in one range (range/serve/one_phase_commit.h).
 //
 //     record? ── committed: the answer it had (safety: commit-once)
 //        │ none
@@ -7,6 +7,7 @@
 //     reads of this range unchanged up to it?   no: 40001
 //        │
 //     versions + record in one write batch
+#include "base/limits.h"
 #include "base/mark.h"
 #include "range/check_rule.h"
 #include "range/eval/commit_checks.h"
@@ -108,6 +109,14 @@ void write_commit_record(Evaluation& e, const CommitRequest& request, Timestamp 
     e.effects.spent_record = std::move(key);
 }
 
+Status check_command_size(const storage::WriteBatch& writes) {
+  constexpr size_t kBesideRowBytes = 1u << 20;
+  constexpr size_t kCommandBytesMax = limits::kValueBytesMax + kBesideRowBytes;
+  if (writes.bytes().size() <= kCommandBytesMax) return Status();
+  return resource_exhausted("a commit to one range exceeds " + std::to_string(kCommandBytesMax) +
+                            " bytes");
+}
+
 // They need no latch: only garbage collection touches them, which removes them too.
 void remove_spent_records(const RangeState& state, const KeySpan& range, storage::WriteBatch& out) {
   for (const Bytes& key : state.spent_records) {
@@ -116,29 +125,6 @@ void remove_spent_records(const RangeState& state, const KeySpan& range, storage
       out.remove(storage::Keyspace::kTxnRecord, key);
   }
   for (const Bytes& key : state.spent_parts) out.remove(storage::Keyspace::kRange, key);
-}
-
-Verdict eval_commit(Evaluation& e, const CommitRequest& request, CommitResponse& out) {
-  if (!e.txn.id || !e.context.descriptor().span.contains(e.txn.anchor))
-    return e.fail(internal_error("a commit needs its transaction's anchor in this range"));
-  if (!request.others.empty())
-    return e.fail(internal_error("a colocated commit must be the only request in its batch"));
-  bool answered = false;
-  Verdict v = consult_record(e, request, out, &answered);
-  if (v != Verdict::kDone || answered) return v;
-  Timestamp ts = e.read_ts;
-  if (v = check_rows(e, request, &ts); v != Verdict::kDone) return v;
-  if (v = check_bounds(e, request, ts); v != Verdict::kDone || e.need) return v;
-  if (v = prove_reads(e, request, ts); v != Verdict::kDone) return v;
-  note_rows(e, request, ts);
-  write_rows(e, request, ts);
-  write_commit_record(e, request, ts);
-  remove_spent_records(e.state, e.context.descriptor().span, e.writes);
-  e.state.forget_spent();
-  e.write_ts = ts;
-  e.effects.unlocked.push_back(e.txn.id);
-  out.commit_ts = ts;
-  return Verdict::kDone;
 }
 
 }  // namespace quorate::range

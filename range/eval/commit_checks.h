@@ -42,7 +42,7 @@ Status attempt_too_old();
 Status aborted_by_others();
 Status read_changed(BytesView key);
 
-// The steps of eval_commit(), in order. A colocated commit takes them in several ranges.
+// The steps of a one-phase commit, in order. It takes them in each of its ranges.
 // Sets *answered where an earlier send, or a recovery, decided the outcome already.
 Verdict consult_record(Evaluation& e, const CommitRequest& request, CommitResponse& out,
                        bool* answered);
@@ -55,6 +55,8 @@ void note_rows(Evaluation& e, const CommitRows& rows, Timestamp ts);
 // These two and consult_record() do not use e.state, so they need no range lock.
 void write_rows(Evaluation& e, const CommitRows& rows, Timestamp ts);
 void write_commit_record(Evaluation& e, const CommitRequest& request, Timestamp ts);
+// An error if the writes do not fit a command.
+Status check_command_size(const storage::WriteBatch& writes);
 // The caller tells the state that they are gone, with RangeState::forget_spent().
 void remove_spent_records(const RangeState& state, const KeySpan& range, storage::WriteBatch& out);
 

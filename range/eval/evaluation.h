@@ -213,7 +213,6 @@ Verdict eval_refresh(Evaluation& e, const RefreshRequest& request, RefreshRespon
 Verdict eval_close(Evaluation& e, const CloseRequest& request, CloseResponse& out);
 Verdict eval_changes(Evaluation& e, const ChangesRequest& request, ChangesResponse& out,
                      Progress& progress);
-Verdict eval_commit(Evaluation& e, const CommitRequest& request, CommitResponse& out);
 Verdict eval_stage(Evaluation& e, const CommitRequest& request, CommitResponse& out);
 Verdict eval_end_txn(Evaluation& e, const EndTxnRequest& request, EndTxnResponse& out);
 Verdict eval_resolve(Evaluation& e, const ResolveRequest& request);

@@ -21,7 +21,7 @@ bool follows_commits(const BatchRequest& batch);
 // All keys of the batch lie in `span`.
 bool lies_in(const BatchRequest& batch, const KeySpan& span);
 
-// The same for one part of a colocated commit, whose timestamp is at most `most`.
+// The same for one part of a one-phase commit, whose timestamp is at most `most`.
 std::vector<Latch> latches_of_part(const CommitRows& rows, const TxnHeader& txn, Timestamp most);
 bool lies_in(const CommitRows& rows, const KeySpan& span);
 

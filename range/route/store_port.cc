@@ -1,8 +1,8 @@
 #include "range/route/store_port.h"
 
 #include "base/mark.h"
-#include "range/serve/one_phase_commit.h"
-#include "range/store/straight_commit.h"
+#include "range/serve/commit_queue.h"
+#include "range/store/store.h"
 
 namespace quorate::range {
 
@@ -103,13 +103,25 @@ runtime::Task<BatchResponse> StorePort::send(BatchRequest batch, runtime::Cancel
 
 runtime::Task<BatchResponse> StorePort::commit(BatchRequest batch, runtime::CancelToken token) {
   auto shared = std::make_shared<BatchRequest>(std::move(batch));
-  std::optional<StraightCommit> straight;
-  if (const runtime::StoreLock::Hold hold = lock_.try_hold())
-    straight.emplace(router_.store(), shared);
-  if (straight && *straight) {
-    runtime::Task<std::optional<BatchResponse>> finishing = straight->finish(executor_);
-    std::optional<BatchResponse> answer = co_await finishing;
-    if (answer) co_return std::move(*answer);
+  CommitQueue& queue = router_.store().commit_queue();
+  std::shared_ptr<OnePhaseCommit> evaluated;
+  if (const runtime::StoreLock::Hold hold = lock_.try_hold()) {
+    Replica* const anchor = router_.store().find(shared->range);
+    if (anchor != nullptr && anchor->leaseholder() != nullptr && queue.admits_session_commits()) {
+      auto commit = std::make_shared<OnePhaseCommit>(shared, *anchor->env().executor);
+      const Evaluated outcome =
+          commit->find_parts(*anchor) ? commit->try_evaluate() : Evaluated::kBlocked;
+      if (outcome == Evaluated::kAnswered) co_return queue.signed_response(*commit);
+      if (outcome == Evaluated::kWrites) evaluated = std::move(commit);
+    }
+  }
+  if (evaluated != nullptr) {
+    MARK("range: a session reactor evaluates a commit");
+    runtime::Task<BatchResponse> proposing = queue.propose(std::move(evaluated), executor_);
+    BatchResponse answer = co_await proposing;
+    // Otherwise nothing was written, and the router knows where to try again.
+    if (answer.outcome == Outcome::kOk || answer.error.code() == StatusCode::kAmbiguous)
+      co_return answer;
     shared = std::make_shared<BatchRequest>(*shared);  // the store may still look at the first
   }
   runtime::Task<BatchResponse> forwarding = forward(std::move(*shared), std::move(token));

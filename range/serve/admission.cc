@@ -173,7 +173,7 @@ void Admission::enqueue() {
 bool Admission::latched(const Claim& claim) const {
   if (!claim.guard.valid() || claim.guard.granted()) return true;
   const PlantedBugs& planted = claim.lease.planted;
-  if (planted.has<"write_past_latches">() && writes_ && claim.part == nullptr) return true;
+  if (planted.has<"write_past_latches">() && writes_ && last_ == &first_) return true;
   return planted.has<"split_in_flight">() &&
          std::holds_alternative<SplitRequest>(batch_.requests[0]);
 }
@@ -215,11 +215,11 @@ runtime::Task<Admitted> Admission::enter(runtime::CancelToken token, BatchTrace*
     if (!error_.ok()) co_return Admitted::kFailed;
     if (const Admitted now = check(); now != Admitted::kYes) co_return now;
     enqueue();
-    if (unlatched && first_.part == nullptr) co_return Admitted::kYes;
+    if (unlatched && last_ == &first_) co_return Admitted::kYes;
   }
   for (Claim* claim = &first_; claim != nullptr; claim = claim->next) {
     if (latched(*claim)) continue;
-    MARK_IF(claim->part != nullptr, "range: a colocated commit waits for latches");
+    MARK_IF(last_ != &first_, "range: a colocated commit waits for latches");
     if (trace != nullptr) trace->waits_for(claim->guard);
     error_ = co_await claim->lease.latches.wait(claim->guard, token, deadline_);
     if (!error_.ok()) {

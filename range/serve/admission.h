@@ -20,7 +20,7 @@ struct Claim {
   Claim(const Claim&) = delete;
 
   Lease& lease;
-  const CommitRows* const part;  // of a colocated commit; null: the whole batch is for this range
+  const CommitRows* const part;  // of a one-phase commit; null: the whole batch is for this range
   LeaseView view;                // at the last check
   Latches::Guard guard;          // empty for a read that nothing is in the way of
   Claim* next = nullptr;

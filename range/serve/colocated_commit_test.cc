@@ -1,5 +1,3 @@
-#include "range/serve/colocated_commit.h"
-
 #include <gtest/gtest.h>
 
 #include "range/keys.h"

@@ -3,6 +3,7 @@
 #include "base/mark.h"
 #include "range/check_rule.h"
 #include "range/keys.h"
+#include "range/serve/commit_queue.h"
 
 namespace quorate::range {
 namespace {
@@ -110,7 +111,7 @@ Task<void> CommitParts::remove_spent_later() {
   storage::WriteBatch writes;
   for (const Bytes& key : std::exchange(lease_.state.spent_parts, {}))
     writes.remove(Keyspace::kRange, key);
-  (void)co_await lease_.proposer.propose(writes);  // else the next lease decides them again
+  (void)co_await propose(writes);  // else the next lease decides them again
 }
 
 void CommitParts::decide(PartRecord record, Latches::Guard guard) {
@@ -186,7 +187,14 @@ Task<Status> CommitParts::undo(const PartRecord& record) {
   }
   writes.remove(Keyspace::kRange,
                 keys::part_record_key(lease_.context.descriptor().id, record.stamp));
-  co_return co_await lease_.proposer.propose(writes);
+  co_return co_await propose(writes);
+}
+
+Task<Status> CommitParts::propose(storage::WriteBatch& writes) {
+  Command command;
+  command.lease_term = lease_.context.lease(Timestamp()).term;
+  command.operations = writes.take_bytes();
+  return lease_.queue.propose(lease_, std::move(command));
 }
 
 }  // namespace quorate::range

@@ -26,7 +26,11 @@ class CommitParts {
   void close();                                     // the lease has ended
   void abandon() { tasks_.cancel_all(); }           // the store goes
   const Status& health() const { return health_; }  // not ok: the records can't be read
-  bool open() const { return !lease_.closed && health_.ok() && !lease_.state.intents_uncertain; }
+  // Whether the range can have a part in a commit over several.
+  bool open() const {
+    return !lease_.closed && health_.ok() && !lease_.state.intents_uncertain &&
+           !lease_.runs_uncertain;
+  }
   bool in_doubt() const { return undecided_ > 0; }
 
   Lease& lease() { return lease_; }
@@ -42,6 +46,7 @@ class CommitParts {
   runtime::Task<Result<bool>> all_applied(const PartRecord& record);
   runtime::Task<Status> undo(const PartRecord& record);
   runtime::Task<void> remove_spent_later();
+  runtime::Task<Status> propose(storage::WriteBatch& writes);
 
   Lease& lease_;
   ConflictResolver& resolver_;

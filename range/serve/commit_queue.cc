@@ -3,30 +3,42 @@
 #include <algorithm>
 
 #include "base/mark.h"
+#include "range/check_rule.h"
 #include "range/eval/commit_checks.h"
 #include "runtime/fault_points.h"
 
 namespace quorate::range {
 
+namespace {
+
+template <class T>
+runtime::Task<T> await_one_shot(std::shared_ptr<runtime::OneShot<T>> shot) {
+  (void)co_await shot->wait();
+  co_return shot->take();
+}
+
+}  // namespace
+
 // The caller holds only the answer, so that it never keeps a range's latches alive.
 struct CommitQueue::Waiting {
-  using Answer = runtime::OneShot<std::optional<BatchResponse>>;
+  using Answer = runtime::OneShot<BatchResponse>;
 
-  void deliver() {
-    answer->set(happened ? std::optional(std::move(commit->response())) : std::nullopt);
-  }
+  void deliver() { answer->set(std::move(commit->response())); }
 
   std::shared_ptr<OnePhaseCommit> commit;
   runtime::Executor* caller = nullptr;
   std::shared_ptr<Answer> answer;
   size_t unapplied = 0;  // of its entries
-  bool happened = false;
 };
 
 struct CommitQueue::Entry {
-  Lease* lease = nullptr;  // its commits keep it alive
+  size_t sharers() const { return parts.size() + commands.size(); }
+
+  Lease* lease = nullptr;  // valid until the entry is proposed
   Command command = {};
   std::vector<std::pair<std::shared_ptr<Waiting>, Part*>> parts = {};
+  std::vector<Applied> commands = {};
+  bool removes_spent = false;
 };
 
 CommitQueue::CommitQueue(runtime::Env& env, StoreId store, runtime::Hlc& clock,
@@ -45,14 +57,19 @@ CommitQueue::CommitQueue(runtime::Env& env, StoreId store, runtime::Hlc& clock,
 
 CommitQueue::~CommitQueue() = default;
 
-bool CommitQueue::takes_straight_commits() {
-  if (runtime::on_store_core()) slowed_.store(engine_.write_slowed(), std::memory_order_relaxed);
+bool CommitQueue::admits_session_commits() const {
   return !slowed_.load(std::memory_order_relaxed) &&
          !runtime::fires(env_.faults, runtime::FaultPoint::kGeneralCommit);
 }
 
-runtime::Task<std::optional<BatchResponse>> CommitQueue::propose(
-    std::shared_ptr<OnePhaseCommit> commit, runtime::Executor& caller) {
+BatchResponse CommitQueue::signed_response(OnePhaseCommit& commit) const {
+  commit.response().store = store_;
+  commit.response().now = clock_.peek();
+  return std::move(commit.response());
+}
+
+runtime::Task<BatchResponse> CommitQueue::propose(std::shared_ptr<OnePhaseCommit> commit,
+                                                  runtime::Executor& caller) {
   CHECK(!runtime::holds_store_lock());
   if (planted_.has<"queued_unlatched">() && runtime::on_store_core()) {
     for (Part& part : commit->parts()) part.guard.release_and_keep_memory();
@@ -65,23 +82,30 @@ runtime::Task<std::optional<BatchResponse>> CommitQueue::propose(
     first = queue->empty();
     queue->push_back(std::move(waiting));
   }
-  if (first) {
-    env_.executor->post([self = std::weak_ptr(self_)] {
-      if (self.expired()) return;
-      CommitQueue& queue = **self.lock();
-      if (runtime::fires(queue.env_.faults, runtime::FaultPoint::kLateQueue))
-        queue.scope_.spawn_now(queue.drain_late());
-      else
-        queue.drain();
-    });
-  }
-  struct Await {
-    static runtime::Task<std::optional<BatchResponse>> of(std::shared_ptr<Waiting::Answer> answer) {
-      (void)co_await answer->wait();
-      co_return answer->take();
-    }
-  };
-  return Await::of(std::move(answer));
+  if (first) post_drain();
+  return await_one_shot(std::move(answer));
+}
+
+runtime::Task<Status> CommitQueue::propose(Lease& lease, Command command) {
+  CHECK_RULE("hand-over", planted_, !lease.closed);
+  if (!std::holds_alternative<std::monostate>(command.trigger) ||
+      !may_share(lease, command.operations))
+    return lease.context.propose(std::move(command));
+  auto applied = std::make_shared<runtime::OneShot<Status>>(*env_.executor);
+  if (commands_.empty()) post_drain();
+  commands_.push_back({lease.self, std::move(command), applied});
+  return await_one_shot(std::move(applied));
+}
+
+void CommitQueue::post_drain() {
+  env_.executor->post([self = std::weak_ptr(self_)] {
+    if (self.expired()) return;
+    CommitQueue& queue = **self.lock();
+    if (runtime::fires(queue.env_.faults, runtime::FaultPoint::kLateQueue))
+      queue.scope_.spawn_now(queue.drain_late());
+    else
+      queue.drain();
+  });
 }
 
 // Mostly for a moment, and now and then for long enough that a lease moves.
@@ -96,17 +120,12 @@ void CommitQueue::drain() {
   queue_.lock()->swap(draining_);
   Commits refused;
   for (std::shared_ptr<Waiting>& waiting : draining_) {
-    OnePhaseCommit& commit = *waiting->commit;
-    if (commit.is_open()) {
-      // Stamps are taken here, so that they ascend in each log (safety: all-parts).
-      commit.stamp_parts();
-      if (!fits(commit)) propose_entries();
-      if (join_entries(waiting)) continue;
-    }
+    if (take_commit(waiting)) continue;
     MARK("range: a queued commit is not proposed");
     refused.push_back(std::move(waiting));
   }
   draining_.clear();
+  for (QueuedCommand& queued : std::exchange(commands_, {})) take_command(queued);
   propose_entries();
   answer(std::move(refused));
   // Session reactors go by what these two saw last.
@@ -114,51 +133,103 @@ void CommitQueue::drain() {
   slowed_.store(engine_.write_slowed(), std::memory_order_relaxed);
 }
 
-bool CommitQueue::fits(OnePhaseCommit& commit) {
-  return std::ranges::all_of(commit.parts(), [this](const Part& part) {
-    const auto entry = std::ranges::find(entries_, &part.lease(), &Entry::lease);
-    return entry == entries_.end() ||
-           entry->command.operations.size() + part.writes.bytes().size() <=
-               SharedProposals::kSharedBytesMax;
-  });
+bool CommitQueue::take_commit(const std::shared_ptr<Waiting>& waiting) {
+  OnePhaseCommit& commit = *waiting->commit;
+  if (!commit.is_open()) return false;
+  // Stamps are taken here, so that they ascend in each log (safety: all-parts).
+  commit.stamp_parts();
+  const std::span<Part> parts = commit.parts();
+  if (parts.size() > 1 || may_share(parts[0].lease(), parts[0].writes.bytes())) {
+    const auto has_room = [this](const Part& part) {
+      return fits(part.lease(), part.writes.bytes().size(), part.traced);
+    };
+    if (!std::ranges::all_of(parts, has_room)) propose_entries();
+    if (join_entries(waiting)) return true;
+  }
+  if (parts.size() == 1) propose_alone(waiting);
+  return parts.size() == 1;
 }
 
-CommitQueue::Entry& CommitQueue::entry_of(Part& part) {
-  Lease& lease = part.lease();
+void CommitQueue::take_command(QueuedCommand& queued) {
+  const std::shared_ptr<Lease*> alive = queued.lease.lock();
+  if (alive == nullptr || (*alive)->closed)
+    return queued.applied->set(unavailable("lease was lost"));
+  Lease& lease = **alive;
+  Command& command = queued.command;
+  if (!fits(lease, command.operations.size(), command.id_low)) propose_entries();
+  if (!append(lease, command.lease_term, command.operations, command.id_low)) {
+    propose_entries();
+    scope_.spawn_now(await_entry(lease.context.propose(std::move(command)),
+                                 {.commands = {std::move(queued.applied)}}));
+    return;
+  }
+  Entry& entry = entry_of(lease);
+  if (entry.sharers() > 0 && planted_.has<"sharer_answered_early">())
+    return queued.applied->set(Status());
+  entry.commands.push_back(std::move(queued.applied));
+}
+
+bool CommitQueue::may_share(Lease& lease, BytesView operations) const {
+  return operations.size() <=
+             std::min<size_t>(kSharedBytesMax, lease.context.limits().entry_bytes) &&
+         !engine_.must_wait_for_room(operations);
+}
+
+bool CommitQueue::fits(const Lease& lease, size_t bytes, uint64_t id) const {
+  const auto entry = std::ranges::find(entries_, &lease, &Entry::lease);
+  return entry == entries_.end() || (entry->command.operations.size() + bytes <= kSharedBytesMax &&
+                                     (id == 0 || entry->command.id_low == 0));
+}
+
+CommitQueue::Entry& CommitQueue::entry_of(Lease& lease) {
   const auto found = std::ranges::find(entries_, &lease, &Entry::lease);
-  if (found != entries_.end()) return *found;
-  Entry& entry = entries_.emplace_back(Entry{&lease});
+  return found != entries_.end() ? *found : entries_.emplace_back(Entry{&lease});
+}
+
+// Only a commit brings the removals along. Its latches keep a split from getting ahead of them.
+void CommitQueue::open_entry(const Part& part) {
+  Lease& lease = part.lease();
+  Entry& entry = entry_of(lease);
+  if (std::exchange(entry.removes_spent, true)) return;
   storage::WriteBatch removals;
+  remove_spent_records(lease.state, lease.context.descriptor().span, removals);
   // Mostly the other commits are of the same kind, and join it.
   const size_t expected = (draining_.size() + 1) * part.writes.bytes().size();
-  removals.reserve_more(std::min(expected + expected / 4, SharedProposals::kSharedBytesMax));
-  remove_spent_records(lease.state, lease.context.descriptor().span, removals);
-  entry.command.lease_term = part.term;
-  entry.command.operations = removals.take_bytes();
-  return entry;
+  entry.command.operations.reserve(std::min(expected + expected / 4, kSharedBytesMax));
+  entry.command.operations += removals.bytes();
+}
+
+// False, with nothing added, if the log would not take the entry in this step.
+bool CommitQueue::append(Lease& lease, Term term, BytesView operations, uint64_t id) {
+  Command& command = entry_of(lease).command;
+  command.lease_term = term;
+  command.operations += operations;
+  if (!lease.context.may_propose(command)) {
+    command.operations.resize(command.operations.size() - operations.size());
+    return false;
+  }
+  if (id != 0) command.id_low = id;
+  return true;
 }
 
 // All parts or none: a range tells whether it has a part by the newest stamp that it has applied.
 bool CommitQueue::join_entries(const std::shared_ptr<Waiting>& waiting) {
   const std::span<Part> parts = waiting->commit->parts();
-  const auto take_back = [this](Part& part) {
-    Bytes& operations = entry_of(part).command.operations;
-    operations.resize(operations.size() - part.writes.bytes().size());
-  };
   for (size_t i = 0; i < parts.size(); ++i) {
-    if (!parts[i].is_written()) continue;
-    Entry& entry = entry_of(parts[i]);
-    entry.command.operations += parts[i].writes.bytes();
-    if (entry.lease->proposer.accepts(entry.command)) continue;
-    for (Part& added : parts.first(i + 1)) {
-      const bool stays = &added != &parts[i] && planted_.has<"refused_parts_stay">();
-      if (added.is_written() && !stays) take_back(added);
+    Part& part = parts[i];
+    if (!part.is_written()) continue;
+    open_entry(part);
+    if (append(part.lease(), part.term, part.writes.bytes(), part.traced)) continue;
+    for (Part& added : parts.first(planted_.has<"refused_parts_stay">() ? 0 : i)) {
+      if (!added.is_written()) continue;
+      Bytes& operations = entry_of(added.lease()).command.operations;
+      operations.resize(operations.size() - added.writes.bytes().size());
     }
     return false;
   }
   for (Part& part : parts) {
     if (!part.is_written()) continue;
-    entry_of(part).parts.emplace_back(waiting, &part);
+    entry_of(part.lease()).parts.emplace_back(waiting, &part);
     ++waiting->unapplied;
     if (planted_.has<"answer_after_one_part">()) waiting->unapplied = 1;
   }
@@ -169,22 +240,51 @@ bool CommitQueue::join_entries(const std::shared_ptr<Waiting>& waiting) {
 void CommitQueue::propose_entries() {
   absl::InlinedVector<runtime::Task<void>, 8> waits;
   for (Entry& entry : entries_) {
-    if (entry.parts.empty() && !planted_.has<"refused_parts_stay">()) continue;
-    if (entry.parts.empty() && !entry.lease->proposer.accepts(entry.command)) continue;
+    Lease& lease = *entry.lease;
+    if (entry.sharers() == 0 &&
+        !(planted_.has<"refused_parts_stay">() && lease.context.may_propose(entry.command)))
+      continue;
     MARK_IF(entry.parts.size() > 1, "range: queued commits share an entry");
-    entry.lease->state.forget_spent();
-    runtime::Task<Status> proposing = entry.lease->proposer.propose_now(std::move(entry.command));
+    MARK_IF(!entry.commands.empty() && entry.sharers() > 1, "range: commands share a proposal");
+    CHECK_RULE("queue-checks", planted_, !lease.closed);
+    if (entry.removes_spent) lease.state.forget_spent();
+    runtime::Task<Status> proposing = lease.context.propose_now(std::move(entry.command));
     waits.push_back(await_entry(std::move(proposing), std::move(entry)));
   }
   entries_.clear();
   if (commits_ != nullptr) commits_->add(joined_.size());
-  for (const std::shared_ptr<Waiting>& waiting : joined_) waiting->commit->proposed();
+  for (const std::shared_ptr<Waiting>& waiting : joined_)
+    waiting->commit->proposed(OnePhaseCommit::Logged::kNow);
   joined_.clear();
   for (runtime::Task<void>& wait : waits) scope_.spawn_now(std::move(wait));
 }
 
+// The replica waits for room, cuts the command into pieces, or tells why it is refused.
+void CommitQueue::propose_alone(const std::shared_ptr<Waiting>& waiting) {
+  MARK("range: a commit gets an entry of its own");
+  // The log must not grow between the look at an entry and its proposal.
+  propose_entries();
+  Part& part = waiting->commit->parts()[0];
+  Lease& lease = part.lease();
+  remove_spent_records(lease.state, lease.context.descriptor().span, part.writes);
+  lease.state.forget_spent();
+  Command command;
+  command.id_low = part.traced;
+  command.lease_term = part.term;
+  command.operations = part.writes.take_bytes();
+  const bool waits =
+      engine_.must_wait_for_room(command.operations) || !lease.context.may_propose(command);
+  waiting->commit->proposed(waits ? OnePhaseCommit::Logged::kAfterAWait
+                                  : OnePhaseCommit::Logged::kSoon);
+  waiting->unapplied = 1;
+  if (commits_ != nullptr) commits_->add();
+  scope_.spawn_now(
+      await_entry(lease.context.propose(std::move(command)), {.parts = {{waiting, &part}}}));
+}
+
 runtime::Task<void> CommitQueue::await_entry(runtime::Task<Status> proposing, Entry entry) {
   const Status applied = co_await proposing;
+  for (const Applied& command : entry.commands) command->set(applied);
   Commits ended;
   for (auto& [waiting, part] : entry.parts) {
     if (waiting->unapplied == 0) continue;  // only with a planted bug
@@ -202,7 +302,8 @@ void CommitQueue::answer(Commits ended) {
   absl::InlinedVector<std::pair<runtime::Executor*, Commits>, 8> messages;
   for (std::shared_ptr<Waiting>& waiting : ended) {
     OnePhaseCommit& commit = *waiting->commit;
-    waiting->happened = commit.finish();
+    commit.finish();
+    commit.response().store = store_;
     commit.response().now = now;
     if (waiting->caller == env_.executor) {
       waiting->deliver();

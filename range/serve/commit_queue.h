@@ -1,14 +1,15 @@
-// Brings the evaluated commits of a store into the Raft logs of their ranges, and their outcomes
-// back to the reactors that wait for them.
+// Brings all that the leaseholders of a store write into the Raft logs of their ranges, and the
+// outcomes back to the reactors that wait for them.
 //
 //     any reactor ── propose() ──► queue ──► one entry for each range ──► applied ──► one message
 //                                  └──────────── on the store reactor ────────────┘   for each reactor
 //
-// All commits that have gathered when the store reactor comes to the queue share their entries. They
-// hold their latches, so they do not conflict (safety: shared-entry). No timer is used. A lease may
-// end while a commit waits here. Then none of its parts is proposed (safety: queue-checks).
+// All commits and commands that have gathered when the store reactor comes to the queue share their
+// entries. They hold their latches, so they do not conflict (safety: shared-entry). No timer is used.
+// What is large, has a trigger or must wait for room gets an entry of its own. A lease may end while
+// a commit waits here. Then none of its parts is proposed (safety: queue-checks).
 //
-// The queue needs no limit of its own, because each caller has one commit in it.
+// The queue needs no limit of its own, because each caller has one commit or command in it.
 #pragma once
 
 #include <atomic>
@@ -24,39 +25,53 @@ namespace quorate::range {
 
 class CommitQueue {
  public:
+  static constexpr size_t kSharedBytesMax = 64u << 10;
+
   // `env` is the store reactor's. Destroy the queue before the leaseholders' replicas.
   CommitQueue(runtime::Env& env, StoreId store, runtime::Hlc& clock, storage::Engine& engine,
               PlantedBugs planted);
   ~CommitQueue();
 
-  // Whether a commit may take the straight path now. It may not while writes wait for a checkpoint.
-  // A session reactor learns what the store reactor saw last.
-  bool takes_straight_commits();
+  // Whether a session reactor may evaluate a commit now. It may not while writes wait for a
+  // checkpoint, as far as the store reactor has seen.
+  bool admits_session_commits() const;
 
   // Takes a commit that was evaluated to Evaluated::kWrites. Call it on `caller`, and not under the
   // store lock. The commit runs to its end even if the task is destroyed (safety: write-ends).
-  // Nullopt: nothing was written, and its latches are released.
-  runtime::Task<std::optional<BatchResponse>> propose(std::shared_ptr<OnePhaseCommit> commit,
-                                                      runtime::Executor& caller);
+  runtime::Task<BatchResponse> propose(std::shared_ptr<OnePhaseCommit> commit,
+                                       runtime::Executor& caller);
+  // Like ReplicaContext::propose(), for the store reactor. The caller holds the latches that the
+  // command needs. One with an id gives it to its entry.
+  runtime::Task<Status> propose(Lease& lease, Command command);
 
-  // Gives a response this store's id and clock.
-  void sign(BatchResponse& response) const {
-    response.store = store_;
-    response.now = clock_.peek();
-  }
+  // Takes the commit's response, and gives it this store's id and clock.
+  BatchResponse signed_response(OnePhaseCommit& commit) const;
 
  private:
   using Part = OnePhaseCommit::Part;
+  using Applied = std::shared_ptr<runtime::OneShot<Status>>;
   struct Waiting;
   struct Entry;
+  struct QueuedCommand {
+    std::weak_ptr<Lease*> lease;
+    Command command;
+    Applied applied;
+  };
   using Commits = std::vector<std::shared_ptr<Waiting>>;
 
+  void post_drain();
   runtime::Task<void> drain_late();
   void drain();
-  bool fits(OnePhaseCommit& commit);
+  bool take_commit(const std::shared_ptr<Waiting>& waiting);
+  void take_command(QueuedCommand& queued);
+  bool may_share(Lease& lease, BytesView operations) const;
+  bool fits(const Lease& lease, size_t bytes, uint64_t id) const;
+  bool append(Lease& lease, Term term, BytesView operations, uint64_t id);
   bool join_entries(const std::shared_ptr<Waiting>& waiting);
-  Entry& entry_of(Part& part);
+  Entry& entry_of(Lease& lease);
+  void open_entry(const Part& part);
   void propose_entries();
+  void propose_alone(const std::shared_ptr<Waiting>& waiting);
   runtime::Task<void> await_entry(runtime::Task<Status> proposing, Entry entry);
   void answer(Commits ended);
 
@@ -70,6 +85,7 @@ class CommitQueue {
   const std::shared_ptr<CommitQueue*> self_;  // a posted drain holds it weakly
   Guarded<Commits> queue_;
   Commits draining_;
+  std::vector<QueuedCommand> commands_;
   std::vector<Entry> entries_;  // not proposed yet; empty between two steps
   Commits joined_;              // the commits in them
   runtime::TaskScope scope_;

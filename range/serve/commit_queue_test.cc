@@ -39,13 +39,13 @@ class CommitQueueTest : public ::testing::Test {
     request.attempt = batch.txn.read_ts;
     request.commit_ts = Timestamp::max();
     for (const Bytes& key : keys) {
-      if (key >= "k" && request.others.empty()) request.others.emplace_back();
+      if (key >= "k" && request.others.empty()) request.others.emplace_back().range = RangeId(2);
       (key < "k" ? request.writes : request.others[0].writes).push_back({key, false, "new"});
     }
-    const size_t parts = request.others.size() + 1;
     batch.requests.emplace_back(std::move(request));
-    auto commit = std::make_shared<OnePhaseCommit>(std::make_shared<BatchRequest>(batch));
-    for (size_t i = 0; i < parts; ++i) EXPECT_TRUE(commit->add(ranges_.holder(i)));
+    auto commit =
+        std::make_shared<OnePhaseCommit>(std::make_shared<BatchRequest>(batch), ranges_.executor());
+    EXPECT_TRUE(commit->find_parts(ranges_.replica(0)));
     return commit->try_evaluate() == Evaluated::kWrites ? commit : nullptr;
   }
   Commit evaluate(const std::vector<Bytes>& keys) {
@@ -55,9 +55,27 @@ class CommitQueueTest : public ::testing::Test {
     return std::get<CommitResponse>(commit->response().responses.at(0)).commit_ts;
   }
 
-  static runtime::Task<void> await(runtime::Task<std::optional<BatchResponse>> task, Answer out) {
-    const std::optional<BatchResponse> response = co_await task;
-    *out = !response ? "nothing" : response->outcome == Outcome::kOk ? "committed" : "unknown";
+  static runtime::Task<void> await(runtime::Task<BatchResponse> task, Answer out) {
+    const BatchResponse response = co_await task;
+    *out = response.outcome == Outcome::kOk                  ? "committed"
+           : response.error.code() == StatusCode::kAmbiguous ? "unknown"
+                                                             : "nothing";
+  }
+  // A command that is no commit, in the first range.
+  runtime::Task<void> write(Bytes key, size_t bytes = 1) {
+    storage::WriteBatch batch;
+    batch.put_version(key, Timestamp(5), Bytes(bytes, 'v'));
+    Command command;
+    command.lease_term = ranges_.replica(0).term;
+    command.operations = batch.bytes();
+    auto proposing =
+        ranges_.commits().propose(ranges_.holder(0)->parts().lease(), std::move(command));
+    const Status outcome = co_await proposing;
+    outcomes_.push_back(outcome.code());
+  }
+  void write_two(size_t bytes = 1) {
+    tasks_.spawn_now(write("d", bytes));
+    tasks_.spawn_now(write("e", bytes));
   }
   Answer propose(Commit commit) {
     Answer answer = std::make_shared<std::string>("waits");
@@ -78,6 +96,7 @@ class CommitQueueTest : public ::testing::Test {
 
   FreeLock lock_;
   uint64_t transactions_ = 0;
+  std::vector<StatusCode> outcomes_;  // of commands
   LocalRanges ranges_{1, {"", "k"}};
   runtime::TaskScope tasks_{ranges_.executor()};
 };
@@ -131,6 +150,40 @@ TEST_F(CommitQueueTest, a_commit_lands_above_a_read_that_was_noted_before_it) {
   EXPECT_EQ(read(reader, "a"), "absent");
   const Commit commit = on_session([&] { return evaluate(writer, {"a"}); });
   EXPECT_GT(timestamp_of(commit), reader.read_ts);
+}
+
+TEST_F(CommitQueueTest, commands_join_the_entry_of_a_commit) {
+  const Answer answer = propose(evaluate({"a"}));
+  write_two();
+  pass();
+  EXPECT_EQ(ranges_.replica(0).applied.size(), 1u);
+  EXPECT_EQ(outcomes_, std::vector(2, StatusCode::kOk));
+  EXPECT_EQ(*answer + read("a") + read("d") + read("e"), "committednewvv");
+}
+
+TEST_F(CommitQueueTest, large_commands_go_alone) {
+  write_two(CommitQueue::kSharedBytesMax / 2);
+  pass();
+  EXPECT_EQ(ranges_.replica(0).applied.size(), 2u);
+}
+
+TEST_F(CommitQueueTest, all_sharers_hear_of_an_unknown_outcome) {
+  ranges_.replica(0).paused = true;
+  const Answer answer = propose(evaluate({"a"}));
+  write_two();
+  pass();
+  ranges_.replica(0).fail_pending(ambiguous("lost"));
+  pass();
+  EXPECT_EQ(*answer, "unknown");
+  EXPECT_EQ(outcomes_, std::vector(2, StatusCode::kAmbiguous));
+}
+
+TEST_F(CommitQueueTest, no_command_is_proposed_after_its_lease) {
+  write_two();
+  ranges_.change_lease(0);
+  pass();
+  EXPECT_TRUE(ranges_.replica(0).applied.empty());
+  EXPECT_EQ(outcomes_, std::vector(2, StatusCode::kUnavailable));
 }
 
 TEST(PartRecord, is_encoded_in_two_pieces_as_it_is_whole) {

@@ -5,15 +5,9 @@
 
 namespace quorate::range {
 
-// A trace follows only entries that Replica::propose() makes.
 bool wants_early_release(Lease& lease, const BatchRequest& batch) {
   const CommitRequest* commit = plain_commit_of(batch);
-  return commit != nullptr && commit->releases_early && !batch.trace &&
-         !lease.context.engine().write_stalled();
-}
-
-bool may_release_early(Lease& lease, const BatchRequest& batch, const Command& command) {
-  return wants_early_release(lease, batch) && lease.proposer.accepts(command);
+  return commit != nullptr && commit->releases_early && !lease.context.engine().write_stalled();
 }
 
 void release_early(Lease& lease, const std::shared_ptr<const BatchRequest>& batch,

@@ -13,10 +13,8 @@ namespace quorate::range {
 
 // Whether the batch asks for it, and the store has room.
 bool wants_early_release(Lease& lease, const BatchRequest& batch);
-// If so, the command must be proposed with Proposer::Entry::kAtOnce.
-bool may_release_early(Lease& lease, const BatchRequest& batch, const Command& command);
-// In the step of that proposal. The caller removes the commit from RangeState::proposed when it
-// releases the guard.
+// In the step in which the commit enters the log. The caller removes it from RangeState::proposed
+// when it releases the guard.
 void release_early(Lease& lease, const std::shared_ptr<const BatchRequest>& batch,
                    Latches::Guard& guard, Timestamp commit_ts);
 

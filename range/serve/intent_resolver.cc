@@ -31,6 +31,22 @@ IntentResolver::Resolution& IntentResolver::start(const TxnId& txn, const Bytes&
   return resolution;
 }
 
+Task<Status> IntentResolver::wait_out(const BatchRequest& batch, Blocked blocked,
+                                      runtime::CancelToken token, runtime::Instant deadline) {
+  if (blocked.by_intent) {
+    runtime::WaitList& resolved = meet(blocked.txn, blocked.anchor, blocked.key);
+    Status s = co_await resolved.wait(token, deadline);
+    co_return s;
+  }
+  LockTable& locks = lease_.state.locks;
+  for (const TxnHeader& holder : locks.staged_holders(blocked.key, batch.txn.id))
+    meet(holder.id, holder.anchor, blocked.key);
+  lease_.context.note_lock_wait();
+  Status s = co_await locks.wait(blocked.key, batch.txn, blocked.mode, token, deadline,
+                                 std::chrono::milliseconds(batch.lock_timeout_ms), blocked.passes);
+  co_return s;
+}
+
 void IntentResolver::intent_resolved(const TxnId& txn, const Bytes& key) {
   auto it = resolutions_.find(txn);
   if (it == resolutions_.end()) return;

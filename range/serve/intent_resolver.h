@@ -28,6 +28,10 @@ class IntentResolver {
   runtime::WaitList& meet(const TxnId& txn, const Bytes& anchor, const Bytes& key) {
     return start(txn, anchor, key).waiters;
   }
+  // Waits until what has blocked the batch may be gone: the holder of a lock, in whose queue the
+  // batch stands, or the transaction of an intent, whose outcome is found out.
+  runtime::Task<Status> wait_out(const BatchRequest& batch, Blocked blocked,
+                                 runtime::CancelToken token, runtime::Instant deadline);
   // Called when a batch that did this has been applied.
   void intent_resolved(const TxnId& txn, const Bytes& key);
   void runs_resolved(const TxnId& txn);

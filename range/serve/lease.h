@@ -3,7 +3,6 @@
 
 #include "range/eval/arrivals.h"
 #include "range/eval/evaluation.h"
-#include "range/serve/proposer.h"
 #include "range/serve/reservations.h"
 
 namespace quorate::range {
@@ -13,6 +12,7 @@ struct Lease {
   Lease(ReplicaContext& replica, Timestamp low_water, PlantedBugs bugs)
       : context(replica),
         executor(*replica.env().executor),
+        queue(replica.commit_queue()),
         planted(bugs),
         latches(executor,
                 [this](const ReadSpan& proof, const Latch& write, const TxnId& writer) {
@@ -25,19 +25,23 @@ struct Lease {
               return !t.coordinator ||
                      replica.coordinator_alive(t.coordinator, t.coordinator_incarnation);
             },
-            low_water, replica.limits()),
-        proposer(replica, latches, bugs) {}
+            low_water, replica.limits()) {}
+
+  // Before an evaluation on the store reactor.
+  Status refresh_runs(storage::ReadView& view);
 
   // A replica that was removed does not outlive all waits: after one, look at `closed` first.
   ReplicaContext& context;
   runtime::Executor& executor;
+  CommitQueue& queue;
   const PlantedBugs planted;
-  bool closed = false;  // the lease has ended, or is being handed over
-  NodeId successor;     // who may hold it then; zero: unknown
+  bool closed = false;          // the lease has ended, or is being handed over
+  NodeId successor;             // who may hold it then; zero: unknown
+  bool runs_uncertain = false;  // a proposal's fate was unknown
   Latches latches;
   Reservations reservations;
   RangeState state;
-  Proposer proposer;
+  const std::shared_ptr<Lease*> self = std::make_shared<Lease*>(this);  // the queue holds it weakly
   // The range's lock (runtime/range_lock.h). As the last member it has a cache line to itself.
   alignas(64) Mutex mutex;
 };

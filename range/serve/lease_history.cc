@@ -61,6 +61,13 @@ Timestamp LeaseHistory::bound_by(const FormerLease& move,
   return planted_.has<"last_lease_ignored">() ? move.since : move.until;
 }
 
+bool LeaseHistory::has_moved_during(Timestamp uncertainty, const runtime::Hlc& clock) const {
+  // No store's clock was earlier than this when the transaction began.
+  const Timestamp began =
+      runtime::earlier_by(uncertainty, std::chrono::microseconds(2 * clock.max_offset_micros()));
+  return !moves_.empty() && moves_.back().taken > began;
+}
+
 Timestamp LeaseHistory::bound(const KeySpan& span, std::span<const ObservedClock> clocks) const {
   const Timestamp by_present_lease = std::max(observed_clock_of(store_, clocks), since_);
   Timestamp greatest;

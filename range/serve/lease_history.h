@@ -10,6 +10,7 @@
 
 #include "base/planted.h"
 #include "range/former_lease.h"
+#include "runtime/hlc.h"
 
 namespace quorate::range {
 
@@ -30,9 +31,8 @@ class LeaseHistory {
   // For a split's child.
   LeaseHistory part(const KeySpan& span) const;
 
-  bool has_moved_after(Timestamp time) const {
-    return !moves_.empty() && moves_.back().taken > time;
-  }
+  // Whether the lease may have moved since the transaction with this uncertainty limit began.
+  bool has_moved_during(Timestamp uncertainty, const runtime::Hlc& clock) const;
   // No write to `span` that was acknowledged before all of `clocks` were read is above the result.
   // Timestamp::max(): they tell nothing.
   Timestamp bound(const KeySpan& span, std::span<const ObservedClock> clocks) const;

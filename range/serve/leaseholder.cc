@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "base/mark.h"
 #include "range/check_rule.h"
+#include "range/eval/commit_checks.h"
 #include "range/eval/early_lookups.h"
 #include "range/eval/evaluation.h"
 #include "range/eval/runs.h"
@@ -12,9 +13,9 @@
 #include "range/keys.h"
 #include "range/serve/admission.h"
 #include "range/serve/cold_rows.h"
-#include "range/serve/colocated_commit.h"
 #include "range/serve/commit_parts.h"
-#include "range/serve/early_release.h"
+#include "range/serve/commit_queue.h"
+#include "range/serve/commit_service.h"
 #include "range/serve/intent_resolver.h"
 #include "range/serve/key_sample.h"
 #include "range/serve/lease.h"
@@ -40,6 +41,7 @@ struct ServedBatch {
              .state = lease.state,
              .planted = lease.planted,
              .txn = request.txn},
+        trace(request, lease.executor, out),
         claim(lease) {
     eval.may_yield = eval.may_detach = !admission.writes();
     eval.refuses_large_rows = request.refuses_large_rows;
@@ -50,7 +52,7 @@ struct ServedBatch {
   const BatchRequest& request;
   Evaluation eval;
   BatchResponse out;
-  BatchTrace trace{request, eval, out};
+  BatchTrace trace;
   Claim claim;
   Admission admission{request, claim};
   // The request that is evaluated next, and how far it has come. Batches that may write begin
@@ -104,12 +106,10 @@ class LeaseholderImpl final : public Leaseholder {
   bool try_get(const Reader& reader, const GetView& get, GetResponse* out) noexcept override;
   bool try_scan(const Reader& reader, const ScanRequest& scan, ScanResponse* out) noexcept override;
   void close(NodeId successor_hint) override;
-  CommitParts* open_parts() override {
-    return parts_.open() && !runs_uncertain_ ? &parts_ : nullptr;
-  }
+  CommitParts& parts() override { return parts_; }
   void count(const BatchRequest& batch) override {
     count_request(batch.gateway);
-    if (sample_ != nullptr && colocated_commit_of(batch) == nullptr) sample_->add(batch);
+    if (sample_ != nullptr && one_phase_commit_of(batch)->others.empty()) sample_->add(batch);
   }
   void abandon() override {
     intents_.abandon();
@@ -156,12 +156,11 @@ class LeaseholderImpl final : public Leaseholder {
   template <class IsFree, class Read>
   bool read_in_place(Evaluation& e, NodeId gateway, LockMode lock, IsFree is_free, Read read);
   void set_uncertainty(Evaluation& e, const LeaseView& lease);
+  Task<BatchResponse> serve_batch(std::shared_ptr<const BatchRequest> request, CancelToken token);
   bool arrive(ServedBatch& batch);
   bool may_serve(ServedBatch& batch, Admitted admitted);
   Verdict evaluate(ServedBatch& batch);
   Verdict evaluate_one(ServedBatch& batch);
-  Task<Status> wait_out(ServedBatch& batch, CancelToken token);
-  bool copy_may_have_committed(const BatchRequest& batch);
   Task<void> propose(ServedBatch& batch);
   void take_effect(ServedBatch& batch);
   void take_runs_effect(ServedBatch& batch);
@@ -181,13 +180,19 @@ class LeaseholderImpl final : public Leaseholder {
   std::shared_ptr<KeySample> sample_;
   RangeLoad load_;  // under the range's lock
   uint64_t requests_taken_ = 0;
-  alignas(64) bool runs_uncertain_ = false;  // a proposal's fate was unknown
-  IntentResolver intents_{lease_, *this, resolver_};
+  alignas(64) IntentResolver intents_{lease_, *this, resolver_};
 };
 
 Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> request,
                                            CancelToken token) {
   CHECK(runtime::on_store_core());
+  if (one_phase_commit_of(*request) != nullptr)
+    return serve_commit({lease_, intents_, history_}, std::move(request), std::move(token));
+  return serve_batch(std::move(request), std::move(token));
+}
+
+Task<BatchResponse> LeaseholderImpl::serve_batch(std::shared_ptr<const BatchRequest> request,
+                                                 CancelToken token) {
   // A change read comes to every range, and is no load: an idle range stays idle.
   const bool changes = reads_changes(*request);
   if (!changes) count_request(request->gateway);
@@ -228,9 +233,11 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
       answer_error(batch, std::move(paused));
       break;
     }
-    batch.trace.blocked();
-    Status waited = co_await wait_out(batch, token);
-    if (!waited.ok() && !copy_may_have_committed(batch.request)) {
+    batch.trace.blocked(batch.eval);
+    Task<Status> waiting =
+        intents_.wait_out(batch.request, batch.eval.blocked, token, batch.admission.deadline());
+    Status waited = co_await waiting;
+    if (!waited.ok()) {
       batch.eval.conflict = batch.eval.blocked.key;
       answer_error(batch, std::move(waited));
       break;
@@ -241,10 +248,8 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
     MARK("range: a batch needs a later timestamp");
     batch.out.outcome = Outcome::kNeedTimestamp;
     batch.out.need = batch.eval.need;
-    // No store's clock was earlier than this when the transaction began.
-    batch.out.lease_moved = history_.has_moved_after(runtime::earlier_by(
-        batch.request.txn.uncertainty,
-        std::chrono::microseconds(2 * lease_.context.clock().max_offset_micros())));
+    batch.out.lease_moved =
+        history_.has_moved_during(batch.request.txn.uncertainty, lease_.context.clock());
     batch.out.responses.clear();
   }
   if (batch.out.outcome != Outcome::kOk) batch.out.responses.clear();
@@ -302,7 +307,7 @@ bool is_load_sample(Timestamp read_ts) {
 bool LeaseholderImpl::open_in_place(Evaluation& e) {
   CHECK(runtime::may_read_store());
   e.read_ts = e.txn.read_ts;
-  if (lease_.closed || runs_uncertain_ || !e.read_ts || !parts_.health().ok()) return false;
+  if (lease_.closed || lease_.runs_uncertain || !e.read_ts || !parts_.health().ok()) return false;
   if (!lease_.reservations.empty()) return false;
   if (!lease_.context.clock().update(e.read_ts).ok()) return false;
   const LeaseView lease = lease_.context.lease(e.read_ts);
@@ -436,11 +441,7 @@ Verdict LeaseholderImpl::evaluate(ServedBatch& batch) {
   std::unique_ptr<storage::ReadView> view = lease_.context.engine().view();
   e.view = view.get();
   if (!parts_.health().ok()) return e.fail(parts_.health());
-  if (runs_uncertain_) {
-    MARK("range: runs are looked up after a proposal of unknown fate");
-    Status loaded = lease_.state.runs.load(*view, lease_.context.descriptor().span);
-    if (!loaded.ok()) return e.fail(std::move(loaded));
-  }
+  if (Status s = lease_.refresh_runs(*view); !s.ok()) return e.fail(std::move(s));
   if (batch.admission.writes()) {
     e.reset();
     batch.out.responses.clear();
@@ -473,11 +474,8 @@ Verdict LeaseholderImpl::evaluate_one(ServedBatch& batch) {
     return eval_scan(e, *r, into(std::in_place_type<ScanResponse>), batch.progress);
   if (auto* r = std::get_if<RefreshRequest>(&request))
     return eval_refresh(e, *r, into(std::in_place_type<RefreshResponse>), batch.progress);
-  if (auto* r = std::get_if<CommitRequest>(&request)) {
-    auto& response = into(std::in_place_type<CommitResponse>);
-    return r->kind == CommitKind::kOnePhase ? eval_commit(e, *r, response)
-                                            : eval_stage(e, *r, response);
-  }
+  if (auto* r = std::get_if<CommitRequest>(&request); r && r->kind != CommitKind::kOnePhase)
+    return eval_stage(e, *r, into(std::in_place_type<CommitResponse>));
   if (auto* r = std::get_if<EndTxnRequest>(&request))
     return eval_end_txn(e, *r, into(std::in_place_type<EndTxnResponse>));
   if (auto* r = std::get_if<ResolveRequest>(&request)) return eval_resolve(e, *r);
@@ -504,34 +502,6 @@ Verdict LeaseholderImpl::evaluate_one(ServedBatch& batch) {
   return e.fail(internal_error("this request must be the only one in its batch"));
 }
 
-// Somebody is in the way: a lock's holder, in whose queue we stand, or an intent's transaction,
-// whose outcome is found out.
-Task<Status> LeaseholderImpl::wait_out(ServedBatch& batch, CancelToken token) {
-  const Blocked blocked = batch.eval.blocked;
-  if (!blocked.by_intent) {
-    for (const TxnHeader& holder :
-         lease_.state.locks.staged_holders(blocked.key, batch.request.txn.id))
-      intents_.meet(holder.id, holder.anchor, blocked.key);
-    lease_.context.note_lock_wait();
-    Status s = co_await lease_.state.locks.wait(
-        blocked.key, batch.request.txn, blocked.mode, token, batch.admission.deadline(),
-        std::chrono::milliseconds(batch.request.lock_timeout_ms), blocked.passes);
-    co_return s;
-  }
-  runtime::WaitList& resolved = intents_.meet(blocked.txn, blocked.anchor, blocked.key);
-  Status s = co_await resolved.wait(token, batch.admission.deadline());
-  co_return s;
-}
-
-// That ends the waits of the other copies, which must not be refused (safety: commit-once).
-bool LeaseholderImpl::copy_may_have_committed(const BatchRequest& batch) {
-  const auto* commit = std::get_if<CommitRequest>(&batch.requests.front());
-  if (commit == nullptr || commit->kind != CommitKind::kOnePhase) return false;
-  if (lease_.closed) return true;  // the next leaseholder looks
-  const auto record = load_record(*lease_.context.engine().view(), batch.txn.anchor, batch.txn.id);
-  return record.ok() && *record && (*record)->status == TxnStatus::kCommitted;
-}
-
 Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
   const bool changes = !batch.eval.writes.empty() || batch.eval.trigger.index() != 0;
   if (!changes) {
@@ -540,32 +510,27 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
   }
   // The store keeps a batch alive without its caller only if may_write() says so.
   CHECK_RULE("write-ends", lease_.planted, batch.admission.writes());
-  if (Status size = Proposer::check_size(batch.eval); !size.ok()) {
+  CHECK_RULE("shared-entry", lease_.planted, batch.claim.guard.granted());
+  Evaluation& e = batch.eval;
+  if (Status size = check_command_size(e.writes); !size.ok()) {
     answer_error(batch, std::move(size));
     co_return;
   }
-  Command command = Proposer::command_of(batch.eval, batch.claim.view.term);
-  lease_.proposer.stamp(command, batch.eval.write_ts);
+  Command command;
+  command.id_low = batch.trace.proposes(lease_.context);
+  command.lease_term = batch.claim.view.term;
+  command.trigger = std::move(e.trigger);
+  command.operations = e.writes.take_bytes();
   batch.out.proposals = 1;
-  batch.trace.proposes(command);
-  const bool early = may_release_early(lease_, batch.request, command);
-  const Proposer::Entry entry = early                               ? Proposer::Entry::kAtOnce
-                                : may_share_proposal(batch.request) ? Proposer::Entry::kShared
-                                                                    : Proposer::Entry::kOwn;
-  // A commit that does not get into the log goes to the next leaseholder, and needs its locks there.
-  const bool ends_locks = entry != Proposer::Entry::kOwn ||
-                          (!lease_.context.engine().must_wait_for_room(command.operations) &&
-                           lease_.proposer.accepts(command));
-  const std::span<const TxnId> ending(batch.eval.effects.unlocked.data(),
-                                      ends_locks ? batch.eval.effects.unlocked.size() : 0);
-  Task<Status> proposing =
-      lease_.proposer.propose(std::move(command), batch.claim.guard, batch.eval.write_ts, entry);
-  if (early) release_early(lease_, batch.shared, batch.claim.guard, batch.eval.write_ts);
-  for (const TxnId& id : ending) lease_.state.ending.push_back(id);
+  if (e.write_ts) {
+    lease_.context.clock().forward(e.write_ts);
+    lease_.latches.raise(batch.claim.guard, e.write_ts);
+  }
+  batch.claim.guard.keep_if_dropped();  // safety: write-ends
+  for (const TxnId& id : e.effects.unlocked) lease_.state.ending.push_back(id);
+  Task<Status> proposing = lease_.queue.propose(lease_, std::move(command));
   Status applied = co_await proposing;
-  for (const TxnId& id : ending) lease_.state.remove_ending(id);
-  if (early && (applied.ok() || applied.code() == StatusCode::kUnavailable))
-    lease_.state.proposed.remove(batch.request);
+  for (const TxnId& id : e.effects.unlocked) lease_.state.remove_ending(id);
   if (applied.ok()) {
     take_effect(batch);
     co_return;
@@ -574,7 +539,7 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
     MARK("range: a write of unknown fate");
     // It may still be applied: nobody reads around it under this lease.
     lease_.state.intents_uncertain = true;
-    runs_uncertain_ = true;
+    lease_.runs_uncertain = true;
     {
       Latches::Guard kept = std::move(batch.claim.guard);
     }
@@ -600,8 +565,6 @@ void LeaseholderImpl::take_effect(ServedBatch& batch) {
     lease_.state.intents += static_cast<uint64_t>(effects.intents);
   for (const Bytes& key : effects.staged) lease_.state.locks.add_staged(key, txn);
   for (const TxnId& id : effects.unlocked) lease_.state.unlock(id);
-  if (!effects.spent_record.empty())
-    lease_.state.spent_records.push_back(std::move(effects.spent_record));
   take_runs_effect(batch);
   for (const auto& [id, key] : effects.resolved) lease_.state.locks.release(key, id);
   for (const auto& [id, key] : effects.resolved) intents_.intent_resolved(id, key);
@@ -732,7 +695,6 @@ void LeaseholderImpl::answer_not_leaseholder(ServedBatch& batch, NodeId hint) {
 
 void LeaseholderImpl::close(NodeId successor_hint) {
   lease_.closed = true;
-  lease_.proposer.close();
   parts_.close();
   lease_.successor = successor_hint;
   lease_.latches.close(unavailable("lease was lost"));
@@ -748,12 +710,13 @@ void LeaseholderImpl::count_intents() {
   for (; it->valid(); it->next()) ++lease_.state.intents;
   // Unreadable: every command looks for itself, and tells.
   if (!it->status().ok()) lease_.state.intents_uncertain = true;
-  if (!lease_.state.runs.load(*view, lease_.context.descriptor().span).ok()) runs_uncertain_ = true;
+  if (!lease_.state.runs.load(*view, lease_.context.descriptor().span).ok())
+    lease_.runs_uncertain = true;
 }
 
 bool LeaseholderImpl::has_leftovers() const {
   const RangeState& state = lease_.state;
-  if (state.intents > 0 || state.intents_uncertain || !state.runs.empty() || runs_uncertain_)
+  if (state.intents > 0 || state.intents_uncertain || !state.runs.empty() || lease_.runs_uncertain)
     return true;
   const auto records = lease_.context.engine().view_now().plains(storage::Keyspace::kTxnRecord,
                                                                  lease_.context.descriptor().span);
@@ -770,7 +733,7 @@ std::unique_ptr<Leaseholder> LeaseholderImpl::split_off(ReplicaContext& right, B
   child->lease_.state.recent = lease_.state.recent.split_off(at);
   child->lease_.state.listed_above = lease_.state.listed_above;
   child->lease_.state.intents_uncertain |= lease_.state.intents_uncertain;
-  child->runs_uncertain_ |= runs_uncertain_;
+  child->lease_.runs_uncertain |= lease_.runs_uncertain;
   child->history_ = history_.part(right.descriptor().span);
   lease_.state.runs.cut(at);
   lease_.state.locks.split_off(at, child->lease_.state.locks);

@@ -59,7 +59,8 @@ class Leaseholder {
   // Never throws its outcome away: the answer tells kNotLeaseholder when the lease is gone,
   // kAmbiguous where a proposal's fate is unknown. To give up, cancel the token and go on awaiting:
   // the token ends every wait but that for a proposal. (A frame destroyed during a proposal leaves
-  // its latches in place for good, since nobody may read around what may still be applied.)
+  // its latches in place for good, since nobody may read around what may still be applied. Only a
+  // one-phase commit ends without its caller.)
   // The request is shared, so that who sends it again need not copy it first.
   virtual runtime::Task<BatchResponse> serve(std::shared_ptr<const BatchRequest> request,
                                              runtime::CancelToken token) = 0;
@@ -79,10 +80,9 @@ class Leaseholder {
   virtual bool try_get(const Reader& reader, const GetView& get, GetResponse* out) = 0;
   virtual bool try_scan(const Reader& reader, const ScanRequest& scan, ScanResponse* out) = 0;
 
-  // For a commit that this range has a part in (range/serve/one_phase_commit.h). Null while only
-  // serve() may evaluate requests here. Session reactors may call it under the store lock.
-  virtual CommitParts* open_parts() = 0;
-  // Adds a batch that did not come through serve() to the range's load.
+  // For a one-phase commit that this range has a part in (range/serve/one_phase_commit.h).
+  virtual CommitParts& parts() = 0;
+  // Adds such a commit to the range's load.
   virtual void count(const BatchRequest& batch) = 0;
 
   // Answers everything that waits with kNotLeaseholder; serve() does so from now on. Proposals in

@@ -9,13 +9,11 @@
 #include "range/eval/latch_plan.h"
 #include "range/serve/cold_rows.h"
 #include "range/serve/early_release.h"
-#include "range/tracing/batch_trace.h"
 
 namespace quorate::range {
 namespace {
 
-// A larger commit takes the general path, which can send it in pieces. It would also hold the locks
-// of its ranges for long.
+// On a session reactor, a larger commit would hold the locks of its ranges for long.
 constexpr size_t kStraightKeysMax = 512, kStraightBytesMax = 64u << 10;
 
 }  // namespace
@@ -26,32 +24,60 @@ const CommitRequest* one_phase_commit_of(const BatchRequest& batch) {
   return commit != nullptr && commit->kind == CommitKind::kOnePhase ? commit : nullptr;
 }
 
-OnePhaseCommit::OnePhaseCommit(std::shared_ptr<const BatchRequest> batch)
-    : batch_(std::move(batch)), request_(std::get<CommitRequest>(batch_->requests[0])) {
-  parts_.reserve(request_.others.size() + 1);
-}
+OnePhaseCommit::OnePhaseCommit(std::shared_ptr<const BatchRequest> batch,
+                               runtime::Executor& executor)
+    : batch_(std::move(batch)),
+      request_(std::get<CommitRequest>(batch_->requests[0])),
+      trace_(*batch_, executor, response_) {}
 
-bool OnePhaseCommit::add(std::shared_ptr<Leaseholder> holder) {
-  CommitParts* const range = holder != nullptr ? holder->open_parts() : nullptr;
-  // A sender that has learned of a merge halfway may name a range twice.
-  if (range == nullptr || std::ranges::count(parts_, range, &Part::range) > 0) return false;
-  const CommitRows* rows = &request_;
-  if (!parts_.empty()) rows = &request_.others[parts_.size() - 1];
-  parts_.push_back({std::move(holder), range, rows});
-  written_ += parts_.back().is_written() ? 1 : 0;
-  return true;
+bool OnePhaseCommit::find_parts(ReplicaContext& anchor) {
+  const auto add = [&](RangeId range, const CommitRows& rows) {
+    std::shared_ptr<Leaseholder> holder = anchor.leaseholder_of(range);
+    // A sender that has learned of a merge halfway may name a range twice.
+    if (holder == nullptr || std::ranges::count(parts_, holder, &Part::holder) > 0) return false;
+    CommitParts* const of_range = &holder->parts();
+    parts_.push_back({std::move(holder), of_range, &rows});
+    written_ += parts_.back().is_written() ? 1 : 0;
+    return true;
+  };
+  parts_.reserve(request_.others.size() + 1);
+  return add(anchor.descriptor().id, request_) &&
+         std::ranges::all_of(request_.others,
+                             [&](const CommitPart& part) { return add(part.range, part); });
 }
 
 bool OnePhaseCommit::is_open() const {
+  if (!is_colocated()) return !parts_[0].lease().closed;
   return std::ranges::all_of(parts_, [](const Part& part) { return part.range->open(); });
 }
 
+void OnePhaseCommit::fail(Status error) {
+  response_.outcome = Outcome::kError;
+  response_.error = std::move(error);
+  response_.responses.clear();
+}
+
+void OnePhaseCommit::redirect(NodeId leaseholder) {
+  if (is_colocated()) return decline();
+  response_.outcome = Outcome::kNotLeaseholder;
+  response_.leaseholder = leaseholder;
+  response_.responses.clear();
+}
+
+void OnePhaseCommit::decline() {
+  MARK_IF(is_colocated(), "range: a colocated commit is declined");
+  response_.outcome = Outcome::kRangeMismatch;
+  response_.responses.clear();
+}
+
 // What Admission asks of a batch, except for its latches and for room in the store.
-bool OnePhaseCommit::may_go_straight() {
+bool OnePhaseCommit::needs_no_admission() {
   const TxnHeader& txn = batch_->txn;
+  if (!std::ranges::all_of(parts_, [](const Part& part) { return part.range->open(); }))
+    return false;
   ReplicaContext& anchor = parts_[0].lease().context;
-  if (batch_->trace || !txn.id || !txn.read_ts || request_.writes.empty() ||
-      !request_.runs.empty() || !anchor.descriptor().span.contains(txn.anchor))
+  if (!txn.id || !txn.read_ts || request_.writes.empty() ||
+      !anchor.descriptor().span.contains(txn.anchor))
     return false;
   size_t keys = 0, bytes = 0;
   for (const Part& part : parts_) {
@@ -59,7 +85,7 @@ bool OnePhaseCommit::may_go_straight() {
     if (keys > kStraightKeysMax) return false;
     for (const RowWrite& w : part.rows->writes) bytes += w.key.size() + w.value.size();
   }
-  if (bytes > std::min<size_t>(kStraightBytesMax, anchor.limits().entry_bytes / 2)) return false;
+  if (bytes > kStraightBytesMax) return false;
   if (!anchor.clock().update(std::max(batch_->now, txn.read_ts)).ok()) return false;
   for (Part& part : parts_) {
     Lease& lease = part.lease();
@@ -73,13 +99,14 @@ bool OnePhaseCommit::may_go_straight() {
   return cold == nullptr || cold_rows(*cold, *batch_).empty();
 }
 
-OnePhaseCommit::Evaluations OnePhaseCommit::begin(storage::ReadView& view) {
-  CHECK(parts_.size() == request_.others.size() + 1);
+OnePhaseCommit::Evaluations OnePhaseCommit::begin(storage::ReadView& view, Timestamp read_ts) {
   Evaluations evals;
   evals.reserve(parts_.size());
-  for (Part& part : parts_) evals.emplace_back(part.range->evaluation(batch_->txn)).view = &view;
-  response_.store = evals[0].context.store();
-  response_.now = evals[0].context.clock().peek();
+  for (Part& part : parts_) {
+    Evaluation& e = evals.emplace_back(part.range->evaluation(batch_->txn));
+    e.view = &view;
+    e.read_ts = read_ts;
+  }
   return evals;
 }
 
@@ -88,22 +115,24 @@ OnePhaseCommit::Evaluations OnePhaseCommit::begin(storage::ReadView& view) {
 // note-then-look).
 Evaluated OnePhaseCommit::try_evaluate() {
   CHECK(runtime::may_read_store());
-  if (!may_go_straight()) return Evaluated::kDeclined;
+  if (!needs_no_admission()) return Evaluated::kBlocked;
   EarlyLookups view(parts_[0].lease().context.engine().view_now());
   // Other rows were mostly read under a lock, which remembers their newest version.
   for (const Part& part : parts_) {
     for (const RowWrite& w : part.rows->writes)
-      if (!w.base && !runtime::on_store_core()) view.look_up(w.key);
+      if (!w.base) view.look_up(w.key);
   }
-  Evaluations evals = begin(view);
+  Evaluations evals = begin(view, batch_->txn.read_ts);
   CommitResponse earlier;
   bool answered = false;
   if (consult_record(evals[0], request_, earlier, &answered) != Verdict::kDone || answered)
-    return Evaluated::kDeclined;
+    return Evaluated::kBlocked;
   const Evaluated evaluated = latch_and_check(evals);
-  if (evaluated == Evaluated::kWrites) encode(evals);
-  // The general path keeps the reservations of a commit that is told to come back.
-  return evaluated == Evaluated::kNeedsTimestamp ? Evaluated::kDeclined : evaluated;
+  if (evaluated == Evaluated::kWrites) return encode(evals);
+  // The store reactor keeps the reservations of a commit that is told to come back, and notes damage.
+  const bool is_final =
+      response_.outcome == Outcome::kError && response_.error.code() != StatusCode::kCorruption;
+  return is_final ? Evaluated::kAnswered : Evaluated::kBlocked;
 }
 
 Evaluated OnePhaseCommit::latch_and_check(Evaluations& evals) {
@@ -128,34 +157,48 @@ Evaluated OnePhaseCommit::latch_and_check(Evaluations& evals) {
         part.lease().latches.enqueue(std::move(latches[i]), txn.id, txn.coordinator, follows);
     granted = part.guard.granted() || evals[0].planted.has<"straight_past_latches">();
   }
-  MARK_IF(!granted, "range: a latch sends a commit on the general path");
-  const Evaluated evaluated = granted ? check(evals) : Evaluated::kDeclined;
+  MARK_IF(!granted, "range: a latch sends a commit to the store reactor");
+  const Evaluated evaluated = granted ? check(evals) : Evaluated::kBlocked;
   if (evaluated == Evaluated::kWrites) return evaluated;
   for (Part& part : parts_) part.guard.release();
   return evaluated;
 }
 
-Evaluated OnePhaseCommit::evaluate() {
-  const std::unique_ptr<storage::ReadView> view = parts_[0].lease().context.engine().view();
-  Evaluations evals = begin(*view);
-  for (const Part& part : parts_)
-    CHECK_RULE("all-parts", part.lease().planted, part.range->open() && part.guard.granted());
+Evaluated OnePhaseCommit::evaluate(Timestamp read_ts) {
+  Lease& anchor = parts_[0].lease();
+  Evaluations evals = begin(anchor.context.engine().view_now(), read_ts);
+  Evaluated evaluated = consult_and_check(evals);
+  if (evaluated == Evaluated::kWrites) evaluated = encode(evals);
+  if (evaluated == Evaluated::kWrites) return evaluated;
+  for (Part& part : parts_) part.guard.release();
+  return evaluated;
+}
+
+Evaluated OnePhaseCommit::consult_and_check(Evaluations& evals) {
+  Evaluation& anchor = evals[0];
+  for (const Part& part : parts_) CHECK_RULE("all-parts", anchor.planted, part.guard.granted());
+  if (!is_open()) {
+    decline();
+    return Evaluated::kAnswered;
+  }
+  Status fit = parts_[0].range->health();
+  if (fit.ok()) fit = parts_[0].lease().refresh_runs(*anchor.view);
+  if (fit.ok() && (!batch_->txn.id || request_.writes.empty()))
+    fit = internal_error("a commit needs a transaction, and a write in the range of its anchor");
+  if (!fit.ok()) return refuse(anchor, anchor.fail(std::move(fit)));
   CommitResponse earlier;
   bool answered = false;
-  if (Verdict v = consult_record(evals[0], request_, earlier, &answered); v != Verdict::kDone)
-    return refuse(evals[0], v);
-  if (answered) {
-    response_.responses.emplace_back(earlier);
-    return Evaluated::kCommittedBefore;
-  }
-  const Evaluated evaluated = check(evals);
-  if (evaluated == Evaluated::kWrites) encode(evals);
-  return evaluated;
+  if (Verdict v = consult_record(anchor, request_, earlier, &answered); v != Verdict::kDone)
+    return refuse(anchor, v);
+  if (!answered) return check(evals);
+  response_.responses.emplace_back(earlier);
+  unlock();
+  return Evaluated::kAnswered;
 }
 
 // Under the latches, and under the locks of all ranges.
 Evaluated OnePhaseCommit::check(Evaluations& evals) {
-  ts_ = batch_->txn.read_ts;
+  ts_ = evals[0].read_ts;
   for (size_t i = 0; i < parts_.size(); ++i) {
     if (Verdict v = check_rows(evals[i], *parts_[i].rows, &ts_); v != Verdict::kDone)
       return refuse(evals[i], v);
@@ -165,7 +208,7 @@ Evaluated OnePhaseCommit::check(Evaluations& evals) {
   if (evals[0].need) {
     response_.outcome = Outcome::kNeedTimestamp;
     response_.need = evals[0].need;
-    return Evaluated::kNeedsTimestamp;
+    return Evaluated::kAnswered;
   }
   for (size_t i = 0; i < parts_.size(); ++i) {
     if (i > 0 && evals[i].planted.has<"parts_unproved">()) break;
@@ -185,22 +228,30 @@ Evaluated OnePhaseCommit::check(Evaluations& evals) {
   return Evaluated::kWrites;
 }
 
-// The general path and a staged commit know how to wait, and whose replica is damaged.
+// Of several ranges, a staged commit knows which one to wait in, and whose replica is damaged.
 Evaluated OnePhaseCommit::refuse(Evaluation& e, Verdict verdict) {
-  if (verdict != Verdict::kFailed || e.error.code() == StatusCode::kCorruption)
-    return Evaluated::kDeclined;
-  response_.outcome = Outcome::kError;
-  response_.error = std::move(e.error);
-  if (!e.conflict.empty()) report_conflict(*batch_, e, response_);
-  return Evaluated::kRefused;
+  const bool is_blocked = verdict == Verdict::kBlocked;
+  if (is_colocated() && (is_blocked || e.error.code() == StatusCode::kCorruption)) {
+    decline();
+  } else if (is_blocked) {
+    blocked_ = std::make_unique<Blocked>(std::move(e.blocked));
+    return Evaluated::kBlocked;
+  } else {
+    fail(std::move(e.error));
+    if (!e.conflict.empty()) report_conflict(*batch_, e, response_);
+  }
+  return Evaluated::kAnswered;
 }
 
-void OnePhaseCommit::encode(Evaluations& evals) {
+// The commit of a session reactor is too small to fail here.
+Evaluated OnePhaseCommit::encode(Evaluations& evals) {
   for (size_t i = 0; i < parts_.size(); ++i) {
     Part& part = parts_[i];
     if (!part.is_written()) continue;
     write_rows(evals[i], *part.rows, ts_);
     if (i == 0) write_commit_record(evals[0], request_, ts_);
+    if (Status size = check_command_size(evals[i].writes); !size.ok())
+      return refuse(evals[i], evals[i].fail(std::move(size)));
     part.writes = std::move(evals[i].writes);
     if (written_ == 1) continue;
     absl::InlinedVector<OtherPart, 16> others;
@@ -214,9 +265,12 @@ void OnePhaseCommit::encode(Evaluations& evals) {
   spent_record_ = std::move(evals[0].effects.spent_record);
   response_.responses.emplace_back(CommitResponse{ts_});
   response_.proposals = static_cast<uint32_t>(written_);
+  return Evaluated::kWrites;
 }
 
 void OnePhaseCommit::stamp_parts() {
+  for (Part& part : parts_)
+    if (part.is_written()) part.traced = trace_.proposes(part.lease().context);
   if (written_ == 1) return;
   stamp_ = parts_[0].lease().context.clock().now();
   const Bytes head = encode_part_head(batch_->txn.id, ts_, stamp_);
@@ -228,15 +282,17 @@ void OnePhaseCommit::stamp_parts() {
   }
 }
 
-void OnePhaseCommit::proposed() {
+// A commit that does not get into the log goes to the next leaseholder, and needs its locks there.
+void OnePhaseCommit::proposed(Logged logged) {
   proposed_ = true;
+  ends_locks_ = logged != Logged::kAfterAWait;
   for (Part& part : parts_) {
     part.holder->count(*batch_);
-    part.lease().state.ending.push_back(batch_->txn.id);
+    if (ends_locks_) part.lease().state.ending.push_back(batch_->txn.id);
     if (part.is_written()) part.guard.keep_if_dropped();  // safety: write-ends
   }
   Lease& lease = parts_[0].lease();
-  released_early_ = wants_early_release(lease, *batch_);
+  released_early_ = logged == Logged::kNow && wants_early_release(lease, *batch_);
   if (released_early_) release_early(lease, batch_, parts_[0].guard, ts_);
 }
 
@@ -244,21 +300,29 @@ void OnePhaseCommit::unlock() {
   for (Part& part : parts_) part.lease().state.unlock(batch_->txn.id);
 }
 
-// A part's replica may be gone by now, so nothing here uses a Lease's context.
-bool OnePhaseCommit::finish() {
-  bool happened = proposed_;
-  if (proposed_) {
-    for (Part& part : parts_) part.lease().state.remove_ending(batch_->txn.id);
-    if (std::ranges::all_of(parts_, [](const Part& part) { return part.applied.ok(); }))
-      finish_applied();
-    else
-      happened = finish_failed();
-  }
+// The replica of a lease that is closed may be gone by now.
+void OnePhaseCommit::finish() {
+  for (Part& part : parts_)
+    if (ends_locks_) part.lease().state.remove_ending(batch_->txn.id);
+  if (!proposed_)
+    finish_unwritten(unavailable("lease was lost"));
+  else if (std::ranges::all_of(parts_, [](const Part& part) { return part.applied.ok(); }))
+    finish_applied();
+  else
+    finish_failed();
+  trace_.served();
   for (Part& part : parts_) {
     part.guard.release_and_keep_memory();
     part.holder.reset();
   }
-  return happened;
+}
+
+void OnePhaseCommit::finish_unwritten(Status reason) {
+  Lease& lease = parts_[0].lease();
+  if (is_colocated() || lease.closed) return redirect(lease.successor);
+  const LeaseView view = lease.context.lease(ts_);
+  if (!view.held) return redirect(view.leaseholder_hint);
+  fail(std::move(reason));
 }
 
 void OnePhaseCommit::finish_applied() {
@@ -272,13 +336,13 @@ void OnePhaseCommit::finish_applied() {
   unlock();
 }
 
-bool OnePhaseCommit::finish_failed() {
+void OnePhaseCommit::finish_failed() {
   const Status failure =
       std::ranges::find_if(parts_, [](const Part& part) { return !part.applied.ok(); })->applied;
   if (written_ == 1 && failure.code() == StatusCode::kUnavailable) {
     MARK("range: a queued commit is lost with its lease");
     if (released_early_) parts_[0].lease().state.proposed.remove(*batch_);
-    return false;
+    return finish_unwritten(failure);
   }
   MARK("range: a queued commit of unknown fate");
   for (Part& part : parts_) {
@@ -290,10 +354,7 @@ bool OnePhaseCommit::finish_failed() {
     CHECK(decode(part.record, record).ok());
     part.range->decide(std::move(record), std::move(kept));
   }
-  response_.outcome = Outcome::kError;
-  response_.error = ambiguous("a commit may have happened: " + failure.message());
-  response_.responses.clear();
-  return true;
+  fail(ambiguous("a commit may have happened: " + failure.message()));
 }
 
 }  // namespace quorate::range

@@ -1,7 +1,7 @@
 // A one-phase commit in one range, or in several ranges of one store, from its evaluation to its
-// outcome. Nothing here waits.
+// outcome. Nothing here waits; range/serve/commit_service.h does.
 //
-//     its caller's reactor    takes the latches, checks all parts, chooses the timestamp, proves the
+//     any reactor             checks all parts under their latches, chooses the timestamp, proves the
 //                             reads, and encodes the writes
 //     the store reactor       proposes all parts or none (range/serve/commit_queue.h), and releases
 //                             latches and locks when they are applied
@@ -18,6 +18,7 @@
 #include <span>
 
 #include "range/serve/commit_parts.h"
+#include "range/tracing/batch_trace.h"
 
 namespace quorate::range {
 
@@ -25,11 +26,9 @@ namespace quorate::range {
 const CommitRequest* one_phase_commit_of(const BatchRequest& batch);
 
 enum class Evaluated : uint8_t {
-  kWrites,           // it holds its latches, and must be given to the CommitQueue
-  kRefused,          // response() has the error
-  kNeedsTimestamp,   // response() has the timestamp
-  kCommittedBefore,  // by another copy; response() has the commit's timestamp
-  kDeclined,         // somebody is in the way, or a range has changed or is damaged
+  kWrites,    // it holds its latches, and must be given to the CommitQueue
+  kAnswered,  // response() has the outcome
+  kBlocked,   // something is in its way; it holds no latch
 };
 
 class OnePhaseCommit {
@@ -42,57 +41,65 @@ class OnePhaseCommit {
     Latches::Guard guard = {};
     storage::WriteBatch writes = {};
     Bytes record = {};    // its encoded PartRecord, if other ranges are written too
+    uint64_t traced = 0;  // as of BatchTrace::proposes()
     Status applied = {};  // as of ReplicaContext::propose()
 
     Lease& lease() const { return range->lease(); }
     bool is_written() const { return !rows->writes.empty(); }
   };
 
-  // one_phase_commit_of() must accept the batch.
-  explicit OnePhaseCommit(std::shared_ptr<const BatchRequest> batch);
+  // one_phase_commit_of() must accept the batch. `executor` is the store reactor's.
+  OnePhaseCommit(std::shared_ptr<const BatchRequest> batch, runtime::Executor& executor);
   OnePhaseCommit(const OnePhaseCommit&) = delete;
 
-  // Adds the leaseholder of the batch's range, and then one for each of the request's `others`.
-  // False if it is null, cannot take a part now, or was added before.
-  bool add(std::shared_ptr<Leaseholder> holder);
-
-  // Whether the leases of all parts still last. If not, their replicas may be gone.
+  // Finds the leaseholder of each part in the store of `anchor`. False if one is missing.
+  bool find_parts(ReplicaContext& anchor);
+  // Whether all parts may still be written. If not, their replicas may be gone.
   bool is_open() const;
 
-  // The straight path, for any reactor that may read the store. It declines whatever would have to
-  // wait, and returns kWrites, kRefused or kDeclined.
+  // For the store reactor, which has set each part's term and guard. After kBlocked, blocked() names
+  // the lock or the intent.
+  Evaluated evaluate(Timestamp read_ts);
+  // The same for a session reactor under the store lock. It takes the latches itself, and gives
+  // kBlocked for whatever only the store reactor can wait for or answer.
   Evaluated try_evaluate();
-  // For the store reactor, which has set each part's term and guard.
-  Evaluated evaluate();
+
+  // Each answers a commit that has written nothing. One over several ranges is never redirected.
+  void fail(Status error);
+  void redirect(NodeId leaseholder);
+  void decline();
 
   // The following are for the store reactor, after kWrites.
-  // Gives the PartRecords their stamp, and adds them to the parts' writes.
+  // Before its parts join their entries: gives the PartRecords their stamp, and adds them to the writes.
   void stamp_parts();
-  // In the step in which all parts were proposed.
-  void proposed();
-  // When each written part has its `applied`. A commit that was never proposed has none. False if
-  // nothing was written or ever will be. Else response() has the outcome. Afterwards any thread may
-  // destroy the commit.
-  bool finish();
-  // Releases the transaction's row locks.
-  void unlock();
+  // In the step in which all parts were proposed. Only a commit in one range may enter the log later.
+  enum class Logged : uint8_t { kNow, kSoon, kAfterAWait };
+  void proposed(Logged logged);
+  // When each written part has its `applied`, or if the commit was never proposed. Then response() has
+  // the outcome, and any thread may destroy the commit.
+  void finish();
 
   const BatchRequest& batch() const { return *batch_; }
   std::span<Part> parts() { return {parts_.data(), parts_.size()}; }  // the anchor's first
-  size_t written() const { return written_; }
+  const Blocked& blocked() const { return *blocked_; }
   BatchResponse& response() { return response_; }
+  BatchTrace& trace() { return trace_; }
 
  private:
   using Evaluations = absl::InlinedVector<Evaluation, 1>;  // one for each part
 
-  bool may_go_straight();
-  Evaluations begin(storage::ReadView& view);
+  bool is_colocated() const { return !request_.others.empty(); }
+  bool needs_no_admission();
+  Evaluations begin(storage::ReadView& view, Timestamp read_ts);
+  Evaluated consult_and_check(Evaluations& evals);
   Evaluated latch_and_check(Evaluations& evals);
   Evaluated check(Evaluations& evals);
   Evaluated refuse(Evaluation& e, Verdict verdict);
-  void encode(Evaluations& evals);
+  Evaluated encode(Evaluations& evals);
+  void unlock();
   void finish_applied();
-  bool finish_failed();
+  void finish_failed();
+  void finish_unwritten(Status reason);
 
   const std::shared_ptr<const BatchRequest> batch_;
   const CommitRequest& request_;
@@ -100,8 +107,10 @@ class OnePhaseCommit {
   size_t written_ = 0;
   Timestamp ts_, stamp_;
   Bytes spent_record_;
-  bool proposed_ = false, released_early_ = false;
+  std::unique_ptr<Blocked> blocked_;
+  bool proposed_ = false, ends_locks_ = false, released_early_ = false;
   BatchResponse response_;
+  BatchTrace trace_;
 };
 
 }  // namespace quorate::range

@@ -246,13 +246,18 @@ runtime::Task<Status> Replica::propose_whole(Command command) {
     CHECK_RULE("record-mark", planted(), gc->record_mark >= gc_.record_mark);
   }
   auto payload = payload_of(command);
-  raft::Proposed proposed = group_->propose(payload);
-  if (watch_ != nullptr && watch_->proposed(command.id_low, proposed, descriptor_)) {
+  const raft::Proposed proposed = append(command.id_low, payload);
+  if (split != nullptr || merge != nullptr) note_change(proposed);
+  co_return co_await wait_applied(proposed, std::move(payload));
+}
+
+raft::Proposed Replica::append(uint64_t id, std::shared_ptr<const Bytes> payload) {
+  const raft::Proposed proposed = group_->propose(std::move(payload));
+  if (watch_ != nullptr && watch_->proposed(id, proposed, descriptor_)) {
     group_->on_progress = [this] { return watch_->update(group_->core(), descriptor_); };
     group_->hurry();  // the trace times every replica
   }
-  if (split != nullptr || merge != nullptr) note_change(proposed);
-  co_return co_await wait_applied(proposed, std::move(payload));
+  return proposed;
 }
 
 std::shared_ptr<const Bytes> Replica::payload_of(Command& command) {
@@ -276,9 +281,17 @@ bool Replica::may_propose(const Command& command) {
 runtime::Task<Status> Replica::propose_now(Command command) {
   CHECK_RULE("all-parts", planted(), command.lease_term == group_->core().term());
   CHECK_RULE("hand-over", planted(), leaseholder_ != nullptr && !handing_over_);
-  const raft::Proposed proposed = group_->propose(payload_of(command));
+  auto payload = payload_of(command);
+  const raft::Proposed proposed = append(command.id_low, payload);
   CHECK(proposed.ok());
-  return wait_applied(proposed);
+  return wait_applied(proposed, std::move(payload));
+}
+
+CommitQueue& Replica::commit_queue() { return store_.commit_queue(); }
+
+std::shared_ptr<Leaseholder> Replica::leaseholder_of(RangeId range) {
+  const Replica* const replica = range == descriptor_.id ? this : store_.find(range);
+  return replica != nullptr ? replica->leaseholder_ : nullptr;
 }
 
 void Replica::note_lock_wait() { store_.lock_awaited(range()); }

@@ -65,6 +65,8 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   runtime::Hlc& clock() override;
   storage::Engine& engine() override;
   WrittenKeys& written_keys() override;
+  CommitQueue& commit_queue() override;
+  std::shared_ptr<Leaseholder> leaseholder_of(RangeId range) override;
   NodeId node() const override;
   StoreId store() const override;
   const RangeDescriptor& descriptor() const override { return descriptor_; }
@@ -120,6 +122,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   runtime::Task<Status> propose_in_pieces(Command command);
   void name_proposal(Command& command);
   std::shared_ptr<const Bytes> payload_of(Command& command);
+  raft::Proposed append(uint64_t id, std::shared_ptr<const Bytes> payload);
   runtime::Task<Status> wait_applied(raft::Proposed proposed,
                                      std::shared_ptr<const Bytes> payload = nullptr);
   runtime::Task<void> propose_again_if_slow(std::shared_ptr<Pending> pending,

@@ -6,11 +6,9 @@
 #include "range/concurrency/written_keys.h"
 #include "range/eval/latch_plan.h"
 #include "range/keys.h"
-#include "range/serve/colocated_commit.h"
 #include "range/serve/commit_queue.h"
 #include "range/store/full_stores.h"
 #include "range/store/store_internal.h"
-#include "range/store/straight_commit.h"
 #include "range/wire/messages.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/shield.h"
@@ -162,13 +160,10 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
   liveness_options.planted = options_.planted;
   liveness_ = std::make_unique<Liveness>(
       env_, engine_->log(), *history_, clock_, liveness_options, [this](StoreId to, Bytes frame) {
-        // Behind slow links, a transfer of a lease may time out again and again. So its leases lapse.
-        SupportFrame read;
-        if (cluster_.is_behind_slow_links() && proto::decode(frame, read).ok() &&
-            read.kind == SupportKind::kAsk)
-          return;
         send_to_store(to, runtime::Channel::kLiveness, std::move(frame));
       });
+  // Behind slow links, a transfer of a lease may time out again and again.
+  liveness_->wants_support = [this] { return !cluster_.is_behind_slow_links(); };
   liveness_->on_change = [this](StoreId peer) {
     if (raft_ != nullptr) raft_->wake_groups_with(peer);
   };
@@ -189,6 +184,7 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
     return history_->admit(frame.from, frame.history) && !history_->awaits_recovery();
   };
   raft_->crowded = crowded;
+  raft_->shuns_leases = [this] { return cluster_.is_behind_slow_links(); };
   raft_->apply_stalled = [this] { return engine_->apply_stalled(); };
   raft_->wait_for_room = [this] { return engine_->wait_for_room({}, runtime::Instant::never()); };
   raft_->unknown = [this](StoreId from, raft::Message m) { on_stray(from, std::move(m)); };
@@ -381,11 +377,6 @@ Leaseholder* Store::local_leaseholder(RangeId range) {
 runtime::Task<BatchResponse> Store::serve(std::shared_ptr<const BatchRequest> request,
                                           runtime::CancelToken token) {
   const RangeId range = request->range;
-  if (StraightCommit commit(*this, request); commit) {
-    runtime::Task<std::optional<BatchResponse>> finishing = commit.finish(*env_.executor);
-    std::optional<BatchResponse> answer = co_await finishing;
-    if (answer) co_return std::move(*answer);
-  }
   BatchResponse response;
   Replica* replica = find(range);
   if (replica != nullptr && replica->awaits_first_lease()) {
@@ -409,17 +400,7 @@ runtime::Task<BatchResponse> Store::serve(std::shared_ptr<const BatchRequest> re
     }
     co_return response;
   }
-  if (const CommitRequest* commit = colocated_commit_of(*request)) {
-    std::vector<std::shared_ptr<Leaseholder>> holders{leaseholder};
-    for (const CommitPart& part : commit->others) {
-      const Replica* other = find(part.range);
-      holders.push_back(other == nullptr ? nullptr : other->leaseholder());
-    }
-    runtime::Shield<BatchResponse> write(
-        scope_, commit_colocated(commit_queue_.get(), std::move(holders), std::move(request),
-                                 std::move(token)));
-    response = co_await write;
-  } else if (may_write(*request)) {
+  if (may_write(*request) && one_phase_commit_of(*request) == nullptr) {
     // A write that went with its caller would never release its latches (safety: write-ends).
     runtime::Shield<BatchResponse> write(
         scope_, serve_write(leaseholder, std::move(request), std::move(token)));

@@ -11,6 +11,7 @@
 #include <memory>
 #include <set>
 
+#include "base/indexed_map.h"
 #include "raft/driver/multi_raft.h"
 #include "range/cluster/cluster.h"
 #include "range/cluster/liveness.h"
@@ -75,7 +76,9 @@ class Store {
   // The leaseholder that serves `range` here now, or null. For the hot path.
   Leaseholder* local_leaseholder(RangeId range);
 
-  const std::map<RangeId, std::unique_ptr<Replica>>& replicas() const { return replicas_; }
+  const std::map<RangeId, std::unique_ptr<Replica>>& replicas() const {
+    return replicas_.ordered();
+  }
   Replica* find(RangeId range);
   Replica* find_by_key(BytesView key);
   // The first range in the span whose leaseholder is here.
@@ -232,7 +235,7 @@ class Store {
   std::unique_ptr<Liveness> liveness_;
   PeerStores peers_;
   std::unique_ptr<raft::MultiRaft> raft_;
-  std::map<RangeId, std::unique_ptr<Replica>> replicas_;
+  IndexedMap<RangeId, std::unique_ptr<Replica>> replicas_;
   std::map<Bytes, RangeId> by_start_;
   std::map<RangeId, BirthRecord>
       unborn_;  // recovered children whose parent has not come to the split yet

@@ -1,11 +1,16 @@
 #include "range/testing/local_ranges.h"
 
-#include "range/serve/colocated_commit.h"
-
 namespace quorate::range {
 
 using runtime::CancelToken;
 using runtime::Task;
+
+CommitQueue& LocalReplica::commit_queue() { return store_.commits(); }
+
+std::shared_ptr<Leaseholder> LocalReplica::leaseholder_of(RangeId range) {
+  const LocalRanges::One* const one = store_.find(range);
+  return one != nullptr ? one->leaseholder : nullptr;
+}
 
 Task<Status> LocalReplica::propose(Command command) {
   const uint64_t ticket = next_ticket_++;
@@ -58,7 +63,7 @@ LocalRanges::LocalRanges(uint64_t seed, std::vector<Bytes> starts, PlantedBugs p
     d.generation = 1;
     d.span = {starts[i], i + 1 < starts.size() ? starts[i + 1] : Bytes()};
     auto one = std::make_unique<One>();
-    one->replica = std::make_unique<LocalReplica>(env_.env(), clock_, engine_, written_, d);
+    one->replica = std::make_unique<LocalReplica>(*this, env_.env(), clock_, engine_, written_, d);
     one->replica->lease_start = low_water;
     one->leaseholder = Leaseholder::create(*one->replica, pusher_, low_water, planted_);
     ranges_.push_back(std::move(one));
@@ -99,7 +104,8 @@ void LocalRanges::split(BytesView at) {
   left.mutable_descriptor().span.end = Bytes(at);
   right.generation = ++left.mutable_descriptor().generation;
   auto one = std::make_unique<One>();
-  one->replica = std::make_unique<LocalReplica>(env_.env(), clock_, engine_, written_, right);
+  one->replica =
+      std::make_unique<LocalReplica>(*this, env_.env(), clock_, engine_, written_, right);
   one->replica->lease_start = left.lease_start;
   one->leaseholder = ranges_[i]->leaseholder->split_off(*one->replica, Bytes(at));
   ranges_.insert(ranges_.begin() + static_cast<ptrdiff_t>(i) + 1, std::move(one));
@@ -130,13 +136,6 @@ Task<BatchResponse> LocalRanges::send(BatchRequest request, CancelToken token) {
   for (;;) {
     // Held over the call: its lease may go meanwhile.
     std::shared_ptr<Leaseholder> leaseholder = find(request.range)->leaseholder;
-    if (const CommitRequest* commit = colocated_commit_of(request)) {
-      std::vector<std::shared_ptr<Leaseholder>> holders{leaseholder};
-      for (const CommitPart& part : commit->others)
-        holders.push_back(find(part.range)->leaseholder);
-      auto batch = std::make_shared<const BatchRequest>(std::move(request));
-      co_return co_await commit_colocated(&commits_, std::move(holders), std::move(batch), token);
-    }
     BatchResponse response = co_await leaseholder->serve(request, token);
     if (response.outcome != Outcome::kNotLeaseholder) co_return response;
     (void)co_await runtime::sleep_for(env_.executor(), std::chrono::milliseconds(1));

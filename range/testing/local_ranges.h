@@ -23,12 +23,15 @@
 
 namespace quorate::range {
 
+class LocalRanges;
+
 // One range's replica. Proposals are applied in the order of the calls.
 class LocalReplica : public ReplicaContext {
  public:
-  LocalReplica(runtime::Env& env, runtime::Hlc& clock, MemoryEngine& engine, WrittenKeys& written,
-               RangeDescriptor descriptor)
+  LocalReplica(LocalRanges& store, runtime::Env& env, runtime::Hlc& clock, MemoryEngine& engine,
+               WrittenKeys& written, RangeDescriptor descriptor)
       : descriptor_(std::move(descriptor)),
+        store_(store),
         env_(env),
         clock_(clock),
         engine_(engine),
@@ -61,6 +64,8 @@ class LocalReplica : public ReplicaContext {
   runtime::Hlc& clock() override { return clock_; }
   storage::Engine& engine() override { return engine_; }
   WrittenKeys& written_keys() override { return written_; }
+  CommitQueue& commit_queue() override;
+  std::shared_ptr<Leaseholder> leaseholder_of(RangeId range) override;
   NodeId node() const override { return NodeId(1); }
   StoreId store() const override { return StoreId(1); }
   const RangeDescriptor& descriptor() const override { return descriptor_; }
@@ -88,6 +93,7 @@ class LocalReplica : public ReplicaContext {
 
  private:
   RangeDescriptor descriptor_;
+  LocalRanges& store_;
   runtime::Env& env_;
   runtime::Hlc& clock_;
   MemoryEngine& engine_;
@@ -130,6 +136,7 @@ class LocalRanges : public Router {
   runtime::Task<BatchResponse> send(BatchRequest request, runtime::CancelToken token) override;
 
  private:
+  friend class LocalReplica;
   struct One {
     std::unique_ptr<LocalReplica> replica;
     std::shared_ptr<Leaseholder> leaseholder;

@@ -33,45 +33,54 @@ ColumnSet refreshed_columns(const BatchRequest& batch, BytesView key) {
 
 }  // namespace
 
-runtime::Instant BatchTrace::now() const { return eval_.context.env().executor->now(); }
-
-void BatchTrace::begin(TraceKind kind, TraceEvent event) {
-  resumed();
-  if (events_->size() >= kTracedWaitsMax && kind != TraceKind::kProposal) return;
-  event.kind = kind;
-  event.start_ns = (now() - arrived_).count();
-  events_->push_back(std::move(event));
-  open_ = true;
+int64_t BatchTrace::elapsed_ns() {
+  const runtime::Instant now = executor_.now();
+  if (!arrived_) arrived_ = now;
+  return (now - *arrived_).count();
 }
 
-void BatchTrace::begin_blocked() {
-  const Blocked& b = eval_.blocked;
-  if (!b.by_intent) return begin(TraceKind::kLockWait, lock_blocker(eval_, b.key, b.mode));
+// The proposals of a commit in several ranges run side by side.
+void BatchTrace::begin(TraceKind kind, TraceEvent event) {
+  if (kind != TraceKind::kProposal) {
+    resumed();
+    if (events_->size() >= kTracedWaitsMax) return;
+  }
+  event.kind = kind;
+  event.start_ns = elapsed_ns();
+  events_->push_back(std::move(event));
+  ++open_;
+}
+
+void BatchTrace::begin_blocked(const Evaluation& eval) {
+  const Blocked& b = eval.blocked;
+  if (!b.by_intent) return begin(TraceKind::kLockWait, lock_blocker(eval, b.key, b.mode));
   TraceEvent event;
   event.key = b.key;
   event.txn = b.txn;
-  if (const TxnHeader* other = eval_.state.locks.header_of(b.txn)) event.node = other->coordinator;
+  if (const TxnHeader* other = eval.state.locks.header_of(b.txn)) event.node = other->coordinator;
   begin(TraceKind::kIntentWait, std::move(event));
 }
 
-void BatchTrace::begin_proposal(const Command& command) {
+uint64_t BatchTrace::begin_proposal(ReplicaContext& range) {
+  const uint64_t id = range.env().random->next() | 1;
   TraceEvent event;
-  event.node = eval_.context.node();
-  event.proposal = command.id_low;
-  for (const ReplicaDescriptor& r : eval_.context.descriptor().replicas)
+  event.node = range.node();
+  event.proposal = id;
+  for (const ReplicaDescriptor& r : range.descriptor().replicas)
     if (r.votes()) ++event.count;
-  eval_.context.watch_proposal(command.id_low);
+  range.watch_proposal(id);
   begin(TraceKind::kProposal, std::move(event));
+  return id;
 }
 
 void BatchTrace::end() {
-  events_->back().duration_ns = (now() - arrived_).count() - events_->back().start_ns;
-  open_ = false;
+  for (TraceEvent& event : std::span(*events_).last(std::exchange(open_, 0)))
+    event.duration_ns = elapsed_ns() - event.start_ns;
 }
 
 void BatchTrace::finish() {
   resumed();
-  events_->emplace_back().duration_ns = (now() - arrived_).count();
+  events_->emplace_back().duration_ns = elapsed_ns();
 }
 
 void report_conflict(const BatchRequest& request, const Evaluation& e, BatchResponse& out) {

@@ -3,48 +3,52 @@
 #pragma once
 
 #include "range/eval/evaluation.h"
+#include "runtime/store_lock.h"
 
 namespace quorate::range {
 
 class BatchTrace {
  public:
-  BatchTrace(const BatchRequest& request, const Evaluation& eval, BatchResponse& out)
-      : eval_(eval), events_(request.trace ? &out.trace : nullptr) {
-    if (events_ != nullptr) arrived_ = now();
+  // `executor` is the store reactor's. A batch that begins on another reactor is timed from its
+  // first event on.
+  BatchTrace(const BatchRequest& request, runtime::Executor& executor, BatchResponse& out)
+      : executor_(executor), events_(request.trace ? &out.trace : nullptr) {
+    if (events_ != nullptr && runtime::on_store_core()) arrived_ = executor_.now();
   }
 
-  // Each begins an event that lasts until the next one begins, or until resumed().
+  // Each begins an event that lasts until resumed(). A wait also ends the wait before it.
   void stalled() {
     if (events_ != nullptr) begin(TraceKind::kStall, {});
   }
   void waits_for(const Latches::Guard& guard) {
     if (events_ != nullptr) begin(TraceKind::kLatchWait, guard.blocker());
   }
-  void blocked() {
-    if (events_ != nullptr) begin_blocked();
+  void blocked(const Evaluation& eval) {
+    if (events_ != nullptr) begin_blocked(eval);
   }
-  void proposes(const Command& command) {
-    if (events_ != nullptr) begin_proposal(command);
+  // Gives the Command::id_low by which the trace finds the entry. Zero: there is no trace.
+  uint64_t proposes(ReplicaContext& range) {
+    return events_ != nullptr ? begin_proposal(range) : 0;
   }
   void resumed() {
-    if (open_) end();
+    if (open_ > 0) end();
   }
   void served() {
     if (events_ != nullptr) finish();
   }
 
  private:
-  runtime::Instant now() const;
+  int64_t elapsed_ns();
   void begin(TraceKind kind, TraceEvent event);
-  void begin_blocked();
-  void begin_proposal(const Command& command);
+  void begin_blocked(const Evaluation& eval);
+  uint64_t begin_proposal(ReplicaContext& range);
   void end();
   void finish();
 
-  const Evaluation& eval_;
+  runtime::Executor& executor_;
   std::vector<TraceEvent>* const events_;
-  runtime::Instant arrived_;
-  bool open_ = false;
+  std::optional<runtime::Instant> arrived_;
+  size_t open_ = 0;  // so many of the last events have not ended
 };
 
 // Adds a kConflict event if the batch was refused because of the row `eval.conflict`.

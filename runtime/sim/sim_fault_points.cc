@@ -53,7 +53,7 @@ constexpr FaultPointInfo kInfos[] = {
     {FaultPoint::kSmallBatches, "point-small-batches",
      "scans, top-N and index builds treat a few rows as many (only in sql-bulk)", 0},
     {FaultPoint::kGeneralCommit, "point-general-commit",
-     "a commit that need not wait takes the general path", 1.0},
+     "a session reactor leaves its commit to the store", 1.0},
     {FaultPoint::kLateQueue, "point-late-queue", "evaluated commits are proposed late", 0.05},
     {FaultPoint::kMemoryPressure, "point-memory-pressure",
      "sessions spill, wait or are refused as if memory were short (only in sql-memory)", 0},

@@ -105,7 +105,7 @@ class StoryWriter {
       if (e.kind == TraceKind::kConflict) continue;
       event.start_ns = start + e.start_ns;
       event.duration_ns = e.duration_ns;
-      if (const range::ProposalReport* p = proposal(e)) add_replicas(*p, e.node, event);
+      if (const range::ProposalReport* p = proposal(e)) add_replicas(*p, e.node, s.range, event);
     }
     if (s.outcome != range::Outcome::kOk) line.events.push_back(refusal(s));
     return line;
@@ -157,16 +157,19 @@ class StoryWriter {
     return nullptr;
   }
 
-  static void add_replicas(const range::ProposalReport& p, NodeId leader, StoryLine& line) {
+  static void add_replicas(const range::ProposalReport& p, NodeId leader, RangeId asked,
+                           StoryLine& line) {
     std::vector<NodeId> quorum;
     size_t voters = 0;
     for (const range::ReplicaAck& ack : p.replicas) {
       voters += ack.votes;
       if (ack.in_quorum && p.committed) quorum.push_back(ack.node);
     }
+    const std::string other = p.range == asked ? "" : " of range " + p.range.to_string();
     line.text =
-        fmt::format("Propose Raft log entry {} in term {}: {} of {} must store it", p.index.value,
-                    p.term.value, voters / 2 + 1, counted_text(voters, "replica"));
+        fmt::format("Propose Raft log entry {}{} in term {}: {} of {} must store it", p.index.value,
+                    other, p.term.value, voters / 2 + 1, counted_text(voters, "replica"));
+    line.fields.emplace_back("Range", p.range.to_string());
     line.fields.emplace_back("Term", p.term.to_string());
     line.fields.emplace_back("Index", p.index.to_string());
     for (const range::ReplicaAck& ack : p.replicas) {
@@ -219,11 +222,13 @@ class StoryWriter {
         if (trace_.steps[i].end <= s.start) time = std::max(time, chains[i]);
       if (s.is_request()) time += need(link(trace_.node, s.leaseholder));
       if (s.kind == StepKind::kClocks) time += (s.end - s.start).count();
+      int64_t slowest_quorum = 0;
       for (const TraceEvent& e : s.events) {
-        if (e.kind == TraceKind::kProposal) time += need(quorum_link(e));
+        if (e.kind == TraceKind::kProposal)
+          slowest_quorum = std::max(slowest_quorum, need(quorum_link(e)));
         if (e.kind == TraceKind::kRedirected) time += e.count * need(link(trace_.node, e.node));
       }
-      longest = std::max(longest, chains.emplace_back(time));
+      longest = std::max(longest, chains.emplace_back(time + slowest_quorum));
     }
     if (known) story_.predicted_ns = longest;
   }

@@ -184,10 +184,10 @@ Task<Status> Committer::raise(Timestamp need) {
   co_return co_await prove(target_);
 }
 
-// The node that may take all parts in one request; zero: none. A trace follows one entry a request.
+// The node that may take all parts in one request; zero: none.
 NodeId Committer::common_leaseholder(const std::vector<Part>& parts) {
   NodeParts& node = channel_.node();
-  if (declined_ || channel_.trace || !node.options.colocated_commits) return {};
+  if (declined_ || !node.options.colocated_commits) return {};
   if (parts.size() > kColocatedPartsMax) return {};
   const NodeId holder = node.sender.likely_leaseholder(parts[0].target.id);
   for (size_t i = 1; i < parts.size(); ++i) {

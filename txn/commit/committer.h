@@ -4,7 +4,7 @@
 // at the smallest timestamp it can, together with the proof of the reads that lie there.
 //
 // Several ranges whose leases are on one node: the same, with the other ranges' parts in the same
-// request (range/serve/colocated_commit.h). If that node declines, the commit is staged.
+// request (range/serve/commit_service.h). If that node declines, the commit is staged.
 //
 // Otherwise the commit timestamp is chosen and everything read is proved up to it first; then
 // all ranges are staged at that timestamp beside each other, the anchor's with the record that

@@ -51,20 +51,15 @@ class LargeReads : public testing::Test {
       EXPECT_GE(rows.bytes(), 2u << 20);
     }
     co_await t->rollback();
-    reading_ = false;
   }
 
-  Task<void> count_turns(int* turns) {
-    for (; reading_; ++*turns) co_await runtime::yield(ranges_.executor());
-  }
-
-  int turns_of_others(bool scans, bool in_place) {
-    int turns = 0;
-    reading_ = true;
+  // Others can run between any two steps.
+  uint64_t steps_of_reader(bool scans, bool in_place) {
+    const auto& executor = static_cast<runtime::SimExecutor&>(ranges_.executor());
+    const uint64_t before = executor.steps();
     scope_.spawn(read(scans, in_place));
-    scope_.spawn(count_turns(&turns));
     finish();
-    return turns;
+    return executor.steps() - before;
   }
 
   void finish() {
@@ -74,14 +69,13 @@ class LargeReads : public testing::Test {
 
   range::LocalRanges ranges_;
   std::unique_ptr<NodeClient> client_;
-  bool reading_ = false;
   runtime::TaskScope scope_;
 };
 
 TEST_F(LargeReads, others_run_between_them) {
   for (const bool scans : {false, true}) {
     for (const bool in_place : {false, true})
-      EXPECT_GE(turns_of_others(scans, in_place), kRows / 3) << scans << in_place;
+      EXPECT_GT(steps_of_reader(scans, in_place), uint64_t{kRows / 3}) << scans << in_place;
   }
 }
 

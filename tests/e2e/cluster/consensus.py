@@ -55,6 +55,18 @@ def stories():
     expect(psql(EXPLAIN + "INSERT INTO accounts VALUES (1)"), "NOTICE", "Rolled back", "duplicate key")
 
 
+def ranges_of_one_node():
+    """The trace shows the one request and the two entries that such a commit takes without it."""
+    a("CREATE TABLE pairs (id int PRIMARY KEY)"), a("ALTER TABLE pairs SPLIT AT VALUES (0), (10)")
+    for row in 1, 11:
+        expect(a(f"SELECT quorate.transfer_lease(quorate.range_of('pairs', {row}), 1)"), "^t$")
+    a("INSERT INTO pairs VALUES (1), (11)")
+    expect(a("EXPLAIN ANALYZE INSERT INTO pairs VALUES (2), (12)"), "proposals=2")
+    expect(a(EXPLAIN + "INSERT INTO pairs VALUES (3), (13)"), "proposals=2", "Commit pairs id=3 and 1 more",
+           r"Propose Raft log entry \d+ in", "quorum of nodes", r"Propose Raft log entry \d+ of range",
+           "quorum of nodes", "1 from there to a quorum", without="Stage")
+
+
 def waits_and_retries():
     a("BEGIN")
     expect(a(EXPLAIN + UPDATE.format(3)), "the commit comes later", without="Propose")
@@ -125,6 +137,6 @@ a("INSERT INTO accounts SELECT g, 'owner', 0 FROM generate_series(1, 99) g")
 a("ALTER TABLE accounts SPLIT AT VALUES (50)")
 for row, node in ((1, 1), (50, 2)):
     expect(a(f"SELECT quorate.transfer_lease(quorate.range_of('accounts', {row}), {node})"), "^t$")
-for test in (stories, waits_and_retries, log, conflicts, no_quorum):
+for test in (stories, ranges_of_one_node, waits_and_retries, log, conflicts, no_quorum):
     test()
 sys.exit(1 if failures else 0)
