@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "sim/frozen_faults.h"
 #include "sim/testing/cluster_fixture.h"
+#include "sql/catalog/catalog_manager.h"
 
 namespace quorate::sim {
 namespace {
@@ -91,6 +92,79 @@ TEST_F(BrokenLinksTest, a_node_behind_slow_links_gives_its_leases_away_unless_al
   freeze();
   world->run_for(std::chrono::seconds(5));
   for (size_t n = 0; n < 3; ++n) EXPECT_TRUE(view_of(n).mutable_self().takes_leases());
+}
+
+// From then on it does not renew its lease on the catalog, which every table lock waits for.
+TEST_F(BrokenLinksTest, a_node_notices_slow_links_in_time_for_a_table_lock_within_ten_seconds) {
+  struct Delays {
+    int from_1, from_2, to_1, to_2;  // milliseconds, between the other nodes and this one
+  };
+  const auto allowed = std::chrono::seconds(9) - sql::CatalogOptions().lease -
+                       std::chrono::microseconds(node::KvNodeOptions().max_clock_offset_micros);
+  for (const Delays d :
+       {Delays{1535, 2971, 2643, 0}, Delays{1131, 1156, 0, 0}, Delays{0, 0, 1131, 1156},
+        Delays{0, 0, 600, 3000}, Delays{3000, 3000, 3000, 3000}, Delays{600, 0, 0, 1900}}) {
+    begin();
+    // The link between the others has been slow twice, and would be on probation for seconds.
+    for (const int delay_ms : {700, 0, 700}) {
+      delay(1, 2, delay_ms);
+      freeze();
+      world->run_for(std::chrono::seconds(6));
+    }
+    faults.delays = {{{host(1), host(0)}, std::chrono::milliseconds(d.from_1)},
+                     {{host(2), host(0)}, std::chrono::milliseconds(d.from_2)},
+                     {{host(0), host(1)}, std::chrono::milliseconds(d.to_1)},
+                     {{host(0), host(2)}, std::chrono::milliseconds(d.to_2)}};
+    freeze();
+    const runtime::Instant began = world->now();
+    runtime::Duration unaware{};
+    while (world->now() - began < std::chrono::seconds(15)) {
+      world->run_for(std::chrono::milliseconds(100));
+      if (!view_of(0).is_behind_slow_links()) unaware = world->now() - began;
+    }
+    EXPECT_LT(unaware / std::chrono::milliseconds(1), allowed / std::chrono::milliseconds(1))
+        << d.from_1 << " " << d.from_2 << " " << d.to_1 << " " << d.to_2;
+    frozen->thaw();
+    faults.delays.clear();
+  }
+}
+
+runtime::Task<Result<Bytes>> never_answer(runtime::Executor* executor) {
+  (void)co_await runtime::sleep_for(*executor, std::chrono::minutes(1));
+  co_return Bytes();
+}
+
+runtime::Task<void> note_end(runtime::Task<Result<Bytes>> call, bool* has_ended) {
+  (void)co_await call;
+  *has_ended = true;
+}
+
+// Two relays connect nodes 0 and 1, and each of these prefers another one.
+TEST_F(BrokenLinksTest, a_call_ends_when_its_answer_would_have_taken_a_way_that_broke) {
+  constexpr runtime::RpcMethod kUnusedMethod = 255;
+  int ended = 0;
+  for (const size_t relay : {2, 3}) {
+    begin(4);
+    faults.cuts.clear();
+    cut(0, 1), cut(1, 0);
+    freeze();
+    world->run_for(std::chrono::seconds(5));
+    node::KvNode &caller = *cluster->node(host(0)), &callee = *cluster->node(host(1));
+    callee.rpc().handle(kUnusedMethod, [&callee](runtime::PeerId, Bytes) {
+      return never_answer(callee.env().executor);
+    });
+    bool has_ended = false;
+    runtime::TaskScope calls(*caller.env().executor);
+    calls.spawn(note_end(caller.rpc().call(view_of(0).peer(id(1)), kUnusedMethod, {},
+                                           world->now() + std::chrono::minutes(1)),
+                         &has_ended));
+    world->network().cut(cluster->host(host(1)), cluster->host(host(relay)));
+    world->run_for(std::chrono::seconds(3));
+    ended += has_ended;
+    frozen->thaw();
+  }
+  // One cut breaks the way of the request, and the other that of the answer.
+  EXPECT_EQ(ended, 2);
 }
 
 TEST_F(BrokenLinksTest, a_message_in_pieces_is_relayed) {

@@ -132,7 +132,9 @@ TEST_F(RollingRestartTest, a_node_counts_only_when_it_has_caught_up) {
   ASSERT_TRUE(write_rows(0, 0, 10, "missed").ok());
   world->network().set_filter([late = cluster->host(2)](const std::string&, const std::string& to,
                                                         runtime::Channel channel, Bytes&) {
-    return to != late || channel != runtime::Channel::kRaft;
+    // The others may relay for a moment after its start.
+    return to != late ||
+           (channel != runtime::Channel::kRaft && channel != runtime::Channel::kRelay);
   });
   cluster->start(2);
   tell_to_stop(1);

@@ -105,7 +105,7 @@ bool Cluster::alive(NodeId id) const {
   if (id == self_.id) return true;
   auto it = heard_.find(id);
   return it != heard_.end() && !displaced(id) && env_.executor->now() - it->second < kSilence &&
-         way(id) != Way::kNone;
+         !is_shunned(id);
 }
 
 bool Cluster::misses_a_peer() const {
@@ -124,9 +124,13 @@ void Cluster::set_way(NodeId id, Way to) {
     ways_.erase(id);
   else
     ways_[id] = to;
+  if (to == Way::kSlow)
+    env_.log.warning("n{} reaches most other nodes only over slow links", id.value);
   if (to == Way::kNone)
     env_.log.warning("n{} is running, but no link carries messages both ways", id.value);
 }
+
+bool Cluster::is_shunned(NodeId id) const { return id != self_.id && way(id) >= Way::kSlow; }
 
 bool Cluster::has_quorum(const RangeDescriptor& range, NodeId without) const {
   size_t voters = 0, living = 0;
@@ -173,7 +177,7 @@ void Cluster::merge(const NodeInfo& node) {
       return;
     it->second = node;
   }
-  if (node.incarnation != 0 && way(node.id) != Way::kNone) heard_[node.id] = env_.executor->now();
+  if (node.incarnation != 0 && !is_shunned(node.id)) heard_[node.id] = env_.executor->now();
   settle_address(node);
 }
 

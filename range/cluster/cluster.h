@@ -34,8 +34,13 @@ enum class Shutdown : uint32_t {
   kGoing = 2,
 };
 
-// How this node reaches another (link_watch.h).
-enum class Way : uint8_t { kDirect, kRelayed, kNone };
+// How this node reaches another (link_watch.h). With the last two, that node counts as down.
+enum class Way : uint8_t {
+  kDirect,
+  kRelayed,
+  kSlow,  // only slow links lead there from the majority that this node belongs to
+  kNone,
+};
 
 struct NodeInfo {
   NodeId id;
@@ -148,9 +153,8 @@ class Cluster {
   void set_way(NodeId id, Way way);
   // The latest one on the direct link, if gossip has measured any since the previous call.
   std::optional<runtime::Duration> take_round_trip(NodeId id);
-  // Whether the nodes that are up have a majority with fast links, and this node has none to it.
-  bool is_behind_slow_links() const { return is_behind_slow_links_; }
-  void set_behind_slow_links(bool is) { is_behind_slow_links_ = is; }
+  // Whether fast links connect a majority of the nodes, and only slow ones lead from there to here.
+  bool is_behind_slow_links() const { return way(self_.id) == Way::kSlow; }
   // It is reachable, whatever its address does.
   void found(NodeId id) { unreachable_.erase(id); }
   // How long nobody has heard of it, or it has been cut off; zero for this node itself.
@@ -180,6 +184,7 @@ class Cluster {
   void on_gossip(runtime::PeerId from, BytesView frame);
   void merge(const NodeInfo& node);
   void settle_address(const NodeInfo& node);
+  bool is_shunned(NodeId id) const;
   void record_changes();
   bool remember_peers();
   bool remember_homes();
@@ -199,7 +204,6 @@ class Cluster {
     std::optional<runtime::Duration> round_trip;
   };
   std::map<runtime::PeerId, Echo> echoes_;
-  bool is_behind_slow_links_ = false;
   std::set<runtime::PeerId> wanting_all_;  // until the next round
   std::set<NodeId> unreachable_, displaced_;
   std::optional<RangeDescriptor> root_;

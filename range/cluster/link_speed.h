@@ -21,6 +21,8 @@ class LinkSpeed {
 
   // For a link that a node cannot do without.
   void shorten_probation() { probation_ = std::min(probation_, kProbationLeast); }
+  // For a link that carries its traffic although it is slow. Its next round trip tells the truth.
+  void end_probation() { probation_ = {}; }
 
   // `bytes_moved` only grows. A link that carries much is only busy, and another would be no better.
   void note(runtime::Duration round_trip, uint64_t bytes_moved, runtime::Instant now) {

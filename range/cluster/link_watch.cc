@@ -117,24 +117,29 @@ void LinkWatch::choose_ways() {
   const Paths fast = shortest_paths(reports_, cluster_.self(), Links::kFast);
   Paths paths = fast;
   if (paths.size() < reports_.size()) paths.merge(shortest_paths(reports_, cluster_.self()));
+  const bool has_fast_majority = 2 * fast.size() > reports_.size();
   const bool was_behind = cluster_.is_behind_slow_links();
-  cluster_.set_behind_slow_links(is_behind_slow_links(reports_, cluster_.self()));
+  const bool is_behind = is_behind_slow_links(reports_, cluster_.self());
+  cluster_.set_way(cluster_.self(), is_behind ? Way::kSlow : Way::kDirect);
   std::map<runtime::PeerId, Relay::Path> detours;
   std::set<NodeId> cut_off;
   for (auto& [id, peer] : peers_) {
     Relay::Path& path = paths[id];
     if (path.size() > 3 && planted_.has<"one_relay_at_most">()) path.clear();
     // Behind slow links, its sessions would hold their locks for many round trips. It still votes.
-    const bool lags = !fast.contains(id) && path.size() > 1 && 2 * fast.size() > reports_.size();
+    const bool lags = !fast.contains(id) && path.size() > 1 && has_fast_majority;
     MARK_IF(lags, "range: a node behind slow links counts as down");
-    const Way way = lags ? Way::kNone : way_to(peer, path.size());
+    const Way way = lags ? Way::kSlow : way_to(peer, path.size());
     MARK_IF(way == Way::kRelayed, "range: a node is reached through another");
     MARK_IF(way == Way::kNone, "range: a node is heard but cannot be reached");
     cluster_.set_way(id, way);
-    if (way == Way::kNone && !lags) cut_off.insert(id);
+    if (way == Way::kNone) cut_off.insert(id);
     // Its address may refuse this node's connections.
     if (way == Way::kRelayed && peer.renewed == step_) cluster_.found(id);
-    if (lags || cluster_.is_behind_slow_links()) peer.speed.shorten_probation();
+    if (lags || is_behind)
+      peer.speed.shorten_probation();
+    else if (!has_fast_majority)
+      peer.speed.end_probation();
     if (path.size() > 2 && !planted_.has<"cut_link_used">())
       detours[cluster_.peer(id)] = std::move(path);
   }
@@ -142,8 +147,9 @@ void LinkWatch::choose_ways() {
   for (auto& [id, peer] : peers_) {
     const runtime::PeerId address = cluster_.peer(id);
     // The peer may still count this node as down for a moment after its links have become fast.
-    if (changed.contains(address) || was_behind != cluster_.is_behind_slow_links())
-      peer.settles = step_ + kStepsToSettle;
+    if (changed.contains(address) || was_behind != is_behind) peer.settles = step_ + kStepsToSettle;
+    // The peer chooses the way of its answers, and may have learned of a fault later.
+    if (relay_.take_new_way_back(address) && peer.settles == 0) peer.settles = step_ + 1;
     // A request or its answer may have been lost on the former way.
     const bool has_settled =
         peer.settles != 0 && peer.settles <= step_ && !planted_.has<"lost_calls_awaited">();
@@ -153,8 +159,7 @@ void LinkWatch::choose_ways() {
                        id.value);
     // A node behind slow links must not renew its lease on the catalog, since each table lock would
     // wait for its answers. It goes on counting the others as live, to give them its leases.
-    if (has_settled || cut_off.contains(id) || cluster_.is_behind_slow_links())
-      relay_.report_loss(address);
+    if (has_settled || cut_off.contains(id) || is_behind) relay_.report_loss(address);
   }
 }
 

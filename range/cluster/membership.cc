@@ -10,6 +10,31 @@
 #include "runtime/sync.h"
 
 namespace quorate::range {
+namespace {
+
+// Puts the addresses last that stay silent, since each would cost a request's whole patience.
+runtime::Task<std::vector<std::string>> by_promptness(runtime::Env* env, runtime::Rpc* rpc,
+                                                      std::vector<std::string> addresses,
+                                                      std::string own, runtime::CancelToken token) {
+  std::erase(addresses, own);
+  if (addresses.size() < 2) co_return std::move(addresses);
+  const runtime::Instant deadline = env->executor->now() + std::chrono::seconds(1);
+  std::vector<runtime::Task<Result<Bytes>>> probes;
+  for (const std::string& address : addresses)
+    probes.push_back(
+        rpc->call(env->network->peer(address), Method::kPeerProbe, {}, deadline, token));
+  auto probing = runtime::when_all(*env->executor, std::move(probes));
+  const std::vector<Result<Bytes>> answers = co_await probing;
+  std::vector<std::string> prompt, silent;
+  for (size_t i = 0; i < addresses.size(); ++i) {
+    const bool is_silent = answers[i].status().code() == StatusCode::kDeadlineExceeded;
+    (is_silent ? silent : prompt).push_back(std::move(addresses[i]));
+  }
+  std::ranges::move(silent, std::back_inserter(prompt));
+  co_return std::move(prompt);
+}
+
+}  // namespace
 
 Membership::Membership(runtime::Env& env, runtime::Rpc& rpc, bool witness)
     : env_(env), rpc_(rpc), witness_(witness) {
@@ -76,15 +101,16 @@ runtime::Task<Result<Membership::Joined>> Membership::join(std::vector<std::stri
     if (std::exchange(refusals[address], why) != why)
       env_.log.info("not in a cluster yet: {} says: {}", address, why);
   };
-  for (size_t turn = 0;; ++turn) {
-    if (founds && turn % addresses.size() == 0) {
+  for (;;) {
+    if (founds) {
       const Status first = co_await become_first_if_unclaimed(true);
       if (!first.ok()) note(self.address, first.message());
     }
     if (told_to_be_first_ && !has_identity_) co_return make_first();
-    if (token.cancelled()) co_return token.status();
-    const std::string& address = addresses[turn % addresses.size()];
-    if (address != self.address) {
+    auto ordering = by_promptness(&env_, &rpc_, addresses, self.address, token);
+    const std::vector<std::string> others = co_await ordering;
+    for (const std::string& address : others) {
+      if ((told_to_be_first_ && !has_identity_) || token.cancelled()) break;
       Status allowed;
       if (may_join) {
         runtime::Task<Status> asking = may_join(env_.network->peer(address));
@@ -118,10 +144,9 @@ runtime::Task<Result<Membership::Joined>> Membership::join(std::vector<std::stri
       if (is_wrong_binary(answer.status())) co_return answer.status();
       note(address, answer.status().message());
     }
-    if (turn % addresses.size() == addresses.size() - 1) {
-      CO_RETURN_IF_ERROR(
-          co_await runtime::sleep_for(*env_.executor, std::chrono::milliseconds(200), token));
-    }
+    if (told_to_be_first_ && !has_identity_) co_return make_first();
+    CO_RETURN_IF_ERROR(
+        co_await runtime::sleep_for(*env_.executor, std::chrono::milliseconds(200), token));
   }
 }
 

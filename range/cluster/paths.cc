@@ -42,8 +42,10 @@ Paths shortest_paths(const std::map<NodeId, LinkReport>& reports, NodeId from, L
 
 bool is_behind_slow_links(const std::map<NodeId, LinkReport>& reports, NodeId node) {
   const Paths fast = shortest_paths(reports, node, Links::kFast);
-  if (2 * fast.size() > reports.size() || shortest_paths(reports, node).size() == fast.size())
-    return false;
+  if (2 * fast.size() > reports.size()) return false;
+  // The others miss a node for a while when its links turn slow, and their word of it comes late.
+  const bool is_cut_off = shortest_paths(reports, node).size() == fast.size();
+  if (is_cut_off && reports.at(node).slow.empty()) return false;
   return std::ranges::any_of(reports, [&](const auto& other) {
     return !fast.contains(other.first) &&
            2 * shortest_paths(reports, other.first, Links::kFast).size() > reports.size();

@@ -83,6 +83,10 @@ Relay::Sign Relay::take_sign(runtime::PeerId peer) {
   return std::exchange(link(peer).sign, Sign::kNothing);
 }
 
+bool Relay::take_new_way_back(runtime::PeerId peer) {
+  return std::exchange(link(peer).is_way_back_new, false);
+}
+
 uint64_t Relay::bytes_moved(runtime::PeerId peer) const {
   const uint64_t all = peer < links_.size() ? links_[peer].bytes : 0;
   return all - std::min<uint64_t>(all, below_.queued_bytes(peer) + below_.queued_large_bytes(peer));
@@ -132,8 +136,9 @@ size_t Relay::queued_large_bytes(runtime::PeerId to) const {
 void Relay::receive(runtime::Channel channel, runtime::MessageHandler handler) {
   runtime::MessageHandler& kept = handlers_[static_cast<size_t>(channel)] = std::move(handler);
   if (!kept) return below_.receive(channel, nullptr);
-  below_.receive(channel, [this, &kept](runtime::PeerId from, BytesView payload) {
+  below_.receive(channel, [this, &kept, channel](runtime::PeerId from, BytesView payload) {
     note_frame(from, payload);
+    if (may_be_relayed(channel)) link(from).way_back.clear();
     kept(from, payload);
   });
 }
@@ -156,6 +161,10 @@ void Relay::on_envelope(runtime::PeerId from, BytesView frame) {
     return pass_on(next, Bytes(frame));
   }
   if (!has_relayed_channel(envelope)) return;
+  if (Link& back = link(sender); !std::ranges::equal(path, back.way_back)) {
+    back.way_back.assign(path.begin(), path.end());
+    back.is_way_back_new = true;
+  }
   if (const auto& handler = handlers_[envelope.channel()]) handler(sender, envelope.payload());
 }
 

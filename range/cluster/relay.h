@@ -33,6 +33,8 @@ class Relay final : public runtime::ForwardingNetwork {
   std::set<runtime::PeerId> set_detours(const std::map<runtime::PeerId, Path>& paths);
   // The latest sign since the previous call.
   Sign take_sign(runtime::PeerId peer);
+  // Whether the peer's frames have begun to come by a new detour since the previous call.
+  bool take_new_way_back(runtime::PeerId peer);
   // How much has come from the peer, or left for it, on the direct link so far.
   uint64_t bytes_moved(runtime::PeerId peer) const;
   // Ends the calls that wait for this peer, as a broken connection would.
@@ -55,7 +57,9 @@ class Relay final : public runtime::ForwardingNetwork {
   runtime::PeerId first_hop(runtime::PeerId to) const;
   struct Link {
     Sign sign = Sign::kNothing;
-    uint64_t bytes = 0;  // received, and given to the network
+    uint64_t bytes = 0;              // received, and given to the network
+    std::vector<uint64_t> way_back;  // the path of the peer's latest frame; empty: the direct link
+    bool is_way_back_new = false;
   };
   Link& link(runtime::PeerId peer);
   void note_frame(runtime::PeerId from, BytesView frame);

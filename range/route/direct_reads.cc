@@ -111,7 +111,8 @@ runtime::Task<void> DirectReads::watch_calls() {
     });
     RemoteBatches::Incarnations live = co_await asking;
     for (auto& [node, known] : nodes_) {
-      if (known.has_failed) live.erase(node);
+      // Without a direct way there is nothing to probe, and the answers would not come.
+      if (known.has_failed || known.target.peer == 0) live.erase(node);
       if (remote_.awaits(node)) begin_probe(known);
     }
     remote_.give_up_except(live);

@@ -148,6 +148,7 @@ runtime::Task<void> Store::become_voter(StoreId asker, raft::Message asked) {
   replica.group().learn_store(asked.from, asker);
   if (const raft::LeaderBinding& bound = start.hard_state.binding; bound.leader)
     replica.group().learn_store(bound.leader, bound.store);
+  replica.group().step(std::move(asked));  // or the candidate would have to time out and ask again
 }
 
 }  // namespace quorate::range
