@@ -217,6 +217,7 @@ int start(const StartFlags& flags, const CLI::App* command) {
   options.node.settings = flags.settings;
   options.node.insecure = flags.insecure;
   options.node.space.memory = flags.sql_memory;
+  options.node.catalog.bytes_max = runtime::machine_memory() / 16;
   options.locked_store_bytes = flags.lock_pages;
   node::KvNodeOptions& kv = options.node.kv;
   kv.engine.large_memtable_bytes = flags.store_memory / 2;

@@ -215,17 +215,16 @@ std::vector<TableId> CatalogData::used_storage() const {
   return out;
 }
 
-Timestamp CatalogData::stored_at(Oid oid) const { return stored_at_.get(oid); }
-
-void CatalogData::set_stored_at(Oid oid, Timestamp at) {
+void CatalogData::set_stored(Oid oid, Timestamp at, size_t bytes) {
+  stored_bytes_ += bytes - stored_bytes(oid);
   if (at)
-    stored_at_.put(oid, at);
+    stored_.put(oid, {at, bytes});
   else
-    stored_at_.erase(oid);
+    stored_.erase(oid);
 }
 
 std::vector<Oid> CatalogData::changed_since(const CatalogData& earlier) const {
-  return stored_at_.differences(earlier.stored_at_);
+  return stored_.differences(earlier.stored_);
 }
 
 CatalogData::Dates CatalogData::dates(Oid table) const {

@@ -59,7 +59,10 @@ class CatalogData final : public CatalogSnapshot {
   // The ids of all tables' storage, sorted.
   std::vector<TableId> used_storage() const;
   // The timestamp of a descriptor's row in the stored version, for txn::Transaction::put. Zero: it has none.
-  Timestamp stored_at(Oid oid) const;
+  Timestamp stored_at(Oid oid) const { return stored_.get(oid).at; }
+  // The size of that row's value, and of those of all descriptors.
+  size_t stored_bytes(Oid oid) const { return stored_.get(oid).bytes; }
+  size_t stored_bytes() const { return stored_bytes_; }
   // Those whose rows differ from the ones of an earlier version.
   std::vector<Oid> changed_since(const CatalogData& earlier) const;
   // When it rises, the ids below it may go to the objects of a backup.
@@ -81,7 +84,7 @@ class CatalogData final : public CatalogSnapshot {
   // After the table's new descriptor was put: what it shares with the one before keeps its date.
   void keep_dates(const TableDescriptor& before, Timestamp stored_before);
   void set_attached_from(Oid partition, Timestamp earliest);
-  void set_stored_at(Oid oid, Timestamp at);
+  void set_stored(Oid oid, Timestamp at, size_t bytes);
   // After all descriptors of a stored version have been put.
   void set_published(uint64_t version, Timestamp at);
   void set_oid_floor(Oid floor) { oid_floor_ = floor; }
@@ -118,7 +121,13 @@ class CatalogData final : public CatalogSnapshot {
 
   uint64_t version_ = 0;
   Timestamp published_at_;
-  SharedMap<Oid, Timestamp> stored_at_;
+  struct StoredRow {
+    Timestamp at;
+    size_t bytes = 0;
+    bool operator==(const StoredRow&) const = default;
+  };
+  SharedMap<Oid, StoredRow> stored_;
+  size_t stored_bytes_ = 0;
   std::set<TableId> shared_storage_;             // as published
   std::set<TableId> storage_of_several_tables_;  // now
   LastChanges last_changes_;

@@ -24,12 +24,14 @@ namespace quorate::sql {
 
 struct CatalogOptions {
   // A schema change waits this long for a dead node. What is left at a renewal must outlast a failover.
-  runtime::Duration lease = std::chrono::seconds(5);
-  runtime::Duration renew = std::chrono::seconds(1);
+  runtime::Duration lease = std::chrono::milliseconds(3'500);
+  runtime::Duration renew = std::chrono::milliseconds(500);
   // For so long after its lease has expired, a node keeps its jobs and temporary tables: see gone().
-  runtime::Duration grace = std::chrono::seconds(7);
+  runtime::Duration grace = std::chrono::milliseconds(8'500);
   runtime::Duration poll = std::chrono::milliseconds(100);
   int64_t max_clock_offset_micros = 0;
+  // Of all stored descriptors. Every node keeps them in memory, and could not start if they did not fit.
+  size_t bytes_max = SIZE_MAX;
   bool notices = true;  // see lease_holders.h and locks/node_locks.h
 };
 
@@ -116,6 +118,7 @@ class CatalogManager {
   Timestamp began() const { return began_; }
 
   int64_t max_clock_offset_micros() const { return options_.max_clock_offset_micros; }
+  size_t bytes_max() const { return options_.bytes_max; }
 
  private:
   struct View {

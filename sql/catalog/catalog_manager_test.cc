@@ -44,6 +44,22 @@ TEST(CatalogManager, new_cluster_has_its_databases) {
   EXPECT_GT(c->lease_expiry(), client.now());
 }
 
+TEST(CatalogManager, the_catalog_does_not_grow_past_its_limit) {
+  txn::MapClient client;
+  CatalogManager manager(client, NodeId(1), {.bytes_max = 10'000});
+  ASSERT_TRUE(run_task(client.executor(), manager.start()).ok());
+  const auto add = [&](char letter, size_t length) {
+    uint64_t version = 0;
+    const Status added =
+        run_task(client.executor(), add_schema(&manager, std::string(length, letter), &version));
+    EXPECT_TRUE(run_task(client.executor(), manager.refresh()).ok());
+    return added;
+  };
+  EXPECT_TRUE(add('a', 6'000).ok());
+  EXPECT_EQ(add('b', 6'000).sqlstate(), sqlstate::kProgramLimitExceeded);
+  EXPECT_TRUE(add('c', 1'000).ok());
+}
+
 TEST(CatalogManager, change_is_seen_by_all_nodes) {
   txn::MapClient client;
   CatalogManager a(client, NodeId(1)), b(client, NodeId(2));

@@ -143,8 +143,12 @@ Status add_descriptors(const range::RowSet& rows, CatalogData* data) {
     BytesView id = rows.key(i).substr(rows.key(i).size() - sizeof(Oid));
     Oid oid = 0;
     if (!take_ordered_u32(id, oid)) return corruption("a descriptor's key without its oid");
-    data->set_stored_at(oid, rows.present(i) ? rows.ts(i) : Timestamp());
-    if (rows.present(i)) RETURN_IF_ERROR(decode_descriptor(rows.value(i), data));
+    if (!rows.present(i)) {
+      data->set_stored(oid, Timestamp(), 0);
+      continue;
+    }
+    data->set_stored(oid, rows.ts(i), rows.value(i).size());
+    RETURN_IF_ERROR(decode_descriptor(rows.value(i), data));
   }
   return {};
 }

@@ -61,10 +61,23 @@ CatalogPtr CatalogWriter::snapshot() {
   return published_;
 }
 
+Status CatalogWriter::check_growth(const std::map<Oid, BytesView>& descriptors) const {
+  size_t bytes = base_->stored_bytes();
+  for (const auto& [oid, descriptor] : descriptors)
+    bytes += descriptor.size() - base_->stored_bytes(oid);
+  if (bytes <= std::max(manager_.bytes_max(), base_->stored_bytes())) return {};
+  return resource_exhausted("the catalog would be too large for this node's memory",
+                            sqlstate::kProgramLimitExceeded)
+      .with_detail(fmt::format("All definitions would take {} kB, and the limit is {} kB.",
+                               bytes >> 10, manager_.bytes_max() >> 10))
+      .with_hint("Drop objects that are not used, or give the nodes more memory.");
+}
+
 Status CatalogWriter::write_descriptors() {
   std::map<Oid, BytesView> last;
   for (const Change& c : changes_)
     if (c.writes()) last[c.oid] = c.descriptor;
+  RETURN_IF_ERROR(check_growth(last));
   for (auto [oid, descriptor] : last) {
     const Bytes key = catalog_store::descriptor_key(oid);
     if (descriptor.empty()) {

@@ -96,7 +96,7 @@ class CatalogWriter {
   // savepoint, and the session's next nextval() would wait for it for ever.
   SequenceState* own_sequence(Oid sequence);
   // XX000 if tables would newly share storage, with each other or with garbage. 42P16 if an interleaved
-  // group would be in two tablespaces.
+  // group would be in two tablespaces. 54000 if the catalog would grow past its limit.
   Status seal();
   bool sealed() const { return sealed_; }
   // Whether the table or sequence was made by this transaction: nobody else can know it.
@@ -127,6 +127,7 @@ class CatalogWriter {
   // The changed tables that are new, or have other storage than before.
   std::vector<TablePtr> tables_with_new_storage() const;
   runtime::Task<Status> find_reused_garbage(txn::Transaction* reader);
+  Status check_growth(const std::map<Oid, BytesView>& descriptors) const;
   Status write_descriptors();
   Status write_garbage();
   Status write_sequences();

@@ -109,7 +109,8 @@ Task<void> NodeLocks::keep_lease() {
     catalog_.note_renewal(s);
     if (!s.ok()) continue;
     stored = said;
-    renew_at = executor_.now() + options_.renew;
+    // One range logs the renewals of all nodes, so those of a large cluster come half as often.
+    renew_at = executor_.now() + options_.renew * std::min<size_t>(catalog_.polls_a_read(), 2);
   }
 }
 

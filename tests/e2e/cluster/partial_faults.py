@@ -96,6 +96,19 @@ def work(node, end, commits):
         time.sleep(0.05)
 
 
+def lock_and_alter(node, end, commits):
+    """Both need an answer from every node that has a lease on the catalog."""
+    cursor = connect(node)
+    while time.time() < end:
+        for statement in "BEGIN; LOCK TABLE locked IN SHARE MODE; COMMIT", f"COMMENT ON TABLE locked IS '{time.time()}'":
+            try:
+                cursor.execute(statement)
+                commits.append(time.time())
+            except psycopg2.Error:
+                cursor.execute("ROLLBACK")
+        time.sleep(0.05)
+
+
 def stall_until(end):
     while time.time() < end:
         os.kill(first_pid, signal.SIGSTOP)
@@ -114,8 +127,8 @@ def try_fault(name, is_held):
     gather_leases()
     began = time.time()
     end = began + 1 + FAULT_SECONDS
-    commits = {node: [began] for node in (2, 3)}
-    clients = [threading.Thread(target=work, args=(node, end, commits[node])) for node in commits]
+    commits = {client: [began] for client in ((work, 2), (work, 3), (lock_and_alter, 3))}
+    clients = [threading.Thread(target=run, args=(node, end, times)) for (run, node), times in commits.items()]
     for client in clients:
         client.start()
     time.sleep(1)
@@ -127,7 +140,8 @@ def try_fault(name, is_held):
     for client in clients:
         client.join()
     waits = [max(b - a for a, b in zip(times, times[1:] + [end])) for times in commits.values()]
-    print(f"{name}: the clients of nodes 2 and 3 wait at most {waits[0]:.1f} and {waits[1]:.1f} s", flush=True)
+    print(f"{name}: the clients of nodes 2 and 3 wait at most {waits[0]:.1f} and {waits[1]:.1f} s,"
+          f" table locks and schema changes {waits[2]:.1f} s", flush=True)
     return max(waits) <= longest_wait
 
 
@@ -137,7 +151,7 @@ for n in NODES:
 for n in NODES:
     insist(n, "SELECT 1")
 insist(1, "CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 0), (2, 0), (3, 0);"
-          "CREATE TABLE log (id serial PRIMARY KEY)")
+          "CREATE TABLE log (id serial PRIMARY KEY); CREATE TABLE locked (id int)")
 served = [try_fault(name, is_held) for name, is_held in LINK_FAULTS.items()] + [try_fault("node 1 stalls", None)]
 assert insist(2, "SELECT (SELECT sum(v) FROM t) = count(*) FROM log") == [(True,)]
 assert insist(2, "SELECT * FROM quorate.verify()") == []
