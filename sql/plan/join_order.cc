@@ -78,7 +78,8 @@ Result<QueryPlanner::JoinStep> QueryPlanner::next_step(
   std::vector<const Expr*> links = conditions;
   for (const Expr* e : conditions_of(item, given_, conditions)) std::erase(links, e);
   JoinStep step;
-  step.linked = !links.empty();
+  // One value for each row multiplies nothing, and may be the key of the next table.
+  step.linked = !links.empty() || (!item.needs.empty() && item.rows <= 1);
   step.probes = !item.needs.empty();
   const double matches = alone.rows * estimator_.share(links, given_);  // of one row
   step.rows = std::max(1.0, rows * matches);

@@ -446,6 +446,16 @@ TEST_F(RuleLimits, a_subquery_stays_if_its_other_conditions_let_an_index_serve_i
         {"SELECT id, (SELECT min(z) FROM c WHERE c.x = 1 AND c.y = a.v) FROM a"});
 }
 
+TEST_F(RuleLimits, a_subquery_that_gives_a_key_runs_before_its_table_is_joined) {
+  session_.set_up(R"(
+      CREATE TABLE c (x int, y int, z int, PRIMARY KEY (x, y, z));
+      INSERT INTO c SELECT 1, i % 10, i FROM generate_series(1, 3000) i;
+      ANALYZE c)");
+  expect_plan(R"(DELETE FROM c USING unnest(ARRAY[1, 2, 3]) d WHERE x = 1 AND y = d
+                 AND z = (SELECT min(z) FROM c m WHERE m.x = 1 AND m.y = d))",
+              "(c.z = key.value)", "Filter: (c.z");
+}
+
 TEST_F(RuleLimits, no_group_fails_that_no_outer_row_asks_for) {
   stays("subqueries_as_groups",
         {"SELECT id, (SELECT jsonb_object_agg(id, k) FROM b WHERE b.v = a.v) FROM a",
