@@ -13,7 +13,10 @@ namespace quorate::range {
 namespace {
 
 constexpr uint64_t kLargeAtOnce = 2, kSmallAtOnce = 8;
-constexpr auto kChunkPatience = std::chrono::seconds(30);
+// A chunk may be lost, and a range may have no quorum until its snapshot has come. So a stream that is
+// cheap to begin again gets less time at first, and twice as much after each failure.
+constexpr runtime::Duration kChunkPatienceLeast = std::chrono::seconds(3),
+                            kChunkPatienceMost = std::chrono::seconds(30);
 // After a snapshot or a chunk that did not arrive; twice as long after each further one.
 constexpr runtime::Duration kSnapshotRest = std::chrono::milliseconds(50);
 constexpr runtime::Duration kSnapshotRestMax = std::chrono::seconds(2);
@@ -139,12 +142,20 @@ runtime::Task<Status> SnapshotSender::copy_and_send(RangeId range, raft::Message
 
 runtime::Task<Status> SnapshotSender::send_chunk(const SnapshotChunk* chunk, bool resumes) {
   const runtime::Instant resumes_until = env_.executor->now() + kResumePatience;
+  runtime::Duration patience = kChunkPatienceMost;
+  const ReplicaDescriptor* const to = chunk->descriptor.find(chunk->to);
+  if (to != nullptr && !resumes &&
+      sent_bytes(chunk->range, to->replica) < store_.options().limits.large_snapshot_bytes) {
+    const auto failed = failures_.find({chunk->range, to->replica});
+    const uint32_t doublings = failed == failures_.end() ? 0 : std::min(failed->second, 4u);
+    patience = std::min(patience, kChunkPatienceLeast * (1 << doublings));
+  }
   for (uint32_t failures = 1;; ++failures) {
     co_await rate_.pass(chunk->bytes.size());
     const runtime::PeerId peer = store_.cluster().peer(NodeId(chunk->to.value));
     if (peer == 0) co_return unavailable("its node is unknown");
     const Result<Bytes> answer = co_await store_.rpc().call(
-        peer, Method::kSnapshot, proto::encode(*chunk), env_.executor->now() + kChunkPatience);
+        peer, Method::kSnapshot, proto::encode(*chunk), env_.executor->now() + patience);
     if (answer.ok()) break;
     MARK("range: a snapshot breaks off");
     if (!resumes || answer.status().code() != StatusCode::kUnavailable ||
