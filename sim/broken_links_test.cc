@@ -139,32 +139,33 @@ runtime::Task<void> note_end(runtime::Task<Result<Bytes>> call, bool* has_ended)
   *has_ended = true;
 }
 
-// Two relays connect nodes 0 and 1, and each of these prefers another one.
+// Nodes 2 and 4 can relay between nodes 1 and 3, and each of these prefers the next one.
 TEST_F(BrokenLinksTest, a_call_ends_when_its_answer_would_have_taken_a_way_that_broke) {
   constexpr runtime::RpcMethod kUnusedMethod = 255;
-  int ended = 0;
-  for (const size_t relay : {2, 3}) {
+  for (const uint64_t relay : {2, 4}) {
     begin(4);
-    faults.cuts.clear();
-    cut(0, 1), cut(1, 0);
+    const auto host_of = [this](uint64_t id) {
+      size_t host = 0;
+      while (cluster->node(host)->id() != NodeId(id)) ++host;
+      return host;
+    };
+    faults.cuts = {{host_of(1), host_of(3)}, {host_of(3), host_of(1)}};
     freeze();
     world->run_for(std::chrono::seconds(5));
-    node::KvNode &caller = *cluster->node(host(0)), &callee = *cluster->node(host(1));
+    node::KvNode &caller = *cluster->node(host_of(1)), &callee = *cluster->node(host_of(3));
     callee.rpc().handle(kUnusedMethod, [&callee](runtime::PeerId, Bytes) {
       return never_answer(callee.env().executor);
     });
     bool has_ended = false;
     runtime::TaskScope calls(*caller.env().executor);
-    calls.spawn(note_end(caller.rpc().call(view_of(0).peer(id(1)), kUnusedMethod, {},
+    calls.spawn(note_end(caller.rpc().call(caller.cluster().peer(callee.id()), kUnusedMethod, {},
                                            world->now() + std::chrono::minutes(1)),
                          &has_ended));
-    world->network().cut(cluster->host(host(1)), cluster->host(host(relay)));
+    world->network().cut(cluster->host(host_of(3)), cluster->host(host_of(relay)));
     world->run_for(std::chrono::seconds(3));
-    ended += has_ended;
+    EXPECT_TRUE(has_ended) << relay;
     frozen->thaw();
   }
-  // One cut breaks the way of the request, and the other that of the answer.
-  EXPECT_EQ(ended, 2);
 }
 
 TEST_F(BrokenLinksTest, a_message_in_pieces_is_relayed) {

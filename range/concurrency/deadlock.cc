@@ -22,8 +22,9 @@ struct Graph {
            LockMode other_mode) {
     if (waiter.id == other.id) return;
     if (!in_conflict(waiter_mode, other_mode)) return;
-    began[waiter.id] = waiter.began;
-    began[other.id] = other.began;
+    // The writer of an intent may come without its age.
+    began[waiter.id].forward(waiter.began);
+    began[other.id].forward(other.began);
     waits_for[waiter.id].try_emplace(other.id, Wait{waiter_mode, &key});
   }
   void remove(const TxnId& txn) {

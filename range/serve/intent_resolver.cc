@@ -1,5 +1,7 @@
 #include "range/serve/intent_resolver.h"
 
+#include <absl/cleanup/cleanup.h>
+
 #include <algorithm>
 
 #include "base/mark.h"
@@ -33,18 +35,48 @@ IntentResolver::Resolution& IntentResolver::start(const TxnId& txn, const Bytes&
 
 Task<Status> IntentResolver::wait_out(const BatchRequest& batch, Blocked blocked,
                                       runtime::CancelToken token, runtime::Instant deadline) {
+  lease_.context.note_lock_wait();
   if (blocked.by_intent) {
+    const auto wait = waits_.insert(waits_.end(), {batch.txn, blocked});
+    const absl::Cleanup leave = [this, wait] { waits_.erase(wait); };
     runtime::WaitList& resolved = meet(blocked.txn, blocked.anchor, blocked.key);
     Status s = co_await resolved.wait(token, deadline);
-    co_return s;
+    co_return wait->aborted.ok() ? s : wait->aborted;
   }
   LockTable& locks = lease_.state.locks;
   for (const TxnHeader& holder : locks.staged_holders(blocked.key, batch.txn.id))
     meet(holder.id, holder.anchor, blocked.key);
-  lease_.context.note_lock_wait();
   Status s = co_await locks.wait(blocked.key, batch.txn, blocked.mode, token, deadline,
                                  std::chrono::milliseconds(batch.lock_timeout_ms), blocked.passes);
   co_return s;
+}
+
+void IntentResolver::list_waits(std::vector<LockInfo>& out) const {
+  for (const Wait& wait : waits_) {
+    if (!wait.txn.id) continue;
+    TxnHeader writer;
+    writer.id = wait.blocked.txn;
+    // Its age decides who is the victim.
+    if (const TxnHeader* known = lease_.state.locks.header_of(writer.id))
+      writer.began = known->began;
+    out.push_back({wait.blocked.key,
+                   LockMode::kExclusive,
+                   std::move(writer),
+                   {wait.txn},
+                   {LockMode::kShared}});
+  }
+}
+
+bool IntentResolver::abort_waits(const TxnId& victim, const Status& reason) {
+  bool waited = false;
+  for (Wait& wait : waits_) {
+    if (wait.txn.id != victim) continue;
+    MARK("range: the victim of a deadlock stops waiting for an intent");
+    wait.aborted = reason;
+    waited = true;
+  }
+  if (waited) wake_all();
+  return waited;
 }
 
 void IntentResolver::intent_resolved(const TxnId& txn, const Bytes& key) {

@@ -9,6 +9,7 @@
 // whoever asked for it. A failure wakes the waiters too; they meet the intent and start again.
 #pragma once
 
+#include <list>
 #include <map>
 #include <set>
 
@@ -32,6 +33,12 @@ class IntentResolver {
   // batch stands, or the transaction of an intent, whose outcome is found out.
   runtime::Task<Status> wait_out(const BatchRequest& batch, Blocked blocked,
                                  runtime::CancelToken token, runtime::Instant deadline);
+  // The waits for intents, as if each were one for a lock. A staging may in turn wait for a lock of
+  // the reader, so the search for deadlocks needs them.
+  bool has_waiters() const { return !waits_.empty(); }
+  void list_waits(std::vector<LockInfo>& out) const;
+  // False where the transaction has none.
+  bool abort_waits(const TxnId& victim, const Status& reason);
   // Called when a batch that did this has been applied.
   void intent_resolved(const TxnId& txn, const Bytes& key);
   void runs_resolved(const TxnId& txn);
@@ -56,6 +63,12 @@ class IntentResolver {
     runtime::CancelSource cancel;
   };
 
+  struct Wait {
+    const TxnHeader& txn;
+    const Blocked& blocked;
+    Status aborted = {};
+  };
+
   Resolution& start(const TxnId& txn, const Bytes& anchor, const Bytes& key);
   runtime::Task<void> resolve(TxnId txn, Resolution* resolution);
   runtime::Task<bool> resolve_once(TxnId txn, const Resolution* resolution);
@@ -70,6 +83,7 @@ class IntentResolver {
   ConflictResolver& conflicts_;
   Bytes sweep_from_;                         // where the next sweep goes on; empty: from the start
   std::map<TxnId, Resolution> resolutions_;  // each is erased by its own task
+  std::list<Wait> waits_;
   runtime::TaskScope tasks_;
 };
 

@@ -120,8 +120,14 @@ class LeaseholderImpl final : public Leaseholder {
   Status import_locks(BytesView blob) override;
   bool can_export_locks() const override { return lease_.state.locks.exports_all(); }
   std::vector<LockInfo> locks() const override { return lease_.state.locks.list(); }
-  std::vector<LockInfo> contended_locks() const override { return lease_.state.locks.list(true); }
-  bool has_lock_waiters() const override { return lease_.state.locks.has_waiters(); }
+  std::vector<LockInfo> contended_locks() const override {
+    std::vector<LockInfo> out = lease_.state.locks.list(true);
+    intents_.list_waits(out);
+    return out;
+  }
+  bool has_lock_waiters() const override {
+    return lease_.state.locks.has_waiters() || intents_.has_waiters();
+  }
   std::vector<LockUse> lock_uses(const LockQuery& q) const override {
     return lease_.state.locks.uses(q);
   }
@@ -130,7 +136,8 @@ class LeaseholderImpl final : public Leaseholder {
             lease_.state.runs.size()};
   }
   bool abort_waits(TxnId victim, Status reason) override {
-    return lease_.state.locks.abort_waits(victim, reason);
+    const bool for_intent = intents_.abort_waits(victim, reason);
+    return lease_.state.locks.abort_waits(victim, reason) || for_intent;
   }
   std::vector<TxnHeader> lock_holders() const override { return lease_.state.locks.holders(); }
   void drop_locks(TxnId txn) override;

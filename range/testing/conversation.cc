@@ -5,6 +5,7 @@
 
 #include <cstdlib>
 
+#include "range/concurrency/deadlock.h"
 #include "range/eval/records.h"
 #include "range/guess.h"
 
@@ -195,6 +196,14 @@ bool Conversation::change_world(const Script& c) {
     for (size_t i = 0; i < ranges_->size(); ++i)
       ranges_->leaseholder(i).abort_waits(
           txn(c).header.id, aborted("deadlock detected", sqlstate::kDeadlockDetected));
+  } else if (c.name == "deadlocks") {
+    std::vector<LockInfo> locks;
+    for (size_t i = 0; i < ranges_->size(); ++i)
+      std::ranges::move(ranges_->leaseholder(i).contended_locks(), std::back_inserter(locks));
+    for (const Deadlock& deadlock : find_deadlocks(locks)) {
+      for (size_t i = 0; i < ranges_->size(); ++i)
+        ranges_->leaseholder(i).abort_waits(deadlock.victim(), deadlock.error());
+    }
   } else if (c.name == "space") {
     const std::string left = c.get("left");
     for (size_t i = 0; i < ranges_->size(); ++i) {

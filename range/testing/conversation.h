@@ -16,7 +16,7 @@
 //   end TXN commit|abort at=TS attempt=N      resolve TXN keys=(a) [commit=TS]
 //   push TXN key=a      query TXN key=a ts=9      unlock TXN [key=]      gc threshold= mark=
 //   split at=m          lease range=0 [hand_over]  pause/resume range=0   fail range=0 [ambiguous]
-//   dead node=3         cancel NAME               victim TXN             full / space
+//   dead node=3         cancel NAME               victim TXN / deadlocks full / space
 //   advance ms=100      locks                     state                  collect
 //
 // Every request tells at once what it was answered, or that it waits; answers that come later stand
