@@ -45,6 +45,8 @@ namespace {
 
 constexpr int kRepeatMax = 255;    // PostgreSQL's bound of a count in {}
 constexpr int kNestingMax = 1000;  // groups inside each other
+// Ten times the nodes of the largest automaton. A tree is freed in one step, so it must stay small.
+constexpr size_t kTreeNodesMax = 200'000;
 constexpr std::string_view kBadEscape = "invalid escape \\ sequence",
                            kBadBrackets = "brackets [] not balanced",
                            kBadParentheses = "parentheses () not balanced",
@@ -504,7 +506,8 @@ class Parser {
   using Node = RegexNode;
   using NewNode = std::unique_ptr<Node>;
 
-  static NewNode make(Node::Kind kind) {
+  NewNode make(Node::Kind kind) {
+    if (++nodes_ > kTreeNodesMax) lexer_.fail(kTooComplex);
     auto n = std::make_unique<Node>();
     n->kind = kind;
     return n;
@@ -799,6 +802,7 @@ class Parser {
   }
 
   RegexTree tree_;
+  size_t nodes_ = 0;
   Lexer lexer_;
   const RegexOptions& options_;
   std::vector<const Node*> closed_ = {nullptr};  // by number, the groups that may be referred to

@@ -93,6 +93,14 @@ TEST(Regex, what_it_cannot_do_is_refused_by_name) {
   }
 }
 
+TEST(Regex, a_huge_pattern_is_refused_before_its_tree_is_built) {
+  std::string pattern;
+  for (int i = 0; i < 500'000; ++i) pattern += "(a)|";
+  RegexOptions options;
+  EXPECT_EQ(parse_regex(pattern, &options).status().sqlstate(),
+            sqlstate::kInvalidRegularExpression);
+}
+
 TEST(Regex, patterns_that_grow_beyond_all_bounds_are_errors) {
   const std::string deep = std::string(100'000, '(') + std::string(100'000, ')');
   std::string wide;
