@@ -97,6 +97,8 @@ Task<Result<StoredQueue>> read_queue(txn::Transaction* txn, LockName name, txn::
   CO_ASSIGN_OR_RETURN(out.claims, value_in<Queue>(row, 0));
   const size_t stored = out.claims.size();
   std::map<LeaseId, bool> expired;
+  // A locked row may be newer than the snapshot, and so may the leases of its claims.
+  if (stored > 0) txn->begin_statement();
   CO_RETURN_IF_ERROR(co_await drop_expired(txn, &out.claims, &expired));
   out.had_expired = out.claims.size() < stored;
   co_return std::move(out);

@@ -60,7 +60,11 @@ Result<TicketPtr> NodeLocks::new_ticket(LockName name, bool shared, uint64_t ses
 }
 
 Task<Result<bool>> NodeLocks::run_step(TicketPtr ticket, Step step, CancelToken cancel) {
-  auto txn = client_.begin({});
+  // The write is checked against the row's version, and a lease that was read as expired stays so. At
+  // SERIALIZABLE the renewals of other leases could fail a step again and again.
+  txn::TxnOptions options;
+  options.isolation = txn::Isolation::kReadCommitted;
+  auto txn = client_.begin(options);
   txn->begin_statement();
   txn->set_cancel(cancel);
   const auto lock = step == Step::kPoll ? txn::LockMode::kNone : txn::LockMode::kExclusive;
