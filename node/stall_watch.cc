@@ -9,7 +9,7 @@ namespace quorate::node {
 namespace {
 
 constexpr runtime::Duration kStallLook = std::chrono::milliseconds(50);
-// A timer that is later than this has met a stall, and not just other work.
+// A timer that is later than this has met a stall.
 constexpr runtime::Duration kStallLeast = std::chrono::milliseconds(150);
 // One pause never makes a stalling node, however long it is.
 constexpr runtime::Duration kStallCountedMost = std::chrono::seconds(1);
@@ -26,12 +26,18 @@ runtime::Task<void> watch_stalls(KvNode* node, std::function<void()> on_stalling
   Counter& paused = env.metrics->counter(
       "quorate_pause_milliseconds_total",
       "Time by which the storage thread was late because it was stopped, starved or blocked");
+  const auto& measure = node->options().upkeep.placement.processor_time;
+  const auto worked = [&measure] { return measure ? measure() : runtime::Duration(0); };
   runtime::Duration debt{0};
   for (;;) {
     const runtime::Instant due = env.executor->now() + kStallLook;
+    const runtime::Duration worked_before = worked();
     const Status slept = co_await runtime::sleep_until(*env.executor, due);
     if (!slept.ok()) co_return;
-    const runtime::Duration late = env.executor->now() - due;
+    // Too much work is no stall. It would follow the lease to the next node, and never be split.
+    const runtime::Duration late =
+        env.executor->now() - due -
+        std::max(worked() - worked_before - kStallLook, runtime::Duration(0));
     if (late >= kStallLeast) paused.add(late / std::chrono::milliseconds(1));
     debt += late >= kStallLeast ? std::min(late, kStallCountedMost) : -kStallLook;
     debt = std::clamp(debt, runtime::Duration(0), kStallDebtMost);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/limits.h"
+#include "range/wire/rpc_methods.h"
 #include "sim/frozen_faults.h"
 #include "sim/testing/cluster_fixture.h"
 #include "sql/catalog/catalog_manager.h"
@@ -141,7 +142,7 @@ runtime::Task<void> note_end(runtime::Task<Result<Bytes>> call, bool* has_ended)
 
 // Nodes 2 and 4 can relay between nodes 1 and 3, and each of these prefers the next one.
 TEST_F(BrokenLinksTest, a_call_ends_when_its_answer_would_have_taken_a_way_that_broke) {
-  constexpr runtime::RpcMethod kUnusedMethod = 255;
+  constexpr auto kUnusedMethod = range::Method::kDebugFile;  // these nodes have no handler for it
   for (const uint64_t relay : {2, 4}) {
     begin(4);
     const auto host_of = [this](uint64_t id) {

@@ -242,7 +242,8 @@ TEST_F(MergeTest, the_allocator_gathers_quiet_ranges_and_leaves_a_pinned_border)
   world->run_for(seconds(60));
   EXPECT_EQ(ranges(), 13u);
   EXPECT_GT(store(5).replicas().size(), 3u);
-  world->run_for(seconds(60));
+  // The merges change the balance. If that moves the allocator, it begins the wait again.
+  world->run_for(seconds(60 + 90));
   expect_settled(4, "first");
   EXPECT_EQ(unbalanced(*cluster), "");
 }

@@ -211,9 +211,10 @@ class ReplacementTest : public ClusterFixture {
 TEST_F(ReplacementTest, a_wiped_node_comes_back_as_a_new_one_and_takes_the_old_ones_place) {
   form(21, 3, std::chrono::minutes(5));
   put(0, "before");
+  const NodeId wiped = cluster->node(1)->id();
   cluster->wipe(1);
   cluster->start(1);
-  ASSERT_TRUE(wait_without(NodeId(2), std::chrono::seconds(60)));
+  ASSERT_TRUE(wait_without(wiped, std::chrono::seconds(60)));
   ASSERT_EQ(cluster->wait_healthy(std::chrono::seconds(60)), "");
   EXPECT_EQ(cluster->node(1)->id(), NodeId(4));
   EXPECT_EQ(count(1, "before"), kRows);

@@ -140,6 +140,7 @@ TEST_F(Signals, a_lost_table_is_counted_and_its_drop_frees_the_backups) {
   run("CREATE TABLE cache (id int PRIMARY KEY) TABLESPACE one; INSERT INTO cache VALUES (1)");
   const std::string of_cache = " FROM quorate.ranges WHERE range_id = quorate.range_of('cache', 1)";
   for (int i = 0; i < 30 && run("SELECT cardinality(replicas)" + of_cache) != "1"; ++i) pass(1);
+  pass(5);  // the allocator's own range may move now, which would cancel a move by hand
   const std::string victim = std::to_string(cluster->node(3)->id().value);
   run("SELECT quorate.move_replica(range_id, replicas[1], " + victim + ")" + of_cache +
       " AND replicas[1] <> " + victim);

@@ -283,7 +283,7 @@ runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp un
   const Timestamp cap = clock_.now().add_micros(micros(longest_promise()));
   promise = {epoch, std::max(new_epoch ? Timestamp() : promise.until, std::min(until, cap)), false};
   stage_promise(from, promise);
-  if (!new_epoch && peers_.size() > kPeersSyncedSingly) {
+  if (!new_epoch && promises_.size() > kPeersSyncedSingly) {
     const runtime::Duration into_step = env_.executor->now().since_start % options_.step;
     (void)co_await runtime::sleep_for(*env_.executor, options_.step - into_step);
   }
