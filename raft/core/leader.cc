@@ -39,7 +39,7 @@ LogIndex Raft::append_own(EntryType type, Payload payload) {
   uncommitted_bytes_ += entries.front().bytes();
   const LogIndex index = entries.front().index;
   log_.append(std::move(entries));
-  append_due_ = true;
+  append_due_ = appended_in_tick_ = true;
   if (config_.planted.has<"count_self_unsynced">()) {
     progress_.at(config_.self).acknowledged(index);
     advance_commit();
@@ -276,6 +276,7 @@ void Raft::on_append_answer(const Message& m) {
       pr.window.free_to(m.index);
       break;
   }
+  pr.advanced |= news;
   if (news) rank_answer(m.from, m.index);
   advance_commit();
   send_or_pace(m.from, pr);
@@ -420,13 +421,18 @@ void Raft::tick_leader() {
   }
   if (!leads()) return;
   leave_joint_if_due();
-  if (++commit_untold_ticks_ >= config_.commit_ticks) flush_commit();
-  if (++heartbeat_elapsed_ < config_.heartbeat_ticks) return;
-  heartbeat_elapsed_ = 0;
-  for (auto& [id, pr] : progress_) {
-    if (id == config_.self) continue;
-    if (!settled(id, pr) || !reads_.empty()) send_heartbeat(id, pr, reads_.newest());
+  // While entries keep coming, they carry the commit index and stand for heartbeats.
+  const bool is_written = std::exchange(appended_in_tick_, false);
+  if (++heartbeat_elapsed_ >= config_.heartbeat_ticks) {
+    heartbeat_elapsed_ = 0;
+    for (auto& [id, pr] : progress_) {
+      if (id == config_.self) continue;
+      const bool keeps_up = std::exchange(pr.advanced, false) && is_written;
+      if (!(keeps_up || settled(id, pr)) || !reads_.empty())
+        send_heartbeat(id, pr, reads_.newest());
+    }
   }
+  if (++commit_untold_ticks_ >= config_.commit_ticks && !is_written) flush_commit();
 }
 
 }  // namespace quorate::raft

@@ -53,6 +53,7 @@ struct Progress {
   LogIndex known_commit;       // the greatest that it has confirmed
   StoreEpoch accepted_epoch;   // bound to us in this term under this epoch; zero: not bound
   bool recent_active = false;  // answered since the last election timeout
+  bool advanced = false;       // acknowledged new entries since the last round of heartbeats
   bool paced = false;          // entries wait for the end of the pacer's period
   bool behind = false;         // the last sending left entries over: it is not paced
   InflightWindow window;

@@ -160,7 +160,7 @@ class Raft {
   // Whether a follower's entries wait for the end of the pacer's period, and that end.
   bool paces() const;
   void end_pacing();
-  // Sends the commit index to followers that no append has told; tick() does it after commit_ticks.
+  // Sends the commit index to followers that no append has told. tick() does it once writes pause.
   void flush_commit();
   // Entries that a follower waits for were brought from the disk.
   void append_again() { append_due_ = leads(); }
@@ -326,6 +326,7 @@ class Raft {
   std::map<ReplicaId, Progress> progress_;  // every member, this replica included
   uint32_t heartbeat_elapsed_ = 0;
   uint32_t commit_untold_ticks_ = 0;
+  bool appended_in_tick_ = false;
   uint32_t unsupported_ticks_ = 0;
   size_t uncommitted_bytes_ = 0;
   bool apply_held_ = false;
