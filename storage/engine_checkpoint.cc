@@ -197,7 +197,7 @@ runtime::Task<Result<size_t>> EngineImpl::write_part(std::shared_ptr<CheckpointI
   for (const auto& sweep : output->sweeps) thresholds_.swept(sweep);
   if (input->seal) {
     for (auto [range, index] : input->memtable->applied) checkpointed_[range] = index;
-    log_->checkpointed(*input->seal, input->memtable->applied);
+    log_->checkpointed(*input->seal, input->memtable->applied.ordered());
   }
   input->memtable.reset();
   co_return output->history_written;

@@ -64,7 +64,7 @@ runtime::Task<Status> EngineImpl::open() {
   CO_RETURN_IF_ERROR(co_await check_format(fresh));
   renew_readers();
   CO_RETURN_IF_ERROR(load_checkpoint(*reader_, state));
-  applied_ = checkpointed_ = state.log.applied;
+  applied_.assign(checkpointed_ = state.log.applied);
   buckets_ = std::move(state.buckets);
   LogOptions log_options;
   log_options.directory = options_.directory + "/log";

@@ -163,7 +163,8 @@ class EngineImpl : public Engine {
   WriteSizes write_sizes_;  // of the active memtable
   uint64_t sequence_ = 0;
   DeadSpans dead_{options_.dead_span_rows};
-  std::map<RangeId, LogIndex> applied_, checkpointed_;
+  IndexedMap<RangeId, LogIndex> applied_;
+  std::map<RangeId, LogIndex> checkpointed_;
   GcThresholds thresholds_;
   // While a part of a checkpoint reads thresholds_: what is to be raised after it.
   std::optional<std::vector<std::pair<KeySpan, Timestamp>>> raises_;

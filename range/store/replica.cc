@@ -422,6 +422,7 @@ void Replica::apply_command(const raft::Entry& entry, const std::shared_ptr<cons
     auto viewed = view_command(encoded);
     CHECK_MSG(viewed.ok(), "an applied command is damaged or needs a newer release");
     v = std::move(*viewed);
+    applied_bytes_ += encoded.size();
     clock().forward(v.command.clock);
     if (!std::holds_alternative<GcTrigger>(v.command.trigger))
       last_written_.forward(v.command.clock);

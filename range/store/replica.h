@@ -50,6 +50,8 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   LogIndex changed_at() const { return changed_at_; }
   // For the leaseholder: no row here was written much later than this, by the clocks' bound.
   Timestamp last_written() const { return std::max(last_written_, lease_start_); }
+  // Of the commands that this object has applied.
+  uint64_t applied_bytes() const { return applied_bytes_; }
   const raft::Group& group() const { return *group_; }
   raft::Group& group() { return *group_; }
   const raft::ConfState& conf() const { return group_->core().conf(); }
@@ -152,6 +154,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   LogIndex changed_at_;
   Term change_term_;  // of the newest change of span or members proposed here, and its index
   LogIndex change_index_;
+  uint64_t applied_bytes_ = 0;
   Timestamp last_written_;  // the clock of the newest applied command that was no collection
   Timestamp lease_start_;
   Term lease_term_;

@@ -256,8 +256,15 @@ bool Upkeep::too_large(const Replica& replica) {
 bool Upkeep::has_grown_too_large(const Replica& replica, RangeState& state) {
   const std::pair now{replica.applied(), store_.engine().checkpointed_index(replica.range())};
   if (now == state.small_at) return false;
+  // Measuring takes as long as many writes. So it waits until they pause, or could have mattered.
+  constexpr uint64_t kMeasurementsForASplit = 256;
+  const uint64_t written = replica.applied_bytes() - state.small_after_bytes;
+  if (now.first != state.applied && now.second == state.small_at.second && state.bytes > 0 &&
+      written < options_.split_bytes / kMeasurementsForASplit)
+    return false;
   if (too_large(replica)) return true;
   state.small_at = now;
+  state.small_after_bytes = replica.applied_bytes();
   return false;
 }
 

@@ -81,6 +81,7 @@ class Upkeep {
     std::optional<runtime::Instant> next_collection;
     uint64_t collected_in = 0;               // lives() at the last collection
     std::pair<LogIndex, LogIndex> small_at;  // applied and checkpointed, when it was found small
+    uint64_t small_after_bytes = 0;          // Replica::applied_bytes() then
     uint64_t bytes = 0;                      // as it was last measured
     LogIndex applied;                        // at the last step
     runtime::Instant lease_moved;

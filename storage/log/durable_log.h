@@ -17,6 +17,8 @@
 // entry kept some 64 bytes of index.
 #pragma once
 
+#include <absl/container/flat_hash_set.h>
+
 #include <set>
 
 #include "base/indexed_map.h"
@@ -165,7 +167,7 @@ class DurableLog : public LogStore {
   IndexedMap<RangeId, LogGroup> groups_;
   std::map<Bytes, Bytes> locals_;
   std::map<RangeId, DamagedReplica> damaged_;
-  std::set<RangeId> dirty_groups_;  // since the last changes_for_checkpoint()
+  absl::flat_hash_set<RangeId> dirty_groups_;  // since the last changes_for_checkpoint()
   std::set<Bytes> dirty_locals_;
   std::map<RangeId, LogIndex> held_after_;
   RangeId holder_;  // for which the oldest segment last stayed

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/indexed_map.h"
 #include "base/shared.h"
 #include "base/timestamp.h"
 #include "storage/memtable/row_order.h"
@@ -72,7 +73,7 @@ class Memtable {
   Estimate estimate(Keyspace keyspace, const KeySpan& span) const;
 
   // Ranges that were applied to, and how far.
-  std::map<RangeId, LogIndex> applied;
+  IndexedMap<RangeId, LogIndex> applied;
 
  private:
   static constexpr size_t kIndexes = std::size(kKeyspaces);
