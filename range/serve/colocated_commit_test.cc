@@ -45,12 +45,14 @@ class ColocatedCommitTest : public ::testing::Test {
     const RowSet& rows = std::get<GetResponse>((*answer)->responses.at(0)).rows;
     return rows.present(0) ? std::string(rows.value(0)) : "absent";
   }
-  size_t part_records() {
-    return static_cast<size_t>(std::ranges::count_if(
-        ranges_.engine().plains(storage::Keyspace::kRange), [](const auto& record) {
-          return record.first[sizeof(uint64_t)] == static_cast<char>(keys::RangeRecord::kPart);
-        }));
+  std::vector<Bytes> part_record_keys() {
+    std::vector<Bytes> found;
+    for (const auto& [key, value] : ranges_.engine().plains(storage::Keyspace::kRange))
+      if (key[sizeof(uint64_t)] == static_cast<char>(keys::RangeRecord::kPart))
+        found.push_back(key);
+    return found;
   }
+  size_t part_records() { return part_record_keys().size(); }
   void pass(runtime::Duration time) { ranges_.world().run_for(time); }
   // The range's entry is not committed in its term.
   void lose_part(size_t range) {
@@ -116,6 +118,24 @@ TEST_F(ColocatedCommitTest, an_applied_part_is_hidden_and_undone_if_another_is_l
   EXPECT_EQ(answer->value().error.code(), StatusCode::kAmbiguous);
   EXPECT_EQ(read("a") + read("m"), "oldabsent");
   EXPECT_EQ(commit()->value().error.sqlstate(), sqlstate::kSerializationFailure);
+  EXPECT_EQ(part_records(), 0u);
+}
+
+TEST_F(ColocatedCommitTest, a_record_under_the_key_of_a_spent_one_is_decided_like_any_other) {
+  const Timestamp first = std::get<CommitResponse>(commit()->value().responses.at(0)).commit_ts;
+  const std::vector<Bytes> keys = part_record_keys();
+  batch_.txn.id = {1, 2};
+  batch_.txn.read_ts = commit_.attempt = ranges_.clock().now();
+  commit_.writes = {{"a", false, "newer", kAllColumns, first}};
+  commit_.others[0].writes = {{"m", false, "newer", kAllColumns, first}};
+  ranges_.replica(1).paused = true;
+  commit();
+  ASSERT_EQ(ranges_.replica(0).applied.size(), 2u);
+  EXPECT_EQ(part_record_keys(), keys);
+  ranges_.change_lease(0);
+  lose_part(1);
+  EXPECT_EQ(read("a") + read("m"), "newnew");
+  pass(milliseconds(1'000));
   EXPECT_EQ(part_records(), 0u);
 }
 

@@ -59,11 +59,11 @@ Bytes encode_part_body(BytesView anchor, std::span<const RowWrite> writes,
   return out;
 }
 
-void write_part_record(RangeId range, Term term, Timestamp stamp, BytesView record,
+void write_part_record(RangeId range, Term term, Timestamp stamp, BytesView key, BytesView record,
                        storage::WriteBatch& out) {
   constexpr size_t kBesideRecordBytes = 64;
   out.reserve_more(record.size() + kBesideRecordBytes);
-  out.put(Keyspace::kRange, keys::part_record_key(range, stamp), record);
+  out.put(Keyspace::kRange, key, record);
   out.put(Keyspace::kRange, keys::newest_part_key(range, term), encode(stamp));
 }
 
@@ -83,7 +83,7 @@ Status CommitParts::load() {
     MARK("range: a lease begins with a part in doubt");
     Latches::Guard guard = lease_.latches.enqueue(latches_of(record), record.txn);
     if (lease_.planted.has<"part_unlatched">()) guard.release();
-    decide(std::move(record), std::move(guard));
+    decide(Bytes(it->key()), std::move(record), std::move(guard));
   }
   return it->status();
 }
@@ -98,9 +98,21 @@ Evaluation CommitParts::evaluation(const TxnHeader& txn) {
           .read_ts = txn.read_ts};
 }
 
-void CommitParts::committed(Timestamp stamp) {
+// To overwrite a spent record costs each replica much less than to remove it and add another.
+Bytes CommitParts::take_record_key(Timestamp stamp) {
+  std::vector<Bytes>& spent = lease_.state.spent_parts;
+  if (lease_.planted.has<"part_key_shared">()) stamp = Timestamp();
+  if (spent.empty() || !lease_.context.is_active(kReusedPartKeys))
+    return keys::part_record_key(lease_.context.descriptor().id, stamp);
+  MARK("range: a part's record overwrites a spent one");
+  Bytes key = std::move(spent.back());
+  spent.pop_back();
+  return key;
+}
+
+void CommitParts::spend(Bytes key) {
   if (lease_.closed) return;
-  lease_.state.spent_parts.push_back(keys::part_record_key(lease_.context.descriptor().id, stamp));
+  lease_.state.spent_parts.push_back(std::move(key));
   if (!std::exchange(removing_, true)) tasks_.spawn(remove_spent_later());
 }
 
@@ -114,26 +126,26 @@ Task<void> CommitParts::remove_spent_later() {
   (void)co_await propose(writes);  // else the next lease decides them again
 }
 
-void CommitParts::decide(PartRecord record, Latches::Guard guard) {
+void CommitParts::decide(Bytes key, PartRecord record, Latches::Guard guard) {
   CHECK_RULE("all-parts", lease_.planted, guard.valid());
   if (guard.valid()) guard.keep_if_dropped();
   guard.forget_batch();
   if (lease_.closed) return;
   ++undecided_;
-  tasks_.spawn(settle(std::move(record), std::move(guard)));
+  tasks_.spawn(settle(std::move(key), std::move(record), std::move(guard)));
 }
 
 // It need not wait for `guard`: only records of committed parts can be ahead of it.
-Task<void> CommitParts::settle(PartRecord record, Latches::Guard guard) {
+Task<void> CommitParts::settle(Bytes key, PartRecord record, Latches::Guard guard) {
   for (auto pause = kAskPauseFirst; !lease_.closed; pause = std::min(2 * pause, kAskPauseMost)) {
     const Result<bool> whole = co_await all_applied(record);
     if (lease_.closed) break;
     Status ended = whole.status();
     if (whole.ok() && !*whole && !lease_.planted.has<"part_never_undone">()) {
-      ended = co_await undo(record);
+      ended = co_await undo(key, record);
     } else if (whole.ok()) {
       MARK("range: a part in doubt is committed");
-      committed(record.stamp);
+      spend(key);
     }
     if (ended.ok()) {
       guard.release();
@@ -163,7 +175,7 @@ Task<Result<bool>> CommitParts::all_applied(const PartRecord& record) {
 }
 
 // The rows before are still there: no collection has passed the latches since the part was written.
-Task<Status> CommitParts::undo(const PartRecord& record) {
+Task<Status> CommitParts::undo(const Bytes& record_key, const PartRecord& record) {
   MARK("range: a part in doubt is undone");
   storage::WriteBatch writes;
   {
@@ -185,8 +197,7 @@ Task<Status> CommitParts::undo(const PartRecord& record) {
     aborted.attempt = aborted.heartbeat = record.stamp;
     writes.put(Keyspace::kTxnRecord, txn_record_key(record.anchor, record.txn), encode(aborted));
   }
-  writes.remove(Keyspace::kRange,
-                keys::part_record_key(lease_.context.descriptor().id, record.stamp));
+  writes.remove(Keyspace::kRange, record_key);
   co_return co_await propose(writes);
 }
 

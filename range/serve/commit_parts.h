@@ -1,7 +1,7 @@
 // A leaseholder's side of colocated commits (range/serve/one_phase_commit.h).
 //
 // A part's entry writes its versions at once, and a PartRecord. Normally all parts are applied and
-// the range's next entry removes the record. If a lease ends first, the record is in doubt. Its rows
+// the range's next entry removes or overwrites the record. If a lease ends first, the record is in doubt. Its rows
 // stay latched while the other ranges are asked whether they have applied their parts:
 //
 //     all have    the record is removed
@@ -16,6 +16,9 @@
 #include "range/serve/leaseholder.h"
 
 namespace quorate::range {
+
+inline constexpr Feature kReusedPartKeys{Version::kFifthRelease,
+                                         "part records under the keys of earlier ones"};
 
 class CommitParts {
  public:
@@ -35,16 +38,18 @@ class CommitParts {
 
   Lease& lease() { return lease_; }
   Evaluation evaluation(const TxnHeader& txn);
-  // All parts of the commit with this stamp are applied.
-  void committed(Timestamp stamp);
+  // The key for the record of a part that is about to be proposed. Give it back by spend() or decide().
+  Bytes take_record_key(Timestamp stamp);
+  // Nobody needs the record under this key: all parts of its commit are applied, or none was proposed.
+  void spend(Bytes key);
   // This part is applied, and others may not be. `guard` holds its rows.
-  void decide(PartRecord record, Latches::Guard guard);
+  void decide(Bytes key, PartRecord record, Latches::Guard guard);
 
  private:
   Status load();
-  runtime::Task<void> settle(PartRecord record, Latches::Guard guard);
+  runtime::Task<void> settle(Bytes key, PartRecord record, Latches::Guard guard);
   runtime::Task<Result<bool>> all_applied(const PartRecord& record);
-  runtime::Task<Status> undo(const PartRecord& record);
+  runtime::Task<Status> undo(const Bytes& record_key, const PartRecord& record);
   runtime::Task<void> remove_spent_later();
   runtime::Task<Status> propose(storage::WriteBatch& writes);
 
@@ -67,7 +72,7 @@ Bytes encode_part_head(const TxnId& txn, Timestamp commit_ts, Timestamp stamp);
 Bytes encode_part_body(BytesView anchor, std::span<const RowWrite> writes,
                        std::span<const OtherPart> others);
 // The encoded record and its stamp, into the entry of a part.
-void write_part_record(RangeId range, Term term, Timestamp stamp, BytesView record,
+void write_part_record(RangeId range, Term term, Timestamp stamp, BytesView key, BytesView record,
                        storage::WriteBatch& out);
 
 }  // namespace quorate::range

@@ -272,13 +272,14 @@ void OnePhaseCommit::stamp_parts() {
   for (Part& part : parts_)
     if (part.is_written()) part.traced = trace_.proposes(part.lease().context);
   if (written_ == 1) return;
-  stamp_ = parts_[0].lease().context.clock().now();
-  const Bytes head = encode_part_head(batch_->txn.id, ts_, stamp_);
+  const Timestamp stamp = parts_[0].lease().context.clock().now();
+  const Bytes head = encode_part_head(batch_->txn.id, ts_, stamp);
   for (Part& part : parts_) {
     if (!part.is_written()) continue;
     part.record.insert(0, head);
-    write_part_record(part.lease().context.descriptor().id, part.term, stamp_, part.record,
-                      part.writes);
+    part.record_key = part.range->take_record_key(stamp);
+    write_part_record(part.lease().context.descriptor().id, part.term, stamp, part.record_key,
+                      part.record, part.writes);
   }
 }
 
@@ -317,7 +318,13 @@ void OnePhaseCommit::finish() {
   }
 }
 
+void OnePhaseCommit::spend_records() {
+  for (Part& part : parts_)
+    if (!part.record_key.empty()) part.range->spend(std::exchange(part.record_key, {}));
+}
+
 void OnePhaseCommit::finish_unwritten(Status reason) {
+  spend_records();
   Lease& lease = parts_[0].lease();
   if (is_colocated() || lease.closed) return redirect(lease.successor);
   const LeaseView view = lease.context.lease(ts_);
@@ -330,9 +337,7 @@ void OnePhaseCommit::finish_applied() {
   RangeState& anchor = parts_[0].lease().state;
   if (released_early_) anchor.proposed.remove(*batch_);
   if (!spent_record_.empty()) anchor.spent_records.push_back(std::move(spent_record_));
-  for (Part& part : parts_) {
-    if (!part.record.empty()) part.range->committed(stamp_);
-  }
+  spend_records();
   unlock();
 }
 
@@ -352,7 +357,7 @@ void OnePhaseCommit::finish_failed() {
     if (!part.applied.ok()) continue;
     PartRecord record;
     CHECK(decode(part.record, record).ok());
-    part.range->decide(std::move(record), std::move(kept));
+    part.range->decide(std::move(part.record_key), std::move(record), std::move(kept));
   }
   fail(ambiguous("a commit may have happened: " + failure.message()));
 }

@@ -40,7 +40,8 @@ class OnePhaseCommit {
     Term term = {};  // of the lease under which it was evaluated
     Latches::Guard guard = {};
     storage::WriteBatch writes = {};
-    Bytes record = {};    // its encoded PartRecord, if other ranges are written too
+    Bytes record = {};  // its encoded PartRecord, if other ranges are written too
+    Bytes record_key = {};
     uint64_t traced = 0;  // as of BatchTrace::proposes()
     Status applied = {};  // as of ReplicaContext::propose()
 
@@ -97,6 +98,7 @@ class OnePhaseCommit {
   Evaluated refuse(Evaluation& e, Verdict verdict);
   Evaluated encode(Evaluations& evals);
   void unlock();
+  void spend_records();
   void finish_applied();
   void finish_failed();
   void finish_unwritten(Status reason);
@@ -105,7 +107,7 @@ class OnePhaseCommit {
   const CommitRequest& request_;
   absl::InlinedVector<Part, 1> parts_;
   size_t written_ = 0;
-  Timestamp ts_, stamp_;
+  Timestamp ts_;
   Bytes spent_record_;
   std::unique_ptr<Blocked> blocked_;
   bool proposed_ = false, ends_locks_ = false, released_early_ = false;
