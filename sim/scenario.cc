@@ -5,6 +5,7 @@
 #include "check/index_beside_writers.h"
 #include "check/sql_workload.h"
 #include "check/workloads/sql_migrate.h"
+#include "check/workloads/sql_slices.h"
 #include "runtime/sim/sim_fault_points.h"
 #include "sim/checkers/borders.h"
 #include "sim/checkers/policies.h"
@@ -195,6 +196,11 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   Random idle = copy.fork("idle");
   if (idle.chance(0.3)) n.upkeep.idle_ranges_a_step = 2 + idle.below(4);
   draw_placement(copy.fork("placement"), o);
+  // Its tenants are to be learned and placed several times in a run.
+  if (workload.name() == check::SqlSlices::kName) {
+    n.upkeep.placement.round = ms(500 + copy.fork("slices").below(500));
+    n.upkeep.placement.request_cost = ms(10);
+  }
   o.has_own_policies |= options.often == "policy";
   Random witnesses = copy.fork("witnesses");
   if (witnesses.chance(0.2) || options.often == "witness") {
@@ -375,7 +381,7 @@ void Scenario::phase(std::string what) {
 // Every node that serves has its sessions.
 void Scenario::serve() {
   if (clients_ != nullptr) {
-    const size_t sessions = 3 + random_.below(6);
+    const size_t sessions = (sql_->name() == check::SqlSlices::kName ? 12 : 3) + random_.below(6);
     for (size_t s = 0; s < sessions; ++s) {
       const uint64_t seed = random_.next();
       if (s < options_.sessions_max) clients_->spawn(sql_->session(seed));

@@ -363,7 +363,11 @@ std::optional<int64_t> TransactionImpl::row_id_in_lane(TableId table, IndexId in
   const Bytes& anchor = channel_.header.anchor;
   const range::RangeDescriptor* const range = anchor.empty() ? nullptr : sender.cached(anchor);
   const NodeId holder = range != nullptr ? sender.likely_leaseholder(range->id) : NodeId();
-  return lanes->next_id(holder ? holder : sender.node(), sender.node(), sender.clock().now());
+  MARK("txn: a row id is drawn from a lane");
+  const int64_t id =
+      lanes->next_id(holder ? holder : sender.node(), sender.node(), sender.clock().now());
+  constexpr int64_t kLowBits = 0xfff;
+  return channel_.node().options.bugs.has<"lane_ids_repeat">() ? id & ~kLowBits : id;
 }
 
 std::pair<Bytes, Bytes> TransactionImpl::taken() const {

@@ -29,6 +29,7 @@
 #include "check/workloads/sql_schema.h"
 #include "check/workloads/sql_sequence.h"
 #include "check/workloads/sql_skew.h"
+#include "check/workloads/sql_slices.h"
 #include "check/workloads/sql_snapshots.h"
 #include "check/workloads/sql_stale.h"
 #include "check/workloads/sql_tables.h"
@@ -121,6 +122,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-recipes", make_workload<SqlRecipes>},
       {"sql-workers", make_workload<SqlWorkers>},
       {"sql-holders", make_workload<SqlHolders>},
+      {SqlSlices::kName, make_workload<SqlSlices>},
       {"sql-memory", make_short_of_memory},
   };
   return kKinds;
