@@ -475,5 +475,24 @@ TEST_F(BusyRow, a_statement_holds_no_lock_while_it_pauses) {
   EXPECT_LT(longest_write, std::chrono::milliseconds(50));
 }
 
+TEST_F(RoundTrips, a_large_copy_asks_only_for_the_keys_of_its_first_rows) {
+  connect(1);
+  // The row in line `repeats` has the key of the first line.
+  const auto copy = [&](int first, int rows, int repeats = 0) {
+    std::string data;
+    for (int line = 1; line <= rows; ++line)
+      data += std::to_string(first + (line == repeats ? 1 : line)) + "\t0\n";
+    return cluster->run(host, client->query("COPY t FROM STDIN", kPatience, data)).status();
+  };
+  EXPECT_EQ(copy(10'000, 5'000, 600).sqlstate(), sqlstate::kUniqueViolation);
+  EXPECT_EQ(copy(10'000, 4'000, 3'000).sqlstate(), sqlstate::kUniqueViolation);
+  const Counter& requests =
+      cluster->node(host)->env().metrics->counter("quorate_txn_requests_total", "");
+  const uint64_t before = requests.value();
+  ASSERT_TRUE(copy(10'000, 5'000).ok());
+  EXPECT_LE(requests.value() - before, 22u);  // asking for each 512 rows would add seven
+  EXPECT_EQ(run("SELECT count(*) FROM t"), "5003\n");
+}
+
 }  // namespace
 }  // namespace quorate::sim

@@ -24,7 +24,8 @@ using runtime::Task;
 namespace {
 
 constexpr size_t kBatchRows = 512, kBatchInputBytes = 4u << 20;
-// A COPY of more rows is a load: they are no longer probed and locked one by one.
+// A COPY of so many rows is a load: they are not probed and locked one by one. So after the first
+// batch, rows are held back until it is known whether there are so many.
 constexpr size_t kLoadAfterRows = 4096;
 // Output is cut into CopyData messages: a row each, as PostgreSQL does.
 constexpr size_t kContextBytesMax = 100;
@@ -32,9 +33,22 @@ constexpr size_t kContextBytesMax = 100;
 // Rows that are probed and written together.
 struct CopyBatch {
   explicit CopyBatch(const std::string& name) : table(name) {}
+  void add(NewRow row, uint64_t line) {
+    for (const IndexEntry& entry : row.entries) bytes += entry.key.size() + entry.value.size();
+    rows.push_back(std::move(row));
+    lines.push_back(line);
+  }
+  // `written`: the rows before this batch.
+  bool is_full(uint64_t written, const RowWriter& writer) const {
+    if (bytes >= kBatchInputBytes) return true;
+    if (written == 0 || !writer.may_load()) return rows.size() >= kBatchRows;
+    return written + rows.size() >= kLoadAfterRows;
+  }
+
   const std::string& table;
   std::vector<NewRow> rows;
   std::vector<uint64_t> lines;  // where they stand in the data
+  size_t bytes = 0;
 };
 
 // What a COPY FROM knows of its target.
@@ -85,6 +99,13 @@ Status wrong_count(size_t got, const CopyTarget& target) {
   return Status(StatusCode::kInvalidArgument, sqlstate::kBadCopyFileFormat, std::move(message));
 }
 
+Result<Datum> read_field(Type type, BytesView field, bool binary, const IoContext& io) {
+  if (!binary) return input_text(type, field, io);
+  ASSIGN_OR_RETURN(Datum value, receive_binary(type, field, io));
+  if (!needs_length_coercion(Type{type.oid, -1}, type)) return value;
+  return length_coercion(io, type, false, std::move(value));
+}
+
 Status read_fields(const CopyTarget& target, const CopyReader& reader, bool binary,
                    const std::vector<CopyReader::Field>& fields, const IoContext& io, bool own,
                    std::vector<Datum>* values) {
@@ -97,14 +118,7 @@ Status read_fields(const CopyTarget& target, const CopyReader& reader, bool bina
         return with_line(s, target, reader, i, {}, false);
       continue;
     }
-    Result<Datum> v(Status(internal_error("not read")));
-    if (binary) {
-      v = receive_binary(target.types[i], *fields[i], io);
-      if (v.ok() && needs_length_coercion(Type{target.types[i].oid, -1}, target.types[i]))
-        v = length_coercion(io, target.types[i], false, std::move(*v));
-    } else {
-      v = input_text(target.types[i], *fields[i], io);
-    }
+    Result<Datum> v = read_field(target.types[i], *fields[i], binary, io);
     if (!v.ok()) return with_line(v.status(), target, reader, i, *fields[i], !binary);
     // Otherwise they are views of what was read, which is written before more is.
     (*values)[target.columns[i]] = own ? std::move(*v).own() : std::move(*v);
@@ -145,9 +159,10 @@ Status copied_value(Type type, const Datum& v, bool binary, const IoContext& io,
 
 Task<Status> copy_batch(CopyBatch* batch, RowWriter* writer, uint64_t* rows) {
   if (batch->rows.empty()) co_return Status();
-  CO_RETURN_IF_ERROR(co_await writer->probe(&batch->rows));
+  const bool loads = *rows + batch->rows.size() >= kLoadAfterRows && writer->may_load();
+  if (!loads) CO_RETURN_IF_ERROR(co_await writer->probe(&batch->rows));
   for (size_t i = 0; i < batch->rows.size(); ++i) {
-    Status s = writer->insert(batch->rows[i]);
+    Status s = loads ? writer->load(batch->rows[i]) : writer->insert(batch->rows[i]);
     if (!s.ok()) co_return std::move(s).with_where(place(batch->table, batch->lines[i]));
     if (writer->has_many_entries()) CO_RETURN_IF_ERROR(co_await writer->relieve_entries());
   }
@@ -155,6 +170,7 @@ Task<Status> copy_batch(CopyBatch* batch, RowWriter* writer, uint64_t* rows) {
   *rows += batch->rows.size();
   batch->rows.clear();
   batch->lines.clear();
+  batch->bytes = 0;
   co_return Status();
 }
 
@@ -363,9 +379,8 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, std::unique_
         CO_RETURN_IF_ERROR(co_await writer.relieve());
         continue;
       }
-      batch.rows.push_back(std::move(row));
-      batch.lines.push_back(reader.line());
-      if (batch.rows.size() < kBatchRows && input_bytes < kBatchInputBytes && !part->singly)
+      batch.add(std::move(row), reader.line());
+      if (!batch.is_full(*rows, writer) && input_bytes < kBatchInputBytes && !part->singly)
         continue;
       input_bytes = 0;
       CO_RETURN_IF_ERROR(co_await copy_batch(&batch, &writer, rows));

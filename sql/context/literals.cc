@@ -6,6 +6,20 @@
 
 namespace quorate::sql {
 
+namespace {
+
+Result<Datum> string_value(std::string_view quoted, Type type, const IoContext& io) {
+  std::string_view inner = quoted.substr(1, quoted.size() - 2);
+  std::string unquoted;
+  if (inner.find('\'') != std::string_view::npos) inner = unquoted = unquote_literal(quoted);
+  const bool as_it_is = type.oid == oid::kText || type.oid == oid::kVarchar ||
+                        type.oid == oid::kBpchar || type.oid == oid::kUnknown;
+  // The session has checked the whole text for valid UTF-8.
+  return as_it_is ? Result<Datum>(Datum::of_bytes(inner)) : input_text(type, inner, io);
+}
+
+}  // namespace
+
 Type literal_type(const Literal& literal) {
   switch (literal.kind) {
     case LiteralClass::kInteger:
@@ -25,22 +39,8 @@ Result<Datum> literal_value(std::string_view sql, const Literal& literal, Type t
   if (literal.kind == LiteralClass::kInteger || literal.kind == LiteralClass::kBigint)
     return Datum::of_int(literal.integer);
   std::string_view text = sql.substr(literal.offset, literal.size);
-  Result<Datum> v(Status(internal_error("literal")));
-  if (literal.kind != LiteralClass::kString) {
-    v = input_text(type, text, io);
-  } else {
-    std::string_view inner = text.substr(1, text.size() - 2);
-    bool plain = inner.find('\'') == std::string_view::npos;
-    std::string unquoted;
-    if (!plain) {
-      unquoted = unquote_literal(text);
-      inner = unquoted;
-    }
-    bool as_it_is = type.oid == oid::kText || type.oid == oid::kVarchar ||
-                    type.oid == oid::kBpchar || type.oid == oid::kUnknown;
-    // The session has checked the whole text for valid UTF-8.
-    v = as_it_is ? Result<Datum>(Datum::of_bytes(inner)) : input_text(type, inner, io);
-  }
+  Result<Datum> v = literal.kind == LiteralClass::kString ? string_value(text, type, io)
+                                                          : input_text(type, text, io);
   if (v.ok() || v.status().fields().position != 0) return v;
   Status s = v.status();
   return std::move(s).with_position(error_position(sql, static_cast<int32_t>(literal.offset)));

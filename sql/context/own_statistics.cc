@@ -88,7 +88,8 @@ bool OwnStatistics::wants_sample(const TableDescriptor& table) const {
       !takes_own_statistics(*catalog, table))
     return false;
   const StatisticsPtr known = session_.table_statistics(table);
-  return known == nullptr || known->rows <= kRowsBeforeLoadMax;
+  return (known == nullptr || known->rows <= kRowsBeforeLoadMax) &&
+         !has_outgrown(kRowsBeforeLoadMax, session_.node.server->table_rows(table));
 }
 
 Status OwnStatistics::add_row(Load* load, BytesView key, BytesView value) const {
