@@ -191,6 +191,17 @@ TEST_F(StatementCost, range_read) {
   EXPECT_LT(cost["quorate_reactor_hops_total"], kBesides);
 }
 
+TEST_F(StatementCost, a_routine_plans_its_cursor_once) {
+  ASSERT_EQ(client_->ask(Client::query(
+                "CREATE FUNCTION first_from(low int) RETURNS int LANGUAGE plpgsql AS $$ "
+                "DECLARE c CURSOR FOR SELECT id FROM t WHERE id = low; found_id int; "
+                "BEGIN OPEN c; FETCH c INTO found_id; CLOSE c; ASSERT found_id = low; RETURN "
+                "found_id; END $$")),
+            "CZ");
+  EXPECT_EQ(client_->ask(Client::prepare("open", "SELECT first_from($1)")), "1Z");
+  EXPECT_LT(costs("open", "2TDCZ")["quorate_sql_plans_total"], kBesides);
+}
+
 TEST_F(StatementCost, one_row_update) {
   EXPECT_EQ(client_->ask(Client::prepare("set", "UPDATE t SET k = k + 1 WHERE id = $1")), "1Z");
   auto cost = costs("set", "2nCZ");

@@ -57,6 +57,7 @@ PlanRef custom_plan(SessionContext& session, const Plan& generic, std::span<cons
   PlanContext context = session.preparer.plan_context();
   context.tables = generic.tables;
   context.named_tables = generic.named_tables;
+  context.for_cursor = custom.for_cursor;
   const Result<PlanRef> made = interruptibly([&] {
     return within_limits(session.eval.io.memory_limit, [&] {
       return plan(*with_values(*custom.query, params, values), context);

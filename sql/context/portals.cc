@@ -5,7 +5,9 @@
 #include "sql/catalog/inheritance.h"
 #include "sql/context/context.h"
 #include "sql/context/partition_locks.h"
+#include "sql/context/plan_choice.h"
 #include "sql/exec/late_calls.h"
+#include "sql/plan/custom_plans.h"
 #include "sql/plan/nodes/lock.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/rules/inline_functions.h"
@@ -230,7 +232,7 @@ bool Portals::hold_locked_rows() const {
 Result<PlanRef> Portals::plan_with_keys(const CachedStatement& statement) {
   AnalyzeContext context = s_.preparer.analyze_context();
   context.params = statement.params;
-  ASSIGN_OR_RETURN(const std::unique_ptr<Query> q, analyze(statement.parsed, context));
+  ASSIGN_OR_RETURN(std::unique_ptr<Query> q, analyze(statement.parsed, context));
   if (q->has_aggregates || q->distinct) return statement.plan;
   for (uint32_t r = 0; r < q->relations.size(); ++r) {
     const TablePtr& table = q->relations[r].table;
@@ -250,7 +252,11 @@ Result<PlanRef> Portals::plan_with_keys(const CachedStatement& statement) {
   tables.for_cursor = true;
   tables.tables = statement.plan->tables;
   tables.named_tables = statement.plan->named_tables;
-  return plan(*q, tables);
+  ASSIGN_OR_RETURN(PlanRef keyed, plan(*q, tables));
+  s_.node.statements.count_planned();
+  allow_custom_plans(s_, *keyed, std::move(q), statement.params.size());
+  if (keyed->custom != nullptr) keyed->custom->for_cursor = true;
+  return keyed;
 }
 
 Task<Status> Portals::start_cursor(Portal* portal) {

@@ -22,6 +22,7 @@ struct CustomPlans {
   std::string cache_prefix;   // the generic plan was made under it: see Preparer::cache_prefix()
   uint64_t number = 0;        // tells its custom plans from others in the plan cache
   bool refused = false;       // plan_cache_mode is force_generic_plan
+  bool for_cursor = false;    // as in PlanContext
   bool compared = false;      // a custom plan has been compared with the generic one
   bool wanted = false;        // each execution gets a custom plan from now on
 };

@@ -261,6 +261,18 @@ Result<std::shared_ptr<const Prepared>> Activation::prepare(Source source,
   return sql.prepared;
 }
 
+Result<PlanRef> Activation::plan_with_keys(Source source, const Prepared& query) {
+  if (query.keyed != nullptr) return query.keyed->plan;
+  auto made = std::make_shared<Prepared>();
+  made->inputs = query.inputs;
+  Names names(*this, source, made.get());
+  ASSIGN_OR_RETURN(made->plan, host_.plan_with_keys(source.sql->parsed, &names, query.plan));
+  if (made->inputs.size() != query.inputs.size())
+    return internal_error("a cursor reads other variables than its query");
+  query.keyed = made;
+  return made->plan;
+}
+
 // False: the plan must be made again.
 Result<bool> Activation::lock_partitions(const PlanRef& plan, std::span<const Datum> params,
                                          PlanRef* on_partitions) {

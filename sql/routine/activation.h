@@ -34,6 +34,7 @@ struct Prepared {
   std::vector<Reference> outputs;                  // of CALL
   std::map<int, ShapePtr> records;                 // variables whose whole shape it relies on
   std::vector<std::unique_ptr<SystemTable>> transition_tables;
+  mutable std::shared_ptr<const Prepared> keyed;  // for a cursor, with the same inputs
 };
 
 class Activation {
@@ -92,6 +93,8 @@ class Activation {
   // `on_partitions` it may leave partitions unlocked, and then sets that for run_plan().
   Result<std::shared_ptr<const Prepared>> start(Source source, std::vector<Datum>* params,
                                                 PlanRef* on_partitions = nullptr);
+  // The plan by which a cursor runs the query that start() has given.
+  Result<PlanRef> plan_with_keys(Source source, const Prepared& query);
   Result<Outcome> execute(Source source, const RowHandler& handler);
   Result<Value> evaluate(Sql* expression);
   Status check_volatile(std::string_view tag) const;

@@ -73,10 +73,14 @@ class Host {
   virtual Result<UtilityResult> run_utility(const ParsedStatement& parsed,
                                             Variables* variables) = 0;
 
-  // Reads all rows at once. An empty name is replaced by a new one. `plan` is null for a statement
+  // The query's `plan` once more, with the keys that WHERE CURRENT OF needs.
+  virtual Result<PlanRef> plan_with_keys(const ParsedStatement& query, Variables* names,
+                                         PlanRef plan) = 0;
+  // Reads all rows at once. An empty name is replaced by a new one. The plans are null for a statement
   // that gives rows without one, such as EXECUTE or SHOW.
   virtual Status open_cursor(std::string* name, const ParsedStatement& query, Variables* names,
-                             PlanRef plan, std::vector<Datum> params, bool scroll) = 0;
+                             PlanRef plan, PlanRef keyed, std::vector<Datum> params,
+                             bool scroll) = 0;
   virtual Result<UtilityResult> fetch(const FetchStatement& fetch) = 0;
   virtual Status close_cursor(const std::string& name) = 0;
 

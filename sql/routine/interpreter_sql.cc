@@ -229,11 +229,13 @@ Status Interpreter::open(const Step& s) {
   ASSIGN_OR_RETURN(const Source source,
                    d.cursor != nullptr ? Result<Source>(Source{d.cursor}) : query_of(s));
   std::vector<Datum> params;
-  PlanRef plan;
+  std::shared_ptr<const Prepared> query;  // its plans refer to its transition tables
+  PlanRef plan, keyed;
   if (const std::string_view tag = source.sql->parsed.tag(); source.sql->parsed.is_query()) {
-    ASSIGN_OR_RETURN(const auto p, start(source, &params));
-    if (p->shape == nullptr) return gives_no_rows(*source.sql);
-    plan = p->plan;
+    ASSIGN_OR_RETURN(query, start(source, &params));
+    if (query->shape == nullptr) return gives_no_rows(*source.sql);
+    plan = query->plan;
+    ASSIGN_OR_RETURN(keyed, plan_with_keys(source, *query));
   } else if (tag == "EXECUTE" || tag == "EXPLAIN" || tag == "SHOW" || tag == "FETCH") {
     RETURN_IF_ERROR(check_volatile(tag));
   } else {
@@ -241,8 +243,8 @@ Status Interpreter::open(const Step& s) {
   }
   std::string name(variable.as_bytes());
   Names names(*this, source, nullptr);
-  RETURN_IF_ERROR(host_.open_cursor(&name, source.sql->parsed, &names, plan, std::move(params),
-                                    d.scroll && s.scroll));
+  RETURN_IF_ERROR(host_.open_cursor(&name, source.sql->parsed, &names, plan, keyed,
+                                    std::move(params), d.scroll && s.scroll));
   variable = Datum::of_bytes(name);
   return {};
 }

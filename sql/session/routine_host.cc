@@ -354,8 +354,21 @@ Result<UtilityResult> RoutineHost::run_utility(const ParsedStatement& parsed, Va
   return done;
 }
 
+Result<PlanRef> RoutineHost::plan_with_keys(const ParsedStatement& query, Variables* names,
+                                            PlanRef plan) {
+  if (plan->command != Command::kSelect) return plan;
+  CachedStatement statement;
+  statement.parsed = query;
+  statement.plan = std::move(plan);
+  Variables* const outer = std::exchange(s_.statement.variables, names);
+  Result<PlanRef> keyed = s_.portals.plan_with_keys(statement);
+  s_.statement.variables = outer;
+  return keyed;
+}
+
 Status RoutineHost::open_cursor(std::string* name, const ParsedStatement& query, Variables* names,
-                                PlanRef plan, std::vector<Datum> params, bool scroll) {
+                                PlanRef plan, PlanRef keyed, std::vector<Datum> params,
+                                bool scroll) {
   RETURN_IF_ERROR(runner.check_may_wait());
   if (name->empty()) {
     do *name = fmt::format("<unnamed portal {}>", ++s_.state.unnamed_cursors);
@@ -379,12 +392,7 @@ Status RoutineHost::open_cursor(std::string* name, const ParsedStatement& query,
   auto portal = std::make_unique<Portal>();
   portal->name = *name;
   statement->parsed = query;
-  s_.statement.variables = names;
-  const Result<PlanRef> keyed = query.is_query() && plan->command == Command::kSelect
-                                    ? s_.portals.plan_with_keys(*statement)
-                                    : plan;
-  s_.statement.variables = nullptr;
-  ASSIGN_OR_RETURN(portal->keyed, keyed);
+  portal->keyed = keyed != nullptr ? plan_for_values(s_, keyed, params) : plan;
   portal->statement = std::move(statement);
   portal->params = std::move(params);
   portal->text = query.text();

@@ -51,8 +51,10 @@ class RoutineHost final : public routine::Host {
                                                          std::span<const Datum> params) override;
   Result<routine::UtilityResult> run_utility(const ParsedStatement& parsed,
                                              Variables* names) override;
+  Result<PlanRef> plan_with_keys(const ParsedStatement& query, Variables* names,
+                                 PlanRef plan) override;
   Status open_cursor(std::string* name, const ParsedStatement& query, Variables* names,
-                     PlanRef plan, std::vector<Datum> params, bool scroll) override;
+                     PlanRef plan, PlanRef keyed, std::vector<Datum> params, bool scroll) override;
   Result<routine::UtilityResult> fetch(const FetchStatement& fetch) override;
   Status close_cursor(const std::string& name) override;
   Result<std::unique_ptr<RowGenerator>> verify(const Datum* relation) override;
