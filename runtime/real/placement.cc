@@ -20,6 +20,9 @@ constexpr double kGain = 1.03, kGainPerStoreShare = 0.4;
 constexpr double kClear = 1.2;
 // Rates that differ by less than the first are steady; by more than the second, another load.
 constexpr double kSteady = 1.3, kOtherLoad = 2;
+// A trial's rate is rising if it grows by this factor from one window to the next.
+constexpr double kRising = 1.05;
+constexpr int kTrialWindowsMax = 8;
 constexpr Duration kPauseLeast = std::chrono::milliseconds(500),
                    kPauseMost = std::chrono::minutes(2);
 
@@ -42,6 +45,14 @@ void Placement::Step::record(double measured, Instant now) {
 void Placement::begin_trial(uint32_t reactors, double rate) {
   before_trial_ = std::exchange(reactors_, reactors);
   judged_rate_ = rate;
+  trial_windows_ = 0;
+  last_rate_ = 0;
+}
+
+bool Placement::is_warming_up(const Window& w, double rate_to_stay) {
+  const double before = std::exchange(last_rate_, w.rate);
+  return w.rate < kClear * rate_to_stay && w.rate > kRising * before &&
+         ++trial_windows_ < kTrialWindowsMax;
 }
 
 const char* Placement::decide(const Window& w) {
@@ -88,12 +99,14 @@ const char* Placement::decide(const Window& w) {
 }
 
 const char* Placement::judge(const Window& w) {
-  const uint32_t before = *std::exchange(before_trial_, std::nullopt);
+  const uint32_t before = *before_trial_;
   const bool went_up = reactors_ > before;
   const double with_more = went_up ? w.rate : judged_rate_;
   const double with_fewer = went_up ? judged_rate_ : w.rate;
   const uint32_t fewer = std::min(before, reactors_);
   const double required = std::max(kGain, fewer == 0 ? 1 + kGainPerStoreShare * store_share_ : 0);
+  if (is_warming_up(w, went_up ? judged_rate_ * required : judged_rate_ / required)) return nullptr;
+  before_trial_.reset();
   Step& step = steps_[fewer];
   step.record(with_fewer > 0 ? with_more / with_fewer / required : kOtherLoad, w.end);
   last_rate_ = judged_rate_ = step.pays() ? with_more : with_fewer;

@@ -2,8 +2,9 @@
 //
 // More threads cost wakes, so they come only where a core is free, and go when they wait for a
 // processor. Even then they can make a node slower. So each step between two numbers is measured: a
-// trial runs one window on its other side and compares the rates. Trials go up when the sessions'
-// threads are busy, and down now and then, since the load changes.
+// trial runs on its other side and compares the rates. Trials go up when the sessions' threads are
+// busy, and down now and then, since the load changes. A session that has moved plans its statements
+// anew, so a trial lasts while its rate is low and rising.
 //
 // One window is noisy. So a step's gain is averaged over its trials, which follow each other quickly
 // at first, and ever more seldom while they agree.
@@ -43,12 +44,14 @@ class Placement {
     bool pays() const;
     void record(double measured, Instant now);
   };
+  bool is_warming_up(const Window& window, double rate_to_stay);
   const char* judge(const Window& window);
   void begin_trial(uint32_t reactors, double rate);
 
   const uint32_t limit_;
   uint32_t reactors_ = 0;
   std::optional<uint32_t> before_trial_;
+  int trial_windows_ = 0;
   double last_rate_ = 0;    // of the window before
   double judged_rate_ = 0;  // before the running trial, or of the last one's winner
   double store_share_ = 0;  // of all work, when sessions were last spread

@@ -19,7 +19,8 @@ struct PlacedNode {
       const uint32_t n = placement.reactors();
       ++spent[n];
       now = now + std::chrono::milliseconds(150);
-      const double rate = rates.at(n) * std::pow(noise, 2 * random.uniform() - 1);
+      loss = std::exchange(reactors, n) == n ? loss / 2 : loss_by_move;
+      const double rate = rates.at(n) * (1 - loss) * std::pow(noise, 2 * random.uniform() - 1);
       placement.decide({now, rate, clients, n == 0 ? busy : store_busy, busy * n,
                         waiting * busy * std::max(n, 1u), free_cores});
     }
@@ -31,9 +32,12 @@ struct PlacedNode {
   size_t clients = 32;
   double busy = 1, store_busy = 0;  // the latter while sessions are spread
   double waiting = 0, free_cores = 4;
-  double noise = 1;  // a window's rate is off by up to this factor
+  double noise = 1;                   // a window's rate is off by up to this factor
+  double loss_by_move = 0, loss = 0;  // shares of the rate; the latter halves with each window
+  uint32_t reactors = 0;              // in the last window
 };
 
+constexpr int kWindowsOfATrial = 2;  // that gains nothing
 const std::map<uint32_t, double> kScales = {{0, 100}, {2, 190}, {4, 350}, {6, 500}};
 
 TEST(Placement, grows_while_that_pays_and_folds_when_the_load_falls) {
@@ -46,16 +50,21 @@ TEST(Placement, grows_while_that_pays_and_folds_when_the_load_falls) {
 
 TEST(Placement, a_step_that_does_not_pay_is_tried_ever_more_seldom) {
   PlacedNode node;
-  EXPECT_EQ(node.run(1000, {{0, 100}, {2, 100}})[2], 8);
-  EXPECT_LE(node.run(1000, {{0, 100}, {2, 100}})[2], 2);
+  EXPECT_EQ(node.run(1000, {{0, 100}, {2, 100}})[2], 8 * kWindowsOfATrial);
+  EXPECT_LE(node.run(1000, {{0, 100}, {2, 100}})[2], 2 * kWindowsOfATrial);
   EXPECT_GT(node.run(1000, {{0, 300}, {2, 500}, {4, 450}})[2], 970);
+}
+
+TEST(Placement, a_trial_waits_until_moved_sessions_have_planned_their_statements) {
+  PlacedNode node{.placement = Placement(2), .loss_by_move = 0.7};
+  EXPECT_GT(node.run(1000, {{0, 100}, {2, 140}})[2], 950);
 }
 
 TEST(Placement, a_small_gain_is_not_worth_it_where_the_store_does_much) {
   PlacedNode reads, writes;
   writes.store_busy = 1;
   const std::map<uint32_t, double> rates = {{0, 100}, {2, 112}, {4, 100}};
-  EXPECT_GT(reads.run(1000, rates)[2], 970);
+  EXPECT_GT(reads.run(1000, rates)[2], 1000 - 30 * kWindowsOfATrial);
   EXPECT_GT(writes.run(1000, rates)[0], 970);
 }
 
