@@ -15,7 +15,7 @@ import sys
 from pathlib import Path
 
 import systems
-from large_tpcc import started
+from large_tpcc import read_into_memory, started
 
 HOST = Path(__file__).with_suffix(".tcl")
 
@@ -62,6 +62,7 @@ def run_round(system: systems.System, args: argparse.Namespace) -> dict[str, flo
         return int(system.sql("SELECT sum(d_next_o_id) FROM district"))
 
     system.database = "tpcc"
+    read_into_memory(system)
     before, cpu_before = new_orders(), [systems.cpu_seconds([pid]) for pid in system.pids()]
     nopm = timed_run(system, args)
     count = new_orders() - before
