@@ -88,8 +88,7 @@ bool OwnStatistics::wants_sample(const TableDescriptor& table) const {
       !takes_own_statistics(*catalog, table))
     return false;
   const StatisticsPtr known = session_.table_statistics(table);
-  return (known == nullptr || known->rows <= kRowsBeforeLoadMax) &&
-         !has_outgrown(kRowsBeforeLoadMax, session_.node.server->table_rows(table));
+  return known == nullptr || known->rows <= kRowsBeforeLoadMax;
 }
 
 Status OwnStatistics::add_row(Load* load, BytesView key, BytesView value) const {
