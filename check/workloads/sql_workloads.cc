@@ -122,7 +122,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-recipes", make_workload<SqlRecipes>},
       {"sql-workers", make_workload<SqlWorkers>},
       {"sql-holders", make_workload<SqlHolders>},
-      {SqlSlices::kName, make_workload<SqlSlices>},
+      {"sql-slices", make_workload<SqlSlices>},
       {"sql-memory", make_short_of_memory},
   };
   return kKinds;
