@@ -2,7 +2,7 @@
 """HammerDB's TPROC-C, from a source tree that you give, on PostgreSQL and on Quorate in turn.
 
 It runs HammerDB's own loader, procedures and timed driver under Debian's tcl8.6, tcl-thread and libpgtcl. The data is
-loaded once and kept. Figures are medians. The CPU times are for one new order, with its share of the other transactions.
+loaded once and kept. Figures are medians. CPU times are for one new order, with its share of the other transactions.
 """
 
 import argparse

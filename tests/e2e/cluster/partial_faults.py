@@ -100,7 +100,8 @@ def lock_and_alter(node, end, commits):
     """Both need an answer from every node that has a lease on the catalog."""
     cursor = connect(node)
     while time.time() < end:
-        for statement in "BEGIN; LOCK TABLE locked IN SHARE MODE; COMMIT", f"COMMENT ON TABLE locked IS '{time.time()}'":
+        change = f"COMMENT ON TABLE locked IS '{time.time()}'"
+        for statement in "BEGIN; LOCK TABLE locked IN SHARE MODE; COMMIT", change:
             try:
                 cursor.execute(statement)
                 commits.append(time.time())
