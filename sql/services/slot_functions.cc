@@ -1,4 +1,5 @@
 // Functions on replication slots and LSNs. No rollback undoes what they do.
+#include "base/work_meter.h"
 #include "runtime/fiber.h"
 #include "sql/context/feeds.h"
 #include "sql/exec/spill/kept_rows.h"
@@ -117,8 +118,11 @@ Status take_plugin_options(const Datum& array, SlotReading* reading) {
   if (words.dimensions.size() > 1) return refusal("be one-dimensional");
   if (std::ranges::any_of(words.values, &Datum::is_null)) return refusal("not contain nulls");
   if (words.values.size() % 2 != 0) return refusal("have even number of elements");
-  for (size_t i = 0; i < words.values.size(); i += 2)
+  reading->options.reserve(words.values.size() / 2);
+  for (size_t i = 0; i < words.values.size(); i += 2) {
+    count_work(kCallWork);
     reading->options.emplace_back(words.values[i].as_bytes(), words.values[i + 1].as_bytes());
+  }
   return Status();
 }
 

@@ -185,6 +185,8 @@ int compare(Oid type, const Collation* order, const Datum& a, const Datum& b) {
 }
 
 BytesView without_trailing_blanks(BytesView v) {
+  constexpr BytesView kBlanks = "                ";
+  while (v.ends_with(kBlanks)) v.remove_suffix(kBlanks.size());
   size_t n = v.size();
   while (n > 0 && v[n - 1] == ' ') --n;
   return v.substr(0, n);

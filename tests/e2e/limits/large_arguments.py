@@ -88,7 +88,7 @@ HARD = [
     ("pg_get_serial_sequence({}, 'a')", "text"), ("{}::regoperator", "text"), ("{}::regtype", "text"),
     ("gen_salt({})", "text"), ("timezone({}, timetz '12:00+05')", "text"),
     ("dmetaphone({})", "text"), ("information_schema._pg_expandarray({})", "oidvector"),
-    ("ROW({})::text", "polygon"),
+    ("ROW({})::text", "polygon"), ("encode({}, 'escape')", "bytea"),
     ("length({}, 'WIN1258')", "bytea"), ("pg_options_to_table({})", "_text"), ("pg_get_viewdef({})", "text"),
 ]
 

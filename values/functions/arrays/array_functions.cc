@@ -209,7 +209,7 @@ Result<Datum> array_to_string(EvalContext& ctx, Args a) {
   if (a[0].is_null() || a[1].is_null()) return Datum::null();
   Array v = Array::open(a[0]);
   bool show_nulls = a.size() > 2 && !a[2].is_null();
-  Bytes out;
+  Bytes out, text;
   bool first = true;
   for (const Datum& e : v.values) {
     if (e.is_null() && !show_nulls) continue;
@@ -218,7 +218,9 @@ Result<Datum> array_to_string(EvalContext& ctx, Args a) {
     if (e.is_null()) {
       append_counted(a[2].as_bytes(), &out);
     } else {
-      output_text(Type{v.element}, e, ctx.io, out);
+      text.clear();
+      output_text(Type{v.element}, e, ctx.io, text);
+      append_counted(text, &out);
     }
   }
   return Datum::of_bytes(out);

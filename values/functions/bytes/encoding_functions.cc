@@ -2,6 +2,7 @@
 #include <unicode/normalizer2.h>
 
 #include "base/memory.h"
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/functions/bytes/digest.h"
 #include "values/functions/families.h"
@@ -21,6 +22,7 @@ Result<Datum> encode(EvalContext&, Args a) {
   if (equals_ignoring_case(how, "escape")) {
     Bytes out;
     for (unsigned char c : v) {
+      count_work(kItemWork);
       if (c == 0 || c >= 0x80) {
         out += fmt::format("\\{:03o}", c);
       } else {

@@ -547,10 +547,11 @@ std::string quoted_identifier(BytesView s) {
 std::string quoted_literal(BytesView s) {
   std::string out = s.find('\\') != BytesView::npos ? "E'" : "'";
   for (char c : s) {
+    count_work(kByteWork);
     if (c == '\'' || c == '\\') out.push_back(c);
     out.push_back(c);
   }
-  return out + "'";
+  return std::move(out) + "'";
 }
 
 namespace {
