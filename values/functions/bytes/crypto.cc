@@ -31,7 +31,10 @@ constexpr FunctionInfo kDigestFunctions[] = {
 std::span<const FunctionInfo> digest_functions() { return kDigestFunctions; }
 
 Result<Datum> digest_by(BytesView algorithm, BytesView data, const Datum* key) {
-  const EVP_MD* md = EVP_get_digestbyname(lower_text(algorithm).c_str());
+  constexpr size_t kNameBytesMax = 63;
+  const EVP_MD* md = algorithm.size() <= kNameBytesMax
+                         ? EVP_get_digestbyname(lower_text(algorithm).c_str())
+                         : nullptr;
   const auto* bytes = reinterpret_cast<const unsigned char*>(data.data());
   unsigned char out[EVP_MAX_MD_SIZE];
   unsigned size = 0;

@@ -94,8 +94,10 @@ class Lexer {
  public:
   Lexer(std::string_view pattern, RegexOptions* options) : options_(*options) {
     text_.reserve(pattern.size());
-    for (size_t size = 0; !pattern.empty(); pattern.remove_prefix(size))
+    for (size_t size = 0; !pattern.empty(); pattern.remove_prefix(size)) {
+      count_work(kByteWork);
       text_.push_back(first_character(pattern, &size));
+    }
     read_prefixes();
     next();
   }

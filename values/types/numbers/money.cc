@@ -1,4 +1,5 @@
 // money: an integer of cents, read and written as in the C locale.
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/numbers/numeric.h"
 #include "values/types/type_casts.h"
@@ -18,6 +19,7 @@ Result<Datum> money_input(Type type, std::string_view text, const IoContext&) {
   __int128 cents = 0;
   uint64_t digit = 0;
   const auto next_digit = [&] {
+    count_work(kItemWork);
     while (in.take(',')) continue;
     return in.take_number(10, &digit, 1);
   };
