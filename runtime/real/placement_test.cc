@@ -37,7 +37,8 @@ struct PlacedNode {
   uint32_t reactors = 0;              // in the last window
 };
 
-constexpr int kWindowsOfATrial = 2;  // that gains nothing
+// A trial that gains nothing ends when its second window is no better than its first.
+constexpr int kWindowsOfATrial = 2;
 const std::map<uint32_t, double> kScales = {{0, 100}, {2, 190}, {4, 350}, {6, 500}};
 
 TEST(Placement, grows_while_that_pays_and_folds_when_the_load_falls) {
@@ -64,7 +65,7 @@ TEST(Placement, a_small_gain_is_not_worth_it_where_the_store_does_much) {
   PlacedNode reads, writes;
   writes.store_busy = 1;
   const std::map<uint32_t, double> rates = {{0, 100}, {2, 112}, {4, 100}};
-  EXPECT_GT(reads.run(1000, rates)[2], 1000 - 30 * kWindowsOfATrial);
+  EXPECT_GT(reads.run(1000, rates)[2], 965);
   EXPECT_GT(writes.run(1000, rates)[0], 970);
 }
 
