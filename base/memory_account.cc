@@ -83,10 +83,12 @@ MemoryHold::MemoryHold(MemoryAccount* account, size_t bytes) : bytes_(bytes) {
   if (account == nullptr || bytes == 0 || !account->budget_.is_on()) return;
   account_ = account;
   account->budget_.held_.fetch_add(bytes, std::memory_order_relaxed);
+  account->holds_.fetch_add(1, std::memory_order_relaxed);
   account->charge(bytes);
 }
 
 void MemoryHold::release() {
+  account_->holds_.fetch_sub(1, std::memory_order_relaxed);
   account_->budget_.held_.fetch_sub(bytes_, std::memory_order_relaxed);
   account_->credit(bytes_);
 }

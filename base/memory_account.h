@@ -99,6 +99,7 @@ class MemoryAccount : public std::enable_shared_from_this<MemoryAccount> {
   MemoryBudget& budget_;
   std::atomic<size_t> bytes_{0};
   std::atomic<size_t> allowance_{0};  // it may grow to this size without waiting again
+  std::atomic<int> holds_{0};
   std::atomic<bool> may_shed_{false};
   std::atomic<size_t> base_{0}, limit_{0};  // of the statement
   bool simulates_pressure_ = false, is_waiting_ = false;

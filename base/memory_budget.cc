@@ -22,6 +22,8 @@ constexpr size_t kAllowanceBytes = 4u << 20;
 // An admitted statement may be waiting for a lock that a queued one holds. After this time it
 // therefore keeps no other statement out.
 constexpr milliseconds kTurnLasts(1000);
+// The same for one that holds the copies of a write. It gives them back when the store has answered.
+constexpr milliseconds kTurnOfWriteLasts(10'000);
 // How long a refused session has to give its memory back, before it is told again.
 constexpr milliseconds kRefusalLasts(250);
 // With a shorter queue, a transaction begins at once, even if the last one of its session was large.
@@ -148,15 +150,17 @@ void MemoryBudget::end_turn(MemoryAccount* account, bool ends_transaction) {
   if (std::erase(admitted_, account) > 0) admit_waiting(0);
 }
 
-// A request that does not fit is admitted all the same if no older statement is under way. So some
-// statement always finishes and frees its memory, or grows until the largest user is refused.
+// A request that does not fit is admitted all the same if no older statement and no write is under
+// way. So some statement always finishes and frees its memory, or grows until the largest user is
+// refused.
 bool MemoryBudget::may_admit(const Request& request) const {
   size_t promised = 0;
   bool is_oldest = true;
   for (const MemoryAccount* other : admitted_) {
-    if (now_ - other->admitted_at_ >= kTurnLasts) continue;
+    const bool is_writing = other->holds_.load(std::memory_order_relaxed) > 0;
+    if (now_ - other->admitted_at_ >= (is_writing ? kTurnOfWriteLasts : kTurnLasts)) continue;
     promised += minus(other->allowance_, other->bytes());
-    is_oldest &= request.has_begun && request.account->ticket_ < other->ticket_;
+    is_oldest &= !is_writing && request.has_begun && request.account->ticket_ < other->ticket_;
   }
   return is_oldest || used() + promised + std::max(request.bytes, kAllowanceBytes) <= wait_level();
 }

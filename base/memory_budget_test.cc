@@ -155,6 +155,31 @@ TEST_F(MemoryBudgetTest, the_oldest_statement_goes_on_and_the_others_follow_in_o
   EXPECT_TRUE(third.is_admitted);
 }
 
+// On a slow disk, the copies of one more write each second would add up to a refusal.
+TEST_F(MemoryBudgetTest, a_write_that_is_on_its_way_keeps_all_others_waiting) {
+  Session idle(budget_), older(budget_), writer(budget_), younger(budget_);
+  idle.use(200 * kMiB);
+  review(milliseconds(10));
+  older.ask(kMiB);
+  writer.ask(30 * kMiB);
+  review(milliseconds(1000));
+  ASSERT_TRUE(writer.is_admitted);
+  writer.use(30 * kMiB);
+  older.ask(30 * kMiB);
+  younger.ask(30 * kMiB);
+  review(milliseconds(5000));
+  EXPECT_FALSE(older.is_admitted);
+  writer.use(0);
+  review(milliseconds(10));
+  ASSERT_TRUE(older.is_admitted);
+  // A write may be waiting for a lock too.
+  older.use(30 * kMiB);
+  review(milliseconds(9000));
+  EXPECT_FALSE(younger.is_admitted);
+  review(milliseconds(1000));
+  EXPECT_TRUE(younger.is_admitted);
+}
+
 TEST_F(MemoryBudgetTest, sessions_get_less_when_the_rest_of_the_process_grows) {
   Session session(budget_);
   review(milliseconds(10), 100 * kMiB);
