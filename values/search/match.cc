@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
 #include "base/stack.h"
 #include "base/work_meter.h"
@@ -65,18 +66,28 @@ struct Matcher {
     return !found.is_empty() && !found.unknown;
   }
 
+  // A chain of operators is as deep as it is long, so a loop follows the left operands.
   Ends ends(size_t node) const {
     check_stack();
+    absl::InlinedVector<size_t, 8> operators;
+    for (;; node = query.left(node)) {
+      count_work(kCallWork);
+      const NodeKind kind = query.nodes[node].kind;
+      if (kind == NodeKind::kLexeme || kind == NodeKind::kNot) break;
+      operators.push_back(node);
+    }
+    const bool is_negated = query.nodes[node].kind == NodeKind::kNot;
+    Ends found = is_negated ? ends(query.right(node)) : positions(node);
+    if (is_negated) found.invert();
+    for (; !operators.empty(); operators.pop_back())
+      found = with_right_operand(operators.back(), std::move(found));
+    return found;
+  }
+
+  Ends with_right_operand(size_t node, Ends left) const {
     count_work(kCallWork);
     const QueryNode& n = query.nodes[node];
-    if (n.kind == NodeKind::kLexeme) return positions(node);
-    if (n.kind == NodeKind::kNot) {
-      Ends operand = ends(query.right(node));
-      operand.invert();
-      return operand;
-    }
     const bool either = n.kind == NodeKind::kOr;
-    Ends left = ends(query.left(node));
     if (!either && left.is_empty()) return {};
     Ends right = ends(query.right(node));
     if (right.is_empty()) return either && !left.is_empty() ? left : Ends();

@@ -28,6 +28,17 @@ constexpr char kRowEnd = 3;  // stands for any number of nulls
 
 Status damaged() { return corruption("invalid key encoding"); }
 
+// As put_ordered_bytes(), in steps between which the statement may pause.
+void put_counted_bytes(BytesView bytes, Bytes& out) {
+  constexpr size_t kStepBytes = 64u << 10, kTerminatorBytes = 2;
+  for (; bytes.size() > kStepBytes; bytes.remove_prefix(kStepBytes)) {
+    count_work(kByteWork * kStepBytes);
+    put_ordered_bytes(bytes.substr(0, kStepBytes), out);
+    out.resize(out.size() - kTerminatorBytes);
+  }
+  put_ordered_bytes(bytes, out);
+}
+
 void put_interval(const Datum& v, Bytes& out) {
   __int128 length = Interval::from_datum(v).length();
   put_ordered_i64(static_cast<int64_t>(length >> 64), out);
@@ -127,10 +138,10 @@ void put_ascending(Oid type, const Collation* order, const Datum& v, Bytes& out)
       break;
   }
   if (order != nullptr && is_text_key(type))
-    return put_ordered_bytes(collated_key(type, *order, v), out);
+    return put_counted_bytes(collated_key(type, *order, v), out);
   switch (type) {
     case oid::kBpchar:
-      return put_ordered_bytes(without_trailing_blanks(v.as_bytes()), out);
+      return put_counted_bytes(without_trailing_blanks(v.as_bytes()), out);
     case oid::kNumeric:
       return numeric_encode_key(v.as_bytes(), out);
     case oid::kJsonb:
@@ -145,8 +156,8 @@ void put_ascending(Oid type, const Collation* order, const Datum& v, Bytes& out)
   if (is_row_type(type)) return put_row_key(order, v, out);
   if (t.category == 'A') return put_array(order, v, out);
   if (const TypeOps* ops = find_type_ops(type); ops != nullptr && ops->to_key != nullptr)
-    return put_ordered_bytes(ops->to_key(v), out);
-  put_ordered_bytes(v.as_bytes(), out);
+    return put_counted_bytes(ops->to_key(v), out);
+  put_counted_bytes(v.as_bytes(), out);
 }
 
 bool take_array(Oid type, const Collation* order, BytesView& in, bool descending, Datum* out) {

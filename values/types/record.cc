@@ -74,10 +74,13 @@ void record_output(const Datum& v, const IoContext& io, Bytes& out) {
     item.clear();
     output_text(Type{f.type}, f.value, io, item);
     bool quote = item.empty();
-    for (char c : item)
-      quote = quote || c == '"' || c == '\\' || c == '(' || c == ')' || c == ',' || is_blank(c);
+    for (size_t i = 0; i < item.size() && !quote; ++i) {
+      count_work(kByteWork);
+      const char c = item[i];
+      quote = c == '"' || c == '\\' || c == '(' || c == ')' || c == ',' || is_blank(c);
+    }
     if (!quote) {
-      out += item;
+      append_counted(item, &out);
       continue;
     }
     out.push_back('"');

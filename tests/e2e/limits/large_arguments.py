@@ -90,6 +90,8 @@ HARD = [
     ("dmetaphone({})", "text"), ("information_schema._pg_expandarray({})", "oidvector"),
     ("ROW({})::text", "polygon"), ("encode({}, 'escape')", "bytea"),
     ("length({}, 'WIN1258')", "bytea"), ("pg_options_to_table({})", "_text"), ("pg_get_viewdef({})", "text"),
+    ("ROW({})::text", "pg_snapshot"), ("'a'::tsvector @@ {}", "tsquery"),
+    ("select DISTINCT v FROM r", "datemultirange"),
 ]
 
 

@@ -48,7 +48,13 @@ Result<Datum> snapshot_input(Type, std::string_view text, const IoContext&) {
 
 void snapshot_output(Oid, const Datum& v, const IoContext&, Bytes& out) {
   const SnapshotValue s = SnapshotValue::open(v);
-  out += fmt::format("{}:{}:{}", s.xmin, s.xmax, fmt::join(s.running, ","));
+  out += fmt::format("{}:{}:", s.xmin, s.xmax);
+  for (const uint64_t xid : s.running) {
+    count_work(kItemWork);
+    const fmt::format_int digits(xid);
+    out.append(digits.data(), digits.size()).push_back(',');
+  }
+  if (!s.running.empty()) out.pop_back();
 }
 
 Result<Datum> snapshot_receive(Type, WireReader& in, const IoContext&) {
