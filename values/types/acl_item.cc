@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "base/work_meter.h"
 #include "values/types/time/date_time_fields.h"
 #include "values/types/type.h"
 
@@ -28,6 +29,7 @@ std::string take_acl_name(std::string_view& text) {
   std::string out;
   while (text.starts_with(' ')) text.remove_prefix(1);
   for (bool quoted = false; !text.empty(); text.remove_prefix(1)) {
+    count_work(kByteWork);
     if (quoted && text.starts_with("\"\"")) {
       text.remove_prefix(1);
     } else if (text[0] == '"') {

@@ -1,6 +1,7 @@
 #include "values/types/bits.h"
 
 #include "base/ordered_encoding.h"
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/hash.h"
 #include "values/types/scalar_io.h"
@@ -67,8 +68,10 @@ const TypeOps kBitOps = {bits_input,   bits_output, bits_receive, nullptr,      
 std::string unpack_bits(const Datum& v) {
   const BytesView data = v.as_bytes().substr(4);
   std::string digits(bits_length(v), '0');
-  for (size_t i = 0; i < digits.size(); ++i)
+  for (size_t i = 0; i < digits.size(); ++i) {
+    count_work(kByteWork);
     if ((data[i / 8] & 0x80 >> i % 8) != 0) digits[i] = '1';
+  }
   return digits;
 }
 

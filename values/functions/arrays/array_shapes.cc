@@ -84,14 +84,17 @@ Result<Datum> array_fill(EvalContext& ctx, Args a) {
                               sqlstate::kNullValueNotAllowed);
     const Array given = Array::open(a[i]);
     if (given.dimensions.size() > 1) return wrong("Dimension array must be one dimensional.");
+    count_work(given.values.size());
     if (std::ranges::any_of(given.values, &Datum::is_null))
       return invalid_argument("dimension values cannot be null", sqlstate::kNullValueNotAllowed);
     if (i == 1) out.dimensions.resize(given.values.size());
     if (given.values.size() != out.dimensions.size())
       return wrong("Low bound array has different size than dimensions array.");
-    for (size_t d = 0; d < given.values.size(); ++d)
+    for (size_t d = 0; d < given.values.size(); ++d) {
+      count_work(kByteWork);
       (i == 1 ? out.dimensions[d].length : out.dimensions[d].lower) =
           static_cast<int32_t>(given.values[d].as_int());
+    }
   }
   ASSIGN_OR_RETURN(const size_t count, checked_array_size(out.dimensions));
   if (a[0].holds_bytes() && count * a[0].as_bytes().size() > limits::kClientMessageBytesMax)

@@ -68,6 +68,7 @@ Result<Datum> parse_ident(EvalContext&, Args a) {
   const auto is_letter = [](char c) { return is_alpha(c) || c == '_' || (c & 0x80) != 0; };
   std::vector<Datum> parts;
   for (BytesView s = a[0].as_bytes();; s.remove_prefix(1)) {
+    count_work(kItemWork);
     s = trim_blanks(s);
     Bytes name;
     if (s.starts_with('"')) {

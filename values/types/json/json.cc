@@ -431,40 +431,21 @@ int jsonb_compare(const Datum& a, const Datum& b) {
 }
 
 void json_quote(std::string_view s, Bytes& out) {
-  out.push_back('"');
-  for (char c : s) {
+  constexpr std::string_view kEscaped = "\"\\\b\f\n\r\t", kLetters = "\"\\bfnrt";
+  append_counted("\"", &out);
+  size_t plain_from = 0;
+  for (size_t i = 0; i < s.size(); ++i) {
     count_work(kByteWork);
-    switch (c) {
-      case '"':
-        out += "\\\"";
-        break;
-      case '\\':
-        out += "\\\\";
-        break;
-      case '\b':
-        out += "\\b";
-        break;
-      case '\f':
-        out += "\\f";
-        break;
-      case '\n':
-        out += "\\n";
-        break;
-      case '\r':
-        out += "\\r";
-        break;
-      case '\t':
-        out += "\\t";
-        break;
-      default:
-        if (static_cast<unsigned char>(c) < 0x20) {
-          out += fmt::format("\\u{:04x}", static_cast<unsigned char>(c));
-        } else {
-          out.push_back(c);
-        }
-    }
+    const auto c = static_cast<unsigned char>(s[i]);
+    if (c >= 0x20 && c != '"' && c != '\\') continue;
+    append_counted(s.substr(plain_from, i - plain_from), &out);
+    plain_from = i + 1;
+    const size_t at = kEscaped.find(s[i]);
+    append_counted(
+        at != kEscaped.npos ? std::string{'\\', kLetters[at]} : fmt::format("\\u{:04x}", c), &out);
   }
-  out.push_back('"');
+  append_counted(s.substr(plain_from), &out);
+  append_counted("\"", &out);
 }
 
 }  // namespace quorate::sql
