@@ -41,6 +41,7 @@ enum class FaultPoint : uint8_t {
   kGeneralCommit,   // range/store/commit_queue: a session reactor leaves its commit to the store
   kLateQueue,       // range/store/commit_queue: evaluated commits wait long for their proposal
   kMemoryPressure,  // pgwire/connection_memory: the node is short of memory
+  kEagerPromise,    // range/store/held_promises: a follower asks for a promise at any read
   kCount,
 };
 

@@ -349,6 +349,7 @@ class Scenario {
 void Scenario::draw_points() {
   points_.draw();
   if (workload_->name() == "sql-bulk") points_.set_chance(runtime::FaultPoint::kSmallBatches, 0.7);
+  if (workload_->name() == "rare-writes") points_.set_chance(runtime::FaultPoint::kEagerPromise, 1);
   if (workload_->name() == "sql-memory")
     points_.set_chance(runtime::FaultPoint::kMemoryPressure, 0.3);
   for (const runtime::FaultPointInfo& info : runtime::fault_point_infos()) {

@@ -41,6 +41,11 @@ TEST(Overwrite, judges_a_restarted_read_from_its_first_attempt) {
   EXPECT_EQ(run(20, "overwrite").violation, "");
 }
 
+TEST(RareWrites, are_seen_by_followers_that_read_under_promises) {
+  for (uint64_t seed = 1; seed <= 3; ++seed)
+    EXPECT_EQ(run(seed, "rare-writes").violation, "") << "seed " << seed;
+}
+
 TEST(FollowerBankSeeds, hold_every_promise_under_faults) {
   for (uint64_t seed = 1; seed <= 3; ++seed)
     EXPECT_EQ(run(seed, "follower-bank").violation, "") << "seed " << seed;

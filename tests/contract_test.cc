@@ -22,6 +22,7 @@
 #include "range/wire/clock_report.h"
 #include "range/wire/messages.h"
 #include "range/wire/placement_messages.h"
+#include "range/wire/read_promise.h"
 #include "runtime/rpc_frames.h"
 #include "server/inspect.h"
 #include "sql/catalog/locks/claims.h"
@@ -60,6 +61,9 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"VoterAnswer", through<range::VoterAnswer>},
     {"FreezeQuery", through<range::FreezeQuery>},
     {"ChangesQuery", through<range::ChangesQuery>},
+    {"PromiseQuery", through<range::PromiseQuery>},
+    {"ReadPromise", through<range::ReadPromise>},
+    {"PromiseReturned", through<range::PromiseReturned>},
     {"LedChanges", through<range::LedChanges>},
     {"ReplicaChecksum", through<range::ReplicaChecksum>},
     {"TxnId", through<TxnId>},
@@ -362,7 +366,9 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kDebugFile = 97",
                         "kClockReport = 105",
                         "kAdmission = 118",
-                        "kReloadAccess = 119"};
+                        "kReloadAccess = 119",
+                        "kPromise = 120",
+                        "kReturnPromise = 121"};
   const std::string header = read_file(kTop / "range/wire/rpc_methods.h");
   const std::string code = std::regex_replace(header, std::regex("//.*"), "");
   EXPECT_EQ(all_of(code, R"((\bk[A-Z][^,}]*))"), frozen);

@@ -32,12 +32,15 @@ class Setting:
     title: str
     at_home: bool = False
     data_in_memories: int = 0  # how many times as large as a server's memory the data is; 0: no limit
+    leaseholders: int = 0  # so many nodes get the leases in turn; 0: the cluster places them
 
 
 SETTINGS = {
     "any": Setting("in memory, terminals draw any warehouse"),
     "home": Setting("in memory, a warehouse's terminals share a node", at_home=True),
     "beyond": Setting("five times as much data as memory", data_in_memories=5),
+    "together": Setting("in memory, one node is given all leases", leaseholders=1),
+    "apart": Setting("in memory, neighboring ranges are given different leaseholders", leaseholders=3),
 }
 
 
@@ -111,11 +114,25 @@ def run_round(system: systems.System, setting: Setting, seconds: int, args: argp
     return figures
 
 
+@contextlib.contextmanager
+def leases_forced(system: systems.Quorate, nodes: int) -> Iterator[None]:
+    balance = [system.binary, "cluster", "balance", "--rpc", f"127.0.0.1:{system.port('rpc0')}"]
+    subprocess.run([*balance, "--pause"], stdout=subprocess.DEVNULL, check=True)
+    try:
+        for turn, range_id in enumerate(system.sql("SELECT range_id FROM quorate.ranges").split()):
+            system.sql(f"SELECT quorate.transfer_lease({range_id}, {1 + turn % nodes})")
+        yield
+    finally:
+        subprocess.run([*balance, "--resume"], stdout=subprocess.DEVNULL, check=True)
+
+
 def compare(setting: Setting, names: list[str], args: argparse.Namespace) -> None:
     memory = args.warehouses * WAREHOUSE_BYTES // setting.data_in_memories if setting.data_in_memories else 0
     with contextlib.ExitStack() as stack:
         running = [stack.enter_context(started(name, memory, args)) for name in names]
         for system in running:
+            if setting.leaseholders and isinstance(system, systems.Quorate):
+                stack.enter_context(leases_forced(system, setting.leaseholders))
             run_round(system, setting, args.settle if isinstance(system, systems.Quorate) else args.settle // 6, args)
         rounds = [[run_round(system, setting, args.seconds, args) for system in running] for _ in range(args.rounds)]
         for system in running if args.check else []:
@@ -135,7 +152,8 @@ def compare(setting: Setting, names: list[str], args: argparse.Namespace) -> Non
 def main() -> None:
     parser = argparse.ArgumentParser(prog="./dev bench large_tpcc", description=__doc__)
     parser.add_argument("--systems", default="pg+2,q3", help="as in compare; ratios are to the first")
-    parser.add_argument("--settings", nargs="*", choices=SETTINGS, default=list(SETTINGS))
+    parser.add_argument("--settings", nargs="*", choices=SETTINGS, default=["any", "home", "beyond"],
+                        help="after `together` and `apart`, the leases stay where they are for ten minutes")
     parser.add_argument("--warehouses", type=int, default=50, help="about 100 MB each, on each of six servers")
     parser.add_argument("--data", type=Path, help="where it is kept; default: build/tpcc-WAREHOUSES")
     parser.add_argument("--clients", type=int, default=16)

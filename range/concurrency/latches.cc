@@ -89,6 +89,7 @@ Latches::Guard::~Guard() {
   }
 }
 bool Latches::Guard::granted() const { return group_ != nullptr && group_->blockers.empty(); }
+bool Latches::Guard::is_awaited() const { return group_ != nullptr && !group_->blocked.empty(); }
 void Latches::Guard::release() {
   release_and_keep_memory();
   group_.reset();

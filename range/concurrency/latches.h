@@ -71,6 +71,7 @@ class Latches {
     ~Guard();
     bool valid() const { return group_ != nullptr; }
     bool granted() const;
+    bool is_awaited() const;  // by a later batch
     // Of one that is not granted: the first batch in its way, and the key if they meet at one row.
     TraceEvent blocker() const;
     void release();

@@ -79,6 +79,7 @@ void RangeRouter::start() {
   rpc_.handle(Method::kHybridClock, [this](runtime::PeerId, Bytes request) {
     return tell_hybrid_clock(&clock_, cluster_.self(), std::move(request));
   });
+  follower_reads_->promises().start();
   scope_.spawn(watch_loop());
 }
 
@@ -200,7 +201,7 @@ std::optional<Timestamp> RangeRouter::closed_time(Timestamp oldest) {
 }
 
 runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::CancelToken token) {
-  if (batch.read_from == ReadFrom::kLeaseholder)
+  if (batch.read_from == ReadFrom::kLeaseholder && !follower_reads_->promises().attracts(batch))
     return send_to_leaseholder(std::move(batch), std::move(token));
   return send_to_nearest(std::move(batch), std::move(token));
 }

@@ -2,6 +2,7 @@
 
 #include "base/mark.h"
 #include "range/serve/commit_queue.h"
+#include "range/store/follower_reads.h"
 #include "range/store/store.h"
 
 namespace quorate::range {
@@ -92,7 +93,8 @@ runtime::Task<Router::ClockReadings> StorePort::read_clocks(runtime::Duration pa
 }
 
 runtime::Task<BatchResponse> StorePort::send(BatchRequest batch, runtime::CancelToken token) {
-  if (direct_ && DirectReads::carries(batch)) {
+  if (direct_ && DirectReads::carries(batch) &&
+      !router_.follower_reads().promises().attracts(batch)) {
     const NodeId holder = likely_leaseholder(batch.range);
     if (direct_->reaches(holder)) return direct_->send(holder, std::move(batch), std::move(token));
   }

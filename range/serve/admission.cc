@@ -5,6 +5,7 @@
 #include "base/mark.h"
 #include "range/eval/latch_plan.h"
 #include "range/serve/cold_rows.h"
+#include "range/serve/commit_queue.h"
 
 namespace quorate::range {
 namespace {
@@ -216,6 +217,11 @@ runtime::Task<Admitted> Admission::enter(runtime::CancelToken token, BatchTrace*
     if (const Admitted now = check(); now != Admitted::kYes) co_return now;
     enqueue();
     if (unlatched && last_ == &first_) co_return Admitted::kYes;
+  }
+  for (Claim* claim = &first_; claim != nullptr; claim = claim->next) {
+    if (latched(*claim)) continue;
+    claim->lease.queue.hurry(claim->lease);
+    claim->lease.promises.wake();
   }
   for (Claim* claim = &first_; claim != nullptr; claim = claim->next) {
     if (latched(*claim)) continue;

@@ -97,6 +97,47 @@ runtime::Task<Status> CommitQueue::propose(Lease& lease, Command command) {
   return await_one_shot(std::move(applied));
 }
 
+runtime::Task<Status> CommitQueue::propose_later(Lease& lease, Command command) {
+  if (!may_share(lease, command.operations)) return propose(lease, std::move(command));
+  auto applied = std::make_shared<runtime::OneShot<Status>>(*env_.executor);
+  lingering_.push_back({lease.self, std::move(command), applied});
+  ++lease.lingering;
+  if (!std::exchange(ticks_, true)) scope_.spawn_now(tick_while_lingering());
+  return await_one_shot(std::move(applied));
+}
+
+void CommitQueue::hurry(Lease& lease) {
+  if (lease.lingering == 0) return;
+  MARK("range: a batch waits beside a lingering command");
+  if (commands_.empty()) post_drain();
+  take_lingering(lease);
+}
+
+void CommitQueue::take_lingering(Lease& lease) {
+  if (std::exchange(lease.lingering, 0) == 0) return;
+  std::erase_if(lingering_, [&](QueuedCommand& queued) {
+    if (queued.lease.lock() != lease.self) return false;
+    commands_.push_back(std::move(queued));
+    return true;
+  });
+}
+
+// One timer serves all ranges, so that their entries share frames and a sync.
+runtime::Task<void> CommitQueue::tick_while_lingering() {
+  while (!lingering_.empty()) {
+    (void)co_await runtime::sleep_for(*env_.executor, kLingerMax / 2);
+    std::erase_if(lingering_, [this](QueuedCommand& queued) {
+      if (!std::exchange(queued.is_due, true)) return false;
+      MARK("range: a command has lingered in vain");
+      if (const std::shared_ptr<Lease*> alive = queued.lease.lock()) --(*alive)->lingering;
+      if (commands_.empty()) post_drain();
+      commands_.push_back(std::move(queued));
+      return true;
+    });
+  }
+  ticks_ = false;
+}
+
 void CommitQueue::post_drain() {
   env_.executor->post([self = std::weak_ptr(self_)] {
     if (self.expired()) return;
@@ -125,7 +166,11 @@ void CommitQueue::drain() {
     refused.push_back(std::move(waiting));
   }
   draining_.clear();
-  for (QueuedCommand& queued : std::exchange(commands_, {})) take_command(queued);
+  do {
+    for (QueuedCommand& queued : std::exchange(commands_, {})) take_command(queued);
+    for (const Entry& entry : entries_) take_lingering(*entry.lease);
+    MARK_IF(!commands_.empty(), "range: a lingering command joins an entry");
+  } while (!commands_.empty());
   propose_entries();
   answer(std::move(refused));
   // Session reactors go by what these two saw last.

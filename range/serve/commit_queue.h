@@ -5,7 +5,8 @@
 //                                  └──────────── on the store reactor ────────────┘   for each reactor
 //
 // All commits and commands that have gathered when the store reactor comes to the queue share their
-// entries. They hold their latches, so they do not conflict (safety: shared-entry). No timer is used.
+// entries. They hold their latches, so they do not conflict (safety: shared-entry). Only a command
+// that nobody waits for *lingers*: it joins the next entry that its range writes anyway.
 // What is large, has a trigger or must wait for room gets an entry of its own. A lease may end while
 // a commit waits here. Then none of its parts is proposed (safety: queue-checks).
 //
@@ -26,6 +27,8 @@ namespace quorate::range {
 class CommitQueue {
  public:
   static constexpr size_t kSharedBytesMax = 64u << 10;
+  // A lingering command that has found no entry gets its own, after half of this time to all of it.
+  static constexpr runtime::Duration kLingerMax = std::chrono::milliseconds(80);
 
   // `env` is the store reactor's. Destroy the queue before the leaseholders' replicas.
   CommitQueue(runtime::Env& env, StoreId store, runtime::Hlc& clock, storage::Engine& engine,
@@ -43,6 +46,10 @@ class CommitQueue {
   // Like ReplicaContext::propose(), for the store reactor. The caller holds the latches that the
   // command needs. One with an id gives it to its entry.
   runtime::Task<Status> propose(Lease& lease, Command command);
+  // The same for a command that may linger.
+  runtime::Task<Status> propose_later(Lease& lease, Command command);
+  // Ends the lingering in a range. A batch calls it before it waits for a latch, lock or intent.
+  void hurry(Lease& lease);
 
   // Takes the commit's response, and gives it this store's id and clock.
   BatchResponse signed_response(OnePhaseCommit& commit) const;
@@ -56,9 +63,12 @@ class CommitQueue {
     std::weak_ptr<Lease*> lease;
     Command command;
     Applied applied;
+    bool is_due = false;  // it has lingered since the last tick
   };
   using Commits = std::vector<std::shared_ptr<Waiting>>;
 
+  void take_lingering(Lease& lease);
+  runtime::Task<void> tick_while_lingering();
   void post_drain();
   runtime::Task<void> drain_late();
   void drain();
@@ -86,6 +96,8 @@ class CommitQueue {
   Guarded<Commits> queue_;
   Commits draining_;
   std::vector<QueuedCommand> commands_;
+  std::vector<QueuedCommand> lingering_;
+  bool ticks_ = false;
   std::vector<Entry> entries_;  // not proposed yet; empty between two steps
   Commits joined_;              // the commits in them
   runtime::TaskScope scope_;

@@ -92,6 +92,36 @@ class CommitQueueTest : public ::testing::Test {
     return out.rows.present(0) ? std::string(out.rows.value(0)) : "absent";
   }
   std::string read(const Bytes& key) { return read(begin(), key); }
+  Answer serve(TxnHeader txn, Request request) {
+    BatchRequest batch;
+    batch.range = RangeId(1);
+    batch.txn = std::move(txn);
+    batch.requests.push_back(std::move(request));
+    Answer answer = std::make_shared<std::string>("waits");
+    tasks_.spawn_now(await(ranges_.holder(0)->serve(std::move(batch), {}), answer));
+    return answer;
+  }
+  // As a coordinator does whose record is in the second range.
+  void stage_and_resolve(const Bytes& key) {
+    TxnHeader txn = begin();
+    txn.anchor = "z";
+    CommitRequest stage;
+    stage.kind = CommitKind::kStage;
+    stage.attempt = stage.commit_ts = txn.read_ts;
+    stage.writes.push_back({key, false, "staged"});
+    const Answer staged = serve(txn, std::move(stage));
+    moment();
+    EXPECT_EQ(*staged, "committed");
+    ResolveRequest resolve;
+    resolve.txn = txn.id;
+    resolve.keys = {key};
+    resolve.status = TxnStatus::kCommitted;
+    resolve.commit_ts = txn.read_ts;
+    resolve.unlock = true;
+    serve({}, std::move(resolve));
+    moment();
+  }
+  void moment() { ranges_.world().run_for(CommitQueue::kLingerMax / 10); }
   void pass() { ranges_.world().run_for(std::chrono::milliseconds(100)); }
 
   FreeLock lock_;
@@ -159,6 +189,33 @@ TEST_F(CommitQueueTest, commands_join_the_entry_of_a_commit) {
   EXPECT_EQ(ranges_.replica(0).applied.size(), 1u);
   EXPECT_EQ(outcomes_, std::vector(2, StatusCode::kOk));
   EXPECT_EQ(*answer + read("a") + read("d") + read("e"), "committednewvv");
+}
+
+TEST_F(CommitQueueTest, a_resolution_joins_the_next_entry_of_its_range) {
+  stage_and_resolve("b");
+  const Answer elsewhere = propose(evaluate({"m"}));
+  moment();
+  EXPECT_EQ(ranges_.replica(0).applied.size(), 1u);
+  const Answer here = propose(evaluate({"a"}));
+  moment();
+  EXPECT_EQ(ranges_.replica(0).applied.size(), 2u);
+  EXPECT_EQ(*here + read("a") + read("b"), "committednewstaged");
+}
+
+TEST_F(CommitQueueTest, a_resolution_without_company_gets_an_entry_of_its_own) {
+  stage_and_resolve("b");
+  EXPECT_EQ(read("b"), "declined");
+  ranges_.world().run_for(CommitQueue::kLingerMax);
+  EXPECT_EQ(read("b"), "staged");
+}
+
+TEST_F(CommitQueueTest, a_resolution_is_proposed_as_soon_as_a_reader_waits) {
+  stage_and_resolve("b");
+  GetRequest get;
+  get.keys = {"b"};
+  const Answer reader = serve(begin(), std::move(get));
+  moment();
+  EXPECT_EQ(*reader + read("b"), "committedstaged");
 }
 
 TEST_F(CommitQueueTest, large_commands_go_alone) {

@@ -6,6 +6,7 @@
 
 #include "base/mark.h"
 #include "range/check_rule.h"
+#include "range/serve/commit_queue.h"
 
 namespace quorate::range {
 namespace {
@@ -36,6 +37,7 @@ IntentResolver::Resolution& IntentResolver::start(const TxnId& txn, const Bytes&
 Task<Status> IntentResolver::wait_out(const BatchRequest& batch, Blocked blocked,
                                       runtime::CancelToken token, runtime::Instant deadline) {
   lease_.context.note_lock_wait();
+  lease_.queue.hurry(lease_);
   if (blocked.by_intent) {
     const auto wait = waits_.insert(waits_.end(), {batch.txn, blocked});
     const absl::Cleanup leave = [this, wait] { waits_.erase(wait); };

@@ -3,6 +3,7 @@
 
 #include "range/eval/arrivals.h"
 #include "range/eval/evaluation.h"
+#include "range/serve/promise_giver.h"
 #include "range/serve/reservations.h"
 
 namespace quorate::range {
@@ -38,9 +39,11 @@ struct Lease {
   bool closed = false;          // the lease has ended, or is being handed over
   NodeId successor;             // who may hold it then; zero: unknown
   bool runs_uncertain = false;  // a proposal's fate was unknown
+  size_t lingering = 0;         // commands that wait in the queue for another entry
   Latches latches;
   Reservations reservations;
   RangeState state;
+  PromiseGiver promises{*this, executor};
   const std::shared_ptr<Lease*> self = std::make_shared<Lease*>(this);  // the queue holds it weakly
   // The range's lock (runtime/range_lock.h). As the last member it has a cache line to itself.
   alignas(64) Mutex mutex;

@@ -83,6 +83,14 @@ Timestamp bound_of_reads(const LeaseHistory& history, const BatchRequest& batch,
   return bound;
 }
 
+// Whether a coordinator sends it after its client has the answer. Others resolve what they have met.
+bool only_cleans_up(const BatchRequest& batch) {
+  return std::ranges::all_of(batch.requests, [](const Request& request) {
+    const auto* resolve = std::get_if<ResolveRequest>(&request);
+    return resolve != nullptr && (resolve->unlock || resolve->keys.empty());
+  });
+}
+
 bool reads_changes(const BatchRequest& batch) {
   return batch.requests.size() == 1 && std::holds_alternative<ChangesRequest>(batch.requests[0]);
 }
@@ -96,6 +104,7 @@ class LeaseholderImpl final : public Leaseholder {
         history_(context.store(), low_water, planted) {
     if (lease_.planted.has<"forget_reads">()) lease_.state.reads = TimestampCache(Timestamp());
     count_intents();
+    lease_.promises.inherit();
   }
   ~LeaseholderImpl() override { intents_.abandon(); }
 
@@ -114,6 +123,7 @@ class LeaseholderImpl final : public Leaseholder {
   void abandon() override {
     intents_.abandon();
     parts_.abandon();
+    lease_.promises.abandon();
   }
   std::unique_ptr<Leaseholder> split_off(ReplicaContext& right, Bytes at) override;
   Bytes export_locks() override;
@@ -535,7 +545,14 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
   }
   batch.claim.guard.keep_if_dropped();  // safety: write-ends
   for (const TxnId& id : e.effects.unlocked) lease_.state.ending.push_back(id);
-  Task<Status> proposing = lease_.queue.propose(lease_, std::move(command));
+  const bool lingers =
+      only_cleans_up(batch.request) && !batch.claim.guard.is_awaited() && !has_lock_waiters();
+  // The locks of intents stay. NOWAIT does not meet them, because it waits for the latches first.
+  if (lingers) {
+    for (const TxnId& id : e.effects.unlocked) lease_.state.unlock(id);
+  }
+  Task<Status> proposing = lingers ? lease_.queue.propose_later(lease_, std::move(command))
+                                   : lease_.queue.propose(lease_, std::move(command));
   Status applied = co_await proposing;
   for (const TxnId& id : e.effects.unlocked) lease_.state.remove_ending(id);
   if (applied.ok()) {
@@ -708,6 +725,7 @@ void LeaseholderImpl::close(NodeId successor_hint) {
   lease_.reservations.close();
   lease_.state.locks.wake_all();
   intents_.close();
+  lease_.promises.wake();
 }
 
 void LeaseholderImpl::count_intents() {

@@ -38,7 +38,10 @@ FollowerReads::FollowerReads(Store& store)
 // --- reading ---
 
 runtime::Task<std::optional<BatchResponse>> FollowerReads::serve(const BatchRequest* batch) {
-  if (!is_past_read(*batch)) co_return std::nullopt;
+  if (batch->read_from == ReadFrom::kLeaseholder)
+    promises_.note(*batch);
+  else if (!is_past_read(*batch))
+    co_return std::nullopt;
   const bool follows = batch->read_from == ReadFrom::kFollowedReplica;
   if (follows) follow(batch->range);
   BatchResponse out;
@@ -72,6 +75,7 @@ runtime::Task<std::optional<BatchResponse>> FollowerReads::serve(const BatchRequ
       out.responses.clear();
     } else if (out.by_follower) {
       MARK("range: a follower serves a read");
+      MARK_IF(batch->read_from == ReadFrom::kLeaseholder, "range: a read relies on a promise");
       served_.add();
     }
     co_return std::move(out);
@@ -80,21 +84,32 @@ runtime::Task<std::optional<BatchResponse>> FollowerReads::serve(const BatchRequ
   co_return std::nullopt;
 }
 
-bool FollowerReads::has_applied(const Replica& replica, const Closed& closed) const {
-  return closed.upto && (replica.applied() >= closed.index ||
-                         store_.options().planted.has<"follower_unapplied">());
+bool FollowerReads::has_applied(const Replica& replica, LogIndex index) const {
+  return replica.applied() >= index || store_.options().planted.has<"follower_unapplied">();
 }
 
-// safety: follower-applied
+bool FollowerReads::has_applied(const Replica& replica, const Closed& closed) const {
+  return closed.upto && has_applied(replica, closed.index);
+}
+
 Replica* FollowerReads::replica_for(const BatchRequest& batch) {
+  if (batch.read_from == ReadFrom::kLeaseholder) {
+    const ReadPromise* promise = promises_.covering(batch);
+    return promise != nullptr ? replica_for(batch, promise->span, promise->applied) : nullptr;
+  }
   const auto followed = followed_.find(batch.range);
   if (followed == followed_.end()) return nullptr;
   const Closed& closed = followed->second.reached;
-  const Timestamp at = batch.txn.read_ts;
+  return batch.txn.read_ts <= closed.upto ? replica_for(batch, closed.span, closed.index) : nullptr;
+}
+
+// safety: follower-applied
+Replica* FollowerReads::replica_for(const BatchRequest& batch, const KeySpan& span,
+                                    LogIndex index) {
   Replica* replica = store_.find_readable(batch.range);
-  if (replica == nullptr || !has_applied(*replica, closed) || at > closed.upto) return nullptr;
-  if (at < replica->gc_threshold()) return nullptr;  // safety: gc-threshold
-  if (lies_in(batch, closed.span) && lies_in(batch, replica->descriptor().span)) return replica;
+  if (replica == nullptr || !has_applied(*replica, index)) return nullptr;
+  if (batch.txn.read_ts < replica->gc_threshold()) return nullptr;  // safety: gc-threshold
+  if (lies_in(batch, span) && lies_in(batch, replica->descriptor().span)) return replica;
   MARK("range: a followed range has split or merged");
   return nullptr;
 }
@@ -116,6 +131,9 @@ Verdict FollowerReads::read_step(Replica& replica, const BatchRequest& batch, Pr
   Response& response = out.responses.back();
   if (const auto* get = std::get_if<GetRequest>(&request)) {
     verdict = eval_get(e, get->view(), response.emplace<GetResponse>());
+  } else if (std::holds_alternative<RefreshRequest>(request)) {
+    response.emplace<RefreshResponse>().unchanged = true;  // the promise says so
+    verdict = Verdict::kDone;
   } else {
     if (!progress.begun) response.emplace<ScanResponse>();
     verdict =

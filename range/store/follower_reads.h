@@ -1,4 +1,5 @@
-// Serves reads at past timestamps from this store's replicas, without holding their leases.
+// Serves reads from this store's replicas, without holding their leases: at past timestamps, and
+// at present ones under a promise (range/store/held_promises.h).
 //
 // After a read has asked for a range, the store follows that range for a while: it repeatedly asks
 // the leaseholder to close a timestamp (range/upkeep/closer.h). Each answer names a position in the
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "range/eval/evaluation.h"
+#include "range/store/held_promises.h"
 #include "range/store/store.h"
 
 namespace quorate::range {
@@ -24,6 +26,7 @@ class FollowerReads {
 
   explicit FollowerReads(Store& store);
 
+  HeldPromises& promises() { return promises_; }
   // Returns nothing if the batch has to go to the leaseholder instead.
   runtime::Task<std::optional<BatchResponse>> serve(const BatchRequest* batch);
   // Returns the newest timestamp that all followed ranges can serve, ignoring ranges that have not
@@ -50,6 +53,8 @@ class FollowerReads {
   };
   void follow(RangeId range);
   bool has_applied(const Replica& replica, const Closed& closed) const;
+  bool has_applied(const Replica& replica, LogIndex index) const;
+  Replica* replica_for(const BatchRequest& batch, const KeySpan& span, LogIndex index);
   Replica* replica_for(const BatchRequest& batch);
   Verdict read_step(Replica& replica, const BatchRequest& batch, Progress& progress,
                     BatchResponse& out);
@@ -58,6 +63,7 @@ class FollowerReads {
   runtime::Executor& executor_;
   RangeState no_state_;  // below a closed time there is nothing to wait for or to remember
   std::map<RangeId, Followed> followed_;
+  HeldPromises promises_{store_};
   Guarded<std::vector<Timestamp>> times_;  // that the followed ranges serve, ascending
   Counter &served_, &missed_;
 };

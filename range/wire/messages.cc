@@ -6,6 +6,7 @@
 #include "range/store/store.h"
 #include "range/wire/clock_report.h"
 #include "range/wire/placement_messages.h"
+#include "range/wire/read_promise.h"
 
 namespace quorate {
 
@@ -62,6 +63,9 @@ QUORATE_MESSAGE(range::VoterAnswer);
 QUORATE_MESSAGE(range::FreezeQuery);
 QUORATE_MESSAGE(range::ChangesQuery);
 QUORATE_MESSAGE(range::LedChanges);
+QUORATE_MESSAGE(range::PromiseQuery);
+QUORATE_MESSAGE(range::ReadPromise);
+QUORATE_MESSAGE(range::PromiseReturned);
 QUORATE_MESSAGE(range::ReplicaChecksum);
 QUORATE_MESSAGE(range::NodeReport);
 QUORATE_MESSAGE(range::ReportAnswer);

@@ -59,6 +59,8 @@ struct Method {
     kClockReport = 105,     // two nodes compare their clocks and exchange their offsets
     kAdmission = 118,       // how a node admits clients
     kReloadAccess = 119,    // a node reads its rules and certificates again
+    kPromise = 120,         // a follower asks for the promise that a range is not written
+    kReturnPromise = 121,   // the leaseholder takes it back
   };
 };
 

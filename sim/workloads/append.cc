@@ -32,9 +32,10 @@ Bytes Append::split_key(Random& random) const { return row(1 + random.below(keys
 
 std::vector<Append::Op> Append::draw(Random& random) const {
   std::vector<Op> ops(1 + random.below(6));
+  const bool may_write = writer_chance_ == 1 || random.chance(writer_chance_);
   for (Op& op : ops) {
     const uint64_t dice = random.below(10);
-    op.append = dice >= 5;
+    op.append = may_write && dice >= 5;
     op.scan = dice < 2;
     op.lock = random.chance(lock_chance_);
     op.reverse = random.chance(0.5);

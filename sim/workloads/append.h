@@ -20,6 +20,8 @@ class Append : public KvWorkload {
  protected:
   runtime::Task<void> operate(node::KvNode* node, runtime::Random* random) override;
 
+  double writer_chance_ = 1;  // the other transactions only read
+
  private:
   struct Op {
     bool append = false, scan = false, lock = false, reverse = false;
@@ -39,6 +41,15 @@ class Append : public KvWorkload {
   double lock_chance_;
   size_t filler_;  // bytes that make keys long
   check::History history_;
+};
+
+// Few of its transactions write, so followers read under promises (range/store/held_promises.h).
+class RareWrites final : public Append {
+ public:
+  explicit RareWrites(runtime::Random random) : Append(random) {
+    writer_chance_ = random.chance(0.5) ? 0.02 : 0.15;
+  }
+  std::string_view name() const override { return "rare-writes"; }
 };
 
 }  // namespace quorate::sim

@@ -171,6 +171,7 @@ constexpr WorkloadKind kKvWorkloads[] = {{"bank", check::make_workload<Bank>},
                                          {"recover", check::make_workload<Inserts>},
                                          {"protect", check::make_workload<ProtectedBank>},
                                          {"follower-bank", check::make_workload<FollowerBank>},
+                                         {"rare-writes", check::make_workload<RareWrites>},
                                          {"changes", check::make_workload<Changes>}};
 }  // namespace
 

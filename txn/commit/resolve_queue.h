@@ -1,9 +1,8 @@
-// Resolutions on their way to ranges, those of many transactions in one batch: one proposal.
+// Sends a coordinator's resolutions to their ranges.
 //
-// At most one batch a range is under way; what comes meanwhile goes with the next one. So nothing
-// waits for company, and the busier a range is, the more go together. That a record may be
-// forgotten is in nobody's way: it goes along with the next batch to its range, and by itself only
-// after kForgetDelay.
+// A resolution goes at once, because the leaseholder knows whether anybody waits for it
+// (range/serve/commit_queue.h). That a record may be forgotten is in nobody's way: it goes along
+// with the next resolution to its range, and by itself only after kForgetDelay.
 //
 // On the node's executor. Bounded: resolve() by its callers (limits::kTxnBackgroundMax), what is to
 // be forgotten by kForgetMax a range, beyond which it is sent at once.
@@ -33,28 +32,17 @@ class ResolveQueue {
   void forget(Target target, range::ResolveRequest request);
 
  private:
-  struct Item {
-    uint64_t generation;
-    range::ResolveRequest request;
-    runtime::OneShot<bool>* done;  // null: nobody waits, a record is to be forgotten
-    int tries = 1;
-  };
-  struct Lane {
-    std::vector<Item> waiting;
-    std::vector<Item> forget;
-    bool running = false;
-    bool timed = false;
-  };
-  void start(RangeId range, Lane& lane);
-  runtime::Task<void> run(RangeId range);
-  runtime::Task<void> flush_later(RangeId range);
-  void finish(Item item, bool done);
-  runtime::Task<void> forget_again(Item item);
-  runtime::Task<bool> send(RangeId range, const std::vector<Item>* items);
+  using Requests = std::vector<range::ResolveRequest>;
+
+  runtime::Task<void> flush_later(Target target);
+  runtime::Task<void> flush(Target target);
+  runtime::Task<bool> send_with_waiting(Target target, Requests requests);
+  runtime::Task<void> forget_alone(range::ResolveRequest request);
+  runtime::Task<bool> send(Target target, Requests requests);
 
   RangeSender& sender_;
   runtime::TaskScope& background_;
-  std::map<RangeId, Lane> lanes_;  // of ranges with something to do
+  std::map<RangeId, Requests> to_forget_;
 };
 
 }  // namespace quorate::txn

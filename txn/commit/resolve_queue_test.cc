@@ -86,20 +86,13 @@ class ResolveQueueTest : public testing::Test {
   ResolveQueue queue_{sender_, background_};
 };
 
-TEST_F(ResolveQueueTest, what_comes_in_one_turn_goes_together) {
-  for (uint64_t txn = 1; txn <= 4; ++txn) background_.spawn_now(resolve(txn, "a"));
+// The leaseholder may keep the first for a while, and somebody may wait for the second.
+TEST_F(ResolveQueueTest, a_resolution_waits_for_no_other) {
+  refused_ = id(2);
+  for (uint64_t txn = 1; txn <= 3; ++txn) background_.spawn_now(resolve(txn, "a"));
   settle();
-  EXPECT_EQ(batches(), (std::vector<std::vector<TxnId>>{{id(1), id(2), id(3), id(4)}}));
-  EXPECT_EQ(done_, (std::map<uint64_t, bool>{{1, true}, {2, true}, {3, true}, {4, true}}));
-}
-
-TEST_F(ResolveQueueTest, a_batch_that_fails_goes_one_by_one_and_one_is_in_nobody_elses_way) {
-  refused_ = id(3);
-  for (uint64_t txn = 1; txn <= 4; ++txn) background_.spawn_now(resolve(txn, "a"));
-  settle();
-  EXPECT_EQ(batches(), (std::vector<std::vector<TxnId>>{
-                           {id(1), id(2), id(3), id(4)}, {id(1)}, {id(2)}, {id(3)}, {id(4)}}));
-  EXPECT_EQ(done_, (std::map<uint64_t, bool>{{1, true}, {2, true}, {3, false}, {4, true}}));
+  EXPECT_EQ(sent_.size(), 3u);
+  EXPECT_EQ(done_, (std::map<uint64_t, bool>{{1, true}, {2, false}, {3, true}}));
 }
 
 TEST_F(ResolveQueueTest, forgetting_waits_for_company) {
