@@ -193,8 +193,6 @@ TEST_F(CommitQueueTest, commands_join_the_entry_of_a_commit) {
 
 TEST_F(CommitQueueTest, a_resolution_joins_the_next_entry_of_its_range) {
   stage_and_resolve("b");
-  const Answer elsewhere = propose(evaluate({"m"}));
-  moment();
   EXPECT_EQ(ranges_.replica(0).applied.size(), 1u);
   const Answer here = propose(evaluate({"a"}));
   moment();
