@@ -1,5 +1,7 @@
 #include "txn/commit/commit_sampling.h"
 
+#include <absl/container/inlined_vector.h>
+
 #include "range/route/commit_sampler.h"
 
 namespace quorate::txn {
@@ -12,18 +14,30 @@ class KeyThinner {
  public:
   // False when there is no room for the key.
   bool add(BytesView key, RangeId written_range) {
-    const auto is_alike = [&](const range::TouchedKey& kept) {
+    const auto is_alike = [&](const Kept& kept) {
       return kept.written_range == written_range &&
              range::index_part(kept.key) == range::index_part(key);
     };
-    if (keys.size() >= 2 && is_alike(keys.back()) && is_alike(keys[keys.size() - 2]))
-      keys.pop_back();
-    if (keys.size() == CommitSampler::kKeysMax) return false;
-    keys.push_back({Bytes(key.substr(0, CommitSampler::kKeyBytesMax)), written_range});
+    if (kept_.size() >= 2 && is_alike(kept_.back()) && is_alike(kept_[kept_.size() - 2]))
+      kept_.pop_back();
+    if (kept_.size() == CommitSampler::kKeysMax) return false;
+    kept_.push_back({key.substr(0, CommitSampler::kKeyBytesMax), written_range});
     return true;
   }
 
-  std::vector<range::TouchedKey> keys;
+  std::vector<range::TouchedKey> copies() const {
+    std::vector<range::TouchedKey> keys;
+    keys.reserve(kept_.size());
+    for (const Kept& kept : kept_) keys.push_back({Bytes(kept.key), kept.written_range});
+    return keys;
+  }
+
+ private:
+  struct Kept {
+    BytesView key;
+    RangeId written_range;
+  };
+  absl::InlinedVector<Kept, CommitSampler::kKeysMax> kept_;
 };
 
 }  // namespace
@@ -42,7 +56,7 @@ void sample_commit(RangeSender& sender, TxnId txn, const CommitWork& work) {
   for (const range::ReadSpan& read : work.reads) {
     if (!thinner.add(read.span.start, RangeId())) break;
   }
-  sampler->note(txn, std::move(thinner.keys));
+  sampler->note(txn, thinner.copies());
 }
 
 }  // namespace quorate::txn

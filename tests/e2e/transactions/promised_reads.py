@@ -27,7 +27,7 @@ def steps(session, row):
 
 
 def node_of(session):
-    return int(re.search(r"transaction \w+ on node (\d+)", steps(session, WRITTEN))[1])
+    return int(re.findall(r"transaction \w+ on node (\d+)", steps(session, WRITTEN))[0])
 
 
 def is_read_in_place(row):
@@ -55,7 +55,7 @@ run(writer, "INSERT INTO items SELECT g, 1 FROM generate_series(1, 30) g")
 run(writer, "ALTER TABLE items SPLIT AT VALUES (0), (10), (20), (30)")
 range_of = {}
 for row in ROWS:
-    range_of[row] = int(re.search(r": range (\d+)", steps(writer, row))[1])
+    range_of[row] = int(re.findall(r": range (\d+)", steps(writer, row))[0])
     move_lease(row, node_of(writer))
 read_until_promised(ROWS)
 
