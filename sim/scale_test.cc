@@ -17,6 +17,8 @@ class ScaleTest : public ClusterFixture {
   static constexpr int kClientsANode = 32;
   // They stand for the gateway's own work on a statement: receiving, running and answering it.
   static constexpr int kGatewaySteps = 3;
+  // Without any write, three nodes would each read their own replica, and no lease would matter.
+  static constexpr double kWritesAmongReads = 0.002;
 
   double gain(bool updates) {
     SimCluster::Options options{.measures_steps = true};
@@ -54,7 +56,8 @@ class ScaleTest : public ClusterFixture {
   runtime::Task<void> client(node::KvNode* node, bool updates) {
     for (;;) {
       for (int i = 0; i < kGatewaySteps; ++i) co_await runtime::yield(*node->env().executor);
-      const Status ended = co_await statement(node, updates);
+      const bool writes = updates || node->env().random->chance(kWritesAmongReads);
+      const Status ended = co_await statement(node, writes);
       // SQL repeats an aborted statement itself.
       EXPECT_TRUE(ended.ok() || ended.code() == StatusCode::kAborted) << ended.to_string();
       done_ += ended.ok();
