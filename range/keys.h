@@ -46,6 +46,7 @@ enum class RangeRecord : char {
   kPart = 'p',        // and a stamp: PartRecord
   kNewestPart = 'n',  // and a term: the stamp of the newest part applied in it
   kMerge = 'm',       // MergeState
+  kPromised = 'f',    // since version 6: followers may hold promises (range/serve/promise_giver.h)
 };
 Bytes range_record_key(RangeId range, RangeRecord record);
 Bytes part_record_key(RangeId range, Timestamp stamp);

@@ -14,7 +14,7 @@ constexpr runtime::Duration kPromiseSurelyEnded = kPromiseLasts * 5 / 4;
 constexpr runtime::Duration kPromisesUnwanted = std::chrono::seconds(10);
 
 Bytes mark_of_promises(const Lease& lease) {
-  return keys::range_record_key(lease.context.descriptor().id, keys::RangeRecord{'f'});
+  return keys::range_record_key(lease.context.descriptor().id, keys::RangeRecord::kPromised);
 }
 
 }  // namespace
