@@ -35,6 +35,16 @@ def resident_mb():
     return int(re.search(r"RssAnon:\s+(\d+)", Path(f"/proc/{PID}/status").read_text())[1]) >> 10
 
 
+def await_checkpoint():
+    """Its buffers would count as the growth of the next statement."""
+    [thread] = (task for task in Path(f"/proc/{PID}/task").iterdir() if (task / "comm").read_text() == "checkpoint\n")
+    asleep_since = time.monotonic()
+    while time.monotonic() < asleep_since + 1:
+        if (thread / "stat").read_text().split()[2] != "S":
+            asleep_since = time.monotonic()
+        time.sleep(0.01)
+
+
 def growth_mb(work):
     before = peak = resident_mb()
     with ThreadPoolExecutor(1) as pool:
@@ -59,6 +69,7 @@ def wide_lookups():
     db = connect()
     expect(db, "CREATE TABLE document (id int PRIMARY KEY, code int UNIQUE, body text)")
     expect(db, f"INSERT INTO document SELECT g, -g, {LARGE.format(500)} FROM generate_series(1, 80) g")
+    await_checkpoint()
     # All rows together would be refused.
     expect(db, "SET quorate.max_statement_memory = '8MB'")
     keys = "ARRAY(SELECT {}g FROM generate_series(1, 90) g)"
