@@ -27,7 +27,7 @@ namespace quorate::range {
 class CommitQueue {
  public:
   static constexpr size_t kSharedBytesMax = 64u << 10;
-  // A lingering command that has found no entry gets its own, after half of this time to all of it.
+  // A lingering command gets an entry of its own after at least half of this time, at most all.
   static constexpr runtime::Duration kLingerMax = std::chrono::milliseconds(80);
 
   // `env` is the store reactor's. Destroy the queue before the leaseholders' replicas.

@@ -83,7 +83,8 @@ Timestamp bound_of_reads(const LeaseHistory& history, const BatchRequest& batch,
   return bound;
 }
 
-// Whether a coordinator sends it after its client has the answer. Others resolve what they have met.
+// Whether the batch is a coordinator's clean-up, which no client waits for. A reader that has met an
+// intent also resolves it, but without `unlock`.
 bool only_cleans_up(const BatchRequest& batch) {
   return std::ranges::all_of(batch.requests, [](const Request& request) {
     const auto* resolve = std::get_if<ResolveRequest>(&request);

@@ -117,7 +117,8 @@ runtime::Task<bool> PromiseGiver::end_promise(NodeId follower, Given given) {
   co_return false;
 }
 
-// The mark goes under the latch, so that its entry follows no freeze. If it stays, it does no harm.
+// The latch is held until the mark is removed, so that no merge freezes the range before that entry.
+// A mark that stays only makes the next lease wait.
 runtime::Task<void> PromiseGiver::release() {
   if (!lease_.planted.has<"promised_reads_unnoted">())
     lease_.state.reads.raise_low_water(lease_.context.clock().now());

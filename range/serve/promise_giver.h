@@ -54,7 +54,7 @@ class PromiseGiver {
   Lease& lease_;
   Phase phase_ = Phase::kNone;
   Latches::Guard guard_;
-  ReadPromise promise_;  // all of them, but for `until`
+  ReadPromise promise_;  // what every follower is told; `until` is set for each
   TakeBack take_back_;
   std::map<NodeId, Given> given_;
   runtime::WaitList changed_;

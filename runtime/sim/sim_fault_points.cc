@@ -58,7 +58,7 @@ constexpr FaultPointInfo kInfos[] = {
     {FaultPoint::kMemoryPressure, "point-memory-pressure",
      "sessions spill, wait or are refused as if memory were short (only in sql-memory)", 0},
     {FaultPoint::kEagerPromise, "point-eager-promise",
-     "a follower asks for the promise that a range is not written, however often it is", 0.8},
+     "a follower asks for the promise that a range is not written, even for a busy one", 0.8},
 };
 static_assert(std::size(kInfos) == kFaultPoints);
 
