@@ -5,6 +5,7 @@
 #include "base/proto.h"
 #include "node/admin.h"
 #include "range/allocator/calls.h"
+#include "range/store/call_node.h"
 #include "range/wire/rpc_methods.h"
 
 namespace quorate::node {

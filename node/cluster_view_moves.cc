@@ -3,6 +3,7 @@
 
 #include "node/cluster_view.h"
 #include "range/allocator/calls.h"
+#include "range/store/call_node.h"
 #include "range/wire/rpc_methods.h"
 
 namespace quorate::node {

@@ -75,6 +75,8 @@ TEST(FrozenFormats, keys) {
             "000000000000000164");
   EXPECT_EQ(to_hex(keys::range_record_key(RangeId(1), RangeRecord::kConf)), "000000000000000163");
   EXPECT_EQ(to_hex(keys::range_record_key(RangeId(1), RangeRecord::kGc)), "000000000000000167");
+  EXPECT_EQ(to_hex(keys::range_record_key(RangeId(1), RangeRecord::kPromised)),
+            "000000000000000166");
 }
 
 TEST(FrozenFormats, birth_record) {

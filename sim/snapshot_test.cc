@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "node/cluster_view.h"
-#include "range/allocator/calls.h"
+#include "range/store/call_node.h"
 #include "range/wire/rpc_methods.h"
 #include "sim/checkers/watch.h"
 #include "sim/testing/cluster_fixture.h"

@@ -1,9 +1,9 @@
 #include "range/allocator/allocator.h"
 
 #include "base/mark.h"
-#include "range/allocator/calls.h"
 #include "range/allocator/tenure.h"
 #include "range/placement/policy_chooser.h"
+#include "range/store/call_node.h"
 #include "range/wire/rpc_methods.h"
 
 namespace quorate::range {

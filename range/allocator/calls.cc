@@ -1,5 +1,6 @@
 #include "range/allocator/calls.h"
 
+#include "range/store/call_node.h"
 #include "range/wire/rpc_methods.h"
 
 namespace quorate::range {
@@ -23,13 +24,6 @@ std::vector<NodeId> nodes_in_reach(const Cluster& cluster) {
     if (id != cluster.self() && cluster.is_up(id)) out.push_back(id);
   }
   return out;
-}
-
-runtime::Task<Result<Bytes>> call_node(Store* store, NodeId node, runtime::RpcMethod method,
-                                       Bytes request, runtime::Duration patience) {
-  if (node == store->cluster().self()) return store->rpc().call_own(method, std::move(request));
-  return store->rpc().call(store->cluster().peer(node), method, std::move(request),
-                           store->env().executor->now() + patience);
 }
 
 runtime::Task<Result<AllocatorAnswer>> ask_allocator(Store* store, AllocatorRequest request) {

@@ -1,4 +1,4 @@
-// How a node reaches the allocator, and the allocator a node.
+// How a node reaches the allocator.
 #pragma once
 
 #include "range/store/store.h"
@@ -11,10 +11,6 @@ const NodeInfo* find_allocator(const Cluster& cluster);
 
 // This node, and the live ones that it reaches.
 std::vector<NodeId> nodes_in_reach(const Cluster& cluster);
-
-// To this node itself without a message.
-runtime::Task<Result<Bytes>> call_node(Store* store, NodeId node, runtime::RpcMethod method,
-                                       Bytes request, runtime::Duration patience);
 
 // kUnavailable while there is none, or it is changing: every request may be made again.
 runtime::Task<Result<AllocatorAnswer>> ask_allocator(Store* store, AllocatorRequest request);

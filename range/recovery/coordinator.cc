@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include "base/mark.h"
-#include "range/allocator/calls.h"
 #include "range/keys.h"
 #include "range/recovery/steps.h"
 #include "range/recovery_mark.h"
 #include "range/route/receipts.h"
+#include "range/store/call_node.h"
 #include "range/upkeep/directory.h"
 #include "range/wire/rpc_methods.h"
 

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "base/mark.h"
-#include "range/allocator/calls.h"
 #include "range/recovery/survey.h"
+#include "range/store/call_node.h"
 #include "range/store/store_internal.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/shield.h"

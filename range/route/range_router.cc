@@ -201,7 +201,8 @@ std::optional<Timestamp> RangeRouter::closed_time(Timestamp oldest) {
 }
 
 runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::CancelToken token) {
-  if (batch.read_from == ReadFrom::kLeaseholder && !follower_reads_->promises().attracts(batch))
+  if (batch.read_from == ReadFrom::kLeaseholder &&
+      !(has_peers() && follower_reads_->promises().attracts(batch)))
     return send_to_leaseholder(std::move(batch), std::move(token));
   return send_to_nearest(std::move(batch), std::move(token));
 }

@@ -93,10 +93,10 @@ runtime::Task<Router::ClockReadings> StorePort::read_clocks(runtime::Duration pa
 }
 
 runtime::Task<BatchResponse> StorePort::send(BatchRequest batch, runtime::CancelToken token) {
-  if (direct_ && DirectReads::carries(batch) &&
-      !router_.follower_reads().promises().attracts(batch)) {
+  if (direct_ && DirectReads::carries(batch)) {
     const NodeId holder = likely_leaseholder(batch.range);
-    if (direct_->reaches(holder)) return direct_->send(holder, std::move(batch), std::move(token));
+    if (direct_->reaches(holder) && !router_.follower_reads().promises().attracts(batch))
+      return direct_->send(holder, std::move(batch), std::move(token));
   }
   calls_.add();
   if (one_phase_commit_of(batch) != nullptr) return commit(std::move(batch), std::move(token));

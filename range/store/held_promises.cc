@@ -6,6 +6,7 @@
 #include "range/keys.h"
 #include "range/serve/commit_parts.h"
 #include "range/serve/lease.h"
+#include "range/store/call_node.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/fault_points.h"
 
@@ -35,17 +36,11 @@ std::optional<ReadTimes> times_read_by(const Request& request, Timestamp read_ts
   return times;
 }
 
-runtime::Task<Result<Bytes>> call_peer(Store* store, NodeId node, runtime::RpcMethod method,
-                                       Bytes request, runtime::Duration patience) {
-  return store->rpc().call(store->cluster().peer(node), method, std::move(request),
-                           store->env().executor->now() + patience);
-}
-
 runtime::Task<Result<PromiseReturned>> take_promise_back(Store* store, RangeId range,
                                                          NodeId follower,
                                                          runtime::Duration patience) {
   runtime::Task<Result<Bytes>> call =
-      call_peer(store, follower, Method::kReturnPromise, proto::encode(range), patience);
+      call_node(store, follower, Method::kReturnPromise, proto::encode(range), patience);
   CO_ASSIGN_OR_RETURN(const Bytes answer, co_await call);
   PromiseReturned returned;
   CO_RETURN_IF_ERROR(proto::decode(answer, returned));
@@ -138,7 +133,7 @@ runtime::Task<Result<ReadPromise>> HeldPromises::ask(RangeId range) {
   if (!leader || leader == self) co_return unavailable("no other node leads the range");
   const PromiseQuery query{range, self};
   runtime::Task<Result<Bytes>> call =
-      call_peer(&store_, leader, Method::kPromise, proto::encode(query), kPromiseLasts);
+      call_node(&store_, leader, Method::kPromise, proto::encode(query), kPromiseLasts);
   CO_ASSIGN_OR_RETURN(const Bytes answer, co_await call);
   ReadPromise promise;
   CO_RETURN_IF_ERROR(proto::decode(answer, promise));

@@ -4,6 +4,7 @@
 
 #include "base/proto.h"
 #include "range/allocator/calls.h"
+#include "range/store/call_node.h"
 #include "range/store/follower_reads.h"
 #include "range/wire/rpc_methods.h"
 

@@ -1,6 +1,6 @@
 #include "range/upkeep/copy_positions.h"
 
-#include "range/allocator/calls.h"
+#include "range/store/call_node.h"
 #include "range/wire/messages.h"
 #include "range/wire/rpc_methods.h"
 

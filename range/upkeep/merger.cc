@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include "base/mark.h"
-#include "range/allocator/calls.h"
 #include "range/route/receipts.h"
+#include "range/store/call_node.h"
 #include "range/store/merge_steps.h"
 #include "range/upkeep/directory.h"
 #include "range/wire/messages.h"

@@ -5,6 +5,7 @@
 #include "base/mark.h"
 #include "range/allocator/calls.h"
 #include "range/route/row_lanes.h"
+#include "range/store/call_node.h"
 #include "range/store/merge_steps.h"
 #include "range/wire/rpc_methods.h"
 

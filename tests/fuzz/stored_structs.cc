@@ -25,6 +25,7 @@
 #include "range/store/store.h"
 #include "range/wire/messages.h"
 #include "range/wire/placement_messages.h"
+#include "range/wire/read_promise.h"
 #include "runtime/rpc_frames.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/descriptor.h"
@@ -219,6 +220,9 @@ constexpr SeededReader kSeededReaders[] = {
     kRecord<backup::AttachedSource>,
     kMessage<sql::SequenceRequest>,
     kMessage<sql::SequenceValues>,
+    kMessage<range::PromiseQuery>,
+    kMessage<range::ReadPromise>,
+    kMessage<range::PromiseReturned>,
 };
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "base/mark.h"
 #include "range/allocator/calls.h"
 #include "range/route/led_changes.h"
+#include "range/store/call_node.h"
 #include "range/upkeep/closer.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/until_cancelled.h"
