@@ -60,8 +60,13 @@ set(slow alerts haproxy image manifests
          cut_over round_trip subscription_gaps subscription_recovery subscriptions subscriptions_18
          check full_history lost_disks many_large_rows partial_faults postgres_subscriber restore_scripts tpcc_check
          tenants tpcc_split wrong_clocks)
-file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/e2e/*/*.sh)
+file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/e2e/*/*.sh ${CMAKE_CURRENT_SOURCE_DIR}/e2e/*/*.py)
 foreach(f ${scripts})
+  # Other Python files are modules and generators.
+  file(STRINGS ${f} first_line LIMIT_COUNT 1)
+  if(f MATCHES "\\.py$" AND NOT first_line MATCHES "^#!.*fixture/run.py")
+    continue()
+  endif()
   get_filename_component(name ${f} NAME_WE)
   set(only_in)
   if(name IN_LIST slow)

@@ -19,6 +19,10 @@ from typing import BinaryIO
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
+sys.path.append(str(ROOT / "tests/e2e/fixture"))
+from nodes import Cluster  # noqa: E402
+from servers import PortBlock  # noqa: E402
+
 TABLE = """
 CREATE TABLE t{n} (id serial PRIMARY KEY, parent int REFERENCES t{parent}, name varchar(40) NOT NULL UNIQUE,
   price numeric(8, 2) CHECK (price > 0), made timestamptz DEFAULT now(), doc jsonb, tags text[], note text);
@@ -100,30 +104,24 @@ def main() -> int:
     parser.add_argument("--clients", nargs="+", choices=CLIENTS, default=list(CLIENTS))
     parser.add_argument("--tables", type=int, default=500)
     parser.add_argument("--limit", type=float, default=100, help="a query over this many ms is shown and fails the run")
-    parser.add_argument("--port", type=int, default=26470, help="the first of three ports")
     args = parser.parse_args()
-    os.environ.update(PGHOST="127.0.0.1", PGPORT=str(args.port), PGUSER="postgres", PGDATABASE="postgres",
+    os.environ.update(PGHOST="127.0.0.1", PGUSER="postgres", PGDATABASE="postgres",
                       PGSSLMODE="disable", PGGSSENCMODE="disable",
                       NODE_PATH=str(args.build.resolve() / "npm-clients/node_modules"))
-    with tempfile.TemporaryDirectory() as data:
-        node = subprocess.Popen([args.build / "quorate", "start", "--single", "--data", data,
-                                 "--sql", f"127.0.0.1:{args.port}", "--rpc", f"127.0.0.1:{args.port + 1}"],
-                                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    ports = PortBlock()
+    with tempfile.TemporaryDirectory() as directory:
+        cluster = Cluster(args.build.resolve() / "quorate", Path(directory), ports.first)
         try:
-            while subprocess.run(["pg_isready", "-q"]).returncode != 0:
-                if node.poll() is not None:
-                    sys.exit("the node did not start")
-                time.sleep(0.1)
+            node = cluster.start_single()
             schema = "".join(TABLE.format(n=n, parent=n // 2) for n in range(args.tables))
-            subprocess.run(["psql", "-Xq1", "-v", "ON_ERROR_STOP=1", "-f", "-"], input=schema, text=True, check=True)
-            proxy = Proxy(args.port + 2, args.port, node.pid)
-            os.environ["PGPORT"] = str(args.port + 2)
+            subprocess.run(["psql", "-Xq1", "-v", "ON_ERROR_STOP=1", node.url], input=schema, text=True, check=True)
+            proxy = Proxy(ports.first, node.port, node.pid)
+            os.environ["PGPORT"] = str(ports.first)
             print(f"{'client':12}{'queries':>8}{'slowest ms':>12}{'all ms':>10}")
             passed = [measure(proxy, name, args.limit) for name in args.clients]
             return 0 if all(passed) else 1
         finally:
-            node.kill()
-            node.wait()
+            cluster[1].kill()
 
 
 if __name__ == "__main__":

@@ -63,13 +63,12 @@ def main() -> None:
     with systems.running("q1") as system:
         for sql in SETUP:
             system.sql(sql.format(rows=args.rows))
-        command, log, _ = system.launched[system.pids()[0]]
         system.stop()
         size = systems.evict(system.directory)
         with systems.memory_cgroup(size // 4) as cgroup:
             try:
-                system.launch(["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(cgroup / "cgroup.procs"), *command], log)
-                system.wait_for_sql()
+                system.cgroups = [cgroup]
+                system.start()
                 print(f"{size >> 20:,} MB of data, {size >> 22:,} MB of memory\n")
                 print("| other clients read | a second | prefetches | faults of the store's thread | "
                       "cached read: median, ms | p99 | longest | update: median | p99 | longest |")

@@ -14,6 +14,7 @@ import shutil
 import statistics
 import subprocess
 import sys
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -25,6 +26,7 @@ WAREHOUSE_BYTES = 100 << 20
 # Of Quorate's metrics, summed over the nodes.
 COUNTS = {"frames": "network_frames_sent", "proposals": "raft_proposals", "syncs": "log_syncs",
           "log bytes": "log_bytes", "wakes": "reactor_wakes", "checkpoint faults": "checkpoint_major_faults"}
+MOVES_SINCE = "SELECT count(*) FROM quorate.moves WHERE started_at > to_timestamp({})"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -44,13 +46,13 @@ SETTINGS = {
 }
 
 
-def newer_postgres() -> str | None:
+def newer_postgres() -> Path | None:
     """The folder of its programs, from conda-forge if micromamba is installed."""
     prefix = Path(systems.BUILD, f"postgresql-{POSTGRES_VERSION}")
     if not prefix.exists() and shutil.which("micromamba"):
         subprocess.run(["micromamba", "create", "-qy", "-p", str(prefix), "-c", "conda-forge",
                         f"postgresql={POSTGRES_VERSION}"], check=False)
-    return str(prefix / "bin") if (prefix / "bin").exists() else None
+    return prefix / "bin" if (prefix / "bin").exists() else None
 
 
 @contextlib.contextmanager
@@ -59,6 +61,8 @@ def started(name: str, memory: int, args: argparse.Namespace) -> Iterator[system
     if isinstance(system, systems.Postgres):
         system.bin = newer_postgres() or system.bin
         system.shared_buffers = f"{(memory or 8 << 30) >> 22}MB"
+    elif isinstance(system, systems.Quorate) and getattr(args, "split_size", None):
+        system.flags += ["--split-size", args.split_size]
     with contextlib.ExitStack() as stack:
         if memory:
             systems.evict(system.directory)  # or its pages would count for no server
@@ -99,6 +103,7 @@ def run_round(system: systems.System, setting: Setting, seconds: int, args: argp
         read_into_memory(system)
     cpu_before = [systems.cpu_seconds([pid]) for pid in system.pids()]
     counted = system.counters() if isinstance(system, systems.Quorate) else None
+    began = time.time()
     report = Tpcc(args.warehouses).report(system, seconds, "--no-wait", *terminals)
     if errors := sum(report["errors"].values()):
         print(f"{system.name}: {errors} transactions have failed: {report['errors']}", file=sys.stderr)
@@ -108,6 +113,8 @@ def run_round(system: systems.System, setting: Setting, seconds: int, args: argp
     if isinstance(system, systems.Quorate) and counted is not None:
         spent = system.counters() - counted
         figures["% on one node"] = 100 * systems.share_on_one_node(spent)
+        figures["ranges"] = int(system.sql("SELECT count(*) FROM quorate.ranges"))
+        figures["moves"] = int(system.sql(MOVES_SINCE.format(began)))
         figures |= {title: spent[metric] / count for title, metric in COUNTS.items()}
     print(f"  {system.name}, {seconds} s: " + ", ".join(f"{value:.3g} {title}" for title, value in figures.items()) +
           "; CPU ms of each: " + ", ".join(f"{ms:.2f}" for ms in cpu), file=sys.stderr, flush=True)
@@ -116,7 +123,7 @@ def run_round(system: systems.System, setting: Setting, seconds: int, args: argp
 
 @contextlib.contextmanager
 def leases_forced(system: systems.Quorate, nodes: int) -> Iterator[None]:
-    balance = [system.binary, "cluster", "balance", "--rpc", f"127.0.0.1:{system.port('rpc0')}"]
+    balance = [system.binary, "cluster", "balance", "--rpc", system.cluster[1].rpc]
     subprocess.run([*balance, "--pause"], stdout=subprocess.DEVNULL, check=True)
     try:
         for turn, range_id in enumerate(system.sql("SELECT range_id FROM quorate.ranges").split()):
@@ -137,7 +144,7 @@ def compare(setting: Setting, names: list[str], args: argparse.Namespace) -> Non
         rounds = [[run_round(system, setting, args.seconds, args) for system in running] for _ in range(args.rounds)]
         for system in running if args.check else []:
             Tpcc(args.warehouses).finish(system)
-    columns = ["tx/s", "CPU ms", "busiest", "% on one node", *COUNTS]
+    columns = ["tx/s", "CPU ms", "busiest", "% on one node", *COUNTS, "ranges", "moves"]
     print(f"\n**{args.warehouses} warehouses, {setting.title}**\n\n| system | {' | '.join(columns)} |")
     print("|---" * (1 + len(columns)) + "|")
     for i, name in enumerate(names):
@@ -156,6 +163,7 @@ def main() -> None:
                         help="after `together` and `apart`, the leases stay where they are for ten minutes")
     parser.add_argument("--warehouses", type=int, default=50, help="about 100 MB each, on each of six servers")
     parser.add_argument("--data", type=Path, help="where it is kept; default: build/tpcc-WAREHOUSES")
+    parser.add_argument("--split-size", help="such as 8MB: many small ranges imitate a larger database")
     parser.add_argument("--clients", type=int, default=16)
     parser.add_argument("--settle", type=int, default=180, help="seconds in which ranges and leases find their places")
     parser.add_argument("--seconds", type=int, default=120, help="of a round, which should hold a checkpoint")

@@ -6,7 +6,6 @@ Round trips and prediction are those of quorate.trace_consensus. The measured ti
 
 import argparse
 import itertools
-import os
 import re
 import statistics
 import subprocess
@@ -32,17 +31,7 @@ LEASES = {1: 1, 1000: 1, 2000: 2}  # by the first row of a range
 SETTLE_SECONDS = 60
 
 
-class Demo(systems.System):
-    name = "demo"
-
-    def start(self, regions: str, port: int) -> None:
-        os.makedirs(self.directory)
-        self.ports = [port, port + 1, port + 2]
-        process = self.launch([os.path.join(systems.BUILD, "quorate"), "demo", "--no-psql", "--regions", regions,
-                               "--port", str(port), "--data", "data"], "demo.log")
-        systems.wait_for_port(port, SETTLE_SECONDS, process)
-        self.wait_for_sql()
-
+class Demo(systems.Demo):
     def fill(self) -> None:
         deadline = time.monotonic() + SETTLE_SECONDS
         while self.sql("SELECT min(cardinality(replicas)) FROM quorate.ranges") != "3":
@@ -92,12 +81,11 @@ def main() -> None:
     parser.add_argument("--nodes", type=int, nargs="+", choices=[1, 2, 3], default=[1, 3],
                         help="where the clients connect; node 1 is the leaseholder")
     parser.add_argument("--rounds", type=int, choices=range(1, 31), metavar="1..30", default=5)
-    parser.add_argument("--port", type=int, default=27257, help="as in `quorate demo`")
     args = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="quorate-bench-") as directory:
         demo = Demo(directory)
         try:
-            demo.start(args.regions, args.port)
+            demo.start("--regions", args.regions)
             demo.fill()
             measure(demo, args)
         finally:

@@ -53,7 +53,6 @@ def measure(system: systems.System, args: argparse.Namespace) -> Iterator[tuple[
     system.kill(0)
     began = time.monotonic()
     system.restart(0)
-    systems.wait_for_port(system.ports[0], 600, system.processes[0])
     system.wait_for_sql()
     if (counted := int(psql(system, "SELECT count(*) FROM t"))) != rows:
         raise SystemExit(f"{counted} of {rows} rows after the restart")

@@ -31,10 +31,10 @@ def megabytes(pids: list[int]) -> Counter[str]:
 
 
 def restart_seconds(system: systems.System) -> float:
-    for i in range(len(system.processes)):
+    for i in range(len(system.servers)):
         system.kill(i)
     began = time.monotonic()
-    for i in range(len(system.processes)):
+    for i in range(len(system.servers)):
         system.restart(i)
     system.wait_for_sql()
     system.sql("UPDATE sbtest1 SET k = k + 1 WHERE id <= 10")

@@ -55,7 +55,7 @@ def disk_megabytes(pattern: str) -> float:
 
 
 def snapshots_installed(system: systems.System) -> int:
-    with open(os.path.join(system.directory, "node2.log"), encoding="utf-8") as log:
+    with open(os.path.join(system.directory, "n3.log"), encoding="utf-8") as log:
         return sum("snapshot at index" in line for line in log)
 
 
@@ -108,13 +108,13 @@ def rebuild(system: systems.System, rate: int) -> Iterator[tuple[str, float]]:
     usual_rates = [(now - then) / USUAL_SECONDS for now, then in zip(counts(), before)]
     usual = (began, time.time())
     system.kill(2)
-    shutil.rmtree(os.path.join(system.directory, "node2"))
+    shutil.rmtree(os.path.join(system.directory, "n3"))
     time.sleep(8)  # for its leases to move
     began, before, spools = time.time(), counts(2), [0.0]
     system.restart(2)
 
     def is_whole() -> bool:
-        spools.extend(disk_megabytes(f"{system.directory}/node{i}/store/spool/*") for i in (0, 1))
+        spools.extend(disk_megabytes(f"{system.directory}/n{i}/store/spool/*") for i in (1, 2))
         whole = "SELECT bool_and(4 = ANY (replicas) AND cardinality(replicas) = 3) FROM quorate.ranges"
         return psql(system, whole) == "t"
 
@@ -125,7 +125,7 @@ def rebuild(system: systems.System, rate: int) -> Iterator[tuple[str, float]]:
     yield "rebuild, s", seconds
     yield "rebuild, MB written", written
     yield "rebuild, MB charged to the processes", charged
-    yield "the new store, MB on disk", disk_megabytes(f"{system.directory}/node2/**")
+    yield "the new store, MB on disk", disk_megabytes(f"{system.directory}/n3/**")
     yield "rebuild, MB of one node's spool", max(spools)
     yield "p99 before, ms", updates.p99(*usual)
     yield "p99 during the rebuild, ms", updates.p99(*during)
@@ -156,7 +156,7 @@ def count_ranges(system: systems.System) -> int:
 
 def drop(system: systems.System, first_ranges: int) -> Iterator[tuple[str, float]]:
     def largest() -> float:
-        return max(disk_megabytes(f"{system.directory}/node{i}/**") for i in range(3))
+        return max(disk_megabytes(f"{system.directory}/n{i}/**") for i in (1, 2, 3))
 
     yield "MB on disk before DROP TABLE", largest()
     yield "ranges before DROP TABLE", count_ranges(system)

@@ -49,7 +49,7 @@ def kill_and_restart(system, run, options, rng, start):
             if run.poll() is not None:
                 return events
             time.sleep(0.05)
-        victim = rng.randrange(len(system.processes))
+        victim = rng.randrange(len(system.servers))
         killed = time.time() - start
         system.kill(victim)
         print(f"{killed:6.1f} s  killed node {victim + 1}", flush=True)
@@ -131,7 +131,7 @@ def main():
         if run.wait() != 0:
             raise RuntimeError("the driver failed")
         with open(report) as f:
-            throughput = judge(json.load(f), events, options, len(system.processes) == 1)
+            throughput = judge(json.load(f), events, options, len(system.servers) == 1)
         consistent = subprocess.run([TPCC, "check", *common, "--acked-log", log]).returncode == 0
         passed = throughput and consistent and replicas_equal(system)
         print("passed" if passed else f"FAILED (seed {seed}; data in {directory})")

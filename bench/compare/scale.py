@@ -98,7 +98,7 @@ def main() -> None:
             try:
                 runs[name] = grow(cluster, name, workloads[name], args)
             finally:
-                for i in range(len(cluster.processes)):
+                for i in range(len(cluster.servers)):
                     cluster.kill(i)
         with open(args.svg, "w", encoding="utf-8") as file:
             file.write(plot(runs, f"Each node has {args.cpu_limit} cores and {args.clients} clients"))

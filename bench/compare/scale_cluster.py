@@ -4,6 +4,7 @@ import json
 import os
 import re
 import subprocess
+from pathlib import Path
 from typing import Protocol
 
 import systems
@@ -15,30 +16,16 @@ class GrowingCluster(systems.Quorate):
     def __init__(self, directory: str, cpu_limit: float) -> None:
         super().__init__(directory, 0)
         self.cpu_limit = cpu_limit
-        self.rpc: list[str] = []
         os.makedirs(self.directory)
-
-    def start_node(self, i: int, limited: bool) -> None:
-        limit = ["--cpu-limit", str(self.cpu_limit)] if limited else []
-        self.launch([self.binary, "start", "--data", f"node{i}", "--sql", f"127.0.0.1:{self.ports[i]}",
-                     "--rpc", self.rpc[i], "--http", self.http[i], "--join", self.rpc[0], *limit], f"node{i}.log")
+        self.cluster = systems.Cluster(Path(self.binary), Path(self.directory), self.base_port)
 
     def grow_to(self, nodes: int, limited: bool = True) -> None:
-        first = not self.ports
-        for i in range(len(self.ports), nodes):
-            self.ports.append(systems.free_port())
-            self.rpc.append(f"127.0.0.1:{systems.free_port()}")
-            self.http.append(f"127.0.0.1:{systems.free_port()}")
-            self.start_node(i, limited)
-        if first:
-            self.initialize(self.rpc[0])
-        self.wait_for_sql()
+        while len(self.servers) < nodes:
+            self.servers.append(self.cluster.add(*[f"--cpu-limit={self.cpu_limit}"] * limited))
+        self.ports = self.cluster.form(600)
 
     def restart_limited(self) -> None:
-        self.stop()
-        for i in range(len(self.ports)):
-            self.start_node(i, limited=True)
-        self.wait_for_sql()
+        self.relaunch(lambda command: [*command, f"--cpu-limit={self.cpu_limit}"])
 
 
 class Workload(Protocol):

@@ -8,24 +8,21 @@ their defaults), and replicated ones for a second machine's disk as well.
 import argparse
 import collections
 import contextlib
-import glob
-import json
 import os
-import pwd
 import re
-import signal
-import socket
-import subprocess
+import sys
 import tempfile
-import time
-import urllib.request
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.path.abspath(os.environ.get("QUORATE_BUILD_DIR") or os.path.join(TOP, "build"))
-CGROUP = None  # path of the cgroup that servers and clients share, set by enter_cgroup()
 LOCKED = None  # the SIZE of --lock-pages
+
+sys.path.append(os.path.join(TOP, "tests/e2e/fixture"))
+import postgres  # noqa: E402
+from nodes import Cluster  # noqa: E402
+from servers import PortBlock, Server, psql, stop_all, tree, url_of  # noqa: E402
 
 
 class LockPages(argparse.Action):
@@ -39,25 +36,6 @@ class LockPages(argparse.Action):
 def add_lock_pages_option(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--lock-pages", action=LockPages, nargs="?", const="4GB", metavar="SIZE",
                         help="start Quorate's nodes with this flag, and give PostgreSQL shared buffers of this size. SIZE defaults to 4GB")
-
-
-def free_port():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
-
-
-def wait_for_port(port, seconds=30, process=None):
-    until = time.time() + seconds
-    while time.time() < until:
-        if process is not None and process.poll() is not None:
-            raise RuntimeError(f"the server on port {port} ended with code {process.returncode}")
-        try:
-            socket.create_connection(("127.0.0.1", port), 1).close()
-            return
-        except OSError:
-            time.sleep(0.1)
-    raise RuntimeError(f"nothing listens on port {port} after {seconds} s")
 
 
 def enter_cgroup():
@@ -109,27 +87,6 @@ def evict(directory: str) -> int:
     return max(512 * path.stat().st_blocks for path in files)
 
 
-def tree(pids):
-    """The processes and all their descendants that are alive now."""
-    children = {}
-    for stat in glob.glob("/proc/[0-9]*/stat"):
-        try:
-            with open(stat) as f:
-                text = f.read()
-        except OSError:
-            continue
-        pid = int(text.split(" ", 1)[0])
-        parent = int(text.rsplit(")", 1)[1].split()[1])
-        children.setdefault(parent, []).append(pid)
-    found, todo = set(), list(pids)
-    while todo:
-        pid = todo.pop()
-        if pid not in found:
-            found.add(pid)
-            todo.extend(children.get(pid, []))
-    return found
-
-
 def cpu_seconds(pids):
     """User and system time of a process tree; a process's dead and reaped children are counted with it."""
     ticks = 0
@@ -154,29 +111,19 @@ class System:
     def __init__(self, directory):
         self.directory = os.path.join(directory, self.name.replace("/", "_").replace("=", "_"))
         self.ports = []
-        self.processes = []
-        self.launched = {}  # pid -> what spawn() was given
+        self.servers: list[Server] = []
         self.cgroups: list[Path] = []  # if there are any, each server runs in the next one
-
-    def port(self, name: str) -> int:
-        """A free one, and the same at each start in this directory."""
-        file = Path(self.directory, "ports.json")
-        ports: dict[str, int] = json.loads(file.read_text()) if file.exists() else {}
-        while name not in ports:
-            if (port := free_port()) not in ports.values():
-                ports[name] = port
-        file.write_text(json.dumps(ports))
-        return ports[name]
+        self.port_block = PortBlock()
+        self.base_port = self.port_block.first
 
     def urls(self):
-        return ",".join(f"postgresql://{self.user}@127.0.0.1:{p}/{self.database}" for p in self.ports)
+        return ",".join(map(url_of, self.ports))
 
     def sql(self, text):
-        command = ["psql", "-XqAt", "-v", "ON_ERROR_STOP=1", self.urls().split(",")[0], "-c", text]
-        return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+        return psql(url_of(self.ports[0]), text)
 
     def pids(self):
-        return [p.pid for p in self.processes]
+        return [server.pid for server in self.servers if server.process]
 
     def cpu(self):
         return cpu_seconds(self.pids())
@@ -185,81 +132,46 @@ class System:
         """How many a node has finished, on average; None if they are not counted."""
         return None
 
-    def launch(self, command, log, user=None):
-        """Starts a server process; `kill` and `restart` know it by its place in `processes`."""
-        if self.cgroups:
-            # From its first instruction on, since a node sizes its buffers by the limit.
-            enter = f'echo $$ >"{self.cgroups[len(self.processes)]}/cgroup.procs" && exec "$@"'
-            as_user = ["setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups"] if user else []
-            command, user = ["sh", "-c", enter, "sh", *as_user, *command], None
-        process = self.spawn(command, log, user)
-        self.processes.append(process)
-        return process
+    def confine(self) -> None:
+        """Makes each server enter its cgroup. Only root may do so, so a server changes its user after that."""
+        for server, cgroup in zip(self.servers, self.cgroups):
+            become = [f"--reuid={server.user}", f"--regid={server.user}", "--clear-groups"] if server.user else []
+            server.command[:0] = ["sh", "-c", 'echo $$ >"$0" && exec setpriv "$@"', f"{cgroup}/cgroup.procs", *become]
+            server.user = None
+
+    def launch(self, *servers: Server) -> None:
+        os.makedirs(self.directory, exist_ok=True)
+        self.servers = list(servers)
+        self.confine()
+        for server in servers:
+            server.start()
 
     def kill(self, i):
-        """As a power cut for the process: it and its children get SIGKILL."""
-        for pid in tree([self.processes[i].pid]):
-            try:
-                os.kill(pid, signal.SIGKILL)
-            except ProcessLookupError:
-                pass
-        self.processes[i].wait()
+        self.servers[i].kill()
 
     def restart(self, i):
-        self.processes[i] = self.spawn(*self.launched[self.processes[i].pid])
+        self.servers[i].start()
 
-    def relaunch(self, change):
-        """Stops all processes, and starts each with `change(command)`."""
-        launched = [self.launched[pid] for pid in self.pids()]
+    def relaunch(self, change: Callable[[list[str]], list[str]]) -> None:
+        """Stops all servers, and starts each with `change(command)`."""
         self.stop()
-        for command, log, user in launched:
-            self.launch(change(command), log, user)
-        wait_for_port(self.ports[0], 300, self.processes[0])
+        for server in self.servers:
+            server.command = change(server.command)
+            server.start()
         self.wait_for_sql()
 
-    def spawn(self, command, log, user):
-        out = open(os.path.join(self.directory, log), "ab")
-        options = {}
-        if user is not None and os.geteuid() == 0:
-            entry = pwd.getpwnam(user)
-            options = {"user": entry.pw_uid, "group": entry.pw_gid, "extra_groups": []}
-        with out:
-            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=out, cwd=self.directory, **options)
-        self.launched[process.pid] = (command, log, user)
-        return process
-
     def wait_for_sql(self):
-        for port in self.ports:
-            for attempt in range(150):
-                done = subprocess.run(["psql", "-qAtX", "-h", "127.0.0.1", "-p", str(port), "-U", self.user,
-                                       "-d", self.database, "-c", "SELECT 1"], capture_output=True, text=True)
-                if done.returncode == 0:
-                    break
-                time.sleep(0.2)
-            else:
-                raise RuntimeError(f"no SQL on port {port}: {done.stderr.strip()}")
+        for server in self.servers:
+            server.wait_for_sql(600)
 
     def stop(self):
-        for p in self.processes:
-            if p.poll() is None:
-                p.send_signal(self.stop_signal)
-        for p in self.processes:
-            try:
-                p.wait(120)
-            except subprocess.TimeoutExpired:
-                p.kill()
-                p.wait()
-        self.processes = []
-
-    stop_signal = signal.SIGTERM
+        stop_all(self.servers)
 
 
 class Postgres(System):
     """PostgreSQL, alone or with standbys of which any one must have synced."""
 
-    user = "postgres"
     isolation = "read committed"
-    stop_signal = signal.SIGINT  # a fast shutdown: clients are cut off
     shared_buffers = "1GB"
 
     def __init__(self, directory, standbys=0, serializable=False):
@@ -269,54 +181,40 @@ class Postgres(System):
         self.isolation = self.level
         self.title = "PostgreSQL" + (f" + {standbys} standbys, ANY 1" if standbys else "") + f", {self.level.upper()}"
         super().__init__(directory)
-        bins = sorted(glob.glob("/usr/lib/postgresql/*/bin"), key=lambda p: int(p.split("/")[4]))
-        if not bins:
+        programs = postgres.debian_programs()
+        if programs is None:
             raise RuntimeError("PostgreSQL is not installed: see cmake/debian-packages-test.txt")
-        self.bin = bins[-1]
+        self.bin = programs
 
-    def run(self, *command):
-        prefix = ["runuser", "-u", "postgres", "--"] if os.geteuid() == 0 else []
-        subprocess.run(prefix + list(command), check=True, stdout=subprocess.DEVNULL, cwd="/")
-
-    def settings(self, port):
-        given = {
-            "port": port, "unix_socket_directories": self.directory, "listen_addresses": "127.0.0.1",
-            "max_connections": 300, "shared_buffers": LOCKED or self.shared_buffers, "max_wal_size": "4GB", "wal_level": "replica",
-            "max_wal_senders": 10, "hot_standby": "on", "default_transaction_isolation": self.level,
-        }
-        return [x for k, v in given.items() for x in ("-c", f"{k}={v}")]
+    def server(self, name: str, port: int, **more: object) -> postgres.Postgres:
+        return postgres.Postgres(self.bin, Path(self.directory, name), port, max_connections=300,
+                                 shared_buffers=LOCKED or self.shared_buffers, max_wal_size="4GB",
+                                 default_transaction_isolation=self.level, **more)
 
     def start(self):
         os.makedirs(self.directory, exist_ok=True)
-        if os.geteuid() == 0:
-            entry = pwd.getpwnam("postgres")
-            os.chown(self.directory, entry.pw_uid, entry.pw_gid)
-        data = os.path.join(self.directory, "data")
-        self.ports = [self.port("primary")]
-        names = [f"standby{i}" for i in range(self.standbys)]
-        if not os.path.exists(data):
-            self.create(data, names)
-        more = ["-c", "synchronous_standby_names=ANY 1 (*)"] if names else []
-        wait_for_port(self.ports[0], process=self.postgres(data, self.ports[0], more))
-        for n in names:
-            wait_for_port(self.port(n), process=self.postgres(os.path.join(self.directory, n), self.port(n), []))
+        self.ports = [self.base_port]
+        # This overrides the address that pg_basebackup has stored, which may be of an earlier run.
+        upstream = f"host=127.0.0.1 port={self.base_port} user=postgres application_name=standby"
+        standbys = [self.server(f"standby{i}", self.base_port + 1 + i, primary_conninfo=f"{upstream}{i}")
+                    for i in range(self.standbys)]
+        if not Path(self.directory, "data").exists():
+            self.create(standbys)
+        self.launch(self.server("data", self.base_port, synchronous_standby_names="ANY 1 (*)" if standbys else ""),
+                    *standbys)
         self.wait_for_sql()
 
-    def create(self, data: str, standbys: list[str]) -> None:
-        self.run(os.path.join(self.bin, "initdb"), "-D", data, "-U", "postgres", "-A", "trust", "--no-sync")
+    def create(self, standbys: list[postgres.Postgres]) -> None:
+        primary = self.server("data", self.base_port)
+        primary.create("initdb", "-A", "trust")
         if not standbys:
             return
         # Until a standby streams, a commit waits for ever: so the base backups are taken before it is asked for.
-        wait_for_port(self.ports[0], process=self.postgres(data, self.ports[0], []))
+        self.launch(primary)
         self.wait_for_sql()
-        for n in standbys:
-            self.run(os.path.join(self.bin, "pg_basebackup"), "-D", os.path.join(self.directory, n), "-R", "-X", "stream",
-                     "-C", "-S", n, "-c", "fast", "-d", f"host=127.0.0.1 port={self.ports[0]} user=postgres application_name={n}")
+        for standby in standbys:
+            standby.create("pg_basebackup", "-R", "-C", "-S", standby.data.name, "-c", "fast", "-d", primary.url)
         self.stop()
-
-    def postgres(self, data, port, more):
-        command = [os.path.join(self.bin, "postgres"), "-D", data] + self.settings(port) + more
-        return self.launch(command, f"{os.path.basename(data)}.log", user="postgres")
 
 
 class Quorate(System):
@@ -328,42 +226,21 @@ class Quorate(System):
         self.title = f"Quorate, {nodes} node{'s' if nodes > 1 else ''}, SERIALIZABLE"
         super().__init__(directory)
         self.binary = binary or os.path.join(BUILD, "quorate")
-        self.http = []
+        self.flags = ["--lock-pages", LOCKED] if LOCKED else []
 
     def start(self):
         os.makedirs(self.directory, exist_ok=True)
-        is_new = not os.path.exists(os.path.join(self.directory, "node0"))
-        self.ports = [self.port(f"sql{i}") for i in range(self.nodes)]
-        rpc = [f"127.0.0.1:{self.port(f'rpc{i}')}" for i in range(self.nodes)]
-        self.http = [f"127.0.0.1:{self.port(f'http{i}')}" for i in range(self.nodes)]
-        for i in range(self.nodes):
-            how = ["--single"] if self.nodes == 1 else ["--join", rpc[0]]
-            command = [self.binary, "start", "--data", os.path.join(self.directory, f"node{i}"),
-                       "--sql", f"127.0.0.1:{self.ports[i]}", "--rpc", rpc[i], "--http", self.http[i]] + how
-            command += ["--lock-pages", LOCKED] if LOCKED else []
-            self.launch(command, f"node{i}.log")
-        if self.nodes > 1 and is_new:
-            self.initialize(rpc[0])
-        for port, process in zip(self.ports, self.processes):
-            wait_for_port(port, process=process)
-        self.wait_for_sql()
-
-    def initialize(self, rpc):
-        for attempt in range(50):
-            done = subprocess.run([self.binary, "init", "--rpc", rpc], capture_output=True, text=True)
-            if done.returncode == 0:
-                return
-            time.sleep(0.2)
-        raise RuntimeError(f"quorate init: {done.stderr.strip()}")
+        self.cluster = Cluster(Path(self.binary), Path(self.directory), self.base_port)
+        self.servers = [self.cluster.add(*["--single"] * (self.nodes == 1), *self.flags) for _ in range(self.nodes)]
+        self.confine()
+        self.ports = self.cluster.form(600)
 
     def metrics(self, suffix: str = "") -> collections.Counter[str]:
         """Sums over all nodes, of the metrics whose names end so, by the name without `quorate_` and that end."""
         sums: collections.Counter[str] = collections.Counter()
-        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        for address in self.http:
-            with direct.open(f"http://{address}/metrics", timeout=30) as page:
-                for name, value in re.findall(rf"^quorate_(\w+){suffix} (\d+)$", page.read().decode(), re.MULTILINE):
-                    sums[name] += int(value)
+        for node in self.cluster.nodes:
+            for name, value in re.findall(rf"^quorate_(\w+){suffix} (\d+)$", node.metrics(), re.MULTILINE):
+                sums[name] += int(value)
         return sums
 
     def counters(self):
@@ -397,11 +274,23 @@ class Floor(System):
         super().__init__(directory)
 
     def start(self):
-        os.makedirs(self.directory, exist_ok=True)
-        self.ports = [free_port()]
+        self.ports = [self.base_port]
         log = ["--log", self.directory, "--replicas"] if self.replicas else []
-        process = self.launch([os.path.join(BUILD, "floor"), "--port", str(self.ports[0])] + log + self.flags, "floor.log")
-        wait_for_port(self.ports[0], process=process)
+        self.launch(Server([os.path.join(BUILD, "floor"), "--port", self.base_port, *log, *self.flags],
+                           Path(self.directory, "floor.log"), self.base_port))
+        self.wait_for_sql()
+
+
+class Demo(System):
+    """Three nodes in one process, which alone can delay its links."""
+
+    name = "demo"
+
+    def start(self, *flags: str) -> None:
+        self.ports = [self.base_port + n for n in (1, 2, 3)]
+        command = [os.path.join(BUILD, "quorate"), "demo", "--no-psql", "--port", self.ports[0], "--data", "data", *flags]
+        self.launch(Server(command, Path(self.directory, "demo.log"), self.ports[-1]))
+        self.wait_for_sql()
 
 
 def make(name, directory):

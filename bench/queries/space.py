@@ -90,7 +90,7 @@ def compare_deletions(names: list[str], rows: int, rounds: int) -> None:
 
 
 def disk_when_idle(system: systems.System, seconds: int) -> Figures:
-    node = Path(system.directory) / "node0"
+    node = Path(system.directory) / "n1"
     after_load = allocated_bytes(node)
     time.sleep(seconds)
     return {"disk after the first checkpoint, MB": after_load / MB, "disk once idle, MB": allocated_bytes(node) / MB,

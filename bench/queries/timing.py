@@ -70,15 +70,11 @@ def cores(options: argparse.Namespace) -> None:
 
 
 @contextlib.contextmanager
-def running_demo(port: int) -> Iterator[systems.System]:
-    """Three nodes in one process, which alone can delay its links."""
+def running_demo() -> Iterator[systems.System]:
     with tempfile.TemporaryDirectory(prefix="quorate-bench-") as directory:
-        demo = systems.System(directory)
-        demo.ports = [port, port + 1, port + 2]
+        demo = systems.Demo(directory)
         try:
-            command = [f"{systems.BUILD}/quorate", "demo", "--no-psql", "--port", str(port), "--data", "data"]
-            systems.wait_for_port(port, SETTLE_SECONDS, demo.launch(command, "demo.log"))
-            demo.wait_for_sql()
+            demo.start()
             wait_for_three_replicas(demo)
             yield demo
         finally:
@@ -91,7 +87,7 @@ def delay(options: argparse.Namespace) -> None:
              if not case.check and not case.sql.startswith("COPY")]
     options.database, options.no_analyze, options.timeout, options.set = "shop", False, 30, []
     ratios = []
-    with systems.running("pg") as postgres, running_demo(options.port) as demo:
+    with systems.running("pg") as postgres, running_demo() as demo:
         queries.load([postgres, demo], options)
         for a, b in (1, 2), (1, 3), (2, 3):
             demo.sql(f"SELECT quorate.delay({a}, {b}, '{options.delay} ms')")
@@ -162,7 +158,7 @@ def beside(options: argparse.Namespace) -> None:
 def count_requests(cluster: systems.Quorate, count: int) -> None:
     leader = cluster.sql(f"SELECT node_id FROM quorate.nodes WHERE sql_address LIKE '%:{cluster.ports[0]}'")
     cluster.sql(f"SELECT quorate.transfer_lease(range_id, {leader}) FROM quorate.ranges")
-    cluster.http = cluster.http[1:2]
+    cluster.cluster.nodes = [cluster.cluster[2]]  # only its metrics count
     command = [f"{systems.BUILD}/tpcc", "step", "--url", cluster.urls().split(",")[1]]
 
     def sent_during(work: Callable[[], object]) -> tuple[int, float]:
@@ -195,7 +191,7 @@ def parse_options() -> argparse.Namespace:
     commands = parser.add_subparsers(required=True)
     experiments: dict[Callable[[argparse.Namespace], None], dict[str, Any]] = {
         cores: {"rows": 2_000_000, "rounds": 15},
-        delay: {"delay": 1, "scale": 0.1, "rounds": 7, "port": 27257},
+        delay: {"delay": 1, "scale": 0.1, "rounds": 7},
         beside: {"system": "q1", "warehouses": 2, "terminals": 4, "seconds": 10, "rounds": 2},
         requests: {"warehouses": 1, "count": 50},
     }

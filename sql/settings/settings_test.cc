@@ -1,4 +1,4 @@
-// tests/e2e/random/random_settings.sh compares the settings with PostgreSQL's. These tests cover
+// tests/e2e/random/random_settings.py compares the settings with PostgreSQL's. These tests cover
 // what it cannot: values that release 0.3 stored must keep their meaning, also through a dump.
 #include "sql/settings/settings.h"
 

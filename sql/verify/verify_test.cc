@@ -1,5 +1,5 @@
 // Keys and descriptors are damaged behind the session's back, and quorate.verify() must name exactly
-// that. tests/e2e/schema/verify.sh has the damage of release 0.2, rights, and other sessions.
+// that. tests/e2e/schema/verify.py has the damage of release 0.2, rights, and other sessions.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -4,6 +4,7 @@ The table is read from the sources, so that it needs no build. jobs_test.py comp
 """
 
 import dataclasses
+import functools
 import glob
 import os
 import re
@@ -88,9 +89,11 @@ def read(path: str) -> str:
     return Path(path).read_text("utf-8")
 
 
+@functools.cache
 def scripts() -> dict[str, str]:
     """The path of each end-to-end script, by its name."""
-    return {Path(path).stem: path for path in sorted(glob.glob("tests/e2e/*/*.sh"))}
+    python = [path for path in glob.glob("tests/e2e/*/*.py") if re.match("#!.*fixture/run.py", read(path))]
+    return {Path(path).stem: path for path in sorted(glob.glob("tests/e2e/*/*.sh") + python)}
 
 
 def listed(name: str) -> list[str]:
@@ -108,7 +111,7 @@ def touches_script(name: str) -> tuple[str, ...]:
     """Its subject, and the files of its folder except those of other scripts."""
     path = scripts()[name]
     folder = os.path.dirname(path)
-    others = {Path(other).stem for other in glob.glob(f"{folder}/*.sh")} - {name}
+    others = set(scripts()) - {name}
     helpers = [entry for entry in sorted(glob.glob(f"{folder}/*"))
                if Path(entry).stem not in others or Path(entry).name in read(path)]
     return (*helpers, *ALSO_READS.get(name, ()), FIXTURE, "runtime/real/", *SERVER,
@@ -117,9 +120,9 @@ def touches_script(name: str) -> tuple[str, ...]:
 
 def comparisons() -> Iterator[Job]:
     def job(name: str, arguments: str, *touched_by: str, alone: bool = False) -> Job:
-        script = f"tests/e2e/random/{name if name == 'sqlsmith' else 'random_' + name}"
-        return Job(f"random/{name}", f"{script}.sh {arguments}", (script, FIXTURE, *touched_by), (RELEASE,),
-                   alone=alone)
+        script = scripts()[name if name == "sqlsmith" else f"random_{name}"]
+        return Job(f"random/{name}", f"{script} {arguments}", (os.path.splitext(script)[0], FIXTURE, *touched_by),
+                   (RELEASE,), alone=alone)
 
     yield job("migrations", "{seed} 500", "sql/", "txn/", "tests/e2e/random/migration_", alone=True)
     yield job("interleavings", "{seed} 1000", "sql/", "txn/", "range/", "tests/e2e/random/interleaving_", alone=True)
@@ -144,7 +147,7 @@ def comparisons() -> Iterator[Job]:
 
 def real_faults() -> Iterator[Job]:
     yield Job("check", "tests/e2e/cluster/check.sh --continuous", (*touches_script("check"), "sql/"), (RELEASE,))
-    yield Job("large_arguments", "tests/e2e/limits/large_arguments.sh --all --seed {seed}",
+    yield Job("large_arguments", "tests/e2e/limits/large_arguments.py --all --seed {seed}",
               touches_script("large_arguments"), (RELEASE,))
     yield Job("lessons", "tests/e2e/demo/demo_lessons.sh {seed}", touches_script("demo_lessons"), (RELEASE,))
     yield Job("all_features", "tests/long/all_features.sh --seed {seed} --minutes 5",

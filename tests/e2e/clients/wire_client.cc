@@ -245,7 +245,7 @@ void Client::print(char type, const std::string& b) {
       while (at < b.size() && b[at] != '\0') {
         char field = b[at++];
         std::string value = text(b, &at);
-        // Quorate adds the lock's holder, whose id varies. consensus.sh tests that.
+        // Quorate adds the lock's holder, whose id varies. consensus.py tests that.
         if (field == 'C' && value == "55P03") hidden = "FLRDH";
         if (std::strchr(hidden, field) == nullptr) line << " " << field << ":" << shown(value);
       }

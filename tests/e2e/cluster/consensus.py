@@ -1,5 +1,5 @@
-#!/usr/bin/env python3
-"""What docs/explain.md promises.   consensus.py PORT1,PORT2,PORT3 PID2,PID3"""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""EXPLAIN (CONSENSUS), quorate.raft_log() and the details of conflicts, on three nodes. It ends by killing two."""
 
 import json
 import os
@@ -9,9 +9,11 @@ import subprocess
 import sys
 import time
 
+from script import cluster
 from sessions import Error, Session
 
-ports, pids = ([int(n) for n in argument.split(",")] for argument in sys.argv[1:3])
+ports = cluster.start_three()
+pids = [cluster[2].pid, cluster[3].pid]
 EXPLAIN = "EXPLAIN (ANALYZE, CONSENSUS) "
 UPDATE = "UPDATE accounts SET balance = balance + 1 WHERE id = {}"
 failures = []
@@ -139,4 +141,6 @@ for row, node in ((1, 1), (50, 2)):
     expect(a(f"SELECT quorate.transfer_lease(quorate.range_of('accounts', {row}), {node})"), "^t$")
 for test in (stories, ranges_of_one_node, waits_and_retries, log, conflicts, no_quorum):
     test()
+cluster[2].wait()
+cluster[2].start()  # a quorum for quorate.verify()
 sys.exit(1 if failures else 0)

@@ -1,15 +1,20 @@
-"""What must be one for the whole node, and what a session must keep, when sessions run on several reactors."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Sessions on three threads beside the store's: `quorate check`, and meanwhile all that concerns more than one reactor.
+Then the same with sessions that move after each transaction. Run it under ThreadSanitizer too.
+"""
 
 import ctypes
-import http.client
 import os
 import signal
-import sys
+import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
+from script import PROGRAM, cluster, verify
+from servers import SLOWER
 from sessions import Error, Session, _pq
 
-PATIENCE = 30 * int(os.environ.get("QUORATE_SLOWER", "1"))
+PATIENCE = 30 * SLOWER
 _pq.PQrequestCancel.argtypes = [ctypes.c_void_p]
 
 
@@ -150,10 +155,8 @@ def cancels(sessions):
     until(watcher, ours, "1")
 
 
-def metrics(address):
-    connection = http.client.HTTPConnection(address)
-    connection.request("GET", "/metrics")
-    lines = connection.getresponse().read().decode().splitlines()
+def metrics(page):
+    lines = page.splitlines()
     value = dict(line.rsplit(" ", 1) for line in lines if not line.startswith("#"))
     assert value["quorate_session_reactors"] == "3" and value["quorate_defects_total"] == "0"
     for name in ("session_moves", "store_calls", "sql_temporary_written_bytes"):
@@ -173,14 +176,29 @@ def shutdown(sessions, pid):
         assert s.result(PATIENCE) == "INSERT 0 1"
 
 
-def main(what, port, more):
-    sessions = [Session(port) for _ in range(6)]
-    if what == "shutdown":
-        return shutdown(sessions, int(more))
-    roles(sessions, port)
-    for step in (own_state, sequences, schemas_and_locks, routines, advisory_locks, temporary_files, cancels):
-        step(sessions)
-    metrics(more)
+def check(workload):
+    subprocess.run([PROGRAM, "check", f"--url=127.0.0.1:{node.port}", f"--workload=sql-{workload}",
+                    f"--duration={SLOWER}", f"--seed={os.getpid()}"], check=True)
 
 
-main(*sys.argv[1:])
+def run_round(spread, workloads):
+    node.command[-1] = spread
+    cluster.form()
+    with ThreadPoolExecutor(1) as pool:
+        checks = pool.map(check, workloads)
+        sessions = [Session(node.port) for _ in range(6)]
+        roles(sessions, node.port)
+        for step in (own_state, sequences, schemas_and_locks, routines, advisory_locks, temporary_files, cancels):
+            step(sessions)
+        metrics(node.metrics())
+        for session in sessions:
+            session.close()
+        list(checks)
+    verify(is_last=True)
+    shutdown([Session(node.port) for _ in range(6)], node.pid)
+    assert node.wait() == 0
+
+
+node = cluster.add("--single", "--cores", 3, "--spread", "always")
+run_round("always", ["append", "bank", "queue", "skew"])
+run_round("shuffle", ["append", "keys", "advisory"])

@@ -1,11 +1,23 @@
-"""load_balancer.py HTTP_PORT SQL_PORT SQL_PORT: see load_balancer.sh."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Nodes behind a load balancer and a service manager: /health beside slow clients, cancel requests that come to another
+node, advertised addresses, and SIGHUP.
+"""
+
+import signal
 import socket
 import struct
-import sys
+import subprocess
 import time
 from typing import BinaryIO
 
-HTTP, FIRST, SECOND = (int(a) for a in sys.argv[1:])
+from script import BASE_PORT, PROGRAM, SCRATCH, cluster, start
+from servers import Server
+
+(SCRATCH / "n2.toml").write_text('advertise = "localhost"')
+cluster.add("--join", cluster.rpc_of(1))
+cluster.add("--join", cluster.rpc_of(1), "--config", SCRATCH / "n2.toml", "--cores", 2, "--spread", "always")
+FIRST, SECOND = cluster.form()
+HTTP = cluster[1].http_port
 
 
 def dial(port: int) -> socket.socket:
@@ -68,6 +80,39 @@ def cancel_through(own: int, other: int) -> None:
     assert b"C57014" in until_ready(session.answers).get(b"E", b""), "not cancelled"
 
 
+def refuses(words: str, data: str, *flags: str) -> None:
+    """None of these gets as far as listening: there are no such certificates."""
+    done = subprocess.run([PROGRAM, "start", "--single", "--insecure", "--certs", SCRATCH, "--data", SCRATCH / data,
+                           *flags], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    assert done.returncode != 0 and words in done.stdout, (flags, done.stdout)
+
+
+def advertised_addresses() -> None:
+    address = cluster[1].sql("SELECT address FROM quorate.nodes WHERE node_id > 1")
+    assert address == f"localhost:{cluster.rpc_base + 2}", address
+    port = cluster.rpc_base + 3
+    for wildcard in "0.0.0.0", "[::]", "0":
+        refuses("hint: add --advertise", "new", "--rpc", f"{wildcard}:{port}")
+        refuses("cannot connect to", "new", "--advertise", wildcard)
+    refuses("cannot connect to", "new", "--advertise", "localhost:0")
+    refuses("ca.crt", "new", "--rpc", f"0.0.0.0:{port}", "--advertise", "localhost")
+    refuses("hint: add --advertise", "n1", "--rpc", f"0.0.0.0:{port}")
+
+
+def demo_outlives_hangup() -> None:
+    port = BASE_PORT + 5
+    demo = start(Server([PROGRAM, "demo", "--nodes", 1, "--no-psql", "--port", port, "--data", "demo"],
+                        SCRATCH / "demo.log", port))
+    demo.signal(signal.SIGHUP)
+    assert demo.sql("SELECT 1 FROM pg_sleep(0.2)") == "1"
+    demo.signal(signal.SIGTERM)
+    assert demo.wait() == 0
+
+
+cluster[1].signal(signal.SIGHUP)
 health_beside_slow_clients()
 cancel_through(FIRST, SECOND)
 cancel_through(SECOND, FIRST)
+assert "nothing to reload" in cluster[1].log.read_text()
+advertised_addresses()
+demo_outlives_hangup()

@@ -1,6 +1,8 @@
-"""See partial_faults.sh. Arguments: the program, the base port, node 1's process, and the longest wait in seconds."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""The clients of healthy nodes wait at most five seconds while the leaseholder is deaf, lacks a link, has a blocked
+port or stalls. Each node advertises a port of this program, which passes the bytes on or holds them back.
+"""
 
-import os
 import signal
 import socket
 import subprocess
@@ -10,8 +12,12 @@ import time
 
 import psycopg2
 
-program, base, first_pid, longest_wait = sys.argv[1], *map(int, sys.argv[2:])
+from script import BASE_PORT, PROGRAM, cluster, verify
+from servers import SLOWER
+
+longest_wait = 5 * SLOWER
 NODES = (1, 2, 3)
+ADVERTISED = {n: f"127.0.0.1:{BASE_PORT + 50 + n}" for n in NODES}
 FAULT_SECONDS = longest_wait + 4
 
 
@@ -48,10 +54,10 @@ def carry(source, target, ends, data=b""):
 def pass_on(link, node):
     try:
         hello = link.recv(65536)
-        onward = socket.create_connection(("127.0.0.1", base + 100 + node))
+        onward = socket.create_connection(("127.0.0.1", cluster.rpc_base + node))
     except OSError:
         return link.close()
-    dialler = next((n for n in NODES if f"127.0.0.1:{base + 50 + n}".encode() in hello[:64]), 0)
+    dialler = next((n for n in NODES if ADVERTISED[n].encode() in hello[:64]), 0)
     for end in link, onward:
         end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     threading.Thread(target=carry, args=(onward, link, (node, dialler, dialler)), daemon=True).start()
@@ -64,7 +70,7 @@ def accept_all(listener, node):
 
 
 def connect(node):
-    db = psycopg2.connect(host="127.0.0.1", port=base + node, user="postgres", connect_timeout=10)
+    db = psycopg2.connect(host="127.0.0.1", port=cluster[node].port, user="postgres", connect_timeout=10)
     db.autocommit = True
     return db.cursor()
 
@@ -112,14 +118,14 @@ def lock_and_alter(node, end, commits):
 
 def stall_until(end):
     while time.time() < end:
-        os.kill(first_pid, signal.SIGSTOP)
+        cluster[1].signal(signal.SIGSTOP)
         time.sleep(0.9)
-        os.kill(first_pid, signal.SIGCONT)
+        cluster[1].signal(signal.SIGCONT)
         time.sleep(0.1)
 
 
 def gather_leases():
-    subprocess.run([program, "node", "wait", "--rpc", f"127.0.0.1:{base + 101}"], check=True, capture_output=True)
+    subprocess.run([PROGRAM, "node", "wait", "--rpc", cluster[1].rpc], check=True, capture_output=True)
     insist(1, "SELECT quorate.transfer_lease(range_id, 1) FROM quorate.ranges")
 
 
@@ -147,13 +153,14 @@ def try_fault(name, is_held):
 
 
 for n in NODES:
-    listener = socket.create_server(("127.0.0.1", base + 50 + n))
+    listener = socket.create_server(("127.0.0.1", BASE_PORT + 50 + n))
     threading.Thread(target=accept_all, args=(listener, n), daemon=True).start()
-for n in NODES:
-    insist(n, "SELECT 1")
+    cluster.add("--join", ",".join(ADVERTISED.values()), "--advertise", ADVERTISED[n],
+                "--cores", 2, "--spread", "always")
+cluster.form()
 insist(1, "CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 0), (2, 0), (3, 0);"
           "CREATE TABLE log (id serial PRIMARY KEY); CREATE TABLE locked (id int)")
 served = [try_fault(name, is_held) for name, is_held in LINK_FAULTS.items()] + [try_fault("node 1 stalls", None)]
 assert insist(2, "SELECT (SELECT sum(v) FROM t) = count(*) FROM log") == [(True,)]
-assert insist(2, "SELECT * FROM quorate.verify()") == []
+verify(is_last=True)  # while the links last
 sys.exit(0 if all(served) else 1)

@@ -1,8 +1,14 @@
-"""deep.py PORT [SIZE...]: see deep.sh."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""deep.py [SIZE...]: statements and values of many shapes, each nested SIZE times. The answer is the result or 54001,
+and the session goes on.
+"""
+
 import sys
 from typing import Callable
 
 import psycopg2
+
+from script import cluster
 
 TOO_DEEP = "54001"
 ALWAYS_WORKS = 150  # of any shape, in any build
@@ -97,7 +103,8 @@ OTHERS: dict[str, Shape] = {
 OWN_LIMITS = {"regular expression": "2201B", "array literal": "54000", "back reference": "54000",
               "syntax error": "42601", "row comparison": "54011"}
 
-connection = psycopg2.connect(host="127.0.0.1", port=sys.argv[1], user="postgres")
+cluster.add("--single").command[:0] = ["prlimit", f"--stack={1 << 20}"]  # threads must not depend on it
+connection = psycopg2.connect(host="127.0.0.1", port=cluster.form()[0], user="postgres")
 connection.autocommit = True
 cursor = connection.cursor()
 
@@ -142,7 +149,7 @@ def main() -> None:
         CREATE FUNCTION fire() RETURNS trigger LANGUAGE plpgsql AS
           $$ BEGIN INSERT INTO fired SELECT new.n - 1 WHERE new.n > 0; RETURN NULL; END $$;
         CREATE TRIGGER again AFTER INSERT ON fired FOR EACH ROW EXECUTE FUNCTION fire()""")
-    for size in [int(a) for a in sys.argv[2:]] or [ALWAYS_WORKS, DEPTH_MAX + 1, 30_000]:
+    for size in [int(a) for a in sys.argv[1:]] or [ALWAYS_WORKS, DEPTH_MAX + 1, 30_000]:
         for name, shape in EXPRESSIONS.items():
             for form in ("SELECT {} FROM t", "EXPLAIN SELECT FROM t WHERE ({}) IS NULL"):
                 check(name, size, form.format(shape(size)), True)

@@ -1,7 +1,11 @@
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
 """Calls every function, aggregate, operator, cast and collation of the catalog with large and awkward arguments, under
 a timeout. Lists the calls that hold the reactor for over 100 ms, compute on after their timeout, take more memory
 than the node has for them, or meet a defect. So that nothing escapes unnoticed, it also lists each signature that it
-cannot call and each type for which it has no large value."""
+cannot call and each type for which it has no large value.
+
+Without options it calls a sample of them. The soak gives --all.
+"""
 
 import argparse
 import glob
@@ -19,6 +23,7 @@ from typing import Any, NamedTuple
 
 from held_node import BLOCKED_MS_MAX, CANCELED, LATE_SECONDS_MAX, SLOWER, Node, state_of
 from large_arguments_values import ALWAYS_SMALL, MARKS, LargeValues, Value, repeated, small_values
+from script import cluster, end
 
 # Long enough for a call to get past the loops that count their work.
 TIMEOUT_MS = 300
@@ -154,7 +159,7 @@ class Caller:
         while not (running := self.running) or time.monotonic() < running[0] + HUNG_SECONDS:
             time.sleep(1)
         print(f"hangs: {running[1]}", flush=True)
-        os._exit(1)
+        end(1)
 
     def report(self, text: str) -> None:
         self.faults += 1
@@ -323,10 +328,6 @@ def try_hard_calls(caller: Caller) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("port")
-    parser.add_argument("http")
-    parser.add_argument("pid")
-    parser.add_argument("megabytes", type=int, help="by which one call may make the node grow")
     parser.add_argument("--all", action="store_true", help="all signatures and collations, not a sample")
     parser.add_argument("--hard", action="store_true", help="only the fixed calls that a whole run ends with")
     parser.add_argument("--draws", type=int, help="of large arguments for each signature (1; with --all 8)")
@@ -334,12 +335,14 @@ def main() -> None:
     parser.add_argument("--only", default="", help="a pattern for the signatures, and for `collation NAME`")
     parser.add_argument("--start", default="", help="leave out the signatures that sort before this text")
     options = parser.parse_args()
-    node = Node(options.port, options.http)
+    # As for a node with 512 MB. One call may take three quarters of that.
+    server = cluster.start_single("--cores", 1, "--sql-memory", "128MB", "--store-memory", "64MB")
+    node = Node(server)
     setup = node.connect()
     setup.execute("SELECT name FROM pg_available_extensions")
     for statement in [f'CREATE EXTENSION IF NOT EXISTS "{name}" CASCADE' for name, in setup.fetchall()] + SETUP:
         setup.execute(statement)
-    caller = Caller(node, Process(options.pid), options.megabytes)
+    caller = Caller(node, Process(str(server.pid)), 384)
     setup.execute("SELECT typname FROM pg_type WHERE typlen < 0 AND typtype IN ('b', 'r', 'm')")
     for name, in setup.fetchall():
         if name not in ALWAYS_SMALL and not caller.large.of(name, MODEST):

@@ -1,9 +1,18 @@
-"""limits.py PORT: see limits.sh."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""A client that goes past the limits of a session gets their SQLSTATE, keeps its session, and leaves the node small."""
+
+import resource
 import socket
 import struct
-import sys
 
-connection = socket.create_connection(("127.0.0.1", int(sys.argv[1])))
+from script import cluster, has_sanitizer, skip_part
+
+node = cluster.start_single("--cores", 1)
+if has_sanitizer():
+    skip_part("the cap on the node's memory, which a sanitizer would exceed")
+else:
+    resource.prlimit(node.pid, resource.RLIMIT_DATA, (1 << 30, 1 << 30))
+connection = socket.create_connection(("127.0.0.1", node.port))
 answers = connection.makefile("rb")
 
 

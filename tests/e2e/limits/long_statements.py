@@ -1,4 +1,8 @@
-"""Statements that compute for minutes, or once did. See long_statements.sh."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""While a statement computes for long, its node answers /health and other sessions, and obeys cancel and timeouts.
+
+  long_statements.py [PATTERN]
+"""
 
 import ctypes
 import ctypes.util
@@ -14,7 +18,9 @@ from typing import Any, Callable
 
 import psycopg2
 
+import script
 from held_node import BLOCKED_MS_MAX, CANCELED, LATE_SECONDS_MAX, SLOWER, Node, state_of
+from script import cluster
 
 SETUP = """
 CREATE EXTENSION pgcrypto;
@@ -85,9 +91,10 @@ FINITE: dict[str, tuple[str, object]] = {
     "a large value": ("SELECT md5(upper(repeat('ab', 10000000))) = md5(repeat('AB', 10000000))", True),
 }
 
+server = cluster.start_single("--cores", os.environ.get("QUORATE_CORES", 1), "--drain-limit", 1)
 BEGAN = time.time()
-node = Node(sys.argv[1], sys.argv[2])
-wanted = re.compile(sys.argv[4] if len(sys.argv) > 4 else "")
+node = Node(server)
+wanted = re.compile(sys.argv[1] if len(sys.argv) > 1 else "")
 pool = ThreadPoolExecutor(64)
 other = node.connect()
 
@@ -95,7 +102,7 @@ other = node.connect()
 def expect(holds: bool, text: str) -> None:
     if not holds:
         print("FAILED:", text, flush=True)
-        os._exit(1)  # threads may still wait for the node
+        script.end(1)  # threads may still wait for the node
 
 
 def ask_others(name: str) -> None:
@@ -191,5 +198,7 @@ crowd = [pool.submit(state_of, node.connect(), query) for query in list(ENDLESS.
 expect_short_steps("a crowd", lambda: watch("a crowd", crowd[0], 0.5))
 other.execute("SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE query LIKE 'UPDATE%'")
 expect(crowd[3].result(10 * SLOWER) == CANCELED, "pg_cancel_backend()")
-os.kill(int(sys.argv[3]), signal.SIGTERM)
+server.signal(signal.SIGTERM)
 expect(all(running.result(60 * SLOWER) != "00000" for running in crowd), "a statement has ended by itself")
+expect(server.wait() == 0, "the node has failed while statements were computing")
+cluster.form()

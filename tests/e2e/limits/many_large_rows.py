@@ -1,4 +1,8 @@
-"""many_large_rows.py ROUNDS PORT...: see many_large_rows.sh."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""many_large_rows.py [ROUNDS]: writers and readers of large rows, who together need far more than the nodes may have
+(ulimit -v). Each gets its rows or an error, and no node ends. Node 1 has more than the others.
+"""
+
 import sys
 import time
 from collections import Counter
@@ -7,7 +11,13 @@ from contextlib import closing
 
 import psycopg2
 
-ROUNDS, PORTS = int(sys.argv[1]), sys.argv[2:]
+from script import cluster, has_sanitizer, skip
+
+if has_sanitizer():
+    skip("a sanitizer has its own allocator")
+for gigabytes in 3, 2, 2:
+    cluster.add("--cores", 2).command[:0] = ["prlimit", f"--as={gigabytes << 30}:"]
+ROUNDS, PORTS = int(sys.argv[1]) if sys.argv[1:] else 1, cluster.start_three()
 TABLES = 4
 # Writers, the rows of each, and a row's size in kB.
 BURSTS = [(12, 1, 15_000), (3, 1, 38_000), (30, 4, 500)]
@@ -88,3 +98,4 @@ assert sum(burst(*shape) for shape in BURSTS * ROUNDS) > 0, "nobody could write"
 # The memory comes back, on each node.
 for port in PORTS:
     insist(port, "INSERT INTO t0 VALUES (0, repeat(repeat('x', 1000), 4000))")
+assert all(node.is_running() for node in cluster.nodes)

@@ -1,4 +1,12 @@
-"""memory_budget.py PORT PID [CASE...]: see memory_budget.sh. Sessions spill above 16 MB, and may have 144 MB."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Memory that no operator counts is charged all the same: the planner's copies, batches of wide rows, write buffers,
+prepared statements and descriptors. The node spills, lets statements wait, and refuses the largest user.
+
+    memory_budget.py [CASE...]
+
+Sessions spill above 16 MB, and may have 144 MB.
+"""
+
 import re
 import sys
 import time
@@ -7,7 +15,12 @@ from pathlib import Path
 
 import psycopg2
 
-PORT, PID = sys.argv[1], int(sys.argv[2])
+from script import cluster, has_sanitizer, skip
+
+if has_sanitizer():
+    skip("a sanitizer has its own allocator")
+NODE = cluster.start_single("--sql-memory", "16MB", "--store-memory", "64MB")
+PORT, PID = NODE.port, NODE.pid
 LARGE = "repeat(repeat('x', 1000), {})"
 
 
@@ -140,5 +153,5 @@ def prepared_statements():
 
 CASES = [planner_copies, wide_lookups, open_transactions, largest_idle_transaction, prepared_statements]
 for case in CASES:
-    if case.__name__ in sys.argv[3:] or not sys.argv[3:]:
+    if case.__name__ in sys.argv[1:] or not sys.argv[1:]:
         case()

@@ -1,7 +1,10 @@
-"""out_of_memory.py PORT PID: see out_of_memory.sh."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Values beyond a statement's memory, and statements beyond what the process may have (ulimit -v): each gets 53200, and
+its session and the node go on.
+"""
+
 import ctypes
 import resource
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -9,7 +12,13 @@ from typing import Any
 
 import psycopg2
 
-PORT, PID = sys.argv[1], int(sys.argv[2])
+from script import cluster, has_sanitizer, skip
+
+if has_sanitizer():
+    skip("a sanitizer has its own allocator")
+# The store maps the largest part that fits. The test leaves statements less than the rest.
+cluster.add("--single", "--cores", 1, "--sql-memory", "8GB").command[:0] = ["prlimit", f"--as={3 << 30}:"]
+[PORT], PID = cluster.form(), cluster[1].pid
 MIB = 1 << 20
 PIECE = "repeat(repeat('x', 1000), 100)"
 # Each is far beyond the limit of 4 MB.
@@ -169,3 +178,4 @@ large_values(connect())
 full_process(connect())
 recovers(connect())
 large_writes(connect())
+assert "defect" not in cluster[1].log.read_text(), "a lack of memory counts as a defect"

@@ -1,9 +1,13 @@
-"""See set_functions.sh. Arguments: the node's port and process id."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Every function that returns a set obeys quorate.max_statement_memory, in FROM and in a select list: it gives its
+first row or 53200, and the node's resident memory stays within a small multiple of the limit.
+"""
+
 import itertools
 import re
-import sys
 from pathlib import Path
 
+from script import cluster, has_sanitizer, skip
 from sessions import Error, Session
 
 LIMIT_MB, GROWTH_MB_MAX = 2, 16
@@ -38,7 +42,10 @@ BOUNDED = {"int8", "numeric", "timestamp", "timestamptz", "interval", "regclass"
 BY_HAND = ["ts_stat('SELECT v0 FROM large_tsvector')", "ts_stat('SELECT v0 FROM large_tsvector', 'd')",
            "generate_series(1, 2000000000)", "large_set()"]
 
-session, process = Session(sys.argv[1]), Path("/proc") / sys.argv[2]
+if has_sanitizer():
+    skip("a sanitizer keeps freed memory")
+node = cluster.start_single("--cores", 1)
+session, process = Session(node.port), Path(f"/proc/{node.pid}")
 
 
 def ok(text):
@@ -81,7 +88,7 @@ functions = ok("""SELECT pronamespace::regnamespace || '.' || proname, proname ~
      FROM unnest(proargtypes::oid[]) WITH ORDINALITY a (t, n) JOIN pg_type ON oid = t)
   FROM pg_proc WHERE proretset AND pronargs > 0 AND proname <> 'ts_stat' ORDER BY 1, 3""")
 ok(f"ALTER ROLE postgres SET quorate.max_statement_memory = '{LIMIT_MB}MB'")
-session = Session(sys.argv[1])
+session = Session(node.port)
 
 answers = []
 for function, needs_columns, type_names in functions:

@@ -1,8 +1,11 @@
-"""Runs the examples of the manual's pages. Start it through examples.sh; README.md has the conventions.
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""examples.py [PAGE...]: runs the examples of these pages of the manual, or of all pages for users.
+README.md in this folder tells authors how the examples are run.
 
 Each page is translated into a shell script whose line numbers are the page's. The script runs in namespaces of its
 own, so it can use the usual ports beside other tests, and its processes end with it.
 """
+
 import os
 import re
 import shlex
@@ -16,9 +19,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Iterator
 
+from script import CALLERS_FOLDER, ROOT, needs, skip
+from servers import SLOWER
+
 HERE = Path(__file__).resolve().parent
-ROOT = HERE.parents[2]
-SECONDS_PER_PAGE = 90 * int(os.environ.get("QUORATE_SLOWER", "1"))
+SECONDS_PER_PAGE = 90 * SLOWER
 PAGES_AT_ONCE = 4
 ISOLATE = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"]
 if os.geteuid() != 0:
@@ -128,10 +133,10 @@ def check(page: Path) -> bool:
 
 
 def main() -> int:
+    needs("pg_isready", "ip", "ss", "unshare")
     if subprocess.run([*ISOLATE, "true"]).returncode != 0:
-        print("skipped: no network and process namespaces here")
-        return 77
-    pages = [Path(name) for name in sys.argv[1:]] or [ROOT / "README.md"] + [
+        skip("no network and process namespaces here")
+    pages = [(CALLERS_FOLDER / name).resolve() for name in sys.argv[1:]] or [ROOT / "README.md"] + [
         page for page in sorted(ROOT.glob("docs/**/*.md")) if page.parent.name not in ("dev", "decisions")]
     with ThreadPoolExecutor(PAGES_AT_ONCE) as pool:
         return 0 if all(list(pool.map(check, pages))) else 1

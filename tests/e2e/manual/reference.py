@@ -1,8 +1,11 @@
-"""reference.py PROGRAM SQL_PORT HTTP_ADDRESS [--write]: see reference.sh.
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""reference.py [--write]: fails if the pages in docs/reference/ differ from what the program says about its settings,
+flags and metrics. With --write, it updates the pages instead.
 
 On a page, the text between `<!-- generated: WHAT -->` and `<!-- end -->` comes from the running program.
 The rest of the page is written by hand.
 """
+
 import difflib
 import http.client
 import json
@@ -13,9 +16,11 @@ import sys
 from pathlib import Path
 from typing import Callable, Iterator
 
-import from_help
+from script import PROGRAM, ROOT, cluster
 
-ROOT = Path(__file__).resolve().parents[3]
+sys.path.append(str(ROOT / "packaging"))
+import from_help  # noqa: E402
+
 REGION = re.compile(r"(<!-- generated: (.*?) -->\n).*?(?=<!-- end -->)", re.S)
 WHO_MAY_SET = {"user": "", "superuser": " Superusers only.", "sighup": " `ALTER SYSTEM` only."}
 
@@ -65,7 +70,7 @@ def served_metrics(address: str) -> dict[str, str]:
                 if not source.stem.endswith("_test"):
                     expected.update(re.findall(r'(?:counter|gauge)\(\s*"(quorate_\w+)', source.read_text()))
     if missing := sorted(expected - set(metrics)):
-        sys.exit(f"FAILED: these metrics have no help text, or reference.sh does not make them appear: {missing}")
+        sys.exit(f"FAILED: these metrics have no help text, or reference.py does not make them appear: {missing}")
     return metrics
 
 
@@ -84,18 +89,23 @@ def is_current(page: Path, generate: Callable[[str], Iterator[str]], write: bool
         page.write_text(new)
     elif new != old:
         sys.stdout.writelines(difflib.unified_diff(old.splitlines(True), new.splitlines(True), str(page), "program"))
-        print(f"FAILED: {page.name} is out of date. Run tests/e2e/manual/reference.sh --write")
+        print(f"FAILED: {page.name} is out of date. Run tests/e2e/manual/reference.py --write")
     return write or new == old
 
 
 def main() -> int:
-    program, port, address, *options = sys.argv[1:]
+    options = sys.argv[1:]
     if options not in ([], ["--write"]):
-        sys.exit("usage: reference.sh [--write]")
-    settings, unlisted = sql_settings(port), served_metrics(address)
+        sys.exit("usage: reference.py [--write]")
+    # Some metrics appear only when sessions have threads of their own, or after a checkpoint or a read from a slot.
+    node = cluster.start_single("--cores", 2, "--spread", "always", "--measure-locks")
+    node.sql("SELECT pg_create_logical_replication_slot('s', 'test_decoding')")
+    node.sql("SELECT count(*) FROM pg_logical_slot_peek_changes('s', NULL, NULL)")
+    node.sql("CHECKPOINT")
+    settings, unlisted = sql_settings(str(node.port)), served_metrics(node.http)
     lists = {"quorate-settings": settings_list(settings, own=True),
              "postgresql-settings": settings_list(settings, own=False),
-             "flags": flags_list(program)}
+             "flags": flags_list(str(PROGRAM))}
     pages = ROOT / "docs/reference"
     verdicts = [is_current(pages / "settings.md", lists.pop, bool(options)),
                 is_current(pages / "metrics.md", lambda pattern: metrics_list(unlisted, pattern), bool(options))]

@@ -1,14 +1,17 @@
-"""alert_rules.py HTTP_PORT SCRATCH: see alert_rules.sh."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""The alert rules are valid, name only metrics that a node serves, and each has its entry in the manual. On made-up
+series each fires for its own fault and no other does. alerts.py sees them fire on real nodes.
+"""
+
 import http.client
 import re
 import subprocess
-import sys
-from pathlib import Path
 from typing import Any
 
 import yaml  # type: ignore[import]
 
-ROOT = Path(__file__).resolve().parents[3]
+from script import ROOT, SCRATCH, cluster, needs
+
 RULES = ROOT / "packaging/prometheus-alerts.yml"
 
 # A series is a constant, or a start and a step for each minute. These are those of a sound node.
@@ -86,7 +89,8 @@ def served_metrics(port: str) -> set[str]:
 
 
 def main() -> None:
-    port, scratch = sys.argv[1], Path(sys.argv[2])
+    needs("promtool")
+    port = str(cluster.start_single().http_port)
     subprocess.run(["promtool", "check", "rules", "--lint-fatal", RULES], check=True)
     groups = yaml.safe_load(RULES.read_text())["groups"]
     rules = [rule for group in groups for rule in group["rules"]]
@@ -97,10 +101,10 @@ def main() -> None:
 
     for rule in rules:
         rule.pop("for", None)
-    (scratch / "rules.yml").write_text(yaml.safe_dump({"groups": groups}))
+    (SCRATCH / "rules.yml").write_text(yaml.safe_dump({"groups": groups}))
     cases = [test_case([rule["alert"] for rule in rules])]
-    (scratch / "cases.yml").write_text(yaml.safe_dump({"rule_files": ["rules.yml"], "tests": cases}))
-    subprocess.run(["promtool", "test", "rules", scratch / "cases.yml"], check=True)
+    (SCRATCH / "cases.yml").write_text(yaml.safe_dump({"rule_files": ["rules.yml"], "tests": cases}))
+    subprocess.run(["promtool", "test", "rules", SCRATCH / "cases.yml"], check=True)
 
 
 main()

@@ -1,23 +1,33 @@
-"""alerts.py PROGRAM BASE_PORT SCRATCH LONE_NODE_PID: see alerts.sh."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""A real Prometheus watches real nodes, with the shipped rules and shorter waits. Each fault raises its alerts and no
+others, and all are quiet again after the repair.
+"""
+
 import http.client
 import json
 import os
 import re
 import signal
 import subprocess
-import sys
 import time
 from contextlib import contextmanager
-from pathlib import Path
 from typing import Callable, Iterator
 
 import yaml  # type: ignore[import]
 
-ROOT = Path(__file__).resolve().parents[3]
-PROGRAM, BASE, SCRATCH, LONE_PID = sys.argv[1], int(sys.argv[2]), Path(sys.argv[3]), int(sys.argv[4])
-LONE_PORT = BASE + 180
+from script import BASE_PORT, PROGRAM, ROOT, SCRATCH, cluster, needs, start, verify
+from servers import SLOWER, Server, wait_until
+
+needs("prometheus")
+DEMO = start(Server([PROGRAM, "demo", "--no-psql", "-v", "--port", BASE_PORT + 10, "--data", "demo"],
+                    SCRATCH / "demo.log", BASE_PORT + 10))
+wait_until(lambda: subprocess.run([PROGRAM, "demo", f"--port={DEMO.port}", "status"]).returncode == 0, 60, "no demo")
+# A node of its own, in a job of its own, has the certificate that is about to expire.
+for kind in ["ca"], ["node", "127.0.0.1"]:
+    subprocess.run([PROGRAM, "cert", *kind, "--certs", SCRATCH / "certs"], check=True, stdout=subprocess.DEVNULL)
+LONE = cluster.start_single("--certs", SCRATCH / "certs")
 WAIT = 8  # Seconds, in place of each rule's own wait and window. Rates rely on a wait as long as their window.
-PATIENCE = 60 * int(os.environ.get("QUORATE_SLOWER", "1"))
+PATIENCE = 60 * SLOWER
 # These depend on the machine that runs the test, and the lone node has no backup.
 IGNORED = {"DiskFilling", "DiskSlow", "MemoryHigh", "NodeStalling", "BackupMissing"}
 
@@ -27,10 +37,10 @@ def quorate(*words: object) -> str:
 
 
 def demo(command: str) -> str:
-    return quorate("demo", "--port", BASE + 1, "--", *command.split())
+    return quorate("demo", "--port", DEMO.port, "--", *command.split())
 
 
-def sql(text: str, check: bool = True, port: int = BASE + 1) -> str:
+def sql(text: str, check: bool = True, port: int = DEMO.port) -> str:
     command = ["psql", "-XAtq", "-h", "127.0.0.1", "-p", str(port), "-U", "postgres", "-c", text]
     return subprocess.run(command, check=check, capture_output=True, text=True).stdout.strip()
 
@@ -43,16 +53,17 @@ def start_prometheus() -> subprocess.Popen[bytes]:
         window = "[30s]" if rule["alert"] == "QuorateNodeRestarting" else f"[{WAIT}s]"
         rule["expr"] = re.sub(r"(seconds.*) > (300|900)$", r"\1 > 20", re.sub(r"\[\d+[mh]]", window, rule["expr"]))
     (SCRATCH / "rules.yml").write_text(yaml.safe_dump(rules))
-    jobs = {"demo": [node["http"] for node in json.loads(demo("state"))["nodes"]], "lone": [f"127.0.0.1:{BASE + 182}"]}
+    jobs = {"demo": [node["http"] for node in json.loads(demo("state"))["nodes"]], "lone": [LONE.http]}
     (SCRATCH / "prometheus.yml").write_text(yaml.safe_dump({
         "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": ["rules.yml"],
         "scrape_configs": [{"job_name": job, "static_configs": [{"targets": nodes}]} for job, nodes in jobs.items()]}))
     return subprocess.Popen(["prometheus", f"--config.file={SCRATCH}/prometheus.yml", "--log.level=warn",
-                             f"--storage.tsdb.path={SCRATCH}/tsdb", f"--web.listen-address=127.0.0.1:{BASE + 190}"])
+                             f"--storage.tsdb.path={SCRATCH}/tsdb",
+                             f"--web.listen-address=127.0.0.1:{BASE_PORT + 190}"])
 
 
 def alerts(state: str) -> set[str]:
-    connection = http.client.HTTPConnection("127.0.0.1", BASE + 190)
+    connection = http.client.HTTPConnection("127.0.0.1", BASE_PORT + 190)
     try:
         connection.request("GET", "/api/v1/alerts")
         active = json.load(connection.getresponse())["data"]["alerts"]
@@ -99,7 +110,7 @@ def renew_certificate(days: int) -> None:
     for name in ("node.crt", "node.key"):
         (SCRATCH / "certs" / name).unlink()
     quorate("cert", "node", "--certs", SCRATCH / "certs", "--days", days, "127.0.0.1")
-    os.kill(LONE_PID, signal.SIGHUP)
+    os.kill(LONE.pid, signal.SIGHUP)
 
 
 def faults_of_nodes() -> None:
@@ -155,19 +166,19 @@ def faults_of_slots() -> None:
 
 def faults_of_subscriptions() -> None:
     """The lone node is the publisher."""
-    for port in BASE + 1, LONE_PORT:
+    for port in DEMO.port, LONE.port:
         sql("CREATE TABLE item (id int PRIMARY KEY)", port=port)
-    sql("CREATE PUBLICATION items FOR TABLE item", port=LONE_PORT)
-    sql(f"CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port={LONE_PORT} dbname=postgres' PUBLICATION items")
+    sql("CREATE PUBLICATION items FOR TABLE item", port=LONE.port)
+    sql(f"CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port={LONE.port} dbname=postgres' PUBLICATION items")
     wait_until(lambda: sql("SELECT srsubstate FROM pg_subscription_rel") == "r")
     with raises("SubscriptionFailing JobPaused", "SlotBehind SubscriptionBehind"):
-        for port in BASE + 1, LONE_PORT:
+        for port in DEMO.port, LONE.port:
             sql("INSERT INTO item VALUES (1)", port=port)
     sql("DELETE FROM item")
     sql("ALTER SUBSCRIPTION s ENABLE")
     with raises("SubscriptionBehind NodeNotScraped", "SubscriptionFailing JobRetrying"):
-        os.kill(LONE_PID, signal.SIGSTOP)
-    os.kill(LONE_PID, signal.SIGCONT)
+        os.kill(LONE.pid, signal.SIGSTOP)
+    os.kill(LONE.pid, signal.SIGCONT)
     await_silence()
     sql("DROP SUBSCRIPTION s")
 
@@ -205,3 +216,6 @@ def main() -> None:
 
 
 main()
+verify(DEMO.port, is_last=True)
+DEMO.signal(signal.SIGTERM)
+assert DEMO.wait() == 0

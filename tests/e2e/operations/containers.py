@@ -1,23 +1,26 @@
-"""containers.py PROGRAM SCRATCH: see containers.sh."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Nodes that are configured only by the variables of the Kubernetes manifest, each in a network namespace, form a
+cluster by themselves, and come back when all restart on new addresses. image.py runs the real image.
+"""
+
 import http.server
 import json
 import os
 import shutil
 import ssl
 import subprocess
-import sys
 import threading
 import time
-from pathlib import Path
 from typing import Callable
 
 import yaml  # type: ignore[import]
 
 from hosts import Hosts
+from script import PROGRAM, ROOT, SCRATCH, isolate, needs
+from servers import SLOWER
 
-ROOT = Path(__file__).resolve().parents[3]
-PROGRAM, SCRATCH = sys.argv[1], Path(sys.argv[2])
-SLOWER = int(os.environ.get("QUORATE_SLOWER", "1"))
+needs("ip", "unshare", "nsenter", "curl")
+isolate()
 MANIFESTS = yaml.safe_load_all((ROOT / "packaging/container/kubernetes.yaml").read_text())
 POD = next(m for m in MANIFESTS if m["kind"] == "StatefulSet")["spec"]["template"]["spec"]["containers"][0]
 NAMES = [f"quorate-{i}.quorate-nodes" for i in range(3)]

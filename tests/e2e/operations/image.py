@@ -1,10 +1,13 @@
-"""image.py ARCHIVE SCRATCH: see image.sh. It does what Compose would do with the file's services."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Builds the container image, and follows the manual: it runs the services of the Compose file, and the single node.
+The runtime is bubblewrap, which needs neither a daemon nor cgroups.
+"""
+
 import json
 import os
 import re
 import signal
 import subprocess
-import sys
 import tarfile
 import time
 from pathlib import Path
@@ -13,9 +16,18 @@ from typing import Any, Sequence
 import yaml  # type: ignore[import]
 
 from hosts import Hosts
+from script import BUILD, IS_ISOLATED, ROOT, SCRATCH, isolate, needs, skip
+from servers import SLOWER
 
-ROOT = Path(__file__).resolve().parents[3]
-ARCHIVE, SCRATCH = sys.argv[1], Path(sys.argv[2])
+needs("dpkg-shlibdeps", "mmdebstrap", "umoci", "bwrap", "setpriv", "ip", "unshare")
+if os.geteuid() != 0:
+    skip("the containers' network needs root")
+if not IS_ISOLATED:
+    subprocess.run([ROOT / "packaging/build_deb.sh", BUILD, SCRATCH, "-Znone"], check=True)
+    built = subprocess.check_output([ROOT / "packaging/container/build_image.sh", *SCRATCH.glob("*.deb"), SCRATCH])
+    os.environb[b"IMAGE_ARCHIVE"] = built.strip()
+isolate()
+ARCHIVE = os.environ["IMAGE_ARCHIVE"]
 SERVICES = yaml.safe_load((ROOT / "packaging/container/compose.yaml").read_text())["services"]
 MANUAL = (ROOT / "docs/containers.md").read_text()
 NODES = [name for name in SERVICES if name != "secrets"]
@@ -77,7 +89,7 @@ class Container:
 
 
 def await_health(containers: dict[str, Container]) -> None:
-    end = time.time() + 60 * int(os.environ.get("QUORATE_SLOWER", "1"))
+    end = time.time() + 60 * SLOWER
     for name, container in containers.items():
         while Container(name, SERVICES[name], SERVICES[name]["healthcheck"]["test"][1:]).runtime.wait() != 0:
             assert time.time() < end and container.runtime.poll() is None, f"{name} does not get healthy"

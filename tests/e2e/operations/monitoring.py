@@ -1,20 +1,21 @@
-"""monitoring.py DIRECTORY HTTP_OF_NODE_1 PORT,PORT,PORT PID_OF_NODE_1,PID_OF_NODE_3; see monitoring.sh."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""docs/monitoring.md on three nodes: views, signals between nodes, metrics, logs and spans."""
 
 import json
 import os
 import re
 import signal
-import sys
 import time
-import urllib.request
-from pathlib import Path
 
 import psycopg
 
+from script import ROOT, SCRATCH, cluster
 from sessions import Error, Session
 
-DIRECTORY, ROOT = Path(sys.argv[1]), Path(__file__).resolve().parents[3]
-PORTS = [int(p) for p in sys.argv[3].split(",")]
+(SCRATCH / "json.toml").write_text('log-format = "json"')
+cluster.add("--config", SCRATCH / "json.toml", "--trace-file", SCRATCH / "spans", "--cores", 1)
+cluster.add("--cores", 2, "--spread", "shuffle")
+PORTS = cluster.start_three()
 a, b, c = (Session(p) for p in PORTS)
 
 
@@ -34,7 +35,7 @@ def pid(session):
 
 
 def metrics():
-    text = urllib.request.urlopen(f"http://{sys.argv[2]}/metrics").read().decode()
+    text = cluster[1].metrics()
     return {name: float(value) for name, value in re.findall(r"^(\S+) ([\d.]+)$", text, re.M)}
 
 
@@ -45,7 +46,7 @@ def driver(node):
 def json_lines(name):
     # AddressSanitizer writes this warning itself, when a node first switches stacks.
     notice = re.compile(r"==\d+==WARNING: ASan doesn't fully support makecontext")
-    return [json.loads(line) for line in (DIRECTORY / name).read_text().splitlines() if not notice.match(line)]
+    return [json.loads(line) for line in (SCRATCH / name).read_text().splitlines() if not notice.match(line)]
 
 
 def statements():
@@ -158,10 +159,10 @@ def traces():
     same([int(s["traceId"], 16) for s in spans], sorted([1, 2, 3, 4, 5] * 3) + [6])
     same((spans[-1]["parentSpanId"], spans[-1]["status"]), ("00f067aa0ba902b7", {"code": 2}))
     assert {"key": "db.response.status_code", "value": {"stringValue": "22012"}} in spans[-1]["attributes"]
-    assert f"trace_id: {6:032x}" in (DIRECTORY / "n1.log").read_text()
-    os.truncate(DIRECTORY / "spans", 64 << 20)
+    assert f"trace_id: {6:032x}" in (SCRATCH / "n1.log").read_text()
+    os.truncate(SCRATCH / "spans", 64 << 20)
     a("SELECT 1")
-    same((len(json_lines("spans")), (DIRECTORY / "spans.1").stat().st_size), (1, 64 << 20))
+    same((len(json_lines("spans")), (SCRATCH / "spans.1").stat().st_size), (1, 64 << 20))
 
 
 def logs():
@@ -171,7 +172,7 @@ def logs():
         session(text)
         session("RESET ALL")
     same([(e["node"], str(e["pid"])) for e in json_lines("n1.log") if e["message"].endswith(text)], [(1, pid(a))])
-    assert r"SELECT 'é\n\u000d\u001b\u2028" in (DIRECTORY / "n2.log").read_text()
+    assert r"SELECT 'é\n\u000d\u001b\u2028" in (SCRATCH / "n2.log").read_text()
 
 
 def histogram():
@@ -232,20 +233,20 @@ def documented_queries():
 
 
 def without_quorum():
-    first, third = (int(p) for p in sys.argv[4].split(","))
     connection = driver(1)
-    os.kill(third, signal.SIGSTOP)
+    cluster[3].signal(signal.SIGSTOP)
     becomes(lambda: b("SELECT count(*) FROM pg_stat_activity"), [["3"]])
-    os.kill(first, signal.SIGKILL)
+    cluster[1].kill()
     # The transaction is read-only once the schema lease has run out.
     becomes(lambda: b("SELECT count(*), current_setting('transaction_read_only') FROM pg_stat_activity"), [["2", "on"]])
     same(b("SELECT count(*) > 0 FROM quorate.statements"), [["t"]])
     for _ in range(2):
         same(connection.execute("SELECT count(*) FROM PG_STAT_ACTIVITY WHERE pid > %s", [0], prepare=True).fetchall(),
              [(2,)])
-    becomes(lambda: "ranges have no quorum" in (DIRECTORY / "n2.log").read_text(), True)
+    becomes(lambda: "ranges have no quorum" in (SCRATCH / "n2.log").read_text(), True)
 
 
 for test in (statements, secrets, locks, signals, traces, logs, dashboard,
              histogram, parameters, conflict_detail, partition_owner, documented_queries, without_quorum):
     test()
+cluster[3].signal(signal.SIGCONT)  # a quorum for quorate.verify()

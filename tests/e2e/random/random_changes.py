@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
 """Runs the same random transactions in PostgreSQL and in Quorate, and compares their pgoutput streams.
 
 The streams must hold the same messages in the same order, apart from positions, ids and times. A statement that can
@@ -12,6 +12,7 @@ import struct
 import sys
 from typing import Any, Callable
 
+from script import cluster, start_postgres
 from sessions import Error, Session
 
 SCHEMA = """
@@ -247,21 +248,18 @@ def compare(name: str, expected: list[tuple[Any, ...]], got: list[tuple[Any, ...
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--postgres", type=int, required=True)
-    parser.add_argument("--ports", type=int, nargs="+", required=True)
-    parser.add_argument("--database", default="postgres")
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--count", type=int, default=150)
+    parser.add_argument("seed", nargs="?", type=int, default=1)
+    parser.add_argument("count", nargs="?", type=int, default=150)
     parser.add_argument("--round", type=int, default=25, help="transactions between two comparisons")
     args = parser.parse_args()
-    theirs = Session(args.postgres, database=args.database)
-    nodes = [Session(port, database=args.database) for port in args.ports]
+    theirs = Session(start_postgres(wal_level="logical").port)
+    nodes = [Session(port) for port in cluster.start_three()]
     for session in theirs, nodes[0]:
         works(session, SCHEMA)
         works(session, "SELECT pg_replication_origin_create('far away')")
     works(nodes[0], INTERLEAVE)
-    streams = [(name, Stream(theirs, f"{args.database}_{name}", options, False),
-                Stream(nodes[-1], f"{args.database}_{name}", options, True)) for name, options in STREAMS.items()]
+    streams = [(name, Stream(theirs, name, options, False),
+                Stream(nodes[-1], name, options, True)) for name, options in STREAMS.items()]
     statements, messages = Statements(args.seed), 0
     for done in range(0, args.count, args.round):
         told: list[str] = []

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
 """Makes views of random queries, and views, checks and defaults of random expressions, in PostgreSQL and Quorate.
 
 Both must show the same definitions, and a view made from Quorate's text must give the rows of the first.
@@ -16,6 +16,7 @@ import psycopg2
 
 from edge_values import VALUES
 from random_expressions import GROWING, Failure, Server, bind, common_calls, literal
+from script import cluster, start_postgres
 
 # Each {} is a value of one type; {bool} and the like name their own.
 SYNTAX = [
@@ -140,13 +141,11 @@ def statements(seed: int, count: int) -> Iterator[str]:
 
 def main() -> bool:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("postgres")
-    parser.add_argument("quorate")
     parser.add_argument("seed", nargs="?", type=int, default=1)
     parser.add_argument("count", nargs="?", type=int, default=240)
     args = parser.parse_args()
     psycopg2.extensions.string_types.clear()  # every value stays text
-    both = Comparison(Server(args.postgres), Server(args.quorate))
+    both = Comparison(Server(start_postgres().url), Server(cluster.start_single().url))
     compare_expressions(both, random.Random(args.seed), args.count)
     for statement in statements(args.seed, args.count // 8):
         if statement.startswith(("SELECT", "WITH")):

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
 """Compares PostgreSQL and Quorate on random calls of every immutable function, operator, aggregate and cast
 that both list, on damaged literals, and on the binary form and index order of every type.
 
@@ -15,6 +15,7 @@ import sys
 import psycopg2
 
 from edge_values import EXTENSIONS, RANGES, VALUES
+from script import cluster, start_postgres
 
 # Their work grows with an argument, so they get small ones.
 GROWING = re.compile(r'"(repeat|[lr]pad|factorial|array_fill|polygon|generate_series)"')
@@ -170,15 +171,13 @@ def common_calls(postgres, quorate):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("postgres")
-    parser.add_argument("quorate")
     parser.add_argument("seed", nargs="?", default="1")
     parser.add_argument("count", nargs="?", type=int, default=6000)
     parser.add_argument("pattern", nargs="?", type=re.compile, default="", help="only signatures that match")
     args = parser.parse_args()
     print(f"random_expressions: seed {args.seed}", flush=True)
     psycopg2.extensions.string_types.clear()  # every value stays text
-    postgres, quorate = Server(args.postgres), Server(args.quorate)
+    postgres, quorate = Server(start_postgres().url), Server(cluster.start_single().url)
     counts = collections.Counter()
 
     def same(what, expected, got):

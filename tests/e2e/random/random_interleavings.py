@@ -1,3 +1,4 @@
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
 """Plays random schedules of several sessions on PostgreSQL and on three nodes, and judges the differences.
 
 PostgreSQL runs first, and so fixes the order of the steps. interleaving_judge.py says what may differ. A schedule that
@@ -15,6 +16,7 @@ from dataclasses import dataclass, field
 from interleaving_judge import KNOWN, check_aborts, check_ledger, first_difference, is_explained, name_of
 from interleaving_player import HANG_SECONDS, Fault, Server, Trace, plain
 from interleaving_schedule import Schedule, Step, draw
+from script import BUILD, cluster, start_postgres
 from shrink import shrink
 
 SAME = "as PostgreSQL"
@@ -123,16 +125,16 @@ def report(seed: int, verdict: Verdict) -> str:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--postgres", type=int, required=True, help="its port")
-    parser.add_argument("--ports", type=int, nargs="+", required=True, help="of the nodes")
-    parser.add_argument("--keep", required=True, help="folder for the scripts of failures")
-    parser.add_argument("--seed", type=int, default=1, help="of the first schedule; the others count on")
-    parser.add_argument("--count", type=int, default=1)
+    parser.add_argument("seed", nargs="?", type=int, default=1, help="of the first; the others count on")
+    parser.add_argument("count", nargs="?", type=int, default=200)
     parser.add_argument("--ddl-every", type=int, default=50, help="seeds that are multiples of it have a schema change")
     parser.add_argument("--side-by-side", type=int, default=4)
     parser.add_argument("--shrink", type=int, default=1, help="how many failures of each kind to shrink")
     parser.add_argument("--shrink-seconds", type=float, default=60, help="for each of them")
     options = parser.parse_args()
+    # With so short a timeout, PostgreSQL's victim is always the session that closes the cycle.
+    options.postgres = start_postgres(deadlock_timeout="1ms", autovacuum="off").port
+    options.ports = cluster.start_three()
     pairs = [Pair(options, number) for number in range(options.side_by_side + 1)]
 
     seeds = range(options.seed, options.seed + options.count)
@@ -159,8 +161,8 @@ def main() -> int:
     for cases in failures.values():
         for seed, verdict in sorted(cases, key=lambda case: len(case[1].schedule.steps))[:options.shrink]:
             verdict = shortest(pairs, verdict, options.shrink_seconds)
-            os.makedirs(options.keep, exist_ok=True)
-            path = os.path.join(options.keep, f"seed-{seed}.spec")
+            os.makedirs(BUILD / "interleavings", exist_ok=True)
+            path = BUILD / f"interleavings/seed-{seed}.spec"
             with open(path, "w", encoding="utf-8") as file:
                 file.write(report(seed, verdict) + verdict.schedule.spec())
             print(f"{report(seed, verdict)}# saved as {path}\n", flush=True)

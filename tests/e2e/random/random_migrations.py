@@ -1,3 +1,4 @@
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
 """Runs random migration histories on Quorate and PostgreSQL, statement by statement, and compares.
 
 A history has one connection and a database of its own. Each answer is compared; after each transaction all tables
@@ -17,6 +18,7 @@ from dataclasses import dataclass, field
 from typing import Any, Iterable, Optional, Union
 
 from migration_history import CATALOG, SET_UP, Catalog, History, Index, Relation, literal
+from script import GARBAGE_SECONDS, SHORT_HISTORY, cluster, start_postgres
 from sessions import Error, Session
 from shrink import shrink
 
@@ -346,14 +348,18 @@ def show(seed: int, outcome: Outcome) -> None:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--postgres", type=int, required=True, help="its port")
-    parser.add_argument("--ports", type=int, nargs="+", required=True, help="of single nodes")
-    parser.add_argument("--seed", type=int, default=1, help="of the first history; the others count on")
-    parser.add_argument("--count", type=int, default=1)
-    parser.add_argument("--garbage-seconds", type=float, default=50, help="after which garbage is gone; 0: don't wait")
+    parser.add_argument("seed", nargs="?", type=int, default=1, help="of the first; the others count on")
+    parser.add_argument("count", nargs="?", type=int, default=24)
+    parser.add_argument("--side-by-side", type=int, help="how many single nodes share the histories")
+    parser.add_argument("--garbage-seconds", type=float, default=GARBAGE_SECONDS,
+                        help="after which garbage is gone; 0: don't wait")
     parser.add_argument("--shrink", type=int, default=1, help="how many kinds of failure to shrink")
     parser.add_argument("--shrink-seconds", type=float, default=120, help="for each of them")
     options = parser.parse_args()
+    options.postgres = start_postgres().port
+    for _ in range(options.side_by_side or (4 if options.count < 12 else 12 if options.count < 200 else 24)):
+        cluster.add("--single", SHORT_HISTORY)
+    options.ports = cluster.form()
     postgres = Session(options.postgres)
     for port in options.ports:
         must(postgres, f"CREATE DATABASE node{port}")

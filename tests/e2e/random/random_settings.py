@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
 """Compares the settings of Quorate with those of PostgreSQL.
 
 First every setting is described by both servers, and gets values of every form for its type. Then random histories
@@ -17,6 +17,7 @@ import sys
 from dataclasses import dataclass, field
 from typing import Any, Callable
 
+from script import cluster, start_postgres
 from sessions import Error, Session
 
 SCHEMAS = ["Acme", "acme", "a b", "a,b", 'q"x', "user", "1", "é", "public", "tenant", "n" * 63]
@@ -415,11 +416,11 @@ class History:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    for option in "--postgres", "--port", "--seed", "--count":
-        parser.add_argument(option, type=int, required=True)
-    parser.add_argument("--pg-dump", required=True)
+    parser.add_argument("seed", nargs="?", type=int, default=1)
+    parser.add_argument("count", nargs="?", type=int, default=80)
     args = parser.parse_args()
-    ports = [args.postgres, args.port]
+    postgres = start_postgres()
+    ports = [postgres.port, cluster.start_single().port]
     theirs, ours = (Session(port) for port in ports)
     for text in [*SET_UP, "DO $$BEGIN END$$"]:
         must(theirs, text), must(ours, text)
@@ -441,7 +442,7 @@ def main() -> int:
             try:
                 history.run()
                 history.close()
-                history.compare_catalogs(args.pg_dump if seed % 10 == 0 else None)
+                history.compare_catalogs(str(postgres.programs / "pg_dump") if seed % 10 == 0 else None)
             except EndOfHistory:
                 ended_early += 1
         except Difference as difference:

@@ -1,9 +1,10 @@
-#!/usr/bin/env python3
-"""Runs random prepared statements by key, in and outside blocks, and prints each with its answer.
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Random prepared writes by key, through the leaseholder and its followers, give what PostgreSQL gives.
 
-    random_writes.py SEED COUNT PORT...     each transaction goes to one of the ports
+  random_writes.py [SEED [COUNT]]
 """
 
+import difflib
 import random
 import re
 import sys
@@ -11,8 +12,12 @@ from collections.abc import Callable, Sequence
 
 import psycopg
 
-SEED, COUNT, *PORTS = (int(word) for word in sys.argv[1:])
+from script import cluster, start_postgres
+
+SEED, COUNT = map(int, sys.argv[1:] + ["1", "400"][len(sys.argv) - 1:])
 draw = random.Random(SEED)
+told: list[str] = []  # each statement and its answer
+turn = 0
 
 SCHEMA = f"""
 CREATE TABLE shops (id int PRIMARY KEY, name text NOT NULL DEFAULT 'new', total numeric(5, 2) DEFAULT 0);
@@ -77,13 +82,13 @@ STATEMENTS = [
 
 
 def run(connection: psycopg.Connection, text: str, values: Sequence[str | None] = ()) -> bool:
-    print(text, [value and value[:5] for value in values])
+    told.append(f"{text} {[value and value[:5] for value in values]}")
     try:
         cursor = connection.execute(text, values, prepare=True)
     except psycopg.Error as error:
-        print("  ERROR", error.sqlstate, error.diag.message_primary)
+        told.append(f"  ERROR {error.sqlstate} {error.diag.message_primary}")
         return False
-    print(" ", cursor.statusmessage, sorted(map(str, cursor.fetchall())) if cursor.description else "")
+    told.append(f"  {cursor.statusmessage} {sorted(map(str, cursor.fetchall())) if cursor.description else ''}")
     return True
 
 
@@ -110,13 +115,22 @@ def run_block(connection: psycopg.Connection) -> None:
     run(connection, "COMMIT")
 
 
-# PostgreSQL's custom plans take parameters for constants, which may fail without a row (docs/sql/differences.md).
-connections = [psycopg.connect(host="127.0.0.1", port=port, user="postgres", autocommit=True,
-                               options="-c plan_cache_mode=force_generic_plan") for port in PORTS]
-for statement in re.split(r";\n(?=CREATE|INSERT|ALTER)", SCHEMA):
-    connections[0].execute(statement)
-for _ in range(COUNT):
-    turn = draw.randrange(3)
-    (run_block if draw.random() < 0.3 else run_random)(connections[turn % len(PORTS)])
-for rows in ("id, md5(name), total FROM shops", "* FROM goods", "* FROM sales", "* FROM log", "* FROM wide"):
-    run(connections[0], f"SELECT {rows}")
+def answers(ports: list[int]) -> list[str]:
+    global turn
+    draw.seed(SEED)
+    told.clear()
+    # PostgreSQL's custom plans take parameters for constants, which may fail without a row (docs/sql/differences.md).
+    connections = [psycopg.connect(host="127.0.0.1", port=port, user="postgres", autocommit=True,
+                                   options="-c plan_cache_mode=force_generic_plan") for port in ports]
+    for statement in re.split(r";\n(?=CREATE|INSERT|ALTER)", SCHEMA):
+        connections[0].execute(statement)
+    for _ in range(COUNT):
+        turn = draw.randrange(3)
+        (run_block if draw.random() < 0.3 else run_random)(connections[turn % len(ports)])
+    for rows in ("id, md5(name), total FROM shops", "* FROM goods", "* FROM sales", "* FROM log", "* FROM wide"):
+        run(connections[0], f"SELECT {rows}")
+    return told.copy()
+
+
+difference = list(difflib.unified_diff(answers([start_postgres().port]), answers(cluster.start_three()), n=1))
+assert not difference, "\n".join([f"seed {SEED}", *difference[:40]])

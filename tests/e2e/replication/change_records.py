@@ -1,20 +1,20 @@
-#!/usr/bin/env python3
-"""The steps of change_records.sh.
-
-    change_records.py PORT SLOWER STEP...
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""What the comparison with PostgreSQL does not reach: positions, large transactions, publications that race with
+writers, transaction IDs, origins, row filters and quiet slots.
 """
 
 import select
-import sys
 import time
 from typing import Any, Callable
 
 import psycopg2
 import psycopg2.extras
 
+from script import cluster
+from servers import SLOWER
 from sessions import Error, Session
 
-PORT, SLOWER = int(sys.argv[1]), int(sys.argv[2])
+PORT = cluster.start_single().port
 db = Session(PORT)
 
 
@@ -298,6 +298,7 @@ def quiet_slot() -> None:
     drop_slot("quiet")
 
 
-for step in sys.argv[3:]:
-    globals()[step]()
-    print(step, "passes", flush=True)
+for step in (large_transaction, one_microsecond, other_publications, late_publication, without_publication,
+             transaction_ids, origins, two_way, row_filters, quiet_slot):
+    step()
+    print(step.__name__, "passes", flush=True)

@@ -1,15 +1,14 @@
-#!/usr/bin/env python3
-"""The cases of open_writers.sh.
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Publications change beside open writers, on their node and on another. The stream must be that of PostgreSQL."""
 
-    open_writers.py SLOWER POSTGRES_PORT PORT OTHER_PORT
-"""
-
-import sys
 import time
 
+from script import cluster, start_postgres
+from servers import SLOWER
 from sessions import Error, Session
 
-SLOWER, POSTGRES, PORT, OTHER_PORT = map(int, sys.argv[1:])
+POSTGRES = start_postgres(wal_level="logical").port
+PORT, OTHER_PORT, _ = cluster.start_three()
 TABLES = """
 CREATE SCHEMA a; CREATE SCHEMA b;
 CREATE TABLE a.t (id int PRIMARY KEY, v text); CREATE TABLE b.u (LIKE a.t INCLUDING ALL);

@@ -1,16 +1,20 @@
-"""What could go wrong: a database is dropped or renamed under its sessions, or whatever knows a database or a
-role by name goes on, without an error, in the next one that gets the name. The names change through another node
-than the session's."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Sessions, subscriptions and slots keep to their database and role when names change or are used again.
 
-import os
-import sys
+What could go wrong: a database is dropped or renamed under its sessions, or whatever knows a database or a
+role by name goes on, without an error, in the next one that gets the name. The names change through another node
+than the session's.
+"""
+
 import threading
 import time
 
+from script import cluster
+from servers import SLOWER
 from sessions import Error, Session
 
-FIRST, SECOND, THIRD = map(int, sys.argv[1].split(","))
-PATIENCE = 30 * int(os.environ.get("QUORATE_SLOWER", "1"))
+FIRST, SECOND, THIRD = cluster.start_three()
+PATIENCE = 30 * SLOWER
 admin = Session(FIRST)
 
 

@@ -1,23 +1,22 @@
-#!/usr/bin/env python3
-"""Schema changes in blocks and beside other sessions.
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Migrations on one connection and beside the sessions of three nodes: no row is lost or mixed.
 
-    migrations.py PORT,PORT,PORT PID [CASE...]     PID: of the second node, which one case pauses
+    migrations.py [CASE...]
 
 Sessions a, b and c are at the three nodes. Where a case accepts an error, PostgreSQL has none.
 """
 
-import os
-import re
 import signal
 import sys
 import time
 from collections.abc import Callable
-from pathlib import Path
 
+from script import cluster, has_sanitizer
+from servers import SLOWER
 from sessions import Error, Session
 
-ports = [int(p) for p in sys.argv[1].split(",")]
-patience = 20 * int(os.environ.get("QUORATE_SLOWER", 1))
+ports = cluster.start_three()
+patience = 20 * SLOWER
 Case = Callable[[Session, Session, Session], None]
 cases: list[Case] = []
 
@@ -169,7 +168,7 @@ def a_change_that_timed_out_frees_its_table_at_once(a: Session, b: Session, c: S
 @case
 def a_limit_that_a_backfill_meets_is_an_ordinary_error(a: Session, b: Session, c: Session) -> None:
     """The text of the duplicate key doubles its quotes at each level."""
-    if re.search(rb"__[at]san_init", Path(f"/proc/{sys.argv[2]}/exe").read_bytes()):
+    if has_sanitizer():
         print("skipped a_limit_that_a_backfill_meets_is_an_ordinary_error: a sanitizer's allocator knows no limit")
         return
     types = "; ".join(f"CREATE TYPE n{i + 1} AS (a n{i})" for i in range(22))
@@ -368,13 +367,13 @@ def a_block_commits_across_nodes_while_writers_wait(a: Session, b: Session, c: S
 def a_paused_node_commits_nothing_to_old_storage(a: Session, b: Session, c: Session) -> None:
     table(a)
     do(b, "BEGIN", "INSERT INTO t VALUES (2, 1)")
-    os.kill(int(sys.argv[2]), signal.SIGSTOP)
+    cluster[2].signal(signal.SIGSTOP)
     try:
         while (answer := a("ALTER TABLE t ALTER n TYPE bigint USING n + 0", 3 * patience)) == "57P03":
             pass
         expect(answer, "ALTER TABLE")
     finally:
-        os.kill(int(sys.argv[2]), signal.SIGCONT)
+        cluster[2].signal(signal.SIGCONT)
     time.sleep(1.5)  # for the node to renew its leases
     assert isinstance(b("COMMIT", patience), Error), "the commit succeeded"
     expect(ids(c, "t"), [1])
@@ -464,7 +463,7 @@ def a_cursor_changes_no_other_row_after_a_move(a: Session, b: Session, c: Sessio
 def main() -> int:
     failures = 0
     for function in cases:
-        if sys.argv[3:] and function.__name__ not in sys.argv[3:]:
+        if sys.argv[1:] and function.__name__ not in sys.argv[1:]:
             continue
         sessions = [Session(port) for port in ports]
         try:

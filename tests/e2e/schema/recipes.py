@@ -1,23 +1,28 @@
-#!/usr/bin/env python3
-"""What the recipes for migrations read, rewrite and lock.
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""The recipes for migrations without a long lock read and lock no more than in PostgreSQL, which runs them first.
+A table whose primary key was swapped that way survives a dump, a backup and a change stream.
 
-    recipes.py postgres|quorate PORT[,PORT...] [CASE...]
+    recipes.py [CASE...]
 
 Sessions a, b and c are at the three nodes. The answers of a @case are also PostgreSQL 15's.
 """
 
-import os
 import subprocess
 import sys
 import time
 import traceback
 from typing import Any
 
+from script import ON_POSTGRES, SCRATCH, end, needs, three_ports
+from servers import SLOWER
 from sessions import Error, Session
 
-IS_QUORATE = sys.argv[1] == "quorate"
-PORTS = [int(p) for p in sys.argv[2].split(",")]
-PATIENCE = 30 * int(os.environ.get("QUORATE_SLOWER", 1))
+needs("pg_dump")
+if not ON_POSTGRES and (code := subprocess.run([*sys.argv, "--postgres"]).returncode):
+    end(code)
+(SCRATCH / "backups").mkdir()
+PORTS = three_ports("--backup-dir", SCRATCH / "backups", wal_level="logical")
+PATIENCE = 30 * SLOWER
 LEVELS = ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")
 PSQL = ["psql", "-XAt", "-h", "127.0.0.1", "-p", str(PORTS[0]), "-U", "postgres"]
 ROWS = 20
@@ -34,7 +39,7 @@ def case(function):
 
 
 def own_case(function):
-    if IS_QUORATE:
+    if not ON_POSTGRES:
         cases.append(function)
 
 
@@ -599,13 +604,13 @@ def connect(number):
 observer = connect(0)
 failures = 0
 for function in cases:
-    if sys.argv[3:] and function.__name__ not in sys.argv[3:]:
+    if sys.argv[1:] and function.__name__ not in sys.argv[1:]:
         continue
     do(observer, "DROP SCHEMA IF EXISTS recipes CASCADE; CREATE SCHEMA recipes")
     sessions = [connect(i) for i in range(3)]
     try:
         function(*sessions)
-        if IS_QUORATE:
+        if not ON_POSTGRES:
             same(do(observer, "SELECT * FROM quorate.verify()"), [])
     except (AssertionError, RuntimeError):
         failures += 1

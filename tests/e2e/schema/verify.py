@@ -1,15 +1,36 @@
-"""quorate.verify() among other sessions: verify.py PORT,PORT,PORT"""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""quorate.verify() names the damage in a cluster of release 0.2 (damaged/make.sh).
+The repairs of docs/verify.md leave nothing to find. Then rights, transactions and other sessions.
+"""
 
-import sys
+import re
+import shutil
+import subprocess
 import threading
 import time
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
+from findings import findings
+from script import SCRATCH, cluster
+from servers import lock_ports
 from sessions import Error, Session
 
-PORTS = sys.argv[1].split(",")
+# The data directories name their nodes' addresses, which are those of damaged/addresses.bash.
+ports_lock = lock_ports("damaged", waits=True)
+cluster.base_port, cluster.rpc_base = 27000, 27050
+shutil.unpack_archive("damaged/store.tar.xz", SCRATCH)
+for _ in range(3):
+    cluster.add()
+PORTS = cluster.form()
 ALL = "SELECT * FROM quorate.verify()"
+
+assert "shared storage" in findings(PORTS), "the end of a cluster test would not notice"
+assert cluster[2].sql(ALL) == Path("damaged/expected.txt").read_text().strip()
+assert re.fullmatch(r"3\|.*", cluster[1].sql("SET quorate.skip_damaged_rows = on; SELECT * FROM mixed.tags"))
+subprocess.run(["psql", "-Xq", "-v", "ON_ERROR_STOP=1", cluster[1].url, "-f", "damaged/repair.sql"], check=True)
+assert not findings(PORTS)
 PROGRESS = "SELECT table_name, phase, tables_done, tables_total, findings FROM quorate.verify_progress"
 
 

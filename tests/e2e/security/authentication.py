@@ -1,18 +1,25 @@
-"""Run by authentication.sh: PORT DIRECTORY PID POSTGRES_PORT POSTGRES_DATA."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Rules of pg_hba.conf against PostgreSQL's verdicts; then passwords, limits and the audit log."""
+
 import os
 import resource
 import signal
 import socket
 import struct
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import psycopg2
 
-OURS, DIRECTORY, PID, THEIRS, PG_DATA = sys.argv[1:]
-HBA, LOG = Path(DIRECTORY, "hba"), Path(DIRECTORY, "n1.log")
+from script import SCRATCH, cluster, start_postgres
+
+POSTGRES = start_postgres()
+HBA, PASSWORD = SCRATCH / "hba", SCRATCH / "password"
+os.environ["PGPASSWORD"] = "first-secret"
+PASSWORD.write_text("first-secret\n")
+HBA.write_text("host all all all scram-sha-256\n")
+NODE = cluster.start_single("--hba", HBA, "--password-file", PASSWORD, "--audit", "--insecure")
+OURS, THEIRS, LOG = NODE.port, POSTGRES.port, NODE.log
 SETUP = [
     "CREATE ROLE team PASSWORD 'secret'",
     "CREATE USER ann PASSWORD 'secret' IN ROLE team",
@@ -78,7 +85,7 @@ def matrix(ours, theirs):
         same(run(ours, text), run(theirs, text))
     for rules in RULES:
         HBA.write_text(rules + "\n")
-        Path(PG_DATA, "pg_hba.conf").write_text(rules + "\n")
+        (POSTGRES.data / "pg_hba.conf").write_text(rules + "\n")
         loaded = run(theirs, "SELECT pg_conf_load_time()")
         same(run(ours, "SELECT pg_reload_conf()"), run(theirs, "SELECT pg_reload_conf()"))
         until(lambda: run(theirs, "SELECT pg_conf_load_time()") != loaded)
@@ -90,7 +97,7 @@ def matrix(ours, theirs):
 
 def reloads(admin):
     HBA.write_text("host all all all scram-sha-256\n")
-    os.kill(int(PID), signal.SIGHUP)
+    NODE.signal(signal.SIGHUP)
     until(lambda: "--hba reloaded" in LOG.read_text())
     for wrong in ("", "host all all all ldap", "host all all 127.0.0.1/33 trust", "host all all all cert", "host all"):
         HBA.write_text(wrong)
@@ -153,7 +160,7 @@ def prepared_passwords(admin):
 def bad_messages():
     start = b"\0\3\0\0user\0ann\0\0"
     for message in (b"p\0\1\0\0", b"Q\0\0\0\5\0", b"p\0\0\0\4", b"p\0\0\0\x12SCRAM-SHA-256\0"):
-        with socket.create_connection(("127.0.0.1", int(OURS)), timeout=30) as client:
+        with socket.create_connection(("127.0.0.1", OURS), timeout=30) as client:
             client.sendall(struct.pack("!i", len(start) + 4) + start + message)
             assert b"C08P01" in client.makefile("rb").read(), message
 
@@ -167,7 +174,7 @@ def foreign_types(admin):
     parse = b"\0SELECT enum_range($1)\0" + struct.pack("!hi", 1, enum)
     for database, answer in ((b"team", b"1\0\0\0\4"), (b"postgres", b"C42704")):
         start = b"\0\3\0\0user\0postgres\0database\0" + database + b"\0\0"
-        with socket.create_connection(("127.0.0.1", int(OURS)), timeout=30) as client:
+        with socket.create_connection(("127.0.0.1", OURS), timeout=30) as client:
             client.sendall(struct.pack("!i", len(start) + 4) + start + b"P" + struct.pack("!i", len(parse) + 4) + parse
                            + b"S\0\0\0\4X\0\0\0\4")
             assert answer in client.makefile("rb").read(), database
@@ -178,7 +185,7 @@ def foreign_types(admin):
 def crowds(admin):
     """Silent connections keep nobody out; sessions do, at their limit."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (4000, 4000))
-    crowd = [socket.create_connection(("127.0.0.1", int(OURS)), timeout=30) for _ in range(3500)]
+    crowd = [socket.create_connection(("127.0.0.1", OURS), timeout=30) for _ in range(3500)]
     same(run(connect(OURS, "ann", "secret"), "SELECT 1"), [(1,)])
     assert b"C57P01" in crowd[0].makefile("rb").read()
     for client in crowd:

@@ -1,7 +1,11 @@
-"""See row_security.sh. Arguments: the ports of two nodes."""
-import sys
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Row-level security where PostgreSQL has nothing to compare with: plans, other nodes, the past, backups, Quorate's own
+details and views. The rest is in sql/psql/row_security.sql.
+"""
+
 from typing import Any
 
+from script import SCRATCH, cluster
 from sessions import Error, Session
 
 OWN = "tenant = current_setting('app.t')::int"
@@ -210,7 +214,8 @@ def backups() -> None:
     gives("SELECT count(*) FROM pg_policy", 2)
 
 
-admin, ann = (Session(port) for port in sys.argv[1:])
+(SCRATCH / "backups").mkdir()
+admin, ann = (Session(port) for port in cluster.start_three("--backup-dir", SCRATCH / "backups")[:2])
 ok(admin, """CREATE ROLE ann; CREATE TABLE member AS SELECT 'ann' AS who, 1 AS tenant;
   CREATE TABLE doc (id int PRIMARY KEY, tenant int, n int, word text); CREATE UNIQUE INDEX ON doc (tenant, n);
   INSERT INTO doc SELECT i, i % 100, i, CASE i % 100 WHEN 1 THEN '1' ELSE 'hidden' END FROM generate_series(1, 3000) i;

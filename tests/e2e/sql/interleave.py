@@ -1,13 +1,14 @@
-"""interleave.py SQL_PORT HTTP_ADDRESS: see interleave.sh."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Interleaved tables answer like plain ones, share ranges by prefix, and commit in one entry."""
 
 import random
 import re
-import sys
 import urllib.request
 
+from script import cluster
 from sessions import Error, Session
 
-PORT, HTTP_ADDRESS = sys.argv[1:]
+PORT, HTTP_ADDRESS = cluster.start_single().port, cluster[1].http
 s = Session(PORT)
 
 

@@ -1,13 +1,17 @@
-"""large_scans.py SQL_PORT OTHER_SQL_PORT HTTP_ADDRESS: see large_scans.sh. The address is that of the first node."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Large scans on three nodes: they run in pieces on helper threads, send few rows, see one snapshot
+beside writers, and conflict only with rows that match their filters.
+"""
 
 import re
-import sys
 import urllib.request
 from typing import Any
 
+from script import cluster
 from sessions import Error, Session
 
-PORT, OTHER_PORT, HTTP_ADDRESS = sys.argv[1:]
+PORT, OTHER_PORT, _ = cluster.start_three()
+HTTP_ADDRESS = cluster[1].http
 ROWS = 24000
 reader, writer = Session(PORT), Session(OTHER_PORT)
 

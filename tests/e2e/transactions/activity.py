@@ -1,15 +1,14 @@
-"""What sessions see of each other: pg_stat_activity, pg_cancel_backend(), and what became of a transaction.
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""What sessions see of each other, the outcome of transactions, and the rows of dropped tables."""
 
-    activity.py PORT,PORT,...    one a node
-"""
-
-import os
 import sys
 import time
 
+from script import SHORT_HISTORY, cluster
+from servers import SLOWER
 from sessions import Session
 
-ports = [int(p) for p in sys.argv[1].split(",")]
+ports = cluster.start_three(SHORT_HISTORY)
 failures = 0
 
 
@@ -21,7 +20,7 @@ def check(what, got, wanted):
 
 
 def becomes(what, ask, wanted, seconds=20):
-    until = time.time() + seconds * int(os.environ.get("QUORATE_SLOWER", 1))
+    until = time.time() + seconds * SLOWER
     while (got := ask()) != wanted and time.time() < until:
         time.sleep(0.1)
     check(what, got, wanted)

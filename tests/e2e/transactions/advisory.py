@@ -1,17 +1,15 @@
-#!/usr/bin/env python3
-"""Advisory locks between three sessions.
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Advisory locks between sessions at three nodes: waits, deadlocks, moved leases, a node that is cut off.
 
-    advisory.py PORT,PORT,PORT [PID]
-
-PID is the process of the third Quorate node. Without it, only what PostgreSQL 15 does too is tested.
+With --postgres it runs on PostgreSQL, as far as that does the same.
 """
 
 import os
 import signal
-import sys
 import time
 from pathlib import Path
 
+from script import ON_POSTGRES, cluster, three_ports
 from sessions import Error, Session
 
 DONE, YES, NO = [[""]], [["t"]], [["f"]]
@@ -175,14 +173,14 @@ def other_waiters(a, b, c):
 def rewrite_during_pause(a, b, c):
     """The same without an advisory lock: the blocks' node stands still until its leases have expired."""
     make_pair(a)
-    other = Session(int(sys.argv[1].split(",")[2]))
+    other = Session(cluster[3].port)
     check(c(f"BEGIN ISOLATION LEVEL SERIALIZABLE; {READ_PAID}"), OLD)
     check(other("BEGIN ISOLATION LEVEL READ COMMITTED; SAVEPOINT s"), "SAVEPOINT")
-    freeze(int(sys.argv[2]))
+    freeze(cluster[3].pid)
     try:
         rewrite_and_pay(a)
     finally:
-        os.kill(int(sys.argv[2]), signal.SIGCONT)
+        cluster[3].signal(signal.SIGCONT)
     check(c(LOCK_GOT, 60), "40001")
     check(other("SELECT paid.n + got.n FROM paid JOIN got USING (id) WHERE id = 2", 60), [["200"]])
     other.close()
@@ -207,21 +205,22 @@ def node_is_cut_off(a, b, c):
     a("SELECT pg_advisory_lock(9)")
     time.sleep(1)
     c("SELECT pg_advisory_lock(8)")
-    freeze(int(sys.argv[2]))
+    freeze(cluster[3].pid)
     c.send("INSERT INTO versions VALUES (99)")
     check(b("SELECT pg_advisory_lock(8)", 60), DONE)
-    os.kill(int(sys.argv[2]), signal.SIGCONT)
+    cluster[3].signal(signal.SIGCONT)
     assert c.ready(20)
     check(b("SELECT count(*) FROM versions WHERE n = 99"), [["0"]])
     check(b("SELECT pg_try_advisory_lock(9)"), NO)  # that lease was renewed
 
 
+ports = three_ports()
 tests: list = [queue_order, waits_end, deadlock, overtaking_ends_a_cycle, migration]
-if len(sys.argv) > 2:
+if not ON_POSTGRES:
     tests += [snapshot_is_renewed, migration_in_savepoint, rewrite_beside_waiter,
               other_waiters, rewrite_during_pause, leases_move, node_is_cut_off]
 for test in tests:
-    opened = [Session(int(port)) for port in sys.argv[1].split(",")]
+    opened = [Session(port) for port in ports]
     test(*opened)
     for session in opened:
         session.close()

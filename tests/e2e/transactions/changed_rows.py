@@ -1,7 +1,7 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
 """Rows that change while a statement waits for them, large transactions, and ids from several nodes.
 
-    changed_rows.py PORT[,PORT...] [WORD]     sessions are spread over the ports; WORD chooses cases by name
+    changed_rows.py [--postgres] [WORD]     WORD chooses cases by name
 
 Every answer is also PostgreSQL 15's, but for those in AS_IF_LATER: there it is its answer to a statement that starts
 after the wait. Those in CANNOT_START_OVER fail only here.
@@ -11,10 +11,11 @@ import sys
 import time
 from typing import Any, Callable
 
+from script import three_ports
 from sessions import Session
 
-PORTS = [int(p) for p in sys.argv[1].split(",")]
-CHOSEN = sys.argv[2] if len(sys.argv) > 2 else ""
+PORTS = three_ports()
+CHOSEN = sys.argv[1] if len(sys.argv) > 1 else ""
 failures = 0
 
 TABLES = """

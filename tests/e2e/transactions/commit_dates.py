@@ -1,11 +1,13 @@
-"""commit_dates.py PORT: the state at a time has nothing that was committed after it."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""The state at a time has nothing that was committed after it."""
 
-import sys
 import time
 
+from script import cluster
 from sessions import Error, Session
 
-db, other = Session(sys.argv[1]), Session(sys.argv[1])
+PORT = cluster.start_three()[0]
+db, other = Session(PORT), Session(PORT)
 MAX_CLOCK_OFFSET = 0.5
 
 
@@ -37,7 +39,7 @@ for level, pause in ("READ COMMITTED", 0), ("REPEATABLE READ", 0), ("SERIALIZABL
         expect_row_until(moment, (level, before))
 
 # A single statement that has waited for a lock.
-holder = Session(sys.argv[1])
+holder = Session(PORT)
 run(holder, "BEGIN; SELECT * FROM orders FOR UPDATE")
 other.send("DELETE FROM orders")
 assert other.waits(2 * MAX_CLOCK_OFFSET)

@@ -1,10 +1,15 @@
-"""See constraints.sh. Arguments: the ports of three nodes."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Deferred keys, sequences, refreshes and index builds beside concurrent writers at three nodes, and which plans use
+such indexes.
+"""
+
 import random
-import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor, wait
 
 import psycopg2
+
+from script import cluster
 
 LEVELS = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"]
 
@@ -118,7 +123,7 @@ def indexes_agree():
         assert plan == "Seq Scan" or [r[1] for r in found] == sorted(r[1] for r in found), where
 
 
-main, *others = [connect(port) for port in sys.argv[1:]]
+main, *others = [connect(port) for port in cluster.start_three()]
 no_orphans()
 indexes_agree()
 no_duplicates()

@@ -1,17 +1,19 @@
-"""See exclusion.sh. Arguments: the ports of three nodes."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Exclusion constraints among writers at three nodes, at each pair of isolation levels; reindexdb beside them."""
 
 import itertools
-import os
 import random
 import subprocess
-import sys
 from concurrent.futures import ThreadPoolExecutor
 
+from script import cluster, needs
+from servers import SLOWER
 from sessions import Error, Session
 
 LEVELS = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"]
-PATIENCE = 20 * int(os.environ.get("QUORATE_SLOWER", 1))
-ports = [int(port) for port in sys.argv[1:]]
+PATIENCE = 20 * SLOWER
+needs("reindexdb")
+ports = cluster.start_three()
 a, b, c = map(Session, ports)
 rooms = itertools.count(1)
 

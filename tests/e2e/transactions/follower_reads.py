@@ -1,17 +1,19 @@
-"""follower_reads.py WRITER_PORT READER_PORT PID...: the processes are those of all nodes but the reader's."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""quorate.max_staleness and prepared AS OF SYSTEM TIME, by the extended protocol and on session reactors."""
 
 import os
 import signal
 import struct
-import sys
 import time
 from typing import Callable
 
+from script import cluster
 from sessions import Error, Session
 
 TIMESTAMPTZ, INTERVAL, INT = 1184, 1186, 23
 QUERY = "SELECT v FROM t WHERE id = 1"
-writer, reader = Session(sys.argv[1]), Session(sys.argv[2])
+ports = cluster.start_three("--cores", 3, "--spread", "shuffle")
+writer, reader = Session(ports[0]), Session(ports[2])
 
 
 def same(got: object, wanted: object) -> None:
@@ -92,7 +94,7 @@ def follower() -> None:
     same(ask(execute("point") + parse("", "UPDATE t SET v = 4") + execute("")), "3")
     until(lambda: once("EXPLAIN (ANALYZE, CONSENSUS) " + QUERY), "follower on node")
     until(lambda: ask(execute("point")), "4")
-    others = [int(pid) for pid in sys.argv[3:]]
+    others = [cluster[1].pid, cluster[2].pid]
     try:
         for pid in others:
             os.kill(pid, signal.SIGSTOP)

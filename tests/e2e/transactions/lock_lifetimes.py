@@ -1,7 +1,7 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
 """Row locks that end with their savepoint, keys that are not locked at all, and cycles through two kinds of locks.
 
-    lock_lifetimes.py PORT[,PORT...]     sessions are spread over the ports
+    lock_lifetimes.py [--postgres]
 
 Every answer is also PostgreSQL 15's.
 """
@@ -10,9 +10,10 @@ import sys
 import time
 import traceback
 
+from script import three_ports
 from sessions import Error, Session
 
-PORTS = [int(p) for p in sys.argv[1].split(",")]
+PORTS = three_ports()
 LEVELS = ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")
 MODES = ("KEY SHARE", "SHARE", "NO KEY UPDATE", "UPDATE")
 TABLES = """

@@ -1,20 +1,23 @@
-#!/usr/bin/env python3
-"""Row locks between sessions: who waits, who is refused and with what. Against any server that talks to psql.
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Sessions at three nodes that wait for each other's row locks: deadlocks over ranges, timeouts, NOWAIT, SKIP LOCKED.
+It has limits of a second, so nothing runs beside it. row_locks.py has the cases without such limits.
 
-    locks.py PORT[,PORT...]     sessions are spread over the ports
+    locks.py [--postgres] [CASE...]
 
 Asks for nothing that PostgreSQL 15 does not do too, except where `quorate` is said.
 """
 
-import os
 import sys
 import time
 
+from script import ON_POSTGRES, three_ports
+from servers import SLOWER
 from sessions import Error, Session
 
-ports = [int(p) for p in sys.argv[1].split(",")]
-quorate = len(sys.argv) > 2 and sys.argv[2] == "quorate"
-slower = int(os.environ.get("QUORATE_SLOWER", 1))  # under a sanitizer
+ports = three_ports()
+time.sleep(1)
+quorate = not ON_POSTGRES
+slower = SLOWER  # under a sanitizer
 failures = 0
 opened = 0
 alive = []
@@ -355,7 +358,7 @@ if quorate:
     seen_everywhere("SELECT count(*) FROM locks", "1000")
 tests = [deadlock, deadlock_of_three, upgrade, lock_timeout, long_wait, statement_timeout, nowait, skip_locked, share, queue_is_fair,
          repeatable_read, judged_as_locked, rollback_to_savepoint, a_client_that_goes, parents, parent_goes, job_queue]
-chosen = sys.argv[3:] or [t.__name__ for t in tests]
+chosen = sys.argv[1:] or [t.__name__ for t in tests]
 for t in tests:
     if t.__name__ in chosen:
         fresh()

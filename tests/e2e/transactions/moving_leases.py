@@ -1,11 +1,14 @@
-"""moving_leases.py PORT PORT PORT: rows change just after a reader's snapshot, and then their leases move."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""A transaction that only reads keeps its snapshot while leases move and ranges split.
+Rows change just after a reader's snapshot, and then their leases move.
+"""
 
-import sys
 import time
 
+from script import cluster
 from sessions import Error, Session
 
-ports = sys.argv[1:]
+ports = cluster.start_three()
 db = Session(ports[0])
 ROWS = 3000
 

@@ -1,15 +1,10 @@
-#!/usr/bin/env python3
-"""LISTEN and NOTIFY between three sessions.
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""LISTEN and NOTIFY between sessions at three nodes, one of which is killed.
 
-    notify.py PORT,PORT,PORT [PID]
-
-PID is the process of the third Quorate node. Without it, only what PostgreSQL 15 does too is tested.
+With --postgres it runs on PostgreSQL, as far as that does the same.
 """
 
-import os
-import signal
-import sys
-
+from script import ON_POSTGRES, cluster, three_ports
 from sessions import Error, Session
 
 
@@ -71,14 +66,15 @@ def limits(a, b, c):
 def failover(a, b, c):
     b("SELECT quorate.transfer_lease(range_id, 3) FROM quorate.ranges")
     b("NOTIFY news, 'before'")
-    os.kill(int(sys.argv[2]), signal.SIGKILL)
+    cluster[3].kill()
     assert any(not isinstance(b("NOTIFY other"), Error) for _ in range(10))
     check(b("NOTIFY news, 'after'"), "NOTIFY")
     hears(a, "before", "after")
 
 
-for test in [commit_order, transactions, sizes] + ([limits, failover] if len(sys.argv) > 2 else []):
-    sessions = [Session(port) for port in sys.argv[1].split(",")]
+ports = three_ports()
+for test in [commit_order, transactions, sizes] + ([] if ON_POSTGRES else [limits, failover]):
+    sessions = [Session(port) for port in ports]
     check(sessions[0]("LISTEN news"), "LISTEN")
     test(*sessions)
     for s in sessions:

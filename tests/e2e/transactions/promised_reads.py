@@ -1,14 +1,20 @@
-"""promised_reads.py PORT_OF_NODE_1 PORT_OF_NODE_3 PID_OF_NODE_3: see promised_reads.sh. Each case has its own range."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""A node that often reads a range which nobody writes reads its own replica, and never a stale row: not after a write
+through another node, a move of the lease or a pause.
+
+Each case has its own range.
+"""
 
 import os
 import re
 import signal
-import sys
 import time
 
+from script import cluster
 from sessions import Error, Session
 
-writer, reader, READER_PID = Session(sys.argv[1]), Session(sys.argv[2]), int(sys.argv[3])
+ports = cluster.start_three("--cores", 3, "--spread", "shuffle")
+writer, reader, READER_PID = Session(ports[0]), Session(ports[2]), cluster[3].pid
 ROWS = WRITTEN, MOVED, PAUSED = 1, 11, 21
 
 

@@ -1,10 +1,10 @@
-"""Routines and triggers under concurrent sessions. The argument is the ports of three nodes."""
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Routines and triggers under concurrent sessions at three nodes."""
 
-import sys
-
+from script import cluster
 from sessions import Error, Session
 
-a, b, c = sessions = [Session(port) for port in sys.argv[1].split(",")]
+a, b, c = sessions = [Session(port) for port in cluster.start_three()]
 
 
 def check(got, wanted):

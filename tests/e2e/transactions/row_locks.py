@@ -1,7 +1,7 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
 """Who waits for whom: locks of keys alone, unique keys, foreign keys, cursors, and long statements beside writers.
 
-    row_locks.py PORT[,PORT...] [WORD]     sessions are spread over the ports; WORD chooses cases by name
+    row_locks.py [--postgres] [WORD]     WORD chooses cases by name
 
 Every answer is also PostgreSQL 15's, but for those of ONLY_HERE.
 """
@@ -12,10 +12,11 @@ import sys
 import time
 import traceback
 
+from script import three_ports
 from sessions import Error, Session
 
-PORTS = [int(p) for p in sys.argv[1].split(",")]
-CHOSEN = sys.argv[2] if len(sys.argv) > 2 else ""
+PORTS = three_ports()
+CHOSEN = sys.argv[1] if len(sys.argv) > 1 else ""
 RC, RR, SERIALIZABLE = LEVELS = ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")
 TABLES = """
 CREATE TABLE tag (id int PRIMARY KEY, name text UNIQUE, n int);

@@ -1,5 +1,5 @@
-#!/usr/bin/env python3
-"""sequences.py BASE_PORT PID_OF_NODE_3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Sequences on three nodes: their order, round trips and locks, also when the lease moves or its node dies.
 
 Values of a sequence must rise across nodes. Metrics show that they do so without a round trip for each row and without
 a replicated write for each value.
@@ -9,14 +9,13 @@ import os
 import re
 import signal
 import subprocess
-import sys
 import time
-import urllib.request
 
+from script import cluster
 from sessions import Session
 
-BASE, LAST_NODE = int(sys.argv[1]), int(sys.argv[2])
-a, b, c = sessions = [Session(BASE + n) for n in (1, 2, 3)]
+a, b, c = sessions = [Session(port) for port in cluster.start_three()]
+LAST_NODE = cluster[3].pid
 
 
 def same(got, wanted):
@@ -38,7 +37,7 @@ def draw(session, name):
 
 
 def metric(name):
-    pages = (urllib.request.urlopen(f"http://127.0.0.1:{BASE + 50 + n}/metrics").read().decode() for n in (1, 2, 3))
+    pages = (node.metrics() for node in cluster.nodes)
     return sum(int(n) for page in pages for n in re.findall(rf"^quorate_sequence_{name}_total (\d+)$", page, re.M))
 
 

@@ -1,22 +1,22 @@
-#!/usr/bin/env python3
-"""Who waits for whom on tables.
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+"""Table locks among the sessions of three nodes, and schema changes side by side.
 
-    table_locks.py PORT[,PORT...] PID [CASE...]     PID: of the third node, which some cases pause; 0 for PostgreSQL
+    table_locks.py [--postgres] [CASE...]
 
 Sessions a, b and c are at the three nodes. The answers of a @case are also PostgreSQL 15's.
 """
 
-import os
 import signal
 import sys
 import time
 import traceback
 
+from script import ON_POSTGRES, cluster, three_ports
+from servers import SLOWER
 from sessions import Error, Session
 
-PORTS = [int(p) for p in sys.argv[1].split(",")]
-THIRD_NODE = int(sys.argv[2])
-PATIENCE = 30 * int(os.environ.get("QUORATE_SLOWER", 1))
+PORTS = three_ports()
+PATIENCE = 30 * SLOWER
 LEVELS = ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")
 # With the modes that each conflicts with, by their places in this list.
 MODES = {"ACCESS SHARE": "8", "ROW SHARE": "78", "ROW EXCLUSIVE": "5678", "SHARE UPDATE EXCLUSIVE": "45678",
@@ -32,7 +32,7 @@ def case(function):
 
 
 def own_case(function):
-    if THIRD_NODE:
+    if not ON_POSTGRES:
         cases.append(function)
 
 
@@ -876,11 +876,11 @@ def a_timeout_ends_a_wait_for_a_paused_leaseholder(a, b, c):
     move = f"SELECT quorate.transfer_lease(quorate.range_of('t', 2), {third})"
     until(lambda: not isinstance(a(move, PATIENCE), Error))
     do(a, "SET statement_timeout = 100")
-    os.kill(THIRD_NODE, signal.SIGSTOP)
+    cluster[3].signal(signal.SIGSTOP)
     try:
         same(a("ALTER TABLE t SPLIT AT VALUES (5)", PATIENCE), "57014")
     finally:
-        os.kill(THIRD_NODE, signal.SIGCONT)
+        cluster[3].signal(signal.SIGCONT)
     do(a, "RESET statement_timeout", "ALTER TABLE t SPLIT AT VALUES (5)")
     same(a("SELECT count(*) FROM t", PATIENCE), [["2"]])
 
@@ -889,7 +889,7 @@ def a_timeout_ends_a_wait_for_a_paused_leaseholder(a, b, c):
 def a_lost_node_loses_its_locks(a, b, c):
     do(c, "BEGIN", "LOCK t", "INSERT INTO t VALUES (3, 3)")
     do(a, "CREATE TABLE x AS TABLE u", "SET quorate.lock_queue_timeout = 0")
-    os.kill(THIRD_NODE, signal.SIGSTOP)
+    cluster[3].signal(signal.SIGSTOP)
     try:
         until(lambda: b("UPDATE x SET n = 2", PATIENCE) == "UPDATE 1")
         a.send("ALTER TABLE x ALTER n TYPE bigint USING n + 0")
@@ -898,7 +898,7 @@ def a_lost_node_loses_its_locks(a, b, c):
         same(b("SELECT count(*) FROM t", PATIENCE), [["2"]])
         same(done(a), "ALTER TABLE")
     finally:
-        os.kill(THIRD_NODE, signal.SIGCONT)
+        cluster[3].signal(signal.SIGCONT)
     assert isinstance(c("COMMIT", PATIENCE), Error), "the commit succeeded"
     until(lambda: c("SELECT count(*) FROM t", PATIENCE) == [["2"]])
 
@@ -913,7 +913,7 @@ def connect(number):
 observer = connect(0)
 failures = 0
 for function in cases:
-    if sys.argv[3:] and function.__name__ not in sys.argv[3:]:
+    if sys.argv[1:] and function.__name__ not in sys.argv[1:]:
         continue
     do(observer, f"DROP SCHEMA IF EXISTS locks CASCADE; CREATE SCHEMA locks; {TABLES}")
     sessions = [connect(i) for i in range(3)]

@@ -8,38 +8,24 @@ from pathlib import Path
 
 from hosts import Hosts, ip
 from run import require
+from servers import Server
 
 SQL_PORT, RPC_PORT, HTTP_PORT = 26257, 26357, 26287
 DISK_BYTES = 8 << 30
 
 
-class Machine:
+class Machine(Server):
     def __init__(self, number: int, hosts: Hosts, scratch: Path, command: list[str]) -> None:
         self.name = f"m{number}"
         hosts.place(self.name, number)
         self.address = hosts.addresses[self.name]
         self.rpc = f"{self.address}:{RPC_PORT}"
-        self.log = scratch / f"{self.name}.log"
-        self.process: subprocess.Popen[bytes] | None = None
         self._disk = scratch / self.name
-        self._command = [*hosts.on(self.name), *command, "--data", str(self._disk / "data"), "--rpc", self.rpc,
-                         "--sql", f"{self.address}:{SQL_PORT}", "--http", f"{self.address}:{HTTP_PORT}"]
+        super().__init__([*hosts.on(self.name), *command, "--data", self._disk / "data", "--rpc", self.rpc,
+                          "--sql", f"{self.address}:{SQL_PORT}", "--http", f"{self.address}:{HTTP_PORT}"],
+                         scratch / f"{self.name}.log")
         self._disk.mkdir()
         subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES}", "none", self._disk], check=True)
-
-    def start(self) -> None:
-        with self.log.open("a") as log:
-            self.process = subprocess.Popen(self._command, stdout=log, stderr=log)
-
-    def kill(self) -> None:
-        process, self.process = self.process, None
-        if process:
-            process.kill()
-            process.wait()
-
-    def signal(self, number: int) -> None:
-        assert self.process
-        self.process.send_signal(number)
 
     def require_running(self) -> None:
         process = self.process

@@ -1,6 +1,6 @@
 #!/bin/bash
 # make.sh BINARY: lets release 0.2 damage three nodes in each way that it can (damage.py), and keeps their data
-# directories in store.tar.xz. It takes two minutes. tests/e2e/schema/verify.sh opens them.
+# directories in store.tar.xz. It takes two minutes. tests/e2e/schema/verify.py opens them.
 set -u
 old=$(realpath "${1:?usage: make.sh BINARY_OF_RELEASE_0.2}")
 source "$(dirname "$0")/../../fixture/cluster.bash"

@@ -1,4 +1,4 @@
--- Advisory locks as one session sees them; advisory.sh has several.
+-- Advisory locks as one session sees them; advisory.py has several.
 PREPARE held AS SELECT classid, objid, objsubid, mode, granted FROM pg_locks
   WHERE locktype = 'advisory' AND pid = pg_backend_pid() ORDER BY 1, 2, 3, 4;
 SELECT pg_advisory_lock(1), pg_advisory_lock(0, 1), pg_advisory_lock_shared(1), pg_try_advisory_lock(-1), pg_try_advisory_lock_shared(2, -2),

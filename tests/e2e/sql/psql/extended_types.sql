@@ -1,5 +1,5 @@
 \pset format unaligned
--- How statements use these types. random_expressions.sh compares their functions.
+-- How statements use these types. random_expressions.py compares their functions.
 CREATE TABLE flags (a bit(3) DEFAULT B'101', b varbit(5) CHECK (b <> X'F'), c bit);
 INSERT INTO flags (b) VALUES (B'1'), ('10101');
 INSERT INTO flags (a) VALUES (B'10');

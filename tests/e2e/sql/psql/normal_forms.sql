@@ -1,4 +1,4 @@
--- Definitions are shown in their normal form. random_definitions.sh has many more expressions.
+-- Definitions are shown in their normal form. random_definitions.py has many more expressions.
 \set QUIET on
 \pset format unaligned
 \pset tuples_only on
