@@ -94,6 +94,7 @@ struct StartFlags {
   bool single = false, bootstrap = false, insecure = false;
   uint32_t merge_after = 600;                                             // seconds
   uint32_t replace_after = 300;                                           // seconds
+  uint64_t split_size = 0;                                                // 0: the default
   uint32_t min_history = 0;                                               // seconds; 0: the default
   uint32_t finalize_after = 24 * 3600, drain_wait = 0, drain_limit = 30;  // seconds
   uint32_t newest = version_number(kNewestVersion);
@@ -237,6 +238,7 @@ int start(const StartFlags& flags, const CLI::App* command) {
   kv.bootstrap = flags.bootstrap;
   kv.upkeep.placement.merge_after = std::chrono::seconds(flags.merge_after);
   kv.upkeep.replace_after = std::chrono::seconds(flags.replace_after);
+  if (flags.split_size != 0) kv.upkeep.split_bytes = flags.split_size;
   if (flags.min_history != 0) {
     kv.upkeep.history = std::chrono::seconds(flags.min_history);
     kv.upkeep.collect_every = kv.upkeep.history / 3;
@@ -683,6 +685,11 @@ int run_command_line(int argc, char** argv) {
   // this many seconds unless ALTER SYSTEM sets quorate.history. All nodes must have the same value.
   start_command->add_option("--min-history", flags.min_history)
       ->check(CLI::Range(1, 600))
+      ->group("");
+  // For benchmarks in which many small ranges imitate a large database.
+  start_command->add_option("--split-size", flags.split_size)
+      ->transform(CLI::AsSizeValue(false))
+      ->check(CLI::Range(uint64_t{1} << 20, uint64_t{512} << 20))
       ->group("");
   add_cpu_limit(*start_command, flags.cpu_limit);
   // These two are for bench/cores, so --help leaves them out. The first holds each reactor to a
