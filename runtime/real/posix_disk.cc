@@ -187,11 +187,12 @@ class PosixFile : public File {
       disk_.syncs_in_place_.add();
       co_return write_all_and_sync(opened_.fd.get(), offset, bytes, path_);
     }
-    absl::AnyInvocable<Status()> operation = [this, offset, bytes] {
-      return write_all_and_sync(opened_.fd.get(), offset, bytes, path_);
-    };
-    Task<Status> done = disk_.on_helper<Status>(std::move(operation));
-    co_return co_await done;
+    Status written;
+    Callback work = [&] { written = write_all_and_sync(opened_.fd.get(), offset, bytes, path_); };
+    HelperPool& pool = disk_.syncing_.grow_to(1) ? disk_.syncing_ : disk_.helpers_;
+    Task<void> done = pool.run(&disk_.reactor_, std::move(work));
+    co_await done;
+    co_return written;
   }
   Task<Status> write_unsynced(uint64_t offset, BytesView bytes) override {
     absl::AnyInvocable<Status()> operation = [this, offset, bytes] {
@@ -247,6 +248,7 @@ PosixDisk::PosixDisk(Reactor& reactor, HelperPool& helpers, HelperPool& backgrou
       background_(background),
       computing_(0, metrics, kComputingNice, "compute"),
       reading_(0, metrics, 0, "reader"),
+      syncing_(0, metrics, 0, "sync"),
       root_(std::move(data_directory)),
       syncs_(metrics.counter("quorate_disk_syncs_total", "Writes made durable")),
       syncs_in_place_(metrics.counter("quorate_disk_syncs_in_place_total",

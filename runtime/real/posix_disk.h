@@ -2,7 +2,8 @@
 //
 // Everything that may block runs on a helper, except a write_and_sync() with SyncPlace::kInPlace. A
 // write and its sync are one system call (pwritev2 with RWF_DSYNC), or two where the file system
-// does not know it. Names are made durable by syncing their directory.
+// does not know it. They have a thread of their own, so that a commit never waits behind reads and
+// temporary files. Names are made durable by syncing their directory.
 #pragma once
 
 #include <mutex>
@@ -46,7 +47,7 @@ class PosixDisk : public Disk, public TemporarySpace {
 
   Reactor& reactor_;
   HelperPool &helpers_, &background_;
-  HelperPool computing_, reading_;  // have no thread until they are used
+  HelperPool computing_, reading_, syncing_;  // have no thread until they are used
   const std::string root_;
   Counter &syncs_, &syncs_in_place_, &bytes_synced_;
   // Of temporary files where the file system must have a name first. Each reactor has a PosixDisk.

@@ -3,11 +3,14 @@
 // O_DIRECT works and fallocate() does not, or a full disk keeps the beginnings of files.
 #include "runtime/real/posix_disk.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/stat.h>
 
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <future>
 
 #include "runtime/real/real_env.h"
 
@@ -96,6 +99,32 @@ TEST_P(PosixDiskTest, a_full_disk_is_53100_and_gets_back_what_there_was) {
   EXPECT_EQ(full.sqlstate(), sqlstate::kDiskFull) << full.to_string();
   EXPECT_EQ(file->size().value(), 1u << 20);
   EXPECT_GE(env_->env().disk->free_bytes() + (1u << 19), before);
+}
+
+TEST_P(PosixDiskTest, a_sync_does_not_wait_behind_reads) {
+  std::unique_ptr<File> file = open("a");
+  ASSERT_TRUE(run(file->allocate(4096)).ok());
+  // Reading it blocks a helper until somebody opens it for writing.
+  const fs::path pipe = root_ / "m/data/pipe";
+  ASSERT_EQ(::mkfifo(pipe.c_str(), 0600), 0);
+  Fd writer;
+  TaskScope reads(*env_->env().executor);
+  const auto read = [](Disk* disk) -> Task<void> {
+    Task<Result<Bytes>> reading = disk->read_file("pipe");
+    (void)co_await reading;
+  };
+  for (int i = 0; i < 16; ++i) reads.spawn_now(read(env_->env().disk));
+  std::promise<void> synced;
+  std::future<bool> was_first = std::async([&] {
+    const auto waited = synced.get_future().wait_for(std::chrono::seconds(20));
+    writer = Fd(::open(pipe.c_str(), O_RDWR));
+    return waited == std::future_status::ready;
+  });
+  AlignedBuffer page(4096);
+  std::fill_n(page.data(), 4096, 'x');
+  EXPECT_TRUE(run(file->write_and_sync(0, BytesView(page.data(), 4096), SyncPlace::kHelper)).ok());
+  synced.set_value();
+  EXPECT_TRUE(was_first.get());
 }
 
 INSTANTIATE_TEST_SUITE_P(On, PosixDiskTest,

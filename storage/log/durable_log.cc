@@ -41,6 +41,9 @@ DurableLog::DurableLog(runtime::Env& env, LogOptions options)
   if (env.metrics != nullptr) {
     syncs_counter_ = &env.metrics->counter("quorate_log_syncs_total", "Syncs of the log");
     bytes_counter_ = &env.metrics->counter("quorate_log_bytes_total", "Bytes written to the log");
+    read_counter_ =
+        &env.metrics->counter("quorate_log_read_bytes_total",
+                              "Bytes read from the log for entries that were no longer in memory");
     slow_syncs();
   }
 }

@@ -204,6 +204,7 @@ class DurableLog : public LogStore {
   Stats stats_;
   Counter* syncs_counter_ = nullptr;
   Counter* bytes_counter_ = nullptr;
+  Counter* read_counter_ = nullptr;
   runtime::WaitList waiting_;
   runtime::TaskScope scope_;  // last: its tasks use all of the above
 };

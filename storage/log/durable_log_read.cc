@@ -9,6 +9,9 @@ namespace quorate::storage {
 namespace {
 
 constexpr size_t kReadBytes = 1u << 20;  // of one read from a segment
+// A read goes on across so many bytes of other ranges. With more, each of a thousand ranges would
+// read the whole log to bring a follower up to date.
+constexpr size_t kGapBytesMax = 2 * kLogBlock;
 // The cache keeps this part of its size while memory is short.
 constexpr size_t kShortCacheDivisor = 16;
 
@@ -160,13 +163,14 @@ runtime::Task<Status> DurableLog::load(RangeId range, LogIndex low, LogIndex hig
     const LogSlot& slot = groups_.at(range).at(i);
     uint64_t slot_end = slot.place.offset + slot.place.bytes;
     if (slot.segment != first.segment || slot.place.offset < from) break;
-    if (i > low && slot_end > limit) break;
+    if (i > low && (slot_end > limit || slot.place.offset > end + kGapBytesMax)) break;
     wanted.emplace_back(i, slot.place);
     end = std::max(end, slot_end);
   }
   const uint64_t aligned_end = (end + kLogBlock - 1) / kLogBlock * kLogBlock;
   const std::shared_ptr<runtime::File> file = segment->file;
   CO_ASSIGN_OR_RETURN(Bytes bytes, co_await file->read_at(from, aligned_end - from));
+  if (read_counter_ != nullptr) read_counter_->add(bytes.size());
   // Retired and used again, or removed, while we read: the caller looks where the entries are now.
   segment = segments_.at(first.segment);
   if (segment == nullptr || segment->life != life) {

@@ -207,6 +207,26 @@ TEST(DurableLog, entries_pressed_out_of_memory_come_back_from_the_segments) {
 }
 
 // safety: checkpoint-whole. An idle group votes once; another group fills segment after segment.
+TEST(DurableLog, a_range_reads_its_own_entries_and_not_those_of_hundreds_between_them) {
+  constexpr uint64_t kRanges = 200, kEntries = 10;
+  LogWorld w(4);
+  w.options.segment_bytes = 2u << 20;
+  w.options.retained_bytes = 8u << 20;
+  ASSERT_TRUE(w.open().ok());
+  for (uint64_t i = 1; i <= kEntries; ++i) {
+    for (uint64_t range = 1; range <= kRanges; ++range)
+      w.append(range, entry(1, i, Bytes(300, 'a')));
+    ASSERT_TRUE(w.sync().ok());
+  }
+  const auto fetched =
+      w.env->run(w.log->fetch(RangeId(1), LogIndex(1), LogIndex(kEntries + 1), 1u << 20));
+  ASSERT_TRUE(fetched.ok());
+  EXPECT_EQ(fetched->size(), kEntries);
+  const uint64_t read = w.env->env().metrics->counter("quorate_log_read_bytes_total", "").value();
+  EXPECT_GT(read, 0u);
+  EXPECT_LE(read, kEntries * 2 * kLogBlock);
+}
+
 TEST(DurableLog, the_vote_of_an_idle_group_outlives_its_segment) {
   LogWorld w(5);
   ASSERT_TRUE(w.open().ok());
