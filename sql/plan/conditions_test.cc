@@ -125,6 +125,12 @@ TEST_F(Conditions, a_column_that_is_joined_to_a_fixed_one_is_fixed) {
               "SELECT count(*) FROM orders o LEFT JOIN lines l ON l.product = o.customer"
               " WHERE o.customer = 7",
               110);
+  for (const char* test : {"EXISTS", "NOT EXISTS"}) {
+    expect_gain("propagate_constants",
+                std::string("SELECT count(*) FROM orders o WHERE o.customer = 7 AND ") + test +
+                    " (SELECT FROM lines l WHERE l.product = o.customer AND l.number = o.id % 3)",
+                110);
+  }
   // The preserved side keeps its rows, and two local times may be one instant.
   expect_no_effect("propagate_constants",
                    "SELECT * FROM orders o LEFT JOIN lines l ON l.product = o.customer AND"

@@ -35,6 +35,7 @@ constexpr Rule kRules[] = {
     {"postpone_subqueries", postpone_subqueries},
     {"look_up_listed_rows", look_up_listed_rows},
     {"semi_joins", semi_joins},
+    {"propagate_constants", propagate_constants},  // into those joins
     {"subqueries_as_groups", subqueries_as_groups},
     {"push_conditions", push_correlated_conditions, Rule::kLast},
     {"subqueries_as_join_keys", subqueries_as_join_keys, Rule::kLast},
