@@ -66,7 +66,8 @@ def started(name: str, memory: int, args: argparse.Namespace) -> Iterator[system
     with contextlib.ExitStack() as stack:
         if memory:
             systems.evict(system.directory)  # or its pages would count for no server
-            system.cgroups = [stack.enter_context(systems.memory_cgroup(memory, f"-{name}-{i}")) for i in range(3)]
+            system.cgroups = [stack.enter_context(systems.memory_cgroup(memory, f"-{system.name}-{i}"))
+                              for i in range(3)]
         stack.callback(system.stop)
         system.start()
         yield system

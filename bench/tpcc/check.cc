@@ -15,9 +15,12 @@ namespace quorate::bench {
 namespace {
 
 constexpr size_t kExamplesMax = 5;
+// No index finds a warehouse's history, or the lines that it has supplied. So one scan of those
+// tables serves this many warehouses.
+constexpr int64_t kWarehousesOfScan = 64;
 
-// A query that yields keys and, last, an amount; $W is the warehouse. It enters the sum with
-// `sign`.
+// A query that yields keys, which begin with the warehouse, and last an amount. It enters the sum with
+// `sign`. $W is the warehouse, or the first of those up to $LAST.
 struct Term {
   int sign;
   const char* sql;
@@ -102,19 +105,23 @@ const std::vector<Condition>& conditions() {
       {"8",
        "w_ytd = sum(h_amount)",
        {{1, "SELECT w_id, w_ytd FROM warehouse WHERE w_id = $W"},
-        {-1, "SELECT h_w_id, sum(h_amount) FROM history WHERE h_w_id = $W GROUP BY h_w_id"}}},
+        {-1,
+         "SELECT h_w_id, sum(h_amount) FROM history WHERE h_w_id BETWEEN $W AND $LAST GROUP BY "
+         "h_w_id"}}},
       {"9",
        "d_ytd = sum(h_amount)",
        {{1, "SELECT d_w_id, d_id, d_ytd FROM district WHERE d_w_id = $W"},
         {-1,
-         "SELECT h_w_id, h_d_id, sum(h_amount) FROM history WHERE h_w_id = $W GROUP BY h_w_id, "
+         "SELECT h_w_id, h_d_id, sum(h_amount) FROM history WHERE h_w_id BETWEEN $W AND $LAST "
+         "GROUP BY h_w_id, "
          "h_d_id"}}},
       {"10",
        "c_balance = sum(delivered ol_amount) - sum(h_amount)",
        {{1, "SELECT c_w_id, c_d_id, c_id, c_balance FROM customer WHERE c_w_id = $W"},
         {-1, kDeliveredAmounts},
         {1,
-         "SELECT h_c_w_id, h_c_d_id, h_c_id, sum(h_amount) FROM history WHERE h_c_w_id = $W "
+         "SELECT h_c_w_id, h_c_d_id, h_c_id, sum(h_amount) FROM history WHERE h_c_w_id BETWEEN $W "
+         "AND $LAST "
          "GROUP BY h_c_w_id, h_c_d_id, h_c_id"}}},
       {"11",
        "orders - new orders = 2100 + deliveries since the load",
@@ -136,43 +143,64 @@ const std::vector<Condition>& conditions() {
        "ours: c_payment_cnt = number of the customer's history rows",
        {{1, "SELECT c_w_id, c_d_id, c_id, c_payment_cnt FROM customer WHERE c_w_id = $W"},
         {-1,
-         "SELECT h_c_w_id, h_c_d_id, h_c_id, count(*) FROM history WHERE h_c_w_id = $W "
+         "SELECT h_c_w_id, h_c_d_id, h_c_id, count(*) FROM history WHERE h_c_w_id BETWEEN $W AND "
+         "$LAST "
          "GROUP BY h_c_w_id, h_c_d_id, h_c_id"}}},
       {"B",
        "ours: s_ytd = quantity ordered since the load",
        {{1, "SELECT s_w_id, s_i_id, s_ytd FROM stock WHERE s_w_id = $W AND s_ytd <> 0"},
         {-1,
          "SELECT ol_supply_w_id, ol_i_id, sum(ol_quantity) FROM order_line "
-         "WHERE ol_supply_w_id = $W AND ol_o_id > 3000 GROUP BY ol_supply_w_id, ol_i_id"}},
+         "WHERE ol_supply_w_id BETWEEN $W AND $LAST AND ol_o_id > 3000 GROUP BY ol_supply_w_id, "
+         "ol_i_id"}},
        true},
       {"C",
        "ours: s_order_cnt = order lines since the load",
        {{1, "SELECT s_w_id, s_i_id, s_order_cnt FROM stock WHERE s_w_id = $W AND s_order_cnt <> 0"},
         {-1,
          "SELECT ol_supply_w_id, ol_i_id, count(*) FROM order_line "
-         "WHERE ol_supply_w_id = $W AND ol_o_id > 3000 GROUP BY ol_supply_w_id, ol_i_id"}},
+         "WHERE ol_supply_w_id BETWEEN $W AND $LAST AND ol_o_id > 3000 GROUP BY ol_supply_w_id, "
+         "ol_i_id"}},
        true},
   };
   return table;
 }
 
-std::string with_warehouse(std::string sql, int64_t w) {
-  for (size_t at; (at = sql.find("$W")) != std::string::npos;)
-    sql.replace(at, 2, std::to_string(w));
+std::string replaced(std::string sql, std::string_view name, int64_t value) {
+  for (size_t at; (at = sql.find(name)) != std::string::npos;)
+    sql.replace(at, name.size(), std::to_string(value));
   return sql;
 }
 
-void check_warehouse(Client& client, const Condition& condition, int64_t w, CheckResult& result) {
+std::string with_warehouse(std::string_view sql, int64_t w) {
+  return replaced(replaced(std::string(sql), "$W", w), "$LAST", w + kWarehousesOfScan - 1);
+}
+
+// The keys and amounts of a term, by warehouse.
+using TermRows = std::map<int64_t, std::vector<std::pair<std::string, int64_t>>>;
+
+// Reads the term for `w`, unless an earlier scan has done so. Warehouses come in their order.
+void read_term(Client& client, std::string_view sql, int64_t w, TermRows& out) {
+  if (sql.find("$LAST") != std::string_view::npos && (w - 1) % kWarehousesOfScan != 0) return;
+  out.clear();
+  const Rows rows = client.exec(with_warehouse(sql, w));
+  const int last = rows.columns() - 1;
+  for (int r = 0; r < rows.size(); ++r) {
+    std::string key;
+    for (int c = 0; c < last; ++c) key.append(c ? "," : "").append(rows.text(r, c));
+    out[rows.integer(r, 0)].emplace_back(std::move(key), rows.cents(r, last));
+  }
+}
+
+void check_warehouse(Client& client, const Condition& condition, int64_t w,
+                     std::vector<TermRows>& terms, CheckResult& result) {
   std::unordered_map<std::string, std::vector<int64_t>> values;  // by key: one amount a term
-  for (size_t t = 0; t < condition.terms.size(); ++t) {
-    const Rows rows = client.exec(with_warehouse(condition.terms[t].sql, w));
-    const int last = rows.columns() - 1;
-    for (int r = 0; r < rows.size(); ++r) {
-      std::string key;
-      for (int c = 0; c < last; ++c) key.append(c ? "," : "").append(rows.text(r, c));
+  for (size_t t = 0; t < terms.size(); ++t) {
+    read_term(client, condition.terms[t].sql, w, terms[t]);
+    for (const auto& [key, amount] : terms[t][w]) {
       std::vector<int64_t>& v = values[key];
-      v.resize(condition.terms.size());
-      v[t] += rows.cents(r, last);
+      v.resize(terms.size());
+      v[t] += amount;
     }
   }
   if (values.empty() && !condition.may_be_empty)
@@ -225,9 +253,9 @@ CheckResult check_acked_payments(Client& client, const AckedEntries& acked, int6
   CheckResult result{
       "payment log", "every acknowledged payment is there once, and no failed one", 0, 0, {}};
   std::map<std::string, int> there;
-  for (int64_t w = 1; w <= warehouses; ++w) {
-    const Rows rows =
-        client.exec(with_warehouse("SELECT h_data FROM history WHERE h_w_id = $W", w));
+  for (int64_t w = 1; w <= warehouses; w += kWarehousesOfScan) {
+    const Rows rows = client.exec(
+        with_warehouse("SELECT h_data FROM history WHERE h_w_id BETWEEN $W AND $LAST", w));
     for (int r = 0; r < rows.size(); ++r) {
       for (const std::string& run : acked.runs) {
         if (rows.text(r, 0).starts_with(run + "-")) ++there[std::string(rows.text(r, 0))];
@@ -274,11 +302,12 @@ std::vector<CheckResult> check(const CheckOptions& options) {
   std::vector<CheckResult> results;
   for (const Condition& condition : conditions()) {
     CheckResult result{condition.name, condition.text, 0, 0, {}};
+    std::vector<TermRows> terms(condition.terms.size());
     for (int64_t w = 1; w <= options.warehouses; ++w) {
       if (tty)
         std::fprintf(stderr, "\rcondition %s, warehouse %ld/%ld   ", condition.name, w,
                      options.warehouses);
-      check_warehouse(client, condition, w, result);
+      check_warehouse(client, condition, w, terms, result);
     }
     results.push_back(std::move(result));
   }
