@@ -50,6 +50,16 @@ Task<Status> IntentResolver::wait_out(const BatchRequest& batch, Blocked blocked
     meet(holder.id, holder.anchor, blocked.key);
   Status s = co_await locks.wait(blocked.key, batch.txn, blocked.mode, token, deadline,
                                  std::chrono::milliseconds(batch.lock_timeout_ms), blocked.passes);
+  // A transaction that has ended holds no lock. Its rows just take a while to be published.
+  const auto has_ended = [this](const TxnHeader& holder) {
+    const auto found = resolutions_.find(holder.id);
+    return found != resolutions_.end() && found->second.knows_outcome;
+  };
+  if (s.sqlstate() == sqlstate::kLockNotAvailable &&
+      std::ranges::any_of(locks.staged_holders(blocked.key, batch.txn.id), has_ended)) {
+    MARK("range: a lock timeout passes while the rows of an ended transaction are published");
+    co_return Status();
+  }
   co_return s;
 }
 
@@ -135,7 +145,7 @@ BatchRequest IntentResolver::batch_of(Request request) const {
   return batch;
 }
 
-Task<bool> IntentResolver::resolve_once(TxnId txn, const Resolution* resolution) {
+Task<bool> IntentResolver::resolve_once(TxnId txn, Resolution* resolution) {
   if (resolved_meanwhile(txn, *resolution)) co_return true;
   ReplicaContext& context = lease_.context;
   const CancelToken token = resolution->cancel.token();
@@ -154,6 +164,7 @@ Task<bool> IntentResolver::resolve_once(TxnId txn, const Resolution* resolution)
   }
   CHECK_RULE("prevent-then-abort", lease_.planted,
              record->status == TxnStatus::kCommitted || record->status == TxnStatus::kAborted);
+  resolution->knows_outcome = true;
   ResolveRequest resolve;
   resolve.txn = txn;
   resolve.status =

@@ -59,6 +59,7 @@ class IntentResolver {
     std::set<Bytes> keys;      // met, and not resolved since
     bool left_behind = false;  // its record is here, and nobody else may come to finish it
     bool waits = true;         // until it has ended
+    bool knows_outcome = false;
     runtime::WaitList waiters;
     runtime::CancelSource cancel;
   };
@@ -71,7 +72,7 @@ class IntentResolver {
 
   Resolution& start(const TxnId& txn, const Bytes& anchor, const Bytes& key);
   runtime::Task<void> resolve(TxnId txn, Resolution* resolution);
-  runtime::Task<bool> resolve_once(TxnId txn, const Resolution* resolution);
+  runtime::Task<bool> resolve_once(TxnId txn, Resolution* resolution);
   runtime::Task<bool> resolve_runs(TxnId txn, TxnStatus status, Timestamp commit_ts,
                                    runtime::CancelToken token);
   bool resolved_meanwhile(const TxnId& txn, const Resolution& resolution) const;

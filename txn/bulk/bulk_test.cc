@@ -109,6 +109,33 @@ TEST_F(BulkTest, is_seen_as_a_whole_when_it_has_committed_and_leaves_nothing) {
   EXPECT_TRUE(ranges_.engine().plains(storage::Keyspace::kRunBody).empty());
 }
 
+TEST_F(BulkTest, its_rows_cause_a_lock_timeout_only_until_it_has_committed) {
+  ReadOptions locking;
+  locking.lock = LockMode::kExclusive;
+  const auto lock_a_row = [&](Transaction& t) {
+    t.set_lock_timeout_ms(20);
+    t.begin_statement();
+    return run(t.get({key_of(300)}, locking)).status();
+  };
+  auto loader = client_->begin({}), early = client_->begin({});
+  ASSERT_TRUE(write(*loader, 0, 400, "a").ok());
+  EXPECT_EQ(lock_a_row(*early).sqlstate(), sqlstate::kLockNotAvailable);
+  run(early->rollback());
+
+  ASSERT_TRUE(run(loader->commit()).ok());
+  ranges_.replica(1).paused = true;  // so its runs are not published for a while
+  runtime::TaskScope later(ranges_.executor());
+  later.spawn([](range::LocalRanges* ranges) -> Task<void> {
+    (void)co_await runtime::sleep_for(ranges->executor(), std::chrono::milliseconds(500));
+    ranges->replica(1).resume();
+  }(&ranges_));
+  auto late = client_->begin({});
+  const Status locked = lock_a_row(*late);
+  EXPECT_TRUE(locked.ok()) << locked.to_string();
+  EXPECT_FALSE(ranges_.replica(1).paused);
+  run(late->rollback());
+}
+
 TEST_F(BulkTest, outlasts_a_busy_range_at_each_of_its_steps) {
   client_ = make_client(2, &hooked_);
   const range::Request steps[] = {range::KeepPendingRequest(), range::LayRunRequest(),
