@@ -31,6 +31,11 @@ Bytes RowLanes::start_of_lane(BytesView index, NodeId leaseholder) {
 
 Bytes RowLanes::end_of_lanes(BytesView index) { return key_of_row_id(index, 0); }
 
+int64_t RowLanes::ordinary_id_after(int64_t id) {
+  const uint64_t micros = static_cast<uint64_t>(id) % (uint64_t{1} << kLaneShift) >> kDrawerBits;
+  return static_cast<int64_t>(Timestamp::from_micros(micros + 1).prev().packed & INT64_MAX);
+}
+
 void RowLanes::set_indexes(std::vector<Bytes> indexes) {
   const MutexLock lock(&mutex_);
   indexes_ = std::move(indexes);

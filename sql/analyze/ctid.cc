@@ -4,6 +4,7 @@
 
 #include "sql/analyze/query_walk.h"
 #include "sql/catalog/row_codec.h"
+#include "sql/catalog/row_id_tid.h"
 #include "sql/catalog/stored_values.h"
 #include "values/types/array.h"
 #include "values/types/key_encoding.h"
@@ -17,6 +18,14 @@ namespace {
 Result<Datum> compute_ctid(EvalContext& context, std::span<const Datum> args) {
   return tid_of_row(context.arg_types, args.first(args.size() - 1),
                     static_cast<uint32_t>(args.back().as_int()));
+}
+
+Result<Datum> compute_ctid_by_row_id(EvalContext&, std::span<const Datum> args) {
+  return tid_of_row_id(args[0].as_int(), static_cast<uint32_t>(args[1].as_int()));
+}
+
+Result<Datum> compute_row_id_of_tid(EvalContext&, std::span<const Datum> args) {
+  return args[0].is_null() ? Datum::null() : row_id_of_tid(args[0]);
 }
 
 // A tid that cannot be a row's would silently match nothing. Only the boundary of a page may.
@@ -79,6 +88,14 @@ constexpr FunctionInfo kKeyOfTid{.oid = 13652,
                                  .fn = key_column_of_tid,
                                  .variadic = oid::kAny,
                                  .wants_types = true};
+// These two stand for kCtid and kKeyOfTid where the key is a row id.
+constexpr FunctionInfo with_body(FunctionInfo function, Oid oid, decltype(FunctionInfo::fn) body) {
+  function.oid = oid;
+  function.fn = body;
+  return function;
+}
+constexpr FunctionInfo kCtidByRowId = with_body(kCtid, 13658, compute_ctid_by_row_id);
+constexpr FunctionInfo kRowIdOfTid = with_body(kKeyOfTid, 13659, compute_row_id_of_tid);
 
 ExprPtr call_on_tid(const FunctionInfo& function, Oid result, ExprPtr tid) {
   ExprPtr e = make_expr(ExprKind::kCall, result, std::move(tid));
@@ -105,13 +122,17 @@ ExprPtr make_xmin(const TableDescriptor& table, uint32_t relation) {
 
 ExprPtr make_ctid(const TableDescriptor& table, uint32_t relation) {
   ExprPtr e = make_expr(ExprKind::kCall, oid::kTid);
-  e->function = &kCtid;
   e->args = key_columns(table, relation);
+  const Expr& first = *e->args[0];
+  const bool is_row_id = first.kind != ExprKind::kColumn && first.type.oid == oid::kInt8;
+  e->function = is_row_id ? &kCtidByRowId : &kCtid;
   e->args.push_back(make_xmin(table, relation));
   return e;
 }
 
-bool is_ctid(const Expr& e) { return e.kind == ExprKind::kCall && e.function == &kCtid; }
+bool is_ctid(const Expr& e) {
+  return e.kind == ExprKind::kCall && (e.function == &kCtid || e.function == &kCtidByRowId);
+}
 
 Status unknown_ctid_error(const Datum& tid, const IoContext& io) {
   return invalid_argument(
@@ -168,7 +189,8 @@ Result<ExprPtr> search_by_ctid(ExprPtr comparison, const MakeEquality& equal) {
   }
   if (!by_key) return comparison;
   ExprPtr all = make_expr(ExprKind::kAnd, oid::kBool, std::move(comparison));
-  const ExprPtr part = call_on_tid(kKeyOfTid, 0, clone(*e.args[1]));
+  const ExprPtr part =
+      call_on_tid(e.args[0]->function == &kCtid ? kKeyOfTid : kRowIdOfTid, 0, clone(*e.args[1]));
   for (const ExprPtr& column : key_of_ctid(*e.args[0])) {
     part->type.oid = column->type.oid;
     part->args.push_back(make_const(column->type, Datum::null()));

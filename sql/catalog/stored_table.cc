@@ -7,12 +7,12 @@
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/index_method.h"
+#include "sql/catalog/row_id_tid.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/stored_values.h"
 #include "values/functions/text/quote.h"
 #include "values/types/key_encoding.h"
 #include "values/types/scalar_io.h"
-#include "values/types/system/tid.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -99,9 +99,11 @@ std::string StoredTable::key_text(size_t index, BytesView key) const {
     if (!decode_index_key(*table, c, rest, &v).ok() || !is_value_of(type.oid, v) ||
         (rowid && v.is_null()))
       return in_hex(key);
-    if (rowid)
-      return "(ctid)=(" +
-             to_text(Type{oid::kTid, -1}, tid_of_row({&type, 1}, {&v, 1}, 0), IoContext()) + ")";
+    if (rowid) {
+      const Datum tid =
+          v.holds_int() ? tid_of_row_id(v.as_int(), 0) : tid_of_row({&type, 1}, {&v, 1}, 0);
+      return "(ctid)=(" + to_text(Type{oid::kTid, -1}, tid, IoContext()) + ")";
+    }
     const char* comma = names.empty() ? "" : ", ";
     names += comma + index_key_text(*table, c, true);
     values += comma + (v.is_null() ? std::string("null") : to_text(type, v, io_));

@@ -11,6 +11,7 @@ expect "$(sql 1 "
   CREATE TABLE accounts (tenant uuid, id int, balance int NOT NULL, PRIMARY KEY (tenant, id));
   CREATE TABLE totals (tenant uuid PRIMARY KEY, total int NOT NULL);
   CREATE TABLE journal (tenant uuid, amount int);
+  INSERT INTO journal VALUES (NULL, 10);
   INSERT INTO totals SELECT md5(t::text)::uuid, 0 FROM generate_series(1, 6) t;
   INSERT INTO accounts SELECT tenant, id, 0 FROM totals, generate_series(1, 20) id")" "" "the tables"
 
@@ -52,6 +53,13 @@ until all_are_local; do
   pay_for 15
 done
 echo "the tenants are with their clients after $SECONDS s"
+
+# Duplicates are deleted by the order of ctid, which must be that of insertion across all lanes.
+for amount in 11 12 13 14 15 16; do sql $((3 - amount % 3)) "INSERT INTO journal VALUES (NULL, $amount)"; done
+expect "$(sql 1 "SELECT array_agg(amount ORDER BY ctid) FROM journal WHERE tenant IS NULL")" "{10,11,12,13,14,15,16}" "by ctid"
+expect "$(sql 2 "SELECT amount FROM journal WHERE ctid = '$(sql 3 "SELECT ctid FROM journal WHERE amount = 12")'")" 12 "a ctid"
+expect "$(sql 3 "DELETE FROM journal a USING journal b WHERE a.amount > 1 AND b.amount > 1 AND a.ctid > b.ctid;
+  DELETE FROM journal WHERE amount > 1 RETURNING amount")" 10 "the oldest of the duplicates"
 
 pay_for 3
 paid=$(sql 1 "SELECT sum(total) FROM totals")
