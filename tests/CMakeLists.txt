@@ -64,7 +64,7 @@ file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/e2e/*/*.sh ${CMA
 foreach(f ${scripts})
   # Other Python files are modules and generators.
   file(STRINGS ${f} first_line LIMIT_COUNT 1)
-  if(f MATCHES "\\.py$" AND NOT first_line MATCHES "^#!.*fixture/run.py")
+  if(f MATCHES "\\.py$" AND NOT first_line MATCHES "^#!.*fixture/launch.py")
     continue()
   endif()
   get_filename_component(name ${f} NAME_WE)

@@ -2,13 +2,12 @@
 
 #include <algorithm>
 
+#include "base/lane_ids.h"
 #include "base/ordered_encoding.h"
 
 namespace quorate::range {
 namespace {
 
-// An id is the sign, 6 bits of lane, 52 of microseconds and 5 of the node that has drawn it.
-constexpr int kLaneShift = 57, kDrawerBits = 5;
 constexpr uint64_t kLanes = 64;
 
 uint64_t first_id_of_lane(NodeId leaseholder) {
@@ -30,11 +29,6 @@ Bytes RowLanes::start_of_lane(BytesView index, NodeId leaseholder) {
 }
 
 Bytes RowLanes::end_of_lanes(BytesView index) { return key_of_row_id(index, 0); }
-
-int64_t RowLanes::ordinary_id_after(int64_t id) {
-  const uint64_t micros = static_cast<uint64_t>(id) % (uint64_t{1} << kLaneShift) >> kDrawerBits;
-  return static_cast<int64_t>(Timestamp::from_micros(micros + 1).prev().packed & INT64_MAX);
-}
 
 void RowLanes::set_indexes(std::vector<Bytes> indexes) {
   const MutexLock lock(&mutex_);

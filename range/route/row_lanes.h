@@ -24,8 +24,6 @@ class RowLanes {
   // `index` is the prefix of a table's rows.
   static Bytes start_of_lane(BytesView index, NodeId leaseholder);
   static Bytes end_of_lanes(BytesView index);
-  // The last ordinary id of the microsecond in which this id of a lane was drawn.
-  static int64_t ordinary_id_after(int64_t id);
 
   // As the allocator has named them, sorted.
   void set_indexes(std::vector<Bytes> indexes);

@@ -1,10 +1,10 @@
 // The ctid of a row that is stored under a hidden row id. Such ctids sort in the order of insertion.
 //
 // An ordinary row id is the time of its insertion, and is the tid's whole key. An id from a lane
-// (range/route/row_lanes.h) sorts by its lane first, so the tid's key has that time before the id.
+// (base/lane_ids.h) sorts by its lane first, so the tid's key has that time before the id.
 #pragma once
 
-#include "range/route/row_lanes.h"
+#include "base/lane_ids.h"
 #include "values/types/key_encoding.h"
 #include "values/types/system/tid.h"
 
@@ -12,7 +12,7 @@ namespace quorate::sql {
 
 inline Datum tid_of_row_id(int64_t id, uint32_t version) {
   constexpr Type kTypes[] = {{oid::kInt8, -1}, {oid::kInt8, -1}};
-  const Datum key[] = {Datum::of_int(range::RowLanes::ordinary_id_after(id)), Datum::of_int(id)};
+  const Datum key[] = {Datum::of_int(ordinary_id_after(id)), Datum::of_int(id)};
   return tid_of_row(kTypes, std::span(key).last(id < 0 ? 2 : 1), version);
 }
 

@@ -92,7 +92,7 @@ def read(path: str) -> str:
 @functools.cache
 def scripts() -> dict[str, str]:
     """The path of each end-to-end script, by its name."""
-    python = [path for path in glob.glob("tests/e2e/*/*.py") if re.match("#!.*fixture/run.py", read(path))]
+    python = [path for path in glob.glob("tests/e2e/*/*.py") if re.match("#!.*fixture/launch.py", read(path))]
     return {Path(path).stem: path for path in sorted(glob.glob("tests/e2e/*/*.sh") + python)}
 
 

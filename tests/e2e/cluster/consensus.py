@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """EXPLAIN (CONSENSUS), quorate.raft_log() and the details of conflicts, on three nodes. It ends by killing two."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Sessions on three threads beside the store's: `quorate check`, and meanwhile all that concerns more than one reactor.
 Then the same with sessions that move after each transaction. Run it under ThreadSanitizer too.
 """

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Nodes behind a load balancer and a service manager: /health beside slow clients, cancel requests that come to another
 node, advertised addresses, and SIGHUP.
 """

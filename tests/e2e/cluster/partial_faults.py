@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """The clients of healthy nodes wait at most five seconds while the leaseholder is deaf, lacks a link, has a blocked
 port or stalls. Each node advertises a port of this program, which passes the bytes on or holds them back.
 """

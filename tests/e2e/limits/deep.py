@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """deep.py [SIZE...]: statements and values of many shapes, each nested SIZE times. The answer is the result or 54001,
 and the session goes on.
 """

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Calls every function, aggregate, operator, cast and collation of the catalog with large and awkward arguments, under
 a timeout. Lists the calls that hold the reactor for over 100 ms, compute on after their timeout, take more memory
 than the node has for them, or meet a defect. So that nothing escapes unnoticed, it also lists each signature that it

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """many_large_rows.py [ROUNDS]: writers and readers of large rows, who together need far more than the nodes may have
 (ulimit -v). Each gets its rows or an error, and no node ends. Node 1 has more than the others.
 """

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Memory that no operator counts is charged all the same: the planner's copies, batches of wide rows, write buffers,
 prepared statements and descriptors. The node spills, lets statements wait, and refuses the largest user.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """With two of three nodes paused, each kind of statement ends by its timeout. The leases are at a
 paused node, then at the running one, and then again so with threads for sessions.
 """

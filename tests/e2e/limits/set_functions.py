@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Every function that returns a set obeys quorate.max_statement_memory, in FROM and in a select list: it gives its
 first row or 53200, and the node's resident memory stays within a small multiple of the limit.
 """

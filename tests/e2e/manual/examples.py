@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """examples.py [PAGE...]: runs the examples of these pages of the manual, or of all pages for users.
 README.md in this folder tells authors how the examples are run.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """reference.py [--write]: fails if the pages in docs/reference/ differ from what the program says about its settings,
 flags and metrics. With --write, it updates the pages instead.
 

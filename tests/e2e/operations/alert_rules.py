@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """The alert rules are valid, name only metrics that a node serves, and each has its entry in the manual. On made-up
 series each fires for its own fault and no other does. alerts.py sees them fire on real nodes.
 """

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """A real Prometheus watches real nodes, with the shipped rules and shorter waits. Each fault raises its alerts and no
 others, and all are quiet again after the repair.
 """
@@ -16,12 +16,14 @@ from typing import Callable, Iterator
 import yaml  # type: ignore[import]
 
 from script import BASE_PORT, PROGRAM, ROOT, SCRATCH, cluster, needs, start, verify
-from servers import SLOWER, Server, wait_until
+from servers import SLOWER, Server
+import servers
 
 needs("prometheus")
 DEMO = start(Server([PROGRAM, "demo", "--no-psql", "-v", "--port", BASE_PORT + 10, "--data", "demo"],
                     SCRATCH / "demo.log", BASE_PORT + 10))
-wait_until(lambda: subprocess.run([PROGRAM, "demo", f"--port={DEMO.port}", "status"]).returncode == 0, 60, "no demo")
+STATUS = [str(PROGRAM), "demo", f"--port={DEMO.port}", "status"]
+servers.wait_until(lambda: subprocess.run(STATUS).returncode == 0, 60, "the demo takes no commands")
 # A node of its own, in a job of its own, has the certificate that is about to expire.
 for kind in ["ca"], ["node", "127.0.0.1"]:
     subprocess.run([PROGRAM, "cert", *kind, "--certs", SCRATCH / "certs"], check=True, stdout=subprocess.DEVNULL)

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Nodes that are configured only by the variables of the Kubernetes manifest, each in a network namespace, form a
 cluster by themselves, and come back when all restart on new addresses. image.py runs the real image.
 """

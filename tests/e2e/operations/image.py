@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Builds the container image, and follows the manual: it runs the services of the Compose file, and the single node.
 The runtime is bubblewrap, which needs neither a daemon nor cgroups.
 """

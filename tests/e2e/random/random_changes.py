@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Runs the same random transactions in PostgreSQL and in Quorate, and compares their pgoutput streams.
 
 The streams must hold the same messages in the same order, apart from positions, ids and times. A statement that can

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Makes views of random queries, and views, checks and defaults of random expressions, in PostgreSQL and Quorate.
 
 Both must show the same definitions, and a view made from Quorate's text must give the rows of the first.

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Compares PostgreSQL and Quorate on random calls of every immutable function, operator, aggregate and cast
 that both list, on damaged literals, and on the binary form and index order of every type.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Plays random schedules of several sessions on PostgreSQL and on three nodes, and judges the differences.
 
 PostgreSQL runs first, and so fixes the order of the steps. interleaving_judge.py says what may differ. A schedule that

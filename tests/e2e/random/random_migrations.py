@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Runs random migration histories on Quorate and PostgreSQL, statement by statement, and compares.
 
 A history has one connection and a database of its own. Each answer is compared; after each transaction all tables

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Compares the settings of Quorate with those of PostgreSQL.
 
 First every setting is described by both servers, and gets values of every form for its type. Then random histories

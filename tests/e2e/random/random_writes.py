@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Random prepared writes by key, through the leaseholder and its followers, give what PostgreSQL gives.
 
   random_writes.py [SEED [COUNT]]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """What the comparison with PostgreSQL does not reach: positions, large transactions, publications that race with
 writers, transaction IDs, origins, row filters and quiet slots.
 """

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Sessions, subscriptions and slots keep to their database and role when names change or are used again.
 
 What could go wrong: a database is dropped or renamed under its sessions, or whatever knows a database or a

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """The recipes for migrations without a long lock read and lock no more than in PostgreSQL, which runs them first.
 A table whose primary key was swapped that way survives a dump, a backup and a change stream.
 

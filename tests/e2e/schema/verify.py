@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """quorate.verify() names the damage in a cluster of release 0.2 (damaged/make.sh).
 The repairs of docs/verify.md leave nothing to find. Then rights, transactions and other sessions.
 """

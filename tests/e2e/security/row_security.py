@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Row-level security where PostgreSQL has nothing to compare with: plans, other nodes, the past, backups, Quorate's own
 details and views. The rest is in sql/psql/row_security.sql.
 """

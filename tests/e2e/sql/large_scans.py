@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Large scans on three nodes: they run in pieces on helper threads, send few rows, see one snapshot
 beside writers, and conflict only with rows that match their filters.
 """

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Advisory locks between sessions at three nodes: waits, deadlocks, moved leases, a node that is cut off.
 
 With --postgres it runs on PostgreSQL, as far as that does the same.

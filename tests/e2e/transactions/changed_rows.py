@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Rows that change while a statement waits for them, large transactions, and ids from several nodes.
 
     changed_rows.py [--postgres] [WORD]     WORD chooses cases by name

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Row locks that end with their savepoint, keys that are not locked at all, and cycles through two kinds of locks.
 
     lock_lifetimes.py [--postgres]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """A transaction that only reads keeps its snapshot while leases move and ranges split.
 Rows change just after a reader's snapshot, and then their leases move.
 """

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """LISTEN and NOTIFY between sessions at three nodes, one of which is killed.
 
 With --postgres it runs on PostgreSQL, as far as that does the same.

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """A node that often reads a range which nobody writes reads its own replica, and never a stale row: not after a write
 through another node, a move of the lease or a pause.
 

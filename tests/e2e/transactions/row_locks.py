@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Who waits for whom: locks of keys alone, unique keys, foreign keys, cursors, and long statements beside writers.
 
     row_locks.py [--postgres] [WORD]     WORD chooses cases by name

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/run.py" "$0" "$@"'
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../fixture/launch.py" "$0" "$@"'
 """Sequences on three nodes: their order, round trips and locks, also when the lease moves or its node dies.
 
 Values of a sequence must rise across nodes. Metrics show that they do so without a round trip for each row and without
