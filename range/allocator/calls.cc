@@ -29,7 +29,7 @@ std::vector<NodeId> nodes_in_reach(const Cluster& cluster) {
 runtime::Task<Result<AllocatorAnswer>> ask_allocator(Store* store, AllocatorRequest request) {
   const NodeInfo* allocator = find_allocator(store->cluster());
   if (allocator == nullptr)
-    co_return unavailable("no node runs the allocator, which needs a quorum of range 1");
+    co_return unavailable("no node runs the allocator, which needs a quorum of range 2");
   runtime::Task<Result<Bytes>> call = call_node(store, allocator->id, Method::kAllocator,
                                                 proto::encode(request), kAllocatorPatience);
   const Result<Bytes> encoded = co_await call;
