@@ -2,8 +2,8 @@
 //
 // Everything that may block runs on a helper, except a write_and_sync() with SyncPlace::kInPlace. A
 // write and its sync are one system call (pwritev2 with RWF_DSYNC), or two where the file system
-// does not know it. They have a thread of their own, so that a commit never waits behind reads and
-// temporary files. Names are made durable by syncing their directory.
+// does not know it. Such writes have a thread of their own, so that a commit never waits behind
+// reads and temporary files. Names are made durable by syncing their directory.
 #pragma once
 
 #include <mutex>

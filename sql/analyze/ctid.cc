@@ -88,12 +88,13 @@ constexpr FunctionInfo kKeyOfTid{.oid = 13652,
                                  .fn = key_column_of_tid,
                                  .variadic = oid::kAny,
                                  .wants_types = true};
-// These two stand for kCtid and kKeyOfTid where the key is a row id.
+
 constexpr FunctionInfo with_body(FunctionInfo function, Oid oid, decltype(FunctionInfo::fn) body) {
   function.oid = oid;
   function.fn = body;
   return function;
 }
+// These two stand for kCtid and kKeyOfTid where the key is a row id.
 constexpr FunctionInfo kCtidByRowId = with_body(kCtid, 13658, compute_ctid_by_row_id);
 constexpr FunctionInfo kRowIdOfTid = with_body(kKeyOfTid, 13659, compute_row_id_of_tid);
 
