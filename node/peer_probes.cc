@@ -74,10 +74,15 @@ class PeerProbes {
     uint64_t silent = 0;
     int64_t longest = 0;
     std::vector<int64_t> clocks{0};
+    const range::Cluster& cluster = node_.cluster();
     for (const auto& [id, peer] : peers_) {
-      const bool is_relayed = node_.cluster().way(id) == range::Way::kRelayed;
-      silent += (peer.misses >= kMissesOfASilentPeer || is_relayed) && node_.cluster().is_up(id);
+      // Probes are relayed like all messages, so only gossip tells what is wrong with such a link.
+      const bool is_relayed = cluster.way(id) == range::Way::kRelayed;
+      const bool is_broken = is_relayed && cluster.is_link_broken(id);
+      silent += (peer.misses >= kMissesOfASilentPeer || is_broken) && cluster.is_up(id);
       longest = std::max(longest, peer.round_trip_micros);
+      if (is_relayed && !is_broken)
+        longest = std::max(longest, cluster.direct_round_trip(id) / std::chrono::microseconds(1));
       if (peer.ahead_micros) clocks.push_back(*peer.ahead_micros);
     }
     std::ranges::sort(clocks);

@@ -263,7 +263,19 @@ void Cluster::gossip_now() {
 
 std::optional<runtime::Duration> Cluster::take_round_trip(NodeId id) {
   const auto echo = echoes_.find(peer(id));
-  return echo != echoes_.end() ? std::exchange(echo->second.round_trip, {}) : std::nullopt;
+  if (echo == echoes_.end() || !echo->second.round_trip) return std::nullopt;
+  return echo->second.taken = *std::exchange(echo->second.round_trip, {});
+}
+
+runtime::Duration Cluster::direct_round_trip(NodeId id) const {
+  const auto echo = echoes_.find(peer(id));
+  return echo != echoes_.end() ? echo->second.taken : runtime::Duration();
+}
+
+bool Cluster::is_link_broken(NodeId id) const {
+  const NodeInfo* const other = find(id);
+  return std::ranges::binary_search(self_.missed, id) ||
+         (other != nullptr && std::ranges::binary_search(other->missed, self_.id));
 }
 
 // Messages that follow each other are read as one, so only the stamps are encoded for each peer.

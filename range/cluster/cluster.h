@@ -153,6 +153,10 @@ class Cluster {
   void set_way(NodeId id, Way way);
   // The latest one on the direct link, if gossip has measured any since the previous call.
   std::optional<runtime::Duration> take_round_trip(NodeId id);
+  // The last one that was taken; zero: none.
+  runtime::Duration direct_round_trip(NodeId id) const;
+  // Whether either end of the direct link misses the other.
+  bool is_link_broken(NodeId id) const;
   // Whether fast links connect a majority of the nodes, and only slow ones lead from there to here.
   bool is_behind_slow_links() const { return way(self_.id) == Way::kSlow; }
   // It is reachable, whatever its address does.
@@ -202,6 +206,7 @@ class Cluster {
     runtime::Duration clock_lead{};  // of the peer's monotonic clock, less the delay of its gossip
     runtime::Instant came;
     std::optional<runtime::Duration> round_trip;
+    runtime::Duration taken{};
   };
   std::map<runtime::PeerId, Echo> echoes_;
   std::set<runtime::PeerId> wanting_all_;  // until the next round
