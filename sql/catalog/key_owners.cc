@@ -40,12 +40,7 @@ range::KeyLead KeyOwners::lead(BytesView key) const {
   const Owner found = owner(key);
   if (found.index == nullptr || !is_btree(*found.index)) return {};
   const IndexColumn& column = found.index->columns.front();
-  if (column.column == kRowidColumn) {
-    // Through a parent, ctid is the row's address, which lanes would take out of the order of insertion.
-    const TableDescriptor& table = *found.table;
-    return {.is_row_id = !table.has_former_key() && table.partition_of == 0 &&
-                         table.parents.empty() && table.children.empty()};
-  }
+  if (column.column == kRowidColumn) return {.is_row_id = !found.table->has_former_key()};
   const Type type = key_type(*found.table, column);
   BytesView rest = found.values;
   // The descriptions of users' types are at hand only in a session.

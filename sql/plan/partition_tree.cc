@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <numeric>
 
+#include "base/lane_ids.h"
+#include "base/ordered_encoding.h"
 #include "base/stack.h"
 #include "range/keys.h"
 #include "sql/analyze/stored_expr.h"
@@ -226,8 +228,14 @@ Result<bool> PartitionConstraint::holds(std::span<const Datum> row, EvalContext*
 }
 
 Datum PartitionLeaf::address(BytesView key) const {
-  return Datum::of_bytes(
-      Bytes(reinterpret_cast<const char*>(&table->oid), sizeof(Oid)).append(key));
+  int64_t id = 0;
+  if (table->hidden_rowid && !table->has_former_key() && key.size() > sizeof id) {
+    BytesView last = key.substr(key.size() - sizeof id);
+    CHECK(take_ordered_i64(last, id));
+  }
+  Bytes out(reinterpret_cast<const char*>(&table->oid), sizeof(Oid));
+  put_ordered_i64(id < 0 ? ordinary_id_after(id) : id, out);
+  return Datum::of_bytes(out.append(key));
 }
 
 std::vector<Datum> PartitionLeaf::to_leaf(std::span<const Datum> row) const {

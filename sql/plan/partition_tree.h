@@ -61,7 +61,8 @@ class PartitionConstraint {
 };
 
 // A row of a partitioned table has an address in the place of the hidden row id: a bytea with the
-// OID of its leaf (4 bytes) and its primary key there.
+// OID of its leaf (4 bytes), the time of its insertion if its key is a row id (8 bytes), and its
+// primary key there. The time lets ctid sort in the order of insertion (sql/catalog/row_id_tid.h).
 struct PartitionLeaf {
   static constexpr uint32_t kNone = UINT32_MAX;
 
@@ -72,7 +73,9 @@ struct PartitionLeaf {
   bool same_layout = false;
 
   Datum address(BytesView key) const;
-  static BytesView key_in(const Datum& address) { return address.as_bytes().substr(sizeof(Oid)); }
+  static BytesView key_in(const Datum& address) {
+    return address.as_bytes().substr(sizeof(Oid) + sizeof(int64_t));
+  }
   // The hidden row id is null where the address is.
   std::vector<Datum> to_leaf(std::span<const Datum> row) const;
   // With a null address. An empty row stays empty.

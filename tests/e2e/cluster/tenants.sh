@@ -57,6 +57,8 @@ echo "the tenants are with their clients after $SECONDS s"
 # Duplicates are deleted by the order of ctid, which must be that of insertion across all lanes.
 for amount in 11 12 13 14 15 16; do sql $((3 - amount % 3)) "INSERT INTO journal VALUES (NULL, $amount)"; done
 expect "$(sql 1 "SELECT array_agg(amount ORDER BY ctid) FROM journal WHERE tenant IS NULL")" "{10,11,12,13,14,15,16}" "by ctid"
+expect "$(sql 1 "CREATE TABLE journals (LIKE journal); ALTER TABLE journal INHERIT journals")" "" "a parent"
+expect "$(sql 1 "SELECT array_agg(amount ORDER BY ctid) FROM journals WHERE tenant IS NULL")" "{10,11,12,13,14,15,16}" "through it"
 expect "$(sql 2 "SELECT amount FROM journal WHERE ctid = '$(sql 3 "SELECT ctid FROM journal WHERE amount = 12")'")" 12 "a ctid"
 expect "$(sql 3 "DELETE FROM journal a USING journal b WHERE a.amount > 1 AND b.amount > 1 AND a.ctid > b.ctid;
   DELETE FROM journal WHERE amount > 1 RETURNING amount")" 10 "the oldest of the duplicates"
