@@ -19,6 +19,10 @@ constexpr uint32_t kRequestsPerLook = 64, kFaultsOfColdLook = 12;
 constexpr uint64_t kColdStoreBytesLeast = 64u << 20;
 // A fetch costs two wakes. That pays while one in so many meets a fault.
 constexpr uint64_t kFetchesPerFault = 8, kFetchCreditMax = 256;
+// After so many fetches without a fault, only one read in so many of that kind is fetched. So a kind
+// counts as warm for most of the time if fewer than a sixteenth of its fetches would meet a fault.
+constexpr uint8_t kQuietFetches = 64;
+constexpr uint32_t kReadsPerSample = 64;
 // A reader costs two wakes, so it gets at least so many reads of a request.
 constexpr size_t kReadsAReader = 3, kReadersOfRequestMax = 8;
 // The other readers are left to clients.
@@ -102,16 +106,19 @@ void Prefetcher::note_request() {
     cold_ = true;
 }
 
-bool Prefetcher::has_mark(uint32_t mark) const {
+bool Prefetcher::is_warm(uint32_t mark, uint32_t kind) const {
+  if (quiet_[kind % kKinds] == kQuietFetches && (mark + sampled_) % kReadsPerSample != 0)
+    return true;
   return !marks_.empty() && marks_[mark % kRecentReads] == mark;
 }
 
-bool Prefetcher::is_recent(BytesView key) const { return has_mark(crc32c(key)); }
-bool Prefetcher::is_recent(const Read& read) const { return has_mark(mark_of(read)); }
+bool Prefetcher::is_warm(BytesView key, uint32_t kind) const { return is_warm(crc32c(key), kind); }
+bool Prefetcher::is_warm(const Read& read) const { return is_warm(mark_of(read), read.kind); }
 
 // Time ends the cold too: a follower may never fetch.
 void Prefetcher::forget() {
   marks_.clear();
+  ++sampled_;
   if (is_cold()) spend(kFetchCreditMax / 8);
 }
 
@@ -126,13 +133,19 @@ runtime::Task<void> Prefetcher::fetch(std::vector<Read> reads, runtime::CancelTo
 runtime::Task<void> Prefetcher::run(std::vector<Read> reads, std::shared_ptr<runtime::Event> done,
                                     runtime::Instant deadline) {
   const size_t threads = std::clamp<size_t>(reads.size() / kReadsAReader, 1, kReadersOfRequestMax);
-  Touch touch = [&reads](CheckpointReader& reader, size_t i) { touch_rows(reader, reads[i]); };
+  std::vector<uint8_t> have_faulted(reads.size(), true);  // also those that come too late
+  Touch touch = [&, faults_now = options_.major_faults](CheckpointReader& reader, size_t i) {
+    const uint64_t before = faults_now();
+    touch_rows(reader, reads[i]);
+    have_faulted[i] = faults_now() != before;
+  };
   const uint64_t faults = co_await touch_all(reads.size(), threads, std::move(touch), deadline);
   marks_.resize(kRecentReads);
   for (const Read& read : reads) {
     const uint32_t mark = mark_of(read);
     marks_[mark % kRecentReads] = mark;
   }
+  if (!options_.always_cold) note_kinds(reads, have_faulted);
   note_fetch(faults);
   done->set();
 }
@@ -199,6 +212,15 @@ void Prefetcher::note_part(uint64_t faults) {
   part_faults_ /= 2;
 }
 
+void Prefetcher::note_kinds(std::span<const Read> reads, std::span<const uint8_t> have_faulted) {
+  for (size_t i = 0; i < reads.size(); ++i) {
+    uint8_t& quiet = quiet_[reads[i].kind % kKinds];
+    if (quiet < kQuietFetches && (i == 0 || reads[i].kind != reads[i - 1].kind)) ++quiet;
+  }
+  for (size_t i = 0; i < reads.size(); ++i)
+    if (have_faulted[i]) quiet_[reads[i].kind % kKinds] = 0;
+}
+
 void Prefetcher::note_fetch(uint64_t faults) {
   fetches_.add();
   credit_ = std::min(credit_ + faults * kFetchesPerFault, kFetchCreditMax);
@@ -210,6 +232,7 @@ void Prefetcher::spend(uint64_t credit) {
   if (credit_ > 0) return;
   credit_ = kFetchCreditMax;
   cold_ = options_.always_cold;
+  quiet_ = {};
 }
 
 }  // namespace quorate::storage

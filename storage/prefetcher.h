@@ -2,7 +2,8 @@
 //
 // LMDB is read through a map, and a page fault holds up all that its thread or the store lock
 // serves. So once reactors meet faults the store is cold: a request first has a reader thread touch
-// its rows, unless they were touched lately. When the readers meet no more faults, that ends.
+// its rows. It does without for rows that were touched lately, and for most reads of a kind that has
+// long met no fault, such as those of a small table. When the readers meet no more faults, that ends.
 //
 // A checkpoint has one writer, which would wait for each page in turn. So while it meets faults, many
 // readers touch the pages of each part before that is written.
@@ -10,7 +11,9 @@
 // Nothing that a reader finds is used, so no result depends on any of this.
 #pragma once
 
+#include <array>
 #include <atomic>
+#include <span>
 
 #include "runtime/sync.h"
 #include "storage/engine.h"
@@ -26,6 +29,7 @@ class Prefetcher {
     KeySpan span;
     size_t rows = 0;
     bool reverse = false;
+    uint32_t kind = 0;  // a hash; reads of one kind are about equally likely to meet a fault
   };
 
   Prefetcher(runtime::Env& env, const EngineOptions& options, CheckpointStore& store,
@@ -35,8 +39,9 @@ class Prefetcher {
   // Once for each request: now and then it looks at the calling thread's faults.
   void note_request();
   bool is_cold() const { return cold_.load(std::memory_order_relaxed); }
-  bool is_recent(BytesView key) const;
-  bool is_recent(const Read& read) const;
+  // Whether its pages are taken to be in memory.
+  bool is_warm(BytesView key, uint32_t kind) const;
+  bool is_warm(const Read& read) const;
 
   // Returns when the pages are in memory, or at the deadline, or when cancelled.
   runtime::Task<void> fetch(std::vector<Read> reads, runtime::CancelToken token,
@@ -54,7 +59,9 @@ class Prefetcher {
     uint32_t requests = 0;
     uint64_t faults = 0;  // at the last look
   };
-  bool has_mark(uint32_t mark) const;
+  static constexpr size_t kKinds = 4096;
+
+  bool is_warm(uint32_t mark, uint32_t kind) const;
   runtime::Task<void> run(std::vector<Read> reads, std::shared_ptr<runtime::Event> done,
                           runtime::Instant deadline);
   // Calls `touch` for each number below `count`, on up to `threads` readers. Gives their faults.
@@ -63,6 +70,7 @@ class Prefetcher {
                                     runtime::Instant deadline = runtime::Instant::never());
   runtime::Task<uint64_t> touch_some(size_t from, size_t until, const Touch* touch,
                                      runtime::Instant deadline);
+  void note_kinds(std::span<const Read> reads, std::span<const uint8_t> have_faulted);
   void note_fetch(uint64_t faults);
   void spend(uint64_t credit);
 
@@ -71,10 +79,12 @@ class Prefetcher {
   CheckpointStore& store_;
   Counter& fetches_;
   std::atomic<bool> cold_;
-  std::vector<Watch> watches_;   // by runtime::CoreId
-  std::vector<uint32_t> marks_;  // hashes of recent reads
-  uint64_t credit_ = 0;          // fetches without a fault that end the cold
-  uint64_t part_faults_ = 0;     // of the readers for the present part of a checkpoint
+  std::vector<Watch> watches_;           // by runtime::CoreId
+  std::vector<uint32_t> marks_;          // hashes of recent reads
+  std::array<uint8_t, kKinds> quiet_{};  // for each kind, the fetches since its last fault
+  uint32_t sampled_ = 0;                 // picks the reads of a quiet kind that are still fetched
+  uint64_t credit_ = 0;                  // fetches without a fault that end the cold
+  uint64_t part_faults_ = 0;             // of the readers for the present part of a checkpoint
   bool cold_parts_;
   runtime::Semaphore readers_;
   runtime::TaskScope scope_;

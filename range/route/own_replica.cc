@@ -3,7 +3,7 @@
 
 #include "base/mark.h"
 #include "range/route/range_router.h"
-#include "storage/prefetcher.h"
+#include "range/serve/cold_rows.h"
 
 namespace quorate::range {
 namespace {
@@ -63,8 +63,7 @@ bool RangeRouter::guess_row(BytesView key, RowSet* out) {
   auto row = unapplied_version(store_.engine().log(), *replica, key, command);
   MARK_IF(row.has_value(), "range: a guess finds its row in the log");
   if (!row) {
-    const storage::Prefetcher* cold = store_.engine().prefetcher_if_cold();
-    if (cold != nullptr && !cold->is_recent(key)) return false;
+    if (is_cold_row(store_.engine(), key)) return false;
     const auto stored = store_.engine().view_now().newest(key);
     if (!stored.ok()) return false;
     row = *stored;

@@ -10,6 +10,7 @@ std::vector<storage::Prefetcher::Read> cold_rows(const storage::Prefetcher& pref
                                                  const BatchRequest& batch);
 
 // For reads in place, which can't wait.
+bool is_cold_row(storage::Engine& engine, BytesView key);
 bool has_cold_rows(storage::Engine& engine, const GetView& get);
 bool has_cold_rows(storage::Engine& engine, const ScanRequest& scan);
 
