@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kEvenSlicesANode = 3, kSlicesANodeMax = 64;
 // A family is cut for its load if its leases take this share of a node, it has so many tenants for
 // each node, and no more than this share of its commits also write elsewhere.
-constexpr double kFamilyLoadLeast = 0.3, kStrayShareMost = 0.3;
+constexpr double kFamilyLoadLeast = 0.1, kStrayShareMost = 0.3;
 constexpr size_t kTenantsANodeLeast = 2;
 // A table without a primary key gets lanes if this share of a family's commits write it.
 constexpr double kLanedShareLeast = 0.05;

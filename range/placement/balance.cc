@@ -27,8 +27,9 @@ constexpr double kIdleLoad = 0.0001;
 double steady_busy(const Node& node) { return node.load.steady / node.cores; }
 
 // Only nodes that are less busy than this are worth a look.
-double idler_than(const Node& node) {
-  return steady_busy(node) * (2 - busy_gap(node)) / (2 + busy_gap(node));
+double idler_than(const Node& node, bool indivisible = false) {
+  const double gap = busy_gap(node, indivisible);
+  return steady_busy(node) * (2 - gap) / (2 + gap);
 }
 
 bool is_less_preferred(const Range& range, const Node& lease) {
@@ -116,16 +117,17 @@ class Balance {
     if (moves_ == kMovesMax) return false;
     const bool busy = steady_busy(from) >= kBusyLeast;
     const Targets targets = find_targets(from, busy);
-    if (!busy && targets.empty()) return false;
-    const double idler = idler_than(from);
+    if (steady_busy(from) < kBusyLeastOfGroup && targets.empty()) return false;
     for (Range* range : offer(from)) {
       if (range->changing) continue;
-      const bool sheds_lease = busy && range->lease == &from;
+      const bool indivisible = range->state->indivisible;
+      const bool sheds_lease =
+          range->lease == &from && steady_busy(from) >= busy_least(indivisible);
       for (Node* to : targets) consider_replica(*range, &from, to, false);
       if (!sheds_lease) continue;
       for (const Voter& v : range->voters) {
         if (v.node == &from) continue;
-        if (steady_busy(*v.node) < idler && range->can_lead(v))
+        if (steady_busy(*v.node) < idler_than(from, indivisible) && range->can_lead(v))
           consider({.range = range, .lease = v.node});
         // Its own replica may have to stay in its zone.
         for (Node* to : targets) consider_replica(*range, v.node, to, true);

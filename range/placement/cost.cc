@@ -7,9 +7,6 @@
 namespace quorate::range::placement {
 namespace {
 
-// What a node that is kBusyLeast busy gains for a unit of load that goes to an idle one. So a quiet
-// cluster keeps its leases together, where commits are cheapest.
-constexpr double kLoadPriceLeast = 4 * kBusyLeast * kBusyLeast * kBusyLeast;
 // In nodes. A transfer stalls its range briefly, so a smaller load has the price of this one.
 constexpr double kPricedLoad = 0.0005;
 // The credit for a lease's load, times the share of its requests above one half that are local.
@@ -22,6 +19,7 @@ constexpr double kDiskBesideClients = 1e-6;
 // Among equal moves, one that leaves the lease alone wins.
 constexpr double kStall = 1e-12;
 
+double cube(double x) { return x * x * x; }
 double fourth_power(double x) { return x * x * x * x; }
 
 double busy(const Node& node, double Load::* average) { return node.load.*average / node.cores; }
@@ -148,7 +146,11 @@ double Cost::price(Moves moves, const Gains& gains, double Load::* average) cons
   if (gains.disk + gains.gateway > price) return price;
   const double level = (busy(*from, average) + busy(*to, average)) / 2;
   const double load = std::max(kPricedLoad, added_load(moves, to, average) / mean_cores_);
-  return price + load * std::max(kLoadPriceLeast, 12 * busy_gap(*from) * level * level * level);
+  const bool indivisible = moves.front().range->state->indivisible;
+  // What the least busy node that counts would gain for a unit of load that goes to an idle one. So a
+  // quiet cluster keeps its leases together, where commits are cheapest.
+  const double least = 4 * cube(busy_least(indivisible));
+  return price + load * std::max(least, 12 * busy_gap(*from, indivisible) * cube(level));
 }
 
 double Cost::gain(const Move& move) const {

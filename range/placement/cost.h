@@ -21,10 +21,16 @@ inline constexpr double kBusyGap = 0.25, kDiskGap = 0.10;
 inline constexpr double kBusyGapInMotion = 0.10;
 // Below this busy share, no difference pays.
 inline constexpr double kBusyLeast = 0.45;
+// An indivisible group takes its commits along, so none of them becomes dearer. It moves from this
+// busy share on, and always for the smaller gap.
+inline constexpr double kBusyLeastOfGroup = 0.15;
 // A gateway attracts a lease with more than this share of the requests.
 inline constexpr double kGatewayMajority = 0.6;
 
-inline double busy_gap(const Node& from) { return from.in_motion ? kBusyGapInMotion : kBusyGap; }
+inline double busy_gap(const Node& from, bool indivisible) {
+  return from.in_motion || indivisible ? kBusyGapInMotion : kBusyGap;
+}
+inline double busy_least(bool indivisible) { return indivisible ? kBusyLeastOfGroup : kBusyLeast; }
 
 // One move, and those of the leases that follow it from the same node to the same node.
 using Moves = std::span<const Move>;

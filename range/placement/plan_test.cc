@@ -144,6 +144,27 @@ TEST(Plan, groups_come_together_spread_as_wholes_and_rest_under_noise) {
   }
 }
 
+TEST(Plan, indivisible_groups_spread_evenly_over_nodes_that_are_not_busy_and_rest_under_noise) {
+  constexpr uint64_t kGroups = 9, kRanges = 8 * kGroups;
+  for (uint64_t seed = 1; seed <= 6; ++seed) {
+    SCOPED_TRACE(seed);
+    ModelCluster cluster({.seed = seed, .noise = 0.15, .late = 0.3, .failing = 0.05});
+    add_nodes(cluster, 3, false);
+    for (uint64_t i = 0; i < kRanges; ++i) {
+      // The first node is 40 % busy.
+      RangeState& range = cluster.range(cluster.add_range(
+          {NodeId(1), NodeId(2), NodeId(3)}, kRangeBytes, 0.3 / kRanges, 0.1 / kRanges));
+      range.group = RangeId(1 + i % kGroups);
+      range.indivisible = true;
+    }
+    cluster.run(3 * kMinute);
+    EXPECT_LE(deviation(cluster.busy()), 0.2);  // one group more than its share
+    cluster.take_counts();
+    cluster.run(30 * kMinute);
+    EXPECT_LE(cluster.take_counts().lease_transfers, kRanges / kGroups);
+  }
+}
+
 TEST(Plan, a_quiet_cluster_keeps_its_leases_together) {
   ModelCluster cluster({.noise = 0.5});
   add_nodes(cluster, 3, false);
