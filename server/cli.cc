@@ -80,6 +80,16 @@ std::string check_advertised(const std::string& given) {
   return "";
 }
 
+// Memtables that outlast the history spare their checkpoints the old versions, which gains more than
+// the page cache loses. But a small node needs its first 512 MiB for its sessions.
+uint64_t default_store_memory() {
+  // Room that large memtables take could not be counted on for writes (range/store/write_room.h).
+  if (runtime::address_space_is_limited()) return 0;
+  const uint64_t memory = runtime::machine_memory();
+  const uint64_t spare = memory - std::min(memory, uint64_t{512} << 20);
+  return std::min({memory / 4, spare / 2, uint64_t{768} << 20});
+}
+
 struct StartFlags {
   std::string data, sql = kDefaultSqlAddress, rpc = kDefaultRpcAddress, http, log_level = "info";
   std::string advertise, locality;
@@ -99,11 +109,8 @@ struct StartFlags {
   uint32_t finalize_after = 24 * 3600, drain_wait = 0, drain_limit = 30;  // seconds
   uint32_t newest = version_number(kNewestVersion);
   uint64_t sql_memory = runtime::machine_memory() / 4;
-  // Room that large memtables take could not be counted on for writes (range/store/write_room.h).
   uint64_t lock_pages = 0;
-  uint64_t store_memory = runtime::address_space_is_limited()
-                              ? 0
-                              : std::min(runtime::machine_memory() / 16, uint64_t{768} << 20);
+  uint64_t store_memory = default_store_memory();
   uint32_t cores = std::min(runtime::machine_cores(), runtime::kCoresMax);
   std::string spread = "auto";
   double cpu_limit = 0, thread_cpu_limit = 0;
@@ -657,7 +664,9 @@ int run_command_line(int argc, char** argv) {
       ->add_option(
           "--store-memory", flags.store_memory,
           "memory for recent writes. More makes writes cheaper and a restart after a crash slower. "
-          "Default: a sixteenth of the machine's memory or cgroup limit, from 64 to 768MB")
+          "Default: a quarter of the machine's memory or cgroup limit, but less below 1GB, and "
+          "from "
+          "64 to 768MB")
       ->transform(CLI::AsSizeValue(false))
       ->check(CLI::Range(uint64_t{64} << 20, uint64_t{64} << 30))
       ->type_name("SIZE (256MB)");
