@@ -28,7 +28,7 @@ class CommitQueue {
  public:
   static constexpr size_t kSharedBytesMax = 64u << 10;
   // A lingering command gets an entry of its own after at least half of this time, at most all.
-  static constexpr runtime::Duration kLingerMax = std::chrono::milliseconds(80);
+  static constexpr runtime::Duration kLingerMax = std::chrono::milliseconds(480);
 
   // `env` is the store reactor's. Destroy the queue before the leaseholders' replicas.
   CommitQueue(runtime::Env& env, StoreId store, runtime::Hlc& clock, storage::Engine& engine,
