@@ -69,11 +69,13 @@ foreach(f ${scripts})
   endif()
   get_filename_component(name ${f} NAME_WE)
   set(only_in)
+  set(timeout ${e2e_timeout})
   if(name IN_LIST slow)
     set(only_in CONFIGURATIONS slow)
+    math(EXPR timeout "3 * ${timeout}")
   endif()
   add_test(NAME e2e_${name} COMMAND ${f} ${only_in} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(e2e_${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT ${e2e_timeout} LABELS e2e
+  set_tests_properties(e2e_${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT ${timeout} LABELS e2e
                        ENVIRONMENT "QUORATE_BUILD_DIR=${CMAKE_BINARY_DIR};${QUORATE_TEST_ENVIRONMENT}")
   # A script covers itself and the files of its name beside it.
   get_filename_component(folder ${f} DIRECTORY)
