@@ -117,10 +117,10 @@ class System:
         self.base_port = self.port_block.first
 
     def urls(self):
-        return ",".join(map(url_of, self.ports))
+        return ",".join(url_of(port, database=self.database) for port in self.ports)
 
     def sql(self, text):
-        return psql(url_of(self.ports[0]), text)
+        return psql(url_of(self.ports[0], database=self.database), text)
 
     def pids(self):
         return [server.pid for server in self.servers if server.process]
