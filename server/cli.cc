@@ -80,8 +80,8 @@ std::string check_advertised(const std::string& given) {
   return "";
 }
 
-// Memtables that outlast the history spare their checkpoints the old versions, which gains more than
-// the page cache loses. But a small node needs its first 512 MiB for its sessions.
+// If a memtable holds its rows until their old versions expire, its checkpoint need not write those.
+// That is worth a smaller page cache. But a small node needs its first 512 MiB for its sessions.
 uint64_t default_store_memory() {
   // Room that large memtables take could not be counted on for writes (range/store/write_room.h).
   if (runtime::address_space_is_limited()) return 0;
