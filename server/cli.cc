@@ -665,8 +665,7 @@ int run_command_line(int argc, char** argv) {
           "--store-memory", flags.store_memory,
           "memory for recent writes. More makes writes cheaper and a restart after a crash slower. "
           "Default: a quarter of the machine's memory or cgroup limit, but less below 1GB, and "
-          "from "
-          "64 to 768MB")
+          "from 64 to 768MB")
       ->transform(CLI::AsSizeValue(false))
       ->check(CLI::Range(uint64_t{64} << 20, uint64_t{64} << 30))
       ->type_name("SIZE (256MB)");
