@@ -48,7 +48,9 @@ Task<Status> wait_to_begin(Executor& executor, MemoryAccount* account, CancelTok
 
 Task<Result<MemoryHold>> wait_and_hold(Executor& executor, MemoryAccount* account, size_t bytes,
                                        CancelToken token) {
-  if (account->must_wait(bytes)) {
+  // A write takes a turn even before anybody waits, so that those who come later know of it.
+  const MemoryBudget& budget = account->budget();
+  if (account->must_wait(bytes) || (budget.is_tight() && budget.counts().waiting == 0)) {
     Task<Status> waiting = wait_for_memory(executor, account, bytes, token);
     CO_RETURN_IF_ERROR(co_await waiting);
   }
