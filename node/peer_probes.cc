@@ -1,6 +1,7 @@
 #include "node/peer_probes.h"
 
 #include "base/proto.h"
+#include "range/cluster/link_speed.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
 
@@ -81,8 +82,12 @@ class PeerProbes {
       const bool is_broken = is_relayed && cluster.is_link_broken(id);
       silent += (peer.misses >= kMissesOfASilentPeer || is_broken) && cluster.is_up(id);
       longest = std::max(longest, peer.round_trip_micros);
-      if (is_relayed && !is_broken)
-        longest = std::max(longest, cluster.direct_round_trip(id) / std::chrono::microseconds(1));
+      if (is_relayed && !is_broken) {
+        // A congested link looks fast once it is avoided.
+        const runtime::Duration direct =
+            std::max(cluster.direct_round_trip(id), range::LinkSpeed::kSlowRoundTrip);
+        longest = std::max(longest, direct / std::chrono::microseconds(1));
+      }
       if (peer.ahead_micros) clocks.push_back(*peer.ahead_micros);
     }
     std::ranges::sort(clocks);
