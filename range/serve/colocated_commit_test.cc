@@ -89,6 +89,20 @@ TEST_F(ColocatedCommitTest, takes_one_entry_for_each_written_range) {
   EXPECT_EQ(part_records(), 0u);
 }
 
+TEST_F(ColocatedCommitTest, spent_records_take_no_entry_while_commits_keep_coming) {
+  constexpr uint64_t kCommits = 12;  // in over three seconds
+  for (uint64_t i = 0; i < kCommits; ++i) {
+    const Timestamp last = std::get<CommitResponse>(commit()->value().responses.at(0)).commit_ts;
+    batch_.txn.id = {1, 2 + i};
+    batch_.txn.read_ts = commit_.attempt = ranges_.clock().now();
+    commit_.writes = {{"a", false, "newer", kAllColumns, last}};
+    commit_.others[0].writes = {{"m", false, "newer", kAllColumns, last}};
+  }
+  EXPECT_EQ(ranges_.replica(1).applied.size(), kCommits);
+  pass(milliseconds(2'000));
+  EXPECT_EQ(part_records(), 0u);
+}
+
 TEST_F(ColocatedCommitTest, a_resend_gets_the_first_answer) {
   const Answer first = commit(), second = commit();
   EXPECT_EQ(std::get<CommitResponse>(second->value().responses.at(0)).commit_ts,

@@ -113,12 +113,14 @@ Bytes CommitParts::take_record_key(Timestamp stamp) {
 void CommitParts::spend(Bytes key) {
   if (lease_.closed) return;
   lease_.state.spent_parts.push_back(std::move(key));
-  if (!std::exchange(removing_, true)) tasks_.spawn(remove_spent_later());
+  if (spends_++ == 0) tasks_.spawn(remove_spent_later());
 }
 
+// While commits keep coming, their entries remove the records.
 Task<void> CommitParts::remove_spent_later() {
-  (void)co_await runtime::sleep_for(lease_.executor, kRemovalDelay, cancel_.token());
-  removing_ = false;
+  for (uint64_t seen = 0; std::exchange(seen, spends_) != spends_;)
+    (void)co_await runtime::sleep_for(lease_.executor, kRemovalDelay, cancel_.token());
+  spends_ = 0;
   if (lease_.closed || lease_.state.spent_parts.empty()) co_return;
   storage::WriteBatch writes;
   for (const Bytes& key : std::exchange(lease_.state.spent_parts, {}))

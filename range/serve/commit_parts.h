@@ -57,7 +57,7 @@ class CommitParts {
   ConflictResolver& resolver_;
   Status health_;
   size_t undecided_ = 0;
-  bool removing_ = false;
+  uint64_t spends_ = 0;  // since remove_spent_later() has begun; zero: it does not run
   runtime::CancelSource cancel_;
   runtime::TaskScope tasks_;
 };
