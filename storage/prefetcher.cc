@@ -134,12 +134,9 @@ runtime::Task<void> Prefetcher::run(std::vector<Read> reads, std::shared_ptr<run
                                     runtime::Instant deadline) {
   const size_t threads = std::clamp<size_t>(reads.size() / kReadsAReader, 1, kReadersOfRequestMax);
   std::vector<uint8_t> have_faulted(reads.size(), true);  // also those that come too late
-  Touch touch = [&, faults_now = options_.major_faults](CheckpointReader& reader, size_t i) {
-    const uint64_t before = faults_now();
-    touch_rows(reader, reads[i]);
-    have_faulted[i] = faults_now() != before;
-  };
-  const uint64_t faults = co_await touch_all(reads.size(), threads, std::move(touch), deadline);
+  Touch touch = [&reads](CheckpointReader& reader, size_t i) { touch_rows(reader, reads[i]); };
+  const uint64_t faults =
+      co_await touch_all(reads.size(), threads, std::move(touch), deadline, have_faulted);
   marks_.resize(kRecentReads);
   for (const Read& read : reads) {
     const uint32_t mark = mark_of(read);
@@ -151,19 +148,20 @@ runtime::Task<void> Prefetcher::run(std::vector<Read> reads, std::shared_ptr<run
 }
 
 runtime::Task<uint64_t> Prefetcher::touch_all(size_t count, size_t threads, Touch touch,
-                                              runtime::Instant deadline) {
+                                              runtime::Instant deadline, Faulted faulted) {
   threads = std::min(threads, count);
   std::vector<runtime::Task<uint64_t>> parts;
   parts.reserve(threads);
   for (size_t i = 0; i < threads; ++i)
-    parts.push_back(touch_some(count * i / threads, count * (i + 1) / threads, &touch, deadline));
+    parts.push_back(
+        touch_some(count * i / threads, count * (i + 1) / threads, &touch, deadline, faulted));
   auto touching = runtime::when_all(*env_.executor, std::move(parts));
   const std::vector<uint64_t> faults = co_await touching;
   co_return std::accumulate(faults.begin(), faults.end(), uint64_t{0});
 }
 
 runtime::Task<uint64_t> Prefetcher::touch_some(size_t from, size_t until, const Touch* touch,
-                                               runtime::Instant deadline) {
+                                               runtime::Instant deadline, Faulted faulted) {
   const Status admitted = co_await readers_.acquire(1, {}, deadline);
   if (!admitted.ok()) co_return 0;
   const absl::Cleanup leave = [this] { readers_.release(1); };
@@ -171,8 +169,12 @@ runtime::Task<uint64_t> Prefetcher::touch_some(size_t from, size_t until, const 
   uint64_t faults = 0;
   runtime::Callback work = [&, faults_now = options_.major_faults] {
     const uint64_t before = faults_now();
-    for (size_t i = from; i < until; ++i) (*touch)(*reader, i);
-    faults = faults_now() - before;
+    for (size_t i = from; i < until; ++i) {
+      (*touch)(*reader, i);
+      if (faulted.empty() && i + 1 < until) continue;
+      const uint64_t earlier = std::exchange(faults, faults_now() - before);
+      if (!faulted.empty()) faulted[i] = faults != earlier;
+    }
   };
   co_await env_.disk->run_reading(std::move(work));
   co_return faults;

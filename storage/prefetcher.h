@@ -65,11 +65,14 @@ class Prefetcher {
   runtime::Task<void> run(std::vector<Read> reads, std::shared_ptr<runtime::Event> done,
                           runtime::Instant deadline);
   // Calls `touch` for each number below `count`, on up to `threads` readers. Gives their faults.
+  // `faulted`, if it is given, tells afterwards which calls have met any.
+  using Faulted = std::span<uint8_t>;
   using Touch = std::function<void(CheckpointReader&, size_t)>;
   runtime::Task<uint64_t> touch_all(size_t count, size_t threads, Touch touch,
-                                    runtime::Instant deadline = runtime::Instant::never());
+                                    runtime::Instant deadline = runtime::Instant::never(),
+                                    Faulted faulted = {});
   runtime::Task<uint64_t> touch_some(size_t from, size_t until, const Touch* touch,
-                                     runtime::Instant deadline);
+                                     runtime::Instant deadline, Faulted faulted);
   void note_kinds(std::span<const Read> reads, std::span<const uint8_t> have_faulted);
   void note_fetch(uint64_t faults);
   void spend(uint64_t credit);
