@@ -25,11 +25,17 @@ bool may_have_time(const ClockPoll& poll, const ClockAnswer& a, int64_t time) {
 std::optional<int64_t> leading_time(const ClockPoll& poll) {
   const bool cold = poll.is_cold_start();
   const int64_t own = poll.own().time;
+  // A node without a store confirms whatever time it is asked about, and so could give two times a
+  // majority each. It need not count once all have answered.
+  const bool all_count = cold || poll.answers.size() < poll.nodes;
   std::optional<int64_t> common, latest;
   for (const ClockAnswer& a : poll.answers) {
     if (cold ? !has_wall(poll, a, poll.own().wall) : !a.has_started) continue;
     const int64_t time = may_have_time(poll, a, own) ? own : a.time;
-    if (most_answer(poll, [&](const ClockAnswer& b) { return may_have_time(poll, b, time); })) {
+    const auto confirms = [&](const ClockAnswer& b) {
+      return (all_count || b.has_started) && may_have_time(poll, b, time);
+    };
+    if (most_answer(poll, confirms)) {
       if (time == own) return own;
       common = time;
     }
