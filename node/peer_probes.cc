@@ -107,8 +107,9 @@ class PeerProbes {
       gauge("quorate_peer_probes_lost_total", "Probes that got no answer within a second");
   Counter& silent_ =
       gauge("quorate_peers_silent", "Live nodes to which this node's direct link does not work");
-  Counter& round_trip_ = gauge("quorate_peer_round_trip_microseconds",
-                               "The longest of the last round trips to each live node");
+  Counter& round_trip_ = gauge(
+      "quorate_peer_round_trip_microseconds",
+      "The longest recent round trip to a live node; at least 550 ms while a link is avoided");
   Counter& offset_ = gauge("quorate_clock_offset_microseconds",
                            "Distance of this node's clock from the median of all nodes' clocks");
   runtime::TaskScope scope_{*env_.executor};

@@ -48,7 +48,8 @@ std::string WrongTime::run() {
   if (!still_leaving(cluster_).empty()) return {};
   for (size_t i = 0; i < cluster_.size(); ++i)
     usual_.push_back(cluster_.machine(i).clock().offset_micros());
-  std::string wrong;
+  // The faults before may have left a jump that only some of the nodes have adopted so far.
+  std::string wrong = any_wrong_wall_time().empty() ? "" : await_service();
   for (size_t errors = 1 + random_.below(2); errors > 0 && wrong.empty(); --errors)
     wrong = run_error();
   return wrong;
@@ -83,10 +84,9 @@ std::string WrongTime::run_error() {
 
   const runtime::Duration brief = std::chrono::milliseconds(random_.between(50, 4'000));
   world_.run_for(brief);
-  for (size_t i = 0; restarts_ == restarts_before && i < cluster_.size(); ++i) {
-    const std::string shown = wrong_wall_time(i);
-    if (!shown.empty()) return "a jump is followed at once: " + shown;
-  }
+  if (const std::string shown = any_wrong_wall_time();
+      restarts_ == restarts_before && !shown.empty())
+    return "a jump is followed at once: " + shown;
   if (random_.chance(0.3)) restart(draw_hosts());
   // Long enough to be adopted, and for a node that starts alone to give up waiting.
   if (random_.chance(0.6)) world_.run_for(std::chrono::milliseconds(random_.between(2'000, 9'000)));
@@ -148,6 +148,12 @@ std::string WrongTime::wrong_wall_time(size_t host) {
   const int64_t error = node->clock().adopted_wall_micros() - right;
   if (std::abs(error) <= node->clock().max_offset_micros()) return {};
   return fmt::format("the time of {} is wrong by {} ms", cluster_.host(host), error / 1'000);
+}
+
+std::string WrongTime::any_wrong_wall_time() {
+  for (size_t i = 0; i < cluster_.size(); ++i)
+    if (std::string shown = wrong_wall_time(i); !shown.empty()) return shown;
+  return {};
 }
 
 std::string WrongTime::await_service() {

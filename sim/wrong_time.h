@@ -39,6 +39,7 @@ class WrongTime {
   void restart(const Hosts& hosts);
   // Empty if the host's node is down, or shows its machine's usual time.
   std::string wrong_wall_time(size_t host);
+  std::string any_wrong_wall_time();
   std::string await_service();
   std::string aged_early(Timestamp written, runtime::Instant at);
 
