@@ -23,7 +23,7 @@ enable_testing()
 # reads the includes: docs/dev/architecture.md tells why each edge is there.
 quorate_room(base DEPS absl::any_invocable absl::flat_hash_map fmt::fmt spdlog::spdlog
              PRIVATE_DEPS absl::symbolize)
-quorate_room(runtime ROOMS base PARTS real sim)
+quorate_room(runtime ROOMS base PARTS real sim PRIVATE_DEPS Boost::context)
 target_link_libraries(runtime_real PUBLIC Boost::boost OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
 quorate_room(objects ROOMS runtime PARTS sim PRIVATE_DEPS Boost::boost OpenSSL::Crypto absl::strings expat)
 target_link_libraries(objects_sim PUBLIC runtime_sim)

@@ -77,7 +77,7 @@ struct PromiseBase {
   }
 };
 
-// On a fiber (fiber.h): comes back with true when the task has ended. Elsewhere false, at once.
+// Within Fiber::wait() it comes back with true when the task has ended. Elsewhere false, at once.
 bool wait_on_fiber(PromiseBase* awaited);
 
 template <class T>

@@ -220,16 +220,13 @@ Task<Status> TableChanges::write_steps(std::span<Step> steps) {
 }
 
 Task<Status> TableChanges::insert_rows(std::span<Step> steps) {
-  const std::span<const Datum> no_row;
   std::vector<sql::NewRow> rows(steps.size());
   for (size_t i = 0; i < steps.size(); ++i) {
     rows[i].values = std::move(steps[i].row);
     for (const uint32_t at : defaulted_) {
-      Datum value;
-      const Status made =
-          co_await session_.runner.evaluate(&insert_.column_defaults[at], no_row, &value);
-      CO_RETURN_IF_ERROR(naming_row(made, steps[i]));
-      rows[i].values[at] = std::move(value).own();
+      Result<Datum> made = insert_.column_defaults[at].value_for({}, &session_.eval);
+      CO_RETURN_IF_ERROR(naming_row(made.status(), steps[i]));
+      rows[i].values[at] = std::move(*made);
     }
     CO_RETURN_IF_ERROR(naming_row(writer_->prepare(&rows[i]), steps[i]));
     if (writer_->skipped()) co_return Status();  // by a trigger, so it is the only one

@@ -68,18 +68,9 @@ Task<Status> Target::make_plan(sql::SessionContext* session, ChangeKind kind) {
     CO_ASSIGN_OR_RETURN(statement.parsed, sql::parse_one(statement_text(kind), nullptr));
   }
   // The changes cannot start over, so all partitions are locked before the first is applied.
-  sql::StatementRef made;
-  constexpr int kPlansMax = 100;
-  for (int plans = 1;; ++plans) {
-    CO_ASSIGN_OR_RETURN(made, co_await session->preparer.current(&statement));
-    Task<Result<bool>> locking =
-        sql::lock_reached_partitions(session, made->plan, {}, sql::Restart::kImpossible);
-    CO_ASSIGN_OR_RETURN(const bool again, co_await locking);
-    if (!again) break;
-    if (plans == kPlansMax) co_return aborted("the partitions of \"" + name() + "\" keep changing");
-    statement.current = nullptr;
-    CO_RETURN_IF_ERROR(co_await session->versions.need_catalog());
-  }
+  CO_ASSIGN_OR_RETURN(sql::StatementRef made, co_await session->preparer.current(&statement));
+  CO_RETURN_IF_ERROR(co_await sql::lock_partitions(session, &made, {}));
+  statement.current = made;
   CHECK(sql::written_by(*made->plan->root) != nullptr);
   calls_routines_ |= made->plan->calls_routines;
   co_return Status();

@@ -7,7 +7,8 @@
 //            key does not give back exactly; dropped columns keep their slot, new ones come last
 //   n bits   null bitmap in whole bytes, lowest bit first; 1 is null
 //   n × w    where each slot's bytes end, little-endian, counted from the end of this list
-//   ...      the values (values/types/value_encoding.h)
+//   ...      the values (values/types/value_encoding.h); jsonb may have its directory
+//            (values/types/json/jsonb_directory.h)
 //   4 bytes  of the writer's id, which give xmin (xmin.h); may be missing
 //   byte     the RowNote of a published table (xmin.h); may be missing
 //
@@ -46,6 +47,7 @@
 #include "sql/catalog/missing_value.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/xmin.h"
+#include "values/types/json/jsonb_directory.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 #include "values/types/user_type.h"
@@ -118,6 +120,7 @@ struct StoredSlot {
   uint32_t slot = kNowhere;  // kNowhere: the key gives it
   Oid type = 0;
   Rep rep = Rep::kInt;
+  bool is_jsonb = false;
   bool missing_unknown = false;        // it names a type that is gone (missing_value.h)
   uint32_t former_ordinal = kNowhere;  // the column of the former key that gives a missing value
   Datum missing;
@@ -162,6 +165,7 @@ class RowPieces {
   void add(BytesView bytes) { add(bytes.empty() ? "" : bytes.data(), bytes.size()); }
   void add(const StoredSlot& slot, const Datum& v) {
     if (v.is_null()) return add_null();
+    if (slot.is_jsonb) return add(v.as_bytes().data(), v.as_bytes().size() + v.annex().size());
     if (slot.rep == Rep::kBytes) return add(v.as_bytes());
     add(next_->number, encode_number(slot.rep, slot.type, v, next_->number));
   }
@@ -223,6 +227,11 @@ class RowCodecImpl final : public RowCodec {
   const TableDescriptor& table() const override { return *table_; }
   range::ColumnSet stored_columns() const override { return stored_set_; }
   std::span<const uint32_t> stored_positions() const override { return stored_; }
+
+  void add_directories(std::span<Datum> row) const override {
+    for (const uint32_t position : jsonb_positions_)
+      if (!row[position].is_null()) row[position] = with_jsonb_directory(row[position]);
+  }
 
   Status encode_primary(std::span<const Datum> row, Bytes* key, Bytes* value) const override {
     DCHECK(row.size() == row_width());
@@ -320,7 +329,8 @@ class RowCodecImpl final : public RowCodec {
       } else {
         BytesView bytes;
         if (!view.bytes(s.slot, &bytes) ||
-            !decode_value_fast(s.rep, s.type, bytes, &row[position])) {
+            !(s.is_jsonb ? decode_stored_jsonb(bytes, &row[position])
+                         : decode_value_fast(s.rep, s.type, bytes, &row[position]))) {
           return corruption("row value of table " + table_->name);
         }
       }
@@ -524,6 +534,8 @@ class RowCodecImpl final : public RowCodec {
     s.slot = static_cast<uint32_t>(stored_.size());
     s.type = c.type.oid;
     s.rep = type_info(c.type.oid).rep;
+    s.is_jsonb = stored_as(c.type.oid) == oid::kJsonb;
+    if (s.is_jsonb) jsonb_positions_.push_back(position);
     Result<Datum> missing = read_missing_value(c);
     CHECK_MSG(missing.ok() || holds_object_ids(c.type.oid), "missing value of column " + c.name);
     s.missing_unknown = !missing.ok() && !c.dropped;
@@ -643,6 +655,7 @@ class RowCodecImpl final : public RowCodec {
   IndexLayout former_key_;         // without columns if there is none
   std::vector<StoredSlot> slots_;  // by row position
   std::vector<uint32_t> stored_;   // by slot: the row position
+  std::vector<uint32_t> jsonb_positions_;
   range::ColumnSet stored_set_ = 0;
 };
 

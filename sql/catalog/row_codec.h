@@ -64,6 +64,9 @@ class RowCodec {
   // The same as positions in the row, by slot.
   virtual std::span<const uint32_t> stored_positions() const = 0;
 
+  // Gives the row's jsonb values their directories, which encode_primary() and splice() then store.
+  // Only once kJsonbDirectories is active.
+  virtual void add_directories(std::span<Datum> /*row*/) const {}
   // 54000 where a key is longer than limits::kKeyBytesMax; value limits likewise.
   virtual Status encode_primary(std::span<const Datum> row, Bytes* key, Bytes* value) const = 0;
   // The value of a primary entry that is `stored` but for these columns of `row`, which ascend and

@@ -14,7 +14,7 @@ struct CommandRules {
   bool writes = false;                   // 25006 in a read-only transaction
   InBlock in_block = InBlock::kAllowed;  // 25001, 25P01
   bool audited = false;
-  bool evaluates = false;         // expressions outside a plan, which may call routines
+  bool evaluates = false;         // expressions outside a plan, which may wait
   bool stays_in_session = false;  // its effect does: 42501 in a security-restricted operation
 };
 

@@ -11,6 +11,7 @@
 #include "sql/commands/dispatch.h"
 #include "sql/commands/handlers.h"
 #include "sql/context/partition_locks.h"
+#include "sql/context/statement_run.h"
 #include "sql/exec/row_group.h"
 #include "sql/exec/write/row_writer.h"
 #include "sql/plan/nodes/write.h"
@@ -175,16 +176,12 @@ Task<Status> copy_batch(CopyBatch* batch, RowWriter* writer, uint64_t* rows) {
 }
 
 // Columns that the data does not give have their defaults.
-Task<Status> copy_defaults(SessionContext* session, const InsertNode* node,
-                           const std::vector<bool>* given, std::vector<Datum>* values) {
-  const std::span<const Datum> no_row;
-  for (size_t c = 0; c < given->size(); ++c) {
-    if ((*given)[c] || !node->column_defaults[c].valid()) continue;
-    CO_RETURN_IF_ERROR(
-        co_await session->runner.evaluate(&node->column_defaults[c], no_row, &(*values)[c]));
-    (*values)[c] = std::move((*values)[c]).own();
+Status copy_defaults(SessionContext& session, const CopyTarget& target, std::span<Datum> values) {
+  for (size_t c = 0; c < target.given.size(); ++c) {
+    if (target.given[c] || !target.node->column_defaults[c].valid()) continue;
+    ASSIGN_OR_RETURN(values[c], target.node->column_defaults[c].value_for({}, &session.eval));
   }
-  co_return Status();
+  return Status();
 }
 
 // What a COPY FROM has to lock before its next row. That leaves out the partitions of its table if
@@ -242,34 +239,32 @@ Result<PlanRef> plan_of_copy(SessionContext& session, const CopyStatement& s) {
   return plan(*s.query, session.preparer.plan_context(s.tables, s.named_tables));
 }
 
-Task<Result<PlanRef>> plan_copy_again(CommandContext call, Oid table) {
+Task<Status> plan_copy_again(CommandContext call, PlanRef* plan) {
+  const auto table_of = [](const Plan& p) { return p.root->as<InsertNode>().write->table->oid; };
+  const Oid table = table_of(**plan);
   CO_ASSIGN_OR_RETURN(const Statement bound, co_await analyze_command(call));
-  CO_ASSIGN_OR_RETURN(PlanRef made,
-                      plan_of_copy(call.session, std::get<CopyStatement>(bound.body)));
-  const bool lacks_fiber = made->calls_routines && !runtime::Fiber::inside();
-  if (made->root->as<InsertNode>().write->table->oid != table || lacks_fiber)
-    co_return concurrent_schema_change();
-  co_return made;
+  CO_ASSIGN_OR_RETURN(*plan, plan_of_copy(call.session, std::get<CopyStatement>(bound.body)));
+  co_return table_of(**plan) == table ? Status() : concurrent_schema_change();
 }
 
 // Locks the partitions that it needs, with a new plan if they have changed, and takes a snapshot.
 Task<Result<std::unique_ptr<CopyPart>>> begin_copy_part(CommandContext call, PlanRef plan) {
   SessionContext& session = call.session;
-  TableUses& wanted = session.statement.wanted_partitions;
   bool on_demand = false;
-  for (int plans = 0; session.tables.locks_on_demand(*plan); ++plans) {
-    if (plans == kPlansForPartitionsMax) co_return concurrent_schema_change();
-    const TableUses first = locks_before_rows(*session.transaction.catalog, *plan);
-    wanted.insert(wanted.end(), first.begin(), first.end());
-    normalize(&wanted);
-    CO_ASSIGN_OR_RETURN(const bool again,
-                        co_await lock_reached_partitions(&session, plan, {}, Restart::kPossible));
-    on_demand = !again && first.size() < plan->tables->size();
-    if (!again) break;
-    CO_ASSIGN_OR_RETURN(
-        plan, co_await plan_copy_again(call, plan->root->as<InsertNode>().write->table->oid));
-  }
-  wanted.clear();
+  const auto lock = [&] {
+    on_demand = false;
+    if (session.tables.locks_on_demand(*plan)) {
+      TableUses& wanted = session.statement.wanted_partitions;
+      const TableUses first = locks_before_rows(*session.transaction.catalog, *plan);
+      wanted.insert(wanted.end(), first.begin(), first.end());
+      normalize(&wanted);
+      on_demand = first.size() < plan->tables->size();
+    }
+    return lock_reached_partitions(&session, plan, {}, Restart::kPossible);
+  };
+  const auto plan_again = [&] { return plan_copy_again(call, &plan); };
+  RepeatedSteps locking(session, lock, plan_again);
+  CO_RETURN_IF_ERROR(co_await locking.run());
   CO_RETURN_IF_ERROR(co_await session.block.need_txn());
   if (!session.portals.open.empty())
     CO_RETURN_IF_ERROR(co_await session.portals.settle_portals(nullptr));
@@ -346,15 +341,14 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, std::unique_
         if (std::optional<Status> mark = kept_mark(target, fields))
           session.notice(call.sink, "NOTICE", *mark);
       }
-      Status completed = co_await copy_defaults(&session, target.node, &target.given, &row.values);
+      Status completed = copy_defaults(session, target, row.values);
       if (!completed.ok())
         co_return with_line(completed, target, reader, std::nullopt, {}, !binary);
       if (target.node->condition.valid()) {
-        Datum wanted;
-        const std::span<const Datum> values = row.values;
-        Status s = co_await session.runner.evaluate(&target.node->condition, values, &wanted);
-        if (!s.ok()) co_return with_line(s, target, reader, std::nullopt, {}, !binary);
-        if (wanted.is_null() || !wanted.as_bool()) continue;
+        const Result<Datum> wanted = target.node->condition.value_for(row.values, &session.eval);
+        if (!wanted.ok())
+          co_return with_line(wanted.status(), target, reader, std::nullopt, {}, !binary);
+        if (wanted->is_null() || !wanted->as_bool()) continue;
       }
       Status prepared =
           table.view ? part->writer.write_view({}, row.values) : part->writer.prepare(&row);

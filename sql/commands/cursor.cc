@@ -2,6 +2,7 @@
 #include "sql/commands/handlers.h"
 #include "sql/context/partition_locks.h"
 #include "sql/context/prepared_moment.h"
+#include "sql/context/statement_run.h"
 
 namespace quorate::sql::commands {
 
@@ -108,7 +109,7 @@ Status check_not_fetching(const SessionContext& session, const Portal& p) {
 
 }  // namespace
 
-Task<Status> declare(CommandContext call, const DeclareStatement* s) {
+static Task<Status> plan_and_declare(CommandContext call, const DeclareStatement* s) {
   SessionContext& session = call.session;
   if (!session.transaction.in_block() && !s->hold) {
     if (session.transaction.block == Block::kNone || call.commits) {
@@ -141,9 +142,8 @@ Task<Status> declare(CommandContext call, const DeclareStatement* s) {
   }
   // By the catalog that its tables were locked for: the transaction may begin with a newer one.
   CO_ASSIGN_OR_RETURN(const PlanRef keyed, session.portals.plan_with_keys(**made));
-  CO_ASSIGN_OR_RETURN(const bool again, co_await lock_reached_partitions(
-                                            &session, keyed, call.params, Restart::kImpossible));
-  if (again) co_return co_await declare(call, s);
+  CO_RETURN_IF_ERROR(
+      co_await lock_reached_partitions(&session, keyed, call.params, Restart::kImpossible));
   CO_RETURN_IF_ERROR(co_await session.block.need_txn());
   if (!session.portals.open.empty())
     CO_RETURN_IF_ERROR(co_await session.portals.settle_portals((*made)->plan.get()));
@@ -163,6 +163,12 @@ Task<Status> declare(CommandContext call, const DeclareStatement* s) {
   CO_RETURN_IF_ERROR(co_await session.portals.start_cursor(portal.get()));
   session.portals.open[s->name] = std::move(portal);
   co_return co_await call.finish();
+}
+
+Task<Status> declare(CommandContext call, const DeclareStatement* s) {
+  const auto attempt = [&] { return plan_and_declare(call, s); };
+  RepeatedSteps declaring(call.session, attempt);
+  co_return co_await declaring.run();
 }
 
 Task<Status> fetch(CommandContext call, const FetchStatement* s) {

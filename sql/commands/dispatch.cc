@@ -92,10 +92,6 @@ Status check_rules(const CommandContext& call, const CommandRules& rules) {
   return Status();
 }
 
-bool has_routines(const CatalogSnapshot& catalog) {
-  return !catalog.objects_of_kind(ObjectKind::kRoutine, 1).empty();
-}
-
 Task<Status> analyze_and_run(CommandContext call) {
   SessionContext& session = call.session;
   const CachedStatement& statement = *call.statement;
@@ -109,8 +105,7 @@ Task<Status> analyze_and_run(CommandContext call) {
   std::exception_ptr ends_session;
   if (outcome.ok()) {
     Task<Status> work = row->run(call, &bound.body);
-    if (rules.evaluates && has_routines(*session.transaction.catalog))
-      work = on_fiber(std::move(work));
+    if (rules.evaluates) work = on_fiber(std::move(work));
     try {
       outcome = co_await work;
     } catch (const Refusal& refusal) {

@@ -63,16 +63,13 @@ Task<Result<StatementRef>> execute_target(SessionContext* session, const Execute
     co_return co_await current_to_run(session, prepared.get(), no_params, alone);
   auto args = co_await execute_arguments(session, prepared.get(), s);
   if (!args.ok()) co_return args.status();
-  const std::span<const Datum> no_row;
   for (const ExprPtr& e : *args) {
     Result<CompiledExpr> compiled =
         CompiledExpr::compile(*e, [](const Expr&) -> std::optional<Slot> { return std::nullopt; });
     if (!compiled.ok()) co_return compiled.status();
     if (session->transaction.catalog == nullptr && compiled->constant() == nullptr)
       CO_RETURN_IF_ERROR(co_await session->versions.need_catalog());
-    Datum v;
-    CO_RETURN_IF_ERROR(co_await session->runner.evaluate(&*compiled, no_row, &v));
-    params->push_back(v.own());
+    CO_ASSIGN_OR_RETURN(params->emplace_back(), compiled->value_for({}, &session->eval));
   }
   // An argument may have changed the schema, or waited while another session did.
   co_return co_await current_to_run(session, prepared.get(), *params, alone);

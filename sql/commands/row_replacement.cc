@@ -379,7 +379,6 @@ class RowReplacement {
 
   Task<Status> insert(RowSorter* additions) {
     CO_RETURN_IF_ERROR(co_await additions->finish());
-    const std::span<const Datum> no_row;
     NewRow row;
     for (SortedRowCursor added(*additions, width_);; added.step()) {
       CO_RETURN_IF_ERROR(co_await added.fill());
@@ -390,9 +389,7 @@ class RowReplacement {
       if (leaf.write.table->hidden_rowid) row.values.back() = Datum::null();
       for (const auto& column : leaf.defaults) {
         if (!added.row()[kVersionSlot].is_null()) break;
-        Datum& value = row.values[column.first];
-        CO_RETURN_IF_ERROR(co_await session_.runner.evaluate(&column.second, no_row, &value));
-        value = std::move(value).own();
+        CO_ASSIGN_OR_RETURN(row.values[column.first], column.second.value_for({}, &session_.eval));
       }
       note_sequence_values(leaf, row.values);
       CO_RETURN_IF_ERROR(co_await write_to(&leaf));

@@ -328,7 +328,6 @@ Task<Status> SubscriptionCommand::refresh_sequences() {
     CO_ASSIGN_OR_RETURN(const StatementRef query,
                         co_await session_.preparer.make_statement(parsed, no_types, false));
     CO_RETURN_IF_ERROR(co_await session_.block.need_txn());
-    session_.statement.awaited.clear();
     CO_RETURN_IF_ERROR(co_await session_.runner.run_to_end(query->plan, no_values));
     session_.block.end_statement();
   }

@@ -6,7 +6,6 @@
 #include "sql/catalog/database_catalog.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/context/change_recorder.h"
-#include "sql/exec/row_group.h"
 #include "sql/parse/logged_statement.h"
 #include "sql/system/text_search.h"
 #include "values/types/time/date_time.h"
@@ -34,13 +33,6 @@ void SessionContext::close() {
   portals.open.clear();
   renew(transaction, &node.catalog.table_locks());
   renew(statement);
-}
-
-Result<Datum> SessionContext::await(AwaitedCalls::Key key, AwaitedCalls::Work work) {
-  if (runner.row_group != nullptr && key.function != "nextval") runner.row_group->dissolve();
-  if (runtime::Fiber::inside() && routines->may_wait && !statement.awaited.is_recorded(key))
-    return runner.wait_in_place(key, std::move(work));
-  return statement.awaited.call(key, std::move(work));
 }
 
 // --- settings ---
@@ -196,7 +188,6 @@ DdlContext SessionContext::ddl_context() {
   };
   c.io = &eval.io;
   c.eval = &eval;
-  c.await_missing = [this] { return statement.awaited.finish(); };
   c.use_catalog = [this](CatalogPtr used) { transaction.visible = std::move(used); };
   c.lock_tables = [this](TableUses wanted) { return tables.lock(std::move(wanted)); };
   c.usage = &usage;

@@ -6,12 +6,15 @@
 //     table_locks.h         the locks on the tables of its statements
 //     preparer.h            from text to a plan
 //     plan_runner.h         from a plan to rows
+//     statement_run.h       when and how a statement runs again
 //     portals.h             plans that stop halfway
 //     statement_meter.h     what the statement has cost; tracer.h: where it has been
 //
 // One a session, on its reactor. It knows no protocol, no service and no statement without a plan.
 #pragma once
 
+#include "base/memory.h"
+#include "base/work_meter.h"
 #include "sql/context/catalog_versions.h"
 #include "sql/context/node_context.h"
 #include "sql/context/plan_runner.h"
@@ -23,6 +26,7 @@
 #include "sql/context/table_locks.h"
 #include "sql/context/tracer.h"
 #include "sql/context/transaction_block.h"
+#include "sql/exec/row_group.h"
 #include "sql/exec/write/change_sink.h"
 #include "sql/routine/runner.h"
 #include "sql/schema/schema_change.h"
@@ -70,10 +74,30 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   bool is_traced() const {
     return transaction.tracing != nullptr || settings.typed().trace_consensus;
   }
-  // The one way for a function to wait: the result of `work`, or an error that it passes on. On a
-  // fiber it waits here. Elsewhere the function is called again for the same row (awaited_calls.h),
-  // so it must do nothing before this that it can't repeat.
-  Result<Datum> await(AwaitedCalls::Key key, AwaitedCalls::Work work);
+  // Whether a function may wait here. It may not while a literal or a parameter is read.
+  bool may_wait() const { return runtime::Fiber::inside() && routines->may_wait; }
+  // The one way for a function to wait. Gives the Status or Result of `work`.
+  template <class T>
+  T await(runtime::Task<T> work) {
+    if (runner.row_group != nullptr) runner.row_group->dissolve();
+    return await_in_group(std::move(work));
+  }
+  // The same for a wait that tells the statement nothing about other sessions (sql/exec/row_group.h).
+  template <class T>
+  T await_in_group(runtime::Task<T> work) {
+    if (!may_wait()) return unimplemented("a function that waits in this place");
+    const AllocationLimit::Lifted lifted;  // of the calling expression
+    const TypeScope none(nullptr);
+    const Interruptible below(false);  // no exception may pass through txn/
+    ++eval.waits;
+    return runtime::Fiber::wait(std::move(work));
+  }
+
+  // The error of an attempt that must be planned again (sql/context/statement_run.h).
+  Status outdated_plan() {
+    statement.restart_reason = RestartReason::kChangedCatalog;
+    return concurrent_schema_change();
+  }
 
   // --- settings ---
   // Brings `eval` up to date with them.

@@ -70,7 +70,7 @@ class Participant {
 // Those of one transaction. Each call goes to all of them in turn, and stops at the first error.
 class Participants {
  public:
-  using Marks = SessionEffects::ParticipantMarks;  // by turn
+  using Marks = std::array<uint64_t, 10>;  // by turn
 
   bool empty() const { return joined_.empty(); }
   // Null: it has not joined.

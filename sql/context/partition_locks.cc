@@ -4,6 +4,7 @@
 #include "sql/context/changed_result.h"
 #include "sql/context/context.h"
 #include "sql/context/plan_choice.h"
+#include "sql/context/statement_run.h"
 #include "sql/plan/partition_tree.h"
 
 namespace quorate::sql {
@@ -62,50 +63,50 @@ Status lock_partition_late(SessionContext& session, const Plan& plan, const Part
   MARK("sql: a row goes to a partition that is locked or has changed");
   held.release_since(mark);
   session.statement.wanted_partitions = std::move(path);
+  session.statement.restart_reason = RestartReason::kFurtherPartition;
   return concurrent_schema_change().with_detail(
       fmt::format("A row needs partition \"{}\", which is locked or has changed.", name));
 }
 
-Task<Result<StatementRef>> plan_again(SessionContext* session, StatementRef old,
-                                      std::span<const Datum> params) {
+}  // namespace
+
+Task<Status> lock_reached_partitions(SessionContext* session, PlanRef plan,
+                                     std::span<const Datum> params, Restart restart) {
+  TableUses& wanted = session->statement.wanted_partitions;
+  if (session->tables.locks_on_demand(*plan)) {
+    TableUses uses = may_reach_partitions_late(*plan) && restart == Restart::kImpossible
+                         ? *plan->tables
+                         : scanned_partitions(*session, *plan, params);
+    for (const TableUse& use : wanted) add_planned_use(*plan, use.table, &uses);
+    CO_RETURN_IF_ERROR(co_await session->versions.need_catalog());
+    CO_ASSIGN_OR_RETURN(const bool again, co_await session->versions.use_tables(uses));
+    if (again || have_changed(*session, *plan, uses)) co_return session->outdated_plan();
+  }
+  wanted.clear();
+  co_return Status();
+}
+
+Task<Status> plan_for_partitions(SessionContext* session, StatementRef* statement,
+                                 std::span<const Datum> params) {
+  MARK("sql: a statement is planned again for a partition");
+  const StatementRef old = *statement;
   CO_ASSIGN_OR_RETURN(const StatementRef made,
                       co_await session->preparer.make_statement(old->parsed, old->params, false));
   const auto type_of = [](const PlanColumn& column) { return column.type; };
   if (!std::ranges::equal(old->plan->columns, made->plan->columns, {}, type_of, type_of))
     co_return changed_result();
-  co_return statement_for_values(*session, made, params);
+  *statement = statement_for_values(*session, made, params);
+  co_return Status();
 }
 
-}  // namespace
-
-Task<Result<bool>> lock_reached_partitions(SessionContext* session, PlanRef plan,
-                                           std::span<const Datum> params, Restart restart) {
-  if (!session->tables.locks_on_demand(*plan)) {
-    session->statement.wanted_partitions.clear();
-    co_return false;
-  }
-  TableUses uses = may_reach_partitions_late(*plan) && restart == Restart::kImpossible
-                       ? *plan->tables
-                       : scanned_partitions(*session, *plan, params);
-  for (const TableUse& use : session->statement.wanted_partitions)
-    add_planned_use(*plan, use.table, &uses);
-  CO_RETURN_IF_ERROR(co_await session->versions.need_catalog());
-  CO_ASSIGN_OR_RETURN(const bool again, co_await session->versions.use_tables(uses));
-  if (again || have_changed(*session, *plan, uses)) co_return true;
-  session->statement.wanted_partitions.clear();
-  co_return false;
-}
-
-Task<Result<StatementRef>> lock_partitions(SessionContext* session, StatementRef statement,
-                                           std::span<const Datum> params, Restart restart) {
-  for (int plans = 0; plans < kPlansForPartitionsMax; ++plans) {
-    CO_ASSIGN_OR_RETURN(const bool again, co_await lock_reached_partitions(session, statement->plan,
-                                                                           params, restart));
-    if (!again) co_return statement;
-    MARK("sql: a statement is planned again for a partition");
-    CO_ASSIGN_OR_RETURN(statement, co_await plan_again(session, statement, params));
-  }
-  co_return concurrent_schema_change();
+Task<Status> lock_partitions(SessionContext* session, StatementRef* statement,
+                             std::span<const Datum> params) {
+  const auto lock = [&] {
+    return lock_reached_partitions(session, (*statement)->plan, params, Restart::kImpossible);
+  };
+  const auto plan = [&] { return plan_for_partitions(session, statement, params); };
+  RepeatedSteps locking(*session, lock, plan);
+  co_return co_await locking.run();
 }
 
 void lock_partitions_on_demand(SessionContext* session, const PlanRef& plan, ExecContext* exec) {
@@ -113,31 +114,6 @@ void lock_partitions_on_demand(SessionContext* session, const PlanRef& plan, Exe
   exec->lock_partition = [session, plan](const PartitionTree& tree, uint32_t leaf) {
     return lock_partition_late(*session, *plan, tree, leaf);
   };
-}
-
-PartitionAttempt::PartitionAttempt(SessionContext& session)
-    : s_(session),
-      effects_(s_.runner.mark_effects()),
-      deferred_(s_.transaction.deferred.mark()),
-      warnings_(s_.statement.warnings.size()),
-      savepoint_(s_.transaction.txn->savepoint()) {}
-
-PartitionAttempt::~PartitionAttempt() {
-  if (s_.transaction.txn != nullptr) s_.transaction.txn->release(savepoint_);
-}
-
-bool PartitionAttempt::may_be_undone() const {
-  return !s_.statement.wanted_partitions.empty() && s_.runner.can_undo_effects(effects_);
-}
-
-bool PartitionAttempt::undo() {
-  if (!s_.transaction.txn->rollback_to(savepoint_).ok()) return false;
-  MARK("sql: a statement is undone to wait for a partition");
-  s_.runner.undo_effects(effects_);
-  s_.transaction.deferred.rollback_to(deferred_);
-  auto& warnings = s_.statement.warnings;
-  while (warnings.size() > warnings_) warnings.pop_back();
-  return true;
 }
 
 }  // namespace quorate::sql

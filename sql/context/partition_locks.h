@@ -9,7 +9,6 @@
 
 #include "runtime/task.h"
 #include "sql/exec/execution.h"
-#include "sql/exec/write/deferred_checks.h"
 #include "sql/plan/cached_statement.h"
 
 namespace quorate::sql {
@@ -25,35 +24,19 @@ inline bool may_reach_partitions_late(const Plan& plan) {
 }
 
 // Locks the partitions that the statement reads, and those that its last attempt has wanted. One that
-// writes and cannot restart locks all. True: it must be planned again.
-runtime::Task<Result<bool>> lock_reached_partitions(SessionContext* session, PlanRef plan,
-                                                    std::span<const Datum> params, Restart restart);
-// The same until the plan holds. Gives the statement to run.
-runtime::Task<Result<StatementRef>> lock_partitions(SessionContext* session, StatementRef statement,
-                                                    std::span<const Datum> params, Restart restart);
+// writes and cannot restart locks all. Fails with RestartReason::kChangedCatalog if it must be planned
+// again.
+runtime::Task<Status> lock_reached_partitions(SessionContext* session, PlanRef plan,
+                                              std::span<const Datum> params, Restart restart);
+// Replaces the statement after such a failure.
+runtime::Task<Status> plan_for_partitions(SessionContext* session, StatementRef* statement,
+                                          std::span<const Datum> params);
+// Does both until the plan holds. For a statement that cannot restart.
+runtime::Task<Status> lock_partitions(SessionContext* session, StatementRef* statement,
+                                      std::span<const Datum> params);
 
-// For an execution of a plan that lock_partitions() has given. If it cannot lock a partition, it fails
-// with 40001 and leaves StatementState::wanted_partitions.
+// For an execution of a plan whose partitions were locked so. If it cannot lock another, it fails with
+// RestartReason::kFurtherPartition and leaves StatementState::wanted_partitions.
 void lock_partitions_on_demand(SessionContext* session, const PlanRef& plan, ExecContext* exec);
-
-// A savepoint around such an execution. The session must have a transaction.
-class PartitionAttempt {
- public:
-  explicit PartitionAttempt(SessionContext& session);
-  ~PartitionAttempt();
-  PartitionAttempt(const PartitionAttempt&) = delete;
-
-  // After a failure: whether a partition was the reason, and nothing was done that must stay.
-  bool may_be_undone() const;
-  // False: the failure stands.
-  bool undo();
-
- private:
-  SessionContext& s_;
-  const SessionEffects::Mark effects_;
-  const DeferredChecks::Mark deferred_;
-  const size_t warnings_;
-  const uint64_t savepoint_;
-};
 
 }  // namespace quorate::sql

@@ -1,5 +1,4 @@
-// Executes a session's plans. It starts every plan, sends the rows to the client's ResultSink,
-// commits implicit transactions, and retries after conflicts.
+// Executes a session's plans. Every plan starts here, and gets what the session lends it.
 #pragma once
 
 #include "sql/context/guess_pace.h"
@@ -61,52 +60,31 @@ class PlanRunner final : public SessionEffects {
                                              ReadOnly read_only = ReadOnly::kChecked);
   // Fills in an ExecContext for code that uses parts of the executor without a plan.
   void fill_exec(ExecContext* exec, std::span<const Datum> params);
-  // Evaluates an expression that is not part of a plan.
-  runtime::Task<Status> evaluate(const CompiledExpr* expr, std::span<const Datum> row, Datum* out);
-  // Does the work that a function has asked to wait for.
-  runtime::Task<Status> await_missing();
-  // SessionContext::await() on a fiber.
-  Result<Datum> wait_in_place(AwaitedCalls::Key key, AwaitedCalls::Work work);
   // Checks the given deferred constraints, or all of them if the list is empty.
   runtime::Task<Status> run_deferred_checks(std::vector<Oid> constraints);
-  bool may_retry(const Status& failure, int attempt) const;
   RowGroup* row_group = nullptr;  // the rows that are being evaluated together, if any
 
-  // --- SessionEffects: what is undone in the session when an execution starts over ---
-  Mark mark_effects() const override;
-  bool can_undo_effects(const Mark& mark) const override;
-  void undo_effects(const Mark& mark) override;
+  // --- SessionEffects ---
+  void note_restart(RestartReason reason) override;
   void note_row_moved(BytesView old_key) override;
   void note_loaded_row(const TablePtr& table, BytesView key, BytesView value) override;
 
   StraightRun* straight = nullptr;  // set by the session
   RowBatch batch;                   // of the statement that runs to its end; kept for its memory
-
- private:
-  // Where the row of a write may come from, besides the leaseholder's storage.
-  enum class Guess : uint8_t { kNone, kProposal, kProposalOrReplica };
-  // `rows_mark` gets the sink's mark between the RowDescription and the first row.
-  runtime::Task<Status> run_plan_once(const Invocation* r, PlanReader* reader, Guess guess,
-                                      uint64_t* rows, uint64_t* rows_mark);
-  // The same with the partitions that it reaches. It runs again if it has to wait for one.
-  runtime::Task<Status> run_on_partitions(Invocation* r, PlanReader* reader, int attempt,
-                                          uint64_t* rows, uint64_t* rows_mark);
-  Guess allowed_guess(const Invocation& r);
-  Status judge_guess(Guess guess, Status outcome, bool from_commit);
-  bool may_end_uncertainty(const Invocation& r) const;
-  bool holds_output(const ResultSink& sink);
-  runtime::Task<Status> start_over(Status failure, int attempt, Invocation* r);
-  runtime::Task<Status> run_deferred_triggers(const std::vector<Oid>* constraints);
-
-  SessionContext& s_;
   // The scans of an autocommit statement, including those of the functions and procedures that it
   // calls.
   struct OwnScans {
     ScanLocks locks;
     bool counted = false, writes = false;
     std::optional<uint64_t> output_from;  // the sink's mark, while none of the output has left
-  } scans_;
-  GuessPace guess_pace_;
+  } scans;
+  GuessPace guess_pace;
+
+ private:
+  bool holds_output(const ResultSink& sink);
+  runtime::Task<Status> run_deferred_triggers(const std::vector<Oid>* constraints);
+
+  SessionContext& s_;
   TemporaryUse temporary_use_;  // by all statements and portals
 };
 

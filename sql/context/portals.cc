@@ -79,9 +79,7 @@ Task<Status> Portals::execute_some(Portal* portal, uint64_t rows_max, ResultSink
 
 Task<Status> Portals::run_some(Portal* portal, uint64_t rows_max, ResultSink* sink) {
   if (!portal->started) {
-    CO_ASSIGN_OR_RETURN(
-        portal->statement,
-        co_await lock_partitions(&s_, portal->statement, portal->params, Restart::kImpossible));
+    CO_RETURN_IF_ERROR(co_await lock_partitions(&s_, &portal->statement, portal->params));
     lock_partitions_on_demand(&s_, portal->statement->plan, &portal->exec);
   }
   const CachedStatement& statement = *portal->statement;

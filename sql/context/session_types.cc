@@ -76,10 +76,7 @@ Status SessionTypes::check(Oid domain, const Datum& v) const {
   frame.context->session = s_.eval.session;
   for (const auto& [constraint, condition] : rules->checks) {
     Datum holds;
-    if (!condition.eval(frame, &holds))
-      return frame.error.code() == StatusCode::kUnavailable
-                 ? unimplemented("a function that waits in a domain constraint")
-                 : frame.error;
+    if (!condition.eval(frame, &holds)) return frame.error;
     if (holds.is_null() || holds.as_bool()) continue;
     return violation("value for domain " + name(domain) + " violates check constraint \"" +
                          constraint + "\"",

@@ -18,7 +18,6 @@
 #include "sql/catalog/catalog_writer.h"
 #include "sql/catalog/locks/transaction_locks.h"
 #include "sql/catalog/snapshot_catalog.h"
-#include "sql/context/awaited_calls.h"
 #include "sql/context/participant.h"
 #include "sql/context/unseen_changes.h"
 #include "sql/context/vacated_keys.h"
@@ -175,7 +174,7 @@ struct StatementState {
   std::vector<Oid> hidden_indexes_of;
   TableUses wanted_partitions;  // it could not have them without a wait or a new plan
   bool catalog_fixed = false;   // it goes by definitions of its snapshot's time, without locks
-  AwaitedCalls awaited;
+  RestartReason restart_reason = RestartReason::kConflict;  // of the attempt that has just failed
   // Counts effects that a rollback cannot undo, such as taking a session-level advisory lock. After
   // such an effect, the statement is not retried.
   uint64_t irreversible_calls = 0;

@@ -103,6 +103,10 @@ void StatementMeter::end_measuring(const Status& outcome) {
 void StatementMeter::measured_in_place(const CachedStatement& statement, uint64_t rows) {
   key_ = {0, s_.roles.current(), s_.state.database};
   cost.rows = rows;
+  if (statement.plan != nullptr && !statement.plan->read_only) {
+    key_ = s_.node.statements.row(statement, key_.role, key_.database).key;
+    s_.node.statements.add_writer(s_.transaction.txn->id(), s_.state.about.pid, cost.began, key_);
+  }
   record_statement(&statement, Status());
 }
 

@@ -80,7 +80,6 @@ Task<Status> TransactionBlock::need_txn() {
 }
 
 void TransactionBlock::begin_statement() {
-  s_.eval.journal.suspended = nullptr;
   s_.statement.seen_activity.reset();
   ++t_.begun;
   if (t_.modes.stale) t_.txn->move_as_of(*t_.modes.as_of);

@@ -9,6 +9,7 @@
 #include "sql/eval/array_access.h"
 #include "sql/eval/expr_node.h"
 #include "sql/eval/stable_parts.h"
+#include "values/functions/json/json_search.h"
 #include "values/functions/large_call.h"
 #include "values/functions/system/verify_function.h"
 #include "values/types/array.h"
@@ -18,6 +19,12 @@
 #include "values/types/text/collation.h"
 
 namespace quorate::sql {
+
+// The results of volatile calls of which an expression has several copies, as CASE random() WHEN ...
+// has. The copies have the same Node::shared.
+struct SharedCalls {
+  absl::InlinedVector<std::pair<uint32_t, Datum>, 2> results;
+};
 
 namespace {
 
@@ -47,29 +54,27 @@ bool run_root(const Node& n, const Frame& f, Datum* out) try {
   return fail(f, refusal.status());
 }
 
-// A value that outlives the expression is given without a copy of its bytes.
-void give(const Datum& v, Datum* out) { *out = v.holds_bytes() ? Datum::view(v.as_bytes()) : v; }
-
+// A plan's constants are given as views, so that no statement changes their counts or opens them.
 bool eval_const(const Node& n, const Frame&, Datum* out) {
-  give(n.value, out);
+  *out = n.value.holds_bytes() ? Datum::view(n.value.as_bytes()) : n.value;
   return true;
 }
 
 bool eval_param(const Node& n, const Frame& f, Datum* out) {
   if (n.slot.index >= f.params.size()) return fail(f, internal_error("a parameter has no value"));
-  give(f.params[n.slot.index], out);
+  *out = f.params[n.slot.index];
   return true;
 }
 
 bool eval_slot0(const Node& n, const Frame& f, Datum* out) {
-  give(f.row[n.slot.index], out);
+  *out = f.row[n.slot.index];
   return true;
 }
 
 bool eval_slot(const Node& n, const Frame& f, Datum* out) {
   const Frame* level = &f;
   for (uint32_t i = 0; i < n.slot.level; ++i) level = level->outer;
-  give(level->row[n.slot.index], out);
+  *out = level->row[n.slot.index];
   return true;
 }
 
@@ -110,7 +115,8 @@ bool call(const Node& n, const Frame& f, std::span<const Datum> args, Datum* out
   }
   f.context->collation = n.collation;
   size_t bytes = 0;
-  for (const Datum& arg : args) bytes += size_of(arg);
+  // Whoever reads all of an opened value counts that work, and most calls read a small part.
+  for (const Datum& arg : args) bytes += arg.opened() == nullptr ? size_of(arg) : 0;
   count_work(kCallWork + bytes);
   Result<Datum> r = bytes < kLargeCallBytes || n.kind != ExprKind::kCall || has_effect(*n.function)
                         ? n.function->fn(*f.context, args)
@@ -126,41 +132,34 @@ bool call_once(const Node& n, const Frame& f, std::span<const Datum> args, Datum
     if (n.function->name == kStoredRoutinePrefix) return call(n, f, args, out);
     return fail(f, failed_precondition("this call is not rehearsed"));
   }
-  CallJournal& journal = f.context->journal;
-  for (size_t i = 0; n.shared != 0 && i < journal.replayed; ++i) {
-    if (journal.results[i].shared != n.shared) continue;
-    *out = journal.results[i].value;
+  if (n.shared == 0) return call(n, f, args, out);
+  for (const auto& [number, value] : f.shared_calls->results) {
+    if (number != n.shared) continue;
+    *out = value;
     return true;
   }
-  if (journal.replayed == journal.results.size()) {
-    if (!call(n, f, args, out)) return false;
-    journal.results.push_back({out->own(), n.shared});
-    if (journal.suspended != nullptr) f.context->session->settled();
-  }
-  *out = journal.results[journal.replayed++].value;
+  if (!call(n, f, args, out)) return false;
+  f.shared_calls->results.emplace_back(n.shared, out->own());
   return true;
 }
 
-// The root of an expression that may wait.
-bool eval_resumable(const Node& n, const Frame& f, Datum* out) {
-  CallJournal& journal = f.context->journal;
-  if (journal.suspended != &n) journal.results.clear();
-  journal.replayed = 0;
-  const bool done = run(*n.args[0], f, out);
-  journal.suspended = !done && f.error.code() == StatusCode::kUnavailable ? &n : nullptr;
-  return done;
+// The root of an expression that has shared calls.
+bool eval_sharing_calls(const Node& n, const Frame& f, Datum* out) {
+  SharedCalls calls;
+  f.shared_calls = &calls;
+  return run(*n.args[0], f, out);
 }
 
 // A call's result may be a view of an argument that stands in this function's array, short bytes
 // inline: views point to what outlives the array, because arguments themselves are views or
 // counted.
-template <auto kCall>
+template <auto kCall, size_t kInline = kArgsInline>
 bool eval_call(const Node& n, const Frame& f, Datum* out) {
   const size_t count = n.args.size();
-  Datum small[kArgsInline];
+  Datum small[kInline];
   std::vector<Datum> large;
   Datum* values = small;
-  if (count > kArgsInline) {
+  if (kInline == kArgsInline && count > kArgsInline) {
     large.resize(count);
     values = large.data();
   }
@@ -480,6 +479,36 @@ bool eval_subscript(const Node& n, const Frame& f, Datum* out) {
   return true;
 }
 
+// `doc -> 'a' -> 1 ->> 'b'` as one search, which copies none of the parts on its way. The node is the
+// last step, and its first argument the step before.
+bool find_in_jsonb(const Node& n, const Frame& f, Datum* document,
+                   std::optional<JsonbReader>* reader, BytesView* found) {
+  const Node& before = *n.args[0];
+  if (before.function != nullptr && is_jsonb_step(*before.function) && before.args.size() == 2) {
+    check_stack();
+    if (!find_in_jsonb(before, f, document, reader, found)) return false;
+  } else {
+    if (!run(before, f, document)) return false;
+    if (!document->is_null()) *found = reader->emplace(*document).text();
+  }
+  Datum key;
+  if (!run(*n.args[1], f, &key)) return false;
+  count_work(kCallWork);
+  *found = found->empty() || key.is_null() ? BytesView() : jsonb_step(**reader, *found, key);
+  return true;
+}
+
+bool eval_jsonb_steps(const Node& n, const Frame& f, Datum* out) {
+  Datum document;
+  std::optional<JsonbReader> reader;
+  BytesView found;
+  if (!find_in_jsonb(n, f, &document, &reader, &found)) return false;
+  Result<Datum> value = json_result(found, n.type.oid == oid::kText);
+  if (!value.ok()) return fail(f, value.status());
+  *out = std::move(*value);
+  return true;
+}
+
 bool eval_cast(const Node& n, const Frame& f, Datum* out) {
   Datum v;
   if (!run(*n.args[0], f, &v)) return false;
@@ -521,7 +550,7 @@ struct Compiler {
   uint64_t slots_read = 0;
   bool volatile_routine = false, has_subquery = false;
   bool volatile_call = false, stable_routine = false, keeps_its_turn = false;
-  uint32_t seldom_waiting_calls = 0;
+  bool shares_calls = false;
   size_t depth = 0;
 
   std::unique_ptr<Node> compile(const Expr& e);
@@ -579,10 +608,11 @@ bool Compiler::choose_call(const Expr& e, Node& n) {
                   unimplemented(e.function == nullptr ? "this expression"
                                                       : std::string(e.function->name) + "() here"));
   }
-  n.run = eval_call<call>;
+  n.run = n.args.size() <= 2 ? &eval_call<call, 2> : &eval_call<call>;
   if (has_effect(*e.function)) {
     n.run = eval_call<call_once>;
     n.shared = e.index;
+    shares_calls |= n.shared != 0;
     const bool is_routine = e.function->name == kStoredRoutinePrefix;
     volatile_call |= e.function->volatility == Volatility::kVolatile;
     volatile_routine |= is_routine && e.function->volatility == Volatility::kVolatile;
@@ -590,6 +620,7 @@ bool Compiler::choose_call(const Expr& e, Node& n) {
     keeps_its_turn |= e.function->name == "set_config";
     effects = true;
   }
+  if (is_jsonb_step(*e.function)) n.run = eval_jsonb_steps;
   const bool comparison = e.op != nullptr && e.op->comparison >= ComparisonKind::kEqual &&
                           e.op->comparison <= ComparisonKind::kGreaterEqual && e.args.size() == 2;
   if (comparison) {
@@ -623,10 +654,7 @@ bool Compiler::choose(const Expr& e, Node& n) {
   n.negated = e.negated;
   compiled_so_far().routine_calls +=
       e.kind == ExprKind::kConst && e.index != 0;  // see called_routine()
-  if (e.function != nullptr) {
-    compiled_so_far().add(*e.function);
-    seldom_waiting_calls += e.function->waits_seldom;
-  }
+  if (e.function != nullptr) compiled_so_far().add(*e.function);
   compiled_so_far().user_type_values += is_user_type(e.type.oid);
   n.fields = e.fields;
   n.whole_value = e.whole_value;
@@ -785,15 +813,14 @@ Result<CompiledExpr> CompiledExpr::compile(const Expr& e, const SlotFinder& find
   out.calls_volatile_ = compiler.volatile_call;
   out.calls_stable_routine_ = compiler.stable_routine;
   out.keeps_its_turn_ = compiler.keeps_its_turn;
-  if (compiler.effects) {
-    auto resumable = std::make_unique<Node>();
-    resumable->run = eval_resumable;
-    resumable->type = root->type;
-    resumable->args.push_back(std::move(root));
-    root = std::move(resumable);
-    out.may_wait_ = true;
-    out.seldom_waiting_calls_ = compiler.seldom_waiting_calls;
-    out.needs_single_rows_ = compiler.volatile_routine;
+  out.has_effects_ = compiler.effects;
+  out.needs_single_rows_ = compiler.volatile_routine;
+  if (compiler.shares_calls) {
+    auto sharing = std::make_unique<Node>();
+    sharing->run = eval_sharing_calls;
+    sharing->type = root->type;
+    sharing->args.push_back(std::move(root));
+    root = std::move(sharing);
   }
   out.root_ = std::shared_ptr<const Node>(std::move(root));
   return out;
@@ -802,6 +829,15 @@ Result<CompiledExpr> CompiledExpr::compile(const Expr& e, const SlotFinder& find
 Type CompiledExpr::type() const { return root_->type; }
 bool CompiledExpr::eval(const Frame& frame, Datum* out) const {
   return run_root(*root_, frame, out);
+}
+
+Result<Datum> CompiledExpr::value_for(std::span<const Datum> row, EvalContext* context) const {
+  Frame frame;
+  frame.row = row;
+  frame.context = context;
+  Datum value;
+  if (!eval(frame, &value)) return frame.error;
+  return std::move(value).own();
 }
 
 bool CompiledExpr::holds(const Frame& frame) const {

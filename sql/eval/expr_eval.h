@@ -38,12 +38,12 @@ class CompiledExpr {
   bool valid() const { return root_ != nullptr; }
   Type type() const;
   bool eval(const Frame& frame, Datum* out) const;
+  // The value over one row, for an expression outside a plan. It is no view.
+  Result<Datum> value_for(std::span<const Datum> row, EvalContext* context) const;
   // For conditions: true only where the value is true. False with frame.error set on an error.
   bool holds(const Frame& frame) const;
-  // Whether eval() may fail with kUnavailable, to be repeated after a wait: nextval() and its like.
-  bool may_wait() const { return may_wait_; }
-  // How many of its calls are FunctionInfo::waits_seldom.
-  uint32_t seldom_waiting_calls() const { return seldom_waiting_calls_; }
+  // Whether it calls a volatile function or a routine, and so must be evaluated only once for a row.
+  bool has_effects() const { return has_effects_; }
   // Whether it calls a volatile routine, which must see what the statement did for earlier rows.
   bool needs_single_rows() const { return needs_single_rows_; }
   bool has_subquery() const { return has_subquery_; }
@@ -67,8 +67,7 @@ class CompiledExpr {
  private:
   std::shared_ptr<const Node> root_;
   uint64_t slots_read_ = 0;  // modulo 64
-  uint32_t seldom_waiting_calls_ = 0;
-  bool may_wait_ = false;
+  bool has_effects_ = false;
   bool needs_single_rows_ = false;
   bool has_subquery_ = false;
   bool calls_volatile_ = false, calls_stable_routine_ = false, keeps_its_turn_ = false;

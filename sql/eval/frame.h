@@ -9,6 +9,7 @@
 namespace quorate::sql {
 
 struct Frame;
+struct SharedCalls;  // sql/eval/expr_eval.cc
 class StableValues;  // sql/eval/stable_values.h
 
 // Runs the sub-queries of one execution of a plan (sql/exec/subquery_runner.h).
@@ -30,7 +31,8 @@ struct Frame {
   std::span<const Datum> params;  // $1...
   Subqueries* subqueries = nullptr;
   EvalContext* context = nullptr;
-  StableValues* stable_values = nullptr;  // null: every part is computed each time
+  StableValues* stable_values = nullptr;        // null: every part is computed each time
+  mutable SharedCalls* shared_calls = nullptr;  // of the expression that is being evaluated
   // The first error of an evaluation that gave false.
   mutable Status error;
 };

@@ -42,7 +42,7 @@ inline void count_insert(ExecContext& context, const TablePtr& table, BytesView 
                          BytesView value) {
   constexpr uint64_t kRowsBeforeLoad = 32;
   count_write(context, *table, Use::kInserted);
-  if (++context.rows_inserted > kRowsBeforeLoad && context.effects != nullptr)
+  if (++context.attempt.rows_inserted > kRowsBeforeLoad && context.effects != nullptr)
     context.effects->note_loaded_row(table, key, value);
 }
 

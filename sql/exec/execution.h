@@ -4,17 +4,13 @@
 // reads and writes goes through one transaction; it holds no lock on anything else. Sorts, hash
 // tables and kept rows are counted (sql/exec/spill/statement_memory.h); what outgrows its share goes to
 // temporary files.
-//
-// At READ COMMITTED an execution starts over by itself, at a new snapshot and with the locks that it
-// has, if it misses a row that may have moved or meets a conflict. It can while no row has left it
-// for good; after that the error is 40001.
 #pragma once
 
-#include <array>
 #include <map>
 #include <memory>
 
 #include "runtime/cancel.h"
+#include "sql/exec/restart_reason.h"
 #include "sql/exec/spill/statement_memory.h"
 #include "sql/plan/plan.h"
 #include "txn/transaction.h"
@@ -40,7 +36,7 @@ class RowBatch {
     return rows_ >= kRows || (rows_ > 0 && value_bytes() >= limits::kBatchBytesMax);
   }
   size_t value_bytes() const {
-    for (; measured_ < values_.size(); ++measured_) value_bytes_ += bytes_of(values_[measured_]);
+    for (; measured_ < values_.size(); ++measured_) value_bytes_ += values_[measured_].byte_size();
     return value_bytes_;
   }
   std::span<const Datum> row(size_t i) const { return {values_.data() + i * width_, width_}; }
@@ -50,7 +46,7 @@ class RowBatch {
   size_t piece_end(size_t begin) const {
     size_t bytes = 0, end = begin;
     for (; end < rows_ && (end == begin || bytes < limits::kBatchBytesMax); ++end) {
-      for (const Datum& d : row(end)) bytes += bytes_of(d);
+      for (const Datum& d : row(end)) bytes += d.byte_size();
     }
     return end;
   }
@@ -84,7 +80,6 @@ class RowBatch {
  private:
   // Added for each pin, so that a limit on the bytes is one on their number too.
   static constexpr size_t kPinBytes = 4096;
-  static size_t bytes_of(const Datum& d) { return d.holds_bytes() ? d.as_bytes().size() : 0; }
   void drop_pins() {
     pins_.clear();
     pinned_bytes_ = 0;
@@ -121,21 +116,12 @@ struct NodeCounters {
   std::vector<NodeId> leaseholders;  // sorted
 };
 
-// What a statement changes in its session, besides rows and deferred checks.
+// What an execution tells its session.
 class SessionEffects {
  public:
-  using ParticipantMarks = std::array<uint64_t, 10>;
-  struct Mark {
-    size_t settings = 0;
-    ParticipantMarks participants = {};
-    // These can't be undone.
-    uint64_t irreversible_calls = 0;
-    size_t schema_changes = 0, cursors = 0;
-  };
   virtual ~SessionEffects() = default;
-  virtual Mark mark_effects() const = 0;
-  virtual bool can_undo_effects(const Mark& mark) const = 0;
-  virtual void undo_effects(const Mark& mark) = 0;
+  // The reason for the kAborted that it is about to give.
+  virtual void note_restart(RestartReason reason) = 0;
   virtual void note_row_moved(BytesView old_key) = 0;
   // Shows the primary entry of each new row of a statement that inserts many.
   virtual void note_loaded_row(const TablePtr& table, BytesView key, BytesView value) = 0;
@@ -153,24 +139,19 @@ struct ScanLocks {
   void start_over() { wanted |= std::exchange(rows_scanned, 0) > kLongRows; }
 };
 
-// Each further plan of a statement is caused by another schema change or another locked partition.
-inline constexpr int kPlansForPartitionsMax = 1000;
-
-struct ExecContext {
+// What the connection lends to its statements.
+struct SessionResources {
   txn::Transaction* txn = nullptr;
+  bool read_only = false;  // the transaction is
   EvalContext* eval = nullptr;
   runtime::Executor* executor = nullptr;
-  std::span<const Datum> params;
   runtime::CancelToken cancel;
   SystemTableContext system;
   SnapshotCatalog* snapshot_catalog = nullptr;  // if set, system tables show this one
-  txn::Client* client = nullptr;  // its clock, which never repeats, gives hidden row ids
-  // Awaits what an expression found missing (a sequence's next values): see SessionFunctions.
-  std::function<runtime::Task<Status>()> await_missing;
+  txn::Client* client = nullptr;   // its clock, which never repeats, gives hidden row ids
   RowGroup** row_group = nullptr;  // where the session looks for one (sql/exec/row_group.h)
-  StatementMemory memory;
   // What an operator may hold before it goes on in temporary files (work_mem; for hash tables with
-  // hash_mem_multiplier). Without files it holds what the memory above allows.
+  // hash_mem_multiplier). Without files it holds what the statement's memory allows.
   size_t sort_share = SIZE_MAX, hash_share = SIZE_MAX;
   TemporaryFiles* files = nullptr;
   TemporaryUse* temporary_use = nullptr;
@@ -178,41 +159,47 @@ struct ExecContext {
   DeferredChecks* deferred = nullptr;  // of the transaction; null: nothing is deferred
   ChangeSink* changes = nullptr;       // null: nothing is recorded
   Routines* routines = nullptr;
-  bool calls_routines = false;            // as the plan says
+  StraightRun* straight = nullptr;    // null: operators do everything
+  SessionEffects* effects = nullptr;  // null: there is no session
+  bool skips_damaged_rows = false;
+};
+
+// What belongs to one attempt of a statement. Starting over destroys it.
+struct Attempt {
   uint64_t effects_met = 0;               // see Operator::effects()
   uint64_t rows_scanned = 0;              // and keys that were looked up
   uint64_t rows_written = 0;              // by the statement itself (WriteNode::counted)
+  uint64_t rows_inserted = 0;             // into any table
   Subqueries* subqueries = nullptr;       // the Execution's, where its plan has any
   WithState* with = nullptr;              // the Execution's, where its plan has shared WITH queries
   StableValues* stable_values = nullptr;  // the Execution's, where its plan may keep them
-  uint64_t rows_inserted = 0;             // into any table
-  std::map<const PlanNode*, NodeCounters> counters;
-  bool skips_damaged_rows = false;
-  bool instrument = false;  // EXPLAIN ANALYZE
-  bool read_only = false;   // the transaction is
-
-  StraightRun* straight = nullptr;  // the session's; null: operators do everything
-  bool follows = false;             // it may: see txn::ReadOptions::follows
   // The values of volatile defaults that the straight path drew before it declined, last first.
   std::vector<Datum> drawn_defaults;
+  SkipLockedReads* skip_locked = nullptr;  // of the innermost kLockRows whose input is running
+  Foresight* foresight = nullptr;          // the innermost one
+  std::shared_ptr<LookAhead> look_ahead;   // made when a read first needs another node
+  std::map<const PlanNode*, NodeCounters> counters;  // under EXPLAIN ANALYZE, as the next one
+  NodeCounters* running_node = nullptr;
+};
 
-  SessionEffects* effects = nullptr;  // null: the statement is never run again
+// What belongs to a statement.
+struct ExecContext : SessionResources {
+  std::span<const Datum> params;
+  StatementMemory memory;
+  bool calls_routines = false;  // as the plan says
+  bool instrument = false;      // EXPLAIN ANALYZE
+  bool follows = false;         // the straight path may: see txn::ReadOptions::follows
   // Takes back the rows and notices that were given so far. False or empty: they have left.
   std::function<bool()> take_back_output;
   // Asks the next call of Execution::next() for Transaction::end_uncertainty(), if that gives rows.
   bool ends_uncertainty = false;
   ScanLocks* scan_locks = nullptr;
-  SkipLockedReads* skip_locked = nullptr;  // of the innermost kLockRows whose input is running
   // Set if the statement holds only its plan's named tables, and the partitions that its scans have
   // at their start. It must be called before a row goes to a leaf or looks for its parent there.
   std::function<Status(const PartitionTree&, uint32_t leaf)> lock_partition;
-  int attempt = 0;         // how often the statement has started over
-  bool run_again = false;  // see run_statement_again()
+  LookAhead* rehearsal_of = nullptr;  // null: this is the statement's real execution
 
-  Foresight* foresight = nullptr;         // the innermost one
-  std::shared_ptr<LookAhead> look_ahead;  // made when a read first needs another node
-  LookAhead* rehearsal_of = nullptr;      // null: this is the statement's real execution
-  NodeCounters* running_node = nullptr;   // under EXPLAIN ANALYZE
+  Attempt attempt;
 };
 
 // 25006 if the plan writes or locks rows and the transaction is read-only. No execution runs such
@@ -224,7 +211,7 @@ bool locks_as_fetched(const Plan& plan, bool limited);
 // Whether a query may read from a further node after it has given its first rows. A single scan
 // observes all its nodes first, and a sort has read everything by then.
 bool may_meet_nodes_late(const Plan& plan);
-// The error by which an operator makes its statement start over.
+// The error of an operator that has missed a row: RestartReason::kMovedRow.
 Status run_statement_again(ExecContext& context);
 
 class Execution {

@@ -32,13 +32,14 @@ constexpr uint64_t kWindowLeast = 16;
 
 // Whether a read that must wait can take others along.
 bool may_look_ahead(const ExecContext& context, const txn::ReadOptions& options) {
-  return context.foresight != nullptr && options.lock == range::LockMode::kNone &&
+  return context.attempt.foresight != nullptr && options.lock == range::LockMode::kNone &&
          context.executor != nullptr && !context.skips_damaged_rows;
 }
 
 LookAhead& look_ahead_of(ExecContext* context) {
-  if (context->look_ahead == nullptr) context->look_ahead = std::make_shared<LookAhead>(*context);
-  return *context->look_ahead;
+  if (context->attempt.look_ahead == nullptr)
+    context->attempt.look_ahead = std::make_shared<LookAhead>(*context);
+  return *context->attempt.look_ahead;
 }
 
 Task<Status> look_ahead_from(ExecContext* context) { return look_ahead_of(context).look(); }
@@ -135,7 +136,7 @@ Task<Status> rehearse_for_row(ExecContext* rehearsal, const PlanNode* plan, Fram
 // --- RehearsedRow ---
 
 RehearsedRow::RehearsedRow(ExecContext* rehearsal, const Frame& row)
-    : runner_(static_cast<SubqueryRunner*>(rehearsal->subqueries)), frame_(row) {
+    : runner_(static_cast<SubqueryRunner*>(rehearsal->attempt.subqueries)), frame_(row) {
   frame_.subqueries = this;
   frame_.stable_values = nullptr;  // they must not keep a value that rests on a guess
 }
@@ -157,7 +158,7 @@ Datum RehearsedRow::value_of(const CompiledExpr& e) {
 }
 
 void RehearsedRow::compute(const CompiledExpr& e) {
-  if (e.has_subquery() || e.may_wait()) value_of(e);
+  if (e.has_subquery() || e.has_effects()) value_of(e);
 }
 
 void RehearsedRow::test(std::span<const CompiledExpr> conditions) {
@@ -177,9 +178,9 @@ LookAhead::LookAhead(ExecContext& context)
       depth_(context.rehearsal_of != nullptr ? context.rehearsal_of->depth_ + 1 : 0) {
   rehearsal_.rehearsal_of = this;
   rehearsal_.memory.restrict_to(kRehearsalBytesMax);
-  if (context.subqueries == nullptr) return;
-  subqueries_ = static_cast<SubqueryRunner*>(context.subqueries)->for_rehearsal(rehearsal_);
-  rehearsal_.subqueries = subqueries_.get();
+  if (context.attempt.subqueries == nullptr) return;
+  subqueries_ = static_cast<SubqueryRunner*>(context.attempt.subqueries)->for_rehearsal(rehearsal_);
+  rehearsal_.attempt.subqueries = subqueries_.get();
 }
 
 LookAhead::~LookAhead() = default;
@@ -191,18 +192,17 @@ Task<void> LookAhead::rehearse(bool next_only) {
     co_return;
   lend_for_reading(context_, &rehearsal_);
   rehearsal_.params = context_.params;
-  rehearsal_.stable_values = context_.stable_values;
+  rehearsal_.attempt.stable_values = context_.attempt.stable_values;
   EvalContext& eval = *context_.eval;
   Routines* const routines = first_.context_.routines;
   ExecContext* const outer =
       routines != nullptr ? std::exchange(routines->rehearsal, &rehearsal_) : nullptr;
-  const absl::Cleanup restore = [&eval, routines, outer, journal = std::exchange(eval.journal, {}),
-                                 was = std::exchange(eval.rehearses, true)]() mutable {
-    eval.journal = std::move(journal);
+  const absl::Cleanup restore = [&eval, routines, outer,
+                                 was = std::exchange(eval.rehearses, true)] {
     eval.rehearses = was;
     if (routines != nullptr) routines->rehearsal = outer;
   };
-  for (Foresight* f = context_.foresight; f != nullptr && has_room(); f = f->outer_)
+  for (Foresight* f = context_.attempt.foresight; f != nullptr && has_room(); f = f->outer_)
     co_await rehearse_items(f, next_only);
 }
 
@@ -216,7 +216,7 @@ Task<Status> LookAhead::look() {
 // Each round gets the later calls one read further. The calls are rehearsed from here, and not from
 // within the routine, because that may have another role and other settings.
 Task<Status> LookAhead::look_after_call(bool has_planned) {
-  for (Foresight* f = context_.foresight; has_planned && f != nullptr; f = f->outer_)
+  for (Foresight* f = context_.attempt.foresight; has_planned && f != nullptr; f = f->outer_)
     f->marks_.clear();
   for (uint8_t round = 0; round < kItemAttemptsMax; ++round) {
     const uint64_t before = postponed_;
@@ -271,7 +271,7 @@ Task<void> LookAhead::rehearse_items(Foresight* foresight, bool next_only) {
 
 Task<Status> LookAhead::rehearse_item(Foresight* foresight, size_t item) {
   MARK("sql: later work is rehearsed");
-  rehearsal_.rows_scanned = breaths_ = 0;
+  rehearsal_.attempt.rows_scanned = breaths_ = 0;
   Status outcome;
   try {
     Task<Status> work = foresight->rehearse_(&rehearsal_, item);
@@ -280,7 +280,7 @@ Task<Status> LookAhead::rehearse_item(Foresight* foresight, size_t item) {
     outcome = refusal.status();
   }
   if (!outcome.ok() && subqueries_ != nullptr) subqueries_->recover();
-  first_.work_ += kRowsPerItem + rehearsal_.rows_scanned;
+  first_.work_ += kRowsPerItem + rehearsal_.attempt.rows_scanned;
   co_return outcome;
 }
 
@@ -290,7 +290,7 @@ Status LookAhead::wait_for_real() {
 }
 
 Status LookAhead::may_go_on() {
-  if (rehearsal_.rows_scanned > kItemRowsMax) breaths_ = kItemBreathsMax;
+  if (rehearsal_.attempt.rows_scanned > kItemRowsMax) breaths_ = kItemBreathsMax;
   return ++breaths_ > kItemBreathsMax ? not_rehearsed() : Status();
 }
 

@@ -39,7 +39,7 @@ inline txn::Postpone postpone_in(const ExecContext& context) {
 Status not_rehearsed();
 // Whether the statement has met a read that needs another node.
 inline bool reads_remotely(const ExecContext& context) {
-  return context.look_ahead != nullptr || context.rehearsal_of != nullptr;
+  return context.attempt.look_ahead != nullptr || context.rehearsal_of != nullptr;
 }
 
 // After a routine has read from another node for `caller`'s present row: fetches what its later rows
@@ -69,12 +69,12 @@ class Foresight {
   class [[nodiscard]] Scope {
    public:
     Scope(ExecContext& context, Foresight* foresight)
-        : context_(context), outer_(context.foresight) {
+        : context_(context), outer_(context.attempt.foresight) {
       if (foresight == nullptr) return;
       foresight->outer_ = outer_;
-      context.foresight = foresight;
+      context.attempt.foresight = foresight;
     }
-    ~Scope() { context_.foresight = outer_; }
+    ~Scope() { context_.attempt.foresight = outer_; }
     Scope(const Scope&) = delete;
 
    private:

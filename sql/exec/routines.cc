@@ -12,24 +12,25 @@
 namespace quorate::sql {
 namespace {
 
+using runtime::Fiber;
+
 // A TypeScope that is open on the fiber is set aside with it.
-bool run_with_types(runtime::Fiber* fiber, const TypeCatalog** types) {
+bool step_with_types(Fiber* fiber, const TypeCatalog** types) {
   const TypeScope scope(*types);
-  const bool done = fiber->run();
+  const bool done = fiber->step();
   *types = TypeScope::current();
   return done;
 }
 
-// A task of its own, so that its awaiter can pause afterwards (runtime/pausable.h).
-runtime::Task<void> until_ready(runtime::Fiber* fiber) { co_await fiber->ready(); }
-
-runtime::Task<Status> on_new_fiber(runtime::Task<Status> task) {
-  Status result;
-  runtime::Fiber fiber([&result, &task] { result = runtime::Fiber::wait(std::move(task)); });
-  if (!fiber.valid()) co_return out_of_memory();
+runtime::Task<Status> wait_in_place(runtime::Task<Status> task) {
+  if (Fiber::running() != nullptr)
+    co_return Fiber::has_spare_stack() ? Fiber::wait(std::move(task)) : out_of_memory();
+  Fiber fiber;
+  runtime::Task<Status> on_stack = wait_in_place(std::move(task));
+  const Fiber::Run run(&fiber, &on_stack);
   const TypeCatalog* types = nullptr;
-  while (!run_with_types(&fiber, &types)) co_await until_ready(&fiber);
-  co_return result;
+  while (!step_with_types(&fiber, &types)) co_await fiber.ready();
+  co_return on_stack.await_resume();
 }
 
 void add_tables_written(const TableWrite& write, std::set<Oid>* out) {
@@ -50,8 +51,8 @@ void add_tables_used(const PlanNode& node, std::set<Oid>* out) {
 }  // namespace
 
 runtime::Task<Status> on_fiber(runtime::Task<Status> task) {
-  if (runtime::Fiber::inside()) return task;
-  return on_new_fiber(std::move(task));
+  if (Fiber::inside()) return task;
+  return wait_in_place(std::move(task));
 }
 
 bool Routines::uses_table(Oid table) const {

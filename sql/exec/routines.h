@@ -4,12 +4,14 @@
 // runs on a fiber (runtime/fiber.h), as does one with a sub-query or a function that waits.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include "runtime/fiber.h"
 #include "sql/exec/execution.h"
 
 namespace quorate::sql {
 
-// Runs the task on the present fiber, or else on a new one.
+// Runs the task within Fiber::wait(), on the present fiber or else on a new one.
 runtime::Task<Status> on_fiber(runtime::Task<Status> task);
 
 // Rows have the table's columns, dropped ones included; empty where the event has none.
@@ -33,7 +35,7 @@ class Routines : public RoutineCalls {
   virtual void end_key_action(Oid before) = 0;
   // Runs an owner's expressions for another role, as that owner. Their functions can leave nothing
   // in the session (SessionRoles::Restriction).
-  virtual Status restricted(Oid owner, const std::function<Status()>& work) = 0;
+  virtual Status restricted(Oid owner, absl::FunctionRef<Status()> work) = 0;
 
   size_t depth = 0;            // calls in progress
   size_t unchecked_depth = 0;  // see WithoutExecuteCheck

@@ -33,7 +33,7 @@ txn::ReadOptions free_key_options(const RowCodec& codec) {
 range::LockMode scan_lock_mode(const ExecContext& context, const ScanNode& node) {
   const ScanLocks* locks = context.scan_locks;
   if (locks == nullptr || !locks->wanted || is_attached(*node.table) ||
-      locks->rows_scanned > context.rows_written + ScanLocks::kUnwrittenRowsMax)
+      locks->rows_scanned > context.attempt.rows_written + ScanLocks::kUnwrittenRowsMax)
     return range::LockMode::kNone;
   MARK("sql: a long statement locks rows as it scans them");
   return node.with_version || locks->for_update ? range::LockMode::kNoKeyExclusive

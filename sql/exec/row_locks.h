@@ -17,7 +17,7 @@ txn::ReadOptions free_key_options(const RowCodec& codec);
 // See ScanLocks. Rows that are looked up by key count as scanned.
 range::LockMode scan_lock_mode(const ExecContext& context, const ScanNode& node);
 inline void count_scanned(ExecContext& context, uint64_t rows) {
-  context.rows_scanned += rows;
+  context.attempt.rows_scanned += rows;
   if (context.scan_locks != nullptr) context.scan_locks->rows_scanned += rows;
 }
 

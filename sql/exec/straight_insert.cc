@@ -19,21 +19,9 @@ StraightRun::Step StraightRun::make_rows() {
     for (const CompiledExpr& value : plan_->values[r])
       if (!evaluate(value, {}, given++)) return Step::kDeclined;
   }
-  next_row_ = next_column_ = 0;
-  return fill_rows();
-}
-
-StraightRun::Step StraightRun::resume_after_wait() {
-  frame_.error = Status();
-  const Step step = fill_rows();
-  return step == Step::kRead ? read() : step;
-}
-
-StraightRun::Step StraightRun::fill_rows() {
-  const size_t width = write_->table->columns.size() + 1;
-  for (; next_row_ < rows_; ++next_row_, next_column_ = 0) {
-    const std::span<Datum> row = values_of(next_row_).first(width);
-    if (const Step step = fill_row(row, values_of(next_row_).subspan(width)); step != Step::kReady)
+  for (size_t r = 0; r < rows_; ++r) {
+    const std::span<Datum> row = values_of(r).first(width);
+    if (const Step step = fill_row(row, values_of(r).subspan(width)); step != Step::kReady)
       return step;
     if (!insert_row(write_->table->hidden_rowid ? row : row.first(width - 1)))
       return Step::kDeclined;
@@ -46,17 +34,13 @@ StraightRun::Step StraightRun::fill_rows() {
 
 StraightRun::Step StraightRun::fill_row(std::span<Datum> row, std::span<Datum> given) {
   const auto& root = plan_->root->as<InsertNode>();
-  for (size_t& c = next_column_; c < root.insert_slots.size(); ++c) {
+  for (size_t c = 0; c < root.insert_slots.size(); ++c) {
     if (const std::optional<uint32_t>& slot = root.insert_slots[c]) {
       row[c] = std::move(given[*slot]);
     } else if (const CompiledExpr& value = root.column_defaults[c]; value.valid()) {
       const bool fits = evaluate(value, {}, &row[c]);
-      if (value.may_wait() && error().ok()) drawn_.push_back(row[c].own());
-      if (fits) continue;
-      if (error().ok() || !value.may_wait()) return Step::kDeclined;
-      // After the wait, the expression goes on where it stopped.
-      const bool waits = error().code() == StatusCode::kUnavailable && context_->await_missing;
-      return waits ? Step::kWait : Step::kFailed;
+      if (value.has_effects() && error().ok()) drawn_.push_back(row[c].own());
+      if (!fits) return error().ok() || !value.has_effects() ? Step::kDeclined : Step::kFailed;
     }
   }
   return Step::kReady;
@@ -69,6 +53,7 @@ bool StraightRun::insert_row(std::span<Datum> row) {
     row.back() = new_row_id(*context_, *write_->table);
     w.base = Timestamp();
   }
+  add_directories(*context_, *write_, row);
   if (!satisfies_checks(row) || !write_->codec->encode_primary(row, &w.key, &w.value).ok())
     return false;
   sign_row(*context_, *write_, &w.value);
@@ -128,7 +113,7 @@ std::vector<Bytes> StraightRun::parent_keys_of(const ParentStep& step) {
 
 // A row that this transaction has created has no children but those that it writes itself.
 bool StraightRun::infer_free_keys() {
-  if (!parents_asked_.empty()) return false;
+  if (plan_->key_parents.empty() || !parents_asked_.empty()) return false;
   const auto proves_free = [this](uint32_t parent) {
     const std::vector<Bytes> parents = parent_keys_of(write_->parents[parent]);
     return !parents.empty() && context_->txn->infer_free(keys(), parents);

@@ -3,6 +3,7 @@
 #include "base/mark.h"
 #include "runtime/fault_points.h"
 #include "sql/exec/count_usage.h"
+#include "sql/exec/index_span.h"
 #include "sql/exec/routines.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/write/row_image.h"
@@ -42,6 +43,8 @@ StraightRun::Step StraightRun::start(const StraightPlan& plan, ExecContext& cont
   out->reset(plan.root->width);
   frame_.params = context.params;
   frame_.context = context.eval;
+  if (plan.scan != nullptr)
+    return read_range() && select_rows(*plan.scan) ? Step::kReady : Step::kDeclined;
   if (plan.lookup != nullptr) return ask_for_rows() ? read() : Step::kDeclined;
   const Step step = make_rows();
   return step == Step::kRead ? read() : step;
@@ -56,13 +59,18 @@ StraightRun::Step StraightRun::resume(range::RowSet rows) {
 StraightRun::Step StraightRun::read() {
   for (;;) {
     found_.clear();
-    if (key_count_ > 0 && !context_->txn->try_get(keys(), options_, &found_) && !infer_free_keys())
-      return Step::kRead;
+    txn::Transaction* const txn = context_->txn;
+    const bool is_known =
+        key_count_ == 0 ||
+        (txn == nullptr ? context_->client->try_get(keys(), options_.columns, &found_)
+                        : txn->try_get(keys(), options_, &found_) || infer_free_keys());
+    if (!is_known) return Step::kRead;
     if (const Step step = take_found(); step != Step::kRead) return step;
   }
 }
 
 StraightRun::Step StraightRun::take_found() {
+  if (write_ == nullptr) return select_rows(*plan_->lookup) ? Step::kReady : Step::kDeclined;
   bytes_ += found_.bytes();
   if (plan_->lookup == nullptr) return go_on_inserting();
   return bytes_ <= kStraightBytesMax && take_rows() ? Step::kReady : Step::kDeclined;
@@ -70,7 +78,13 @@ StraightRun::Step StraightRun::take_found() {
 
 Status StraightRun::apply() {
   ExecContext& context = *context_;
-  if (plan_->lookup != nullptr) {
+  if (plan_->only_fetches) {
+    const auto& node = plan_->root->as<ScanNode>();
+    if (context.txn == nullptr)
+      context.usage->count_lone_read(*node.table, index_read_by(node), rows_);
+    else
+      count_read(context, *node.table, index_read_by(node), 1, rows_);
+  } else if (plan_->lookup != nullptr) {
     count_scanned(context, key_count_);
     count_lookups(context, *plan_->lookup->table, 0, found_);
   }
@@ -87,7 +101,7 @@ Status StraightRun::apply() {
                                               : Use::kDeleted;
   if (rows_ > 0) RETURN_IF_ERROR(record_changes());
   for (uint64_t row = 0; row < rows_; ++row) count_write(context, *write_->table, use);
-  context.rows_written += rows_;
+  context.attempt.rows_written += rows_;
   if (context.routines != nullptr && context.routines->depth > 0)
     ++context.routines->writers[write_->table->oid];
   for (const Write& w : std::span(writes_).first(write_count_))
@@ -219,25 +233,51 @@ bool StraightRun::ask_for_rows() {
 // A row of values_ is one of the table, then one of the lookup.
 bool StraightRun::take_rows() {
   const PointGetNode& lookup = *plan_->lookup;
-  stride_ = (write_ != nullptr ? lookup.columns.size() : lookup.codec->read_width()) + lookup.width;
+  stride_ = lookup.columns.size() + lookup.width;
   values_.resize(found_.size() * stride_);
   for (size_t i = 0; i < found_.size(); ++i) {
     if (!found_.present(i)) continue;
-    if (!(write_ != nullptr ? change_row(i) : select_row(i))) return false;
+    if (!change_row(i)) return false;
     ++rows_;
   }
   return true;
 }
 
-bool StraightRun::select_row(size_t i) {
-  const PointGetNode& lookup = *plan_->lookup;
-  const std::span<Datum> stored = values_of(i);
-  if (!lookup.codec->decode_primary(found_.key(i), found_.value(i), lookup.columns, stored).ok())
-    return false;
-  const bool projects = plan_->root != &lookup;
-  const std::span<Datum> row = projects ? stored.last(lookup.width) : out_->add();
-  for (size_t c = 0; c < lookup.columns.size(); ++c) row[c] = std::move(stored[lookup.columns[c]]);
-  return !projects || give(plan_->root->as<ProjectNode>().exprs, row);
+// Only what fits into one chunk.
+bool StraightRun::read_range() {
+  const TableScanNode& node = *plan_->scan;
+  found_.clear();
+  auto span = index_span(node.range, *node.codec, frame_);
+  if (!span.ok() || !span->has_value()) return span.ok();
+  scan_.span = std::move(**span);
+  scan_.reverse = node.reverse;
+  scan_.columns = node.used;
+  scan_.stored = node.range.index == 0 ? node.codec->stored_columns() : 0;
+  scan_.rows_max = limits::kScanYieldRows;
+  txn::Transaction* const txn = context_->txn;
+  const bool is_known = txn == nullptr ? context_->client->try_scan(scan_, &scan_.span, &found_)
+                                       : txn->try_scan(scan_, &scan_.span, &found_);
+  return is_known && scan_.span.empty();
+}
+
+// values_ has one row of the table, then one of the node.
+bool StraightRun::select_rows(const ScanNode& node) {
+  const bool projects = plan_->root != &node;
+  const size_t index = node.range.index;
+  values_.resize(node.codec->read_width() + node.width);
+  for (size_t i = 0; i < found_.size(); ++i) {
+    if (!found_.present(i)) continue;
+    const BytesView key = found_.key(i), value = found_.value(i);
+    const Status decoded = index == 0
+                               ? node.codec->decode_primary(key, value, node.columns, values_)
+                               : node.codec->decode_index(index, key, value, node.columns, values_);
+    if (!decoded.ok()) return false;
+    const std::span<Datum> row = projects ? std::span(values_).last(node.width) : out_->add();
+    for (size_t c = 0; c < node.columns.size(); ++c) row[c] = std::move(values_[node.columns[c]]);
+    if (projects && !give(plan_->root->as<ProjectNode>().exprs, row)) return false;
+    ++rows_;
+  }
+  return true;
 }
 
 // Columns that nothing reads stay null in both rows.
@@ -276,6 +316,7 @@ bool StraightRun::update_row(size_t i, std::span<const Datum> old, std::span<Dat
   w.key = found_.key(i);
   w.changed = changed;
   if (!planted.has<"half_row">()) w.base = found_.ts(i);
+  add_directories(*context_, *write_, row);
   if (!write_->codec->splice(found_.value(i), plan_->assigned, row, &w.value)) return false;
   sign_row(*context_, *write_, &w.value);
   return std::ranges::all_of(

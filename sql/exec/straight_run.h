@@ -1,4 +1,4 @@
-// The fast path for simple statements by primary key. It executes a StraightPlan with plain
+// The fast path for simple statements on a few rows. It executes a StraightPlan with plain
 // function calls instead of operators, and reuses the session's buffers
 // (docs/decisions/0060-straight-writes.md).
 //
@@ -19,11 +19,11 @@ class StraightRun {
   enum class Step : uint8_t {
     kReady,
     kRead,  // keys() can't be read without a wait
-    kWait,  // a default expression needs ExecContext::await_missing()
     kDeclined,
     kFailed,  // a volatile default expression failed; see error()
   };
 
+  // A plan that only fetches needs no transaction, and then reads at a snapshot of its own.
   // `out` receives the result, whose values are valid until end(). Call end() after every start().
   Step start(const StraightPlan& plan, ExecContext& context, RowBatch* out);
   std::span<const Bytes> keys() const { return {keys_.data(), key_count_}; }
@@ -35,7 +35,6 @@ class StraightRun {
   };
   std::vector<Read> later_reads();
   Step resume(range::RowSet rows);
-  Step resume_after_wait();
   // Buffers the writes. An error fails the statement, because some rows may already have been
   // written.
   Status apply();
@@ -71,7 +70,8 @@ class StraightRun {
   // --- SELECT, UPDATE and DELETE ---
   bool ask_for_rows();
   bool take_rows();
-  bool select_row(size_t i);
+  bool read_range();
+  bool select_rows(const ScanNode& node);
   bool change_row(size_t i);
   bool update_row(size_t i, std::span<const Datum> old, std::span<Datum> row);
   bool update_entry(uint32_t index, std::span<const Datum> old, std::span<const Datum> row,
@@ -79,7 +79,6 @@ class StraightRun {
 
   // --- straight_insert.cc ---
   Step make_rows();
-  Step fill_rows();
   Step fill_row(std::span<Datum> row, std::span<Datum> given);
   bool insert_row(std::span<Datum> row);
   bool ask_for_free_keys();
@@ -105,10 +104,10 @@ class StraightRun {
   std::vector<Write> writes_;
   size_t key_count_ = 0, write_count_ = 0;
   txn::ReadOptions options_;
+  txn::ScanOptions scan_;
   range::RowSet found_;
   std::vector<Datum> values_;  // stride_ for each row
   size_t stride_ = 0;
-  size_t next_row_ = 0, next_column_ = 0;  // what fill_rows() computes next
   std::vector<Datum> key_values_, drawn_;
   std::vector<size_t> parents_asked_;  // how many keys, for each foreign key so far
 };

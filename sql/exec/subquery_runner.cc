@@ -143,10 +143,7 @@ void SubqueryRunner::recover() {
     if (state != nullptr) state->root.reset();
 }
 
-Status SubqueryRunner::judge(Status outcome) const {
-  if (outcome.ok() || failure_.code() == StatusCode::kUnavailable) return failure_;
-  return outcome;
-}
+Status SubqueryRunner::judge(Status outcome) const { return outcome.ok() ? failure_ : outcome; }
 
 Result<Datum> SubqueryRunner::evaluate_copy(uint32_t number, const Frame& frame,
                                             std::span<const Datum> left) {
@@ -180,18 +177,13 @@ Result<Datum> SubqueryRunner::run_and_wait(uint32_t number, const Frame& frame,
     // A value of a sequence that is requested after a row lock must also be drawn after it.
     if (plan_.lock != range::LockMode::kNone && context_.row_group && *context_.row_group)
       (*context_.row_group)->dissolve();
-    // The limit and the journal are those of the expression that asks.
-    const AllocationLimit::Lifted lifted;
-    CallJournal journal = std::exchange(context_.eval->journal, {});
+    const AllocationLimit::Lifted lifted;  // of the expression that asks
     Result<Datum> value = interruptibly(
         [&] { return runtime::Fiber::wait(run(plan_.subplans[number].get(), &state, left)); });
-    context_.eval->journal = std::move(journal);
     if (value.ok()) return value;
     if (failure_.ok()) failure_ = value.status();
   }
-  // To the operator kUnavailable would mean that the expression is to be evaluated again.
-  if (failure_.code() != StatusCode::kUnavailable) return failure_;
-  return failed_precondition(failure_.message(), failure_.sqlstate());
+  return failure_;
 }
 
 runtime::Task<Result<Datum>> SubqueryRunner::run(const SubPlan* sub, State* state,

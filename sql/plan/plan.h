@@ -244,18 +244,11 @@ struct PlanColumn {
   CollationId collation = {};  // as Expr::collation
 };
 
-// Plans that a session can run without operators where nothing has to be waited for.
-enum class InPlace : uint8_t {
-  kNo,
-  kPoint,  // columns of one row by its whole primary key
-  kRange,  // columns of rows of a range of an index that has them all
-};
-
 struct Plan {
   PlanPtr root;
   Command command = Command::kSelect;
   std::vector<PlanColumn> columns;  // of the result; empty where rows are only counted
-  // Of all sub-queries, by their numbers. A plan that has any needs a fiber.
+  // Of all sub-queries, by their numbers.
   std::vector<std::unique_ptr<SubPlan>> subplans;
   std::vector<Type> params;
   bool read_only = true;                          // writes nothing and locks nothing
@@ -266,10 +259,10 @@ struct Plan {
   std::vector<CollationId> collations;  // keeps those that its nodes name or point to
   bool writes_in_with = false;
   bool calls_routines = false;  // which may write, even if it is read_only
-  bool waits = false;           // a function may do so, and needs a fiber for it
+  bool waits = false;           // see FunctionInfo::waits
+  bool needs_fiber = false;     // an expression may have to wait
   bool at_most_one_row = false;
-  bool keeps_stable_values = false;  // see sql/eval/stable_values.h
-  InPlace in_place = InPlace::kNo;
+  bool keeps_stable_values = false;              // see sql/eval/stable_values.h
   std::shared_ptr<const StraightPlan> straight;  // may be null
   // Parameters that, as constants, might let another index be used.
   std::set<uint32_t> decisive_params;

@@ -110,7 +110,7 @@ Status QueryPlanner::add_key_conditions(uint32_t relation, const TableDescriptor
         for (const Expr* value : found.list) {
           ASSIGN_OR_RETURN(condition.values.emplace_back(), scope(nullptr, outer_).compile(*value));
           condition.fixed &=
-              is_stable(*value) && is_immutable(*value) && !condition.values.back().may_wait();
+              is_stable(*value) && is_immutable(*value) && !condition.values.back().has_effects();
         }
         filter->conditions[level.oid].push_back(std::move(condition));
       }

@@ -586,56 +586,11 @@ bool at_most_one_row(const PlanNode& node) {
   }
 }
 
-static InPlace in_place(const Plan& plan) {
-  const auto* root = plan.root->get_if<ScanNode>();
-  if (root == nullptr || !plan.read_only || !plan.subplans.empty() || root->with_version)
-    return InPlace::kNo;
-  const ScanNode& node = *root;
-  const auto plain = [](const CompiledExpr& e) { return e.is_plain_input(); };
-  if (const auto* get = node.get_if<PointGetNode>()) {
-    const bool one = node.range.index == 0 && get->has_one_key();
-    return one && std::ranges::all_of(get->keys[0], plain) ? InPlace::kPoint : InPlace::kNo;
-  }
-  if (node.kind != NodeKind::kTableScan || !node.covered || !node.range.is_plain())
-    return InPlace::kNo;
-  const IndexRange& range = node.range;
-  const bool bounded = std::all_of(range.equal.begin(), range.equal.end(), plain) &&
-                       (!range.lower || plain(range.lower->value)) &&
-                       (!range.upper || plain(range.upper->value));
-  return bounded ? InPlace::kRange : InPlace::kNo;
-}
-
 static bool a_domain_calls_routines(const CatalogSnapshot& catalog) {
   for (auto o = catalog.objects().lower_bound(kDomainBits); o != catalog.objects().end(); ++o)
     for (const CheckDescriptor& c : object_as<TypeDescriptor>(o->second)->checks)
       if (!routines_called(c.expression_sql).empty()) return true;
   return false;
-}
-
-// Counts the calls of nextval() in the usual places, whose operators repeat a call that had to wait.
-// With any other call the plan runs on a fiber.
-static uint64_t repeatable_calls(const PlanNode& node) {
-  uint64_t calls = 0;
-  const auto add = [&calls](const std::vector<CompiledExpr>& exprs) {
-    for (const CompiledExpr& e : exprs) calls += e.seldom_waiting_calls();
-  };
-  switch (node.kind) {
-    case NodeKind::kResult:
-      break;
-    case NodeKind::kProject:
-      add(node.as<ProjectNode>().exprs);
-      break;
-    case NodeKind::kValues:
-      std::ranges::for_each(node.as<ValuesNode>().value_rows, add);
-      break;
-    case NodeKind::kInsert:
-      add(node.as<InsertNode>().column_defaults);
-      break;
-    default:
-      return 0;
-  }
-  for (const PlanPtr& child : node.children) calls += repeatable_calls(*child);
-  return calls;
 }
 
 static std::vector<CollationId> made_collations_in(const Query& query) {
@@ -680,13 +635,12 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
   out->calls_routines = compiled_so_far().routine_calls != before.routine_calls ||
                         (compiled_so_far().user_type_values != before.user_type_values &&
                          a_domain_calls_routines(*context.catalog));
-  const uint64_t seldom = compiled_so_far().seldom_waiting_calls - before.seldom_waiting_calls;
-  out->waits = compiled_so_far().waiting_calls != before.waiting_calls ||
-               (seldom != 0 && seldom != repeatable_calls(*out->root));
+  out->waits = compiled_so_far().waiting_calls != before.waiting_calls;
+  out->needs_fiber = out->calls_routines || out->waits || !out->subplans.empty() ||
+                     compiled_so_far().seldom_waiting_calls != before.seldom_waiting_calls;
   out->keeps_stable_values = !out->calls_routines &&
                              compiled_so_far().volatile_calls == before.volatile_calls &&
                              context.rules.enabled("stable_values");
-  if (!out->calls_routines && !out->waits) out->in_place = in_place(*out);
   out->decisive_params = std::move(state.decisive_params);
   out->estimated_params = std::move(state.estimated_params);
   cost::add_up(out->root.get());
@@ -707,7 +661,7 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
              t.table_oid, t.column_number, t.expr->collation});
     }
   }
-  if (out->in_place == InPlace::kNo) out->straight = straight_plan(*out);
+  out->straight = straight_plan(*out);
   return PlanRef(std::move(out));
 }
 

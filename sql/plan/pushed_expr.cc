@@ -149,7 +149,7 @@ bool ExprPusher::is_same_for_all_rows(const Expr& e) const {
 bool ExprPusher::add_constant(const Expr& e, ScanStep step, bool trims) {
   if (!is_same_for_all_rows(e)) return false;
   Result<CompiledExpr> compiled = scope_.compile(e);
-  if (!compiled.ok() || compiled->may_wait() || !add(std::move(step))) return false;
+  if (!compiled.ok() || compiled->has_effects() || !add(std::move(step))) return false;
   out_.back().value = std::move(*compiled);
   out_.back().trims = trims;
   return true;

@@ -9,7 +9,7 @@ namespace quorate::sql {
 namespace {
 
 // Operators evaluate it again if the straight path declines.
-bool has_no_effect(const CompiledExpr& e) { return !e.may_wait(); }
+bool has_no_effect(const CompiledExpr& e) { return !e.has_effects(); }
 
 bool have_no_effect(const std::vector<CompiledExpr>& exprs) {
   return std::ranges::all_of(exprs, has_no_effect);
@@ -20,9 +20,10 @@ bool is_ordinary_table(const TableDescriptor& table) {
 }
 
 bool is_straight_lookup(const PointGetNode& node) {
-  return node.range.index == 0 && is_ordinary_table(*node.table) && !node.key_array.valid() &&
-         node.wait == range::WaitPolicy::kBlock && node.free_slots == 0 &&
-         node.keys.size() <= StraightPlan::kRowsMax &&
+  return node.range.index == 0 &&
+         (node.lock == range::LockMode::kNone || is_ordinary_table(*node.table)) &&
+         !node.key_array.valid() && node.wait == range::WaitPolicy::kBlock &&
+         node.free_slots == 0 && node.keys.size() <= StraightPlan::kRowsMax &&
          std::ranges::all_of(node.keys, have_no_effect);
 }
 
@@ -45,10 +46,29 @@ bool is_straight_table(const TableWrite& write, NodeKind kind) {
          (kind != NodeKind::kDelete || may_delete.ok());
 }
 
+bool are_plain_inputs(const std::vector<CompiledExpr>& exprs) {
+  return std::ranges::all_of(exprs, &CompiledExpr::is_plain_input);
+}
+
+// The range is read at once, in the hope that it is short.
+bool admit_scan(const TableScanNode& scan, StraightPlan* out) {
+  const IndexRange& range = scan.range;
+  out->scan = &scan;
+  out->only_fetches = true;
+  return scan.lock == range::LockMode::kNone && !scan.with_version && scan.covered &&
+         range.is_plain() && are_plain_inputs(range.equal) &&
+         (!range.lower || range.lower->value.is_plain_input()) &&
+         (!range.upper || range.upper->value.is_plain_input());
+}
+
 bool admit_select(const PlanNode& root, StraightPlan* out) {
+  if (const auto* scan = root.get_if<TableScanNode>()) return admit_scan(*scan, out);
   const auto* project = root.get_if<ProjectNode>();
   out->lookup = (project != nullptr ? *root.children[0] : root).get_if<PointGetNode>();
-  return out->lookup != nullptr && (project == nullptr || have_no_effect(project->exprs)) &&
+  if (out->lookup == nullptr) return false;
+  out->only_fetches = project == nullptr && out->lookup->lock == range::LockMode::kNone &&
+                      out->lookup->has_one_key() && are_plain_inputs(out->lookup->keys[0]);
+  return (project == nullptr || have_no_effect(project->exprs)) &&
          is_straight_lookup(*out->lookup) && !out->lookup->with_version;
 }
 

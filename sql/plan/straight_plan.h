@@ -1,5 +1,5 @@
 // Statements that run without operators (sql/exec/straight_run.h): INSERT of a few rows of values,
-// and SELECT, UPDATE and DELETE of a few rows by their primary keys.
+// SELECT, UPDATE and DELETE of a few rows by their primary keys, and SELECT of a short range of an index.
 #pragma once
 
 #include "sql/plan/nodes/scan.h"
@@ -12,8 +12,11 @@ struct StraightPlan {
   static constexpr size_t kRowsMax = 64;
 
   const PlanNode* root = nullptr;
-  const WriteNode* write = nullptr;                   // the root, unless the statement only reads
-  const PointGetNode* lookup = nullptr;               // null: it inserts
+  const WriteNode* write = nullptr;      // the root, unless the statement only reads
+  const PointGetNode* lookup = nullptr;  // null: it inserts or scans
+  const TableScanNode* scan = nullptr;
+  // It gives stored columns by plain parameters, and so needs nothing of a transaction but a snapshot.
+  bool only_fetches = false;
   std::span<const std::vector<CompiledExpr>> values;  // INSERT
   bool draws = false;                                 // INSERT: a default is volatile
   // INSERT: the foreign keys whose columns are all in the primary key, if that is the only unique one.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/defect.h"
 #include "sql/catalog/collation.h"
 #include "sql/exec/look_ahead.h"
 #include "sql/plan/nodes/compute.h"
@@ -17,7 +16,7 @@ class TransitionTable final : public SystemTable {
  public:
   TransitionTable(const Runner& runner, const TableDescriptor& table, std::string_view name,
                   bool old)
-      : runner_(runner), name_(name), shape_(Value::table_row(table, {}, false).shape), old_(old) {
+      : runner_(runner), name_(name), shape_(shape_of_table(table)), old_(old) {
     const Collations collations(runner.host.catalog().get(), table);
     for (size_t i = 0; i < shape_->names.size(); ++i)
       columns_.push_back({shape_->names[i], shape_->types[i],
@@ -45,6 +44,18 @@ const CompiledExpr* simple_expression(const Plan& plan) {
   const bool simple = root != nullptr && plan.subplans.empty() && plan.columns.size() == 1 &&
                       root->exprs.size() == 1 && root->children[0]->kind == NodeKind::kResult;
   return simple ? &root->exprs[0] : nullptr;
+}
+
+// PostgreSQL inlines such a function before it makes the table, so the name means another there.
+Status check_table_is_not_filled(Oid filled, const RoutineDescriptor& r, const Plan& plan) {
+  const bool may_be_inlined = r.language == Language::kSql && r.returns_set &&
+                              r.volatility != 'v' && !r.strict && !r.security_definer &&
+                              r.settings.empty();
+  if (filled == 0 || !may_be_inlined || plan.tables == nullptr ||
+      !covers(*plan.tables, {filled, TableMode::kAccessShare}))
+    return {};
+  return unimplemented("an SQL function that returns rows of the table that it fills")
+      .with_hint("Qualify the table's name in the function with its schema.");
 }
 
 }  // namespace
@@ -219,15 +230,20 @@ Result<Oid> Activation::collation_of(const Reference& r) const {
   return field != nullptr ? field->id() : 0;
 }
 
-bool Activation::read_inputs(const Prepared& p, std::vector<Datum>* params) const {
+bool Activation::read_inputs(const Prepared& p, Inputs* params) const {
   for (const auto& [variable, shape] : p.records)
     if (const ShapePtr& now = values_[variable].shape; now != shape && (!now || *now != *shape))
       return false;
-  params->resize(p.inputs.size());
-  Type type;
-  for (size_t i = 0; i < p.inputs.size(); ++i)
-    if (!read(p.inputs[i].first, &type, &(*params)[i]).ok() || type != p.inputs[i].second)
+  params->clear();
+  for (const auto& [reference, planned] : p.inputs) {
+    const Value& v = values_[reference.variable];
+    Type type = v.type;
+    if (v.shape == nullptr && reference.field.empty() && row_variables_.empty())
+      params->push_back(v.scalar);
+    else if (!read(reference, &type, &params->emplace_back()).ok())
       return false;
+    if (type != planned) return false;
+  }
   return true;
 }
 
@@ -239,8 +255,7 @@ Status Activation::check_volatile(std::string_view tag) const {
                           sqlstate::kFeatureNotSupported);
 }
 
-Result<std::shared_ptr<const Prepared>> Activation::prepare(Source source,
-                                                            std::vector<Datum>* params) {
+Status Activation::prepare(Source source, Started* out) {
   Sql& sql = *source.sql;
   auto made = std::make_shared<Prepared>();
   Names names(*this, source, made.get());
@@ -256,9 +271,9 @@ Result<std::shared_ptr<const Prepared>> Activation::prepare(Source source,
   const bool selects = (*plan)->command == Command::kSelect && !sql.parsed.is_call();
   if (selects || !(*plan)->columns.empty()) made->shape = shape_of((*plan)->columns);
   if (made->cacheable && source.arguments == nullptr) ++runner_.plans_made;
-  sql.prepared = made;
-  read_inputs(*made, params);
-  return sql.prepared;
+  out->prepared = sql.prepared = made;
+  read_inputs(*made, &out->params);
+  return {};
 }
 
 Result<PlanRef> Activation::plan_with_keys(Source source, const Prepared& query) {
@@ -273,102 +288,111 @@ Result<PlanRef> Activation::plan_with_keys(Source source, const Prepared& query)
   return made->plan;
 }
 
-// False: the plan must be made again.
-Result<bool> Activation::lock_partitions(const PlanRef& plan, std::span<const Datum> params,
-                                         PlanRef* on_partitions) {
-  if (plan->named_tables == nullptr) return true;
-  if (on_partitions == nullptr) return host_.lock_all_partitions(*plan);
-  ASSIGN_OR_RETURN(*on_partitions, host_.lock_partitions(plan, params));
-  return *on_partitions != nullptr;
+Result<std::shared_ptr<const Prepared>> Activation::start(Source source,
+                                                          std::vector<Datum>* params) {
+  Started started{.for_cursor = true};
+  RETURN_IF_ERROR(start(source, &started));
+  params->assign(started.params.begin(), started.params.end());
+  return std::move(started.prepared);
 }
 
-Result<std::shared_ptr<const Prepared>> Activation::start(Source source, std::vector<Datum>* params,
-                                                          PlanRef* on_partitions) {
+Status Activation::start(Source source, Started* out) {
   host_.follow_settings();
   follow_row_types();
-  Sql& sql = *source.sql;
-  std::shared_ptr<const Prepared> p = sql.prepared;
+  const Sql& sql = *source.sql;
+  out->prepared = sql.prepared;
+  const Prepared* const p = sql.prepared.get();
   const bool is_valid = p != nullptr && p->cacheable && p->generation == runner_.generation() &&
-                        p->key == host_.plan_key() && read_inputs(*p, params);
+                        p->key == host_.plan_key() && read_inputs(*p, &out->params);
   // A rehearsal takes neither table locks nor a snapshot.
   if (runner_.rehearses()) {
-    if (is_valid && p->plan->read_only && !sql.parsed.is_call()) return p;
-    return not_rehearsed();
+    if (!is_valid || !p->plan->read_only || sql.parsed.is_call()) return not_rehearsed();
+    return start_execution(sql, nullptr, out);
   }
-  for (int plans = 0;; ++plans) {
-    if (plans > 0 || !is_valid || !host_.try_use(*p->plan)) {
-      ASSIGN_OR_RETURN(p, prepare(source, params));
-    }
-    const Result<bool> locked = lock_partitions(p->plan, *params, on_partitions);
-    if (locked.ok() && *locked) break;
-    running_ = &sql;
-    RETURN_IF_ERROR(locked);
-    if (plans == kPlansForPartitionsMax) return concurrent_schema_change();
+  if (!is_valid || !host_.try_use(*p->plan)) RETURN_IF_ERROR(prepare(source, out));
+  if (out->prepared->plan->named_tables == nullptr) return start_execution(sql, nullptr, out);
+  RETURN_IF_ERROR(runner_.check_may_wait());
+  const auto attempt = [&] { return start_on_partitions(source, out); };
+  const auto plan_again = [&] {
     running_ = nullptr;
+    return prepare(source, out);
+  };
+  return host_.repeat_for_partitions(attempt, plan_again);
+}
+
+Status Activation::start_on_partitions(Source source, Started* out) {
+  running_ = source.sql;
+  const PlanRef& plan = out->prepared->plan;
+  PlanRef chosen;
+  if (out->for_cursor) {
+    RETURN_IF_ERROR(host_.lock_all_partitions(*plan));
+  } else {
+    ASSIGN_OR_RETURN(chosen, host_.lock_partitions(plan, out->params));
   }
-  if (p->simple != nullptr && !p->simple->may_wait() && !p->plan->calls_routines) return p;
-  const std::string_view tag = sql.parsed.tag();
+  return start_execution(*source.sql, chosen, out);
+}
+
+Status Activation::start_execution(const Sql& sql, const PlanRef& on_partitions, Started* out) {
+  const Prepared& p = *out->prepared;
+  if (p.simple != nullptr && !p.simple->has_effects() && !p.plan->calls_routines) {
+    if (p.cacheable && p.plan->tables == nullptr && !is_row_type(p.shape->types[0].oid))
+      p.pure_in = runner_.circumstances();
+    return {};
+  }
   running_ = &sql;
-  if (!p->plan->read_only || sql.parsed.is_call())
-    RETURN_IF_ERROR(
-        check_volatile(tag == "SELECT" && !p->plan->writes_in_with ? "SELECT FOR UPDATE" : tag));
-  // Other functions read with the snapshot of the statement that called them.
-  if (routine_.volatility == 'v') RETURN_IF_ERROR(host_.begin_statement(*p->plan));
-  running_ = nullptr;
-  return p;
-}
-
-Status Activation::compute(const CompiledExpr& e, std::span<const Datum> params, Datum* out) try {
-  for (;;) {
-    Frame frame;
-    frame.params = params;
-    frame.context = &host_.eval();
-    if (e.eval(frame, out)) return {};
-    if (frame.error.code() != StatusCode::kUnavailable) return frame.error;
-    if (runner_.rehearses()) return not_rehearsed();
-    RETURN_IF_ERROR(runner_.check_may_wait());
-    RETURN_IF_ERROR(host_.await_missing());
+  if (!runner_.rehearses()) {
+    const std::string_view tag = sql.parsed.tag();
+    if (!p.plan->read_only || sql.parsed.is_call())
+      RETURN_IF_ERROR(
+          check_volatile(tag == "SELECT" && !p.plan->writes_in_with ? "SELECT FOR UPDATE" : tag));
+    // Other functions read with the snapshot of the statement that called them.
+    if (routine_.volatility == 'v') RETURN_IF_ERROR(host_.begin_statement(*p.plan));
   }
-} catch (const Refusal& refusal) {
-  return refusal.status();
+  if (p.simple == nullptr && !out->for_cursor) {
+    RETURN_IF_ERROR(runner_.check_may_wait());
+    RETURN_IF_ERROR(check_table_is_not_filled(runner_.filled_table, routine_, *p.plan));
+    ExecContext* const context = &out->context.emplace();
+    if (runner_.rehearses()) share_rehearsal(*runner_.rehearsal, context);
+    ASSIGN_OR_RETURN(out->execution,
+                     on_partitions != nullptr
+                         ? host_.start_on_partitions(on_partitions, context, out->params)
+                         : host_.start(p.plan, context, out->params));
+  }
+  running_ = nullptr;
+  return {};
 }
 
-Result<std::optional<Activation::Outcome>> Activation::run_plan(const Sql* sql, const Prepared& p,
-                                                                const PlanRef& on_partitions,
-                                                                std::span<const Datum> params,
-                                                                const RowHandler& handler) {
+Status Activation::compute(const CompiledExpr& e, std::span<const Datum> params, Datum* out) {
+  Frame frame;
+  frame.params = params;
+  frame.context = &host_.eval();
+  return e.eval(frame, out) ? Status() : std::move(frame.error);
+}
+
+Result<Activation::Outcome> Activation::take_rows(const Sql* sql, Started* started,
+                                                  const RowHandler& handler) {
+  const Prepared& p = *started->prepared;
   if (p.simple != nullptr) {
     Datum value;
     running_ = sql->kind == Sql::Kind::kStatement ? sql : nullptr;
-    RETURN_IF_ERROR(compute(*p.simple, params, &value));
+    RETURN_IF_ERROR(compute(*p.simple, started->params, &value));
     running_ = nullptr;
     RETURN_IF_ERROR(handler(p.shape, {&value, 1}));
-    return std::optional(Outcome{p.shape, 1});
+    return Outcome{p.shape, 1};
   }
-  RETURN_IF_ERROR(runner_.check_may_wait());
-  ExecContext context;
-  running_ = sql;
-  if (runner_.rehearses()) share_rehearsal(*runner_.rehearsal, &context);
-  ASSIGN_OR_RETURN(const std::unique_ptr<Execution> execution,
-                   on_partitions != nullptr
-                       ? host_.start_on_partitions(on_partitions, &context, params)
-                       : host_.start(p.plan, &context, params));
-  if (execution == nullptr) {
-    running_ = nullptr;
-    return std::optional<Outcome>();
-  }
+  Execution& execution = *started->execution;
   const bool reads = p.plan->command == Command::kSelect || p.plan->command == Command::kValues;
   uint64_t rows = 0;
   bool wanted = true;
-  for (RowBatch batch; (wanted || !reads || p.plan->writes_in_with) && !execution->finished();) {
+  for (RowBatch batch; (wanted || !reads || p.plan->writes_in_with) && !execution.finished();) {
     running_ = sql;
-    RETURN_IF_ERROR(Fiber::wait(execution->next(&batch)));
+    RETURN_IF_ERROR(Fiber::wait(execution.next(&batch)));
     running_ = nullptr;
     for (size_t i = 0; wanted && p.shape != nullptr && i < batch.rows(); ++i, ++rows) {
       ASSIGN_OR_RETURN(wanted, handler(p.shape, batch.row(i).first(p.shape->types.size())));
     }
   }
-  return std::optional(Outcome{p.shape, reads ? rows : execution->rows_affected()});
+  return Outcome{p.shape, reads ? rows : execution.rows_affected()};
 }
 
 Result<Activation::Outcome> Activation::run_utility(Source source, const RowHandler& handler) {
@@ -386,55 +410,52 @@ Result<Activation::Outcome> Activation::run_utility(Source source, const RowHand
   return Outcome{shape, shape ? result.rows.size() : result.count};
 }
 
-static bool may_be_inlined(const RoutineDescriptor& r) {
-  return r.language == Language::kSql && r.returns_set && r.volatility != 'v' && !r.strict &&
-         !r.security_definer && r.settings.empty();
-}
-
 Result<Activation::Outcome> Activation::execute(Source source, const RowHandler& handler) {
   if (!source.sql->parsed.is_query()) return run_utility(source, handler);
-  for (int round = 0; round < kPlansForPartitionsMax; ++round) {
-    std::vector<Datum> params;
-    PlanRef on_partitions;
-    ASSIGN_OR_RETURN(const auto p, start(source, &params, &on_partitions));
-    // PostgreSQL inlines such a function before it makes the table, so the name means another there.
-    if (const Oid filled = runner_.filled_table;
-        filled != 0 && may_be_inlined(routine_) && p->plan->tables != nullptr &&
-        covers(*p->plan->tables, {filled, TableMode::kAccessShare}))
-      return unimplemented("an SQL function that returns rows of the table that it fills")
-          .with_hint("Qualify the table's name in the function with its schema.");
-    ASSIGN_OR_RETURN(std::optional<Outcome> outcome,
-                     run_plan(source.sql, *p, on_partitions, params, handler));
-    if (outcome) return std::move(*outcome);
-  }
-  return concurrent_schema_change();
+  Started started;
+  RETURN_IF_ERROR(start(source, &started));
+  return take_rows(source.sql, &started, handler);
+}
+
+Result<bool> Activation::try_evaluate(const Sql& expression, Type type, Datum* out) {
+  const Prepared* const p = expression.prepared.get();
+  if (p == nullptr || p->pure_in != runner_.circumstances()) return false;
+  const Type given = p->shape->types[0];
+  if (given.oid != type.oid || (type.typmod >= 0 && type.typmod != given.typmod)) return false;
+  follow_row_types();
+  Inputs params;
+  if (!read_inputs(*p, &params)) return false;
+  RETURN_IF_ERROR(compute(*p->simple, params, out));
+  if (out->is_view()) *out = out->own();
+  return true;
 }
 
 Result<Value> Activation::evaluate(Sql* expression) {
-  std::vector<Datum> params;
-  PlanRef on_partitions;  // an expression writes nothing, so it is never undone
-  ASSIGN_OR_RETURN(const auto p, start({expression}, &params, &on_partitions));
-  if (p->shape->types.size() != 1)
+  Datum out;
+  if (const Prepared* p = expression->prepared.get(); p != nullptr && p->pure_in) {
+    const Type type = p->shape->types[0];
+    ASSIGN_OR_RETURN(const bool done, try_evaluate(*expression, type, &out));
+    if (done) return Value{type, std::move(out)};
+  }
+  Started started;
+  RETURN_IF_ERROR(start({expression}, &started));
+  const RowShape& shape = *started.prepared->shape;
+  if (shape.types.size() != 1)
     return invalid_argument(
         fmt::format("{} returned {} columns",
                     expression->kind == Sql::Kind::kAssignment ? "assignment source" : "query",
-                    p->shape->types.size()),
+                    shape.types.size()),
         sqlstate::kSyntaxError);
-  Datum out;
-  if (p->simple != nullptr) {
-    RETURN_IF_ERROR(compute(*p->simple, params, &out));
-    return Value::of_column(*p->shape, 0, std::move(out));
-  }
   bool found = false;
-  RETURN_IF_ERROR(run_plan(expression, *p, on_partitions, params,
-                           [&](const ShapePtr&, std::span<const Datum> row) -> Result<bool> {
-                             if (std::exchange(found, true))
-                               return invalid_argument("query returned more than one row",
-                                                       sqlstate::kCardinalityViolation);
-                             out = row[0].own();
-                             return true;
-                           }));
-  return Value::of_column(*p->shape, 0, std::move(out));
+  RETURN_IF_ERROR(take_rows(expression, &started,
+                            [&](const ShapePtr&, std::span<const Datum> row) -> Result<bool> {
+                              if (std::exchange(found, true))
+                                return invalid_argument("query returned more than one row",
+                                                        sqlstate::kCardinalityViolation);
+                              out = row[0].own();
+                              return true;
+                            }));
+  return Value::of_column(shape, 0, std::move(out));
 }
 
 }  // namespace quorate::sql::routine

@@ -34,6 +34,8 @@ struct Prepared {
   std::vector<Reference> outputs;                  // of CALL
   std::map<int, ShapePtr> records;                 // variables whose whole shape it relies on
   std::vector<std::unique_ptr<SystemTable>> transition_tables;
+  // Set for an expression that only computes a value which is no row: when it was last found to hold.
+  mutable std::optional<Circumstances> pure_in;
   mutable std::shared_ptr<const Prepared> keyed;  // for a cursor, with the same inputs
 };
 
@@ -56,7 +58,7 @@ class Activation {
     const std::vector<Value>* arguments = nullptr;
   };
   // False: no more rows are wanted.
-  using RowHandler = std::function<Result<bool>(const ShapePtr&, std::span<const Datum>)>;
+  using RowHandler = absl::FunctionRef<Result<bool>(const ShapePtr&, std::span<const Datum>)>;
   struct Outcome {
     ShapePtr shape;  // null: the statement gives no rows
     uint64_t rows = 0;
@@ -89,14 +91,15 @@ class Activation {
   Result<size_t> field_position(const Reference& r) const;
   Status read(const Reference& r, Type* type, Datum* datum) const;
   Result<Oid> collation_of(const Reference& r) const;  // see Expr::declared_collation
-  // Plans the query if need be, gives its parameters, locks its tables and takes its snapshot. With
-  // `on_partitions` it may leave partitions unlocked, and then sets that for run_plan().
-  Result<std::shared_ptr<const Prepared>> start(Source source, std::vector<Datum>* params,
-                                                PlanRef* on_partitions = nullptr);
+  // For a cursor: plans the query if need be, gives its parameters, locks its tables and takes its
+  // snapshot.
+  Result<std::shared_ptr<const Prepared>> start(Source source, std::vector<Datum>* params);
   // The plan by which a cursor runs the query that start() has given.
   Result<PlanRef> plan_with_keys(Source source, const Prepared& query);
   Result<Outcome> execute(Source source, const RowHandler& handler);
   Result<Value> evaluate(Sql* expression);
+  // The same if that needs nothing of the session and gives this type. False: call evaluate().
+  Result<bool> try_evaluate(const Sql& expression, Type type, Datum* out);
   Status check_volatile(std::string_view tag) const;
 
   Runner& runner_;
@@ -108,15 +111,24 @@ class Activation {
   const Sql* running_ = nullptr;
 
  private:
-  bool read_inputs(const Prepared& p, std::vector<Datum>* params) const;
+  using Inputs = absl::InlinedVector<Datum, 8>;
+  // A statement that has been started.
+  struct Started {
+    bool for_cursor = false;  // which runs the plan itself
+    std::shared_ptr<const Prepared> prepared;
+    Inputs params;
+    std::optional<ExecContext> context;
+    std::unique_ptr<Execution> execution;  // null for a simple expression
+  };
+
+  bool read_inputs(const Prepared& p, Inputs* params) const;
   Status compute(const CompiledExpr& e, std::span<const Datum> params, Datum* out);
-  Result<std::shared_ptr<const Prepared>> prepare(Source source, std::vector<Datum>* params);
-  Result<bool> lock_partitions(const PlanRef& plan, std::span<const Datum> params,
-                               PlanRef* on_partitions);
-  // None: it was undone to wait for a partition, and is to be started again.
-  Result<std::optional<Outcome>> run_plan(const Sql* sql, const Prepared& p,
-                                          const PlanRef& on_partitions,
-                                          std::span<const Datum> params, const RowHandler& handler);
+  Status prepare(Source source, Started* out);
+  Status start(Source source, Started* out);
+  Status start_on_partitions(Source source, Started* out);
+  // `on_partitions`: the plan that Host::lock_partitions() has chosen, or null.
+  Status start_execution(const Sql& sql, const PlanRef& on_partitions, Started* out);
+  Result<Outcome> take_rows(const Sql* sql, Started* started, const RowHandler& handler);
   Result<Outcome> run_utility(Source source, const RowHandler& handler);
 };
 

@@ -24,7 +24,7 @@ class GivenQuery final : public Activation {
       if (!verdict) verdict = shape ? check(shape->types) : check({});
       return verdict->ok();
     };
-    const RowHandler take = [&](const ShapePtr& shape, std::span<const Datum> row) -> Result<bool> {
+    const auto take = [&](const ShapePtr& shape, std::span<const Datum> row) -> Result<bool> {
       if (!fits(shape)) return false;
       RETURN_IF_ERROR(interruptibly([&] { return read(row); }));
       return true;

@@ -1,6 +1,8 @@
 // What a running routine needs of its session. Every call is made on a fiber and may wait.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include "sql/analyze/routines.h"
 #include "sql/exec/execution.h"
 
@@ -24,27 +26,27 @@ class Host {
   virtual const std::string& plan_key() = 0;
   // Whether that key alone tells: the catalog is the node's, without changes of the transaction.
   virtual bool key_tells_catalog() const = 0;
+  // Differs after any change of a setting or of the current role.
+  virtual std::pair<uint64_t, Oid> settings_and_role() const = 0;
   virtual std::optional<std::string> setting(std::string_view name) const = 0;
   // Brings eval() up to date with the settings, which any expression may have changed.
   virtual void follow_settings() = 0;
   virtual Status notice(std::string_view severity, const Status& notice) = 0;
   // Lets other sessions run, and tells whether the statement is cancelled.
   virtual Status breathe() = 0;
-  // See ExecContext::await_missing.
-  virtual Status await_missing() = 0;
 
   // Runs `work` inside the present statement, which goes on with its own snapshot afterwards.
-  virtual Status nested(const std::function<Status()>& work) = 0;
+  virtual Status nested(absl::FunctionRef<Status()> work) = 0;
   // Runs `work` with the routine's SET clauses and role.
-  virtual Status as_routine(const RoutineDescriptor& r, const std::function<Status()>& work) = 0;
+  virtual Status as_routine(const RoutineDescriptor& r, absl::FunctionRef<Status()> work) = 0;
   // As those of Routines.
   virtual Oid begin_key_action(Oid owner) = 0;
   virtual void end_key_action(Oid before) = 0;
-  virtual Status restricted(Oid owner, const std::function<Status()>& work) = 0;
+  virtual Status restricted(Oid owner, absl::FunctionRef<Status()> work) = 0;
   // 42501 unless the role may call the routine. Role 0: the current one.
   virtual Status may_call(const RoutineDescriptor& r, Oid role) = 0;
   // Undoes what `work` did if it fails with an error that can be caught.
-  virtual Status subtransaction(const std::function<Status()>& work) = 0;
+  virtual Status subtransaction(absl::FunctionRef<Status()> work) = 0;
   // Whether the client's statement is a CALL or DO outside a transaction block.
   virtual bool may_end_transaction() const = 0;
   virtual Status end_transaction(bool commit, bool chain) = 0;
@@ -53,18 +55,19 @@ class Host {
                                bool* cacheable) = 0;
   // Locks the tables of a plan that was made earlier. False: make it again.
   virtual bool try_use(const Plan& plan) = 0;
-  // Those two leave out partitions (Plan::named_tables). This locks all of them. False: plan again.
-  virtual Result<bool> lock_all_partitions(const Plan& plan) = 0;
-  // Or those that it reads with these values. Gives the plan for start_on_partitions(), or null if
-  // it must be made again.
+  // Those two leave out partitions (Plan::named_tables). For a plan that has any, this repeats
+  // `attempt` until it has locked those that it reaches. The next two are only for such an attempt.
+  virtual Status repeat_for_partitions(absl::FunctionRef<Status()> attempt,
+                                       absl::FunctionRef<Status()> plan_again) = 0;
+  virtual Status lock_all_partitions(const Plan& plan) = 0;
+  // Locks those that the plan reads with these values. Gives the plan for start_on_partitions().
   virtual Result<PlanRef> lock_partitions(const PlanRef& plan, std::span<const Datum> params) = 0;
   // Takes a new snapshot.
   virtual Status begin_statement(const Plan& plan) = 0;
   // `exec` outlives the execution. If it is a rehearsal's, it gets only the parameters.
   virtual Result<std::unique_ptr<Execution>> start(const PlanRef& plan, ExecContext* exec,
                                                    std::span<const Datum> params) = 0;
-  // A plan that writes runs to its end here. Null: it was undone to wait for another partition,
-  // which the next lock_partitions() does.
+  // A plan that writes runs to its end here.
   virtual Result<std::unique_ptr<Execution>> start_on_partitions(const PlanRef& plan,
                                                                  ExecContext* exec,
                                                                  std::span<const Datum> params) = 0;

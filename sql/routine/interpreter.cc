@@ -89,7 +89,10 @@ Result<bool> Interpreter::run_trigger(const TriggerCall& call, std::span<Datum> 
   const TriggerDescriptor& t = *call.trigger;
   const TableDescriptor& table = *call.table;
   Value* v = &values_[program_->found + 1];
-  *v = Value::table_row(table, call.new_row, t.for_each_row && call.event != TriggerEvent::kDelete);
+  ShapePtr& shape = program_->trigger_row;
+  if (shape == nullptr || !is_shape_of(*shape, table)) shape = shape_of_table(table);
+  *v = Value::table_row(table, shape, call.new_row,
+                        t.for_each_row && call.event != TriggerEvent::kDelete);
   const Value new_row{v->type, {}, v->shape};
   for (size_t i = 0, field = 0; t.timing == TriggerTiming::kBefore && i < table.columns.size();
        ++i) {
@@ -97,9 +100,9 @@ Result<bool> Interpreter::run_trigger(const TriggerCall& call, std::span<Datum> 
     if (!table.columns[i].generated_sql.empty()) v->fields[field] = Datum::null();
     ++field;
   }
-  *++v =
-      Value::table_row(table, call.old_row, t.for_each_row && call.event != TriggerEvent::kInsert);
-  const auto text = Datum::of_bytes;
+  *++v = Value::table_row(table, shape, call.old_row,
+                          t.for_each_row && call.event != TriggerEvent::kInsert);
+  const auto text = [](BytesView value) { return Datum::of_bytes(value); };
   std::vector<Datum> arguments;
   for (const std::string& a : t.arguments) arguments.push_back(text(a));
   const SchemaDescriptor* schema = host_.catalog()->schema(table.schema);
@@ -165,7 +168,7 @@ Status Interpreter::run_step(const Step& s) {
   } catch (const Refusal& refusal) {
     done = refusal.status();
   }
-  done = runner_.located(std::move(done));
+  if (!done.ok()) done = runner_.located(std::move(done));
   statements_ = outer_statements;
   running_ = nullptr;
   phase_.clear();
@@ -187,10 +190,8 @@ Status Interpreter::dispatch(const Step& s) {
   switch (s.kind) {
     case kBlock:
       return block(s);
-    case kAssign: {
-      ASSIGN_OR_RETURN(Value value, evaluate(s.sql));
-      return assign(s.targets[0], std::move(value));
-    }
+    case kAssign:
+      return assign(s.targets[0], s.sql);
     case kIf:
     case kCase:
       return branch(s);
@@ -296,6 +297,20 @@ Status Interpreter::assign(const Reference& target, Value value) {
   return {};
 }
 
+Status Interpreter::assign(const Reference& target, Sql* expression) {
+  const Declaration& d = program_->variables[target.variable];
+  if (target.field.empty() && !d.not_null && row_variables_.empty()) {
+    Datum scalar;
+    ASSIGN_OR_RETURN(const bool done, try_evaluate(*expression, d.type, &scalar));
+    if (done) {
+      values_[target.variable].scalar = std::move(scalar);
+      return {};
+    }
+  }
+  ASSIGN_OR_RETURN(Value value, evaluate(expression));
+  return assign(target, std::move(value));
+}
+
 Status Interpreter::assign_row(const std::vector<Reference>& targets, Value row) {
   if (targets.size() == 1 && targets[0].field.empty() &&
       is_row_type(program_->variables[targets[0].variable].type.oid))
@@ -309,6 +324,9 @@ Status Interpreter::assign_row(const std::vector<Reference>& targets, Value row)
 }
 
 Result<Datum> Interpreter::evaluate_as(Sql* expression, Oid type) {
+  Datum scalar;
+  ASSIGN_OR_RETURN(const bool done, try_evaluate(*expression, Type{type, -1}, &scalar));
+  if (done) return scalar;
   ASSIGN_OR_RETURN(Value value, evaluate(expression));
   ASSIGN_OR_RETURN(value, runner_.convert(std::move(value), Type{type, -1}));
   return std::move(value.scalar);

@@ -38,6 +38,7 @@ class Interpreter final : public Activation {
   Status block(const Step& s);
   Status initialize(int variable);
   Status assign(const Reference& target, Value value);
+  Status assign(const Reference& target, Sql* expression);
   Status assign_row(const std::vector<Reference>& targets, Value row);
   Result<Datum> evaluate_as(Sql* expression, Oid type);
   Result<bool> holds(Sql* condition);  // true for none

@@ -154,7 +154,7 @@ Status Interpreter::for_rows(const Step& s) {
   };
   // A query can't go on after a COMMIT, nor write beside the loop's body: then it is read first.
   std::optional<RowSet> kept;
-  const RowHandler take = [&](const ShapePtr& shape, std::span<const Datum> row) -> Result<bool> {
+  const auto take = [&](const ShapePtr& shape, std::span<const Datum> row) -> Result<bool> {
     const Prepared* p = source.sql->prepared.get();
     if (may_commit_ || (p != nullptr && !p->plan->read_only)) {
       if (!kept) kept.emplace(host_, static_cast<uint32_t>(row.size()));
@@ -188,7 +188,7 @@ Status Interpreter::return_query(const Step& s) {
                                      "structure of query does not match function result type")
                   : Status();
   };
-  const RowHandler take = [&](const ShapePtr& shape, std::span<const Datum> row) -> Result<bool> {
+  const auto take = [&](const ShapePtr& shape, std::span<const Datum> row) -> Result<bool> {
     RETURN_IF_ERROR(check(shape));
     ASSIGN_OR_RETURN(
         const Datum value,

@@ -6,6 +6,7 @@
 #include "sql/analyze/analyze.h"
 #include "sql/analyze/routines.h"
 #include "sql/catalog/routine.h"
+#include "sql/routine/value.h"
 
 namespace quorate::sql::routine {
 
@@ -114,6 +115,7 @@ struct Program {
   std::vector<Declaration> variables;
   std::vector<int> outputs;
   int found = kNone;
+  ShapePtr trigger_row;  // of NEW and OLD at its last call
 
   // Names form a tree, in which each entry sees those before it.
   struct Name {

@@ -50,7 +50,7 @@ bool move_fields(const TableDescriptor& old, const TableDescriptor& now, Value* 
     const ColumnDescriptor* before = old.column(now.columns[i].id);
     if (kept && before != nullptr && before->dropped) row[i] = std::move(kept.mapped());
   }
-  *value = Value::table_row(now, row, !value->null_row);
+  *value = Value::table_row(now, shape_of_table(now), row, !value->null_row);
   return true;
 }
 

@@ -1,7 +1,10 @@
 #include "sql/routine/runner.h"
 
+#include <absl/cleanup/cleanup.h>
+
 #include "base/memory.h"
 #include "base/work_meter.h"
+#include "runtime/large_stack.h"
 #include "sql/catalog/collation.h"
 #include "sql/exec/look_ahead.h"
 #include "sql/exec/operators/operator.h"
@@ -41,8 +44,9 @@ Result<bool> changes_row(const TriggerCall& call) {
     return invalid_argument(fmt::format("{}: must be called {}",
                                         builtin_trigger_name(kSuppressRedundantUpdates), needed),
                             sqlstate::kTriggerProtocolViolated);
-  const Datum old = Value::table_row(*call.table, call.old_row, true).datum(),
-              row = Value::table_row(*call.table, call.new_row, true).datum();
+  const ShapePtr shape = shape_of_table(*call.table);
+  const Datum old = Value::table_row(*call.table, shape, call.old_row, true).datum(),
+              row = Value::table_row(*call.table, shape, call.new_row, true).datum();
   return old.as_bytes() != row.as_bytes();
 }
 
@@ -94,23 +98,20 @@ Status Runner::rest() {
   return may_wait ? host.breathe() : ticks_ > kTicksWithoutWaiting ? check_may_wait() : Status();
 }
 
-Status Runner::enter_without_waiting(const std::function<Status()>& work) {
+Status Runner::enter_without_waiting(absl::FunctionRef<Status()> work) {
   Status done;
-  runtime::Fiber fiber([&] { done = enter(work); });
-  if (!fiber.valid()) return out_of_memory();
   may_wait = false;
+  const absl::Cleanup leave = [this] { may_wait = true; };
   ticks_ = 0;
-  const bool ended = fiber.run();
-  CHECK(ended);
-  may_wait = true;
+  runtime::run_with_stack(2 * kStackReserveBytes, [&] { done = enter(work); });
   return done.code() == StatusCode::kAborted ? failed_precondition(done.message(), done.sqlstate())
                                              : done;
 }
 
-Status Runner::enter(const std::function<Status()>& work) {
+Status Runner::enter(absl::FunctionRef<Status()> work) {
   if (rehearses() && !runtime::Fiber::inside()) return not_rehearsed();
   const AllocationLimit::Lifted lifted;  // of the calling expression
-  if (!runtime::Fiber::inside()) return enter_without_waiting(work);
+  if (may_wait && !runtime::Fiber::inside()) return enter_without_waiting(work);
   if (depth >= kCallDepthMax || runtime::Fiber::stack_left() < kStackReserveBytes)
     return resource_exhausted("stack depth limit exceeded", sqlstate::kStatementTooComplex);
   RETURN_IF_ERROR(tick());
@@ -118,7 +119,6 @@ Status Runner::enter(const std::function<Status()>& work) {
   // Its expressions and queries can be interrupted. What stands between them has to clean up.
   const Interruptible between(false);
   count_work(kCallWork);
-  CallJournal journal = std::exchange(host.eval().journal, {});
   const RunningExecution none(this, nullptr);
   ++depth;
   // The host must get to clean up.
@@ -130,10 +130,6 @@ Status Runner::enter(const std::function<Status()>& work) {
     }
   });
   --depth;
-  host.eval().journal = std::move(journal);
-  // To the calling expression kUnavailable would mean that it is to be evaluated again.
-  if (done.code() == StatusCode::kUnavailable)
-    return failed_precondition(done.message(), done.sqlstate());
   return done;
 }
 
@@ -143,7 +139,7 @@ Result<RoutinePtr> Runner::routine(Oid oid) const {
                    sqlstate::kUndefinedFunction);
 }
 
-Result<std::shared_ptr<Program>> Runner::program(const RoutinePtr& r, const std::vector<Oid>& types,
+Result<std::shared_ptr<Program>> Runner::program(const RoutinePtr& r, const ArgumentTypes& types,
                                                  Oid collation, Oid trigger) {
   generation();
   auto key = std::tuple(r->oid, trigger, types);
@@ -191,7 +187,7 @@ Result<Datum> Runner::call_from_expression(const EvalContext& caller, std::span<
                                            RowSet* rows) {
   const auto oid = static_cast<Oid>(args.back().as_int());
   args = args.first(args.size() - 1);
-  std::vector<Oid> types;
+  ArgumentTypes types;
   for (size_t i = 0; i < args.size(); ++i) types.push_back(caller.arg_types[i].oid);
   const Oid collation = caller.collation;
   ExecContext* const looking = rehearses() ? nullptr : running;
@@ -199,11 +195,14 @@ Result<Datum> Runner::call_from_expression(const EvalContext& caller, std::span<
   const uint64_t plans_before = plans_made;
   Datum result;
   RETURN_IF_ERROR(enter([&]() -> Status {
-    if (const RoutinePtr r = find_routine(*host.catalog(), oid); r && depth != unchecked_depth)
-      RETURN_IF_ERROR(host.may_call(*r, 0));
-    ASSIGN_OR_RETURN(result, oid == kInlineBlock ? run_block(args[0].as_bytes(),
-                                                             static_cast<int32_t>(args[1].as_int()))
-                                                 : invoke(oid, args, types, collation, rows));
+    if (oid == kInlineBlock) {
+      ASSIGN_OR_RETURN(result,
+                       run_block(args[0].as_bytes(), static_cast<int32_t>(args[1].as_int())));
+      return {};
+    }
+    ASSIGN_OR_RETURN(const RoutinePtr r, routine(oid));
+    if (depth != unchecked_depth) RETURN_IF_ERROR(host.may_call(*r, 0));
+    ASSIGN_OR_RETURN(result, invoke(r, args, types, collation, rows));
     return {};
   }));
   if (remote_requests_of(looking) > remote_before)
@@ -213,16 +212,12 @@ Result<Datum> Runner::call_from_expression(const EvalContext& caller, std::span<
 
 Status Runner::look_ahead(ExecContext* caller, bool has_planned) {
   const AllocationLimit::Lifted lifted;  // of the calling expression
-  const Status looked = interruptibly(
+  return interruptibly(
       [&] { return runtime::Fiber::wait(look_ahead_after_call(caller, has_planned)); });
-  // To the calling expression kUnavailable would mean that it is to be evaluated again.
-  if (looked.code() != StatusCode::kUnavailable) return looked;
-  return failed_precondition(looked.message(), looked.sqlstate());
 }
 
-Result<Datum> Runner::invoke(Oid oid, std::span<const Datum> args, const std::vector<Oid>& types,
-                             Oid collation, RowSet* rows) {
-  ASSIGN_OR_RETURN(const RoutinePtr r, routine(oid));
+Result<Datum> Runner::invoke(const RoutinePtr& r, std::span<const Datum> args,
+                             const ArgumentTypes& types, Oid collation, RowSet* rows) {
   if (r->is_aggregate()) return aggregate(*r, args[0], std::span(types).subspan(1), collation);
   if (r->is_constructor()) return construct(*r, args);
   if (r->result == oid::kTrigger)
@@ -236,8 +231,8 @@ Result<Datum> Runner::invoke(Oid oid, std::span<const Datum> args, const std::ve
     }
     ASSIGN_OR_RETURN(auto body, program(r, types, collation, 0));
     ASSIGN_OR_RETURN(result, r->language == Language::kSql
-                                 ? SqlFunction(*this, body, args).run(rows)
-                                 : Interpreter(*this, body, args).run(rows));
+                                 ? SqlFunction(*this, std::move(body), args).run(rows)
+                                 : Interpreter(*this, std::move(body), args).run(rows));
     return {};
   }));
   return result;
@@ -286,10 +281,13 @@ Result<bool> Runner::fire(const TriggerCall& call, std::span<Datum> result) {
 }
 
 Result<Datum> Runner::call_support(Oid function, std::span<const Datum> args,
-                                   const std::vector<Oid>& types, Oid collation, Oid result) {
+                                   const ArgumentTypes& types, Oid collation, Oid result) {
   RETURN_IF_ERROR(tick());
   const FunctionInfo* builtin = find_function(function);
-  if (builtin == nullptr) return invoke(function, args, types, collation, nullptr);
+  if (builtin == nullptr) {
+    ASSIGN_OR_RETURN(const RoutinePtr r, routine(function));
+    return invoke(r, args, types, collation, nullptr);
+  }
   std::vector<Type> full;
   for (Oid type : types) full.push_back({type, -1});
   EvalContext& eval = host.eval();
@@ -313,7 +311,7 @@ Result<Datum> Runner::aggregate(const RoutineDescriptor& r, const Datum& rows,
     if (const RoutinePtr own = find_routine(*host.catalog(), function))
       RETURN_IF_ERROR(host.may_call(*own, r.ownership.owner));
   ASSIGN_OR_RETURN(const Oid state_type, actual_type(r, arguments, a.state_type));
-  std::vector<Oid> types{state_type};
+  ArgumentTypes types{state_type};
   for (Oid type : arguments) types.push_back(type);
   std::vector<Datum> args(types.size());
   if (a.initial) {

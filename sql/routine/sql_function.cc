@@ -50,7 +50,7 @@ Result<Datum> SqlFunction::run_statements(RowSet* rows) {
   const bool returns = program_->result != oid::kVoid;
   Datum result;
   std::optional<bool> whole;
-  const RowHandler take = [&](const ShapePtr& shape, std::span<const Datum> row) -> Result<bool> {
+  const auto take = [&](const ShapePtr& shape, std::span<const Datum> row) -> Result<bool> {
     if (statement_ < program_->sql.size()) return true;
     if (!returns) {
       // PostgreSQL passes on the value of a last query that is itself of type void.

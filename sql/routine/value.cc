@@ -49,15 +49,34 @@ Value Value::row(ShapePtr shape, std::span<const Datum> fields) {
   return out;
 }
 
-Value Value::table_row(const TableDescriptor& table, std::span<const Datum> row, bool present) {
+ShapePtr shape_of_table(const TableDescriptor& table) {
   auto shape = std::make_shared<RowShape>();
-  Value out{Type{row_type_of(table.oid), -1}, {}, shape, {}, !present};
-  for (size_t i = 0; i < table.columns.size(); ++i) {
-    if (table.columns[i].dropped) continue;
-    shape->names.push_back(table.columns[i].name);
-    shape->types.push_back(table.columns[i].type);
-    out.fields.push_back(present ? row[i].own() : Datum::null());
+  for (const ColumnDescriptor& column : table.columns) {
+    if (column.dropped) continue;
+    shape->names.push_back(column.name);
+    shape->types.push_back(column.type);
   }
+  return shape;
+}
+
+bool is_shape_of(const RowShape& shape, const TableDescriptor& table) {
+  size_t at = 0;
+  for (const ColumnDescriptor& column : table.columns) {
+    if (column.dropped) continue;
+    if (at == shape.types.size() || shape.types[at] != column.type ||
+        shape.names[at] != column.name)
+      return false;
+    ++at;
+  }
+  return at == shape.types.size();
+}
+
+Value Value::table_row(const TableDescriptor& table, ShapePtr shape, std::span<const Datum> row,
+                       bool present) {
+  Value out{Type{row_type_of(table.oid), -1}, {}, std::move(shape), {}, !present};
+  out.fields.reserve(out.shape->types.size());
+  for (size_t i = 0; i < table.columns.size(); ++i)
+    if (!table.columns[i].dropped) out.fields.push_back(present ? row[i].own() : Datum::null());
   return out;
 }
 

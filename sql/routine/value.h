@@ -29,6 +29,10 @@ ShapePtr shape_of(const Columns& columns) {
   return shape;
 }
 
+// Without its dropped columns.
+ShapePtr shape_of_table(const TableDescriptor& table);
+bool is_shape_of(const RowShape& shape, const TableDescriptor& table);
+
 struct Value {
   Type type;
   Datum scalar = {};
@@ -43,7 +47,8 @@ struct Value {
   static Value row(ShapePtr shape, std::span<const Datum> fields);
   static Value text(std::string_view text) { return {Type{oid::kText, -1}, Datum::of_bytes(text)}; }
   // `row` has the table's dropped columns too. Null if not `present`.
-  static Value table_row(const TableDescriptor& table, std::span<const Datum> row, bool present);
+  static Value table_row(const TableDescriptor& table, ShapePtr shape, std::span<const Datum> row,
+                         bool present);
 
   bool is_null() const { return shape ? null_row : scalar.is_null(); }
   Datum datum() const;

@@ -121,7 +121,6 @@ class Alteration {
     job->numbered = std::move(numbered_);
     job->computed = std::move(computed_);
     job->eval = c_.eval;
-    job->await_missing = c_.await_missing;
     for (const auto& check : to->checks) {
       ASSIGN_OR_RETURN(auto compiled, compile_check(check.expression_sql, to));
       if (check.validated && (is_new_check(check.oid) || reads_converted(check, to)))

@@ -51,9 +51,9 @@ class Backfiller {
         break;
       }
       CO_RETURN_IF_ERROR(from_->decode_primary(rows->key(i), rows->value(i), wanted_, row));
-      if (generates()) CO_RETURN_IF_ERROR(co_await generate(done_, row));
+      if (generates()) CO_RETURN_IF_ERROR(generate(done_, row));
       CO_RETURN_IF_ERROR(prove(row));
-      if (!job_->checks.empty()) CO_RETURN_IF_ERROR(co_await prove_checks(row));
+      if (!job_->checks.empty()) CO_RETURN_IF_ERROR(prove_checks(row));
       CO_RETURN_IF_ERROR(entries_.add(row, &entries));
       CO_RETURN_IF_ERROR(references_->collect(row, &references));
     }
@@ -101,38 +101,22 @@ class Backfiller {
 
   EvalContext* context() const { return entries_.context(); }
   bool generates() const { return job_->from->storage != job_->to->storage; }
-  Task<Status> generate(uint64_t at, std::span<Datum> row) const {
+  Status generate(uint64_t at, std::span<Datum> row) const {
     for (const ColumnNumbers& n : job_->numbered) {
-      Result<int64_t> value = numbered_value(*n.sequence, at);
-      if (!value.ok()) co_return value.status();
-      row[n.column] = Datum::of_int(*value);
+      ASSIGN_OR_RETURN(const int64_t value, numbered_value(*n.sequence, at));
+      row[n.column] = Datum::of_int(value);
     }
     if (job_->to->hidden_rowid && (!job_->from->hidden_rowid || job_->from->has_former_key()))
       row.back() = Datum::of_int(static_cast<int64_t>(at));
     std::vector<Datum> values(job_->converted.size());
-    for (size_t i = 0; i < values.size(); ++i)
-      CO_RETURN_IF_ERROR(co_await evaluate(&job_->converted[i].second, row, &values[i]));
-    for (size_t i = 0; i < values.size(); ++i) row[job_->converted[i].first] = std::move(values[i]);
-    for (const auto& column : job_->computed)
-      CO_RETURN_IF_ERROR(co_await evaluate(&column.second, row, &row[column.first]));
-    co_return job_->expressions.generate(row, context(), job_->old_columns);
-  }
-
-  Task<Status> evaluate(const CompiledExpr* expression, std::span<const Datum> row,
-                        Datum* out) const {
-    Datum value;
-    for (;;) {
-      Frame frame;
-      frame.row = row;
-      frame.context = context();
-      if (expression->eval(frame, &value)) break;
-      if (frame.error.code() != StatusCode::kUnavailable || !job_->await_missing)
-        co_return frame.error;
-      CO_RETURN_IF_ERROR(co_await job_->await_missing());
+    for (size_t i = 0; i < values.size(); ++i) {
+      ASSIGN_OR_RETURN(values[i], job_->converted[i].second.value_for(row, context()));
     }
-    if (context()->session != nullptr) context()->session->settled();
-    *out = value.own();
-    co_return Status();
+    for (size_t i = 0; i < values.size(); ++i) row[job_->converted[i].first] = std::move(values[i]);
+    for (const auto& [column, expression] : job_->computed) {
+      ASSIGN_OR_RETURN(row[column], expression.value_for(row, context()));
+    }
+    return job_->expressions.generate(row, context(), job_->old_columns);
   }
 
   Status prove(std::span<const Datum> row) const {
@@ -151,20 +135,19 @@ class Backfiller {
     return {};
   }
 
-  Task<Status> prove_checks(std::span<const Datum> row) const {
+  Status prove_checks(std::span<const Datum> row) const {
     const TableDescriptor& t = *job_->to;
     for (const auto& [name, check] : job_->checks) {
-      Datum out;
-      CO_RETURN_IF_ERROR(co_await evaluate(&check, row, &out));
+      ASSIGN_OR_RETURN(const Datum out, check.value_for(row, context()));
       if (out.is_null() || out.as_bool()) continue;
-      if (!job_->violation.ok()) co_return job_->violation;
-      co_return Status(StatusCode::kFailedPrecondition, sqlstate::kCheckViolation,
-                       "check constraint \"" + name + "\" of relation \"" + t.name +
-                           "\" is violated by some row")
+      if (!job_->violation.ok()) return job_->violation;
+      return Status(StatusCode::kFailedPrecondition, sqlstate::kCheckViolation,
+                    "check constraint \"" + name + "\" of relation \"" + t.name +
+                        "\" is violated by some row")
           .with_table(job_->schema, t.name)
           .with_constraint(name);
     }
-    co_return Status();
+    return Status();
   }
 
   Task<Status> load(txn::Transaction* txn, std::vector<Entry> entries) {

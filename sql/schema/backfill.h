@@ -35,7 +35,6 @@ struct BackfillJob {
   size_t old_columns = 0;        // those that are generated keep their values
   TableExpressions expressions;  // of `to`; needed where there are `indexes`
   EvalContext* eval = nullptr;   // for all expressions
-  std::function<runtime::Task<Status>()> await_missing;  // see ExecContext
   // Foreign keys of `to` to be proved (23503), with the tables they refer to.
   std::vector<std::pair<ForeignKeyDescriptor, TablePtr>> foreign_keys;
   CatalogPtr catalog;  // has their partitions

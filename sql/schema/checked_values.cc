@@ -54,7 +54,7 @@ ValueSet values_of_bound(const PartitionKey& key, const TablePtr& partition) {
 
 std::optional<Datum> immutable_value(const Expr& e) {
   const Result<CompiledExpr> compiled = compile_over_row(e);
-  if (!compiled.ok() || compiled->may_wait()) return std::nullopt;
+  if (!compiled.ok() || compiled->has_effects()) return std::nullopt;
   EvalContext plain;
   Frame frame;
   frame.context = &plain;

@@ -42,7 +42,6 @@ struct DdlContext {
   // For defaults that are evaluated for each row: the session's functions, and its way to await
   // what one of them found missing (sql/exec/execution.h).
   EvalContext* eval = nullptr;
-  std::function<runtime::Task<Status>()> await_missing;
   // Tells the session which catalog such defaults are evaluated with, and that none is any more.
   std::function<void(CatalogPtr)> use_catalog;
   runtime::CancelToken cancel;

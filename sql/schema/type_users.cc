@@ -192,7 +192,6 @@ Result<Change> prove_domain(CatalogWriter& w, DdlContext& c, const TypeDescripto
     job->from = job->to = column.table;
     job->schema = w.data().schema(column.table->schema)->name;
     job->eval = c.eval;
-    job->await_missing = c.await_missing;
     ASSIGN_OR_RETURN(job->checks.emplace_back().second, compile_over_row(*e));
     job->violation =
         ddl_error(check != nullptr ? sqlstate::kCheckViolation : sqlstate::kNotNullViolation,

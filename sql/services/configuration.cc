@@ -71,7 +71,7 @@ Task<Result<Datum>> reload_everywhere(SessionServices* services) {
 Result<Datum> reload_conf(SessionServices& services, Args) {
   if (!services.session.rights().superuser())
     return denied("permission denied for function pg_reload_conf");
-  return services.session.await({"pg_reload_conf"}, reload_everywhere(&services));
+  return services.session.await(reload_everywhere(&services));
 }
 
 Result<Datum> conf_load_time(SessionServices& services, Args) {

@@ -137,8 +137,7 @@ RowsResult raft_log(SessionServices& services, Args args) {
   if (session.node.server->consensus() == nullptr)
     return unimplemented("quorate.raft_log() on this server");
   if (!session.rights().superuser()) return denied("permission denied for function raft_log");
-  ASSIGN_OR_RETURN(const Datum all,
-                   session.await({"raft_log"}, read_raft_log(&session, args[0].as_int())));
+  ASSIGN_OR_RETURN(const Datum all, session.await(read_raft_log(&session, args[0].as_int())));
   std::vector<Datum> values;
   for (const RecordField& field : open_record(all)) values.push_back(field.value.own());
   return std::unique_ptr<RowGenerator>(
@@ -169,7 +168,7 @@ Result<Datum> range_of_texts(SessionServices& services, Args args) {
     return denied("quorate.range_of() is not allowed under the row-level security of table " +
                   table->name);
   ASSIGN_OR_RETURN(Bytes key, primary_key_from(table, args.subspan(1), session.eval.io));
-  return session.await({"range_of"}, find_range(&session, std::move(key)));
+  return session.await(find_range(&session, std::move(key)));
 }
 
 Result<Datum> range_of_row(EvalContext& context, Args args) {

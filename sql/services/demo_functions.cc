@@ -57,7 +57,7 @@ Result<Datum> call_demo(SessionContext& session, const FunctionInfo& function, A
       return invalid_argument("the third argument of quorate.cut() must be 'one-way'");
     }
   }
-  return session.await({function.name}, run_demo_command(&session, std::move(words)));
+  return session.await(run_demo_command(&session, std::move(words)));
 }
 
 template <Oid kOid>

@@ -182,8 +182,7 @@ Result<Datum> origin_function(SessionServices& services, Args args) {
   RETURN_IF_ERROR(require_origin_rights(services.session));
   std::string name(kNamed ? args[0].as_bytes() : BytesView());
   Datum other = args.size() > (kNamed ? 1 : 0) ? args.back().own() : Datum::null();
-  return services.session.await({"pg_replication_origin"},
-                                kCall(&services, std::move(name), std::move(other)));
+  return services.session.await(kCall(&services, std::move(name), std::move(other)));
 }
 
 // With no arguments it resets them.
@@ -208,9 +207,7 @@ OriginCall read_origin_statuses(SessionServices* services) {
 
 RowsResult show_origin_statuses(SessionServices& services, Args) {
   RETURN_IF_ERROR(require_origin_rights(services.session));
-  ASSIGN_OR_RETURN(const Datum encoded,
-                   services.session.await({"pg_show_replication_origin_status"},
-                                          read_origin_statuses(&services)));
+  ASSIGN_OR_RETURN(const Datum encoded, services.session.await(read_origin_statuses(&services)));
   std::vector<ReplicationOrigin> all;
   RETURN_IF_ERROR(decode(encoded.as_bytes(), all));
   std::vector<Datum> values;
@@ -227,10 +224,8 @@ OriginCall emitted_message_lsn(Task<Result<uint64_t>> emitting) {
 
 Result<Datum> emit_logical_message(SessionServices& services, Args args) {
   SessionContext& session = services.session;
-  return session.await(
-      {"pg_logical_emit_message"},
-      emitted_message_lsn(record_message(&session, args[0].as_bool(), Bytes(args[1].as_bytes()),
-                                         Bytes(args[2].as_bytes()))));
+  return session.await(emitted_message_lsn(record_message(
+      &session, args[0].as_bool(), Bytes(args[1].as_bytes()), Bytes(args[2].as_bytes()))));
 }
 
 constexpr OutColumn kOriginStatusColumns[] = {{"local_id", oid::kOid},

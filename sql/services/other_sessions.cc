@@ -96,8 +96,7 @@ namespace {
 Result<const SessionRow*> find_session(SessionServices& services, int64_t pid) {
   const ActivityPtr& seen = services.session.statement.seen_activity;
   if (seen == nullptr)
-    RETURN_IF_ERROR(
-        services.session.await({"activity"}, ask_cluster(&services, {.sessions = true})).status());
+    RETURN_IF_ERROR(services.session.await(ask_cluster(&services, {.sessions = true})).status());
   if (seen == nullptr) return nullptr;
   const auto found = std::ranges::find(seen->sessions, pid, &SessionRow::pid);
   return found == seen->sessions.end() ? nullptr : &*found;
@@ -205,24 +204,20 @@ Result<Datum> stop_backend(SessionServices& services, Args args) {
   const int64_t pid = args[0].as_int(), timeout = args.size() > 1 ? args[1].as_int() : 0;
   if (timeout < 0)
     return invalid_argument("\"timeout\" must not be negative", sqlstate::kNumericValueOutOfRange);
-  const AwaitedKey key{"pg_terminate_backend", static_cast<uint64_t>(pid)};
-  if (!kTerminates || !services.session.statement.awaited.is_recorded(key)) {
-    const std::optional<SessionDirectory::Entry> listed = services.node.directory.find(pid);
-    if (!listed) {
-      ASSIGN_OR_RETURN(const Datum sent, stop_remote_backend(services, pid, kTerminates));
-      if (!sent.as_bool() || timeout == 0) return sent;
-      ASSIGN_OR_RETURN(const SessionRow* other, find_session(services, pid));
-      return services.session.await(
-          key, await_remote_end(&services, NodeId(other->node_id), other->pid, timeout));
-    }
-    RETURN_IF_ERROR(may_signal(services.session, listed->role, kTerminates));
-    const bool waits =
-        kTerminates && (timeout > 0 || session_on_this_reactor(services, listed->pid) == nullptr);
-    const bool stopped = stop_local_backend(services, listed->pid, kTerminates);
-    if (!stopped || !waits) return Datum::of_bool(stopped);
+  const std::optional<SessionDirectory::Entry> listed = services.node.directory.find(pid);
+  if (!listed) {
+    ASSIGN_OR_RETURN(const Datum sent, stop_remote_backend(services, pid, kTerminates));
+    if (!sent.as_bool() || timeout == 0) return sent;
+    ASSIGN_OR_RETURN(const SessionRow* other, find_session(services, pid));
+    return services.session.await(
+        await_remote_end(&services, NodeId(other->node_id), other->pid, timeout));
   }
-  return services.session.await(key,
-                                await_end(&services, static_cast<int32_t>(pid),
+  RETURN_IF_ERROR(may_signal(services.session, listed->role, kTerminates));
+  const bool waits =
+      kTerminates && (timeout > 0 || session_on_this_reactor(services, listed->pid) == nullptr);
+  const bool stopped = stop_local_backend(services, listed->pid, kTerminates);
+  if (!stopped || !waits) return Datum::of_bool(stopped);
+  return services.session.await(await_end(&services, static_cast<int32_t>(pid),
                                           timeout > 0 ? timeout : kDeliveryMillisMax, timeout > 0));
 }
 
@@ -236,7 +231,7 @@ Result<Datum> reset_statements(SessionServices& services, Args args) {
   request.reset_key.role = static_cast<Oid>(given(0));
   request.reset_key.database = static_cast<Oid>(given(1));
   request.reset_key.query_id = static_cast<uint64_t>(given(2));
-  return services.session.await({"pg_stat_statements_reset"}, ask_cluster(&services, request));
+  return services.session.await(ask_cluster(&services, request));
 }
 
 constexpr FunctionInfo kOtherSessionFunctions[] = {

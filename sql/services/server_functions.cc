@@ -27,19 +27,18 @@ Task<Result<Datum>> sleep_seconds(SessionContext* session, double wanted) {
 }
 
 Result<Datum> pg_sleep(SessionServices& services, Args args) {
-  return services.session.await({"pg_sleep"},
-                                sleep_seconds(&services.session, args[0].as_double()));
+  return services.session.await(sleep_seconds(&services.session, args[0].as_double()));
 }
 
 Result<Datum> pg_sleep_for(SessionServices& services, Args args) {
   const double seconds = static_cast<double>(Interval::from_datum(args[0]).length()) / 1e6;
-  return services.session.await({"pg_sleep"}, sleep_seconds(&services.session, seconds));
+  return services.session.await(sleep_seconds(&services.session, seconds));
 }
 
 Result<Datum> pg_sleep_until(SessionServices& services, Args args) {
   const double micros =
       static_cast<double>(args[0].as_int()) - static_cast<double>(services.clock_micros());
-  return services.session.await({"pg_sleep"}, sleep_seconds(&services.session, micros / 1e6));
+  return services.session.await(sleep_seconds(&services.session, micros / 1e6));
 }
 
 Task<Result<Datum>> move_lease(SessionContext* session, uint64_t range, uint64_t to) {
@@ -56,7 +55,6 @@ Result<Datum> transfer_lease(SessionServices& services, Args args) {
     return unimplemented("quorate.transfer_lease() on this server");
   if (range <= 0 || to <= 0) return invalid_argument("range and node IDs must be positive");
   return services.session.await(
-      {"transfer_lease"},
       move_lease(&services.session, static_cast<uint64_t>(range), static_cast<uint64_t>(to)));
 }
 
@@ -75,8 +73,7 @@ Result<Datum> move_replica(SessionServices& services, Args args) {
   if (std::ranges::any_of(args, [](const Datum& id) { return id.as_int() <= 0; }))
     return invalid_argument("range and node IDs must be positive");
   const auto id = [&](size_t i) { return static_cast<uint64_t>(args[i].as_int()); };
-  return services.session.await({"move_replica"},
-                                await_replica_move(&services.session, id(0), id(1), id(2)));
+  return services.session.await(await_replica_move(&services.session, id(0), id(1), id(2)));
 }
 
 Datum host_address(std::string host) {

@@ -53,7 +53,6 @@ class SessionServices final : public CatalogSession, public SessionLists {
   }
   int32_t backend_pid() override { return session.state.about.pid; }
   Result<int64_t> identity_value(Oid sequence) override { return sequences.next_value(sequence); }
-  void settled() override { session.statement.awaited.clear(); }
   void notice(const Status& notice) override;
   Result<std::string> setting(std::string_view name) override;
   Result<std::string> set_setting(std::string_view name, std::string_view value,

@@ -6,7 +6,6 @@
 #include "sql/services/functions.h"
 #include "sql/services/ordered_sequences.h"
 #include "values/functions/row_list.h"
-#include "values/types/array.h"
 
 namespace quorate::sql {
 
@@ -173,24 +172,22 @@ Result<std::optional<int64_t>> SessionSequences::try_take(const SequencePtr& see
 Result<int64_t> SessionSequences::next_value(Oid oid) {
   ASSIGN_OR_RETURN(const SequencePtr s, sequence(oid));
   RETURN_IF_ERROR(check_writable(*s, "nextval"));
-  const AwaitedCalls::Key key{"nextval", oid};
   std::optional<int64_t> v;
   if (SequenceState* const own = own_sequence(oid)) {
     int64_t one = 1;
     ASSIGN_OR_RETURN(v, advance_sequence(*s, own, &one));
-  } else if (!s_.statement.awaited.is_recorded(key)) {
+  } else {
     ASSIGN_OR_RETURN(v, try_take(s));
   }
   if (!v) {
-    ASSIGN_OR_RETURN(const Datum taken, s_.await(key, take(s)));
-    v = taken.as_int();
+    ASSIGN_OR_RETURN(v, s_.await_in_group(take(s)));
   }
   note(oid, *v);
   values_.last = {oid, *v};
   return *v;
 }
 
-Task<Result<Datum>> SessionSequences::take(SequencePtr seen) {
+Task<Result<int64_t>> SessionSequences::take(SequencePtr seen) {
   CO_ASSIGN_OR_RETURN(const SequencePtr s, co_await lock(seen));
   int64_t value = 0;
   if (SequenceCache::is_ordered(*s)) {
@@ -207,7 +204,7 @@ Task<Result<Datum>> SessionSequences::take(SequencePtr seen) {
   }
   // The value counts only if the lock has lasted through the wait.
   CO_RETURN_IF_ERROR(co_await s_.tables.confirm_lease());
-  co_return Datum::of_int(value);
+  co_return value;
 }
 
 Result<int64_t> SessionSequences::setval(Oid oid, int64_t value, bool is_called) {
@@ -218,16 +215,15 @@ Result<int64_t> SessionSequences::setval(Oid oid, int64_t value, bool is_called)
     RETURN_IF_ERROR(check_sequence_bounds(*s, value));
     *own = {.last_value = value, .is_called = is_called};
   } else {
-    RETURN_IF_ERROR(s_.await({"setval", oid}, set(s, value, is_called)).status());
+    RETURN_IF_ERROR(s_.await(set(s, value, is_called)));
   }
   if (is_called) note(oid, value);
   return value;
 }
 
-Task<Result<Datum>> SessionSequences::set(SequencePtr s, int64_t value, bool is_called) {
+Task<Status> SessionSequences::set(SequencePtr s, int64_t value, bool is_called) {
   CO_ASSIGN_OR_RETURN(s, co_await lock(s));
-  CO_RETURN_IF_ERROR(co_await node_.set(s, value, is_called, s_.cancel));
-  co_return void_value();
+  co_return co_await node_.set(s, value, is_called, s_.cancel);
 }
 
 Result<int64_t> SessionSequences::currval(Oid oid) const {
@@ -298,22 +294,10 @@ Result<Datum> setval(SessionServices& services, Args args) {
   return as_bigint(services.sequences.setval(sequence_in(args), args[1].as_int(), is_called));
 }
 
-// {last_value, is_called}
-Task<Result<Datum>> read_sequence(SessionServices* services, Oid oid, uint32_t privileges) {
-  CO_ASSIGN_OR_RETURN(const SequencePtr s, services->sequences.sequence(oid));
-  CO_RETURN_IF_ERROR(services->session.require(oid, privileges));
-  CO_ASSIGN_OR_RETURN(const SequenceState state, co_await services->sequences.sequence_state(s));
-  std::vector<Datum> fields{Datum::of_int(state.last_value), Datum::of_int(state.is_called)};
-  co_return Array::of(oid::kInt8, std::move(fields)).to_datum();
-}
-
 Result<SequenceState> awaited_state(SessionServices& services, Oid oid, uint32_t privileges) {
-  ASSIGN_OR_RETURN(
-      const Datum state,
-      services.session.await({"sequence_state", oid}, read_sequence(&services, oid, privileges)));
-  const Array fields = Array::open(state);
-  return SequenceState{.last_value = fields.values[0].as_int(),
-                       .is_called = fields.values[1].as_int() != 0};
+  ASSIGN_OR_RETURN(const SequencePtr s, services.sequences.sequence(oid));
+  RETURN_IF_ERROR(services.session.require(oid, privileges));
+  return services.session.await(services.sequences.sequence_state(s));
 }
 
 Result<Datum> sequence_last_value(SessionServices& services, Args args) {

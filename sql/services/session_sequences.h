@@ -51,8 +51,8 @@ class SessionSequences {
   runtime::Task<Result<SequencePtr>> lock(SequencePtr s);
   // Nothing: call take().
   Result<std::optional<int64_t>> try_take(const SequencePtr& seen);
-  runtime::Task<Result<Datum>> take(SequencePtr seen);
-  runtime::Task<Result<Datum>> set(SequencePtr s, int64_t value, bool is_called);
+  runtime::Task<Result<int64_t>> take(SequencePtr seen);
+  runtime::Task<Status> set(SequencePtr s, int64_t value, bool is_called);
 
   SequenceCache& node_;
   SessionContext& s_;

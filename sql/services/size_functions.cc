@@ -152,15 +152,13 @@ Result<Datum> stored_size(SessionServices& services, Args args) {
   SessionContext& session = services.session;
   ASSIGN_OR_RETURN(Prefixes prefixes, system::call_with_catalog<kPrefixes>(session.eval, args));
   if (!prefixes) return Datum::null();
-  const AwaitedKey key{"pg_relation_size", absl::HashOf(*prefixes)};
   const Bytes rows =
       kPrefixes == &relation_prefixes<SizeOf::kTable> ? stored_rows(session, args) : Bytes();
   uint64_t sum = 0;
   for (const Bytes& prefix : *prefixes) {
     const std::optional<uint64_t> here = session.node.server->local_bytes(prefix);
-    // A repeated evaluation must take what was recorded for it.
-    if (!here || (*here == 0 && !rows.empty()) || session.statement.awaited.is_recorded(key))
-      return session.await(key, sum_of_sizes(&session, *prefixes, rows));
+    if (!here || (*here == 0 && !rows.empty()))
+      return session.await(sum_of_sizes(&session, *prefixes, rows));
     sum += in_whole_pages(*here);
   }
   return Datum::of_int(static_cast<int64_t>(sum));

@@ -32,12 +32,12 @@ Task<Result<Datum>> as_void_value(Task<Status> work) {
 Result<Datum> current_lsn(SessionServices& services, Args) {
   Feeds* feeds = services.node.server->feeds();
   if (feeds == nullptr) return lsn_value(services.node.client.now().packed);
-  return services.session.await({"pg_current_wal_lsn"}, as_lsn_value(feeds->current_position()));
+  return services.session.await(as_lsn_value(feeds->current_position()));
 }
 
 RowsResult slot_and_position(SessionContext& session, const Datum& name,
                              Task<Result<Timestamp>> work) {
-  ASSIGN_OR_RETURN(Datum lsn, session.await({"replication_slot"}, as_lsn_value(std::move(work))));
+  ASSIGN_OR_RETURN(Datum lsn, session.await(as_lsn_value(std::move(work))));
   return std::unique_ptr<RowGenerator>(
       std::make_unique<RowList>(std::vector<Datum>{name.own(), std::move(lsn)}, 2));
 }
@@ -61,7 +61,6 @@ RowsResult advance_logical_slot(SessionServices& services, Args args) {
 Result<Datum> drop_logical_slot(SessionServices& services, Args args) {
   ASSIGN_OR_RETURN(Feeds * feeds, feeds_of(services));
   return services.session.await(
-      {"pg_drop_replication_slot"},
       as_void_value(feeds->drop_slot(&services.session, std::string(args[0].as_bytes()), false)));
 }
 
@@ -74,7 +73,7 @@ class SlotChanges final : public RowGenerator {
   }
 
   Status read(Feeds& feeds, SlotReading reading) {
-    return wait(feeds.read_slot(&session_, std::move(reading), &rows_));
+    return session_.await(feeds.read_slot(&session_, std::move(reading), &rows_));
   }
 
   bool waits() const override { return true; }
@@ -83,7 +82,7 @@ class SlotChanges final : public RowGenerator {
     if (in_batch_ == batch_.rows()) {
       batch_.reset(kWidth);
       in_batch_ = 0;
-      RETURN_IF_ERROR(wait(rows_.read(given_, &batch_)));
+      RETURN_IF_ERROR(session_.await(rows_.read(given_, &batch_)));
     }
     row->clear();
     for (const Datum& value : batch_.row(in_batch_++)) row->push_back(value.own());
@@ -93,13 +92,6 @@ class SlotChanges final : public RowGenerator {
 
  private:
   static constexpr uint32_t kWidth = 3;
-
-  // In place, since the work points at this object.
-  Status wait(Task<Status> work) {
-    if (!runtime::Fiber::inside() || !session_.routines->may_wait)
-      return unimplemented("reading a replication slot in this place");
-    return session_.runner.wait_in_place({"slot_changes"}, as_void_value(std::move(work))).status();
-  }
 
   SessionContext& session_;
   ExecContext exec_;

@@ -161,8 +161,7 @@ Result<Datum> current_xid(SessionServices& services, Args) {
   SessionContext& session = services.session;
   if (const auto xid = own_xid(session)) return Datum::of_int(static_cast<int64_t>(*xid));
   if (session.transaction.txn == nullptr) return outside_of_transaction();
-  return session.await({"txid_current"},
-                       session.transaction.participants.join<TransactionNumber>(session).take());
+  return session.await(session.transaction.participants.join<TransactionNumber>(session).take());
 }
 
 Result<Datum> xid_if_assigned(SessionServices& services, Args args) {
@@ -184,7 +183,7 @@ Result<Datum> xact_status(SessionServices& services, Args args) {
   if (xid == 1 || xid == 2)
     return Datum::of_bytes("committed");  // reserved: "bootstrap" and "frozen"
   if (own_xid(services.session) == xid) return Datum::of_bytes("in progress");
-  return services.session.await({"pg_xact_status", xid}, read_xact_status(&services.session, xid));
+  return services.session.await(read_xact_status(&services.session, xid));
 }
 
 Result<Datum> current_snapshot(SessionServices& services, Args) {
@@ -192,7 +191,7 @@ Result<Datum> current_snapshot(SessionServices& services, Args) {
   if (session.transaction.txn == nullptr) return outside_of_transaction();
   auto& snapshots = session.transaction.participants.join<TakenSnapshots>(session);
   if (const std::optional<Datum> known = snapshots.current()) return *known;
-  return session.await({"pg_current_snapshot"}, snapshots.read_current());
+  return session.await(snapshots.read_current());
 }
 
 Result<Datum> export_snapshot(SessionServices& services, Args) {
@@ -201,8 +200,7 @@ Result<Datum> export_snapshot(SessionServices& services, Args) {
   if (t.txn == nullptr) return outside_of_transaction();
   // A follower read can no longer move to the present: others will read at its time.
   t.modes.stale = false;
-  return session.await({"pg_export_snapshot"},
-                       t.participants.join<TakenSnapshots>(session).export_current());
+  return session.await(t.participants.join<TakenSnapshots>(session).export_current());
 }
 
 constexpr FunctionInfo kTransactionFunctions[] = {

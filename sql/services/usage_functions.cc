@@ -19,7 +19,7 @@ Result<Datum> usage_figure(SessionServices& services, Args args) {
   const ActivityPtr& seen = session.statement.seen_activity;
   if (seen == nullptr || seen->usage.empty()) {
     const ActivityRequest request{.sessions = true, .usage_of = session.state.database};
-    RETURN_IF_ERROR(session.await({"usage"}, ask_cluster(&services, request)).status());
+    RETURN_IF_ERROR(session.await(ask_cluster(&services, request)).status());
   }
   if (seen == nullptr) return Datum::null();
   const CatalogPtr catalog = session.present();
@@ -45,7 +45,7 @@ Result<Datum> reset_usage(SessionServices& services, Args args) {
     if (args[0].as_int() == 0) return void_value();
     reset.objects.push_back(static_cast<Oid>(args[0].as_int()));
   }
-  return services.session.await({"pg_stat_reset"}, ask_cluster(&services, {.usage_reset = reset}));
+  return services.session.await(ask_cluster(&services, {.usage_reset = reset}));
 }
 
 // Counts are never held back, and a statement keeps what it has read only until its end.

@@ -155,14 +155,11 @@ class Verifier final : public verify::Host {
 
 Result<std::unique_ptr<RowGenerator>> verify_tables(SessionContext& session,
                                                     const Datum* relation) {
-  if (!runtime::Fiber::inside() || !session.routines->may_wait ||
-      session.transaction.txn == nullptr || session.statement.in_schema_change)
+  if (!session.may_wait() || session.transaction.txn == nullptr ||
+      session.statement.in_schema_change)
     return unimplemented("quorate.verify() in this place");
   auto verifier = std::make_unique<Verifier>(session);
   Result<verify::Request> request = verifier->begin(relation);
-  // To the caller kUnavailable would mean that the function waits for something.
-  if (const Status& s = request.status(); s.code() == StatusCode::kUnavailable)
-    return failed_precondition(s.message(), s.sqlstate());
   if (!request.ok()) return request.status();
   return verify::findings(std::move(verifier), std::move(*request));
 }

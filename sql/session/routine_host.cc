@@ -1,5 +1,7 @@
 #include "sql/session/routine_host.h"
 
+#include <absl/cleanup/cleanup.h>
+
 #include <charconv>
 
 #include "sql/analyze/routine/statement.h"
@@ -67,6 +69,8 @@ class RoutineSink final : public ResultSink {
   StatementMemory memory_;
 };
 
+runtime::Task<Status> as_task(absl::FunctionRef<Status()> work) { co_return work(); }
+
 // A plan that gives these rows, as VALUES would.
 Result<PlanRef> plan_of_rows(UtilityResult result, const PlanContext& context) {
   Query q;
@@ -112,11 +116,9 @@ Status RoutineHost::breathe() {
   return s_.cancel.status();
 }
 
-Status RoutineHost::await_missing() { return Fiber::wait(s_.runner.await_missing()); }
-
 // --- nesting ---
 
-Status RoutineHost::nested(const std::function<Status()>& work) {
+Status RoutineHost::nested(absl::FunctionRef<Status()> work) {
   if (!runner.may_wait) {
     const CatalogPtr before = s_.transaction.catalog;
     if (before == nullptr) s_.transaction.catalog = s_.present();
@@ -145,7 +147,7 @@ Status RoutineHost::nested(const std::function<Status()>& work) {
 
 // A schema change computes index entries, defaults and checks while the session holds no catalog,
 // and outside a block in transactions of its own.
-Status RoutineHost::during_schema_change(const std::function<Status()>& work) {
+Status RoutineHost::during_schema_change(absl::FunctionRef<Status()> work) {
   const CatalogPtr of_change = s_.transaction.visible;
   const bool alone = s_.transaction.txn == nullptr;
   RETURN_IF_ERROR(Fiber::wait(s_.versions.need_catalog()));
@@ -167,7 +169,7 @@ Status RoutineHost::during_schema_change(const std::function<Status()>& work) {
   return done;
 }
 
-Status RoutineHost::as_routine(const RoutineDescriptor& r, const std::function<Status()>& work) {
+Status RoutineHost::as_routine(const RoutineDescriptor& r, absl::FunctionRef<Status()> work) {
   if (r.volatility == 'v' && s_.runner.row_group != nullptr) s_.runner.row_group->dissolve();
   const SessionRoles::Switch role(s_.roles, r.security_definer ? r.ownership.owner : 0);
   if (r.settings.empty()) return work();
@@ -186,7 +188,7 @@ Status RoutineHost::as_routine(const RoutineDescriptor& r, const std::function<S
   return done;
 }
 
-Status RoutineHost::restricted(Oid owner, const std::function<Status()>& work) {
+Status RoutineHost::restricted(Oid owner, absl::FunctionRef<Status()> work) {
   const SessionRoles::Restriction as_owner(s_.roles, owner);
   const size_t mark = s_.settings.mark();
   const Status done = work();
@@ -203,14 +205,12 @@ Status RoutineHost::savepoint(TransactionStatement::Kind kind) {
       .status();
 }
 
-Status RoutineHost::subtransaction(const std::function<Status()>& work) {
+Status RoutineHost::subtransaction(absl::FunctionRef<Status()> work) {
   using enum TransactionStatement::Kind;
   if (!runner.may_wait) return work();
   RETURN_IF_ERROR(savepoint(kSavepoint));
   const Status done = work();
   if (!done.ok() && routine::can_be_caught(done)) {
-    s_.eval.journal.suspended = nullptr;
-    s_.statement.awaited.clear();
     Status undone =
         s_.node.client.planted.has<"handler_keeps_writes">() ? Status() : savepoint(kRollbackTo);
     if (undone.ok()) undone = Fiber::wait(s_.versions.need_catalog());
@@ -266,18 +266,25 @@ Result<PlanRef> RoutineHost::plan(const ParsedStatement& parsed, Variables* name
   return (*made)->plan;
 }
 
-Result<bool> RoutineHost::lock_all_partitions(const Plan& plan) {
-  if (!runner.may_wait) return true;
+Status RoutineHost::repeat_for_partitions(absl::FunctionRef<Status()> attempt,
+                                          absl::FunctionRef<Status()> plan_again) {
+  const auto first = [attempt] { return as_task(attempt); };
+  const auto second = [plan_again] { return as_task(plan_again); };
+  RepeatedSteps steps(s_, first, second);
+  StatementRun* const outer = std::exchange(partition_run_, &steps);
+  const absl::Cleanup leave = [&] { partition_run_ = outer; };
+  return Fiber::wait(steps.run());
+}
+
+Status RoutineHost::lock_all_partitions(const Plan& plan) {
   ASSIGN_OR_RETURN(const bool again, Fiber::wait(s_.tables.use(plan.tables)));
-  return !again;
+  return again ? s_.outdated_plan() : Status();
 }
 
 Result<PlanRef> RoutineHost::lock_partitions(const PlanRef& plan, std::span<const Datum> params) {
-  RETURN_IF_ERROR(runner.check_may_wait());
   PlanRef chosen = plan_for_values(s_, plan, params);
-  ASSIGN_OR_RETURN(const bool again,
-                   Fiber::wait(lock_reached_partitions(&s_, chosen, params, Restart::kPossible)));
-  return again ? nullptr : chosen;
+  RETURN_IF_ERROR(Fiber::wait(lock_reached_partitions(&s_, chosen, params, Restart::kPossible)));
+  return chosen;
 }
 
 Status RoutineHost::begin_statement(const Plan& plan) {
@@ -305,14 +312,12 @@ Result<std::unique_ptr<Execution>> RoutineHost::start_on_partitions(const PlanRe
   lock_partitions_on_demand(&s_, plan, exec);
   if (plan->read_only || !may_reach_partitions_late(*plan))
     return s_.runner.start(plan, exec, params);
-  PartitionAttempt attempt(s_);
+  partition_run_->mark();
+  partition_run_->set_savepoint();
   s_.block.begin_statement();
   ASSIGN_OR_RETURN(std::unique_ptr<Execution> execution, s_.runner.start(plan, exec, params));
   RowBatch batch;
-  const Status done = Fiber::wait(keep_rest(&execution, exec, plan->root->width, &batch, 0));
-  if (done.ok()) return execution;
-  execution.reset();
-  if (!attempt.may_be_undone() || !attempt.undo()) return done;
+  RETURN_IF_ERROR(Fiber::wait(keep_rest(&execution, exec, plan->root->width, &batch, 0)));
   return execution;
 }
 

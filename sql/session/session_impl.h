@@ -109,14 +109,10 @@ class SessionImpl final : public Session {
   void keep_as_spare(Portals::Map::node_type node);
 
   // --- session_now.cc ---
+  bool may_run_now(const StraightPlan& plan, bool commits) const;
   bool query_now(const CachedStatement& statement, const Portal& portal, bool commits,
                  ResultSink* sink);
-  bool straight_now(const CachedStatement& statement, const Portal& portal, ResultSink* sink);
   bool control_now(const CachedStatement& statement, std::string_view text, ResultSink* sink);
-  bool read_now(const CachedStatement& statement, const Portal& portal, ResultSink* sink,
-                uint64_t* rows);
-  bool read_point_now(const PointGetNode& node, const Frame& frame);
-  bool read_range_now(const TableScanNode& node, const Frame& frame);
 
   // What a session must not lose belongs into the states of these two. The rest of this class stays
   // behind when it changes reactors.
@@ -135,11 +131,6 @@ class SessionImpl final : public Session {
   std::vector<PlanColumn> command_columns_;  // the same for statements without a plan
   std::vector<int16_t> described_formats_;
 
-  // Used again by every read in place.
-  std::vector<Bytes> now_key_ = std::vector<Bytes>(1);
-  txn::ScanOptions now_scan_;
-  range::RowSet now_rows_;
-  std::vector<Datum> now_values_;
   StraightRun straight_;
   Status failed_now_;  // of a write in place that can't be repeated; execute() tells it
 };

@@ -12,7 +12,7 @@ Task<void> SessionImpl::give_up_memory(Status refusal) {
   // The client's pipeline has not ended, and could not be told of a failure.
   if (t.block == Block::kImplicit) co_return;
   s_.runner.batch = {};
-  now_rows_ = {};
+  renew(straight_);
   described_ = nullptr;
   Running running(*this);
   running.stop_timer();

@@ -23,11 +23,7 @@ constexpr runtime::Duration kSlice = std::chrono::milliseconds(1);
 constexpr int64_t kSimulatedWorkPerLook = 300;
 
 void interrupt_if_cancelled(const runtime::CancelToken& token) {
-  if (!token.cancelled()) return;
-  const Status reason = token.status();
-  // To an expression kUnavailable would mean that it is to be evaluated again.
-  if (reason.code() != StatusCode::kUnavailable) throw Refusal(reason);
-  throw Refusal(Status(StatusCode::kCancelled, reason.sqlstate(), reason.message()));
+  if (token.cancelled()) throw Refusal(token.status());
 }
 
 void interrupt_if_refused(const MemoryAccount* account) {
@@ -95,7 +91,9 @@ bool Slices::step() {
   const Metered metered(this);
   const Charging charging(account_);
   steps_ = true;
-  waits_ = !pausable_.step();
+  const TypeScope types(types_);
+  waits_ = !fiber_.step();
+  types_ = TypeScope::current();
   steps_ = false;
   if (waits_ && timed_) used_ += env_.executor->now() - since_;
   return !waits_;
@@ -131,10 +129,9 @@ Task<Status> Slices::rest() {
 
 // What the statement keeps in variables of the thread is set aside with it.
 void Slices::pause(Task<Status> wait) {
-  const TypeScope no_types(nullptr);
   const AllocationLimit::Lifted lifted;
   const CompiledCounts compiled = compiled_so_far();
-  const Status waited = pausable_.pause(std::move(wait));
+  const Status waited = fiber_.pause(std::move(wait));
   compiled_so_far() = compiled;
   if (!waited.ok()) interrupt_if_cancelled(token());
 }
@@ -147,7 +144,7 @@ void Slices::refuse_to_pause() const {
 
 int64_t Slices::look() {
   if (is_used_up()) {
-    if (pausable_.can_pause()) {
+    if (fiber_.can_pause()) {
       MARK("sql: a statement pauses");
       pause(rest());
     } else if (interruptible) {
@@ -164,14 +161,13 @@ int64_t Slices::look() {
 void Slices::await_memory(size_t bytes) {
   if (account_ == nullptr || !interruptible || !account_->must_wait(bytes)) return;
   if (!steps_) refuse_to_pause();
-  if (pausable_.can_pause())
-    pause(runtime::wait_for_memory(*env_.executor, account_, bytes, token()));
+  if (fiber_.can_pause()) pause(runtime::wait_for_memory(*env_.executor, account_, bytes, token()));
 }
 
 void Slices::run_apart(absl::AnyInvocable<void()> work) {
   interrupt_if_cancelled(token());
   if (long_work_ == nullptr) return work();
-  if (!pausable_.can_pause()) {
+  if (!fiber_.can_pause()) {
     if (interruptible) refuse_to_pause();
     return work();
   }

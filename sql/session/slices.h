@@ -9,10 +9,12 @@
 #include "base/work_meter.h"
 #include "runtime/cancel.h"
 #include "runtime/env.h"
+#include "runtime/fiber.h"
 #include "runtime/long_work.h"
-#include "runtime/pausable.h"
 
 namespace quorate::sql {
+
+class TypeCatalog;  // values/types/user_type.h
 
 class Slices final : private WorkMeter {
  public:
@@ -25,8 +27,8 @@ class Slices final : private WorkMeter {
   // Runs one task at a time. This object must outlive the task.
   template <class T>
   runtime::Task<T> run(runtime::Task<T> task) {
-    const runtime::Pausable::Run running(&pausable_, &task);
-    while (!step()) co_await pausable_.ready();
+    const runtime::Fiber::Run running(&fiber_, &task);
+    while (!step()) co_await fiber_.ready();
     co_return task.await_resume();
   }
 
@@ -67,8 +69,9 @@ class Slices final : private WorkMeter {
   const std::function<runtime::CancelToken()> cancel_;
   const int64_t work_per_look_;
   MemoryAccount* account_ = nullptr;
-  runtime::Pausable pausable_;
-  bool steps_ = false;  // false inside in_place()
+  runtime::Fiber fiber_;
+  const TypeCatalog* types_ = nullptr;  // of a TypeScope that is open on a stack that waits
+  bool steps_ = false;                  // false inside in_place()
   // Timing starts at the first look(), so short statements never read the clock. Time spent waiting
   // does not count.
   bool timed_ = false, waits_ = false;

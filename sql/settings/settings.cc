@@ -399,6 +399,7 @@ void Settings::change_back(size_t at, bool local) {
 }
 
 void Settings::apply(size_t at) {
+  ++changes_;
   changed_[at] = true;
   has_reports_ = true;
   if (at >= all_settings().size()) return;

@@ -159,6 +159,8 @@ class Settings {
 
   // Whether take_reports() may have something to tell: asked after each statement.
   bool has_reports() const { return has_reports_; }
+  // Grows with each change of a value.
+  uint64_t changes() const { return changes_; }
   // What plans depend on, as one text; changes with each relevant change.
   const std::string& plan_fingerprint() const { return fingerprint_; }
 
@@ -227,6 +229,7 @@ class Settings {
   std::vector<Change> log_;
   std::vector<bool> changed_;
   bool has_reports_ = false;
+  uint64_t changes_ = 0;
   std::string fingerprint_;
   Typed typed_;
   std::shared_ptr<const TimeZone> zone_;

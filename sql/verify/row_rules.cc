@@ -66,16 +66,8 @@ Status RowRules::check(BytesView key, std::span<const Datum> row) {
 }
 
 Result<bool> RowRules::satisfies(const Condition& condition, std::span<const Datum> row) const {
-  Datum value;
-  for (;;) {
-    Frame frame;
-    frame.row = condition.column ? row.subspan(*condition.column, 1) : row;
-    frame.context = v_.eval();
-    if (condition.holds.eval(frame, &value)) break;
-    if (frame.error.code() != StatusCode::kUnavailable) return frame.error;
-    RETURN_IF_ERROR(runtime::Fiber::wait(v_.host.exec().await_missing()));
-  }
-  if (condition.holds.may_wait()) v_.eval()->session->settled();
+  if (condition.column) row = row.subspan(*condition.column, 1);
+  ASSIGN_OR_RETURN(const Datum value, condition.holds.value_for(row, v_.eval()));
   return value.is_null() || value.as_bool();
 }
 

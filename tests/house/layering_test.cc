@@ -116,8 +116,10 @@ struct Foreign {
 
 const std::vector<Foreign>& foreign() {
   static const std::vector<Foreign> table = {
-      {"boost/", std::regex("runtime/real/.*|(node|objects)/http\\.cc|bench/floor/.*"),
-       "sockets and timers come from runtime"},
+      {"boost/",
+       std::regex(
+           "runtime/real/.*|runtime/fiber_stack\\.h|(node|objects)/http\\.cc|bench/floor/.*"),
+       "sockets, timers and stacks come from runtime"},
       {"lmdb.h", std::regex("storage/lmdb/lmdb_[a-z_]*\\.cc"),
        "LMDB stands behind the checkpoint store"},
       {"pg_query", std::regex("sql/(parse|analyze)/.*\\.cc"),

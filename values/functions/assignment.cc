@@ -7,6 +7,7 @@
 #include "values/functions/special_calls.h"
 #include "values/types/extension_type.h"
 #include "values/types/json/json.h"
+#include "values/types/opened_array.h"
 #include "values/types/record.h"
 #include "values/types/text_io.h"
 #include "values/types/type_ops.h"
@@ -67,6 +68,24 @@ Result<Datum> assign_in_shape(const Datum& shape, Args subscripts, const Datum& 
   return Datum::of_bytes(out).own();
 }
 
+// Replaces an element, or adds one behind the last. Nothing if the subscripts ask for anything else.
+std::optional<Datum> assign_in_place(const Datum& array, Args subscripts, const Datum& value) {
+  ArrayDimensions dimensions = array_dimensions(array);
+  if (dimensions.size() != subscripts.size()) return std::nullopt;
+  if (dimensions.size() == 1 && subscripts[0].as_int() == upper_of(dimensions[0]) + 1) {
+    ++dimensions[0].length;
+    if (!checked_array_size(dimensions).ok()) return std::nullopt;
+    return array_with_more(array, {&value, 1});
+  }
+  int64_t position = 0;
+  for (size_t d = 0; d < dimensions.size(); ++d) {
+    const int64_t at = subscripts[d].as_int() - dimensions[d].lower;
+    if (at < 0 || at >= dimensions[d].length) return std::nullopt;
+    position = position * dimensions[d].length + at;
+  }
+  return array_with_element(array, static_cast<size_t>(position), value);
+}
+
 template <bool kSlice>
 Result<Datum> assign_in_array(EvalContext& ctx, Args a) {
   const Args subscripts = a.subspan(1, a.size() - 2);
@@ -82,6 +101,8 @@ Result<Datum> assign_in_array(EvalContext& ctx, Args a) {
   if (type_info(ctx.result_type.oid).category == 'G')
     return assign_in_shape(a[0], subscripts, a.back());
   if (kSlice && a.back().is_null()) return a[0];
+  if (!kSlice && !a[0].is_null())
+    if (std::optional<Datum> done = assign_in_place(a[0], subscripts, a.back())) return *done;
   Array v = a[0].is_null() ? Array::of(element_type(ctx.result_type.oid), {}) : Array::open(a[0]);
   const std::vector<Datum> source =
       kSlice ? Array::open(a.back()).values : std::vector<Datum>{a.back()};

@@ -32,10 +32,8 @@ class RoutineCalls {
                             const RowReader& read) = 0;
 };
 
-// What only a session can answer. Implemented by SessionServices of sql/services; never
-// blocks. Where an answer needs the cluster (a sequence's next value that is not reserved yet) the
-// method returns StatusCode::kUnavailable; the executor then awaits what is missing and evaluates
-// the expression again.
+// What only a session can answer. Implemented by SessionServices of sql/services. A method that needs
+// the cluster, as for a sequence's next value, waits on the statement's fiber.
 class SessionFunctions {
  public:
   virtual ~SessionFunctions() = default;
@@ -59,26 +57,12 @@ class SessionFunctions {
   // nextval() as the default of an identity column, which needs no privilege.
   virtual Result<int64_t> identity_value(Oid sequence) = 0;
 
-  // A call that had to wait has its result: what was kept for its repetition may go.
-  virtual void settled() {}
   // Tells the client. A statement tells each message once, and only its first few.
   virtual void notice(const Status&) {}
 
   virtual Result<std::string> setting(std::string_view name) = 0;  // SHOW
   virtual Result<std::string> set_setting(std::string_view name, std::string_view value,
                                           bool local) = 0;
-};
-
-// An expression that had to wait is evaluated again from its start. Its volatile calls must not
-// take effect twice, so their results are kept until it has a value (sql/eval/expr_eval.cc).
-struct CallJournal {
-  const void* suspended = nullptr;  // the expression that waits
-  struct Entry {
-    Datum value;
-    uint32_t shared = 0;  // copies of one call, as in CASE random() WHEN ..., have the same number
-  };
-  std::vector<Entry> results;
-  size_t replayed = 0;
 };
 
 enum class Alphabet : uint8_t;
@@ -99,8 +83,7 @@ struct EvalContext {
   const RowFields* result_fields = nullptr;  // of a function in FROM that returns rows
   // The collation to go by, where it isn't the default one (0); see Expr::input_collation.
   Oid collation = 0;
-  CallJournal journal;
-  uint64_t waits_in_place = 0;  // calls that have waited on a fiber
+  uint64_t waits = 0;  // calls that have waited for the cluster
   // The value is computed only to see what that reads (sql/exec/look_ahead.h), so a call that may
   // have an effect fails.
   bool rehearses = false;

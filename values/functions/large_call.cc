@@ -12,7 +12,10 @@ namespace {
 // clang-format off
 // They look at a small part of a value, or count as they go: a copy would cost more than the call.
 constexpr std::string_view kCalledInPlace[] = {
-    "array_length", "array_lower", "array_ndims", "array_upper", "ascii", "bit_length", "byteacat",
+    "array_append", "array_length", "array_lower", "array_ndims", "array_set_element", "array_upper",
+    "jsonb_array_element", "jsonb_array_element_text", "jsonb_array_length", "jsonb_extract_path",
+    "jsonb_extract_path_text", "jsonb_object_field", "jsonb_object_field_text",
+    "ascii", "bit_length", "byteacat",
     "cardinality", "char_length", "character_length", "get_bit", "get_byte", "json_typeof",
     "jsonb_typeof", "left", "length", "octet_length", "substr", "substring", "textcat"};
 // Stable only because of the settings in IoContext.

@@ -10,7 +10,7 @@ namespace quorate::sql {
 // Of all arguments together. A loop that does not count may take 40 ns a byte below it.
 inline constexpr size_t kLargeCallBytes = 2u << 20;
 
-inline size_t size_of(const Datum& v) { return v.holds_bytes() ? v.as_bytes().size() : 0; }
+inline size_t size_of(const Datum& v) { return v.byte_size(); }
 
 Result<Datum> large_call(const FunctionInfo& function, const std::vector<Type>& types, Type result,
                          EvalContext& context, std::span<const Datum> args);

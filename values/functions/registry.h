@@ -78,9 +78,9 @@ struct FunctionInfo {
       0;  // how many trailing parameters may be left out: the function sees fewer arguments
   // Of a set-returning function; several where each row is a record. Empty: one without a name.
   std::span<const OutColumn> columns = {};
-  // It often waits for the cluster. A plan that calls it runs on a fiber, where it can do so anywhere.
+  // It waits for the cluster, so a plan that calls it runs on a fiber.
   bool waits = false;
-  // It does so seldom, and most inserts call it. It needs no fiber where its call can be repeated.
+  // It may do so too, but for nothing that the statement's transaction holds, as nextval() does.
   bool waits_seldom = false;
   bool runs_queries = false;  // by RoutineCalls::read_query(): a call counts as one of a routine
 

@@ -6,6 +6,7 @@
 #include "values/types/binary_io.h"
 #include "values/types/compare.h"
 #include "values/types/hash.h"
+#include "values/types/opened_array.h"
 #include "values/types/scan.h"
 #include "values/types/text_io.h"
 #include "values/types/type_ops.h"
@@ -16,13 +17,7 @@ namespace {
 
 struct Header {
   Oid element = 0;
-  std::vector<ArrayDimension> dimensions;
-  int64_t count() const {
-    if (dimensions.empty()) return 0;
-    int64_t n = 1;
-    for (const ArrayDimension& d : dimensions) n *= d.length;
-    return n;
-  }
+  ArrayDimensions dimensions;
 };
 
 Header take_header(BytesView& in) {
@@ -36,24 +31,6 @@ Header take_header(BytesView& in) {
     h.dimensions.push_back({static_cast<int32_t>(length), static_cast<int32_t>(unzigzag(lower))});
   }
   return h;
-}
-
-void put_header(Oid element, const std::vector<ArrayDimension>& dimensions, Bytes& out) {
-  put_varint(dimensions.size(), out);
-  put_varint(element, out);
-  for (const ArrayDimension& d : dimensions) {
-    put_varint(static_cast<uint64_t>(d.length), out);
-    put_varint(zigzag(d.lower), out);
-  }
-}
-
-void put_element(Oid element, const Datum& v, Bytes& scratch, Bytes& out) {
-  scratch.clear();
-  if (!v.is_null()) encode_value(element, v, scratch);
-  Bytes size;  // counted too: `out` may grow for it
-  put_varint(v.is_null() ? 0 : scratch.size() + 1, size);
-  append_counted(size, &out);
-  append_counted(scratch, &out);
 }
 
 bool is_vector(Oid type) { return type == oid::kInt2Vector || type == oid::kOidVector; }
@@ -308,7 +285,7 @@ Array Array::open(const Datum& d) {
   Header h = take_header(in);
   Array a;
   a.element = h.element;
-  a.dimensions = std::move(h.dimensions);
+  a.dimensions.assign(h.dimensions.begin(), h.dimensions.end());
   int64_t count = 1;
   for (const ArrayDimension& dimension : a.dimensions) count *= dimension.length;
   if (a.dimensions.empty()) count = 0;
@@ -337,9 +314,9 @@ Array Array::of(Oid element, std::vector<Datum> values, int32_t lower) {
 }
 
 Datum Array::to_datum() const {
-  Bytes out, scratch;
-  put_header(element, dimensions, out);
-  for (const Datum& v : values) put_element(element, v, scratch, out);
+  Bytes out;
+  EncodedArray::put_header(element, dimensions, &out);
+  for (const Datum& v : values) EncodedArray::append(element, v, &out);
   return Datum::of_bytes(out);
 }
 
@@ -349,21 +326,44 @@ EncodedArray EncodedArray::open(const Datum& d) {
   return {h.element, std::move(h.dimensions), in};
 }
 
+void EncodedArray::put_header(Oid element, std::span<const ArrayDimension> dimensions, Bytes* out) {
+  put_varint(dimensions.size(), *out);
+  put_varint(element, *out);
+  for (const ArrayDimension& d : dimensions) {
+    put_varint(static_cast<uint64_t>(d.length), *out);
+    put_varint(zigzag(d.lower), *out);
+  }
+}
+
 void EncodedArray::append(Oid element, const Datum& value, Bytes* elements) {
-  Bytes scratch;
-  put_element(element, value, scratch, *elements);
+  char small[1 + kNumberBytesMax] = {};
+  size_t size = 0;
+  if (value.holds_bytes()) {
+    Bytes prefix;  // counted too: `elements` may grow for it
+    put_varint(value.as_bytes().size() + 1, prefix);
+    append_counted(prefix, elements);
+    return append_counted(value.as_bytes(), elements);
+  }
+  if (!value.is_null()) {
+    const Rep rep = value.holds_int() ? Rep::kInt : value.holds_bool() ? Rep::kBool : Rep::kDouble;
+    size = encode_number(rep, element, value, small + 1);
+    small[0] = static_cast<char>(size + 1);
+  }
+  append_counted({small, size + 1}, elements);
 }
 
 Datum EncodedArray::to_datum() const {
   Bytes out;
-  put_header(element, dimensions, out);
+  put_header(element, dimensions, &out);
   append_counted(elements, &out);
   return Datum::of_bytes(out);
 }
 
 int64_t array_cardinality(const Datum& d) {
-  BytesView in = d.as_bytes();
-  return take_header(in).count();
+  const ArrayDimensions dimensions = array_dimensions(d);
+  int64_t count = dimensions.empty() ? 0 : 1;
+  for (const ArrayDimension& dimension : dimensions) count *= dimension.length;
+  return count;
 }
 
 Result<Datum> array_input(Oid type, int32_t typmod, std::string_view text, const IoContext& io) {

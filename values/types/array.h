@@ -9,6 +9,9 @@
 //   and the bytes of value_encoding.h
 #pragma once
 
+#include <absl/container/inlined_vector.h>
+
+#include <span>
 #include <vector>
 
 #include "values/types/type.h"
@@ -25,7 +28,9 @@ struct ArrayDimension {
   friend bool operator==(const ArrayDimension&, const ArrayDimension&) = default;
 };
 
-// An opened array. Elements are views into the Datum it was opened from.
+using ArrayDimensions = absl::InlinedVector<ArrayDimension, kArrayDimensionsMax>;
+
+// An array with all its elements decoded. They are views into the Datum it was opened from.
 struct Array {
   Oid element = 0;
   std::vector<ArrayDimension> dimensions;  // empty: no elements
@@ -41,10 +46,11 @@ struct Array {
 // An array whose elements stay encoded, so that many of them are copied as bytes.
 struct EncodedArray {
   Oid element = 0;
-  std::vector<ArrayDimension> dimensions;
+  ArrayDimensions dimensions;
   BytesView elements;  // a view
 
   static EncodedArray open(const Datum& d);
+  static void put_header(Oid element, std::span<const ArrayDimension> dimensions, Bytes* out);
   // Adds a value or a null to the elements of an array of that type.
   static void append(Oid element, const Datum& value, Bytes* elements);
   Datum to_datum() const;

@@ -60,24 +60,23 @@ Result<Datum> int_to_numeric(const IoContext&, Type, Type, bool, const Datum& v)
   return numeric_of_int(v.as_int());
 }
 Result<Datum> numeric_to_int(const IoContext&, Type, Type to, bool, const Datum& v) {
-  Numeric n = Numeric::from_datum(v);
+  if (int64_t i = 0; numeric_to_int64(v, &i)) return check_int(to.oid, i);
+  const Numeric n = Numeric::from_datum(v);
   if (!n.is_finite()) {
     return invalid_argument(fmt::format("cannot convert {} to {}", n.is_nan() ? "NaN" : "infinity",
                                         type_info(to.oid).sql_name),
                             sqlstate::kFeatureNotSupported);
   }
-  int64_t i = 0;
-  if (!n.to_int64(&i)) return int_out_of_range(to.oid);
-  return check_int(to.oid, i);
+  return int_out_of_range(to.oid);
 }
 Result<Datum> numeric_to_double(const IoContext& io, Type from, Type to, bool, const Datum& v) {
-  Numeric n = Numeric::from_datum(v);
-  double d = n.to_double();
-  if (n.is_finite() &&
-      (std::isinf(d) || (to.oid == oid::kFloat4 && std::isinf(static_cast<float>(d))))) {
-    return invalid_argument(fmt::format("\"{}\" is out of range for type {}", n.to_string(),
-                                        type_info(to.oid).sql_name),
-                            sqlstate::kNumericValueOutOfRange);
+  const double d = numeric_as_double(v);
+  if ((std::isinf(d) || (to.oid == oid::kFloat4 && std::isinf(static_cast<float>(d)))) &&
+      Numeric::from_datum(v).is_finite()) {
+    return invalid_argument(
+        fmt::format("\"{}\" is out of range for type {}", Numeric::from_datum(v).to_string(),
+                    type_info(to.oid).sql_name),
+        sqlstate::kNumericValueOutOfRange);
   }
   return double_to_double(io, from, to, true, Datum::of_double(d));
 }

@@ -17,6 +17,10 @@
 // `Datum::view` allocates nothing, and is what scans and decoders hand out. Whoever keeps a Datum
 // longer than its source lives calls `own()`. Copies of a view are views.
 //
+// Arrays and jsonb are searched by position or key. For that, shared bytes can keep an *opened* form
+// beside them, and a changed array has only that form until somebody asks for its bytes. Bytes may also
+// be followed by an *annex*, which is no part of the value but helps to read it.
+//
 // One thread: because of the count, a shared Datum and its copies stay with one executor. To hand a
 // value to another one pass `detach()`, which never shares, or read it there through
 // `view(d.as_bytes())`.
@@ -24,6 +28,8 @@
 
 #include <cstdint>
 #include <cstring>
+#include <memory>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/check.h"
@@ -33,6 +39,16 @@ namespace quorate::sql {
 class Datum {
  public:
   static constexpr size_t kInlineBytesMax = 22;
+
+  // The form of a value that its type has made for searching it. Only that type knows what it is.
+  class Opened {
+   public:
+    Opened() = default;
+    Opened(const Opened&) = delete;
+    virtual ~Opened() = default;
+    // Of a Datum that of_opened() has made. They stay as long as this object.
+    virtual BytesView bytes() = 0;
+  };
 
   // Null.
   Datum() { word_.head.kind = Kind::kNull; }
@@ -54,25 +70,29 @@ class Datum {
   }
   // Copies the bytes. At most 4 GiB - 1 (values are bounded far below by base/limits.h).
   static Datum of_bytes(BytesView v) {
-    return v.size() <= kInlineBytesMax ? inline_bytes(v) : share(v);
+    return v.size() <= kInlineBytesMax ? inline_bytes(v) : share(v, {});
   }
+  static Datum of_bytes(BytesView v, BytesView annex) { return share(v, annex); }
+  // `size` estimates that of its bytes.
+  static Datum of_opened(std::unique_ptr<Opened> form, size_t size);
   // Does not copy: `v` must outlive the Datum and its copies. Short bytes are copied inside all the
   // same.
-  static Datum view(BytesView v) {
+  static Datum view(BytesView v, size_t annex_bytes = 0) {
     if (v.size() <= kInlineBytesMax) return inline_bytes(v);
     Datum d(Kind::kView);
     d.word_.body.size = static_cast<uint32_t>(v.size());
     d.word_.body.pointer = v.data();
+    d.word_.body.annex_size = static_cast<uint32_t>(annex_bytes);
     return d;
   }
 
   Datum(const Datum& o) : word_(o.word_) {
-    if (word_.head.kind == Kind::kShared) ++word_.body.shared->references;
+    if (is_counted()) ++word_.body.shared->references;
   }
   Datum(Datum&& o) noexcept : word_(o.word_) { o.word_.head.kind = Kind::kNull; }
   Datum& operator=(const Datum& o) {
     if (this != &o) {
-      if (o.word_.head.kind == Kind::kShared) ++o.word_.body.shared->references;
+      if (o.is_counted()) ++o.word_.body.shared->references;
       release();
       word_ = o.word_;
     }
@@ -118,30 +138,52 @@ class Datum {
       case Kind::kShared:
         return {word_.body.shared->text, word_.body.size};
       default:
-        DCHECK(is_null());
-        return {};
+        return opened_bytes();
     }
   }
   BytesView as_bytes() && = delete;
 
-  // The same value, kept alive by itself: copies the bytes of a view, shares what is shared.
-  Datum own() const& { return is_view() ? of_bytes(as_bytes()) : *this; }
-  Datum own() && {
-    return is_view() ? of_bytes(BytesView(word_.body.pointer, word_.body.size)) : std::move(*this);
+  // That of as_bytes(), or an estimate of it. 0 for other representations.
+  size_t byte_size() const {
+    if (word_.head.kind == Kind::kInline) return word_.head.small_size;
+    return word_.head.kind > Kind::kInline ? word_.body.size : 0;
   }
+  // It follows as_bytes() in memory.
+  BytesView annex() const {
+    if (word_.head.kind != Kind::kView && word_.head.kind != Kind::kShared) return {};
+    return {as_bytes().end(), word_.body.annex_size};
+  }
+
+  // Null: there is none.
+  Opened* opened() const { return is_counted() ? word_.body.shared->opened : nullptr; }
+  // Counts a search of bytes that have no opened form. True if they can keep one, have at least this
+  // size, and were searched before.
+  bool is_worth_opening(size_t least_bytes) const {
+    return word_.head.kind == Kind::kShared && word_.body.size >= least_bytes &&
+           word_.body.shared->opened == nullptr && word_.body.shared->searches++ > 0;
+  }
+  // All copies of this Datum get it.
+  void keep_opened(std::unique_ptr<Opened> form) const {
+    delete std::exchange(word_.body.shared->opened, form.release());
+  }
+
+  // The same value, kept alive by itself: copies the bytes of a view, shares what is shared.
+  Datum own() const& { return is_view() ? share(as_bytes(), annex()) : *this; }
+  Datum own() && { return is_view() ? share(as_bytes(), annex()) : std::move(*this); }
   // A copy that shares nothing with this one, fit for another executor.
   Datum detach() const { return word_.head.kind >= Kind::kView ? of_bytes(as_bytes()) : *this; }
   // Heap bytes that this Datum keeps alive; for memory accounting.
   size_t heap_bytes() const {
-    return word_.head.kind == Kind::kShared ? word_.body.size + sizeof(Shared) : 0;
+    return is_counted() ? word_.body.size + word_.body.annex_size + sizeof(Shared) : 0;
   }
 
  private:
   // The order matters: holds_bytes() and detach() compare.
-  enum class Kind : uint8_t { kNull, kBool, kInt, kDouble, kInline, kView, kShared };
+  enum class Kind : uint8_t { kNull, kBool, kInt, kDouble, kInline, kView, kShared, kOpened };
   struct Shared {
-    uint32_t references;
-    char text[];  // NOLINT: the bytes follow
+    uint32_t references, searches;
+    Opened* opened;  // owned
+    char text[];     // NOLINT: the bytes follow
   };
   struct Head {
     Kind kind;
@@ -157,6 +199,7 @@ class Datum {
       const char* pointer;
       Shared* shared;
     };
+    uint32_t annex_size;
   };
   union Word {
     Head head;
@@ -170,9 +213,11 @@ class Datum {
     if (!v.empty()) std::memcpy(d.word_.head.small, v.data(), v.size());
     return d;
   }
-  static Datum share(BytesView v);
+  static Datum share(BytesView v, BytesView annex);
+  bool is_counted() const { return word_.head.kind >= Kind::kShared; }
+  BytesView opened_bytes() const;
   void release() {
-    if (word_.head.kind == Kind::kShared) release_shared();
+    if (is_counted()) release_shared();
   }
   void release_shared();
 

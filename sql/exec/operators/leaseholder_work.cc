@@ -172,10 +172,11 @@ Status LeaseholderWork::take(const range::ScanSummary& summary, size_t returned)
   if (read_.keys == 0) count_scanned(context_, summary.rows());
   for (const range::PartialGroup& group : summary.groups) RETURN_IF_ERROR(deliver(group));
   if (!context_.instrument) return Status();
-  context_.counters[&node_].rows += summary.rows();
-  context_.counters[&node_].at_leaseholder += summary.rows();
+  context_.attempt.counters[&node_].rows += summary.rows();
+  context_.attempt.counters[&node_].at_leaseholder += summary.rows();
   for (const PlanNode* above : {node_.pushdown->whole_filter, node_.pushdown->append})
-    if (above != nullptr) context_.counters[above].rows += summary.aggregated + summary.outranked;
+    if (above != nullptr)
+      context_.attempt.counters[above].rows += summary.aggregated + summary.outranked;
   return Status();
 }
 

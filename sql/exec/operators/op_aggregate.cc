@@ -124,12 +124,9 @@ class Aggregate : public OperatorOf<AggregateNode>, PartialSink {
       const Foresight::Scope foreseen = later_rows.along(&r, batch.rows());
       for (; r < batch.rows(); ++r) {
         f.row = batch.row(r);
-        awaited_.clear();
         const uint32_t known = known_group(r);
-        if (known == KeyNumbers::kNone) {
-          if (Status s = group_values(f); !s.ok()) CO_RETURN_IF_ERROR(co_await resume(&f, s));
-        }
-        if (Status s = take(f, known); !s.ok()) CO_RETURN_IF_ERROR(co_await resume(&f, s));
+        if (known == KeyNumbers::kNone) CO_RETURN_IF_ERROR(group_values(f));
+        CO_RETURN_IF_ERROR(take(f, known));
         if (is_crowded()) CO_RETURN_IF_ERROR(co_await relieve());
       }
     }
@@ -149,13 +146,6 @@ class Aggregate : public OperatorOf<AggregateNode>, PartialSink {
   }
 
  private:
-  // Where the work on a row failed.
-  struct Stop {
-    const CompiledExpr* expr = nullptr;
-    std::optional<size_t> group;  // none: in group_values()
-    size_t aggregate = 0;
-  };
-
   runtime::Task<Status> rehearse_row(ExecContext* rehearsal, std::span<const Datum> values) const {
     RehearsedRow row(rehearsal, frame(values));
     for (const CompiledExpr& e : node_.groups) row.compute(e);
@@ -193,37 +183,6 @@ class Aggregate : public OperatorOf<AggregateNode>, PartialSink {
     return node_.groups.empty() ? 0 : KeyNumbers::kNone;
   }
 
-  bool value_of(const CompiledExpr& e, const Frame& f, Datum* out) {
-    for (const auto& [expr, value] : awaited_) {
-      if (expr != &e) continue;
-      *out = value;
-      return true;
-    }
-    if (!e.eval(f, out)) {
-      stop_.expr = &e;
-      return false;
-    }
-    // If a later one has to wait, this one must not run again.
-    if (e.may_wait()) awaited_.emplace_back(&e, out->own());
-    return true;
-  }
-
-  // Completes the group_values() or step_all() that failed with `s`, if an expression only has to
-  // wait for the cluster, as nextval() may.
-  runtime::Task<Status> resume(Frame* f, Status s) {
-    while (s.code() == StatusCode::kUnavailable && stop_.expr != nullptr) {
-      const Stop stop = stop_;
-      stop_ = Stop();
-      Datum value;
-      s = co_await evaluate(*stop.expr, *f, &value);
-      if (!s.ok()) break;
-      awaited_.emplace_back(stop.expr, value.own());
-      f->error = Status();
-      s = stop.group ? step_all(*stop.group, *f, stop.aggregate) : group_values(*f);
-    }
-    co_return s;
-  }
-
   // An empty grouping set has its row even without input.
   void add_grand_totals() {
     for (uint32_t set = 0; set < node_.omitted_keys.size(); ++set) {
@@ -243,7 +202,7 @@ class Aggregate : public OperatorOf<AggregateNode>, PartialSink {
   Status group_values(const Frame& f) {
     scratch_.resize(node_.groups.size());
     for (size_t i = 0; i < scratch_.size(); ++i) {
-      if (!value_of(node_.groups[i], f, &scratch_[i])) return f.error;
+      if (!node_.groups[i].eval(f, &scratch_[i])) return f.error;
     }
     if (!node_.omitted_keys.empty())
       for (uint32_t key : node_.omitted_keys[set_of(scratch_)]) scratch_[key] = Datum::null();
@@ -296,14 +255,8 @@ class Aggregate : public OperatorOf<AggregateNode>, PartialSink {
     return Status();
   }
 
-  Status step_all(size_t group, const Frame& f, size_t first = 0) {
-    for (size_t a = first; a < node_.aggregates.size(); ++a) {
-      if (Status s = step_one(a, group, f); !s.ok()) {
-        stop_.group = group;
-        stop_.aggregate = a;
-        return s;
-      }
-    }
+  Status step_all(size_t group, const Frame& f) {
+    for (size_t a = 0; a < node_.aggregates.size(); ++a) RETURN_IF_ERROR(step_one(a, group, f));
     return Status();
   }
 
@@ -311,19 +264,19 @@ class Aggregate : public OperatorOf<AggregateNode>, PartialSink {
     const AggregateStep& step = node_.aggregates[a];
     if (step.filter.valid()) {
       Datum wanted;
-      if (!value_of(step.filter, f, &wanted)) return f.error;
+      if (!step.filter.eval(f, &wanted)) return f.error;
       if (wanted.is_null() || !wanted.as_bool()) return Status();
     }
     args_.resize(step.args.size());
     bool null = false;
     for (size_t i = 0; i < args_.size(); ++i) {
-      if (!value_of(step.args[i], f, &args_[i])) return f.error;
+      if (!step.args[i].eval(f, &args_[i])) return f.error;
       null |= args_[i].is_null();
     }
     if (null && step.info->skips_nulls) return Status();
     order_.resize(step.order_by.size());
     for (size_t i = 0; i < order_.size(); ++i) {
-      if (!value_of(step.order_by[i], f, &order_[i])) return f.error;
+      if (!step.order_by[i].eval(f, &order_[i])) return f.error;
     }
     bool late = !step.order_by.empty() || (full_ && step.info->order_matters);
     if (step.distinct && !order_decides(step)) {
@@ -431,7 +384,6 @@ class Aggregate : public OperatorOf<AggregateNode>, PartialSink {
         const std::span<const Datum> row = batch.row(r);
         const std::span<const Datum> keys = row.subspan(KeyedRows::kRow, node_.groups.size());
         Frame f = frame(row.subspan(KeyedRows::kRow + keys.size()));
-        awaited_.clear();
         if (groups_.size() == 0 || row[KeyedRows::kKey].as_bytes() != key) {
           if (full_ || held_.exceeds(context_.hash_share))
             CO_RETURN_IF_ERROR(co_await store_groups());
@@ -439,8 +391,7 @@ class Aggregate : public OperatorOf<AggregateNode>, PartialSink {
           scratch_.assign(keys.begin(), keys.end());
           add_group(scratch_, row[KeyedRows::kNumber].as_int());
         }
-        if (Status s = step_all(groups_.size() - 1, f); !s.ok())
-          CO_RETURN_IF_ERROR(co_await resume(&f, s));
+        CO_RETURN_IF_ERROR(step_all(groups_.size() - 1, f));
         if (is_crowded()) CO_RETURN_IF_ERROR(co_await relieve());
       }
     }
@@ -482,8 +433,6 @@ class Aggregate : public OperatorOf<AggregateNode>, PartialSink {
       KeyNumbers::integer_slot(node_.groups, node_.group_types);
   std::vector<uint32_t> known_;  // by that slot: the groups of the batch's rows
   std::vector<Datum> scratch_, args_, order_;
-  Stop stop_;
-  std::vector<std::pair<const CompiledExpr*, Datum>> awaited_;  // of the current row
   Bytes key_;
   int64_t number_ = 0;  // of the input's row
   size_t position_ = 0;

@@ -19,7 +19,7 @@ bool only_reads(const PlanNode& node) {
   if (const auto* scan = node.get_if<ScanNode>())
     return scan->lock == range::LockMode::kNone && node.children.empty();
   const auto* filter = node.get_if<FilterNode>();
-  const auto may_act = [](const CompiledExpr& e) { return e.may_wait() || e.has_subquery(); };
+  const auto may_act = [](const CompiledExpr& e) { return e.has_effects() || e.has_subquery(); };
   return filter != nullptr && std::ranges::none_of(filter->exprs, may_act) &&
          only_reads(*node.children[0]);
 }

@@ -51,6 +51,11 @@ class NestedLoop : public OperatorOf<NestedLoopNode> {
       : OperatorOf(node, context, outer), left_(make_operator(*node.children[0], context, outer)) {
     row_frame_ = base_;
     right_ = make_operator(*node.children[1], context, &row_frame_);
+    const PlanNode &left = *node.children[0], &right = *node.children[1];
+    for (uint32_t slot = 0; right.kind == NodeKind::kFunctionScan && slot < left.types.size();
+         ++slot)
+      if (const Oid type = left.types[slot].oid; type == oid::kJsonb || element_type(type) != 0)
+        searched_slots_.push_back(slot);
   }
 
   runtime::Task<Status> open() override {
@@ -76,6 +81,9 @@ class NestedLoop : public OperatorOf<NestedLoopNode> {
           if (batch_.rows() == 0) break;
           out->pin_input(batch_);
         }
+        // Each joined row gets these values, and only shared ones can keep an opened form.
+        for (const uint32_t slot : searched_slots_)
+          batch_.row(row_)[slot] = batch_.row(row_)[slot].own();
         row_frame_ = frame(batch_.row(row_));
         const Foresight::Scope foreseen = later_rows_.after(row_, batch_.rows(), wanted_);
         CO_RETURN_IF_ERROR(co_await right_->open());
@@ -125,6 +133,8 @@ class NestedLoop : public OperatorOf<NestedLoopNode> {
 
   OperatorPtr left_, right_;
   Frame row_frame_;
+  std::vector<uint32_t>
+      searched_slots_;  // arrays and jsonb beside a function that may number their items
   RowBatch batch_, inner_;
   std::vector<Datum> joined_;  // where the output has no place for the pair
   size_t row_ = 0;
@@ -517,7 +527,7 @@ class HashJoin : public OperatorOf<HashJoinNode> {
   SecondInput second_{context_, base_.outer};
   // Where any match will do, one row a key is enough, and nothing of it but the key.
   const bool keys_only_;
-  const bool right_tests_subquery_ = context_.subqueries != nullptr &&
+  const bool right_tests_subquery_ = context_.attempt.subqueries != nullptr &&
                                      !keeps_unmatched_right(node_.join) &&
                                      filters_by_subquery(*node_.children[1]);
   RowStore table_;

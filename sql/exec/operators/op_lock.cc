@@ -277,7 +277,7 @@ class LockRows : public OperatorOf<LockRowsNode> {
         holds = !(concerned && read_committed);
       } else if (step.query == nullptr) {
         Datum value;
-        CO_RETURN_IF_ERROR(co_await evaluate(step.condition, f, &value));
+        CO_RETURN_IF_ERROR(evaluate(step.condition, f, &value));
         holds = !value.is_null() && value.as_bool();
       } else if ((concerned || step.is_volatile) && !planted_.has<"changed_row_untested">()) {
         CO_ASSIGN_OR_RETURN(holds, co_await run_query(&step, place));

@@ -28,7 +28,7 @@ class HeldError {
  public:
   // What next() returns after `failed` has given `error`. `out` has only whole rows.
   Status hold(Status error, const CompiledExpr& failed, const RowBatch& out) {
-    if (out.rows() == 0 || failed.may_wait() || failed.has_subquery() ||
+    if (out.rows() == 0 || failed.has_effects() || failed.has_subquery() ||
         !error.sqlstate().view().starts_with("22"))
       return error;
     error_ = std::move(error);
@@ -90,11 +90,6 @@ class Filter : public OperatorOf<FilterNode> {
         bool all = true;
         for (const CompiledExpr& e : node_.exprs) {
           all = e.holds(f);
-          if (!all && f.error.code() == StatusCode::kUnavailable) {
-            Datum v;
-            f.error = co_await evaluate(e, f, &v);
-            all = f.error.ok() && !v.is_null() && v.as_bool();
-          }
           if (!f.error.ok()) co_return held_.hold(f.error, e, *out);
           if (!all) break;
         }
@@ -161,7 +156,7 @@ class OneTimeFilter : public OperatorOf<FilterNode> {
   runtime::Task<Status> open() override {
     for (const CompiledExpr& e : node_.exprs) {
       Datum value;
-      CO_RETURN_IF_ERROR(co_await evaluate(e, frame({}), &value));
+      CO_RETURN_IF_ERROR(evaluate(e, frame({}), &value));
       holds_ = !value.is_null() && value.as_bool();
       if (!holds_) co_return Status();
     }
@@ -260,15 +255,8 @@ class Project : public OperatorOf<ProjectNode> {
         if (has_read_ && node_.exprs[i].reads_snapshot()) {
           row[i] = f.row[node_.children[0]->width + i];
         } else if (!node_.exprs[i].eval(f, &row[i])) {
-          if (f.error.code() != StatusCode::kUnavailable) {
-            out->drop_last();
-            co_return held_.hold(f.error, node_.exprs[i], *out);
-          }
-          f.error = co_await evaluate(node_.exprs[i], f, &row[i]);
-          if (!f.error.ok()) {
-            out->drop_last();
-            co_return f.error;
-          }
+          out->drop_last();
+          co_return held_.hold(f.error, node_.exprs[i], *out);
         }
         bytes += row[i].heap_bytes();
       }
@@ -296,7 +284,7 @@ class Project : public OperatorOf<ProjectNode> {
       const Frame f = frame(from);
       for (size_t i = 0; i < node_.exprs.size(); ++i) {
         if (node_.exprs[i].reads_snapshot())
-          CO_RETURN_IF_ERROR(co_await evaluate(node_.exprs[i], f, &row[width + i]));
+          CO_RETURN_IF_ERROR(evaluate(node_.exprs[i], f, &row[width + i]));
       }
       kept->rows.add(row);
       if (kept->rows.full()) CO_RETURN_IF_ERROR(co_await kept->rows.relieve());
@@ -358,9 +346,7 @@ class ProjectSet : public OperatorOf<ProjectSetNode> {
       const Frame f = frame(row_);
       std::span<Datum> to = out->add();
       for (size_t c = 0; c < node_.exprs.size(); ++c) {
-        if (node_.exprs[c].may_wait()) {
-          CO_RETURN_IF_ERROR(co_await evaluate(node_.exprs[c], f, &to[c]));
-        } else if (!node_.exprs[c].eval(f, &to[c])) {
+        if (!node_.exprs[c].eval(f, &to[c])) {
           out->drop_last();
           co_return held_.hold(f.error, node_.exprs[c], *out);
         }
@@ -448,9 +434,9 @@ class Limit : public OperatorOf<LimitNode> {
     skip_ = 0;
     last_.clear();
     CO_RETURN_IF_ERROR(
-        co_await bound(node_.limit, "LIMIT", sqlstate::kInvalidRowCountInLimitClause, &left_));
-    CO_RETURN_IF_ERROR(co_await bound(node_.offset, "OFFSET",
-                                      sqlstate::kInvalidRowCountInResultOffsetClause, &skip_));
+        bound(node_.limit, "LIMIT", sqlstate::kInvalidRowCountInLimitClause, &left_));
+    CO_RETURN_IF_ERROR(
+        bound(node_.offset, "OFFSET", sqlstate::kInvalidRowCountInResultOffsetClause, &skip_));
     if (left_ == 0) co_return Status();  // opening a sort or a join would already evaluate rows
     CO_RETURN_IF_ERROR(co_await input_->open());
     if (node_.scan_skips && !context_.skips_damaged_rows) input_->skip(std::exchange(skip_, 0));
@@ -497,15 +483,14 @@ class Limit : public OperatorOf<LimitNode> {
       for (const Datum& d : row) last_.push_back(d.own());
     return true;
   }
-  runtime::Task<Status> bound(const CompiledExpr& e, std::string name, SqlState state,
-                              uint64_t* value) {
-    if (!e.valid()) co_return Status();
+  Status bound(const CompiledExpr& e, const char* name, SqlState state, uint64_t* value) {
+    if (!e.valid()) return Status();
     Datum v;
-    CO_RETURN_IF_ERROR(co_await evaluate(e, frame({}), &v));
-    if (v.is_null()) co_return Status();
-    if (v.as_int() < 0) co_return invalid_argument(name + " must not be negative", state);
+    RETURN_IF_ERROR(evaluate(e, frame({}), &v));
+    if (v.is_null()) return Status();
+    if (v.as_int() < 0) return invalid_argument(std::string(name) + " must not be negative", state);
     *value = static_cast<uint64_t>(v.as_int());
-    co_return Status();
+    return Status();
   }
   OperatorPtr input_;
   RowBatch batch_;

@@ -47,7 +47,7 @@ class ValuesRows : public OperatorOf<ValuesNode> {
       if (out->rows() >= wanted_ && std::ranges::any_of(exprs, &CompiledExpr::has_subquery)) break;
       std::span<Datum> row = out->add();
       for (size_t i = 0; i < exprs.size(); ++i) {
-        CO_RETURN_IF_ERROR(co_await evaluate(exprs[i], frame({}), &row[i]));
+        CO_RETURN_IF_ERROR(evaluate(exprs[i], frame({}), &row[i]));
       }
     }
     co_return Status();
@@ -70,7 +70,7 @@ class FunctionRows : public OperatorOf<FunctionScanNode> {
     args_.assign(call.args.size(), Datum());
     bool null = false;
     for (size_t i = 0; i < args_.size(); ++i) {
-      CO_RETURN_IF_ERROR(co_await evaluate(call.args[i], frame({}), &args_[i]));
+      CO_RETURN_IF_ERROR(evaluate(call.args[i], frame({}), &args_[i]));
       null |= args_[i].is_null();
     }
     if (null && call.function->strict) {
@@ -82,11 +82,6 @@ class FunctionRows : public OperatorOf<FunctionScanNode> {
     context_.eval->result_fields = node_.fields.get();
     context_.eval->collation = call.collation;
     auto made = SetRows::start(*call.function, args_, *context_.eval, context_.memory);
-    if (made.status().code() == StatusCode::kUnavailable && context_.await_missing) {
-      CO_RETURN_IF_ERROR(co_await context_.await_missing());
-      made = SetRows::start(*call.function, args_, *context_.eval, context_.memory);
-      context_.eval->session->settled();
-    }
     if (!made.ok()) co_return made.status();
     generator_ = std::move(*made);
     co_return Status();
@@ -101,7 +96,7 @@ class FunctionRows : public OperatorOf<FunctionScanNode> {
       done_ = true;
       std::span<Datum> row = out->add();
       Datum value;
-      CO_RETURN_IF_ERROR(co_await evaluate(node_.exprs[0], frame({}), &value));
+      CO_RETURN_IF_ERROR(evaluate(node_.exprs[0], frame({}), &value));
       if (node_.fields)
         CO_RETURN_IF_ERROR(spread(value, row));
       else

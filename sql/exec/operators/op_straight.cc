@@ -30,11 +30,6 @@ class Straight final : public Operator {
     std::optional<RowGroup> group(std::in_place, context_.row_group,
                                   plan_.draws ? plan_.values.size() : 1);
     Step step = run->start(plan_, context_, out);
-    while (step == Step::kWait) {
-      CO_RETURN_IF_ERROR(context_.cancel.status());
-      CO_RETURN_IF_ERROR(co_await context_.await_missing());
-      step = run->resume_after_wait();
-    }
     group.reset();
     while (step == Step::kRead) {
       Result<range::RowSet> found = co_await read_for(run.get());
@@ -45,7 +40,7 @@ class Straight final : public Operator {
     }
     if (step == Step::kFailed) co_return run->error();
     if (step == Step::kDeclined) {
-      context_.drawn_defaults = run->drawn_defaults();
+      context_.attempt.drawn_defaults = run->drawn_defaults();
       run.reset();
       co_return co_await run_operators(out);
     }
@@ -89,7 +84,7 @@ class Straight final : public Operator {
     general_ = make_operator(*plan_.root, context_, nullptr);
     Status s = co_await general_->open();
     if (s.ok()) s = co_await general_->next(out);
-    context_.drawn_defaults.clear();
+    context_.attempt.drawn_defaults.clear();
     co_return s;
   }
 

@@ -192,10 +192,7 @@ class WindowOperator : public OperatorOf<WindowNode> {
         call.arguments.wanted.push_back(wanted);
         for (const CompiledExpr& e : call.step.args) {
           Datum value;
-          if (wanted && !e.eval(f, &value)) {
-            CO_RETURN_IF_ERROR(co_await evaluate(e, f, &value));
-            f.error = Status();
-          }
+          if (wanted) CO_RETURN_IF_ERROR(evaluate(e, f, &value));
           hold(value, &call.arguments.values);
         }
       }

@@ -25,7 +25,7 @@ class CteScan : public OperatorOf<CteScanNode> {
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
-    std::unique_ptr<WithState::Rows>& rows = context_.with->ctes[node_.cte];
+    std::unique_ptr<WithState::Rows>& rows = context_.attempt.with->ctes[node_.cte];
     if (rows == nullptr) {
       rows = std::make_unique<WithState::Rows>(context_, node_.width);
       rows->source = make_operator(*node_.cte_plan, context_, base_.outer);
@@ -56,7 +56,7 @@ class CorrelatedWith : public OperatorOf<WithNode> {
   CorrelatedWith(const WithNode& node, ExecContext& context, const Frame* outer)
       : OperatorOf(node, context, outer), body_(make_operator(*node.children[0], context, outer)) {}
   runtime::Task<Status> open() override {
-    for (uint32_t number : node_.ctes) context_.with->ctes[number].reset();
+    for (uint32_t number : node_.ctes) context_.attempt.with->ctes[number].reset();
     return body_->open();
   }
   runtime::Task<Status> next(RowBatch* out) override { return body_->next(out); }
@@ -86,8 +86,8 @@ class WritingWith : public OperatorOf<WithNode> {
       CO_RETURN_IF_ERROR(co_await part->open());
       CO_RETURN_IF_ERROR(co_await part->next(&batch));
     }
-    context_.with->writing = false;
-    const std::span<RowWriter* const> writers = context_.with->unfinished;
+    context_.attempt.with->writing = false;
+    const std::span<RowWriter* const> writers = context_.attempt.with->unfinished;
     if (writers.empty()) co_return Status();
     const NewestRows newest(context_.txn);  // foreign keys see what all parts have written
     co_return co_await writers[0]->finish(writers.subspan(1));

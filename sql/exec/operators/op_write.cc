@@ -26,7 +26,7 @@ class WriteOperator : public OperatorOf<WriteNode> {
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     if (!done_) {
-      if (one_of_several()) writer_.share_triggers(&context_.with->triggers);
+      if (one_of_several()) writer_.share_triggers(&context_.attempt.with->triggers);
       CO_RETURN_IF_ERROR(writer_.begin());
       for (RowBatch batch;;) {
         CO_RETURN_IF_ERROR(context_.cancel.status());
@@ -35,24 +35,24 @@ class WriteOperator : public OperatorOf<WriteNode> {
         if (batch.rows() == 0) break;
         // A sub-query may have started this part in the middle of another one's batch.
         RowWriter* const interrupted =
-            one_of_several() ? context_.with->give_keys_to(&writer_) : nullptr;
+            one_of_several() ? context_.attempt.with->give_keys_to(&writer_) : nullptr;
         CO_RETURN_IF_ERROR(co_await write(batch));
         for (const std::vector<Datum>& row : to_return_) {
           std::vector<Datum> values(node_.returning_exprs.size());
           const Frame f = frame(row);
           for (size_t i = 0; i < values.size(); ++i)
-            CO_RETURN_IF_ERROR(co_await evaluate(node_.returning_exprs[i], f, &values[i]));
+            CO_RETURN_IF_ERROR(evaluate(node_.returning_exprs[i], f, &values[i]));
           returned_.add(values);
           if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
         }
         to_return_.clear();
-        if (one_of_several()) context_.with->give_keys_to(interrupted);
+        if (one_of_several()) context_.attempt.with->give_keys_to(interrupted);
         CO_RETURN_IF_ERROR(co_await writer_.relieve());
         if (may_stream()) context_.txn->stream_writes(node_.write->table->storage);
         if (tired(kWriteCost * batch.rows())) CO_RETURN_IF_ERROR(co_await breathe());
       }
       if (one_of_several()) {
-        context_.with->unfinished.push_back(&writer_);
+        context_.attempt.with->unfinished.push_back(&writer_);
       } else {
         CO_RETURN_IF_ERROR(co_await writer_.finish());
       }
@@ -67,13 +67,15 @@ class WriteOperator : public OperatorOf<WriteNode> {
  protected:
   static constexpr size_t kWriteCost = 8;  // in rows read
   virtual runtime::Task<Status> write(RowBatch& batch) = 0;
-  bool one_of_several() const { return context_.with != nullptr && context_.with->writing; }
+  bool one_of_several() const {
+    return context_.attempt.with != nullptr && context_.attempt.with->writing;
+  }
 
   // RETURNING sees the table's row, then the row that led to it. Relieve returned_ after each row.
   Status give_back(std::span<const Datum> table_row, std::span<const Datum> input_row,
                    const NewRow* written = nullptr) {
     if (writer_.skipped()) return Status();
-    if (node_.counted) ++context_.rows_written;
+    if (node_.counted) ++context_.attempt.rows_written;
     RETURN_IF_ERROR(check_views(table_row));
     if (!node_.returning) return Status();
     const size_t columns = node_.write->table->columns.size() + (node_.write->partitions ? 1 : 0);
@@ -82,7 +84,7 @@ class WriteOperator : public OperatorOf<WriteNode> {
     row.assign(table_row.begin(), table_row.begin() + static_cast<std::ptrdiff_t>(columns));
     row.insert(row.end(), input_row.begin(), input_row.end());
     if (node_.returns_xmin) row.push_back(Datum::of_int(xmin_of(written->entries[0].value)));
-    if (std::ranges::any_of(node_.returning_exprs, &CompiledExpr::may_wait)) {
+    if (std::ranges::any_of(node_.returning_exprs, &CompiledExpr::has_effects)) {
       for (Datum& value : row) value = value.own();
       to_return_.push_back(std::move(row));
       return Status();
@@ -137,7 +139,7 @@ class WriteOperator : public OperatorOf<WriteNode> {
     return Status();
   }
 
-  std::vector<std::vector<Datum>> to_return_;  // of this batch, where RETURNING may have to wait
+  std::vector<std::vector<Datum>> to_return_;  // of this batch, where RETURNING has effects
   uint64_t position_ = 0;
   // The statement writes the row of a cursor, which has not been checked yet.
   bool at_cursor_ = ChangeNode::includes(node_.kind) && !node_.as<ChangeNode>().cursor.keys.empty();
@@ -191,12 +193,12 @@ class Insert : public WriteOf<InsertNode> {
       for (size_t c = 0; c < node_.insert_slots.size(); ++c) {
         if (node_.insert_slots[c]) {
           rows[r].values[c] = batch.row(r)[*node_.insert_slots[c]];
-        } else if (!context_.drawn_defaults.empty() && node_.column_defaults[c].may_wait()) {
-          rows[r].values[c] = std::move(context_.drawn_defaults.back());
-          context_.drawn_defaults.pop_back();
+        } else if (!context_.attempt.drawn_defaults.empty() &&
+                   node_.column_defaults[c].has_effects()) {
+          rows[r].values[c] = std::move(context_.attempt.drawn_defaults.back());
+          context_.attempt.drawn_defaults.pop_back();
         } else if (node_.column_defaults[c].valid()) {
-          CO_RETURN_IF_ERROR(
-              co_await evaluate(node_.column_defaults[c], frame({}), &rows[r].values[c]));
+          CO_RETURN_IF_ERROR(evaluate(node_.column_defaults[c], frame({}), &rows[r].values[c]));
         }
       }
       if (node_.write->table->view) {
@@ -258,7 +260,7 @@ class Insert : public WriteOf<InsertNode> {
     for (size_t c = 0; c < node_.insert_slots.size(); ++c) {
       if (node_.insert_slots[c])
         values[c] = input[*node_.insert_slots[c]];
-      else if (node_.column_defaults[c].valid() && !node_.column_defaults[c].may_wait())
+      else if (node_.column_defaults[c].valid() && !node_.column_defaults[c].has_effects())
         values[c] = row.value_of(node_.column_defaults[c]);
     }
     return rehearse_policies(&row, values, PolicyRow::kInserted);
@@ -377,7 +379,7 @@ class Insert : public WriteOf<InsertNode> {
     Frame f = frame(both);
     if (on.where.valid()) {
       Datum holds;
-      CO_RETURN_IF_ERROR(co_await evaluate(on.where, f, &holds));
+      CO_RETURN_IF_ERROR(evaluate(on.where, f, &holds));
       if (holds.is_null() || !holds.as_bool()) co_return true;
     }
     if (!writer_.first_touch(old)) co_return affected_twice();
@@ -386,7 +388,7 @@ class Insert : public WriteOf<InsertNode> {
     updated.values.reserve(old.size());
     for (const Datum& d : old) updated.values.push_back(d.own());
     for (const auto& [column, e] : on.assignments) {
-      CO_RETURN_IF_ERROR(co_await evaluate(e, f, &updated.values[column]));
+      CO_RETURN_IF_ERROR(evaluate(e, f, &updated.values[column]));
     }
     CO_RETURN_IF_ERROR(co_await writer_.update(old, version, &updated));
     CO_RETURN_IF_ERROR(give_back(updated.values, updated_, &updated));
@@ -435,12 +437,8 @@ class Update : public WriteOf<UpdateNode> {
       const Timestamp version(static_cast<uint64_t>(row[node_.version_slot].as_int()));
       NewRow updated;
       updated.values = old;
-      for (const auto& [column, e] : node_.assignments) {
-        Frame f = frame(row);
-        if (e.eval(f, &updated.values[column])) continue;
-        if (f.error.code() != StatusCode::kUnavailable) co_return f.error;
-        CO_RETURN_IF_ERROR(co_await evaluate(e, f, &updated.values[column]));
-      }
+      for (const auto& [column, e] : node_.assignments)
+        CO_RETURN_IF_ERROR(evaluate(e, frame(row), &updated.values[column]));
       if (touches_late_ && !writer_.first_touch(old)) continue;
       CO_RETURN_IF_ERROR(co_await writer_.update(old, version, &updated));
       if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
@@ -454,7 +452,7 @@ class Update : public WriteOf<UpdateNode> {
   // Takes the locks that the rows from `first` on will need, up to the first one that will fail.
   runtime::Task<Status> lock_ahead(const RowBatch* batch, size_t first) {
     const auto is_repeatable = [](const auto& assignment) {
-      return !assignment.second.may_wait() && !assignment.second.has_subquery();
+      return !assignment.second.has_effects() && !assignment.second.has_subquery();
     };
     std::vector<uint32_t> assigned;
     for (const auto& assignment : node_.assignments) assigned.push_back(assignment.first);
@@ -527,7 +525,7 @@ class ViewWrite : public WriteOf<ChangeNode> {
       if (update) row = old;
       if (update)
         for (const auto& [column, e] : node_.as<UpdateNode>().assignments)
-          CO_RETURN_IF_ERROR(co_await evaluate(e, f, &row[column]));
+          CO_RETURN_IF_ERROR(evaluate(e, f, &row[column]));
       CO_RETURN_IF_ERROR(writer_.write_view(old, row));
       CO_RETURN_IF_ERROR(give_back(update ? row : old, f.row));
       if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
@@ -548,11 +546,10 @@ class Merge : public WriteOf<MergeNode> {
       for (const MergeNode::Step& step : node_.merge_steps) {
         if (step.matched == row[node_.version_slot].is_null()) continue;
         Datum holds = Datum::of_bool(true);
-        if (step.condition.valid())
-          CO_RETURN_IF_ERROR(co_await evaluate(step.condition, f, &holds));
+        if (step.condition.valid()) CO_RETURN_IF_ERROR(evaluate(step.condition, f, &holds));
         if (holds.is_null() || !holds.as_bool()) continue;
         if (step.command) CO_RETURN_IF_ERROR(co_await act(&step, row));
-        if (step.command && writer_.skipped()) --context_.rows_written;
+        if (step.command && writer_.skipped()) --context_.attempt.rows_written;
         if (context_.calls_routines) CO_RETURN_IF_ERROR(co_await insert_gathered());
         break;
       }
@@ -577,8 +574,8 @@ class Merge : public WriteOf<MergeNode> {
     made.values = old;
     const Frame f = frame(row);
     for (const auto& [column, e] : step->assignments)
-      CO_RETURN_IF_ERROR(co_await evaluate(e, f, &made.values[column]));
-    ++context_.rows_written;
+      CO_RETURN_IF_ERROR(evaluate(e, f, &made.values[column]));
+    ++context_.attempt.rows_written;
     if (!step->matched) {
       CO_RETURN_IF_ERROR(writer_.prepare(&made));
       if (!writer_.skipped()) gathered_.push_back(std::move(made));

@@ -15,23 +15,9 @@ Operator::Operator(ExecContext& context, const Frame* outer)
     : context_(context), held_(context.memory) {
   base_.outer = outer;
   base_.params = context.params;
-  base_.subqueries = context.subqueries;
+  base_.subqueries = context.attempt.subqueries;
   base_.context = context.eval;
-  base_.stable_values = context.stable_values;
-}
-
-runtime::Task<Status> Operator::evaluate(const CompiledExpr& e, Frame f, Datum* out) {
-  for (bool waited = false;; waited = true) {
-    f.error = Status();
-    if (e.eval(f, out)) {
-      if (waited && context_.eval->session != nullptr) context_.eval->session->settled();
-      co_return Status();
-    }
-    if (f.error.code() != StatusCode::kUnavailable || !context_.await_missing) co_return f.error;
-    CO_RETURN_IF_ERROR(context_.cancel.status());
-    ++context_.effects_met;
-    CO_RETURN_IF_ERROR(co_await context_.await_missing());
-  }
+  base_.stable_values = context.attempt.stable_values;
 }
 
 runtime::Task<Status> breathe(ExecContext& context) {
@@ -56,7 +42,9 @@ namespace {
 class Measured final : public Operator {
  public:
   Measured(OperatorPtr inner, const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(context, outer), inner_(std::move(inner)), counters_(context.counters[&node]) {}
+      : Operator(context, outer),
+        inner_(std::move(inner)),
+        counters_(context.attempt.counters[&node]) {}
   runtime::Task<Status> open() override {
     ++counters_.loops;
     const runtime::Instant begun = context_.executor->now();
@@ -86,7 +74,7 @@ class Measured final : public Operator {
  private:
   // Counts the traffic so far for the node that has run, and returns that node.
   NodeCounters* hand_over(NodeCounters* to) {
-    NodeCounters* const from = std::exchange(context_.running_node, to);
+    NodeCounters* const from = std::exchange(context_.attempt.running_node, to);
     txn::Trace* const trace = context_.txn != nullptr ? context_.txn->trace() : nullptr;
     if (trace == nullptr) return from;
     const txn::Trace::Traffic traffic = trace->take_traffic();

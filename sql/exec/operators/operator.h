@@ -52,16 +52,17 @@ class Operator {
   bool needs_single_rows(const std::vector<CompiledExpr>& exprs) const {
     for (size_t i = 0; context_.calls_routines && i < exprs.size(); ++i) {
       if (!exprs[i].needs_single_rows()) continue;
-      ++context_.effects_met;
+      ++context_.attempt.effects_met;
       return true;
     }
     return false;
   }
   // Grows when an operator meets a volatile routine or a call that waits. Then the row ends the
   // batch, also around a sub-query: WHERE pg_try_advisory_lock(id) LIMIT 1 must not lock more rows.
-  uint64_t effects() const { return context_.effects_met + context_.eval->waits_in_place; }
-  // Evaluates what may have to wait for the cluster (sequences); errors come back as a status.
-  runtime::Task<Status> evaluate(const CompiledExpr& e, Frame frame, Datum* out);
+  uint64_t effects() const { return context_.attempt.effects_met + context_.eval->waits; }
+  static Status evaluate(const CompiledExpr& e, const Frame& frame, Datum* out) {
+    return e.eval(frame, out) ? Status() : frame.error;
+  }
   // For loops that may go on for long without a wait of their own: counts the rows that they have
   // worked on, and tells when it is time for breathe().
   bool tired(size_t rows) {

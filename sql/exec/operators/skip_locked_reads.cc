@@ -24,7 +24,7 @@ SkipLockedReads::SkipLockedReads(const LockRowsNode& node, std::shared_ptr<txn::
 
 txn::LookedRows* SkipLockedReads::look_of(const ExecContext& context, const ScanNode& node,
                                           size_t index) {
-  SkipLockedReads* const reads = context.skip_locked;
+  SkipLockedReads* const reads = context.attempt.skip_locked;
   if (node.wait != range::WaitPolicy::kSkipLocked || node.lock != range::LockMode::kNone ||
       reads == nullptr || context.rehearsal_of != nullptr)
     return nullptr;
@@ -35,7 +35,7 @@ txn::LookedRows* SkipLockedReads::look_of(const ExecContext& context, const Scan
 
 Status SkipLockedReads::note_entries(const ExecContext& context, const TableScanNode& node,
                                      size_t index, const range::RowSet& entries) {
-  SkipLockedReads* const reads = context.skip_locked;
+  SkipLockedReads* const reads = context.attempt.skip_locked;
   if (reads == nullptr || &node != reads->ordered_scan_ || context.rehearsal_of != nullptr)
     return Status();
   reads->scanned_index_ = index;

@@ -25,9 +25,9 @@ class SkipLockedReads {
   class Scope {
    public:
     Scope(ExecContext* context, SkipLockedReads* reads)
-        : context_(context), outer_(std::exchange(context->skip_locked, reads)) {}
+        : context_(context), outer_(std::exchange(context->attempt.skip_locked, reads)) {}
     Scope(const Scope&) = delete;
-    ~Scope() { context_->skip_locked = outer_; }
+    ~Scope() { context_->attempt.skip_locked = outer_; }
 
    private:
     ExecContext* const context_;

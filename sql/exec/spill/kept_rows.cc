@@ -75,7 +75,7 @@ class KeptExecution : public Execution {
   bool finished() const override { return given_ == rows.rows(); }
   uint64_t rows_affected() const override { return affected; }
   const std::map<const PlanNode*, NodeCounters>& counters() const override {
-    return context_.counters;
+    return context_.attempt.counters;
   }
 
   KeptRows rows;

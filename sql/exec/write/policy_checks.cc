@@ -26,7 +26,7 @@ Status RowWriter::test_policies(PolicyRow which, std::span<const Datum> row) con
   }
   const Frame frame{.row = row,
                     .params = context_.params,
-                    .subqueries = context_.subqueries,
+                    .subqueries = context_.attempt.subqueries,
                     .context = context_.eval};
   for (const PolicyStep& step : write_.policies) {
     if (step.row != which || step.condition.holds(frame)) continue;

@@ -4,6 +4,7 @@
 #include "sql/catalog/xmin.h"
 #include "sql/exec/execution.h"
 #include "sql/exec/write/change_sink.h"
+#include "values/types/json/jsonb_directory.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {
@@ -37,6 +38,12 @@ inline bool is_recorded(const ExecContext& context, const TableWrite& write) {
 }
 inline bool record_needs_relief(const ExecContext& context) {
   return context.changes != nullptr && context.changes->needs_relief();
+}
+
+// Before the row is encoded.
+inline void add_directories(const ExecContext& context, const TableWrite& write,
+                            std::span<Datum> row) {
+  if (context.client->active(kJsonbDirectories)) write.codec->add_directories(row);
 }
 
 // Appends its xmin, and tells change streams that they find the row in a change record.

@@ -178,6 +178,7 @@ Status RowWriter::prepare(NewRow* row) {
       check_policies(moving() ? PolicyRow::kUpdated : PolicyRow::kInserted, row->values));
   RETURN_IF_ERROR(check_row(row->values));
   if (write_.bound) RETURN_IF_ERROR(check_bound(row->values));
+  add_directories(context_, write_, row->values);
   return make_entries(row->values, false, nullptr, &row->entries);
 }
 
@@ -362,6 +363,7 @@ runtime::Task<Status> RowWriter::update_row(std::span<const Datum> old,
   count_change(Use::kUpdated);
   // Equal values make a new version too: other writers of the row must see that it was updated.
   if (changed == 0) changed = range::column_bit(updated->values.size());
+  add_directories(context_, write_, updated->values);
   std::vector<IndexEntry> before;
   CO_RETURN_IF_ERROR(make_entries(updated->values, false, &differs, &updated->entries));
   CO_RETURN_IF_ERROR(make_entries(old, true, &differs, &before));

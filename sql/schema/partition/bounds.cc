@@ -28,9 +28,9 @@ Result<BoundValue> compute_bound_value(CatalogWriter& w, DdlContext& c, const Ta
   frame.context = c.eval != nullptr ? c.eval : &plain;
   Datum v;
   if (c.use_catalog) c.use_catalog(w.snapshot());
-  const bool known = !compiled.may_wait() && compiled.eval(frame, &v);
+  const bool known = !compiled.has_effects() && compiled.eval(frame, &v);
   if (c.use_catalog) c.use_catalog(nullptr);
-  if (compiled.may_wait() || frame.error.code() == StatusCode::kUnavailable)
+  if (compiled.has_effects() || frame.error.code() == StatusCode::kUnavailable)
     return unimplemented("this function in a partition bound");
   if (!known) return frame.error;
   if (v.is_null())

@@ -114,17 +114,17 @@ Task<Result<Datum>> unlock_for(SessionServices* services,
 template <unsigned kKind>
 Result<Datum> take_lock(SessionServices& services, Args args) {
   const SessionLocks::Request request = request_of(services.session, args, kKind);
-  return services.session.await({"pg_advisory_lock"}, lock_for(&services, request, kKind));
+  return services.session.await(lock_for(&services, request, kKind));
 }
 
 template <unsigned kKind>
 Result<Datum> give_lock(SessionServices& services, Args args) {
   const SessionLocks::Request request = request_of(services.session, args, kKind);
-  return services.session.await({"pg_advisory_unlock"}, unlock_for(&services, request));
+  return services.session.await(unlock_for(&services, request));
 }
 
 Result<Datum> give_all_locks(SessionServices& services, Args) {
-  return services.session.await({"pg_advisory_unlock_all"}, unlock_for(&services, std::nullopt));
+  return services.session.await(unlock_for(&services, std::nullopt));
 }
 
 Task<void> cancel_after(runtime::Executor* executor, runtime::Duration timeout,

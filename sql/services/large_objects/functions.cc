@@ -224,23 +224,17 @@ class LargeObjectCall {
 template <auto kMethod>
 Result<Datum> call_on_large_objects(SessionServices& services, Args args) {
   SessionContext& session = services.session;
-  if (!runtime::Fiber::inside() || !session.routines->may_wait)
-    return unimplemented("a function on large objects in this place");
+  if (!session.may_wait()) return unimplemented("a function on large objects in this place");
   if (session.runner.row_group != nullptr) session.runner.row_group->dissolve();
   const AllocationLimit::Lifted lifted;  // of the calling expression
   const TypeScope no_types(nullptr);
   const Interruptible between_statements(false);
-  CallJournal journal = std::exchange(session.eval.journal, {});
   Datum result;
   const Status done = session.routines->host.nested([&]() -> Status {
     LargeObjectCall call(services);
     ASSIGN_OR_RETURN(result, (call.*kMethod)(args));
     return {};
   });
-  session.eval.journal = std::move(journal);
-  // To the caller kUnavailable would mean that the function is to be called again.
-  if (done.code() == StatusCode::kUnavailable)
-    return failed_precondition(done.message(), done.sqlstate());
   RETURN_IF_ERROR(done);
   return result;
 }
@@ -263,7 +257,7 @@ Result<Datum> description_in_catalog(SessionServices& services, Args args) {
   SessionContext& session = services.session;
   if (args[1].as_bytes() != "pg_largeobject") return system::comment_in_catalog(session.eval, args);
   const auto oid = static_cast<Oid>(args[0].as_int());
-  return session.await({"obj_description", oid}, comment_on_large_object(&session, oid));
+  return session.await(comment_on_large_object(&session, oid));
 }
 
 using Call = LargeObjectCall;

@@ -48,7 +48,8 @@ Datum array_of(std::span<const int32_t> numbers, const Datum* original = nullptr
   }
   Array out = Array::of(kInt4, std::move(values));
   if (original == nullptr || numbers.empty()) return out.to_datum();
-  out.dimensions = EncodedArray::open(*original).dimensions;
+  const ArrayDimensions dimensions = EncodedArray::open(*original).dimensions;
+  out.dimensions.assign(dimensions.begin(), dimensions.end());
   if (array_cardinality(*original) != std::ssize(numbers)) {
     for (ArrayDimension& dimension : out.dimensions) dimension.length = 1;
     out.dimensions[0].length = static_cast<int32_t>(numbers.size());

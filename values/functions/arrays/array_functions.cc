@@ -8,6 +8,7 @@
 #include "values/functions/large_call.h"
 #include "values/types/array.h"
 #include "values/types/compare.h"
+#include "values/types/opened_array.h"
 #include "values/types/text/collation.h"
 #include "values/types/text_io.h"
 
@@ -16,31 +17,28 @@ namespace {
 
 using Args = std::span<const Datum>;
 
-const ArrayDimension* dimension(const Array& a, int64_t n) {
-  return n < 1 || n > static_cast<int64_t>(a.dimensions.size())
-             ? nullptr
-             : &a.dimensions[static_cast<size_t>(n - 1)];
+// Of the array and the number that are the arguments.
+std::optional<ArrayDimension> dimension(Args a) {
+  const ArrayDimensions dimensions = array_dimensions(a[0]);
+  const auto n = static_cast<size_t>(a[1].as_int() - 1);
+  return n < dimensions.size() ? std::optional(dimensions[n]) : std::nullopt;
 }
 
 Result<Datum> array_length(EvalContext&, Args a) {
-  Array v = Array::open(a[0]);
-  const ArrayDimension* d = dimension(v, a[1].as_int());
-  return d == nullptr ? Datum::null() : Datum::of_int(d->length);
+  const auto d = dimension(a);
+  return d ? Datum::of_int(d->length) : Datum::null();
 }
 Result<Datum> array_lower(EvalContext&, Args a) {
-  Array v = Array::open(a[0]);
-  const ArrayDimension* d = dimension(v, a[1].as_int());
-  return d == nullptr ? Datum::null() : Datum::of_int(d->lower);
+  const auto d = dimension(a);
+  return d ? Datum::of_int(d->lower) : Datum::null();
 }
 Result<Datum> array_upper(EvalContext&, Args a) {
-  Array v = Array::open(a[0]);
-  const ArrayDimension* d = dimension(v, a[1].as_int());
-  return d == nullptr ? Datum::null() : Datum::of_int(int64_t{d->lower} + d->length - 1);
+  const auto d = dimension(a);
+  return d ? Datum::of_int(int64_t{d->lower} + d->length - 1) : Datum::null();
 }
 Result<Datum> array_ndims(EvalContext&, Args a) {
-  Array v = Array::open(a[0]);
-  return v.dimensions.empty() ? Datum::null()
-                              : Datum::of_int(static_cast<int64_t>(v.dimensions.size()));
+  const auto n = std::ssize(array_dimensions(a[0]));
+  return n == 0 ? Datum::null() : Datum::of_int(n);
 }
 Result<Datum> cardinality(EvalContext&, Args a) { return Datum::of_int(array_cardinality(a[0])); }
 
@@ -52,14 +50,21 @@ Array opened_or_empty(EvalContext& ctx, const Datum& v) {
   return empty;
 }
 
+// For an array with at most one dimension.
+Result<Datum> with_more_elements(const Datum& array, Args values) {
+  ArrayDimensions dimensions = array_dimensions(array);
+  dimensions.resize(1);
+  dimensions[0].length += static_cast<int32_t>(values.size());
+  RETURN_IF_ERROR(checked_array_size(dimensions));
+  return array_with_more(array, values);
+}
+
 Result<Datum> array_append(EvalContext& ctx, Args a) {
-  Array v = opened_or_empty(ctx, a[0]);
-  if (v.dimensions.size() > 1)
+  if (a[0].is_null()) return Array::of(element_type(ctx.result_type.oid), {a[1]}).to_datum();
+  if (array_dimensions(a[0]).size() > 1)
     return invalid_argument("argument must be empty or one-dimensional array",
                             sqlstate::kDataException);
-  int32_t lower = v.dimensions.empty() ? 1 : v.dimensions[0].lower;
-  v.values.push_back(a[1]);
-  return Array::of(v.element, std::move(v.values), lower).to_datum();
+  return with_more_elements(a[0], a.subspan(1));
 }
 Result<Datum> array_prepend(EvalContext& ctx, Args a) {
   Array v = opened_or_empty(ctx, a[1]);
@@ -72,9 +77,12 @@ Result<Datum> array_prepend(EvalContext& ctx, Args a) {
 }
 Result<Datum> array_cat(EvalContext&, Args a) {
   if (a[0].is_null() || a[1].is_null()) return a[0].is_null() ? a[1] : a[0];
-  Array x = Array::open(a[0]), y = Array::open(a[1]);
-  if (x.values.empty() || y.values.empty()) return x.values.empty() ? a[1] : a[0];
-  return concatenate_arrays(std::move(x), y);
+  const size_t rank = array_dimensions(a[0]).size();
+  if (rank == 0) return a[1];
+  const Array y = Array::open(a[1]);
+  if (y.values.empty()) return a[0];
+  if (rank == 1 && y.dimensions.size() == 1) return with_more_elements(a[0], y.values);
+  return concatenate_arrays(Array::open(a[0]), y);
 }
 
 // An order of elements in which those are equal that the call's collation finds equal.

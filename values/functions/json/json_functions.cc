@@ -7,6 +7,7 @@
 #include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/functions/families.h"
+#include "values/functions/json/json_search.h"
 #include "values/functions/row_list.h"
 #include "values/types/array.h"
 #include "values/types/json/json.h"
@@ -24,21 +25,9 @@ BytesView value_of(const Datum& v) { return trim_blanks(v.as_bytes()); }
 
 bool is_container(BytesView v) { return json_kind(v) >= JsonKind::kArray; }
 
-// null where `found` is empty.
-Datum as_json(std::string_view found) {
-  return found.empty() ? Datum::null() : Datum::of_bytes(found);
-}
-// A string without its quotes, JSON's null as null, all else as it stands.
-Result<Datum> as_text(std::string_view found) {
-  if (found.empty() || json_kind(found) == JsonKind::kNull) return Datum::null();
-  if (json_kind(found) != JsonKind::kString) return Datum::of_bytes(found);
-  ASSIGN_OR_RETURN(std::string text, json_unquote(found));
-  return Datum::of_bytes(text);
-}
 template <bool kText>
 Result<Datum> given(std::string_view found) {
-  if constexpr (kText) return as_text(found);
-  return as_json(found);
+  return json_result(found, kText);
 }
 
 // Of members with the same name the last counts. Empty where there is none.
@@ -46,20 +35,15 @@ Result<std::string_view> member(std::string_view object, std::string_view name) 
   std::string_view found;
   if (json_kind(object) != JsonKind::kObject) return found;
   for (JsonItems items(object); items.next();) {
-    ASSIGN_OR_RETURN(std::string key, json_unquote(items.key()));
-    if (key == name) found = items.value();
+    const std::string_view literal = items.key();
+    bool matches = literal.substr(1, literal.size() - 2) == name;
+    if (literal.find('\\') != std::string_view::npos) {
+      ASSIGN_OR_RETURN(const std::string key, json_unquote(literal));
+      matches = key == name;
+    }
+    if (matches) found = items.value();
   }
   return found;
-}
-
-// Negative ones count from the end.
-std::string_view element(std::string_view array, int64_t index) {
-  if (json_kind(array) != JsonKind::kArray) return {};
-  if (index < 0) index += static_cast<int64_t>(json_count(array));
-  if (index < 0) return {};
-  for (JsonItems items(array); items.next(); --index)
-    if (index == 0) return items.value();
-  return {};
 }
 
 template <bool kText>
@@ -67,13 +51,14 @@ Result<Datum> object_field(EvalContext&, Args a) {
   ASSIGN_OR_RETURN(std::string_view found, member(value_of(a[0]), a[1].as_bytes()));
   return given<kText>(found);
 }
-template <bool kText, bool kJsonb>
+template <bool kText>
 Result<Datum> array_element(EvalContext&, Args a) {
-  const BytesView v = value_of(a[0]);
-  const int64_t i = a[1].as_int();
-  // A scalar in jsonb is stored as an array of one, and PostgreSQL lets it show.
-  if (kJsonb && !is_container(v)) return given<kText>(i == 0 || i == -1 ? v : BytesView());
-  return given<kText>(element(v, i));
+  return given<kText>(json_element(value_of(a[0]), a[1].as_int()));
+}
+template <bool kText>
+Result<Datum> jsonb_item(EvalContext&, Args a) {
+  const JsonbReader document(a[0]);
+  return given<kText>(jsonb_step(document, document.text(), a[1]));
 }
 
 std::optional<int64_t> index_of(BytesView text) {
@@ -85,16 +70,20 @@ std::optional<int64_t> index_of(BytesView text) {
   return v;
 }
 
-template <bool kText>
+template <bool kText, bool kJsonb>
 Result<Datum> extract_path(EvalContext&, Args a) {
   const Array path = Array::open(a[1]);
   for (const Datum& step : path.values)
     if (step.is_null()) return Datum::null();
-  std::string_view at = value_of(a[0]);
+  std::optional<JsonbReader> document;
+  std::string_view at = kJsonb ? document.emplace(a[0]).text() : value_of(a[0]);
   for (const Datum& step : path.values) {
     if (json_kind(at) == JsonKind::kArray) {
       const std::optional<int64_t> index = index_of(step.as_bytes());
-      at = index ? element(at, *index) : std::string_view();
+      if (!index) return Datum::null();
+      at = kJsonb ? document->element(at, *index) : json_element(at, *index);
+    } else if (kJsonb) {
+      at = document->member(at, step.as_bytes());
     } else {
       ASSIGN_OR_RETURN(at, member(at, step.as_bytes()));
     }
@@ -109,11 +98,12 @@ Result<Datum> json_type_of(EvalContext&, Args a) {
 
 Status wrong_kind(std::string message) { return invalid_argument(std::move(message)); }
 
+template <bool kJsonb>
 Result<Datum> json_array_length(EvalContext&, Args a) {
   const BytesView v = value_of(a[0]);
   if (!is_container(v)) return wrong_kind("cannot get array length of a scalar");
   if (json_kind(v) != JsonKind::kArray) return wrong_kind("cannot get array length of a non-array");
-  return Datum::of_int(static_cast<int64_t>(json_count(v)));
+  return Datum::of_int(static_cast<int64_t>(kJsonb ? JsonbReader(a[0]).count(v) : json_count(v)));
 }
 
 // --- rows ---
@@ -175,7 +165,9 @@ Rows object_keys(EvalContext&, Args a) {
 
 bool equal_json(std::string_view a, std::string_view b) {
   count_work(kItemWork + a.size() + b.size());
-  return jsonb_canonical(a) == jsonb_canonical(b);
+  if (a == b) return true;
+  return json_kind(a) == JsonKind::kNumber && json_kind(b) == JsonKind::kNumber &&
+         jsonb_canonical(a) == jsonb_canonical(b);
 }
 
 bool document_contains(std::string_view outer, std::string_view inner);
@@ -227,27 +219,35 @@ Datum document_contains(const Datum& outer, const Datum& inner) {
   // An array contains a scalar that is its element.
   if (json_kind(x) == JsonKind::kArray && !is_container(y))
     return Datum::of_bool(has_element(x, y));
-  return Datum::of_bool(document_contains(x, y));
+  if (json_kind(x) != JsonKind::kObject || json_kind(y) != JsonKind::kObject)
+    return Datum::of_bool(document_contains(x, y));
+  const JsonbReader document(outer);
+  if (!document.has_directory_for(x)) return Datum::of_bool(document_contains(x, y));
+  for (JsonItems wanted(y); wanted.next();) {
+    const BytesView found = document.member(x, *json_unquote(wanted.key()));
+    if (found.empty() || !document_contains(found, wanted.value())) return Datum::of_bool(false);
+  }
+  return Datum::of_bool(true);
 }
 Result<Datum> jsonb_contains(EvalContext&, Args a) { return document_contains(a[0], a[1]); }
 Result<Datum> jsonb_contained(EvalContext&, Args a) { return document_contains(a[1], a[0]); }
 
 // Whether a string is a key of the object, or an element of the array.
-bool has_name(BytesView v, BytesView name) {
-  if (json_kind(v) == JsonKind::kObject) return !member(v, name)->empty();
+bool has_name(const Datum& jsonb, BytesView name) {
+  const BytesView v = jsonb.as_bytes();
+  if (json_kind(v) == JsonKind::kObject) return !JsonbReader(jsonb).member(v, name).empty();
   Bytes quoted;
   json_quote(name, quoted);
   return json_kind(v) == JsonKind::kArray ? has_element(v, quoted) : v == quoted;
 }
 Result<Datum> exists(EvalContext&, Args a) {
-  return Datum::of_bool(has_name(a[0].as_bytes(), a[1].as_bytes()));
+  return Datum::of_bool(has_name(a[0], a[1].as_bytes()));
 }
 template <bool kAll>
 Result<Datum> exists_many(EvalContext&, Args a) {
   const Array names = Array::open(a[1]);
   for (const Datum& name : names.values)
-    if (!name.is_null() && has_name(a[0].as_bytes(), name.as_bytes()) != kAll)
-      return Datum::of_bool(!kAll);
+    if (!name.is_null() && has_name(a[0], name.as_bytes()) != kAll) return Datum::of_bool(!kAll);
   return Datum::of_bool(kAll);
 }
 
@@ -555,21 +555,21 @@ constexpr FunctionInfo kJsonFunctions[] = {
     // clang-format off
     {3947, "json_object_field", 114, {114, 25}, Volatility::kImmutable, true, object_field<false>},
     {3948, "json_object_field_text", 25, {114, 25}, Volatility::kImmutable, true, object_field<true>},
-    {3949, "json_array_element", 114, {114, 23}, Volatility::kImmutable, true, array_element<false, false>},
-    {3950, "json_array_element_text", 25, {114, 23}, Volatility::kImmutable, true, array_element<true, false>},
-    {3951, "json_extract_path", 114, {114, 1009}, Volatility::kImmutable, true, extract_path<false>, nullptr, 25},
-    {3953, "json_extract_path_text", 25, {114, 1009}, Volatility::kImmutable, true, extract_path<true>, nullptr, 25},
+    {3949, "json_array_element", 114, {114, 23}, Volatility::kImmutable, true, array_element<false>},
+    {3950, "json_array_element_text", 25, {114, 23}, Volatility::kImmutable, true, array_element<true>},
+    {3951, "json_extract_path", 114, {114, 1009}, Volatility::kImmutable, true, extract_path<false, false>, nullptr, 25},
+    {3953, "json_extract_path_text", 25, {114, 1009}, Volatility::kImmutable, true, extract_path<true, false>, nullptr, 25},
     {3968, "json_typeof", 25, {114}, Volatility::kImmutable, true, json_type_of},
-    {3956, "json_array_length", 23, {114}, Volatility::kImmutable, true, json_array_length},
+    {3956, "json_array_length", 23, {114}, Volatility::kImmutable, true, json_array_length<false>},
     {3261, "json_strip_nulls", 114, {114}, Volatility::kImmutable, true, json_strip_nulls<false>},
-    {3478, "jsonb_object_field", 3802, {3802, 25}, Volatility::kImmutable, true, object_field<false>},
-    {3214, "jsonb_object_field_text", 25, {3802, 25}, Volatility::kImmutable, true, object_field<true>},
-    {3215, "jsonb_array_element", 3802, {3802, 23}, Volatility::kImmutable, true, array_element<false, true>},
-    {3216, "jsonb_array_element_text", 25, {3802, 23}, Volatility::kImmutable, true, array_element<true, true>},
-    {3217, "jsonb_extract_path", 3802, {3802, 1009}, Volatility::kImmutable, true, extract_path<false>, nullptr, 25},
-    {3940, "jsonb_extract_path_text", 25, {3802, 1009}, Volatility::kImmutable, true, extract_path<true>, nullptr, 25},
+    {3478, "jsonb_object_field", 3802, {3802, 25}, Volatility::kImmutable, true, jsonb_item<false>},
+    {3214, "jsonb_object_field_text", 25, {3802, 25}, Volatility::kImmutable, true, jsonb_item<true>},
+    {3215, "jsonb_array_element", 3802, {3802, 23}, Volatility::kImmutable, true, jsonb_item<false>},
+    {3216, "jsonb_array_element_text", 25, {3802, 23}, Volatility::kImmutable, true, jsonb_item<true>},
+    {3217, "jsonb_extract_path", 3802, {3802, 1009}, Volatility::kImmutable, true, extract_path<false, true>, nullptr, 25},
+    {3940, "jsonb_extract_path_text", 25, {3802, 1009}, Volatility::kImmutable, true, extract_path<true, true>, nullptr, 25},
     {3210, "jsonb_typeof", 25, {3802}, Volatility::kImmutable, true, json_type_of},
-    {3207, "jsonb_array_length", 23, {3802}, Volatility::kImmutable, true, json_array_length},
+    {3207, "jsonb_array_length", 23, {3802}, Volatility::kImmutable, true, json_array_length<true>},
     {3262, "jsonb_strip_nulls", 3802, {3802}, Volatility::kImmutable, true, json_strip_nulls<true>},
     {3306, "jsonb_pretty", 25, {3802}, Volatility::kImmutable, true, jsonb_pretty},
     {4046, "jsonb_contains", 16, {3802, 3802}, Volatility::kImmutable, true, jsonb_contains},
@@ -599,6 +599,27 @@ constexpr FunctionInfo kJsonFunctions[] = {
 };
 
 }  // namespace
+
+bool is_jsonb_step(const FunctionInfo& function) {
+  return function.fn == jsonb_item<false> || function.fn == jsonb_item<true>;
+}
+
+BytesView jsonb_step(const JsonbReader& document, BytesView part, const Datum& key) {
+  if (key.holds_bytes()) return document.member(part, key.as_bytes());
+  const int64_t index = key.as_int();
+  // PostgreSQL stores a scalar as an array of one, and lets that show.
+  if (!is_container(part)) return index == 0 || index == -1 ? part : BytesView();
+  return document.element(part, index);
+}
+
+Result<Datum> json_result(BytesView found, bool as_text) {
+  if (found.empty() || (as_text && json_kind(found) == JsonKind::kNull)) return Datum::null();
+  if (!as_text || json_kind(found) != JsonKind::kString) return Datum::of_bytes(found);
+  if (found.find('\\') == BytesView::npos)
+    return Datum::of_bytes(found.substr(1, found.size() - 2));
+  ASSIGN_OR_RETURN(const std::string text, json_unquote(found));
+  return Datum::of_bytes(text);
+}
 
 std::span<const FunctionInfo> json_functions() { return kJsonFunctions; }
 

@@ -243,24 +243,16 @@ int digits_argument(Args a) {
   return static_cast<int>(
       std::clamp<int64_t>(a[1].as_int(), -kNumericIntegerDigitsMax - 1, kNumericScaleMax));
 }
-Result<Datum> numeric_round(EvalContext&, Args a) {
-  Numeric n = Numeric::from_datum(a[0]);
-  n.round(digits_argument(a));
-  ASSIGN_OR_RETURN(n, numeric_checked(std::move(n)));
-  return n.to_datum();
+Result<Datum> round_numeric(EvalContext&, Args a) {
+  return numeric_round(a[0], digits_argument(a));
 }
-Result<Datum> numeric_truncate(EvalContext&, Args a) {
-  Numeric n = Numeric::from_datum(a[0]);
-  n.truncate(digits_argument(a));
-  return n.to_datum();
+Result<Datum> truncate_numeric(EvalContext&, Args a) {
+  return numeric_truncate(a[0], digits_argument(a));
 }
 // Toward +infinity (kUp) or -infinity.
 template <bool kUp>
 Result<Datum> numeric_whole(EvalContext&, Args a) {
-  Numeric n = Numeric::from_datum(a[0]);
-  if (!n.is_finite()) return a[0];
-  n.truncate(0);
-  const Datum whole = n.to_datum();
+  const Datum whole = numeric_truncate(a[0], 0);
   int c = numeric_compare(whole.as_bytes(), a[0].as_bytes());
   if (kUp && c < 0) return numeric_add(whole, numeric_of_int(1));
   if (!kUp && c > 0) return numeric_subtract(whole, numeric_of_int(1));
@@ -448,15 +440,15 @@ constexpr FunctionInfo kArithmeticFunctions[] = {
     {1704, "numeric_abs", 1700, {1700}, Volatility::kImmutable, true, absolute},
     {1705, "abs", 1700, {1700}, Volatility::kImmutable, true, absolute},
     {1706, "sign", 1700, {1700}, Volatility::kImmutable, true, numeric_sign},
-    {1707, "round", 1700, {1700, 23}, Volatility::kImmutable, true, numeric_round},
-    {1709, "trunc", 1700, {1700, 23}, Volatility::kImmutable, true, numeric_truncate},
+    {1707, "round", 1700, {1700, 23}, Volatility::kImmutable, true, round_numeric},
+    {1709, "trunc", 1700, {1700, 23}, Volatility::kImmutable, true, truncate_numeric},
     {1711, "ceil", 1700, {1700}, Volatility::kImmutable, true, numeric_whole<true>},
     {2167, "ceiling", 1700, {1700}, Volatility::kImmutable, true, numeric_whole<true>},
     {1712, "floor", 1700, {1700}, Volatility::kImmutable, true, numeric_whole<false>},
     {3281, "scale", 23, {1700}, Volatility::kImmutable, true, numeric_scale},
     {1764, "numeric_inc", 1700, {1700}, Volatility::kImmutable, true, numeric_increment},
-    {1708, "round", 1700, {1700}, Volatility::kImmutable, true, numeric_round},
-    {1710, "trunc", 1700, {1700}, Volatility::kImmutable, true, numeric_truncate},
+    {1708, "round", 1700, {1700}, Volatility::kImmutable, true, round_numeric},
+    {1710, "trunc", 1700, {1700}, Volatility::kImmutable, true, truncate_numeric},
     {1741, "log", 1700, {1700}, Volatility::kImmutable, true, numeric_log10},
     {1481, "log10", 1700, {1700}, Volatility::kImmutable, true, numeric_log10},
     {1598, "random", 701, {}, Volatility::kVolatile, true, random_value},

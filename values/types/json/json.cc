@@ -1,7 +1,9 @@
 #include "values/types/json/json.h"
 
 #include <algorithm>
-#include <map>
+#include <functional>
+#include <optional>
+#include <span>
 #include <vector>
 
 #include "base/stack.h"
@@ -14,12 +16,6 @@ namespace quorate::sql {
 namespace {
 
 constexpr int kDepthMax = 6000;  // beyond it PostgreSQL's stack check answers 54001 as well
-
-struct KeyOrder {
-  bool operator()(const std::string& a, const std::string& b) const {
-    return a.size() != b.size() ? a.size() < b.size() : a < b;
-  }
-};
 
 bool is_json_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
@@ -74,55 +70,96 @@ class JsonParser {
         return object(out, depth);
       case '[':
         return array(out, depth);
-      case '"': {
-        std::string s;
-        RETURN_IF_ERROR(string(&s));
-        if (normal_) json_quote(s, *out);
-        return {};
-      }
+      case '"':
+        return literal(out).status();
       default:
         return number_or_word(out);
     }
   }
 
+  // Checks a string and, where `normal_`, writes it. Gives its content if that needs escapes.
+  Result<std::optional<std::string>> literal(Bytes* out) {
+    size_t end = at_ + 1;
+    const size_t limit = std::min(text_.size(), at_ + kWorkPerLook);
+    while (end < limit && text_[end] != '"' && text_[end] != '\\' &&
+           static_cast<unsigned char>(text_[end]) >= 0x20)
+      ++end;
+    if (end < limit && text_[end] == '"') {
+      if (normal_) append_counted(text_.substr(at_, end + 1 - at_), out);
+      count_work(end - at_);
+      at_ = end + 1;
+      return std::optional<std::string>();
+    }
+    std::string content;
+    RETURN_IF_ERROR(string(&content));
+    if (normal_) json_quote(content, *out);
+    return std::optional(std::move(content));
+  }
+
+  // Where it stands in the output.
+  struct Member {
+    size_t start, key_end, end = 0;
+    std::optional<std::string> escaped_key;
+
+    std::string_view key(std::string_view out) const {
+      return escaped_key ? *escaped_key : out.substr(start + 1, key_end - start - 2);
+    }
+  };
+
+  // Members are written as they come, and sorted afterwards.
   Status object(Bytes* out, int depth) {
-    std::map<std::string, Bytes, KeyOrder> members;
+    const size_t first = members_.size();
     ++at_;
+    if (normal_) out->push_back('{');
     skip_blanks();
-    bool first = true;
-    while (at_ >= text_.size() || text_[at_] != '}' || !first) {
+    for (bool more = at_ >= text_.size() || text_[at_] != '}'; more;) {
       skip_blanks();
       if (at_ >= text_.size() || text_[at_] != '"') return bad_token();
-      std::string key;
-      RETURN_IF_ERROR(string(&key));
+      Member member{out->size(), 0, 0, {}};
+      ASSIGN_OR_RETURN(member.escaped_key, literal(out));
+      member.key_end = out->size();
       skip_blanks();
       if (at_ >= text_.size() || text_[at_] != ':') return bad_token();
       ++at_;
-      Bytes member;
-      RETURN_IF_ERROR(value(&member, depth + 1));
-      if (normal_) members[key] = std::move(member);
-      first = false;
+      if (normal_) *out += ": ";
+      RETURN_IF_ERROR(value(out, depth + 1));
+      member.end = out->size();
+      if (normal_) members_.push_back(std::move(member));
       skip_blanks();
-      if (at_ < text_.size() && text_[at_] == ',') {
-        ++at_;
-        continue;
-      }
-      if (at_ < text_.size() && text_[at_] == '}') break;
-      return bad_token();
+      if (at_ >= text_.size() || (text_[at_] != ',' && text_[at_] != '}')) return bad_token();
+      more = text_[at_] == ',';
+      at_ += more ? 1 : 0;
+      if (normal_ && more) *out += ", ";
     }
     ++at_;
     if (!normal_) return {};
-    out->push_back('{');
-    const char* separator = "";
-    for (const auto& [key, member] : members) {
-      *out += separator;
-      json_quote(key, *out);
-      *out += ": ";
-      append_counted(member, out);
-      separator = ", ";
-    }
+    sort_members(std::span(members_).subspan(first), out);
+    members_.resize(first);
     out->push_back('}');
     return {};
+  }
+
+  // Of members with the same key the last one stays. They end `*out`.
+  static void sort_members(std::span<Member> members, Bytes* out) {
+    const auto comes_before = [out](const Member& a, const Member& b) {
+      const std::string_view x = a.key(*out), y = b.key(*out);
+      count_work(kItemWork);
+      return x.size() != y.size() ? x.size() < y.size() : x < y;
+    };
+    if (std::ranges::adjacent_find(members, std::not_fn(comes_before)) == members.end()) return;
+    const size_t start = members[0].start;
+    std::ranges::sort(members, [&](const Member& a, const Member& b) {
+      return comes_before(a, b) || (!comes_before(b, a) && a.start < b.start);
+    });
+    Bytes sorted;
+    for (size_t i = 0; i < members.size(); ++i) {
+      if (i + 1 < members.size() && !comes_before(members[i], members[i + 1])) continue;
+      if (!sorted.empty()) sorted += ", ";
+      append_counted(BytesView(*out).substr(members[i].start, members[i].end - members[i].start),
+                     &sorted);
+    }
+    out->resize(start);
+    append_counted(sorted, out);
   }
 
   Status array(Bytes* out, int depth) {
@@ -239,8 +276,13 @@ class JsonParser {
       if (i < text_.size() && (text_[i] == '+' || text_[i] == '-')) ++i;
       if (digits() == 0) return bad_token();
     }
-    if (normal_) {
-      ASSIGN_OR_RETURN(Datum n, numeric_input(text_.substr(at_, i - at_), -1));
+    const std::string_view number = text_.substr(at_, i - at_);
+    constexpr size_t kPlainDigitsMax = 100;
+    if (normal_ && number.size() <= kPlainDigitsMax && !number.starts_with("-0") &&
+        std::ranges::none_of(number, [](char c) { return (c | 32) == 'e'; })) {
+      *out += number;
+    } else if (normal_) {
+      ASSIGN_OR_RETURN(Datum n, numeric_input(number, -1));
       numeric_output(n, *out);
     }
     at_ = i;
@@ -250,6 +292,7 @@ class JsonParser {
   std::string_view text_;
   bool normal_;
   size_t at_ = 0;
+  std::vector<Member> members_;  // of the objects that are open
 };
 
 }  // namespace
@@ -297,27 +340,40 @@ void JsonItems::skip_blanks() {
   while (is_json_blank(text_[at_])) ++at_;
 }
 
+size_t json_string_end(std::string_view text, size_t start) {
+  constexpr size_t kShortBytes = 16;  // for these a loop beats a call
+  size_t at = start + 1;
+  for (; at < start + kShortBytes; at += text[at] == '\\' ? 2 : 1)
+    if (text[at] == '"') return at + 1;
+  for (;; ++at) {
+    const size_t from = std::exchange(at, text.find('"', at));
+    CHECK(at != std::string_view::npos);
+    count_work(kByteWork + (at - from) / 8);
+    size_t escapes = 0;
+    while (text[at - 1 - escapes] == '\\') ++escapes;
+    if (escapes % 2 == 0) return at + 1;
+  }
+}
+
 std::string_view JsonItems::take() {
   const size_t begin = at_;
-  int depth = 0;
-  bool quoted = false;
-  for (;; ++at_) {
-    if (at_ % kWorkPerLook == 0) count_work(kWorkPerLook);
-    const char c = text_[at_];
-    if (quoted) {
-      if (c == '\\') ++at_;
-      quoted = c != '"';
-      if (!quoted && depth == 0) return text_.substr(begin, ++at_ - begin);
-    } else if (c == '"') {
-      quoted = true;
-    } else if (c == '{' || c == '[') {
-      ++depth;
-    } else if (c == '}' || c == ']') {
-      if (depth == 0) break;
-      if (--depth == 0) return text_.substr(begin, ++at_ - begin);
-    } else if (depth == 0 && (c == ',' || is_json_blank(c))) {
-      break;
+  const char first = text_[at_];
+  if (first == '"') {
+    at_ = json_string_end(text_, at_);
+  } else if (first != '{' && first != '[') {
+    // Blanks come before the comma in ASCII.
+    while ((text_[at_] > ',' || text_[at_] == '+') && text_[at_] != '}' && text_[at_] != ']') ++at_;
+  } else {
+    size_t at = at_ + 1;
+    for (size_t depth = 1; depth > 0;) {
+      if (at % kWorkPerLook == 0) count_work(kWorkPerLook);
+      const char c = text_[at];
+      at = c == '"' ? json_string_end(text_, at) : at + 1;
+      if (c == '"') count_work(kByteWork);
+      if (c == '{' || c == '[') ++depth;
+      if (c == '}' || c == ']') --depth;
     }
+    at_ = at;
   }
   return text_.substr(begin, at_ - begin);
 }
@@ -344,6 +400,14 @@ size_t json_count(std::string_view container) {
   size_t n = 0;
   for (JsonItems items(container); items.next();) ++n;
   return n;
+}
+
+std::string_view json_element(std::string_view array, int64_t index) {
+  if (json_kind(array) != JsonKind::kArray) return {};
+  if (index < 0) index += static_cast<int64_t>(json_count(array));
+  for (JsonItems items(array); index >= 0 && items.next(); --index)
+    if (index == 0) return items.value();
+  return {};
 }
 
 Result<std::string> json_unquote(std::string_view literal) {

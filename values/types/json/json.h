@@ -1,4 +1,4 @@
-// json and jsonb as text: json keeps what was written, jsonb is brought into PostgreSQL's normal
+// The text of json and jsonb: json keeps what was written, jsonb is brought into PostgreSQL's normal
 // form (keys by length and then bytes, the last of equal keys, one blank after : and ,).
 #pragma once
 
@@ -42,5 +42,9 @@ class JsonItems {
   size_t at_ = 1;
 };
 size_t json_count(std::string_view container);
+// Negative indexes count from the end. Empty where there is no such element.
+std::string_view json_element(std::string_view array, int64_t index);
+// The position behind the closing quote of the literal that begins at `start` in valid text.
+size_t json_string_end(std::string_view text, size_t start);
 
 }  // namespace quorate::sql

@@ -372,8 +372,8 @@ Result<Datum> numeric_input(std::string_view text, int32_t typmod) {
   const size_t zeros = std::min(d.digits.find_first_not_of('0'), d.digits.size());
   if (d.digits.size() - zeros > static_cast<size_t>(kNumericIntegerDigitsMax + d.scale))
     return numeric_overflow();
-  if (d.digits.size() <= 18) {
-    int64_t v = 0;
+  if (d.digits.size() <= kSmallDigitsMax) {
+    Int128 v = 0;
     for (char c : d.digits) v = v * 10 + (c - '0');
     return numeric_fit(small_to_datum(d.negative ? -v : v, static_cast<int>(d.scale)), typmod);
   }
@@ -388,9 +388,11 @@ void numeric_output(const Datum& v, Bytes& out) {
     out += Numeric::from_datum(v).to_string();
     return;
   }
-  char buffer[24];
-  uint64_t magnitude = s.coefficient < 0 ? 0 - static_cast<uint64_t>(s.coefficient) : s.coefficient;
-  auto end = fmt::format_to(buffer, "{}", magnitude);
+  char buffer[kSmallDigitsMax + 2];
+  const unsigned __int128 magnitude = magnitude_of(s.coefficient);
+  char* const end = magnitude <= UINT64_MAX
+                        ? fmt::format_to(buffer, "{}", static_cast<uint64_t>(magnitude))
+                        : fmt::format_to(buffer, "{}", magnitude);
   std::string_view digits(buffer, static_cast<size_t>(end - buffer));
   if (s.coefficient < 0) out.push_back('-');
   size_t scale = static_cast<size_t>(s.scale);
@@ -407,9 +409,40 @@ void numeric_output(const Datum& v, Bytes& out) {
   }
 }
 
-Datum numeric_of_int(int64_t v) {
-  if (v == INT64_MIN) return Numeric(v).to_datum();
-  return small_to_datum(v, 0);
+Datum numeric_of_int(int64_t v) { return small_to_datum(v, 0); }
+
+Result<Datum> numeric_round(const Datum& v, int scale) {
+  if (SmallNumeric s; open_small(v.as_bytes(), &s) && rescale(&s, scale, true))
+    return small_to_datum(s.coefficient, s.scale);
+  Numeric n = Numeric::from_datum(v);
+  n.round(scale);
+  ASSIGN_OR_RETURN(n, numeric_checked(std::move(n)));
+  return n.to_datum();
+}
+
+Datum numeric_truncate(const Datum& v, int scale) {
+  if (SmallNumeric s; open_small(v.as_bytes(), &s) && rescale(&s, scale, false))
+    return small_to_datum(s.coefficient, s.scale);
+  Numeric n = Numeric::from_datum(v);
+  n.truncate(scale);
+  return n.to_datum();
+}
+
+bool numeric_to_int64(const Datum& v, int64_t* out) {
+  SmallNumeric s;
+  if (!open_small(v.as_bytes(), &s) || !rescale(&s, 0, true))
+    return Numeric::from_datum(v).to_int64(out);
+  *out = static_cast<int64_t>(s.coefficient);
+  return *out == s.coefficient;
+}
+
+double numeric_as_double(const Datum& v) {
+  // Doubles hold both numbers exactly, so their quotient is rounded only once.
+  constexpr int kExactScaleMax = 22, kExactBits = 53;
+  if (SmallNumeric s; open_small(v.as_bytes(), &s) && s.scale <= kExactScaleMax &&
+                      magnitude_of(s.coefficient) >> kExactBits == 0)
+    return static_cast<double>(s.coefficient) / static_cast<double>(kPowersOfTen[s.scale]);
+  return Numeric::from_datum(v).to_double();
 }
 
 Result<Datum> numeric_fit(Datum v, int32_t typmod) {
@@ -422,9 +455,10 @@ Result<Datum> numeric_fit(Datum v, int32_t typmod) {
         .with_detail(
             fmt::format("A field with precision {}, scale {} {}.", precision, scale, what));
   };
-  SmallNumeric s;
-  if (scale >= 0 && open_small(v.as_bytes(), &s) && s.scale == scale && precision <= 18) {
-    if (std::llabs(s.coefficient) < kPowersOfTen[precision]) return v;
+  if (SmallNumeric s; open_small(v.as_bytes(), &s)) {
+    const bool has_scale = s.scale == scale;
+    if (rescale(&s, scale, true) && digits_in(s.coefficient) <= precision)
+      return has_scale ? v : small_to_datum(s.coefficient, scale);
   }
   Numeric n = Numeric::from_datum(v);
   if (n.is_nan()) return v;
@@ -442,17 +476,8 @@ Result<Datum> numeric_fit(Datum v, int32_t typmod) {
 
 int numeric_compare(BytesView a, BytesView b) {
   SmallNumeric x, y;
-  if (open_small(a, &x) && open_small(b, &y)) {
-    __int128 p = x.coefficient, q = y.coefficient;
-    if (x.scale == y.scale) return p < q ? -1 : p > q;
-    if (std::abs(x.scale - y.scale) <= 18) {
-      if (x.scale < y.scale)
-        p *= kPowersOfTen[y.scale - x.scale];
-      else
-        q *= kPowersOfTen[x.scale - y.scale];
-      return p < q ? -1 : p > q;
-    }
-  }
+  if (open_small(a, &x) && open_small(b, &y) && align_scales(&x, &y))
+    return x.coefficient < y.coefficient ? -1 : x.coefficient > y.coefficient;
   Numeric m = Numeric::decode(a), n = Numeric::decode(b);
   auto rank = [](const Numeric& v) {
     switch (v.kind()) {
@@ -477,7 +502,7 @@ int numeric_compare(BytesView a, BytesView b) {
 
 uint64_t numeric_hash(BytesView v) {
   SmallNumeric s;
-  if (open_small(v, &s)) {
+  if (open_small(v, &s) && s.coefficient == static_cast<int64_t>(s.coefficient)) {
     strip_zeros(&s);
     return hash_combine(static_cast<uint64_t>(s.coefficient), static_cast<uint64_t>(s.scale));
   }
@@ -507,8 +532,7 @@ void numeric_encode_key(BytesView v, Bytes& out) {
   if (open_small(v, &s)) {
     negative = s.coefficient < 0;
     if (s.coefficient != 0) {
-      digits =
-          fmt::format("{}", negative ? 0 - static_cast<uint64_t>(s.coefficient) : s.coefficient);
+      digits = fmt::format("{}", magnitude_of(s.coefficient));
       exponent = static_cast<int>(digits.size()) - s.scale;
     }
   } else {
@@ -598,7 +622,12 @@ bool numeric_decode_key(BytesView& in, unsigned char flip, Datum* out) {
     digits.append(static_cast<size_t>(-scale), '0');
     scale = 0;
   }
-  *out = Numeric::from_digits(tag == 2, digits, scale).to_datum();
+  Int128 magnitude = 0;
+  for (size_t i = 0; digits.size() <= kSmallDigitsMax && i < digits.size(); ++i)
+    magnitude = 10 * magnitude + (digits[i] - '0');
+  *out = magnitude != 0 && scale <= kNumericScaleMax
+             ? small_to_datum(tag == 2 ? -magnitude : magnitude, scale)
+             : Numeric::from_digits(tag == 2, digits, scale).to_datum();
   return true;
 }
 

@@ -11,7 +11,7 @@
 //   rest     magnitude of the coefficient, little-endian, without high zero bytes
 //
 // Prices and balances take 4 to 8 bytes and stand inside the Datum. The num_ functions work on that
-// form; coefficients of up to 63 bits take a path without big integers. Class Numeric is the opened
+// form; coefficients of up to 126 bits take a path without big integers. Class Numeric is the opened
 // form on top of GMP, for everything else.
 #pragma once
 
@@ -100,6 +100,11 @@ void numeric_send(const Datum& v, Bytes& out);
 Datum numeric_of_int(int64_t v);
 // Rounds to the modifier's scale; 22003 `numeric field overflow` with PostgreSQL's detail.
 Result<Datum> numeric_fit(Datum v, int32_t typmod);
+// As Numeric::round(), truncate(), to_int64() and to_double().
+Result<Datum> numeric_round(const Datum& v, int scale);
+Datum numeric_truncate(const Datum& v, int scale);
+bool numeric_to_int64(const Datum& v, int64_t* out);
+double numeric_as_double(const Datum& v);
 Result<Numeric> numeric_checked(Numeric n);  // 22003 when it has too many digits
 
 int numeric_compare(BytesView a, BytesView b);

@@ -31,26 +31,14 @@ Datum infinity_datum(bool negative) {
   return Numeric::special(negative ? Kind::kMinusInfinity : Kind::kInfinity).to_datum();
 }
 
-// Both coefficients at the larger scale; false where 63 bits don't hold them.
-bool align(SmallNumeric* x, SmallNumeric* y) {
-  SmallNumeric* low = x->scale < y->scale ? x : y;
-  int target = std::max(x->scale, y->scale);
-  int shift = target - low->scale;
-  if (shift > 18) return false;
-  if (__builtin_mul_overflow(low->coefficient, kPowersOfTen[shift], &low->coefficient))
-    return false;
-  low->scale = target;
-  return true;
+bool open_aligned(const Datum& a, const Datum& b, SmallNumeric* x, SmallNumeric* y) {
+  return open_small(a.as_bytes(), x) && open_small(b.as_bytes(), y) && align_scales(x, y);
 }
 
 Result<Datum> add(const Datum& a, const Datum& b, bool subtract) {
   SmallNumeric x, y;
-  if (open_small(a.as_bytes(), &x) && open_small(b.as_bytes(), &y) && align(&x, &y)) {
-    int64_t sum = 0;
-    bool over = subtract ? __builtin_sub_overflow(x.coefficient, y.coefficient, &sum)
-                         : __builtin_add_overflow(x.coefficient, y.coefficient, &sum);
-    if (!over && sum != INT64_MIN) return small_to_datum(sum, x.scale);
-  }
+  if (open_aligned(a, b, &x, &y))
+    return small_to_datum(x.coefficient + (subtract ? -y.coefficient : y.coefficient), x.scale);
   Numeric m = Numeric::from_datum(a), n = Numeric::from_datum(b);
   if (m.is_nan() || n.is_nan()) return nan_datum();
   if (m.is_infinite() || n.is_infinite()) {
@@ -97,12 +85,30 @@ int clamp_scale(int64_t scale) {
   return static_cast<int>(std::clamp<int64_t>(scale, 0, kNumericResultScaleMax));
 }
 
-int divide_scale(const Numeric& a, const Numeric& b) {
-  int first_a = 0, first_b = 0;
-  int quotient_weight = a.weight(&first_a) - b.weight(&first_b);
-  if (first_a <= first_b) --quotient_weight;
-  int scale = kSignificantDigitsMin - quotient_weight * 4;
-  return clamp_scale(std::max({scale, a.scale(), b.scale()}));
+// As Numeric::weight().
+struct Weight {
+  int weight = 0, first_digit = 0, scale = 0;
+};
+
+Weight weight_of(const Numeric& n) {
+  Weight w{.scale = n.scale()};
+  w.weight = n.weight(&w.first_digit);
+  return w;
+}
+
+Weight weight_of(const SmallNumeric& s) {
+  if (s.coefficient == 0) return {.scale = s.scale};
+  const int digits = digits_in(s.coefficient), exponent = digits - s.scale;
+  const int weight = (exponent - 1) >> 2, leading = exponent - 4 * weight;
+  const auto magnitude = static_cast<Int128>(magnitude_of(s.coefficient));
+  const Int128 first = digits >= leading ? magnitude / kPowersOfTen[digits - leading]
+                                         : magnitude * kPowersOfTen[leading - digits];
+  return {weight, static_cast<int>(first), s.scale};
+}
+
+int divide_scale(Weight a, Weight b) {
+  const int quotient_weight = a.weight - b.weight - (a.first_digit <= b.first_digit ? 1 : 0);
+  return clamp_scale(std::max({kSignificantDigitsMin - quotient_weight * 4, a.scale, b.scale}));
 }
 
 // --- fixed-point transcendental functions: integers that stand for v / 2^bits ---
@@ -352,10 +358,9 @@ Result<Datum> numeric_subtract(const Datum& a, const Datum& b) { return add(a, b
 Result<Datum> numeric_multiply(const Datum& a, const Datum& b) {
   SmallNumeric x, y;
   if (open_small(a.as_bytes(), &x) && open_small(b.as_bytes(), &y)) {
-    int64_t product = 0;
-    if (!__builtin_mul_overflow(x.coefficient, y.coefficient, &product) && product != INT64_MIN) {
+    Int128 product = 0;
+    if (!__builtin_mul_overflow(x.coefficient, y.coefficient, &product))
       return small_to_datum(product, x.scale + y.scale);
-    }
   }
   Numeric m = Numeric::from_datum(a), n = Numeric::from_datum(b);
   if (m.is_nan() || n.is_nan()) return nan_datum();
@@ -376,15 +381,23 @@ Result<Numeric> numeric_divide(const Numeric& a, const Numeric& b) {
     return Numeric::special(a.sign() * b.sign() < 0 ? Kind::kMinusInfinity : Kind::kInfinity);
   }
   if (b.is_infinite()) return Numeric(0);
-  return numeric_checked(divide_to(a, b, divide_scale(a, b), true));
+  return numeric_checked(divide_to(a, b, divide_scale(weight_of(a), weight_of(b)), true));
 }
 
 Result<Datum> numeric_divide(const Datum& a, const Datum& b) {
+  SmallNumeric x, y;
+  if (open_small(a.as_bytes(), &x) && open_small(b.as_bytes(), &y) && y.coefficient != 0) {
+    const int scale = divide_scale(weight_of(x), weight_of(y));
+    if (shift_digits(&x.coefficient, scale + y.scale - x.scale))
+      return small_to_datum(rounded_quotient(x.coefficient, y.coefficient), scale);
+  }
   ASSIGN_OR_RETURN(Numeric q, numeric_divide(Numeric::from_datum(a), Numeric::from_datum(b)));
   return q.to_datum();
 }
 
 Result<Datum> numeric_modulo(const Datum& a, const Datum& b) {
+  if (SmallNumeric x, y; open_aligned(a, b, &x, &y) && y.coefficient != 0)
+    return small_to_datum(x.coefficient % y.coefficient, x.scale);
   Numeric m = Numeric::from_datum(a), n = Numeric::from_datum(b);
   if (m.is_nan() || n.is_nan()) return nan_datum();
   if (n.is_finite() && n.sign() == 0) return division_by_zero();
@@ -398,6 +411,8 @@ Result<Datum> numeric_modulo(const Datum& a, const Datum& b) {
 }
 
 Result<Datum> numeric_integer_divide(const Datum& a, const Datum& b) {
+  if (SmallNumeric x, y; open_aligned(a, b, &x, &y) && y.coefficient != 0)
+    return small_to_datum(x.coefficient / y.coefficient, 0);
   Numeric m = Numeric::from_datum(a), n = Numeric::from_datum(b);
   if (!m.is_finite() || !n.is_finite() || n.sign() == 0) return numeric_divide(a, b);
   return finish(divide_to(m, n, 0, false));
@@ -413,7 +428,9 @@ Datum numeric_negate(const Datum& a) {
 }
 
 Datum numeric_abs(const Datum& a) {
-  return Numeric::from_datum(a).sign() < 0 ? numeric_negate(a) : a;
+  const auto form = static_cast<NumericForm>(a.as_bytes()[0]);
+  return form == NumericForm::kNegative || form == NumericForm::kMinusInfinity ? numeric_negate(a)
+                                                                               : a;
 }
 
 Result<Datum> numeric_sqrt(const Datum& a) {
