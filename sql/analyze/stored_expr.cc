@@ -5,6 +5,7 @@
 #include "base/stack.h"
 #include "sql/analyze/function_body.h"
 #include "values/functions/text/quote.h"
+#include "values/types/array.h"
 #include "values/types/text/collation.h"
 
 namespace quorate::sql {
@@ -33,8 +34,10 @@ std::pair<const Expr*, bool> truth_test(const Expr& e) {
   return {&e, true};
 }
 
-// The values that args[0] is compared with in `x = a`, `x IN (a, b)` and `x = ANY (ARRAY[a, b])`; with `negated`, in their opposites. Empty for other expressions.
-std::span<const ExprPtr> listed_values(const Expr& e, bool negated) {
+// The values that args[0] is compared with in `x = a`, `x IN (a, b)` and `x = ANY (array)`; with
+// `negated`, in their opposites. Empty for other expressions. An array that is not known yet stands for
+// its elements. `made` keeps those of a constant one.
+std::span<const ExprPtr> listed_values(const Expr& e, bool negated, std::vector<ExprPtr>* made) {
   const std::span<const ExprPtr> args = e.args;
   if (equality_of_collation(e.input_collation) != nullptr) return {};
   if (e.kind == ExprKind::kInList) return e.negated == negated ? args.subspan(1) : args.first(0);
@@ -44,8 +47,13 @@ std::span<const ExprPtr> listed_values(const Expr& e, bool negated) {
   if (e.kind == ExprKind::kCall) return args.subspan(1);
   if (e.kind != (negated ? ExprKind::kAllOf : ExprKind::kAnyOf)) return {};
   const Expr& array = without_relabeling(*args[1]);
-  if (array.kind != ExprKind::kArray) return {};
-  return array.args;
+  if (array.kind == ExprKind::kArray) return array.args;
+  if (array.kind == ExprKind::kParam) return args.subspan(1);
+  if (!is_constant(array) || array.value.is_null()) return {};
+  const Array elements = Array::open(array.value);
+  for (const Datum& value : elements.values)
+    made->push_back(make_const({element_type(array.type.oid), -1}, value.own()));
+  return *made;
 }
 
 }  // namespace
@@ -161,13 +169,16 @@ bool ExprMatcher::follows(const Expr& condition, const Expr& predicate) const {
   // A row can be compared and still have null fields.
   if (predicate.kind == ExprKind::kIsNotNull && !is_row_type(predicate.args[0]->type.oid)) {
     const auto tested = [&](const ExprPtr& arg) { return same(*arg, *predicate.args[0]); };
-    if (condition.kind == ExprKind::kInList) return tested(condition.args[0]);
+    if (condition.kind == ExprKind::kInList ||
+        (condition.kind == ExprKind::kAnyOf && condition.function && condition.function->strict))
+      return tested(condition.args[0]);
     return condition.kind == ExprKind::kCall && condition.op != nullptr &&
            condition.function->strict && std::ranges::any_of(condition.args, tested);
   }
   for (const bool negated : {false, true}) {
-    const auto given = listed_values(condition, negated),
-               stored = listed_values(predicate, negated);
+    std::vector<ExprPtr> given_elements, stored_elements;
+    const auto given = listed_values(condition, negated, &given_elements),
+               stored = listed_values(predicate, negated, &stored_elements);
     if (given.empty() || stored.empty() || !same(*condition.args[0], *predicate.args[0])) continue;
     // IN follows from a part of its list, NOT IN from a longer list.
     return std::ranges::all_of(negated ? stored : given, [&](const ExprPtr& a) {

@@ -136,6 +136,29 @@ Result<std::optional<KeySpan>> index_span(const IndexRange& range, const RowCode
   return maker.bounded(std::move(values));
 }
 
+std::optional<KeySpan> SkippingSpan::within(const Bytes& group) const {
+  return with_short_bounds({group + after.start, group + after.end});
+}
+
+// Nulls stand in for the skipped values. Both ends begin with them, since a tag follows.
+Result<std::optional<SkippingSpan>> skipping_span(const IndexRange& range, const RowCodec& codec,
+                                                  const Frame& frame) {
+  const SpanMaker maker(range, codec, frame);
+  std::optional<SkippingSpan> out;
+  std::vector<Datum> values;
+  ASSIGN_OR_RETURN(const bool has_prefix, maker.append(range.equal, &values));
+  if (!has_prefix) return out;
+  ASSIGN_OR_RETURN(Bytes prefix, maker.prefix(values));
+  values.resize(values.size() + range.skipped);
+  ASSIGN_OR_RETURN(const Bytes head, maker.prefix(values));
+  ASSIGN_OR_RETURN(const bool has_rest, maker.append(range.equal_after, &values));
+  if (!has_rest) return out;
+  ASSIGN_OR_RETURN(const std::optional<KeySpan> span, maker.bounded(std::move(values)));
+  if (span)
+    out = {std::move(prefix), {span->start.substr(head.size()), span->end.substr(head.size())}};
+  return out;
+}
+
 Result<std::vector<KeySpan>> index_spans(const IndexRange& range, const RowCodec& codec,
                                          const Frame& frame) {
   const SpanMaker maker(range, codec, frame);

@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "sql/analyze/collations.h"
+#include "sql/analyze/query_walk.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/extent_index.h"
 #include "sql/plan/conditions.h"
@@ -12,6 +13,7 @@
 #include "sql/plan/implied_keys.h"
 #include "sql/plan/implied_predicates.h"
 #include "sql/plan/rules/simplify.h"
+#include "sql/plan/scope.h"
 #include "values/types/array.h"
 #include "values/types/text/collation.h"
 #include "values/types/type_ops.h"
@@ -147,7 +149,9 @@ double passing(const AccessPath& path, const std::vector<ColumnCondition>& condi
   double share = 1;
   const std::vector<const ColumnCondition*> decided = path.conditions();
   for (const ColumnCondition& c : conditions) {
-    if (std::ranges::count(decided, c.conjunct, &ColumnCondition::conjunct) > 0) continue;
+    if (std::ranges::count(decided, c.conjunct, &ColumnCondition::conjunct) > 0 ||
+        std::ranges::count(path.implied, c.conjunct) > 0)
+      continue;
     const bool guessed =
         c.kind == ComparisonKind::kEqual && c.basis == ColumnCondition::Basis::kGuess;
     share *= guessed ? c.share / doubt : c.share;
@@ -199,6 +203,7 @@ double path_cost(const AccessPath& path, double table_rows,
   if (std::ranges::any_of(keys, is_unknown))
     total = std::min(total, 0.9 * table_rows + 0.01 * total);
   total += cost::kSeek * (path.spans != nullptr ? std::max(1.0, path.spans->list_size()) : 1);
+  total += cost::kSkip * path.skipped_values;
   if (!wish.order.empty() && !path.ordered) total += cost::sort(path.rows * passed);
   if (wish.avoids_full_scan && keys.empty()) total += 1e10;
   // On a tie the longer key wins: it stays right when statistics are out of date.
@@ -272,6 +277,56 @@ double narrow_keys(const std::vector<ColumnCondition>& conditions, std::span<con
   return share;
 }
 
+// Goes on after the equal columns of `path`, at the first later one of the index that has a condition.
+// Gives the share of the further conditions; nothing if there is none, or the columns between have an
+// unknown number of values.
+std::optional<double> skip_keys(const std::vector<ColumnCondition>& conditions,
+                                std::span<const IndexKey> keys, const PathWish& wish,
+                                AccessPath* path) {
+  double values = 1;
+  for (size_t at = path->equal.size() + 1; at < keys.size(); ++at) {
+    const std::optional<double> distinct = wish.distinct(keys[at - 1].column);
+    if (!distinct) break;
+    values *= *distinct;
+    AccessPath later;
+    const double share =
+        narrow_keys(conditions, keys.subspan(at), keys.size() - at, false, PathWish(), &later);
+    if (later.equal.empty() && later.lower == nullptr && later.upper == nullptr) continue;
+    if (std::ranges::any_of(later.conditions(), value_may_fail)) break;
+    path->skipped = static_cast<uint32_t>(at - path->equal.size());
+    path->skipped_values = values;
+    path->equal_after = std::move(later.equal);
+    std::tie(path->lower, path->upper, path->not_null) =
+        std::tie(later.lower, later.upper, later.not_null);
+    return share;
+  }
+  return std::nullopt;
+}
+
+// The share of the table's rows that an index has among those with these keys.
+double share_in_index(const AccessPath& path, double of_keys, const PathWish& wish) {
+  const auto partial = wish.partial.find(path.index);
+  if (partial == wish.partial.end()) return of_keys;
+  std::set<uint32_t> tested;
+  add_columns_read(*partial->second.predicate, &tested);
+  const auto is_tested = [&](const ColumnCondition* c) { return tested.contains(c->column); };
+  return std::ranges::any_of(path.conditions(), is_tested)
+             ? std::min(of_keys, partial->second.share)
+             : of_keys * partial->second.share;
+}
+
+bool is_covered(const RowCodec& codec, const PathWish& wish, AccessPath* path) {
+  if (path->index == 0) return true;
+  if (wish.whole_rows) return false;
+  const auto partial = wish.partial.find(path->index);
+  if (partial == wish.partial.end() || path->unique || path->in_list != nullptr)
+    return codec.index_covers(path->index, wish.used);
+  path->implied = partial->second.implied;
+  std::vector<uint32_t> used = wish.used;
+  for (const uint32_t column : partial->second.unneeded) std::erase(used, column);
+  return codec.index_covers(path->index, used);
+}
+
 AccessPath path_over(const TableDescriptor& table, const RowCodec& codec, size_t number,
                      double table_rows, const std::vector<ColumnCondition>& conditions,
                      const PathWish& wish) {
@@ -286,9 +341,9 @@ AccessPath path_over(const TableDescriptor& table, const RowCodec& codec, size_t
       narrow_keys(conditions, std::span(keys).first(key_unique ? own : keys.size()), own,
                   key_unique, wish, &path);
   path.unique = key_unique && path.equal.size() == own;
-  path.rows = path.unique ? 1 : std::max(1.0, table_rows * share * (index.partial() ? 0.1 : 1));
+  path.rows = path.unique ? 1 : std::max(1.0, table_rows * share_in_index(path, share, wish));
   if (path.in_list != nullptr) path.rows = std::max(1.0, path.in_list->list_size());
-  path.covered = number == 0 || (!wish.whole_rows && codec.index_covers(number, wish.used));
+  path.covered = is_covered(codec, wish, &path);
   if (path.in_list == nullptr && !path.unique) {
     const size_t unique_keys = key_unique ? own : keys.size() > own ? keys.size() : 0;
     const std::optional<size_t> needed =
@@ -298,14 +353,23 @@ AccessPath path_over(const TableDescriptor& table, const RowCodec& codec, size_t
   }
   if (path.unique) path.ordered = true;
   path.cost = path_cost(path, table_rows, conditions, wish);
-  return path;
+  if (!wish.distinct || path.equal.size() + 1 >= own ||
+      path.conditions().size() > path.equal.size())
+    return path;
+  AccessPath skipping = path;
+  const std::optional<double> later =
+      skip_keys(conditions, std::span(keys).first(own), wish, &skipping);
+  if (!later) return path;
+  skipping.rows = std::max(1.0, table_rows * share_in_index(skipping, share * *later, wish));
+  skipping.cost = path_cost(skipping, table_rows, conditions, wish);
+  return skipping.cost < path.cost ? skipping : path;
 }
 
 AccessPath search_over(const TableDescriptor& table, size_t number, double table_rows,
                        const std::vector<ColumnCondition>& conditions, const PathWish& wish) {
   AccessPath path;
   path.index = number;
-  double share = table.indexes[number].partial() ? 0.1 : 1;
+  double share = share_in_index(path, 1, wish);
   for (const ColumnCondition& c : conditions) {
     if (c.column < expression_column(number, 0) || c.column >= expression_column(number + 1, 0))
       continue;
@@ -338,7 +402,7 @@ AccessPath search_extents(const TableDescriptor& table, size_t number, double ta
   constexpr double kEntryCost = 0.5;
   AccessPath path;
   path.index = number;
-  double read = table_rows * (table.indexes[number].partial() ? 0.1 : 1);
+  double read = table_rows * share_in_index(path, 1, wish);
   path.rows = read;
   for (const ColumnCondition& c : conditions) {
     if (c.column < expression_column(number, 0) || c.column >= expression_column(number + 1, 0))
@@ -423,9 +487,23 @@ std::optional<ColumnCondition> search_condition(
 
 }  // namespace
 
+std::vector<const Expr*> ColumnCondition::alternatives() const {
+  std::vector<const Expr*> out = list;
+  const Expr* made = array;
+  while (made != nullptr && made->kind == ExprKind::kCast) made = made->args[0].get();
+  if (made == nullptr || made->kind != ExprKind::kArray) return out;
+  const int wanted = key_class(element_type(array->type.oid));
+  for (const ExprPtr& element : made->args) {
+    if (key_class(element->type.oid) != wanted) return {};
+    out.push_back(element.get());
+  }
+  return out;
+}
+
 double ColumnCondition::list_size() const {
   constexpr double kArrayElements = 10;
-  if (array == nullptr) return static_cast<double>(list.size());
+  if (const size_t count = alternatives().size(); count > 0 || array == nullptr)
+    return static_cast<double>(count);
   const std::optional<Datum> known = constant_value(*array);
   return known && !known->is_null() ? static_cast<double>(array_cardinality(*known))
                                     : kArrayElements;
@@ -618,11 +696,13 @@ Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
       const auto proves = [&](const ExprMatcher& matcher) {
         return matcher.implies(conjuncts, *predicate) || matcher.implies(conjuncts, *simple);
       };
-      if (proves(exact)) {
-        out.implied.insert(i);
-      } else if (by_order && proves(ordered)) {
-        out.implied.insert(i);
-        out.implied_by_order.insert(i);
+      const bool is_exact = proves(exact);
+      if (is_exact || (by_order && proves(ordered))) {
+        if (!is_exact) out.implied_by_order.insert(i);
+        visit_expr(*simple, [relation](Expr& e, uint32_t) {
+          if (e.kind == ExprKind::kColumn) e.relation = relation;
+        });
+        out.partial[i].predicate = std::move(simple);
       } else if (!proves(hopeful)) {
         continue;
       }
@@ -655,13 +735,30 @@ Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
   return out;
 }
 
+std::vector<const Expr*> implied_conjuncts(const Expr& predicate, uint32_t relation,
+                                           const std::vector<const Expr*>& conjuncts) {
+  std::vector<const Expr*> parts, out;
+  split_conjuncts(&predicate, &parts);
+  const ExprMatcher matcher(relation);
+  for (const Expr* e : conjuncts) {
+    // The matcher takes the columns of what it proves for those of the table.
+    bool is_own = true;
+    walk(*e, [&](const Expr& x) {
+      is_own &= !x.subquery &&
+                (x.kind != ExprKind::kColumn || (x.levels_up == 0 && x.relation == relation));
+    });
+    if (is_own && matcher.implies(parts, *e)) out.push_back(e);
+  }
+  return out;
+}
+
 AccessPath choose_path(const TableDescriptor& table, const RowCodec& codec, double table_rows,
                        const std::vector<ColumnCondition>& conditions, const PathWish& wish) {
   AccessPath best = path_over(table, codec, 0, table_rows, conditions, wish);
   best.cost *= cost::noise(wish.cost_seed, table.oid, 0);
   for (size_t i = 1; i < table.indexes.size(); ++i) {
     if (table.indexes[i].state != SchemaState::kPublic) continue;
-    if (table.indexes[i].partial() && !wish.implied.contains(i)) continue;
+    if (table.indexes[i].partial() && !wish.partial.contains(i)) continue;
     const bool searched = !is_btree(table.indexes[i]);
     AccessPath path = has_extents(table.indexes[i])
                           ? search_extents(table, i, table_rows, conditions, wish)

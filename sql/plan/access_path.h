@@ -32,6 +32,8 @@ struct ColumnCondition {
     return kind == ComparisonKind::kLess || kind == ComparisonKind::kLessEqual;
   }
   double list_size() const;
+  // The expressions of a list, or of ARRAY[...]. Empty for any other array.
+  std::vector<const Expr*> alternatives() const;
 
   // All but kWritten only follow from the conjunct (implied_keys.h).
   enum class Origin : uint8_t { kWritten, kTest, kDate, kOr, kPattern } origin = Origin::kWritten;
@@ -76,6 +78,14 @@ bool fits_order(const ColumnCondition& c, const Collation* order);
 // The index's own keys. With `suffix`, those of the primary key follow, which order its ties.
 std::vector<IndexKey> index_keys(const TableDescriptor& table, size_t index, bool suffix);
 
+// A partial index that has all the wanted rows.
+struct PartialIndex {
+  std::shared_ptr<const Expr> predicate;  // over the query's relation
+  double share = 0.1;                     // of the table's rows
+  std::vector<const Expr*> implied = {};  // the conjuncts that hold for all of them
+  std::vector<uint32_t> unneeded = {};    // the columns that nothing else uses
+};
+
 // What a path must give besides rows.
 struct PathWish {
   // Columns in the wanted order; empty: any order.
@@ -89,11 +99,15 @@ struct PathWish {
   double limit = 0;                 // rows wanted when known; 0: all
   std::vector<uint32_t> used = {};  // positions in the codec's row that must be given
   bool whole_rows = false;          // the primary entry is needed whatever the index covers
-  std::set<size_t> implied = {};    // partial indexes that have all the wanted rows
-  bool spans = false;               // AccessPath::spans may be used
+  std::map<size_t, PartialIndex> partial = {};
+  bool spans = false;  // AccessPath::spans may be used
   bool avoids_full_scan = false;
   bool key_suffix = false, keys_after_list = false;  // the rules of these names are on
   uint64_t cost_seed = 0;                            // see cost::noise()
+  // The number of values of a column, if that is known. Unset: no column is skipped.
+  std::function<std::optional<double>(uint32_t column)> distinct = {};
+  // A conjunct, and the share of rows that it lets through whatever the statistics say.
+  std::pair<const Expr*, double> assumed = {};
 };
 
 struct AccessPath {
@@ -104,7 +118,9 @@ struct AccessPath {
   const ColumnCondition* spans = nullptr;  // on that column: another list, LIKE or IS NULL
   // In place of the values of `in_list`: those of all columns after `equal`, one list a key.
   std::vector<std::vector<const Expr*>> listed_keys;
-  std::vector<const ColumnCondition*> equal_after;  // on the columns after a list or IS NULL
+  uint32_t skipped = 0;       // in place of `spans`: columns without a condition
+  double skipped_values = 0;  // that they have together
+  std::vector<const ColumnCondition*> equal_after;  // on the columns after any of these
   // These three are on the next column after all of the above.
   const ColumnCondition* lower = nullptr;
   const ColumnCondition* upper = nullptr;
@@ -114,8 +130,9 @@ struct AccessPath {
   bool ordered = false;                          // gives the wished order
   bool reverse = false;
   bool covered = false;
-  bool uses_suffix = false;  // of the primary key behind the index's own columns
-  bool keys_exact = false;   // `listed_keys` are all that their conjunct asks for
+  bool uses_suffix = false;          // of the primary key behind the index's own columns
+  bool keys_exact = false;           // `listed_keys` are all that their conjunct asks for
+  std::vector<const Expr*> implied;  // see PartialIndex; they need no test
   double rows = 0, cost = 0;
   std::vector<const ColumnCondition*> conditions() const;  // all of the above
 };
@@ -135,15 +152,19 @@ std::optional<ColumnCondition> key_condition(
 
 // What a query's conditions mean for the partial, expression and GIN indexes of a table.
 struct IndexMatches {
-  std::set<size_t> implied;                 // see PathWish
+  std::map<size_t, PartialIndex> partial;   // with their predicates alone
   std::vector<ColumnCondition> conditions;  // on expressions, and searches
   std::set<uint32_t> decisive_params;       // see Plan
-  std::set<size_t> implied_by_order;        // those of `implied` that needed follows_by_order()
+  std::set<size_t> implied_by_order;        // those of `partial` that needed follows_by_order()
 };
 Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
                                    const std::vector<const Expr*>& conjuncts,
                                    const std::function<bool(const Expr&)>& usable,
                                    const CatalogPtr& catalog, bool by_order);
+
+// Those of the conjuncts that follow from an index's predicate.
+std::vector<const Expr*> implied_conjuncts(const Expr& predicate, uint32_t relation,
+                                           const std::vector<const Expr*>& conjuncts);
 
 AccessPath choose_path(const TableDescriptor& table, const RowCodec& codec, double table_rows,
                        const std::vector<ColumnCondition>& conditions, const PathWish& wish);

@@ -10,7 +10,9 @@ namespace quorate::sql::cost {
 inline constexpr double kSeek = 10;   // to begin a scan
 inline constexpr double kFetch = 4;   // the row behind an index entry
 inline constexpr double kLookup = 7;  // one key of a lookup join
-inline constexpr double kLoop = 5;    // to start a sub-plan again
+inline constexpr double kSkip =
+    500;                            // to find the next value of a column, which may be a round trip
+inline constexpr double kLoop = 5;  // to start a sub-plan again
 inline constexpr double kHashBuild = 2, kHashProbe = 1;
 inline constexpr double kEvaluate = 0.25;
 // Above this, planning a statement for its own values is a small part of running it.

@@ -83,8 +83,9 @@ double Distribution::below(Type type, const Datum& value, bool or_equal) const {
 
 double Distribution::any_of(Type type, const ColumnCondition& c) const {
   double sum = 0;
-  for (const Expr* e : c.list) sum += equal(type, constant_value(*e));
-  if (c.array != nullptr) {
+  const std::vector<const Expr*> listed = c.alternatives();
+  for (const Expr* e : listed) sum += equal(type, constant_value(*e));
+  if (c.array != nullptr && listed.empty()) {
     const std::optional<Datum> array = constant_value(*c.array);
     if (!array || array->is_null()) return std::min(1.0, c.list_size() / distinct);
     const Array opened = Array::open(*array);

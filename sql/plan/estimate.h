@@ -32,6 +32,7 @@ class Estimator {
                        const std::vector<uint32_t>& inner, double rows) const;
   double groups(const std::vector<const Expr*>& keys, double rows) const;
   std::optional<double> distinct(uint32_t relation, uint32_t column) const;
+  const ColumnStatistics* statistics_of(uint32_t relation, uint32_t column) const;  // or null
 
  private:
   struct Facts {
@@ -50,7 +51,6 @@ class Estimator {
   };
   std::optional<Subject> subject_of(const Expr& e) const;
   const Expr* sampled_expression(uint32_t relation, size_t position) const;
-  const ColumnStatistics* statistics_of(uint32_t relation, uint32_t column) const;
   const Expr* table_column(const Expr& e) const;  // null: it is none
   std::optional<double> distinct(const Expr& e) const;
   double take_key_joins(std::vector<const Expr*>* conjuncts,

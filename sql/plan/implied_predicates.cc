@@ -1,6 +1,7 @@
 #include "sql/plan/implied_predicates.h"
 
 #include "sql/plan/conditions.h"
+#include "values/types/array.h"
 #include "values/types/compare.h"
 #include "values/types/text/collation.h"
 
@@ -16,7 +17,9 @@ struct ConstantTest {
 };
 
 std::optional<ConstantTest> constant_test(const Expr& e) {
-  const bool listed = e.kind == ExprKind::kInList && !e.negated;
+  const bool of_array =
+      e.kind == ExprKind::kAnyOf && e.op != nullptr && e.op->comparison == ComparisonKind::kEqual;
+  const bool listed = of_array || (e.kind == ExprKind::kInList && !e.negated);
   if ((!listed && !is_comparison(e)) || order_of_collation(e.input_collation) != nullptr)
     return std::nullopt;
   const size_t side = !listed && is_stable(*e.args[0]) ? 1 : 0;
@@ -29,10 +32,17 @@ std::optional<ConstantTest> constant_test(const Expr& e) {
     return std::nullopt;
   for (size_t i = 0; i < e.args.size(); ++i) {
     if (i == side) continue;
+    const Oid type = e.args[i]->type.oid;
     std::optional<Datum> value = known_value(*e.args[i]);
-    if (!value || value->is_null() || ordered_as(e.args[i]->type.oid) != out.type)
+    if (!value || value->is_null() || ordered_as(of_array ? element_type(type) : type) != out.type)
       return std::nullopt;
-    out.values.push_back(std::move(*value));
+    if (!of_array) {
+      out.values.push_back(std::move(*value));
+      continue;
+    }
+    const Array array = Array::open(*value);
+    for (const Datum& element : array.values)
+      if (!element.is_null()) out.values.push_back(element.own());
   }
   return out;
 }

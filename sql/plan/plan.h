@@ -258,6 +258,7 @@ struct Plan {
   size_t partitions = 0;                // of the tables that it uses: its size grows with them
   std::vector<CollationId> collations;  // keeps those that its nodes name or point to
   bool writes_in_with = false;
+  bool reads_rows = false;      // of any table, other than to check constraints
   bool calls_routines = false;  // which may write, even if it is read_only
   bool waits = false;           // see FunctionInfo::waits
   bool needs_fiber = false;     // an expression may have to wait

@@ -161,6 +161,13 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
     drop_redundant_equalities(&mine);
     return mine;
   };
+  // The order of a subquery is kept only where that leaves the joins their choice of a first table.
+  const auto must_follow = [&](size_t i) { return items[i].nullable || !items[i].needs.empty(); };
+  const std::vector<uint32_t>& first = items[order.items[0]].relations;
+  const bool sorted = first.size() == 1 && parts.reductions.empty() &&
+                      is_sorted_as_wanted(first[0]) &&
+                      std::all_of(order.items.begin() + 1, order.items.end(), must_follow);
+  MARK_IF(sorted, "sql: rule order_from_subquery");
   Item start = std::move(items[order.items[0]]);
   Planned current;
   std::vector<uint32_t> have = start.relations;
@@ -185,7 +192,8 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
   }
   // All of them keep the order of the rows that come from the left.
   // One row may become several, so only an order by its own columns is kept.
-  const bool ordered = order_given_ && order.ordered && (items.size() == 1 || !wish_.order.empty());
+  const bool ordered =
+      sorted || (order_given_ && order.ordered && (items.size() == 1 || !wish_.order.empty()));
   const auto reduce_by_ready = [&](size_t next) -> Status {
     if (!parts.reductions.empty() && next < items.size() &&
         items[order.items[next]].nullable == nullptr) {
@@ -224,7 +232,7 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
       ASSIGN_OR_RETURN(current, join_nullable(std::move(current), std::move(next)));
       ASSIGN_OR_RETURN(current, add_filter(std::move(current), take_for(have)));
     } else {
-      next.keeps_order = order.ordered;
+      next.keeps_order = order.ordered || sorted;
       have = merged(have, next.relations);
       mine = take_for(have);
       ASSIGN_OR_RETURN(current, join(std::move(current), std::move(next), JoinKind::kInner, mine));

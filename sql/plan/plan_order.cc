@@ -164,6 +164,27 @@ void QueryPlanner::note_given_order(size_t items, const PlanNode& rows) {
   order_given_ = items == query_.order_by.size();
 }
 
+// Whether the relation is a subquery whose order is that of ORDER BY. A lock may give newer rows than
+// those that were sorted.
+bool QueryPlanner::is_sorted_as_wanted(uint32_t relation) const {
+  if (query_.order_by.empty() || query_.has_aggregates || query_.has_windows ||
+      query_.has_set_returning || query_.distinct || !query_.locks.empty())
+    return false;
+  const Query* const inner = query_.relations[relation].subquery.get();
+  if (inner == nullptr || !inner->locks.empty() || inner->order_by.size() < query_.order_by.size())
+    return false;
+  const auto is_same = [&](const SortItem& wanted, const SortItem& given) {
+    const Expr& key = *query_.targets[wanted.target].expr;
+    return key.kind == ExprKind::kColumn && key.levels_up == 0 && key.relation == relation &&
+           key.index == given.target && wanted.descending == given.descending &&
+           wanted.nulls_first == given.nulls_first &&
+           order_of_collation(key.collation) ==
+               order_of_collation(inner->targets[given.target].expr->collation);
+  };
+  const auto given = std::span(inner->order_by).first(query_.order_by.size());
+  return std::ranges::equal(query_.order_by, given, is_same) && enabled("order_from_subquery");
+}
+
 void QueryPlanner::add_presorted_keys(SortNode* node) const {
   if (presorted_items_ == 0) return;
   MARK("sql: rule sort_within_ties");

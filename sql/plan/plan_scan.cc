@@ -1,5 +1,6 @@
 // The nodes that read one table.
 #include "base/stack.h"
+#include "sql/analyze/query_walk.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/cost.h"
 #include "sql/plan/implied_keys.h"
@@ -12,6 +13,8 @@ namespace {
 
 constexpr size_t kOrBranchesMax = 32;
 constexpr double kFewValues = 20;
+// A sample misses rare values, and nulls are not counted.
+constexpr double kSkippedValuesSlack = 8;
 
 // Adds a row comparison's bounds on the key columns after the first, as far as they narrow the same
 // end of the span. `at` is the position of `bound` among the keys.
@@ -54,7 +57,10 @@ Status add_next_column(const AccessPath& path, bool suffix, const ExprScope& sco
     ASSIGN_OR_RETURN(range.equal_after.emplace_back(), scope.compile(*c->value));
   }
   range.next_not_null = path.not_null != nullptr;
-  const size_t at = path.equal.size() + (path.spans != nullptr ? 1 + path.equal_after.size() : 0);
+  range.skipped = path.skipped;
+  range.skipped_values_max = static_cast<size_t>(kSkippedValuesSlack * path.skipped_values);
+  const size_t at =
+      path.equal.size() + (path.spans != nullptr ? 1 : path.skipped) + path.equal_after.size();
   for (const ColumnCondition* bound : {path.lower, path.upper}) {
     if (bound == nullptr) continue;
     ASSIGN_OR_RETURN(CompiledExpr v, scope.compile(*bound->value));
@@ -142,6 +148,7 @@ std::optional<ColumnCondition> rowid_condition(const Expr& conjunct, uint32_t re
 // Whether every row that the path finds by `c` passes its conjunct.
 bool decides_conjunct(const AccessPath& path, const ColumnCondition& c) {
   if (&c == path.in_list && !path.listed_keys.empty()) return path.keys_exact;
+  if (path.skipped > 0 && std::ranges::count(path.equal, &c) == 0) return false;
   return c.exact && c.kind != ComparisonKind::kLike && !c.search;
 }
 
@@ -154,6 +161,8 @@ void mark_rules_of(const AccessPath& path) {
   }
   MARK_IF(path.spans != nullptr && path.conditions().back() != path.spans,
           "sql: rule keys_after_list");
+  MARK_IF(path.skipped > 0, "sql: rule skip_scans");
+  MARK_IF(!path.implied.empty(), "sql: rule trust_predicates");
   MARK_IF(path.uses_suffix, "sql: rule key_suffix");
 }
 
@@ -176,6 +185,14 @@ PathWish QueryPlanner::complete_wish(uint32_t relation, PathWish wish) const {
   wish.key_suffix = enabled("key_suffix");
   wish.keys_after_list = enabled("keys_after_list");
   wish.cost_seed = state_.context.cost_seed;
+  const auto waits = [](const RowLock& lock) { return lock.wait == range::WaitPolicy::kBlock; };
+  if (wish.spans && enabled("skip_scans") && std::ranges::all_of(query_.locks, waits)) {
+    wish.distinct = [this, relation](uint32_t column) -> std::optional<double> {
+      // Tests that distort the costs have few rows, and seldom statistics.
+      if (state_.context.cost_seed != 0) return 0.25;
+      return estimator_.distinct(relation, column);
+    };
+  }
   if (relation == lock_relation_) {
     if (uses_xmin(relation)) wish.used.push_back(xmin_position(table));
     for (uint32_t i = 0; i < table.columns.size() + table.hidden_rowid; ++i) wish.used.push_back(i);
@@ -201,8 +218,11 @@ Result<QueryPlanner::TablePath> QueryPlanner::best_path(uint32_t relation,
     if (auto c = table->hidden_rowid ? rowid_condition(*e, relation, *table, usable) : std::nullopt)
       out.conditions.push_back(std::move(*c));
   }
-  for (ColumnCondition& c : out.conditions)
+  for (ColumnCondition& c : out.conditions) {
     if (rows > cost::kSmallTableRows) estimator_.weigh(relation, &c);
+    if (c.conjunct == wish.assumed.first)
+      std::tie(c.share, c.basis) = std::pair(wish.assumed.second, ColumnCondition::Basis::kValue);
+  }
   out.path = choose_path(*table, *codec, rows, out.conditions, wish);
   const auto needs_match = [](const IndexDescriptor& i) {
     return i.has_expressions() || !is_btree(i);
@@ -216,7 +236,8 @@ Result<QueryPlanner::TablePath> QueryPlanner::best_path(uint32_t relation,
       if (!c.search && rows > cost::kSmallTableRows) estimator_.weigh(relation, &c);
     }
     out.conditions.insert(out.conditions.end(), found.conditions.begin(), found.conditions.end());
-    wish.implied = std::move(found.implied);
+    for (auto& entry : found.partial) weigh_partial_index(relation, conjuncts, wish, &entry.second);
+    wish.partial = std::move(found.partial);
     state_.decisive_params.merge(found.decisive_params);
     out.path = choose_path(*table, *codec, rows, out.conditions, wish);
     MARK_IF(found.implied_by_order.contains(out.path.index), "sql: rule implied_predicates");
@@ -228,6 +249,35 @@ Result<QueryPlanner::TablePath> QueryPlanner::best_path(uint32_t relation,
                                        out.conditions, out.path));
   out.used = std::move(wish.used);
   return Result<TablePath>(std::move(out));
+}
+
+void QueryPlanner::weigh_partial_index(uint32_t relation, const std::vector<const Expr*>& conjuncts,
+                                       const PathWish& wish, PartialIndex* index) const {
+  if (estimator_.analyzed(relation) && estimator_.rows(relation) > cost::kSmallTableRows) {
+    std::vector<const Expr*> parts;
+    split_conjuncts(index->predicate.get(), &parts);
+    index->share = estimator_.share(parts, {});
+  }
+  // A row that is locked may be newer than its entry.
+  if (wish.whole_rows || !query_.locks.empty() || !enabled("trust_predicates")) return;
+  index->implied = implied_conjuncts(*index->predicate, relation, conjuncts);
+  if (index->implied.empty()) return;
+  std::set<const Expr*> untested;
+  std::set<uint32_t> unneeded;
+  for (const Expr* e : index->implied) {
+    walk(*e, [&](const Expr& x) {
+      if (x.kind == ExprKind::kColumn && untested.insert(&x).second) unneeded.insert(x.index);
+    });
+  }
+  const ExprVisitor keep_if_used = [&](const Expr& e, uint32_t depth) {
+    if (e.kind == ExprKind::kColumn && e.levels_up == depth && e.relation == relation &&
+        !untested.contains(&e))
+      unneeded.erase(e.index);
+  };
+  // The conjuncts need not be parts of the query. Neither visit changes anything.
+  visit_query(const_cast<Query&>(query_), keep_if_used);
+  for (const Expr* e : conjuncts) visit_expr(const_cast<Expr&>(*e), keep_if_used);
+  index->unneeded.assign(unneeded.begin(), unneeded.end());
 }
 
 // Tells the plan cache which parameters, if their values were known, might lead to another plan.
@@ -288,6 +338,7 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
   }
   mark_rules_of(path);
   for (const Expr* e : keys_only_) std::erase(rest, e);
+  for (const Expr* e : path.implied) std::erase(rest, e);
   add_note("Index Cond", keyed, &node);
   const double rows = estimator_.rows(relation);
   const bool counted = node.kind == NodeKind::kPointGet || rows > cost::kSmallTableRows;
@@ -432,6 +483,10 @@ Result<Planned> QueryPlanner::plan_scans(uint32_t relation,
     if (branches.either != nullptr) return plan_or(relation, mine, branches.either);
   }
   if (partitioned) return plan_partitions(relation, mine, wish, left_over);
+  if (leaf_ == nullptr) {
+    ASSIGN_OR_RETURN(std::optional<Planned> both, plan_by_value(relation, mine, wish, found));
+    if (both) return std::move(*both);
+  }
   order_given_ = found.path.ordered;
   return plan_path(relation, found, mine);
 }

@@ -75,6 +75,15 @@ std::optional<double> constant_number(const ExprPtr& e) {
   return static_cast<double>(value->as_int());
 }
 
+// See Plan::reads_rows.
+bool reads_any_row(const PlanNode& node) {
+  const auto* const insert = node.get_if<InsertNode>();
+  return node.get_if<ScanNode>() != nullptr || node.kind == NodeKind::kSystemScan ||
+         (insert != nullptr && insert->conflict != nullptr) || node.kind == NodeKind::kCteScan ||
+         std::ranges::any_of(node.children,
+                             [](const PlanPtr& child) { return reads_any_row(*child); });
+}
+
 }  // namespace
 
 Result<CompiledExpr> slot_expr(uint32_t slot, Type type) {
@@ -630,6 +639,9 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
   out->command = query.command;
   out->subplans = std::move(state.subplans);
   out->read_only = reads && state.read_only;
+  out->reads_rows =
+      reads_any_row(*out->root) ||
+      std::ranges::any_of(out->subplans, [](const auto& sub) { return reads_any_row(*sub->plan); });
   out->lock = state.lock;
   out->avoids_waits = state.avoids_waits;
   out->calls_routines = compiled_so_far().routine_calls != before.routine_calls ||

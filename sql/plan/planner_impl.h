@@ -148,6 +148,8 @@ class QueryPlanner {
   // `known`: the relations whose columns may be keys, sorted.
   Result<TablePath> best_path(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                               const std::vector<uint32_t>& known, const PathWish& wish = {}) const;
+  void weigh_partial_index(uint32_t relation, const std::vector<const Expr*>& conjuncts,
+                           const PathWish& wish, PartialIndex* index) const;
   void note_params(uint32_t relation, const TablePath& found,
                    const std::vector<const Expr*>& conjuncts);
   Result<Planned> plan_path(uint32_t relation, const TablePath& found,
@@ -169,6 +171,11 @@ class QueryPlanner {
   Result<Planned> plan_or(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                           const Expr* either);
 
+  // plan_by_value.cc. Nothing: one path suits all values.
+  Result<std::optional<Planned>> plan_by_value(uint32_t relation,
+                                               const std::vector<const Expr*>& conjuncts,
+                                               const PathWish& wish, const TablePath& usual);
+
   // plan_where.cc
   Result<Planned> plan_where(std::vector<const Expr*> conjuncts);
   void note_join_params();
@@ -187,6 +194,7 @@ class QueryPlanner {
   Result<OrderWish> order_wish(const std::vector<const Expr*>& where) const;
   void note_given_order(size_t items, const PlanNode& rows);
   void add_presorted_keys(SortNode* node) const;
+  bool is_sorted_as_wanted(uint32_t relation) const;
   void add_presorted_keys(const Planned& input, AggregateNode* node) const;
 
   // plan_policies.cc

@@ -30,6 +30,7 @@ constexpr Rule kRules[] = {
     {"push_conditions", push_conditions},
     {"split_extremes", split_extremes},
     {"extremes_as_first_rows", extremes_as_first_rows},
+    {"limit_before_joins", limit_before_joins},
     {"push_limit", push_limit},
     {"limit_windows", limit_windows},
     {"postpone_subqueries", postpone_subqueries},
@@ -56,10 +57,16 @@ constexpr Rule kRules[] = {
     {"keys_from_patterns"},
     // An index's columns after one with a list or IS NULL narrow the scan too (access_path.cc).
     {"keys_after_list"},
+    // An index serves its later columns if the earlier ones have few values (access_path.cc).
+    {"skip_scans"},
     // The primary key behind an index's own columns gives bounds and order (access_path.cc).
     {"key_suffix"},
     // A partial index serves conditions that are narrower than its predicate (implied_predicates.h).
     {"implied_predicates"},
+    // What follows from a partial index's predicate is not tested for its rows (plan_scan.cc).
+    {"trust_predicates"},
+    // The first rows with an outer value are found in one of two ways (plan_by_value.cc).
+    {"choose_by_value"},
     // The branches of an OR are read by an index each (plan_scan.cc).
     {"or_by_indexes"},
     // The leaseholder filters, aggregates and ranks the rows of a scan (pushdown.h).
@@ -68,6 +75,8 @@ constexpr Rule kRules[] = {
     {"min_max_by_index"},
     // An index on an expression gives the order of that expression (plan_order.cc).
     {"order_by_expression"},
+    // The rows of a sorted subquery are not sorted again (plan_order.cc).
+    {"order_from_subquery"},
     // Under a LIMIT, an index gives the first keys of ORDER BY and only their ties are sorted; and
     // GROUP BY and DISTINCT return each group as soon as it has ended (plan_order.cc).
     {"sort_within_ties"},

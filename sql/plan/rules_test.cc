@@ -33,6 +33,8 @@ const std::map<std::string_view, std::string> kRuleExamples = {
     {"limit_windows", "SELECT id, rank() OVER (ORDER BY id) FROM a ORDER BY id LIMIT 2"},
     {"subqueries_as_join_keys",
      "SELECT * FROM a JOIN b ON b.id = (SELECT max(id) FROM b WHERE k = a.k)"},
+    {"limit_before_joins",
+     "SELECT a.id, b.v FROM a LEFT JOIN b ON b.id = a.k ORDER BY a.v, a.id LIMIT 2"},
     {"push_limit", "SELECT k FROM a UNION ALL SELECT k FROM b ORDER BY 1 LIMIT 2"},
     {"postpone_subqueries",
      "SELECT id, (SELECT count(*) FROM b WHERE b.k = a.k) FROM a ORDER BY v, id LIMIT 2"},
@@ -48,6 +50,12 @@ const std::map<std::string_view, std::string> kRuleExamples = {
     {"keys_from_patterns", "SELECT * FROM words WHERE word ~ '^ab'"},
     {"stable_values", "SELECT id FROM a WHERE v + id > length(current_user)"},
     {"keys_after_list", "SELECT * FROM a WHERE k IN (1, 2) AND id > 5"},
+    {"skip_scans", "SELECT id FROM docs WHERE title = 7"},
+    {"trust_predicates", "SELECT day FROM days WHERE day > '2021-01-01' AND n > 0"},
+    {"choose_by_value",
+     "SELECT ARRAY(SELECT id FROM docs WHERE shelf = s ORDER BY made LIMIT 3) "
+     "FROM generate_series(0, 3) s"},
+    {"order_from_subquery", "SELECT * FROM (SELECT * FROM a ORDER BY v, id LIMIT 5) s ORDER BY v"},
     {"key_suffix", "SELECT * FROM a ORDER BY k, id LIMIT 2"},
     {"implied_predicates", "SELECT day FROM days WHERE day > '2021-01-01' AND n > 9"},
     {"order_by_expression", "SELECT * FROM days ORDER BY n + 1 LIMIT 2"},
@@ -87,6 +95,12 @@ class Rules : public testing::Test {
         CREATE INDEX ON days (day, n) WHERE n > 0;
         CREATE TABLE few AS SELECT i % 2 AS n FROM generate_series(1, 8) i;
         ANALYZE few;
+        CREATE TABLE docs AS SELECT i AS id, i % 2 AS lang, i AS title,
+          CASE WHEN i % 2 = 0 THEN 0 ELSE i END AS shelf, -i AS made FROM generate_series(1, 3000) i;
+        CREATE INDEX ON docs (lang, title);
+        CREATE INDEX ON docs (shelf);
+        CREATE INDEX ON docs (made);
+        ANALYZE docs;
         CREATE TABLE words (word text PRIMARY KEY);
         CREATE VIEW guarded WITH (security_barrier) AS SELECT * FROM a WHERE v > 0;
         CREATE FUNCTION a_of(int) RETURNS SETOF a STABLE LANGUAGE sql AS 'SELECT * FROM a WHERE k = $1';

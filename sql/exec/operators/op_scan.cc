@@ -13,6 +13,7 @@
 #include "sql/exec/operators/operator.h"
 #include "sql/exec/operators/scan_pieces.h"
 #include "sql/exec/operators/skip_locked_reads.h"
+#include "sql/exec/operators/skip_scan.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/small_batches.h"
 #include "sql/plan/nodes/scan.h"
@@ -37,6 +38,10 @@ class TableScan : public OperatorOf<TableScanNode> {
     work_.open();
     position_ = skip_ = 0;
     Frame f = frame({});
+    if (node_.range.skipped > 0) {
+      if (!skip_scan_) skip_scan_ = std::make_unique<SkipScan>(node_, context_);
+      CO_ASSIGN_OR_RETURN(later_, co_await skip_scan_->spans(&f));
+    }
     CO_RETURN_IF_ERROR(find_spans(f));
     count_use(1, 0);
     if (done_) co_return Status();
@@ -154,7 +159,9 @@ class TableScan : public OperatorOf<TableScanNode> {
       if (span) scan_.span = std::move(*span);
       return Status();
     }
-    ASSIGN_OR_RETURN(later_, index_spans(node_.range, *node_.codec, f));
+    if (!skip_scan_) {
+      ASSIGN_OR_RETURN(later_, index_spans(node_.range, *node_.codec, f));
+    }
     if (!node_.reverse) std::ranges::reverse(later_);
     spans_ = later_.size();
     later_spans_.renew();
@@ -404,6 +411,7 @@ class TableScan : public OperatorOf<TableScanNode> {
   bool span_ended_ = false;     // with the last chunk, so that scan_ has the next one
   Foresight later_spans_{context_,
                          [this](ExecContext* c, size_t span) { return rehearse_span(c, span); }};
+  std::unique_ptr<SkipScan> skip_scan_;
   std::unique_ptr<GinSearch> search_;
   std::unique_ptr<ExtentSearch> extents_;
   std::unique_ptr<StoredTable> stored_;

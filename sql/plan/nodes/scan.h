@@ -33,7 +33,11 @@ struct IndexRange {
   bool next_null = false;
   std::vector<CompiledExpr> any_of;
   CompiledExpr any_of_array, pattern;
-  // After a null or a list, the following columns equal these. The bounds are then on the next one.
+  // Or so many columns have any values (sql/exec/operators/skip_scan.h).
+  uint32_t skipped = 0;
+  size_t skipped_values_max = 0;
+  // After a null, a list or skipped columns, the following columns equal these. The bounds are then on
+  // the next one.
   std::vector<CompiledExpr> equal_after;
   bool optional = false;  // if the pattern has no prefix, the table is read instead
   // Of a GIN index, in place of all the above: `column op value`.
@@ -46,7 +50,7 @@ struct IndexRange {
   std::vector<Search> searches;
   bool is_plain() const {
     return !next_null && any_of.empty() && !any_of_array.valid() && !pattern.valid() &&
-           searches.empty();
+           skipped == 0 && searches.empty();
   }
 };
 

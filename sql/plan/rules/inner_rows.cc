@@ -26,11 +26,15 @@ void InnerRows::move(ExprPtr& e, uint32_t depth, std::string name) {
   targets.emplace_back().expr = std::move(column);
 }
 
+void InnerRows::move_column(const Query& q, ExprPtr& column, uint32_t depth) {
+  const std::vector<RelationColumn>& columns = q.relations[column->relation].columns;
+  move(column, depth, column->index < columns.size() ? columns[column->index].name : "?column?");
+}
+
 void InnerRows::move_columns(const Query& q, ExprPtr& e) {
   visit_places(e, [&](ExprPtr& x, uint32_t depth) {
     if (x->kind != ExprKind::kColumn || x->levels_up != depth) return true;
-    const std::vector<RelationColumn>& columns = q.relations[x->relation].columns;
-    move(x, depth, x->index < columns.size() ? columns[x->index].name : "?column?");
+    move_column(q, x, depth);
     return false;
   });
 }

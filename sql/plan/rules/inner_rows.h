@@ -17,6 +17,8 @@ class InnerRows {
   // Makes `e` a target of the sub-query, and puts that column in its place. `e` stands `depth`
   // queries inside the outer one, and is a column unless that is 0.
   void move(ExprPtr& e, uint32_t depth, std::string name);
+  // The same for a column of `q`, under its own name.
+  void move_column(const Query& q, ExprPtr& column, uint32_t depth);
   // The same for each column of `q` that `e` names.
   void move_columns(const Query& q, ExprPtr& e);
   // Moves GROUP BY, HAVING and the windows too. All that reads their results has been moved.

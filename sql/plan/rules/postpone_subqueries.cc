@@ -1,8 +1,8 @@
-// Runs the sub-queries and stored functions of a select list only for the rows that LIMIT returns:
+// Runs the sub-queries and costly functions of a select list only for the rows that LIMIT returns:
 //
 //   SELECT a, (SELECT ... t.k ...) FROM t ORDER BY b LIMIT 3
 //   SELECT a, (SELECT ... s.k ...) FROM (SELECT a, k, b FROM t ORDER BY b LIMIT 3) s ORDER BY b
-#include "sql/analyze/routines.h"
+#include "sql/plan/function_cost.h"
 #include "sql/plan/rewrite.h"
 #include "sql/plan/rules/inner_rows.h"
 #include "sql/plan/rules/rewrites.h"
@@ -14,14 +14,14 @@ namespace {
 bool is_worth_postponing(Query& q, uint32_t target) {
   if (std::ranges::count(q.order_by, target, &SortItem::target) > 0) return false;
   ExprPtr& e = q.targets[target].expr;
-  bool expensive = false, movable = true;
+  if (cost::of_expression(*e) < cost::kCostlyExpression) return false;
+  bool movable = true;
   walk(*e, [&](const Expr& x) {
-    expensive |= x.subquery != nullptr || (x.kind == ExprKind::kCall && called_routine(x) != 0);
     // Above an aggregation, an expression may stand for a group key whose columns are gone.
     if (q.has_aggregates) movable &= x.kind != ExprKind::kColumn && (!x.subquery || x.index == 0);
     movable &= x.kind != ExprKind::kAggregate && x.kind != ExprKind::kWindow;
   });
-  return expensive && movable && !relations_at(e, 0).empty();
+  return movable && !relations_at(e, 0).empty();
 }
 
 }  // namespace

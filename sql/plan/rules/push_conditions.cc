@@ -231,7 +231,7 @@ bool compares_indexed_expression(const Expr& condition, Query& q, const CatalogP
   const auto is_given = [](const Expr& value) { return relations_of(value).empty(); };
   const Result<IndexMatches> found =
       match_indexes(table, used[0], {&condition}, is_given, catalog, false);
-  return found.ok() && found->implied.empty() && found->decisive_params.empty() &&
+  return found.ok() && found->partial.empty() && found->decisive_params.empty() &&
          (node_cannot_fail(condition) || is_pattern_match(condition)) &&
          std::ranges::any_of(found->conditions, [](const ColumnCondition& c) { return !c.search; });
 }

@@ -8,9 +8,7 @@
 #include "sql/plan/rules/rewrites.h"
 
 namespace quorate::sql {
-namespace {
 
-// Whether the conditions leave at most one row of a sub-query.
 bool names_one_group(Query& inner, uint32_t relation, const std::vector<const Expr*>& conditions) {
   if (has_effects(inner)) return false;
   std::vector<const Expr*> fixed;
@@ -35,6 +33,8 @@ bool names_one_group(Query& inner, uint32_t relation, const std::vector<const Ex
       inner.distinct || (inner.set_operation != SetOperation::kNone && !inner.set_all);
   return distinct && std::ranges::all_of(inner.targets, is_fixed, &Target::expr);
 }
+
+namespace {
 
 class LeftJoinRemover {
  public:

@@ -24,6 +24,7 @@ void drop_inner_orders(Query& q, const PlanContext& context);
 void limit_windows(Query& q, const PlanContext& context);
 void subqueries_as_join_keys(Query& q, const PlanContext& context);
 void postpone_subqueries(Query& q, const PlanContext& context);
+void limit_before_joins(Query& q, const PlanContext& context);
 void push_limit(Query& q, const PlanContext& context);
 void push_conditions(Query& q, const PlanContext& context);
 void remove_left_joins(Query& q, const PlanContext& context);
@@ -39,6 +40,9 @@ void hashed_exists(Query& q, const PlanContext& context);
 
 // Pulls up one sub-query of FROM, if that is possible. Row locks need this whatever the switch says.
 void pull_up_relation(Query& q, uint32_t relation);
+
+// Whether the conditions leave at most one row of `inner`, the query of a relation.
+bool names_one_group(Query& inner, uint32_t relation, const std::vector<const Expr*>& conditions);
 
 // A copy of `inner`, the query of a relation, that also tests these conditions of the query around
 // it. Their other columns become outer references, as in LATERAL. Null: it can take none of them.
