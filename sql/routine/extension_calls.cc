@@ -51,13 +51,16 @@ Result<Datum> call_library_function(EvalContext& eval, const RoutineDescriptor& 
 
 Status fire_extension_trigger(EvalContext& eval, const TriggerFunction& function,
                               const TriggerCall& call, std::span<Datum> row) {
-  RowTrigger trigger{.table = call.table->name,
+  RowTrigger trigger{.name = call.trigger->name,
+                     .table = call.table->name,
                      .event = keyword_of(call.event),
                      .before = call.trigger->timing == TriggerTiming::kBefore,
                      .for_each_row = call.trigger->for_each_row,
                      .arguments = call.trigger->arguments,
                      .columns = {},
-                     .row = row};
+                     .row = row,
+                     .old_row = call.old_row,
+                     .new_row = call.new_row};
   for (const ColumnDescriptor& c : call.table->columns)
     trigger.columns.push_back({c.dropped ? "" : c.name, c.type});
   return interruptibly([&] { return function.run(eval, trigger); });

@@ -92,6 +92,8 @@ Result<Oid> required_extension(CatalogWriter& w, DdlContext& c, const ChangeExte
   return installed_extension(w.data(), c.database, name)->oid;
 }
 
+constexpr Feature kLoExtension{Version::kFifthRelease, "the extension lo"};
+
 Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& s) {
   const std::string& name = s.names[0];
   const ExtensionInfo* info = find_extension(name);
@@ -99,6 +101,7 @@ Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& 
     return ddl_error(sqlstate::kFeatureNotSupported,
                      fmt::format("extension \"{}\" is not available", name))
         .with_hint("The view pg_available_extensions lists the extensions that can be installed.");
+  if (name == "lo" && !w.active(kLoExtension)) return kLoExtension.refusal();
   if (info == nullptr || info->always_installed() ||
       installed_extension(w.data(), c.database, name)) {
     const std::string message = fmt::format("extension \"{}\" already exists", name);

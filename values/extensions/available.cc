@@ -12,6 +12,7 @@ std::span<const ExtensionInfo> available_extensions() {
       fuzzystrmatch_extension(),
       hstore_extension(),
       intarray_extension(),
+      lo_extension(),
       ltree_extension(),
       moddatetime_extension(),
       pg_stat_statements_extension(),

@@ -22,5 +22,6 @@ ExtensionInfo fuzzystrmatch_extension();       // 15650 to 15699
 ExtensionInfo tablefunc_extension();           // 15700 to 15749
 ExtensionInfo moddatetime_extension();         // 15750 to 15759
 ExtensionInfo tsm_system_rows_extension();     // 15760 to 15769
+ExtensionInfo lo_extension();                  // 15770 to 15789, types 16216 and 16217
 
 }  // namespace quorate::sql
