@@ -233,6 +233,8 @@ class Transaction {
   // one of `keys` must refer to one of `parents`. True if this transaction has created all of those,
   // and has written none of the keys. The caller then writes the keys with a base of zero, and the
   // commit fails with 40001 if one was taken after all (safety: inferred-key).
+  // Without `parents`, the keys have been drawn, as from a sequence. True only in a transaction that has
+  // made many round trips, if this node's replica shows them to be free.
   virtual bool infer_free(std::span<const Bytes> /*keys*/, std::span<const Bytes> /*parents*/) {
     return false;
   }

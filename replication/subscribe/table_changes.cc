@@ -153,7 +153,7 @@ Task<Status> TableChanges::run_statement() {
   session_.runner.fill_exec(&exec, {});
   exec.calls_routines = plan.calls_routines;
   const sql::ActiveExecution active(plan, exec);
-  sql::RowWriter writer(*sql::written_by(*plan.root), exec);
+  sql::StatementWrites writer(*sql::written_by(*plan.root), exec);
   writer.begin_without_statement_triggers();
   exec_ = &exec;
   writer_ = &writer;
@@ -228,14 +228,14 @@ Task<Status> TableChanges::insert_rows(std::span<Step> steps) {
       CO_RETURN_IF_ERROR(naming_row(made.status(), steps[i]));
       rows[i].values[at] = std::move(*made);
     }
-    CO_RETURN_IF_ERROR(naming_row(writer_->prepare(&rows[i]), steps[i]));
+    CO_RETURN_IF_ERROR(naming_row(writer_->target().prepare(&rows[i]), steps[i]));
     if (writer_->skipped()) co_return Status();  // by a trigger, so it is the only one
   }
   const bool loads = large_ && only_inserts_ && writer_->may_load();
-  if (!loads) CO_RETURN_IF_ERROR(co_await writer_->probe(&rows));
+  if (!loads) CO_RETURN_IF_ERROR(co_await writer_->keys().probe(insert_.write->codec.get(), rows));
   for (size_t i = 0; i < steps.size(); ++i) {
-    CO_RETURN_IF_ERROR(
-        naming_row(loads ? writer_->load(rows[i]) : writer_->insert(rows[i]), steps[i]));
+    CO_RETURN_IF_ERROR(naming_row(
+        loads ? writer_->target().load(rows[i]) : writer_->target().insert(rows[i]), steps[i]));
     if (writer_->has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_->relieve_entries());
   }
   co_return Status();
@@ -249,13 +249,14 @@ Task<Status> TableChanges::change_row(Step* step, const range::RowSet* found, si
   if (step->place.codec == nullptr && !target_.finder().same_identity(step->identity(), old))
     co_return aborted("could not serialize access due to concurrent update");
   const std::optional<Timestamp> version = found->ts(at);
-  if (step->change->kind == ChangeKind::kDelete) co_return co_await writer_->remove(old, version);
+  if (step->change->kind == ChangeKind::kDelete)
+    co_return co_await writer_->target().remove(old, version);
   sql::NewRow updated;
   updated.values = old;
   for (const uint32_t column : target_.positions())
     updated.values[column] = std::move(step->row[column]);
   for (const uint32_t column : step->unchanged) updated.values[column] = old[column];
-  co_return co_await writer_->update(old, version, &updated);
+  co_return co_await writer_->target().update(old, version, &updated);
 }
 
 }  // namespace quorate::replication

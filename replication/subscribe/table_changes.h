@@ -9,7 +9,7 @@
 
 #include "replication/subscribe/context.h"
 #include "replication/subscribe/target.h"
-#include "sql/exec/write/row_writer.h"
+#include "sql/exec/write/statement_writes.h"
 #include "sql/plan/nodes/write.h"
 
 namespace quorate::replication {
@@ -60,7 +60,7 @@ class TableChanges {
   std::vector<Step> steps_;
   absl::flat_hash_map<Bytes, size_t> step_by_key_;
   sql::ExecContext* exec_ = nullptr;
-  sql::RowWriter* writer_ = nullptr;
+  sql::StatementWrites* writer_ = nullptr;
 };
 
 }  // namespace quorate::replication

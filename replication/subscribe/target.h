@@ -1,7 +1,7 @@
 // A publisher's table as one Relation message describes it, and the table here that has its name.
 //
 // Its plans are never run. Making them checks the rights and takes the table's lock, and they hold
-// what RowWriter needs.
+// what StatementWrites needs.
 #pragma once
 
 #include "pgwire/client/pgoutput.h"

@@ -1,7 +1,7 @@
 // COPY FROM STDIN and TO STDOUT.
 //
 // FROM goes the way of INSERT without its plan: fields are read into the columns' types, rows get
-// their defaults, and RowWriter checks and writes them a batch at a time. What the client has sent
+// their defaults, and StatementWrites checks and writes them a batch at a time. What the client has sent
 // cannot be asked for again, so it is never run again inside. If a row has to wait for its partition,
 // the rows so far end as a statement of their own, and the rest get a new plan.
 #include "base/mark.h"
@@ -13,7 +13,7 @@
 #include "sql/context/partition_locks.h"
 #include "sql/context/statement_run.h"
 #include "sql/exec/row_group.h"
-#include "sql/exec/write/row_writer.h"
+#include "sql/exec/write/statement_writes.h"
 #include "sql/plan/nodes/write.h"
 #include "values/types/binary_io.h"
 #include "values/types/text_io.h"
@@ -40,7 +40,7 @@ struct CopyBatch {
     lines.push_back(line);
   }
   // `written`: the rows before this batch.
-  bool is_full(uint64_t written, const RowWriter& writer) const {
+  bool is_full(uint64_t written, const StatementWrites& writer) const {
     if (bytes >= kBatchInputBytes) return true;
     if (written == 0 || !writer.may_load()) return rows.size() >= kBatchRows;
     return written + rows.size() >= kLoadAfterRows;
@@ -158,12 +158,15 @@ Status copied_value(Type type, const Datum& v, bool binary, const IoContext& io,
   });
 }
 
-Task<Status> copy_batch(CopyBatch* batch, RowWriter* writer, uint64_t* rows) {
+Task<Status> copy_batch(CopyBatch* batch, StatementWrites* writer, uint64_t* rows) {
   if (batch->rows.empty()) co_return Status();
   const bool loads = *rows + batch->rows.size() >= kLoadAfterRows && writer->may_load();
-  if (!loads) CO_RETURN_IF_ERROR(co_await writer->probe(&batch->rows));
+  if (!loads)
+    CO_RETURN_IF_ERROR(
+        co_await writer->keys().probe(writer->target().write().codec.get(), batch->rows));
   for (size_t i = 0; i < batch->rows.size(); ++i) {
-    Status s = loads ? writer->load(batch->rows[i]) : writer->insert(batch->rows[i]);
+    Status s =
+        loads ? writer->target().load(batch->rows[i]) : writer->target().insert(batch->rows[i]);
     if (!s.ok()) co_return std::move(s).with_where(place(batch->table, batch->lines[i]));
     if (writer->has_many_entries()) CO_RETURN_IF_ERROR(co_await writer->relieve_entries());
   }
@@ -210,7 +213,7 @@ struct CopyPart {
         node(plan->root->as<InsertNode>()),
         active(*plan, filled(session, params)),
         writer(*node.write, exec),
-        singly(writer.row_by_row() ||
+        singly(writer.target().interrupts_inserts() ||
                std::ranges::any_of(node.column_defaults, &CompiledExpr::needs_single_rows)) {
     if (on_demand) lock_partitions_on_demand(&session, plan, &exec);
   }
@@ -230,7 +233,7 @@ struct CopyPart {
   const InsertNode& node;
   ExecContext exec;
   const ActiveExecution active;
-  RowWriter writer;
+  StatementWrites writer;
   const bool singly;
   std::optional<RowGroup> group;
 };
@@ -350,23 +353,23 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, std::unique_
           co_return with_line(wanted.status(), target, reader, std::nullopt, {}, !binary);
         if (wanted->is_null() || !wanted->as_bool()) continue;
       }
-      Status prepared =
-          table.view ? part->writer.write_view({}, row.values) : part->writer.prepare(&row);
+      Status prepared = table.view ? part->writer.target().write_view({}, row.values)
+                                   : part->writer.target().prepare(&row);
       while (!prepared.ok() && part->exec.lock_partition &&
              !session.statement.wanted_partitions.empty()) {
         for (Datum& value : row.values) value = std::move(value).own();
         loads = false;
         CO_RETURN_IF_ERROR(co_await wait_for_partition(call, &part, &batch, rows));
-        prepared = part->writer.prepare(&row);
+        prepared = part->writer.target().prepare(&row);
       }
-      RowWriter& writer = part->writer;
+      StatementWrites& writer = part->writer;
       if (!prepared.ok()) co_return with_line(prepared, target, reader, std::nullopt, {}, !binary);
       if (writer.skipped() || table.view) {
         *rows += table.view.has_value();
         continue;
       }
       if (loads) {
-        CO_RETURN_IF_ERROR(writer.load(row));
+        CO_RETURN_IF_ERROR(writer.target().load(row));
         if (writer.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer.relieve_entries());
         if (++*rows % kBatchRows != 0 && input_bytes < kBatchInputBytes) continue;
         input_bytes = 0;

@@ -12,7 +12,7 @@
 #include "sql/catalog/publication.h"
 #include "sql/exec/spill/row_sorter.h"
 #include "sql/exec/write/row_image.h"
-#include "sql/exec/write/row_writer.h"
+#include "sql/exec/write/statement_writes.h"
 #include "sql/plan/partition_tree.h"
 
 namespace quorate::sql::commands {
@@ -337,7 +337,7 @@ class RowReplacement {
 
   Task<Status> remove(std::span<const Datum> live) {
     CO_RETURN_IF_ERROR(co_await write_to(&leaf_of(live)));
-    Task<Status> removing = writer_->remove(values_of(live), version_of(live));
+    Task<Status> removing = writer_->target().remove(values_of(live), version_of(live));
     CO_RETURN_IF_ERROR(co_await removing);
     co_return co_await count_row();
   }
@@ -372,7 +372,7 @@ class RowReplacement {
     }
     note_sequence_values(leaf, row.values);
     CO_RETURN_IF_ERROR(co_await write_to(&leaf));
-    Task<Status> updating = writer_->update(before, version_of(live), &row);
+    Task<Status> updating = writer_->target().update(before, version_of(live), &row);
     CO_RETURN_IF_ERROR(co_await updating);
     co_return co_await count_row();
   }
@@ -393,8 +393,8 @@ class RowReplacement {
       }
       note_sequence_values(leaf, row.values);
       CO_RETURN_IF_ERROR(co_await write_to(&leaf));
-      CO_RETURN_IF_ERROR(writer_->prepare(&row));
-      CO_RETURN_IF_ERROR(writer_->load(row));
+      CO_RETURN_IF_ERROR(writer_->target().prepare(&row));
+      CO_RETURN_IF_ERROR(writer_->target().load(row));
       CO_RETURN_IF_ERROR(co_await count_row());
     }
     co_return co_await write_to(nullptr);
@@ -453,7 +453,7 @@ class RowReplacement {
   size_t last_leaf_ = 0, rows_ = 0;
   ExecContext exec_;
   const ReplacedLeaf* written_ = nullptr;  // by `writer_`
-  std::optional<RowWriter> writer_;
+  std::optional<StatementWrites> writer_;
   ReplacedRows replaced_;
 };
 

@@ -6,6 +6,7 @@
 #include "sql/exec/operators/operator.h"
 #include "sql/exec/operators/with_state.h"
 #include "sql/exec/routines.h"
+#include "sql/exec/row_group.h"
 #include "sql/exec/straight_run.h"
 #include "sql/exec/subquery_runner.h"
 #include "sql/plan/custom_plans.h"
@@ -47,6 +48,7 @@ class ExecutionImpl : public Execution {
   runtime::Task<Status> next(RowBatch* out) override {
     try {
       const Interruptible scope;
+      const RowGroup::Apart apart(plan_->reads_rows ? context_.row_group : nullptr);
       CO_RETURN_IF_ERROR(held_error_);
       Status s;
       if (!std::exchange(open_, true)) {
@@ -84,6 +86,7 @@ class ExecutionImpl : public Execution {
     CO_RETURN_IF_ERROR(held_error_);
     try {
       const Interruptible scope;
+      const RowGroup::Apart apart(context_.row_group);
       Status s;
       if (!std::exchange(open_, true)) s = co_await root_->open();
       if (s.ok()) s = co_await root_->read_ahead();

@@ -48,6 +48,7 @@ class Routines : public RoutineCalls {
   ExecContext* running = nullptr;
   // While EvalContext::rehearses: the context of that rehearsal.
   ExecContext* rehearsal = nullptr;
+  bool on_trial = false;  // see RoutinesOnTrial
 
   bool uses_table(Oid table) const;
 };
@@ -66,6 +67,22 @@ class RunningExecution {
  private:
   Routines* const routines_;
   ExecContext* const before_;
+};
+
+// While it lives, routines can only compute. As in a rehearsal (look_ahead.h), they fail before they have
+// any effect, and here also before they read or send a notice. So a call that succeeds would have done
+// the same at any other point of its statement, and one that fails can be made again.
+class RoutinesOnTrial {
+ public:
+  RoutinesOnTrial(Routines* routines, EvalContext* eval) : routines_(routines), eval_(eval) {
+    routines_->on_trial = eval_->rehearses = true;
+  }
+  ~RoutinesOnTrial() { routines_->on_trial = eval_->rehearses = false; }
+  RoutinesOnTrial(const RoutinesOnTrial&) = delete;
+
+ private:
+  Routines* const routines_;
+  EvalContext* const eval_;
 };
 
 // While it lives, the table's owner is the current role. Null: does nothing.

@@ -113,12 +113,15 @@ std::vector<Bytes> StraightRun::parent_keys_of(const ParentStep& step) {
 
 // A row that this transaction has created has no children but those that it writes itself.
 bool StraightRun::infer_free_keys() {
-  if (plan_->key_parents.empty() || !parents_asked_.empty()) return false;
+  const auto* const insert = plan_->root->get_if<InsertNode>();
+  if (insert == nullptr || !parents_asked_.empty()) return false;
   const auto proves_free = [this](uint32_t parent) {
     const std::vector<Bytes> parents = parent_keys_of(write_->parents[parent]);
     return !parents.empty() && context_->txn->infer_free(keys(), parents);
   };
-  if (std::ranges::none_of(plan_->key_parents, proves_free)) return false;
+  if (std::ranges::none_of(plan_->key_parents, proves_free) &&
+      !(insert->draws_keys && context_->txn->infer_free(keys(), {})))
+    return false;
   found_.clear();
   for (const Bytes& key : keys()) found_.add_absent(key, Timestamp());
   return true;

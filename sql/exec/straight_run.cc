@@ -311,7 +311,7 @@ bool StraightRun::update_row(size_t i, std::span<const Datum> old, std::span<Dat
   }
   if (!satisfies_checks(row)) return false;
   const PlantedBugs& planted = context_->client->planted;
-  if (changed == 0) changed = range::column_bit(row.size());  // as in RowWriter
+  if (changed == 0) changed = range::column_bit(row.size());  // as in TableWriter
   Write& w = add_write();
   w.key = found_.key(i);
   w.changed = changed;

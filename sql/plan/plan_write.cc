@@ -1,4 +1,5 @@
 #include "sql/analyze/analyze.h"
+#include "sql/analyze/routines.h"
 #include "sql/analyze/text_rules.h"
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/inheritance.h"
@@ -28,7 +29,7 @@ std::optional<size_t> index_position(const TableDescriptor& table, IndexId id) {
 }
 
 // Whether an assignment may change the primary key. Programs often assign other unique columns the
-// values that they have: for those RowWriter takes the stronger lock when it sees a change.
+// values that they have: for those TableWriter takes the stronger lock when it sees a change.
 bool changes_key(const TableDescriptor& table, const std::vector<Assignment>& assignments,
                  std::optional<uint32_t> target = {}) {
   const auto is_own_value = [target](const Assignment& a) {
@@ -361,6 +362,31 @@ Result<PlanPtr> QueryPlanner::add_returning(std::unique_ptr<WriteNode> node, con
   return node;
 }
 
+// See InsertNode::draws_keys. A trigger could replace what was drawn.
+static bool draws_keys(const Query& insert, const TableWrite& write) {
+  const TableDescriptor& table = *write.table;
+  std::set<ColumnId> drawn;
+  for (const Assignment& a : insert.defaults) {
+    walk(*a.expr, [&](const Expr& e) {
+      if (is_volatile_call(e) && called_routine(e) == 0 &&
+          (e.type.oid == oid::kUuid || e.function->name == "nextval"))
+        drawn.insert(table.columns[a.column].id);
+    });
+  }
+  const auto is_drawn = [&](const IndexColumn& c) {
+    return c.column == kRowidColumn || drawn.contains(c.column);
+  };
+  const auto may_be_taken = [&](const IndexDescriptor& index) {
+    return index.unique && std::ranges::none_of(index.columns, is_drawn);
+  };
+  const auto comes_before = [](const TriggerStep& s) {
+    return s.trigger->for_each_row && s.trigger->timing != TriggerTiming::kAfter &&
+           s.trigger->fires_on(TriggerEvent::kInsert);
+  };
+  return !drawn.empty() && !write.partitions && std::ranges::none_of(table.indexes, may_be_taken) &&
+         std::ranges::none_of(write.triggers, comes_before);
+}
+
 Result<PlanPtr> QueryPlanner::plan_insert() {
   const Relation& target = query_.relations[query_.target];
   auto node = make_node<InsertNode>();
@@ -384,6 +410,7 @@ Result<PlanPtr> QueryPlanner::plan_insert() {
   for (const Assignment& a : query_.defaults) {
     ASSIGN_OR_RETURN(node->column_defaults[a.column], compile(*a.expr, none));
   }
+  node->draws_keys = draws_keys(query_, *node->write);
   if (query_.where) {
     Layout row;
     for (uint32_t i = 0; i < columns; ++i) row.add_column(query_.target, i, i);

@@ -307,6 +307,7 @@ Status Activation::start(Source source, Started* out) {
   // A rehearsal takes neither table locks nor a snapshot.
   if (runner_.rehearses()) {
     if (!is_valid || !p->plan->read_only || sql.parsed.is_call()) return not_rehearsed();
+    if (runner_.on_trial && p->simple == nullptr) return not_rehearsed();
     return start_execution(sql, nullptr, out);
   }
   if (!is_valid || !host_.try_use(*p->plan)) RETURN_IF_ERROR(prepare(source, out));

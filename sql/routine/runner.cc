@@ -94,7 +94,7 @@ Status Runner::check_may_wait() const {
 
 Status Runner::rest() {
   constexpr uint64_t kTicksWithoutWaiting = 100'000;
-  if (rehearses()) return runtime::Fiber::wait(breathe(*rehearsal));
+  if (rehearses() && !on_trial) return runtime::Fiber::wait(breathe(*rehearsal));
   return may_wait ? host.breathe() : ticks_ > kTicksWithoutWaiting ? check_may_wait() : Status();
 }
 
@@ -160,11 +160,13 @@ Result<std::shared_ptr<Program>> Runner::program(const RoutinePtr& r, const Argu
 // can be fetched ahead.
 Status Runner::check_may_rehearse(Oid oid) const {
   if (!rehearses()) return {};
-  if (rehearsal == nullptr || !may_wait || host.catalog() == nullptr) return not_rehearsed();
+  if ((rehearsal == nullptr && !on_trial) || !may_wait || host.catalog() == nullptr)
+    return not_rehearsed();
   const RoutinePtr r = find_routine(*host.catalog(), oid);
   if (r == nullptr || r->is_procedure()) return not_rehearsed();
   const bool may_change =
-      r->language == Language::kC || rehearsal->txn->isolation() == txn::Isolation::kReadCommitted;
+      r->language == Language::kC ||
+      (!on_trial && rehearsal->txn->isolation() == txn::Isolation::kReadCommitted);
   return r->volatility == 'v' && may_change ? not_rehearsed() : Status();
 }
 

@@ -49,13 +49,16 @@ class GroupValues final : public RowGroup::Values {
       group->values = std::make_unique<GroupValues>(node, *session.node.client.env().executor);
     auto* const values = static_cast<GroupValues*>(group->values.get());
     values->rows_ = static_cast<int64_t>(group->rows);
+    values->spans_calls_ = group->spans_calls;
     return values;
   }
 
   // How many values to draw. Where the number of rows is unknown, each request doubles the total.
   int64_t wanted(Oid sequence) {
     const int64_t drawn = kept_[sequence].drawn;
-    const int64_t count = rows_ != RowGroup::kUnknownRows ? rows_ - drawn % rows_ : drawn;
+    const int64_t count = spans_calls_                      ? wanted_by_calls(drawn)
+                          : rows_ != RowGroup::kUnknownRows ? rows_ - drawn % rows_
+                                                            : drawn;
     return std::clamp<int64_t>(count, 1, OrderedSequences::kDrawMax);
   }
   // Gives the first of the values, and keeps the others.
@@ -72,6 +75,13 @@ class GroupValues final : public RowGroup::Values {
   }
 
  private:
+  // Values that stay unused may become a gap, so only many rows or many calls draw ahead.
+  int64_t wanted_by_calls(int64_t drawn) const {
+    constexpr int64_t kManyRows = 64, kSingleDraws = 16;
+    if (rows_ > kManyRows && drawn < rows_) return rows_ - drawn;
+    return drawn < kSingleDraws ? 1 : 3 * drawn;
+  }
+
   struct Kept {
     Drawn rest;
     int64_t increment = 0;
@@ -80,6 +90,7 @@ class GroupValues final : public RowGroup::Values {
   OrderedSequences& node_;
   runtime::Executor& executor_;
   int64_t rows_ = 0;
+  bool spans_calls_ = false;
   std::map<Oid, Kept> kept_;
 };
 
@@ -155,8 +166,12 @@ Task<Result<SequencePtr>> SessionSequences::lock(SequencePtr s) {
 // --- values ---
 
 Result<std::optional<int64_t>> SessionSequences::try_take(const SequencePtr& seen) {
-  GroupValues* const group =
-      SequenceCache::is_ordered(*seen) ? GroupValues::of(s_, node_.ordered()) : nullptr;
+  // Routines draw ahead only to save round trips.
+  const bool draws_singly =
+      RowGroup::is_in_calls(&s_.runner.row_group) && s_.runner.row_group->values == nullptr;
+  GroupValues* const group = SequenceCache::is_ordered(*seen) && !draws_singly
+                                 ? GroupValues::of(s_, node_.ordered())
+                                 : nullptr;
   if (const std::optional<int64_t> kept = group != nullptr ? group->pop(seen->oid) : std::nullopt)
     return kept;
   const std::optional<int64_t> none;

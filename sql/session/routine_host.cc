@@ -8,6 +8,7 @@
 #include "sql/commands/dispatch.h"
 #include "sql/commands/handlers.h"
 #include "sql/context/partition_locks.h"
+#include "sql/exec/look_ahead.h"
 #include "sql/exec/row_group.h"
 #include "sql/exec/spill/kept_rows.h"
 #include "sql/services/verify_tables.h"
@@ -94,7 +95,7 @@ Result<PlanRef> plan_of_rows(UtilityResult result, const PlanContext& context) {
 }  // namespace
 
 Status RoutineHost::notice(std::string_view severity, const Status& notice) {
-  if (runner.rehearses()) return {};
+  if (runner.rehearses()) return runner.on_trial ? not_rehearsed() : Status();
   if (severity == "LOG")
     s_.node.client.env().log.info("session {}: {}", s_.state.about.pid, notice.message());
   if (severity == "LOG" || severity == "DEBUG") {
@@ -134,6 +135,8 @@ Status RoutineHost::nested(absl::FunctionRef<Status()> work) {
   // The statement around counts as done, so that nothing inside starts the transaction again.
   ++s_.transaction.statements;
   ++levels_;
+  const RowGroup calls(s_.runner.row_group == nullptr ? &s_.runner.row_group : nullptr,
+                       RowGroup::kUnknownRows, RowGroup::Spans::kCalls);
   s_.transaction.txn->suspend_statement(false);
   Variables* const outer = std::exchange(s_.statement.variables, nullptr);
   const Status done = work();
@@ -170,7 +173,8 @@ Status RoutineHost::during_schema_change(absl::FunctionRef<Status()> work) {
 }
 
 Status RoutineHost::as_routine(const RoutineDescriptor& r, absl::FunctionRef<Status()> work) {
-  if (r.volatility == 'v' && s_.runner.row_group != nullptr) s_.runner.row_group->dissolve();
+  RowGroup* const group = s_.runner.row_group;
+  if (r.volatility == 'v' && group != nullptr && !group->spans_calls) group->dissolve();
   const SessionRoles::Switch role(s_.roles, r.security_definer ? r.ownership.owner : 0);
   if (r.settings.empty()) return work();
   const size_t first = s_.settings.mark();
@@ -221,6 +225,7 @@ Status RoutineHost::subtransaction(absl::FunctionRef<Status()> work) {
 }
 
 Status RoutineHost::end_transaction(bool commit, bool chain) {
+  const RowGroup::Apart apart(&s_.runner.row_group);
   const TransactionModes modes = s_.transaction.modes;
   const Block block = s_.transaction.block;
   for (const std::string& name : std::vector(runner.loop_cursors)) {
@@ -325,6 +330,7 @@ Result<UtilityResult> RoutineHost::collect(
     const ParsedStatement& parsed,
     const std::function<runtime::Task<Status>(CommandContext)>& run) {
   RETURN_IF_ERROR(runner.check_may_wait());
+  const RowGroup::Apart apart(&s_.runner.row_group);
   RoutineSink sink(s_.client);
   auto statement = std::make_shared<CachedStatement>();
   statement->parsed = parsed;

@@ -38,12 +38,22 @@ bool GuessedRow::try_guess(std::span<const Bytes> keys, const ReadOptions& optio
 }
 
 // A tombstone from before the transaction counts as no version (safety: base-stays).
+bool GuessedRow::replica_lacks(std::span<const Bytes> keys, range::RowSet* scratch) const {
+  return std::ranges::all_of(keys, [&](const Bytes& key) {
+    return channel_.node().sender.guess_row(key, scratch) && !scratch->present(0) &&
+           scratch->ts(0) <= channel_.header.began;
+  });
+}
+
+// A short transaction saves little, and the replica may still lack what its client has just committed.
+bool GuessedRow::are_drawn_keys_free(std::span<const Bytes> keys) const {
+  constexpr uint64_t kRequestsBefore = 4;
+  range::RowSet scratch;
+  return channel_.stats.remote_requests >= kRequestsBefore && replica_lacks(keys, &scratch);
+}
+
 bool GuessedRow::guess_free(std::span<const Bytes> keys, range::RowSet* out) {
-  for (const Bytes& key : keys) {
-    if (!channel_.node().sender.guess_row(key, out) || out->present(0) ||
-        out->ts(0) > channel_.header.began)
-      return false;
-  }
+  if (!replica_lacks(keys, out)) return false;
   MARK("txn: keys are guessed to be free");
   if (!is_guessed()) {
     channel_.node().counters.guesses.add();

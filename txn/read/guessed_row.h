@@ -18,6 +18,9 @@ class GuessedRow {
   bool asks_to_follow(const ReadOptions& options);
   void note_proposed(const range::RowSet& rows);
 
+  // See Transaction::infer_free(). This notes no guess.
+  bool are_drawn_keys_free(std::span<const Bytes> keys) const;
+
   bool is_guessed() const { return !guesses_.empty(); }
   void add_to(CommitWork* work) const;
   // False if a key that was guessed is not written, so that the commit would not check it.
@@ -29,6 +32,7 @@ class GuessedRow {
     uint64_t value = 0;  // see range::RowWrite::guess
   };
 
+  bool replica_lacks(std::span<const Bytes> keys, range::RowSet* scratch) const;
   bool guess_free(std::span<const Bytes> keys, range::RowSet* out);
   void note(BytesView key, uint64_t value);
 

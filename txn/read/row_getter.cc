@@ -210,7 +210,8 @@ bool RowGetter::infer_free(std::span<const Bytes> keys, std::span<const Bytes> p
   if (!infers_ || txn_.bulk.has_runs() || txn_.bulk.has_piles() || !txn_.ahead.is_remote(keys[0]) ||
       !std::ranges::all_of(parents, is_created) || std::ranges::any_of(keys, is_unusual))
     return false;
-  MARK("txn: the keys of a new parent's children are taken to be free");
+  if (parents.empty() && !guess_.are_drawn_keys_free(keys)) return false;
+  MARK_IF(!parents.empty(), "txn: the keys of a new parent's children are taken to be free");
   return has_inferred_ = true;
 }
 

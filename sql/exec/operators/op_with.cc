@@ -87,7 +87,7 @@ class WritingWith : public OperatorOf<WithNode> {
       CO_RETURN_IF_ERROR(co_await part->next(&batch));
     }
     context_.attempt.with->writing = false;
-    const std::span<RowWriter* const> writers = context_.attempt.with->unfinished;
+    const std::span<StatementWrites* const> writers = context_.attempt.with->unfinished;
     if (writers.empty()) co_return Status();
     const NewestRows newest(context_.txn);  // foreign keys see what all parts have written
     co_return co_await writers[0]->finish(writers.subspan(1));

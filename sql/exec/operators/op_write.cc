@@ -5,7 +5,8 @@
 #include "sql/exec/row_locks.h"
 #include "sql/exec/spill/kept_rows.h"
 #include "sql/exec/write/moved_rows.h"
-#include "sql/exec/write/row_writer.h"
+#include "sql/exec/write/row_checks.h"
+#include "sql/exec/write/statement_writes.h"
 #include "sql/plan/nodes/write.h"
 
 namespace quorate::sql {
@@ -18,7 +19,7 @@ class WriteOperator : public OperatorOf<WriteNode> {
   WriteOperator(const WriteNode& node, ExecContext& context, const Frame* outer)
       : OperatorOf(node, context, outer),
         input_(make_operator(*node.children[0], context, outer)),
-        writer_(*node.write, context),
+        writes_(*node.write, context),
         returned_(context, node.width) {}
 
   runtime::Task<Status> open() override { return input_->open(); }
@@ -26,16 +27,13 @@ class WriteOperator : public OperatorOf<WriteNode> {
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     if (!done_) {
-      if (one_of_several()) writer_.share_triggers(&context_.attempt.with->triggers);
-      CO_RETURN_IF_ERROR(writer_.begin());
+      if (one_of_several()) writes_.join(&context_.attempt.with->writes);
+      CO_RETURN_IF_ERROR(writes_.begin());
       for (RowBatch batch;;) {
         CO_RETURN_IF_ERROR(context_.cancel.status());
         CO_RETURN_IF_ERROR(co_await input_->next(&batch));
         if (std::exchange(at_cursor_, false)) CO_RETURN_IF_ERROR(co_await check_cursor(batch));
         if (batch.rows() == 0) break;
-        // A sub-query may have started this part in the middle of another one's batch.
-        RowWriter* const interrupted =
-            one_of_several() ? context_.attempt.with->give_keys_to(&writer_) : nullptr;
         CO_RETURN_IF_ERROR(co_await write(batch));
         for (const std::vector<Datum>& row : to_return_) {
           std::vector<Datum> values(node_.returning_exprs.size());
@@ -46,15 +44,14 @@ class WriteOperator : public OperatorOf<WriteNode> {
           if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
         }
         to_return_.clear();
-        if (one_of_several()) context_.attempt.with->give_keys_to(interrupted);
-        CO_RETURN_IF_ERROR(co_await writer_.relieve());
+        CO_RETURN_IF_ERROR(co_await writes_.relieve());
         if (may_stream()) context_.txn->stream_writes(node_.write->table->storage);
         if (tired(kWriteCost * batch.rows())) CO_RETURN_IF_ERROR(co_await breathe());
       }
       if (one_of_several()) {
-        context_.attempt.with->unfinished.push_back(&writer_);
+        context_.attempt.with->unfinished.push_back(&writes_);
       } else {
-        CO_RETURN_IF_ERROR(co_await writer_.finish());
+        CO_RETURN_IF_ERROR(co_await writes_.finish());
       }
       done_ = true;
     }
@@ -71,10 +68,21 @@ class WriteOperator : public OperatorOf<WriteNode> {
     return context_.attempt.with != nullptr && context_.attempt.with->writing;
   }
 
+  bool first_touch(std::span<const Datum> row) {
+    return writes_.keys().first_touch(*node_.write->codec, row);
+  }
+  runtime::Task<Status> probe(std::span<NewRow> rows, ConflictLock existing = {}) {
+    return writes_.keys().probe(node_.write->codec.get(), rows, existing);
+  }
+  // Of rows that their triggers may follow with statements of their own.
+  RowGroup::Spans group_spans() const {
+    return context_.calls_routines ? RowGroup::Spans::kCalls : RowGroup::Spans::kRows;
+  }
+
   // RETURNING sees the table's row, then the row that led to it. Relieve returned_ after each row.
   Status give_back(std::span<const Datum> table_row, std::span<const Datum> input_row,
                    const NewRow* written = nullptr) {
-    if (writer_.skipped()) return Status();
+    if (writes_.skipped()) return Status();
     if (node_.counted) ++context_.attempt.rows_written;
     RETURN_IF_ERROR(check_views(table_row));
     if (!node_.returning) return Status();
@@ -108,14 +116,15 @@ class WriteOperator : public OperatorOf<WriteNode> {
   }
 
   OperatorPtr input_;
-  RowWriter writer_;
+  StatementWrites writes_;
+  RowTarget& target_ = writes_.target();
   KeptRows returned_;
 
  private:
   bool may_stream() const {
     const bool loads =
         node_.kind == NodeKind::kInsert && node_.as<InsertNode>().conflict == nullptr;
-    return !loads && writer_.may_load() && !context_.calls_routines && !writer_.has_exclusions() &&
+    return !loads && writes_.may_load() && !context_.calls_routines && !writes_.has_exclusions() &&
            !node_.write->partitions;
   }
 
@@ -134,7 +143,10 @@ class WriteOperator : public OperatorOf<WriteNode> {
       Frame f = frame(row);
       Datum holds;
       if (!check.condition.eval(f, &holds)) return f.error;
-      if (holds.is_null() || !holds.as_bool()) return writer_.view_violation(check.name, row);
+      if (holds.is_null() || !holds.as_bool())
+        return invalid_argument("new row violates check option for view \"" + check.name + "\"",
+                                sqlstate::kWithCheckOptionViolation)
+            .with_detail(failing_row(*node_.write->table, row, context_.eval->io));
     }
     return Status();
   }
@@ -164,12 +176,16 @@ class Insert : public WriteOf<InsertNode> {
 
  private:
   runtime::Task<Status> write(RowBatch& batch) override {
-    const bool singly = writer_.row_by_row() || needs_single_rows(node_.column_defaults) ||
+    const bool singly = (target_.interrupts_inserts() && !target_.may_try_prepare()) ||
+                        needs_single_rows(node_.column_defaults) ||
                         (context_.calls_routines && node_.conflict != nullptr);
     return singly ? write_singly(batch) : write_together(batch);
   }
 
   runtime::Task<Status> write_singly(RowBatch& batch) {
+    // An upsert may wait for a row, and so learn of other sessions.
+    const RowGroup group(context_.row_group, node_.conflict != nullptr ? 1 : batch.rows(),
+                         RowGroup::Spans::kCalls);
     RowBatch one;
     for (size_t r = 0; r < batch.rows(); ++r) {
       one.reset(batch.width());
@@ -180,77 +196,101 @@ class Insert : public WriteOf<InsertNode> {
   }
 
   runtime::Task<Status> write_together(RowBatch& batch) {
-    std::vector<NewRow> rows(batch.rows());
+    std::vector<NewRow> rows;  // prepared, and not inserted yet
+    rows.reserve(batch.rows());
     Status refused;  // of a later row: the errors of those before it come first
-    std::optional<RowGroup> group(std::in_place, context_.row_group, batch.rows());
+    const bool interrupts = target_.interrupts_inserts();
+    std::optional<RowGroup> group(std::in_place, context_.row_group, batch.rows(),
+                                  interrupts ? RowGroup::Spans::kCalls : RowGroup::Spans::kRows);
     size_t r = 0;
     Foresight later_rows(context_, [this, &batch](ExecContext* rehearsal, size_t row) {
       return rehearse_insert(rehearsal, batch.row(row));
     });
     const Foresight::Scope foreseen = later_rows.along(&r, batch.rows());
     for (; r < batch.rows(); ++r) {
-      rows[r].values.resize(node_.write->codec->row_width());
-      for (size_t c = 0; c < node_.insert_slots.size(); ++c) {
-        if (node_.insert_slots[c]) {
-          rows[r].values[c] = batch.row(r)[*node_.insert_slots[c]];
-        } else if (!context_.attempt.drawn_defaults.empty() &&
-                   node_.column_defaults[c].has_effects()) {
-          rows[r].values[c] = std::move(context_.attempt.drawn_defaults.back());
-          context_.attempt.drawn_defaults.pop_back();
-        } else if (node_.column_defaults[c].valid()) {
-          CO_RETURN_IF_ERROR(evaluate(node_.column_defaults[c], frame({}), &rows[r].values[c]));
-        }
-      }
+      NewRow row;
+      CO_RETURN_IF_ERROR(fill_row(batch.row(r), &row.values));
       if (node_.write->table->view) {
-        CO_RETURN_IF_ERROR(writer_.write_view({}, rows[r].values));
-        CO_RETURN_IF_ERROR(give_back(rows[r].values, inserted_));
+        CO_RETURN_IF_ERROR(target_.write_view({}, row.values));
+        CO_RETURN_IF_ERROR(give_back(row.values, inserted_));
         if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
-      } else {
-        refused = writer_.prepare(&rows[r]);
-        const bool of_row = refused.code() == StatusCode::kInvalidArgument ||
-                            refused.sqlstate() == sqlstate::kInsufficientPrivilege;
-        if (r > 0 && of_row && !context_.calls_routines) {
-          rows.resize(r);
-          break;
-        }
-        CO_RETURN_IF_ERROR(refused);
-        if (node_.conflict != nullptr && !writer_.skipped())
-          CO_RETURN_IF_ERROR(node_.conflict->refusal);
+        continue;
       }
+      const bool overtakes = interrupts && !rows.empty();
+      if (!overtakes || !target_.try_prepare(&row)) {
+        if (overtakes) CO_RETURN_IF_ERROR(co_await insert_prepared(&rows));
+        refused = target_.prepare(&row);
+      }
+      const bool of_row = refused.code() == StatusCode::kInvalidArgument ||
+                          refused.sqlstate() == sqlstate::kInsufficientPrivilege;
+      if (r > 0 && of_row && !context_.calls_routines) break;
+      CO_RETURN_IF_ERROR(refused);
+      if (writes_.skipped()) continue;
+      if (node_.conflict != nullptr) CO_RETURN_IF_ERROR(node_.conflict->refusal);
+      rows.push_back(std::move(row));
     }
     group.reset();
-    if (writer_.skipped() || node_.write->table->view) co_return Status();
-    // A statement that has written so many rows is a load.
-    if (written_ > kLoadAfterRows && node_.conflict == nullptr && writer_.may_load()) {
-      for (NewRow& row : rows) {
-        CO_RETURN_IF_ERROR(writer_.load(row));
-        if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
-        CO_RETURN_IF_ERROR(give_back(row.values, inserted_, &row));
-        if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
+    if (!rows.empty()) CO_RETURN_IF_ERROR(co_await insert_prepared(&rows));
+    co_return refused;
+  }
+
+  Status fill_row(std::span<const Datum> input, std::vector<Datum>* values) {
+    values->resize(node_.write->codec->row_width());
+    std::vector<Datum>& drawn = context_.attempt.drawn_defaults;
+    for (size_t c = 0; c < node_.insert_slots.size(); ++c) {
+      if (node_.insert_slots[c]) {
+        (*values)[c] = input[*node_.insert_slots[c]];
+      } else if (!drawn.empty() && node_.column_defaults[c].has_effects()) {
+        (*values)[c] = std::move(drawn.back());
+        drawn.pop_back();
+      } else if (node_.column_defaults[c].valid()) {
+        RETURN_IF_ERROR(evaluate(node_.column_defaults[c], frame({}), &(*values)[c]));
       }
-      co_return refused;
     }
-    written_ += rows.size();
-    if (node_.conflict != nullptr) count_arbiters(rows);
-    if (node_.conflict != nullptr && node_.conflict->do_nothing)
-      CO_RETURN_IF_ERROR(co_await writer_.skip_taken(&rows, node_.conflict->arbiters));
-    const bool updates = node_.conflict != nullptr && !node_.conflict->do_nothing;
-    const txn::LockMode existing = updates ? node_.conflict->lock : txn::LockMode::kNone;
-    if (updates && node_.conflict->where.valid()) writer_.promise_existing_locks();
-    CO_RETURN_IF_ERROR(co_await writer_.probe(&rows, existing));
-    for (NewRow& row : rows) {
-      if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
+    return Status();
+  }
+
+  // Leaves `*rows` empty.
+  runtime::Task<Status> insert_prepared(std::vector<NewRow>* rows) {
+    // A statement that has written so many rows is a load.
+    const bool loads = written_ > kLoadAfterRows && node_.conflict == nullptr && writes_.may_load();
+    written_ += rows->size();
+    if (node_.conflict != nullptr)
+      CO_RETURN_IF_ERROR(co_await find_conflicts(rows));
+    else if (!loads && !(node_.draws_keys && writes_.keys().take_as_free(*rows)))
+      CO_RETURN_IF_ERROR(co_await probe(*rows));
+    for (NewRow& row : *rows) {
       if (node_.conflict != nullptr) {
+        if (writes_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writes_.relieve_entries());
         if (tired(kConflictCost)) CO_RETURN_IF_ERROR(co_await breathe());
         CO_ASSIGN_OR_RETURN(bool handled, co_await settle_conflict(row));
         if (handled) continue;
-        if (context_.calls_routines) writer_.first_touch(row.values);
+        if (context_.calls_routines) first_touch(row.values);
       }
-      CO_RETURN_IF_ERROR(writer_.insert(row));
+      CO_RETURN_IF_ERROR(loads ? target_.load(row) : target_.insert(row));
+      if (writes_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writes_.relieve_entries());
       CO_RETURN_IF_ERROR(give_back(row.values, inserted_, &row));
       if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     }
-    co_return refused;
+    rows->clear();
+    co_return Status();
+  }
+
+  runtime::Task<Status> find_conflicts(std::vector<NewRow>* rows) {
+    const InsertNode::Conflict& on = *node_.conflict;
+    count_arbiters(*rows);
+    if (on.do_nothing) {
+      CO_RETURN_IF_ERROR(co_await writes_.keys().skip_taken(node_.write.get(), rows, on.arbiters));
+      co_return co_await probe(*rows);
+    }
+    const ConflictLock lock = conflict_lock();
+    CO_RETURN_IF_ERROR(co_await probe(*rows, lock));
+    if (rows->size() == 1) co_return Status();
+    co_return co_await writes_.keys().lock_takers(node_.write.get(), *rows, on.arbiters, lock);
+  }
+
+  ConflictLock conflict_lock() const {
+    return {node_.conflict->lock, node_.conflict->where.valid()};
   }
 
   runtime::Task<Status> rehearse_insert(ExecContext* rehearsal,
@@ -286,21 +326,21 @@ class Insert : public WriteOf<InsertNode> {
   }
 
   bool is_arbiter(const IndexEntry& e) const {
-    return writer_.is_arbiter(e, node_.conflict->arbiters);
+    return sql::is_arbiter(*node_.write, e, node_.conflict->arbiters);
   }
 
   void count_arbiters(const std::vector<NewRow>& rows) const {
     for (const NewRow& row : rows)
       for (const IndexEntry& e : row.entries)
-        if (e.probed && is_arbiter(e)) writer_.count_arbiter(e, 1, 0);
+        if (e.probed && is_arbiter(e)) count_arbiter(context_, *node_.write, e, 1, 0);
   }
 
   // The key that is taken and that ON CONFLICT is about, or null.
-  const IndexEntry* taken_arbiter(NewRow& row) const {
+  const IndexEntry* taken_arbiter(NewRow& row) {
     const IndexEntry* hit = nullptr;
     for (IndexEntry& e : row.entries) {
       // Rows before this one in the statement count too.
-      if (e.probed && writer_.written_here(e.key)) e.present = true;
+      if (e.probed && writes_.keys().is_written(e.key)) e.present = true;
       if (e.present && is_arbiter(e)) hit = &e;
     }
     return hit;
@@ -315,39 +355,44 @@ class Insert : public WriteOf<InsertNode> {
   // True when the row met another one and ON CONFLICT has dealt with it.
   runtime::Task<Result<bool>> settle_conflict(NewRow& row) {
     const InsertNode::Conflict& on = *node_.conflict;
-    if (on.do_nothing && writer_.has_exclusions() && taken_arbiter(row) == nullptr) {
-      CO_ASSIGN_OR_RETURN(const bool excluded, co_await writer_.is_excluded(&row, on.arbiters));
+    if (on.do_nothing && writes_.has_exclusions() && taken_arbiter(row) == nullptr) {
+      CO_ASSIGN_OR_RETURN(const bool excluded, co_await target_.is_excluded(&row, on.arbiters));
       if (excluded) co_return true;
     }
     bool waited = on.do_nothing;  // for the writers of the rows that have its keys
+    const std::span<NewRow> one(&row, 1);
+    const ConflictLock lock = conflict_lock();
     range::RowSet existing;
     for (int n = 0; n < kProbesMax; ++n) {
       const IndexEntry* hit = taken_arbiter(row);
       if (hit == nullptr) {
         if (!row.conflict()) co_return false;
-        if (std::exchange(waited, true)) co_return writer_.duplicate_error(row, *row.conflict());
-        CO_RETURN_IF_ERROR(co_await writer_.probe_row(&row));
+        const IndexEntry& taken = row.entries[*row.conflict()];
+        if (std::exchange(waited, true))
+          co_return unique_violation(context_, *node_.write, taken.index, taken.key, taken.value);
+        CO_RETURN_IF_ERROR(co_await probe(one));
         continue;
       }
-      if (n == 0) writer_.count_arbiter(*hit, 0, 1);
+      if (n == 0) count_arbiter(context_, *node_.write, *hit, 0, 1);
       if (on.do_nothing && is_above_snapshot(*hit)) break;
       if (on.do_nothing) co_return true;
-      if (writer_.written_here(hit->key)) co_return affected_twice();
-      // A routine may have written the row since.
-      if (!hit->locked_row.empty() && !context_.calls_routines) {
+      if (writes_.keys().is_written(hit->key)) co_return affected_twice();
+      // A routine may have written the row since, and an earlier row may have changed its key.
+      if (!hit->locked_row.empty() && !context_.calls_routines &&
+          !writes_.keys().is_removed(hit->key)) {
         const bool planted =
             context_.client != nullptr && context_.client->planted.has<"upsert_of_proposed_row">();
-        const BytesView value = planted ? hit->value : hit->locked_row;
-        co_return co_await update_existing(row, hit->key, value, hit->base);
+        const BytesView value = planted && hit->index == 0 ? hit->value : hit->locked_row;
+        co_return co_await update_existing(row, hit->key_of_taker(), value, hit->locked_version);
       }
       // A secondary key counts only if it is found while its row is locked.
       if (existing.size() > 0 && existing.present(0) && existing.key(0) == hit->owner)
         co_return co_await update_existing(row, existing.key(0), existing.value(0), existing.ts(0));
-      Bytes primary = hit->index == 0 ? hit->key : hit->owner;
+      Bytes primary = hit->key_of_taker();
       CO_ASSIGN_OR_RETURN(existing, co_await lock_existing(std::move(primary)));
       if (existing.present(0) && hit->index == 0)
         co_return co_await update_existing(row, existing.key(0), existing.value(0), existing.ts(0));
-      CO_RETURN_IF_ERROR(co_await writer_.probe_row(&row, on.lock));
+      CO_RETURN_IF_ERROR(co_await probe(one, lock));
     }
     co_return aborted("could not serialize access due to concurrent update");
   }
@@ -368,7 +413,7 @@ class Insert : public WriteOf<InsertNode> {
     while (all_columns_.size() < codec.row_width()) all_columns_.push_back(all_columns_.size());
     std::vector<Datum> old(codec.row_width());
     CO_RETURN_IF_ERROR(codec.decode_primary(key, value, all_columns_, old));
-    CO_RETURN_IF_ERROR(writer_.check_policies(PolicyRow::kConflicting, old));
+    CO_RETURN_IF_ERROR(writes_.check_policies(PolicyRow::kConflicting, old));
     const size_t columns = node_.write->table->columns.size();
     std::vector<Datum> both;
     both.reserve(2 * columns + 1);
@@ -382,7 +427,7 @@ class Insert : public WriteOf<InsertNode> {
       CO_RETURN_IF_ERROR(evaluate(on.where, f, &holds));
       if (holds.is_null() || !holds.as_bool()) co_return true;
     }
-    if (!writer_.first_touch(old)) co_return affected_twice();
+    if (!first_touch(old)) co_return affected_twice();
     NewRow updated;
     updated.may_move = false;
     updated.values.reserve(old.size());
@@ -390,7 +435,7 @@ class Insert : public WriteOf<InsertNode> {
     for (const auto& [column, e] : on.assignments) {
       CO_RETURN_IF_ERROR(evaluate(e, f, &updated.values[column]));
     }
-    CO_RETURN_IF_ERROR(co_await writer_.update(old, version, &updated));
+    CO_RETURN_IF_ERROR(co_await target_.update(old, version, &updated));
     CO_RETURN_IF_ERROR(give_back(updated.values, updated_, &updated));
     if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     co_return true;
@@ -419,7 +464,7 @@ class Update : public WriteOf<UpdateNode> {
  private:
   runtime::Task<Status> write(RowBatch& batch) override {
     std::vector<Datum> old(node_.target_slots.size());
-    RowGroup group(context_.row_group, context_.calls_routines ? 1 : batch.rows());
+    const RowGroup group(context_.row_group, batch.rows(), group_spans());
     size_t r = 0;
     Foresight later_rows(context_, [this, &batch](ExecContext* rehearsal, size_t row) {
       return rehearse_update(rehearsal, batch.row(row));
@@ -433,19 +478,19 @@ class Update : public WriteOf<UpdateNode> {
       std::span<const Datum> row = batch.row(r);
       for (size_t i = 0; i < old.size(); ++i) old[i] = row[node_.target_slots[i]];
       // Joined with several rows: the first one counts.
-      if (!once_ && !touches_late_ && !writer_.first_touch(old)) continue;
+      if (!once_ && !touches_late_ && !first_touch(old)) continue;
       const Timestamp version(static_cast<uint64_t>(row[node_.version_slot].as_int()));
       NewRow updated;
       updated.values = old;
       for (const auto& [column, e] : node_.assignments)
         CO_RETURN_IF_ERROR(evaluate(e, frame(row), &updated.values[column]));
-      if (touches_late_ && !writer_.first_touch(old)) continue;
-      CO_RETURN_IF_ERROR(co_await writer_.update(old, version, &updated));
-      if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
+      if (touches_late_ && !first_touch(old)) continue;
+      CO_RETURN_IF_ERROR(co_await target_.update(old, version, &updated));
+      if (writes_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writes_.relieve_entries());
       CO_RETURN_IF_ERROR(give_back(updated.values, row, &updated));
       if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     }
-    writer_.forget_foreseen();
+    writes_.keys().future.clear();
     co_return Status();
   }
 
@@ -456,10 +501,10 @@ class Update : public WriteOf<UpdateNode> {
     };
     std::vector<uint32_t> assigned;
     for (const auto& assignment : node_.assignments) assigned.push_back(assignment.first);
-    if (!writer_.may_lock_ahead(assigned) || !std::ranges::all_of(node_.assignments, is_repeatable))
+    if (!target_.may_lock_ahead(assigned) || !std::ranges::all_of(node_.assignments, is_repeatable))
       co_return Status();
     for (size_t r = first; r < batch->rows() && foresee(batch->row(r));) ++r;
-    co_return co_await writer_.lock_foreseen();
+    co_return co_await writes_.keys().future.lock(&context_, node_.write->codec.get());
   }
 
   bool foresee(std::span<const Datum> input) {
@@ -468,7 +513,7 @@ class Update : public WriteOf<UpdateNode> {
     std::vector<Datum> updated = old;
     for (const auto& [column, e] : node_.assignments)
       if (!e.eval(frame(input), &updated[column])) return false;
-    return writer_.foresee_update(old, std::move(updated)).ok();
+    return target_.foresee_update(old, std::move(updated)).ok();
   }
 
   runtime::Task<Status> rehearse_update(ExecContext* rehearsal,
@@ -494,13 +539,14 @@ class Delete : public WriteOf<DeleteNode> {
  private:
   runtime::Task<Status> write(RowBatch& batch) override {
     std::vector<Datum> old(node_.target_slots.size());
+    const RowGroup group(context_.row_group, batch.rows(), group_spans());
     for (size_t r = 0; r < batch.rows(); ++r) {
       std::span<const Datum> row = batch.row(r);
       for (size_t i = 0; i < old.size(); ++i) old[i] = row[node_.target_slots[i]];
-      if (!once_ && !writer_.first_touch(old)) continue;
+      if (!once_ && !first_touch(old)) continue;
       const Timestamp version(static_cast<uint64_t>(row[node_.version_slot].as_int()));
-      CO_RETURN_IF_ERROR(co_await writer_.remove(old, version));
-      if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
+      CO_RETURN_IF_ERROR(co_await target_.remove(old, version));
+      if (writes_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writes_.relieve_entries());
       CO_RETURN_IF_ERROR(give_back(old, row));
       if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     }
@@ -526,7 +572,7 @@ class ViewWrite : public WriteOf<ChangeNode> {
       if (update)
         for (const auto& [column, e] : node_.as<UpdateNode>().assignments)
           CO_RETURN_IF_ERROR(evaluate(e, f, &row[column]));
-      CO_RETURN_IF_ERROR(writer_.write_view(old, row));
+      CO_RETURN_IF_ERROR(target_.write_view(old, row));
       CO_RETURN_IF_ERROR(give_back(update ? row : old, f.row));
       if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     }
@@ -549,7 +595,7 @@ class Merge : public WriteOf<MergeNode> {
         if (step.condition.valid()) CO_RETURN_IF_ERROR(evaluate(step.condition, f, &holds));
         if (holds.is_null() || !holds.as_bool()) continue;
         if (step.command) CO_RETURN_IF_ERROR(co_await act(&step, row));
-        if (step.command && writer_.skipped()) --context_.attempt.rows_written;
+        if (step.command && writes_.skipped()) --context_.attempt.rows_written;
         if (context_.calls_routines) CO_RETURN_IF_ERROR(co_await insert_gathered());
         break;
       }
@@ -560,12 +606,13 @@ class Merge : public WriteOf<MergeNode> {
   runtime::Task<Status> act(const MergeNode::Step* step, std::span<const Datum> row) {
     std::vector<Datum> old(node_.write->codec->row_width());
     if (step->matched) {
-      CO_RETURN_IF_ERROR(co_await insert_gathered());
+      if (!gathered_.empty() && may_affect_keys(*step))
+        CO_RETURN_IF_ERROR(co_await insert_gathered());
       for (size_t i = 0; i < node_.target_slots.size(); ++i) old[i] = row[node_.target_slots[i]];
       const bool deletes = step->command == Command::kDelete;
-      CO_RETURN_IF_ERROR(writer_.check_policies(
+      CO_RETURN_IF_ERROR(writes_.check_policies(
           deletes ? PolicyRow::kMergeDeletes : PolicyRow::kMergeUpdates, old));
-      if (!writer_.first_touch(old))
+      if (!first_touch(old))
         co_return invalid_argument("MERGE command cannot affect row a second time",
                                    sqlstate::kCardinalityViolation)
             .with_hint("Ensure that not more than one source row matches any one target row.");
@@ -577,19 +624,26 @@ class Merge : public WriteOf<MergeNode> {
       CO_RETURN_IF_ERROR(evaluate(e, f, &made.values[column]));
     ++context_.attempt.rows_written;
     if (!step->matched) {
-      CO_RETURN_IF_ERROR(writer_.prepare(&made));
-      if (!writer_.skipped()) gathered_.push_back(std::move(made));
+      CO_RETURN_IF_ERROR(target_.prepare(&made));
+      if (!writes_.skipped()) gathered_.push_back(std::move(made));
       co_return Status();
     }
     const Timestamp version(static_cast<uint64_t>(row[node_.version_slot].as_int()));
-    if (step->command == Command::kDelete) co_return co_await writer_.remove(old, version);
-    co_return co_await writer_.update(old, version, &made);
+    if (step->command == Command::kDelete) co_return co_await target_.remove(old, version);
+    co_return co_await target_.update(old, version, &made);
   }
 
-  // Consecutive new rows are probed together.
+  bool may_affect_keys(const MergeNode::Step& step) const {
+    if (step.command == Command::kDelete || writes_.has_exclusions()) return true;
+    std::vector<uint32_t> assigned;
+    for (const auto& assignment : step.assignments) assigned.push_back(assignment.first);
+    return may_change_keys(*node_.write, assigned);
+  }
+
+  // New rows are probed together, until a step could take or free one of their keys.
   runtime::Task<Status> insert_gathered() {
-    CO_RETURN_IF_ERROR(co_await writer_.probe(&gathered_));
-    for (const NewRow& row : gathered_) CO_RETURN_IF_ERROR(writer_.insert(row));
+    CO_RETURN_IF_ERROR(co_await probe(gathered_));
+    for (const NewRow& row : gathered_) CO_RETURN_IF_ERROR(target_.insert(row));
     gathered_.clear();
     co_return Status();
   }

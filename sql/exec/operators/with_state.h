@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "sql/exec/spill/kept_rows.h"
-#include "sql/exec/write/row_writer.h"
+#include "sql/exec/write/statement_writes.h"
 
 namespace quorate::sql {
 
@@ -22,18 +22,8 @@ struct WithState {
   // Several parts write. None reads what another wrote, but unique keys hold across them, a row is
   // changed once, and foreign keys are checked after the last part.
   bool writing = false;
-  RowWriter::Keys keys;
-  TableTriggers::Statements triggers;
-  std::vector<RowWriter*> unfinished;
-  RowWriter* key_holder = nullptr;  // null: the keys are in `keys`
-
-  // Hands the keys to the writer that is about to write, or takes them back (null). Returns the
-  // writer that had them.
-  RowWriter* give_keys_to(RowWriter* writer) {
-    if (key_holder != nullptr) key_holder->swap_keys(&keys);
-    if (writer != nullptr) writer->swap_keys(&keys);
-    return std::exchange(key_holder, writer);
-  }
+  StatementWrites::Shared writes;
+  std::vector<StatementWrites*> unfinished;
 };
 
 }  // namespace quorate::sql

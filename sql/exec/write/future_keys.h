@@ -12,6 +12,10 @@
 
 namespace quorate::sql {
 
+// Gives the rows in key order, each once; or none, if they are too large to be read together.
+runtime::Task<Result<range::RowSet>> lock_together(ExecContext* context, std::vector<Bytes> keys,
+                                                   txn::ReadOptions options);
+
 class FutureKeys {
  public:
   void add_row(Bytes primary_key);

@@ -1,19 +1,18 @@
-// The part of RowWriter that keeps GIN indexes.
+// The part of TableWriter that keeps GIN indexes.
 #include <algorithm>
 
 #include "sql/catalog/key_limit.h"
-#include "sql/exec/operators/operator.h"
-#include "sql/exec/write/row_writer.h"
+#include "sql/exec/write/statement_writes.h"
 
 namespace quorate::sql {
 
-Status RowWriter::write_gin(KeyedRow old, KeyedRow row, const std::vector<bool>* differs,
-                            bool loads) {
+Status TableWriter::write_gin(KeyedRow old, KeyedRow row, const ChangedColumns* changed,
+                              bool loads) {
   const TableDescriptor& table = *write_.table;
   for (size_t i = 1; i < table.indexes.size(); ++i) {
     const SchemaState state = table.indexes[i].state;
     if (!is_gin(table.indexes[i]) || state == SchemaState::kDropping) continue;
-    if (differs != nullptr && !concerned(i, *differs)) continue;
+    if (changed != nullptr && !concerns_index(write_, i, *changed)) continue;
     GinTerms before, after;
     if (!old.key.empty()) {
       const WithoutExecuteCheck unchecked(context_.routines);
@@ -27,7 +26,7 @@ Status RowWriter::write_gin(KeyedRow old, KeyedRow row, const std::vector<bool>*
     if (!row.key.empty() && state != SchemaState::kDeleteOnly) {
       ASSIGN_OR_RETURN(after, write_.expressions.terms(table, i, row.values, context_.eval));
     }
-    top().gin_entries_ += before.size() + after.size();
+    statement_.note_gin_entries(before.size() + after.size());
     const bool stays = old.key == row.key;
     for (uint64_t term : before) {
       if (stays && std::binary_search(after.begin(), after.end(), term)) continue;
@@ -46,14 +45,6 @@ Status RowWriter::write_gin(KeyedRow old, KeyedRow row, const std::vector<bool>*
     }
   }
   return Status();
-}
-
-runtime::Task<Status> RowWriter::relieve_entries() {
-  gin_entries_ = 0;
-  CO_RETURN_IF_ERROR(co_await breathe(context_));
-  Status s = co_await context_.txn->relieve();
-  if (s.code() == StatusCode::kAlreadyExists) co_return taken_error();
-  co_return s;
 }
 
 }  // namespace quorate::sql

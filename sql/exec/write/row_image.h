@@ -1,4 +1,4 @@
-// What RowWriter and the straight path both need to make a row.
+// What TableWriter and the straight path both need to make a row.
 #pragma once
 
 #include "sql/catalog/xmin.h"

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "sql/exec/row_group.h"
 #include "sql/exec/write/deferred_checks.h"
 #include "sql/exec/write/row_image.h"
-#include "sql/exec/write/row_writer.h"
 #include "sql/plan/partition_tree.h"
 
 namespace quorate::sql {
@@ -181,6 +181,7 @@ Status TableTriggers::fire_rows(uint64_t end) {
 }
 
 Status TableTriggers::fire_entries(const RowBatch& batch) {
+  const RowGroup group(context_.row_group, batch.rows(), RowGroup::Spans::kCalls);
   for (size_t i = 0; i < batch.rows(); ++i) {
     const Row entry = batch.row(i);
     const TriggerStep& step = write_.triggers[static_cast<size_t>(entry[2 * width_].as_int())];
@@ -213,102 +214,6 @@ Status TableTriggers::finish() {
   for (const TriggerEvent event : {kTruncate, kDelete, kUpdate, kInsert})
     if (statement_->begun & static_cast<uint8_t>(event))
       RETURN_IF_ERROR(fire_statement(TriggerTiming::kAfter, event));
-  return {};
-}
-
-// --- RowWriter in a statement that calls routines ---
-
-// All partitions share one count, since the writer of each is made only when it is needed.
-static Oid counted_as(const TableWrite& write) {
-  const TableDescriptor& t = *write.table;
-  return write.bound || write.partitions || !t.parents.empty() || !t.children.empty() ? 0 : t.oid;
-}
-
-RowWriter::RowWriter(const TableWrite& write, ExecContext& context, RowWriter* top)
-    : write_(write), context_(context), top_(top) {
-  if (exclusions_) this->top().any_exclusions_ = true;
-  Routines* const routines = context.routines;
-  if (routines == nullptr) return;
-  const bool counted = top != nullptr && counted_as(top->write_) == counted_as(write);
-  if (routines->depth > 0 && !counted) ++routines->writers[counted_as(write)];
-  if (!context.calls_routines) return;
-  writers_seen_ = counted ? top->writers_seen_ : routines->writers[counted_as(write)];
-  triggers_ = std::make_unique<TableTriggers>(write, context);
-}
-
-// The keys that the statement remembers may have been changed since; its reads tell instead.
-txn::Transaction* RowWriter::forget_keys() {
-  top().written_.clear();
-  top().removed_.clear();
-  return context_.txn;
-}
-
-// Since the statement began.
-bool RowWriter::written_by_routine() const {
-  return context_.routines->writers[counted_as(write_)] != writers_seen_;
-}
-
-// Index entries are removed by the old row's values, so these must still be the row's.
-Status RowWriter::check_unchanged(TriggerEvent event, std::span<const Datum> old) {
-  if (event == TriggerEvent::kInsert || !written_by_routine()) return {};
-  const NewestRows newest(context_.txn);
-  IndexEntry primary;
-  RETURN_IF_ERROR(make_primary(old, true, &primary));
-  txn::ReadOptions options;
-  options.lock = txn::LockMode::kNoKeyExclusive;
-  ASSIGN_OR_RETURN(const range::RowSet found,
-                   runtime::Fiber::wait(context_.txn->get({primary.key}, options)));
-  std::vector<uint32_t> columns;
-  for (uint32_t i = 0; i < write_.table->columns.size(); ++i)
-    if (!write_.table->columns[i].dropped) columns.push_back(i);
-  if (found.present(0)) {
-    std::vector<Datum> now(write_.codec->row_width());
-    RETURN_IF_ERROR(write_.codec->decode_primary(found.key(0), found.value(0), columns, now));
-    if (std::ranges::all_of(columns, [&](uint32_t i) { return same(i, old[i], now[i]); }))
-      return {};
-  }
-  return invalid_argument(fmt::format("tuple to be {} was already modified by an operation "
-                                      "triggered by the current command",
-                                      event == TriggerEvent::kDelete ? "deleted" : "updated"),
-                          sqlstate::kTriggeredDataChangeViolation)
-      .with_hint(
-          "Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to "
-          "other rows.");
-}
-
-Status RowWriter::before_row(TriggerEvent event, std::span<const Datum> old, std::span<Datum> row) {
-  ASSIGN_OR_RETURN(const bool kept, triggers_->before(event, old, row));
-  skipped_ = !kept;
-  return {};
-}
-
-Status RowWriter::after_row(TriggerEvent event, std::span<const Datum> old,
-                            std::span<const Datum> row) {
-  RETURN_IF_ERROR(triggers_->after(event, old, row));
-  if (router_ != nullptr) {
-    RETURN_IF_ERROR(top().triggers_->follow(triggers_.get()));
-    if (!moving())
-      RETURN_IF_ERROR(
-          router_->triggers_->after(event, leaf_->from_leaf(old), leaf_->from_leaf(row)));
-  }
-  return check_unchanged(event, old);
-}
-
-Status RowWriter::write_view(std::span<const Datum> old, std::span<Datum> row) {
-  return triggers_ ? before_row(static_cast<TriggerEvent>(write_.events), old, row) : Status();
-}
-
-Status RowWriter::fire_before_actions() {
-  for (size_t i = 0; triggers_ && i <= writers_.size(); ++i)
-    RETURN_IF_ERROR(writer_at(i).triggers_->fire_before_actions());
-  return {};
-}
-
-Status RowWriter::finish_triggers() {
-  RETURN_IF_ERROR(triggers_->finish());
-  for (const auto& other : write_.others)
-    if (const auto writer = others_.find(other.get()); writer != others_.end())
-      RETURN_IF_ERROR(writer->second->triggers_->finish());
   return {};
 }
 

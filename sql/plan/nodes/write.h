@@ -39,6 +39,8 @@ struct InsertNode : NodeOf<NodeKind::kInsert, WriteNode> {
   std::vector<std::optional<uint32_t>> insert_slots;  // for each table column: slot of the input
   std::vector<CompiledExpr> column_defaults;          // where there is no slot; invalid: null
   std::unique_ptr<Conflict> conflict;
+  // Each unique key has a column whose default is a value of a sequence or a random UUID.
+  bool draws_keys = false;
   CompiledExpr condition;  // the WHERE clause of COPY, over the new row
 };
 
