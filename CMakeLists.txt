@@ -33,7 +33,7 @@ quorate_room(range LAYER range ROOMS raft DEPS absl::btree PRIVATE_DEPS cluster_
 quorate_room(txn LAYER range ROOMS range)
 quorate_room(values LAYER values ROOMS base DEPS absl::btree absl::inlined_vector
              PRIVATE_DEPS ICU::uc ICU::i18n re2::re2 gmp crypt stemmer expat OpenSSL::Crypto z)
-quorate_room(sql LAYER sql ROOMS values txn PRIVATE_DEPS pg_query protobuf-c)
+quorate_room(sql LAYER sql ROOMS values txn PRIVATE_DEPS pg_query protobuf-c OpenSSL::Crypto zstd)
 quorate_room(pgwire LAYER sql ROOMS sql PRIVATE_DEPS OpenSSL::Crypto)
 quorate_room(backup LAYER sql ROOMS sql objects PRIVATE_DEPS OpenSSL::Crypto zstd)
 quorate_room(replication LAYER sql ROOMS pgwire)

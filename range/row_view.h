@@ -7,6 +7,13 @@
 namespace quorate::range {
 
 inline constexpr uint8_t kRowFormat = 0x10;
+// Added to the format of a row in which a slot refers to a large value.
+inline constexpr uint8_t kRowWithReferences = 4;
+
+inline bool has_references(BytesView value) {
+  return !value.empty() &&
+         (static_cast<uint8_t>(value.front()) & ~3) == kRowFormat + kRowWithReferences;
+}
 
 // The places of a value's parts, checked against its end.
 struct RowView {
@@ -15,11 +22,14 @@ struct RowView {
   const char* data = nullptr;
   size_t data_size = 0, width = 1;
   uint64_t count = 0;
+  bool has_references = false;
 
   // False: not the value of a row of a table.
   bool parse(BytesView in) {
     if (in.size() < 2) return false;
     uint8_t code = static_cast<uint8_t>(in.front()) - kRowFormat;
+    has_references = (code & kRowWithReferences) != 0;
+    code &= static_cast<uint8_t>(~kRowWithReferences);
     if (code > 2) return false;
     width = size_t{1} << code;
     in.remove_prefix(1);
@@ -32,7 +42,12 @@ struct RowView {
     data_size = in.size() - head;
     return true;
   }
+  // A reference has the bit of a null too.
   bool is_null(uint32_t slot) const { return (nulls[slot / 8] >> (slot % 8) & 1) != 0; }
+  bool is_reference(uint32_t slot) const {
+    BytesView reference;
+    return has_references && is_null(slot) && bytes(slot, &reference) && !reference.empty();
+  }
   bool bytes(uint32_t slot, BytesView* out) const {
     uint32_t begin = slot == 0 ? 0 : load_offset(offsets + (slot - 1) * width);
     uint32_t end = load_offset(offsets + slot * width);
@@ -64,6 +79,15 @@ struct RowView {
     }
   }
 };
+
+// Calls `each(slot, reference)`. Does nothing for a value that is no row.
+template <class Each>
+void for_each_reference(BytesView value, Each each) {
+  RowView row;
+  if (!has_references(value) || !row.parse(value)) return;
+  for (uint32_t slot = 0; slot < row.count; ++slot)
+    if (BytesView bytes; row.is_reference(slot) && row.bytes(slot, &bytes)) each(slot, bytes);
+}
 
 // Do two versions of one row agree in `columns`? `stored` has the columns that stand in the value,
 // in the order of its slots; what is not stored lies in the key, and the key is the same. Values

@@ -25,6 +25,7 @@
 #include "runtime/task.h"
 #include "txn/commit/commit_work.h"
 #include "txn/history/history_settings.h"
+#include "txn/replaced_values.h"
 
 namespace quorate::txn {
 
@@ -115,6 +116,14 @@ struct ReadOptions {
   const std::vector<range::ColumnTest>* tests = nullptr;
   // Of a plain read with kSkipLocked: where it is remembered. Null: nothing rests on it.
   LookedRows* look = nullptr;
+  bool remembered = true;  // false: another read of the transaction stands for this one
+};
+
+// What a read has seen: the commits up to `at`, and the transaction's own writes before a statement.
+struct ReadMoment {
+  Timestamp at;
+  uint64_t statement = 0;
+  friend bool operator==(const ReadMoment&, const ReadMoment&) = default;
 };
 
 // A key at which the rest of a scan can be divided, so that its pieces are read at the same time.
@@ -202,6 +211,12 @@ class Transaction {
   // and nothing has to be waited for. False: nothing is known yet, ask get(). `*out`'s memory is
   // used again.
   virtual bool try_get(std::span<const Bytes>, const ReadOptions&, range::RowSet*) { return false; }
+  // For keys that change only together with a row that was read at that moment. No other read may run
+  // beside it, and it is no read of the transaction.
+  virtual runtime::Task<Result<range::RowSet>> get_at(ReadMoment, std::vector<Bytes> keys) {
+    return get(std::move(keys), {});
+  }
+  virtual uint64_t statement_number() const { return 0; }
   // The next chunk of a scan of `options.span`. `*rest` is what is left of it, empty() at the end;
   // a chunk may hold no row and yet not be the last.
   virtual runtime::Task<Result<range::RowSet>> scan(ScanOptions options, KeySpan* rest) = 0;
@@ -309,6 +324,8 @@ class Transaction {
   virtual Timestamp commit_timestamp() const = 0;  // after a successful commit
   virtual TxnId id() const = 0;
   virtual TxnStats stats() const = 0;
+
+  ReplacedValues replaced;
 };
 
 // Makes transactions; one a node.

@@ -1,5 +1,7 @@
 #include "txn/transaction_impl.h"
 
+#include <absl/cleanup/cleanup.h>
+
 #include "base/mark.h"
 #include "range/interleaving.h"
 #include "range/route/row_lanes.h"
@@ -9,6 +11,7 @@
 #include "txn/commit/committer.h"
 #include "txn/commit/lock_proof.h"
 #include "txn/read/interleaved_reads.h"
+#include "txn/read/read_kinds.h"
 #include "txn/retry.h"
 
 namespace quorate::txn {
@@ -274,7 +277,42 @@ Task<Status> TransactionImpl::advance(Timestamp to) {
   co_return co_await snapshot_.raise(to);
 }
 
+static bool may_replace_rows(const ReadOptions& options) {
+  return is_exclusive(options.lock) && locks_rows(options);
+}
+
 Task<Result<range::RowSet>> TransactionImpl::get(std::vector<Bytes> keys, ReadOptions options) {
+  Task<Result<range::RowSet>> read = get_rows(std::move(keys), options);
+  if (!may_replace_rows(options)) return read;
+  return noting_replaced(std::move(read));
+}
+
+Task<Result<range::RowSet>> TransactionImpl::noting_replaced(Task<Result<range::RowSet>> read) {
+  Result<range::RowSet> rows = co_await read;
+  if (rows.ok()) replaced.note(*rows);
+  co_return std::move(rows);
+}
+
+Task<Result<range::RowSet>> TransactionImpl::get_at(ReadMoment moment, std::vector<Bytes> keys) {
+  TxnHeader& h = channel_.header;
+  const absl::Cleanup restore = [this, &h, read_ts = h.read_ts, uncertainty = h.uncertainty] {
+    h.read_ts = read_ts;
+    h.uncertainty = uncertainty;
+    buffer_.resume_statement();
+    h.own.upto = buffer_.statement();
+  };
+  if (!channel_.node().options.bugs.has<"pieces_of_snapshot">() && !any_attached(keys))
+    h.read_ts = h.uncertainty = moment.at;
+  buffer_.suspend_for(moment.statement);
+  h.own.upto = moment.statement;
+  ReadOptions options;
+  options.remembered = false;
+  if (range::RowSet rows; try_get(keys, options, &rows)) co_return std::move(rows);
+  co_return co_await get_rows(std::move(keys), options);
+}
+
+Task<Result<range::RowSet>> TransactionImpl::get_rows(std::vector<Bytes> keys,
+                                                      ReadOptions options) {
   if (any_attached(keys)) {
     return read_attached(channel_.node().attached, &state_,
                          {std::move(keys), options.caller_splits}, options.lock, nullptr,
@@ -288,9 +326,13 @@ Task<Result<range::RowSet>> TransactionImpl::get(std::vector<Bytes> keys, ReadOp
 bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& options,
                               range::RowSet* out) {
   if (any_attached(keys)) return false;
-  if (!any_in_index_form(keys)) return getter_.try_get(keys, options, out);
-  if (!getter_.try_get(stored_keys(keys), options, out)) return false;
-  to_index_form(out);
+  if (!any_in_index_form(keys)) {
+    if (!getter_.try_get(keys, options, out)) return false;
+  } else {
+    if (!getter_.try_get(stored_keys(keys), options, out)) return false;
+    to_index_form(out);
+  }
+  if (may_replace_rows(options)) replaced.note(*out);
   return true;
 }
 

@@ -50,6 +50,8 @@ class TransactionImpl : public Transaction {
   runtime::Task<Result<range::RowSet>> get(std::vector<Bytes> keys, ReadOptions options) override;
   bool try_get(std::span<const Bytes> keys, const ReadOptions& options,
                range::RowSet* out) override;
+  runtime::Task<Result<range::RowSet>> get_at(ReadMoment moment, std::vector<Bytes> keys) override;
+  uint64_t statement_number() const override { return buffer_.statement(); }
   runtime::Task<Result<range::RowSet>> scan(ScanOptions options, KeySpan* rest) override;
   bool try_scan(const ScanOptions& options, KeySpan* rest, range::RowSet* out) override;
   std::shared_ptr<Look> begin_look() override { return tracker_.begin_look(); }
@@ -115,6 +117,8 @@ class TransactionImpl : public Transaction {
   runtime::Task<Status> await_turn_and_clocks(runtime::CancelToken token);
   void begin_attempt();
   void open_statement();
+  runtime::Task<Result<range::RowSet>> get_rows(std::vector<Bytes> keys, ReadOptions options);
+  runtime::Task<Result<range::RowSet>> noting_replaced(runtime::Task<Result<range::RowSet>> read);
   Status may_write(BytesView key);
   Status load_row(storage::RunRow row);
 

@@ -48,6 +48,9 @@ class WriteBuffer {
     suspended_.push_back(statement_);
     if (own_writes) begin_statement();
   }
+  void suspend_for(uint64_t statement) {
+    suspended_.push_back(std::exchange(statement_, statement));
+  }
   void resume_statement() {
     if (suspended_.empty()) return;
     statement_ = suspended_.back();

@@ -4,6 +4,7 @@
 #include "range/keys.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/large_value.h"
 #include "values/types/key_encoding.h"
 
 namespace quorate::backup {
@@ -21,6 +22,13 @@ Result<std::shared_ptr<const AttachedTable>> AttachedTable::open(TableId storage
                        s.numbers);
   }
   for (const sql::IndexDescriptor& index : s.table.indexes) out->add_index(storage, index);
+  if (!out->indexes_.empty()) {
+    // Their keys go on like those of their rows.
+    Index pieces = out->indexes_[0];
+    pieces.prefix = range::keys::index_prefix(storage, sql::kLargeValuePieces);
+    pieces.saved_prefix = sql::large_values_prefix(s.table);
+    out->indexes_.push_back(std::move(pieces));
+  }
   return std::shared_ptr<const AttachedTable>(out);
 }
 

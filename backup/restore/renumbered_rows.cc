@@ -7,6 +7,7 @@
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/index_method.h"
+#include "sql/catalog/large_value.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/text_search.h"
 #include "values/functions/text/quote.h"
@@ -83,7 +84,12 @@ bool may_read_object_numbers(const sql::CatalogSnapshot& saved, const sql::Table
 
 bool needs_new_build(const sql::CatalogSnapshot& saved, const sql::TableDescriptor& table,
                      const sql::IndexDescriptor& index) {
-  if (!index.has_expressions()) return false;
+  // A row comes without its large values, so their terms cannot be made again.
+  const auto may_be_large = [&](const sql::IndexColumn& key) {
+    return sql::may_be_large(key_type(table, key).oid);
+  };
+  if (!index.has_expressions())
+    return terms_change(saved, table, index) && std::ranges::any_of(index.columns, may_be_large);
   return terms_change(saved, table, index) ||
          may_read_object_numbers(saved, table, index.predicate_sql) ||
          std::ranges::any_of(index.columns, [&](const sql::IndexColumn& key) {
@@ -196,12 +202,27 @@ Status RenumberedRows::translate_term(size_t index, BytesView key, BytesView val
     kept = key.size() - tail.size();
   }
   *out = {Bytes(key.substr(0, kept)), Bytes(value)};
+  return append_row_key(key.substr(kept), &out->key);
+}
+
+Status RenumberedRows::translate_piece(BytesView key, BytesView value, Entry* out) const {
+  const size_t kept = sql::large_values_prefix(*table_).size();
+  if (key.size() < kept + sql::PieceKey::kSuffixBytes)
+    return corruption("a piece of no large value of table " + table_->name);
+  const size_t end = key.size() - sql::PieceKey::kSuffixBytes;
+  *out = {Bytes(key.substr(0, kept)), Bytes(value)};
+  RETURN_IF_ERROR(append_row_key(key.substr(kept, end - kept), &out->key));
+  out->key.append(key.substr(end));
+  return {};
+}
+
+Status RenumberedRows::append_row_key(BytesView columns, Bytes* out) const {
   std::vector<Datum> row(entry_codec_->row_width());
-  RETURN_IF_ERROR(decode_row_key(key.substr(out->key.size()), &row));
+  RETURN_IF_ERROR(decode_row_key(columns, &row));
   renumber_columns(&row);
   const sql::TableDescriptor& table = entry_codec_->table();
   for (const sql::IndexColumn& c : table.indexes[0].columns)
-    sql::encode_index_key(table, c, row[position_of(c.column)], out->key);
+    sql::encode_index_key(table, c, row[position_of(c.column)], *out);
   return {};
 }
 
@@ -211,11 +232,15 @@ Result<std::vector<RenumberedRows::Entry>> RenumberedRows::translate(BytesView k
   IndexId id;
   BytesView rest;
   const bool parsed = range::keys::parse_table_key(key, storage, id, rest);
+  std::vector<Entry> out;
+  if (parsed && id == sql::kLargeValuePieces) {
+    RETURN_IF_ERROR(translate_piece(key, value, &out.emplace_back()));
+    return out;
+  }
   const auto found = std::ranges::find(table_->indexes, id, &sql::IndexDescriptor::id);
   if (!parsed || found == table_->indexes.end())
     return corruption("a key of no index of table " + table_->name);
   const auto index = static_cast<size_t>(found - table_->indexes.begin());
-  std::vector<Entry> out;
   if (index == 0) {
     RETURN_IF_ERROR(translate_row(key, value, &out));
   } else if (sql::is_btree(*found)) {

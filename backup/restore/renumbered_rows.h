@@ -35,6 +35,8 @@ class RenumberedRows {
   Status translate_row(BytesView key, BytesView value, std::vector<Entry>* out) const;
   Status translate_entry(size_t index, BytesView key, BytesView value, Entry* out) const;
   Status translate_term(size_t index, BytesView key, BytesView value, Entry* out) const;
+  Status translate_piece(BytesView key, BytesView value, Entry* out) const;
+  Status append_row_key(BytesView columns, Bytes* out) const;
   Status decode_row_key(BytesView columns, std::vector<sql::Datum>* row) const;
   void renumber_columns(std::vector<sql::Datum>* row) const;
   uint32_t position_of(sql::ColumnId column) const;

@@ -3,6 +3,7 @@
 #include "base/ordered_encoding.h"
 #include "range/interleaving.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/large_value.h"
 #include "txn/read/attached_rows.h"
 
 namespace quorate::backup {
@@ -16,14 +17,16 @@ RestoredKeys::RestoredKeys(std::span<const sql::TablePtr> tables, TableId first)
 }
 
 void RestoredKeys::include(const sql::TableDescriptor& table) {
-  for (const sql::IndexDescriptor& index : table.indexes) {
-    storages_.at(table.storage).indexes.push_back(index.id);
-    const Bytes prefix = sql::index_prefix(table, index);
+  const auto add = [&](IndexId id, const Bytes& prefix) {
+    storages_.at(table.storage).indexes.push_back(id);
     const KeySpan span = range::keys::in_index_form(prefix)
                              ? range::keys::group_span(sql::interleave_group(table))
                              : KeySpan::prefix(prefix);
     spans_[span.start] = span.end;
-  }
+  };
+  for (const sql::IndexDescriptor& index : table.indexes)
+    add(index.id, sql::index_prefix(table, index));
+  if (!table.indexes.empty()) add(sql::kLargeValuePieces, sql::large_values_prefix(table));
 }
 
 std::vector<uint32_t> RestoredKeys::groups() const {

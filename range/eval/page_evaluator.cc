@@ -437,6 +437,7 @@ void PageEvaluator::compute(Node& node, Lanes wanted) {
 }
 
 // A slot that the row lacks belongs to a column that was added later: only SQL knows its value.
+// So it is with a large value, to which the slot only refers.
 void PageEvaluator::read_slot(Node& node, Lanes wanted) {
   if (!std::exchange(is_parsed_, true)) {
     for_lanes(wanted, [this](size_t lane) {
@@ -447,7 +448,8 @@ void PageEvaluator::read_slot(Node& node, Lanes wanted) {
   store_fields(node.step.form, wanted, node.values,
                [this, slot](size_t lane, FoundField* field, const char** floor) {
                  const RowView& row = views_[lane];
-                 if (slot >= row.count) return false;
+                 if (slot >= row.count || row.is_reference(static_cast<uint32_t>(slot)))
+                   return false;
                  field->is_null = row.is_null(static_cast<uint32_t>(slot));
                  *floor = row.nulls;
                  return row.bytes(static_cast<uint32_t>(slot), &field->bytes);

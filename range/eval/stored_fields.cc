@@ -166,12 +166,12 @@ bool narrow_row(BytesView value, uint64_t unused, Bytes* out) {
   std::fill(nulls, offsets, '\0');
   size_t end = 0;
   for (uint32_t slot = 0; slot < count; ++slot) {
-    if (BytesView bytes; is_used(slot) && !row.is_null(slot)) {
+    if (BytesView bytes; is_used(slot) && (!row.is_null(slot) || row.is_reference(slot))) {
       if (!row.bytes(slot, &bytes) || end + bytes.size() > row.data_size) return false;
       end += bytes.copy(data + end, bytes.size());
-    } else {
-      nulls[slot / 8] = static_cast<char>(nulls[slot / 8] | 1 << (slot % 8));
     }
+    if (!is_used(slot) || row.is_null(slot))
+      nulls[slot / 8] = static_cast<char>(nulls[slot / 8] | 1 << (slot % 8));
     for (size_t i = 0; i < row.width; ++i)
       offsets[slot * row.width + i] = static_cast<char>(end >> (8 * i));
   }

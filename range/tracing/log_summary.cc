@@ -28,9 +28,8 @@ std::vector<uint64_t> changed_slots(BytesView before, BytesView after) {
   for (uint32_t slot = 0; slot < b.count; ++slot) {
     const bool was_null = slot >= a.count || a.is_null(slot);
     BytesView x, y;
-    if (was_null != b.is_null(slot) ||
-        (!was_null && a.bytes(slot, &x) && b.bytes(slot, &y) && x != y))
-      slots.push_back(slot);
+    const bool is_whole = (slot >= a.count || a.bytes(slot, &x)) && b.bytes(slot, &y);
+    if (was_null != b.is_null(slot) || (is_whole && x != y)) slots.push_back(slot);
   }
   return slots;
 }

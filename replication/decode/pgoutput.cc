@@ -196,6 +196,8 @@ class Pgoutput final : public Plugin {
     for (const SentTable::Column& c : t.columns) {
       if ((kind != 'N' && !c.identifies) || row[c.position].is_null())
         *out += 'n';
+      else if (is_unchanged_value(row[c.position]))
+        *out += 'u';
       else
         put_value(c.descriptor->type, row[c.position], out);
     }

@@ -14,6 +14,9 @@ struct LogicalMessage {
   BytesView prefix, content;
 };
 
+// A large value that an update has left as it was. As in PostgreSQL, it is not sent.
+inline bool is_unchanged_value(const sql::Datum& value) { return value.deferred() != nullptr; }
+
 class Plugin {
  public:
   virtual ~Plugin() = default;

@@ -117,6 +117,8 @@ class TestDecoding final : public Plugin {
     *out += fmt::format(" {}[{}]:", sql::quoted_identifier(c.name), sql::format_type(c.type.oid));
     if (value.is_null()) {
       *out += "null";
+    } else if (is_unchanged_value(value)) {
+      *out += "unchanged-toast-datum";
     } else if (c.type.oid == kBool) {
       *out += value.as_bool() ? "true" : "false";
     } else if (std::ranges::count(kNumbers, c.type.oid) > 0) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/ordered_encoding.h"
+#include "range/row_view.h"
 #include "replication/send/positions.h"
 #include "sql/catalog/xmin.h"
 
@@ -143,7 +144,7 @@ Task<Status> Feed::decode(ChangeWindow* window, Timestamp to) {
         CO_RETURN_IF_ERROR(decoder_->add_sole(entry.change));
       } else {
         net_at_ = entry.at;
-        CO_RETURN_IF_ERROR(decoder_->add_net(entry.change));
+        CO_RETURN_IF_ERROR(co_await decode_net(&entry));
       }
       if (needs_relief()) CO_RETURN_IF_ERROR(co_await relieve());
     }
@@ -212,6 +213,22 @@ Task<Status> Feed::decode_piece(const Entry* entry) {
     CO_RETURN_IF_ERROR(decoder_->add_recorded(*recorded));
     if (needs_relief()) CO_RETURN_IF_ERROR(co_await relieve());
   }
+}
+
+// A net change may be sent as an insert, so its rows need their large values.
+Task<Status> Feed::decode_net(const Entry* entry) {
+  StoredChange change = entry->change;
+  Bytes before, after;
+  if (change.before && range::has_references(*change.before)) {
+    CO_ASSIGN_OR_RETURN(before,
+                        co_await history_.whole_row(change.key, *change.before, entry->at.prev()));
+    change.before = before;
+  }
+  if (change.after && range::has_references(*change.after)) {
+    CO_ASSIGN_OR_RETURN(after, co_await history_.whole_row(change.key, *change.after, entry->at));
+    change.after = after;
+  }
+  co_return decoder_->add_net(change);
 }
 
 Task<Status> Feed::decode_catalog(const Entry* entry) {

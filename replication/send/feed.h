@@ -70,6 +70,7 @@ class Feed final : private Decoder::Output {
   Status begin_transaction(const Entry& entry);
   void end_transaction();
   runtime::Task<Status> decode_piece(const Entry* entry);
+  runtime::Task<Status> decode_net(const Entry* entry);
   runtime::Task<Status> decode_catalog(const Entry* entry);
   runtime::Task<Status> end_net_changes();
   bool needs_relief() const { return consumer_.is_full() || (postponed_ && postponed_->full()); }

@@ -1,8 +1,10 @@
 #include "replication/send/history.h"
 
+#include "range/interleaving.h"
 #include "range/large_gets.h"
 #include "replication/send/positions.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/large_value_reader.h"
 #include "txn/history/change_reader.h"
 
 namespace quorate::replication {
@@ -98,6 +100,17 @@ History::Rows History::get(std::span<const Bytes> keys, Timestamp at) const {
 
 History::Rows History::scan(KeySpan* rest, Timestamp at) const {
   return insist([=, this] { return scan_chunk(begin(at), rest); });
+}
+
+History::Rows History::get_pieces(Timestamp at, std::vector<Bytes> keys) const {
+  co_return co_await get(keys, at);
+}
+
+Task<Result<Bytes>> History::whole_row(BytesView key, BytesView value, Timestamp at) const {
+  const Bytes row_key = range::keys::index_form(key);
+  Task<Result<Bytes>> read =
+      sql::with_large_values(std::bind_front(&History::get_pieces, this, at), row_key, value);
+  co_return co_await read;
 }
 
 Task<Result<CatalogVersion>> History::catalog(CatalogVersion earlier, Timestamp at) const {

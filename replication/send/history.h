@@ -24,6 +24,8 @@ class History {
   Rows get(std::span<const Bytes> keys, Timestamp at) const;
   // The next chunk, which it takes off `rest`.
   Rows scan(KeySpan* rest, Timestamp at) const;
+  // See sql::with_large_values(). The key may be in either form.
+  runtime::Task<Result<Bytes>> whole_row(BytesView key, BytesView value, Timestamp at) const;
   // `earlier` may be null. It is the result if nothing has changed.
   runtime::Task<Result<CatalogVersion>> catalog(CatalogVersion earlier, Timestamp at) const;
   // Of replication/send/positions.h.
@@ -31,6 +33,7 @@ class History {
   runtime::Task<Result<Timestamp>> recovered() const;
 
  private:
+  Rows get_pieces(Timestamp at, std::vector<Bytes> keys) const;
   template <class Attempt>
   std::invoke_result_t<Attempt> insist(Attempt attempt) const;
   std::unique_ptr<txn::Transaction> begin(Timestamp at) const;

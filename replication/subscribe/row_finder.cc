@@ -1,6 +1,7 @@
 #include "replication/subscribe/row_finder.h"
 
 #include "runtime/sync.h"
+#include "sql/exec/read_rows.h"
 #include "sql/exec/row_locks.h"
 #include "sql/plan/partition_tree.h"
 #include "values/types/value_encoding.h"
@@ -115,6 +116,8 @@ Task<Result<Bytes>> RowFinder::scan(std::span<const Datum> row, sql::ExecContext
       for (size_t i = 0; i < found.size(); ++i) {
         CO_RETURN_IF_ERROR(
             write_.codec->decode_primary(found.key(i), found.value(i), identity_, stored));
+        if (range::has_references(found.value(i)))
+          CO_RETURN_IF_ERROR(co_await sql::load_large_values(exec->txn, found.ts(i), stored));
         if (same_identity(row, stored)) co_return Bytes(found.key(i));
       }
       co_await runtime::yield(*exec->executor);

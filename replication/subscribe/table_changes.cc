@@ -2,9 +2,11 @@
 
 #include <fmt/ranges.h>
 
+#include "base/defect.h"
 #include "base/work_meter.h"
 #include "replication/subscribe/errors.h"
 #include "runtime/sync.h"
+#include "sql/exec/read_rows.h"
 #include "sql/exec/row_locks.h"
 #include "values/types/binary_io.h"
 #include "values/types/scalar_io.h"
@@ -241,10 +243,9 @@ Task<Status> TableChanges::insert_rows(std::span<Step> steps) {
   co_return Status();
 }
 
-Task<Status> TableChanges::change_row(Step* step, const range::RowSet* found, size_t at) {
+Task<Status> TableChanges::change_row(Step* step, const range::RowSet* found, size_t at) try {
   std::vector<Datum> old(all_columns_.size());
-  CO_RETURN_IF_ERROR(
-      insert_.write->codec->decode_primary(found->key(at), found->value(at), all_columns_, old));
+  CO_RETURN_IF_ERROR(sql::decode_row(*exec_, *insert_.write->codec, *found, at, all_columns_, old));
   // A scan has found it without a lock.
   if (step->place.codec == nullptr && !target_.finder().same_identity(step->identity(), old))
     co_return aborted("could not serialize access due to concurrent update");
@@ -257,6 +258,8 @@ Task<Status> TableChanges::change_row(Step* step, const range::RowSet* found, si
     updated.values[column] = std::move(step->row[column]);
   for (const uint32_t column : step->unchanged) updated.values[column] = old[column];
   co_return co_await writer_->target().update(old, version, &updated);
+} catch (const Refusal& refusal) {
+  co_return refusal.status();  // a large value could not be read
 }
 
 }  // namespace quorate::replication

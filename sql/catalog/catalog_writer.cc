@@ -266,7 +266,7 @@ Status CatalogWriter::put(TableDescriptor d) {
   RETURN_IF_ERROR(check_interleave(d));
   RETURN_IF_ERROR(settle_index_tablespaces(*data_, &d));
   // Keys have two bytes for the id, and that of a dropped index is never used again.
-  if (std::ranges::any_of(d.indexes, [](const auto& i) { return i.id >= kOtherPartitionMarkers; }))
+  if (std::ranges::any_of(d.indexes, [](const auto& i) { return i.id >= kLargeValuePieces; }))
     return resource_exhausted("table \"" + d.name + "\" has had too many indexes")
         .with_hint("Copy its rows into a new table.");
   d.version = new_version();

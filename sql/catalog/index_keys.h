@@ -19,6 +19,8 @@ Status check_interleave(const TableDescriptor& table);
 
 // Ids that no index has. Only tombstones lie under them (sql/exec/write/moved_rows.h).
 inline constexpr IndexId kNewKeyMarkers{0}, kOtherPartitionMarkers{0xffff};
+// Nor has this one (large_value.h), or the one after it (range/change_record_key.h).
+inline constexpr IndexId kLargeValuePieces{0xfffd};
 // The key of an index entry, with another index id.
 Bytes in_other_index(BytesView key, IndexId index);
 

@@ -2,7 +2,7 @@
 //
 // Value of a primary entry
 //
-//   byte     10 11 12: format 1 with offsets of 1, 2 or 4 bytes
+//   byte     10 11 12: format 1 with offsets of 1, 2 or 4 bytes. 14 15 16: the same with references
 //   varint   n, the number of slots. StoredSlot k is the k-th column, in order of id, that the primary
 //            key does not give back exactly; dropped columns keep their slot, new ones come last
 //   n bits   null bitmap in whole bytes, lowest bit first; 1 is null
@@ -11,6 +11,9 @@
 //            (values/types/json/jsonb_directory.h)
 //   4 bytes  of the writer's id, which give xmin (xmin.h); may be missing
 //   byte     the RowNote of a published table (xmin.h); may be missing
+//
+// A slot that has its null bit, and bytes all the same, holds the reference to a large value
+// (large_value.h).
 //
 // A slot at or beyond n belongs to a column that was added after the row was written: its value is
 // ColumnDescriptor::missing_sql.
@@ -44,7 +47,9 @@
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/key_limit.h"
+#include "sql/catalog/large_value.h"
 #include "sql/catalog/missing_value.h"
+#include "sql/catalog/row_pieces.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/xmin.h"
 #include "values/types/json/jsonb_directory.h"
@@ -56,7 +61,6 @@
 namespace quorate::sql {
 namespace {
 
-using range::kRowFormat;
 using range::RowView;
 
 constexpr char kIndexFormat = 0x01;
@@ -145,76 +149,14 @@ bool add_key_path(std::span<const KeyColumn> columns, Bytes* path) {
   return true;
 }
 
-uint8_t width_code(size_t bytes) { return bytes <= 0xff ? 0 : bytes <= 0xffff ? 1 : 2; }
-
-void store_offset(char* at, size_t width, uint32_t v) {
-  for (size_t i = 0; i < width; ++i) at[i] = static_cast<char>(v >> (8 * i));
+void add_to_row(const StoredSlot& slot, const Datum& v, RowPieces* row) {
+  if (v.is_null()) return row->add_null();
+  if (slot.rep != Rep::kBytes) return row->add_number(slot.rep, slot.type, v);
+  if (const LargeValue* large = LargeValue::in(v); large != nullptr && large->is_bare())
+    return row->add_reference(large->ref().stored());
+  const BytesView bytes = v.as_bytes();
+  row->add({bytes.data(), bytes.size() + (slot.is_jsonb ? v.annex().size() : 0)});
 }
-
-// The slots of a value, gathered first so that each is copied once.
-class RowPieces {
- public:
-  explicit RowPieces(size_t count) {
-    if (count > small_.size()) large_.resize(count);
-    next_ = first_ = large_.empty() ? small_.data() : large_.data();
-  }
-  RowPieces(const RowPieces&) = delete;
-
-  // What is added must stay where it is until write().
-  void add_null() { add(nullptr, 0); }
-  void add(BytesView bytes) { add(bytes.empty() ? "" : bytes.data(), bytes.size()); }
-  void add(const StoredSlot& slot, const Datum& v) {
-    if (v.is_null()) return add_null();
-    if (slot.is_jsonb) return add(v.as_bytes().data(), v.as_bytes().size() + v.annex().size());
-    if (slot.rep == Rep::kBytes) return add(v.as_bytes());
-    add(next_->number, encode_number(slot.rep, slot.type, v, next_->number));
-  }
-
-  void write(Bytes& out) const {
-    const auto n = static_cast<size_t>(next_ - first_);
-    const uint8_t code = width_code(bytes_);
-    const size_t width = size_t{1} << code;
-    out.clear();
-    out.push_back(static_cast<char>(kRowFormat + code));
-    put_varint(n, out);
-    const size_t nulls_at = out.size(), offsets_at = nulls_at + (n + 7) / 8;
-    const size_t data_at = offsets_at + n * width;
-    // The statement can pause while a large row is copied.
-    const bool large = bytes_ > kCopyStepBytes;
-    out.reserve(data_at + bytes_ + kXminBytes + sizeof(RowNote));
-    out.resize(large ? data_at : data_at + bytes_);
-    if (!large) count_work(bytes_);
-    size_t end = 0;
-    for (size_t slot = 0; slot < n; ++slot) {
-      const Piece& piece = first_[slot];
-      if (piece.data == nullptr)
-        out[nulls_at + slot / 8] = static_cast<char>(out[nulls_at + slot / 8] | 1 << (slot % 8));
-      else if (large)
-        append_counted({piece.data, piece.size}, &out);
-      else
-        std::memcpy(out.data() + data_at + end, piece.data, piece.size);
-      end += piece.size;
-      store_offset(out.data() + offsets_at + slot * width, width, static_cast<uint32_t>(end));
-    }
-  }
-
- private:
-  struct Piece {
-    const char* data;  // null: the value is
-    size_t size;
-    char number[kNumberBytesMax];
-  };
-  void add(const char* data, size_t size) {
-    next_->data = data;
-    next_++->size = size;
-    bytes_ += size;
-  }
-
-  std::array<Piece, 32> small_;
-  std::vector<Piece> large_;
-  Piece *first_, *next_;
-  size_t bytes_ = 0;
-};
 
 class RowCodecImpl final : public RowCodec {
  public:
@@ -230,15 +172,19 @@ class RowCodecImpl final : public RowCodec {
 
   void add_directories(std::span<Datum> row) const override {
     for (const uint32_t position : jsonb_positions_)
-      if (!row[position].is_null()) row[position] = with_jsonb_directory(row[position]);
+      if (!row[position].is_null() && row[position].deferred() == nullptr)
+        row[position] = with_jsonb_directory(row[position]);
+  }
+
+  Status encode_primary_key(std::span<const Datum> row, Bytes* key) const override {
+    indexes_[0].begin_key(key);
+    append_key(indexes_[0], row, *key);
+    return check_key_size(*key);
   }
 
   Status encode_primary(std::span<const Datum> row, Bytes* key, Bytes* value) const override {
     DCHECK(row.size() == row_width());
-    const IndexLayout& primary = indexes_[0];
-    primary.begin_key(key);
-    append_key(primary, row, *key);
-    RETURN_IF_ERROR(check_key_size(*key));
+    RETURN_IF_ERROR(encode_primary_key(row, key));
     encode_row(row, *value);
     if (value->size() > limits::kValueBytesMax) {
       return resource_exhausted("row is too big: size " + std::to_string(value->size()) +
@@ -257,16 +203,12 @@ class RowCodecImpl final : public RowCodec {
     for (uint32_t position : stored_) {
       const StoredSlot& s = slots_[position];
       if (next != columns.end() && *next == position) {
-        pieces.add(s, row[*next++]);
+        add_to_row(s, row[*next++], &pieces);
       } else if (s.slot >= view.count) {
         if (s.missing_unknown) return false;
-        pieces.add(s, s.missing);
-      } else if (view.is_null(s.slot)) {
-        pieces.add_null();
-      } else {
-        BytesView bytes;
-        if (!view.bytes(s.slot, &bytes)) return false;
-        pieces.add(bytes);
+        add_to_row(s, s.missing, &pieces);
+      } else if (!pieces.add_slot(view, s.slot)) {
+        return false;
       }
     }
     CHECK(next == columns.end());
@@ -324,6 +266,12 @@ class RowCodecImpl final : public RowCodec {
         if (s.missing_unknown) return unknown_missing_value(table_->columns[position]);
         if (s.former_ordinal != kNowhere) former_columns |= 1u << s.former_ordinal;
         row[position] = s.slot == kXminSlot ? Datum::of_int(xmin_of(value)) : s.missing;
+      } else if (view.is_reference(s.slot)) {
+        LargeValueRef ref;
+        if (BytesView bytes;
+            s.rep != Rep::kBytes || !view.bytes(s.slot, &bytes) || !ref.parse(bytes))
+          return corruption("row value of table " + table_->name);
+        row[position] = LargeValue::bare(key, s.slot, ref, s.is_jsonb);
       } else if (view.is_null(s.slot)) {
         row[position] = Datum::null();
       } else {
@@ -574,7 +522,7 @@ class RowCodecImpl final : public RowCodec {
 
   void encode_row(std::span<const Datum> row, Bytes& out) const {
     RowPieces pieces(stored_.size());
-    for (uint32_t position : stored_) pieces.add(slots_[position], row[position]);
+    for (uint32_t position : stored_) add_to_row(slots_[position], row[position], &pieces);
     pieces.write(out);
   }
 

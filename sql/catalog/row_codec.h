@@ -68,6 +68,8 @@ class RowCodec {
   // Only once kJsonbDirectories is active.
   virtual void add_directories(std::span<Datum> /*row*/) const {}
   // 54000 where a key is longer than limits::kKeyBytesMax; value limits likewise.
+  virtual Status encode_primary_key(std::span<const Datum> row, Bytes* key) const = 0;
+  // Large values stay in the value, for LargeValueWriter to take out.
   virtual Status encode_primary(std::span<const Datum> row, Bytes* key, Bytes* value) const = 0;
   // The value of a primary entry that is `stored` but for these columns of `row`, which ascend and
   // are not in the key. It has no xmin. False: decode the row and encode it.
@@ -90,7 +92,7 @@ class RowCodec {
   }
 
   // Decodes the wanted columns (positions in the row; others are left alone) from a primary entry.
-  // Datums may be views of key and value.
+  // Datums may be views of key and value. Large values are bare (large_value.h).
   virtual Status decode_primary(BytesView key, BytesView value, std::span<const uint32_t> wanted,
                                 std::span<Datum> row) const = 0;
   // The same from a secondary entry; what the index does not hold is left alone: index_covers

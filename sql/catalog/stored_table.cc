@@ -54,6 +54,7 @@ uint32_t StoredTable::position_of(ColumnId column) const {
 Status StoredTable::decode(BytesView key, BytesView value, std::vector<Datum>* row) const {
   range::RowView view;
   if (!view.parse(value)) return corruption("The stored value is not a row.");
+  if (view.has_references) return corruption("A large value of the row is missing or damaged.");
   if (view.count > codec->stored_positions().size())
     return corruption("The row has more columns than the table.");
   row->resize(codec->row_width());

@@ -24,6 +24,7 @@ class StoredTable {
   KeySpan span(size_t index) const;
   uint32_t position_of(ColumnId column) const;
   // The error's message says why it is not a row of this table. Datums are views of key and value.
+  // The value must have gone through with_large_values() where that can be done.
   Status decode(BytesView key, BytesView value, std::vector<Datum>* row) const;
   // The row's values in the columns of an index without expressions, as the beginning of a key.
   Status encode_prefix(size_t index, std::span<const Datum> row, Bytes* key) const;

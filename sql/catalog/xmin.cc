@@ -4,9 +4,7 @@
 #include "range/row_view.h"
 
 namespace quorate::sql {
-namespace {
 
-// What follows the last slot.
 BytesView behind_columns(BytesView value) {
   range::RowView view;
   if (!view.parse(value)) return {};
@@ -14,6 +12,8 @@ BytesView behind_columns(BytesView value) {
   if (view.count > 0 && !view.bytes(static_cast<uint32_t>(view.count - 1), &last)) return {};
   return value.substr(static_cast<size_t>(last.data() - value.data()) + last.size());
 }
+
+namespace {
 
 // PostgreSQL reserves the lower ones, and clients keep the number in a signed integer.
 uint32_t xmin_of_bits(uint32_t bits) {

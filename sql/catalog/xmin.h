@@ -9,7 +9,9 @@ namespace quorate::sql {
 
 inline constexpr size_t kXminBytes = 4;
 
-// To the value of a primary entry.
+// What follows the last slot in the value of a primary entry.
+BytesView behind_columns(BytesView value);
+// To such a value.
 void append_xmin(TxnId writer, Bytes* value);
 // From 3 to 2^31 - 1. For a value that has none, it is a checksum of the value.
 uint32_t xmin_of(BytesView value);

@@ -211,6 +211,20 @@ Result<Datum> OldRows::convert(const OldColumn& column, const Datum& old) const 
   return std::move(value).own();
 }
 
+// A source can only be scanned.
+Task<Result<range::RowSet>> OldRows::read_pieces(std::vector<Bytes> keys) {
+  size_t count = 1;
+  while (count < keys.size() && keys[count] > keys[count - 1]) ++count;
+  range::RowSet out;
+  for (KeySpan rest{keys[0], key_successor(keys[count - 1])}; !rest.empty();) {
+    CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await scan(&rest));
+    for (size_t i = 0; i < rows.size() && out.size() < count; ++i)
+      if (rows.key(i) == keys[out.size()]) out.add(rows.key(i), rows.value(i), rows.ts(i));
+  }
+  if (out.size() == 0) out.add_absent(keys[0], Timestamp());
+  co_return std::move(out);
+}
+
 Task<Result<range::RowSet>> OldRows::scan(KeySpan* rest) {
   if (backup_) {
     Backups* const backups = session_.node.server->backups();

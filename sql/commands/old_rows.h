@@ -2,6 +2,7 @@
 // schema. Each of them is a catalog and the rows of its tables.
 #pragma once
 
+#include "sql/catalog/large_value_reader.h"
 #include "sql/context/backups.h"
 #include "sql/context/context.h"
 
@@ -35,8 +36,10 @@ class OldRows {
   Result<Datum> convert(const OldColumn& column, const Datum& old) const;
   // The next chunk of a span. It may be empty without being the last.
   runtime::Task<Result<range::RowSet>> scan(KeySpan* rest);
+  PieceSource pieces() { return std::bind_front(&OldRows::read_pieces, this); }
 
  private:
+  runtime::Task<Result<range::RowSet>> read_pieces(std::vector<Bytes> keys);
   runtime::Task<Status> open_history(Timestamp moment);
   Status choose_database();
   // Whether equal OIDs mean the same object in both catalogs.

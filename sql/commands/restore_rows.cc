@@ -213,7 +213,8 @@ Task<Status> prove_touched_keys(SessionContext* session, const std::vector<Resto
   }
   session->block.begin_statement();
   for (const auto& entry : jobs) {
-    auto proving = run_backfill(entry.second, session->transaction.txn.get(), session->cancel);
+    auto proving = run_backfill(entry.second, session->transaction.txn.get(), &session->node.client,
+                                session->cancel);
     const Result<uint64_t> proved = co_await proving;
     if (proved.status().sqlstate() == sqlstate::kForeignKeyViolation)
       co_return Status(proved.status())

@@ -245,6 +245,8 @@ class RowReplacement {
       CO_ASSIGN_OR_RETURN(const range::RowSet found, co_await source_.scan(&rest));
       for (size_t i = 0; i < found.size(); ++i) {
         CO_RETURN_IF_ERROR(codec->decode_primary(found.key(i), found.value(i), all, stored));
+        if (range::has_references(found.value(i)))
+          CO_RETURN_IF_ERROR(co_await load_large_values(source_.pieces(), stored));
         CO_RETURN_IF_ERROR(interruptibly([&]() -> Status {
           for (size_t c = 0; c < columns_.size(); ++c) {
             ASSIGN_OR_RETURN(restored[c], source_.convert(columns_[c], stored[positions[c]]));
@@ -261,13 +263,16 @@ class RowReplacement {
     const TableWrite& write = leaves_[leaf]->write;
     const std::vector<uint32_t> all = all_positions(*write.codec);
     std::vector<Datum> row(width_);
+    const std::span<Datum> values = std::span(row).subspan(kValuesSlot);
     for (KeySpan rest = KeySpan::prefix(primary_prefix(*write.table)); !rest.empty();) {
       txn::ScanOptions options;
       options.span = rest;
       CO_ASSIGN_OR_RETURN(const range::RowSet found, co_await exec_.txn->scan(options, &rest));
+      exec_.txn->replaced.note(found);  // the lock of the table stands for those of its rows
       for (size_t i = 0; i < found.size(); ++i) {
-        CO_RETURN_IF_ERROR(write.codec->decode_primary(found.key(i), found.value(i), all,
-                                                       std::span(row).subspan(kValuesSlot)));
+        CO_RETURN_IF_ERROR(write.codec->decode_primary(found.key(i), found.value(i), all, values));
+        if (range::has_references(found.value(i)))
+          CO_RETURN_IF_ERROR(co_await load_large_values(exec_.txn, found.ts(i), values));
         identify(leaf, row);
         row[kVersionSlot] = Datum::of_int(static_cast<int64_t>(found.ts(i).packed));
         CO_RETURN_IF_ERROR(co_await keep(row, sorter));

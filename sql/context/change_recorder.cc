@@ -7,6 +7,7 @@
 #include "range/change_record_key.h"
 #include "range/interleaving.h"
 #include "sql/catalog/change_record.h"
+#include "sql/catalog/large_value_writer.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/xmin.h"
 #include "sql/context/context.h"
@@ -399,6 +400,10 @@ class ChangeRecorder final : public Participant {
     if (entries_.size() != 1 || t_.writer != nullptr || !s_.state.origin.name.empty()) return {};
     const Result<std::optional<RecordEntry>> entry = take_record_entry(&block);
     if (!entry.ok() || !*entry || !(*entry)->old_key.empty()) return {};
+    // A stream reads no pieces for it, and takes each reference for a value that has not changed.
+    if (LargeValueWriter::has_large_slot((*entry)->value) ||
+        LargeValueWriter::has_large_slot((*entry)->old_value))
+      return {};
     return (*entry)->kind == EntryKind::kMessage ? std::nullopt : *entry;
   }
 

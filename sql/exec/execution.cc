@@ -2,6 +2,7 @@
 
 #include "base/defect.h"
 #include "base/work_meter.h"
+#include "sql/catalog/large_value_reader.h"
 #include "sql/eval/stable_values.h"
 #include "sql/exec/operators/operator.h"
 #include "sql/exec/operators/with_state.h"
@@ -63,6 +64,8 @@ class ExecutionImpl : public Execution {
       }
       if (subqueries_ != nullptr && held_error_.ok()) s = subqueries_->judge(std::move(s));
       CO_RETURN_IF_ERROR(s);
+      if (context_.attempt.large_values != nullptr && context_.rehearsal_of == nullptr)
+        CO_RETURN_IF_ERROR(co_await context_.attempt.large_values->load(out->values()));
       if (std::exchange(context_.ends_uncertainty, false) && out->rows() > 0)
         CO_RETURN_IF_ERROR(co_await context_.txn->end_uncertainty());
     } catch (const Refusal& refusal) {

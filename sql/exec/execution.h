@@ -41,6 +41,7 @@ class RowBatch {
   }
   std::span<const Datum> row(size_t i) const { return {values_.data() + i * width_, width_}; }
   std::span<Datum> row(size_t i) { return {values_.data() + i * width_, width_}; }
+  std::span<Datum> values() { return values_; }
   // Where the rows from `begin` on that are worked on at a time end: before their values exceed
   // limits::kBatchBytesMax, but for one row.
   size_t piece_end(size_t begin) const {
@@ -92,17 +93,18 @@ class RowBatch {
   std::vector<std::shared_ptr<const void>> pins_;
 };
 
-class ChangeSink;       // sql/exec/write/change_sink.h
-class DeferredChecks;   // sql/exec/write/deferred_checks.h
-class Foresight;        // sql/exec/look_ahead.h
-class LookAhead;        // sql/exec/look_ahead.h
-class PartitionTree;    // sql/plan/partition_tree.h
-class Routines;         // sql/exec/routines.h
-class SessionUsage;     // sql/statistics/usage.h
-class SkipLockedReads;  // sql/exec/operators/skip_locked_reads.h
-class SnapshotCatalog;  // sql/catalog/snapshot_catalog.h
-class StraightRun;      // sql/exec/straight_run.h
-class TemporaryFiles;   // sql/exec/spill/temporary_rows.h
+class ChangeSink;        // sql/exec/write/change_sink.h
+class DeferredChecks;    // sql/exec/write/deferred_checks.h
+class Foresight;         // sql/exec/look_ahead.h
+class LargeValueReader;  // sql/catalog/large_value_reader.h
+class LookAhead;         // sql/exec/look_ahead.h
+class PartitionTree;     // sql/plan/partition_tree.h
+class Routines;          // sql/exec/routines.h
+class SessionUsage;      // sql/statistics/usage.h
+class SkipLockedReads;   // sql/exec/operators/skip_locked_reads.h
+class SnapshotCatalog;   // sql/catalog/snapshot_catalog.h
+class StraightRun;       // sql/exec/straight_run.h
+class TemporaryFiles;    // sql/exec/spill/temporary_rows.h
 struct TemporaryUse;
 struct WithState;  // sql/exec/operators/with_state.h
 
@@ -178,6 +180,7 @@ struct Attempt {
   SkipLockedReads* skip_locked = nullptr;  // of the innermost kLockRows whose input is running
   Foresight* foresight = nullptr;          // the innermost one
   std::shared_ptr<LookAhead> look_ahead;   // made when a read first needs another node
+  std::shared_ptr<LargeValueReader> large_values;    // made when a row first has one
   std::map<const PlanNode*, NodeCounters> counters;  // under EXPLAIN ANALYZE, as the next one
   NodeCounters* running_node = nullptr;
 };

@@ -54,7 +54,8 @@ bool StraightRun::insert_row(std::span<Datum> row) {
     w.base = Timestamp();
   }
   add_directories(*context_, *write_, row);
-  if (!satisfies_checks(row) || !write_->codec->encode_primary(row, &w.key, &w.value).ok())
+  if (!satisfies_checks(row) || !write_->codec->encode_primary(row, &w.key, &w.value).ok() ||
+      LargeValueWriter::has_large_slot(w.value))
     return false;
   sign_row(*context_, *write_, &w.value);
   return std::ranges::all_of(plan_->indexes,

@@ -27,6 +27,11 @@ void trim_kept(std::vector<T>& list) {
   if (list.capacity() * sizeof(T) > kKeptListBytesMax) list = std::vector<T>();
 }
 
+// Only operators read and write large values. An update can leave them as they are.
+bool needs_large_value(BytesView stored, std::span<const Datum> decoded) {
+  return range::has_references(stored) && std::ranges::any_of(decoded, &Datum::deferred);
+}
+
 }  // namespace
 
 bool may_run_straight(const ExecContext& context) {
@@ -104,9 +109,11 @@ Status StraightRun::apply() {
   context.attempt.rows_written += rows_;
   if (context.routines != nullptr && context.routines->depth > 0)
     ++context.routines->writers[write_->table->oid];
-  for (const Write& w : std::span(writes_).first(write_count_))
+  for (const Write& w : std::span(writes_).first(write_count_)) {
     RETURN_IF_ERROR(w.removes ? context.txn->remove(w.key, w.base)
                               : context.txn->put(w.key, w.value, w.changed, w.base));
+    if (range::has_references(w.value)) context.txn->replaced.take(w.key);  // they all stay
+  }
   return Status();
 }
 
@@ -271,7 +278,7 @@ bool StraightRun::select_rows(const ScanNode& node) {
     const Status decoded = index == 0
                                ? node.codec->decode_primary(key, value, node.columns, values_)
                                : node.codec->decode_index(index, key, value, node.columns, values_);
-    if (!decoded.ok()) return false;
+    if (!decoded.ok() || needs_large_value(value, values_)) return false;
     const std::span<Datum> row = projects ? std::span(values_).last(node.width) : out_->add();
     for (size_t c = 0; c < node.columns.size(); ++c) row[c] = std::move(values_[node.columns[c]]);
     if (projects && !give(plan_->root->as<ProjectNode>().exprs, row)) return false;
@@ -287,6 +294,11 @@ bool StraightRun::change_row(size_t i) {
   const std::span<Datum> both = values_of(i);
   const std::span<Datum> row = both.first(columns), old = both.subspan(columns, columns);
   if (!write_->codec->decode_primary(found_.key(i), found_.value(i), plan_->decoded, old).ok())
+    return false;
+  if (needs_large_value(found_.value(i), old)) return false;
+  if (range::has_references(found_.value(i)) &&
+      (root.kind != NodeKind::kUpdate ||
+       recording_of(*context_, *write_) == ChangeSink::Recording::kOldRows))
     return false;
   for (uint32_t column : plan_->decoded) row[column] = old[column];
   if (root.kind == NodeKind::kUpdate) {
@@ -317,7 +329,9 @@ bool StraightRun::update_row(size_t i, std::span<const Datum> old, std::span<Dat
   w.changed = changed;
   if (!planted.has<"half_row">()) w.base = found_.ts(i);
   add_directories(*context_, *write_, row);
-  if (!write_->codec->splice(found_.value(i), plan_->assigned, row, &w.value)) return false;
+  if (!write_->codec->splice(found_.value(i), plan_->assigned, row, &w.value) ||
+      LargeValueWriter::has_large_slot(w.value))
+    return false;
   sign_row(*context_, *write_, &w.value);
   return std::ranges::all_of(
       plan_->indexes, [&](uint32_t index) { return update_entry(index, old, row, changed); });

@@ -14,6 +14,9 @@ class AddressCodec : public RowCodec {
   range::ColumnSet stored_columns() const override { return 0; }
   std::span<const uint32_t> stored_positions() const override { return {}; }
 
+  Status encode_primary_key(std::span<const Datum> row, Bytes* key) const override {
+    return AddressCodec::encode_prefix(0, row, key);
+  }
   Status encode_primary(std::span<const Datum> row, Bytes* key, Bytes*) const override {
     return AddressCodec::encode_prefix(0, row, key);
   }

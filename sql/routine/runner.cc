@@ -189,6 +189,13 @@ Result<Datum> Runner::call_from_expression(const EvalContext& caller, std::span<
                                            RowSet* rows) {
   const auto oid = static_cast<Oid>(args.back().as_int());
   args = args.first(args.size() - 1);
+  // The routine may keep them beyond the calling statement.
+  std::vector<Datum> resolved;
+  if (std::ranges::any_of(args, &Datum::deferred)) {
+    resolved.assign(args.begin(), args.end());
+    for (Datum& arg : resolved) arg.resolve();
+    args = resolved;
+  }
   ArgumentTypes types;
   for (size_t i = 0; i < args.size(); ++i) types.push_back(caller.arg_types[i].oid);
   const Oid collation = caller.collation;

@@ -2,6 +2,8 @@
 
 #include "base/defect.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/large_value_reader.h"
+#include "sql/catalog/large_value_writer.h"
 #include "sql/exec/write/deferrable_keys.h"
 #include "sql/exec/write/exclusion.h"
 #include "sql/schema/index_entries.h"
@@ -16,11 +18,14 @@ namespace {
 constexpr uint64_t kChunkRows = 500;
 // A row may have many entries in a GIN index: a chunk ends early when it has this many.
 constexpr size_t kChunkEntries = 20000;
+// Or when it has met so many bytes of large values.
+constexpr size_t kChunkLargeBytes = 4u << 20;
 // One chunk's state: codecs are made once a job.
 class Backfiller {
  public:
-  explicit Backfiller(std::shared_ptr<const BackfillJob> job)
-      : job_(std::move(job)),
+  Backfiller(std::shared_ptr<const BackfillJob> job, const txn::Client& client)
+      : client_(client),
+        job_(std::move(job)),
         from_(RowCodec::create(job_->from)),
         entries_(job_),
         rest_(KeySpan::prefix(primary_prefix(*job_->from))) {
@@ -45,17 +50,24 @@ class Backfiller {
     entries.reserve(rows->size());
     std::vector<ReferenceProof::Reference> references;
     std::vector<Datum> row(std::max(from_->row_width(), entries_.codec().row_width()));
+    LargeValueReader large_values(txn, nullptr);
+    size_t large_bytes = 0;
     for (size_t i = 0; i < rows->size(); ++i, ++done_) {
-      if (entries.size() >= kChunkEntries) {
+      if (entries.size() >= kChunkEntries || large_bytes >= kChunkLargeBytes) {
         rest_ = KeySpan{Bytes(rows->key(i)), options.span.end};
         break;
       }
       CO_RETURN_IF_ERROR(from_->decode_primary(rows->key(i), rows->value(i), wanted_, row));
+      large_values.adopt(row, time_of_version(*txn, rows->ts(i)));
+      const std::vector<Datum> read =
+          range::has_references(rows->value(i)) ? row : std::vector<Datum>();
       if (generates()) CO_RETURN_IF_ERROR(generate(done_, row));
       CO_RETURN_IF_ERROR(prove(row));
       if (!job_->checks.empty()) CO_RETURN_IF_ERROR(prove_checks(row));
       CO_RETURN_IF_ERROR(entries_.add(row, &entries));
       CO_RETURN_IF_ERROR(references_->collect(row, &references));
+      for (const Datum& d : read)
+        large_bytes += d.deferred() != nullptr && d.deferred()->is_loaded() ? d.byte_size() : 0;
     }
     CO_RETURN_IF_ERROR(co_await references_->check(txn, std::move(references)));
     co_return co_await load(txn, std::move(entries));
@@ -151,7 +163,15 @@ class Backfiller {
   }
 
   Task<Status> load(txn::Transaction* txn, std::vector<Entry> entries) {
-    for (const Entry& e : entries) CO_RETURN_IF_ERROR(txn->load(e.key, e.value, e.unique));
+    LargeValueWriter large_values(entries_.codec());
+    for (const Entry& e : entries) {
+      BytesView value = e.value;
+      if (e.is_row) {
+        CO_ASSIGN_OR_RETURN(value, large_values.store(txn, client_, e.key, e.value,
+                                                      LargeValueWriter::Row::kLoaded));
+      }
+      CO_RETURN_IF_ERROR(txn->load(e.key, value, e.unique));
+    }
     Status s = co_await txn->relieve();
     co_return told(txn, std::move(s));
   }
@@ -162,6 +182,7 @@ class Backfiller {
     return entries_.duplicate(key, value);
   }
 
+  const txn::Client& client_;
   std::shared_ptr<const BackfillJob> job_;
   std::shared_ptr<const RowCodec> from_;
   const IndexEntries entries_;
@@ -189,8 +210,8 @@ Result<int64_t> numbered_value(const SequenceDescriptor& s, uint64_t at) {
 }
 
 Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> job, txn::Transaction* txn,
-                                    runtime::CancelToken cancel) try {
-  Backfiller work(std::move(job));
+                                    const txn::Client* client, runtime::CancelToken cancel) try {
+  Backfiller work(std::move(job), *client);
   CO_RETURN_IF_ERROR(work.open());
   while (!work.finished()) {
     CO_RETURN_IF_ERROR(cancel.status());

@@ -46,7 +46,8 @@ struct BackfillJob {
 
 // Gives the number of rows.
 runtime::Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> job,
-                                             txn::Transaction* txn, runtime::CancelToken cancel);
+                                             txn::Transaction* txn, const txn::Client* client,
+                                             runtime::CancelToken cancel);
 
 // The value that row `at` (from 0) gets of a sequence which nobody has used. 2200H.
 Result<int64_t> numbered_value(const SequenceDescriptor& sequence, uint64_t at);

@@ -2,6 +2,7 @@
 
 #include "range/keys.h"
 #include "sql/catalog/gin.h"
+#include "sql/catalog/large_value_reader.h"
 #include "sql/catalog/privileges.h"
 #include "sql/exec/routines.h"
 
@@ -29,17 +30,23 @@ Status IndexEntries::add(std::span<const Datum> row, std::vector<Entry>* out) co
   return routines_->restricted(job_->to->ownership.owner, [&] { return collect(row, out); });
 }
 
-Status IndexEntries::add_stored(BytesView key, BytesView value, std::vector<Entry>* out) const {
-  RETURN_IF_ERROR(codec_->decode_primary(key, value, columns_needed_, decoded_));
-  return add(decoded_, out);
+runtime::Task<Status> IndexEntries::add_stored(txn::Transaction* txn, const range::RowSet* rows,
+                                               size_t i, std::vector<Entry>* out) const {
+  CO_RETURN_IF_ERROR(
+      codec_->decode_primary(rows->key(i), rows->value(i), columns_needed_, decoded_));
+  if (range::has_references(rows->value(i)))
+    CO_RETURN_IF_ERROR(co_await load_large_values(txn, rows->ts(i), decoded_));
+  co_return add(decoded_, out);
 }
 
-Result<std::map<Bytes, Bytes>> IndexEntries::by_key(BytesView key, BytesView value) const {
+runtime::Task<Result<std::map<Bytes, Bytes>>> IndexEntries::by_key(txn::Transaction* txn,
+                                                                   const range::RowSet* rows,
+                                                                   size_t i) const {
   std::vector<Entry> entries;
-  RETURN_IF_ERROR(add_stored(key, value, &entries));
+  CO_RETURN_IF_ERROR(co_await add_stored(txn, rows, i, &entries));
   std::map<Bytes, Bytes> out;
   for (Entry& e : entries) out.emplace(std::move(e.key), std::move(e.value));
-  return out;
+  co_return std::move(out);
 }
 
 Status IndexEntries::collect(std::span<const Datum> row, std::vector<Entry>* out) const {
@@ -50,7 +57,8 @@ Status IndexEntries::collect(std::span<const Datum> row, std::vector<Entry>* out
       continue;
     }
     Entry e;
-    if (index == 0) {
+    e.is_row = index == 0;
+    if (e.is_row) {
       RETURN_IF_ERROR(codec_->encode_primary(fitting, &e.key, &e.value));
     } else {
       ASSIGN_OR_RETURN(const auto made, job_->expressions.encode(*codec_, index, fitting, context(),
@@ -66,10 +74,10 @@ Status IndexEntries::collect(std::span<const Datum> row, std::vector<Entry>* out
 Status IndexEntries::collect_terms(size_t index, std::span<const Datum> row,
                                    std::vector<Entry>* out) const {
   ASSIGN_OR_RETURN(const GinTerms terms, job_->expressions.terms(*job_->to, index, row, context()));
-  Entry primary;
-  RETURN_IF_ERROR(codec_->encode_primary(row, &primary.key, &primary.value));
+  Bytes primary;
+  RETURN_IF_ERROR(codec_->encode_primary_key(row, &primary));
   for (uint64_t term : terms) {
-    ASSIGN_OR_RETURN(Bytes key, gin_key(*job_->to, index, term, primary.key));
+    ASSIGN_OR_RETURN(Bytes key, gin_key(*job_->to, index, term, primary));
     out->push_back({std::move(key), Bytes(kGinValue), false});
   }
   return {};

@@ -13,7 +13,7 @@ class IndexEntries {
  public:
   struct Entry {
     Bytes key, value;
-    bool unique = false;
+    bool unique = false, is_row = false;
   };
 
   explicit IndexEntries(std::shared_ptr<const BackfillJob> job);
@@ -21,8 +21,11 @@ class IndexEntries {
   // Appends the entries of a row of the job's new table.
   Status add(std::span<const Datum> row, std::vector<Entry>* out) const;
   // The same for a row as it is stored, where the job does not change the rows.
-  Status add_stored(BytesView key, BytesView value, std::vector<Entry>* out) const;
-  Result<std::map<Bytes, Bytes>> by_key(BytesView key, BytesView value) const;
+  // `txn` has read it.
+  runtime::Task<Status> add_stored(txn::Transaction* txn, const range::RowSet* rows, size_t i,
+                                   std::vector<Entry>* out) const;
+  runtime::Task<Result<std::map<Bytes, Bytes>>> by_key(txn::Transaction* txn,
+                                                       const range::RowSet* rows, size_t i) const;
   // The error for an entry whose key another row has.
   Status duplicate(BytesView key, BytesView value) const;
 

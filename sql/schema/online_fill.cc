@@ -113,41 +113,44 @@ class OnlineFill {
     piece_.clear();
     for (const uint64_t rows_end = rows_done_ + rows_max;
          !rest_.empty() && rows_done_ < rows_end && !is_piece_full() && executor.now() < end;) {
-      KeySpan rest;
-      CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await scan_rows(&rest));
-      CO_RETURN_IF_ERROR(add_rows(rows, std::move(rest)));
-      co_await runtime::yield(executor);
+      for (int failures = 1;; ++failures) {
+        CO_RETURN_IF_ERROR(cancel_.status());
+        Status read;
+        CO_RETURN_IF_ERROR(co_await add_rows(&read));
+        if (read.ok()) break;
+        CO_RETURN_IF_ERROR(co_await pause_after(read, failures));
+      }
+      co_await let_others_run();
     }
     co_return Status();
   }
 
-  Task<Result<range::RowSet>> scan_rows(KeySpan* rest) {
+  Task<void> let_others_run() { co_await runtime::yield(*client_.env().executor); }
+
+  // Adds the entries of the next rows to the piece. If a read fails, `*read` says why.
+  Task<Status> add_rows(Status* read) {
     txn::ScanOptions scan;
     scan.span = rest_;
     scan.rows_max = small_ ? 3 : kFillScanRows;
-    for (int failures = 1;; ++failures) {
-      CO_RETURN_IF_ERROR(cancel_.status());
-      const std::unique_ptr<txn::Transaction> txn = begin({}, 0);
-      Result<range::RowSet> rows = co_await txn->scan(scan, rest);
-      if (rows.ok()) co_return std::move(rows);
-      CO_RETURN_IF_ERROR(co_await pause_after(rows.status(), failures));
-    }
-  }
-
-  Status add_rows(const range::RowSet& rows, KeySpan rest) {
+    KeySpan rest;
+    const std::unique_ptr<txn::Transaction> txn = begin({}, 0);
+    const Result<range::RowSet> rows = co_await txn->scan(scan, &rest);
+    *read = rows.status();
+    if (!read->ok()) co_return Status();
     std::vector<IndexEntries::Entry> entries;
-    for (size_t i = skips_a_row_ ? 1 : 0; i < rows.size(); ++i, ++rows_done_) {
-      // A row may have many entries in a GIN index.
-      if (is_piece_full()) {
-        rest_.start = rows.key(i);
-        return Status();
-      }
+    for (size_t i = skips_a_row_ ? 1 : 0; i < rows->size(); ++i, ++rows_done_) {
       entries.clear();
-      RETURN_IF_ERROR(entries_.add_stored(rows.key(i), rows.value(i), &entries));
+      const bool is_full = is_piece_full();  // a row may have many entries in a GIN index
+      if (!is_full) *read = co_await entries_.add_stored(txn.get(), &*rows, i, &entries);
+      if (!read->ok() && read->code() != StatusCode::kUnavailable) co_return *read;
+      if (is_full || !read->ok()) {
+        rest_.start = rows->key(i);
+        co_return Status();
+      }
       for (const IndexEntries::Entry& e : entries) piece_.add({e.key, e.value, false, false, {}});
     }
     rest_ = std::move(rest);
-    return Status();
+    co_return Status();
   }
 
   Task<Status> write_piece() {
@@ -239,7 +242,7 @@ class OnlineFill {
     for (size_t n = 0; n < doubtful.size(); ++n) {
       std::map<Bytes, Bytes> wanted;
       if (rows.present(n)) {
-        CO_ASSIGN_OR_RETURN(wanted, entries_.by_key(rows.key(n), rows.value(n)));
+        CO_ASSIGN_OR_RETURN(wanted, co_await entries_.by_key(txn, &rows, n));
       }
       const size_t i = doubtful[n];
       const auto entry = wanted.find(Bytes(piece_.row(first + i).key));

@@ -59,7 +59,7 @@ class IndexMender {
           sum += entry_digest(rows.key(i), rows.value(i));
           continue;
         }
-        CO_ASSIGN_OR_RETURN(const auto entries, entries_.by_key(rows.key(i), rows.value(i)));
+        CO_ASSIGN_OR_RETURN(const auto entries, co_await entries_.by_key(txn, &rows, i));
         for (const auto& entry : entries) sum += entry_digest(entry.first, entry.second);
       }
       co_await runtime::yield(*client_.env().executor);
@@ -84,7 +84,7 @@ class IndexMender {
     for (size_t i = 0; i < found.size(); ++i) {
       std::map<Bytes, Bytes> entries;
       if (rows.present(i)) {
-        CO_ASSIGN_OR_RETURN(entries, entries_.by_key(rows.key(i), rows.value(i)));
+        CO_ASSIGN_OR_RETURN(entries, co_await entries_.by_key(txn, &rows, i));
       }
       const auto right = entries.find(Bytes(found.key(i)));
       if (right == entries.end())

@@ -72,7 +72,7 @@ Status note_numbers(CatalogWriter& w, const BackfillJob& job, uint64_t rows) {
 Task<Status> run_job(std::shared_ptr<const BackfillJob> job, txn::Transaction* txn,
                      CatalogWriter* w, DdlContext* c) {
   if (c->use_catalog) c->use_catalog(w->snapshot());
-  const Result<uint64_t> rows = co_await run_backfill(job, txn, c->cancel);
+  const Result<uint64_t> rows = co_await run_backfill(job, txn, &c->manager->client(), c->cancel);
   if (c->use_catalog) c->use_catalog(nullptr);
   if (!rows.ok()) co_return rows.status();
   if (c->usage != nullptr) c->usage->count_read(*job->from, 0, 1, *rows);

@@ -4,6 +4,7 @@
 
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/large_objects.h"
+#include "sql/catalog/large_value.h"
 #include "sql/catalog/pages.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/storage_use.h"
@@ -28,6 +29,8 @@ void add_prefixes(const TableDescriptor& table, SizeOf part, std::vector<Bytes>*
     if (part == SizeOf::kAll || (i == 0) == (part == SizeOf::kTable))
       out->push_back(index_prefix(table, table.indexes[i]));
   }
+  if (part != SizeOf::kIndexes && !table.indexes.empty())
+    out->push_back(large_values_prefix(table));
 }
 
 // With those that hold its large objects.

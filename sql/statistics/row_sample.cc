@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "range/row_view.h"
 #include "values/types/key_encoding.h"
 
 namespace quorate::sql {
@@ -84,11 +85,12 @@ Status RowSample::add(BytesView key, BytesView value) {
   ++seen_;
   if (!random_.chance(chance_)) return Status();
   RETURN_IF_ERROR(codec_->decode_primary(key, value, positions_, row_));
+  const bool is_small = value.size() <= kEvaluatedRowBytesMax && !range::has_references(value);
   std::vector<Cell> cells;
   cells.reserve(positions_.size() + expressions_.size());
   for (uint32_t p : positions_) cells.push_back(cell(table().columns[p].type, row_[p]));
   for (const SampledExpression& e : expressions_)
-    cells.push_back(value.size() <= kEvaluatedRowBytesMax ? cell(e.type, e.value(row_)) : Cell());
+    cells.push_back(is_small ? cell(e.type, e.value(row_)) : Cell());
   bytes_ += bytes_of(cells);
   rows_.push_back(std::move(cells));
   if (!is_full()) return Status();
@@ -103,7 +105,7 @@ RowSample::Cell RowSample::cell(Type type, const Datum& v) {
   Cell out;
   if (v.is_null()) return out;
   if (v.holds_bytes()) {
-    out.width = static_cast<uint32_t>(v.as_bytes().size()) + 1;
+    out.width = static_cast<uint32_t>(v.byte_size()) + 1;
   } else {
     const TypeInfo* info =
         is_user_type(stored_as(type.oid)) ? nullptr : find_type(stored_as(type.oid));

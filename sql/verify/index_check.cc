@@ -48,7 +48,9 @@ class IndexCheck::ExtraPass final : public Pass {
   Status judge(BytesView row_key, const BytesView* value, Keys* keys) {
     if (value != nullptr) {
       std::vector<Datum> row;
-      if (!table_.decode(row_key, *value, &row).ok()) return {};
+      Bytes whole;
+      ASSIGN_OR_RETURN(const BytesView stored, v_.with_large_values(row_key, *value, &whole));
+      if (!table_.decode(row_key, stored, &row).ok()) return {};
       const Status computed = check_.entries(index_, row_key, row, [&](Entry& e) {
         keys->erase(e.key);
         return Status();

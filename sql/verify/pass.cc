@@ -1,6 +1,7 @@
 #include "sql/verify/pass.h"
 
 #include "runtime/fiber.h"
+#include "sql/catalog/large_value_reader.h"
 #include "values/types/scalar_io.h"
 
 namespace quorate::sql::verify {
@@ -16,9 +17,9 @@ constexpr size_t kFirstGetKeys = 16;
 constexpr size_t kMessageShownMax = 300;
 
 // Nothing else aborts a read of the past, and to run the statement again would not help.
-Result<range::RowSet> await_rows(const txn::Transaction& reader,
-                                 runtime::Task<Result<range::RowSet>> read) {
-  Result<range::RowSet> rows = Fiber::wait(std::move(read));
+template <class Rows>
+Result<Rows> await_rows(const txn::Transaction& reader, runtime::Task<Result<Rows>> read) {
+  Result<Rows> rows = Fiber::wait(std::move(read));
   if (rows.status().code() != StatusCode::kAborted || !reader.read_only()) return rows;
   return Status(StatusCode::kFailedPrecondition, sqlstate::kSnapshotTooOld, "snapshot too old")
       .with_detail("Row versions at that timestamp may have been garbage collected.")
@@ -68,6 +69,16 @@ Status Verification::tick() {
   return ++ticks_ % kTicksWithoutPause == 0 ? host.breathe() : Status();
 }
 
+Result<BytesView> Verification::with_large_values(BytesView key, BytesView value, Bytes* whole) {
+  if (!range::has_references(value)) return value;
+  txn::Transaction& reader = host.reader();
+  Result<Bytes> read = await_rows(
+      reader, sql::with_large_values(pieces_in(&reader, reader.read_timestamp()), key, value));
+  if (read.status().code() == StatusCode::kCorruption) return value;
+  ASSIGN_OR_RETURN(*whole, std::move(read));
+  return BytesView(*whole);
+}
+
 Result<size_t> Verification::scan(KeySpan* rest, const Visit& visit) {
   txn::ScanOptions options;
   options.span = *rest;
@@ -85,7 +96,9 @@ Result<size_t> Verification::scan(KeySpan* rest, const Visit& visit) {
 
 Status Verification::scan_rows(const StoredTable& table, KeySpan* rest, const VisitRow& visit) {
   std::vector<Datum> row;
-  const Visit decode = [&](BytesView key, BytesView value) {
+  Bytes whole;
+  const Visit decode = [&](BytesView key, BytesView stored) -> Status {
+    ASSIGN_OR_RETURN(const BytesView value, with_large_values(key, stored, &whole));
     return table.decode(key, value, &row).ok() ? visit(key, row) : Status();
   };
   return scan(rest, decode).status();

@@ -22,7 +22,8 @@ inline constexpr std::string_view kSharedStorage = "shared storage",
                                   kExclusion = "exclusion violation",
                                   kForeignKey = "foreign key violation",
                                   kNotNull = "not null violation", kCheck = "check violation",
-                                  kWrongPartition = "wrong partition";
+                                  kWrongPartition = "wrong partition",
+                                  kExtraPiece = "extra piece of a large value";
 }  // namespace problem
 
 struct Finding {
@@ -57,6 +58,8 @@ class Verification {
   // For each row that is worked on.
   Status tick();
   using Visit = std::function<Status(BytesView key, BytesView value)>;
+  // A row's value with its large values, kept in `*whole`. If they are damaged it stays as it is.
+  Result<BytesView> with_large_values(BytesView key, BytesView value, Bytes* whole);
   // The next chunk of `*rest`, which becomes what is left. Without `visit` it only counts.
   Result<size_t> scan(KeySpan* rest, const Visit& visit);
   // The same for the rows of a table that can be decoded.

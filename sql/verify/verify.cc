@@ -1,5 +1,6 @@
 #include "sql/verify/verify.h"
 
+#include "sql/catalog/large_value.h"
 #include "sql/verify/index_check.h"
 #include "sql/verify/reference_check.h"
 #include "sql/verify/row_rules.h"
@@ -7,6 +8,47 @@
 
 namespace quorate::sql::verify {
 namespace {
+
+// Finds the pieces of large values to which no row refers.
+class PiecePass final : public Pass {
+ public:
+  PiecePass(Verification& v, const StoredTable& table)
+      : v_(v), table_(table), rest_(KeySpan::prefix(large_values_prefix(*table.table))) {}
+  std::string phase() const override { return "checking large values"; }
+
+  Result<bool> step() override {
+    std::vector<PieceKey> pieces;
+    std::vector<Bytes> rows;
+    const Verification::Visit note = [&](BytesView key, BytesView) {
+      pieces.push_back(PieceKey::parse(key, table_.table->indexes[0].id).value_or(PieceKey()));
+      rows.emplace_back(pieces.back().row_key.empty() ? key : pieces.back().row_key);
+      return Status();
+    };
+    RETURN_IF_ERROR(v_.scan(&rest_, note).status());
+    RETURN_IF_ERROR(v_.get(rows, [&](size_t at, const BytesView* value) {
+      const PieceKey& piece = pieces[at];
+      if (value == nullptr || !refers_to(*value, piece))
+        v_.report(problem::kExtraPiece, table_, {}, piece.row_key,
+                  fmt::format("No row refers to piece {} of the value.", piece.number));
+      return Status();
+    }));
+    return !rest_.empty();
+  }
+
+ private:
+  static bool refers_to(BytesView row, const PieceKey& piece) {
+    bool refers = false;
+    range::for_each_reference(row, [&](uint32_t slot, BytesView stored) {
+      LargeValueRef ref;
+      refers |= slot == piece.slot && ref.parse(stored) && piece.number < ref.pieces();
+    });
+    return refers;
+  }
+
+  Verification& v_;
+  const StoredTable& table_;
+  KeySpan rest_;
+};
 
 // The first pass over a table. The others need it until they end.
 class RowPass final : public Pass {
@@ -20,6 +62,7 @@ class RowPass final : public Pass {
     RETURN_IF_ERROR(
         v_.scan(&rest_, [this](BytesView key, BytesView value) { return check(key, value); }));
     if (!rest_.empty()) return true;
+    later_->push_back(std::make_unique<PiecePass>(v_, table_));
     if (indexes_) RETURN_IF_ERROR(indexes_->finish(later_));
     for (const auto& reference : references_) RETURN_IF_ERROR(reference->finish(later_));
     return false;
@@ -49,7 +92,9 @@ class RowPass final : public Pass {
     return Result<std::unique_ptr<Check>>(std::move(made));
   }
 
-  Status check(BytesView key, BytesView value) {
+  Status check(BytesView key, BytesView stored) {
+    Bytes whole;
+    ASSIGN_OR_RETURN(const BytesView value, v_.with_large_values(key, stored, &whole));
     if (const Status decoded = table_.decode(key, value, &row_); !decoded.ok()) {
       v_.report(problem::kUnreadableRow, table_, {}, key, decoded.message());
       return {};

@@ -66,7 +66,8 @@ bool ReadTracker::is_unnoted(const ReadOptions& options) const {
   if (options.postpone == Postpone::kIfRemote &&
       channel_.node().options.bugs.has<"fetched_unnoted">())
     return true;
-  return (only_looks(options) && options.look == nullptr) || is_rehearsed(options);
+  return (only_looks(options) && options.look == nullptr) || is_rehearsed(options) ||
+         !options.remembered;
 }
 
 // Below SERIALIZABLE, the reads that check a constraint are still refreshed at commit.

@@ -114,6 +114,7 @@ class MapTransaction : public Transaction {
       if (!s.ok()) co_return s;
       note_read(KeySpan::point(key));
     }
+    if (is_exclusive(options.lock)) replaced.note(out);
     if (options.program != nullptr && client_.runs_programs)
       co_return with_program(out, options, range::ProgramRunner::Answer::kOfGet);
     co_return std::move(out);

@@ -34,9 +34,21 @@ Datum Datum::of_opened(std::unique_ptr<Opened> form, size_t size) {
   return d;
 }
 
+Datum Datum::of_deferred(std::unique_ptr<Deferred> source, size_t size) {
+  Datum d = of_opened(std::move(source), size);
+  d.word_.body.kind = Kind::kDeferred;
+  return d;
+}
+
 BytesView Datum::opened_bytes() const {
-  DCHECK(is_null() || word_.head.kind == Kind::kOpened);
-  return word_.head.kind == Kind::kOpened ? word_.body.shared->opened->bytes() : BytesView();
+  DCHECK(is_null() || word_.head.kind >= Kind::kOpened);
+  return word_.head.kind >= Kind::kOpened ? word_.body.shared->opened->bytes() : BytesView();
+}
+
+const Datum& Datum::loaded() const { return deferred()->value(); }
+
+Datum::Opened* Datum::opened_if_loaded() const {
+  return deferred()->is_loaded() ? loaded().opened() : nullptr;
 }
 
 void Datum::release_shared() {

@@ -21,6 +21,9 @@
 // beside them, and a changed array has only that form until somebody asks for its bytes. Bytes may also
 // be followed by an *annex*, which is no part of the value but helps to read it.
 //
+// A *deferred* value has bytes that lie elsewhere. Asking for them loads them, which may wait on the
+// caller's fiber, or throw a Refusal. Such a Datum must be resolved before it leaves its statement.
+//
 // One thread: because of the count, a shared Datum and its copies stay with one executor. To hand a
 // value to another one pass `detach()`, which never shares, or read it there through
 // `view(d.as_bytes())`.
@@ -50,6 +53,8 @@ class Datum {
     virtual BytesView bytes() = 0;
   };
 
+  class Deferred;
+
   // Null.
   Datum() { word_.head.kind = Kind::kNull; }
   static Datum null() { return Datum(); }
@@ -75,6 +80,8 @@ class Datum {
   static Datum of_bytes(BytesView v, BytesView annex) { return share(v, annex); }
   // `size` estimates that of its bytes.
   static Datum of_opened(std::unique_ptr<Opened> form, size_t size);
+  // `size` is that of its bytes with their annex.
+  static Datum of_deferred(std::unique_ptr<Deferred> source, size_t size);
   // Does not copy: `v` must outlive the Datum and its copies. Short bytes are copied inside all the
   // same.
   static Datum view(BytesView v, size_t annex_bytes = 0) {
@@ -150,21 +157,34 @@ class Datum {
   }
   // It follows as_bytes() in memory.
   BytesView annex() const {
+    if (word_.head.kind == Kind::kDeferred) return loaded().annex();
     if (word_.head.kind != Kind::kView && word_.head.kind != Kind::kShared) return {};
     return {as_bytes().end(), word_.body.annex_size};
   }
 
   // Null: there is none.
-  Opened* opened() const { return is_counted() ? word_.body.shared->opened : nullptr; }
+  Opened* opened() const {
+    if (!is_counted()) return nullptr;
+    return word_.head.kind == Kind::kDeferred ? opened_if_loaded() : word_.body.shared->opened;
+  }
   // Counts a search of bytes that have no opened form. True if they can keep one, have at least this
   // size, and were searched before.
   bool is_worth_opening(size_t least_bytes) const {
+    if (word_.head.kind == Kind::kDeferred) return loaded().is_worth_opening(least_bytes);
     return word_.head.kind == Kind::kShared && word_.body.size >= least_bytes &&
            word_.body.shared->opened == nullptr && word_.body.shared->searches++ > 0;
   }
   // All copies of this Datum get it.
   void keep_opened(std::unique_ptr<Opened> form) const {
-    delete std::exchange(word_.body.shared->opened, form.release());
+    const Datum& owner = word_.head.kind == Kind::kDeferred ? loaded() : *this;
+    delete std::exchange(owner.word_.body.shared->opened, form.release());
+  }
+
+  // Null: it is an ordinary value.
+  Deferred* deferred() const;
+  // Makes a deferred value an ordinary one.
+  void resolve() {
+    if (word_.head.kind == Kind::kDeferred) *this = Datum(loaded());
   }
 
   // The same value, kept alive by itself: copies the bytes of a view, shares what is shared.
@@ -179,7 +199,17 @@ class Datum {
 
  private:
   // The order matters: holds_bytes() and detach() compare.
-  enum class Kind : uint8_t { kNull, kBool, kInt, kDouble, kInline, kView, kShared, kOpened };
+  enum class Kind : uint8_t {
+    kNull,
+    kBool,
+    kInt,
+    kDouble,
+    kInline,
+    kView,
+    kShared,
+    kOpened,
+    kDeferred,
+  };
   struct Shared {
     uint32_t references, searches;
     Opened* opened;  // owned
@@ -216,6 +246,8 @@ class Datum {
   static Datum share(BytesView v, BytesView annex);
   bool is_counted() const { return word_.head.kind >= Kind::kShared; }
   BytesView opened_bytes() const;
+  const Datum& loaded() const;
+  Opened* opened_if_loaded() const;
   void release() {
     if (is_counted()) release_shared();
   }
@@ -225,5 +257,27 @@ class Datum {
 };
 
 static_assert(sizeof(Datum) == 24);
+
+class Datum::Deferred : public Datum::Opened {
+ public:
+  bool is_loaded() const { return !value_.is_null(); }
+  const Datum& value() {
+    if (!is_loaded()) load();
+    return value_;
+  }
+  BytesView bytes() override { return value().as_bytes(); }
+  // Up to `size` of its bytes, for which the others need not be loaded.
+  virtual Datum part(size_t offset, size_t size) = 0;
+
+ protected:
+  // Sets value_.
+  virtual void load() = 0;
+  Datum value_;
+};
+
+inline Datum::Deferred* Datum::deferred() const {
+  return word_.head.kind == Kind::kDeferred ? static_cast<Deferred*>(word_.body.shared->opened)
+                                            : nullptr;
+}
 
 }  // namespace quorate::sql

@@ -1,22 +1,16 @@
 #include "base/mark.h"
 #include "sql/exec/operators/skip_locked_reads.h"
+#include "sql/exec/read_rows.h"
 #include "sql/exec/routines.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/spill/kept_rows.h"
 #include "sql/exec/write/moved_rows.h"
+#include "sql/exec/write/row_image.h"
 #include "sql/plan/nodes/lock.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {
 namespace {
-
-bool identical_values(Type type, const Datum& a, const Datum& b) {
-  if (a.is_null() || b.is_null()) return a.is_null() == b.is_null();
-  Bytes x, y;
-  encode_value(type.oid, a, x);
-  encode_value(type.oid, b, y);
-  return x == y;
-}
 
 // Locks the rows that its input found, and reads them again as they are under the lock. One that has
 // changed meanwhile passes only if it still meets the condition (what PostgreSQL calls
@@ -199,8 +193,7 @@ class LockRows : public OperatorOf<LockRowsNode> {
       const range::RowSet& from = moved != followed.end() ? *moved->second : *rows;
       const size_t at = moved != followed.end() ? 0 : i;
       if (from.present(at))
-        CO_RETURN_IF_ERROR(
-            target.codec->decode_primary(from.key(at), from.value(at), target.columns, scratch));
+        CO_RETURN_IF_ERROR(decode_row(context_, *target.codec, from, at, target.columns, scratch));
       (*keep)[places[i]] = from.present(at) && take_locked(target, scratch, from.ts(at), places[i]);
       if (skipping_ && !settle_look(from.key(at), from.present(at), places[i]))
         (*keep)[places[i]] = false;
@@ -249,8 +242,7 @@ class LockRows : public OperatorOf<LockRowsNode> {
       // Only the locked row has the stored value that a family keeps in a dropped column.
       const bool dropped = target.columns[c] < target.table->columns.size() &&
                            target.table->columns[target.columns[c]].dropped;
-      if ((changed || ahead_) && !dropped &&
-          !identical_values(node_.types[slot], row[slot], value)) {
+      if ((changed || ahead_) && !dropped && !stored_alike(node_.types[slot], row[slot], value)) {
         if (!changed) return false;
         slots->insert(slot);
       }

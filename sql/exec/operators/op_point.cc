@@ -6,6 +6,7 @@
 #include "sql/exec/operators/leaseholder_work.h"
 #include "sql/exec/operators/operator.h"
 #include "sql/exec/operators/skip_locked_reads.h"
+#include "sql/exec/read_rows.h"
 #include "sql/exec/row_locks.h"
 #include "sql/plan/nodes/join.h"
 #include "values/types/array.h"
@@ -61,8 +62,13 @@ class LookupPace {
   size_t next(size_t left) const { return std::min(most_, left); }
   // After `count` lookups. False: they are to be made again, in smaller parts.
   bool accepts(const Result<std::shared_ptr<range::RowSet>>& rows, size_t count) {
-    if (rows.ok() && count == most_ && (*rows)->bytes() < limits::kScanBytesMax) most_ *= 2;
-    if (rows.ok() || count == 1 || !range::is_get_too_large(rows.status())) return true;
+    const size_t referenced = rows.ok() ? referenced_bytes(**rows) : 0;
+    if (rows.ok() && count == most_ && (*rows)->bytes() < limits::kScanBytesMax &&
+        2 * referenced < kReferencedBytesMax)
+      most_ *= 2;
+    if (count == 1 ||
+        (referenced <= kReferencedBytesMax && !range::is_get_too_large(rows.status())))
+      return true;
     MARK("sql: wide rows are looked up in parts");
     most_ = count / 2;
     return false;
@@ -177,8 +183,7 @@ class PointGet : public OperatorOf<PointGetNode> {
     std::vector<Datum> scratch(node_.codec->read_width());
     for (size_t i = 0; i < rows.size(); ++i) {
       if (!rows.present(i)) continue;
-      RETURN_IF_ERROR(
-          node_.codec->decode_primary(rows.key(i), rows.value(i), node_.columns, scratch));
+      RETURN_IF_ERROR(decode_row(context_, *node_.codec, rows, i, node_.columns, scratch));
       std::span<Datum> row = out->add();
       for (size_t c = 0; c < node_.columns.size(); ++c)
         row[c] = std::move(scratch[node_.columns[c]]);
@@ -334,8 +339,7 @@ class LookupJoin : public OperatorOf<LookupJoinNode> {
     const auto at = static_cast<size_t>(place);
     if (place < 0 || !rows->present(at)) co_return Status();
     std::vector<Datum> scratch(node_.codec->read_width()), pair(left.begin(), left.end());
-    CO_RETURN_IF_ERROR(
-        node_.codec->decode_primary(rows->key(at), rows->value(at), node_.columns, scratch));
+    CO_RETURN_IF_ERROR(decode_row(*rehearsal, *node_.codec, *rows, at, node_.columns, scratch));
     for (const uint32_t column : node_.columns) pair.push_back(scratch[column]);
     RehearsedRow row(rehearsal, frame(pair));
     row.test(node_.exprs);
@@ -363,8 +367,7 @@ class LookupJoin : public OperatorOf<LookupJoinNode> {
       bool matches = found;
       if (found) {
         const size_t at = static_cast<size_t>(place[r]);
-        RETURN_IF_ERROR(
-            node_.codec->decode_primary(rows.key(at), rows.value(at), node_.columns, scratch));
+        RETURN_IF_ERROR(decode_row(context_, *node_.codec, rows, at, node_.columns, scratch));
         for (size_t c = 0; c < node_.columns.size(); ++c)
           row[left_width + c] = scratch[node_.columns[c]];
         for (const CompiledExpr& e : node_.exprs) {

@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "base/mark.h"
 #include "range/large_gets.h"
+#include "runtime/fiber.h"
 #include "sql/catalog/stored_table.h"
 #include "sql/exec/count_usage.h"
 #include "sql/exec/index_span.h"
@@ -14,6 +15,7 @@
 #include "sql/exec/operators/scan_pieces.h"
 #include "sql/exec/operators/skip_locked_reads.h"
 #include "sql/exec/operators/skip_scan.h"
+#include "sql/exec/read_rows.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/small_batches.h"
 #include "sql/plan/nodes/scan.h"
@@ -37,6 +39,7 @@ class TableScan : public OperatorOf<TableScanNode> {
     pieces_.reset();
     work_.open();
     position_ = skip_ = 0;
+    snapshot_ = context_.txn->read_timestamp();
     Frame f = frame({});
     if (node_.range.skipped > 0) {
       if (!skip_scan_) skip_scan_ = std::make_unique<SkipScan>(node_, context_);
@@ -67,6 +70,7 @@ class TableScan : public OperatorOf<TableScanNode> {
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
+    referenced_ = 0;
     while (out->rows() == 0 || gathers(*out)) {
       if (chunk_ == nullptr || position_ >= chunk_->size()) {
         if (done_ && unfetched_.empty()) break;
@@ -99,7 +103,7 @@ class TableScan : public OperatorOf<TableScanNode> {
  private:
   // The few rows of many spans leave in one batch, so that a join above needs one round trip for all.
   bool gathers(const RowBatch& out) const {
-    return spans_ > 1 && reads_remotely(context_) &&
+    return spans_ > 1 && reads_remotely(context_) && referenced_ < kReferencedBytesMax &&
            out.pinned_bytes() < 2 * limits::kScanBytesMax &&
            out.rows() < std::min<uint64_t>(RowBatch::kRows, goal_or_all());
   }
@@ -369,9 +373,16 @@ class TableScan : public OperatorOf<TableScanNode> {
   }
 
   // As quorate.verify() judges a row: bytes of another table may decode, and yet be no values.
-  bool is_damaged(BytesView key, BytesView value) {
+  Result<bool> is_damaged(BytesView key, BytesView value, Timestamp at) {
     if ((covered_ && index_ != 0) || node_.table->partition_key || !context_.system.catalog)
       return false;
+    Result<Bytes> whole = Bytes();
+    if (range::has_references(value)) {
+      whole = runtime::Fiber::wait(with_large_values(pieces_in(context_.txn, at), key, value));
+      if (whole.status().code() == StatusCode::kCorruption) return true;
+      RETURN_IF_ERROR(whole.status());
+      value = *whole;
+    }
     const TypeScope types(context_.eval->io);
     if (!stored_)
       stored_ =
@@ -380,14 +391,22 @@ class TableScan : public OperatorOf<TableScanNode> {
     return !stored_->decode(key, value, &row).ok();
   }
 
+  // The read timestamp may have moved since the chunk was read.
+  Timestamp time_of_row() const { return std::max(snapshot_, chunk_->ts(position_)); }
+
   Status emit(RowBatch* out) {
     out->pin(chunk_, chunk_->bytes());
-    // The chunk bounds the bytes.
-    for (; position_ < chunk_->size() && out->rows() < RowBatch::kRows; ++position_) {
+    // The chunk bounds the bytes, but for those of large values.
+    for (; position_ < chunk_->size() && out->rows() < RowBatch::kRows &&
+           referenced_ < kReferencedBytesMax;
+         ++position_) {
       // At READ COMMITTED a row may have gone between its index entry and itself.
       if (!chunk_->present(position_)) continue;
       const BytesView key = chunk_->key(position_), value = chunk_->value(position_);
-      if (context_.skips_damaged_rows && is_damaged(key, value)) continue;
+      if (context_.skips_damaged_rows) {
+        ASSIGN_OR_RETURN(const bool damaged, is_damaged(key, value, time_of_row()));
+        if (damaged) continue;
+      }
       Status decoded = covered_ && index_ != 0
                            ? node_.codec->decode_index(index_, key, value, node_.columns, scratch_)
                            : node_.codec->decode_primary(key, value, node_.columns, scratch_);
@@ -398,6 +417,10 @@ class TableScan : public OperatorOf<TableScanNode> {
       std::span<Datum> row = out->add();
       for (size_t i = 0; i < node_.columns.size(); ++i)
         row[i] = std::move(scratch_[node_.columns[i]]);
+      if (range::has_references(value)) {
+        adopt_large_values(context_, row, time_of_row());
+        for (const Datum& d : row) referenced_ += d.deferred() != nullptr ? d.byte_size() : 0;
+      }
       if (node_.with_version)
         row[node_.columns.size()] =
             Datum::of_int(static_cast<int64_t>(chunk_->ts(position_).packed));
@@ -426,6 +449,8 @@ class TableScan : public OperatorOf<TableScanNode> {
   uint64_t skip_ = 0;       // index entries whose rows are not wanted
   std::shared_ptr<range::RowSet> index_chunk_, chunk_;
   size_t position_ = 0;
+  Timestamp snapshot_;            // no row was read before it
+  size_t referenced_ = 0;         // bytes of the large values in the present batch
   std::vector<Bytes> gathered_;   // keys of the rows behind earlier spans
   std::vector<Bytes> unfetched_;  // keys of the rows behind the index chunk
   size_t fetch_rows_ = 0;         // how many of them are asked for at a time

@@ -1,6 +1,7 @@
 #include "sql/catalog/xmin.h"
 #include "sql/exec/look_ahead.h"
 #include "sql/exec/operators/with_state.h"
+#include "sql/exec/read_rows.h"
 #include "sql/exec/row_group.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/spill/kept_rows.h"
@@ -176,10 +177,13 @@ class Insert : public WriteOf<InsertNode> {
 
  private:
   runtime::Task<Status> write(RowBatch& batch) override {
+    if (LargeValueReader* const large = context_.attempt.large_values.get())
+      CO_RETURN_IF_ERROR(co_await large->load(batch.values()));
     const bool singly = (target_.interrupts_inserts() && !target_.may_try_prepare()) ||
                         needs_single_rows(node_.column_defaults) ||
                         (context_.calls_routines && node_.conflict != nullptr);
-    return singly ? write_singly(batch) : write_together(batch);
+    runtime::Task<Status> writing = singly ? write_singly(batch) : write_together(batch);
+    co_return co_await writing;
   }
 
   runtime::Task<Status> write_singly(RowBatch& batch) {
@@ -412,7 +416,7 @@ class Insert : public WriteOf<InsertNode> {
     const RowCodec& codec = *node_.write->codec;
     while (all_columns_.size() < codec.row_width()) all_columns_.push_back(all_columns_.size());
     std::vector<Datum> old(codec.row_width());
-    CO_RETURN_IF_ERROR(codec.decode_primary(key, value, all_columns_, old));
+    CO_RETURN_IF_ERROR(decode_row(context_, codec, key, value, version, all_columns_, old));
     CO_RETURN_IF_ERROR(writes_.check_policies(PolicyRow::kConflicting, old));
     const size_t columns = node_.write->table->columns.size();
     std::vector<Datum> both;

@@ -2,6 +2,7 @@
 
 #include "sql/catalog/expression_text.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/large_value_reader.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/exec/operators/extent_search.h"
@@ -63,6 +64,8 @@ runtime::Task<Result<std::vector<Exclusion::Row>>> Exclusion::read(
     if (!found.present(i)) continue;
     CO_RETURN_IF_ERROR(
         codec_.decode_primary(keys[i], found.value(i), expressions_.columns_read(index_), columns));
+    if (range::has_references(found.value(i)))
+      CO_RETURN_IF_ERROR(co_await load_large_values(txn, found.ts(i), columns));
     CO_ASSIGN_OR_RETURN(out[i], row_of(keys[i], columns));
   }
   co_return std::move(out);

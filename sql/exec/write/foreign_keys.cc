@@ -3,6 +3,7 @@
 #include "base/work_meter.h"
 #include "sql/catalog/privileges.h"
 #include "sql/exec/count_usage.h"
+#include "sql/exec/read_rows.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/write/moved_rows.h"
 #include "values/types/compare.h"
@@ -154,8 +155,7 @@ runtime::Task<Status> wait_for_child(ExecContext* context, const ChildStep* step
   if (found.ts(0) <= context->txn->read_timestamp() && found.present(0)) co_return Status();
   std::vector<Datum> row(step->codec->row_width());
   if (found.present(0))
-    CO_RETURN_IF_ERROR(
-        step->codec->decode_primary(found.key(0), found.value(0), step->columns, row));
+    CO_RETURN_IF_ERROR(decode_row(*context, *step->codec, found, 0, step->columns, row));
   co_return refers(*step, row, *values, context->eval->io) ? Status()
                                                            : run_statement_again(*context);
 }

@@ -2,6 +2,7 @@
 
 #include <numeric>
 
+#include "sql/exec/read_rows.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/small_batches.h"
 #include "sql/exec/write/deferred_checks.h"
@@ -155,7 +156,7 @@ void KeyActions::foresee_action(const PendingChild& pending, const range::RowSet
   if (!way.writer->may_lock_ahead(step.columns)) return;
   const std::vector<uint32_t> all = all_positions(*step.codec);
   std::vector<Datum> old(all.size());
-  if (!step.codec->decode_primary(rows.key(row), rows.value(row), all, old).ok()) return;
+  if (!decode_row(context_, *step.codec, rows, row, all, old).ok()) return;
   Result<std::vector<Datum>> updated = changed_child(pending, old);
   if (updated.ok()) (void)way.writer->foresee_update(old, std::move(*updated), way.route);
 }
@@ -182,8 +183,7 @@ runtime::Task<Status> KeyActions::act(const PendingChild* pending, PrimaryKeys k
   const std::vector<uint32_t> all = all_positions(*step.codec);
   for (size_t i = 0; i < rows.size(); ++i) {
     std::vector<Datum> row(all.size());
-    if (rows.present(i))
-      CO_RETURN_IF_ERROR(step.codec->decode_primary(rows.key(i), rows.value(i), all, row));
+    if (rows.present(i)) CO_RETURN_IF_ERROR(decode_row(context_, *step.codec, rows, i, all, row));
     // It has left its parent, or its key, since it was found (safety: changed-row).
     if (rows.ts(i) > context_.txn->read_timestamp() &&
         !refers(step, row, pending->values, context_.eval->io))

@@ -28,7 +28,7 @@ Status ParentChecks::note_nulls(const ParentStep& step, std::span<const Datum> r
   Status whole = check_match_full(*write_.table, write_.schema, step.name, step.columns, row);
   if (whole.ok() || !statement_.is_deferred(step.deferral)) return whole;
   Bytes key;
-  RETURN_IF_ERROR(primary_key_of_row(write_, row, &key));
+  RETURN_IF_ERROR(write_.codec->encode_primary_key(row, &key));
   return context_.deferred->add_key(step.deferral, DeferredChecks::Side::kNulls, write_.table->oid,
                                     std::move(key));
 }

@@ -1,6 +1,7 @@
 #include "sql/exec/write/partition_router.h"
 
 #include "sql/catalog/privileges.h"
+#include "sql/exec/read_rows.h"
 #include "sql/exec/write/row_checks.h"
 #include "sql/exec/write/statement_writes.h"
 #include "sql/plan/partition_tree.h"
@@ -124,14 +125,22 @@ runtime::Task<Result<bool>> PartitionRouter::is_excluded(const NewRow* row,
 
 // --- rows that exist ---
 
+Result<std::vector<Datum>> PartitionRouter::in_leaf(const PartitionLeaf& leaf, Row row, Row old,
+                                                    Version version) const {
+  std::vector<Datum> out = leaf.to_leaf(row);
+  RETURN_IF_ERROR(add_extra_columns(*write_.table, leaf, old, out));
+  if (std::ranges::any_of(out, &Datum::deferred))
+    adopt_large_values(context_, out,
+                       time_of_version(*context_.txn, version.value_or(Timestamp())));
+  return out;
+}
+
 runtime::Task<Status> PartitionRouter::update(Row old, Version version, NewRow* updated) {
   const Way way = way_of(old);
   const PartitionLeaf& leaf = *way.route.leaf;
-  std::vector<Datum> before = leaf.to_leaf(old);
-  CO_RETURN_IF_ERROR(add_extra_columns(*write_.table, leaf, old, before));
+  CO_ASSIGN_OR_RETURN(const std::vector<Datum> before, in_leaf(leaf, old, old, version));
   NewRow stored;
-  stored.values = leaf.to_leaf(updated->values);
-  CO_RETURN_IF_ERROR(add_extra_columns(*write_.table, leaf, old, stored.values));
+  CO_ASSIGN_OR_RETURN(stored.values, in_leaf(leaf, updated->values, old, version));
   stored.may_move = updated->may_move;
   CO_RETURN_IF_ERROR(co_await way.writer->update(before, version, &stored, way.route));
   if (statement_.skipped()) co_return Status();
@@ -146,8 +155,7 @@ runtime::Task<Status> PartitionRouter::update(Row old, Version version, NewRow* 
 
 runtime::Task<Status> PartitionRouter::remove(Row old, Version version) {
   const Way way = way_of(old);
-  std::vector<Datum> before = way.route.leaf->to_leaf(old);
-  CO_RETURN_IF_ERROR(add_extra_columns(*write_.table, *way.route.leaf, old, before));
+  CO_ASSIGN_OR_RETURN(const std::vector<Datum> before, in_leaf(*way.route.leaf, old, old, version));
   co_return co_await way.writer->remove(before, version, way.route);
 }
 
@@ -179,10 +187,12 @@ runtime::Task<Status> PartitionRouter::move_row(Way from, Row old, Version versi
 
 Status PartitionRouter::foresee_update(Row old, std::vector<Datum> updated) {
   const auto [writer, route] = way_of(old);
-  std::vector<Datum> before = route.leaf->to_leaf(old);
-  std::vector<Datum> after = route.leaf->to_leaf(updated);
-  RETURN_IF_ERROR(add_extra_columns(*write_.table, *route.leaf, old, before));
-  RETURN_IF_ERROR(add_extra_columns(*write_.table, *route.leaf, old, after));
+  // The row's version is not known here, and the real update does not rest on this.
+  if (is_family(*write_.table) &&
+      range::has_references(old[first_extra_column(*write_.table)].as_bytes()))
+    return Status();
+  ASSIGN_OR_RETURN(const std::vector<Datum> before, in_leaf(*route.leaf, old, old, {}));
+  ASSIGN_OR_RETURN(std::vector<Datum> after, in_leaf(*route.leaf, updated, old, {}));
   return writer->foresee_update(before, std::move(after), route);
 }
 

@@ -34,6 +34,9 @@ class PartitionRouter final : public RowTarget {
   Status foresee_move(Row row);
 
  private:
+  // `row` as the leaf has it. Columns that only the leaf has come from `old`.
+  Result<std::vector<Datum>> in_leaf(const PartitionLeaf& leaf, Row row, Row old,
+                                     Version version) const;
   Way way_of(Row row);
   Status prepare(NewRow* row, bool moves);
   Status insert(const NewRow& row, bool moves);

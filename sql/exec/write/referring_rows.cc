@@ -9,6 +9,7 @@
 #include "range/large_gets.h"
 #include "sql/exec/count_usage.h"
 #include "sql/exec/index_span.h"
+#include "sql/exec/read_rows.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/write/foreign_keys.h"
 #include "sql/plan/pushdown.h"
@@ -183,8 +184,7 @@ Task<Status> search_table(ExecContext* context, const ChildStep* step, SoughtKey
     CO_ASSIGN_OR_RETURN(const range::RowSet rows,
                         co_await context->txn->scan(std::move(options), &rest));
     for (size_t i = 0; i < rows.size(); ++i) {
-      CO_RETURN_IF_ERROR(
-          step->codec->decode_primary(rows.key(i), rows.value(i), step->columns, row));
+      CO_RETURN_IF_ERROR(decode_row(*context, *step->codec, rows, i, step->columns, row));
       sought->add(rows.key(i), row);
     }
     count_read(*context, *step->child, 0, 0, rows.size());
@@ -204,7 +204,7 @@ Task<Status> confirm_found(ExecContext* context, const PendingChild* parent, Pri
   std::vector<Datum> row(step.codec->row_width());
   for (size_t i = 0; i < rows.size(); ++i) {
     if (rows.present(i))
-      CO_RETURN_IF_ERROR(step.codec->decode_primary(rows.key(i), rows.value(i), step.columns, row));
+      CO_RETURN_IF_ERROR(decode_row(*context, *step.codec, rows, i, step.columns, row));
     if (!rows.present(i) || !refers(step, row, parent->values, context->eval->io))
       co_return run_statement_again(*context);
   }

@@ -1,7 +1,5 @@
 #include "sql/exec/write/row_entries.h"
 
-#include <absl/container/inlined_vector.h>
-
 #include "sql/exec/count_usage.h"
 #include "sql/exec/routines.h"
 #include "sql/exec/write/deferrable_keys.h"
@@ -68,16 +66,27 @@ bool may_change_keys(const TableWrite& write, std::span<const uint32_t> assigned
   return false;
 }
 
-Status primary_key_of_row(const TableWrite& write, std::span<const Datum> row, Bytes* key) {
-  absl::InlinedVector<Datum, 4> values;
-  for (const IndexColumn& c : write.table->indexes[0].columns)
-    values.push_back(row[column_position(*write.table, c.column)]);
-  return write.codec->encode_prefix(0, values, key);
+std::vector<Datum> with_kept_references(const TableWrite& write, std::span<const Datum> old,
+                                        std::span<const Datum> row, const ChangedColumns& changed) {
+  std::vector<Datum> stored;
+  Bytes key;
+  if (std::ranges::none_of(old, &Datum::deferred) ||
+      !write.codec->encode_primary_key(row, &key).ok())
+    return stored;
+  const std::span<const uint32_t> positions = write.codec->stored_positions();
+  for (uint32_t slot = 0; slot < positions.size(); ++slot) {
+    const uint32_t at = positions[slot];
+    const LargeValue* const large = LargeValue::in(old[at]);
+    if (large == nullptr || changed[at] || !large->belongs_to(key, slot)) continue;
+    if (stored.empty()) stored.assign(row.begin(), row.end());
+    stored[at] = large->as_bare();
+  }
+  return stored;
 }
 
 Status make_entries(ExecContext& context, const TableWrite& write, std::span<const Datum> row,
                     EntriesFor purpose, const ChangedColumns* changed,
-                    std::vector<IndexEntry>* entries) {
+                    std::vector<IndexEntry>* entries, std::span<const Datum> stored) {
   const TableDescriptor& table = *write.table;
   const bool for_removal = purpose == EntriesFor::kRemoval;
   const WithoutExecuteCheck unchecked(for_removal ? context.routines : nullptr);
@@ -93,8 +102,9 @@ Status make_entries(ExecContext& context, const TableWrite& write, std::span<con
     e.present = false;
     e.base = Timestamp();
     if (i == 0) {
-      RETURN_IF_ERROR(for_removal ? primary_key_of_row(write, row, &e.key)
-                                  : write.codec->encode_primary(row, &e.key, &e.value));
+      RETURN_IF_ERROR(for_removal ? write.codec->encode_primary_key(row, &e.key)
+                                  : write.codec->encode_primary(stored.empty() ? row : stored,
+                                                                &e.key, &e.value));
       if (!for_removal) sign_row(context, write, &e.value);
       e.probed = !table.hidden_rowid;
       continue;

@@ -20,13 +20,16 @@ bool changes_unique_key(const TableDescriptor& table, const ChangedColumns& chan
 // Whether an update of these columns may give a row another unique key, or another partition.
 bool may_change_keys(const TableWrite& write, std::span<const uint32_t> assigned);
 
-Status primary_key_of_row(const TableWrite& write, std::span<const Datum> row, Bytes* key);
 // The primary entry comes first, and has no value if it is to be removed. GIN indexes are left out.
 // With `changed`, so are those that it does not concern. The memory of `*entries` is used again.
+// `stored`, if given, is what the primary entry holds in place of `row`.
 enum class EntriesFor : uint8_t { kWriting, kRemoval };
 Status make_entries(ExecContext& context, const TableWrite& write, std::span<const Datum> row,
                     EntriesFor purpose, const ChangedColumns* changed,
-                    std::vector<IndexEntry>* entries);
+                    std::vector<IndexEntry>* entries, std::span<const Datum> stored = {});
+// The row of an update, with references for the large values that stay where they are. Empty: none does.
+std::vector<Datum> with_kept_references(const TableWrite& write, std::span<const Datum> old,
+                                        std::span<const Datum> row, const ChangedColumns& changed);
 
 // The table itself, or its partition that has this key of any index.
 const TableWrite& holder_of_key(const TableWrite& write, BytesView key);

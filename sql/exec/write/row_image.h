@@ -1,6 +1,7 @@
 // What TableWriter and the straight path both need to make a row.
 #pragma once
 
+#include "sql/catalog/large_value_writer.h"
 #include "sql/catalog/xmin.h"
 #include "sql/exec/execution.h"
 #include "sql/exec/write/change_sink.h"
@@ -13,6 +14,8 @@ namespace quorate::sql {
 inline bool stored_alike(Type type, const Datum& a, const Datum& b) {
   if (a.is_null() || b.is_null()) return a.is_null() && b.is_null();
   if (a.holds_int() && b.holds_int()) return a.as_int() == b.as_int();
+  if (LargeValue* const large = LargeValue::in(a)) return large->equals(b);
+  if (LargeValue* const large = LargeValue::in(b)) return large->equals(a);
   if (a.holds_bytes() && b.holds_bytes()) return a.as_bytes() == b.as_bytes();
   Bytes x, y;
   encode_value(type.oid, a, x);

@@ -2,6 +2,7 @@
 
 #include "base/memory.h"
 #include "sql/exec/count_usage.h"
+#include "sql/exec/read_rows.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/write/deferrable_keys.h"
 #include "sql/exec/write/deferred_checks.h"
@@ -17,6 +18,7 @@ TableWriter::TableWriter(StatementWrites& statement, const TableWrite& write,
                          const RowTarget* first)
     : RowTarget(statement, write, first),
       parents_(statement, *this),
+      large_values_(*write.codec),
       exclusions_(ExclusionChecks::of(write, context_)) {}
 
 // --- checks and triggers ---
@@ -55,7 +57,7 @@ Status TableWriter::check_unchanged(TriggerEvent event, Row old) {
   if (event == TriggerEvent::kInsert || !is_written_by_routine()) return {};
   const NewestRows newest(context_.txn);
   Bytes key;
-  RETURN_IF_ERROR(primary_key_of_row(write_, old, &key));
+  RETURN_IF_ERROR(write_.codec->encode_primary_key(old, &key));
   txn::ReadOptions options;
   options.lock = txn::LockMode::kNoKeyExclusive;
   ASSIGN_OR_RETURN(const range::RowSet found,
@@ -65,7 +67,7 @@ Status TableWriter::check_unchanged(TriggerEvent event, Row old) {
     if (!write_.table->columns[i].dropped) columns.push_back(i);
   if (found.present(0)) {
     std::vector<Datum> now(write_.codec->row_width());
-    RETURN_IF_ERROR(write_.codec->decode_primary(found.key(0), found.value(0), columns, now));
+    RETURN_IF_ERROR(decode_row(context_, *write_.codec, found, 0, columns, now));
     const auto stays = [&](uint32_t i) { return is_unchanged(*write_.table, i, old[i], now[i]); };
     if (std::ranges::all_of(columns, stays)) return {};
   }
@@ -128,7 +130,8 @@ Status TableWriter::insert(const NewRow& row, Route via) {
     std::optional<Timestamp> base;
     if (e.probed) base = e.base;
     if (e.index == 0 && write_.table->hidden_rowid) base = Timestamp();
-    RETURN_IF_ERROR(context_.txn->put(e.key, e.value, range::kAllColumns, base));
+    ASSIGN_OR_RETURN(const BytesView value, to_store(e, LargeValueWriter::Row::kInserted));
+    RETURN_IF_ERROR(context_.txn->put(e.key, value, range::kAllColumns, base));
     if (e.probed || e.index == 0) keys.note_written(e.key);
   }
   RETURN_IF_ERROR(write_gin({}, {row.entries[0].key, row.values}));
@@ -142,7 +145,8 @@ Status TableWriter::load(const NewRow& row) {
   RETURN_IF_ERROR(record_change({}, &row.entries[0]));
   for (const IndexEntry& e : row.entries) {
     const bool must_be_absent = e.probed || (e.index == 0 && write_.table->hidden_rowid);
-    RETURN_IF_ERROR(context_.txn->load(e.key, e.value, must_be_absent));
+    ASSIGN_OR_RETURN(const BytesView value, to_store(e, LargeValueWriter::Row::kLoaded));
+    RETURN_IF_ERROR(context_.txn->load(e.key, value, must_be_absent));
   }
   RETURN_IF_ERROR(write_gin({}, {row.entries[0].key, row.values}, nullptr, true));
   return note_inserted(row);
@@ -201,7 +205,7 @@ runtime::Task<Status> TableWriter::update(Row old, Version version, NewRow* upda
     CO_ASSIGN_OR_RETURN(const bool fits, write_.bound->holds(row, context_.eval));
     if (!fits) {
       Bytes key;
-      CO_RETURN_IF_ERROR(primary_key_of_row(write_, old, &key));
+      CO_RETURN_IF_ERROR(write_.codec->encode_primary_key(old, &key));
       CO_RETURN_IF_ERROR(co_await lock_exclusively(std::move(key)));
       if (!updated->may_move)
         co_return invalid_argument("invalid ON UPDATE specification",
@@ -214,13 +218,15 @@ runtime::Task<Status> TableWriter::update(Row old, Version version, NewRow* upda
       co_return co_await via.router->move_row(from, old, version, updated);
     }
   }
+  add_directories(context_, write_, row);
   const ChangedColumns changed = changed_columns(*write_.table, old, row);
   CO_RETURN_IF_ERROR(check_row(row, PolicyRow::kUpdated, via));
   CO_RETURN_IF_ERROR(after_row(TriggerEvent::kUpdate, old, row, via));
   count_change(Use::kUpdated);
-  add_directories(context_, write_, row);
+  const std::vector<Datum> stored = with_kept_references(write_, old, row, changed);
   std::vector<IndexEntry> before, &after = updated->entries;
-  CO_RETURN_IF_ERROR(make_entries(context_, write_, row, EntriesFor::kWriting, &changed, &after));
+  CO_RETURN_IF_ERROR(
+      make_entries(context_, write_, row, EntriesFor::kWriting, &changed, &after, stored));
   CO_RETURN_IF_ERROR(make_entries(context_, write_, old, EntriesFor::kRemoval, &changed, &before));
   // The statement has chosen its lock by what it assigns, which a trigger may add to.
   if ((triggers_ && before[0].key != after[0].key) ||
@@ -243,7 +249,7 @@ runtime::Task<Status> TableWriter::update(Row old, Version version, NewRow* upda
   for (const IndexEntry& e : after)
     if (e.present) co_return unique_violation(context_, write_, e.index, e.key, e.value);
   const KeyedRow from{before[0].key, old}, to{after[0].key, row};
-  CO_RETURN_IF_ERROR(record_change(from, &after[0]));
+  CO_RETURN_IF_ERROR(record_change(from, &after[0], row));
   CO_RETURN_IF_ERROR(replace_entries(before, after, version, changed));
   CO_RETURN_IF_ERROR(write_gin(from, to, &changed));
   CO_RETURN_IF_ERROR(note_deferrable_keys(row, old));
@@ -277,11 +283,18 @@ Status TableWriter::replace_entries(std::span<const IndexEntry> before,
     if (e.probed) base = e.base;
     const bool half = context_.client != nullptr && context_.client->planted.has<"half_row">();
     if (stays != nullptr && e.index == 0 && !half) base = version;
+    using enum LargeValueWriter::Row;
+    ASSIGN_OR_RETURN(const BytesView value, to_store(e, moved ? kInserted : kUpdated));
     RETURN_IF_ERROR(context_.txn->put(
-        e.key, e.value, stays != nullptr && !moved ? columns : range::kAllColumns, base));
+        e.key, value, stays != nullptr && !moved ? columns : range::kAllColumns, base));
     if (stays == nullptr && is_key(e)) statement_.keys().note_written(e.key);
   }
   return {};
+}
+
+Result<BytesView> TableWriter::to_store(const IndexEntry& e, LargeValueWriter::Row row) {
+  return e.index == 0 ? large_values_.store(context_.txn, *context_.client, e.key, e.value, row)
+                      : BytesView(e.value);
 }
 
 // Only such entries are looked for among the statement's own writes.
@@ -291,6 +304,8 @@ bool TableWriter::is_key(const IndexEntry& e) const {
 
 Status TableWriter::remove_entry(const IndexEntry& e, Version version) {
   RETURN_IF_ERROR(context_.txn->remove(e.key, e.index == 0 ? version : std::nullopt));
+  if (e.index == 0)
+    RETURN_IF_ERROR(LargeValueWriter::remove(context_.txn, *context_.client, e.key));
   // A plain DELETE never asks.
   const bool is_plain_delete = write_.events == static_cast<uint8_t>(TriggerEvent::kDelete) &&
                                write_.children.empty() && this == &statement_.target() &&
@@ -356,14 +371,20 @@ void TableWriter::count_change(Use use) const {
   count_write(context_, *write_.table, use);
 }
 
-Status TableWriter::record_change(KeyedRow old, const IndexEntry* primary) const {
+Status TableWriter::record_change(KeyedRow old, const IndexEntry* primary, Row row) const {
   const ChangeSink::Recording recording = recording_of(context_, write_);
   if (recording == ChangeSink::Recording::kNone) return Status();
   Bytes key, value;
-  if (!old.key.empty() && recording == ChangeSink::Recording::kOldRows)
-    RETURN_IF_ERROR(write_.codec->encode_primary(old.values, &key, &value));
+  const bool has_old_row = !old.key.empty() && recording == ChangeSink::Recording::kOldRows;
+  if (has_old_row) RETURN_IF_ERROR(write_.codec->encode_primary(old.values, &key, &value));
   if (primary == nullptr) return context_.changes->add({old.key, value, {}, {}});
-  return context_.changes->add({old.key, value, primary->key, primary->value});
+  if (!has_old_row || !range::has_references(primary->value))
+    return context_.changes->add({old.key, value, primary->key, primary->value});
+  // A stream may have to compare the two rows, or send the new one as an insert.
+  Bytes whole;
+  RETURN_IF_ERROR(write_.codec->encode_primary(row, &key, &whole));
+  whole.append(behind_columns(primary->value));
+  return context_.changes->add({old.key, value, primary->key, whole});
 }
 
 Status TableWriter::note_references(KeyedRow old, KeyedRow row) {

@@ -1,6 +1,7 @@
 // Writes the rows of one table for one statement: their checks, index entries and triggers.
 #pragma once
 
+#include "sql/catalog/large_value_writer.h"
 #include "sql/exec/write/exclusion_checks.h"
 #include "sql/exec/write/parent_checks.h"
 #include "sql/exec/write/row_entries.h"
@@ -68,6 +69,8 @@ class TableWriter final : public RowTarget {
   }
   Status replace_entries(std::span<const IndexEntry> before, std::span<const IndexEntry> after,
                          Version version, const ChangedColumns& changed);
+  // Valid until the next call.
+  Result<BytesView> to_store(const IndexEntry& e, LargeValueWriter::Row row);
   Status remove_entry(const IndexEntry& e, Version version);
   bool is_key(const IndexEntry& e) const;
   // Writes the entries of GIN indexes in which the two differ (gin_writes.cc).
@@ -75,13 +78,14 @@ class TableWriter final : public RowTarget {
                    bool loads = false);
 
   void count_change(Use use) const;
-  // `primary` is the new row's entry, or null.
-  Status record_change(KeyedRow old, const IndexEntry* primary) const;
+  // `primary` is the new row's entry, or null. An update gives that row too.
+  Status record_change(KeyedRow old, const IndexEntry* primary, Row row = {}) const;
   Status note_inserted(const NewRow& row);
   Status note_deferrable_keys(Row row, Row old);
   Status note_references(KeyedRow old, KeyedRow row);
 
   ParentChecks parents_;
+  LargeValueWriter large_values_;
   const std::unique_ptr<ExclusionChecks> exclusions_;
   std::map<size_t, std::vector<Bytes>> unique_prefixes_;  // to be checked, by index
   std::vector<IndexEntry> spare_entries_;  // of the row that was removed last, for their memory

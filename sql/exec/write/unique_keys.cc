@@ -50,8 +50,8 @@ void UniqueKeys::note_removed(const Bytes& key) {
 }
 
 bool UniqueKeys::first_touch(const RowCodec& codec, std::span<const Datum> row) {
-  Bytes key, value;
-  if (!codec.encode_primary(row, &key, &value).ok()) return true;
+  Bytes key;
+  if (!codec.encode_primary_key(row, &key).ok()) return true;
   return known_->touched.insert(std::move(key)).second;
 }
 

@@ -53,10 +53,10 @@ Result<Datum> bpchar_length(EvalContext&, Args a) {
   return Datum::of_int(static_cast<int64_t>(utf8_length(without_trailing_blanks(a[0].as_bytes()))));
 }
 Result<Datum> byte_length(EvalContext&, Args a) {
-  return Datum::of_int(static_cast<int64_t>(a[0].as_bytes().size()));
+  return Datum::of_int(static_cast<int64_t>(a[0].byte_size()));
 }
 Result<Datum> bit_length(EvalContext&, Args a) {
-  return Datum::of_int(8 * static_cast<int64_t>(a[0].as_bytes().size()));
+  return Datum::of_int(8 * static_cast<int64_t>(a[0].byte_size()));
 }
 Result<Datum> lower(EvalContext& ctx, Args a) {
   ASSIGN_OR_RETURN(const Collation* c, ctx.letters("lower() function"));
@@ -71,9 +71,18 @@ Result<Datum> initcap(EvalContext& ctx, Args a) {
   return Datum::of_bytes(c->capitalized(a[0].as_bytes()));
 }
 
+// Of a deferred value, no more is loaded than so many characters can take.
+Datum first_characters(const Datum& text, int64_t count) {
+  constexpr size_t kCharacterBytesMax = 4;
+  const auto wanted = static_cast<size_t>(count);
+  if (text.deferred() == nullptr)
+    return slice(text.as_bytes().substr(0, utf8_prefix(text.as_bytes(), wanted)));
+  const Datum start = text.deferred()->part(0, (wanted + 1) * kCharacterBytesMax);
+  return first_characters(start, count).own();
+}
+
 // substring(v from start for count); PostgreSQL lets it begin before the first character.
 Result<Datum> substring_with(Args a, bool characters) {
-  BytesView v = a[0].as_bytes();
   int64_t start = a[1].as_int();
   int64_t end = INT64_MAX;
   if (a.size() > 2) {
@@ -83,13 +92,14 @@ Result<Datum> substring_with(Args a, bool characters) {
   }
   start = std::max<int64_t>(start, 1);
   if (end <= start) return Datum::of_bytes("");
+  const auto skipped = static_cast<size_t>(start - 1), count = static_cast<size_t>(end - start);
   if (!characters) {
-    if (start > static_cast<int64_t>(v.size())) return Datum::of_bytes("");
-    return slice(v.substr(static_cast<size_t>(start - 1), static_cast<size_t>(end - start)));
+    if (a[0].deferred() != nullptr) return a[0].deferred()->part(skipped, count);
+    return slice(a[0].as_bytes().substr(std::min(skipped, a[0].byte_size()), count));
   }
-  v.remove_prefix(utf8_prefix(v, static_cast<size_t>(start - 1)));
-  if (end != INT64_MAX) v = v.substr(0, utf8_prefix(v, static_cast<size_t>(end - start)));
-  return slice(v);
+  const Datum head = end == INT64_MAX ? slice(a[0].as_bytes()) : first_characters(a[0], end - 1);
+  const Datum rest = slice(head.as_bytes().substr(utf8_prefix(head.as_bytes(), skipped)));
+  return head.is_view() ? rest : rest.own();
 }
 Result<Datum> text_substring(EvalContext&, Args a) { return substring_with(a, true); }
 Result<Datum> bytea_substring(EvalContext&, Args a) { return substring_with(a, false); }
@@ -149,10 +159,9 @@ Result<Datum> trim(EvalContext&, Args a) {
 }
 
 Result<Datum> left(EvalContext&, Args a) {
-  BytesView v = a[0].as_bytes();
   int64_t n = a[1].as_int();
-  if (n < 0) n = std::max<int64_t>(0, static_cast<int64_t>(utf8_length(v)) + n);
-  return slice(v.substr(0, utf8_prefix(v, static_cast<size_t>(n))));
+  if (n < 0) n = std::max<int64_t>(0, static_cast<int64_t>(utf8_length(a[0].as_bytes())) + n);
+  return first_characters(a[0], n);
 }
 Result<Datum> right(EvalContext&, Args a) {
   BytesView v = a[0].as_bytes();
