@@ -144,6 +144,7 @@ Node::~Node() {
   if (reactors_ != nullptr) reactors_->stop();
   listener_.reset();
   activity_.reset();
+  delegation_.reset();
   reactors_.reset();
   subscriber_.reset();
   recovery_.reset();
@@ -248,9 +249,10 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   slots_ =
       std::make_unique<replication::Slots>(kv_.router(), kv_.txn(), *catalog_, services_->defaults);
   activity_ = std::make_unique<ActivityService>(kv_, *services_);
+  delegation_ = std::make_unique<DelegationService>(kv_, *services_);
   server_ = std::make_unique<SqlInterface>(
-      kv_, SqlInterface::Parts{*view_, *activity_, access_, *slots_, *jobs_, *backups_,
-                               *subscriber_, options_.demo, options_.write_span});
+      kv_, SqlInterface::Parts{*view_, *activity_, *delegation_, access_, *slots_, *jobs_,
+                               *backups_, *subscriber_, options_.demo, options_.write_span});
   services_->server = server_.get();
   CO_RETURN_IF_ERROR(listen_for_clients());
   restoring_ |= restore_announced_ ||
@@ -263,6 +265,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
     reactors_ =
         std::make_unique<SessionReactors>(*options_.cores, kv_, *server_, *services_, *listener_);
   activity_->set_reactors(reactors_.get());
+  delegation_->set_reactors(reactors_.get());
   subscriber_->context.pids = &listener_->cancels();
   jobs_->start();
   start_background_work(&scope_, services_.get());

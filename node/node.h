@@ -17,6 +17,7 @@
 #include "node/cancel_forwarder.h"
 #include "node/catalog_policies.h"
 #include "node/cluster_view.h"
+#include "node/delegation_service.h"
 #include "node/http.h"
 #include "node/kv_node.h"
 #include "node/page/live_page.h"
@@ -125,6 +126,7 @@ class Node {
   std::unique_ptr<sql::NodeServices> services_;
   std::unique_ptr<replication::Subscriber> subscriber_;
   std::unique_ptr<ActivityService> activity_;
+  std::unique_ptr<DelegationService> delegation_;
   std::unique_ptr<SqlInterface> server_;
   std::unique_ptr<pgwire::PgListener> listener_;
   std::unique_ptr<CancelForwarder> cancel_forwarder_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/delegation_service.h"
 #include "range/route/store_port.h"
 #include "runtime/branches.h"
 
@@ -112,6 +113,7 @@ struct SessionReactors::Parts {
   sql::CatalogManager catalog;
   SqlInterface server;
   sql::NodeServices services;
+  sql::Delegates delegates{services};
   pgwire::ConnectionHost host;
 };
 
@@ -119,9 +121,10 @@ struct SessionReactors::Reactor {
   explicit Reactor(runtime::Env& env)
       : inbox(*env.executor),
         finished(finished_counter(env)),
+        delegations(&sql::delegations_counter(*env.metrics)),
         direct_reads(&runtime::branch_requests_counter(*env.metrics)) {}
   runtime::Inbox inbox;
-  const Counter *const finished, *const direct_reads;
+  const Counter *const finished, *const delegations, *const direct_reads;
   std::unique_ptr<Parts> parts;
 };
 
@@ -194,8 +197,9 @@ runtime::ClientLoad SessionReactors::load() const {
   runtime::ClientLoad load{listener_.host().options.finished->value(), listener_.connections()};
   Metrics& metrics = *kv_.env().metrics;
   uint64_t direct_reads = runtime::branch_requests_counter(metrics).value();
+  load.finished += sql::delegations_counter(metrics).value();
   for (const auto& reactor : reactors_) {
-    load.finished += reactor->finished->value();
+    load.finished += reactor->finished->value() + reactor->delegations->value();
     direct_reads += reactor->direct_reads->value();
   }
   // A leaseholder that has no clients of its own also needs its cores.
@@ -254,6 +258,15 @@ Task<pgwire::Departure> SessionReactors::run_moved(pgwire::Departure moved) {
   return r->inbox.call(executor_, {}, [r, moved = std::move(moved)](runtime::CancelToken) mutable {
     return r->parts->host.take_in(&r->parts->services, std::move(moved));
   });
+}
+
+Task<Result<Bytes>> SessionReactors::serve_delegated(Bytes request) {
+  Reactor* r = reactors_[delegations_++ % in_use_.value()].get();
+  return r->inbox.call(executor_, {},
+                       [r, request = std::move(request)](runtime::CancelToken) mutable {
+                         return node::serve_delegated(&r->parts->client.env(), &r->parts->delegates,
+                                                      std::move(request));
+                       });
 }
 
 // --- sessions of the whole node ---

@@ -35,6 +35,9 @@ class SessionReactors {
   runtime::Task<std::vector<sql::Activity>> statements(const sql::ActivityRequest& request);
   // Cancels or terminates a session on whichever reactor it runs. Any reactor may call this.
   void stop_soon(int32_t pid, bool terminates);
+  bool are_in_use() const { return in_use_.value() > 0; }
+  // Runs a request of another node's session on one of them.
+  runtime::Task<Result<Bytes>> serve_delegated(Bytes request);
   // Does PgListener::drain() on all reactors. It also waits for the work that continues after a
   // client has its response.
   runtime::Task<void> drain(runtime::Instant deadline);
@@ -77,6 +80,7 @@ class SessionReactors {
   runtime::Inbox store_;
   std::vector<std::unique_ptr<Reactor>> reactors_;  // by CoreId - 1
   uint32_t ready_ = 0;                              // how many of them have their Parts
+  uint64_t delegations_ = 0;
   bool draining_ = false;
   runtime::TaskScope scope_;
 };

@@ -3,6 +3,7 @@
 #include "node/access_service.h"
 #include "node/activity_service.h"
 #include "node/consensus/consensus_view.h"
+#include "node/delegation_service.h"
 
 namespace quorate::node {
 
@@ -43,6 +44,11 @@ runtime::Task<Status> SqlInterface::split_at(std::vector<Bytes> keys, runtime::C
 runtime::Task<Status> SqlInterface::unsplit(std::vector<Bytes> keys, KeySpan all,
                                             runtime::CancelToken token) {
   return port_.call(std::move(token), &ClusterView::unsplit, std::move(keys), std::move(all));
+}
+
+runtime::Task<Result<Bytes>> SqlInterface::delegate(NodeId to, Bytes request,
+                                                    runtime::CancelToken token) {
+  return parts_.delegation.send(executor_, to, std::move(request), std::move(token));
 }
 
 runtime::Task<Status> SqlInterface::reload_access(runtime::CancelToken token) {

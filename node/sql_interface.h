@@ -15,6 +15,7 @@ namespace quorate::node {
 
 class AccessService;
 class ActivityService;
+class DelegationService;
 
 class SqlInterface final : public sql::NodeInterface {
  public:
@@ -22,6 +23,7 @@ class SqlInterface final : public sql::NodeInterface {
   struct Parts {
     ClusterView& view;
     ActivityService& activity;
+    DelegationService& delegation;
     AccessService& access;
     replication::Slots& slots;
     sql::JobRunner& jobs;
@@ -67,6 +69,8 @@ class SqlInterface final : public sql::NodeInterface {
   runtime::Task<Status> unsplit(std::vector<Bytes> keys, KeySpan all,
                                 runtime::CancelToken token) override;
 
+  runtime::Task<Result<Bytes>> delegate(NodeId to, Bytes request,
+                                        runtime::CancelToken token) override;
   runtime::Task<Status> reload_access(runtime::CancelToken token) override;
   void stop_session(int32_t pid, bool terminates) override;
   bool writes_spans() const override { return parts_.write_span != nullptr; }

@@ -527,13 +527,7 @@ Status Connection::bind(BytesView body, bool in_place) {
   Bytes converted;
   if (const sql::ClientEncoding* const from = encoding()) [[unlikely]]
     RETURN_IF_ERROR(convert_from_client(from, {&bind_.portal, &bind_.statement}, &converted));
-  bound_.resize(bind_.params.size());
-  for (size_t i = 0; i < bound_.size(); ++i) {
-    bound_[i].bytes = bind_.params[i];
-    bound_[i].format = bind_.param_formats.empty()       ? int16_t{0}
-                       : bind_.param_formats.size() == 1 ? bind_.param_formats[0]
-                                                         : bind_.param_formats[i];
-  }
+  bind_parameters(bind_, &bound_);
   const auto call = in_place ? &sql::Session::bind_now : &sql::Session::bind;
   RETURN_IF_ERROR((*session_.*call)(bind_.portal, bind_.statement, bound_, bind_.result_formats));
   put_empty(out_, '2');

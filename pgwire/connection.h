@@ -59,6 +59,8 @@ struct MovedConnection {
 };
 using Departure = std::unique_ptr<MovedConnection>;  // null: the connection has ended
 
+void bind_parameters(const BindMessage& bind, std::vector<sql::BoundParameter>* out);
+
 class Connection final : private sql::ResultSink {
  public:
   Connection(runtime::Env& env, std::unique_ptr<runtime::Stream> stream, SessionFactory* factory,
@@ -173,6 +175,8 @@ class Connection final : private sql::ResultSink {
   runtime::Task<Status> flush() override;
   uint64_t mark() const override { return left_bytes_ + out_.size(); }
   bool rewind(uint64_t mark) override;
+  bool has_upcoming() const override;  // connection_upcoming.cc
+  void each_upcoming(absl::FunctionRef<bool(const sql::UpcomingStatement&)> visit) const override;
   void copy_out_begin(bool binary, size_t columns) override;
   void copy_out_data(BytesView data) override;
   void copy_out_end() override;

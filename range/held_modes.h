@@ -11,6 +11,7 @@ namespace quorate::range {
 
 class HeldModes {
  public:
+  HeldModes() = default;
   HeldModes(LockMode mode, uint64_t statement) { add(mode, statement); }
 
   LockMode strongest() const { return static_cast<LockMode>(count_); }
@@ -27,6 +28,11 @@ class HeldModes {
   // Keeps what statements before the savepoint asked for. That may be LockMode::kNone.
   void rollback_to(uint64_t savepoint) {
     while (count_ > 0 && since_[count_ - 1] >= savepoint) --count_;
+  }
+
+  template <class A>
+  void serialize(A& a) {
+    a(since_[0], since_[1], since_[2], since_[3], last_asked_, count_);
   }
 
  private:

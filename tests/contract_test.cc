@@ -368,7 +368,8 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kAdmission = 118",
                         "kReloadAccess = 119",
                         "kPromise = 120",
-                        "kReturnPromise = 121"};
+                        "kReturnPromise = 121",
+                        "kDelegate = 122"};
   const std::string header = read_file(kTop / "range/wire/rpc_methods.h");
   const std::string code = std::regex_replace(header, std::regex("//.*"), "");
   EXPECT_EQ(all_of(code, R"((\bk[A-Z][^,}]*))"), frozen);

@@ -29,7 +29,8 @@ void HeldLocks::begin_statement() {
 
 void HeldLocks::note_sent(RangeId range, const KeySpan& range_span, BytesView first_key,
                           LockMode lock) {
-  if (is_exclusive(lock) && channel_.header.anchor.empty() && !is_long_anchor(first_key))
+  if (is_exclusive(lock) && channel_.header.anchor.empty() && !is_long_anchor(first_key) &&
+      !is_lock_name(first_key))
     channel_.header.anchor.assign(first_key);
   for (const auto& [known, span] : ranges_) {
     if (known == range && span.contains(range_span)) return;
@@ -53,7 +54,7 @@ Status HeldLocks::note_locked(const range::RowSet& rows, size_t row, const ReadO
   if (options.check && options.lock == LockMode::kKeyShared && has_runs) return Status();
   const BytesView key = rows.key(row);
   const auto at = rows_.lower_bound(key);
-  const bool promised = options.promised && rows.present(row);
+  const bool promised = options.promised && (rows.present(row) || is_lock_name(key));
   if (promised) last_promise_.forward(channel_.header.lock_time());
   if (at != rows_.end() && at->first == key) {
     at->second.promised |= promised;
@@ -113,9 +114,15 @@ void HeldLocks::limit_extent_locks(size_t count, ReadOptions* options) {
   if (takes_lock(*options)) extent_locks_ += count;
 }
 
-bool HeldLocks::holds_exclusive(BytesView key) const {
+bool HeldLocks::holds(BytesView key, LockMode mode) const {
   const auto at = rows_.find(key);
-  return at != rows_.end() && at->second.mode() == LockMode::kExclusive;
+  return at != rows_.end() && at->second.mode() >= mode;
+}
+
+bool HeldLocks::has_names() const {
+  if (!last_promise_) return false;
+  const auto at = rows_.lower_bound(named_locks_prefix());
+  return at != rows_.end() && is_lock_name(at->first);
 }
 
 bool HeldLocks::has_promised(BytesView key) const {
@@ -194,6 +201,22 @@ range::UndoneLocks HeldLocks::undo_since(uint64_t mark) {
 void HeldLocks::forget_rows_above(uint64_t sequence) {
   for (auto at = rows_.begin(); at != rows_.end();)
     at = at->second.sequence > sequence ? erase(at) : std::next(at);
+}
+
+void HeldLocks::serialize(Encoder& out) {
+  out(bytes_, extent_locks_, floor_, last_promise_, lost_, rows_.size());
+  for (const auto& [key, row] : rows_) out(key, row);
+}
+
+void HeldLocks::serialize(Decoder& in) {
+  rows_.clear();
+  size_t count = 0;
+  for (in(bytes_, extent_locks_, floor_, last_promise_, lost_, count); count > 0 && in.ok();
+       --count) {
+    Bytes key;
+    in(key);
+    in(rows_[std::move(key)]);
+  }
 }
 
 void HeldLocks::clear() {

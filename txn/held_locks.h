@@ -38,7 +38,9 @@ class HeldLocks {
   void limit_extent_locks(size_t count, ReadOptions* options);
 
   bool any() const { return !ranges_.empty(); }
-  bool holds_exclusive(BytesView key) const;
+  bool holds(BytesView key, LockMode mode) const;
+  bool holds_exclusive(BytesView key) const { return holds(key, LockMode::kExclusive); }
+  bool has_names() const;  // see txn/named_lock.h
   bool has_promised(BytesView key) const;
   bool one_was_lost() const { return lost_; }  // running the statement again would not mend that
 
@@ -67,6 +69,15 @@ class HeldLocks {
   void forget_rows_above(uint64_t sequence);
   void clear();
 
+  // --- lending ---
+  using Ranges = std::vector<std::pair<RangeId, KeySpan>>;
+  const Ranges& ranges() const { return ranges_; }
+  void set_ranges(Ranges ranges) { ranges_ = std::move(ranges); }
+  void note_lost() { lost_ = true; }
+  size_t bytes() const { return bytes_; }
+  void serialize(Encoder& out);
+  void serialize(Decoder& in);
+
  private:
   struct Row {
     Timestamp version;  // the row's when it was first locked so
@@ -77,6 +88,10 @@ class HeldLocks {
     Timestamp since;    // the header's lock_time() then
     bool promised;
     LockMode mode() const { return modes.strongest(); }
+    template <class A>
+    void serialize(A& a) {
+      a(version, modes, sequence, present, read_ts, since, promised);
+    }
   };
   using Rows = std::map<Bytes, Row, std::less<>>;
 
@@ -91,7 +106,7 @@ class HeldLocks {
   SavepointLog& log_;
   const Snapshot& snapshot_;
   // With their spans when the locks were taken, so that their parts are found after a split.
-  std::vector<std::pair<RangeId, KeySpan>> ranges_;
+  Ranges ranges_;
   Rows rows_;
   size_t bytes_ = 0;         // of rows_
   size_t extent_locks_ = 0;  // that were asked for

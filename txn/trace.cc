@@ -75,6 +75,17 @@ void Trace::read_clocks(runtime::Instant asked, size_t nodes) {
   add(std::move(step));
 }
 
+void Trace::went_to(TraceStep::Kind kind, NodeId to, runtime::Instant asked) {
+  TraceStep step;
+  step.kind = kind;
+  step.start = asked;
+  step.end = executor_.now();
+  step.leaseholder = to;
+  step.round_trips.to_leaseholders = 1;
+  round_trips = round_trips + step.round_trips;
+  add(std::move(step));
+}
+
 Trace::Traffic Trace::take_traffic() {
   traffic_.round_trips =
       round_trips.total() - std::exchange(round_trips_taken_, round_trips.total());

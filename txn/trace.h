@@ -26,6 +26,8 @@ struct TraceStep {
     kRetry,
     kGuess,
     kClocks,
+    kDelegation,
+    kSequence,
     // Requests to a range:
     kRead,
     kScan,
@@ -67,6 +69,7 @@ class Trace {
   void admitted();
   void guessed(BytesView key);
   void read_clocks(runtime::Instant asked, size_t nodes);
+  void went_to(TraceStep::Kind kind, NodeId node, runtime::Instant asked);
   void begins_commit() { committing_ = true; }
   std::unique_ptr<Request> sends(range::BatchRequest& batch);
   void answered(Request& request, const range::BatchResponse& response);

@@ -25,6 +25,7 @@
 #include "runtime/task.h"
 #include "txn/commit/commit_work.h"
 #include "txn/history/history_settings.h"
+#include "txn/named_lock.h"
 #include "txn/replaced_values.h"
 
 namespace quorate::txn {
@@ -155,6 +156,32 @@ struct TxnStats {
   uint64_t proposals = 0;
   uint64_t refreshes = 0;
   uint64_t retries = 0;
+  uint64_t name_requests = 0;  // those of `requests` that were for named locks
+  // If another node has answered most remote requests of the last statement, it is this one.
+  NodeId peer;
+  uint64_t peer_lead = 0;
+
+  bool has_read() const { return requests > name_requests; }
+  void count_remote(NodeId node) {
+    ++remote_requests;
+    if (peer_lead == 0) peer = node;
+    peer_lead = peer == node ? peer_lead + 1 : peer_lead - 1;
+  }
+  template <class A>
+  void serialize(A& a) {
+    a(requests, remote_requests, ranges, proposals, refreshes, retries, name_requests, peer,
+      peer_lead);
+  }
+};
+
+// A round trip that is made for a transaction, and goes to no range.
+enum class Trip : uint8_t { kDelegation, kSequence };
+
+// How much of a lent transaction counts. Each includes the one before.
+enum class Share : uint8_t {
+  kLocks,    // where it may hold some
+  kFailure,  // whether it has failed, and why
+  kAll,
 };
 
 class Transaction {
@@ -287,6 +314,22 @@ class Transaction {
   // The end of a statement that loads.
   virtual runtime::Task<Status> settle() = 0;
   virtual std::pair<Bytes, Bytes> taken() const = 0;
+
+  // False: another transaction holds it, and `lock` does not wait. A lock that this one holds already
+  // stays, and nothing is read.
+  virtual runtime::Task<Result<bool>> lock_name(const NamedLock* lock) = 0;
+
+  // --- lending it to another node, between statements (txn/loan.cc) ---
+  // About the size of its work so far. Nothing: it can't be lent.
+  virtual std::optional<size_t> bytes_to_lend() const { return std::nullopt; }
+  virtual Bytes image(Share) { return {}; }
+  // Makes a new transaction stand for the lent one. It can't commit, and it leaves its locks behind.
+  // Writes that would leave its buffer fail.
+  virtual Status borrow(BytesView /*image*/) { return unimplemented("a lent transaction"); }
+  // Gives the transaction's failure, if it has one now. An empty image means that the borrower has not
+  // answered, which makes it fail.
+  virtual Status take_back(BytesView /*image*/, Share) { return Status(); }
+  virtual void note_trip(Trip, NodeId /*to*/, runtime::Instant /*began*/) {}
 
   // --- savepoints ---
   virtual uint64_t savepoint() = 0;  // a mark; nested marks in order

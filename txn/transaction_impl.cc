@@ -24,6 +24,8 @@ using runtime::Task;
 namespace {
 
 constexpr runtime::Duration kUnlockPatience = std::chrono::milliseconds(100);
+// Clients try named locks without waiting, as soon as they have heard of their holder's end.
+constexpr runtime::Duration kNamedUnlockPatience = std::chrono::seconds(1);
 constexpr runtime::Duration kSavepointUnlockTimeout = std::chrono::seconds(1);
 
 Task<void> then_set(Task<void> task, std::shared_ptr<runtime::Event> done) {
@@ -56,6 +58,7 @@ TransactionImpl::TransactionImpl(NodeParts& node, TxnOptions options)
 
 // Open, or cut off in the middle of a commit: then what was staged is finished by whoever meets it.
 TransactionImpl::~TransactionImpl() {
+  if (is_borrowed_) return;
   channel_.node().open.erase(channel_.header.id);
   if (state_.is(Phase::kEnded) || (!locks_.any() && !bulk_.has_runs())) return;
   NodeParts& node = channel_.node();
@@ -130,7 +133,10 @@ void TransactionImpl::open_statement() {
   channel_.header.own.upto = buffer_.begin_statement();
   bulk_.end_load();
   locks_.begin_statement();
-  if (!snapshot_.is_suspended()) tracker_.adopt_looks();
+  if (!snapshot_.is_suspended()) {
+    tracker_.adopt_looks();
+    channel_.stats.peer_lead = 0;
+  }
   // The statements of a routine may use what was fetched for the statement that calls it.
   if (snapshot_.is_suspended())
     ahead_.forget_locked();
@@ -147,7 +153,7 @@ void TransactionImpl::begin_statement() {
 
 void TransactionImpl::renew_snapshot() {
   CHECK(state_.options.as_of || state_.is_read_committed() || snapshot_.is_suspended() ||
-        (stats().requests == 0 && !has_writes()));
+        (!stats().has_read() && !has_writes()));
   snapshot_.renew();
 }
 
@@ -188,6 +194,15 @@ void TransactionImpl::set_trace(std::shared_ptr<Trace> trace) {
     trace->staleness_micros =
         channel_.node().sender.clock().peek().micros() - read_timestamp().micros();
   channel_.trace = std::move(trace);
+}
+
+void TransactionImpl::note_trip(Trip trip, NodeId to, runtime::Instant began) {
+  channel_.stats.count_remote(to);
+  // Sequences have a counter of their own.
+  if (trip == Trip::kDelegation) channel_.node().counters.requests.add();
+  if (channel_.trace == nullptr) return;
+  using enum TraceStep::Kind;
+  channel_.trace->went_to(trip == Trip::kDelegation ? kDelegation : kSequence, to, began);
 }
 
 void TransactionImpl::suspend_statement(bool own_writes) {
@@ -424,7 +439,16 @@ Status TransactionImpl::load_from(BytesView key, BytesView value, Timestamp base
   return load_row({key, value, false, false, base});
 }
 
+static Status outgrows_loan() { return unavailable("a lent transaction cannot write in bulk"); }
+
+static Task<Status> refuse_relief() { co_return outgrows_loan(); }
+
+Task<Status> TransactionImpl::relieve() {
+  return is_borrowed_ && bulk_.needs_relief() ? refuse_relief() : bulk_.relieve();
+}
+
 Status TransactionImpl::load_row(storage::RunRow row) {
+  if (is_borrowed_) return outgrows_loan();
   Bytes stored;
   if (range::keys::in_index_form(row.key)) row.key = stored = range::keys::stored_key(row.key);
   RETURN_IF_ERROR(may_write(row.key));
@@ -520,6 +544,7 @@ Task<void> TransactionImpl::end_behind(Task<void> task) {
 }
 
 Task<Status> TransactionImpl::commit() {
+  CHECK(!is_borrowed_);
   Status ready = state_.usable(false);
   if (!ready.ok()) co_return ready;
   if (channel_.trace) channel_.trace->begins_commit();
@@ -566,7 +591,9 @@ Task<Status> TransactionImpl::commit() {
     TxnEnd end = take_end(commit_ts_, committer.attempt(), committer.keys());
     Task<void> rest =
         s.ok() ? finish_commit(&node, std::move(end)) : finish_abort(&node, std::move(end));
-    co_await end_behind(std::move(rest));
+    Task<void> ending = locks_.has_names() ? wait_at_most(kNamedUnlockPatience, std::move(rest))
+                                           : end_behind(std::move(rest));
+    co_await ending;
   } else if (s.ok()) {
     locks_.forget_ranges([&](const KeySpan& span) { return committer.unlocked(span); });
   }
@@ -650,7 +677,7 @@ bool TransactionImpl::try_commit() {
 
 Task<void> TransactionImpl::rollback() {
   if (state_.is(Phase::kEnded)) co_return;
-  CHECK(!state_.is(Phase::kCommitting));
+  CHECK(!state_.is(Phase::kCommitting) && !is_borrowed_);
   state_.enter(Phase::kEnded);
   channel_.node().open.erase(channel_.header.id);
   buffer_.clear();
@@ -663,13 +690,14 @@ Task<void> TransactionImpl::rollback() {
   if (!locks_.any()) co_return;
   TxnEnd end = take_end();
   Task<void> let_go = unlock(&channel_.node(), std::move(end.header), std::move(end.locked));
-  if (runtime::on_store_core()) {
+  if (runtime::on_store_core() && !locks_.has_names()) {
     co_await end_behind(std::move(let_go));
     co_return;
   }
   // From a session reactor the answer could overtake the release, and a client's next NOWAIT or SKIP
   // LOCKED would still meet the locks.
-  co_await wait_at_most(kUnlockPatience, std::move(let_go));
+  co_await wait_at_most(locks_.has_names() ? kNamedUnlockPatience : kUnlockPatience,
+                        std::move(let_go));
 }
 
 // After the timeout the task goes on in the background.

@@ -74,12 +74,21 @@ class TransactionImpl : public Transaction {
 
   Status load(BytesView key, BytesView value, bool must_be_absent) override;
   Status load_from(BytesView key, BytesView value, Timestamp base) override;
-  runtime::Task<Status> relieve() override { return bulk_.relieve(); }
+  runtime::Task<Status> relieve() override;
   runtime::Task<Status> spill_idle() override { return bulk_.spill_idle(); }
   bool needs_relief() const override { return bulk_.needs_relief(); }
   void stream_writes(TableId table) override { bulk_.stream_writes(table); }
   runtime::Task<Status> settle() override { return bulk_.settle(); }
   std::pair<Bytes, Bytes> taken() const override;
+
+  runtime::Task<Result<bool>> lock_name(const NamedLock* lock) override;  // named_lock.cc
+
+  // loan.cc
+  std::optional<size_t> bytes_to_lend() const override;
+  Bytes image(Share share) override;
+  Status borrow(BytesView image) override;
+  Status take_back(BytesView image, Share share) override;
+  void note_trip(Trip trip, NodeId to, runtime::Instant began) override;
 
   uint64_t savepoint() override;
   Status rollback_to(uint64_t mark) override;
@@ -121,6 +130,9 @@ class TransactionImpl : public Transaction {
   runtime::Task<Result<range::RowSet>> noting_replaced(runtime::Task<Result<range::RowSet>> read);
   Status may_write(BytesView key);
   Status load_row(storage::RunRow row);
+  template <class A>
+  void carry(A& a);  // writes or reads the work of a lent transaction
+  Status adopt(BytesView image, Share share);
 
   CommitDate commit_date() const;
   CommitWork commit_work();  // once for an attempt
@@ -149,6 +161,7 @@ class TransactionImpl : public Transaction {
 
   CommitDeadline deadline_;
   Timestamp commit_ts_;
+  bool is_borrowed_ = false;
   bool commit_tried_ = false;
   bool runs_ended_ = false;      // by finish_commit(), or by whoever finds them
   bool statement_seen_ = false;  // results of the present statement

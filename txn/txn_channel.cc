@@ -37,7 +37,8 @@ Timestamp TxnChannel::observed_at(RangeId range) const {
 void TxnChannel::note(RangeId range, const BatchResponse& response) {
   stats.proposals += response.proposals;
   // A store has its node's number.
-  if (response.store && response.store.value != node_.sender.node().value) ++stats.remote_requests;
+  if (response.store && response.store.value != node_.sender.node().value)
+    stats.count_remote(NodeId(response.store.value));
   if (response.store && response.now) note_store(range, response.store, response.now);
 }
 

@@ -79,6 +79,14 @@ class TxnChannel {
   runtime::Task<Result<MemoryHold>> hold_memory(size_t bytes);
   NodeParts& node() const { return node_; }
 
+  // Here and in the other parts of a transaction: for txn/loan.cc.
+  template <class A>
+  void serialize(A& a) {
+    range::TxnHeader& h = header;
+    a(h.id, h.read_ts, h.uncertainty, h.began, h.coordinator, h.coordinator_incarnation,
+      h.isolation, h.lock_floor, lock_timeout_ms, served_by_, observed_, sends_clocks_);
+  }
+
  private:
   bool has_observed(StoreId store) const;
   Timestamp observed_at(RangeId range) const;

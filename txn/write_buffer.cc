@@ -182,6 +182,27 @@ std::vector<RowWrite> WriteBuffer::take_writes() {
   return out;
 }
 
+void WriteBuffer::serialize(Encoder& out) {
+  out(rows_.size());
+  for (const auto& [key, row] : rows_) {
+    ColumnSet changed = 0;
+    for (const Version& v : row.versions) changed |= v.changed;
+    out(key, row.versions.back().value, row.versions.back().deleted, changed, row.base);
+  }
+}
+
+void WriteBuffer::serialize(Decoder& in) {
+  clear();
+  size_t count = 0;
+  Bytes key;
+  Version v;
+  std::optional<Timestamp> base;
+  for (in(count); count > 0 && in.ok(); --count) {
+    in(key, v.value, v.deleted, v.changed, base);
+    if (!write(key, v.value, v.deleted, v.changed, base).ok()) in.fail();
+  }
+}
+
 std::vector<uint64_t> WriteBuffer::parts() const {
   std::vector<uint64_t> borders = marks_;
   borders.push_back(statement_);

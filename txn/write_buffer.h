@@ -15,6 +15,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/archive.h"
 #include "base/bytes.h"
 #include "base/memory_claim.h"
 #include "base/span.h"
@@ -113,6 +114,11 @@ class WriteBuffer {
   // changed. Rows that were made and removed again are left out. Only clear() may follow.
   std::vector<range::RowWrite> take_writes();
   void clear();
+
+  void continue_after(uint64_t sequence) { sequence_ = std::max(sequence_, sequence); }
+  // Only the last version of each row.
+  void serialize(Encoder& out);
+  void serialize(Decoder& in);
 
  private:
   struct Row {

@@ -7,11 +7,13 @@
 #include "check/workloads/sql_bank.h"
 #include "check/workloads/sql_batches.h"
 #include "check/workloads/sql_bulk.h"
+#include "check/workloads/sql_calls.h"
 #include "check/workloads/sql_catalog.h"
 #include "check/workloads/sql_chain.h"
 #include "check/workloads/sql_claims.h"
 #include "check/workloads/sql_copy.h"
 #include "check/workloads/sql_counter.h"
+#include "check/workloads/sql_documents.h"
 #include "check/workloads/sql_extensions.h"
 #include "check/workloads/sql_guard.h"
 #include "check/workloads/sql_holders.h"
@@ -123,6 +125,8 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-workers", make_workload<SqlWorkers>},
       {"sql-holders", make_workload<SqlHolders>},
       {"sql-slices", make_workload<SqlSlices>},
+      {"sql-documents", make_workload<SqlDocuments>},
+      {"sql-calls", make_workload<SqlCalls>},
       {"sql-memory", make_short_of_memory},
   };
   return kKinds;

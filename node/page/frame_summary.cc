@@ -107,6 +107,7 @@ std::string_view method_name(runtime::RpcMethod method) {
   if (method == range::Method::kLedChanges) return "changes?";
   if (method == range::Method::kPromise) return "may I serve reads?";
   if (method == range::Method::kReturnPromise) return "stop serving reads";
+  if (method == range::Method::kDelegate) return "run statements";
   if (method == range::Method::kDescribe) return "describe range";
   if (method == range::Method::kDescriptor) return "descriptor?";
   if (method == range::Method::kDamaged) return "damaged?";

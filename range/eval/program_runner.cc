@@ -130,7 +130,9 @@ void ProgramRunner::add_row(const storage::RowRef& row, RowSet& out) {
   const bool narrows = unused_slots_ != 0 &&
                        (is_remote_ || row.value.size() >= kNarrowedBytesLeast) &&
                        narrow_row(row.value, unused_slots_, &narrowed_);
-  out.add(omits_keys_ ? BytesView() : row.key, narrows ? narrowed_ : row.value, row.ts);
+  // Large values are found by their row's key.
+  const bool omits_key = omits_keys_ && !has_references(row.value);
+  out.add(omits_key ? BytesView() : row.key, narrows ? narrowed_ : row.value, row.ts);
 }
 
 ScanSummary ProgramRunner::finish(RowSet& out) {

@@ -61,6 +61,7 @@ struct Method {
     kReloadAccess = 119,    // a node reads its rules and certificates again
     kPromise = 120,         // a follower asks for the promise that a range is not written
     kReturnPromise = 121,   // the leaseholder takes it back
+    kDelegate = 122,        // statements that run in a lent transaction
   };
 };
 

@@ -508,6 +508,10 @@ std::unique_ptr<ChangeSink> make_change_sink(SessionContext& session) {
   return std::make_unique<SessionChangeSink>(session);
 }
 
+void note_unpublished_write(SessionContext& session, Oid table) {
+  change_sink_of(session).notes().unpublished[table] = session.transaction.catalog->version();
+}
+
 Status record_truncation(SessionContext& session, std::span<const Oid> tables, bool cascade,
                          bool restart_identity) {
   const CatalogData& catalog = session.transaction.writer->data();

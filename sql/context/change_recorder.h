@@ -25,6 +25,8 @@ std::unique_ptr<ChangeSink> make_change_sink(SessionContext& session);
 // After a TRUNCATE statement has given these tables their new storage.
 Status record_truncation(SessionContext& session, std::span<const Oid> tables, bool cascade,
                          bool restart_identity);
+// Another node has written the table for this transaction, by the same version of the catalog.
+void note_unpublished_write(SessionContext& session, Oid table);
 // Whether all that the transaction has done to the table is in its record.
 bool is_recorded(const SessionContext& session, Oid table);
 // Whether its record has only what it has done since the table was published.

@@ -48,7 +48,12 @@ ClientRun::~ClientRun() {
 
 Task<Status> ClientRun::attempt() {
   begin_attempt();
-  if (s_.tables.locks_on_demand(*r_.statement->plan))
+  const bool is_delegable = s_.delegation != nullptr && reader_ == nullptr;
+  std::unique_ptr<Execution> delegated;
+  if (is_delegable && transactions_ < kHopefulTransactions && s_.delegation->may_delegate(r_)) {
+    CO_ASSIGN_OR_RETURN(delegated, co_await delegate());
+  }
+  if (delegated == nullptr && s_.tables.locks_on_demand(*r_.statement->plan))
     CO_RETURN_IF_ERROR(co_await lock_partitions());
   const PlanRef& plan = r_.statement->plan;
   // A read of the past takes no table locks, which schema changes would wait for.
@@ -60,8 +65,14 @@ Task<Status> ClientRun::attempt() {
   }
   CO_RETURN_IF_ERROR(co_await s_.block.need_txn());
   if (!s_.portals.open.empty()) CO_RETURN_IF_ERROR(co_await s_.portals.settle_portals(plan.get()));
-  begin_statement();
-  {
+  if (delegated != nullptr) {
+    ExecContext unused;
+    CO_RETURN_IF_ERROR(co_await give_rows(delegated.get(), &unused));
+    rows_ = delegated->rows_affected();
+  } else {
+    begin_statement();
+    const uint64_t trips = s_.transaction.txn->stats().remote_requests;
+    const TxnId id = s_.transaction.txn->id();
     ExecContext exec;
     exec.instrument = reader_ != nullptr && reader_->counts_nodes();
     exec.follows = guess_ != Guess::kNone;
@@ -72,6 +83,9 @@ Task<Status> ClientRun::attempt() {
                                               : give_rows(execution.get(), &exec);
     CO_RETURN_IF_ERROR(co_await reading);
     rows_ = execution->rows_affected();
+    // A procedure may have ended the transaction.
+    if (const txn::Transaction& txn = *s_.transaction.txn; is_delegable)
+      s_.delegation->note_trips(txn.id() == id ? txn.stats().remote_requests - trips : 0);
   }
   release_savepoint();
   CO_RETURN_IF_ERROR(s_.versions.check_locks(*plan));
@@ -92,6 +106,17 @@ void ClientRun::begin_attempt() {
   s_.statement.lock_taken = commits_ = false;
   rows_mark_ = output_mark_;
   guess_ = transactions_ == 0 ? allowed_guess() : Guess::kNone;
+}
+
+Task<Result<std::unique_ptr<Execution>>> ClientRun::delegate() {
+  guess_ = Guess::kNone;
+  CO_RETURN_IF_ERROR(co_await s_.block.need_txn());
+  if (s_.transaction.delegated.empty()) s_.block.begin_statement();
+  CO_ASSIGN_OR_RETURN(std::unique_ptr<Execution> results, co_await s_.delegation->run(&r_));
+  const txn::Transaction& txn = *s_.transaction.txn;
+  if (results != nullptr && r_.commits)
+    s_.runner.scans.writes |= txn.has_writes() && txn.isolation() == txn::Isolation::kSerializable;
+  co_return std::move(results);
 }
 
 Task<Status> ClientRun::lock_partitions() {

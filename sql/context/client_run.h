@@ -26,6 +26,7 @@ class ClientRun final : public StatementRun {
   runtime::Task<Status> restart_transaction(Status failure) override;
 
   void begin_attempt();
+  runtime::Task<Result<std::unique_ptr<Execution>>> delegate();
   runtime::Task<Status> lock_partitions();
   Guess allowed_guess();
   void begin_statement();

@@ -16,6 +16,7 @@
 #include "base/memory.h"
 #include "base/work_meter.h"
 #include "sql/context/catalog_versions.h"
+#include "sql/context/delegation.h"
 #include "sql/context/node_context.h"
 #include "sql/context/plan_runner.h"
 #include "sql/context/portals.h"
@@ -65,12 +66,20 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   // --- set by the session ---
   routine::Runner* routines = nullptr;
   SessionLists* lists = nullptr;
-  runtime::CancelToken cancel;      // of the running call
-  ResultSink* client = nullptr;     // of the running call; null: it has none
-  std::string_view client_text;     // of the running call; may be empty
-  std::function<void()> terminate;  // ends the connection; empty: it can't be ended
+  Delegation* delegation = nullptr;  // null: all statements run here
+  std::function<void()> decline;     // of a delegate: cancels what runs, and gives it back
+  runtime::CancelToken cancel;       // of the running call
+  ResultSink* client = nullptr;      // of the running call; null: it has none
+  std::string_view client_text;      // of the running call; may be empty
+  std::function<void()> terminate;   // ends the connection; empty: it can't be ended
 
   bool in_routine() const { return routines->depth > 0; }
+  // Before anything that a delegate can't do for its session.
+  Status require_own_session() const {
+    if (!decline) return Status();
+    decline();
+    return cancel.status();
+  }
   bool is_traced() const {
     return transaction.tracing != nullptr || settings.typed().trace_consensus;
   }

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/ids.h"
 #include "runtime/cancel.h"
 #include "runtime/task.h"
 #include "sql/catalog/descriptor.h"
@@ -68,6 +69,10 @@ class NodeInterface {
   }
 
   // --- sessions ---
+  // The messages are those of sql/session/delegate_messages.h. Empty: the node was not asked.
+  virtual runtime::Task<Result<Bytes>> delegate(NodeId, Bytes /*request*/, runtime::CancelToken) {
+    co_return Bytes();
+  }
   // Has every node read its rules and certificates again. An error names one that has not.
   virtual runtime::Task<Status> reload_access(runtime::CancelToken) { co_return Status(); }
   // Cancels or terminates one that is on another reactor of this node, soon.

@@ -155,6 +155,8 @@ Task<Status> PlanRunner::send_output(ResultSink* sink) {
 
 void PlanRunner::note_restart(RestartReason reason) { s_.statement.restart_reason = reason; }
 
+Status PlanRunner::require_own_session() { return s_.require_own_session(); }
+
 void PlanRunner::note_row_moved(BytesView old_key) {
   if (std::ranges::none_of(s_.portals.open, [](const auto& p) { return p.second->is_cursor; }))
     return;

@@ -66,6 +66,7 @@ class PlanRunner final : public SessionEffects {
 
   // --- SessionEffects ---
   void note_restart(RestartReason reason) override;
+  Status require_own_session() override;
   void note_row_moved(BytesView old_key) override;
   void note_loaded_row(const TablePtr& table, BytesView key, BytesView value) override;
 

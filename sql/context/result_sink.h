@@ -2,6 +2,8 @@
 // its output buffer; calls come a batch of rows at a time, never a row.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <optional>
 #include <span>
 #include <string_view>
@@ -33,6 +35,24 @@ inline Status check_result_formats(size_t formats, size_t columns) {
                           sqlstate::kProtocolViolation);
 }
 
+// One value to be bound: null, or bytes in the format given.
+struct BoundParameter {
+  std::optional<BytesView> bytes;
+  int16_t format = 0;
+};
+
+// A Bind and Execute that have arrived, and wait for their turn.
+struct UpcomingStatement {
+  std::string_view name;
+  std::span<const BoundParameter> params;
+  bool limits_rows = false;
+  struct Parse {
+    std::string_view text;
+    std::span<const Oid> types;
+  };
+  std::optional<Parse> parsed = {};  // of the unnamed statement, just before
+};
+
 class ResultSink {
  public:
   virtual ~ResultSink() = default;
@@ -59,6 +79,11 @@ class ResultSink {
   // Output gathered after mark() can be taken back as long as none of it has left, notices aside.
   virtual uint64_t mark() const = 0;
   virtual bool rewind(uint64_t mark) = 0;
+
+  // --- the rest of a pipeline, during an Execute ---
+  virtual bool has_upcoming() const { return false; }
+  // In order, up to the next Sync at most, and while `visit` gives true.
+  virtual void each_upcoming(absl::FunctionRef<bool(const UpcomingStatement&)> /*visit*/) const {}
 
   // --- COPY ---
   virtual void copy_out_begin(bool binary, size_t columns) = 0;

@@ -154,6 +154,9 @@ struct TransactionState {
 
   std::vector<StatisticsPtr> analyzed;  // for its own plans, the latest last
 
+  // The results of the next statements of a pipeline, which have run on another node. The first is last.
+  std::vector<std::unique_ptr<Execution>> delegated;
+
   std::shared_ptr<Tracing> tracing;
   uint64_t charged_round_trips = 0;  // of `txn`, to statements
 
@@ -168,6 +171,7 @@ struct StatementState {
   // A commit with writes has begun, and the client has not yet been told its outcome.
   bool commit_untold = false;
   const WaitEvent* waiting = nullptr;
+  TxnId waiting_txn;  // another transaction that waits for a lock in the session's place
   int64_t table_wait_began = 0;
   // The sorted tables whose newest indexes the statement must not use, because its snapshot is
   // older.

@@ -79,6 +79,11 @@ Task<Status> TransactionBlock::need_txn() {
   co_return co_await s_.versions.fit_catalog();
 }
 
+Status TransactionBlock::borrow_txn(BytesView image) {
+  t_.txn = s_.node.client.begin({.obstacle = &obstacle_, .fence = &s_.versions});
+  return t_.txn->borrow(image);
+}
+
 void TransactionBlock::begin_statement() {
   s_.statement.seen_activity.reset();
   ++t_.begun;
@@ -171,11 +176,11 @@ void TransactionBlock::show_modes() {
 // After a statement that took a lock: the next ones should see what its last holder committed. Above
 // READ COMMITTED only a transaction that has read nothing can move its snapshot.
 Task<Status> TransactionBlock::renew_snapshot() {
-  if (t_.writer != nullptr || t_.modes.as_of || t_.exported || t_.holds_rows()) co_return Status();
+  if (t_.writer != nullptr || t_.modes.as_of || t_.exported || t_.has_writes()) co_return Status();
   for (const auto& entry : s_.portals.open)
     if (entry.second->execution != nullptr) co_return Status();
   const bool one_snapshot = t_.txn->isolation() != txn::Isolation::kReadCommitted;
-  if (one_snapshot && t_.txn->stats().requests > 0) co_return Status();
+  if (t_.txn->stats().has_read() && (one_snapshot || t_.txn->has_locks())) co_return Status();
   s_.versions.drop_catalog();
   const Status s = co_await s_.versions.need_catalog();
   // Last, since a snapshot must not be older than its catalog.

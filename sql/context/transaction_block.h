@@ -30,6 +30,8 @@ class TransactionBlock {
 
   // Begins the transaction of txn/ unless it is open, and sees that the catalog fits it.
   runtime::Task<Status> need_txn();
+  // In its place, for a delegate.
+  Status borrow_txn(BytesView image);
   // Before each statement that reads or writes; after need_txn().
   void begin_statement();
   // A statement has succeeded whose results the client may see. The transaction can't start over.

@@ -40,6 +40,11 @@ class UnseenChanges {
   Status check_commit(const CatalogManager& catalog, locks::TransactionLocks* held,
                       Timestamp snapshot) const;
 
+  template <class A>
+  void serialize(A& a) {
+    a(used_, parents_);
+  }
+
  private:
   TableUses released() const;
 
@@ -48,6 +53,10 @@ class UnseenChanges {
   struct Parent {
     Timestamp known;    // of the oldest catalog by which it was used
     Oid detaching = 0;  // at its first use
+    template <class A>
+    void serialize(A& a) {
+      a(known, detaching);
+    }
   };
   std::map<Oid, Parent> parents_;  // partitioned tables
 };

@@ -124,6 +124,7 @@ class SessionEffects {
   virtual ~SessionEffects() = default;
   // The reason for the kAborted that it is about to give.
   virtual void note_restart(RestartReason reason) = 0;
+  virtual Status require_own_session() = 0;  // see SessionContext
   virtual void note_row_moved(BytesView old_key) = 0;
   // Shows the primary entry of each new row of a statement that inserts many.
   virtual void note_loaded_row(const TablePtr& table, BytesView key, BytesView value) = 0;

@@ -57,6 +57,12 @@ class StoryWriter {
       case StepKind::kClocks:
         return story_line("Clocks", "Read the clocks of " + counted_text(s.count, "other node") +
                                         " (1 round trip)");
+      case StepKind::kDelegation:
+        return story_line("Delegate", "Send the statement to node " + s.leaseholder.to_string() +
+                                          ", which holds its rows (1 round trip)");
+      case StepKind::kSequence:
+        return story_line("Sequence", "Draw sequence values from node " +
+                                          s.leaseholder.to_string() + " (1 round trip)");
       case StepKind::kReadRecord:
         return story_line("Read Record", "Read the transaction's record");
       case StepKind::kRead:
@@ -220,7 +226,7 @@ class StoryWriter {
       int64_t time = 0;
       for (size_t i = 0; i < chains.size(); ++i)
         if (trace_.steps[i].end <= s.start) time = std::max(time, chains[i]);
-      if (s.is_request()) time += need(link(trace_.node, s.leaseholder));
+      if (s.is_request() || s.leaseholder) time += need(link(trace_.node, s.leaseholder));
       if (s.kind == StepKind::kClocks) time += (s.end - s.start).count();
       int64_t slowest_quorum = 0;
       for (const TraceEvent& e : s.events) {

@@ -20,6 +20,7 @@ inline constexpr WaitEvent kCommit{"IPC", "SyncRep"};
 inline constexpr WaitEvent kAdmission{"IPC", "Admission"};
 inline constexpr WaitEvent kMemory{"IPC", "Memory"};
 inline constexpr WaitEvent kClockCheck{"IPC", "ClockCheck"};
+inline constexpr WaitEvent kDelegate{"IPC", "Delegate"};
 inline constexpr WaitEvent kJob{"IPC", "Job"};
 inline constexpr WaitEvent kSleep{"Timeout", "PgSleep"};
 inline constexpr WaitEvent kRetry{"Timeout", "RetryBackoff"};

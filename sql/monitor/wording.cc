@@ -7,6 +7,7 @@
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/index_method.h"
 #include "sql/catalog/row_codec.h"
+#include "txn/named_lock.h"
 #include "values/functions/text/quote.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
@@ -33,6 +34,7 @@ std::string RowNames::table(BytesView key) const {
 std::string RowNames::relation(BytesView key) const {
   if (key.empty() || key[0] == range::keys::kDirectoryPrefix) return "the range directory";
   if (key[0] == range::keys::kSystemPrefix) return "the system's data";
+  if (txn::is_lock_name(key)) return "the advisory locks";
   if (range::keys::is_vital(key)) return "the catalog";
   const KeyOwners::Owner p = owners_.owner(key);
   if (p.table == nullptr && range::keys::through_prefix(key) == key) return "interleaved tables";

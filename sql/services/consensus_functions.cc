@@ -175,7 +175,7 @@ Result<Datum> range_of_row(EvalContext& context, Args args) {
   std::vector<Datum> texts{args[0]};
   for (size_t i = 1; i < args.size(); ++i)
     texts.push_back(Datum::of_bytes(to_text(context.arg_types[i], args[i], context.io)));
-  return call_in_session<range_of_texts>(context, texts);
+  return call_in_session<range_of_texts, false>(context, texts);
 }
 
 constexpr FunctionInfo kConsensusFunctions[] = {

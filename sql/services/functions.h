@@ -30,13 +30,15 @@ std::span<const FunctionInfo> size_functions();
 std::span<const FunctionInfo> slot_functions();
 std::span<const FunctionInfo> origin_functions();
 
-template <auto kFunction>
+template <auto kFunction, bool kIsDelegable>
 auto call_in_session(EvalContext& context, Args args)
     -> decltype(kFunction(std::declval<SessionServices&>(), args)) {
   // Constants are folded without a session: this one waits for its execution.
   if (context.session == nullptr) return unavailable("a session's function");
   // No other class implements SessionFunctions.
-  return kFunction(static_cast<SessionServices&>(*context.session), args);
+  auto& services = static_cast<SessionServices&>(*context.session);
+  if (!kIsDelegable) RETURN_IF_ERROR(services.session.require_own_session());
+  return kFunction(services, args);
 }
 
 // Where a function is not as most are. The fields are those of FunctionInfo.
@@ -46,6 +48,7 @@ struct FunctionTraits {
   uint8_t defaults = 0;
   std::span<const OutColumn> columns = {};
   bool waits_seldom = false;
+  bool is_delegable = false;  // it uses nothing of its session that a delegate lacks
 };
 
 // `kFunction` gives a Result<Datum>, or a RowsResult.
@@ -62,9 +65,10 @@ constexpr FunctionInfo session_function(Oid oid, std::string_view name, Oid resu
                  .columns = traits.columns,
                  .waits_seldom = traits.waits_seldom};
   if constexpr (std::is_invocable_r_v<RowsResult, decltype(kFunction), SessionServices&, Args>)
-    f.set_fn = call_in_session<kFunction>;
+    f.set_fn = call_in_session<kFunction, false>;
   else
-    f.fn = call_in_session<kFunction>;
+    f.fn =
+        traits.is_delegable ? call_in_session<kFunction, true> : call_in_session<kFunction, false>;
   return f;
 }
 

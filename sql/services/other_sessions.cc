@@ -25,7 +25,8 @@ void add_row_blockers(Activity* activity) {
     SessionRow* waiter = by_txn[wait.txn];
     if (!wait.waiting || waiter == nullptr || waiter->state != "active") continue;
     waiter->wait_event_type = wait_event::kRowLock.type;
-    waiter->wait_event = wait_event::kRowLock.name;
+    waiter->wait_event =
+        (txn::is_lock_name(wait.key) ? wait_event::kAdvisoryLock : wait_event::kRowLock).name;
     if (const SessionRow* holder = by_txn[wait.blocker]) add_blocker(waiter, holder->pid);
   }
 }

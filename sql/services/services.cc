@@ -122,6 +122,7 @@ Result<std::string> SessionServices::setting(std::string_view name) {
 
 Result<std::string> SessionServices::set_setting(std::string_view name, std::string_view value,
                                                  bool local) {
+  RETURN_IF_ERROR(session.require_own_session());
   const std::string text(value);
   RETURN_IF_ERROR(change_setting(name, {&text, 1}, local));
   return setting(name);

@@ -210,8 +210,12 @@ Task<Result<int64_t>> SessionSequences::take(SequencePtr seen) {
     GroupValues* const group =
         SequenceCache::is_ordered(*seen) ? GroupValues::of(s_, ordered) : nullptr;
     const int64_t count = group != nullptr ? group->wanted(s->oid) : 1;
+    runtime::Executor& executor = *s_.node.client.env().executor;
+    const runtime::Instant asked = executor.now();
     CO_ASSIGN_OR_RETURN(const OrderedSequences::Drawn drawn,
-                        co_await ordered.draw(*s_.node.client.env().executor, s, count, s_.cancel));
+                        co_await ordered.draw(executor, s, count, s_.cancel));
+    if (s_.transaction.txn != nullptr && drawn.server && drawn.server != s_.node.catalog.node())
+      s_.transaction.txn->note_trip(txn::Trip::kSequence, drawn.server, asked);
     value = group != nullptr ? group->keep(*s, drawn) : drawn.values.last;
   } else {
     const uint64_t version = s_.node.catalog.newest()->version();
@@ -336,9 +340,10 @@ RowsResult sequence_row(SessionServices& services, Args args) {
 
 constexpr FunctionInfo kSequenceFunctions[] = {
     session_function<nextval>(1574, "nextval", oid::kInt8, {oid::kRegclass},
-                              {.waits_seldom = true}),
-    session_function<currval>(1575, "currval", oid::kInt8, {oid::kRegclass}),
-    session_function<lastval>(2559, "lastval", oid::kInt8, {}),
+                              {.waits_seldom = true, .is_delegable = true}),
+    session_function<currval>(1575, "currval", oid::kInt8, {oid::kRegclass},
+                              {.is_delegable = true}),
+    session_function<lastval>(2559, "lastval", oid::kInt8, {}, {.is_delegable = true}),
     waiting_function<setval>(1576, "setval", oid::kInt8, {oid::kRegclass, oid::kInt8}),
     waiting_function<setval>(1765, "setval", oid::kInt8, {oid::kRegclass, oid::kInt8, oid::kBool}),
     waiting_function<sequence_last_value>(4032, "pg_sequence_last_value", oid::kInt8,

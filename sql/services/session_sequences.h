@@ -40,6 +40,7 @@ class SessionSequences {
   // These forget currval() and lastval().
   void forget(Oid sequence);
   void discard() { values_ = {}; }
+  Values& values() { return values_; }
 
  private:
   // One that the open transaction has made or restarted is used inside it. Null: any other.

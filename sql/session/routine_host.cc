@@ -225,6 +225,7 @@ Status RoutineHost::subtransaction(absl::FunctionRef<Status()> work) {
 }
 
 Status RoutineHost::end_transaction(bool commit, bool chain) {
+  RETURN_IF_ERROR(s_.require_own_session());
   const RowGroup::Apart apart(&s_.runner.row_group);
   const TransactionModes modes = s_.transaction.modes;
   const Block block = s_.transaction.block;
@@ -347,6 +348,7 @@ Result<UtilityResult> RoutineHost::collect(
 }
 
 Result<UtilityResult> RoutineHost::run_utility(const ParsedStatement& parsed, Variables* names) {
+  RETURN_IF_ERROR(s_.require_own_session());
   const std::string_view tag = s_.statement.utility_tag = parsed.tag();
   if (tag == "COPY")
     return invalid_argument("cannot COPY to/from client in an SQL function",
@@ -424,6 +426,7 @@ Status RoutineHost::close_cursor(const std::string& name) {
 }
 
 Result<std::unique_ptr<RowGenerator>> RoutineHost::verify(const Datum* relation) {
+  RETURN_IF_ERROR(s_.require_own_session());
   return verify_tables(s_, relation);
 }
 

@@ -67,6 +67,7 @@ SessionImpl::SessionImpl(NodeServices* node, SessionOptions options, MovedSessio
       client_watch_(moved.client_watch) {
   s_.cancel = cancel_.token();
   s_.runner.straight = &straight_;
+  s_.delegation = &delegator_;
   s_.terminate = std::move(options.terminate);
   services_.routines = s_.routines = &routines_.runner;
   services_.channels.on_arrival = std::move(options.notified);
@@ -414,7 +415,7 @@ void SessionImpl::describe_work(SessionRow* row) const {
   if (const auto progress = s_.statement.verifying.lock()) row->verifying = *progress;
   row->table_locks = s_.tables.list();
   if (s_.transaction.txn == nullptr) return;
-  row->txn = s_.transaction.txn->id();
+  row->txn = s_.statement.waiting_txn ? s_.statement.waiting_txn : s_.transaction.txn->id();
   row->has_writes = s_.transaction.has_writes();
 }
 

@@ -56,12 +56,6 @@ struct SessionOptions : ClientLogin {
   MemoryAccount* memory = nullptr;  // outlives the session; null: it has none
 };
 
-// One value to be bound: null, or bytes in the format given.
-struct BoundParameter {
-  std::optional<BytesView> bytes;
-  int16_t format = 0;
-};
-
 // What a session takes to another reactor: plain data, which any thread may hold and destroy.
 struct MovedSession;
 

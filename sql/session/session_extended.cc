@@ -6,9 +6,9 @@
 #include "sql/context/plan_choice.h"
 #include "sql/context/prepared_moment.h"
 #include "sql/parse/length.h"
+#include "sql/session/bound_value.h"
 #include "sql/session/session_impl.h"
 #include "sql/session/session_running.h"
-#include "values/types/binary_io.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -138,18 +138,10 @@ Status SessionImpl::bind_now(std::string_view portal_name, std::string_view stat
   portal->made_at_mark = savepoints.empty() ? 0 : savepoints.back().mark + 1;
 
   for (size_t i = 0; i < params.size(); ++i) {
-    if (!params[i].bytes) {
-      RETURN_IF_ERROR(
-          interruptibly([&] { return check_domain(types[i].oid, Datum::null(), s_.eval.io); }));
-      portal->params.emplace_back();
-      continue;
-    }
-    if (params[i].format != 0 && params[i].format != 1)
+    if (params[i].bytes && params[i].format != 0 && params[i].format != 1)
       return invalid_argument("unsupported format code: " + std::to_string(params[i].format));
-    Result<Datum> v = interruptibly([&]() -> Result<Datum> {
-      if (params[i].format == 1) return receive_binary(types[i], *params[i].bytes, s_.eval.io);
-      return receive_as_text(types[i], *params[i].bytes, s_.eval.io);
-    });
+    Result<Datum> v = bound_value(types[i], params[i], s_.eval.io);
+    if (!v.ok() && !params[i].bytes) return v.status();
     if (!v.ok()) return of_parameter(v.status(), portal_name, i, params[i].format);
     portal->params.push_back(std::move(*v).own());
   }

@@ -13,6 +13,7 @@
 #include "sql/exec/straight_run.h"
 #include "sql/plan/nodes/scan.h"
 #include "sql/services/services.h"
+#include "sql/session/delegator.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session.h"
 
@@ -119,6 +120,7 @@ class SessionImpl final : public Session {
   SessionContext s_;
   SessionServices services_;
   RoutineHost routines_{s_, services_};
+  Delegator delegator_{s_, services_};
 
   MemoryAccount* const memory_;
   bool running_ = false;

@@ -24,6 +24,7 @@ bool SessionImpl::execute_now(std::string_view name, uint64_t rows_max, bool com
                               ResultSink* sink) {
   // The nameless portal ends with its one execution; others stay.
   if (!name.empty() || rows_max != 0 || s_.portals.open.size() != 1) return false;
+  if (!s_.transaction.delegated.empty()) return false;
   auto found = s_.portals.open.begin();
   if (!found->first.empty() || s_.settings.typed().trace_consensus) return false;
   Portal& portal = *found->second;

@@ -157,6 +157,9 @@ constexpr SettingInfo kSettings[] = {
     choice("plpgsql.variable_conflict", "error", "error use_variable use_column",
            "What a name means that is both a PL/pgSQL variable and a column."),
     fixed(integer("port", "5432", 1, 65535), kPostmaster),
+    boolean("quorate.delegate", "on",
+            "Whether a statement that needs several round trips may run on the node that holds its "
+            "rows."),
     planned(text("quorate.disabled_rules", "",
                  "Optimizations that the planner must not use, by name, or all.")),
     boolean("quorate.guess_writes", "on",

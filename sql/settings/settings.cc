@@ -279,6 +279,26 @@ void Settings::force(std::string_view name, std::string value) {
   apply(*at);
 }
 
+Settings::Differences Settings::differences() const {
+  Differences out;
+  for (size_t at = 0; at < values_.size(); ++at)
+    if (at >= all_settings().size() || values_[at].current != all_settings()[at].initial)
+      out.emplace(name_of(at), values_[at].current);
+  return out;
+}
+
+void Settings::adopt(const Differences& differences) {
+  CHECK(log_.empty());
+  ++changes_;
+  custom_.clear();
+  values_.resize(all_settings().size());
+  changed_.resize(values_.size());
+  for (const auto& [name, value] : this->differences())
+    if (!differences.contains(name)) force(name, std::string(find_setting(name)->initial));
+  for (const auto& [name, value] : differences)
+    if (place(name)) force(name, value);
+}
+
 // No text from a client has a zero byte, so that separates the two.
 std::string with_meaning(std::string_view value, std::string_view meaning) {
   return std::string(value).append(1, '\0').append(meaning);
@@ -440,6 +460,8 @@ void Settings::apply_typed(std::string_view name, const std::string& v) {
     t.statement_timeout_ms = own == 0 || most == 0 ? own + most : std::min(own, most);
   } else if (name == "quorate.max_statement_memory") {
     t.statement_memory = bytes_of(v);
+  } else if (name == "quorate.delegate") {
+    t.delegate = v == "on";
   } else if (name == "quorate.guess_writes") {
     t.guess_writes = v == "on";
   } else if (name == "quorate.skip_damaged_rows") {

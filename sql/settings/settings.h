@@ -144,6 +144,12 @@ class Settings {
   // PostgreSQL, unless SettingInput::kCatalog would read it differently.
   Result<Shown> check_for_catalog(std::string_view name, std::span<const std::string> values);
 
+  // The present values that are not the built-in ones, by name.
+  using Differences = std::map<std::string, std::string>;
+  Differences differences() const;
+  // Takes those of another session as they are. Not while a change may be undone.
+  void adopt(const Differences& differences);
+
   // --- transactions ---
   void begin() { log_.clear(); }
   void commit();
@@ -186,7 +192,7 @@ class Settings {
     size_t work_mem = 0;  // bytes, as the next one
     uint64_t temp_file_limit = UINT64_MAX;
     int64_t lock_queue_timeout_ms = 5000, deadlock_timeout_ms = 1000;
-    bool guess_writes = true;
+    bool guess_writes = true, delegate = true;
     bool skip_damaged_rows = false;
     bool trace_consensus = false;
     bool restricts_views = false;

@@ -121,6 +121,14 @@ void SessionUsage::count_write(const TableDescriptor& table, Use use) {
   if (use == Use::kDeleted) --stored[use_slot(Use::kGrowth)];
 }
 
+void SessionUsage::add(std::span<const UsageRow> rows) {
+  for (const UsageRow& row : rows) {
+    Counts& counts = pending_[row.object];
+    for (size_t i = 0; i < std::min(counts.size(), row.counts.size()); ++i)
+      counts[i] += row.counts[i];
+  }
+}
+
 bool SessionUsage::has_written(Oid table) const {
   const auto found = pending_.find(table);
   return found != pending_.end() &&

@@ -136,6 +136,9 @@ class SessionUsage {
   // The transaction has analyzed the table with its own writes.
   void note_analyzed(const TableDescriptor& table);
 
+  // What rows() has given on the node that has run some of the transaction's statements.
+  void add(std::span<const UsageRow> rows);
+
   // The transaction starts over: its client never hears of this attempt.
   void forget_attempt() { pending_.clear(); }
   // A transaction is counted once, however often it is ended.

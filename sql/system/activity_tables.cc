@@ -5,6 +5,7 @@
 #include <set>
 
 #include "range/api.h"
+#include "sql/catalog/advisory_gate_key.h"
 #include "sql/catalog/locks/modes.h"
 #include "sql/system/access/access.h"
 #include "sql/system/cluster_tables.h"
@@ -139,6 +140,35 @@ void add_table_locks(const ActivityView& v, Rows* out) {
   }
 }
 
+// A session whose claim is granted may still wait at the lock's gate (sql/services/advisory/gate.h).
+void add_advisory_locks(const ActivityView& v, std::vector<AdvisoryLockRow> claims, Rows* out) {
+  using Key = std::tuple<Oid, uint32_t, uint64_t, std::string, std::string_view>;
+  std::map<Key, AdvisoryLockRow> at_gates;
+  const auto key_of = [](const AdvisoryLockRow& l) {
+    return Key(l.database, l.parts, l.key, l.session, l.mode);
+  };
+  for (const auto* list : {&v.activity.locks, &v.activity.waits}) {
+    for (const RowLockRow& l : *list) {
+      AdvisoryGateKey gate;
+      const SessionRow* s = v.session(l.txn);
+      if (s == nullptr || !gate.parse(l.key)) continue;
+      const bool shared = !is_exclusive(static_cast<range::LockMode>(l.mode));
+      const AdvisoryLockRow row{gate.database, gate.key,
+                                gate.parts,    fmt::format("{}/{}", l.node_id, s->pid),
+                                s->pid,        shared ? "ShareLock" : "ExclusiveLock",
+                                !l.waiting,    l.since};
+      at_gates[key_of(row)] = row;
+    }
+  }
+  std::erase_if(claims, [&](const AdvisoryLockRow& l) { return at_gates.contains(key_of(l)); });
+  for (auto& [key, row] : at_gates) claims.push_back(std::move(row));
+  for (const AdvisoryLockRow& l : claims)
+    out->add({text("advisory"), num(l.database), null(), null(), null(), null(), null(),
+              num(static_cast<Oid>(l.key >> 32)), num(static_cast<Oid>(l.key)), num(l.parts),
+              text(l.session), l.pid == 0 ? null() : num(l.pid), text(l.mode), flag(l.granted),
+              flag(false), time_or_null(l.granted ? 0 : l.since)});
+}
+
 void add_row_locks(const ActivityView& v, Rows* out) {
   // PostgreSQL's modes of tuple locks, by range::LockMode.
   static constexpr std::string_view kModes[] = {"", "AccessShareLock", "RowShareLock",
@@ -253,14 +283,10 @@ runtime::Task<Status> fill_pg_locks(SystemTableContext context, Rows* out) {
   if (session == nullptr) co_return Status();
   auto locks = co_await session->advisory_locks();
   if (!locks.ok()) co_return locks.status();
-  for (const AdvisoryLockRow& l : *locks)
-    out->add({text("advisory"), num(l.database), null(), null(), null(), null(), null(),
-              num(static_cast<Oid>(l.key >> 32)), num(static_cast<Oid>(l.key)), num(l.parts),
-              text(l.session), l.pid == 0 ? null() : num(l.pid), text(l.mode), flag(l.granted),
-              flag(false), time_or_null(l.granted ? 0 : l.since)});
   const ActivityRequest request{.sessions = true, .locks = true};
   CO_ASSIGN_OR_RETURN(const ActivityPtr activity, co_await session->whole_activity(request));
   const ActivityView view(context, *activity);
+  add_advisory_locks(view, std::move(*locks), out);
   add_table_locks(view, out);
   add_row_locks(view, out);
   co_return Status();

@@ -127,8 +127,9 @@ const std::vector<Foreign>& foreign() {
       {"openssl/",
        std::regex(
            "runtime/real/.*|(objects|values|pgwire|server)/.*\\.cc|storage/lmdb/key_chain\\.cc|"
-           "backup/format/crypto\\.cc"),
-       "TLS is runtime's, digests are values' and long keys', passwords are pgwire's"},
+           "backup/format/crypto\\.cc|sql/catalog/large_value\\.cc"),
+       "TLS is runtime's, digests are values', long keys' and large values', passwords are "
+       "pgwire's"},
       {"google/protobuf/", std::regex("server/inspect\\.cc|tests/.*"),
        "messages are plain structs"},
       {"range/cluster.pb.h", std::regex("range/cluster/gossip_codec\\.h"),

@@ -212,4 +212,26 @@ void ReadSet::coarsen() {
   }
 }
 
+void ReadSet::serialize(Encoder& out) {
+  out(reads_.size(), points_.size());
+  for (const range::ReadSpan& r : reads_)
+    out(r.span, r.from, r.columns, r.stored, r.mixed, r.tests, r.only_arrivals);
+  for (const Point& p : points_) out(Bytes(key_of(p)), p.from, p.columns, p.stored);
+}
+
+void ReadSet::serialize(Decoder& in) {
+  clear();
+  size_t spans = 0, points = 0;
+  for (in(spans, points); spans > 0 && in.ok(); --spans) {
+    range::ReadSpan r;
+    in(r.span, r.from, r.columns, r.stored, r.mixed, r.tests, r.only_arrivals);
+    add(std::move(r));
+  }
+  Bytes key;
+  for (Point p{}; points > 0 && in.ok(); --points) {
+    in(key, p.from, p.columns, p.stored);
+    add_point(key, p.columns, p.stored, p.from);
+  }
+}
+
 }  // namespace quorate::txn

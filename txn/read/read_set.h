@@ -11,6 +11,7 @@
 
 #include <vector>
 
+#include "base/archive.h"
 #include "base/span.h"
 #include "range/api.h"
 
@@ -40,6 +41,10 @@ class ReadSet {
   // the transaction writes, whose version the commit compares).
   using Covered = absl::FunctionRef<bool(BytesView key)>;
   std::vector<range::ReadSpan> take(Covered covered);
+  size_t bytes() const { return bytes_ + point_keys_.size() + points_.size() * sizeof(Point); }
+
+  void serialize(Encoder& out);
+  void serialize(Decoder& in);
 
  private:
   // Most reads of one row are never proved, so they become spans only when they must.

@@ -178,10 +178,14 @@ void ReadTracker::clear() {
   first_look_ = Timestamp();
 }
 
-void ReadTracker::prepare_commit() {
-  savepoint_log_.flush();
+void ReadTracker::close_looks() {
   for (const std::shared_ptr<Look>& look : looks_) look->close();
   adopt_looks();
+}
+
+void ReadTracker::prepare_commit() {
+  savepoint_log_.flush();
+  close_looks();
   if (checked_at_ && state_.is_serializable())
     for (range::ReadSpan& read : checks_.reads()) reads_.add(std::move(read));
 }

@@ -27,6 +27,7 @@ class ReadTracker {
   std::shared_ptr<Look> begin_look();  // see Transaction
   // Between statements: closed looks become reads like any other.
   void adopt_looks();
+  void close_looks();  // and adopts them
   // Whether the read timestamp has moved since a look, which may not have been proved up to it.
   bool has_older_look() const { return first_look_ && first_look_ < channel_.header.read_ts; }
 
@@ -41,6 +42,13 @@ class ReadTracker {
   ReadSet& reads() { return reads_; }
   ReadSet& proved_at_commit() { return state_.is_serializable() ? reads_ : checks_; }
   SavepointLog& savepoint_log() { return savepoint_log_; }
+
+  size_t bytes() const { return reads_.bytes() + checks_.bytes(); }
+  // After close_looks(), and without savepoints.
+  template <class A>
+  void serialize(A& a) {
+    a(reads_, checks_, batched_reads_, checked_at_, first_look_);
+  }
 
  private:
   bool remembers() const;

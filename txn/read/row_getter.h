@@ -18,6 +18,11 @@ class RowGetter {
   bool has_inferred() const { return has_inferred_; }
   void stop_inferring() { infers_ = false; }
 
+  template <class A>
+  void serialize(A& a) {
+    a(infers_, has_inferred_);
+  }
+
  private:
   struct Slot;  // of a get over several ranges
 

@@ -68,6 +68,11 @@ class Snapshot {
   void note_results_seen() { seen_ = true; }
   bool results_seen() const { return seen_; }
 
+  template <class A>
+  void serialize(A& a) {
+    a(taken_, inner_read_ts_, observed_);
+  }
+
  private:
   // What a suspended statement gets back, if the snapshot was renewed inside it.
   struct Outer {

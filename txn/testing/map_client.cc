@@ -41,6 +41,13 @@ std::vector<ScanCut> cuts_among(const std::vector<Bytes>& keys, BytesView start)
 
 class MapTransaction : public Transaction {
  public:
+  // No named lock is kept, so advisory locks go by their queues alone.
+  runtime::Task<Result<bool>> lock_name(const NamedLock* lock) override {
+    range::RowSet rows;
+    for (const Bytes& key : lock->then_read) rows.add(key, {}, Timestamp(UINT64_MAX));
+    CHECK(!lock->keeps(rows));
+    co_return true;
+  }
   MapTransaction(MapClient& client, TxnOptions options)
       : client_(client), options_(options), buffer_(limits::kTxnBufferBytesMax) {
     if (options_.as_of) options_.read_only = true;

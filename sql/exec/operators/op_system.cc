@@ -19,6 +19,7 @@ class SystemRows : public OperatorOf<SystemScanNode> {
       chosen_ = look_up();
       co_return Status();
     }
+    if (context_.effects != nullptr) CO_RETURN_IF_ERROR(context_.effects->require_own_session());
     SystemTableContext system = context_.system;
     system.eval = context_.eval;
     system.cancel = context_.cancel;

@@ -89,6 +89,8 @@ Task<Status> drop_expired(txn::Transaction* txn, Queue* queue, std::map<LeaseId,
 
 }  // namespace
 
+Bytes queue_key(const LockName& name) { return key_of(name); }
+
 Task<Result<StoredQueue>> read_queue(txn::Transaction* txn, LockName name, txn::LockMode lock) {
   const Bytes key = key_of(name);
   CO_ASSIGN_OR_RETURN(const range::RowSet row, co_await get_row(txn, key, lock));

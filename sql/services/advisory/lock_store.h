@@ -12,6 +12,8 @@
 
 namespace quorate::sql::advisory {
 
+Bytes queue_key(const LockName& name);
+
 struct StoredQueue {
   Queue claims;  // without those of expired leases
   bool had_expired = false;

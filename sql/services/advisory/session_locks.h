@@ -24,6 +24,7 @@ class SessionLocks {
   // As NodeLocks::acquire().
   runtime::Task<Result<bool>> lock(Request request, bool for_transaction, int32_t pid,
                                    WaitOptions options);
+  bool has_claim(const Request& request) const { return held_.contains(request); }
   // Of session-level locks. False: it holds none of that name and mode.
   bool unlock(const Request& request);
   void unlock_all();

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "runtime/sync.h"
+#include "sql/services/advisory/gate.h"
 #include "sql/services/functions.h"
 #include "values/types/time/date_time.h"
 
@@ -58,9 +59,10 @@ SessionLocks::Request request_of(const SessionContext& session, Args args, unsig
   return request;
 }
 
-Task<Result<Datum>> lock_for(SessionServices* services, SessionLocks::Request request,
-                             unsigned kind) {
+// Takes the lock by a claim in its queue.
+Task<Result<bool>> claim(SessionServices* services, SessionLocks::Request request, unsigned kind) {
   SessionContext& session = services->session;
+  CO_RETURN_IF_ERROR(session.require_own_session());
   const bool for_transaction = (kind & kXact) != 0;
   if (!for_transaction) ++session.statement.irreversible_calls;
   session.transaction.participants.join<HeldLocks>(session, services->locks);
@@ -74,22 +76,42 @@ Task<Result<Datum>> lock_for(SessionServices* services, SessionLocks::Request re
       return node->server->activity()->gather(*node->client.env().executor, {.sessions = true},
                                               cancel);
     };
+  SessionLocks& locks = services->locks;
+  const bool was_held = locks.has_claim(request);
+  const size_t mark = locks.mark();
+  CO_ASSIGN_OR_RETURN(const bool granted, co_await locks.lock(request, for_transaction,
+                                                              session.state.about.pid, options));
+  if (!granted || was_held) co_return granted;
+  Result<Gate> gate = co_await enter_gate(&session, request, options.waits, false);
+  // The client is told of a cancel, and will not know to unlock.
+  if (gate.ok() && session.cancel.cancelled()) gate = session.cancel.status();
+  if (gate.ok() && *gate != Gate::kClosed) co_return true;
+  if (for_transaction)
+    locks.unlock_since(mark);
+  else
+    locks.unlock(request);
+  co_await locks.await_releases(session.cancel);
+  CO_RETURN_IF_ERROR(gate.status());
+  co_return false;
+}
+
+Task<Result<Datum>> lock_for(SessionServices* services, SessionLocks::Request request,
+                             unsigned kind) {
+  SessionContext& session = services->session;
   const WaitScope wait(session.statement.waiting, wait_event::kAdvisoryLock);
-  CO_ASSIGN_OR_RETURN(
-      const bool granted,
-      co_await services->locks.lock(request, for_transaction, session.state.about.pid, options));
-  if (granted) {
-    session.statement.lock_taken = true;
-    // The last holder may have changed schemas through another node. Where this fails, the lock is
-    // held all the same, and the node's next poll finds the change.
-    (void)co_await services->node.catalog.catch_up(session.cancel);
-    // The client is told of the cancel, and will not know to unlock.
-    if (session.cancel.cancelled() && !for_transaction) {
-      services->locks.unlock(request);
-      co_return session.cancel.status();
-    }
+  const bool waits = (kind & kWaits) != 0;
+  const bool has_claim = services->locks.has_claim({request.name, false}) ||
+                         services->locks.has_claim({request.name, true});
+  Gate gate = Gate::kPassed;
+  if ((kind & kXact) != 0 && !has_claim && may_hold_gates(session)) {
+    CO_ASSIGN_OR_RETURN(gate, co_await enter_gate(&session, request, waits, true));
   }
-  co_return options.waits ? void_value() : Datum::of_bool(granted);
+  bool granted = gate == Gate::kHeld;
+  if (gate == Gate::kPassed) {
+    CO_ASSIGN_OR_RETURN(granted, co_await claim(services, request, kind));
+  }
+  session.statement.lock_taken |= granted;
+  co_return waits ? void_value() : Datum::of_bool(granted);
 }
 
 // No request: all of the session's.
@@ -142,13 +164,14 @@ constexpr FunctionInfo kFunctions[] = {
     waiting_function<take_lock<kWaits | kShared>>(2887, "pg_advisory_lock_shared", oid::kVoid,
                                                   {oid::kInt4, oid::kInt4}),
     waiting_function<take_lock<kWaits | kXact>>(3089, "pg_advisory_xact_lock", oid::kVoid,
-                                                {oid::kInt8}),
+                                                {oid::kInt8}, {.is_delegable = true}),
     waiting_function<take_lock<kWaits | kXact>>(3093, "pg_advisory_xact_lock", oid::kVoid,
-                                                {oid::kInt4, oid::kInt4}),
-    waiting_function<take_lock<kWaits | kXact | kShared>>(3090, "pg_advisory_xact_lock_shared",
-                                                          oid::kVoid, {oid::kInt8}),
+                                                {oid::kInt4, oid::kInt4}, {.is_delegable = true}),
+    waiting_function<take_lock<kWaits | kXact | kShared>>(
+        3090, "pg_advisory_xact_lock_shared", oid::kVoid, {oid::kInt8}, {.is_delegable = true}),
     waiting_function<take_lock<kWaits | kXact | kShared>>(3094, "pg_advisory_xact_lock_shared",
-                                                          oid::kVoid, {oid::kInt4, oid::kInt4}),
+                                                          oid::kVoid, {oid::kInt4, oid::kInt4},
+                                                          {.is_delegable = true}),
     waiting_function<take_lock<0>>(2882, "pg_try_advisory_lock", oid::kBool, {oid::kInt8}),
     waiting_function<take_lock<0>>(2888, "pg_try_advisory_lock", oid::kBool,
                                    {oid::kInt4, oid::kInt4}),
@@ -156,13 +179,15 @@ constexpr FunctionInfo kFunctions[] = {
                                          {oid::kInt8}),
     waiting_function<take_lock<kShared>>(2889, "pg_try_advisory_lock_shared", oid::kBool,
                                          {oid::kInt4, oid::kInt4}),
-    waiting_function<take_lock<kXact>>(3091, "pg_try_advisory_xact_lock", oid::kBool, {oid::kInt8}),
+    waiting_function<take_lock<kXact>>(3091, "pg_try_advisory_xact_lock", oid::kBool, {oid::kInt8},
+                                       {.is_delegable = true}),
     waiting_function<take_lock<kXact>>(3095, "pg_try_advisory_xact_lock", oid::kBool,
-                                       {oid::kInt4, oid::kInt4}),
+                                       {oid::kInt4, oid::kInt4}, {.is_delegable = true}),
     waiting_function<take_lock<kXact | kShared>>(3092, "pg_try_advisory_xact_lock_shared",
-                                                 oid::kBool, {oid::kInt8}),
+                                                 oid::kBool, {oid::kInt8}, {.is_delegable = true}),
     waiting_function<take_lock<kXact | kShared>>(3096, "pg_try_advisory_xact_lock_shared",
-                                                 oid::kBool, {oid::kInt4, oid::kInt4}),
+                                                 oid::kBool, {oid::kInt4, oid::kInt4},
+                                                 {.is_delegable = true}),
     waiting_function<give_lock<0>>(2884, "pg_advisory_unlock", oid::kBool, {oid::kInt8}),
     waiting_function<give_lock<0>>(2890, "pg_advisory_unlock", oid::kBool,
                                    {oid::kInt4, oid::kInt4}),

@@ -62,6 +62,7 @@ do(other, """
     CREATE TRIGGER note AFTER UPDATE ON watched FOR EACH ROW EXECUTE FUNCTION note();
     CREATE SEQUENCE s""")
 
+do(client, "SET quorate.delegate = off")
 expect_requests("INSERT INTO post (title) SELECT 'Title ' || g FROM generate_series(1, 3000) g", 50)
 expect_requests("UPDATE watched SET price = 1", 40)
 expect_requests("DO $$ BEGIN FOR i IN 1 .. 3000 LOOP PERFORM nextval('s'); END LOOP; END $$", 30)

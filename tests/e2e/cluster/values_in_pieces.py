@@ -59,6 +59,7 @@ do(a, "UPDATE docs SET body = noise(-id, 40000) WHERE id < 6; DELETE FROM docs W
 do(a, "ALTER TABLE docs SPLIT AT VALUES (3), (8)")
 second = digest(c)
 assert first != second
+assert len({one(s, "SELECT max(md5(body)) FROM docs") for s in (a, c, Session(ports[1], database="d"))}) == 1
 assert digest(b) == digest(c, rest=f"AS OF SYSTEM TIME '{moment}'") == first
 do(b, "COMMIT")
 

@@ -50,6 +50,7 @@ class TidAliases {
   // So many of the last ones, at least, outlive their transaction.
   static constexpr size_t kKeptBytes = 1u << 20;
 
+  bool empty() const { return known_.empty(); }
   uint64_t give(BytesView tid);
   std::optional<BytesView> find(uint64_t alias) const;
   void end_transaction() {

@@ -1,0 +1,38 @@
+#include <absl/cleanup/cleanup.h>
+
+#include "txn/transaction_impl.h"
+
+namespace quorate::txn {
+
+using runtime::Task;
+
+Task<Result<bool>> TransactionImpl::lock_name(const NamedLock* lock) {
+  CO_RETURN_IF_ERROR(state_.usable(true));
+  if (locks_.holds(lock->key, lock->mode)) co_return true;
+  const uint64_t mark = savepoint();
+  suspend_statement(true);
+  snapshot_.renew();
+  const absl::Cleanup resume = [this, mark, before = channel_.stats.requests] {
+    resume_statement();
+    release(mark);
+    channel_.stats.name_requests += channel_.stats.requests - before;
+  };
+  ReadOptions locking;
+  locking.lock = lock->mode;
+  locking.wait = lock->waits ? WaitPolicy::kBlock : WaitPolicy::kNoWait;
+  locking.promised = true;
+  locking.remembered = false;
+  std::vector<Bytes> keys(1, lock->key);
+  Result<range::RowSet> rows = co_await getter_.get(std::move(keys), locking);
+  if (!lock->waits && rows.status().sqlstate() == sqlstate::kLockNotAvailable) co_return false;
+  CO_RETURN_IF_ERROR(rows.status());
+  snapshot_.renew();  // after the wait
+  ReadOptions plain;
+  plain.remembered = false;
+  rows = co_await getter_.get(lock->then_read, plain);
+  CO_RETURN_IF_ERROR(rows.status());
+  if (!lock->keeps(*rows)) co_await unlock_since(mark);
+  co_return true;
+}
+
+}  // namespace quorate::txn
