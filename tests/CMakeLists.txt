@@ -54,7 +54,7 @@ add_custom_target(e2e_programs DEPENDS quorate tpcc floor wire_client pqxx_clien
 math(EXPR e2e_timeout "600 * ${QUORATE_SLOWER}")
 # End-to-end scripts (e2e/README.md): real processes; a script that lacks what it needs leaves with 77.
 # These have limits of a second or a few, and nothing runs beside them.
-set(alone activity locks membership)
+set(alone activity delegation locks membership)
 # These take minutes. `./dev soak` runs them, and so does `./dev test -C slow`.
 set(slow alerts haproxy image manifests
          cut_over round_trip subscription_gaps subscription_recovery subscriptions subscriptions_18

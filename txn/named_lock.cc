@@ -22,16 +22,20 @@ Task<Result<bool>> TransactionImpl::lock_name(const NamedLock* lock) {
   locking.wait = lock->waits ? WaitPolicy::kBlock : WaitPolicy::kNoWait;
   locking.promised = true;
   locking.remembered = false;
-  std::vector<Bytes> keys(1, lock->key);
-  Result<range::RowSet> rows = co_await getter_.get(std::move(keys), locking);
-  if (!lock->waits && rows.status().sqlstate() == sqlstate::kLockNotAvailable) co_return false;
-  CO_RETURN_IF_ERROR(rows.status());
-  snapshot_.renew();  // after the wait
+  range::RowSet rows;
+  if (!getter_.try_get({&lock->key, 1}, locking, &rows)) {
+    std::vector<Bytes> keys(1, lock->key);
+    const Result<range::RowSet> locked = co_await getter_.get(std::move(keys), locking);
+    if (!lock->waits && locked.status().sqlstate() == sqlstate::kLockNotAvailable) co_return false;
+    CO_RETURN_IF_ERROR(locked.status());
+  }
+  snapshot_.renew();  // so that the read follows the lock
   ReadOptions plain;
   plain.remembered = false;
-  rows = co_await getter_.get(lock->then_read, plain);
-  CO_RETURN_IF_ERROR(rows.status());
-  if (!lock->keeps(*rows)) co_await unlock_since(mark);
+  if (!getter_.try_get(lock->then_read, plain, &rows)) {
+    CO_ASSIGN_OR_RETURN(rows, co_await getter_.get(lock->then_read, plain));
+  }
+  if (!lock->keeps(rows)) co_await unlock_since(mark);
   co_return true;
 }
 

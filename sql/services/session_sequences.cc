@@ -187,6 +187,8 @@ Result<std::optional<int64_t>> SessionSequences::try_take(const SequencePtr& see
 Result<int64_t> SessionSequences::next_value(Oid oid) {
   ASSIGN_OR_RETURN(const SequencePtr s, sequence(oid));
   RETURN_IF_ERROR(check_writable(*s, "nextval"));
+  // A session's values rise only if they come from one node's cache.
+  if (!SequenceCache::is_ordered(*s)) RETURN_IF_ERROR(s_.require_own_session());
   std::optional<int64_t> v;
   if (SequenceState* const own = own_sequence(oid)) {
     int64_t one = 1;

@@ -75,7 +75,8 @@ bool Delegator::may_delegate(const Invocation& r) {
   if (hints_.empty()) return false;
   if (looked_at_ > 0) --looked_at_;
   const DelegationHints::Hint* const hint = hints_.find(s_.meter.key().query_id);
-  if (hint == nullptr) return false;
+  // A command may run plans of its own making.
+  if (hint == nullptr || r.statement->query_id != s_.meter.key().query_id) return false;
   const bool has_more =
       !r.commits && looked_at_ == 0 && (r.extended ? r.sink->has_upcoming() : !r.following.empty());
   return hint->trips + (has_more ? kBatchStatementsMax : 0) >= least_trips() &&

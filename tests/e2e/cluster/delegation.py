@@ -99,14 +99,19 @@ assert do(other, "UPDATE stock SET n = n WHERE id = 31 RETURNING n") == [["1000"
 # It has the session's role and settings.
 clerk = new_client(user="clerk")
 do(clerk, "SET app.last = 45; SET TimeZone = 'Asia/Tokyo'")
-assert repeated(clerk, "SELECT current_user, right(now()::text, 3), pg_backend_pid() / 1000000 WHERE take(41) > 0") == [
-    ["clerk", "+09", "3"]]
+assert repeated(clerk, "SELECT current_user, right(now()::text, 3), pg_backend_pid() WHERE take(41) > 0") == [
+    ["clerk", "+09", do(clerk, "SELECT pg_backend_pid()")[0][0]]]
 assert do(other, "SELECT count(*) FROM stock WHERE id BETWEEN 41 AND 50 AND n = 998") == [["5"]]
 
 # What needs the session itself comes back, and takes effect once.
 client = new_client()
 repeated(client, "SELECT take(51), set_config('app.seen', 'yes', false)", declined=1)
 assert do(client, "SELECT n, current_setting('app.seen') FROM stock WHERE id = 51") == [["998", "yes"]]
+
+do(other, "CREATE SEQUENCE cached CACHE 100; SELECT nextval('cached')")
+client = new_client()
+drawn = [int(do(client, "SELECT nextval('cached') WHERE take(51, 0) > 0")[0][0]) for _ in range(4)]
+assert drawn == sorted(drawn), drawn
 
 # It waits for a row longer than a delegate may, and can be cancelled.
 client = new_client()
