@@ -309,11 +309,13 @@ TEST_F(SharedRoundTrips, own_writes_and_reads_of_the_past_are_seen) {
 }
 
 TEST_F(SharedRoundTrips, large_answers_come_in_parts) {
-  run(near, "CREATE TABLE files (id int PRIMARY KEY, body text)");
-  run(near, "INSERT INTO files SELECT i, repeat('x', 200000) FROM generate_series(1, 20) i");
+  run(near, "CREATE TYPE boxed AS (t text)");  // such a value stays in its row
+  run(near, "CREATE TABLE files (id int PRIMARY KEY, body boxed)");
+  run(near,
+      "INSERT INTO files SELECT i, ROW(repeat('x', 200000))::boxed FROM generate_series(1, 20) i");
   lead_all();
   const std::string sql =
-      "SELECT sum((SELECT length(body) FROM files WHERE id = i)) FROM generate_series(1, 20) i";
+      "SELECT sum((SELECT length((body).t) FROM files WHERE id = i)) FROM generate_series(1, 20) i";
   expect_at_most(8, sql);
   EXPECT_THAT(run(far, "EXPLAIN (ANALYZE, CONSENSUS) " + sql), HasSubstr("Fetch 6 rows for 20"));
 }

@@ -12,7 +12,10 @@ Task<Result<bool>> TransactionImpl::lock_name(const NamedLock* lock) {
   const uint64_t mark = savepoint();
   suspend_statement(true);
   snapshot_.renew();
-  const absl::Cleanup resume = [this, mark, before = channel_.stats.requests] {
+  // No table is read at this snapshot.
+  const ReadFence* const fence = std::exchange(state_.options.fence, nullptr);
+  const absl::Cleanup resume = [this, mark, fence, before = channel_.stats.requests] {
+    state_.options.fence = fence;
     resume_statement();
     release(mark);
     channel_.stats.name_requests += channel_.stats.requests - before;

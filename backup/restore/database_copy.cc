@@ -9,6 +9,7 @@
 #include "range/interleaving.h"
 #include "sql/catalog/attachment.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/large_value.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/storage_use.h"
 
@@ -113,12 +114,15 @@ class DatabaseCopy {
       if (!sql::has_storage(*table) || sql::is_attached(*table)) continue;
       const auto found = renumbered.find(table->storage);
       const RenumberedRows* changing = found != renumbered.end() ? &found->second : nullptr;
+      const size_t before = bytes_;
       for (const sql::IndexDescriptor& index : table->indexes) {
-        const size_t before = bytes_;
         const KeySpan span = KeySpan::prefix(sql::index_prefix(*table, index));
         CO_RETURN_IF_ERROR(co_await copy_index(span, changing));
-        if (bytes_ == before && &index == table->indexes.data()) break;  // it has no rows
+        if (bytes_ == before) break;  // it has no rows
       }
+      if (bytes_ == before) continue;
+      const KeySpan pieces = KeySpan::prefix(sql::large_values_prefix(*table));
+      CO_RETURN_IF_ERROR(co_await copy_index(pieces, changing));
     }
     co_return co_await writer_->settle();
   }

@@ -6,6 +6,7 @@
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/index_method.h"
+#include "sql/catalog/large_value.h"
 #include "sql/catalog/row_codec.h"
 #include "txn/named_lock.h"
 #include "values/functions/text/quote.h"
@@ -38,6 +39,9 @@ std::string RowNames::relation(BytesView key) const {
   if (range::keys::is_vital(key)) return "the catalog";
   const KeyOwners::Owner p = owners_.owner(key);
   if (p.table == nullptr && range::keys::through_prefix(key) == key) return "interleaved tables";
+  if (p.table != nullptr && p.index == nullptr &&
+      range::keys::index_form(key).starts_with(large_values_prefix(*p.table)))
+    return "the large values of " + quoted_identifier(p.table->name);
   if (p.index == nullptr) return "a dropped or uncommitted relation";
   const SchemaDescriptor* schema = owners_.catalog().schema(p.table->schema);
   const std::string prefix =

@@ -36,7 +36,8 @@ void Snapshot::renew() {
   const range::TxnHeader& h = channel_.header;
   if (is_suspended() && !suspended_.back()) {
     suspended_.back() = Outer{taken_,           h.read_ts,         h.uncertainty,
-                              state_.clock_era, std::move(reads_), channel_.exchange_observed({})};
+                              state_.clock_era, std::move(reads_), channel_.exchange_observed({}),
+                              observed_};
   }
   // Each statement is bound in real time to what was committed before it.
   begin_now();
@@ -65,6 +66,7 @@ void Snapshot::resume() {
     state_.clock_era = outer->clock_era;
     reads_ = std::move(outer->reads);
     channel_.exchange_observed(std::move(outer->observed));
+    observed_ = outer->has_observed_all;
   }
   suspended_.pop_back();
 }

@@ -80,6 +80,7 @@ class Snapshot {
     uint64_t clock_era;
     ReadSet reads;
     TxnChannel::Observed observed;
+    bool has_observed_all;
   };
 
   bool needs_all_clocks();

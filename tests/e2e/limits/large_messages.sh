@@ -5,14 +5,15 @@ source "$(dirname "$0")/../fixture/cluster.bash"
 cluster_start
 wait_replicated
 
-insist 1 "CREATE TABLE wide (id int PRIMARY KEY, tag int, body text); CREATE INDEX ON wide (tag)" >/dev/null
+# A composite value stays in its row, uncompressed.
+insist 1 "CREATE TYPE boxed AS (t text); CREATE TABLE wide (id int PRIMARY KEY, tag int, body boxed); CREATE INDEX ON wide (tag)" >/dev/null
 for from in $(seq 1 10 140); do
-  insist 1 "INSERT INTO wide SELECT g, 1, repeat('x', 500000 + g) FROM generate_series($from, $from + 9) g ON CONFLICT DO NOTHING" >/dev/null
+  insist 1 "INSERT INTO wide SELECT g, 1, ROW(repeat('x', 500000 + g))::boxed FROM generate_series($from, $from + 9) g ON CONFLICT DO NOTHING" >/dev/null
 done
 # Two nodes, so that one at least is not the leaseholder.
 for node in 1 2; do
   for rows in "id IN ($(seq -s, 140))" "id IN ($(seq -s, 140)) FOR UPDATE" "tag = 1"; do
-    expect "$(insist "$node" "SET enable_seqscan = off; SELECT count(*), sum(id) FROM (SELECT id, length(body) n FROM wide WHERE $rows) w WHERE n = 500000 + id")" \
+    expect "$(insist "$node" "SET enable_seqscan = off; SELECT count(*), sum(id) FROM (SELECT id, length((body).t) n FROM wide WHERE $rows) w WHERE n = 500000 + id")" \
       "140|9870" "rows by ${rows:0:7} through node $node"
   done
 done
@@ -20,9 +21,9 @@ done
 # The answers of many ranges leave for one node at once.
 insist 1 "ALTER TABLE wide SPLIT AT VALUES $(seq -s, -f '(%g)' 8 8 139)" >/dev/null
 insist 1 "SELECT quorate.transfer_lease(quorate.range_of('wide', g), 1) FROM generate_series(1, 140, 8) g" >/dev/null
-expect "$(sql 2 "SELECT sum(length(body)) FROM wide WHERE id IN ($(seq -s, 140))")" 70009870 "rows of 18 ranges"
+expect "$(sql 2 "SELECT sum(length((body).t)) FROM wide WHERE id IN ($(seq -s, 140))")" 70009870 "rows of 18 ranges"
 
-expect "$(sql 2 "INSERT INTO wide VALUES (200, 2, repeat('x', 1000000)), (201, 2, repeat('x', 16000000))")" "" "a row near the limit behind another"
+expect "$(sql 2 "INSERT INTO wide VALUES (200, 2, ROW(repeat('x', 1000000))), (201, 2, ROW(repeat('x', 16000000)))")" "" "a row near the limit behind another"
 
 expect "$(PGAPPNAME=$(printf 'a%.0s' $(seq 100)) sql 1 "SELECT max(length(application_name)) FROM pg_stat_activity")" 63 "a long application name"
 

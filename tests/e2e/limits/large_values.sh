@@ -7,8 +7,13 @@ wait_replicated
 # Under TSan one step over such a row outlasts a lease. There the rows have 17 MiB: more than release 0.2 takes.
 bytes=$((64 << 20))
 if grep -q __tsan_init "$quorate"; then bytes=$((17 << 20)); fi
-value() { echo "repeat('$1', $((bytes / 8)))"; }
-digest() { yes "$1" | tr -d '\n' | head -c $bytes | md5sum | cut -d' ' -f1; }
+# Compression finds no repetition within 64 KiB.
+value() { echo "repeat((SELECT string_agg(md5('$1' || i), '' ORDER BY i) FROM generate_series(1, 2048) i), $((${2:-$bytes} >> 16)))"; }
+digest() {
+  python3 -c 'import sys; from hashlib import md5
+block = "".join(md5(f"{sys.argv[1]}{i}".encode()).hexdigest() for i in range(1, 2049))
+print(md5(block.encode() * (int(sys.argv[2]) >> 16)).hexdigest())' "$1" $bytes
+}
 expect "$(insist 1 "CREATE TABLE big (k text PRIMARY KEY, body text); CREATE TABLE small (n serial PRIMARY KEY)")" "" "set-up"
 expect "$(insist 1 "INSERT INTO big VALUES (repeat('k', 8000), 'short'); SELECT count(*) FROM small")" 0 "a long key"
 
@@ -57,5 +62,5 @@ expect "$(insist 2 "SELECT body FROM big WHERE k = repeat('k', 8000)")" short "t
 node_kill 3
 node_flags="--sql-memory 20MB" node_start 3
 wait_sql 3
-[[ "$(insist 3 "INSERT INTO big VALUES ('x', repeat('x', 30000000))")" == *"all sessions on this node may use"* ]] || fail "a large row with little memory"
+[[ "$(insist 3 "INSERT INTO big VALUES ('x', $(value x 30000000))")" == *"all sessions on this node may use"* ]] || fail "a large row with little memory"
 echo "large_values: passed"

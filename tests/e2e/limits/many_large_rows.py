@@ -53,7 +53,7 @@ def write(writer, rows, size):
     """Every other writer commits across two ranges."""
     tables = range(writer, writer + 1 + writer % 2)
     return run(PORTS[writer % len(PORTS)], ";".join(
-        f"INSERT INTO t{t % TABLES} SELECT {writer}, repeat(repeat('x', 1000), {size // len(tables)}) "
+        f"INSERT INTO t{t % TABLES} SELECT {writer}, ROW(repeat(repeat('x', 1000), {size // len(tables)}))::boxed "
         f"FROM generate_series(1, {rows})" for t in tables))
 
 
@@ -92,10 +92,11 @@ for row in range(6):
 for _ in range(ROUNDS):
     with ThreadPoolExecutor(READERS) as readers:
         print(f"{READERS} readers:", dict(Counter(readers.map(read, range(READERS)))), flush=True)
+insist(PORTS[0], "CREATE TYPE boxed AS (t text)")  # such a value stays in its row, uncompressed
 for table in range(TABLES):
-    insist(PORTS[0], f"CREATE TABLE t{table} (writer int, v text)")
+    insist(PORTS[0], f"CREATE TABLE t{table} (writer int, v boxed)")
 assert sum(burst(*shape) for shape in BURSTS * ROUNDS) > 0, "nobody could write"
 # The memory comes back, on each node.
 for port in PORTS:
-    insist(port, "INSERT INTO t0 VALUES (0, repeat(repeat('x', 1000), 4000))")
+    insist(port, "INSERT INTO t0 VALUES (0, ROW(repeat(repeat('x', 1000), 4000)))")
 assert all(node.is_running() for node in cluster.nodes)

@@ -21,6 +21,7 @@ cluster.add("--single", "--cores", 1, "--sql-memory", "8GB").command[:0] = ["prl
 [PORT], PID = cluster.form(), cluster[1].pid
 MIB = 1 << 20
 PIECE = "repeat(repeat('x', 1000), 100)"
+NOISE = "(SELECT string_agg(md5(i::text), '') FROM generate_series(1, 2048) i)"  # 64 KiB that do not compress
 # Each is far beyond the limit of 4 MB.
 VALUES = [
     "repeat('x', 1000000000)",
@@ -134,7 +135,7 @@ def large_writes(cursor: Any) -> None:
     leave_room(60 * MIB)
     huge = "x" * (100 * MIB)
     for text in [f"INSERT INTO w VALUES (1, '{huge}')",
-                 f"INSERT INTO w SELECT g, repeat({PIECE}, 150) FROM generate_series(1, 20) g",
+                 f"INSERT INTO w SELECT g, repeat({NOISE}, 230) FROM generate_series(1, 20) g",
                  # Rows out of order wait to be sorted.
                  "INSERT INTO w SELECT -g, repeat(repeat('x', 100), 20) FROM generate_series(1, 50000) g"]:
         refused(cursor, text)
@@ -148,7 +149,7 @@ def large_writes(cursor: Any) -> None:
     assert run(cursor, "COMMIT") is None
     assert run(cursor, "SELECT string_agg(v, ',') FROM w") == "kept"
     # These fit if the store keeps up. They are there whole or not at all.
-    answer = run(cursor, f"INSERT INTO w SELECT g, repeat({PIECE}, 10) FROM generate_series(1, 150) g")
+    answer = run(cursor, f"INSERT INTO w SELECT g, repeat({NOISE}, 15) FROM generate_series(1, 150) g")
     assert (answer, run(cursor, "SELECT count(*) FROM w")) in [(None, 151), ("53200", 1)], answer
 
 
