@@ -1,5 +1,6 @@
 #include "sql/exec/write/partition_router.h"
 
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/privileges.h"
 #include "sql/exec/read_rows.h"
 #include "sql/exec/write/row_checks.h"

@@ -83,7 +83,8 @@ assert do(client, "SELECT currval('orders_id_seq')") == order
 for level in "SERIALIZABLE", "READ COMMITTED":
     do(client, f"BEGIN ISOLATION LEVEL {level}; UPDATE stock SET n = 5 WHERE id = 21")
     [[order]] = delegated(lambda: do(client, "SELECT take(21)"))
-    assert do(client, f"SELECT n, at = now() FROM stock, orders WHERE stock.id = 21 AND orders.id = {order}") == [["4", "t"]]
+    seen = do(client, f"SELECT n, at = now() FROM stock, orders WHERE stock.id = 21 AND orders.id = {order}")
+    assert seen == [["4", "t"]]
     assert other("SELECT FROM stock WHERE id = 25 FOR UPDATE NOWAIT") == "55P03"
     assert other("BEGIN; LOCK orders NOWAIT") == "55P03"
     do(other, "ROLLBACK")
@@ -151,7 +152,8 @@ do(client, locks)
 assert least_requests(lambda: do(client, locks)) <= 3
 do(client, "BEGIN")
 do(client, locks)
-assert do(other, "SELECT pg_try_advisory_lock(7), pg_try_advisory_xact_lock(8), pg_try_advisory_xact_lock(51)") == [["f", "f", "t"]]
+tried = do(other, "SELECT pg_try_advisory_lock(7), pg_try_advisory_xact_lock(8), pg_try_advisory_xact_lock(51)")
+assert tried == [["f", "f", "t"]]
 assert do(other, "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND granted") == [["50"]]
 do(client, "COMMIT")
 assert do(other, "SELECT pg_try_advisory_lock(7), pg_try_advisory_xact_lock(8)") == [["t", "t"]]

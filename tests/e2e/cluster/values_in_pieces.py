@@ -96,7 +96,8 @@ do(b, "UPDATE docs SET n = 1 WHERE id = 20")
 do(b, "UPDATE docs SET body = repeat('y', 5000) WHERE id = 20")
 do(b, "ALTER TABLE docs REPLICA IDENTITY FULL")
 do(b, "DELETE FROM docs WHERE id = 20")
-changes = [row[0] for row in do(c, "SELECT data FROM pg_logical_slot_get_changes('s', NULL, NULL) WHERE data LIKE 'table%'")]
+rows = do(c, "SELECT data FROM pg_logical_slot_get_changes('s', NULL, NULL) WHERE data LIKE 'table%'")
+changes = [data for (data,) in rows]
 assert changes == [
     f"table public.docs: INSERT: id[integer]:20 n[integer]:0 body[text]:'{'x' * 5000}'",
     "table public.docs: UPDATE: id[integer]:20 n[integer]:1 body[text]:unchanged-toast-datum",
