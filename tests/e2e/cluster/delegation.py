@@ -109,7 +109,9 @@ client = new_client()
 repeated(client, "SELECT take(51), set_config('app.seen', 'yes', false)", declined=1)
 assert do(client, "SELECT n, current_setting('app.seen') FROM stock WHERE id = 51") == [["998", "yes"]]
 
-do(other, "CREATE SEQUENCE cached CACHE 100; SELECT nextval('cached')")
+# The leaseholder has cached lower values than the client's node will get.
+do(other, "CREATE SEQUENCE cached CACHE 100")
+do(other, "SELECT nextval('cached')")
 client = new_client()
 drawn = [int(do(client, "SELECT nextval('cached') WHERE take(51, 0) > 0")[0][0]) for _ in range(4)]
 assert drawn == sorted(drawn), drawn
