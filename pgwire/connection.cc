@@ -236,7 +236,7 @@ Task<void> Connection::read_ahead() {
 }
 
 Task<Status> Connection::fill(CancelToken token) {
-  while (reading_ahead_) CO_RETURN_IF_ERROR(co_await ahead_done_.wait(token));
+  while (reading_ahead_ && ahead_.empty()) CO_RETURN_IF_ERROR(co_await ahead_done_.wait(token));
   // A long message gets its room here, where that may wait or fail.
   const size_t step = std::max(ahead_.size(), kReadBytes);
   if (in_.size() >= kReadBytes && in_.size() + step > in_.capacity()) {

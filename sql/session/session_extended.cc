@@ -277,7 +277,8 @@ Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bo
     Portal* const own = node.mapped().get();
     Invocation r{
         .statement = own->statement, .params = own->params, .formats = own->formats, .sink = sink};
-    r.commits = implicit && commits;
+    // The failure of an earlier statement's deferred check is the Sync's, and not this statement's.
+    r.commits = implicit && commits && s_.transaction.deferred.empty();
     r.extended = true;
     Status s = co_await run(r);
     if (own->name.empty()) {
