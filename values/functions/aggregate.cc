@@ -13,6 +13,7 @@
 #include "values/types/compare.h"
 #include "values/types/json/json.h"
 #include "values/types/numbers/numeric.h"
+#include "values/types/numbers/numeric_small.h"
 #include "values/types/time/interval.h"
 
 namespace quorate::sql {
@@ -76,9 +77,7 @@ struct WideSum : NoHeap {
   }
 };
 struct SumBigint : WideSum {
-  Result<Datum> finish(EvalContext&) {
-    return n == 0 ? Datum::null() : Numeric::from_int128(sum).to_datum();
-  }
+  Result<Datum> finish(EvalContext&) { return n == 0 ? Datum::null() : small_to_datum(sum, 0); }
 };
 struct AverageInt : WideSum {
   Result<Datum> finish(EvalContext&) {

@@ -68,14 +68,20 @@ Result<Datum> assign_in_shape(const Datum& shape, Args subscripts, const Datum& 
   return Datum::of_bytes(out).own();
 }
 
-// Replaces an element, or adds one behind the last. Nothing if the subscripts ask for anything else.
+// Replaces an element, or adds one at either end. Nothing if the subscripts ask for anything else.
 std::optional<Datum> assign_in_place(const Datum& array, Args subscripts, const Datum& value) {
   ArrayDimensions dimensions = array_dimensions(array);
   if (dimensions.size() != subscripts.size()) return std::nullopt;
-  if (dimensions.size() == 1 && subscripts[0].as_int() == upper_of(dimensions[0]) + 1) {
-    ++dimensions[0].length;
+  if (const int64_t at = subscripts[0].as_int();
+      dimensions.size() == 1 && (at < dimensions[0].lower || at > upper_of(dimensions[0]))) {
+    const ArrayDimension old = dimensions[0];
+    dimensions[0] =
+        dimension_between(std::min<int64_t>(at, old.lower), std::max<int64_t>(at, upper_of(old)));
     if (!checked_array_size(dimensions).ok()) return std::nullopt;
-    return array_with_more(array, {&value, 1});
+    std::vector<Datum> added(static_cast<size_t>(dimensions[0].length - old.length));
+    (at < old.lower ? added.front() : added.back()) = value;
+    return at < old.lower ? array_with_front(array, added, dimensions[0].lower)
+                          : array_with_more(array, added);
   }
   int64_t position = 0;
   for (size_t d = 0; d < dimensions.size(); ++d) {

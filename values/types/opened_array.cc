@@ -87,6 +87,28 @@ class OpenedArray final : public Datum::Opened {
     return hand_over(std::move(next));
   }
 
+  Datum with_front(std::span<const Datum> values, int32_t lower) {
+    Bytes added;
+    std::vector<uint32_t> starts;
+    prepare_change();
+    for (const Datum& value : values) {
+      starts.push_back(static_cast<uint32_t>(store_.bytes.size() + added.size()));
+      EncodedArray::append(element_, value, &added);
+    }
+    store_.find_starts(count_);
+    count_work(count_);
+    Datum next = successor(live_bytes_ + added.size());
+    auto& longer = static_cast<OpenedArray&>(*next.opened());
+    longer.count_ += values.size();
+    longer.dimensions_[0] = {static_cast<int32_t>(longer.count_), lower};
+    if (store_.starts.capacity() < longer.count_) store_.starts.reserve(2 * longer.count_);
+    store_.append(added);
+    store_.starts.insert(store_.starts.begin(), starts.begin(), starts.end());
+    store_.is_in_order = false;
+    shift_ = values.size();
+    return hand_over(std::move(next));
+  }
+
  private:
   // Encoded elements. A replaced one stays until there are too many such.
   struct Store {
@@ -142,7 +164,8 @@ class OpenedArray final : public Datum::Opened {
     }
     for (size_t i = 0; i < count_; ++i) {
       const bool differs = newer_ != nullptr && i == replaced_.first;
-      BytesView rest = BytesView(store.bytes).substr(differs ? replaced_.second : store.starts[i]);
+      BytesView rest =
+          BytesView(store.bytes).substr(differs ? replaced_.second : store.starts[shift_ + i]);
       out->append(take_encoded_element(rest));
     }
   }
@@ -154,6 +177,7 @@ class OpenedArray final : public Datum::Opened {
     if (newer_ != nullptr) std::exchange(newer_, nullptr)->older_ = nullptr;
     newer_value_ = Datum();
     replaced_ = {SIZE_MAX, 0};
+    shift_ = 0;
   }
   void own_store() {
     if (newer_ == nullptr) return;
@@ -185,6 +209,7 @@ class OpenedArray final : public Datum::Opened {
   OpenedArray *newer_ = nullptr, *older_ = nullptr;
   Datum newer_value_;                                  // keeps `newer_` alive
   std::pair<size_t, uint32_t> replaced_{SIZE_MAX, 0};  // the position, and where its element starts
+  size_t shift_ = 0;                                   // elements that `newer_` has before these
 };
 
 OpenedArray* opened_array(const Datum& array) { return static_cast<OpenedArray*>(array.opened()); }
@@ -244,6 +269,10 @@ Datum array_with_element(const Datum& array, size_t position, const Datum& value
 
 Datum array_with_more(const Datum& array, std::span<const Datum> values) {
   return change_array(array, [&](OpenedArray& opened) { return opened.with_more(values); });
+}
+
+Datum array_with_front(const Datum& array, std::span<const Datum> values, int32_t lower) {
+  return change_array(array, [&](OpenedArray& opened) { return opened.with_front(values, lower); });
 }
 
 }  // namespace quorate::sql

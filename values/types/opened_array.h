@@ -22,5 +22,7 @@ void array_elements(const Datum& array, size_t first, size_t count, std::vector<
 Datum array_with_element(const Datum& array, size_t position, const Datum& value);
 // For an array with at most one dimension.
 Datum array_with_more(const Datum& array, std::span<const Datum> values);
+// For one with exactly one. Adds the values before its first element, and gives it this lower bound.
+Datum array_with_front(const Datum& array, std::span<const Datum> values, int32_t lower);
 
 }  // namespace quorate::sql

@@ -17,6 +17,7 @@ Datum make_record(std::span<const Oid> types, std::span<const Datum> values,
                   std::span<const std::string> names) {
   CHECK(types.size() == values.size());
   Bytes out, scratch;
+  out.reserve(24 * types.size());
   put_varint(types.size(), out);
   for (size_t i = 0; i < types.size(); ++i) {
     put_varint(types[i], out);
@@ -42,6 +43,7 @@ std::vector<RecordField> open_record(const Datum& record) {
   uint64_t count = 0;
   CHECK(take_varint(in, count));
   std::vector<RecordField> fields;
+  fields.reserve(std::min<uint64_t>(count, in.size()));
   for (uint64_t i = 0; i < count; ++i) {
     uint64_t type = 0, size = 0;
     count_work(kItemWork);

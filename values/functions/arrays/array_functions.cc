@@ -42,14 +42,6 @@ Result<Datum> array_ndims(EvalContext&, Args a) {
 }
 Result<Datum> cardinality(EvalContext&, Args a) { return Datum::of_int(array_cardinality(a[0])); }
 
-// The array argument or, for null, an empty one of the result's type.
-Array opened_or_empty(EvalContext& ctx, const Datum& v) {
-  if (!v.is_null()) return Array::open(v);
-  Array empty;
-  empty.element = element_type(ctx.result_type.oid);
-  return empty;
-}
-
 // For an array with at most one dimension.
 Result<Datum> with_more_elements(const Datum& array, Args values) {
   ArrayDimensions dimensions = array_dimensions(array);
@@ -67,13 +59,14 @@ Result<Datum> array_append(EvalContext& ctx, Args a) {
   return with_more_elements(a[0], a.subspan(1));
 }
 Result<Datum> array_prepend(EvalContext& ctx, Args a) {
-  Array v = opened_or_empty(ctx, a[1]);
-  if (v.dimensions.size() > 1)
+  ArrayDimensions dimensions = a[1].is_null() ? ArrayDimensions() : array_dimensions(a[1]);
+  if (dimensions.empty()) return Array::of(element_type(ctx.result_type.oid), {a[0]}).to_datum();
+  if (dimensions.size() > 1)
     return invalid_argument("argument must be empty or one-dimensional array",
                             sqlstate::kDataException);
-  int32_t lower = v.dimensions.empty() ? 1 : v.dimensions[0].lower;
-  v.values.insert(v.values.begin(), a[0]);
-  return Array::of(v.element, std::move(v.values), lower).to_datum();
+  ++dimensions[0].length;
+  RETURN_IF_ERROR(checked_array_size(dimensions));
+  return array_with_front(a[1], a.first(1), dimensions[0].lower);
 }
 Result<Datum> array_cat(EvalContext&, Args a) {
   if (a[0].is_null() || a[1].is_null()) return a[0].is_null() ? a[1] : a[0];

@@ -153,16 +153,18 @@ Result<Datum> width_bucket(EvalContext&, Args a) {
   const auto invalid = [](const char* message) {
     return invalid_argument(message, sqlstate::kInvalidArgumentForWidthBucketFunction);
   };
-  const auto number = [&](size_t i) {
-    return kType == oid::kNumeric ? Numeric::from_datum(a[i])
-                                  : Numeric::from_double(a[i].as_double(), 15);
+  const auto is_nan = [&](size_t i) {
+    return kType == oid::kNumeric ? Numeric::from_datum(a[i]).is_nan()
+                                  : std::isnan(a[i].as_double());
+  };
+  const auto is_infinite = [&](size_t i) {
+    return kType == oid::kNumeric ? Numeric::from_datum(a[i]).is_infinite()
+                                  : std::isinf(a[i].as_double());
   };
   if (a[3].as_int() <= 0) return invalid("count must be greater than zero");
-  const Numeric from = number(1), to = number(2);
-  if (number(0).is_nan() || from.is_nan() || to.is_nan())
+  if (is_nan(0) || is_nan(1) || is_nan(2))
     return invalid("operand, lower bound, and upper bound cannot be NaN");
-  if (from.is_infinite() || to.is_infinite())
-    return invalid("lower and upper bounds must be finite");
+  if (is_infinite(1) || is_infinite(2)) return invalid("lower and upper bounds must be finite");
   const int64_t direction = compare(kType, a[2], a[1]);
   if (direction == 0) return invalid("lower bound cannot equal upper bound");
   if (direction * compare(kType, a[0], a[1]) < 0) return Datum::of_int(0);

@@ -6,6 +6,7 @@
 
 #include "fmt/format.h"
 #include "values/types/numbers/numeric.h"
+#include "values/types/numbers/numeric_small.h"
 #include "values/types/scalar_io.h"
 #include "values/types/time/date_time.h"
 #include "values/types/time/date_time_fields.h"
@@ -182,7 +183,7 @@ std::optional<FieldValue> interval_field(TimeUnit f, const Interval& v) {
 template <bool kNumeric>
 Result<Datum> present(const std::optional<FieldValue>& v, BytesView name, Oid type) {
   if (!v) return not_supported(name, type);
-  if (kNumeric) return Numeric::from_int128(v->value, v->scale).to_datum();
+  if (kNumeric) return small_to_datum(v->value, v->scale);
   return Datum::of_double(v->number);
 }
 

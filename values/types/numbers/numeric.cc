@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <charconv>
 #include <cmath>
 #include <cstdlib>
 
@@ -211,7 +212,9 @@ Datum Numeric::to_datum() const {
 Numeric Numeric::from_double(double v, int digits) {
   if (std::isnan(v)) return special(Kind::kNaN);
   if (std::isinf(v)) return special(v > 0 ? Kind::kInfinity : Kind::kMinusInfinity);
-  std::string text = fmt::format("{:.{}g}", v, digits);
+  char buffer[32];
+  const std::string_view text(
+      buffer, std::to_chars(buffer, std::end(buffer), v, std::chars_format::general, digits).ptr);
   DecimalText d;
   bool too_large = false;
   CHECK(scan_decimal(text, &d, &too_large));
