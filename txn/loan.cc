@@ -44,6 +44,13 @@ std::optional<size_t> TransactionImpl::bytes_to_lend() const {
   return buffer_.bytes() + locks_.bytes() + tracker_.bytes();
 }
 
+NodeId TransactionImpl::likely_peer(BytesView key) {
+  RangeSender& sender = channel_.node().sender;
+  const range::RangeDescriptor* const range = sender.cached(key);
+  const NodeId leaseholder = range != nullptr ? sender.likely_leaseholder(range->id) : NodeId();
+  return leaseholder != sender.node() ? leaseholder : NodeId();
+}
+
 Bytes TransactionImpl::image(Share share) {
   LoanHead head{.clock = channel_.node().sender.clock().now(),
                 .anchor = channel_.header.anchor,

@@ -1,5 +1,6 @@
 #include <absl/cleanup/cleanup.h>
 
+#include "txn/commit/lock_proof.h"
 #include "txn/transaction_impl.h"
 
 namespace quorate::txn {
@@ -40,6 +41,19 @@ Task<Result<bool>> TransactionImpl::lock_name(const NamedLock* lock) {
   }
   if (!lock->keeps(rows)) co_await unlock_since(mark);
   co_return true;
+}
+
+Task<Result<LockMode>> TransactionImpl::prove_name(Bytes key) {
+  if (!locks_.holds(key, LockMode::kShared)) co_return LockMode::kNone;
+  std::vector<range::HeldLock> held = locks_.promised();
+  std::erase_if(held, [&key](const range::HeldLock& lock) { return lock.key != key; });
+  Status proved = co_await prove_locks(&channel_, std::move(held));
+  if (proved.code() == StatusCode::kAborted) {
+    locks_.note_lost();
+    co_return state_.fail(std::move(proved));
+  }
+  CO_RETURN_IF_ERROR(proved);
+  co_return locks_.holds_exclusive(key) ? LockMode::kExclusive : LockMode::kShared;
 }
 
 }  // namespace quorate::txn

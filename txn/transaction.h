@@ -318,10 +318,14 @@ class Transaction {
   // False: another transaction holds it, and `lock` does not wait. A lock that this one holds already
   // stays, and nothing is read.
   virtual runtime::Task<Result<bool>> lock_name(const NamedLock* lock) = 0;
+  // How it holds that lock, as the leaseholder confirms. 40001 if it has been lost.
+  virtual runtime::Task<Result<LockMode>> prove_name(Bytes /*key*/) { co_return LockMode::kNone; }
 
   // --- lending it to another node, between statements (txn/loan.cc) ---
   // About the size of its work so far. Nothing: it can't be lent.
   virtual std::optional<size_t> bytes_to_lend() const { return std::nullopt; }
+  // The other node that probably holds the key's lease, as far as this one knows without asking.
+  virtual NodeId likely_peer(BytesView /*key*/) { return NodeId(); }
   virtual Bytes image(Share) { return {}; }
   // Makes a new transaction stand for the lent one. It can't commit, and it leaves its locks behind.
   // Writes that would leave its buffer fail.

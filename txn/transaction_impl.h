@@ -82,9 +82,11 @@ class TransactionImpl : public Transaction {
   std::pair<Bytes, Bytes> taken() const override;
 
   runtime::Task<Result<bool>> lock_name(const NamedLock* lock) override;  // named_lock.cc
+  runtime::Task<Result<LockMode>> prove_name(Bytes key) override;
 
   // loan.cc
   std::optional<size_t> bytes_to_lend() const override;
+  NodeId likely_peer(BytesView key) override;
   Bytes image(Share share) override;
   Status borrow(BytesView image) override;
   Status take_back(BytesView image, Share share) override;

@@ -73,7 +73,8 @@ Task<Status> SqlAdvisory::compare_pair(SqlClient* client, Random* random) {
 
 Task<Status> SqlAdvisory::take_turn(SqlClient* client, Random* random) {
   const uint64_t counter = random->below(counters_);
-  const bool tries = random->chance(0.3), in_block = random->chance(0.4);
+  const bool tries = random->chance(0.3);
+  bool in_block = random->chance(0.4);
   const bool shared = random->chance(0.2);
   const std::string_view mode = shared ? "_shared" : "";
   std::string text = fmt::format("{}SELECT pg_{}advisory_{}lock{}(7001, {})",
@@ -92,6 +93,11 @@ Task<Status> SqlAdvisory::take_turn(SqlClient* client, Random* random) {
          left > 0 && !stopped(); --left)
       CO_RETURN_IF_ERROR(
           co_await runtime::sleep_for(*env().executor, std::chrono::milliseconds(100)));
+    if (in_block && turn % 3 == 2) {  // the session takes the lock over from its transaction
+      text = fmt::format("SELECT pg_advisory_lock{}(7001, {}); COMMIT", mode, counter);
+      CO_RETURN_IF_ERROR(co_await once(client, text));
+      in_block = false;
+    }
     // Only a commit proves that the lock was still held, so a reader too writes what it saw.
     text = shared ? fmt::format("INSERT INTO shared_reads SELECT {}, {}, ({})", counter, turn, read)
                   : fmt::format("INSERT INTO turns VALUES ({}, {})", counter, turn + 1);

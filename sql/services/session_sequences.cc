@@ -129,6 +129,26 @@ void SessionSequences::note(Oid sequence, int64_t value) {
   values_.current[sequence] = value;
 }
 
+void SessionSequences::note_block(Oid sequence, const OrderedSequences::Drawn& drawn) {
+  if (!drawn_) return;
+  OrderedSequences::Drawn& run = (*drawn_)[sequence];
+  if (run.server != drawn.server || run.values.version != drawn.values.version)
+    run = {drawn.server, {.version = drawn.values.version}};
+}
+
+void SessionSequences::note_drawn(const SequenceDescriptor& s, int64_t value) {
+  if (!drawn_) return;
+  SequenceValues& run = (*drawn_)[s.oid].values;
+  run.count = __int128{run.last} + s.increment == value ? run.count + 1 : 1;
+  run.last = value;
+}
+
+void SessionSequences::give_back_drawn() {
+  for (const auto& [sequence, run] : *drawn_)
+    node_.ordered().give_back(*s_.node.client.env().executor, sequence, run);
+  drawn_.reset();
+}
+
 void SessionSequences::forget(Oid sequence) {
   values_.current.erase(sequence);
   if (values_.last && values_.last->first == sequence) values_.last.reset();
@@ -181,6 +201,7 @@ Result<std::optional<int64_t>> SessionSequences::try_take(const SequencePtr& see
   const int64_t count = group != nullptr ? group->wanted(s->oid) : 1;
   const auto drawn = node_.ordered().try_draw(s_.node.client, *s, count);
   if (!drawn) return none;
+  note_block(s->oid, *drawn);
   return std::optional(group != nullptr ? group->keep(*s, *drawn) : drawn->values.last);
 }
 
@@ -200,6 +221,7 @@ Result<int64_t> SessionSequences::next_value(Oid oid) {
     ASSIGN_OR_RETURN(v, s_.await_in_group(take(s)));
   }
   note(oid, *v);
+  note_drawn(*s, *v);
   values_.last = {oid, *v};
   return *v;
 }
@@ -218,6 +240,7 @@ Task<Result<int64_t>> SessionSequences::take(SequencePtr seen) {
                         co_await ordered.draw(executor, s, count, s_.cancel));
     if (s_.transaction.txn != nullptr && drawn.server && drawn.server != s_.node.catalog.node())
       s_.transaction.txn->note_trip(txn::Trip::kSequence, drawn.server, asked);
+    note_block(s->oid, drawn);
     value = group != nullptr ? group->keep(*s, drawn) : drawn.values.last;
   } else {
     const uint64_t version = s_.node.catalog.newest()->version();

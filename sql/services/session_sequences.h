@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "sql/catalog/locks/modes.h"
+#include "sql/services/ordered_sequences.h"
 #include "sql/services/sequences.h"
 #include "values/types/type.h"
 
@@ -41,12 +42,18 @@ class SessionSequences {
   void forget(Oid sequence);
   void discard() { values_ = {}; }
   Values& values() { return values_; }
+  // For statements that may be given up and run elsewhere, where they should get the same values. Those
+  // that another session has drawn past become a gap.
+  void remember_drawn() { drawn_.emplace(); }
+  void give_back_drawn();
 
  private:
   // One that the open transaction has made or restarted is used inside it. Null: any other.
   SequenceState* own_sequence(Oid oid) const;
   Status check_writable(const SequenceDescriptor& s, std::string_view function) const;
   void note(Oid sequence, int64_t value);
+  void note_block(Oid sequence, const OrderedSequences::Drawn& drawn);
+  void note_drawn(const SequenceDescriptor& s, int64_t value);
   const TableUsesPtr& lock_of(Oid sequence);
   Result<SequencePtr> newest_definition(SequencePtr s) const;
   runtime::Task<Result<SequencePtr>> lock(SequencePtr s);
@@ -59,6 +66,8 @@ class SessionSequences {
   SessionContext& s_;
   Values& values_;
   std::map<Oid, TableUsesPtr> locks_;  // kept so that a call allocates nothing for its lock
+  std::optional<std::map<Oid, OrderedSequences::Drawn>>
+      drawn_;  // the last consecutive ones of each
 };
 
 }  // namespace quorate::sql

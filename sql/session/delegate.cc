@@ -143,6 +143,7 @@ Status Delegate::become(const DelegateRequest& request) {
   s_.state.about.user = request.user;
   s_.state.about.pid = request.pid;
   services_.sequences.values() = request.state.sequences;
+  services_.sequences.remember_drawn();
   s_.cancel = stop_.token();
   s_.eval.statement_micros = request.statement_micros;
   s_.eval.io.transaction_micros = request.transaction_micros;
@@ -217,7 +218,7 @@ bool Delegate::has_left_more() const {
 
 void Delegate::add_work(DelegateAnswer* answer) {
   const TransactionState& t = s_.transaction;
-  answer->state = {t.txn->image(txn::Share::kAll), services_.sequences.values(), t.unseen};
+  answer->state = {t.txn->image(txn::Share::kAll), {}, t.unseen};
   answer->usage = s_.usage.rows();
   for (const locks::Entry& entry : t.locks.holder().entries)
     answer->tables.insert(answer->tables.end(), entry.tables->begin(), entry.tables->end());
@@ -247,7 +248,10 @@ Task<DelegateAnswer> Delegate::run(const DelegateRequest* request) {
     add_work(&answer);
   else
     answer.state.txn = s_.transaction.txn->image(txn::Share::kFailure);
-  if (!answer.declined) {
+  if (answer.declined) {
+    services_.sequences.give_back_drawn();
+  } else {
+    answer.state.sequences = services_.sequences.values();
     answer.error = std::move(done);
     answer.results = std::move(sink.results);
   }

@@ -16,6 +16,7 @@ class DelegationHints {
   };
 
   bool empty() const { return known_.empty(); }
+  bool knows(uint64_t query_id) const { return known_.contains(query_id); }
   // Null: the statement is to run here.
   const Hint* find(uint64_t query_id) const {
     const auto found = known_.find(query_id);
@@ -23,7 +24,9 @@ class DelegationHints {
   }
 
   void ran_here(uint64_t query_id, Hint hint, runtime::Instant now) {
-    if (hint.trips == 0) return static_cast<void>(known_.erase(query_id));
+    if (hint.trips == 0 && !knows(query_id)) return;
+    if (hint.trips == 0 && known_[query_id].misses == 0)
+      return static_cast<void>(known_.erase(query_id));
     if (known_.size() >= kStatementsMax && !known_.contains(query_id)) known_.clear();
     Known& known = known_[query_id];
     static_cast<Hint&>(known) = hint;

@@ -2,7 +2,9 @@
 
 #include "base/archive.h"
 #include "base/mark.h"
+#include "sql/catalog/index_keys.h"
 #include "sql/context/change_recorder.h"
+#include "sql/plan/nodes/write.h"
 #include "sql/session/bound_value.h"
 
 namespace quorate::sql {
@@ -17,6 +19,7 @@ constexpr uint64_t kLeastTrips = 2, kLeastTripsWithWork = 4, kLentBytesPerTrip =
 constexpr size_t kLentBytesMax = 1u << 20;
 // A statement that computes for longer should use this node's processors.
 constexpr int64_t kMicrosPerTripMax = 20'000, kDelegatedMicrosMax = 500'000;
+constexpr int64_t kTripMicros = 1000;  // of its time here, which the other node would not need
 
 class DelegatedExecution final : public Execution {
  public:
@@ -51,6 +54,25 @@ bool can_be_sent(const CachedStatement& statement) {
          statement.parsed.as_of().empty() && statement.parsed.text().size() < kBatchValueBytesMax;
 }
 
+// A trigger that fires after each row is there to run statements, and these can't share requests. More
+// rows than so many would outgrow a delegate.
+uint64_t foreseen_trips(const Plan& plan) {
+  constexpr double kRowsLeast = 8, kRowsMax = 20'000;
+  const TableWrite* const write = plan.calls_routines ? written_by(*plan.root) : nullptr;
+  const auto follows_rows = [](const TriggerStep& step) {
+    return step.trigger->for_each_row && step.trigger->timing == TriggerTiming::kAfter;
+  };
+  if (write == nullptr || std::ranges::none_of(write->triggers, follows_rows)) return 0;
+  // If the delegate declined, the new rows would not get the numbers that a script expects.
+  const auto is_numbered = [](const ColumnDescriptor& c) {
+    return c.identity != Identity::kNone || c.default_sql.find("nextval") != std::string::npos;
+  };
+  const bool inserts = plan.command == Command::kInsert || plan.command == Command::kMerge;
+  if (inserts && std::ranges::any_of(write->table->columns, is_numbered)) return 0;
+  const double rows = plan.root->children[0]->rows;
+  return rows >= kRowsLeast && rows <= kRowsMax ? static_cast<uint64_t>(rows) : 0;
+}
+
 size_t bytes_of_values(std::span<const Datum> values) {
   size_t bytes = 0;
   for (const Datum& value : values) bytes += value.byte_size();
@@ -72,16 +94,18 @@ uint64_t Delegator::least_trips() const {
 bool Delegator::may_delegate(const Invocation& r) {
   if (s_.in_routine()) return false;
   if (!s_.transaction.delegated.empty()) return true;
-  if (hints_.empty()) return false;
+  const uint64_t foreseen = foreseen_trips(*r.statement->plan);
+  if (hints_.empty() && foreseen == 0) return false;
   if (looked_at_ > 0) --looked_at_;
-  const DelegationHints::Hint* const hint = hints_.find(s_.meter.key().query_id);
+  const uint64_t query_id = s_.meter.key().query_id;
+  const DelegationHints::Hint* const hint = hints_.find(query_id);
+  const uint64_t trips = hint != nullptr ? hint->trips : hints_.knows(query_id) ? 0 : foreseen;
   // A command may run plans of its own making.
-  if (hint == nullptr || r.statement->query_id != s_.meter.key().query_id) return false;
+  if (trips == 0 || r.statement->query_id != query_id) return false;
   const bool has_more =
       !r.commits && looked_at_ == 0 && (r.extended ? r.sink->has_upcoming() : !r.following.empty());
-  return hint->trips + (has_more ? kBatchStatementsMax : 0) >= least_trips() &&
-         is_session_plain() && can_be_sent(*r.statement) &&
-         bytes_of_values(r.params) < kBatchValueBytesMax;
+  return trips + (has_more ? kBatchStatementsMax : 0) >= least_trips() && is_session_plain() &&
+         can_be_sent(*r.statement) && bytes_of_values(r.params) < kBatchValueBytesMax;
 }
 
 // Whether a request can carry all that a statement may depend on.
@@ -97,13 +121,22 @@ bool Delegator::is_session_plain() const {
          state.origin.name.empty();
 }
 
+void Delegator::foresee(const Plan& plan) {
+  const uint64_t trips = foreseen_trips(plan);
+  if (trips == 0) return;
+  const Bytes first_key = primary_prefix(*written_by(*plan.root)->table);
+  if (const NodeId peer = s_.transaction.txn->likely_peer(first_key))
+    hints_.ran_here(s_.meter.key().query_id, {peer, trips}, s_.node.client.env().executor->now());
+}
+
 void Delegator::note_trips(uint64_t trips) {
   if ((trips == 0 && hints_.empty()) || s_.in_routine()) return;
   const txn::TxnStats stats = s_.transaction.txn->stats();
   if (trips > 0) {
     const int64_t micros = s_.clock_micros() - s_.meter.cost.began;
+    const auto count = static_cast<int64_t>(trips);
     if (!stats.peer ||
-        micros > std::min(kDelegatedMicrosMax, static_cast<int64_t>(trips) * kMicrosPerTripMax))
+        micros > std::min(kDelegatedMicrosMax + count * kTripMicros, count * kMicrosPerTripMax))
       trips = 0;
   }
   hints_.ran_here(s_.meter.key().query_id, {stats.peer, trips},
@@ -140,7 +173,7 @@ bool Delegator::add_upcoming(const UpcomingStatement& next, StatementRef* unname
       (next.limits_rows && statement->gives_rows()))
     return false;
   const DelegationHints::Hint* const hint = hints_.find(statement->query_id);
-  if (hint != nullptr && hint->peer != batch->peer) return false;
+  if (hint != nullptr && hint->trips > 0 && hint->peer != batch->peer) return false;
   std::vector<Datum> params;
   for (size_t i = 0; i < next.params.size(); ++i) {
     Result<Datum> value = bound_value(statement->params[i], next.params[i], s_.eval.io);
@@ -172,6 +205,7 @@ Task<Result<std::unique_ptr<Execution>>> Delegator::run(const Invocation* r) {
   TransactionState& t = s_.transaction;
   std::unique_ptr<Execution> none;
   if (t.delegated.empty()) {
+    if (!hints_.knows(s_.meter.key().query_id)) foresee(*r->statement->plan);
     const DelegationHints::Hint* const hint = hints_.find(s_.meter.key().query_id);
     const bool has_newer_catalog = t.txn->isolation() != txn::Isolation::kReadCommitted &&
                                    t.catalog->published_at() > t.txn->read_timestamp();
@@ -267,7 +301,6 @@ Status Delegator::take_over(DelegateAnswer answer, uint64_t claims) {
     MARK("sql: a statement has run on another node");
     RETURN_IF_ERROR(t.txn->take_back(answer.state.txn, txn::Share::kAll));
     RETURN_IF_ERROR(s_.tables.check_lease(t.txn->read_timestamp()));
-    services_.sequences.values() = std::move(answer.state.sequences);
     t.unseen = std::move(answer.state.unseen);
     s_.usage.add(answer.usage);
     for (const UsageRow& row : answer.usage)
@@ -276,6 +309,7 @@ Status Delegator::take_over(DelegateAnswer answer, uint64_t claims) {
              answer.error.code() == StatusCode::kAborted) {
     return Status();  // it only wants another plan or snapshot
   }
+  services_.sequences.values() = std::move(answer.state.sequences);
   for (auto result = answer.results.rbegin(); result != answer.results.rend(); ++result)
     t.delegated.push_back(
         std::make_unique<DelegatedExecution>(std::move(*result), answer.error, s_.client));

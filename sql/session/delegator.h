@@ -1,5 +1,5 @@
 // Has a statement, or the rest of a pipeline, run on the node that holds its rows, if it has needed
-// several round trips to that node before (docs/decisions/0135-delegated-statements.md).
+// several round trips to that node before, or is bound to (docs/decisions/0135-delegated-statements.md).
 //
 // The session lends its transaction, takes it back with the results, and commits it as ever.
 #pragma once
@@ -31,6 +31,7 @@ class Delegator final : public Delegation {
 
   uint64_t least_trips() const;
   bool is_session_plain() const;
+  void foresee(const Plan& plan);
   void add_following(const Invocation& r, Batch* batch);
   bool add_upcoming(const UpcomingStatement& next, StatementRef* unnamed, Batch* batch);
   Bytes make_request(std::vector<DelegatedStatement> statements);

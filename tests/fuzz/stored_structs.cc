@@ -35,6 +35,7 @@
 #include "sql/context/backups.h"
 #include "sql/jobs/job_table.h"
 #include "sql/services/sequence_messages.h"
+#include "sql/session/delegate_messages.h"
 #include "sql/system/cluster_info.h"
 #include "storage/log/log_format.h"
 #include "storage/log/log_group.h"
@@ -223,6 +224,8 @@ constexpr SeededReader kSeededReaders[] = {
     kMessage<range::PromiseQuery>,
     kMessage<range::ReadPromise>,
     kMessage<range::PromiseReturned>,
+    kRecord<sql::DelegateRequest>,
+    kRecord<sql::DelegateAnswer>,
 };
 
 }  // namespace

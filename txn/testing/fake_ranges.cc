@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/conflicts.h"
+
 namespace quorate::txn {
 
 using range::BatchRequest;
@@ -409,7 +411,7 @@ std::optional<FakeRanges::Evaluation> FakeRanges::commit_checks(const BatchReque
     if (row.intent && row.intent->attempt > q.attempt) return error(b, aborted("a late attempt"));
     if (row.intent && row.intent->attempt == q.attempt) continue;  // staged already
     if (w.base && *w.base != row.newest()) {
-      return error(b, aborted("could not serialize access due to concurrent update"));
+      return error(b, serialization_failure(ConflictKind::kUpdate));
     }
     least->forward(row.newest().next());
     least->forward(floor(w.key, b.txn.id).next());

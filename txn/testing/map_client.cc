@@ -1,5 +1,6 @@
 #include "txn/testing/map_client.h"
 
+#include "base/conflicts.h"
 #include "base/limits.h"
 #include "range/eval/program_runner.h"
 #include "txn/write_buffer.h"
@@ -44,7 +45,11 @@ class MapTransaction : public Transaction {
   // No named lock is kept, so advisory locks go by their queues alone.
   runtime::Task<Result<bool>> lock_name(const NamedLock* lock) override {
     range::RowSet rows;
-    for (const Bytes& key : lock->then_read) rows.add(key, {}, Timestamp(UINT64_MAX));
+    for (const Bytes& key : lock->then_read) {
+      const auto* const row = client_.read(key, client_.now());
+      rows.add(key, row != nullptr ? BytesView(row->second.value) : BytesView(),
+               Timestamp(UINT64_MAX));
+    }
     CHECK(!lock->keeps(rows));
     co_return true;
   }
@@ -100,7 +105,7 @@ class MapTransaction : public Transaction {
     if (to <= read_ts_) co_return Status();
     for (const KeySpan& span : reads_)
       if (client_.changed_since(span, read_ts_))
-        co_return failed_ = aborted("could not serialize access due to concurrent update");
+        co_return failed_ = serialization_failure(ConflictKind::kUpdate);
     read_ts_ = to;
     co_return Status();
   }
@@ -249,7 +254,7 @@ class MapTransaction : public Transaction {
     if (lock != LockMode::kNone) {
       const auto* newest = client_.read(key, Timestamp::max());
       if (newest != version && options_.isolation != Isolation::kReadCommitted) {
-        failed_ = aborted("could not serialize access due to concurrent update");
+        failed_ = serialization_failure(ConflictKind::kUpdate);
         return failed_;
       }
       version = newest;
@@ -290,7 +295,7 @@ class MapTransaction : public Transaction {
       const auto* newest = client_.read(w.key, Timestamp::max());
       Timestamp ts = newest != nullptr ? newest->first : Timestamp();
       if (w.base && *w.base != ts) {
-        return aborted("could not serialize access due to concurrent update");
+        return serialization_failure(ConflictKind::kUpdate);
       }
     }
     Timestamp ts = client_.now();

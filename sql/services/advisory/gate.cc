@@ -17,14 +17,16 @@ bool can_lock(const TransactionState& t) {
   return t.txn != nullptr && !t.txn->read_only() && !t.txn->has_guessed();
 }
 
-}  // namespace
-
-bool may_hold_gates(const SessionContext& session) {
-  return session.node.client.active(txn::kNamedLocks) && can_lock(session.transaction);
+Bytes gate_key(const LockName& name) {
+  return AdvisoryGateKey{name.database, name.parts, name.key}.encode();
 }
 
+// Says what becomes of the gate. The row kQueueRow is the lock's queue.
+using Judge = std::function<Result<Gate>(const range::RowSet&)>;
+constexpr size_t kQueueRow = 1;
+
 Task<Result<Gate>> enter_gate(SessionContext* session, SessionLocks::Request request, bool waits,
-                              bool wants_to_hold) {
+                              Judge judge) {
   // A wait is the session's own transaction's where possible, so that deadlocks with rows are found.
   std::unique_ptr<txn::Transaction> apart;
   if (!can_lock(session->transaction)) {
@@ -37,23 +39,55 @@ Task<Result<Gate>> enter_gate(SessionContext* session, SessionLocks::Request req
   txn->set_lock_timeout_ms(static_cast<uint64_t>(session->settings.typed().lock_timeout_ms));
 
   const LockName& name = request.name;
-  bool holds = true, has_newer_catalog = false;
-  txn::NamedLock lock{.key = AdvisoryGateKey{name.database, name.parts, name.key}.encode(),
+  Result<Gate> gate = Gate::kHeld;
+  bool has_newer_catalog = false;
+  txn::NamedLock lock{.key = gate_key(name),
                       .mode = request.shared ? txn::LockMode::kShared : txn::LockMode::kExclusive,
                       .waits = waits};
   lock.then_read = {catalog_store::head_key(), queue_key(name)};
   lock.keeps = [&](const range::RowSet& rows) {
     has_newer_catalog = rows.ts(0) > session->node.catalog.newest()->published_at();
-    const bool is_claimed =
-        rows.present(1) && !session->node.client.planted.has<"gate_ignores_claims">();
-    return holds = wants_to_hold && !is_claimed;
+    gate = judge(rows);
+    return gate.ok() && *gate == Gate::kHeld;
   };
   CO_ASSIGN_OR_RETURN(const bool entered, co_await txn->lock_name(&lock));
   if (apart != nullptr) co_await apart->rollback();
   if (!entered) co_return Gate::kClosed;
   // Where this fails, the node's next poll finds the change.
   if (has_newer_catalog) (void)co_await session->node.catalog.catch_up(session->cancel);
-  co_return holds ? Gate::kHeld : Gate::kPassed;
+  co_return gate;
+}
+
+}  // namespace
+
+bool may_hold_gates(const SessionContext& session) {
+  return session.node.client.active(txn::kNamedLocks) && can_lock(session.transaction);
+}
+
+Task<Result<OwnGate>> prove_gate(SessionContext* session, LockName name) {
+  if (!can_lock(session->transaction)) co_return OwnGate::kNone;
+  CO_ASSIGN_OR_RETURN(const txn::LockMode mode,
+                      co_await session->transaction.txn->prove_name(gate_key(name)));
+  if (mode == txn::LockMode::kNone) co_return OwnGate::kNone;
+  co_return mode == txn::LockMode::kShared ? OwnGate::kShared : OwnGate::kExclusive;
+}
+
+Task<Result<Gate>> hold_gate(SessionContext* session, SessionLocks::Request request, bool waits) {
+  const bool ignores_claims = session->node.client.planted.has<"gate_ignores_claims">();
+  return enter_gate(session, request, waits, [ignores_claims](const range::RowSet& rows) {
+    return !rows.present(kQueueRow) || ignores_claims ? Gate::kHeld : Gate::kPassed;
+  });
+}
+
+Task<Result<Gate>> pass_gate(SessionContext* session, LockName name, Claim granted, OwnGate own,
+                             bool waits) {
+  if (session->node.client.planted.has<"overtaken_claim_holds">()) own = OwnGate::kExclusive;
+  return enter_gate(session, {name, granted.shared}, waits,
+                    [granted, own](const range::RowSet& rows) -> Result<Gate> {
+                      ASSIGN_OR_RETURN(const Queue queue, queue_in(rows, kQueueRow));
+                      return conflicts_with_holder(queue, granted, own) ? Gate::kOvertaken
+                                                                        : Gate::kPassed;
+                    });
 }
 
 }  // namespace quorate::sql::advisory

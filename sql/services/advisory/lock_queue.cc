@@ -53,9 +53,11 @@ Claim* find_claim(Queue& queue, const Claim& claim) {
   return nullptr;
 }
 
-bool conflicts_with_holder(const Queue& queue, const Claim& claim) {
-  return std::any_of(queue.begin(), queue.end(),
-                     [&](const Claim& c) { return c.granted && conflict(c, claim); });
+bool conflicts_with_holder(const Queue& queue, const Claim& claim, OwnGate gate) {
+  return std::ranges::any_of(queue, [&](const Claim& c) {
+    const bool is_kept_out = gate == OwnGate::kExclusive || (gate == OwnGate::kShared && !c.shared);
+    return c.granted && !is_kept_out && conflict(c, claim);
+  });
 }
 
 void grant_waiters(Queue& queue) {

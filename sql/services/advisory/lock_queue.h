@@ -45,7 +45,10 @@ using Queues = std::map<LockName, Queue>;
 
 // Null where the claim is not in the queue.
 Claim* find_claim(Queue& queue, const Claim& claim);
-bool conflicts_with_holder(const Queue& queue, const Claim& claim);
+// How the transaction of a claim's session holds the lock's gate (gate.h). Other claims that this keeps
+// out hold nothing, even if they are granted.
+enum class OwnGate : uint8_t { kNone, kShared, kExclusive };
+bool conflicts_with_holder(const Queue& queue, const Claim& claim, OwnGate gate = OwnGate::kNone);
 // Grants each claim that conflicts with no holder and no earlier waiter. A session that holds the
 // lock in the other mode does not wait behind waiters.
 void grant_waiters(Queue& queue);

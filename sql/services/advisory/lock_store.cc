@@ -89,6 +89,8 @@ Task<Status> drop_expired(txn::Transaction* txn, Queue* queue, std::map<LeaseId,
 
 }  // namespace
 
+Result<Queue> queue_in(const range::RowSet& rows, size_t row) { return value_in<Queue>(rows, row); }
+
 Bytes queue_key(const LockName& name) { return key_of(name); }
 
 Task<Result<StoredQueue>> read_queue(txn::Transaction* txn, LockName name, txn::LockMode lock) {

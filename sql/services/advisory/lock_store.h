@@ -14,6 +14,9 @@ namespace quorate::sql::advisory {
 
 Bytes queue_key(const LockName& name);
 
+// With the claims of expired leases.
+Result<Queue> queue_in(const range::RowSet& rows, size_t row);
+
 struct StoredQueue {
   Queue claims;  // without those of expired leases
   bool had_expired = false;

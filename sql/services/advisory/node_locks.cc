@@ -77,7 +77,8 @@ Task<Result<bool>> NodeLocks::run_step(TicketPtr ticket, Step step, CancelToken 
   bool granted = false;
   if (step != Step::kRemove) {
     if (find_claim(queue, own) == nullptr) queue.push_back(own);
-    if (step == Step::kOvertake && !conflicts_with_holder(queue, own))
+    const bool overtakes = step == Step::kOvertake || ticket->gate != OwnGate::kNone;
+    if (overtakes && !conflicts_with_holder(queue, own, ticket->gate))
       find_claim(queue, own)->granted = true;
     grant_waiters(queue);
     granted = find_claim(queue, own)->granted;
@@ -146,6 +147,7 @@ Task<Result<bool>> NodeLocks::acquire(TicketPtr ticket, WaitOptions options) {
   const Instant give_up = options.timeout_ms > 0
                               ? began + std::chrono::milliseconds(options.timeout_ms)
                               : Instant::never();
+  ticket->gate = options.gate;
   Cycle cycle = Cycle::kNone;
   runtime::TaskScope watcher(executor_);
   for (Step step = options.waits ? Step::kEnqueue : Step::kTry;;) {

@@ -29,6 +29,7 @@ struct Ticket {
   LockName name;
   Claim claim;
   std::shared_ptr<const Lease> lease;
+  OwnGate gate = OwnGate::kNone;  // while it is acquired
   bool written = false;           // it may be in the lock's row
   std::function<void()> on_lost;  // called when the lease expires; must not call NodeLocks
   runtime::Event granted, released;
@@ -37,7 +38,8 @@ using TicketPtr = std::shared_ptr<Ticket>;
 
 struct WaitOptions {
   bool waits = true;
-  bool holds_others = false;  // advisory or row locks: only then can the wait close a cycle
+  OwnGate gate = OwnGate::kNone;  // its holder does not wait behind those who wait for it
+  bool holds_others = false;      // advisory or row locks: only then can the wait close a cycle
   std::function<runtime::Task<Activity>()> gather_waits;  // of the cluster; may be empty
   int64_t timeout_ms = 0;                                 // 0: none
   runtime::CancelToken cancel;

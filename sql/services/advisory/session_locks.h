@@ -25,6 +25,7 @@ class SessionLocks {
   runtime::Task<Result<bool>> lock(Request request, bool for_transaction, int32_t pid,
                                    WaitOptions options);
   bool has_claim(const Request& request) const { return held_.contains(request); }
+  const Claim& claim_of(const Request& request) const { return held_.at(request).ticket->claim; }
   // Of session-level locks. False: it holds none of that name and mode.
   bool unlock(const Request& request);
   void unlock_all();

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/mark.h"
 #include "runtime/sync.h"
 #include "sql/services/advisory/gate.h"
 #include "sql/services/functions.h"
@@ -59,6 +60,17 @@ SessionLocks::Request request_of(const SessionContext& session, Args args, unsig
   return request;
 }
 
+// Whether a granted claim holds the lock.
+Task<Result<Gate>> confirm(SessionContext* session, LockName name, Claim granted, OwnGate own,
+                           bool waits) {
+  CO_ASSIGN_OR_RETURN(const Gate gate, co_await pass_gate(session, name, granted, own, waits));
+  // The claims that it has overtaken were kept out only if the gate has held until now.
+  if (own != OwnGate::kNone) CO_RETURN_IF_ERROR(co_await prove_gate(session, name));
+  // The client is told of a cancel, and will not know to unlock.
+  CO_RETURN_IF_ERROR(session->cancel.status());
+  co_return gate;
+}
+
 // Takes the lock by a claim in its queue.
 Task<Result<bool>> claim(SessionServices* services, SessionLocks::Request request, unsigned kind) {
   SessionContext& session = services->session;
@@ -79,20 +91,26 @@ Task<Result<bool>> claim(SessionServices* services, SessionLocks::Request reques
   SessionLocks& locks = services->locks;
   const bool was_held = locks.has_claim(request);
   const size_t mark = locks.mark();
-  CO_ASSIGN_OR_RETURN(const bool granted, co_await locks.lock(request, for_transaction,
-                                                              session.state.about.pid, options));
-  if (!granted || was_held) co_return granted;
-  Result<Gate> gate = co_await enter_gate(&session, request, options.waits, false);
-  // The client is told of a cancel, and will not know to unlock.
-  if (gate.ok() && session.cancel.cancelled()) gate = session.cancel.status();
-  if (gate.ok() && *gate != Gate::kClosed) co_return true;
-  if (for_transaction)
-    locks.unlock_since(mark);
-  else
-    locks.unlock(request);
-  co_await locks.await_releases(session.cancel);
-  CO_RETURN_IF_ERROR(gate.status());
-  co_return false;
+  if (!was_held) {
+    CO_ASSIGN_OR_RETURN(options.gate, co_await prove_gate(&session, request.name));
+  }
+  options.holds_others |= options.gate != OwnGate::kNone;
+  for (;;) {
+    CO_ASSIGN_OR_RETURN(const bool granted, co_await locks.lock(request, for_transaction,
+                                                                session.state.about.pid, options));
+    if (!granted || was_held) co_return granted;
+    const Result<Gate> gate = co_await confirm(&session, request.name, locks.claim_of(request),
+                                               options.gate, options.waits);
+    if (gate.ok() && (*gate == Gate::kPassed || *gate == Gate::kHeld)) co_return true;
+    if (for_transaction)
+      locks.unlock_since(mark);
+    else
+      locks.unlock(request);
+    co_await locks.await_releases(session.cancel);
+    CO_RETURN_IF_ERROR(gate.status());
+    if (!options.waits) co_return false;
+    MARK("sql: a claim is overtaken by the holder of its gate");
+  }
 }
 
 Task<Result<Datum>> lock_for(SessionServices* services, SessionLocks::Request request,
@@ -104,7 +122,7 @@ Task<Result<Datum>> lock_for(SessionServices* services, SessionLocks::Request re
                          services->locks.has_claim({request.name, true});
   Gate gate = Gate::kPassed;
   if ((kind & kXact) != 0 && !has_claim && may_hold_gates(session)) {
-    CO_ASSIGN_OR_RETURN(gate, co_await enter_gate(&session, request, waits, true));
+    CO_ASSIGN_OR_RETURN(gate, co_await hold_gate(&session, request, waits));
   }
   bool granted = gate == Gate::kHeld;
   if (gate == Gate::kPassed) {

@@ -97,6 +97,13 @@ error = delegated(lambda: client("SELECT take(31, 2000)"))
 assert error == "23514" and error.detail == "Failing row contains (31, -1000).", error
 assert do(other, "UPDATE stock SET n = n WHERE id = 31 RETURNING n") == [["1000"]]
 
+# The session learns of the values that a failed statement has drawn.
+do(other, """CREATE FUNCTION take_and_fail(n int) RETURNS int LANGUAGE plpgsql AS $$
+    BEGIN PERFORM take(31, 0); RETURN 1 / n; END $$""")
+do(client, "SELECT take_and_fail(1)")
+assert delegated(lambda: client("SELECT take_and_fail(0)")) == "22012"
+assert do(client, "SELECT currval('orders_id_seq')") == do(other, "SELECT last_value FROM orders_id_seq")
+
 # It has the session's role and settings.
 clerk = new_client(user="clerk")
 do(clerk, "SET app.last = 45; SET TimeZone = 'Asia/Tokyo'")
@@ -108,6 +115,22 @@ assert do(other, "SELECT count(*) FROM stock WHERE id BETWEEN 41 AND 50 AND n = 
 client = new_client()
 repeated(client, "SELECT take(51), set_config('app.seen', 'yes', false)", declined=1)
 assert do(client, "SELECT n, current_setting('app.seen') FROM stock WHERE id = 51") == [["998", "yes"]]
+# It gives its values back to their sequence, except for the first of a block.
+repeated(new_client(), "SELECT take(52, 0), set_config('app.seen', 'yes', false)", declined=1)
+assert ["1"] in do(other, "SELECT max(id) - min(id) FROM orders WHERE first IN (51, 52) GROUP BY first")
+
+# Many rows under a trigger need no first run.
+do(other, """
+    CREATE TABLE tally (id int PRIMARY KEY, n int);
+    INSERT INTO tally SELECT g, 0 FROM generate_series(1, 500) g;
+    CREATE TABLE vote (id int PRIMARY KEY);
+    CREATE FUNCTION tally() RETURNS trigger LANGUAGE plpgsql AS $$
+    BEGIN UPDATE tally SET n = n + 1 WHERE id = NEW.id; RETURN NULL; END $$;
+    CREATE TRIGGER tally AFTER INSERT ON vote FOR EACH ROW EXECUTE FUNCTION tally()""")
+client = new_client()
+do(client, "SELECT FROM vote")
+assert delegated(lambda: client("INSERT INTO vote SELECT generate_series(1, 500)")) == "INSERT 0 500"
+assert do(other, "SELECT min(n), max(n) FROM tally") == [["1", "1"]]
 
 # The leaseholder has cached lower values than the client's node will get.
 do(other, "CREATE SEQUENCE cached CACHE 100")

@@ -42,6 +42,23 @@ def queue_order(a, b, c):
     check(c.result(), DONE)
 
 
+def holder_goes_before_waiters(a, b, c):
+    for held, wanted, unlock in (("xact_lock", "advisory_lock", "unlock"),
+                                 ("xact_lock", "try_advisory_lock", "unlock"),
+                                 ("xact_lock", "advisory_lock_shared", "unlock_shared"),
+                                 ("xact_lock_shared", "advisory_lock", "unlock"),
+                                 ("xact_lock_shared", "advisory_xact_lock", None)):
+        a(f"BEGIN; SELECT pg_advisory_{held}(11)")
+        wait_in(b, "SELECT pg_advisory_lock(11)", c)
+        check(a(f"SELECT pg_{wanted}(11)"), YES if "try" in wanted else DONE)
+        a("COMMIT")
+        if unlock:
+            assert b.waits(0.5), f"two sessions hold the lock after {held} and {wanted}"
+            check(a(f"SELECT pg_advisory_{unlock}(11)"), YES)
+        check(b.result(), DONE)
+        check(b("SELECT pg_advisory_unlock(11)"), YES)
+
+
 def waits_end(a, b, c):
     a("BEGIN; SELECT pg_advisory_xact_lock(2)")
     check(b("SET lock_timeout = 100; SELECT pg_advisory_lock(2)"), "55P03")
@@ -215,7 +232,7 @@ def node_is_cut_off(a, b, c):
 
 
 ports = three_ports()
-tests: list = [queue_order, waits_end, deadlock, overtaking_ends_a_cycle, migration]
+tests: list = [queue_order, holder_goes_before_waiters, waits_end, deadlock, overtaking_ends_a_cycle, migration]
 if not ON_POSTGRES:
     tests += [snapshot_is_renewed, migration_in_savepoint, rewrite_beside_waiter,
               other_waiters, rewrite_during_pause, leases_move, node_is_cut_off]
