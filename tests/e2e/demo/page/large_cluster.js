@@ -39,7 +39,11 @@ async function largeCluster(page, url) {
   await shows('[aria-label="region us"] [aria-label="zone us-b"] #store-5', /CPU15 %disk128.0 GiB.*\+\d{3}/);
   await shows(`#store-5 .leaseholder.heat4[data-tile="${HOT}"]`);
   const width = (selector) => page.locator(selector).evaluateAll((all) => Math.max(...all.map((e) => e.offsetWidth)));
-  assert(await width(`[data-tile="${HOT}"]`) < await width("#stores .tile"));
+  // The tiles may be drawn anew between the two measurements.
+  for (let i = 0; await width(`[data-tile="${HOT}"]`) >= await width("#stores .tile"); i++) {
+    assert(i < 50, "the tile of a small range is not narrower than the others");
+    await page.waitForTimeout(100);
+  }
   assert(await page.locator("#stores .tile").count() <= 600);
   assert(await page.locator("#panel tbody tr").count() <= 256);
   await page.locator("#arrows button", { hasText: "40 %" }).click();
