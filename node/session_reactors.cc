@@ -86,7 +86,7 @@ bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates)
 //   the node's, by its constructor: directory sequences system_tables
 //     table_statistics defaults
 //   the reactor's own: core files sessions plans codecs advisory_locks notifications statements
-//     no_server past_catalogs usage
+//     no_server past_catalogs usage catalog_rows
 struct SessionReactors::Parts {
   Parts(SessionReactors& node, runtime::Env& env, runtime::TemporarySpace* files)
       : network(give_branch(env, *node.kv_.env().network)),

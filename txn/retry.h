@@ -12,6 +12,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/conflicts.h"
 #include "base/status.h"
 #include "base/timestamp.h"
 #include "runtime/executor.h"
@@ -46,9 +47,7 @@ inline uint64_t patience_ms(runtime::Duration left, uint64_t most) {
 
 // PostgreSQL's words, and the conflict's story in the detail.
 inline Status read_changed(BytesView key, Timestamp to) {
-  return aborted(
-             "could not serialize access due to read/write dependencies among "
-             "transactions")
+  return serialization_failure(ConflictKind::kChangedRead)
       .with_detail("Data read by this transaction was changed by another transaction before " +
                    to.to_string() + (key.empty() ? std::string() : ": key " + escape_bytes(key)) +
                    ".")
@@ -58,7 +57,7 @@ inline Status read_changed(BytesView key, Timestamp to) {
 // A row's lock went with a leaseholder, and another transaction changed the row before it was
 // locked again.
 inline Status lock_lost(BytesView key) {
-  return aborted("could not serialize access due to concurrent update")
+  return serialization_failure(ConflictKind::kUpdate)
       .with_detail("The lock on key " + escape_bytes(key) +
                    " was lost, and another transaction changed its row.")
       .with_hint("The transaction might succeed if retried.");

@@ -6,6 +6,7 @@
 // A locking read gives the newest version. What a version above read_ts means depends on the
 // isolation level: a later read timestamp (SERIALIZABLE), an error (REPEATABLE READ), the row (READ
 // COMMITTED). To a lock of the keys alone it means nothing while these are the same.
+#include "base/conflicts.h"
 #include "base/mark.h"
 #include "range/eval/commit_checks.h"
 #include "range/eval/get_batch.h"
@@ -153,7 +154,7 @@ Verdict meet_later_version(Evaluation& e, const GetView& request, BytesView key,
     const bool any_row = request.scope != LockScope::kPresent && request.free_slots == kAllColumns;
     if (any_row && !newest.deleted) return Verdict::kDone;
     MARK("range: a locked row is newer than the snapshot");
-    return e.fail_at(key, concurrent_update(key, newest.deleted ? "delete" : "update"));
+    return e.fail_at(key, concurrent_update(key, newest.deleted));
   }
   if (e.txn.isolation == Isolation::kSerializable) {
     if (request.scope == LockScope::kAbsent && request.free_slots == kAllColumns &&
@@ -262,9 +263,7 @@ Verdict lock_extent(Evaluation& e, BytesView key, const GetView& request, RowSet
       runtime::fires(e.context.env().faults, runtime::FaultPoint::kForgetLock))
     e.state.locks.lose(*held);
   if (held && !e.state.locks.holds(key, e.txn.id, request.lock)) {
-    if (request.wait == WaitPolicy::kNoWait)
-      return e.fail(
-          failed_precondition("could not obtain lock on extent", sqlstate::kLockNotAvailable));
+    if (request.wait == WaitPolicy::kNoWait) return e.fail(lock_not_available("extent"));
     MARK("range: a lock waits for an extent that meets it");
     return e.block_on_lock(*held, LockMode::kExclusive, true);
   }

@@ -106,8 +106,7 @@ Verdict check_row(Lay& l, const RunRow& row, const std::optional<storage::Versio
     return Verdict::kDone;
   }
   if (mine) return Verdict::kDone;
-  return l.e.fail_at(row.key,
-                     concurrent_update(row.key, newest && newest->deleted ? "delete" : "update"));
+  return l.e.fail_at(row.key, concurrent_update(row.key, newest && newest->deleted));
 }
 
 Verdict check_locks(Lay& l) {

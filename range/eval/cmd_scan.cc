@@ -118,7 +118,7 @@ Verdict locked_row(Scan& s, BytesView key) {
   Verdict v = e.lock(key, s.request.lock, s.request.wait, &skipped);
   if (v != Verdict::kDone || skipped) return v;
   if (later && e.txn.isolation == Isolation::kRepeatableRead)
-    return e.fail_at(key, concurrent_update(key, newest.deleted ? "delete" : "update"));
+    return e.fail_at(key, concurrent_update(key, newest.deleted));
   if (later && e.txn.isolation == Isolation::kSerializable) e.need.forward(newest.ts);
   return newest.deleted ? Verdict::kDone : s.give(key, newest.value, newest.ts);
 }

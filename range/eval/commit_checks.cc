@@ -1,5 +1,6 @@
 #include "range/eval/commit_checks.h"
 
+#include "base/conflicts.h"
 #include "base/limits.h"
 #include "base/mark.h"
 #include "range/change_record_key.h"
@@ -129,9 +130,7 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, boo
   if (write.guess != 0) e.state.proposed.overlay(write.key, &*newest);
   if (write.base && !base_holds(e, *write.base, *newest)) {
     MARK("range: a row has changed that was written from");
-    return e.fail_at(
-        write.key,
-        concurrent_update(write.key, *newest && (*newest)->deleted ? "delete" : "update"));
+    return e.fail_at(write.key, concurrent_update(write.key, *newest && (*newest)->deleted));
   }
   if (*newest) lowest->forward((*newest)->ts.next());
   // Below it a later deletion may be gone, and this very write, committed and deleted since.
@@ -212,7 +211,7 @@ Status aborted_by_others() {
 }
 
 Status read_changed(BytesView key) {
-  return aborted("could not serialize access due to read/write dependencies among transactions")
+  return serialization_failure(ConflictKind::kChangedRead)
       .with_detail("A row in " + describe_key(key) + " changed after it was read.")
       .with_hint("The transaction might succeed if retried.");
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/conflicts.h"
 #include "range/change_record_key.h"
 #include "range/concurrency/written_keys.h"
 #include "range/interleaving.h"
@@ -43,8 +44,7 @@ Verdict Evaluation::lock(BytesView key, LockMode mode, WaitPolicy policy, bool* 
     case WaitPolicy::kNoWait:
       blocked.mode = mode;
       return fail_at(
-          key, failed_precondition("could not obtain lock on row", sqlstate::kLockNotAvailable)
-                   .with_detail("The row is in " + describe_key(key) + "."));
+          key, lock_not_available("row").with_detail("The row is in " + describe_key(key) + "."));
   }
   UNREACHABLE("wait policy");
 }
@@ -91,8 +91,8 @@ std::string describe_key(BytesView key) {
          escape_bytes(rest);
 }
 
-Status concurrent_update(BytesView key, const char* what) {
-  return aborted(std::string("could not serialize access due to concurrent ") + what)
+Status concurrent_update(BytesView key, bool deleted) {
+  return serialization_failure(deleted ? ConflictKind::kDelete : ConflictKind::kUpdate)
       .with_detail("Another transaction changed a row in " + describe_key(key) + ".");
 }
 

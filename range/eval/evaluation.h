@@ -185,7 +185,7 @@ struct Evaluation {
 
 // "table 57, key \x80.." for details of errors.
 std::string describe_key(BytesView key);
-Status concurrent_update(BytesView key, const char* what = "update");
+Status concurrent_update(BytesView key, bool deleted = false);
 
 // Turns a finished transaction's intents into versions at commit_ts, or removes them.
 Verdict resolve_intents(Evaluation& e, const TxnId& txn, const std::vector<Bytes>& keys,

@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include "base/conflicts.h"
 #include "base/defect.h"
 #include "base/work_meter.h"
 #include "replication/subscribe/errors.h"
@@ -248,7 +249,7 @@ Task<Status> TableChanges::change_row(Step* step, const range::RowSet* found, si
   CO_RETURN_IF_ERROR(sql::decode_row(*exec_, *insert_.write->codec, *found, at, all_columns_, old));
   // A scan has found it without a lock.
   if (step->place.codec == nullptr && !target_.finder().same_identity(step->identity(), old))
-    co_return aborted("could not serialize access due to concurrent update");
+    co_return serialization_failure(ConflictKind::kUpdate);
   const std::optional<Timestamp> version = found->ts(at);
   if (step->change->kind == ChangeKind::kDelete)
     co_return co_await writer_->target().remove(old, version);

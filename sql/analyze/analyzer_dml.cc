@@ -497,17 +497,24 @@ Result<ExprPtr> Analyzer::current_of(const std::string& cursor) {
   if (!context_.current_row) return unsupported("WHERE CURRENT OF");
   const uint32_t target = scope_->query->target;
   const TablePtr table = scope_->query->relations[target].table;
-  context_.uncacheable = true;
-  ASSIGN_OR_RETURN(auto key,
-                   context_.current_row(variables() ? variables()->cursor(cursor) : cursor, *table,
-                                        &scope_->query->cursor));
+  Variables* const routine = variables();
+  const std::string name = routine != nullptr ? routine->cursor(cursor) : cursor;
+  ASSIGN_OR_RETURN(auto key, context_.current_row(name, *table, &scope_->query->cursor));
   const auto guard = comparing_keys(&stored_);
   ExprPtr all;
   for (size_t i = 0; key && i < key->size(); ++i) {
     ExprPtr column = std::move(key_columns(*table, target)[i]);
     const Type type = column->type;
-    ASSIGN_OR_RETURN(ExprPtr equal,
-                     operation("=", std::move(column), make_const(type, (*key)[i].own()), -1));
+    ExprPtr value = routine != nullptr ? routine->cursor_key(cursor, table, i, type) : nullptr;
+    if (value == nullptr) {
+      context_.uncacheable = true;
+      value = make_const(type, (*key)[i].own());
+    } else {
+      context_.params.resize(std::max<size_t>(context_.params.size(), value->index + 1),
+                             Type{oid::kText, -1});
+      context_.params[value->index] = type;
+    }
+    ASSIGN_OR_RETURN(ExprPtr equal, operation("=", std::move(column), std::move(value), -1));
     if (all == nullptr) {
       all = std::move(equal);
       continue;
@@ -522,10 +529,10 @@ Result<ExprPtr> Analyzer::current_of(const std::string& cursor) {
   if (all != nullptr) return all;
   return Status(
       StatusCode::kInvalidArgument, sqlstate::kInvalidCursorState,
-      "cursor \"" + cursor + "\" is not a simply updatable scan of table \"" + table->name + "\"");
+      "cursor \"" + name + "\" is not a simply updatable scan of table \"" + table->name + "\"");
 }
 
-// SET (a, b) = (SELECT ...): one sub-query a column, which hides the others' values.
+// SET (a, b) = (SELECT ...): each column is a field of the row that their sub-query gives once.
 Result<ExprPtr> Analyzer::column_of_subquery(const PgQuery__MultiAssignRef& m) {
   const PgQuery__SubLink& link = *m.source->sub_link;
   const Place before = std::exchange(scope_->place, Place::kUpdate);
@@ -541,16 +548,11 @@ Result<ExprPtr> Analyzer::column_of_subquery(const PgQuery__MultiAssignRef& m) {
     return fail(sqlstate::kSyntaxError, "number of columns does not match number of values",
                 link.location);
 
-  bool varies = false;
-  visit_query(**q, [&](Expr& x, uint32_t) { varies |= is_volatile_call(x); });
-  if (varies && columns.size() > 1)
+  if (columns.size() > 1)
     return field_of_query(std::move(*q), static_cast<uint32_t>(m.colno - 1), link.location);
-  for (size_t i = 0; i < columns.size(); ++i) {
-    columns[i]->hidden = i + 1 != static_cast<size_t>(m.colno);
-  }
   auto e = std::make_unique<Expr>();
   e->kind = ExprKind::kScalarSubquery;
-  e->type = columns[static_cast<size_t>(m.colno) - 1]->expr->type;
+  e->type = columns[0]->expr->type;
   e->location = link.location;
   e->subquery = std::move(*q);
   return e;

@@ -64,6 +64,17 @@ Result<Datum> key_column_of_tid(EvalContext& context, std::span<const Datum> arg
   return value.own();
 }
 
+// The same for an array of tids and a key of one column.
+template <auto kKeyOfOne>
+Result<Datum> keys_of_tids(EvalContext& context, std::span<const Datum> args) {
+  if (args[0].is_null()) return Datum::null();
+  std::vector<Datum> keys;
+  for (const Datum& tid : Array::open(args[0]).values) {
+    ASSIGN_OR_RETURN(keys.emplace_back(), kKeyOfOne(context, {&tid, 1}));
+  }
+  return Array::of(context.arg_types[1].oid, std::move(keys)).to_datum();
+}
+
 // No statement can name these.
 constexpr FunctionInfo kCtid{.oid = 13650,
                              .name = "quorate.ctid",
@@ -97,6 +108,9 @@ constexpr FunctionInfo with_body(FunctionInfo function, Oid oid, decltype(Functi
 // These two stand for kCtid and kKeyOfTid where the key is a row id.
 constexpr FunctionInfo kCtidByRowId = with_body(kCtid, 13658, compute_ctid_by_row_id);
 constexpr FunctionInfo kRowIdOfTid = with_body(kKeyOfTid, 13659, compute_row_id_of_tid);
+constexpr FunctionInfo kKeysOfTids = with_body(kKeyOfTid, 13660, keys_of_tids<key_column_of_tid>);
+constexpr FunctionInfo kRowIdsOfTids =
+    with_body(kKeyOfTid, 13661, keys_of_tids<compute_row_id_of_tid>);
 
 ExprPtr call_on_tid(const FunctionInfo& function, Oid result, ExprPtr tid) {
   ExprPtr e = make_expr(ExprKind::kCall, result, std::move(tid));
@@ -112,6 +126,23 @@ bool is_plain_tid(const Expr& e) {
 
 std::span<const ExprPtr> key_of_ctid(const Expr& ctid) {
   return std::span(ctid.args).first(ctid.args.size() - 1);
+}
+
+// ctid = ANY (tids) AND key = ANY (their keys), for a key of one column.
+Result<ExprPtr> with_listed_keys(ExprPtr comparison, const MakeEquality& equal) {
+  const Expr& ctid = *comparison->args[0];
+  const Type type = ctid.args[0]->type;
+  if (key_of_ctid(ctid).size() != 1 || array_type(type.oid) == oid::kInvalid) return comparison;
+  ASSIGN_OR_RETURN(ExprPtr any, equal(clone(*ctid.args[0]), make_const(type, Datum::null())));
+  if (any->kind != ExprKind::kCall || any->args[1]->type.oid != type.oid) return comparison;
+  ExprPtr keys = call_on_tid(ctid.function == &kCtid ? kKeysOfTids : kRowIdsOfTids,
+                             array_type(type.oid), clone(*comparison->args[1]));
+  keys->args.push_back(std::move(any->args[1]));
+  any->args[1] = std::move(keys);
+  any->kind = ExprKind::kAnyOf;
+  ExprPtr all = make_expr(ExprKind::kAnd, oid::kBool, std::move(comparison));
+  all->args.push_back(std::move(any));
+  return all;
 }
 
 }  // namespace
@@ -177,8 +208,8 @@ Result<ExprPtr> search_by_ctid(ExprPtr comparison, const MakeEquality& equal) {
   if (e.op == nullptr || e.op->left != oid::kTid || e.args.size() < 2 ||
       (e.op->comparison != ComparisonKind::kEqual && e.op->comparison != ComparisonKind::kNotEqual))
     return comparison;
-  const bool plain_equality =
-      e.kind == ExprKind::kCall && e.op->comparison == ComparisonKind::kEqual;
+  const bool plain_equality = (e.kind == ExprKind::kCall || e.kind == ExprKind::kAnyOf) &&
+                              !e.negated && e.op->comparison == ComparisonKind::kEqual;
   if (e.kind == ExprKind::kCall && !is_ctid(*e.args[0]) && is_ctid(*e.args[1]))
     std::swap(e.args[0], e.args[1]);
   if (!is_ctid(*e.args[0]) || is_ctid(*e.args[1]) || e.args[1]->function == &kKnownTids)
@@ -189,6 +220,7 @@ Result<ExprPtr> search_by_ctid(ExprPtr comparison, const MakeEquality& equal) {
     value = call_on_tid(kKnownTids, type, std::move(value));
   }
   if (!by_key) return comparison;
+  if (e.kind == ExprKind::kAnyOf) return with_listed_keys(std::move(comparison), equal);
   ExprPtr all = make_expr(ExprKind::kAnd, oid::kBool, std::move(comparison));
   const ExprPtr part =
       call_on_tid(e.args[0]->function == &kCtid ? kKeyOfTid : kRowIdOfTid, 0, clone(*e.args[1]));

@@ -19,6 +19,11 @@ class Variables {
   virtual std::optional<std::vector<std::string>> fields(std::span<const std::string> name) = 0;
   // WHERE CURRENT OF: the value of that cursor variable, else the name itself.
   virtual std::string cursor(const std::string& name) = 0;
+  // A parameter for one column of the key of that cursor's row. Null: it must be a constant.
+  virtual ExprPtr cursor_key(const std::string& /*name*/, const TablePtr&, size_t /*column*/,
+                             Type) {
+    return nullptr;
+  }
   virtual const SystemTable* transition_table(std::string_view name) = 0;
   // CALL: the argument of each output parameter, in order.
   virtual Status add_output(const Expr& argument, const std::string& parameter) = 0;

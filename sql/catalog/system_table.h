@@ -43,6 +43,8 @@ class SystemTable {
   virtual std::span<const SystemColumn> columns() const = 0;
   // Whether its rows come from SystemTableContext::catalog, and not from other nodes.
   virtual bool shows_catalog() const { return false; }
+  // Whether they depend on nothing else but the session's role and settings, and on ANALYZE.
+  virtual bool shows_only_catalog() const { return false; }
   // All rows, one Datum a column, each owned.
   virtual runtime::Task<Result<std::vector<std::vector<Datum>>>> rows(
       SystemTableContext context) const = 0;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/conflicts.h"
 #include "sql/context/context.h"
 #include "sql/monitor/consensus_info.h"
 #include "sql/monitor/wording.h"
@@ -12,32 +13,34 @@ namespace {
 constexpr size_t kStatementsShownMax = 3;
 
 struct ConflictWords {
-  SqlState state;
-  std::string_view message;  // its beginning
-  std::string_view detail;   // the other transaction, the row
+  std::string_view detail;  // the other transaction, the row
   std::string_view hint;
 };
 
-constexpr ConflictWords kConflictWords[] = {
-    {sqlstate::kSerializationFailure, "could not serialize access due to read/write",
-     "{} changed {}, which this transaction's reads depend on.",
-     "The transaction might succeed if retried. Reading with FOR UPDATE makes other writers wait."},
-    {sqlstate::kSerializationFailure, "could not serialize access due to concurrent",
-     "{} changed {} while this transaction ran.",
-     "The transaction might succeed if retried. Locking the row earlier makes other writers wait."},
-    {sqlstate::kDeadlockDetected, "deadlock detected",
-     "{} holds the lock on {}, which this transaction waited for.",
-     "Retry the transaction. To avoid deadlocks, lock rows in the same order everywhere."},
-    {sqlstate::kLockNotAvailable, "could not obtain lock", "{} holds the lock on {}.",
-     "Retry when that transaction has ended, or leave out NOWAIT to wait for it."},
-    {sqlstate::kLockNotAvailable, "canceling statement due to lock timeout",
-     "{} holds the lock on {}.", "Retry when that transaction has ended, or raise lock_timeout."}};
-
-const ConflictWords* conflict_words(const Status& error) {
-  for (const ConflictWords& words : kConflictWords)
-    if (error.sqlstate() == words.state && error.message().starts_with(words.message))
-      return &words;
-  return nullptr;
+ConflictWords conflict_words(ConflictKind kind) {
+  switch (kind) {
+    case ConflictKind::kChangedRead:
+      return {"{} changed {}, which this transaction's reads depend on.",
+              "The transaction might succeed if retried. Reading with FOR UPDATE makes other "
+              "writers wait."};
+    case ConflictKind::kUpdate:
+    case ConflictKind::kDelete:
+      return {"{} changed {} while this transaction ran.",
+              "The transaction might succeed if retried. Locking the row earlier makes other "
+              "writers wait."};
+    case ConflictKind::kDeadlock:
+      return {"{} holds the lock on {}, which this transaction waited for.",
+              "Retry the transaction. To avoid deadlocks, lock rows in the same order everywhere."};
+    case ConflictKind::kNoWait:
+      return {"{} holds the lock on {}.",
+              "Retry when that transaction has ended, or leave out NOWAIT to wait for it."};
+    case ConflictKind::kLockTimeout:
+      return {"{} holds the lock on {}.",
+              "Retry when that transaction has ended, or raise lock_timeout."};
+    case ConflictKind::kNone:
+      break;
+  }
+  return {};
 }
 
 // Its last statements that name the table, or else its last ones.
@@ -89,8 +92,9 @@ runtime::Task<Status> explain_obstacle(SessionContext* session, Status error) {
     co_return with_reachability(std::move(error), obstacle.range, session->node.catalog.node(),
                                 found);
   }
-  const ConflictWords* words = conflict_words(error);
-  if (words == nullptr || obstacle.key.empty()) co_return error;
+  const ConflictKind kind = conflict_of(error);
+  if (kind == ConflictKind::kNone || obstacle.key.empty()) co_return error;
+  const ConflictWords words = conflict_words(kind);
   std::vector<WriterRow> statements;
   if (obstacle.txn && obstacle.node) {
     auto asking =
@@ -102,16 +106,16 @@ runtime::Task<Status> explain_obstacle(SessionContext* session, Status error) {
   const Rights rights = session->rights();
   const RowNames names(session->present(), rights, session->eval.io);
   std::string detail =
-      fmt::format(fmt::runtime(words->detail), transaction_text(obstacle.txn, obstacle.node),
+      fmt::format(fmt::runtime(words.detail), transaction_text(obstacle.txn, obstacle.node),
                   names.row(obstacle.key));
   detail[0] = static_cast<char>(detail[0] - 'a' + 'A');
-  if (!obstacle.txn && error.message().ends_with("concurrent update"))
+  if (!obstacle.txn && kind == ConflictKind::kUpdate)
     detail += " Or this transaction's lock on the row was lost with its leaseholder.";
-  if (words->state == sqlstate::kDeadlockDetected) detail = error.fields().detail + "\n" + detail;
+  if (kind == ConflictKind::kDeadlock) detail = error.fields().detail + "\n" + detail;
   // Tenants may share a role.
   if (!names.is_hidden(obstacle.key))
     detail += statements_text(std::move(statements), names.table(obstacle.key), rights);
-  co_return std::move(error).with_detail(std::move(detail)).with_hint(std::string(words->hint));
+  co_return std::move(error).with_detail(std::move(detail)).with_hint(std::string(words.hint));
 }
 
 }  // namespace

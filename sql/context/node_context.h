@@ -16,6 +16,7 @@
 #include "sql/context/node_interface.h"
 #include "sql/context/past_catalogs.h"
 #include "sql/context/plan_cache.h"
+#include "sql/exec/catalog_row_cache.h"
 #include "sql/exec/spill/statement_memory.h"
 #include "sql/exec/spill/temporary_rows.h"
 #include "sql/monitor/statement_stats.h"
@@ -84,6 +85,7 @@ struct NodeContext {
   std::vector<SessionHandle*> sessions;
   AuthConfig auth;
   PlanCache plans;
+  CatalogRowCache catalog_rows;
   PastCatalogs past_catalogs;
   StatementStats statements{client.env()};
   // Codecs of table versions, shared by plans.

@@ -1,5 +1,6 @@
 #include "sql/context/plan_runner.h"
 
+#include "base/archive.h"
 #include "base/memory.h"
 #include "sql/context/client_run.h"
 #include "sql/context/context.h"
@@ -156,6 +157,15 @@ Task<Status> PlanRunner::send_output(ResultSink* sink) {
 void PlanRunner::note_restart(RestartReason reason) { s_.statement.restart_reason = reason; }
 
 Status PlanRunner::require_own_session() { return s_.require_own_session(); }
+
+CatalogRowCache* PlanRunner::catalog_rows(Bytes* key) {
+  const TransactionState& t = s_.transaction;
+  if (t.writer != nullptr || t.in_past || !t.analyzed.empty()) return nullptr;
+  *key += encode(s_.settings.differences());
+  *key += fmt::format("{} {} {} {} {}", s_.state.database, s_.roles.current(), s_.roles.session(),
+                      s_.node.table_statistics->changes(), s_.state.temporary_schema);
+  return &s_.node.catalog_rows;
+}
 
 void PlanRunner::note_row_moved(BytesView old_key) {
   if (std::ranges::none_of(s_.portals.open, [](const auto& p) { return p.second->is_cursor; }))

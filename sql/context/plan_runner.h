@@ -69,6 +69,7 @@ class PlanRunner final : public SessionEffects {
   Status require_own_session() override;
   void note_row_moved(BytesView old_key) override;
   void note_loaded_row(const TablePtr& table, BytesView key, BytesView value) override;
+  CatalogRowCache* catalog_rows(Bytes* key) override;
 
   StraightRun* straight = nullptr;  // set by the session
   RowBatch batch;                   // of the statement that runs to its end; kept for its memory

@@ -851,6 +851,11 @@ std::optional<uint32_t> CompiledExpr::plain_slot() const {
   return root_->slot.index;
 }
 
+std::optional<uint32_t> CompiledExpr::plain_parameter() const {
+  if (root_ == nullptr || root_->run != eval_param) return std::nullopt;
+  return root_->slot.index;
+}
+
 bool CompiledExpr::is_plain_input() const {
   const Node* n = root_.get();
   while (n != nullptr && n->run == eval_cast) n = n->args[0].get();

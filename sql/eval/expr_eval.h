@@ -55,6 +55,7 @@ class CompiledExpr {
   bool keeps_its_turn() const { return keeps_its_turn_; }
   // The slot where the expression is nothing but a column of the frame's own row.
   std::optional<uint32_t> plain_slot() const;
+  std::optional<uint32_t> plain_parameter() const;  // the same for a parameter
   // Whether it may use that slot of the frame's own row.
   bool may_read(uint32_t slot) const { return (slots_read_ >> (slot % 64) & 1) != 0; }
   bool is_constant() const;

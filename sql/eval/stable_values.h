@@ -39,18 +39,32 @@ class StableValues {
       bytes_ += bytes;
     return &(values_[part] = std::move(value));
   }
+  // The same for a correlated sub-query. `key` names it and the outer values that it reads.
+  const Datum* find_result(const Bytes& key) const {
+    const auto found = results_.find(key);
+    return found != results_.end() ? &found->second : nullptr;
+  }
+  void keep_result(Bytes key, const Datum& value) {
+    const size_t bytes = sizeof key + key.size() + sizeof value + value.heap_bytes();
+    if (result_bytes_ + bytes > kResultBytesMax) return;
+    result_bytes_ += bytes;
+    results_.emplace(std::move(key), value);
+  }
   void clear() {
+    results_.clear();
+    result_bytes_ = 0;
     values_.clear();
     bytes_ = 0;
   }
 
  private:
   static constexpr uint64_t kAskedBeforeKeeping = 8;
-  static constexpr size_t kBytesMax = 16u << 20;
+  static constexpr size_t kBytesMax = 16u << 20, kResultBytesMax = 1u << 20;
 
   absl::flat_hash_map<const void*, Value> values_;
+  absl::flat_hash_map<Bytes, Datum> results_;
   uint64_t asked_ = 0;
-  size_t bytes_ = 0;
+  size_t bytes_ = 0, result_bytes_ = 0;
 };
 
 }  // namespace quorate::sql

@@ -1,5 +1,6 @@
 #include "sql/exec/execution.h"
 
+#include "base/conflicts.h"
 #include "base/defect.h"
 #include "base/work_meter.h"
 #include "sql/catalog/large_value_reader.h"
@@ -240,7 +241,7 @@ bool may_meet_nodes_late(const Plan& plan) {
 
 Status run_statement_again(ExecContext& context) {
   if (context.effects != nullptr) context.effects->note_restart(RestartReason::kMovedRow);
-  return aborted("could not serialize access due to concurrent update");
+  return serialization_failure(ConflictKind::kUpdate);
 }
 
 std::unique_ptr<Execution> Execution::create(PlanRef plan, ExecContext& context) {

@@ -101,6 +101,7 @@ class LookAhead;         // sql/exec/look_ahead.h
 class PartitionTree;     // sql/plan/partition_tree.h
 class Routines;          // sql/exec/routines.h
 class SessionUsage;      // sql/statistics/usage.h
+class CatalogRowCache;   // sql/exec/catalog_row_cache.h
 class SkipLockedReads;   // sql/exec/operators/skip_locked_reads.h
 class SnapshotCatalog;   // sql/catalog/snapshot_catalog.h
 class StraightRun;       // sql/exec/straight_run.h
@@ -128,6 +129,8 @@ class SessionEffects {
   virtual void note_row_moved(BytesView old_key) = 0;
   // Shows the primary entry of each new row of a statement that inserts many.
   virtual void note_loaded_row(const TablePtr& table, BytesView key, BytesView value) = 0;
+  // Appends to `key` what the catalogs' rows depend on in the session. Null: they can't be shared.
+  virtual CatalogRowCache* catalog_rows(Bytes* key) = 0;
 };
 
 // Of all attempts of one statement that writes or locks at SERIALIZABLE. A long one beside writers would
@@ -201,7 +204,8 @@ struct ExecContext : SessionResources {
   // Set if the statement holds only its plan's named tables, and the partitions that its scans have
   // at their start. It must be called before a row goes to a leaf or looks for its parent there.
   std::function<Status(const PartitionTree&, uint32_t leaf)> lock_partition;
-  LookAhead* rehearsal_of = nullptr;  // null: this is the statement's real execution
+  const CursorPosition* cursor = nullptr;  // of WHERE CURRENT OF, if it has moved since the plan
+  LookAhead* rehearsal_of = nullptr;       // null: this is the statement's real execution
 
   Attempt attempt;
 };

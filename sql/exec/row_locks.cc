@@ -1,5 +1,6 @@
 #include "sql/exec/row_locks.h"
 
+#include "base/conflicts.h"
 #include "base/mark.h"
 #include "sql/catalog/attachment.h"
 #include "sql/exec/operators/operator.h"
@@ -51,11 +52,9 @@ Status row_lock_error(Status error, const TableDescriptor& table, bool writes) {
   if (error.sqlstate() != sqlstate::kSerializationFailure)
     return Operator::of_relation(std::move(error), table);
   // At SERIALIZABLE, reads are proved here only because the row has a later version.
-  if (!error.message().ends_with("dependencies among transactions") &&
-      (writes || !error.message().ends_with("concurrent delete")))
-    return error;
-  return aborted("could not serialize access due to concurrent update")
-      .with_detail(error.fields().detail);
+  const ConflictKind kind = conflict_of(error);
+  if (kind != ConflictKind::kChangedRead && (writes || kind != ConflictKind::kDelete)) return error;
+  return serialization_failure(ConflictKind::kUpdate).with_detail(error.fields().detail);
 }
 
 }  // namespace quorate::sql

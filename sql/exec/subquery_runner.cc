@@ -2,12 +2,15 @@
 
 #include <bit>
 
+#include "base/mark.h"
 #include "base/memory.h"
 #include "base/work_meter.h"
 #include "runtime/fiber.h"
+#include "sql/eval/stable_values.h"
 #include "sql/exec/look_ahead.h"
 #include "sql/exec/row_group.h"
 #include "values/types/array.h"
+#include "values/types/value_encoding.h"
 
 namespace quorate::sql {
 namespace {
@@ -105,6 +108,28 @@ bool is_same_input(const Datum& a, const Datum& b) {
          std::bit_cast<uint64_t>(a.as_double()) == std::bit_cast<uint64_t>(b.as_double());
 }
 
+// Null for the work table of a recursion, which is read like a column but has no value to compare.
+const Datum* input_at(const Frame& frame, Slot slot) {
+  const Frame* level = &frame;
+  for (uint32_t i = 0; i < slot.level; ++i) level = level->outer;
+  return slot.index < level->row.size() ? &level->row[slot.index] : nullptr;
+}
+
+// False: the value is too large to compare.
+bool append_input(const Datum& value, Bytes* key) {
+  constexpr size_t kInputBytesMax = 256;
+  if (value.deferred() || value.byte_size() > kInputBytesMax) return false;
+  key->push_back(value.is_null() ? 'n' : 'v');
+  if (value.holds_bool()) put_varint(value.as_bool(), *key);
+  if (value.holds_int()) put_varint(static_cast<uint64_t>(value.as_int()), *key);
+  if (value.holds_double()) put_varint(std::bit_cast<uint64_t>(value.as_double()), *key);
+  if (value.holds_bytes()) {
+    put_varint(value.as_bytes().size(), *key);
+    key->append(value.as_bytes());
+  }
+  return true;
+}
+
 }  // namespace
 
 SubqueryRunner::SubqueryRunner(const Plan& plan, ExecContext& context)
@@ -128,7 +153,37 @@ Result<Datum> SubqueryRunner::evaluate(uint32_t number, const Frame& frame,
     if (known->set) return look_up(sub, *known->set, left);
     if (known->root != nullptr) return context_.rehearsal_of->wait_for_real();
   }
-  return sub.original ? evaluate_copy(number, frame, left) : run_and_wait(number, frame, left);
+  return sub.original ? evaluate_copy(number, frame, left) : evaluate_stable(number, frame, left);
+}
+
+Result<Datum> SubqueryRunner::evaluate_stable(uint32_t number, const Frame& frame,
+                                              std::span<const Datum> left) {
+  // Inputs that seldom come again are not worth remembering.
+  constexpr uint64_t kRunsOnTrial = 1024, kRunsPerRepeat = 8;
+  const SubPlan& sub = *plan_.subplans[number];
+  State& state = state_of(number);
+  StableValues* const known = frame.stable_values;
+  if (!sub.is_stable || known == nullptr || !known->is_worth_keeping() ||
+      state.runs > kRunsOnTrial + kRunsPerRepeat * state.repeats)
+    return run_and_wait(number, frame, left);
+  Bytes key;
+  put_varint(number, key);
+  const auto append = [&key](const Datum& value) { return append_input(value, &key); };
+  const auto append_slot = [&](Slot slot) {
+    const Datum* const value = input_at(frame, slot);
+    return value != nullptr && append(*value);
+  };
+  if (!std::ranges::all_of(left, append) || !std::ranges::all_of(sub.inputs, append_slot))
+    return run_and_wait(number, frame, left);
+  if (const Datum* const value = known->find_result(key)) {
+    MARK("sql: a sub-query's value is used again");
+    ++state.repeats;
+    return *value;
+  }
+  ++state.runs;
+  ASSIGN_OR_RETURN(Datum value, run_and_wait(number, frame, left));
+  if (!value.deferred()) known->keep_result(std::move(key), value);
+  return value;
 }
 
 std::unique_ptr<SubqueryRunner> SubqueryRunner::for_rehearsal(ExecContext& rehearsal) const {
@@ -151,16 +206,14 @@ Result<Datum> SubqueryRunner::evaluate_copy(uint32_t number, const Frame& frame,
   std::vector<Datum> inputs;
   for (const Datum& value : left) inputs.push_back(value.own());
   for (const Slot& slot : sub.inputs) {
-    const Frame* level = &frame;
-    for (uint32_t i = 0; i < slot.level; ++i) level = level->outer;
-    // The work table of a recursion is read like a column, but has no value to compare.
-    if (slot.index >= level->row.size()) return run_and_wait(number, frame, left);
-    inputs.push_back(level->row[slot.index].own());
+    const Datum* const value = input_at(frame, slot);
+    if (value == nullptr) return run_and_wait(number, frame, left);
+    inputs.push_back(value->own());
   }
   std::optional<SharedValue>& shared = state_of(*sub.original).shared;
   if (!shared || std::ranges::count(shared->given_to, number) > 0 ||
       !std::ranges::equal(inputs, shared->inputs, is_same_input)) {
-    ASSIGN_OR_RETURN(Datum value, run_and_wait(number, frame, left));
+    ASSIGN_OR_RETURN(Datum value, evaluate_stable(number, frame, left));
     shared = SharedValue{std::move(inputs), {}, std::move(value)};
   }
   shared->given_to.push_back(number);

@@ -49,10 +49,12 @@ class SubqueryRunner final : public Subqueries {
     std::optional<Datum> value;  // of an uncorrelated one that has run
     std::optional<KeptSet> set;  // the same for IN
     std::optional<SharedValue> shared;
+    uint64_t runs = 0, repeats = 0;  // of a stable one: with new inputs, and with known ones
   };
 
   State& state_of(uint32_t number);
   Result<Datum> evaluate_copy(uint32_t number, const Frame& frame, std::span<const Datum> left);
+  Result<Datum> evaluate_stable(uint32_t number, const Frame& frame, std::span<const Datum> left);
   Result<Datum> run_and_wait(uint32_t number, const Frame& frame, std::span<const Datum> left);
   runtime::Task<Result<Datum>> run(const SubPlan* sub, State* state, std::span<const Datum> left);
   runtime::Task<Status> keep_set(const SubPlan* sub, State* state);

@@ -33,6 +33,7 @@ class Estimator {
   double groups(const std::vector<const Expr*>& keys, double rows) const;
   std::optional<double> distinct(uint32_t relation, uint32_t column) const;
   const ColumnStatistics* statistics_of(uint32_t relation, uint32_t column) const;  // or null
+  bool joins_fixed_columns(const Expr& e) const;
 
  private:
   struct Facts {
@@ -55,7 +56,6 @@ class Estimator {
   std::optional<double> distinct(const Expr& e) const;
   double take_key_joins(std::vector<const Expr*>* conjuncts,
                         const std::vector<uint32_t>& given) const;
-  bool joins_fixed_columns(const Expr& e) const;
   double equality_share(const Expr& a, const Expr& b) const;
   double pattern_share(const Expr& e, const ColumnStatistics& column) const;
   double other_share(const Expr& e, const std::vector<uint32_t>& given) const;

@@ -324,12 +324,14 @@ Result<bool> QueryPlanner::inner_side_leads(const FromParts& parts, const Item& 
   const std::vector<uint32_t> have = merged(given_, inner.relations);
   std::vector<const Expr*> all = parts.conjuncts;
   all.insert(all.end(), conditions.begin(), conditions.end());
+  const bool takes_all = std::ranges::any_of(
+      conditions, [this](const Expr* e) { return estimator_.joins_fixed_columns(*e); });
   double from_inner = HUGE_VAL, from_outer = HUGE_VAL;
   for (const Item& item : parts.items) {
     if (item.nullable != nullptr) continue;
     const bool wished = item.is_table() && item.relation == wish_relation_;
     PathWish wish = wished ? wish_ : PathWish();
-    wish.limit *= std::max(1.0, item.rows / start.rows);
+    if (!takes_all) wish.limit *= std::max(1.0, item.rows / start.rows);
     ASSIGN_OR_RETURN(const JoinStep alone, first_step(item, parts.conjuncts, wish));
     from_outer =
         std::min(from_outer, alone.cost + std::min(start.cost, alone.cost * cost::kLookup));

@@ -26,12 +26,22 @@ class ContentPages : public testing::Test {
         ANALYZE doc, title)");
   }
 
-  // The rows that all scans of the table have given.
+  // The rows that all scans of the table have read, and at least one for each search.
   int rows_read(const std::string& table, const std::string& sql) {
     const std::regex scan(" on " + table + R"( .*actual.* rows=(\d+) loops=(\d+))");
-    int rows = 0;
-    for (const std::string& line : session_.run("EXPLAIN ANALYZE " + sql).rows)
-      if (std::smatch m; std::regex_search(line, m, scan)) rows += stoi(m[1]) * stoi(m[2]);
+    const std::regex removed(R"(Rows Removed by Filter: (\d+))");
+    int rows = 0, loops = 0, scans = 0;
+    for (const std::string& line : session_.run("EXPLAIN ANALYZE " + sql).rows) {
+      if (line.find("(actual") != std::string::npos) loops = 0;
+      if (std::smatch m; std::regex_search(line, m, scan)) {
+        loops = stoi(m[2]);
+        rows += std::max(1, stoi(m[1])) * loops;
+        ++scans;
+      } else if (std::regex_search(line, m, removed)) {
+        rows += stoi(m[1]) * loops;
+      }
+    }
+    EXPECT_GT(scans, 0) << sql;
     return rows;
   }
 
@@ -45,6 +55,11 @@ class ContentPages : public testing::Test {
     session_.set_up("SET quorate.disabled_rules = 'all'");
     EXPECT_EQ(answer.rows, session_.run(sql).rows) << plan;
     session_.set_up("RESET quorate.disabled_rules");
+  }
+
+  void expect_reads(const std::string& table, int most, const std::string& sql) {
+    expect_plan(sql, table);
+    EXPECT_LE(rows_read(table, sql), most) << session_.explain(sql);
   }
 
   SessionNode node_;
@@ -119,6 +134,74 @@ TEST_F(ContentPages, an_array_proves_a_predicate) {
   session_.set_up("PREPARE next (text[]) AS SELECT id FROM doc WHERE state = ANY ($1)" + first);
   EXPECT_LE(rows_read("doc", "EXECUTE next('{new}')"), 30);
   EXPECT_EQ(session_.run("EXECUTE next('{done}')").rows[0], "2");
+}
+
+TEST_F(ContentPages, a_limit_does_not_make_a_scan_wait_for_a_rare_or) {
+  session_.set_up(
+      "CREATE INDEX ON title (lower(words)); CREATE INDEX ON title (doc); ANALYZE title");
+  expect_reads(
+      "title", 5,
+      "SELECT id FROM title WHERE lower(words) = 'w2990' OR doc = 1499 ORDER BY id LIMIT 1");
+  expect_reads("doc", 10, "SELECT id FROM doc WHERE shelf = 0 OR made = -7 ORDER BY id LIMIT 3");
+}
+
+TEST_F(ContentPages, a_range_reaches_into_a_subquery_that_stays) {
+  expect_reads("doc", 40,
+               "SELECT g, sum(d.n) FROM generate_series(1, 4) g LEFT JOIN (SELECT made, "
+               "coalesce(shelf, 0) AS n FROM doc) d "
+               "ON d.made >= -10 * g AND d.made < 5 - 10 * g GROUP BY g ORDER BY g");
+}
+
+TEST_F(ContentPages, a_table_is_joined_before_functions_that_it_does_not_need) {
+  session_.set_up("CREATE INDEX ON title (doc)");
+  const std::string from =
+      " FROM doc d LEFT JOIN regexp_split_to_table(d.state, 'o') a ON true LEFT JOIN "
+      "regexp_split_to_table(a, 'n') b ON true LEFT JOIN title t ON ";
+  expect_reads("title", 20,
+               "SELECT d.id, b, t.id" + from + "t.doc = d.id WHERE d.shelf = 3 ORDER BY 1, 2, 3");
+  expect_plan(
+      "SELECT d.id, b, t.id" + from + "t.doc = length(b) WHERE d.shelf = 3 ORDER BY 1, 2, 3",
+      "title");
+}
+
+TEST_F(ContentPages, the_first_children_of_a_large_parent_are_found_in_order) {
+  const std::string page = " ORDER BY made LIMIT 5";
+  session_.set_up(
+      "CREATE TABLE shelf (id int PRIMARY KEY); INSERT INTO shelf SELECT generate_series(0, 799); "
+      "ANALYZE shelf");
+  expect_reads(
+      "doc", 300,
+      "SELECT id FROM doc WHERE EXISTS (SELECT FROM shelf s WHERE s.id = shelf AND s.id = 0)" +
+          page);
+  expect_reads("doc", 300,
+               "SELECT d.id FROM doc d JOIN shelf s ON s.id = d.shelf WHERE s.id = 0" + page);
+  expect_reads("doc", 10,
+               "SELECT d.id FROM doc d JOIN shelf s ON s.id = d.shelf WHERE s.id = 3" + page);
+}
+
+TEST_F(ContentPages, a_subquery_runs_once_for_equal_values) {
+  expect_reads("title", 30,
+               "SELECT sum((SELECT doc FROM title WHERE id = length(state))) FROM doc");
+  const std::string both =
+      "UPDATE doc d SET (shelf, state) = (SELECT doc, words FROM title WHERE id = d.id) WHERE id "
+      "<= 100";
+  EXPECT_EQ(rows_read("title", both), 100);
+}
+
+TEST_F(ContentPages, rows_are_found_by_their_ctids) {
+  session_.set_up(
+      "CREATE TABLE log AS SELECT id AS n FROM doc; CREATE INDEX ON log (n); ANALYZE log");
+  for (const std::string test : {"IN (SELECT ctid FROM log WHERE n < 50 LIMIT 5)",
+                                 "= ANY (ARRAY(SELECT ctid FROM log WHERE n < 50 LIMIT 5))"})
+    EXPECT_LE(rows_read("log", "DELETE FROM log WHERE ctid " + test), 60) << test;
+  EXPECT_EQ(session_.run("SELECT count(*) FROM log").rows[0], "2990");
+  for (const std::string table : {"log", "doc"}) {
+    const std::string tids =
+        session_.run("SELECT array_agg(ctid::text) FROM (SELECT ctid FROM " + table + " LIMIT 3) s")
+            .rows[0];
+    expect_reads(table, 3,
+                 "SELECT * FROM " + table + " WHERE ctid = ANY ('" + tids + "'::tid[]) ORDER BY 1");
+  }
 }
 
 }  // namespace

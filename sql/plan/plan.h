@@ -90,6 +90,7 @@ struct SubPlan {
   // outer rows that each of them reads.
   std::optional<uint32_t> original;
   std::vector<Slot> inputs;
+  bool is_stable = false;  // `inputs` is set, and for the same ones it gives the same value
 
   // EXPLAIN shows these at the top of the plan, and the others under a node.
   bool is_init_plan() const { return !correlated && kind != SubqueryKind::kIn; }

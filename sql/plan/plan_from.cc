@@ -218,6 +218,19 @@ Result<QueryPlanner::Item> QueryPlanner::make_item(uint32_t relation) {
   return item;
 }
 
+// A function's rows can only be guessed, so a table is joined before those that it does not need.
+std::vector<QueryPlanner::Item>::const_iterator QueryPlanner::place_of_left_join(
+    const Item& item, const std::vector<Item>& before) const {
+  const auto can_follow = [&](const Item& other) {
+    const Relation& r = query_.relations[other.relations[0]];
+    return other.nullable != nullptr && other.nullable->relation && other.by_row &&
+           r.kind == Relation::Kind::kFunction && !calls_volatile(*r.function) &&
+           !has_subquery(*r.function) && !subset(other.relations, item.after);
+  };
+  if (!item.is_table() || !enabled("reorder_outer_joins")) return before.end();
+  return std::find_if_not(before.rbegin(), before.rend(), can_follow).base();
+}
+
 Status QueryPlanner::flatten(const FromNode& node, FromParts* parts) {
   check_stack();
   if (node.relation) {
@@ -242,7 +255,8 @@ Status QueryPlanner::flatten(const FromNode& node, FromParts* parts) {
       RETURN_IF_ERROR(flatten(mirrored ? *node.right : *node.left, parts));
       ASSIGN_OR_RETURN(Item item,
                        nullable_item(mirrored ? *node.left : *node.right, node.condition.get()));
-      parts->items.push_back(std::move(item));
+      const auto place = place_of_left_join(item, parts->items);
+      parts->items.insert(place, std::move(item));
       return Status();
     }
     case JoinKind::kFull:

@@ -5,6 +5,17 @@
 
 namespace quorate::sql {
 
+// Once for a row, and not for each of its repetitions.
+Status QueryPlanner::compute_keys_of_sets(Planned* input) {
+  std::vector<const Expr*> keys;
+  for (const ExprPtr& key : query_.group_by)
+    if (!query_.omitted_keys.empty() && !key->args.empty()) keys.push_back(key.get());
+  if (keys.empty()) return Status();
+  ASSIGN_OR_RETURN(const std::vector<uint32_t> slots, append_keys(keys, input));
+  for (size_t i = 0; i < keys.size(); ++i) input->layout.add_computed(keys[i], slots[i]);
+  return Status();
+}
+
 // After the keys are in `aggregate`; `layout` is that of its output.
 Status QueryPlanner::add_grouping_sets(Planned* input, AggregateNode* aggregate, Layout* layout) {
   if (query_.omitted_keys.empty()) return Status();

@@ -131,11 +131,12 @@ void share_estimate(const std::vector<ColumnCondition>& on_columns, ColumnCondit
   *search = std::move(weighed);
 }
 
-// The hidden row id equals a value: what a comparison of ctid, or CURRENT OF, comes to.
+// The hidden row id equals a value, or one of several: what a comparison of ctid, or CURRENT OF, comes to.
 std::optional<ColumnCondition> rowid_condition(const Expr& conjunct, uint32_t relation,
                                                const TableDescriptor& table,
                                                const std::function<bool(const Expr&)>& usable) {
-  if (table.partition_key || !is_equality(conjunct)) return std::nullopt;
+  if (table.partition_key || (!is_equality(conjunct) && conjunct.kind != ExprKind::kAnyOf))
+    return std::nullopt;
   const auto key_of = [&](const Expr& e) -> std::optional<uint32_t> {
     const Expr* c = plain_column(e);
     if (c == nullptr || c->relation != relation || c->index != table.columns.size())
@@ -478,9 +479,14 @@ Result<Planned> QueryPlanner::plan_scans(uint32_t relation,
   note_params(relation, found, mine);
   // A partition has one scan.
   if (leaf_ == nullptr) {
-    ASSIGN_OR_RETURN(const OrPath branches,
-                     cheapest_or(relation, mine, given_, !wish.order.empty(), found.path.cost));
-    if (branches.either != nullptr) return plan_or(relation, mine, branches.either);
+    // A path that counts on stopping at the limit reads on until enough rows have passed the OR.
+    const bool stops = wish.limit > 0 && (found.path.ordered || wish.order.empty());
+    const double whole = stops ? found.path.rows * (found.path.covered ? 1 : 1 + cost::kFetch) : 0;
+    ASSIGN_OR_RETURN(const OrPath branches, cheapest_or(relation, mine, given_, !wish.order.empty(),
+                                                        std::max(found.path.cost, whole)));
+    const double until_limit = whole * std::min(1.0, wish.limit / std::max(1.0, branches.rows));
+    if (branches.either != nullptr && branches.cost < std::max(found.path.cost, until_limit))
+      return plan_or(relation, mine, branches.either);
   }
   if (partitioned) return plan_partitions(relation, mine, wish, left_over);
   if (leaf_ == nullptr) {

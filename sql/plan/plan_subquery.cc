@@ -4,6 +4,7 @@
 #include "sql/analyze/collations.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/plan/planner_impl.h"
+#include "sql/plan/rules/query_edit.h"
 
 namespace quorate::sql {
 namespace {
@@ -80,9 +81,10 @@ Result<uint32_t> QueryPlanner::plan_subquery(const Expr& e, const ExprScope& sco
     sub->key_types.push_back(key_type_of(sub->plan->types[i], compared_collation(e, i)));
   const auto number = static_cast<uint32_t>(state_.subplans.size());
   if (!known.first_plan) known.first_plan = number;
-  if (known.correlated && e.index != 0) {
+  if (known.correlated) {
     if (std::optional<std::vector<Slot>> inputs = outer_inputs(*e.subquery, scope)) {
-      sub->original = known.first_plan;
+      if (e.index != 0) sub->original = known.first_plan;
+      sub->is_stable = !writes_or_locks(*e.subquery);
       sub->inputs = std::move(*inputs);
     }
   }

@@ -222,6 +222,7 @@ Status QueryPlanner::aggregate(Planned* p) {
   for (const ExprPtr& g : query_.group_by) inputs.push_back(g.get());
   RETURN_IF_ERROR(expand_sets(inputs, p));
   RETURN_IF_ERROR(compute_volatile_inputs(calls, p));
+  RETURN_IF_ERROR(compute_keys_of_sets(p));
   auto node = make_node<AggregateNode>();
   Layout layout;
   for (const ExprPtr& g : query_.group_by) {

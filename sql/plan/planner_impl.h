@@ -115,6 +115,8 @@ class QueryPlanner {
     std::vector<const FromNode*> reductions;
   };
   Result<Planned> plan_from(std::vector<const Expr*> conjuncts);
+  std::vector<Item>::const_iterator place_of_left_join(const Item& item,
+                                                       const std::vector<Item>& before) const;
   Status flatten(const FromNode& node, FromParts* parts);
   Result<Item> nullable_item(const FromNode& side, const Expr* condition);
   Result<Planned> plan_full_join(const FromNode& node);
@@ -307,6 +309,7 @@ class QueryPlanner {
   Status compute_once(const Expr& e, const Expr* filter, Planned* input);
 
   // plan_grouping_sets.cc
+  Status compute_keys_of_sets(Planned* input);
   Status add_grouping_sets(Planned* input, AggregateNode* aggregate, Layout* layout);
   std::vector<int32_t> grouping_values(const Expr& call) const;
 

@@ -10,6 +10,12 @@ namespace {
 // A query inside one that is planned twice is planned four times, and so on.
 constexpr uint32_t kTrialPlansMax = 100;
 
+bool is_key_or_bound(const Expr& e) {
+  return is_equality(e) || (e.kind == ExprKind::kCall && e.op != nullptr &&
+                            e.op->comparison >= ComparisonKind::kLess &&
+                            e.op->comparison <= ComparisonKind::kGreaterEqual);
+}
+
 // Gives the rows that the plan's scans read.
 double forget_costs(PlanNode* node) {
   node->startup_cost = node->cost = 0;
@@ -47,7 +53,7 @@ const QueryPlanner::KeyedQuery* QueryPlanner::keyed_query(
   std::vector<const Expr*> keys;
   Layout row;  // stands for the one that the join will have
   for (const Expr* e : conditions) {
-    for (size_t side = 0; side < 2 && is_equality(*e) && !has_subquery(*e); ++side) {
+    for (size_t side = 0; side < 2 && is_key_or_bound(*e) && !has_subquery(*e); ++side) {
       const Expr& value = *e->args[1 - side];
       if (relations_of(*e->args[side]) != item.relations || relations_of(value).empty() ||
           !depends_only_on(value, have) || calls_volatile(*e))

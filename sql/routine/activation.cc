@@ -80,14 +80,15 @@ Result<bool> RowSet::next(std::vector<Datum>* row) {
   return true;
 }
 
-ShapePtr output_shape(const Program& program) {
+const ShapePtr& output_shape(Program& program) {
+  if (program.output_row != nullptr) return program.output_row;
   auto shape = std::make_shared<RowShape>();
   for (int variable : program.outputs) {
     const Declaration& d = program.variables[variable];
     shape->types.push_back(d.type);
     shape->names.push_back(d.name.empty() ? fmt::format("column{}", shape->types.size()) : d.name);
   }
-  return shape;
+  return program.output_row = std::move(shape);
 }
 
 // --- names ---
@@ -116,11 +117,15 @@ Result<ExprPtr> Activation::Names::find(std::span<const std::string> name) {
   RETURN_IF_ERROR(owner_.read(r, &type, &datum));
   ExprPtr e = make_const(type, prepared_ != nullptr ? Datum::null() : datum);
   ASSIGN_OR_RETURN(e->declared_collation, owner_.collation_of(r));
-  if (prepared_ == nullptr) return e;
+  return prepared_ != nullptr ? as_input(std::move(e), r) : std::move(e);
+}
+
+ExprPtr Activation::Names::as_input(ExprPtr e, const Reference& r) {
   auto& inputs = prepared_->inputs;
   e->kind = ExprKind::kParam;
-  e->index = static_cast<uint32_t>(std::ranges::find(inputs, std::pair(r, type)) - inputs.begin());
-  if (e->index == inputs.size()) inputs.emplace_back(r, type);
+  e->index =
+      static_cast<uint32_t>(std::ranges::find(inputs, std::pair(r, e->type)) - inputs.begin());
+  if (e->index == inputs.size()) inputs.emplace_back(r, e->type);
   return e;
 }
 
@@ -139,6 +144,16 @@ std::string Activation::Names::cursor(const std::string& name) {
   if (r.variable == kNone) return name;
   const Value& v = owner_.values_[r.variable];
   return v.type.oid == oid::kRefcursor && !v.is_null() ? std::string(v.scalar.as_bytes()) : name;
+}
+
+ExprPtr Activation::Names::cursor_key(const std::string& name, const TablePtr& table, size_t column,
+                                      Type type) {
+  if (prepared_ == nullptr) return nullptr;
+  // Only one cursor's key can be parameters.
+  std::optional<Prepared::AtCursor>& at = prepared_->at_cursor;
+  if (at && (at->name != name || at->table->oid != table->oid)) return nullptr;
+  at = {name, table};
+  return as_input(make_const(type, Datum::null()), {kNone, std::to_string(column)});
 }
 
 const SystemTable* Activation::Names::transition_table(std::string_view name) {
@@ -181,9 +196,9 @@ Activation::Activation(Runner& runner, std::shared_ptr<Program> program,
   values_.reserve(program_->variables.size());
   for (size_t i = 0, given = 0; i < program_->variables.size(); ++i) {
     const bool input = given < args.size() && routine_.parameters[i].is_input();
-    row_variables_.add(*host_.catalog(), program_->variables[i].type.oid);
-    values_.push_back(
-        Value::of(program_->variables[i].type, input ? args[given++] : Datum::null()));
+    const Type type = program_->variables[i].type;
+    row_variables_.add(*host_.catalog(), type.oid);
+    values_.push_back(input ? Value::of(type, args[given++]) : runner_.null_value(type));
   }
   runner_.stack.push_back(this);
 }
@@ -236,6 +251,10 @@ bool Activation::read_inputs(const Prepared& p, Inputs* params) const {
       return false;
   params->clear();
   for (const auto& [reference, planned] : p.inputs) {
+    if (reference.variable == kNone) {
+      params->emplace_back();
+      continue;
+    }
     const Value& v = values_[reference.variable];
     Type type = v.type;
     if (v.shape == nullptr && reference.field.empty() && row_variables_.empty())
@@ -245,6 +264,20 @@ bool Activation::read_inputs(const Prepared& p, Inputs* params) const {
     if (type != planned) return false;
   }
   return true;
+}
+
+bool Activation::read_cursor(Source source, const Prepared& p, Started* out) {
+  if (!p.at_cursor) return true;
+  const Prepared::AtCursor& at = *p.at_cursor;
+  out->cursor = {};
+  const auto key =
+      host_.current_row(Names(*this, source, nullptr).cursor(at.name), *at.table, &out->cursor);
+  if (!key.ok() || !*key) return false;
+  for (size_t i = 0, column = 0; i < p.inputs.size(); ++i)
+    if (p.inputs[i].first.variable == kNone) out->params[i] = (*key)->at(column++).own();
+  const bool checks_row = !out->cursor.keys.empty();
+  if (!at.checks_row) at.checks_row = checks_row;
+  return at.checks_row == checks_row;
 }
 
 // --- statements ---
@@ -268,11 +301,15 @@ Status Activation::prepare(Source source, Started* out) {
   made->generation = runner_.generation();
   made->key = host_.plan_key();
   made->simple = simple_expression(**plan);
+  if (const auto input = made->simple != nullptr ? made->simple->plain_parameter() : std::nullopt;
+      input && made->inputs[*input].first.field.empty())
+    made->whole_variable = made->inputs[*input].first.variable;
   const bool selects = (*plan)->command == Command::kSelect && !sql.parsed.is_call();
   if (selects || !(*plan)->columns.empty()) made->shape = shape_of((*plan)->columns);
   if (made->cacheable && source.arguments == nullptr) ++runner_.plans_made;
   out->prepared = sql.prepared = made;
   read_inputs(*made, &out->params);
+  read_cursor(source, *made, out);
   return {};
 }
 
@@ -303,7 +340,8 @@ Status Activation::start(Source source, Started* out) {
   out->prepared = sql.prepared;
   const Prepared* const p = sql.prepared.get();
   const bool is_valid = p != nullptr && p->cacheable && p->generation == runner_.generation() &&
-                        p->key == host_.plan_key() && read_inputs(*p, &out->params);
+                        p->key == host_.plan_key() && read_inputs(*p, &out->params) &&
+                        read_cursor(source, *p, out);
   // A rehearsal takes neither table locks nor a snapshot.
   if (runner_.rehearses()) {
     if (!is_valid || !p->plan->read_only || sql.parsed.is_call()) return not_rehearsed();
@@ -353,6 +391,7 @@ Status Activation::start_execution(const Sql& sql, const PlanRef& on_partitions,
     RETURN_IF_ERROR(runner_.check_may_wait());
     RETURN_IF_ERROR(check_table_is_not_filled(runner_.filled_table, routine_, *p.plan));
     ExecContext* const context = &out->context.emplace();
+    if (p.at_cursor && p.cacheable) context->cursor = &out->cursor;
     if (runner_.rehearses()) share_rehearsal(*runner_.rehearsal, context);
     ASSIGN_OR_RETURN(out->execution,
                      on_partitions != nullptr
@@ -433,7 +472,16 @@ Result<bool> Activation::try_evaluate(const Sql& expression, Type type, Datum* o
 
 Result<Value> Activation::evaluate(Sql* expression) {
   Datum out;
-  if (const Prepared* p = expression->prepared.get(); p != nullptr && p->pure_in) {
+  const Prepared* const p = expression->prepared.get();
+  if (p != nullptr && p->whole_variable != kNone) {
+    follow_row_types();
+    // A row is passed on field by field.
+    if (const Value& v = values_[p->whole_variable]; v.shape != nullptr && !v.null_row) {
+      RETURN_IF_ERROR(row_variables_.check(p->whole_variable, v));
+      return v;
+    }
+  }
+  if (p != nullptr && p->pure_in) {
     const Type type = p->shape->types[0];
     ASSIGN_OR_RETURN(const bool done, try_evaluate(*expression, type, &out));
     if (done) return Value{type, std::move(out)};

@@ -31,9 +31,17 @@ struct Prepared {
   ShapePtr shape;
   const CompiledExpr* simple = nullptr;            // the plan is nothing but this expression
   std::vector<std::pair<Reference, Type>> inputs;  // one a parameter
+  int whole_variable = kNone;                      // or nothing but this variable
   std::vector<Reference> outputs;                  // of CALL
   std::map<int, ShapePtr> records;                 // variables whose whole shape it relies on
   std::vector<std::unique_ptr<SystemTable>> transition_tables;
+  // WHERE CURRENT OF. The columns of its key are the inputs without a variable.
+  struct AtCursor {
+    std::string name;
+    TablePtr table;
+    mutable std::optional<bool> checks_row = {};  // see CursorPosition; set at the first run
+  };
+  std::optional<AtCursor> at_cursor;
   // Set for an expression that only computes a value which is no row: when it was last found to hold.
   mutable std::optional<Circumstances> pure_in;
   mutable std::shared_ptr<const Prepared> keyed;  // for a cursor, with the same inputs
@@ -71,10 +79,13 @@ class Activation {
     Result<ExprPtr> find(std::span<const std::string> name) override;
     std::optional<std::vector<std::string>> fields(std::span<const std::string> name) override;
     std::string cursor(const std::string& name) override;
+    ExprPtr cursor_key(const std::string& name, const TablePtr& table, size_t column,
+                       Type type) override;
     const SystemTable* transition_table(std::string_view name) override;
     Status add_output(const Expr& argument, const std::string& parameter) override;
 
    private:
+    ExprPtr as_input(ExprPtr constant, const Reference& r);
     Reference resolve(std::span<const std::string> name) const;
 
     Activation& owner_;
@@ -86,7 +97,7 @@ class Activation {
   // Wherever the catalog may have changed since the variables were last used.
   void follow_row_types() {
     if (!row_variables_.empty() && host_.catalog() != nullptr)
-      row_variables_.follow(*host_.catalog(), &values_);
+      row_variables_.follow(host_.catalog(), &values_);
   }
   Result<size_t> field_position(const Reference& r) const;
   Status read(const Reference& r, Type* type, Datum* datum) const;
@@ -117,11 +128,14 @@ class Activation {
     bool for_cursor = false;  // which runs the plan itself
     std::shared_ptr<const Prepared> prepared;
     Inputs params;
+    CursorPosition cursor = {};
     std::optional<ExecContext> context;
     std::unique_ptr<Execution> execution;  // null for a simple expression
   };
 
   bool read_inputs(const Prepared& p, Inputs* params) const;
+  // Completes the parameters. False: the plan is not for the cursor as it is now.
+  bool read_cursor(Source source, const Prepared& p, Started* out);
   Status compute(const CompiledExpr& e, std::span<const Datum> params, Datum* out);
   Status prepare(Source source, Started* out);
   Status start(Source source, Started* out);
@@ -153,6 +167,6 @@ class SqlFunction final : public Activation {
 };
 
 // Of the output parameters.
-ShapePtr output_shape(const Program& program);
+const ShapePtr& output_shape(Program& program);
 
 }  // namespace quorate::sql::routine

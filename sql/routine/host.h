@@ -85,6 +85,10 @@ class Host {
                              PlanRef plan, PlanRef keyed, std::vector<Datum> params,
                              bool scroll) = 0;
   virtual Result<UtilityResult> fetch(const FetchStatement& fetch) = 0;
+  // See AnalyzeContext::current_row.
+  virtual Result<std::optional<std::vector<Datum>>> current_row(const std::string& cursor,
+                                                                const TableDescriptor& table,
+                                                                CursorPosition* position) = 0;
   virtual Status close_cursor(const std::string& name) = 0;
 
   // quorate.verify(); `relation` is null without an argument.

@@ -29,8 +29,11 @@ std::string Interpreter::where() const {
   if (running_ != nullptr)
     out = fmt::format("{} \"{}\"\n", kKinds[static_cast<int>(running_->kind)],
                       without_passphrase(running_->text));
-  out += "PL/pgSQL function " + program_->signature + phase_;
-  if (phase_.empty() && step_ != nullptr)
+  out += "PL/pgSQL function " + program_->signature;
+  if (phase_.line != 0) out += fmt::format(" line {}", phase_.line);
+  if (phase_.what != nullptr)
+    out += phase_.what;
+  else if (step_ != nullptr)
     out += fmt::format(" line {} at {}", step_->line, step_->what);
   return out;
 }
@@ -50,15 +53,16 @@ Status Interpreter::run_body() {
 
 Value Interpreter::outputs() const {
   if (!routine_.returns_outputs()) return values_[program_->outputs[0]];
-  std::vector<Datum> fields;
-  for (int variable : program_->outputs) fields.push_back(values_[variable].datum());
-  return Value::row(output_shape(*program_), fields);
+  Value row = Value::row(output_shape(*program_), {});
+  for (size_t i = 0; i < row.fields.size(); ++i)
+    row.fields[i] = values_[program_->outputs[i]].datum();
+  return row;
 }
 
 Result<Datum> Interpreter::result_of(Value value, bool of_set) {
   const Type type{program_->result, -1};
   if (value.shape != nullptr && !value.null_row && value.type.oid != type.oid) {
-    if (const ShapePtr wanted = Value::of(type, Datum::null()).shape)
+    if (const ShapePtr wanted = runner_.null_value(type).shape)
       RETURN_IF_ERROR(
           check_same_shape(*value.shape, *wanted,
                            of_set ? "wrong record type supplied in RETURN NEXT"
@@ -80,7 +84,7 @@ Result<Datum> Interpreter::run(RowSet* rows) {
   Result<Datum> result =
       result_of(program_->outputs.empty() ? std::move(returned_) : outputs(), false);
   if (result.ok()) return result;
-  phase_ = " while casting return value to function's return type";
+  phase_ = {" while casting return value to function's return type"};
   return runner_.located(result.status());
 }
 
@@ -115,7 +119,7 @@ Result<bool> Interpreter::run_trigger(const TriggerCall& call, std::span<Datum> 
 
   RETURN_IF_ERROR(run_body());
   if (returned_.is_null() || !t.for_each_row) return false;
-  phase_ = " during function exit";
+  phase_ = {" during function exit"};
   RETURN_IF_ERROR(runner_.located(check_same_shape(
       *returned_.shape, *new_row.shape,
       "returned row structure does not match the structure of the triggering table")));
@@ -161,8 +165,8 @@ Status Interpreter::run_step(const Step& s) {
   count_work(kCallWork);
   const Step* outer = std::exchange(step_, &s);
   Status done = runner_.tick();
-  Statements statements;  // an error's context may quote them
-  Statements* const outer_statements = std::exchange(statements_, &statements);
+  std::optional<Statements> made;  // an error's context may quote them
+  auto* const outer_statements = std::exchange(statements_, &made);
   try {
     if (done.ok()) done = dispatch(s);
   } catch (const Refusal& refusal) {
@@ -171,7 +175,7 @@ Status Interpreter::run_step(const Step& s) {
   if (!done.ok()) done = runner_.located(std::move(done));
   statements_ = outer_statements;
   running_ = nullptr;
-  phase_.clear();
+  phase_ = {};
   step_ = outer;
   return done;
 }
@@ -248,11 +252,11 @@ Status Interpreter::initialize(int variable) {
   row_variables_.forget(variable);
   const Declaration& d = program_->variables[variable];
   if (d.initial == nullptr && base_type(d.type.oid) == d.type.oid) {
-    values_[variable] =
-        Value::of(d.type, d.cursor != nullptr ? Datum::of_bytes(d.name) : Datum::null());
+    values_[variable] = d.cursor != nullptr ? Value{d.type, Datum::of_bytes(d.name).own()}
+                                            : runner_.null_value(d.type);
     return {};
   }
-  phase_ = fmt::format(" line {} during statement block local variable initialization", d.line);
+  phase_ = {" during statement block local variable initialization", d.line};
   Value value{Type{oid::kText, -1}};
   if (d.initial != nullptr) {
     ASSIGN_OR_RETURN(value, evaluate(d.initial));
@@ -262,7 +266,7 @@ Status Interpreter::initialize(int variable) {
 
 Status Interpreter::block(const Step& s) {
   for (int variable : s.declared) RETURN_IF_ERROR(initialize(variable));
-  phase_.clear();
+  phase_ = {};
   // No handler may take the end of a rehearsal for an error.
   const bool guards = !s.branches.empty() && !runner_.rehearses();
   RETURN_IF_ERROR(guards ? guarded_block(s) : run_steps(s.body));
@@ -299,7 +303,7 @@ Status Interpreter::assign(const Reference& target, Value value) {
 
 Status Interpreter::assign(const Reference& target, Sql* expression) {
   const Declaration& d = program_->variables[target.variable];
-  if (target.field.empty() && !d.not_null && row_variables_.empty()) {
+  if (target.field.empty() && !d.not_null) {
     Datum scalar;
     ASSIGN_OR_RETURN(const bool done, try_evaluate(*expression, d.type, &scalar));
     if (done) {

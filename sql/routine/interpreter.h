@@ -25,7 +25,7 @@ class Interpreter final : public Activation {
   struct Statements {
     std::vector<Sql> parsed;
     std::vector<Value> arguments;
-    std::vector<Source> list;
+    absl::InlinedVector<Source, 1> list;
   };
 
   // --- interpreter.cc ---
@@ -53,6 +53,7 @@ class Interpreter final : public Activation {
 
   // --- interpreter_sql.cc ---
   Status statements_of(const Step& s);
+  const Statements& statements() const { return **statements_; }
   Result<Source> query_of(const Step& s);
   Status sql_statement(const Step& s);
   Status strict_error(const Step& s, Source source, bool too_many);
@@ -74,9 +75,13 @@ class Interpreter final : public Activation {
   Status diagnostics(const Step& s);
 
   const Step* step_ = nullptr;
-  Statements* statements_ = nullptr;  // of that step
-  std::string phase_;                 // what is done outside any statement, for errors
-  const Step* jump_ = nullptr;        // the EXIT, CONTINUE or RETURN that is under way
+  std::optional<Statements>* statements_ = nullptr;  // of that step
+  // What is done outside any statement, for errors.
+  struct Phase {
+    const char* what = nullptr;
+    int line = 0;  // 0: it has none
+  } phase_;
+  const Step* jump_ = nullptr;  // the EXIT, CONTINUE or RETURN that is under way
   Value returned_;
   RowSet* rows_ = nullptr;
   uint64_t row_count_ = 0;

@@ -30,7 +30,7 @@ Value no_row_for(const std::vector<Reference>& targets, const Program& program, 
 }  // namespace
 
 Status Interpreter::statements_of(const Step& s) {
-  Statements& out = *statements_;
+  Statements& out = statements_->emplace();
   if (s.dynamic) {
     ASSIGN_OR_RETURN(const auto text, evaluate_text(s.sql));
     if (!text)
@@ -63,7 +63,7 @@ Status Interpreter::statements_of(const Step& s) {
 
 Result<Activation::Source> Interpreter::query_of(const Step& s) {
   RETURN_IF_ERROR(statements_of(s));
-  if (statements_->list.size() == 1) return statements_->list[0];
+  if (statements().list.size() == 1) return statements().list[0];
   return invalid_argument("cannot open multi-query plan as cursor",
                           sqlstate::kInvalidCursorDefinition);
 }
@@ -76,11 +76,11 @@ Status Interpreter::strict_error(const Step& s, Source source, bool too_many) {
         value.is_null() ? "NULL" : quoted_literal(to_text(type, value, host_.eval().io)));
   };
   if (program_->print_strict_params && source.sql->prepared != nullptr) {
-    for (size_t i = 0; i < statements_->arguments.size(); ++i)
-      add(fmt::format("${}", i + 1), statements_->arguments[i].type,
-          statements_->arguments[i].datum());
+    for (size_t i = 0; i < statements().arguments.size(); ++i)
+      add(fmt::format("${}", i + 1), statements().arguments[i].type,
+          statements().arguments[i].datum());
     for (const auto& [r, type] : source.sql->prepared->inputs)
-      if (r.field.empty())
+      if (r.variable != kNone && r.field.empty())
         add(program_->variables[r.variable].name, values_[r.variable].type,
             values_[r.variable].datum());
   }
@@ -98,7 +98,7 @@ Status Interpreter::sql_statement(const Step& s) {
   const bool counts = into && !s.dynamic && too_many_rows_ != CheckLevel::kOff;
   Outcome outcome;
   std::optional<Value> first;
-  for (const Source& source : statements_->list) {
+  for (const Source& source : statements().list) {
     first.reset();
     ASSIGN_OR_RETURN(outcome,
                      execute(source, [&](const ShapePtr& shape, std::span<const Datum> row) {
@@ -120,10 +120,10 @@ Status Interpreter::sql_statement(const Step& s) {
     return invalid_argument("INTO used with a command that cannot return data",
                             sqlstate::kSyntaxError);
   if (s.strict ? outcome.rows != 1 : outcome.rows > 1 && changes_rows(*s.sql))
-    return strict_error(s, statements_->list.back(), outcome.rows > 1);
+    return strict_error(s, statements().list.back(), outcome.rows > 1);
   if (counts && outcome.rows > 1)
     RETURN_IF_ERROR(
-        report_finding(host_, *too_many_rows_, strict_error(s, statements_->list.back(), true)));
+        report_finding(host_, *too_many_rows_, strict_error(s, statements().list.back(), true)));
   return assign_row(s.targets,
                     first ? std::move(*first) : no_row_for(s.targets, *program_, outcome.shape));
 }

@@ -115,6 +115,7 @@ struct Program {
   std::vector<Declaration> variables;
   std::vector<int> outputs;
   int found = kNone;
+  ShapePtr output_row;   // see output_shape()
   ShapePtr trigger_row;  // of NEW and OLD at its last call
 
   // Names form a tree, in which each entry sees those before it.

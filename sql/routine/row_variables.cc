@@ -60,7 +60,10 @@ void RowVariables::add(const CatalogSnapshot& catalog, Oid type) {
   if (is_user_type(type)) tables_.merge(tables_within(catalog, type));
 }
 
-void RowVariables::follow(const CatalogSnapshot& catalog, std::vector<Value>* values) {
+void RowVariables::follow(const CatalogPtr& present, std::vector<Value>* values) {
+  if (!followed_.owner_before(present) && !present.owner_before(followed_)) return;
+  followed_ = present;
+  const CatalogSnapshot& catalog = *present;
   for (auto& [oid, old] : tables_) {
     const TablePtr now = catalog.table(oid);
     if (now == old || now == nullptr) continue;

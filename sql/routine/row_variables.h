@@ -15,7 +15,7 @@ class RowVariables {
   void add(const CatalogSnapshot& catalog, Oid type);
   bool empty() const { return tables_.empty(); }
   // A variable that can't follow (an array of rows, a field of another type) is left as it is.
-  void follow(const CatalogSnapshot& catalog, std::vector<Value>* values);
+  void follow(const CatalogPtr& catalog, std::vector<Value>* values);
   // 42804 for the whole value of such a variable.
   Status check(size_t variable, const Value& value) const;
   // Before it gets a new value as a whole.
@@ -23,7 +23,8 @@ class RowVariables {
 
  private:
   std::map<Oid, TablePtr> tables_;  // as the variables have them
-  std::map<size_t, Datum> stale_;   // until it is assigned another value
+  std::weak_ptr<const CatalogSnapshot> followed_;
+  std::map<size_t, Datum> stale_;  // until it is assigned another value
   // The fields of dropped columns, by variable. A rollback may bring such a column back.
   std::map<size_t, std::map<ColumnId, Datum>> former_;
 };

@@ -23,7 +23,7 @@ namespace {
 constexpr size_t kCallDepthMax = 1000;
 // What one statement may need (base/stack.h).
 constexpr size_t kStackReserveBytes = 9u << 20;
-constexpr size_t kCachedMax = 1024;  // programs of a session, and conversions
+constexpr size_t kCachedMax = 1024;  // programs of a session, conversions and row types
 
 Result<Datum> construct(const RoutineDescriptor& r, std::span<const Datum> args) {
   if (!is_user_multirange(r.result)) return construct_range(r.result, args);
@@ -61,6 +61,7 @@ uint64_t Runner::generation() {
     catalog_key_ = std::move(key);
     programs_.clear();
     conversions_.clear();
+    null_rows_.clear();
     ++generation_;
   }
   return generation_;
@@ -349,6 +350,14 @@ Result<Datum> Runner::aggregate(const RoutineDescriptor& r, const Datum& rows,
   return call_support(a.final_function, args, types, collation, result);
 }
 
+Value Runner::null_row(Type type) {
+  generation();
+  if (null_rows_.size() >= kCachedMax) null_rows_.clear();
+  Value& known = null_rows_[type.oid];
+  if (known.shape == nullptr) known = Value::of(type, Datum::null());
+  return known;
+}
+
 Result<Value> Runner::convert(Value value, Type to) {
   if (to.oid == oid::kRecord) {
     if (value.shape != nullptr) return value;
@@ -357,11 +366,15 @@ Result<Value> Runner::convert(Value value, Type to) {
                             sqlstate::kDatatypeMismatch);
   }
   if (value.shape != nullptr && value.type.oid != to.oid && is_row_type(to.oid)) {
-    Value row = Value::of(Type{base_type(to.oid), -1}, Datum::null());
+    Value row = null_row(Type{base_type(to.oid), -1});
     row.null_row = value.null_row;
     if (!row.null_row && row.fields.size() != value.fields.size())
       RETURN_IF_ERROR(report_unequal_assignment(host));
     for (size_t i = 0; !row.null_row && i < row.fields.size(); ++i) {
+      if (i < value.fields.size() && value.shape->types[i] == row.shape->types[i]) {
+        row.fields[i] = std::move(value.fields[i]);
+        continue;
+      }
       ASSIGN_OR_RETURN(
           const Value field,
           convert(i < value.fields.size() ? value.field(i) : Value{Type{oid::kText, -1}},

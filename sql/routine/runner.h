@@ -39,6 +39,10 @@ class Runner final : public Routines {
   // For each statement, round of a loop and call: lets others run now and then.
   Status tick() { return ++ticks_ % 512 == 0 ? rest() : Status(); }
   Status check_may_wait() const;
+  // As Value::of() with a null.
+  Value null_value(Type type) {
+    return type.oid != oid::kRecord && is_row_type(type.oid) ? null_row(type) : Value{type};
+  }
   // As PL/pgSQL assigns: by an assignment cast or through text, rows field by field.
   Result<Value> convert(Value value, Type to);
   // One line for each call in progress, the innermost first.
@@ -59,6 +63,7 @@ class Runner final : public Routines {
   std::vector<std::string> loop_cursors;  // of running FOR loops: they outlive a COMMIT
 
  private:
+  Value null_row(Type type);
   Status rest();
   Status enter_without_waiting(absl::FunctionRef<Status()> work);
   Status enter(absl::FunctionRef<Status()> work);
@@ -83,6 +88,7 @@ class Runner final : public Routines {
   // By routine, trigger, and the types of the inputs followed by their collation.
   std::map<std::tuple<Oid, Oid, ArgumentTypes>, std::shared_ptr<Program>> programs_;
   std::map<std::tuple<Oid, Oid, int32_t>, CompiledExpr> conversions_;
+  std::map<Oid, Value> null_rows_;
 };
 
 // CREATE FUNCTION's check of the body. One in the standard's form is bound if that succeeds, and

@@ -11,7 +11,7 @@ std::string SqlFunction::where() const {
 
 Value SqlFunction::empty_result() const {
   if (routine_.returns_outputs()) return Value::row(output_shape(*program_), {});
-  return Value::of(Type{program_->result, -1}, Datum::null());
+  return runner_.null_value(Type{program_->result, -1});
 }
 
 Result<bool> SqlFunction::check_result(const RowShape* given, const Value& wanted) const {

@@ -1,5 +1,7 @@
 #include "sql/routine/value.h"
 
+#include <absl/container/inlined_vector.h>
+
 #include "values/types/record.h"
 #include "values/types/user_type.h"
 
@@ -82,7 +84,7 @@ Value Value::table_row(const TableDescriptor& table, ShapePtr shape, std::span<c
 
 Datum Value::datum() const {
   if (shape == nullptr || null_row) return scalar;
-  std::vector<Oid> types;
+  absl::InlinedVector<Oid, 32> types;
   for (const Type& t : shape->types) types.push_back(t.oid);
   return type.oid == oid::kRecord ? make_record(types, fields, shape->names)
                                   : make_record(types, fields);

@@ -61,6 +61,11 @@ class RoutineHost final : public routine::Host {
   Status open_cursor(std::string* name, const ParsedStatement& query, Variables* names,
                      PlanRef plan, PlanRef keyed, std::vector<Datum> params, bool scroll) override;
   Result<routine::UtilityResult> fetch(const FetchStatement& fetch) override;
+  Result<std::optional<std::vector<Datum>>> current_row(const std::string& cursor,
+                                                        const TableDescriptor& table,
+                                                        CursorPosition* position) override {
+    return s_.portals.current_row(cursor, table, position);
+  }
   Status close_cursor(const std::string& name) override;
   Result<std::unique_ptr<RowGenerator>> verify(const Datum* relation) override;
 

@@ -36,6 +36,7 @@ void StatisticsCache::put(StatisticsPtr statistics) {
   StatisticsPtr& known = (*tables)[statistics->storage];
   if (known != nullptr && known->taken >= statistics->taken) return;
   if (known == nullptr || !statistics->automatic || !plan_alike(*known, *statistics)) ++generation_;
+  ++changes_;
   known.swap(statistics);
 }
 

@@ -93,10 +93,11 @@ class StatisticsCache {
   void keep_only(const std::set<TableId>& tables);
   // Grows when cached plans should be made again.
   uint64_t generation() const { return generation_.load(std::memory_order_acquire); }
+  uint64_t changes() const { return changes_.load(std::memory_order_acquire); }  // by put()
 
  private:
   Guarded<std::map<TableId, StatisticsPtr>> tables_;
-  std::atomic<uint64_t> generation_{0};
+  std::atomic<uint64_t> generation_{0}, changes_{0};
 };
 
 }  // namespace quorate::sql

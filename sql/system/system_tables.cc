@@ -33,6 +33,7 @@ class DataTable final : public ShapedTable {
   }
 
   bool shows_catalog() const override { return shows_catalog_; }
+  bool shows_only_catalog() const override { return shows_catalog_ && ask_ == nullptr; }
 
   runtime::Task<TableRows> rows(SystemTableContext context) const override {
     Rows out(columns_.size());

@@ -1,5 +1,6 @@
 #include "sql/catalog/locks/lock_wait.h"
 
+#include "base/conflicts.h"
 #include "base/mark.h"
 #include "base/sqlstate.h"
 
@@ -39,10 +40,7 @@ Task<void> LockWait::stop_after(runtime::Instant when) {
 }
 
 Status LockWait::blocked_on(Oid table) {
-  if (options_.nowait)
-    return failed_precondition(
-        "could not obtain lock on relation \"" + options_.table_name(table) + "\"",
-        sqlstate::kLockNotAvailable);
+  if (options_.nowait) return lock_not_available("relation \"" + options_.table_name(table) + "\"");
   if (std::exchange(blocked_, true)) return check();
   if (options_.timeout_ms > 0) scope_.spawn(stop_after(began_ + milliseconds(options_.timeout_ms)));
   if (options_.find_cycle) scope_.spawn(watch_for_cycles());

@@ -17,6 +17,8 @@ namespace {
 // cost a round trip.
 constexpr size_t kSearchEntries = 16384, kListEntriesMin = 4, kListEntries = 256;
 constexpr size_t kListDoublingsMax = 4;
+// A list at hand that the search mostly skips is read in smaller chunks.
+constexpr size_t kEntriesPerSeek = 16;
 // Ranges of terms with more than this are left to the check of the row.
 constexpr size_t kTermRangeBytesMax = 4u << 20;
 constexpr size_t kListReadSteps = 1024, kSearchStepsPerRest = 16 * kListReadSteps;
@@ -95,6 +97,7 @@ GinSearch::Part* GinSearch::advance_list(Part* list) {
   while (list->at < list->rows.size() && passed(list->rows[list->at])) ++list->at;
   if (list->at == list->rows.size()) return list->rest.empty() ? nullptr : list;
   list->earliest = list->rows[list->at];
+  ++*list->stops;
   return nullptr;
 }
 
@@ -147,7 +150,9 @@ txn::ScanOptions GinSearch::next_scan(const Part& list) const {
     scan.span.end = std::min(scan.span.end, prefix_successor(from));
   else
     scan.span.start = std::max(scan.span.start, from);
-  const size_t most = kListEntries << std::min(list.remote_chunks, kListDoublingsMax);
+  size_t most = kListEntries << std::min(list.remote_chunks, kListDoublingsMax);
+  if (list.remote_chunks == 0 && list.stops)
+    most = std::min(most, kEntriesPerSeek * (*list.stops + 1));
   scan.rows_max = std::clamp(kSearchEntries / parts_.size(), kListEntriesMin, most);
   return scan;
 }
@@ -179,6 +184,7 @@ runtime::Task<Status> GinSearch::read_rows(Part* list) {
     chunk = std::move(*read);
     if (reads_remotely(context_)) ++list->remote_chunks;
   }
+  list->stops = 0;
   size_t bytes = 0;
   for (size_t i = 0; i < chunk.size(); ++i)
     bytes +=

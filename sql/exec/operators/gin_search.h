@@ -39,6 +39,7 @@ class GinSearch {
     std::vector<Bytes> rows;
     size_t at = 0, bytes = 0;
     size_t remote_chunks = 0;
+    std::optional<size_t> stops;  // at rows of its last chunk
 
     // Of a combination.
     size_t needed = 0;

@@ -125,6 +125,11 @@ class FunctionRows : public OperatorOf<FunctionScanNode> {
 
  private:
   // Makes columns of a record's fields.
+  static bool is_read_as(Oid given, Oid wanted) {
+    if (given == wanted) return true;
+    const auto cast = find_cast(given, wanted, CastContext::kImplicit);
+    return cast && cast->binary();
+  }
   Status spread(const Datum& record, std::span<Datum> row) const {
     std::ranges::fill(row, Datum::null());
     if (record.is_null()) return {};
@@ -141,8 +146,7 @@ class FunctionRows : public OperatorOf<FunctionScanNode> {
       return mismatch(fmt::format("Returned row contains {} attribute{}, but query expects {}.",
                                   given.size(), given.size() == 1 ? "" : "s", wanted.size()));
     for (size_t i = 0; i < std::min(given.size(), wanted.size()); ++i) {
-      const auto cast = find_cast(given[i].type, wanted[i].type.oid, CastContext::kImplicit);
-      if (!cast || !cast->binary())
+      if (!is_read_as(given[i].type, wanted[i].type.oid))
         return mismatch(
             fmt::format("Returned type {} at ordinal position {}, but query expects {}.",
                         format_type(given[i].type), i + 1, format_type(wanted[i].type.oid)));

@@ -1,8 +1,10 @@
-// The rows of a system table. They are computed once a statement. A scan that starts again for each
+// The rows of a system table. They are computed at most once a statement. A scan that starts again for each
 // row of an outer query finds its rows in a hash table.
 #include <absl/container/flat_hash_map.h>
+#include <fmt/format.h>
 
 #include "sql/catalog/snapshot_catalog.h"
+#include "sql/exec/catalog_row_cache.h"
 #include "sql/exec/operators/operator.h"
 #include "sql/plan/nodes/scan.h"
 
@@ -27,13 +29,24 @@ class SystemRows : public OperatorOf<SystemScanNode> {
       CO_ASSIGN_OR_RETURN(system.catalog,
                           co_await context_.snapshot_catalog->read(context_.txn, system.catalog));
     }
+    Bytes key = fmt::format("{} {};", node_.system_table->oid(), fmt::join(node_.columns, " "));
+    CatalogRowCache* const cache =
+        context_.effects != nullptr && node_.system_table->shows_only_catalog()
+            ? context_.effects->catalog_rows(&key)
+            : nullptr;
+    if (cache != nullptr) rows_ = cache->find(system.catalog->version(), key);
+    if (rows_ != nullptr) co_return Status();
     CO_ASSIGN_OR_RETURN(const auto all, co_await node_.system_table->rows(system));
-    rows_.emplace(node_.width);
+    auto made = std::make_shared<RowStore>(node_.width);
     std::vector<Datum> used(node_.width);
+    size_t bytes = 0;
     for (const std::vector<Datum>& row : all) {
       for (size_t i = 0; i < used.size(); ++i) used[i] = row[node_.columns[i]];
-      rows_->add(used);
+      made->add(used);
+      bytes += made->last_bytes();
     }
+    rows_ = std::move(made);
+    if (cache != nullptr) cache->keep(system.catalog->version(), std::move(key), rows_, bytes);
     co_return Status();
   }
 
@@ -73,7 +86,7 @@ class SystemRows : public OperatorOf<SystemScanNode> {
     return true;
   }
 
-  std::optional<RowStore> rows_;
+  CatalogRowCache::Rows rows_;
   absl::flat_hash_map<Bytes, Positions> index_;
   const Positions none_ = {};
   const Positions* chosen_ = nullptr;

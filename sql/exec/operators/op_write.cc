@@ -1,3 +1,4 @@
+#include "base/conflicts.h"
 #include "sql/catalog/xmin.h"
 #include "sql/exec/look_ahead.h"
 #include "sql/exec/operators/with_state.h"
@@ -134,7 +135,8 @@ class WriteOperator : public OperatorOf<WriteNode> {
     std::optional<Timestamp> version;
     if (found.rows() > 0)
       version = Timestamp(static_cast<uint64_t>(found.row(0)[change.version_slot].as_int()));
-    return check_cursor_row(&context_, &change.cursor, version);
+    return check_cursor_row(&context_,
+                            context_.cursor != nullptr ? context_.cursor : &change.cursor, version);
   }
 
   // Check options concern the row that was written, so unique keys and ON CONFLICT come first.
@@ -398,7 +400,7 @@ class Insert : public WriteOf<InsertNode> {
         co_return co_await update_existing(row, existing.key(0), existing.value(0), existing.ts(0));
       CO_RETURN_IF_ERROR(co_await probe(one, lock));
     }
-    co_return aborted("could not serialize access due to concurrent update");
+    co_return serialization_failure(ConflictKind::kUpdate);
   }
 
   runtime::Task<Result<range::RowSet>> lock_existing(Bytes key) {

@@ -1,5 +1,6 @@
 #include "sql/exec/operators/operator.h"
 
+#include "base/conflicts.h"
 #include "base/work_meter.h"
 #include "runtime/sync.h"
 #include "sql/exec/look_ahead.h"
@@ -29,11 +30,8 @@ runtime::Task<Status> breathe(ExecContext& context) {
 }
 
 Status Operator::of_relation(Status s, const TableDescriptor& table) {
-  if (s.sqlstate() != sqlstate::kLockNotAvailable ||
-      !s.message().starts_with("could not obtain lock"))
-    return s;
-  return Status(s.code(), s.sqlstate(),
-                "could not obtain lock on row in relation \"" + table.name + "\"");
+  if (conflict_of(s) != ConflictKind::kNoWait) return s;
+  return lock_not_available("row in relation \"" + table.name + "\"");
 }
 
 namespace {

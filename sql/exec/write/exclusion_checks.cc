@@ -2,6 +2,7 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include "base/conflicts.h"
 #include "base/mark.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/exec/operators/operator.h"
@@ -82,7 +83,7 @@ runtime::Task<Result<Rival>> lasting_rival(ExecContext* context, const Exclusion
     txn->renew_snapshot();  // what was read need not hold
     CO_RETURN_IF_ERROR(co_await wait_for_rival(context, awaited, passing));
   }
-  co_return aborted("could not serialize access due to concurrent update");
+  co_return serialization_failure(ConflictKind::kUpdate);
 }
 
 // Searches before it waits, and locks only what is free: a row that fails should hold up nobody.
@@ -114,7 +115,7 @@ runtime::Task<Result<bool>> skips_for_rival(ExecContext* context, const Exclusio
   peek.check = true;
   CO_RETURN_IF_ERROR(co_await wait_for_rival(context, rival->key, peek));
   CO_ASSIGN_OR_RETURN(rival, co_await exclusion->find_conflict(context->txn, row));
-  if (!rival) co_return aborted("could not serialize access due to concurrent update");
+  if (!rival) co_return serialization_failure(ConflictKind::kUpdate);
   co_return true;
 }
 

@@ -1,5 +1,6 @@
 #include "sql/exec/write/moved_rows.h"
 
+#include "base/conflicts.h"
 #include "base/mark.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/exec/row_locks.h"
@@ -133,7 +134,7 @@ runtime::Task<Status> check_cursor_row(ExecContext* context, const CursorPositio
   CO_ASSIGN_OR_RETURN(const std::vector<size_t> left,
                       co_await read_markers(context, cursor->snapshot, &rows, true));
   if (left.empty()) co_return Status();
-  co_return aborted("could not serialize access due to concurrent update")
+  co_return serialization_failure(ConflictKind::kUpdate)
       .with_hint("Declare the cursor FOR UPDATE, so that its row keeps its primary key.");
 }
 

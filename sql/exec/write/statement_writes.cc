@@ -1,5 +1,6 @@
 #include "sql/exec/write/statement_writes.h"
 
+#include "base/conflicts.h"
 #include "range/keys.h"
 #include "sql/exec/operators/operator.h"
 #include "sql/exec/write/deferred_checks.h"
@@ -76,8 +77,7 @@ Status StatementWrites::naming_taken_key(Status sent) const {
   const auto index = static_cast<size_t>(
       std::ranges::find(table.indexes, id, &IndexDescriptor::id) - table.indexes.begin());
   if (index == table.indexes.size()) return internal_error("a key that is taken is of no index");
-  if (index == 0 && table.hidden_rowid)
-    return aborted("could not serialize access due to concurrent update");
+  if (index == 0 && table.hidden_rowid) return serialization_failure(ConflictKind::kUpdate);
   return unique_violation(context_, write_, index, key, value);
 }
 

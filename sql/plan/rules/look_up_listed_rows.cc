@@ -2,6 +2,7 @@
 // the statement reads no others. As a condition it equals id = ANY (ARRAY(SELECT ...)).
 #include "sql/analyze/collations.h"
 #include "sql/analyze/ctid.h"
+#include "sql/plan/access_path.h"
 #include "sql/plan/rules/rewrites.h"
 
 namespace quorate::sql {
@@ -14,14 +15,18 @@ void name_rows(const Query& q, ExprPtr& condition) {
   if (e.negated || (e.args.size() != 1 && !by_ctid) ||
       (!e.subquery->limit && e.subquery->locks.empty()))
     return;
-  const Expr& id = *e.args[0];
+  if (plain_column(*e.args[0]) == nullptr) return;
+  const Expr& id = *plain_column(*e.args[0]);
   const Oid array = array_type(id.type.oid);
   const OperatorInfo* equal = comparison_operator(ComparisonKind::kEqual, id.type.oid);
-  if (id.kind != ExprKind::kColumn || id.levels_up != 0 || array == oid::kInvalid ||
-      equal == nullptr || q.relations[id.relation].kind != Relation::Kind::kTable)
+  if (id.type.oid != e.args[0]->type.oid || array == oid::kInvalid || equal == nullptr ||
+      q.relations[id.relation].kind != Relation::Kind::kTable)
     return;
   const TableDescriptor& table = *q.relations[id.relation].table;
+  const bool is_row_id =
+      table.hidden_rowid && !table.partition_key && id.index == table.columns.size();
   const bool names =
+      is_row_id ||
       std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& i) {
         return i.unique && !i.partial() && i.state == SchemaState::kPublic &&
                i.columns.size() == 1 && id.index < table.columns.size() &&

@@ -2,6 +2,7 @@
 //
 //   a JOIN b ON b.k = a.k WHERE a.k = 5           WHERE also gets b.k = 5
 //   a LEFT JOIN b ON b.k = a.k WHERE a.k = 5      ON also gets b.k = 5
+//   a WHERE EXISTS (... b.k = a.k AND b.k = 5)    WHERE also gets a.k = 5
 //
 // The new condition can choose an index or a partition of b, or move into b if that is a view.
 // Where a column is fixed to two different values, WHERE gets `false`, and nothing is read.
@@ -99,9 +100,12 @@ class ConstantPropagation {
     if (source == nullptr || target == nullptr || !fixed_.contains(key_of(*source)) ||
         fixed_.contains(key_of(*target)) || !subset({target->relation}, targets))
       return nullptr;
-    // A join from one row already looks up the other table by that value.
+    // A join from one row already looks up the other table by that value. But the best way to
+    // the first rows in an order depends on how common the value is.
     const TablePtr& table = query_.relations[target->relation].table;
-    if (table && !table->partition_key && is_one_row(source->relation)) return nullptr;
+    const bool wants_first = query_.limit && !query_.order_by.empty();
+    if (table && !table->partition_key && !wants_first && is_one_row(source->relation))
+      return nullptr;
 
     const Expr& value = *fixed_.at(key_of(*source));
     if (!can_stand_for(value, *equality.args[side])) return nullptr;
@@ -135,10 +139,25 @@ void add_inner_join_conditions(const FromNode& n, std::vector<const Expr*>* out)
   split_conjuncts(n.condition.get(), out);
 }
 
+// Each row that passes a semi join has a match, so what its ON fixes holds for that row's columns too.
+void leave_semi_joins(Query& q) {
+  for (const FromNode* n = q.from.get(); !n->relation && n->join == JoinKind::kSemi;
+       n = n->left.get()) {
+    std::vector<const Expr*> on, where;
+    split_conjuncts(n->condition.get(), &on);
+    split_conjuncts(q.where.get(), &where);
+    ConstantPropagation propagation(q);
+    propagation.learn(where);
+    propagation.learn(on);
+    add_conditions(q.where, nullptr, all_of(propagation.derive(on, relations_in(*n->left))));
+  }
+}
+
 }  // namespace
 
 void propagate_constants(Query& q, const PlanContext&) {
   if (!q.from) return;
+  leave_semi_joins(q);
   std::vector<const Expr*> conditions;
   add_inner_join_conditions(*q.from, &conditions);
   split_conjuncts(q.where.get(), &conditions);

@@ -283,7 +283,7 @@ constexpr SystemRelation kAccessTables[] = {
     {kPgCatalog, 12023, "pg_hba_file_rules", 'v',
      "line_number int4, type text, database _text, user_name _text, address text, "
      "netmask text, auth_method text, options _text, error text",
-     fill_hba_rules},
+     fill_hba_rules, nullptr, false},
 };
 constexpr std::string_view kTableGrantColumns =
     "grantor name, grantee name, table_catalog name, table_schema name, table_name name, "
